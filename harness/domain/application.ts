@@ -1,9 +1,9 @@
-// What all parts of holdfast know about the user's application in a lab.
+// Constants and helpers for the user's own application in a lab.
 
-/** On each object of its manifests. */
+/** holdfast puts this label on every object from the application's manifests. */
 export const APPLICATION_LABEL = { name: 'holdfast.purpose', value: 'application' } as const;
 
-/** Whether an entry of `images` is the path of an archive. */
+/** Whether an entry of `application.images` is the path of a tar archive rather than the name of an image. */
 export function isArchive(image: string): boolean {
   return /\.(tar|tgz|tar\.gz)$/.test(image);
 }

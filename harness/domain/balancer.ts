@@ -1,34 +1,34 @@
 // A load balancer in front of the apiservers, as its configuration describes it.
 
 export interface BalancerFile {
-  /** Its path, or "host:path". */
+  /** The path of the configuration file, or "host:path" if it was read from a host. */
   readonly file: string;
   readonly program: 'HAProxy' | 'nginx';
-  /** Those with servers, also of other services than the API. */
+  /** All backends that have servers, including backends for services other than the Kubernetes API. */
   readonly backends: readonly Backend[];
   /** All ports on which the program listens. */
   readonly ports: readonly number[];
-  /** Whether the certificates of servers are verified by default: none or required. */
+  /** HAProxy's default for verifying server certificates: "none" or "required". */
   readonly verify: string;
-  /** Lines whose meaning the file alone does not show. */
+  /** Lines that cannot be interpreted from the file alone, for example because they contain variables. */
   readonly gaps: readonly { readonly line: number; readonly what: string }[];
-  /** Lines that holdfast does not know, and other parts that it does not judge. */
+  /** Lines that holdfast does not recognise, and other parts of the file that lint does not check. */
   readonly unjudged: readonly { readonly line: number; readonly what: string }[];
-  /** The first line with a condition or loop of a template. */
+  /** The number of the first line that contains a template condition or loop. Absent if there is no such line. */
   readonly templateLine?: number;
   readonly refusals: readonly Refusal[];
 }
 
-/** A line with which the program does not start. */
+/** A configuration line that prevents the load balancer from starting. */
 export interface Refusal {
   readonly line: number;
   readonly what: string;
   readonly remedy: string;
-  /** Set if only newer versions refuse it. */
+  /** Set if only newer versions of the load balancer reject the line. */
   readonly kind?: 'outdated' | 'unfinished';
 }
 
-/** What an apiserver answers to a health check: it is ready, it redirects or refuses the request, or it is not ready. */
+/** The HTTP statuses that an apiserver can return to a health check: ready (200), redirect (301), refused (4xx) or not ready (500). */
 export const API_STATUSES = [200, 301, 400, 401, 403, 404, 500] as const;
 
 export interface Backend {
@@ -38,53 +38,55 @@ export interface Backend {
   readonly mode: string;
   readonly servers: readonly Server[];
   readonly check: HealthCheck;
-  /** The listen section itself, or the frontends that use this backend. */
+  /** The frontends that use this backend. A listen section is its own frontend. */
   readonly frontends: readonly Frontend[];
-  /** After this time without data a connection is closed; Infinity without timeouts. */
+  /** The balancer closes a connection after this long without data. Infinity if no timeout is set. */
   readonly idleMs: number;
 }
 
 export interface Frontend {
   readonly name: string;
-  /** Where clients connect. */
+  /** The ports to which clients connect. */
   readonly ports: readonly number[];
-  /** The same with their addresses; an empty address stands for all. */
+  /** The addresses and ports on which the frontend listens. An empty address means all addresses. */
   readonly binds: readonly { readonly address: string; readonly port: number }[];
-  /** Further clients have to wait. Absent: no limit is set. */
+  /** The connection limit, above which new clients have to wait. Absent if no limit is set. */
   readonly maxConnections?: number;
 }
 
 export interface Server {
   readonly name: string;
   readonly line: number;
-  /** An address or a name, without the port. */
+  /** The server's IP address or host name, without the port. */
   readonly address: string;
-  /** undefined: the port that the client connected to, or one that the file does not contain. */
+  /** Absent if the balancer reuses the port that the client connected to, or if the file does not give the port as a number. */
   readonly port?: number;
   readonly isChecked: boolean;
-  /** The server whose state it shares: "backend/server", or "server" in the same backend. */
+  /** The server whose health state this server copies, written as "backend/server", or as "server" within the same backend. */
   readonly tracks?: string;
   readonly isDisabled: boolean;
-  /** Clients' data is encrypted by HAProxy. */
+  /** Whether HAProxy opens its own TLS connection to the server for client traffic. */
   readonly usesTls: boolean;
-  /** Health checks use TLS, unless a connect rule decides. */
+  /** Whether health checks use TLS. A connect rule of the health check overrides this setting. */
   readonly checksTls: boolean;
-  /** Health checks go to another address or port than clients. */
+  /** Whether health checks go to a different address or port than client traffic. */
   readonly isCheckedElsewhere: boolean;
-  /** HAProxy has a client certificate. */
+  /** Whether HAProxy presents a client certificate to the server. */
   readonly hasCertificate: boolean;
-  /** Its option verify, unless it has a CA file. Empty: the global default. */
+  /** The server's `verify` option, or an empty string if the global default applies. Absent if the server has a CA file. */
   readonly verifyWithoutCa?: string;
-  /** A template, a placeholder, or the apiserver of each host that has this file. */
+  /**
+   * Whether this entry may stand for several servers: it is a template, a placeholder, or the local apiserver of each host with this file.
+   */
   readonly mayBeSeveral: boolean;
-  /** Further clients have to wait. Absent: no limit. */
+  /** The connection limit, above which new clients have to wait. Absent if no limit is set. */
   readonly maxConnections?: number;
   readonly sendsProxyHeader: boolean;
-  /** Connections are closed when the server is marked down. */
+  /** Whether the balancer closes open connections when it marks the server down. */
   readonly endsSessions: boolean;
-  /** Longest time until a server that does not answer at all is marked down. */
+  /** The longest time until the balancer marks the server down if its host does not respond at all. */
   readonly silentMs: number;
-  /** The same for a server that accepts connections and does not answer. */
+  /** The longest time until the balancer marks the server down if it accepts connections but does not answer requests. */
   readonly hungMs: number;
 }
 
@@ -92,17 +94,24 @@ export interface CheckRequest {
   readonly method: string;
   readonly path: string;
   readonly version: string;
-  /** Names in lower case. */
+  /** The names of the request's headers, in lower case. */
   readonly headers: readonly string[];
 }
 
 export interface HealthCheck {
-  /** passive: there is none, but clients that fail are sent to the next server. connection: only opens one. hello: sends a TLS hello itself. http: sends a request. other: another protocol or a program. */
+  /**
+   * How the balancer checks a server:
+   * - passive: it runs no check, but retries a failed client connection on the next server
+   * - connection: it only opens a connection
+   * - hello: it sends a TLS hello
+   * - http: it sends an HTTP request
+   * - other: it uses another protocol or an external program
+   */
   readonly kind: 'passive' | 'connection' | 'hello' | 'http' | 'other';
-  /** Of kind http; undefined if no request is sent, so that every check fails. */
+  /** The request that an http check sends. Absent if the check sends no request, in which case it always fails. */
   readonly request?: CheckRequest;
-  /** Those of an apiserver's statuses (API_STATUSES) with which the check succeeds. */
+  /** The statuses from APISERVER_HEALTH_STATUSES that the check treats as success. */
   readonly accepts: readonly number[];
-  /** An explicit connect rule, which replaces the settings of the server. */
+  /** An explicit connect rule of the health check, which overrides the server's own TLS and port settings. */
   readonly connect?: { readonly tls: boolean; readonly port?: string };
 }

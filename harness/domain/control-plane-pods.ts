@@ -1,21 +1,21 @@
 // The control-plane pods that a cluster should have. The API shows a static pod as <pod name>-<node name>.
 import { type Description, hostsWithRole } from './description.ts';
 
-/** Programs that every master runs. */
+/** The programs that run on every control-plane node. */
 export const CONTROL_PLANE = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const;
 
-/** Part of a fingerprint. */
+/** The key under which a cluster's fingerprint lists the control-plane pods that are Ready. */
 export const CONTROL_PLANE_PODS = 'cluster control-plane pods Ready';
 
-/** Pod names as "<namespace>/<name>". */
+/** The names of the pods that are Ready and of the pods that are not, each as "<namespace>/<name>". */
 export interface PodStates {
   readonly ready: readonly string[];
   readonly notReady: readonly string[];
 }
 
 /**
- * The control-plane pods of all masters that should run them as static pods; a missing pod counts as not ready.
- * @param seen "<namespace>/<name>" → whether the pod is Ready
+ * Sorts the expected static pods of the control plane into Ready and not Ready. A missing pod counts as not Ready.
+ * @param readyByPod maps "<namespace>/<name>" to whether the pod is Ready
  */
 export function controlPlanePods(topology: Description, seen: ReadonlyMap<string, boolean>): PodStates {
   const pods = CONTROL_PLANE.flatMap((program) => podsOf(program, topology));
@@ -25,7 +25,7 @@ export function controlPlanePods(topology: Description, seen: ReadonlyMap<string
   };
 }
 
-/** "<namespace>/<name>". Without a survey, as kubeadm names them. */
+/** Returns the program's static pods as "<namespace>/<name>". If no survey has found the program, kubeadm's pod names are assumed. */
 function podsOf(program: (typeof CONTROL_PLANE)[number], topology: Description): readonly string[] {
   const found = topology.cluster.components.filter((component) => component.program === program);
   return found.length > 0

@@ -1,11 +1,11 @@
-// The description of a cluster: the same for a lab, an attached cluster, and one that is only planned.
+// The types that describe a cluster, whether it is a lab, an attached cluster or only planned.
 import type { z } from 'zod';
 import type { Defect } from './finding.ts';
 import type { power, ssh, upgrade } from './topology/schema.ts';
 
 /**
- * All that is known of a cluster. `describePlan` makes one of a topology, a survey of the hosts, and `describeThroughApi` of what the API
- * alone tells. Stored records have it under the key `topology`.
+ * Everything that holdfast knows about how a cluster is built. A description comes from a topology (`describePlan`), from a survey of the
+ * hosts, or from the API alone (`describeThroughApi`). Stored records keep it under the key `topology`.
  */
 export interface Description {
   readonly name: string;
@@ -14,99 +14,102 @@ export interface Description {
   readonly hosts: readonly HostPlan[];
   readonly observer: ObserverPlan;
   readonly cluster: ClusterDescription;
-  /** The network of all hosts, in CIDR notation. Absent: unknown. */
+  /** The network of all hosts, in CIDR notation. Absent if it is unknown. */
   readonly network?: string;
-  /** Absent: unknown. */
+  /** keepalived's VRRP settings. Absent if they are unknown. */
   readonly keepalived?: { readonly virtualRouterId: number; readonly advertIntervalS: number };
-  /** Whether an unhealthy or isolated master stops its own keepalived (fixtures/guard). Default: off. */
+  /** Whether an unhealthy or isolated control-plane node stops its own keepalived (fixtures/guard). Default: off. */
   readonly guard?: 'on' | 'off';
-  /** How the masters run the cluster DNS. Default: none. */
+  /** How the control-plane nodes run the cluster DNS. Default: none. */
   readonly dns?: DnsVariant;
   /** The user's own application in a lab. */
   readonly application?: ApplicationPlan;
-  /** Of emulated machines: the factor by which the timers of the cluster are stretched. */
+  /** The factor by which the cluster's timers are lengthened. Set only for emulated machines, which are slow. */
   readonly slowness?: number;
   /** Hosts that faults must not affect. */
   readonly protect?: readonly string[];
-  /** Labs need no commands, and by default get the newest release of the next minor version. */
+  /**
+   * The release to upgrade to, and how to install it. A lab needs no commands, and defaults to the newest release of the next minor
+   * version.
+   */
   readonly upgrade?: UpgradePlan | Pick<UpgradePlan, 'to'>;
 }
 
 export interface ApplicationPlan {
-  /** Absolute paths of files and folders. */
+  /** The absolute paths of the manifest files and folders. */
   readonly manifests?: readonly string[];
-  /** Names in the local Docker Engine, and absolute paths of archives. Those that the manifests use need not be listed. */
+  /** Image names in the local Docker Engine, and absolute paths of image archives. Images that the manifests use need not be listed. */
   readonly images?: readonly string[];
 }
 
-/** balancer: runs HAProxy, and holds the VIP. */
+/** A host with the role "balancer" runs HAProxy and can hold the VIP. */
 export type HostRole = 'master' | 'node' | 'etcd' | 'balancer';
 
-/** SSH settings of an existing host. Missing ones come from the ssh_config(5), or are OpenSSH's defaults. */
+/** The SSH settings of an existing host. Missing settings come from the ssh_config(5) or from OpenSSH's defaults. */
 export type SshSettings = Readonly<z.infer<typeof ssh>> & {
   /** The host's name in the ssh_config, if it differs from its node name. */
   readonly alias?: string;
-  /** `holdfast attach --context` started this SSH server through a pod, and `holdfast down` removes it. */
+  /** Set if `holdfast attach --context` started this SSH server through a pod. `holdfast down` then removes the server. */
   readonly fromPod?: true;
 };
 
 /** Shell commands that switch an existing host off and on; they run on the machine where holdfast runs. */
 export type PowerCommands = Readonly<z.infer<typeof power>>;
 
-/** A release, the shell commands that install its kubeadm and its kubelet on a host, and further flags of `kubeadm upgrade`. */
+/** The target release of an upgrade, the shell commands that install its kubeadm and kubelet, and extra flags for `kubeadm upgrade`. */
 export type UpgradePlan = Readonly<z.infer<typeof upgrade>>;
 
 export interface HostPlan {
   readonly name: string;
   readonly address: string;
   readonly roles: readonly HostRole[];
-  /** Hosts of one zone may fail together. */
+  /** The host's failure zone. Hosts in the same zone may fail together. */
   readonly zone?: string;
-  /** etcd's data directory; set on etcd hosts. */
+  /** etcd's data directory. Set only on etcd hosts. */
   readonly etcdDataDir?: string;
-  /** Name of the etcd member: etcd01, etcd02 … */
+  /** The name of the host's etcd member, such as "etcd01". */
   readonly etcdName?: string;
-  /** Path of its apiserver's certificate, on attached clusters. Absent in older records: kubeadm's. */
+  /** The path of the apiserver's certificate on an attached cluster. Older records lack it, and kubeadm's path applies. */
   readonly apiserverCertificate?: string;
-  /** VRRP priority; set on hosts that can hold the VIP. */
+  /** The VRRP priority. Set only on hosts that can hold the VIP. */
   readonly priority?: number;
-  /** Set for control-plane hosts that are no nodes of the cluster, such as controllers of k0s. They run no kubelet. */
+  /** Set to false for control-plane hosts that run no kubelet and so are not Kubernetes nodes, such as k0s controllers. */
   readonly isNode?: false;
-  /** Set for workers whose kubelet does not reach the API as other clients do, but through a load balancer on its host, for example. */
+  /** Set for workers whose kubelet uses its own route to the API, for example a load balancer on the same host. */
   readonly kubeletAccess?: KubeletAccess;
-  /** Set only for existing hosts (provider inventory). */
+  /** The SSH settings. They are set only for existing hosts, which come from an inventory. */
   readonly ssh?: SshSettings;
   readonly power?: PowerCommands;
 }
 
 export interface KubeletAccess {
-  /** Path on the host. */
+  /** The path of the kubelet's kubeconfig on the host. */
   readonly kubeconfig: string;
-  /** Its URL of the API. */
+  /** The API URL in the kubelet's kubeconfig. */
   readonly server: string;
 }
 
-/** What starts a component of the cluster again when it ends. parent: the program that started it. */
+/** What restarts a cluster component when it exits. "parent" means the program that started the component. */
 export type Supervisor = 'systemd' | 'static-pod' | 'parent';
 
-/** A time that was read from a running cluster. */
+/** A duration in milliseconds, together with the place where holdfast found it. */
 export interface SourcedMs {
   readonly value: number;
-  /** "kube-scheduler on cp-1 (--leader-elect-retry-period)" */
+  /** The source of the value, such as "kube-scheduler on cp-1 (--leader-elect-retry-period)". */
   readonly from: string;
 }
 
-/** In milliseconds. One that is missing is unknown, and nothing is judged by it. */
+/** The cluster's timers, in milliseconds. A missing timer is unknown, and no verdict is based on it. */
 export interface ClusterTimers {
   /** etcd's --election-timeout. */
   readonly etcdElection?: SourcedMs;
-  /** Its --heartbeat-interval. A survey does not read it. */
+  /** etcd's --heartbeat-interval. A survey does not read this timer. */
   readonly etcdHeartbeat?: SourcedMs;
-  /** The leases of controller-manager and scheduler; the slower one counts. */
+  /** The leader election lease of controller-manager and scheduler. If their settings differ, the slower setting counts. */
   readonly leaseDuration?: SourcedMs;
   readonly leaseRenewDeadline?: SourcedMs;
   readonly leaseRetryPeriod?: SourcedMs;
-  /** After which a silent node is NotReady: kube-controller-manager's --node-monitor-grace-period. */
+  /** kube-controller-manager's --node-monitor-grace-period, after which a node without heartbeats becomes NotReady. */
   readonly nodeGrace?: SourcedMs;
 }
 
@@ -115,125 +118,134 @@ export interface Component {
   readonly host: string;
   readonly program: ProcessName;
   readonly supervisor: Supervisor;
-  /** Its systemd unit, or that of its parent, without ".service". Programs with the same unit of their own end together. */
+  /** The systemd unit of the program or of its parent, without ".service". Programs that systemd runs in one unit exit together. */
   readonly unit?: string;
-  /** Its static pod, as the API names it. */
+  /** The name of the program's static pod in the API. */
   readonly pod?: string;
-  /** Of the static pod; default: kube-system. */
+  /** The namespace of the static pod. Default: kube-system. */
   readonly namespace?: string;
 }
 
-/** How a cluster was installed (distributions.ts). */
+/** The distribution or installer that set up a cluster. distributions.ts has the details of each. */
 export type DistributionName =
   'k0s' | 'RKE2' | 'k3s' | 'MicroK8s' | 'Talos' | 'OpenShift' | 'kOps' | 'kubespray' | 'kubeadm';
 
-/** How a cluster is built. Plain JSON, without secrets. */
+/** How a cluster is built. This is plain JSON and contains no secrets. */
 export interface ClusterDescription {
-  /** holdfast made the cluster, and may rebuild it. */
+  /** Whether holdfast built the cluster, and may therefore rebuild it. */
   readonly isLab: boolean;
-  /** No survey has confirmed it: this is what holdfast would build. */
+  /** Set if this describes what holdfast would build, and no survey of real hosts has confirmed it. */
   readonly isPlanned?: true;
-  /** Absent in older records. */
+  /** Older records lack the distribution, and kubeadm is assumed. */
   readonly distribution?: DistributionName;
-  /** As reported by the apiserver: "v1.20.2". */
+  /** The version that the apiserver reports, such as "v1.20.2". */
   readonly kubernetesVersion: string;
   readonly components: readonly Component[];
   readonly apiPort: number;
-  /** Port of the address that clients use for the API; default: the apiservers' port. */
+  /** The port at which clients reach the API. Default: the apiservers' port. */
   readonly endpointPort?: number;
-  /** URL that clients use for the API, if holdfast knows it from a kubeconfig only. Default: the VIP. */
+  /** The URL that clients use for the API, if holdfast knows it only from a kubeconfig. Default: the URL of the VIP. */
   readonly endpointUrl?: string;
-  /** Checked in the certificate behind the VIP, if that does not contain the address. */
+  /** The name to verify in the certificate behind the VIP, if the certificate does not contain the VIP itself. */
   readonly endpointName?: string;
-  /** The same for each apiserver. */
+  /** The name to verify in each apiserver's certificate, if the certificate does not contain the host's address. */
   readonly serverName?: string;
   /** Set when /readyz requires a client certificate (--anonymous-auth=false). */
   readonly health?: 'authenticated';
   readonly etcd: {
-    /** Apiserver's host → hosts of the members that it uses (--etcd-servers). One that is missing is unknown. */
+    /** Maps each apiserver's host to the hosts of the etcd members that it uses (--etcd-servers). A missing entry means unknown. */
     readonly servers: Readonly<Record<string, readonly string[]>>;
-    /** Paths on every etcd host; not set when clients use plain HTTP. */
+    /** The paths of the client's TLS files on every etcd host. Absent if clients use plain HTTP. */
     readonly tls?: { readonly ca: string; readonly cert: string; readonly key: string };
-    /** On which members serve clients, unless it is 2379. */
+    /** The client port of the etcd members. Default: 2379. */
     readonly port?: number;
-    /** How each apiserver reaches the member on its own host, which may accept connections only from there. */
+    /** The URL at which an apiserver reaches the etcd member on its own host. The member may accept only such local connections. */
     readonly localUrl?: string;
-    /** Set if that port speaks only gRPC: where members listen for HTTP, as in --listen-client-http-urls of one of them. */
+    /** The URL at which a member listens for HTTP (--listen-client-http-urls). Set only if the client port serves nothing but gRPC. */
     readonly httpUrl?: string;
-    /** On the members' own hosts, without TLS (--listen-metrics-urls). Absent in older records. */
+    /** The plain HTTP URL of a member's metrics on its own host (--listen-metrics-urls). Absent in older records. */
     readonly metricsUrl?: string;
   };
   readonly timers: ClusterTimers;
-  /** What is unknown, why, and where holdfast looked. */
+  /** Sentences that say what holdfast could not find out about the cluster, why, and where it looked. */
   readonly unknown: readonly string[];
-  /** As they were found at the start of a run, without notes. Absent: not looked for. */
+  /** The hidden defects found at the start of a run, except those of severity "note". Absent if the run did not look for defects. */
   readonly defects?: readonly Defect[];
-  /** Hosts that could not be read then, so that it is unknown whether they come back from a reboot. */
+  /** The hosts that could not be inspected at the start of the run, so it is unknown whether they survive a reboot. */
   readonly uncheckedHosts?: readonly string[];
-  /** What manages the VIP. "Talos": its built-in one. "other": a load balancer, whose failover holdfast cannot calculate. */
+  /**
+   * What manages the VIP. "Talos" is the built-in VIP of Talos. "other" is a load balancer, whose failover time holdfast cannot calculate.
+   */
   readonly vip: {
     readonly by: 'keepalived' | 'kube-vip' | 'Talos' | 'other';
     /**
-     * Set if kube-vip announces the VIP to routers, which choose the node of each connection: from every control-plane node, or only from
-     * the holder of its lease.
+     * Set if kube-vip announces the VIP to routers over BGP: from every control-plane node ("all"), or only from its lease holder
+     * ("leader"). The routers then choose the node for each connection.
      */
     readonly bgp?: 'all' | 'leader';
-    /** Set for kube-vip in ARP mode. */
+    /** kube-vip's lease. Set only if kube-vip runs in ARP mode. */
     readonly lease?: KubeVipLease;
-    /** Path of keepalived.conf. */
+    /** The path of keepalived.conf on the hosts. */
     readonly conf?: string;
   };
-  /**
-   * Set if every control-plane node has a proxy behind the VIP, which sends clients to any apiserver that it considers healthy, or if routers
-   * do that (bgp).
-   */
+  /** Set if clients of the VIP are spread over the healthy apiservers, either by a proxy on every control-plane node or by BGP routers. */
   readonly balancer?: BalancerTimes & {
-    /** On which it listens, if the port of the VIP is redirected to it. */
+    /** The port on which the proxy listens, if the VIP's port is redirected to it. */
     readonly port?: number;
-    /** The control-plane nodes to which it sends clients. Default: all. */
+    /** The control-plane nodes to which the proxy sends clients. Default: all. */
     readonly servers?: readonly string[];
   };
   readonly runtime: 'containerd' | 'docker' | 'cri-o';
-  /** Whether logapi is deployed; workload scenarios and series need it. */
+  /** Whether the test workload logapi is deployed. Workload scenarios and workload probes need it. */
   readonly hasWorkload: boolean;
 }
 
-/** How long a proxy sends new clients to an apiserver that fails. */
+/** How long a proxy keeps sending new clients to an apiserver that has failed. */
 export interface BalancerTimes {
-  /** Where these times come from; default: haproxy.cfg. */
+  /** Where these times come from. Default: haproxy.cfg. */
   readonly from?: string;
-  /** One whose host is silent; never: there are no health checks. */
+  /** The time until the proxy drops an apiserver whose host does not respond. "never" means that the proxy has no health checks. */
   readonly noticeMs: number | 'never';
   /**
-   * One that accepts connections but does not serve requests; never: the checks only open a connection. Default: noticeMs.
+   * The time until the proxy drops an apiserver that accepts connections but serves no requests. "never" means that the health checks only
+   * open a connection. Default: noticeMs.
    */
   readonly hungMs?: number | 'never';
 }
 
-/** The holder of this lease in kube-system has the VIP. */
+/** The Lease in kube-system by which kube-vip elects the VIP holder. */
 export interface KubeVipLease {
   readonly name: string;
   readonly durationS: number;
   readonly retryPeriodS: number;
-  /** Absent in older records. */
+  /** Older records do not have the renew deadline. */
   readonly renewDeadlineS?: number;
-  /** Where the times come from. Absent in older records. */
+  /** Where the lease times were read from, such as "topology". Older records lack this field. */
   readonly from?: string;
-  /** At least one of them is unknown. They are then kube-vip's longest defaults: scenarios wait as long, but nothing is judged by them. */
+  /**
+   * Set if at least one of the times is unknown. The times are then kube-vip's longest defaults: scenarios wait that long, but no verdict
+   * is based on them.
+   */
   readonly isGuess?: true;
-  /** kube-vip renews it through the Service "kubernetes", which leads to any apiserver, instead of the one on its own host. */
+  /**
+   * Set if kube-vip renews the lease through the Service "kubernetes", which leads to any apiserver, instead of through the local
+   * apiserver.
+   */
   readonly isThroughService?: true;
 }
 
-/** deployment: three replicas; daemonset: one on each master. The design document has both (chapter 3.3.7). */
+/**
+ * How the cluster DNS runs: as a Deployment with three replicas, or as a DaemonSet on the control-plane nodes. The design document
+ * describes both (chapter 3.3.7).
+ */
 export type DnsVariant = 'none' | 'deployment' | 'daemonset';
 
 export interface ObserverPlan {
   readonly name: string;
   readonly address: string;
-  /** Set only for existing hosts. */
+  /** The observer's SSH settings. Set only if the observer is an existing host. */
   readonly ssh?: SshSettings;
-  /** The machine where holdfast runs is the observer. */
+  /** Set if the observer is the machine on which holdfast runs. */
   readonly local?: true;
 }
 
@@ -241,7 +253,7 @@ export function hostsWithRole(topology: Pick<Description, 'hosts'>, role: HostRo
   return topology.hosts.filter((host) => host.roles.includes(role));
 }
 
-/** Hosts that run keepalived: the balancers, or without them the masters. */
+/** Returns the hosts that can hold the VIP: the balancer hosts if there are any, and otherwise the control-plane nodes. */
 export function vipHosts<Host extends Pick<HostPlan, 'roles'>>(topology: {
   readonly hosts: readonly Host[];
 }): readonly Host[] {
@@ -249,14 +261,13 @@ export function vipHosts<Host extends Pick<HostPlan, 'roles'>>(topology: {
   return balancers.length > 0 ? balancers : topology.hosts.filter(({ roles }) => roles.includes('master'));
 }
 
-/** Hosts that are Kubernetes nodes. */
 export function clusterMembers(topology: Pick<Description, 'hosts'>): readonly HostPlan[] {
   return topology.hosts.filter(
     ({ roles, isNode = true }) => isNode && (roles.includes('master') || roles.includes('node')),
   );
 }
 
-/** Programs of a cluster. "containerd" stands for any container runtime. */
+/** The programs that make up a cluster. "containerd" stands for any container runtime. */
 export const PROCESSES = [
   'kubelet',
   'keepalived',
@@ -270,13 +281,13 @@ export const PROCESSES = [
 
 export type ProcessName = (typeof PROCESSES)[number];
 
-/** Everything another process needs to use a testbed; plain JSON. */
+/** Everything that another process needs to use a testbed, as plain JSON. */
 export interface TestbedDescriptor {
   readonly provider: string;
   readonly runId: string;
-  /** 0: the topology's own addresses. Higher numbers shift them, so that labs do not collide. */
+  /** Instance 0 uses the topology's own addresses. Higher instances shift the addresses, so that labs do not collide. */
   readonly instance: number;
   readonly createdAt: string;
-  /** With the addresses of this instance. */
+  /** The description of the cluster, with the addresses shifted for this instance. */
   readonly topology: Description;
 }

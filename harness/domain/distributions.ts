@@ -1,73 +1,76 @@
-// How each distribution of Kubernetes lays out a host: where its files are, and what runs the programs of the cluster. Everything else
-// is found on the hosts. To support another distribution, add a row.
+// How each Kubernetes distribution lays out a host: where its files are, and what runs the cluster's programs. holdfast discovers
+// everything else on the hosts. To support another distribution, add an entry to DISTRIBUTIONS.
 import { CONTROL_PLANE } from './control-plane-pods.ts';
 import type { DistributionName, ProcessName } from './description.ts';
 
-/** Of kubeadm. */
 export const ADMIN_CONF = '/etc/kubernetes/admin.conf';
 
 export interface Distribution {
-  /** Active units or existing files by which control-plane hosts and workers are recognised. */
+  /** Active systemd units or existing files that identify a control-plane host or worker of this distribution. */
   readonly marks: readonly string[];
-  /** The administrator's, on control-plane hosts. */
+  /** The path of the administrator's kubeconfig on control-plane hosts. */
   readonly kubeconfig: string;
-  /** Its command for kubectl, if that is not in the PATH. */
+  /** The command that runs kubectl, if kubectl is not in the PATH. */
   readonly kubectl?: string;
-  /** Folder of static pods; default: the one in kubelet's configuration, or kubeadm's. */
+  /** The folder of static pod manifests. Default: the folder in kubelet's configuration, or else kubeadm's folder. */
   readonly manifests?: string;
-  /** Units whose main process contains or starts programs of the cluster. Other programs have units or static pods of their own. */
+  /**
+   * The systemd units whose main process contains or starts several cluster programs. All other programs have their own unit or static pod.
+   */
   readonly units?: Readonly<Record<string, UnitContent>>;
-  /** Shell patterns of the files that these units read at their start. */
+  /** Shell patterns for the configuration files that the distribution's units read when they start. */
   readonly settings?: string;
-  /** It sets up units, disks and the kernel at each boot, so the files of a host do not show what the next one brings. */
+  /**
+   * Set if the distribution sets up units, disks and the kernel at each boot, so that a host's files do not show its state after a reboot.
+   */
   readonly configuresEachBoot?: true;
-  /** Programs that a static pod starts, and starts again when they end. */
+  /** Programs that a process in a static pod starts, and restarts when they exit. */
   readonly startedByPods?: readonly ProcessName[];
-  /** Programs in static pods that have no manifests on the host. */
+  /** Programs that run in static pods but have no manifest file on the host. */
   readonly podsWithoutManifests?: readonly ProcessName[];
-  /** Programs without pods that end when the container runtime does. */
+  /** Programs that run outside pods but still exit when the container runtime exits. */
   readonly endWithRuntime?: readonly ProcessName[];
-  /** Whether it can move an address between its control-plane nodes by itself. */
+  /** Set if the distribution has a built-in VIP that moves between its control-plane nodes. */
   readonly hasOwnVip?: true;
-  /** What shuts a host down cleanly, if no command on it does. */
+  /** Names the only way to shut a host down cleanly, if no command on the host can do it. */
   readonly shutsDownOnlyBy?: string;
-  /** A file that only workers have, if they run the same unit as control-plane hosts. */
+  /** A file that exists only on workers. It tells them apart if they run the same unit as control-plane hosts. */
   readonly workerMark?: string;
-  /** Folder with the flags of programs that have no process of their own, one file each. */
+  /** The folder with one file of flags for each program that has no process of its own. */
   readonly flags?: string;
-  /** A unit that logs the flags of controller-manager and scheduler, which have no process of their own. */
+  /** The unit whose log shows the flags of controller-manager and scheduler, if they have no process of their own. */
   readonly logsFlags?: string;
-  /** Of a kubelet without a process of its own. */
+  /** The path of the kubelet's kubeconfig, if the kubelet has no process of its own whose flags would show it. */
   readonly kubeletKubeconfig?: string;
-  /** The file to which kubelet logs, if not to the journal. */
+  /** The kubelet's log file, if it does not log to the systemd journal. */
   readonly kubeletLog?: string;
-  /** Configuration file of an etcd without a process of its own. */
+  /** The path of etcd's configuration file, if etcd has no process of its own whose flags could be read. */
   readonly etcdConfig?: string;
-  /** Files with which clients of etcd authenticate, if no flag of an apiserver names them. */
+  /** The TLS files with which etcd clients authenticate, if no apiserver flag names them. */
   readonly etcdTls?: { readonly ca: string; readonly cert: string; readonly key: string };
-  /** Namespace of the scheduler's lease; default: kube-system. */
+  /** The namespace of the scheduler's lease. Default: kube-system. */
   readonly schedulerLeases?: string;
-  /** Time until the proxy behind its own VIP leaves out an apiserver on a silent host. */
+  /** The time until the proxy behind the built-in VIP stops using an apiserver whose host does not respond. */
   readonly proxyNoticeMs?: number;
-  /** Its datastore is not etcd, and runs on the control-plane nodes. Time until that has a new leader. */
+  /** The time that the datastore needs to elect a new leader. Set only if the datastore is not etcd and runs on the control-plane nodes. */
   readonly storeElectionMs?: number;
 }
 
 interface UnitContent {
-  /** Parts of the main process, or programs that end together with it. They fail only together, and take `starts` with them. */
+  /** Programs that are part of the main process or exit with it. They fail only together, and the programs in `starts` fail with them. */
   readonly contains?: readonly ProcessName[];
-  /** Programs that the main process starts, and starts again when they end. */
+  /** Programs that the main process starts, and restarts when they exit. */
   readonly starts?: readonly ProcessName[];
-  /** The main process may hold a lease, which it renews through the apiserver on its host. It exits when that fails for 30 s. */
+  /** Set if the main process may hold a lease, which it renews through the local apiserver. The process exits if renewal fails for 30 s. */
   readonly holdsLease?: true;
 }
 
 const RKE2_UNIT: UnitContent = { contains: ['containerd'], starts: ['kubelet'] };
 const K3S_TLS = '/var/lib/rancher/k3s/server/tls/etcd';
 
-/** The first that matches counts, so kubeadm, on which others are built, is the last. */
+/** The first matching distribution wins. kubeadm comes last, because other distributions are built on it and match it too. */
 export const DISTRIBUTIONS = {
-  // Controllers are no nodes of the cluster, unless they were started with --enable-worker.
+  // k0s controllers are not Kubernetes nodes unless they were started with --enable-worker.
   k0s: {
     marks: ['k0scontroller', 'k0sworker'],
     kubeconfig: '/var/lib/k0s/pki/admin.conf',
@@ -77,8 +80,8 @@ export const DISTRIBUTIONS = {
       k0scontroller: { starts: [...CONTROL_PLANE, 'etcd', 'keepalived', 'kubelet', 'containerd'] },
       k0sworker: { starts: ['kubelet', 'containerd'] },
     },
-    // Its health check has no timeout, so the apiserver's entry in the endpoints of the service "kubernetes" has to expire: after 15 s,
-    // which the others notice within 10 s.
+    // The proxy's health check has no timeout, so the apiserver's entry in the endpoints of the Service "kubernetes" has to expire. That
+    // takes 15 s, and the other apiservers notice it within another 10 s.
     proxyNoticeMs: 25_000,
   },
   RKE2: {
@@ -105,7 +108,7 @@ export const DISTRIBUTIONS = {
     etcdTls: { ca: `${K3S_TLS}/server-ca.crt`, cert: `${K3S_TLS}/client.crt`, key: `${K3S_TLS}/client.key` },
   },
   MicroK8s: {
-    // dqlite (MicroK8s's manual, "High Availability").
+    // MicroK8s uses dqlite. The time is from the MicroK8s manual, "High Availability".
     storeElectionMs: 5_000,
     marks: ['snap.microk8s.daemon-kubelite'],
     kubeconfig: '/var/snap/microk8s/current/credentials/client.config',
@@ -118,10 +121,10 @@ export const DISTRIBUTIONS = {
     flags: '/var/snap/microk8s/current/args',
     kubeletKubeconfig: '/var/snap/microk8s/current/credentials/kubelet.config',
   },
-  // It has no systemd: machined starts etcd, kubelet and containerd. kubelet gets its static pods from a server instead of files.
+  // Talos has no systemd: machined starts etcd, kubelet and containerd. The kubelet gets its static pods from a server instead of files.
   Talos: {
     marks: ['/system/run/machined'],
-    // It has none of its own. This one is a part of the access through pods.
+    // Talos keeps no administrator's kubeconfig on its hosts. holdfast creates this file when it reaches the hosts through pods.
     kubeconfig: '/var/lib/holdfast/access/kubeconfig',
     podsWithoutManifests: CONTROL_PLANE,
     endWithRuntime: ['etcd', 'kubelet'],
@@ -139,7 +142,7 @@ export const DISTRIBUTIONS = {
     marks: ['/opt/kops'],
     configuresEachBoot: true,
     kubeconfig: '/var/lib/kubectl/kubeconfig',
-    // By etcd-manager.
+    // kOps runs etcd as a child process of etcd-manager.
     startedByPods: ['etcd'],
   },
   kubespray: {
@@ -151,18 +154,18 @@ export const DISTRIBUTIONS = {
 
 const ROWS: readonly Distribution[] = Object.values(DISTRIBUTIONS);
 
-/** Where static pods can be, if kubelet's configuration says nothing. The last is kubeadm's. */
+/** The folders to search for static pod manifests if kubelet's configuration names none. The last folder is kubeadm's. */
 export const MANIFEST_FOLDERS: readonly string[] = [
   ...ROWS.flatMap(({ manifests = [] }) => manifests),
   '/etc/kubernetes/manifests',
 ];
 
-/** Units of all distributions that run programs under another name, without ".service". */
+/** The systemd units, from all distributions, that contain or start cluster programs. The names are without ".service". */
 export const PARENT_UNITS: readonly string[] = [
   ...new Set(ROWS.flatMap(({ units = {} }) => Object.keys(units))),
 ];
 
-/** In a path or a name, such as /etc/rancher/k3s or rke2_api. */
+/** Returns the distribution whose name appears in a path or a name, such as "/etc/rancher/k3s" or "rke2_api". */
 export function distributionNamedIn(text: string): DistributionName | undefined {
   return (['RKE2', 'k3s', 'k0s', 'Talos'] as const).find((name) =>
     text.toLowerCase().includes(name.toLowerCase()),

@@ -1,9 +1,9 @@
-// Which hosts of a snapshot are down as a whole.
+// Finds the hosts in a snapshot that are completely down.
 import { type Health, ifRead, isBroken, type Snapshot } from './snapshot.ts';
 
 /**
- * Those on which something is seen to have failed, and nothing to work. That no command can be run on a host is not enough, and neither is
- * a node that is not Ready while its apiserver is.
+ * A host counts as down if one of its parts has failed and none is healthy. An unreachable host is not down for that reason alone, and
+ * neither is a NotReady node whose apiserver is healthy.
  */
 export function downHosts({ nodes, apiservers, etcd, unreachable, access }: Snapshot): readonly string[] {
   const notReady = (ifRead(nodes) ?? []).flatMap(({ name, isReady }) => (isReady ? [] : name));

@@ -5,7 +5,7 @@ import { UsageError } from '../util/errors.ts';
 import { type Description, type HostPlan, hostsWithRole } from './description.ts';
 import { asksOwnMemberOnly } from './facts.ts';
 
-/** etcd recommends no more: each write waits for a majority (https://etcd.io/docs/v3.5/faq/). */
+/** etcd recommends at most seven members, because each write waits for a majority (https://etcd.io/docs/v3.5/faq/). */
 const MEMBERS_MAX = 7;
 const EXPECTED = `a whole number of up to ${MEMBERS_MAX} members, such as 3`;
 
@@ -14,8 +14,9 @@ export const etcdMembers = z.int(EXPECTED).min(1, EXPECTED).max(MEMBERS_MAX, EXP
 type Hosts = Pick<Description, 'name' | 'hosts' | 'observer' | 'vip'>;
 
 /**
- * @param standIn address of new hosts that only predictions use, as on existing clusters; default: a free one
- * @throws UsageError if there are more members already: which of them to remove is a decision of the user
+ * Adds etcd hosts until the topology has the given number of members.
+ * @param placeholderAddress the address for new hosts that exist only in a prediction. By default, each new host gets a free address.
+ * @throws UsageError if the topology already has more members, because the user has to choose which members to remove
  */
 export function withEtcdMembers<T extends Hosts>(topology: T, members: number, standIn?: string): T {
   const present = hostsWithRole(topology, 'etcd').length;
@@ -30,7 +31,10 @@ export function withEtcdMembers<T extends Hosts>(topology: T, members: number, s
   return Array.from({ length: members - present }).reduce<T>((one) => withEtcdHost(one, standIn), topology);
 }
 
-/** Of a cluster that exists. Apiservers that use all members get the new ones too, unless that is only their own. */
+/**
+ * Adds imaginary etcd members to an existing cluster, for a prediction. An apiserver that uses all present members also gets the new
+ * members, unless it uses only its local member.
+ */
 export function withPredictedMembers(now: Description, members: number): Description {
   const [present, then] = [hostsWithRole(now, 'etcd'), withEtcdMembers(now, members, now.observer.address)];
   const all = hostsWithRole(then, 'etcd').map(({ name }) => name);
@@ -62,7 +66,7 @@ function freeName(hosts: Hosts['hosts']): string {
   return names.find((name) => !taken.includes(name)) ?? '';
 }
 
-/** The first after that of the last host. */
+/** Returns the first unused address after the address of the last host. */
 function freeAddress({ hosts, observer, vip }: Hosts): string {
   const taken = [...hosts, observer, vip].map(({ address }) => address);
   const bytes = ipaddr.IPv4.parse(hosts.at(-1)?.address ?? observer.address).toByteArray();

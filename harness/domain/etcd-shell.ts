@@ -5,31 +5,33 @@ import { etcdHttpUrl, etcdUrl } from './facts.ts';
 const TIMEOUT_S = 5;
 
 /**
- * Shell: a command line of curl, to which a path and options are added. The certificate stays on the host.
- * @param host one that runs etcd
+ * Returns a curl command for a path on the host's own etcd member. The command runs on the host, so the certificate never leaves it.
+ * @param host a host that runs etcd
  */
 export function etcdCurl(topology: Description, host: string, path: string, timeoutS = TIMEOUT_S): string {
   return `curl -s -m ${timeoutS} ${etcdLoginFlags(topology)}${ownHttpUrl(topology, host)}/${path}`;
 }
 
-/** Shell: the same for the member on another host; undefined if it does not let others speak HTTP. */
+/**
+ * Returns a curl command that another host can run to reach this host's etcd member, or undefined if the member serves HTTP only locally.
+ */
 export function remoteEtcdCurl(topology: Description, host: string, path: string): string | undefined {
   const url = etcdHttpUrl(topology, addressOf(topology, host));
   return url && `curl -s -m ${TIMEOUT_S} ${etcdLoginFlags(topology)}${url}/${path}`;
 }
 
-/** Shell: the flags with which etcdctl reaches the member on its own host. */
+/** Returns the flags with which etcdctl on a host reaches the etcd member on the same host. */
 export function etcdctlFlags(topology: Description, host: string): string {
   return `${etcdLoginFlags(topology)}--endpoints ${ownUrl(topology, host)}`;
 }
 
-/** curl and etcdctl have the same. */
+/** Returns the client certificate flags, which are the same for curl and etcdctl. The result is empty or ends with a space. */
 export function etcdLoginFlags(topology: Description): string {
   const tls = topology.cluster.etcd.tls;
   return tls ? `--cacert ${tls.ca} --cert ${tls.cert} --key ${tls.key} ` : '';
 }
 
-/** A member on a host without an apiserver need not listen on loopback. */
+/** Uses the host's address if the host has no apiserver, because such an etcd member may not listen on loopback. */
 function ownUrl(topology: Description, host: string): string {
   const hasApiserver = hostsWithRole(topology, 'master').some(({ name }) => name === host);
   return (
@@ -48,16 +50,16 @@ function addressOf({ hosts }: Description, host: string): string {
   return hosts.find(({ name }) => name === host)?.address ?? '127.0.0.1';
 }
 
-/** Shell: defines `etcd <path> <JSON>`, which prints the answer of the gateway. */
+/** Returns shell code that defines the function `etcd <path> <JSON>`, which prints the response of etcd's JSON gateway. */
 export function etcdShell(topology: Description, host: string): string {
   return `etcd() { ${etcdCurl(topology, host, 'v3/"$1"')} -d "$2"; }`;
 }
 
-/** Shell: fails with a reason on hosts without curl. */
+/** Shell code that exits with an explanation if the host has no curl. */
 export const NEEDS_CURL =
   'command -v curl > /dev/null || { echo "curl is missing, which is needed to query etcd" >&2; exit 127; }';
 
-/** Client URLs of all members, in the order of the hosts. */
+/** Returns the client URLs of all etcd members, in the order of the hosts. */
 export function etcdEndpoints(topology: Description): readonly string[] {
   return hostsWithRole(topology, 'etcd').map((host) => etcdEndpoint(topology, host));
 }

@@ -1,4 +1,4 @@
-// What follows from the description of a cluster.
+// Values that are derived from a cluster's description: URLs, paths, timers and unmet requirements.
 import {
   type ClusterTimers,
   type Component,
@@ -22,35 +22,36 @@ const OTHER_CONFS = [...new Set(Object.values(DISTRIBUTIONS).map(({ kubeconfig }
   .filter((conf) => conf !== ADMIN_CONF)
   .join(' ');
 
-/** Made for holdfast, with fewer rights than the administrator's (fixtures/access/allow-holdfast.sh). */
+/** A kubeconfig made for holdfast, with fewer rights than the administrator's (fixtures/access/allow-holdfast.sh). */
 const OWN_CONF = '/etc/kubernetes/holdfast.conf';
 
-/** Shell: path of the kubeconfig on a control-plane host of any distribution. */
+/** A shell expression that expands to the path of the kubeconfig on a control-plane host of any distribution. */
 export const KUBECONFIG = `$(for conf in ${OWN_CONF} ${ADMIN_CONF} ${OTHER_CONFS}; do [ ! -e $conf ] || break; conf=${ADMIN_CONF}; done; echo $conf)`;
 
 export function rowOf({ cluster }: Description): Distribution {
   return DISTRIBUTIONS[cluster.distribution ?? 'kubeadm'];
 }
 
-/** Shell: the same on a host of this cluster. */
+/**
+ * Returns a shell expression for the kubeconfig's path on a control-plane host: holdfast's own if it exists, or else the administrator's.
+ */
 export function kubeconfigOf(description: Description): string {
   return `$(ls ${OWN_CONF} 2> /dev/null || echo ${rowOf(description).kubeconfig})`;
 }
 
-/** Shell: kubectl on a control-plane host of this cluster, with that kubeconfig. */
+/** Returns the shell command that runs kubectl with the right kubeconfig on a control-plane host of this cluster. */
 export function kubectlOf(description: Description): string {
   return `${rowOf(description).kubectl ?? 'kubectl'} --kubeconfig "${kubeconfigOf(description)}"`;
 }
 
-/** What must be installed for that. */
+/** Returns the program that must be installed on a host to run kubectl, such as "kubectl" or "k0s". */
 export function kubectlProgram(description: Description): string {
   return kubectlOf(description).replace(/ .*/s, '');
 }
 
-/** etcd's defaults. */
 export const DEFAULT_ETCD_TIMES = { electionTimeoutMs: 1_000, heartbeatIntervalMs: 100 } as const;
 
-/** Defaults of etcd, and of controller-manager and scheduler (k8s.io/component-base, config/v1alpha1). */
+/** The default timers of etcd, and of controller-manager and scheduler (k8s.io/component-base, config/v1alpha1). */
 export const DEFAULT_TIMERS_MS: Readonly<
   Record<Exclude<keyof ClusterTimers, 'nodeGrace' | 'etcdHeartbeat'>, number>
 > = {
@@ -62,15 +63,14 @@ export const DEFAULT_TIMERS_MS: Readonly<
 
 const KEEPALIVED_CONF = '/etc/keepalived/keepalived.conf';
 
-/** cri-o's unit is crio.service (cri-o, contrib/systemd/crio.service). */
+/** The systemd unit of each container runtime. cri-o's unit is crio.service (cri-o, contrib/systemd/crio.service). */
 export const RUNTIME_UNITS = { containerd: 'containerd', docker: 'docker', 'cri-o': 'crio' } as const;
 
-/** What is particular to the cluster's Kubernetes release. */
 export function releaseOf({ cluster }: Description): ReleaseFacts {
   return releaseFacts(cluster.kubernetesVersion);
 }
 
-/** Path of the object by which controller-manager or scheduler elect their leader. */
+/** Returns the API path of the object by which controller-manager or scheduler elects its leader. */
 export function electionPath(
   { elections }: ReleaseFacts,
   { schedulerLeases }: Distribution,
@@ -80,28 +80,28 @@ export function electionPath(
   return `${elections.replace('kube-system', namespace)}/${name}`;
 }
 
-/** Path of a short list that contains both. */
+/** Returns the API path of a short list that contains the election objects of both controller-manager and scheduler. */
 export function electionsOf(description: Description): string {
   return rowOf(description).schedulerLeases === undefined ? releaseOf(description).elections : ALL_LEASES;
 }
 
-/** The port of the VIP. A load balancer may use a different port than the apiservers behind it. */
+/** Returns the port of the VIP. A load balancer may use a different port than the apiservers behind it. */
 export function endpointPort(description: Description): number {
   return description.cluster.endpointPort ?? description.cluster.apiPort;
 }
 
-/** What clients use for the API. */
+/** Returns the URL at which clients reach the API. */
 export function endpointUrl(topology: Description): string {
   const { cluster, vip } = topology;
   return cluster.endpointUrl ?? `https://${inUrl(vip.address)}:${endpointPort(topology)}`;
 }
 
-/** What is checked in the certificate of each apiserver; undefined: its address. */
+/** Returns the name to verify in each apiserver's certificate, or undefined if the apiserver's address is verified. */
 export function serverNameOf(description: Description): string | undefined {
   return description.cluster.serverName ?? releaseOf(description).serverName;
 }
 
-/** IPv6 addresses have brackets in URLs. */
+/** Puts an IPv6 address in brackets, as URLs require. */
 export function inUrl(address: string): string {
   return address.includes(':') ? `[${address}]` : address;
 }
@@ -111,12 +111,12 @@ export function isHealthSecret({ cluster }: Description): boolean {
   return cluster.health === 'authenticated';
 }
 
-/** Whether keepalived manages the VIP; expectations about takeovers need its timers. */
+/** Whether keepalived manages the VIP. Expectations about takeovers need keepalived's timers. */
 export function hasVrrp(description: Description): boolean {
   return description.cluster.vip.by === 'keepalived';
 }
 
-/** Whether every control-plane node announces the VIP to routers, whose times are known. */
+/** Whether every control-plane node announces the VIP to BGP routers, and the routers' failover times are known. */
 export function isRouted({ cluster }: Description): boolean {
   return cluster.vip.bgp === 'all' && cluster.balancer !== undefined;
 }
@@ -126,41 +126,43 @@ export function hasVipHolder(description: Description): boolean {
   return description.cluster.vip.by !== 'other';
 }
 
-/** Clients use the apiserver of the host with the VIP, with no balancer between. */
+/** Whether clients of the VIP reach the apiserver on the VIP holder directly, without a load balancer in between. */
 export function isServedByHolder(topology: Description): boolean {
   return hasVipHolder(topology) && !topology.cluster.balancer;
 }
 
 /**
- * The same, or the lease that Talos has in etcd, with the default of etcd's client (Talos, network/operator/vip.go). It was never measured, so
- * it counts as a guess.
+ * Returns the lease that decides which host holds the VIP: kube-vip's lease, or the lease that Talos keeps in etcd. The Talos lease has the
+ * default duration of etcd's client (Talos, network/operator/vip.go). It was never measured, so it counts as a guess.
  */
 export function holderLease(description: Description): KubeVipLease | undefined {
   const ofTalos = { name: 'of Talos in etcd', durationS: 60, retryPeriodS: 1, isGuess: true } as const;
   return description.cluster.vip.by === 'Talos' ? ofTalos : description.cluster.vip.lease;
 }
 
-/** undefined: unknown. */
+/** Returns undefined if the timer's value is unknown. */
 export function timerOf({ cluster }: Description, name: keyof ClusterTimers): SourcedMs | undefined {
   return cluster.timers[name];
 }
 
-/** Time after which a silent node is NotReady. If it is unknown, the default of the release. */
+/**
+ * Returns the time after which a node without heartbeats becomes NotReady. If the cluster's value is unknown, the release's default
+ * applies.
+ */
 export function nodeGraceMs(description: Description): number {
   return timerOf(description, 'nodeGrace')?.value ?? releaseOf(description).nodeGraceMs;
 }
 
-/** Path of keepalived.conf on every master. */
 export function keepalivedConf({ cluster }: Description): string {
   return cluster.vip.conf ?? KEEPALIVED_CONF;
 }
 
-/** Where the etcd member with this address serves clients. */
+/** Returns the client URL of the etcd member with this address. */
 export function etcdUrl(description: Description, address: string): string {
   return `${description.cluster.etcd.tls ? 'https' : 'http'}://${inUrl(address)}:${description.cluster.etcd.port ?? ETCD_PORT}`;
 }
 
-/** Where other hosts reach that member with HTTP; undefined if only its own host does, as in k3s and RKE2. */
+/** Returns the URL at which other hosts reach an etcd member over HTTP, or undefined if it serves HTTP only locally, as in k3s and RKE2. */
 export function etcdHttpUrl(description: Description, address: string): string | undefined {
   const listener = description.cluster.etcd.httpUrl;
   if (listener === undefined) return etcdUrl(description, address);
@@ -168,7 +170,7 @@ export function etcdHttpUrl(description: Description, address: string): string |
   return isLoopbackUrl(listener) ? undefined : `${protocol}//${inUrl(address)}:${port}`;
 }
 
-/** For hosts that lack the certificate of etcd's clients. Older records do not have it; the default is kubeadm's. */
+/** Returns the URL of etcd's metrics, which needs no client certificate. Older records lack the URL, and get kubeadm's default. */
 export function etcdMetricsUrl({ cluster }: Description): string {
   return cluster.etcd.metricsUrl ?? 'http://127.0.0.1:2381';
 }
@@ -177,29 +179,30 @@ export function isLoopbackUrl(url: string): boolean {
   return /^https?:\/\/(127\.[\d.]+|localhost|\[::1\]):/.test(url);
 }
 
-/** How holdfast and kubeadm run them; all others are static pods. */
+/** The programs that run as systemd units unless a survey says otherwise. All other programs are assumed to be static pods. */
 const UNITS: readonly ProcessName[] = ['kubelet', 'containerd', 'etcd', 'keepalived'];
 
-/** On any host, unless one is given on which it runs. */
+/** Returns the program's component on the given host, or on any host if the given host does not run the program. */
 function componentOf(process: ProcessName, { cluster }: Description, host?: string): Component | undefined {
   const found = cluster.components.filter(({ program }) => program === process);
   return found.find((one) => one.host === host) ?? found[0];
 }
 
-/** What restarts the process when it ends. */
+/** Returns what restarts the process when it exits. */
 export function supervisorOf(process: ProcessName, description: Description, host?: string): Supervisor {
   const found = componentOf(process, description, host)?.supervisor;
   return found ?? (UNITS.includes(process) ? 'systemd' : 'static-pod');
 }
 
-/** The systemd unit of the process, or of its parent, without ".service". "containerd" stands for any container runtime. */
+/** Returns the systemd unit of the process or of its parent, without ".service". "containerd" stands for any container runtime. */
 export function unitOf(process: ProcessName, description: Description, host?: string): string {
   const unit = componentOf(process, description, host)?.unit;
   return unit ?? (process === 'containerd' ? RUNTIME_UNITS[description.cluster.runtime] : process);
 }
 
 /**
- * The programs on a host that end when one of them does: itself, and what else its unit contains or starts, such as all of k3s.
+ * Returns the programs on a host that exit when the given program does: the program itself, and whatever else its unit contains or starts.
+ * For example, all programs of k3s exit together.
  */
 export function endingWith(
   process: ProcessName,
@@ -215,8 +218,8 @@ export function endingWith(
 }
 
 /**
- * The hosts of the etcd members that an apiserver uses; undefined: unknown. With stacked etcd, kubeadm configures only the local one
- * (kubeadm, "Stacked etcd topology").
+ * Returns the hosts of the etcd members that an apiserver uses, or undefined if they are unknown. With stacked etcd, kubeadm configures
+ * only the local member (kubeadm, "Stacked etcd topology").
  */
 export function etcdMembersOf({ cluster }: Description, master: string): readonly string[] | undefined {
   return cluster.etcd.servers[master];
@@ -229,16 +232,16 @@ export function asksOwnMemberOnly(topology: Description, master: string): boolea
 }
 
 /**
- * Requirements of a scenario, fault or check.
+ * What a scenario, fault or check can require of a cluster:
  * - vip: a control-plane node holds the VIP
  * - vip apiserver: clients of the VIP use the apiserver on that node
- * - vip limit: the settings say how long the VIP may take to move
+ * - vip limit: the settings determine how long the VIP may take to move
  * - several masters: there is more than one control-plane node
- * - remote etcd: a known etcd member is on another host than the VIP
+ * - remote etcd: a known etcd member runs on a host other than the VIP holder
  * - master reboots, node reboots: each host with this role can be rebooted cleanly
  * - own build: holdfast built the cluster
  * - kubeadm: kubeadm alone manages the control plane
- * - upgrade: the same, and holdfast can install a newer release
+ * - upgrade: kubeadm alone manages the control plane, and holdfast can install a newer release
  */
 export type Need =
   | 'vip'
@@ -255,7 +258,7 @@ export type Need =
   | 'kubeadm'
   | 'upgrade';
 
-/** The reason why a cluster does not meet the needs; undefined when it does. */
+/** Returns the reason why a cluster does not meet the requirements, or undefined if it meets them all. */
 export function missingRequirement(
   description: Description,
   needs: readonly Need[] = [],
@@ -308,9 +311,9 @@ function whyNoReboot(description: Description, hosts: readonly HostPlan[]): stri
   return without && `no power commands configured for ${without.name} ("power" in the topology)`;
 }
 
-/** The host that holds the VIP while all are healthy. */
+/** Returns the host that holds the VIP while all hosts are healthy. */
 export function preferredHolder(topology: Description): HostPlan {
-  // Without keepalived there are no priorities, and any master will do.
+  // Without keepalived there are no priorities, so any control-plane node will do.
   const [first] = vipHosts(topology).toSorted(
     ({ priority: one = 0, address }, { priority: other = 0, address: otherAddress }) =>
       other - one || (one === 0 ? 0 : compareAddresses(otherAddress, address)),

@@ -1,4 +1,4 @@
-// Kinds of objects that faults create in the API. The fingerprint of a cluster contains those that are left.
+// The kinds of API objects that faults create. A cluster's fingerprint lists any such objects that were left behind.
 
 export const FAULT_OBJECTS = {
   webhook: {
@@ -13,5 +13,5 @@ export const FAULT_OBJECTS = {
   },
 } as const;
 
-/** All of them have this label. */
+/** Every API object that a fault creates has this label. */
 export const FAULT_LABEL = { name: 'holdfast.purpose', value: 'fault' } as const;

@@ -1,19 +1,19 @@
-// What `holdfast lint` finds.
+// The findings that `holdfast lint` reports, and how users accept them.
 import { matchesWildcard } from '../util/text.ts';
 
-/** mistake: does not work as intended. weakness: works until something fails. note: for information. */
+/** A mistake does not work as intended. A weakness works until something fails. A note is only for information. */
 export type Severity = 'mistake' | 'weakness' | 'note';
 
 export interface LintFinding {
-  /** Stable, so that findings can be ignored by id: etcd-tolerates-nothing, check-ignores-errors … */
+  /** The rule's id, such as "etcd-tolerates-nothing". Ids are stable, so that users can ignore findings by id. */
   readonly id: string;
   readonly severity: Severity;
-  /** A path in the topology, a host, or file:line. */
+  /** The location of the finding: a path in the topology, a host, or "file:line". */
   readonly where: string;
   readonly what: string;
   readonly consequence: string;
   readonly remedy: string;
-  /** What holdfast asked or read on a running cluster. */
+  /** The request that holdfast sent, or the data that it read, to confirm the finding on a running cluster. */
   readonly proof?: string;
   /** Public reports of clusters that failed for this reason. */
   readonly seenIn?: readonly string[];
@@ -22,21 +22,21 @@ export interface LintFinding {
 /** Something wrong in a running cluster that shows only after a failure. */
 export interface Defect extends LintFinding {
   readonly proof: string;
-  /** Absent: no single failure is known to bring it out. */
+  /** The failure that exposes the defect. Absent if no single failure is known to expose it. */
   readonly shows?: Trigger | undefined;
 }
 
 export interface Trigger {
-  /** One of the hosts takes over, is lost, or boots. */
+  /** The event that exposes the defect: one of the hosts takes over, is lost, or boots. */
   readonly when: 'takeover' | 'loss' | 'boot';
   readonly hosts: readonly string[];
-  /** It is enough that this program takes over there, is lost, or restarts. */
+  /** If set, the event need not affect the whole host: it is enough that this program takes over, is lost, or restarts there. */
   readonly program?: string | undefined;
 }
 
 const ORDER: readonly Severity[] = ['mistake', 'weakness', 'note'];
 
-/** Most severe first. Identical findings are merged into one that lists all places. */
+/** Sorts findings with the most severe first, and merges identical findings into one that lists all their locations. */
 export function bySeverity<Finding extends LintFinding>(findings: readonly Finding[]): Finding[] {
   const merged = new Map<string, Finding>();
   for (const finding of findings) {
@@ -53,12 +53,12 @@ export function bySeverity<Finding extends LintFinding>(findings: readonly Findi
 /** An entry of `accept` in holdfast.yaml. */
 export interface Acceptance {
   readonly id: string;
-  /** As lint prints it. `*` stands for any text, and the line of a file may be left out. */
+  /** The finding's location as lint prints it. `*` matches any text, and a line number may be left out. */
   readonly where: string;
   readonly reason: string;
 }
 
-/** A finding at several places is accepted only if the entry covers all of them. */
+/** A finding with several locations is accepted only if the entry covers all of its locations. */
 export function isAcceptedBy({ id, where }: Pick<LintFinding, 'id' | 'where'>, entry: Acceptance): boolean {
   if (id !== entry.id) return false;
   const covers = (place: string): boolean =>

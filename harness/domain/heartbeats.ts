@@ -1,6 +1,6 @@
-// Reads who leads and who is alive from the objects that leaders and kubelets renew. release-facts.ts names them.
+// Reads the current leader and the nodes' heartbeats from the objects that leaders and kubelets renew. release-facts.ts has their paths.
 
-/** A Lease, or in older releases Endpoints or a Node. */
+/** An object that a leader or kubelet renews: a Lease, or in older releases an Endpoints or Node object. */
 export interface RenewedObject {
   readonly metadata?: { readonly name?: string; readonly annotations?: Readonly<Record<string, string>> };
   readonly spec?: LeaderRecord & { readonly renewTime?: string };
@@ -15,12 +15,12 @@ interface LeaderRecord {
   readonly leaseTransitions?: number;
 }
 
-/** Before v1.17, leaders wrote their record into this annotation, with another name for the transitions. */
+/** Before v1.17, leaders wrote their record into this annotation, with `leaderTransitions` instead of `leaseTransitions`. */
 const ANNOTATION = 'control-plane.alpha.kubernetes.io/leader';
 type AnnotatedRecord = LeaderRecord & { readonly leaderTransitions?: number };
 
 export interface Election {
-  /** Of the leader; undefined when there is none. */
+  /** The leader's hostname, or undefined if there is no leader. */
   readonly hostname: string | undefined;
   readonly durationS: number;
   readonly transitions: number;
@@ -43,13 +43,13 @@ export function electionIn({ metadata, spec = {} }: RenewedObject): Election {
   };
 }
 
-/** Milliseconds since 1970; 0: never. */
+/** Returns the time of the last heartbeat in milliseconds since 1970, or 0 if there was none. */
 export function lastHeartbeatMs({ spec, status }: RenewedObject): number {
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
   return new Date(spec?.renewTime ?? ready?.lastHeartbeatTime ?? 0).getTime();
 }
 
-/** All leases but the heartbeats of nodes. */
+/** The API path that lists all leases except the heartbeats of nodes. */
 export const ALL_LEASES =
   '/apis/coordination.k8s.io/v1/leases?fieldSelector=metadata.namespace!%3Dkube-node-lease';
 

@@ -1,33 +1,33 @@
-// What `holdfast lint` reads of a running cluster. Plain data, without secrets.
+// The data that `holdfast lint` reads from a running cluster. It is plain JSON and contains no secrets.
 
 export interface UsedCertificate {
-  /** "cp-1:/etc/kubernetes/pki/apiserver.crt", or the URL that serves it. */
+  /** The certificate's location: a file such as "cp-1:/etc/kubernetes/pki/apiserver.crt", or the URL that serves it. */
   readonly where: string;
   readonly isCa: boolean;
-  /** Milliseconds since 1970. */
+  /** The start of the validity period, in milliseconds since 1970. */
   readonly fromMs: number;
   readonly untilMs: number;
 }
 
 export interface EtcdMemberState {
   readonly host: string;
-  /** "3.5.16" */
+  /** The etcd version, such as "3.5.16". */
   readonly version: string;
-  /** Of the database file. */
+  /** The size of the database file. */
   readonly sizeBytes?: number;
-  /** The part that contains data; the rest is free until the next defragmentation. */
+  /** The part of the database file that contains data. The rest is free space until the next defragmentation. */
   readonly usedBytes?: number;
   readonly quotaBytes?: number;
 }
 
 export interface EtcdStatus {
-  /** Those that answer. */
+  /** The members that responded. */
   readonly members: readonly EtcdMemberState[];
-  /** NOSPACE or CORRUPT, with the host of the member that raised it, if it is known. */
+  /** The active alarms (NOSPACE or CORRUPT), each with the host of the member that raised it, if that host is known. */
   readonly alarms: readonly { readonly alarm: string; readonly host?: string | undefined }[];
-  /** The database as the apiserver reports it, if the members cannot be asked. */
+  /** The state of the database as the apiserver reports it. Set if the members cannot be queried directly. */
   readonly database?: EtcdMemberState;
-  /** What could not be read, and why. */
+  /** The parts of etcd's status that could not be read, each with the reason. */
   readonly unread?: readonly string[];
 }
 
@@ -37,12 +37,12 @@ export interface NodeFacts {
   readonly podNetwork?: string | undefined;
   readonly zone?: string | undefined;
   readonly addresses: readonly string[];
-  /** Where the network plugin of other nodes sends packets for its pods, if that is known. */
+  /** The address to which the network plugin on other nodes sends packets for this node's pods. Absent if it is unknown. */
   readonly tunnelAddress?: string | undefined;
 }
 
 export interface DnsPod {
-  /** Absent while it is not scheduled. */
+  /** The pod's node. Absent while the pod is not scheduled. */
   readonly node?: string | undefined;
   readonly isReady: boolean;
 }
@@ -52,24 +52,27 @@ export interface Webhooks {
   readonly required: readonly RequiredWebhook[];
 }
 
-/** A webhook that must answer before the API accepts new pods, or writes that a cluster needs to recover. */
+/** An admission webhook that must respond before the API accepts new pods, or other writes that a cluster needs to recover. */
 export interface RequiredWebhook {
-  /** "check.gatekeeper.sh" */
+  /** The webhook's name, such as "check.gatekeeper.sh". */
   readonly name: string;
-  /** "validatingwebhookconfigurations/gatekeeper (check.gatekeeper.sh)" */
+  /** The configuration object and the webhook, such as "validatingwebhookconfigurations/gatekeeper (check.gatekeeper.sh)". */
   readonly where: string;
-  /** What a recovery cannot write without it: "pods in kube-system", "nodes" … Empty: only pods of applications need it. */
+  /**
+   * The writes needed for recovery that fail without the webhook, such as "pods in kube-system" or "nodes". Empty if the webhook blocks
+   * only application pods.
+   */
   readonly blocks: readonly string[];
-  /** "gatekeeper-system/gatekeeper-webhook"; undefined for a server outside of the cluster. */
+  /** The webhook's Service, such as "gatekeeper-system/gatekeeper-webhook", or undefined for a server outside the cluster. */
   readonly service: string | undefined;
-  /** The node of each ready endpoint of the service, or an empty name for one outside of the cluster. Absent: unknown. */
+  /** The node of each ready endpoint of the Service, or an empty name for an endpoint outside the cluster. Absent if unknown. */
   readonly readyOn?: readonly string[] | undefined;
-  /** Whether it has matchConditions, which holdfast does not evaluate. */
+  /** Whether the webhook has matchConditions, which holdfast does not evaluate. */
   readonly isConditional: boolean;
 }
 
 export interface HeldLease {
-  /** <namespace>/<name> */
+  /** The lease, as "<namespace>/<name>". */
   readonly name: string;
   readonly durationS: number;
 }
@@ -79,11 +82,11 @@ export interface DisruptionBudget {
   readonly expectedPods: number;
   readonly desiredHealthy: number;
   readonly currentHealthy: number;
-  /** The operator that removes the budget or moves its pods during a drain. */
+  /** The operator that removes this PodDisruptionBudget or moves its pods during a drain, if there is one. */
   readonly operator?: string | undefined;
 }
 
-/** What clients ask of an apiserver. */
+/** The kinds of test request that lint sends to each apiserver. Each kind stands for something that clients need. */
 export type QuestionKind =
   | 'ready'
   | 'certificate'
@@ -97,11 +100,11 @@ export type QuestionKind =
 
 export interface Answer {
   readonly kind: QuestionKind;
-  /** The name in the certificate, the issuer of the token, the node, the API or the webhook. */
+  /** What the request tested: the name in the certificate, the issuer of the token, the node, the API or the webhook. */
   readonly about: string;
-  /** forbidden: the user lacks the right to ask. silent: no connection, or no answer in time. */
+  /** "forbidden" means that the user may not send the request. "silent" means that the connection failed or the request timed out. */
   readonly outcome: 'ok' | 'failed' | 'forbidden' | 'silent';
-  /** Request and answer, unless it is ok. */
+  /** A description of the request and its response. Absent if the outcome is "ok". */
   readonly detail?: string;
 }
 
@@ -121,48 +124,48 @@ export interface ProgramFacts {
   readonly host: string;
   readonly name: string;
   readonly isRunning: boolean;
-  /** Of its image. */
+  /** The version of the program's image. */
   readonly version?: string | undefined;
-  /** Without dashes. The values of a repeated flag are joined by commas. */
+  /** The program's flags, without the leading dashes. The values of a repeated flag are joined by commas. */
   readonly flags: Readonly<Record<string, string>>;
-  /** Those that it names; absent without access to the host. */
+  /** The files that the program's flags refer to. Absent without access to the host. */
   readonly files?: readonly FileFacts[];
 }
 
 export interface FileFacts {
   readonly flag: string;
   readonly path: string;
-  /** changed: after the program had started. */
+  /** "changed" means that the file was modified after the program started. */
   readonly state: 'read' | 'changed' | 'missing';
-  /** Without comments and empty lines; the second also without the address and name of its host. */
+  /** Hashes of the file without comments and empty lines. The second hash also leaves out the host's own address and name. */
   readonly fingerprints: readonly string[];
-  /** Of a certificate: the flags that name its authority. */
+  /** If the file is a certificate, the flags that name the CA that signed it. */
   readonly signedBy?: readonly string[] | undefined;
 }
 
 /** A place where a client of the API is configured. */
 export interface ApiUser {
-  /** "kubelet on worker-2" */
+  /** The client, such as "kubelet on worker-2". */
   readonly who: string;
-  /** A file or an object. */
+  /** The file or API object that configures the client. */
   readonly where: string;
-  /** Set if it runs on this host only. */
+  /** Set if the client runs only on this host. */
   readonly host?: string | undefined;
-  /** Names and addresses, with a port if they have one. */
+  /** The names or addresses at which the client reaches the API, each with its port if one is configured. */
   readonly servers: readonly string[];
 }
 
-/** One that only one node may run. */
+/** A workload that can run on only one node. */
 export interface TiedWorkload {
   readonly name: string;
-  /** "Deployment kube-system/ingress" */
+  /** The workload's kind, namespace and name, such as "Deployment kube-system/ingress". */
   readonly where: string;
   readonly node: string;
-  /** Whether it is in kube-system. */
+  /** Whether the workload is in the namespace kube-system. */
   readonly isAddOn: boolean;
 }
 
-/** A line of inspection/host.sh: its kind, and its fields. */
+/** One output line of inspection/host.sh, split into its kind and its fields. */
 export type HostFact = readonly [kind: string, ...fields: string[]];
 
 export interface InspectedHost {
@@ -175,7 +178,7 @@ export interface NetworkPath {
   readonly kind: 'apiserver' | 'apiserver-from-pod' | 'etcd-peer' | 'etcd-client' | 'vrrp' | 'large-packets';
   readonly from: string;
   readonly to: string;
-  /** Address and port. */
+  /** The destination's address and port. */
   readonly target: string;
   readonly isOpen: boolean;
 }

@@ -1,8 +1,8 @@
-// What decides the availability of k0s, from a k0s.yaml or a k0sctl.yaml.
+// The settings in a k0s.yaml or k0sctl.yaml that affect availability.
 
-/** Keys without a value count as absent, as for k0s. */
+/** A YAML mapping whose keys may be missing or null. k0s treats a key without a value as absent. */
 type Mapping<Keys> = { readonly [Key in keyof Keys]?: Keys[Key] | null | undefined };
-/** Or a placeholder. */
+/** A value, or the template placeholder that stands in its place. */
 type Or<Value> = Value | string;
 
 type VrrpSettings = Mapping<{
@@ -42,6 +42,6 @@ export interface K0sHost {
 export interface K0sConfig {
   readonly files: readonly string[];
   readonly spec: K0sSpec | null | undefined;
-  /** Only k0sctl lists them. It gives all controllers the same configuration. */
+  /** The cluster's hosts, which only a k0sctl.yaml lists. k0sctl gives all controllers the same configuration. */
   readonly hosts: readonly K0sHost[] | undefined;
 }

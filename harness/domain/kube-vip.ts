@@ -1,7 +1,6 @@
-// The lease of kube-vip, whose holder has the VIP: its times and their defaults (kube-vip, cmd/kube-vip.go).
+// kube-vip's manifest, and the times of the lease that elects the VIP holder, with their defaults (kube-vip, cmd/kube-vip.go).
 import { compareVersions } from './versions.ts';
 
-/** In seconds. */
 export interface KubeVipTimes {
   readonly durationS: number;
   readonly renewDeadlineS: number;
@@ -13,30 +12,30 @@ const BEFORE_1_1: KubeVipTimes = { durationS: 5, renewDeadlineS: 3, retryPeriodS
 
 export const KUBE_VIP_LEASE = 'plndr-cp-lock';
 
-/** Of labs, unless their topology names another one. */
+/** The image that labs use unless their topology names another image. */
 export const KUBE_VIP_IMAGE = 'ghcr.io/kube-vip/kube-vip:v1.2.3';
 
-/** That holdfast makes from a program. */
+/** The name of the image that holdfast builds from a kube-vip binary on this machine. */
 export const KUBE_VIP_OF_PROGRAM = 'localhost/kube-vip:lab';
 
-/** "1.2.3"; undefined if the image has no version, such as ":latest". */
+/** Returns the version in the image's tag, such as "1.2.3", or undefined for a tag without a version, such as "latest". */
 export function kubeVipVersion(image: string): string | undefined {
   return /:v?(\d+\.\d+(\.\d+)?)[^/]*$/.exec(image)?.[1];
 }
 
-/** Whether it has this version or a later one; undefined if that is unknown. */
+/** Whether the image has at least this version. Returns undefined if the image's version is unknown. */
 export function isKubeVipFrom(image: string, version: string): boolean | undefined {
   const own = kubeVipVersion(image);
   return own === undefined ? undefined : compareVersions(own, version) >= 0;
 }
 
-/** Several if the image has no version, the newest first. */
+/** Returns the default lease times of the image's version. If the version is unknown, returns all possible defaults, the newest first. */
 export function possibleKubeVipDefaults(image: string): readonly KubeVipTimes[] {
   const defaults = kubeVipDefaults(image);
   return defaults ? [defaults] : [KUBE_VIP_TIMES, BEFORE_1_1];
 }
 
-/** undefined if the image has no version. */
+/** Returns the default lease times of the image's version, or undefined if the image's tag has no version. */
 export function kubeVipDefaults(image: string): KubeVipTimes | undefined {
   if (kubeVipVersion(image) === undefined) return undefined;
   return isKubeVipFrom(image, '1.1') ? KUBE_VIP_TIMES : BEFORE_1_1;
@@ -47,7 +46,10 @@ interface WrongTime {
   readonly text: string;
 }
 
-/** Otherwise kube-vip exits (client-go, tools/leaderelection: NewLeaderElector; its jitter factor is 1.2). */
+/**
+ * Returns the lease time that would make kube-vip exit at startup, or undefined if all times are valid. The conditions are those of
+ * NewLeaderElector in client-go (tools/leaderelection), whose jitter factor is 1.2.
+ */
 export function wrongTimeOf({
   durationS,
   renewDeadlineS,
@@ -64,8 +66,8 @@ export function wrongTimeOf({
 }
 
 /**
- * A holder that is cut off tries to renew its lease until the deadline, then to release it for as long again, and only then removes the
- * address (client-go, ReleaseOnCancel). Measured with kube-vip v1.2.3: docs/findings.md.
+ * An isolated holder tries to renew its lease until the deadline, then tries to release it for as long again, and only then removes the VIP
+ * (client-go, ReleaseOnCancel). docs/findings.md has the measurement with kube-vip v1.2.3.
  */
 export function releasedWithinS({ renewDeadlineS, retryPeriodS }: Omit<KubeVipTimes, 'durationS'>): number {
   return 2 * renewDeadlineS + retryPeriodS;
@@ -75,22 +77,22 @@ export interface KubeVipManifest {
   readonly file: string;
   readonly line: number;
   readonly image: string;
-  /** Whether kubelet asks the registry at each start. */
+  /** Whether the kubelet contacts the registry each time the container starts. */
   readonly alwaysPulls?: boolean;
-  /** By the name of the variable. */
+  /** kube-vip's settings, by the name of their environment variable. */
   readonly settings: Readonly<Record<string, string>>;
-  /** Sources of further settings that are not among the files. */
+  /** Sources of further settings, such as ConfigMaps, that are not among the files that were read. */
   readonly unread: readonly string[];
-  /** Variables whose value is no string in YAML, so that Kubernetes rejects the pod. */
+  /** Environment variables whose YAML value is not a string, which makes Kubernetes reject the pod. */
   readonly unquoted: readonly string[];
-  /** Keys of the pod that are in its container. */
+  /** Keys that belong to the pod's spec but were written inside the container. */
   readonly misplaced?: readonly string[];
-  /** Path in the container → on the host; empty for other volumes. Undefined: unknown. */
+  /** Maps each mount path in the container to its path on the host, or to an empty string for other volumes. Undefined if unknown. */
   readonly mounts: Readonly<Record<string, string>> | undefined;
-  /** Name → address. */
+  /** The pod's hostAliases, as a map from name to address. */
   readonly aliases: Readonly<Record<string, string>>;
-  /** A pod without a service account, of which each host has its own file. */
+  /** Whether this is a static pod, which has no service account and a separate manifest on each host. */
   readonly isStatic: boolean;
-  /** Nothing keeps it off workers. */
+  /** Whether the pod also runs on workers, because nothing restricts it to control-plane nodes. */
   readonly isOnEveryNode: boolean;
 }

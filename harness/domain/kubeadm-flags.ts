@@ -1,12 +1,12 @@
-// The flags that kubeadm gives the programs of the control plane when it writes their manifests, from v1.17 on. Every other flag of a
-// running program is lost at that moment.
+// The flags that kubeadm (v1.17 and later) writes into the manifests of the control plane. A running program loses every other flag when
+// kubeadm rewrites its manifest.
 import type { ProgramFacts } from './inspection.ts';
 
 type Flags = ProgramFacts['flags'];
 
-/** The part of kubeadm's ClusterConfiguration that decides flags. */
+/** The part of kubeadm's ClusterConfiguration that determines the programs' flags. */
 export interface KubeadmSettings {
-  /** Program → its extraArgs. Without etcd if that is external. */
+  /** Maps each program to its extraArgs. There is no entry for etcd if etcd is external. */
   readonly extraArgs: Readonly<Record<string, Flags>>;
   readonly certificatesDir: string;
   readonly clusterName: string;
@@ -26,7 +26,7 @@ export interface LostFlag {
   readonly isReplaced: boolean;
 }
 
-/** Flag → its value; a pattern if the value depends on the host or the release. */
+/** Maps each flag to the value that kubeadm writes, or to a pattern if the value depends on the host or the release. */
 type Written = Readonly<Record<string, string | RegExp | undefined>>;
 
 const OF_THE_HOST = /^/;
@@ -40,7 +40,7 @@ export function lostFlags({ host, name, flags }: ProgramFacts, settings: Kubeadm
     .map(([flag]) => ({ host, program: name, flag, isReplaced: written[flag] !== undefined }));
 }
 
-/** "--audit-log-path", "the value of --etcd-servers". Never the value itself, which may be a secret. */
+/** Returns a text such as "--audit-log-path" or "the value of --etcd-servers". It never includes the value, which may be a secret. */
 export function lostFlagInWords({ flag, isReplaced }: LostFlag): string {
   return `${isReplaced ? 'the value of ' : ''}--${flag}`;
 }
@@ -116,12 +116,12 @@ function controllerFlags({ clusterName, podSubnet, serviceSubnet }: KubeadmSetti
     ...(podSubnet !== undefined && {
       'allocate-node-cidrs': 'true',
       'cluster-cidr': podSubnet,
-      // The default, which older releases spell out.
+      // 24 is the default mask size, which older kubeadm releases write explicitly.
       'node-cidr-mask-size': '24',
     }),
     'client-ca-file': `${pki}/ca.crt`,
     'cluster-name': clusterName,
-    // Empty with an external authority.
+    // The two signing flags are empty if the cluster uses an external CA.
     'cluster-signing-cert-file': /^$|\/ca\.crt$/,
     'cluster-signing-key-file': /^$|\/ca\.key$/,
     controllers: '*,bootstrapsigner,tokencleaner',
@@ -153,7 +153,7 @@ function etcdFlags({ etcdDataDir }: KubeadmSettings, pki: string): Written {
     'peer-cert-file': `${pki}/peer.crt`,
     'peer-key-file': `${pki}/peer.key`,
     'peer-trusted-ca-file': `${pki}/ca.crt`,
-    // Two settings, before and since etcd 3.6.
+    // The next four flags are the same two settings, as they are written before etcd 3.6 and since.
     'experimental-initial-corrupt-check': 'true',
     'experimental-watch-progress-notify-interval': '5s',
     'feature-gates': 'InitialCorruptCheck=true',

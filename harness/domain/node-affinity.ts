@@ -1,4 +1,4 @@
-/** The affinity of a DaemonSet that runs only on these nodes. A term can name only one node. */
+/** Returns the affinity that restricts a DaemonSet to these nodes. Each node needs its own term, because a term can name only one node. */
 export function onlyOn(nodes: readonly string[]): object {
   const nodeSelectorTerms = nodes.map((name) => ({
     matchFields: [{ key: 'metadata.name', operator: 'In', values: [name] }],

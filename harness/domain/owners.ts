@@ -1,4 +1,4 @@
-// Which workload a pod belongs to.
+// Finds the workload that a pod belongs to.
 
 export interface OwnedPod {
   readonly metadata: {
@@ -14,18 +14,18 @@ export interface OwnedPod {
   readonly spec?: { readonly nodeName?: string; readonly restartPolicy?: string };
 }
 
-/** Other checks judge these. */
+/** These workloads do not count as applications, because other checks cover the control plane. */
 const CONTROL_PLANE =
   /^(kube-apiserver|kube-controller-manager|(openshift-)?kube-scheduler|etcd(-manager-\w+)?|kube-vip(-ds)?|keepalived)$/;
 
-/** The collections whose objects say how many pods they want. */
+/** The API paths of the workload kinds that have a desired number of replicas. */
 export const SCALED = { Deployment: '/apis/apps/v1/deployments', StatefulSet: '/apis/apps/v1/statefulsets' };
 
 export function isOwnNamespace(namespace: string): boolean {
   return /^holdfast($|-(watch|load|access))/.test(namespace);
 }
 
-/** Whether it is meant to keep running, and is no part of the control plane or of holdfast. */
+/** Whether the pod is meant to keep running and belongs neither to the control plane nor to holdfast. */
 export function isApplication(pod: OwnedPod): boolean {
   const { namespace = '' } = pod.metadata;
   if (pod.spec?.restartPolicy !== 'Always' || isOwnNamespace(namespace)) return false;
@@ -38,7 +38,7 @@ export function ownerOf({
   spec,
 }: OwnedPod): readonly [kind: string, name: string] {
   const owner = ownerReferences?.find(({ controller }) => controller);
-  // kubelet appends the name of its node to static pods.
+  // The kubelet appends its node's name to the names of static pods.
   if (!owner || owner.kind === 'Node') return ['Pod', name.replace(`-${spec?.nodeName ?? '/'}`, '')];
   const hash = `-${labels?.['pod-template-hash'] ?? '/'}`;
   return owner.kind === 'ReplicaSet' && owner.name.endsWith(hash)

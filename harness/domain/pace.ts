@@ -1,21 +1,21 @@
-// How often holdfast asks, and how long it waits. Both follow from a baseline, unless the user sets them.
+// The interval and timeout of probes. holdfast derives both from a baseline measurement unless the user sets them.
 import { readableTime } from '../util/text.ts';
 
 export interface Pace {
-  /** Of the main series. The others are a fixed multiple of it. */
+  /** The interval of the main probes. The other probes use a fixed multiple of this interval. */
   readonly intervalMs: number;
   readonly timeoutMs: number;
-  /** From a request on an open connection to its answer. */
+  /** The time from a request to its response, on a connection that is already open. */
   readonly roundTripMs: number;
-  /** The same with a new connection. */
+  /** The usual time from a request to its response, including the opening of a new connection. */
   readonly usualMs: number;
-  /** Of emulated machines. */
+  /** The factor by which the cluster's timers are lengthened. Set only for emulated machines. */
   readonly slowness?: number | undefined;
 }
 
 export type PaceRequest = { readonly [Key in 'intervalMs' | 'timeoutMs']?: number | undefined };
 
-/** For a cluster that is near and fast. */
+/** The interval and timeout for a fast cluster with low network latency. */
 export const FULL_PACE = { intervalMs: 100, timeoutMs: 1000 } as const;
 
 export function isFullPace({ intervalMs, timeoutMs }: PaceRequest): boolean {

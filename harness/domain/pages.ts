@@ -1,6 +1,6 @@
-// Reads lists of the Kubernetes API page by page, because one answer with thousands of objects keeps an apiserver busy for seconds.
+// Reads Kubernetes API lists page by page, because one response with thousands of objects keeps an apiserver busy for seconds.
 
-/** A list that expires more often than this takes too long. */
+/** How often a list is restarted after its continue token has expired, before holdfast gives up. */
 const RESTARTS_MAX = 3;
 
 export interface Page<T> {
@@ -9,15 +9,15 @@ export interface Page<T> {
 }
 
 export interface List<T> {
-  /** From which a watch continues. */
+  /** The list's resourceVersion, from which a watch can continue. */
   readonly version: string;
   readonly items: readonly T[];
 }
 
 /**
- * All pages belong to one version. If the server no longer has it, the list starts again.
- * @param what for errors
- * @param read gets the first page, or the one of a token; "expired" for HTTP status 410
+ * Reads all pages of one resource version. If that version expires on the server, the list starts again.
+ * @param what the name of the list, for error messages
+ * @param read fetches the first page, or the page for a continue token. It returns "expired" for HTTP status 410.
  */
 export async function readPages<T>(
   what: string,
@@ -33,7 +33,10 @@ export async function readPages<T>(
   throw new Error(`${what}: the list expired ${RESTARTS_MAX + 1} times before it was complete`);
 }
 
-/** @param path of the collection, with or without a query */
+/**
+ * Adds the query parameters that request one page.
+ * @param path the API path of the collection, with or without a query
+ */
 export function withPage(path: string, limit: number, token?: string): string {
   return withQuery(
     path,

@@ -1,17 +1,18 @@
-// The pods of a cluster, with what decides whether and where they are replaced. Plain JSON, without images, commands and settings.
+// The pods of a cluster, with the data that determines whether and where they are replaced. This is plain JSON, without images, commands or
+// settings.
 import type { Labels, NodeChoice, Selector } from './selectors.ts';
 import type { Section } from './section.ts';
 
 export interface ClusterPods {
   readonly nodes: readonly PodNode[];
   readonly workloads: readonly WorkloadFacts[];
-  /** Pods refer to these by index, because replicas share theirs. */
+  /** The distinct pod specs. Pods refer to them by index, because replicas share one spec. */
   readonly specs: readonly PodSpec[];
   readonly webhooks: Section<readonly PodWebhook[]>;
   readonly budgets: Section<readonly PodBudget[]>;
 }
 
-/** By name. CPU in thousandths of a core, memory in bytes. */
+/** Resource amounts by resource name. CPU is in millicores, and memory is in bytes. */
 export type Resources = Readonly<Record<string, number>>;
 
 export interface Taint {
@@ -36,41 +37,41 @@ export interface PodNode {
 
 export interface WorkloadFacts {
   readonly kind: string;
-  /** <namespace>/<name> */
+  /** The workload, as "<namespace>/<name>". */
   readonly name: string;
-  /** It only takes room: a Job, the control plane, or holdfast's own pods. */
+  /** Set for workloads that matter only because they use up resources: Jobs, the control plane and holdfast's own pods. */
   readonly isIgnored?: true;
-  /** Its template names a node. */
+  /** The node to which the workload's pod template is pinned, if any. */
   readonly nodeName?: string | undefined;
-  /** Why it is unknown whether its template names a node. */
+  /** The reason why the pod template could not be read. It is then unknown whether the template names a node. */
   readonly unreadTemplate?: string;
   readonly pods: readonly PodFacts[];
 }
 
 export interface PodFacts {
-  /** Without its namespace. */
+  /** The pod's name, without its namespace. */
   readonly name: string;
-  /** Absent while it waits for a node. */
+  /** The pod's node. Absent while the pod is not scheduled. */
   readonly node?: string | undefined;
   readonly isReady: boolean;
   readonly isEnding?: true;
   readonly spec: number;
-  /** Only those that restrict where and when its replacement can start. */
+  /** The volumes that restrict where and when the pod's replacement can start. Other volumes are left out. */
   readonly volumes?: readonly Volume[];
 }
 
 export interface Volume extends Pick<NodeChoice, 'nodeTerms'> {
-  /** No other node can use it until this pod has ended. */
+  /** Set if no other node can use the volume until this pod has terminated. */
   readonly isExclusive?: true;
-  /** Why it is unknown where it can be used. */
+  /** The reason why the volume could not be read. It is then unknown which nodes can use the volume. */
   readonly unread?: string;
 }
 
 /** A term of required affinity or anti-affinity to other pods. */
 export interface PodTerm {
-  /** Absent: it matches no pod. */
+  /** The pods that the term applies to. If the selector is absent, the term matches no pod. */
   readonly selector?: Selector | undefined;
-  /** Absent: all. */
+  /** The namespaces that the term applies to. Absent means all namespaces. */
   readonly namespaces?: readonly string[] | undefined;
   readonly topologyKey: string;
 }
@@ -79,7 +80,9 @@ export interface PodTerm {
 export interface Spread extends PodTerm {
   readonly maxSkew: number;
   readonly minDomains: number;
-  /** Whether only the nodes count that the pod's selectors accept, and those whose taints it tolerates. */
+  /**
+   * Whether the constraint counts only nodes that match the pod's node selectors. `honoursTaints` is the equivalent for tolerated taints.
+   */
   readonly honoursSelectors: boolean;
   readonly honoursTaints: boolean;
 }
@@ -87,31 +90,31 @@ export interface Spread extends PodTerm {
 export interface PodSpec extends Omit<NodeChoice, 'nodeName'> {
   readonly namespace: string;
   readonly labels: Labels;
-  /** With one `pods`. */
+  /** The pod's resource requests, including 1 of the resource `pods`. */
   readonly requests: Resources;
   readonly tolerations: readonly Toleration[];
   readonly affinity: readonly PodTerm[];
   readonly antiAffinity: readonly PodTerm[];
   readonly spread: readonly Spread[];
-  /** "TCP/80" */
+  /** The host ports that the pod uses, such as "TCP/80". */
   readonly hostPorts: readonly string[];
   readonly priority: number;
   readonly preempts: boolean;
-  /** The initial delays of its probes. */
+  /** The longest initial delay among the probes of the pod's containers. */
   readonly delayMs: number;
-  /** Why holdfast cannot tell where it would run: "it uses the scheduler volcano". */
+  /** The reason why holdfast cannot predict where the pod would run, such as "it uses the scheduler volcano". */
   readonly unsupported?: string | undefined;
 }
 
-/** An admission webhook in the cluster that must answer before pods are created. */
+/** An admission webhook that runs in the cluster and must respond before pods can be created. */
 export interface PodWebhook {
   readonly name: string;
-  /** Of the pods that it is asked about. Absent: unknown. */
+  /** The namespaces whose pods the webhook applies to. Absent if they are unknown. */
   readonly namespaces?: readonly string[] | undefined;
   readonly selector?: Selector | undefined;
-  /** It has matchConditions, which holdfast does not evaluate. */
+  /** Whether the webhook has matchConditions, which holdfast does not evaluate. */
   readonly isConditional: boolean;
-  /** Its ready pods, as <namespace>/<name>. Absent: unknown. */
+  /** The ready pods that serve the webhook, as "<namespace>/<name>". Absent if they are unknown. */
   readonly backends?: readonly string[] | undefined;
 }
 
@@ -126,12 +129,12 @@ export interface PodBudget {
 export const UNREACHABLE = 'node.kubernetes.io/unreachable';
 export const CORDONED: Taint = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' };
 
-/** Their pods belong to one node each. Longhorn runs an InstanceManager on every node. */
+/** Whether each pod of this owner kind belongs to one fixed node. Longhorn runs an InstanceManager on every node. */
 export function isPerNode(kind: string): boolean {
   return ['DaemonSet', 'Node', 'InstanceManager'].includes(kind);
 }
 
-/** The first that matches, which is the one that Kubernetes uses. */
+/** Returns the first toleration that matches the taint, because Kubernetes also uses the first match. */
 export function tolerationOf({ tolerations }: PodSpec, taint: Taint): Toleration | undefined {
   return tolerations.find(
     ({ key, operator, value = '', effect }) =>

@@ -2,10 +2,10 @@
 
 /** Port of every apiserver, and therefore of the VIP. */
 export const API_PORT = 6443;
-/** NodePort of logapi, from the design document. */
+/** The NodePort of the test workload logapi, as the design document specifies it. */
 export const LOGAPI_NODE_PORT = 31_070;
 
-/** On which etcd serves clients by default. */
+/** The default port on which etcd serves clients. */
 export const ETCD_PORT = 2379;
-/** On which its members talk to each other by default. */
+/** The default port on which etcd members talk to each other. */
 export const ETCD_PEER_PORT = 2380;

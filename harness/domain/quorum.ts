@@ -1,7 +1,7 @@
 // etcd's quorum arithmetic. https://etcd.io/docs/v3.4/faq/ ("Why an odd number of cluster members?")
 import { count } from '../util/text.ts';
 
-/** A majority of all members, including those that are down. */
+/** Returns the size of a majority. `members` includes the members that are down. */
 export function quorumOf(members: number): number {
   return Math.floor(members / 2) + 1;
 }
@@ -11,12 +11,12 @@ export function toleratedFailures(members: number): number {
   return Math.max(0, members - quorumOf(members));
 }
 
-/** The smallest number of members that keeps its quorum after so many failures. */
+/** Returns the smallest number of members that keeps its quorum after this many failures. */
 export function sizeThatTolerates(failures: number): number {
   return 2 * failures + 1;
 }
 
-/** undefined for an odd number of members that tolerates a failure, and for none. */
+/** Describes what is wrong with an etcd of this size. Returns undefined for an odd size of at least 3, and for 0 members. */
 export function weaknessOfSize(members: number): string | undefined {
   const tolerated = toleratedFailures(members);
   const isEven = members % 2 === 0;

@@ -1,58 +1,60 @@
-// What changed between Kubernetes releases, as far as holdfast depends on it. Code reads it from here instead of comparing versions.
+// The differences between Kubernetes releases that holdfast depends on. Other code reads them here instead of comparing versions.
 import type { ClusterDescription } from './description.ts';
 import { minorOf } from './versions.ts';
 
 export interface ReleaseFacts {
-  /** GET succeeds while the apiserver can serve clients. */
+  /** The health endpoint that succeeds while the apiserver can serve clients. */
   readonly readyPath: string;
-  /** GET succeeds while the apiserver need not be restarted. */
+  /** The health endpoint that succeeds while the apiserver does not need a restart. */
   readonly livePath: string;
-  /** Whether clients without a certificate may request these. A cluster can be configured otherwise. */
+  /** Whether clients without a certificate may call the health endpoints by default. A cluster can be configured otherwise. */
   readonly isHealthPublic: boolean;
   /**
-   * Whether reads and health endpoints fail without a majority of etcd. Older apiservers read from any member, even from one
-   * without a leader, and their health endpoint only shows that they run.
+   * Whether reads and health endpoints fail when etcd has no quorum. Older apiservers read from any member, even a member without a leader,
+   * and their health endpoint shows only that the process runs.
    */
   readonly readsNeedQuorum: boolean;
   /** Whether the apiserver answers requests without TLS on port 8080 of its own host. */
   readonly hasInsecurePort: boolean;
-  /** API group of Deployments and DaemonSets. */
+  /** The API path of the group that has Deployments and DaemonSets. */
   readonly workloads: string;
-  /** The objects that leaders renew, by the name of their component. */
+  /** The API path of the leader election objects, each of which is named after its component. */
   readonly elections: string;
-  /** The objects with which kubelets report that they run, by the name of their node. */
+  /** The API path of the objects that kubelets renew as heartbeats, each of which is named after its node. */
   readonly heartbeats: string;
-  /** Time that pods without tolerations stay on a node that is NotReady. */
+  /** How long pods without tolerations stay on a NotReady node before they are evicted. */
   readonly podsStayMs: number;
-  /** The apiserver's certificate, as kubeadm names it. */
+  /** The path at which kubeadm stores the apiserver's certificate. */
   readonly certificate: string;
   /**
-   * A name in that certificate, to check it by at the address of a host. undefined: it has to contain that address. Old releases of
-   * kubeadm list only the VIP and the names that pods use.
+   * The name to verify in the apiserver's certificate when connecting to a host's address, or undefined to verify the address itself. Old
+   * kubeadm releases put only the VIP and the in-cluster names into the certificate.
    */
   readonly serverName: string | undefined;
-  /** Whether holdfast has steps of its own to create such a cluster, and so can add hosts to it. */
+  /** Whether holdfast builds this release with its own installation steps, and can therefore add hosts to the cluster. */
   readonly hasOwnSteps: boolean;
-  /** What holdfast installs. An attached cluster can have another one. */
+  /** The container runtime that holdfast installs in labs. An attached cluster can have a different runtime. */
   readonly runtime: ClusterDescription['runtime'];
-  /** Interval at which kubelet reads the manifests of its static pods; 0: it notices changes immediately. */
+  /** The interval at which the kubelet rereads its static pod manifests. 0 means that it notices changes immediately. */
   readonly manifestIntervalMs: number;
-  /** Whether priority and fairness keeps the requests of one client from delaying those of others. */
+  /** Whether API Priority and Fairness keeps one client's requests from delaying other clients. */
   readonly isFair: boolean;
   /** The flag with which `kubectl drain` also evicts pods that use an emptyDir. */
   readonly drainFlag: '--delete-local-data' | '--delete-emptydir-data';
-  /** kube-controller-manager's default --node-monitor-grace-period, after which a silent node is NotReady. */
+  /** kube-controller-manager's default --node-monitor-grace-period, after which a node without heartbeats becomes NotReady. */
   readonly nodeGraceMs: number;
-  /** After this time, a kubelet that has started reports its pods as they are. Up to then, running pods can become not Ready once more. */
+  /**
+   * The time after its start from which a kubelet reports its pods correctly. Until then, running pods can briefly become not Ready again.
+   */
   readonly kubeletSettlesS: number;
 }
 
-/** The minor version of v1 since which each value is valid, oldest first. */
+/** Each entry gives a minor version of v1 and the values that changed in it. The oldest version comes first. */
 const CHANGES: readonly (readonly [sinceMinor: number, changed: Partial<ReleaseFacts>])[] = [
   [5, { manifestIntervalMs: 0 }],
   [6, { isHealthPublic: true, certificate: '/etc/kubernetes/pki/apiserver.crt', serverName: undefined }],
   [9, { readsNeedQuorum: true, workloads: '/apis/apps/v1' }],
-  // Since then, taints with the effect NoExecute evict pods.
+  // Since v1.13, taints with the effect NoExecute evict pods.
   [13, { podsStayMs: 0 }],
   [14, { heartbeats: '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases' }],
   [16, { readyPath: '/readyz', livePath: '/livez' }],
@@ -60,7 +62,7 @@ const CHANGES: readonly (readonly [sinceMinor: number, changed: Partial<ReleaseF
   [17, { hasOwnSteps: true, runtime: 'containerd' }],
   [20, { hasInsecurePort: false, drainFlag: '--delete-emptydir-data', isFair: true }],
   [32, { nodeGraceMs: 50_000 }],
-  // Measured: at most 3 s. Older releases between v1.20 and this one may be as fast.
+  // The kubelet took at most 3 s in measurements. Releases between v1.20 and v1.34 may be just as fast.
   [34, { kubeletSettlesS: 6 }],
 ];
 
@@ -85,13 +87,13 @@ const V1_4: ReleaseFacts = {
   kubeletSettlesS: 12,
 };
 
-/** Of a topology for which none has been chosen. */
+/** The Kubernetes version of a topology that does not specify one. */
 export const DEFAULT_VERSION = 'v1.20.2';
 
-/** Predictions ask thousands of times. */
+/** The facts are cached by version, because a prediction looks them up thousands of times. */
 const FACTS = new Map<string, ReleaseFacts>();
 
-/** @param version for example "v1.20.2" */
+/** @param version a Kubernetes version such as "v1.20.2" */
 export function releaseFacts(version = DEFAULT_VERSION): ReleaseFacts {
   const facts = FACTS.get(version) ?? factsUpTo(version);
   FACTS.set(version, facts);

@@ -1,6 +1,6 @@
-// A part of what is known about a cluster: its value, or why it could not be read.
+// A section is one part of a cluster's snapshot. It holds either a value or the reason why the value could not be read.
 
-/** Why something could not be read. It counts as neither working nor broken. */
+/** The reason why something could not be read. An unread part counts as neither working nor broken. */
 export interface Unread {
   readonly unread: string;
 }

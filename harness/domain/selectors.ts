@@ -1,4 +1,4 @@
-// Selectors of labels and nodes, evaluated as Kubernetes does.
+// Evaluates label selectors and node selectors as Kubernetes does.
 
 export type Labels = Readonly<Record<string, string>>;
 
@@ -18,11 +18,11 @@ export interface NodeTerm {
   readonly matchFields?: readonly Requirement[];
 }
 
-/** Which nodes a pod or a volume accepts. */
+/** The constraints that determine which nodes a pod or a volume accepts. */
 export interface NodeChoice {
   readonly nodeName?: string | undefined;
   readonly nodeSelector?: Labels | undefined;
-  /** Required node affinity: one of the terms has to match. */
+  /** The terms of the required node affinity. At least one term has to match. */
   readonly nodeTerms?: readonly NodeTerm[] | undefined;
 }
 

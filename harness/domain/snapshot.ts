@@ -1,4 +1,4 @@
-// What is known about a cluster at one moment: from files, from its API and from its hosts. Plain JSON.
+// A snapshot is what holdfast knows about a cluster at one moment, from files, from the API and from the hosts. It is plain JSON.
 import type { BalancerFile } from './balancer.ts';
 import type { Description, DistributionName } from './description.ts';
 import type { Defect } from './finding.ts';
@@ -29,13 +29,13 @@ import type { KeepalivedFile, VrrpInstance } from './vrrp.ts';
 export interface ClusterState {
   /** All members that etcd lists, whether or not the topology has their hosts. */
   readonly etcd: Section<readonly EtcdMember[]>;
-  /** One for each control-plane node. */
+  /** The state of the apiserver on each control-plane node. */
   readonly apiservers: Section<readonly Apiserver[]>;
-  /** The hosts between which the address of the API moves. Empty if a load balancer or routers have that address. */
+  /** The hosts between which the VIP moves. Empty if a load balancer or routers own the API's address. */
   readonly holders: Section<readonly Holder[]>;
 }
 
-/** A snapshot of a running cluster contains no secrets. That of files has the passwords of VRRP, and is never stored. */
+/** A snapshot of a running cluster contains no secrets. A snapshot of files contains VRRP passwords, and is therefore never stored. */
 export interface Sections extends ClusterState {
   readonly design: Description;
   readonly vrrp: Section<readonly VrrpInstance[]>;
@@ -49,7 +49,7 @@ export interface Sections extends ClusterState {
   readonly programs: Section<readonly ProgramFacts[]>;
   readonly lostFlags: Section<readonly LostFlag[]>;
   readonly clients: Section<{ readonly users: readonly ApiUser[]; readonly tied: readonly TiedWorkload[] }>;
-  /** Absent if the cluster has no DNS. */
+  /** The pods of the cluster DNS. Absent if the cluster has no DNS. */
   readonly dns: Section<readonly DnsPod[]>;
   readonly webhooks: Section<Webhooks>;
   readonly certificates: Section<readonly UsedCertificate[]>;
@@ -65,51 +65,54 @@ export interface Sections extends ClusterState {
 
 export type SectionName = keyof Sections;
 
-/** A section is absent if the source cannot have it: files have no nodes. The model then assumes that this part is as designed. */
+/**
+ * A section is absent if the source cannot provide it: for example, files have no nodes. The model then assumes that this part of the
+ * cluster works as designed.
+ */
 export interface Snapshot extends Partial<Sections> {
   /** How a running cluster was read. Absent for files and designs. */
   readonly access?: 'kubeconfig' | 'hosts';
-  /** Milliseconds since 1970. */
+  /** When the snapshot was taken, in milliseconds since 1970. */
   readonly takenAtMs?: number;
   /** The URL that clients use for the API. */
   readonly endpoint?: string;
-  /** A provider runs the control plane, on machines that are no nodes. */
+  /** Set if a cloud provider runs the control plane, on machines that are not nodes of the cluster. */
   readonly isManaged?: true;
   /** Hosts on which no command could be run. */
   readonly unreachable?: readonly string[];
-  /** Only `lint --without` waits for them. */
+  /** The nodes' heartbeats. Only `lint --without` waits for heartbeats and fills this section. */
   readonly heartbeats?: Section<Heartbeats>;
   /** Hosts that count as down, whatever the sections show. */
   readonly assumedDown?: readonly string[];
-  /** The host with the VIP, if `holders` does not show it. Default: the one that the design prefers. */
+  /** The VIP holder, if `holders` does not show it. Default: the host that the design prefers. */
   readonly holder?: string | undefined;
-  /** Default: any member. */
+  /** The host of etcd's leader. If it is absent, any member may be the leader. */
   readonly etcdLeader?: string | undefined;
   readonly placement?: Placement | undefined;
-  /** Default: what follows from `design`. */
+  /** The facts about the cluster that the rules for files need. By default they are derived from `design`. */
   readonly known?: Known;
-  /** What the rules have found in the other sections. */
+  /** The defects that the lint rules have found in the other sections. */
   readonly defects?: readonly Defect[];
-  /** What was read, in words. */
+  /** Descriptions of what was read, for the output of lint. */
   readonly checked?: readonly string[];
   readonly gaps?: readonly Gap[];
 }
 
-/** Nodes, by whether they have renewed their lease since holdfast first read it. */
+/** The nodes, grouped by whether they have renewed their lease since holdfast first read it. */
 export interface Heartbeats {
   readonly alive: readonly string[];
-  /** Their renewal is overdue. */
+  /** The nodes whose lease renewal is overdue. */
   readonly silent: readonly string[];
   readonly awaited: readonly string[];
 }
 
-/** The hosts on which things run that can move. What is absent may be on any host that the design allows. */
+/** Where the movable parts of the cluster run. If a list is absent, that part may be on any host that the design allows. */
 export interface Placement {
-  /** With ready pods of logapi. */
+  /** The hosts that have ready logapi pods. */
   readonly logapi?: readonly string[] | undefined;
-  /** With ready pods of the cluster's DNS. */
+  /** The hosts that have ready pods of the cluster DNS. */
   readonly dns?: readonly string[] | undefined;
-  /** With the leading controller-manager and the leading scheduler. */
+  /** The hosts of the leading controller-manager and the leading scheduler. */
   readonly leaders?: readonly string[] | undefined;
 }
 
@@ -117,7 +120,7 @@ export interface DescribedSnapshot extends Snapshot {
   readonly design: Description;
 }
 
-/** What rules need to know about the cluster that a file belongs to. A remedy that depends on something unknown names its condition. */
+/** What lint rules need to know about the cluster that a file belongs to. If a fact is unknown, a remedy that depends on it says so. */
 export interface Known {
   readonly distribution?: DistributionName | undefined;
   /** Whether apiservers answer /readyz without credentials. */
@@ -126,41 +129,44 @@ export interface Known {
   readonly electionMs?: number | undefined;
   /** The port on which the apiservers listen. */
   readonly apiPort?: number | undefined;
-  /** Addresses that move between hosts. */
+  /** The virtual IP addresses that move between hosts. */
   readonly vips?: readonly string[];
-  /** Own addresses of the hosts between which the VIP moves. */
+  /** The fixed addresses of the hosts between which the VIP moves. */
   readonly holderAddresses?: readonly string[];
 }
 
-/** A section, or a part of one, that could not be read. */
+/** A snapshot section, or a part of a section, that could not be read. */
 export interface Gap {
-  /** "the files of cp-c: needs root" */
+  /** What could not be read and why, such as "the files of cp-c: needs root". */
   readonly text: string;
-  /** More access would close it; otherwise the reading has failed. */
+  /** True if holdfast lacked the access to read this part, and false if it tried to read the part and failed. */
   readonly needsAccess: boolean;
   readonly section?: SectionName;
-  /** Set if it concerns one host. */
+  /** Set if the gap concerns only this host. */
   readonly host?: string;
 }
 
 export type { Section, Unread };
 
-/** The texts are clauses without a subject, such as "does not answer". */
+/** The text in `broken` is a clause without a subject, such as "does not answer". */
 export type Health = 'healthy' | { readonly broken: string } | Unread;
 
 export interface EtcdMember {
-  /** Decimal, as etcd's JSON gateway writes it. */
+  /** The member ID in decimal, as etcd's JSON gateway writes it. */
   readonly id: string;
-  /** Its peer URL if it has never started, because etcd has no name for it until then. */
+  /** The member's name, or its peer URL if it has never started, because etcd has no name for it until then. */
   readonly name: string;
-  /** Absent if it runs on a host that is not in the topology. */
+  /** Absent if the member runs on a host that is not in the topology. */
   readonly host?: string;
-  /** A learner has no vote. */
+  /** False for a learner, which has no vote. */
   readonly isVoter: boolean;
   readonly health: Health;
-  /** IDs of healthy members whose peer port it cannot connect to. Absent: not tried, as from a host that is not in the topology. */
+  /**
+   * The IDs of healthy members whose peer port this member cannot connect to. Absent if that was not tested, for example because the
+   * member's host is not in the topology.
+   */
   readonly unreached?: readonly string[];
-  /** Address and port at which the other members reach it. Absent in older journals, and without access to hosts. */
+  /** The address and port at which the other members reach this member. Absent in older journals, and without access to the hosts. */
   readonly peer?: string;
 }
 
@@ -171,11 +177,11 @@ export interface Apiserver {
 
 export interface Holder {
   readonly host: string;
-  /** It has the address now. */
+  /** Whether the host has the VIP now. */
   readonly holds: boolean;
-  /** It takes part in the election. A broken candidate can win it, and then fail its clients. */
+  /** Whether the host takes part in the election for the VIP. A broken candidate can win the election and then fail its clients. */
   readonly isCandidate: boolean;
-  /** keepalived's, with the weights of its checks. Absent: any candidate can win. */
+  /** The host's keepalived priority, including the weights of its checks. If it is absent, any candidate can win. */
   readonly priority?: number;
   readonly health: Health;
 }
@@ -188,17 +194,17 @@ export function isBroken(health: Health): health is { readonly broken: string } 
   return typeof health === 'object' && 'broken' in health;
 }
 
-/** The value of a section; undefined if it is absent or unread. */
+/** Returns the value of a section, or undefined if the section is absent or could not be read. */
 export function ifRead<T extends object>(section: Section<T> | undefined): T | undefined {
   return section === undefined || isUnread(section) ? undefined : section;
 }
 
-/** For a cluster that does not answer at all. */
+/** Returns the state of a cluster that does not respond at all, with the same reason in every section. */
 export function unreadState(unread: string): ClusterState {
   return { etcd: { unread }, apiservers: { unread }, holders: { unread } };
 }
 
-/** "cp-c does not answer"; undefined if it is healthy. */
+/** Returns a text such as "cp-c does not answer", or undefined if the part is healthy. */
 export function problemOf(name: string, health: Health): string | undefined {
   if (health === 'healthy') return undefined;
   return isUnread(health) ? `${name} was not checked (${health.unread})` : `${name} ${health.broken}`;

@@ -1,11 +1,11 @@
-// Versions of Kubernetes and of other programs.
+// Parses and compares the versions of Kubernetes and of other programs.
 
-/** Negative if the first is older. Both are written alike, with or without a "v". */
+/** Returns a negative number if the first version is older. Either both versions or neither must start with "v". */
 export function compareVersions(one: string, other: string): number {
   return one.localeCompare(other, 'en', { numeric: true });
 }
 
-/** 34 of "v1.34.3+k3s1"; NaN if there is none. */
+/** Returns the minor version, such as 34 for "v1.34.3+k3s1", or NaN if there is none. */
 export function minorOf(version: string): number {
   return Number(/^v?\d+\.(\d+)/.exec(version)?.[1]);
 }

@@ -12,30 +12,32 @@ export interface VrrpInstance {
   readonly priority: number;
   readonly advertIntervalS: number;
   readonly preempt: boolean;
-  /** Seconds between repeated gratuitous ARPs of the holder. 0 (keepalived's default) or absent: no repetition. */
+  /**
+   * The interval at which the VIP holder repeats its gratuitous ARPs. If it is 0 (keepalived's default) or absent, they are not repeated.
+   */
   readonly garpMasterRefreshS?: number;
   readonly trackScripts: readonly TrackScript[];
   readonly virtualAddresses: readonly string[];
   /** VRRP protocol version; default 2, as in keepalived. It determines the unit of the skew time. */
   readonly version?: 2 | 3;
   readonly interface?: string;
-  /** The source of its adverts (unicast_src_ip, mcast_src_ip); by default an address of the interface. */
+  /** The source address of the instance's adverts (unicast_src_ip or mcast_src_ip). Default: an address of the interface. */
   readonly sourceAddress?: string;
   /** The setting that makes the holder drop all packets to the VIP. */
   readonly dropsPackets?: 'vrrp_strict' | 'strict_mode' | 'no_accept';
-  /** How long a better host lets the current holder keep the VIP. */
+  /** How long a host with a higher priority waits before it takes the VIP from the current holder. */
   readonly preemptDelayS?: number;
-  /** Type and password. Before it is recorded, the password is replaced by a number (withoutPasswords). */
+  /** The authentication type and password. `withoutPasswords` replaces the password with a number before the instance is recorded. */
   readonly authentication?: string;
-  /** Adverts are sent to these addresses only; absent: multicast. */
+  /** The only addresses to which adverts are sent. If this is absent, adverts use multicast. */
   readonly unicastPeers?: readonly string[];
   readonly syncGroup?: string;
   readonly otherChecks?: readonly OtherCheck[];
   /** Checks that the file lists for the instance, but that have no effect. */
   readonly ignoredChecks?: readonly IgnoredCheck[];
-  /** Whether included files could not be read, so that settings may be missing. The virtual router ID is 0 if it is one of them. */
+  /** Whether included files could not be read, so that settings may be missing. A missing virtual router ID is stored as 0. */
   readonly incomplete?: boolean;
-  /** Of a template: the settings whose values are unknown. */
+  /** If the file is a template, the settings whose values are placeholders and therefore unknown. */
   readonly placeholders?: readonly string[];
   /** Whether keepalived balances the VIP over servers that it checks itself (virtual_server). */
   readonly balances?: boolean;
@@ -44,17 +46,17 @@ export interface VrrpInstance {
 /** A keepalived.conf as one host reads it. Its instances are in the section `vrrp` of the snapshot. */
 export interface KeepalivedFile {
   readonly host: string;
-  /** "vrrp_instance VI_1" and "vrrp_script chk" → file:line */
+  /** Maps each block, such as "vrrp_instance VI_1" or "vrrp_script chk", to its "file:line". */
   readonly places: Readonly<Record<string, string>>;
-  /** What the reader has noticed about single lines. */
+  /** Findings about single lines, which the parser made while it read the file. */
   readonly remarks: readonly LintFinding[];
 }
 
-/** What keepalived tracks for an instance. Without a weight, a failed check releases the VIP. */
+/** A check that keepalived tracks for an instance. If the check has no weight, its failure releases the VIP. */
 export interface TrackedCheck {
   readonly name: string;
   readonly weight: number;
-  /** Whether success and failure are swapped. */
+  /** Whether the check has the option `reverse`, which swaps the effects of success and failure. */
   readonly reverse?: boolean;
 }
 
@@ -64,7 +66,7 @@ export interface OtherCheck extends TrackedCheck {
 
 export interface IgnoredCheck {
   readonly name: string;
-  /** option: something else than a weight follows its name. */
+  /** Why the check has no effect. "option" means that something other than a weight follows the check's name. */
   readonly reason: 'undefined' | 'defined later' | 'option' | 'sync group';
 }
 
@@ -79,30 +81,30 @@ export interface TrackScript extends TrackedCheck {
 }
 
 /**
- * Time a takeover may take beyond the protocol's timers: a timer that fires late, adding the address, sending gratuitous
- * ARP. On a loaded two-core machine that takes tens of milliseconds. A quarter of the default advert interval is well
- * above that, and still reveals a delay of one whole advert.
+ * The time that a takeover may take beyond the VRRP timers, for a late timer, adding the address and sending gratuitous ARP. On a loaded
+ * two-core machine these steps take tens of milliseconds. A quarter of the default advert interval is well above that, and still reveals a
+ * delay of one whole advert.
  */
 export const TAKEOVER_ALLOWANCE_MS = 250;
 
 /** keepalived's VRRP_PRIO_OWNER: checks never change this base priority. */
 export const PRIORITY_OF_OWNER = 255;
 
-/** The priority while all checks succeed. */
+/** Returns the instance's priority while all its checks succeed. */
 export function effectivePriority(instance: VrrpInstance): number {
   return priorityWith(instance, () => true);
 }
 
 /**
- * The priority while some checks fail, limited to 1 to 254: a negative weight is added when its check fails, a positive one when it
- * succeeds.
+ * Returns the priority for the given check results, limited to the range 1 to 254. A negative weight is added when its check fails, and a
+ * positive weight when its check succeeds.
  */
 export function priorityWith(
   { priority, trackScripts, otherChecks = [] }: VrrpInstance,
   succeeds: (check: TrackedCheck) => boolean,
 ): number {
   if (priority === PRIORITY_OF_OWNER) return priority;
-  // The value of a tracked file is multiplied by its weight. The value is 0 until a program writes another one.
+  // Tracked files are left out: their weight is multiplied by the file's value, which is 0 until a program writes to the file.
   const checks = [...trackScripts, ...otherChecks.filter(({ kind }) => kind !== 'file')];
   const change = checks.reduce((sum, check) => {
     const { weight, reverse = false } = check;
@@ -112,12 +114,12 @@ export function priorityWith(
   return Math.max(1, Math.min(PRIORITY_OF_OWNER - 1, priority + change));
 }
 
-/** keepalived has separate virtual router IDs for IPv4 and IPv6. */
+/** The address family matters, because keepalived has separate virtual router IDs for IPv4 and IPv6. */
 export function isIpv6({ virtualAddresses }: VrrpInstance): boolean {
   return virtualAddresses[0]?.includes(':') ?? false;
 }
 
-/** Replaces each password by a number, so that it can be recorded which hosts have the same. */
+/** Replaces each password with a number, so that a record shows which hosts share a password without revealing it. */
 export function withoutPasswords(instances: readonly VrrpInstance[]): readonly VrrpInstance[] {
   const known = [...new Set(instances.map(({ authentication }) => authentication))];
   return instances.map((instance) => {
@@ -128,37 +130,40 @@ export function withoutPasswords(instances: readonly VrrpInstance[]): readonly V
   });
 }
 
-/** Skew_Time: shorter for higher priorities. Its unit is the second in version 2, the advert interval in version 3. */
+/**
+ * Returns VRRP's Skew_Time, which is shorter for higher priorities. It is a fraction of a second in version 2, and of the advert interval
+ * in version 3.
+ */
 export function skewMs(instance: VrrpInstance): number {
   const unitMs = 1000 * (instance.version === 3 ? instance.advertIntervalS : 1);
   return ((256 - effectivePriority(instance)) / 256) * unitMs;
 }
 
-/** Master_Down_Interval: time from the last advert a backup received until it takes over. */
+/** Returns VRRP's Master_Down_Interval: the time from the last advert that a backup received until the backup takes over. */
 export function masterDownMs(instance: VrrpInstance): number {
   return 3 * advertMs(instance) + skewMs(instance);
 }
 
 /**
- * The backup with the timers that it uses while it accepts this master's adverts: version 3 adopts their interval (RFC 5798, section
- * 6.1, Master_Adver_Interval).
+ * Returns the backup with the timers that it uses while it follows this master. In version 3, a backup adopts the master's advert interval
+ * (RFC 5798, section 6.1, Master_Adver_Interval).
  */
 export function asBackupOf(master: VrrpInstance, backup: VrrpInstance): VrrpInstance {
   return backup.version === 3 ? { ...backup, advertIntervalS: master.advertIntervalS } : backup;
 }
 
-/** Version 2 has only whole seconds, and only version 2 has authentication (keepalived.conf(5)). */
+/** VRRP version 2 supports only whole seconds (keepalived.conf(5)). It is also the only version with authentication. */
 export function needsVersion3(advertIntervalS: number): boolean {
   return !Number.isInteger(advertIntervalS);
 }
 
-/** Hosts discard adverts of another version and, in version 2, with another interval. */
+/** Hosts discard adverts of a different VRRP version. In version 2, they also discard adverts with a different interval. */
 export function speaksWith(one: VrrpInstance, other: VrrpInstance): boolean {
   const { version = 2 } = one;
   return version === (other.version ?? 2) && (version === 3 || one.advertIntervalS === other.advertIntervalS);
 }
 
-/** The elected master: highest effective priority, then highest address. */
+/** Returns the instance that VRRP elects: the highest effective priority wins, and the highest address breaks a tie. */
 export function electMaster(instances: readonly VrrpInstance[]): VrrpInstance | undefined {
   return instances.toSorted(
     (one, other) =>
@@ -167,12 +172,12 @@ export function electMaster(instances: readonly VrrpInstance[]): VrrpInstance | 
   )[0];
 }
 
-/** The address that breaks ties. */
+/** Returns the source address of the instance's adverts, which breaks ties between equal priorities. */
 export function advertAddress({ sourceAddress, address }: VrrpInstance): string {
   return sourceAddress !== undefined && ipaddr.isValid(sourceAddress) ? sourceAddress : address;
 }
 
-/** The formula as text, for reports. */
+/** Returns the formula of Skew_Time as text, for reports. */
 export function skewFormula(instance: VrrpInstance): string {
   const unit = instance.version === 3 ? 'advert_int' : '1 s';
   return `(256 − ${effectivePriority(instance)})/256 × ${unit}`;
@@ -182,19 +187,21 @@ export function advertMs({ advertIntervalS }: VrrpInstance): number {
   return 1000 * advertIntervalS;
 }
 
-/** Compares by bytes, as keepalived does to break ties: negative if the first address is lower. */
+/** Compares addresses byte by byte, as keepalived does to break ties. Returns a negative number if the first address is lower. */
 export function compareAddresses(one: string, other: string): number {
   const [left, right] = [ipaddr.parse(one).toByteArray(), ipaddr.parse(other).toByteArray()];
   const differs = left.findIndex((byte, index) => byte !== right[index]);
   return differs === -1 ? 0 : (left[differs] ?? 0) - (right[differs] ?? 0);
 }
 
-/** By the name of an instance. k0s writes its keepalived.conf at each start, so no advice to edit it helps. */
+/**
+ * Recognises a VRRP instance of k0s by its name. k0s rewrites its keepalived.conf at each start, so advice to edit that file is useless.
+ */
 export function isOfK0s(name: string): boolean {
   return name.startsWith('k0s-vip-');
 }
 
-/** The priority while some scripts fail; undefined when a script without weight fails (FAULT state). */
+/** Returns the priority for the given script results, or undefined if a script without a weight fails (keepalived's FAULT state). */
 export function priorityWhile(
   instance: VrrpInstance,
   succeeds: (script: TrackScript) => boolean,

@@ -1,11 +1,11 @@
-// A failure that the user knows and accepts (holdfast.yaml, key accept).
+// A known failure that the user accepts, under the key `accept` in holdfast.yaml.
 
 export interface AcceptedWeakness {
-  /** The name of a scenario; * stands for any text. */
+  /** The name of the scenario, in which `*` matches any text. */
   readonly scenario: string;
-  /** The id of a cause. */
+  /** The id of the accepted cause. */
   readonly cause: string;
-  /** A violation that lasts longer still fails. */
+  /** The longest accepted duration. A violation that lasts longer still fails. */
   readonly upToMs: number;
   readonly reason: string;
 }

@@ -1,10 +1,10 @@
-// Zones: groups of hosts that may fail together.
+// A zone is a group of hosts that may fail together.
 import { groupedBy } from '../util/grouped.ts';
 import type { HostPlan } from './description.ts';
 
 export const ZONE_LABEL = 'topology.kubernetes.io/zone';
 
-/** Target, such as "zone:a" → the names of its hosts. */
+/** Maps each zone's target name, such as "zone:a", to the names of the hosts in that zone. */
 export function zoneTargets({
   hosts,
 }: {

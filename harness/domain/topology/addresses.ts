@@ -1,8 +1,8 @@
-// The network and the observer's address of a lab whose topology sets neither: they follow from the addresses of its hosts.
+// Derives a lab's network and the observer's address from the hosts' addresses, if the topology sets neither.
 import ipaddr from 'ipaddr.js';
 import type { Topology } from './topology.ts';
 
-/** From the smallest network that is tried to the largest. */
+/** The prefix lengths to try, from the smallest network to the largest. */
 const PREFIX_LENGTHS = [24, 23, 22, 21, 20, 19, 18, 17, 16];
 
 /** Whether the network contains the address, or the first address of another network. */
@@ -11,7 +11,7 @@ export function contains(network: string, other: string): boolean {
   return ipaddr.IPv4.parse(address).match(ipaddr.IPv4.parseCIDR(network));
 }
 
-/** The names of the hosts that the VIP's own prefix covers. Only for IPv4. */
+/** Returns the names of the hosts in the VIP's subnet. Returns no hosts if the VIP is not an IPv4 address. */
 export function hostsInNetworkOfVip({ vip, hosts }: Pick<Topology, 'vip' | 'hosts'>): readonly string[] {
   if (!ipaddr.IPv4.isValid(vip.address)) return [];
   return hosts
@@ -33,8 +33,8 @@ function belowBroadcast(network: string, distance: number): string {
 }
 
 /**
- * Keeps the network if it contains all hosts, and also if they are too far apart for any other.
- * @param others further addresses that a new network should contain
+ * Gives the topology a network that contains all its hosts. The present network stays if it already does, or if even a /16 is too small.
+ * @param others further addresses that a new network must contain
  */
 export function withNetworkOfHosts(topology: Topology, others: readonly string[]): Topology {
   const ofHosts = topology.hosts.map(({ address }) => address);
@@ -46,7 +46,10 @@ export function withNetworkOfHosts(topology: Topology, others: readonly string[]
   return { ...topology, network: network ?? topology.network };
 }
 
-/** Keeps the observer's address if it is free and in the network. Otherwise the observer gets the highest free one. */
+/**
+ * Keeps the observer's address if it is unused and in the network. Otherwise the observer gets the highest unused address below the
+ * gateway.
+ */
 export function withFreeObserver(topology: Topology): Topology {
   const { network, observer, hosts, vip } = topology;
   const taken = [vip, ...hosts].map(({ address }) => address);

@@ -3,7 +3,7 @@ import { UsageError } from '../../util/errors.ts';
 import { nearestName } from '../../util/suggest.ts';
 import { type Description, hostsWithRole } from '../description.ts';
 
-/** Alias → host name. A host's own name takes precedence over aliases. */
+/** Maps each alias to its host's name. A host's own name takes precedence over another host's alias. */
 export function hostAliases(topology: Description): ReadonlyMap<string, string> {
   const aliases = new Map<string, string>();
   const add = (alias: string | undefined, name: string): void => {
@@ -21,7 +21,7 @@ export function hostAliases(topology: Description): ReadonlyMap<string, string> 
   return aliases;
 }
 
-/** @throws UsageError that lists the valid names */
+/** @throws UsageError if the name is unknown. The error lists the valid names. */
 export function resolveHostName(topology: Description, typed: string): string {
   const aliases = hostAliases(topology);
   const name = aliases.get(typed);
@@ -33,7 +33,7 @@ export function resolveHostName(topology: Description, typed: string): string {
   });
 }
 
-/** "10-10-102-91.master (master1)" */
+/** Returns a text for each machine, such as "10-10-102-91.master (master1)". */
 function machinesWithAliases(aliases: ReadonlyMap<string, string>): string[] {
   return [...new Set(aliases.values())].map((name) => {
     const others = [...aliases]

@@ -1,4 +1,4 @@
-// Resolves the hosts named in fault parameters: by name, by place (master1, node2, etcd01) or by role.
+// Resolves the hosts in fault parameters, which can be given by name, by position (master1, node2, etcd01) or by role.
 import { unknownName } from '../../util/suggest.ts';
 import { type Description, type HostRole, hostsWithRole } from '../description.ts';
 import { hostAliases } from './host-names.ts';

@@ -1,18 +1,19 @@
-// The topology as scenarios and programs of users get it. holdfast's own code uses a Description, which promises less.
+// The topology type of the public API, for users' scenarios and programs. holdfast's own code uses Description, which has fewer required
+// fields.
 import type { Description, UpgradePlan } from '../description.ts';
 import { describePlan, type Plan, type Topology } from './topology.ts';
 
-/** The record of every lab and of every attached cluster has these values. */
+/** The description of a lab or an attached cluster, whose record always has all keys of a topology. */
 export interface PublicTopology extends Plan {
-  /** A lab needs no commands: if its topology names a release, only `to` is set. */
+  /** The upgrade plan. A lab needs no install commands, so only `to` is set if its topology names a release. */
   readonly upgrade?: UpgradePlan;
 }
 
-/** Any part of a topology. Without `cluster`, it stands for the lab that holdfast would build from it. */
+/** A topology in which every key is optional. Without `cluster`, it stands for the lab that holdfast would build from it. */
 export type PartialTopology = Partial<Description> &
   Pick<Topology, 'kubernetesVersion' | 'balancer' | 'etcd' | 'kubeVip'>;
 
-/** The API alone does not tell these, so the report of `watch` has them empty. */
+/** The API alone does not reveal these networks, so they are empty in the report of `watch`. */
 const UNKNOWN = { network: '', podNetwork: '', serviceNetwork: '' };
 const NO_KEEPALIVED = {
   virtualRouterId: 0,

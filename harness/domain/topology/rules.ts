@@ -1,4 +1,4 @@
-// Rules for topologies beyond the schema: those of the reference design, kubeadm, etcd and keepalived.
+// Validates what the schema cannot: that a topology meets the requirements of the reference design, kubeadm, etcd and keepalived.
 import ipaddr from 'ipaddr.js';
 import { type HostPlan, type HostRole, hostsWithRole, vipHosts } from '../description.ts';
 import { DEFAULT_ETCD_TIMES } from '../facts.ts';
@@ -8,17 +8,19 @@ import { contains } from './addresses.ts';
 import type { Topology } from './topology.ts';
 
 export interface Problem {
-  /** Position in the file as keys and list indexes: ["hosts", 2, "address"]. */
+  /** The position in the file as keys and list indexes, such as ["hosts", 2, "address"]. */
   readonly path: readonly (string | number)[];
-  /** What was found, what was expected and what to do. */
+  /** The error message, which says what was found, what was expected and what to do. */
   readonly text: string;
 }
 
 type Report = (path: Problem['path'], text: string) => void;
 
 /**
- * lab: holdfast creates the hosts and builds the cluster. existing hosts: it only builds the cluster. analysis: the design is only
- * judged, and may describe any cluster.
+ * What a topology is used for, which determines how strictly it is validated:
+ * - lab: holdfast creates the hosts and builds the cluster
+ * - existing hosts: holdfast only builds the cluster
+ * - analysis: holdfast only analyses the design, which may describe any cluster
  */
 export type Purpose = 'lab' | 'existing hosts' | 'analysis';
 
@@ -37,7 +39,7 @@ export function problemsOf(topology: Topology, purpose: Purpose): readonly Probl
   return problems;
 }
 
-/** Rules for what holdfast builds. */
+/** Checks the rules that apply only if holdfast builds the cluster. */
 function checkLab(topology: Topology, report: Report): void {
   checkAddresses(topology, report);
   checkNetworks(topology, report);
@@ -45,7 +47,7 @@ function checkLab(topology: Topology, report: Report): void {
   checkBalancer(topology, report);
 }
 
-/** In a lab, HAProxy runs on the masters. */
+/** In a lab, HAProxy runs on the control-plane nodes, so its port must not collide with the cluster's ports. */
 function checkBalancer({ balancer, kubeVip, hosts }: Topology, report: Report): void {
   if (!balancer || hosts.some(({ roles }) => roles.includes('balancer'))) return;
   if (kubeVip) report(['balancer'], 'found a balancer beside kube-vip, expected one of them in a lab');
@@ -193,7 +195,7 @@ function checkKubeVip({ kubeVip, guard, hosts }: Topology, report: Report): void
   }
 }
 
-/** etcd does not start otherwise (etcd, server/embed/config.go: Validate). */
+/** etcd refuses to start with an election timeout of less than five heartbeat intervals (etcd, server/embed/config.go: Validate). */
 function checkEtcdTimes({ etcd }: Topology, report: Report): void {
   const { electionTimeoutMs, heartbeatIntervalMs } = { ...DEFAULT_ETCD_TIMES, ...etcd };
   if (electionTimeoutMs >= 5 * heartbeatIntervalMs) return;
@@ -204,7 +206,7 @@ function checkEtcdTimes({ etcd }: Topology, report: Report): void {
   );
 }
 
-/** A misspelled name would leave a host unprotected. */
+/** Reports unknown names in `protect`, because a misspelled name would leave a host unprotected. */
 export function checkProtected(
   protect: readonly string[] = [],
   hosts: readonly { readonly name: string }[],
@@ -217,7 +219,7 @@ export function checkProtected(
   }
 }
 
-/** The hosts and the observer: everything with a name and an address on the lab network. */
+/** Returns the hosts and the observer, each with its position in the topology file. */
 function machinesOf({ hosts, observer }: Topology): {
   readonly path: Problem['path'];
   readonly machine: HostPlan | Topology['observer'];
@@ -228,7 +230,7 @@ function machinesOf({ hosts, observer }: Topology): {
   ];
 }
 
-/** ["hosts", 2, "address"] as hosts[2].address. */
+/** Formats a path such as ["hosts", 2, "address"] as "hosts[2].address". */
 export function formatPath(path: Problem['path']): string {
   return path.reduce<string>((text, part) => {
     if (typeof part === 'number') return `${text}[${part}]`;

@@ -42,7 +42,7 @@ const text = matching(/./s, 'a non-empty string');
 
 export const ssh = z.strictObject(
   {
-    /** Path of an ssh_config; absent: the user's own. */
+    /** The path of an ssh_config file. Default: the user's own ssh_config. */
     config: text.exactOptional(),
     host: text.exactOptional(),
     port: integer(1, 65_535, '(a TCP port), such as 22').exactOptional(),
@@ -52,9 +52,9 @@ export const ssh = z.strictObject(
       /^[A-Za-z_]\w*$/,
       'the name of an environment variable that holds the password, such as LAB_PASSWORD',
     ).exactOptional(),
-    /** Run commands with `sudo -n`. */
+    /** Whether to run commands with `sudo -n`. */
     sudo: z.boolean({ error: 'true or false' }).exactOptional(),
-    /** "[user@]host[:port]", or a host of the ssh_config. */
+    /** The jump host, as "[user@]host[:port]" or as a host name from the ssh_config. */
     jump: text.exactOptional(),
     proxyCommand: text.exactOptional(),
     /** Path of a known_hosts file. */
@@ -65,7 +65,7 @@ export const ssh = z.strictObject(
 
 const A_RELEASE = 'a release, such as v1.34.3';
 
-/** `off` must cut the power, not shut down. */
+/** The `off` command must cut the power rather than shut the host down. */
 export const power = z.strictObject(
   { off: text, on: text },
   {
@@ -74,7 +74,7 @@ export const power = z.strictObject(
   },
 );
 
-/** How the programs of a newer release get onto the control-plane nodes of an attached cluster. */
+/** The commands that install a newer release on the control-plane nodes of an attached cluster. */
 export const upgrade = z.strictObject(
   {
     to: z.string({ error: A_RELEASE }).regex(/^v1\.\d+\.\d+$/, { error: A_RELEASE }),
@@ -116,7 +116,7 @@ const host = z.strictObject(
   { error: 'a host, such as { name: 10-10-102-91.master, address: 10.10.102.91, roles: [master] }' },
 );
 
-/** Version 2 of VRRP has whole seconds; version 3 has 12 bits for hundredths of a second (RFC 5798, section 5.2.7). */
+/** VRRP version 2 allows only whole seconds. Version 3 has 12 bits for hundredths of a second (RFC 5798, section 5.2.7). */
 const advertIntervalS = z.number('seconds, such as 1 or 0.5').refine(
   (value) => {
     const isWhole = Number.isInteger(value) && value >= 1 && value <= 255;
@@ -150,7 +150,7 @@ export const keepalived = z.strictObject(
 
 const seconds = (example: number): z.ZodInt => integer(1, 3600, `(seconds), such as ${example}`);
 
-/** The value of `vip` if kube-vip has the address. */
+/** The schema of `vip` if kube-vip manages the VIP. */
 export const kubeVip = z.strictObject({
   by: z.literal('kube-vip', { error: 'kube-vip; without by, keepalived has the address' }),
   address,
@@ -161,11 +161,11 @@ export const kubeVip = z.strictObject({
     /^[a-z0-9][\w.-]*(:\d+)?(\/[a-z0-9._-]+)*(:[\w.-]+)?(@sha256:[0-9a-f]{64})?$/,
     'the name of an image, such as ghcr.io/kube-vip/kube-vip:v1.2.3',
   ),
-  /** A program on this machine; holdfast makes the image from it. */
+  /** The path of a kube-vip binary on this machine, from which holdfast builds the image. */
   program: text.exactOptional(),
 });
 
-/** etcd refuses longer times (etcd, server/embed/config.go: maxElectionMs). */
+/** etcd rejects an election timeout of more than 50 s (etcd, server/embed/config.go: maxElectionMs). */
 export const etcd = z.strictObject(
   {
     electionTimeoutMs: integer(1, 50_000, '(milliseconds), such as 1000').exactOptional(),
@@ -174,7 +174,7 @@ export const etcd = z.strictObject(
   { error: 'a mapping, such as { electionTimeoutMs: 1000, heartbeatIntervalMs: 100 }' },
 );
 
-/** HAProxy behind the VIP. */
+/** The settings of the HAProxy behind the VIP. */
 const balancer = z.strictObject(
   {
     port: integer(1, 65_535, '(a TCP port), such as 8443').exactOptional(),
@@ -184,7 +184,7 @@ const balancer = z.strictObject(
   { error: 'a mapping, such as { port: 8443, intervalS: 2, fall: 3 }' },
 );
 
-/** What the user wants to have in a lab. */
+/** The manifests and images of the user's own application, which holdfast deploys in a lab. */
 const application = z.strictObject(
   {
     manifests: z.array(text, { error: 'a list of files and folders, such as [deploy/]' }).exactOptional(),
@@ -200,7 +200,7 @@ export const clusterName = matching(
   'a name of lower-case letters, digits, "-" and ".", such as seed',
 );
 
-/** Name of an existing host, as in an ssh_config. */
+/** The name of an existing host, as it appears in an ssh_config. */
 export const inventoryName = matching(
   /^[A-Za-z0-9][\w.-]*$/,
   'a name of letters, digits, "_", "-" and ".", such as cp-a',
@@ -244,5 +244,5 @@ export const topologySchema = z.strictObject(
   { error: 'a mapping with keys such as vip, network and hosts' },
 );
 
-/** The same if `vip` is a mapping. */
+/** The schema of a topology whose `vip` is a mapping for kube-vip instead of an address. */
 export const kubeVipTopologySchema = topologySchema.extend({ vip: kubeVip });

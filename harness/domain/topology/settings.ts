@@ -1,4 +1,4 @@
-// The settings of a design that can be tried, as `--change` and `predict --changes` name them. A change is a changed design.
+// The design settings that `--change` and `predict --changes` can try, and how each change is applied to a design.
 import type { z } from 'zod';
 import { durationOf } from '../../util/duration.ts';
 import { UsageError } from '../../util/errors.ts';
@@ -12,25 +12,27 @@ import { needsVersion3, type TrackScript, type VrrpInstance } from '../vrrp.ts';
 import { etcd, keepalived, kubeVip } from './schema.ts';
 import { describePlan, type EtcdPlan, type KeepalivedPlan, planIn, type Topology } from './topology.ts';
 
-/** What the outages of a cluster depend on. */
+/** The settings and the state that determine a cluster's outages. */
 export interface Design {
   readonly topology: Description;
-  /** From the keepalived.conf of each host, or as `up` would write them. */
+  /** The VRRP instances from each host's keepalived.conf, or the instances that `holdfast up` would write. */
   readonly instances: readonly VrrpInstance[];
-  /** Of a running cluster. Absent: everything works. */
+  /** The state of a running cluster. If it is absent, everything is assumed to work. */
   readonly state?: ClusterState | undefined;
 }
 
 interface Setting {
-  /** Of the value in the design. Absent for plain numbers. */
+  /** The unit in which the design stores the value. Absent for plain numbers. */
   readonly unit?: 's' | 'ms';
   readonly example: string;
   readonly schema: z.ZodType;
-  /** The present values: one, or one for each host. Empty: unknown, or the design does not use it. */
+  /**
+   * Returns the setting's present values: one in total, or one for each host. Empty if the value is unknown or the design does not use it.
+   */
   readonly of: (design: Design) => readonly number[];
-  /** Of a topology. */
+  /** Applies a new value to the topology of a planned cluster. */
   readonly plan: (topology: Topology, value: number) => Topology;
-  /** Of the keepalived.conf files, and of what a survey has found. */
+  /** Applies a new value to the VRRP instances or to the cluster's description, and returns the changed parts. */
   readonly change: (design: Design, value: number) => Partial<Design>;
 }
 
@@ -90,7 +92,7 @@ function ofInstance(key: 'advertIntervalS' | 'garpMasterRefreshS', kind: Omit<Ki
 
 function ofCheck(key: 'intervalS' | 'fall' | 'rise' | 'weight', kind: Kind): Setting {
   const changed = (script: TrackScript, value: number): TrackScript => {
-    // Without a timeout of its own, a script has that of its interval.
+    // A script without its own timeout uses its interval as the timeout.
     const hasOwnTimeout = key !== 'intervalS' || script.timeoutS !== script.intervalS;
     return { ...script, [key]: value, ...(!hasOwnTimeout && { timeoutS: value }) };
   };
@@ -112,7 +114,6 @@ function withKeepalived(topology: Topology, changed: Partial<KeepalivedPlan>): T
   return { ...topology, keepalived: { ...topology.keepalived, ...changed } };
 }
 
-/** Of kube-vip. */
 function ofLease(key: keyof KubeVipTimes, kind: Omit<Kind, 'unit'>): Setting {
   return {
     ...kind,
@@ -155,15 +156,15 @@ function withCluster(topology: Description, changed: Partial<ClusterDescription>
 
 export interface Change {
   readonly name: SettingName;
-  /** In the unit of the design. */
+  /** The new value, in the unit in which the design stores it. */
   readonly value: number;
-  /** "keepalived.advertInterval=500ms" */
+  /** The change as the user writes it, such as "keepalived.advertInterval=500ms". */
   readonly text: string;
 }
 
 /**
- * @param texts each with one or more changes, separated by commas
- * @throws UsageError for an unknown setting, a value that it cannot have, and two values for one setting
+ * @param texts texts that each contain one or more changes, separated by commas
+ * @throws UsageError for an unknown setting, an invalid value, or two values for one setting
  */
 export function parseChanges(texts: readonly string[]): readonly Change[] {
   const changes = texts.flatMap((text) => text.split(',')).map((text) => parseChange(text.trim()));
@@ -193,7 +194,7 @@ function numberIn(text: string, unit: Setting['unit']): number | undefined {
   return durationMs !== undefined && unit === 's' ? durationMs / 1000 : durationMs;
 }
 
-/** @throws UsageError if the cluster has no use for a change, or kube-vip would not start with it */
+/** @throws UsageError if a change does not apply to this cluster, or if kube-vip would not start with the new values */
 export function requireUsable(design: Design, changes: readonly Change[]): void {
   const { topology } = design;
   const keeperOf = ({ name }: Change): string | undefined => {
@@ -221,7 +222,7 @@ export function requireUsable(design: Design, changes: readonly Change[]): void 
   });
 }
 
-/** A cluster that is only planned is described anew. */
+/** Applies the changes to a design. If the cluster is only planned, its description is derived again from the changed topology. */
 export function withChanges(design: Design, changes: readonly Change[]): Design {
   const changed = changes.reduce(
     (one, { name, value }) => ({ ...one, ...SETTINGS[name].change(one, value) }),
@@ -235,12 +236,12 @@ export function withChanges(design: Design, changes: readonly Change[]): Design 
   return { ...changed, topology: describePlan(planned) };
 }
 
-/** The present values, without repetitions. Empty: unknown, or the design does not use the setting. */
+/** Returns the distinct present values of a setting. Empty if the value is unknown or the design does not use the setting. */
 export function presentValues(design: Design, name: SettingName): readonly number[] {
   return [...new Set(SETTINGS[name].of(design))];
 }
 
-/** Changes to these values, where a present one is larger. */
+/** Returns the changes that lower the design's settings to these values. Settings that are already low enough are left out. */
 export function reducedTo(
   values: Readonly<Partial<Record<SettingName, number>>>,
   design: Design,
@@ -252,7 +253,7 @@ export function reducedTo(
   });
 }
 
-/** "500ms", "2s", "3": as in a change. */
+/** Formats a value as it is written in a change, such as "500ms", "2s" or "3". */
 export function valueText(name: SettingName, value: number): string {
   const { unit }: Setting = SETTINGS[name];
   if (unit === undefined) return String(value);

@@ -13,26 +13,27 @@ import { KUBE_VIP_LEASE, type KubeVipTimes } from '../kube-vip.ts';
 import { API_PORT } from '../ports.ts';
 import { DEFAULT_VERSION, releaseFacts } from '../release-facts.ts';
 
-/** Where kube-vip comes from, if it has the VIP of a lab, and the times of its lease. */
+/** kube-vip's image and lease times, for a lab in which kube-vip manages the VIP. */
 export interface KubeVipPlan extends KubeVipTimes {
-  /** Name of its image. */
   readonly image: string;
-  /** Path of the program on this machine; holdfast then makes the image. */
+  /** The path of a kube-vip binary on this machine. If it is set, holdfast builds the image from that binary. */
   readonly program?: string;
 }
 
 export interface KeepalivedPlan {
   readonly virtualRouterId: number;
-  /** Fractions require VRRP version 3. */
+  /** An interval that is not a whole number of seconds requires VRRP version 3. */
   readonly advertIntervalS: number;
-  /** Not used with version 3, which has no authentication. */
+  /** The password is not used with VRRP version 3, which has no authentication. */
   readonly authPass: string;
-  /** Seconds between repeated gratuitous ARPs of the VIP holder; 0 or absent: no repetition, keepalived's default. */
+  /**
+   * The interval at which the VIP holder repeats its gratuitous ARPs. If it is 0 or absent, they are not repeated (keepalived's default).
+   */
   readonly garpMasterRefreshS?: number;
   readonly check: {
     readonly intervalS: number;
     readonly weight: number;
-    /** Default: 1, as in keepalived. */
+    /** The number of failures in a row until the check counts as failed. Default: 1, as in keepalived. */
     readonly fall?: number;
     readonly rise?: number;
   };
@@ -40,13 +41,13 @@ export interface KeepalivedPlan {
 
 export interface HaproxyPlan {
   readonly port: number;
-  /** Between two health checks of an apiserver. */
+  /** The time between two health checks of an apiserver. */
   readonly intervalS: number;
-  /** Failed checks until an apiserver is down. */
+  /** The number of failed checks until an apiserver is marked down. */
   readonly fall: number;
 }
 
-/** Default: etcd's own. */
+/** A missing value means etcd's own default. */
 export interface EtcdPlan {
   readonly electionTimeoutMs?: number;
   readonly heartbeatIntervalMs?: number;
@@ -57,28 +58,28 @@ export interface Topology extends Omit<Description, 'cluster'> {
   readonly podNetwork: string;
   readonly serviceNetwork: string;
   readonly keepalived: KeepalivedPlan;
-  /** Set if kube-vip has the VIP instead of keepalived. */
+  /** Set if kube-vip manages the VIP instead of keepalived. */
   readonly kubeVip?: KubeVipPlan;
   readonly etcd?: EtcdPlan;
-  /** The settings from which the times of `balancer` follow, unless they were read from the user's haproxy.cfg. */
+  /** The HAProxy settings from which the times in `balancer` are derived, unless those times were read from the user's haproxy.cfg. */
   readonly haproxy?: HaproxyPlan;
-  /** HAProxy behind the VIP. */
+  /** Set if HAProxy runs behind the VIP. */
   readonly balancer?: BalancerTimes & {
-    /** On which clients reach it. */
+    /** The port on which clients reach HAProxy. */
     readonly port: number;
   };
-  /** local: each apiserver uses only the etcd member on its own host. Default: all. */
+  /** With "local", each apiserver uses only the etcd member on its own host. Default: all. */
   readonly etcdServers?: 'local' | 'all';
-  /** Set once it is chosen. */
+  /** Absent until a Kubernetes version has been chosen for the lab. */
   readonly kubernetesVersion?: string;
 }
 
-/** A topology with its description. */
+/** A topology together with the description of the cluster that it produces. */
 export interface Plan extends Topology {
   readonly cluster: ClusterDescription;
 }
 
-/** As holdfast would build it. Call it again after each change of the topology. */
+/** Describes the cluster that holdfast would build from a topology. Call this function again after each change to the topology. */
 export function describePlan(topology: Topology): Plan {
   const { balancer, kubeVip, etcdServers, kubernetesVersion = DEFAULT_VERSION } = topology;
   const { isHealthPublic, runtime } = releaseFacts(kubernetesVersion);
@@ -130,7 +131,10 @@ function plannedTimers(
   );
 }
 
-/** The record of a lab has its topology beside its description, and that of an attached cluster what a survey found of it. */
+/**
+ * Returns the description with its topology keys, which labs and surveyed clusters have. Throws if the cluster is known only through its
+ * API.
+ */
 export function planIn(description: Description): Plan {
   if ('podNetwork' in description) return description as Plan;
   throw new HoldfastError(`${description.name}: only its API is known`);
