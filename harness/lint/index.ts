@@ -1,4 +1,4 @@
-// The registry of the rules of `holdfast lint`, and the one loop that applies them. A new rule goes into the set of its subject.
+// The registry of all rules of `holdfast lint`, and the loop that applies them. Add a new rule to the rule set for its subject.
 import { type Gap, ifRead, type Snapshot } from '../domain/snapshot.ts';
 import { BACKEND_RULES } from './balancer/backends.ts';
 import { HEALTH_CHECK_RULES } from './balancer/health-checks.ts';
@@ -31,7 +31,7 @@ import { KUBE_VIP_PEER_RULES } from './kube-vip/peers.ts';
 import { type AnyRuleSet, type Finding, joined, type Reading, type RuleText } from './rule.ts';
 import { type Permission, SECTIONS, type Source, SOURCES } from './sections.ts';
 
-/** Findings of one severity appear in this order. */
+/** Findings of the same severity are listed in the order of these rule sets. */
 const SETS: readonly AnyRuleSet[] = [
   BROKEN_RULES,
   APISERVER_RULES,
@@ -68,7 +68,7 @@ const SETS: readonly AnyRuleSet[] = [
 export interface Rule extends RuleText {
   readonly id: string;
   readonly subject: string;
-  /** Any one of them is enough. */
+  /** The sources from which the rule can be checked. Any one of these sources is enough. */
   readonly needs: readonly Source[];
 }
 
@@ -84,7 +84,7 @@ export const RULES: ReadonlyMap<string, Rule> = new Map(
   ),
 );
 
-/** What the rules read through the API. */
+/** Returns the RBAC permissions that the rules need to read their data through the API. */
 export function rightsOfRules(): readonly Permission[] {
   return SETS.flatMap(({ needs, uses = [] }) => [...needs, ...uses]).flatMap(
     (name) => SECTIONS[name].rights ?? [],
@@ -100,9 +100,9 @@ function runsOn({ needs, uses = [] }: AnyRuleSet, has: (name: keyof typeof SECTI
 }
 
 export interface Applied extends Required<Pick<Reading, 'findings' | 'files' | 'checked' | 'notChecked'>> {
-  /** Those of the snapshot, and those that the rules have noticed. */
+  /** What could not be read: the gaps in the snapshot, and further gaps that the rules noticed. */
   readonly gaps: readonly Gap[];
-  /** The rules that did not run, because what they need could not be read. */
+  /** The ids of the rules that did not run, because the data that they need could not be read. */
   readonly skipped: readonly string[];
 }
 
@@ -128,7 +128,7 @@ export function applyRules(snapshot: Snapshot): Applied {
 }
 
 function readingOf(set: AnyRuleSet, snapshot: Snapshot): Reading {
-  // `runsOn` has shown that the snapshot has what this set needs.
+  // The cast is safe, because `canRunRuleSet` has confirmed that the snapshot has the sections that this set needs.
   const found = set.check(snapshot as Parameters<AnyRuleSet['check']>[0]);
   const reading = 'findings' in found ? found : { findings: found };
   const strange = reading.findings.find(({ id }) => !idsOf(set).includes(id));

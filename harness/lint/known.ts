@@ -1,12 +1,12 @@
-// What rules know about the cluster that a file belongs to, and remedies that depend on it.
+// The facts that rules know about the cluster that a file belongs to, and the remedies that depend on those facts.
 import type { Description, DistributionName } from '../domain/description.ts';
 import { isHealthSecret, timerOf } from '../domain/facts.ts';
 import type { Known, Snapshot } from '../domain/snapshot.ts';
 
-/** Their apiservers run with --anonymous-auth=false, and their certificates contain 127.0.0.1. */
+/** These distributions run their apiservers with --anonymous-auth=false, and with certificates that contain 127.0.0.1. */
 const CLOSED: readonly DistributionName[] = ['RKE2', 'k3s', 'k0s', 'Talos'];
 export const CLOSED_NAMES = 'RKE2, k3s, k0s and Talos';
-/** Of RKE2, k3s and kubespray. */
+/** etcd's election timeout in RKE2, k3s and kubespray. */
 export const LONG_ELECTION_MS = 5_000;
 
 export function knownIn({ known, design }: Snapshot): Known {
@@ -22,7 +22,7 @@ export function knownFrom(description: Description): Known {
   };
 }
 
-/** By its defaults. */
+/** Returns the facts that follow from a distribution's default settings. */
 export function knownOf(distribution: DistributionName | undefined): Known {
   if (distribution === undefined) return {};
   const isLong = ['RKE2', 'k3s', 'kubespray'].includes(distribution);
@@ -34,8 +34,8 @@ export function knownOf(distribution: DistributionName | undefined): Known {
 }
 
 /**
- * Completes a remedy that makes a check request /readyz.
- * @param certificate how the program presents a client certificate
+ * Adds advice about a client certificate to a remedy that requests /readyz, unless the health endpoints are known to be public.
+ * @param certificate how to make the checking program present a client certificate
  */
 export function withCondition(
   remedy: string,
@@ -48,12 +48,15 @@ export function withCondition(
   return `${remedy}. If the apiservers answer 401 without credentials, as in ${CLOSED_NAMES}, every check then fails unless you also add a client certificate (${certificate})`;
 }
 
-/** What Kubernetes allows clients without credentials to read: ClusterRole system:public-info-viewer. */
+/** Whether Kubernetes lets clients without credentials read this path (ClusterRole system:public-info-viewer). */
 export function isPublicPath(path: string): boolean {
   return /^\/(healthz|livez|readyz|version\/?)(\?|$)/.test(path);
 }
 
 export const IS_HEALTH_PUBLIC = `whether the apiservers answer health checks without credentials; ${CLOSED_NAMES} do not`;
 
-/** Of a check. The lease of controller-manager and scheduler: until then, none of them has to be replaced. */
+/**
+ * A check is slow if it needs longer than the lease of controller-manager and scheduler. After a shorter outage, neither has to be
+ * replaced.
+ */
 export const SLOW_CHECK_MS = 15_000;

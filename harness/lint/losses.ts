@@ -1,4 +1,4 @@
-// Would the cluster survive? The model's answer for the loss of each host, and for all of them together.
+// Uses the model to find out whether the cluster would survive the loss of each single host, and sums that up in one answer.
 import { type Description, hostsWithRole } from '../domain/description.ts';
 import { downHosts } from '../domain/down-hosts.ts';
 import { hasVipHolder, holderLease, isRouted, rowOf } from '../domain/facts.ts';
@@ -11,11 +11,11 @@ import type { Applied } from './index.ts';
 
 export interface HostLoss {
   readonly host: string;
-  /** Absent: unknown. */
+  /** Whether the cluster survives the loss of the host. Undefined if that is unknown. */
   readonly survives: boolean | undefined;
-  /** From a reboot. Absent: not checked. */
+  /** Whether the host would come back from a reboot. Undefined if that was not checked. */
   readonly comesBack: boolean | undefined;
-  /** "etcd has no quorum" */
+  /** What the loss of the host would cause, such as "etcd has no quorum." */
   readonly cost: string;
   readonly sentence: string;
   /** The capabilities that the cluster would lose. */
@@ -24,20 +24,20 @@ export interface HostLoss {
 
 export interface Survival {
   readonly answer: 'survives' | 'would not survive' | 'cannot tell';
-  /** What the answer covers. */
+  /** The parts of the cluster that the answer covers, such as "DNS". */
   readonly about: readonly string[];
-  /** What keeps holdfast from telling, with the access that would help. */
+  /** The reasons why holdfast cannot give a definite answer, each with the access that would help. */
   readonly unknown: readonly string[];
   readonly isManaged?: true;
-  /** Something that the answer is about does not work even now. */
+  /** Set if a part that the answer covers is already broken, before any host is lost. */
   readonly isBroken?: true;
   readonly hosts: readonly HostLoss[];
 }
 
-/** Each is of no interest once an earlier one is lost. */
+/** Each of these capabilities depends on the earlier ones, so only the first lost capability is reported. */
 const CHAIN = ['quorum', 'apiservers', 'takeover', 'api-write'];
 
-/** Any host can cost these. */
+/** The capabilities that depend on pods, and that the loss of any host, even a worker, can therefore break. */
 export const OF_PODS = ['dns-pods', 'webhooks', 'hidden-defects'];
 
 const SUBJECTS: Readonly<Record<string, string>> = {
@@ -50,7 +50,7 @@ const SUBJECTS: Readonly<Record<string, string>> = {
   'hidden-defects': 'add-ons',
 };
 
-/** The rules whose findings are the reason for the loss of a capability. Hidden defects name their hosts themselves. */
+/** Maps each capability to the rules whose findings explain its loss. Hidden defects are not listed, because they name their own hosts. */
 const EXPLAINED_BY: Readonly<Record<string, readonly string[]>> = {
   quorum: ['etcd-tolerates-nothing', 'etcd-member-missing', 'host-down', 'path-between-members'],
   apiservers: ['one-master', 'apiserver-not-ready', 'host-down'],
@@ -61,7 +61,7 @@ const EXPLAINED_BY: Readonly<Record<string, readonly string[]>> = {
   webhooks: ['webhook-without-backend', 'webhook-on-one-node'],
 };
 
-/** Whether these findings are the reason for all that the loss of the host costs. */
+/** Whether these findings explain every capability that is lost with the host. */
 export function isExplained(
   { loses }: Pick<HostLoss, 'loses'>,
   findings: readonly { readonly id: string }[],
@@ -77,7 +77,7 @@ export function survivalOf(
 ): Survival {
   const snapshot = { ...read, defects: defectsAmong(findings), gaps };
   const wanted = capabilitiesOf(snapshot);
-  // What a mistake does to a failover is not in the model.
+  // The model does not predict how a configuration mistake affects a failover, so any mistake makes the answer uncertain.
   const mistakes = findings.filter(({ severity }) => severity === 'mistake').map(({ id }) => id);
   const doubts =
     mistakes.length === 0 ? [] : [`the effect of ${named(mistakes)} on a failover: repair it first`];
@@ -95,7 +95,7 @@ export function survivalOf(
   const hidden = hasControlPlane
     ? []
     : gaps.filter(({ section }) => section === 'nodes' || section === 'apiservers');
-  // Without any host of interest, what could not be read still counts.
+  // Unread sections must make the answer uncertain even if there is no host to evaluate.
   const now = impact(snapshot, [], wanted);
   const general = now.flatMap(({ works, unread = [] }) => (works === undefined ? unread : []));
   const unknown = [
@@ -137,12 +137,12 @@ export function capabilitiesOf({ design, isManaged }: DescribedSnapshot): readon
   ];
 }
 
-/** Of the way from clients to the apiservers. */
+/** Whether the failover times are known for the route from clients to the apiservers. */
 function hasKnownTimers(design: Description): boolean {
   return isRouted(design) || (hasVipHolder(design) && !holderLease(design)?.isGuess);
 }
 
-/** Other workers are alike, and cost the control plane nothing. */
+/** Returns the hosts whose loss is worth predicting. The remaining workers are interchangeable and do not affect the control plane. */
 function hostsOf(snapshot: DescribedSnapshot): readonly string[] {
   const { design, dns, webhooks, defects = [] } = snapshot;
   const down = downHosts(snapshot);

@@ -1,31 +1,32 @@
-// What a rule of `holdfast lint` is. The rules of a set share one check, because they often exclude each other.
+// The types and helpers with which lint rules are declared. The rules of a set share one check function, because they often exclude each
+// other.
 import type { Defect, LintFinding, Severity } from '../domain/finding.ts';
 import type { SectionName, Sections, Snapshot, Unread } from '../domain/snapshot.ts';
 
 export interface RuleText {
-  /** The highest that its findings have. */
+  /** The highest severity that the rule's findings can have. */
   readonly severity: Severity;
   readonly summary: string;
-  /** In general. A finding has the remedy for its case. */
+  /** The general remedy, for the reference page. Each finding has its own remedy for its specific case. */
   readonly remedy: string;
-  /** It finds something that has failed already. */
+  /** Set if the rule finds something that has already failed. */
   readonly isBrokenNow?: true;
-  /** The address of the API does not work with it, in a way that the model does not know. `predict` refuses such files. */
+  /** Set if the problem breaks the API's address in a way that the model cannot predict. `predict` rejects files with such a finding. */
   readonly isFatal?: true;
-  /** It is only a symptom if one of these rules has a finding at the same place. */
+  /** The rule's finding is dropped as a mere symptom if one of these rules has a finding at the same location. */
   readonly followsFrom?: readonly string[];
 }
 
 export type Finding = LintFinding & Pick<Defect, 'shows'>;
 
-/** The findings of a check, and how far it got. */
+/** The findings of a rule set, together with what it could and could not check. */
 export interface Reading {
   readonly findings: readonly Finding[];
   /** The files in which something could be checked. */
   readonly files?: readonly string[];
-  /** What was recognised, with its most important figures. */
+  /** What was recognised and checked, with its most important figures. */
   readonly checked?: readonly string[];
-  /** What holdfast cannot judge, and why. */
+  /** What holdfast could not check, and why. */
   readonly notChecked?: readonly string[];
   readonly needsAccess?: readonly string[];
 }
@@ -35,17 +36,17 @@ type With<Needs extends SectionName> = Snapshot & {
 };
 
 export interface RuleSet<Needs extends SectionName = never> {
-  /** The heading on the reference page. */
+  /** The heading under which the reference page lists these rules. */
   readonly subject: string;
-  /** The check runs only if all of these were read. */
+  /** The check runs only if all of these snapshot sections were read. */
   readonly needs: readonly Needs[];
-  /** It uses as many of these as were read. Without `needs`, it runs if one was. */
+  /** Optional snapshot sections, which the check uses if they were read. If `needs` is empty, at least one of them must have been read. */
   readonly uses?: readonly SectionName[];
-  /** By id. Ids are stable, because users accept findings by them. */
+  /** The rules, by id. Ids are stable, because users accept findings by id. */
   readonly rules: Readonly<Record<string, RuleText>>;
-  /** Rules of other sets that its check applies too. */
+  /** The ids of rules that other sets declare, but that this set's check can report too. */
   readonly borrows?: readonly string[];
-  /** Pure. */
+  /** This must be a pure function of the snapshot. */
   check(snapshot: With<Needs>): Reading | readonly Finding[];
 }
 

@@ -1,18 +1,17 @@
-// Where each section of a snapshot comes from, and the rights that reading it through the API takes.
+// Lists the sources that can provide each snapshot section, and the RBAC permissions needed to read the section through the API.
 import type { SectionName } from '../domain/snapshot.ts';
 
-/** files: holdfast lint <files>. kubeconfig: --context. hosts: --cluster. */
+/** Where lint gets its data: "files" for `holdfast lint <files>`, "kubeconfig" for --context, and "hosts" for --cluster. */
 export type Source = 'files' | 'kubeconfig' | 'hosts';
 
 export const SOURCES: readonly Source[] = ['files', 'kubeconfig', 'hosts'];
 
-/** A rule of a ClusterRole. */
 export interface Permission {
   readonly verbs: readonly string[];
-  /** With their group, such as apps/deployments, or a path such as /metrics. */
+  /** A resource with its API group, such as "apps/deployments", or a path such as "/metrics". */
   readonly on: string;
   readonly names?: readonly string[];
-  /** It allows more than lint does with it, such as reading the values of Secrets. */
+  /** Set if the permission allows more than lint uses it for, such as reading the values of Secrets. */
   readonly isPowerful?: true;
 }
 

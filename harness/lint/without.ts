@@ -1,4 +1,4 @@
-// May these hosts be taken down now? The model's answer for the control plane and for all workloads.
+// Answers `lint --without`: whether the given hosts can be taken down now without harm to the control plane or to any workload.
 import { downHosts } from '../domain/down-hosts.ts';
 import { type Acceptance, isAcceptedBy, type LintFinding } from '../domain/finding.ts';
 import { type DescribedSnapshot, ifRead, isUnread, type SectionName } from '../domain/snapshot.ts';
@@ -14,22 +14,22 @@ export interface WithoutReport {
   readonly subject: string;
   readonly hosts: readonly string[];
   readonly answer: 'yes' | 'no' | 'cannot tell';
-  /** Whether one of the hosts is a part of the control plane. */
+  /** Whether at least one of the hosts belongs to the control plane. */
   readonly affectsControlPlane: boolean;
-  /** What the cluster would lose, apart from workloads: "etcd has no quorum". */
+  /** What the cluster would lose apart from workloads, such as "etcd has no quorum". */
   readonly costs: readonly string[];
   /** What clients of the API would notice, if the control plane is affected and survives. */
   readonly failover?: string;
-  /** Those with ready pods on the hosts, worst first. */
+  /** The workloads that have ready pods on the hosts, with the worst affected first. */
   readonly workloads: readonly ReportedLoss[];
   /** Other hosts that are down, or that have stopped reporting. */
   readonly down: readonly string[];
-  /** What keeps holdfast from answering yes. */
+  /** The reasons why holdfast cannot answer "yes" with certainty. */
   readonly unknown: readonly string[];
 }
 
 export interface ReportedLoss extends WorkloadLoss {
-  /** The reason, from holdfast.yaml. */
+  /** If holdfast.yaml accepts this loss, the reason that it gives. */
   readonly accepted?: string;
 }
 
@@ -39,7 +39,7 @@ export interface Question {
   readonly accept: readonly Acceptance[];
 }
 
-/** In these sections, rules find what depends on a worker. The others are about the control plane's own hosts. */
+/** The snapshot sections in which rules find dependencies on a worker. All other sections concern only control-plane hosts. */
 const OF_WORKERS: readonly (SectionName | undefined)[] = ['nodes', 'clients', 'hosts'];
 
 export function isHarmed({ left, budget }: Pick<WorkloadLoss, 'left' | 'budget'>): boolean {
@@ -99,9 +99,9 @@ function acceptanceOf(where: string, accept: readonly Acceptance[]): string | un
 
 interface Others {
   readonly down: readonly string[];
-  /** They are Ready, but may have died within the last minute. */
+  /** Nodes that are Ready but have no fresh heartbeat, so they may have died within the last minute. */
   readonly unproven: readonly string[];
-  /** Cordoned nodes of the control plane. */
+  /** Control-plane nodes that are cordoned, and may be about to go down too. */
   readonly leaving: readonly string[];
 }
 
@@ -126,7 +126,7 @@ function asIfDown(snapshot: DescribedSnapshot, down: readonly string[]): Describ
   return { ...snapshot, assumedDown: down };
 }
 
-/** Whether the hosts would cost more if these others were down too. */
+/** Whether taking down the hosts would do more harm if these other hosts were down too. */
 function reliesOn(snapshot: DescribedSnapshot, question: Question, others: readonly string[]): boolean {
   if (others.length === 0) return false;
   const { hosts, accept } = question;
@@ -141,7 +141,7 @@ function reliesOn(snapshot: DescribedSnapshot, question: Question, others: reado
   return after > before;
 }
 
-/** Without pods of etcd, only the flags of the apiservers show that a worker has a member. */
+/** If etcd does not run in pods, only the apiservers' --etcd-servers flag shows that a worker hosts an etcd member. */
 function isOfControlPlane({ design, programs, nodes }: DescribedSnapshot, host: string): boolean {
   const roles = design.hosts.find(({ name }) => name === host)?.roles ?? [];
   const addresses = [host, ...(ifRead(nodes)?.find(({ name }) => name === host)?.addresses ?? [])];
@@ -152,12 +152,15 @@ function isOfControlPlane({ design, programs, nodes }: DescribedSnapshot, host: 
 }
 
 interface ClusterAnswer extends Pick<WithoutReport, 'costs' | 'unknown'> {
-  /** How many capabilities. */
+  /** The number of capabilities that would be lost. */
   readonly lost: number;
   readonly failover: string;
 }
 
-/** @param known the hosts without which a capability must work now, or else its loss has nothing to do with the question */
+/**
+ * @param alreadyDown the hosts that are down now. If DNS or webhooks are already lost without them, that loss does not count against the
+ * hosts in the question.
+ */
 function ofCluster(
   read: DescribedSnapshot,
   { hosts, applied, accept }: Question,
@@ -181,7 +184,7 @@ function ofCluster(
   const afterBoot = snapshot.defects.filter(
     ({ shows }) => shows?.when === 'boot' && shows.hosts.some((host) => hosts.includes(host)),
   );
-  // What a mistake in the control plane does to a failover is not in the model.
+  // The model does not predict how a configuration mistake in the control plane affects a failover.
   const mistakes = open.filter(
     (one) =>
       isAffected &&

@@ -45,11 +45,11 @@ export const BACKEND_RULES = ruleSet({
   check: (snapshot) => joined(snapshot.balancers.map((one) => lintBalancer(one, knownIn(snapshot)))),
 });
 
-/** Clients of Kubernetes ask idle connections for a sign of life after this time (client-go, HTTP2_READ_IDLE_TIMEOUT_SECONDS). */
+/** Kubernetes clients ping an idle connection after this time (client-go, HTTP2_READ_IDLE_TIMEOUT_SECONDS). */
 const KEEPALIVE_MS = 30_000;
-/** Each node keeps several connections open, and so does each controller. */
+/** A lower connection limit is reported, because every node and every controller keeps several connections open. */
 const FEW_CONNECTIONS = 1_000;
-/** Ports through which nodes join, or keep their tunnels. */
+/** The ports through which nodes join the cluster or keep their tunnels open, each with its purpose. */
 const JOIN_PORTS: Readonly<Record<number, string>> = {
   9345: "RKE2's supervisor",
   8132: 'konnectivity',
@@ -104,7 +104,7 @@ function lintBalancer(balancer: BalancerFile, { distribution }: Known): Reading 
 
 type Finding = Omit<LintFinding, 'where'>;
 
-/** @param isPartial some lines of the file were not read */
+/** @param isPartial whether some lines of the file could not be interpreted */
 function lintServers({ name, servers, check }: Backend, verify: string, isPartial: boolean): Finding[] {
   const findings: Finding[] = [];
   const encrypted = servers.filter(
@@ -161,7 +161,7 @@ function lintServers({ name, servers, check }: Backend, verify: string, isPartia
   return findings;
 }
 
-/** What happens to clients of a server that fails. */
+/** Checks how quickly the balancer stops using a failed server, and whether it closes that server's connections. */
 function lintNotice({ name, check, servers }: Backend): Finding[] {
   const findings: Finding[] = [];
   const silentMs = Math.max(...servers.map((server) => server.silentMs));
@@ -220,7 +220,7 @@ function lintCapacity({ name, servers, frontends, check }: Backend): Finding[] {
   ];
 }
 
-/** What happens to the clients' data. */
+/** Checks how the balancer forwards client traffic: its mode, PROXY headers and idle timeouts. */
 function lintTransport({ name, mode, servers, idleMs, check }: Backend): Finding[] {
   const findings: Finding[] = [];
   if (mode === 'http' && servers.some(({ usesTls }) => !usesTls)) {

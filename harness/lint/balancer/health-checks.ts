@@ -1,4 +1,4 @@
-// Finds health checks of HAProxy that an apiserver refuses, or that prove little.
+// Finds HAProxy health checks that an apiserver rejects, or that pass even when the apiserver is unhealthy.
 import { apiBackendsIn } from '../../config/haproxy/api-backends.ts';
 import type { Backend, CheckRequest } from '../../domain/balancer.ts';
 import type { LintFinding } from '../../domain/finding.ts';
@@ -92,7 +92,7 @@ function hasCredentials({ check, servers }: Backend): boolean {
 function flawsOf(backend: Backend, known: Known): Finding[] {
   const { name, check, servers } = backend;
   const { kind, request, accepts, connect } = check;
-  // What answers on another port is unknown.
+  // Checks that go to another port are not judged, because it is unknown what listens there.
   const isElsewhere = servers.some(({ port, isCheckedElsewhere }) =>
     connect?.port === undefined ? isCheckedElsewhere : connect.port !== String(port),
   );
@@ -128,7 +128,8 @@ function flawsOf(backend: Backend, known: Known): Finding[] {
       alwaysFails(refusal.id, `the HTTP checks of ${name} ${refusal.what}`, refusal.why, refusal.remedy),
     ];
   }
-  // An apiserver without anonymous access, such as that of k3s, answers 401 whatever its state.
+  // A check that expects only 401 is too shallow: an apiserver without anonymous access, as in k3s, returns 401 whether or not it is
+  // healthy.
   const isRefusalWanted = !accepts.includes(200) && accepts.includes(401);
   if (!refusal && !isRefusalWanted && !accepts.includes(500)) return [];
   return [provesLittle(`the checks of ${name} accept errors as answers`)];
@@ -165,7 +166,7 @@ const PLAIN_HTTP: Refusal = {
     'add check-ssl verify none to the servers (and ssl to any http-check connect), and request GET /readyz',
 };
 
-/** How an apiserver with default settings refuses this request. */
+/** Returns how an apiserver with default settings rejects this request, or undefined if it accepts the request. */
 function refusalOf(
   { method, path, version, headers }: CheckRequest,
   isKnownClient: boolean,

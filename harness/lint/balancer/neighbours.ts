@@ -1,4 +1,4 @@
-// A balancer together with the other programs on its host: keepalived, and the apiserver.
+// Checks how a load balancer fits with the other programs on its host: keepalived and the apiserver.
 import { apiBackendsIn } from '../../config/haproxy/api-backends.ts';
 import type { BalancerFile } from '../../domain/balancer.ts';
 import type { LintFinding } from '../../domain/finding.ts';
@@ -38,7 +38,7 @@ export const NEIGHBOUR_RULES = ruleSet({
   },
 });
 
-/** keepalived must also notice when the balancer itself is down. */
+/** Reports a balancer that no keepalived script checks, because the VIP would then stay on a host whose balancer is down. */
 function lintIgnored(balancer: BalancerFile, scripts: readonly TrackScript[], known: Known): LintFinding[] {
   const { file, program } = balancer;
   const serving = apiBackendsIn([balancer]);
@@ -63,7 +63,7 @@ function lintIgnored(balancer: BalancerFile, scripts: readonly TrackScript[], kn
   ];
 }
 
-/** Only commands that name what they look at can be judged. A variable in a script may stand for the port. */
+/** Whether the command certainly does not check the balancer: it runs a known tool, and names neither the balancer nor one of its ports. */
 function ignoresBalancer(command: string, { program, ports }: BalancerFile): boolean {
   if (
     command.toLowerCase().includes(program.toLowerCase()) ||

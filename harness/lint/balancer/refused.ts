@@ -1,4 +1,4 @@
-// Lines with which HAProxy or nginx does not start, at least in recent versions.
+// Reports configuration lines that prevent HAProxy or nginx from starting, at least in recent versions.
 import type { BalancerFile, Refusal } from '../../domain/balancer.ts';
 import type { LintFinding } from '../../domain/finding.ts';
 import { fatal, note, ruleSet, weakness } from '../rule.ts';
@@ -32,7 +32,7 @@ function findingOf({ file, program }: BalancerFile, { line, what, remedy, kind }
         consequence: 'HAProxy 2.6 and newer reject the file and do not start',
       };
     case 'unfinished':
-      // Only a note, because a copy often loses what the original has.
+      // This is only a note, because the final line break is often lost when a file is copied, while the original has it.
       return {
         id: 'balancer-file-unfinished',
         severity: 'note',

@@ -1,4 +1,4 @@
-// Finds workloads that would stop serving with one node.
+// Finds workloads that would stop serving if a single node failed.
 import { type ClusterPods, isPerNode, namespaceOf, type WorkloadFacts } from '../../domain/pods.ts';
 import { ifRead, type Snapshot } from '../../domain/snapshot.ts';
 import { count } from '../../util/text.ts';
@@ -42,7 +42,6 @@ interface OnOneNode {
   readonly ready: number;
 }
 
-/** The workloads whose ready pods are all on one node. */
 export function onOneNode({ workloads }: ClusterPods): readonly OnOneNode[] {
   return workloads.flatMap((workload) => {
     const nodes = workload.pods.flatMap(
@@ -54,7 +53,10 @@ export function onOneNode({ workloads }: ClusterPods): readonly OnOneNode[] {
   });
 }
 
-/** DNS, webhooks and workloads that only one node may run have rules of their own. holdfast spreads logapi before each scenario. */
+/**
+ * Whether the workload is covered elsewhere. DNS, webhooks and single-node workloads have their own rules, and holdfast spreads logapi over
+ * the workers before each scenario.
+ */
 function hasOtherRule({ kind, name, pods }: WorkloadFacts, snapshot: Snapshot): boolean {
   const backends = (ifRead(ifRead(snapshot.pods)?.webhooks) ?? []).flatMap((one) => one.backends ?? []);
   return (

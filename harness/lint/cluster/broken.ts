@@ -1,4 +1,5 @@
-// What has failed already. One cause is one finding: a host that is down stands for its member, its apiserver and its paths.
+// Finds what has already failed. Each cause gives one finding: a host that is down is reported once, and its etcd member, apiserver and
+// network paths are not reported separately.
 import { downHosts } from '../../domain/down-hosts.ts';
 import type { Defect } from '../../domain/finding.ts';
 import { type EtcdMember, ifRead, isBroken, problemOf, type Snapshot } from '../../domain/snapshot.ts';
@@ -62,7 +63,7 @@ function lintHosts(snapshot: Snapshot): readonly Finding[] {
 }
 
 function lintMembers(members: readonly EtcdMember[]): readonly Defect[] {
-  // Without a quorum or with an alarm, the members that run fail their health checks too.
+  // If no member is healthy, the cause is a lost quorum or an alarm, which makes even running members fail their health checks.
   const isShared = members.every(({ health }) => health !== 'healthy');
   return members.flatMap(({ name, host, isVoter, health }) => {
     const found = (where: string, what: string, remedy: string): Defect => ({
@@ -91,7 +92,7 @@ function lintMembers(members: readonly EtcdMember[]): readonly Defect[] {
   });
 }
 
-/** Those that could be asked have a finding from their answers. */
+/** Reports only apiservers that got no test requests. The others already have a finding from their test results. */
 function lintApiservers({ apiservers, answers }: Snapshot): readonly Defect[] {
   const asked = (ifRead(answers) ?? []).filter((one) => one.answers.length > 0).map(({ host }) => host);
   return (ifRead(apiservers) ?? []).flatMap(({ host, health }) =>

@@ -1,4 +1,4 @@
-// Finds certificates that have expired, or soon will.
+// Finds certificates that have expired or will expire soon.
 import type { LintFinding } from '../../domain/finding.ts';
 import type { UsedCertificate } from '../../domain/inspection.ts';
 import { count } from '../../util/text.ts';
@@ -31,10 +31,10 @@ export const CERTIFICATE_RULES = ruleSet({
 });
 
 const DAY_MS = 86_400_000;
-/** Certificates that are renewed automatically are younger than nine tenths of their lifetime. */
+/** Only a certificate in the last tenth of its lifetime is reported, because automatic renewal would have happened before then. */
 const LAST_SHARE = 0.1;
 const SOON_DAYS = 30;
-/** Programs have to trust the next authority before its certificates are used. */
+/** A CA needs an earlier warning, because all programs must trust the new CA before its certificates can be used. */
 const SOON_DAYS_OF_CA = 180;
 
 const SEEN_IN = [
@@ -73,7 +73,7 @@ export function lintCertificates(
   });
 }
 
-/** "2027-10-02" */
+/** Returns a date such as "2027-10-02". */
 function dayOf(epochMs: number): string {
   return new Date(epochMs).toISOString().slice(0, 10);
 }

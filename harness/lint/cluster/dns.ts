@@ -1,4 +1,4 @@
-// The DNS of the cluster.
+// Finds a cluster DNS that is down, or that runs on only one node.
 import type { Defect } from '../../domain/finding.ts';
 import type { DnsPod } from '../../domain/inspection.ts';
 import { ifRead } from '../../domain/snapshot.ts';

@@ -1,4 +1,4 @@
-// Published defects of etcd that a crash, a pause or a restart brings out. The versions are those of its change logs.
+// Finds etcd versions with published bugs that a crash, a pause or a restart can trigger. The version ranges are from etcd's changelogs.
 import { bySeverity, type LintFinding, type Severity } from '../../domain/finding.ts';
 import type { EtcdMemberState } from '../../domain/inspection.ts';
 import { ifRead } from '../../domain/snapshot.ts';
@@ -7,7 +7,7 @@ import { ruleSet } from '../rule.ts';
 interface Defect {
   readonly id: string;
   readonly severity: Severity;
-  /** By minor release: the first patch that has it, and the first that does not. */
+  /** Maps each affected minor release to the first patch release with the bug and the first patch release with the fix. */
   readonly patches: Readonly<Record<string, readonly [from: number, fixed: number]>>;
   readonly consequence: string;
   readonly seenIn: readonly string[];
@@ -109,7 +109,10 @@ export const ETCD_VERSION_RULES = ruleSet({
     members.flatMap((member) => lintVersion(member, (ifRead(etcd) ?? members).length === 1)),
 });
 
-/** Only the most severe ones, because all have the same remedy. @param isAlone etcd has one member */
+/**
+ * Reports only the most severe bugs of this version, because the remedy is the same for all of them.
+ * @param isSingleMember whether etcd has only one member
+ */
 export function lintVersion(
   { host: where, version }: EtcdMemberState,
   isAlone: boolean,

@@ -1,4 +1,4 @@
-// Finds problems of a running etcd from its own status.
+// Finds problems in the status that a running etcd reports.
 import type { LintFinding } from '../../domain/finding.ts';
 import type { EtcdMemberState, EtcdStatus } from '../../domain/inspection.ts';
 import { count } from '../../util/text.ts';
@@ -23,7 +23,7 @@ export const ETCD_RULES = ruleSet({
 });
 
 const MIB = 1024 * 1024;
-/** Of the quota. */
+/** The database counts as nearly full from this share of its quota. */
 const NEARLY_FULL = 0.8;
 /** A defragmentation helps if less than this share of the database is in use. */
 const FRAGMENTED = 0.7;
@@ -49,7 +49,7 @@ export function lintEtcd({ members, alarms, database }: EtcdStatus): readonly Li
   ];
 }
 
-/** "etcd 3.5.16 with 3 members; largest database: 21 MiB of 2048 MiB" */
+/** Returns a text such as "etcd 3.5.16 with 3 members; largest database: 21 MiB of 2048 MiB". */
 function describeEtcd({ members, database }: EtcdStatus): string {
   const versions = [...new Set(members.map(({ version }) => version))].join(', ');
   const named = members.length === 0 ? 'etcd' : `etcd ${versions} with ${count(members.length, 'member')}`;
@@ -98,12 +98,12 @@ export function lintSize({
   ];
 }
 
-/** "21 MiB" */
+/** Returns a text such as "21 MiB". */
 export function mebibytes(bytes: number): string {
   return `${Math.round(bytes / MIB)} MiB`;
 }
 
-/** "21 MiB of 2048 MiB" */
+/** Returns a text such as "21 MiB of 2048 MiB". */
 export function databaseSize({ sizeBytes = 0, quotaBytes }: Partial<EtcdMemberState>): string {
   return `${mebibytes(sizeBytes)}${quotaBytes === undefined ? '' : ` of ${mebibytes(quotaBytes)}`}`;
 }

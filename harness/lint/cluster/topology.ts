@@ -32,7 +32,8 @@ export const TOPOLOGY_RULES = ruleSet({
   },
   check: ({ design, etcd, apiservers, access }) => {
     if (access !== 'kubeconfig') return lintTopology(design);
-    // The API shows neither which nodes may run applications nor the hosts of an external etcd.
+    // The API shows neither which nodes may run applications nor the hosts of an external etcd, so only the rules that count apiservers and
+    // etcd members apply.
     const counted = apiservers && !isUnread(apiservers) ? ['one-master', 'two-masters'] : [];
     const ofEtcd = etcd && !isUnread(etcd) ? ['etcd-tolerates-nothing', 'etcd-even'] : [];
     return lintTopology(design).filter(({ id }) => [...counted, ...ofEtcd].includes(id));
@@ -100,7 +101,7 @@ export function lintTopology(topology: Description): LintFinding[] {
   return [...findings, ...lintVipMask(topology)];
 }
 
-/** Without members, etcd is elsewhere, or the database is another one. */
+/** A count of 0 gives no finding: it means that etcd runs elsewhere, or that the cluster uses another datastore. */
 export function lintMemberCount(members: number): LintFinding[] {
   const what = weaknessOfSize(members);
   if (what === undefined) return [];
@@ -119,7 +120,7 @@ export function lintMemberCount(members: number): LintFinding[] {
   ];
 }
 
-/** Linux adds a route for the network of every address, except for /32. */
+/** Reports a VIP with a longer prefix than its network, because Linux adds a route for every address's subnet unless it is a /32. */
 export function lintVipMask({ vip, network }: Description): LintFinding[] {
   if (network === undefined) return [];
   const hostsPrefix = Number(network.split('/')[1]);

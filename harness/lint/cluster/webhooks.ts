@@ -35,7 +35,7 @@ const SEEN_IN = [
   'https://blog.jetstack.io/blog/gke-webhook-outage/',
 ];
 
-/** @param nodes of the cluster, if they are known */
+/** @param nodes the number of nodes in the cluster, if it is known */
 export function lintWebhooks(webhooks: readonly RequiredWebhook[], nodes?: number): readonly LintFinding[] {
   return webhooks.flatMap(({ where, blocks, service, readyOn, isConditional }) => {
     const backend = service === undefined ? 'a server outside of the cluster' : `the service ${service}`;

@@ -1,4 +1,4 @@
-// Finds workloads that a failover would restart, and those that would block a drain.
+// Finds workloads that a failover would restart, and disruption budgets that would block a drain.
 import type { LintFinding } from '../../domain/finding.ts';
 import type { DisruptionBudget, HeldLease } from '../../domain/inspection.ts';
 import { ifRead, type Snapshot } from '../../domain/snapshot.ts';
@@ -30,9 +30,9 @@ export const WORKLOAD_RULES = ruleSet({
   },
 });
 
-/** The API does not show the renew deadline. client-go's default is 10 s of 15 s. */
+/** The API does not show a lease's renew deadline, so lint assumes client-go's default ratio: 10 s of a 15 s lease. */
 const RENEWAL_SHARE = 2 / 3;
-/** Without the hosts, nothing predicts the failover. keepalived takes about so long, kube-vip longer. */
+/** The failover time that lint assumes if it cannot read the hosts. keepalived takes about this long, and kube-vip takes longer. */
 const USUAL_FAILOVER_MS = 5_000;
 
 export function lintHeldLeases(
@@ -74,7 +74,10 @@ export function lintDisruptionBudgets(budgets: readonly DisruptionBudget[]): rea
     });
 }
 
-/** The longest of all single losses that the cluster survives. The API alone does not show its timers. */
+/**
+ * Returns the longest failover after any single failure that the cluster survives. Returns undefined without access to the hosts, because
+ * the API does not show the cluster's timers.
+ */
 function failoverMsOf({ access, design, vrrp }: Snapshot): number | undefined {
   const losses = (access === 'hosts' && design && designResult({ design }, ifRead(vrrp) ?? [])) || [];
   return Math.max(0, ...losses.map(({ withinMs = 0 }) => withinMs)) || undefined;

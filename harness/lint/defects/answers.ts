@@ -1,4 +1,5 @@
-// An apiserver that fails a question which another one answers has a defect. What fails everywhere has nothing to do with failover.
+// Finds apiservers that fail a test request which another apiserver passes. A request that fails on every apiserver is reported separately,
+// because it has nothing to do with failover.
 import type { Defect } from '../../domain/finding.ts';
 import type { Answer, AskedApiserver, QuestionKind } from '../../domain/inspection.ts';
 import { ifRead, isBroken } from '../../domain/snapshot.ts';
@@ -78,7 +79,7 @@ export const APISERVER_RULES = ruleSet({
   check: (snapshot) => {
     const inspected = inspectedIn(snapshot);
     const differences = differencesIn(inspected);
-    // Behaviour decides; a difference that explains it is not reported again.
+    // A failed request takes precedence: a difference in settings that explains the failure is not reported a second time.
     const { defects, explained } = answerDefects(inspected, differences);
     const others = differences.filter((one) => !explained.includes(one));
     const broken = (ifRead(snapshot.apiservers) ?? []).flatMap(({ host, health }) =>
@@ -126,7 +127,7 @@ function answerDefects(
   return { defects: [...defects, ...failingEverywhere(inspected)], explained };
 }
 
-/** Each with a host that answers the question. */
+/** Returns the test requests that this apiserver fails, each with a host (`good`) on which the same request succeeds. */
 function failuresOf(
   inspected: Inspected,
   server: AskedApiserver,
@@ -137,11 +138,11 @@ function failuresOf(
     const isUnseen = answer.outcome === 'silent' && answer.kind.endsWith('certificate') && !isSilent(server);
     return isOk(answer) || isUnseen || good === undefined ? [] : { ...answer, good };
   });
-  // The machine of a user may have no way to an apiserver that works.
+  // Without access to the hosts, a silent apiserver is not reported: it may work, and only be unreachable from the user's machine.
   if (isSilent(server)) return topology ? failures.slice(0, 1).map((one) => ({ ...one, kind: 'ready' })) : [];
   const has = (wanted: QuestionKind): boolean => failures.some(({ kind }) => kind === wanted);
   if (has('login')) return failures.filter(({ kind }) => kind === 'login' || kind.endsWith('certificate'));
-  // Without etcd, it reads nothing at all.
+  // An apiserver that is not ready has probably lost etcd and can read nothing, so its other failures are only symptoms.
   if (failures.some(({ kind, detail }) => kind === 'ready' && !detail?.includes('informer-sync')))
     return failures.filter(({ kind }) => kind === 'ready');
   return failures.filter(({ kind, about }) =>
@@ -149,7 +150,10 @@ function failuresOf(
   );
 }
 
-/** Of two that reject each other's tokens, the one that rejects more is wrong, or else the standby. */
+/**
+ * Whether the issuer of a rejected token is at fault, rather than the apiserver that rejects it. If two apiservers reject each other's
+ * tokens, the apiserver that rejects more tokens is at fault. In a tie, the standby is at fault.
+ */
 function isBlamed({ apiservers, holder }: Inspected, issuer: string, asked: AskedApiserver): boolean {
   const rejected = (server?: AskedApiserver): readonly string[] =>
     server?.answers.filter((one) => one.kind === 'token' && !isOk(one)).map(({ about }) => about) ?? [];
@@ -161,7 +165,7 @@ function isBlamed({ apiservers, holder }: Inspected, issuer: string, asked: Aske
   );
 }
 
-/** It waits for its cache of Secrets before it is ready. */
+/** An apiserver that cannot read Secrets would not become ready after a restart, because it first waits for its cache of Secrets. */
 function withoutRestart({ where: host, proof, remedy }: Defect): Defect {
   return {
     ...{ id: 'apiserver-would-not-start', severity: 'weakness', where: host, proof, remedy },
@@ -190,7 +194,6 @@ function failingEverywhere({ apiservers }: Inspected): Defect[] {
   }));
 }
 
-/** Those that answered with the login of the user. */
 function askedHosts(apiservers: readonly AskedApiserver[]): readonly string[] {
   return apiservers
     .filter(({ answers }) => answers.some((one) => one.kind === 'login' && isOk(one)))

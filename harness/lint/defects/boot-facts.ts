@@ -1,14 +1,14 @@
-// What the facts of inspection/host.sh and boot.sh mean for the next boot.
+// Translates the facts that inspection/host.sh and boot.sh print into defects that the next boot would expose.
 import type { Defect } from '../../domain/finding.ts';
 
 interface Meaning extends Pick<Defect, 'id' | 'what' | 'consequence' | 'proof' | 'remedy'> {
-  /** Default: the host does not come back. */
+  /** If the severity is absent, the defect is a weakness that keeps the host from coming back after a reboot. */
   readonly severity?: 'weakness' | 'note' | undefined;
-  /** A restart of this program brings it out too. */
+  /** Set if a restart of this program is enough to expose the defect. */
   readonly program?: string;
 }
 
-/** By the kind of a fact; each gets its host and fields. */
+/** Maps each kind of host fact to a function that describes the defect, given the host and the fact's fields. */
 export const MEANINGS: Readonly<
   Record<string, (host: string, first: string, second: string, third: string) => Meaning>
 > = {
@@ -93,7 +93,7 @@ export const MEANINGS: Readonly<
     consequence: 'it is off after the next boot, unless a program turns it on',
     proof: `it is not in ${folder}`,
     remedy: `add ${name}${name.includes('.') ? '=1' : ''} to a file in ${folder}`,
-    // Most distributions and network plugins turn on the others.
+    // The other settings are only notes, because most distributions and network plugins turn them on by themselves.
     severity: name.includes('bind') ? 'weakness' : 'note',
   }),
   forgotten: (host, name) => ({

@@ -1,4 +1,4 @@
-// Would a host come back from a reboot as it is now?
+// Finds reasons why a host would not come back from a reboot in its present state.
 import type { Defect } from '../../domain/finding.ts';
 import type { HostFact, ProgramFacts } from '../../domain/inspection.ts';
 import { groupedBy } from '../../util/grouped.ts';
@@ -72,7 +72,7 @@ export const BOOT_RULES = ruleSet({
   check: (snapshot) => bootDefects(inspectedIn(snapshot)),
 });
 
-/** The programs notice changes of these by themselves, or holdfast tries them. */
+/** A change to the file behind one of these flags is not reported, because the program reloads the file or holdfast tests it directly. */
 const RELOADED =
   /kubeconfig$|^(tls-|proxy-client|kubelet-client|cluster-signing|peer-(cert|key)|cert-file|key-file|etcd-(cert|key))|client-ca-file|^(authentication|authorization)-config$/;
 

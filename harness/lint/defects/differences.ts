@@ -1,4 +1,4 @@
-// Compares the programs of the control-plane nodes: their flags, the files that these name, and their versions.
+// Compares the programs on the control-plane nodes: their flags, the files that the flags refer to, and their versions.
 import { CONTROL_PLANE } from '../../domain/control-plane-pods.ts';
 import type { Defect } from '../../domain/finding.ts';
 import type { ProgramFacts } from '../../domain/inspection.ts';
@@ -8,15 +8,15 @@ import { named } from '../../util/text.ts';
 import type { Inspected } from './inspected.ts';
 
 /**
- * These must or may differ: addresses, names, logs, and the way to servers, which other rules check. So may the authority of the front proxy:
- * apiservers publish all of theirs, and k0s has one on each controller.
+ * Flags that may differ between hosts: addresses, names, logging, and server URLs, which other rules check. The front proxy's CA may differ
+ * too, because apiservers publish all such CAs, and k0s has a separate one on each controller.
  */
 const OWN =
   /^(v|vmodule|requestheader-client-ca-file|profiling|name|master|etcd-servers|config-file|openshift-config|k8s_config_file|tls-sni-cert-key|KUBERNETES_.*|vip_(interface|nodename|loglevel))$|-address$|-urls$|hostname|^initial-|^log|^audit-log-(max|compress)|-dir$|kubeconfig$|force-new-cluster/;
-/** Each host has its own. Certificates are compared by their authority. */
+/** Flags for keys and certificates, which differ on each host. Certificates are therefore compared by the CA that signed them. */
 const OWN_FILE =
   /^(tls-|peer-|etcd-|kubelet-client-|proxy-client-)?(cert|certificate|key|private-key)(-?file)?$/;
-/** Setting one of these is the same as leaving it out. */
+/** A flag that is set to its default value counts as the same as a missing flag. */
 const DEFAULTS: Readonly<Record<string, string>> = {
   'anonymous-auth': 'true',
   'etcd-prefix': '/registry',
@@ -27,7 +27,7 @@ const DEFAULTS: Readonly<Record<string, string>> = {
   'heartbeat-interval': '100',
 };
 
-/** What clients notice if a host with another value takes over. Other flags change no answer for certain. */
+/** What clients notice if a host with a different value for the flag takes over. Other flags have no certain effect on clients. */
 const EFFECTS: readonly (readonly [flag: RegExp, consequence: string])[] = [
   [/^service-account-(issuer|.*key-file)|^api-audiences/, 'tokens of pods are rejected'],
   [/^encryption-provider-config$/, 'Secrets that one apiserver writes are unreadable for another'],
@@ -54,9 +54,9 @@ export function effectOf(flag: string): string | undefined {
 export interface Difference {
   readonly program: string;
   readonly flag: string;
-  /** Host → its value in words. */
+  /** Maps each host to a description of the flag's value there. */
   readonly values: ReadonlyMap<string, string>;
-  /** Host → the path that the flag names. */
+  /** Maps each host to the path of the file that the flag refers to. */
   readonly files: ReadonlyMap<string, string>;
 }
 
@@ -85,7 +85,9 @@ export function differencesIn(inspected: Inspected): readonly Difference[] {
   });
 }
 
-/** As it is, and without the name and address of its host. */
+/**
+ * Returns the forms in which a flag's value is compared between hosts: first unchanged, and last without the host's own name and address.
+ */
 function readings({ apiservers }: Inspected, program: ProgramFacts, flag: string): readonly string[] {
   const value = program.flags[flag] ?? DEFAULTS[flag];
   if (value === undefined) return [NOT_SET];
@@ -112,13 +114,13 @@ function authorityOf(signedBy: readonly string[] | undefined): string {
   return signer === undefined ? 'signed by another authority' : `signed by the authority in --${signer}`;
 }
 
-/** "cp-a and cp-c: fingerprint 0a1b…; cp-b: not set" */
+/** Returns a text such as "--service-account-key-file: fingerprint 0a1b… on cp-a and cp-c; not set on cp-b". */
 export function valuesInWords({ flag, values }: Difference): string {
   const groups = [...groupedBy([...values], ([, value]) => value)];
   return `${flagName(flag)}: ${groups.map(([value, hosts]) => `${value} on ${named(hosts.map(([host]) => host))}`).join('; ')}`;
 }
 
-/** "its sa.pub differs", "it lacks --token-auth-file", "it has ca.crt as --kubelet-certificate-authority" */
+/** Returns a text such as "its sa.pub differs", "it lacks --token-auth-file" or "it has ca.crt as --kubelet-certificate-authority". */
 export function differenceOn({ flag, values, files }: Difference, host: string): string {
   if (values.get(host) === NOT_SET) return `it lacks ${flagName(flag)}`;
   const path = files.get(host);
@@ -130,7 +132,7 @@ export function differenceOn({ flag, values, files }: Difference, host: string):
   return `it has ${name} as ${flagName(flag)}`;
 }
 
-/** kube-vip has variables. */
+/** Names with an underscore are kube-vip's environment variables, which are written without dashes. */
 function flagName(flag: string): string {
   return flag.includes('_') ? flag : `--${flag}`;
 }
@@ -139,7 +141,7 @@ export function differenceDefects(
   inspected: Inspected,
   differences: readonly Difference[],
 ): readonly Defect[] {
-  // Several flags may name one file.
+  // Several flags may refer to the same file, which should be reported only once.
   const alike = groupedBy(
     differences.map((one) => defectOf(inspected, one)),
     ({ what }) => what,
@@ -162,7 +164,7 @@ function defectOf(inspected: Inspected, difference: Difference): Defect {
   const versions = versionsOf(inspected, program);
   const isUpgrade = odd.every((host) => usual.every((other) => versions.get(host) !== versions.get(other)));
   const effect = effectOf(flag);
-  // Clients are used to the holder, whether it is the odd one or not.
+  // Clients rely on the VIP holder's settings. If the holder is the odd one out, they notice when any other host takes over.
   const hosts =
     program === 'kube-apiserver' && odd.includes(holder)
       ? [...values.keys()].filter((host) => values.get(host) !== values.get(holder))
@@ -203,7 +205,7 @@ function versionsOf({ programs, apiservers }: Inspected, program: string): Reado
   );
 }
 
-/** Kubernetes supports apiservers of neighbouring minor versions (its version skew policy). */
+/** Kubernetes' version skew policy allows apiservers to be at most one minor version apart. */
 function versionDefects(inspected: Inspected): Defect[] {
   const [mixed] = CONTROL_PLANE.map((program) => ({
     program,

@@ -1,4 +1,5 @@
-// The snapshot of a running cluster as the rules for hidden defects need it: without what is down, whose failures are only symptoms.
+// Prepares the snapshot of a running cluster for the rules that find hidden defects. Whatever is down is left out, because its failures are
+// only symptoms.
 import { type Description, hostsWithRole } from '../../domain/description.ts';
 import { downHosts } from '../../domain/down-hosts.ts';
 import type {
@@ -19,20 +20,20 @@ import { quorumIfHealthy } from '../../model/impact.ts';
 import type { Quorum } from '../../model/quorum.ts';
 
 export interface Inspected {
-  /** The URL that clients use. */
+  /** The URL that clients use for the API. */
   readonly endpoint: string;
-  /** The host that alone serves it now, if there is one. */
+  /** The host that holds the VIP now. Undefined unless exactly one host holds it. */
   readonly holder: string | undefined;
   readonly apiservers: readonly AskedApiserver[];
   readonly etcdHosts: readonly string[];
-  /** The quorum of etcd's voters under this effect alone; undefined without a design. */
+  /** Predicts etcd's quorum under this effect if all members are otherwise healthy. Returns undefined if the snapshot has no design. */
   readonly quorumUnder: (effect: FaultEffect) => Quorum | undefined;
   readonly programs: readonly ProgramFacts[];
   readonly users: readonly ApiUser[];
   readonly tied: readonly TiedWorkload[];
   readonly dnsNodes: readonly string[];
   readonly nodes: readonly NodeFacts[];
-  /** Like the following, empty or absent without access to the hosts. */
+  /** This field and the following fields are empty or absent without access to the hosts. */
   readonly hosts: readonly InspectedHost[];
   readonly paths: readonly NetworkPath[];
   readonly topology?: Description;
@@ -83,7 +84,7 @@ export function inspectedIn(snapshot: Snapshot): Inspected {
   };
 }
 
-/** The fields of the facts of one kind, after the name of their host. */
+/** Returns all host facts of one kind, each as the host's name followed by the fact's fields. */
 export function factsOf(
   { hosts }: Inspected,
   wanted: string,

@@ -1,4 +1,4 @@
-// Flags that were put into manifests by hand, and that kubeadm does not know.
+// Finds flags that were added to static pod manifests by hand, and that kubeadm would drop when it rewrites the manifests.
 import type { Defect } from '../../domain/finding.ts';
 import { type LostFlag, lostFlagInWords } from '../../domain/kubeadm-flags.ts';
 import { groupedBy } from '../../util/grouped.ts';
@@ -18,7 +18,7 @@ export const KUBEADM_RULES = ruleSet({
   check: ({ lostFlags }) => kubeadmDefects(lostFlags),
 });
 
-/** What happens if a node loses the flag, where that is not the same as for a difference between nodes. */
+/** What happens if a node loses one of these flags. For other flags, the effect is the same as that of a difference between nodes. */
 const LOSSES: Readonly<Record<string, string>> = {
   'encryption-provider-config': 'that node cannot read Secrets',
   'quota-backend-bytes': 'etcd refuses writes if its database is larger than the default quota',

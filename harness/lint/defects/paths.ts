@@ -1,4 +1,4 @@
-// Closed paths that only a failure uses.
+// Finds blocked network paths between hosts that the cluster needs only after a failure.
 import type { Defect } from '../../domain/finding.ts';
 import type { NetworkPath } from '../../domain/inspection.ts';
 import { groupedBy } from '../../util/grouped.ts';
@@ -57,14 +57,14 @@ function pathDefects(inspected: Inspected): readonly Defect[] {
 function isNeeded({ paths, holder, apiservers }: Inspected, { kind, from, to }: NetworkPath): boolean {
   const open = paths.filter((other) => other.from === from && other.isOpen);
   const reachesAnother = open.some((other) => other.kind === kind);
-  // A network policy may close all of them, and what its node does not reach is reported for the node.
+  // A network policy may block all apiservers for pods on purpose. An apiserver that the node cannot reach either is reported for the node.
   if (kind === 'apiserver-from-pod')
     return reachesAnother && open.some((other) => other.kind === 'apiserver' && other.to === to);
   if (kind !== 'apiserver') return true;
-  // One that is down is a finding of its own.
+  // An apiserver that is down has its own finding.
   if (apiservers.find(({ host }) => host === to)?.answers.every(({ outcome }) => outcome === 'silent'))
     return false;
-  // Behind a load balancer, nodes may reach no apiserver directly.
+  // Behind a load balancer, it is normal for nodes to reach no apiserver directly.
   return holder !== undefined || reachesAnother;
 }
 
@@ -96,7 +96,7 @@ function meaningOf(
       };
     case 'etcd-peer': {
       const others = fatalLosses(inspected, from, to);
-      // Members also send over the connections that their peer has opened.
+      // Only a path that is blocked in both directions is fatal, because members also send over connections that their peer has opened.
       const isFatal = others.length > 0 && senders.length > 1;
       return {
         ...{ id: 'path-between-members', proof },
@@ -141,7 +141,7 @@ function closedForPods(nodes: string, to: string, target: string): Omit<Defect, 
   };
 }
 
-/** The members whose loss costs the quorum only because the path between two other members is closed. */
+/** Returns the etcd hosts whose loss would break the quorum only because the path between these two members is blocked. */
 function fatalLosses({ etcdHosts, quorumUnder }: Inspected, from: string, to: string): readonly string[] {
   const cuts = [{ from, to, traffic: 'all' } as const];
   return etcdHosts.filter(

@@ -1,4 +1,4 @@
-// Clients that reach the API, etcd or other networks through one host.
+// Finds clients that depend on a single host to reach the API, etcd or other networks.
 import type { Defect } from '../../domain/finding.ts';
 import type { ApiUser } from '../../domain/inspection.ts';
 import { inUrl } from '../../domain/facts.ts';
@@ -32,7 +32,7 @@ export const PINNED_RULES = ruleSet({
   check: (snapshot) => pinnedDefects(inspectedIn(snapshot)),
 });
 
-/** By the beginning of the name of the client. */
+/** What happens when a client loses the API, by the first word of the client's name. */
 const CONSEQUENCES: Readonly<Record<string, string>> = {
   kubelet: 'other nodes become NotReady',
   'kube-proxy': 'Services are no longer updated',
@@ -41,7 +41,7 @@ const CONSEQUENCES: Readonly<Record<string, string>> = {
   keepalived: 'the check of a healthy standby fails',
 };
 const LIST_ALL = 'list all apiservers there, and reload it';
-/** For clients that must not use the VIP. */
+/** The remedies for clients that must not use the VIP. All other clients are advised to use the cluster's endpoint. */
 const REMEDIES: Readonly<Record<string, string>> = {
   haproxy: LIST_ALL,
   nginx: LIST_ALL,
@@ -65,7 +65,7 @@ function usersOnHosts(inspected: Inspected): readonly ApiUser[] {
     servers: servers.split(' '),
   });
   return [
-    // A name counts as what it means on that host.
+    // A server's name is replaced by the addresses that it resolves to on that host.
     ...factsOf(inspected, 'server').map(([host, program = '', path = '', url = '', addresses]) =>
       userOf(host, program, path, addresses || url.replace(/^.*\/\//, '')),
     ),
@@ -75,7 +75,7 @@ function usersOnHosts(inspected: Inspected): readonly ApiUser[] {
   ];
 }
 
-/** kubelet may report the VIP as an address of its node. */
+/** Returns a host's name and its own addresses. The VIP is left out, although the kubelet may report it as an address of its node. */
 function namesOf({ nodes, apiservers, topology, endpoint }: Inspected, host: string): readonly string[] {
   const shared = [topology?.vip.address, new URL(endpoint).hostname];
   return [
@@ -88,7 +88,7 @@ function namesOf({ nodes, apiservers, topology, endpoint }: Inspected, host: str
   ];
 }
 
-/** The only control-plane node that these servers lead to, and the one that names it. */
+/** If the servers lead to exactly one control-plane node, returns that node and the server entry that names it. */
 function onlyHostIn(
   inspected: Inspected,
   servers: readonly string[],
@@ -146,7 +146,7 @@ function pinnedWays(inspected: Inspected): Defect[] {
   });
 }
 
-/** What a host reaches only through another one that is not its destination. */
+/** Finds hosts that reach pods, DNS or other networks only through another host of the cluster. */
 function pinnedGateways(inspected: Inspected): Defect[] {
   const ownerOf = (address: string): string | undefined =>
     inspected.topology?.hosts.find((one) => one.address === address)?.name;
@@ -219,7 +219,7 @@ function pinnedToMember(inspected: Inspected): Defect[] {
   });
 }
 
-/** The hosts of etcd that proxies on this host know, if the URL leads to this host but not to a member on it. */
+/** If the URL points to a proxy on this host rather than to a local etcd member, returns the etcd hosts that the proxy forwards to. */
 function behindOwnProxy(inspected: Inspected, host: string, url: URL): ReadonlySet<string> {
   const isLocal = ['127.0.0.1', 'localhost', ...namesOf(inspected, host)].includes(url.hostname);
   const isMember = inspected.etcdHosts.includes(host) && Number(url.port) === ETCD_PORT;

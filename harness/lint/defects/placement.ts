@@ -1,4 +1,4 @@
-// What runs on one node or in one zone, and nodes that others reach by an address that moves.
+// Finds what runs on only one node or in only one zone, and nodes whose pod traffic is addressed to the VIP.
 import type { Defect } from '../../domain/finding.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { hostOf } from '../../util/host-of-url.ts';
@@ -31,7 +31,7 @@ export const PLACEMENT_RULES = ruleSet({
 });
 
 function pinnedWorkloads({ tied, apiservers }: Inspected): Defect[] {
-  // What belongs to the control plane has no other place then.
+  // With a single control-plane node, a workload that belongs to the control plane has nowhere else to run, so it is not reported.
   const onlyMaster = apiservers.length === 1 ? apiservers[0]?.host : undefined;
   return tied
     .filter(({ node }) => node !== onlyMaster)
@@ -64,7 +64,7 @@ function zones({ nodes, quorumUnder, apiservers, dnsNodes }: Inspected): Defect[
     if (!lost) return [];
     return {
       id: 'zone-must-not-be-lost',
-      // A cluster in one zone is not meant to survive it.
+      // A cluster that lies entirely in one zone is not meant to survive the loss of that zone.
       severity: members.length === nodes.length ? 'note' : 'weakness',
       where: zone,
       what: `the zone ${zone} must not be lost`,
@@ -75,7 +75,7 @@ function zones({ nodes, quorumUnder, apiservers, dnsNodes }: Inspected): Defect[
   });
 }
 
-/** flannel takes the first address of an interface, which may be the VIP. */
+/** flannel publishes the first address of an interface as the node's tunnel address, and that may be the VIP. */
 function tunnelsToVip({ nodes, endpoint, topology, apiservers }: Inspected): Defect[] {
   const vip = topology?.vip.address ?? hostOf(new URL(endpoint));
   if (apiservers.length < 2 || apiservers.some(({ address }) => address === vip)) return [];

@@ -1,18 +1,18 @@
-// What it means if an apiserver fails one of the questions that clients would ask it.
+// The texts that lint reports when an apiserver fails one of its test requests.
 import type { QuestionKind } from '../../domain/inspection.ts';
 import { SHARE_ENCRYPTION_KEYS } from './differences.ts';
 
 interface Meaning {
   readonly id: string;
-  /** What was asked. */
+  /** What the request tests, as it appears in lint's output. */
   readonly subject: string;
-  /** Without which the API refuses the question. */
+  /** The RBAC permission that the user needs to send the request. */
   readonly right?: string;
-  /** Follows the name of the host. */
+  /** Describes the failure in a clause that follows the host's name. */
   readonly what: (about: string) => string;
   readonly consequence: string;
   readonly remedy: (host: string, about: string, good: string) => string;
-  /** Those that can explain it. */
+  /** The apiserver flags that can explain the failure if they differ between hosts. */
   readonly flags?: RegExp;
 }
 

@@ -1,4 +1,4 @@
-// Programs on standbys that could not take over.
+// Finds programs on standby hosts that could not take over.
 import { CONTROL_PLANE } from '../../domain/control-plane-pods.ts';
 import { vipHosts } from '../../domain/description.ts';
 import { hasVrrp } from '../../domain/facts.ts';
@@ -63,7 +63,7 @@ function standbyDefects(inspected: Inspected): readonly Defect[] {
   ];
 }
 
-/** Host → why the program could not take over there, for each host that should have it. */
+/** Maps each host that should run the program to the reason why it could not take over there, or to undefined if it could. */
 function problemsOf(inspected: Inspected, program: string): ReadonlyMap<string, string | undefined> {
   const { topology, hosts, programs, apiservers, instances } = inspected;
   const own = programs.filter(({ name }) => name === program);
@@ -84,14 +84,14 @@ function problemsOf(inspected: Inspected, program: string): ReadonlyMap<string, 
       ? vipHosts(topology).map(({ name }) => name)
       : [...apiservers, ...own].map(({ host }) => host);
   const seen = expected.filter((host) => (topology ? hosts : programs).some((one) => one.host === host));
-  // It may be a part of another process.
+  // If the program runs on no host, it is probably built into another process.
   if (!seen.some((host) => running.includes(host))) return new Map();
   const problemOn = (host: string): string | undefined => {
     if (!running.includes(host)) return topology ? 'it does not run' : 'it has no pod that is ready';
     const [, , path, reason] =
       factsOf(inspected, 'login').find(([on, name]) => on === host && name === program) ?? [];
     if (reason !== undefined) return `it cannot log in with ${path ?? ''}, because ${reason}`;
-    // If all lack them, this cluster has other roles.
+    // If the program lacks its rights on every host, the cluster just uses other RBAC roles, so that is not reported.
     const forbidden = factsOf(inspected, 'forbidden').filter(([, name]) => name === program);
     const [, , conf] = forbidden.find(([on]) => on === host) ?? [];
     if (conf !== undefined && forbidden.length < running.length)
@@ -104,7 +104,7 @@ function problemsOf(inspected: Inspected, program: string): ReadonlyMap<string, 
 }
 
 function unfit(inspected: Inspected, program: string): Defect[] {
-  // With hosts, each apiserver has been asked.
+  // With access to the hosts, every apiserver has been tested directly, and other rules report the results.
   if (program === 'kube-apiserver' && inspected.topology) return [];
   const problems = [...problemsOf(inspected, program)];
   const fit = problems.filter(([, problem]) => problem === undefined).map(([host]) => host);
@@ -123,7 +123,7 @@ function unfit(inspected: Inspected, program: string): Defect[] {
   );
 }
 
-/** If only some hosts have the flag, that is a difference. */
+/** Reports only a program whose leader election is off on all hosts. If it is off on some hosts, the rule settings-differ reports that. */
 function withoutElection({ programs }: Inspected): Defect[] {
   return CONTROL_PLANE.flatMap((program) => {
     const own = programs.filter(({ name }) => name === program);
@@ -138,7 +138,9 @@ function withoutElection({ programs }: Inspected): Defect[] {
   });
 }
 
-/** Addresses must differ between hosts, so no comparison shows a wrong one. */
+/**
+ * Checks each apiserver's addresses by themselves: they must differ between hosts, so comparing the hosts cannot reveal a wrong address.
+ */
 function wrongAddresses({ programs, apiservers, topology, holder, nodes }: Inspected): Defect[] {
   const all = programs.filter(({ name }) => name === 'kube-apiserver');
   const isOwn = (host: string, address = ''): boolean =>

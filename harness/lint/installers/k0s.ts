@@ -1,4 +1,4 @@
-// Finds settings of k0s with which workers or clients depend on a single controller.
+// Finds k0s settings that make workers or clients depend on a single controller.
 import ipaddr from 'ipaddr.js';
 import { hasK0sProxy, k0sInstances, keepalivedOf } from '../../config/k0s-config.ts';
 import { isUnknown } from '../../config/placeholders.ts';
@@ -67,10 +67,10 @@ type Finding = Omit<LintFinding, 'where'>;
 
 const OWN_ADDRESS = 'set spec.api.address to "", so that each controller uses its own';
 
-/** @param configs one for each controller, or one for all */
+/** @param configs one configuration for each controller, or a single configuration for all controllers */
 function lintK0s(configs: readonly K0sConfig[]): Reading {
   const ofControllers = configs.filter(({ hosts }) => !hosts);
-  // k0s gives all controllers the same priority, which is worth no note.
+  // Notes are dropped, because k0s always gives all controllers the same priority.
   const mistakes = lintPeers(
     ofControllers.flatMap((one) => k0sInstances(one, one.files.join())),
     ({ host }) => host,
@@ -152,7 +152,7 @@ function lintController(config: K0sConfig): readonly Finding[] {
   return findings;
 }
 
-/** What k0s refuses (pkg/apis/k0s/v1beta1/cplb.go), and an own address that is the VIP. */
+/** Finds VRRP settings that k0s rejects (pkg/apis/k0s/v1beta1/cplb.go), and a spec.api.address that is set to the VIP. */
 function lintVrrp(config: K0sConfig): readonly Finding[] {
   const instances = k0sInstances(config, '');
   const refused = instances.flatMap(
@@ -209,7 +209,7 @@ function hasVipAsAddress(config: K0sConfig): boolean {
   return vips.some((one) => one.split('/')[0] === config.spec?.api?.address);
 }
 
-/** What follows from the hosts of k0sctl. */
+/** Checks the settings against the list of hosts, which only a k0sctl.yaml has. */
 function lintHosts(config: K0sConfig): readonly Finding[] {
   const controllers = controllersOf(config);
   const { api, storage } = config.spec ?? {};
@@ -259,7 +259,7 @@ function lintHosts(config: K0sConfig): readonly Finding[] {
   return findings;
 }
 
-/** Keyword of keepalived.conf → key of k0s.yaml. */
+/** Maps keywords of keepalived.conf to the corresponding keys of k0s.yaml. */
 const KEYS: Readonly<Record<string, string>> = {
   virtual_router_id: 'virtualRouterID',
   advert_int: 'advertIntervalSeconds',

@@ -1,4 +1,5 @@
-// The settings of kubeadm, k3s, RKE2 and Talos that decide availability: the same defects as on a running cluster, before it is built.
+// Checks the settings of kubeadm, k3s, RKE2 and Talos that affect availability. It finds the same defects as on a running cluster, but
+// before the cluster is built.
 import type { LintFinding } from '../../domain/finding.ts';
 import type { InstallerFile } from '../../domain/installer.ts';
 import type { Known } from '../../domain/snapshot.ts';
@@ -65,7 +66,7 @@ function lintAdvertised(installer: InstallerFile, vips: readonly string[]): Find
   const { advertised, endpoint, joinAddress, ownAddresses } = installer;
   if (!advertised) return [];
   const { key, address, isForAll } = advertised;
-  // The endpoint of a first node may be its own address, which has its own finding.
+  // The first node may use its own address as the endpoint. `lintControlPlaneEndpoint` reports that case.
   const isEndpoint =
     address === endpoint?.address && ownAddresses.length > 0 && !ownAddresses.includes(address);
   const isShared = vips.includes(address) || address === joinAddress || isEndpoint;
@@ -114,7 +115,7 @@ function lintCertificate(
   vips: readonly string[],
 ): Finding[] {
   const [vip] = vips;
-  // Clients may know the VIP by one of the names.
+  // Any DNS name in the list is accepted, because clients may reach the VIP by that name.
   const hasName = certifiedNames?.some((name) => vips.includes(name) || /[a-z]/i.test(name));
   if (!isControlPlane || vip === undefined || hasName !== false) return [];
   return [
@@ -128,7 +129,7 @@ function lintCertificate(
   ];
 }
 
-/** The files of several control-plane nodes against each other. */
+/** Compares the files of several control-plane nodes with each other. */
 function lintServers(all: readonly InstallerFile[]): LintFinding[] {
   const servers = all.filter(({ isControlPlane, shared }) => isControlPlane && shared);
   const where = servers.map(({ file }) => file).join(', ');

@@ -1,4 +1,4 @@
-// Finds weaknesses and mistakes in the checks of keepalived instances.
+// Finds weaknesses and mistakes in the health checks of keepalived instances.
 import type { LintFinding } from '../../domain/finding.ts';
 import type { Known } from '../../domain/snapshot.ts';
 import { PRIORITY_OF_OWNER, type TrackScript, type VrrpInstance } from '../../domain/vrrp.ts';
@@ -146,7 +146,7 @@ function lintScript(script: TrackScript, instance: VrrpInstance, known: Known): 
       remedy: 'add -m 1 to curl, or set a timeout below the interval',
     });
   }
-  // Checks of a process or port only fail on one host at a time.
+  // Only a check that sends a health request, now or after its remedy, can fail on all hosts at once. A process or port check cannot.
   const willAsk = findings.some(({ id }) => /^check-(ignores-errors|refused|proves-little)$/.test(id));
   if (weight === 0 && (asksForHealth || willAsk) && wouldUseWeight(instance)) {
     found({
@@ -161,7 +161,10 @@ function lintScript(script: TrackScript, instance: VrrpInstance, known: Known): 
   return findings;
 }
 
-/** A load balancer may listen on the apiserver's port, and needs no deeper check. */
+/**
+ * Reports scripts that only look for a process or an open port. An open port is only a note, because a load balancer may listen there, and
+ * it needs no deeper check.
+ */
 function lintDepth({ name, command, content = '' }: TrackScript, known: Known): Finding[] {
   const text = `${name}\n${command}\n${content}`.replaceAll(/^[ \t]*#.*/gm, '');
   if (/curl|wget|kubectl|healthz|readyz|livez|haproxy|nginx/i.test(text)) return [];
@@ -183,7 +186,7 @@ function lintDepth({ name, command, content = '' }: TrackScript, known: Known): 
   ];
 }
 
-/** Scripts that decide by themselves when they check, or what follows from a failure. */
+/** Reports scripts that stop keepalived themselves, or that run their check only while the host holds the VIP. */
 function lintFlow(
   { name, content = '' }: TrackScript,
   { preempt, virtualAddresses }: VrrpInstance,
@@ -223,7 +226,7 @@ function lintFlow(
   return findings;
 }
 
-/** keepalived starts a program without a shell (lib/notify.c). */
+/** Reports shell operators in a script's command, because keepalived runs the command without a shell (lib/notify.c). */
 function lintShellSyntax({ name, command }: TrackScript): Finding[] {
   const unquoted = command.replaceAll(/'[^']*'/g, '');
   const [operator] = /(?<=\s)(&&|\|\|?|[\d&]?>)/.exec(unquoted) ?? [];
@@ -256,7 +259,7 @@ function lintSpeed({ name, intervalS, fall }: TrackScript): Finding[] {
   ];
 }
 
-/** Otherwise a check with a weight would no longer move the VIP. */
+/** Whether a weighted check would move the VIP with this instance's settings. If not, advising a weight would make things worse. */
 function wouldUseWeight({ preempt, preemptDelayS = 0, priority, syncGroup }: VrrpInstance): boolean {
   return preempt && preemptDelayS === 0 && priority !== PRIORITY_OF_OWNER && syncGroup === undefined;
 }

@@ -82,7 +82,7 @@ export const INSTANCE_RULES = ruleSet({
 
 const CANNOT_FAIL = /^(\S*\/)?(echo [\w ]*|true)$/;
 
-/** All rules for instances, for the judge. */
+/** Applies all rules for VRRP instances without a snapshot. The judge uses this function. */
 export function lintInstances(
   instances: readonly VrrpInstance[],
   placeOf: PlaceOf = ({ host }) => host,
@@ -108,7 +108,7 @@ function lintInstance(
   const { name, garpMasterRefreshS = 0, dropsPackets, incomplete = false } = instance;
   const findings = lintPreemption(instance, where);
   const found = (finding: Omit<LintFinding, 'where'>): number => findings.push({ ...finding, where });
-  // keepalived.conf(5), "accept": without it, a firewall rule drops what is sent to the VIP.
+  // Without "accept", a firewall rule drops all packets that are sent to the VIP (keepalived.conf(5)).
   if (dropsPackets) {
     found({
       id: 'vip-drops-packets',
@@ -129,7 +129,8 @@ function lintInstance(
         'set advert_int 1 on every host, at the same time: hosts with different intervals ignore each other',
     });
   }
-  // keepalived.conf(5): "garp_master_refresh"; vrrp_state_master_rx sends none when a lower advert has been heard.
+  // Clients can keep a stale ARP entry without garp_master_refresh (keepalived.conf(5)), because keepalived's vrrp_state_master_rx sends no
+  // gratuitous ARP after an advert with a lower priority.
   if (garpMasterRefreshS === 0) {
     found({
       id: 'no-garp-refresh',
@@ -156,7 +157,10 @@ function lintInstance(
   return findings;
 }
 
-/** Whether anything but the network is checked, also by another instance of its sync group. Ignored checks have their own finding. */
+/**
+ * Whether the instance, or another instance in its sync group, checks anything other than a network interface. Ignored checks count too,
+ * because they have their own finding.
+ */
 function isChecked(instance: VrrpInstance, all: readonly VrrpInstance[]): boolean {
   const group = all.filter(
     (one) => one === instance || (one.host === instance.host && one.syncGroup === (instance.syncGroup ?? '')),
@@ -170,7 +174,9 @@ function isChecked(instance: VrrpInstance, all: readonly VrrpInstance[]): boolea
   );
 }
 
-/** The settings that keep a better host from taking the VIP. They matter if a failed check only lowers a priority. */
+/**
+ * Checks the settings that keep a host with a higher priority from taking the VIP. They matter if a failed check only lowers a priority.
+ */
 function lintPreemption(instance: VrrpInstance, where: string): LintFinding[] {
   const { name, preempt, preemptDelayS = 0, state, priority, trackScripts, otherChecks = [] } = instance;
   const hasWeights = [...trackScripts, ...otherChecks].some(({ weight }) => weight !== 0);
@@ -184,7 +190,7 @@ function lintPreemption(instance: VrrpInstance, where: string): LintFinding[] {
         what: `vrrp_instance ${name} has nopreempt with state MASTER`,
         consequence:
           'keepalived ignores nopreempt when the initial state is MASTER, so the host takes the VIP back',
-        // Once nopreempt works, a check with a weight no longer moves the VIP.
+        // With weighted checks, state BACKUP is bad advice: once nopreempt takes effect, a failed check no longer moves the VIP.
         remedy: hasWeights ? 'remove nopreempt on every host' : 'set state BACKUP on every host',
       },
     ];

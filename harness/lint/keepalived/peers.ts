@@ -47,12 +47,12 @@ type Peers = readonly VrrpInstance[];
 type Found = (peers: Peers, finding: Omit<LintFinding, 'where'>) => void;
 
 const BOTH_HOLD_THE_VIP = 'hosts ignore the adverts of the others, so several hold the VIP';
-/** A host that the others did not hear claimed the VIP, too. */
+/** In this incident, a host whose adverts did not reach the other hosts claimed the VIP as well. */
 const SEEN_IN = ['https://github.com/openshift/machine-config-operator/pull/3342'];
 
 /**
- * The instances of each virtual router. Router IDs are separate for IPv4 and IPv6, and on each interface. An interface may have
- * another name on each host, so names only count if a host has the ID on several.
+ * Groups the instances by virtual router. Router IDs are separate for IPv4 and IPv6, and for each interface. The same interface may have a
+ * different name on each host, so interface names are compared only if a host uses the ID on several interfaces.
  */
 export function virtualRouters(instances: Peers): readonly Peers[] {
   const routers = groupedBy(instances, (one) => `${isIpv6(one) ? 6 : 4} ${one.virtualRouterId}`);
@@ -106,7 +106,7 @@ function lintIds(peers: Peers, found: Found): boolean {
   return hosts.length > 0;
 }
 
-/** What decides which host holds the VIP. Both findings are for information: the hosts agree after one advert. */
+/** Checks the settings that decide which host holds the VIP. Both findings are only notes, because the hosts agree after one advert. */
 function lintElection(peers: Peers, found: Found): void {
   for (const [priority, equal] of groupedBy(peers, effectivePriority)) {
     if (hostsOf(equal).length < 2) continue;
@@ -132,7 +132,7 @@ function lintElection(peers: Peers, found: Found): void {
   }
 }
 
-/** What makes a host discard the adverts of another (vrrp_check_packet in keepalived's vrrp.c; RFC 3768 section 7.1). */
+/** Finds settings that make a host discard another host's adverts (vrrp_check_packet in keepalived's vrrp.c; RFC 3768, section 7.1). */
 function lintAdverts(peers: Peers, found: Found): void {
   const id = peers[0]?.virtualRouterId ?? 0;
   const differ = (findingId: string, values: readonly string[], what: string, setting: string): void => {
@@ -147,7 +147,7 @@ function lintAdverts(peers: Peers, found: Found): void {
   };
   const versions = peers.map(({ version = 2 }) => String(version));
   differ('versions-differ', versions, `use VRRP versions ${listOf(versions)}`, 'vrrp_version');
-  // Backups of version 3 adopt the interval of the master.
+  // Only version 2 is compared, because backups with version 3 adopt the master's interval.
   const ofVersion2 = peers.filter(({ version = 2 }) => version === 2);
   const intervals = ofVersion2.map(({ advertIntervalS }) => `${advertIntervalS} s`);
   differ('advert-intervals-differ', intervals, `advertise every ${listOf(intervals)}`, 'advert_int');
@@ -179,7 +179,7 @@ function lintAdverts(peers: Peers, found: Found): void {
   }
 }
 
-/** Adverts only reach the hosts that unicast_peer lists. */
+/** With unicast, adverts reach only the hosts in unicast_peer, so every host has to list all the others. */
 function lintUnicast(peers: Peers, found: Found): void {
   const unicast = peers.filter(({ unicastPeers }) => unicastPeers);
   if (unicast.length > 0 && unicast.length < peers.length) {
@@ -220,7 +220,7 @@ function withPrefix(address: string): string {
   return address.includes('/') ? address : `${address}/${address.includes(':') ? 128 : 32}`;
 }
 
-/** IPv6 addresses can be written in several ways. */
+/** An IPv6 address can be written in several ways, so addresses are normalized before they are compared. */
 function normalized(address: string): string {
   return ipaddr.isValid(address) ? ipaddr.parse(address).toString() : address;
 }

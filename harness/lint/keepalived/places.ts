@@ -1,12 +1,12 @@
-// Where findings about keepalived are located.
+// Determines the location that lint prints for a finding about keepalived.
 import { keepalivedConf } from '../../domain/facts.ts';
 import type { Snapshot } from '../../domain/snapshot.ts';
 import type { TrackScript, VrrpInstance } from '../../domain/vrrp.ts';
 
-/** The place of an instance, or of a script that it tracks. */
+/** Returns the location of a VRRP instance, or of a script that the instance tracks. */
 export type PlaceOf = (instance: VrrpInstance, script?: TrackScript) => string;
 
-/** On a running cluster, the places are files without lines, because included files shift them. */
+/** On a running cluster, a location has no line number, because included files shift the lines. */
 export function placesIn({ keepalivedFiles = [], design, access }: Snapshot): PlaceOf {
   if (access && design) return ({ host }) => `${host}:${keepalivedConf(design)}`;
   return ({ host, name }, script) =>

@@ -1,4 +1,4 @@
-// Finds requests of keepalived's check scripts that ignore errors, or that an apiserver refuses.
+// Finds requests in keepalived's check scripts that ignore HTTP errors, or that an apiserver rejects.
 import type { LintFinding } from '../../domain/finding.ts';
 import type { Known } from '../../domain/snapshot.ts';
 import type { TrackScript, VrrpInstance } from '../../domain/vrrp.ts';
@@ -8,7 +8,7 @@ import { isPublicPath, withCondition } from '../known.ts';
 type Finding = Omit<LintFinding, 'where'>;
 
 export const CURL_CERTIFICATE = 'curl --cert and --key';
-/** Of apiservers and their load balancers, or a variable that is named after them. */
+/** Matches the usual ports of apiservers and their load balancers, and shell variables with "API" in their name. */
 const API_PORTS = /^(1?6443|8443|\$\{?\w*API\w*\}?)$/i;
 
 const STATUS_WORDS = [
@@ -59,7 +59,7 @@ export function lintRequests(script: TrackScript, known: Known): readonly Findin
   });
 }
 
-/** The body of a 401 or 403 is a Status, which an apiserver sends without asking etcd. */
+/** Whether the script greps for a word in the body of a 401 or 403 response. An apiserver sends that body even when it has lost etcd. */
 function acceptsRefusal({ command, content = '' }: TrackScript): boolean {
   const pipes = `${command}\n${content}`.matchAll(
     /^[^#\n]*\b(curl\b[^|\n]*)\| *grep(?: +-[a-uw-zA-Z]+)* +["']?(\w+)["']?\s*(?:$|[;>|&])/gm,
@@ -89,7 +89,7 @@ function withoutTls({ name }: TrackScript, known: Known): Finding {
   };
 }
 
-/** A check has to tell about its own host. One server in the files of several hosts is not their own. */
+/** Reports a script that checks the VIP, or the same server on several hosts. A check has to test its own host. */
 export function lintTarget(
   script: TrackScript,
   instance: VrrpInstance,
@@ -127,7 +127,9 @@ function serversOf(script: TrackScript): readonly string[] {
   ];
 }
 
-/** Completes the advice to fail on errors with what a healthy apiserver needs to answer with success. */
+/**
+ * Extends the advice to fail on HTTP errors with what the request needs to succeed on a healthy apiserver: a public path or a certificate.
+ */
 export function withSuccess(remedy: string, script: TrackScript, known: Known): string {
   const anonymous = requestsOf(script).filter((request) => !hasCredentials(request));
   if (anonymous.length === 0) return remedy;
@@ -139,14 +141,14 @@ export function withSuccess(remedy: string, script: TrackScript, known: Known): 
   return withCondition(`${remedy}${path}`, CURL_CERTIFICATE, known);
 }
 
-/** Whether it succeeds only if the apiserver answers clients without credentials. */
+/** Whether the script succeeds only if the apiserver serves clients without credentials. */
 export function isAnonymousCheck(script: TrackScript): boolean {
   return requestsOf(script).some(
     (request) => failsOnStatus(request) && !hasCredentials(request) && targetOf(request) !== undefined,
   );
 }
 
-/** undefined without HTTPS, or if a variable may contain the path. */
+/** Returns the port and path of an HTTPS request. Returns undefined for other requests, and if the path contains a variable. */
 function targetOf(request: string): { readonly port: string; readonly path: string } | undefined {
   const [, server, path = '/'] = /https:\/\/([^\s/]+)(\/\S*)?/.exec(request.replaceAll(/["'\\]/g, '')) ?? [];
   return server === undefined || path.includes('$')
@@ -154,21 +156,21 @@ function targetOf(request: string): { readonly port: string; readonly path: stri
     : { port: server.split(':').at(-1) ?? '', path };
 }
 
-/** A variable among the options may contain them too. */
+/** A shell variable among curl's options counts as credentials too, because it may contain them. */
 function hasCredentials(request: string): boolean {
   return /\s(--cert|-E|-K|--config|--oauth2-bearer)[\s=]|[Aa]uthorization:|\s"?\$\{?\w*(OPT|ARG|AUTH|CERT)/.test(
     request,
   );
 }
 
-/** Whether the script looks at the status or the body itself. */
+/** Whether the script examines the status code or the body of the response itself. */
 function readsResponse({ command, content = '' }: TrackScript): boolean {
   const text = `${command}\n${content}`.replaceAll(/\\\n/g, ' ');
   const isSaved = /\bcurl\b.*\s(-o|>)\s*(?!\/dev\/null|&)\S/.test(text) && /\bgrep\b/.test(text);
   return isSaved || /http_code|response_code|\bcurl\b.*[^|]\|[^|]/.test(text) || readsOutput(text);
 }
 
-/** An error has a body too, so asking whether there is one reads nothing. */
+/** Whether the script uses curl's output. Testing only for an empty output does not count, because an error response has a body too. */
 function readsOutput(script: string): boolean {
   const [call, variable] = /(?:\b(\w+)="?)?(?:\$\(|`)[^)`\n]*\bcurl\b/.exec(script) ?? [];
   if (variable === undefined) return call !== undefined;

@@ -1,4 +1,4 @@
-// Whether a check of keepalived that fails has the effect that it should have.
+// Finds keepalived checks whose failure would not move the VIP.
 import type { LintFinding } from '../../domain/finding.ts';
 import {
   electMaster,
@@ -30,7 +30,7 @@ const REASONS: Readonly<Record<IgnoredCheck['reason'], { because: string; remedy
   },
 };
 
-/** Checks that are listed, but do nothing. */
+/** Finds checks that an instance lists but that keepalived ignores. */
 export function lintIgnoredChecks(instance: VrrpInstance, where: string): LintFinding[] {
   const { name, priority, trackScripts, otherChecks = [], ignoredChecks = [], incomplete = false } = instance;
   const ignored = ignoredChecks.filter(({ reason }) => !incomplete || reason !== 'undefined');
@@ -71,9 +71,9 @@ function isElectionKnown({ incomplete = false, placeholders = [] }: VrrpInstance
   );
 }
 
-/** Whether the holder's failing check makes another host take over. */
+/** Reports weights that are too small to make another host take over when a check fails on the VIP holder. */
 function lintRouter(given: readonly VrrpInstance[], placeOf: PlaceOf): LintFinding[] {
-  // nopreempt has its own finding, whose remedy must not uncover this one.
+  // Assume preemption. nopreempt has its own finding, and fixing that should not reveal a weight problem that went unreported.
   const peers = given.map((one): VrrpInstance => ({ ...one, preempt: true }));
   const best = electMaster(peers);
   if (!best || best.priority === PRIORITY_OF_OWNER) return [];

@@ -1,4 +1,4 @@
-// Finds settings of kube-vip's lease with which two hosts hold the VIP, none, or one whose apiserver has failed.
+// Finds kube-vip lease settings that leave the VIP on two hosts, on no host, or on a host whose apiserver has failed.
 import type { ApiWay } from '../../config/kube-vip/api-way.ts';
 import { type KnownTimes, TIME_VARIABLES } from '../../config/kube-vip/settings.ts';
 import type { Description } from '../../domain/description.ts';
@@ -43,7 +43,7 @@ export const LEASE_RULES = ruleSet({
 const ADD_ALIAS = 'give the pod the host alias kubernetes for 127.0.0.1';
 const ADD_KUBECONFIG = `mount the administrator's kubeconfig at /etc/kubernetes/admin.conf, and ${ADD_ALIAS}`;
 
-/** Of a topology or a running cluster. */
+/** Checks the lease in the description of a planned or running cluster. */
 function lintLease(description: Description, where: string): readonly LintFinding[] {
   const lease = description.cluster.vip.lease;
   const known = knownFrom(description);
@@ -116,7 +116,7 @@ export function lintWay(
 }
 
 export function lintTimes(
-  // Unknown times get the values with which least is wrong.
+  // An unknown time gets its most harmless value, so that it causes no finding.
   { durationS = Infinity, renewDeadlineS, retryPeriodS = 1 }: KnownTimes,
   where: string,
   known: Known,
@@ -145,7 +145,7 @@ export function lintTimes(
   ];
 }
 
-/** It never shortens the deadline, which may be long for a reason that holdfast does not know. */
+/** The remedy never shortens the renew deadline, because the user may have a reason for a long deadline. */
 function remedyFor(deadlineS: number, { electionMs }: Known): string {
   const [times, long] = [betterTimes(electionMs, deadlineS), betterTimes(LONG_ELECTION_MS, deadlineS)];
   const remedy = `set vip_leaseduration=${times.durationS}, vip_renewdeadline=${times.renewDeadlineS} and vip_retryperiod=${times.retryPeriodS}`;

@@ -1,4 +1,4 @@
-// Checks each manifest of kube-vip by itself.
+// Checks each kube-vip manifest on its own. peers.ts compares the manifests of several hosts.
 import { apiWayOf, distributionAt, mountedFrom } from '../../config/kube-vip/api-way.ts';
 import { isJudgedVariable, isOn, MODES, timesIn, vipIn } from '../../config/kube-vip/settings.ts';
 import { isUnknown } from '../../config/placeholders.ts';
@@ -72,7 +72,7 @@ export const ROUTE_RULES = ruleSet({
 const CHECK = 'control_plane_health_check';
 const MOUNT_CA = `${CHECK}_ca_path to the cluster's CA, such as a mounted /etc/kubernetes/pki/ca.crt`;
 
-/** @param given what other files tell */
+/** @param given the facts about the cluster that are known from other files */
 function lintKubeVip(manifest: KubeVipManifest, given: Known): Required<Omit<Reading, 'needsAccess'>> {
   const { file, line, settings, image, unread, mounts = {} } = manifest;
   const where = `${file}:${line}`;
@@ -104,7 +104,7 @@ function lintKubeVip(manifest: KubeVipManifest, given: Known): Required<Omit<Rea
   };
 }
 
-/** kube-vip looks for the apiserver of its own host on this port. It only forwards another one with lb_enable and lb_port. */
+/** kube-vip connects to its local apiserver on the port in the setting `port`. It serves another port only with lb_enable and lb_port. */
 function lintPort({ settings }: KubeVipManifest, where: string, { apiPort }: Known): readonly LintFinding[] {
   const port = Number(settings['port'] ?? API_PORT);
   if (apiPort === undefined || Number.isNaN(port) || port === apiPort) return [];
@@ -148,7 +148,7 @@ function lintInterface({ settings }: KubeVipManifest, where: string): readonly L
   ];
 }
 
-/** @param gaps gets what could not be checked */
+/** @param gaps a list to which this function appends what it could not check */
 function lintElection(
   manifest: KubeVipManifest,
   where: string,
@@ -162,7 +162,7 @@ function lintElection(
   }
   const way = apiWayOf(manifest);
   if (way.through === 'unknown') gaps.push(`whether it uses the apiserver of its own host: ${way.because}`);
-  // Without a version, a finding has to hold for the defaults of all.
+  // If the image's version is unknown, a finding is reported only if it holds for the defaults of every version.
   const possible = (unread.length > 0 ? [undefined] : possibleKubeVipDefaults(image)).map((one) =>
     timesIn(settings, one),
   );
@@ -186,7 +186,9 @@ function lintElection(
   ];
 }
 
-/** client-go gave the release of a lease a deadline in v0.31; kube-vip v0.7 has v0.29. */
+/**
+ * Adds a warning for kube-vip before v0.8. Its client-go (v0.29 in kube-vip v0.7) releases a lease without a deadline, which came in v0.31.
+ */
 function forVersion(finding: LintFinding, image: string): LintFinding {
   if (finding.id !== 'kube-vip-releases-late' || isKubeVipFrom(image, '0.8') !== false) return finding;
   return {
@@ -227,7 +229,7 @@ function lintAnnouncement(manifest: KubeVipManifest, where: string, known: Known
   ];
 }
 
-/** Of a running cluster. */
+/** Checks whether kube-vip on a running cluster announces the VIP over BGP without a health check. */
 function lintRoutes(description: Description): readonly LintFinding[] {
   const { vip, balancer, apiPort: port } = description.cluster;
   return vip.bgp && balancer?.hungMs === 'never'
@@ -235,7 +237,10 @@ function lintRoutes(description: Description): readonly LintFinding[] {
     : [];
 }
 
-/** The check cannot present credentials. Every apiserver's certificate is valid for the name "kubernetes". */
+/**
+ * The remedy needs a public /livez, because kube-vip's health check cannot send credentials. It uses the name "kubernetes", for which every
+ * apiserver's certificate is valid.
+ */
 function unchecked(where: string, { isHealthPublic }: Known, port: number): LintFinding {
   const first = isHealthPublic
     ? ''

@@ -1,4 +1,4 @@
-// Checks the manifests of kube-vip on several hosts against each other.
+// Compares the kube-vip manifests of several hosts with each other.
 import { OWN_HOST } from '../../config/kube-vip/manifests.ts';
 import { isOn, vipIn } from '../../config/kube-vip/settings.ts';
 import { isUnknown } from '../../config/placeholders.ts';
@@ -25,7 +25,7 @@ export const KUBE_VIP_PEER_RULES = ruleSet({
   check: ({ kubeVip }) => lintKubeVipPeers(kubeVip),
 });
 
-/** Those with one address belong to one cluster. */
+/** Manifests with the same VIP are assumed to belong to the same cluster. */
 function lintKubeVipPeers(manifests: readonly KubeVipManifest[]): readonly LintFinding[] {
   const electing = manifests.filter(
     (one) => isDecided(one) && isOn(one.settings['cp_enable']) && isOn(one.settings['vip_arp']),
@@ -57,7 +57,7 @@ function lintKubeVipPeers(manifests: readonly KubeVipManifest[]): readonly LintF
           : [];
       },
     );
-    // A DaemonSet stands for several hosts.
+    // A DaemonSet is counted twice, because its one manifest runs on several hosts.
     const names = valuesOf([...peers, ...peers.filter(({ isStatic }) => !isStatic)], 'vip_nodename');
     const twice = names.find((name, index) => name !== OWN_HOST && names.indexOf(name) < index);
     const remedy = 'set vip_nodename from the field spec.nodeName';

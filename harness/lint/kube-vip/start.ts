@@ -1,4 +1,4 @@
-// Finds settings with which kube-vip does not start (kube-vip, cmd/kube-vip.go).
+// Finds settings that prevent kube-vip from starting (kube-vip, cmd/kube-vip.go).
 import { isOn, MODES, unparsable, vipIn } from '../../config/kube-vip/settings.ts';
 import { isUnknown } from '../../config/placeholders.ts';
 import type { LintFinding } from '../../domain/finding.ts';
@@ -37,7 +37,7 @@ export function doesNotStart(where: string, what: string, remedy: string): LintF
   };
 }
 
-/** Whether the files tell what it is to do. */
+/** Whether the files show kube-vip's mode and purpose: no settings are unread, and none of its switches is a placeholder or invalid. */
 export function isDecided({ settings, unread }: KubeVipManifest): boolean {
   const switches: readonly string[] = [...MODES, 'cp_enable', 'svc_enable'];
   return (
