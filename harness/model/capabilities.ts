@@ -1,5 +1,5 @@
-// What becomes of each capability that a run measures, in one state of the control plane. The behaviour of the programs is modelled in
-// quorum.ts, election.ts and timers.ts.
+// Predicts each capability that a run measures, for one state of the control plane. quorum.ts, election.ts and timers.ts model the
+// behaviour of the individual programs.
 import { type Description, type HostRole, hostsWithRole } from '../domain/description.ts';
 import {
   asksOwnMemberOnly,
@@ -82,7 +82,7 @@ const SILENT_MEMBER = term('the apiserver gives up a silent etcd member', ETCD_C
 const ELECTION = 'election of etcd (4 × election timeout)';
 const REFUSES_WRITES = 'etcd refuses every write until its alarm is disarmed';
 
-/** The answer once the guards have reacted, and how long they take if they change it. */
+/** Returns the answer after the guards on the hosts have reacted, and the guards' reaction time if they change the answer. */
 function afterGuards(
   { vip, vipBeforeGuards }: ControlPlane,
   answerOf: (vip: readonly VipOutcome[]) => Answer,
@@ -94,7 +94,7 @@ function afterGuards(
   };
 }
 
-/** Requests through the VIP that need etcd: quorum reads, writes and readyz. */
+/** Predicts requests through the VIP that need etcd: quorum reads, writes and /readyz. */
 function apiOutcome(plane: ControlPlane): Outcome {
   const { answer, guards } = afterGuards(plane, (vip) =>
     throughVip(plane, (host) => plane.serves(host), vip),
@@ -114,20 +114,20 @@ function apiOutcome(plane: ControlPlane): Outcome {
   return outcome(answer, because, slowest(move.terms, guards, notice));
 }
 
-/** Unlike reads, writes need a majority of etcd in every release. */
+/** Unlike reads, writes need etcd's quorum in every Kubernetes release. */
 function writeOutcome(plane: ControlPlane): Outcome {
   if (plane.damage.refusesWrites) return outcome(false, REFUSES_WRITES);
   const api = apiOutcome(plane);
   return plane.quorum.state === 'lost' ? { ...api, works: false } : api;
 }
 
-/** Watches are measured by how long a new record takes to arrive. */
+/** The watch probe measures how long a newly written object takes to arrive, so it depends on writes. */
 function watchOutcome(plane: ControlPlane): Outcome {
   if (plane.damage.refusesWrites) return outcome(undefined, `${REFUSES_WRITES}, so that nothing changes`);
   return apiOutcome(plane);
 }
 
-/** Cached lists need no etcd, but without etcd the apiserver's liveness probe fails and it is restarted. */
+/** Cached reads need no etcd, but without etcd the apiserver fails its liveness probe and is restarted. */
 function cachedOutcome(plane: ControlPlane): Outcome {
   const api = apiOutcome(plane);
   if (api.works !== false) return api;
@@ -154,7 +154,7 @@ function keeperOf({ topology }: ControlPlane): string {
   return topology.cluster.vip.by;
 }
 
-/** "; the guard stops keepalived: m1 reaches no other host", or an empty string. */
+/** Returns a text such as "; the guard stops keepalived: m1 reaches no other host", or an empty string if no guard acts. */
 function guardsInWords({ topology, damage }: ControlPlane): string {
   const reasons = hostsWithRole(topology, 'master').flatMap(
     ({ name }) => guardStops(topology, damage, name) ?? [],
@@ -200,12 +200,12 @@ function apiserverOutcome(host: string, plane: ControlPlane): Outcome {
 
 function etcdOutcome(host: string, plane: ControlPlane): Outcome {
   const { damage, topology, quorum } = plane;
-  // Its health check also fails (etcd, server/etcdserver/api/etcdhttp).
+  // An alarm also makes the member's health check fail (etcd, server/etcdserver/api/etcdhttp).
   if (damage.refusesWrites) return outcome(false, REFUSES_WRITES);
   if (!damage.runsProcess(host, 'etcd') || !damage.linked(topology.observer.name, host)) {
     return outcome(false, `${host} is down or unreachable`);
   }
-  // The health check of every member waits for the leader, which may be the impaired one.
+  // Every member's health check waits for the leader, and the impaired member may be the leader.
   const isImpaired = quorum.alive.some((member) => damage.impairment(member) !== undefined);
   const certain = quorum.state === 'possible' || isImpaired ? undefined : true;
   const answer = quorum.serving.includes(host) ? certain : false;
@@ -236,7 +236,7 @@ function schedulingOutcome(plane: ControlPlane): Outcome {
   return outcome(answer, because, [...leaderChange(plane), ...etcdChange(plane)]);
 }
 
-/** Works when any node serves, as for a client that tries all of them. */
+/** The Service works if it works through any node, as it would for a client that tries all nodes. */
 function serviceAsAWhole(plane: ControlPlane): Outcome {
   const nodes = workloadNodes(plane).map((node) => serviceOn(node, plane.topology.observer.name, plane));
   const serving = nodes.filter(({ works }) => works === true);
@@ -245,14 +245,19 @@ function serviceAsAWhole(plane: ControlPlane): Outcome {
   return outcome(anyOf(nodes.map(({ works }) => works)), nodes.map(({ because }) => because).join('; '));
 }
 
-/** On a host that shuts down cleanly, a leader ends only some time after the host has stopped to answer. Then the election begins. */
+/**
+ * Returns how long the election is delayed by a clean shutdown: an etcd leader exits only some time after its host has stopped responding.
+ */
 function leavingMs({ quorum, damage, topology }: ControlPlane): number {
   const isShuttingDown = (host: string): boolean =>
     !damage.runs(host) && damage.lostProcess(host, 'keepalived')?.how === 'stopped';
   return quorum.members.some(isShuttingDown) ? etcdShutdownMs(topology) : 0;
 }
 
-/** How long clients of a lost member take to switch to another: immediately if it closed its connections, else after a timeout. */
+/**
+ * Returns how long apiservers need to recover from the loss of an etcd member: an election, plus a timeout if the member did not close its
+ * connections.
+ */
 function etcdChange(plane: ControlPlane): Terms {
   const { quorum, damage, topology, etcdLeader } = plane;
   if (quorum.members.length === 0) return term('election of the datastore', electionWithin(plane));
@@ -281,7 +286,10 @@ function usedByClients({ topology, vip }: ControlPlane): readonly string[] {
     : hostsWithRole(topology, 'master').map(({ name }) => name);
 }
 
-/** An apiserver keeps sending to a member that it no longer reaches (test/fixtures/runs/cases/apiserver-cut-from-one-member.jsonl.gz). */
+/**
+ * Adds the time for which an apiserver keeps sending requests to an etcd member that it no longer reaches
+ * (test/fixtures/runs/cases/apiserver-cut-from-one-member.jsonl.gz).
+ */
 function cutMember(masters: readonly string[], { topology, damage, quorum, serves }: ControlPlane): Terms {
   const hasCutMember = (master: string): boolean =>
     (etcdMembersOf(topology, master) ?? quorum.members).some((member) => !damage.linked(master, member));

@@ -1,5 +1,5 @@
-// Predicts the state of the control plane under a fault: which apiservers serve, and which hosts hold the VIP. Answers are
-// true, false or undefined (uncertain).
+// Predicts the state of the control plane under a fault: which apiservers serve, and which hosts hold the VIP. An answer is true, false, or
+// undefined if it is uncertain.
 import { noticedWithinMs } from '../config/haproxy/balancer.ts';
 import { type Description, type HostPlan, hostsWithRole } from '../domain/description.ts';
 import { endpointPort, etcdMembersOf, hasVipHolder, isRouted, releaseOf, rowOf } from '../domain/facts.ts';
@@ -16,22 +16,22 @@ import { etcdElectionMs } from './timers.ts';
 
 export type Answer = boolean | undefined;
 
-/** What becomes of one capability under a fault. */
+/** The predicted effect of a fault on one capability. */
 export interface Outcome {
-  /** Whether it works from the end of the transition until the fault is healed; undefined: either is possible. */
+  /** Whether the capability works from the end of the transition until the fault is healed. Undefined means that either is possible. */
   readonly works: Answer;
   /**
-   * Time from the injection until the settled state must be reached. Until then, working capabilities may fail, and failing
-   * ones may still answer pending requests.
+   * The time from the injection until the final state must be reached. Until then, a working capability may fail, and a failing capability
+   * may still answer pending requests.
    */
   readonly transitionMs: number;
-  /** The parts of that time. */
+  /** The terms that add up to `transitionMs`. */
   readonly terms: Terms;
-  /** The reason, as a clause without a full stop. */
+  /** The reason for the outcome, as a clause without a full stop. */
   readonly because: string;
-  /** The hosts that still provide the capability, if it lives on redundancy (redundancy.ts). */
+  /** The hosts that still provide the capability. Set only for the capabilities in redundancy.ts. */
   readonly left?: readonly string[];
-  /** What could not be read, if the answer depends on it. */
+  /** What could not be read, if the outcome depends on it. */
   readonly unread?: readonly string[];
 }
 
@@ -41,21 +41,21 @@ export function outcome(works: Answer, because: string, terms: Terms = []): Outc
 
 export interface ControlPlane {
   readonly topology: Description;
-  /** keepalived's instances, as read before the fault. */
+  /** keepalived's VRRP instances, as they were read before the fault. */
   readonly instances: readonly VrrpInstance[];
   /** The holder of the VIP when the fault was injected. */
   readonly holder: string | undefined;
-  /** At that time, if it is known. */
+  /** The host of etcd's leader when the fault was injected, if it is known. */
   readonly etcdLeader?: string | undefined;
   readonly placement?: Placement | undefined;
   readonly damage: Damage;
   readonly quorum: Quorum;
   readonly vip: readonly VipOutcome[];
-  /** The same before guards react. */
+  /** The possible VIP holders before the guards on the hosts react. */
   readonly vipBeforeGuards: readonly VipOutcome[];
-  /** Whether a host's apiserver answers quorum reads and writes from reachable clients. */
+  /** Whether a host's apiserver serves quorum reads and writes for the clients that can reach it. */
   readonly serves: (master: string) => Answer;
-  /** Whether a check script of keepalived succeeds. */
+  /** Whether a keepalived check script succeeds. */
   readonly checkSucceeds: ScriptOutcome;
 }
 
@@ -68,7 +68,7 @@ export function controlPlaneOf(
 ): ControlPlane {
   const masters = hostsWithRole(topology, 'master').map(({ name }) => name);
   const isLeased = ['kube-vip', 'Talos'].includes(topology.cluster.vip.by);
-  // Any control-plane node may be the first to hold the lease.
+  // If the lease holder is unknown, any control-plane node could be the holder, so the model picks the first.
   const holder = knownHolder ?? (isLeased ? masters[0] : undefined);
   const known = new Map(masters.map((master) => [master, apiserverServes(master, topology, quorum, damage)]));
   const serves = (master: string): Answer =>
@@ -104,8 +104,8 @@ export function controlPlaneOf(
 }
 
 /**
- * An apiserver needs an etcd member with a leader. If it also reaches members without one, the outcome is uncertain, because
- * its etcd client does not check for a leader. If it is unknown which members it uses, all of them must be useful.
+ * An apiserver needs an etcd member that has a leader. If it also reaches members without a leader, the outcome is uncertain, because its
+ * etcd client does not check for a leader. If it is unknown which members the apiserver uses, all members must be able to serve.
  */
 function apiserverServes(master: string, topology: Description, quorum: Quorum, damage: Damage): Answer {
   if (!damage.runsProcess(master, 'kube-apiserver')) return false;
@@ -127,7 +127,7 @@ function apiserverServes(master: string, topology: Description, quorum: Quorum, 
   return useful.length === reached.length ? true : undefined;
 }
 
-/** No fault stops HAProxy while its host runs. */
+/** A script that only looks for HAProxy's process always succeeds, because no fault stops HAProxy while its host runs. */
 function looksForHaproxy({ command, content = '' }: TrackScript): boolean {
   return /\b(killall -0|pkill -0|pidof|pgrep|is-active)\b[^\n]*\bhaproxy\b/.test(`${command}\n${content}`);
 }
@@ -137,7 +137,7 @@ function isAboutBalancer(topology: Description, { command, content = '' }: Track
   return topology.cluster.balancer !== undefined && `${command}${content}`.includes(`:${port}`);
 }
 
-/** Once the balancer on a host has noticed which apiservers are down, one that works is enough. */
+/** Whether the balancer on a host serves clients. Once it has noticed which apiservers are down, one working apiserver is enough. */
 function throughBalancer(
   topology: Description,
   damage: Damage,
@@ -155,21 +155,24 @@ function balancedMasters(topology: Description): readonly HostPlan[] {
   return hostsWithRole(topology, 'master').filter(({ name }) => servers?.includes(name) ?? true);
 }
 
-/** The kernel accepts connections for a paused process and for a frozen host. */
+/** The kernel still accepts connections for a paused process, and on a frozen host. */
 function acceptsConnections(master: string, damage: Damage): boolean {
   if (damage.isFrozen(master)) return true;
   const lost = damage.lostProcess(master, 'kube-apiserver');
   return damage.runs(master) && (lost === undefined || lost.how === 'paused');
 }
 
-/** How long etcd may be without a leader: any member that is lost may have been it. */
+/** Returns how long etcd may be without a leader. Any lost member may have been the leader. */
 export function electionWithin(plane: ControlPlane): number {
   const { quorum, topology } = plane;
   if (quorum.members.length === 0) return ownStoreElectionMs(plane);
   return quorum.serving.length === quorum.members.length ? 0 : etcdElectionMs(topology);
 }
 
-/** Of a datastore on the control-plane nodes that is not etcd (test/fixtures/runs/cases/dqlite-elects-a-leader.jsonl.gz). */
+/**
+ * Returns the election time of a datastore other than etcd that runs on the control-plane nodes, or 0 if it needs no election
+ * (test/fixtures/runs/cases/dqlite-elects-a-leader.jsonl.gz).
+ */
 function ownStoreElectionMs({ topology, damage }: ControlPlane): number {
   const masters = hostsWithRole(topology, 'master').map(({ name }) => name);
   const isWhole = masters.every(
@@ -183,7 +186,7 @@ export function storeInWords(plane: ControlPlane): string {
   return elects ? 'the datastore on the control-plane nodes may elect a leader' : quorumInWords(plane.quorum);
 }
 
-/** How long clients may still be sent to an apiserver that does not serve. */
+/** Returns how long a balancer or router may keep sending clients to an apiserver that does not serve. */
 export function balancerMs({ topology, damage, vip, serves }: ControlPlane): number {
   if (isRouted(topology)) return reroutedMs({ topology, damage }, serves);
   const balancer = topology.cluster.balancer;
@@ -197,13 +200,13 @@ export function balancerMs({ topology, damage, vip, serves }: ControlPlane): num
   const isHung = useless.some(
     ({ name }) => acceptsConnections(name, damage) && balancing.some((host) => damage.linked(host, name)),
   );
-  // If it never notices, the outcome stays uncertain (throughBalancer).
+  // If the balancer never notices a hung apiserver, `worksThroughBalancer` leaves the outcome uncertain instead.
   return isHung && hungMs !== 'never' ? hungMs : noticeMs;
 }
 
 /**
- * The outcome of a request from the observer through the VIP.
- * @param vip possible holders; default: after all transitions
+ * Whether a request from the observer through the VIP succeeds.
+ * @param vip the possible VIP holders. Default: the holders after all transitions.
  */
 export function throughVip(
   plane: ControlPlane,
@@ -215,13 +218,13 @@ export function throughVip(
     vip.map(({ holders }) => {
       const reached = answersOfHolders(plane, holders, answers);
       const answer = agreed(reached);
-      // With two holders the last gratuitous ARP decides, and connections break when it changes.
+      // With two holders, the last gratuitous ARP decides which holder clients reach, and connections break whenever that changes.
       return reached.length > 1 && answer === true ? undefined : answer;
     }),
   );
 }
 
-/** Of those that clients reach. */
+/** Returns, for each VIP holder that clients can reach, whether it serves them. */
 export function answersOfHolders(
   { topology, damage }: ControlPlane,
   holders: readonly string[],
@@ -245,19 +248,19 @@ function throughAnyMaster({ topology, damage }: ControlPlane, answers: (master: 
   );
 }
 
-/** The common answer; undefined when they differ, and false when there are none. */
+/** Returns the answer that all answers share, undefined if they differ, and false if the list is empty. */
 export function agreed(answers: readonly Answer[]): Answer {
   if (answers.length === 0) return false;
   return answers.every((answer) => answer === answers[0]) ? answers[0] : undefined;
 }
 
-/** true if any answer is true, false if all are false. */
+/** Returns true if any answer is true, false if all answers are false, and otherwise undefined. */
 export function anyOf(answers: readonly Answer[]): Answer {
   if (answers.includes(true)) return true;
   return answers.every((answer) => answer === false) ? false : undefined;
 }
 
-/** Why requests to the VIP can fail. */
+/** Describes why requests to the VIP can fail. */
 export function holdersInWords(plane: ControlPlane): string {
   const { vip, damage, topology } = plane;
   if (!hasVipHolder(topology)) {

@@ -1,4 +1,4 @@
-// Which apiservers may lose etcd because a link is cut, although all programs keep running.
+// Finds the apiservers that may lose etcd because a network link is cut, although all programs keep running.
 import { hostsWithRole } from '../domain/description.ts';
 import { etcdMembersOf } from '../domain/facts.ts';
 import { ETCD_PEER_PORT, ETCD_PORT } from '../domain/ports.ts';
@@ -9,8 +9,9 @@ import { presentDamage } from './present-damage.ts';
 import { etcdQuorum } from './quorum.ts';
 
 /**
- * A member that does not hear the leader cannot serve, and with pre-vote it cannot replace that leader either. A leader that is cut from its
- * quorum steps down, and is then such a member itself (test/fixtures/runs/cases/holder-cut-from-etcd-leader.jsonl.gz).
+ * Returns the running etcd members that are cut off from a possible leader. Such a member cannot serve, and with pre-vote it cannot replace
+ * the leader either. A leader that is cut off from its quorum steps down and becomes such a member itself
+ * (test/fixtures/runs/cases/holder-cut-from-etcd-leader.jsonl.gz).
  */
 export function membersCutFromLeader(
   snapshot: DescribedSnapshot,
@@ -25,7 +26,7 @@ export function membersCutFromLeader(
   return alive.filter((member) => leaders.some((leader) => !damage.linked(member, leader)));
 }
 
-/** The members that this host's apiserver uses, but no longer reaches. */
+/** Returns the etcd members that this host's apiserver uses but can no longer reach. */
 export function membersCutFrom(
   master: string,
   { design }: DescribedSnapshot,
@@ -36,7 +37,7 @@ export function membersCutFrom(
   return used.filter((member) => !damage.linked(master, member));
 }
 
-/** The damage as connections to these ports experience it. */
+/** Returns the damage as it affects connections to these ports: a cut of one of the ports counts as a cut of the whole link. */
 function onPorts(effects: readonly FaultEffect[], wanted: readonly number[]): Damage {
   const cuts = effects
     .flatMap(({ portCuts = [] }) => portCuts)

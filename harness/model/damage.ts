@@ -5,34 +5,34 @@ import type { FaultEffect } from '../record/events.ts';
 type ProcessDown = NonNullable<FaultEffect['processesDown']>[number];
 
 export interface Damage {
-  /** The same, with this effect as well. */
+  /** Returns a copy of this damage with the effect added. */
   with(effect: FaultEffect): Damage;
-  /** The same, with these processes stopped as well. */
+  /** Returns a copy of this damage in which the process is also stopped on these hosts. */
   stopped(process: ProcessName, hosts: readonly string[]): Damage;
-  /** The host has power and is not frozen. */
+  /** Whether the host has power and is not frozen. */
   runs(host: string): boolean;
   isFrozen(host: string): boolean;
-  /** The host and the process both run. */
+  /** Whether both the host and the process are running. */
   runsProcess(host: string, process: ProcessName): boolean;
-  /** How a fault took the process down, if one did. */
+  /** Returns how a fault took the process down, or undefined if no fault did. */
   lostProcess(host: string, process: ProcessName): ProcessDown | undefined;
-  /** Whether packets arrive, regardless of what runs there. A host always hears itself. */
+  /** Whether packets from one host arrive at another, regardless of what runs there. A host's packets to itself always arrive. */
   hears(to: string, from: string, traffic: 'all' | 'vrrp'): boolean;
-  /** Packets arrive in both directions. */
+  /** Whether packets arrive in both directions between the two hosts. */
   linked(one: string, other: string): boolean;
-  /** Why the host is unreliable, if it is. */
+  /** Returns the reason why the host is unreliable, or undefined if it is not impaired. */
   impairment(host: string): string | undefined;
-  /** Its pods may start again at any time. */
+  /** Whether the host's pods may restart at any time. */
   restartsPods(host: string): boolean;
-  /** etcd answers reads only. */
+  /** Whether etcd rejects all writes and serves only reads. */
   readonly refusesWrites: boolean;
-  /** The API rejects every new pod. */
+  /** Whether the API rejects every new pod. */
   readonly refusesPods: boolean;
 }
 
 /**
- * Combines all effects.
- * @param unheard hosts that neither send nor receive adverts successfully, for any reason
+ * Combines the effects of several faults.
+ * @param hostsWithoutAdverts hosts whose VRRP adverts are lost in both directions, for whatever reason
  */
 export function damageOf(effects: readonly FaultEffect[], unheard: readonly string[] = []): Damage {
   const down = new Set(effects.flatMap(({ hostsDown = [] }) => hostsDown));
@@ -71,22 +71,22 @@ export function damageOf(effects: readonly FaultEffect[], unheard: readonly stri
   };
 }
 
-/** The hosts on which nothing runs: they are off or frozen. */
+/** Returns the hosts on which nothing runs, because they are off or frozen. */
 export function hostsAway({ hostsDown = [], hostsFrozen = [] }: FaultEffect = {}): readonly string[] {
   return [...hostsDown, ...hostsFrozen];
 }
 
-/** One without an effect does no damage. */
+/** Combines the effects of these faults. A fault without an effect does no damage. */
 export function damageBy(...faults: readonly { readonly effect?: FaultEffect | undefined }[]): Damage {
   return damageOf(faults.flatMap(({ effect }) => effect ?? []));
 }
 
-/** Limits the number of combinations: above this, only "all back" and "all down" are considered. */
+/** This limits the number of combinations. With more uncertain parts, only "all are back" and "all are down" are considered. */
 const MOST_UNDECIDED = 6;
 
 /**
- * All states in which these effects may leave the cluster. Processes and hosts that restart by themselves are down in some
- * and back in others; the adverts of an impaired host arrive in some and not in others.
+ * Returns all states in which these effects may leave the cluster. A process or host that restarts by itself is down in some states and
+ * back in others. Likewise, the adverts of an impaired host arrive in only some states.
  */
 export function possibleDamages(effects: readonly FaultEffect[]): Damage[] {
   const undecided = effects.flatMap((effect) => [
@@ -108,7 +108,7 @@ export function possibleDamages(effects: readonly FaultEffect[]): Damage[] {
   );
 }
 
-/** Every subset, the empty one first. */
+/** Returns every subset of the items, starting with the empty subset. */
 export function subsetsOf<T>(items: readonly T[]): T[][] {
   return items.reduce<T[][]>(
     (subsets, item) => [...subsets, ...subsets.map((subset) => [...subset, item])],

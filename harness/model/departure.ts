@@ -31,26 +31,32 @@ import type { Budget } from './schema.ts';
 import { ETCD_RESULT_KEPT_MS } from './timers.ts';
 
 /**
- * crash: the holder stopped advertising. isolated: it advertises, but the others do not receive it. clean-stop: keepalived
- * was stopped and sent priority 0. priority-drop: its check failed, and it advertises a lower priority. fault-state: a check
- * without weight failed, and it sent priority 0.
+ * How the holder loses the VIP:
+ * - crash: the holder stopped advertising
+ * - isolated: the holder advertises, but the other hosts do not receive its adverts
+ * - clean-stop: keepalived was stopped and sent priority 0
+ * - priority-drop: the holder's check failed, and it advertises a lower priority
+ * - fault-state: a check without a weight failed, and the holder sent priority 0
  */
 export type DepartureKind = 'crash' | 'isolated' | 'clean-stop' | 'priority-drop' | 'fault-state';
 
 export interface Departure {
   readonly kind: DepartureKind;
   readonly holder: string;
-  /** The host that must take over. */
+  /** The VRRP instance of the host that is expected to take over the VIP. */
   readonly taker: VrrpInstance;
-  /** All hosts that may take over, including the taker: several if they are separated or a check is uncertain. */
+  /**
+   * All hosts that may take over, including `taker`. There are several if they cannot reach each other, or if a check's result is
+   * uncertain.
+   */
   readonly takers: readonly VrrpInstance[];
-  /** The holder's last advert has priority 0. */
+  /** Whether the holder's last advert has priority 0. */
   readonly announced: boolean;
-  /** Longest time from the injection to the holder's last relevant advert. */
+  /** The longest time from the injection to the last advert that restarts the backups' timers. */
   readonly noticeMs: number;
-  /** What takes that time, for the term of the limit; undefined if nothing does. */
+  /** The name of the term for `noticeMs` in the time limit, or undefined if that time is 0. */
   readonly noticedBy?: string | undefined;
-  /** Shortest time from that advert to the takeover, by the taker's timer and its preempt_delay. */
+  /** The shortest time from that last advert to the takeover, given the taker's timer and its preempt_delay. */
   readonly timerMs: number;
   /** The holder's advert interval. */
   readonly intervalMs: number;
@@ -81,17 +87,17 @@ export function departureOf(plane: ControlPlane): Departure | undefined {
   };
 }
 
-/** The taker, and hosts whose timers fire at the same time. */
+/** Returns the host that takes over, and the hosts with the same priority, whose timers fire at the same time. */
 export function firstInLine({ taker, takers }: Departure): readonly string[] {
   return takers.filter((one) => effectivePriority(one) === effectivePriority(taker)).map(({ host }) => host);
 }
 
-/** Only a holder that keeps advertising, with a lower priority, is given this time. */
+/** preempt_delay applies only if the holder keeps advertising, with a lower priority. */
 function preemptDelayMs(kind: DepartureKind, { preemptDelayS = 0 }: VrrpInstance): number {
   return kind === 'priority-drop' ? 1000 * preemptDelayS : 0;
 }
 
-/** How the holder lost the VIP, and the longest time from the injection to its last relevant advert. */
+/** Returns how the holder loses the VIP, and the longest time from the injection to its last relevant advert. */
 function lossOf(
   departed: VrrpInstance,
   takers: readonly VrrpInstance[],
@@ -102,7 +108,7 @@ function lossOf(
   if (!takers.every((taker) => hearsAdverts(instances, damage, taker.host, host))) {
     return { kind: isSilent ? 'crash' : 'isolated', noticeMs: 0 };
   }
-  // Also when the host is down: a clean shutdown stops keepalived first.
+  // This also applies if the host is down, because a clean shutdown stops keepalived first.
   if (damage.lostProcess(host, 'keepalived')?.how === 'stopped') return { kind: 'clean-stop', noticeMs: 0 };
   if (isSilent) return { kind: 'crash', noticeMs: 0 };
   if (guardStops(topology, damage, host) !== undefined) {
@@ -112,15 +118,16 @@ function lossOf(
       noticedBy: `guard (${GUARD_ROUNDS.fall} rounds)`,
     };
   }
-  // If a lower priority is possible as well, assume it, because that takeover takes longer.
+  // If both the FAULT state and a lower priority are possible, assume the lower priority, because that takeover takes longer.
   const changed = prioritiesOf(departed, checkSucceeds).filter((one) => one !== effectivePriority(departed));
   const isFault = changed.length > 0 && changed.every((one) => one === undefined);
-  // Without a process that listens, connections are refused immediately.
+  // A check cannot hang if the apiserver's process is gone, because connections are then refused immediately.
   const apiserver = damage.lostProcess(host, 'kube-apiserver');
   const mayHang = apiserver === undefined || apiserver.how === 'paused';
   const { name, ms } = checkTerm(departed, 'fall', mayHang);
   const kind = isFault ? 'fault-state' : 'priority-drop';
-  // An apiserver that has lost etcd first repeats the result of its last check (test/fixtures/runs/cases/apiserver-notices-etcd-late.jsonl.gz).
+  // An apiserver that has lost etcd keeps reporting the cached result of its last etcd check for a while
+  // (test/fixtures/runs/cases/apiserver-notices-etcd-late.jsonl.gz).
   return apiserver === undefined && damage.impairment(host) === undefined && !topology.cluster.balancer
     ? {
         kind,
@@ -131,9 +138,10 @@ function lossOf(
 }
 
 /**
- * Worst case: the state changes right after a check, and the next ones must agree, the last after its whole timeout
- * (keepalived.conf(5), vrrp_script). keepalived starts a check every interval, but skips that while the last one still runs
- * (vrrp_script_thread; some releases, such as 2.2.7, only log that they do).
+ * Returns the longest time until the check scripts change their state. In the worst case, the host's health changes right after a check,
+ * `fall` or `rise` further checks must agree, and the last check takes its whole timeout (keepalived.conf(5), vrrp_script). keepalived
+ * starts a check every interval, but skips it while the previous check still runs (vrrp_script_thread; some releases, such as 2.2.7, only
+ * log that they skip it).
  * @param mayHang whether each check may take its whole timeout
  */
 function checkTerm({ trackScripts }: VrrpInstance, agreeing: 'fall' | 'rise', mayHang: boolean): BudgetTerm {
@@ -151,12 +159,12 @@ function checkTerm({ trackScripts }: VrrpInstance, agreeing: 'fall' | 'rise', ma
   return terms.reduce((slowest, term) => (term.ms > slowest.ms ? term : slowest), none);
 }
 
-/** Longest time from the injection to the takeover, for any possible taker. */
+/** Returns the longest time from the injection to the takeover, over all hosts that may take over. */
 export function latestTakeover(departure: Departure): Terms {
   return slowest(...departure.takers.map((taker) => departureBudget({ ...departure, taker }).terms));
 }
 
-/** A clause that follows "the VIP moves to m2". */
+/** Returns a clause that can follow "the VIP moves to m2", such as "after 3 missed adverts". */
 export function whenTakenOver({ kind, noticeMs }: Departure): string {
   switch (kind) {
     case 'crash':
@@ -173,7 +181,6 @@ export function whenTakenOver({ kind, noticeMs }: Departure): string {
   }
 }
 
-/** The time limit for a failover, term by term. */
 export function departureBudget(departure: Departure): Budget {
   const { kind, announced, noticeMs, noticedBy, taker, intervalMs } = departure;
   return budgetOf([
@@ -186,22 +193,22 @@ export function departureBudget(departure: Departure): Budget {
 }
 
 /**
- * An earlier takeover must have another cause than the fault. The last advert may have been one interval old at the
- * injection, so the timer may already have run for that long.
+ * A takeover before this time cannot have been caused by the fault. The last advert may have been one interval old at the injection, so the
+ * backup's timer may already have run for that long.
  */
 export function earliestTakeoverMs({ announced, timerMs, intervalMs }: Departure): number {
   return announced ? 0 : timerMs - intervalMs;
 }
 
-/** Longest time from the holder's last relevant advert to the takeover. A preempt_delay starts at its next one. */
+/** Returns the longest time from the holder's last relevant advert to the takeover. A preempt_delay starts only at the next advert. */
 export function latestTimerMs({ kind, timerMs, intervalMs, taker }: Departure): number {
   return timerMs + (preemptDelayMs(kind, taker) > 0 ? intervalMs : 0);
 }
 
 /**
- * The time limit for a returning host to take the VIP back, from when its check can succeed.
+ * Returns the time limit for a returning host to take the VIP back, counted from when its check can succeed.
  * @param byGuard whether the guard must start keepalived first
- * @returns undefined when it does not preempt or another host has a better priority
+ * @returns undefined if the host does not preempt, or if another host has at least its priority
  */
 export function giveBackBudget(
   instances: readonly VrrpInstance[],
@@ -216,7 +223,8 @@ export function giveBackBudget(
   // A backup with equal priority never preempts, because each advert restarts its timer.
   const isEqualled = others.some((one) => effectivePriority(one) === effectivePriority(instance));
   if (!instance.preempt || isEqualled) return undefined;
-  // It adopts the interval of a lower master only while it accepts that master's adverts.
+  // The returning host adopts a lower-priority master's interval only while it accepts that master's adverts, which it does during
+  // preempt_delay.
   const timed = master && instance.preemptDelayS ? asBackupOf(master, instance) : instance;
   return budgetOf([
     ...(byGuard ? [{ name: `guard (${GUARD_ROUNDS.rise} rounds)`, ms: GUARD_RETURN_MS }] : []),
@@ -230,7 +238,7 @@ export function giveBackBudget(
 
 const ALLOWANCE: BudgetTerm = { name: 'takeover allowance', ms: TAKEOVER_ALLOWANCE_MS };
 
-/** From the first lower advert until adverts of lower priority are discarded; empty without preempt_delay. */
+/** Returns the time until a backup starts to discard adverts with a lower priority. The list is empty without preempt_delay. */
 function preemptDelayOf({ preemptDelayS = 0 }: VrrpInstance, intervalMs: number): BudgetTerm[] {
   return preemptDelayS === 0
     ? []

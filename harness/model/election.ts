@@ -11,24 +11,24 @@ import {
 import { groupedBy } from '../util/grouped.ts';
 import type { Damage } from './damage.ts';
 
-/** Whether a check script succeeds on a host; undefined when its command does not show that. */
+/** Returns whether a check script succeeds on a host, or undefined if that cannot be told from its command. */
 export type ScriptOutcome = (instance: VrrpInstance, script: TrackScript) => boolean | undefined;
 
-/** A participant with the priority that it currently advertises. */
+/** A host in the VRRP election, with the priority that it currently advertises. */
 export interface Candidate {
   readonly instance: VrrpInstance;
   readonly priority: number;
 }
 
 /**
- * Simulates the election from the current holder until no host changes its state any more.
+ * Simulates the election, starting from the current holder, until no host changes its state any more.
  *
- * A backup takes over when it hears no master, or, unless it has nopreempt, only masters of lower priority. A master
- * steps down when it hears a master of higher priority, or of equal priority with a higher address. Backup timers fire
- * in order of priority, so changes are applied one at a time, best candidate first.
+ * A backup takes over when it hears no master, or, unless it has nopreempt, only masters of lower priority. A master steps down when it
+ * hears a master of higher priority, or of equal priority with a higher address. Backup timers fire in order of priority, so changes are
+ * applied one at a time, best candidate first.
  *
  * @param hears whether adverts from one host reach another
- * @param quickest the host whose timer fires before those of equal priority; default: the one with the highest address
+ * @param quickest the host whose timer fires first among hosts of equal priority. Default: the host with the highest address.
  */
 export function electHolders(
   candidates: readonly Candidate[],
@@ -50,7 +50,7 @@ export function electHolders(
       heard.length === 0 || (one.instance.preempt && heard.every(({ priority }) => priority < one.priority))
     );
   };
-  // Every change leads to a better master, so the loop ends by itself; the bound is a safeguard.
+  // Every change leads to a better master, so the loop ends by itself. The bound is only a safeguard.
   for (let change = 0; change <= 4 * ranked.length * ranked.length; change += 1) {
     const lower = ranked.find((one) => masters.has(one) && stepsDown(one));
     const higher = lower ? undefined : ranked.find((one) => !masters.has(one) && takesOver(one));
@@ -69,16 +69,16 @@ function byRank(one: Candidate, other: Candidate): number {
 }
 
 export interface VipOutcome {
-  /** Hosts that have the address: masters, and hosts whose keepalived could not remove it. */
+  /** The hosts that have the VIP: VRRP masters, and hosts whose keepalived could not remove the address. */
   readonly holders: readonly string[];
   /** The holders on which keepalived is in MASTER state. */
   readonly masters: readonly string[];
 }
 
 /**
- * All possible outcomes: more than one when the result of a check script is uncertain, or when backups of equal priority race. The first
- * advert keeps the others from sending theirs, so their addresses do not decide.
- * @param holder of the VIP when the fault was injected
+ * Returns all possible results of the election. There are several if the result of a check script is uncertain, or if backups of equal
+ * priority race. In a race, the first advert silences the other backups, so their addresses do not decide.
+ * @param holder the VIP holder when the fault was injected
  */
 export function vipOutcomes(
   instances: readonly VrrpInstance[],
@@ -102,7 +102,7 @@ export function vipOutcomes(
   });
 }
 
-/** Whether adverts arrive and are not discarded. */
+/** Whether one host's adverts arrive at another host and are not discarded there. */
 export function hearsAdverts(
   instances: readonly VrrpInstance[],
   damage: Damage,
@@ -113,14 +113,17 @@ export function hearsAdverts(
   return damage.hears(to, from, 'vrrp') && one !== undefined && other !== undefined && speaksWith(one, other);
 }
 
-/** A killed or paused process does not remove the address that it has added, and a frozen host still answers for it. */
+/**
+ * Whether the VIP stays on the host after a fault. A killed or paused process does not remove the VIP, and a frozen host still answers for
+ * it.
+ */
 export function keepsAddress(host: string, damage: Damage, process: 'keepalived' | 'kube-vip'): boolean {
   if (damage.isFrozen(host)) return true;
   const lost = damage.lostProcess(host, process);
   return damage.runs(host) && lost !== undefined && lost.how !== 'stopped';
 }
 
-/** The participants with their priorities, for every combination of uncertain script results. */
+/** Returns the candidates with their priorities, once for every combination of uncertain script results. */
 function candidateLists(instances: readonly VrrpInstance[], outcomeOf: ScriptOutcome): Candidate[][] {
   return instances.reduce<Candidate[][]>(
     (lists, instance) => {
@@ -133,7 +136,7 @@ function candidateLists(instances: readonly VrrpInstance[], outcomeOf: ScriptOut
   );
 }
 
-/** The possible priorities, depending on the scripts; undefined: FAULT state. */
+/** Returns the priorities that an instance may have, depending on its scripts. An undefined entry stands for the FAULT state. */
 export function prioritiesOf(
   instance: VrrpInstance,
   outcomeOf: ScriptOutcome,
@@ -146,9 +149,9 @@ export function prioritiesOf(
 
 /**
  * Whether a check that requests the local apiserver over HTTP succeeds.
- * @param serving whether the apiserver responds with success; undefined when uncertain
- * @param running whether it responds at all
- * @returns undefined for an unsupported command
+ * @param serving whether the apiserver responds with success, or undefined if that is uncertain
+ * @param running whether the apiserver responds at all
+ * @returns undefined if the script sends no curl request to the local host
  */
 export function scriptSucceeds(
   script: Pick<TrackScript, 'command' | 'content'>,
@@ -161,7 +164,6 @@ export function scriptSucceeds(
   return local.some(failsOnStatus) ? serving : true;
 }
 
-/** The curl commands of a check. */
 export function requestsOf({
   command,
   content,
@@ -170,7 +172,7 @@ export function requestsOf({
   return commands.filter((one) => /\bcurl\b/.test(one));
 }
 
-/** Splits a script into commands, so that options are attributed to the right one. */
+/** Splits a script into commands, so that each option is attributed to the right command. */
 function commandsIn(script: string): readonly string[] {
   return script
     .replaceAll(/\\\n/g, ' ')
@@ -179,7 +181,7 @@ function commandsIn(script: string): readonly string[] {
     .flatMap((line) => line.split(/\|\||&&|[|;]/));
 }
 
-/** curl's -f, alone or among other letters: without it an HTTP 500 counts as success. */
+/** Whether the curl command has -f, alone or combined with other letters. Without -f, an HTTP 500 counts as success. */
 export function failsOnStatus(command: string): boolean {
   return /(^|\s)(--fail(-with-body|-early)?|-[A-Za-z]*f[A-Za-z]*)(\s|$)/.test(command);
 }

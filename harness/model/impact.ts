@@ -1,4 +1,5 @@
-// What a failure costs a cluster as it is. lint, predict, the preview, the guard and the promises all get their answers here.
+// Predicts what a failure costs a cluster in its present state. lint, predict, the preview, the safety rules and the promises all get their
+// answers here.
 import { type DescribedSnapshot, ifRead, isUnread } from '../domain/snapshot.ts';
 import { electMaster } from '../domain/vrrp.ts';
 import type { FaultEffect } from '../record/events.ts';
@@ -19,8 +20,8 @@ const NOT_READ = 'a part of the control plane could not be read';
 type Capability = readonly [name: string, outcomeIn: (situation: Situation) => Outcome];
 
 /**
- * @param effects of all faults in force, or of the loss that is asked about
- * @param wanted capabilities that a run measures, or REDUNDANCIES; default: all that a run measures
+ * @param effects the effects of all active faults, or of the hypothetical loss
+ * @param wanted the names of capabilities that a run measures, or keys of REDUNDANCY_CAPABILITIES. Default: all that a run measures.
  * @returns a prediction for each wanted capability that the cluster has
  */
 export function impact(
@@ -32,7 +33,7 @@ export function impact(
   const atBest = presentDamage(snapshot, 'working');
   const hoped = predicted(snapshot, atBest, effects, capabilities);
   if (!hasUnread(snapshot)) return hoped;
-  // An apiserver that is ready proves the quorum. Only a failure that hits a member can take it.
+  // A ready apiserver proves that etcd has its quorum, so unread members count as working unless the failure hits etcd.
   const isProven = ifRead(snapshot.apiservers)?.some(({ health }) => health === 'healthy');
   const ofEtcd = isProven && !hitsEtcd(snapshot, effects) ? 'working' : 'broken';
   const feared = predicted(snapshot, presentDamage(snapshot, 'broken', ofEtcd), effects, capabilities);
@@ -57,7 +58,7 @@ export function impact(
 }
 
 /**
- * What the same failure costs the workloads, for as long as it lasts. Worst first.
+ * Predicts what a failure costs each workload for as long as the failure lasts, with the worst loss first.
  * @returns undefined if the pods were not read
  */
 export function impactOnWorkloads(
@@ -70,12 +71,15 @@ export function impactOnWorkloads(
   return workloadLosses(pods, nodeLossIn(snapshot, plane), recoveryIn(snapshot, plane));
 }
 
-/** The nodes whose pods stop serving. */
+/** Returns the nodes whose pods stop serving under these effects. */
 export function nodeLossOf(snapshot: DescribedSnapshot, effects: readonly FaultEffect[]): NodeLoss {
   return nodeLossIn(snapshot, lastingPlane(snapshot, effects));
 }
 
-/** A program that its supervisor restarts is back before its node is missed. A host that reboots is not. */
+/**
+ * Programs that their supervisor restarts count as running, because they are back before their node is marked NotReady. A rebooting host
+ * still counts as down.
+ */
 function lastingPlane(snapshot: DescribedSnapshot, effects: readonly FaultEffect[]): ControlPlane {
   const lasting = effects.map(({ processesDown = [], ...effect }) => ({
     ...effect,
@@ -85,8 +89,8 @@ function lastingPlane(snapshot: DescribedSnapshot, effects: readonly FaultEffect
 }
 
 /**
- * The control plane and its quorum before anything has come back by itself. Parts that could not be read count as working, so use `impact`
- * to decide whether a fault is safe.
+ * Returns the state of the control plane before anything has restarted by itself. Parts that could not be read count as working, so use
+ * `impact` to decide whether a fault is safe.
  */
 export function planeUnder(snapshot: DescribedSnapshot, effects: readonly FaultEffect[]): ControlPlane {
   const present = presentDamage(snapshot, 'working');
@@ -107,14 +111,14 @@ function planeIn(
   return { ...plane, etcdLeader, placement };
 }
 
-/** The quorum of etcd's voters if nothing but these effects harms them. */
+/** Returns the quorum of etcd's voting members, assuming that they are healthy apart from these effects. */
 export function quorumIfHealthy(snapshot: DescribedSnapshot, effects: readonly FaultEffect[]): Quorum {
   const { voters } = presentDamage(snapshot, 'working');
   const all = effects.map((effect) => withUnlistedMembers(effect, voters, snapshot.design));
   return etcdQuorum(voters, damageOf(all));
 }
 
-/** Whether the effects take a member from etcd, or a path between its members. */
+/** Whether the effects take down an etcd member, or cut a path between members. */
 export function hitsEtcd(snapshot: DescribedSnapshot, effects: readonly FaultEffect[]): boolean {
   const { state, serving, members } = quorumIfHealthy(snapshot, effects);
   return state !== 'kept' || serving.length < members.length;
@@ -144,7 +148,10 @@ function isOfClients(capability: string): boolean {
   return capability.split('-')[0] === 'api';
 }
 
-/** The election by keepalived's files does not see a standby that has lost its proxy, or whose check fails now. */
+/**
+ * Corrects the outcome if a standby is already broken. The election that is simulated from keepalived's files does not know that a standby
+ * has lost its proxy, or that its check fails now.
+ */
 function withTakeover(byDesign: Outcome, situation: Situation): Outcome {
   const { snapshot, present } = situation;
   const holders = snapshot.holders ?? [];
@@ -174,7 +181,10 @@ function predicted(
   return withLimitsAtWorst(effects, { ...snapshot, holder: holderOf(snapshot) }, under);
 }
 
-/** As recorded, else as read from the hosts, else by keepalived's files. */
+/**
+ * Returns the recorded VIP holder. Without a record, it is the holder that was read from the hosts, or else the host that keepalived's
+ * files prefer.
+ */
 export function holderOf({
   holder,
   holders,
@@ -183,7 +193,10 @@ export function holderOf({
   return holder ?? ifRead(holders)?.find(({ holds }) => holds)?.host ?? electMaster(ifRead(vrrp) ?? [])?.host;
 }
 
-/** The cluster has got over what is broken already. Only the failure itself can cost a transition. */
+/**
+ * Drops a transition that only existing damage would cause. The cluster has already recovered from that damage, so only the new failure can
+ * cost a transition.
+ */
 function settled(outcomeIn: Capability[1], situation: Situation): Outcome {
   const found = outcomeIn(situation);
   if (found.works !== true || found.transitionMs === 0 || !isDamaged(situation.present)) return found;

@@ -7,24 +7,29 @@ import { formatDuration } from '../util/text.ts';
 import { leaseTakeoverMs } from './lease-election.ts';
 import { etcdRequestMs } from './timers.ts';
 
-/** etcd's default. */
 export const ELECTION_MS = 1_000;
 
-/** etcd does not start with a timeout below five heartbeats, and those who raise one raise both. */
+/** Both flags are reset together, because users raise them together, and etcd rejects an election timeout below five heartbeats. */
 export const SHORT_ELECTION = [`--election-timeout=${ELECTION_MS}`, '--heartbeat-interval=100'];
 
-/** From when the holder gives up until the address is gone. */
+/** The time from when the holder gives up its lease until the VIP is removed. */
 export const RELEASE_MS = 1_000;
 
 const RETRY_S = 1;
 
-/** The renewal outlasts a write that etcd gives up, and the lease outlasts a renewal, its release and a retry. */
+/**
+ * Returns lease times in which the renew deadline outlasts a write that times out in etcd, and the lease outlasts a renewal, its release
+ * and one retry.
+ */
 export function betterTimes(electionMs = ELECTION_MS, leastDeadlineS = 0): KubeVipTimes {
   const renewDeadlineS = Math.max(leastDeadlineS, Math.floor(etcdRequestMs(electionMs) / 1000) + 1);
   return { durationS: 2 * renewDeadlineS + RETRY_S + 1, renewDeadlineS, retryPeriodS: RETRY_S };
 }
 
-/** Without renewals, the holder has removed the address after this time. Older records lack the deadline, which is below the duration. */
+/**
+ * Returns the time after which a holder that cannot renew its lease has removed the VIP. Older records lack the renew deadline, so the
+ * longer lease duration stands in for it.
+ */
 export function releasedWithinMs({
   durationS,
   renewDeadlineS = durationS,
@@ -33,12 +38,17 @@ export function releasedWithinMs({
   return 1000 * releasedWithinS({ renewDeadlineS, retryPeriodS });
 }
 
-/** With these, a DaemonSet uses the apiserver on its own host. Not 127.0.0.1, which kubeadm's certificate lacks. */
+/**
+ * Describes the settings that make a kube-vip DaemonSet use its local apiserver. They avoid 127.0.0.1, which kubeadm's certificate lacks.
+ */
 export function ownApiserverSettings(port = API_PORT): string {
   return `KUBERNETES_SERVICE_HOST from the field status.hostIP (if kube-vip runs only on control-plane nodes, whose certificates have that address) and KUBERNETES_SERVICE_PORT=${port}`;
 }
 
-/** "vip_leaseduration=18 (now 15), …", and how long a failover then takes. Both are undefined without a lease that was read. */
+/**
+ * Describes the recommended lease settings, such as "vip_leaseduration=18 (now 15), …", and the failover time that they give. Returns
+ * undefined if the cluster's lease was not read.
+ */
 export function betterLease(
   topology: Description,
   electionMs = timerOf(topology, 'etcdElection')?.value,

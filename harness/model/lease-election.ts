@@ -1,20 +1,20 @@
-// Models kube-vip in ARP mode: the control-plane node that holds its lease has the VIP. kube-vip uses the apiserver on its own host; if it
-// cannot renew the lease, it gives up the address and restarts (kube-vip, pkg/cluster; client-go, tools/leaderelection).
+// Models kube-vip in ARP mode, where the control-plane node that holds the lease has the VIP. kube-vip uses the apiserver on its own host.
+// If it cannot renew the lease, it gives up the VIP and restarts (kube-vip, pkg/cluster; client-go, tools/leaderelection).
 import type { KubeVipLease } from '../domain/description.ts';
 import { budgetOf } from './budget.ts';
 import type { Damage } from './damage.ts';
 import { keepsAddress, type VipOutcome } from './election.ts';
 import type { Budget } from './schema.ts';
 
-/** client-go looks at the lease every retry period with a jitter factor of 1.2: after 1 to 2.2 times the period. */
+/** client-go polls the lease with a jitter factor of 1.2, so two polls are between 1 and 2.2 retry periods apart. */
 const LOOKS = 1 + 1.2;
-/** Adding the address and telling the network, on a busy machine. */
+/** The time for adding the VIP and announcing it to the network, on a busy machine. */
 const ALLOWANCE_MS = 1_000;
 
 /**
- * Longest time from the loss of the holder until another node has the VIP. That node may see the last renewal one look late, and
- * the end of the lease another one.
- * @param electionMs of etcd, if that may lose its leader: until it has another one, the last renewal cannot be read
+ * Returns the longest time from the loss of the holder until another node has the VIP. That node may see the last renewal one poll late,
+ * and the expiry of the lease another poll late.
+ * @param electionMs etcd's election time, if etcd may lose its leader. The last renewal cannot be read until etcd has a new leader.
  */
 export function leaseBudget({ durationS, retryPeriodS }: KubeVipLease, electionMs = 0): Budget {
   return budgetOf([
@@ -29,13 +29,13 @@ export function leaseTakeoverMs(lease: KubeVipLease, electionMs = 0): number {
   return leaseBudget(lease, electionMs).totalMs;
 }
 
-/** The nodes that can take over; empty if it is uncertain that one of them does. */
+/** Returns the nodes that can take over the lease, or an empty list if a takeover is not certain. */
 export function leaseTakers(outcomes: readonly VipOutcome[], holder: string): readonly string[] {
   const isSure = outcomes.every(({ masters }) => masters.length > 0 && !masters.includes(holder));
   return isSure ? [...new Set(outcomes.flatMap(({ masters }) => masters))] : [];
 }
 
-/** @returns all possible outcomes: any node that can write to the API may take over */
+/** Returns all possible results of the lease election. Any node that can write to the API may take over. */
 export function leaseOutcomes(
   masters: readonly string[],
   holder: string,

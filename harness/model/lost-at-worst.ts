@@ -1,5 +1,5 @@
-// The limit for clients under faults that the model cannot predict: a host that is slow, frozen, deaf, mute or half connected is at
-// worst lost.
+// Finds outage limits for faults whose effect the model cannot predict. A host that is slow, frozen or partly disconnected must not cost
+// clients more than the loss of that host would.
 import { type Description, hostsWithRole } from '../domain/description.ts';
 import type { DescribedSnapshot } from '../domain/snapshot.ts';
 import type { FaultEffect } from '../record/events.ts';
@@ -10,12 +10,12 @@ import { limitOf, worstCase, worstOfLosses } from './worst-case.ts';
 
 type Faults = readonly FaultEffect[];
 
-/** Capabilities that clients use: the API, and Services. */
+/** Matches the capabilities that clients use: the API, Services and DNS. */
 const OF_CLIENTS = /^(api|service|dns)\b/;
 
 /**
- * The predictions for some faults, with a limit for those whose outcome is open.
- * @param predict gives the same capabilities in the same order, whatever the faults
+ * Returns the predictions for the effects, and adds a worst-case limit to each prediction that is uncertain.
+ * @param predict must return the same capabilities in the same order for any effects
  */
 export function withLimitsAtWorst(
   effects: Faults,
@@ -29,7 +29,7 @@ export function withLimitsAtWorst(
     if (one.works !== undefined) return one;
     const own = (all: readonly (readonly Prediction[])[]): Prediction[] =>
       all.flatMap((each) => each[index] ?? []);
-    // The tighter limit comes first: an impaired host is a lost one, and all else stays as it is.
+    // Try the tighter limit first, which treats impaired hosts as lost and leaves all other effects unchanged.
     const tight = ofImpaired.length === 0 ? one : limitedBy(own(ofImpaired), one);
     if (tight.atWorst || !OF_CLIENTS.test(one.capability)) return tight;
     ofDoubtful ??= doubtfulAsLost(effects, design, holder).map(predict);
@@ -38,8 +38,9 @@ export function withLimitsAtWorst(
 }
 
 /**
- * With each impaired host switched off, and with its apiserver hung. A cut of etcd's peer port can also take the member at the other end of
- * the link (test/fixtures/runs/cases/holder-cut-from-etcd-leader.jsonl.gz). Empty if no host is impaired.
+ * Returns variants of the effects in which the impaired hosts are switched off, or their apiservers hang. Further variants pause each etcd
+ * member that a cut of the peer port separates from the leader (test/fixtures/runs/cases/holder-cut-from-etcd-leader.jsonl.gz). The list is
+ * empty if no host is impaired.
  */
 function impairedAsLost(effects: Faults, snapshot: DescribedSnapshot): readonly Faults[] {
   const hosts = effects.flatMap(({ impaired = [] }) => impaired.map(({ host }) => host));
@@ -60,8 +61,9 @@ function limitedBy(losses: readonly Prediction[], one: Prediction): Prediction {
 }
 
 /**
- * Certain faults to compare with. The first is the worst that the effects can mean: every doubtful host is off, and nothing comes back. The
- * others add what a host costs that hangs, and the holder of the VIP, which a doubtful host can take.
+ * Returns three predictable variants of the effects. The first is the worst case: every unreliable host is off, and nothing restarts. In
+ * the second, the apiservers of those hosts hang. In the third, the VIP holder's apiserver hangs, because an unreliable host can take the
+ * VIP from it.
  */
 function doubtfulAsLost(effects: Faults, design: Description, holder: string | undefined): readonly Faults[] {
   const certain = effects.map(({ hostsDown = [], processesDown = [], etcdRefusesWrites }): FaultEffect => ({
@@ -77,8 +79,8 @@ function doubtfulAsLost(effects: Faults, design: Description, holder: string | u
 }
 
 /**
- * @param transition of the faults themselves: a deaf holder's check fails only once its apiserver has noticed the loss of etcd
- * (test/fixtures/runs/cases/deaf-holder.jsonl.gz)
+ * @param transition the transition of the actual faults, which the limit must cover too. For example, the check on a holder that receives
+ * no packets fails only after its apiserver has noticed the loss of etcd (test/fixtures/runs/cases/deaf-holder.jsonl.gz).
  */
 function widestLimit(
   losses: readonly Prediction[],
@@ -95,7 +97,7 @@ function hung(hosts: readonly string[]): FaultEffect {
   return { processesDown: hosts.map((host) => ({ host, process: 'kube-apiserver', how: 'paused' })) };
 }
 
-/** Those that are frozen, impaired or lose their pods, and few hosts that every cut has as one of its ends. */
+/** Returns the hosts that are frozen, are impaired or restart their pods, plus a small set of hosts that covers one end of every cut. */
 function doubtfulHosts(effects: readonly FaultEffect[], design: Description): readonly string[] {
   const hosts = effects.flatMap(({ hostsFrozen = [], impaired = [], podsRestart = [] }) => [
     ...hostsFrozen,
@@ -107,7 +109,7 @@ function doubtfulHosts(effects: readonly FaultEffect[], design: Description): re
   let cuts = effects.flatMap((effect) => effect.cuts ?? []).map(({ from, to }) => [from, to]);
   for (;;) {
     cuts = cuts.filter((ends) => !ends.some((end) => hosts.includes(end) || down.includes(end)));
-    // If either end of a cut will do, the quorum is not blamed.
+    // If either end of a cut will do, prefer the host without an etcd member, so that the variant does not cost the quorum needlessly.
     const weight = (host: string): number =>
       cuts.filter((ends) => ends.includes(host)).length - (members.includes(host) ? 0.5 : 0);
     const [next] = design.hosts.map(({ name }) => name).toSorted((one, other) => weight(other) - weight(one));

@@ -1,4 +1,4 @@
-// What the model predicts for one capability, and how that meets measurements and result.json.
+// The model's prediction for one capability, and how it maps to probes and to result.json.
 import type { ProbeDefinition } from '../record/events.ts';
 import { ms } from '../util/text.ts';
 import { slowest, sumOf, term } from './budget.ts';
@@ -9,19 +9,22 @@ import { NEW_POD } from './workload.ts';
 import type { WorstCase } from './worst-case.ts';
 
 /**
- * A capability is unaffected (`works`, without a transition), back within `transitionMs`, lost until it is repaired (`works` is false), or
- * unknown (`works` is undefined).
+ * A capability has one of four predictions: unaffected (`works` is true, without a transition), back within `transitionMs`, lost until it
+ * is repaired (`works` is false), or unknown (`works` is undefined).
  */
 export interface Prediction extends Outcome, Pick<Expectation, 'capability' | 'expected'> {
-  /** The limit of an outcome that is uncertain; absent if the design promises nothing. */
+  /** The worst-case limit if the outcome is uncertain. Absent if the design promises nothing. */
   readonly atWorst?: WorstCase | undefined;
-  /** Without `atWorst`: why the faults may take it away until they are healed. */
+  /** If there is no `atWorst` limit, the reason why the capability may be lost until the faults are healed. */
   readonly mayBeLost?: string | undefined;
-  /** It must fail because of one host, although another one could serve clients. */
+  /** Set if the capability must fail because of a single host, although another host could serve clients. */
   readonly isAvoidable?: true;
 }
 
-/** The expectation that a series measures: "api-read-cached", "service-from worker-1". Some series have none. */
+/**
+ * Returns the name of the capability that a probe measures, such as "api-read-cached" or "service-from worker-1". The model has no
+ * prediction for some of these names.
+ */
 export function capabilityOf({ capability, cached, host, from, task }: ProbeDefinition): string {
   if (task === NEW_POD) return NEW_POD;
   const name = `${capability}${cached ? '-cached' : ''}${from === undefined ? '' : '-from'}`;
@@ -63,7 +66,7 @@ export function combined(capability: string, outcomes: readonly Outcome[]): Pred
   return { capability, expected, because, works, transitionMs, terms, ...reason };
 }
 
-/** The form used in result.json. */
+/** Converts a prediction to the form that result.json stores. */
 export function asExpectation({
   capability,
   expected,

@@ -1,4 +1,5 @@
-// What is broken already, as damage like that of a fault. What could not be read works in one reading, and is broken in the other.
+// Expresses what is already broken in a cluster as damage, like that of a fault. The caller chooses whether parts that could not be read
+// count as working or as broken.
 import { type Description, hostsWithRole, type ProcessName } from '../domain/description.ts';
 import { downHosts } from '../domain/down-hosts.ts';
 import type { ProgramFacts } from '../domain/inspection.ts';
@@ -15,19 +16,21 @@ import type { FaultEffect } from '../record/events.ts';
 
 export const CONTROLLERS = ['kube-controller-manager', 'kube-scheduler'] as const;
 
-/** What is assumed about the parts that could not be read. */
 export type Assumption = 'working' | 'broken';
 
 export interface Present {
-  /** Of etcd, by their hosts, or by their names if they have none of their own. */
+  /** etcd's voting members, each identified by its host, or by its member name if it has no host of its own. */
   readonly voters: readonly string[];
   readonly damage: FaultEffect;
-  /** Closed paths between members. They concern etcd alone. */
+  /** The blocked paths between etcd members. They affect only etcd. */
   readonly cuts: NonNullable<FaultEffect['cuts']>;
   readonly isLost: (health: Health) => boolean;
 }
 
-/** @param ofEtcd the same assumption for etcd's members */
+/**
+ * @param assumed whether parts that could not be read count as working or as broken
+ * @param etcdAssumption the same choice for etcd's members
+ */
 export function presentDamage(snapshot: DescribedSnapshot, assumed: Assumption, ofEtcd = assumed): Present {
   const { design, etcd, apiservers, holders, programs } = snapshot;
   const lostIf = (assumption: Assumption) => (health: Health) =>
@@ -67,14 +70,18 @@ export function presentDamage(snapshot: DescribedSnapshot, assumed: Assumption, 
   return { voters: voters.map(({ label }) => label), damage, cuts, isLost };
 }
 
-/** Among the hosts whose programs are known. Empty if no host has a process of its own for this program. */
+/**
+ * Returns the inspected hosts on which the program does not run. The list is empty if the program has no process of its own on any host.
+ */
 function hostsWithout(program: ProcessName, programs: readonly ProgramFacts[]): readonly string[] {
   const own = programs.filter(({ name }) => name === program);
   const known = own.length === 0 ? [] : programs.map(({ host }) => host);
   return [...new Set(known)].filter((host) => !own.some((one) => one.host === host && one.isRunning));
 }
 
-/** Of the parts of a section that is absent or unread. */
+/**
+ * Returns the health to assume for every part of a section that has no value: unread if the section is unread, and healthy if it is absent.
+ */
 function healthOfAll(section: object | undefined): Health {
   return section && isUnread(section) ? section : 'healthy';
 }
@@ -84,7 +91,7 @@ function votersOf({ design, etcd }: DescribedSnapshot): readonly { label: string
   if (!listed)
     return hostsWithRole(design, 'etcd').map(({ name }) => ({ label: name, health: healthOfAll(etcd) }));
   return listed.map((member) => {
-    // A leftover member can have the address of a host on which a healthy one runs.
+    // A leftover member can have the address of a host on which a healthy member runs, so it needs a separate label.
     const isLeftover =
       member.health !== 'healthy' &&
       listed.some((other) => other !== member && labelOf(other) === labelOf(member));
@@ -96,7 +103,7 @@ export function labelOf({ host, name }: EtcdMember): string {
   return host ?? name;
 }
 
-/** One connection is enough for two members, whichever of them opens it. */
+/** Returns the pairs of voting members that cannot connect. One connection is enough for a pair, whichever member opens it. */
 function pairsApart(members: readonly EtcdMember[]): readonly (readonly [string, string])[] {
   const voters = members.filter(({ isVoter }) => isVoter);
   return voters.flatMap((one, index) =>
@@ -107,7 +114,7 @@ function pairsApart(members: readonly EtcdMember[]): readonly (readonly [string,
   );
 }
 
-/** What is wrong with etcd or unknown about it, as clauses. */
+/** Returns a clause for each thing that is wrong with etcd, or unknown about it. */
 export function problemsOfEtcd(members: readonly EtcdMember[]): readonly string[] {
   return [
     ...members.flatMap((member) => memberProblem(member) ?? []),
@@ -122,7 +129,10 @@ export function memberProblem(member: EtcdMember): string | undefined {
   return member.isVoter ? problemOf(name, member.health) : `${name} is a learner, which has no vote`;
 }
 
-/** A fault names only the hosts of the topology. A host that it cuts off from clients is cut off from other members too. */
+/**
+ * Extends a fault's cuts to etcd members outside the topology, which the fault cannot name. A host that is cut off from the observer is cut
+ * off from those members too.
+ */
 export function withUnlistedMembers(
   effect: FaultEffect,
   voters: readonly string[],

@@ -6,28 +6,30 @@ import type { Damage } from './damage.ts';
 export interface Quorum {
   readonly members: readonly string[];
   readonly needed: number;
-  /** Members whose etcd runs. */
+  /** The members whose etcd process is running. */
   readonly alive: readonly string[];
   /**
-   * kept: a leader is certain. possible: a member could lead, but partial or one-way links may prevent its election. lost: no
-   * member can reach a quorum.
+   * The state of the quorum:
+   * - kept: etcd certainly has a leader
+   * - possible: a member could lead, but partial or one-way links may prevent its election
+   * - lost: no member can reach a quorum
    */
   readonly state: 'kept' | 'possible' | 'lost';
-  /** Members that may lead after the damage. */
+  /** The members that may be the leader after the damage. */
   readonly leaders: readonly string[];
-  /** Members that can serve, because they can exchange messages with a possible leader. */
+  /** The members that can serve, because they can exchange messages with a possible leader. */
   readonly serving: readonly string[];
-  /** Every read and write waits for the leader, whichever member it is sent to. */
+  /** Set if the leader may be an impaired member. That affects every read and write, whichever member receives it. */
   readonly mayHaveImpairedLeader?: true;
 }
 
 /**
- * A leader must exchange messages in both directions with a quorum, itself included. etcd always enables CheckQuorum, so a
- * leader that hears from no quorum for an election timeout steps down.
- * @param leader before the damage; default: any member
+ * A leader must exchange messages in both directions with a quorum, itself included. etcd always enables CheckQuorum, so a leader that
+ * hears from no quorum for an election timeout steps down.
+ * @param leader the leader before the damage. If it is absent, any member may have been the leader.
  */
 export function etcdQuorum(members: readonly string[], damage: Damage, leader?: string): Quorum {
-  // All members run on hosts that holdfast does not know, so no fault affects them.
+  // An empty list means that all members run on hosts that holdfast does not know, so no fault affects them.
   if (members.length === 0) return { members, needed: 0, alive: [], state: 'kept', leaders: [], serving: [] };
   const needed = quorumOf(members.length);
   const alive = members.filter((member) => damage.runsProcess(member, 'etcd'));
@@ -48,7 +50,7 @@ export function etcdQuorum(members: readonly string[], damage: Damage, leader?: 
   };
 }
 
-/** Whether the members form groups that are fully connected inside and fully separated from each other. */
+/** Whether the members form groups that are fully connected internally and fully separated from each other. */
 function isPartition(members: readonly string[], damage: Damage): boolean {
   const groupOf = (member: string): string =>
     members.filter((other) => damage.linked(member, other)).join(' ');
@@ -61,7 +63,7 @@ function isPartition(members: readonly string[], damage: Damage): boolean {
   );
 }
 
-/** "2 etcd members need 2 for quorum; 10-10-103-96.node is down, 1 is left". */
+/** Returns a text such as "2 etcd members need 2 for quorum; 10-10-103-96.node is down, 1 is left". */
 export function quorumInWords({ members, needed, alive, state, serving }: Quorum): string {
   if (members.length === 0) return 'etcd runs on other hosts, which the fault does not affect';
   const rule = `${members.length} etcd member${members.length === 1 ? ' needs' : 's need'} ${needed} for quorum`;

@@ -1,4 +1,5 @@
-// The capabilities that live on redundancy: whether a member, a program or a pod is left for them. They have no timers.
+// Predicts the capabilities that depend only on redundancy: whether a member, program or pod is left to provide them. They involve no
+// timers.
 import { type Description, hostsWithRole, vipHosts } from '../domain/description.ts';
 import { hasVipHolder } from '../domain/facts.ts';
 import type { Defect } from '../domain/finding.ts';
@@ -17,13 +18,13 @@ import { anyOf, type ControlPlane, type Outcome, outcome } from './control-plane
 import { CONTROLLERS, type Present, problemsOfEtcd } from './present-damage.ts';
 import { quorumInWords } from './quorum.ts';
 
-/** One way in which the cluster may be after the failure. */
+/** One possible state of the cluster after the failure. */
 export interface Situation {
   readonly snapshot: DescribedSnapshot;
   readonly present: Present;
-  /** With what is broken already. */
+  /** The control plane under the failure together with the damage that already exists. */
   readonly plane: ControlPlane;
-  /** With the failure alone. */
+  /** Returns the control plane under the failure alone, without the existing damage. */
   readonly failed: () => ControlPlane;
 }
 
@@ -43,7 +44,7 @@ function unknown(...unread: readonly string[]): Outcome {
   return { ...outcome(undefined, unread.join(', ')), unread };
 }
 
-/** As clauses, for the parts that could not be read. */
+/** Returns a clause for each part that could not be read. */
 function unreadOf(parts: readonly (readonly [name: string, health: Health])[]): readonly string[] {
   return parts.flatMap(([name, health]) => (isUnread(health) ? (problemOf(name, health) ?? []) : []));
 }
@@ -83,13 +84,13 @@ function apiserversOutcome({ snapshot: { design, apiservers = [] }, plane, faile
   };
 }
 
-/** Whether the address of the API ends up on a host that serves clients. */
+/** Predicts whether the VIP ends up on a host that serves clients. */
 function takeoverOutcome({ snapshot, present, plane, failed }: Situation): Outcome {
   const { design, apiservers = [], holders = designedHolders(snapshot) } = snapshot;
   if (!isUnread(holders) && holders.length === 0)
     return outcome(true, 'no host holds the address of the API');
   const all = isUnread(holders) ? vipHosts(design).map(({ name }) => name) : holders.map(({ host }) => host);
-  // keepalived's priorities, as they were read, already show what its checks make of the present state.
+  // Only the new failure counts here, because the priorities that were read from keepalived already reflect the existing damage.
   const able = all.filter((host) => canHold(failed(), host));
   const left = able.filter((holder) => able.every((host) => plane.damage.hears(host, holder, 'vrrp')));
   if (able.length === 0) return { ...outcome(false, 'no host could take over the VIP'), left };
@@ -113,7 +114,7 @@ function takeoverOutcome({ snapshot, present, plane, failed }: Situation): Outco
   const found = { left, unread: unreadOf(spared.flatMap(partsOf)) };
   if (spared.some(({ host, holds }) => holds && left.includes(host)))
     return { ...outcome(true, 'the VIP stays'), ...found };
-  // A holder that is only no longer heard keeps the VIP, and a standby takes it too.
+  // A holder whose adverts no longer arrive keeps the VIP, and a standby takes the VIP as well.
   const isKept = spared.some(({ holds }) => holds);
   const standbys = spared.filter(({ holds }) => !holds);
   const problems = (some: readonly Holder[]): string[] => some.flatMap((one) => problemOn(one) ?? []);
@@ -127,7 +128,8 @@ function takeoverOutcome({ snapshot, present, plane, failed }: Situation): Outco
   const next = candidates.filter(({ priority = highest }) => priority === highest);
   if (problems(next).length === 0)
     return { ...outcome(true, 'the VIP moves to a host that serves clients'), ...found };
-  // Without priorities, a host needs its apiserver to win a lease, or nothing is known about the election.
+  // The loss is certain only with keepalived's priorities. Otherwise a host needs a working apiserver to win a lease, or the election is
+  // unknown.
   const isCertain =
     !isKept && problems(next).length === next.length && next.every(({ priority }) => priority);
   const because = `the VIP could move to a host that does not serve clients: ${problems(next).join(', ')}`;
@@ -152,13 +154,13 @@ function canHold(plane: ControlPlane, host: string): boolean {
   return anyOf(servers.map(plane.serves)) !== false;
 }
 
-/** keepalived's holder does not need it if a proxy passes clients on. */
+/** Whether the VIP holder needs its local apiserver. With keepalived it does not, if a proxy forwards clients to other apiservers. */
 function needsOwnApiserver({ cluster, hosts }: Description): boolean {
   const hasProxies = cluster.balancer !== undefined || hosts.some(({ roles }) => roles.includes('balancer'));
   return !hasProxies || cluster.vip.by !== 'keepalived';
 }
 
-/** Each uses the apiserver on its own host. */
+/** Each scheduler and controller-manager uses the apiserver on its own host, so it is lost together with that apiserver. */
 function controllersOutcome({ snapshot: { design, programs = [] }, plane }: Situation): Outcome {
   const lost = CONTROLLERS.filter((program) =>
     mastersOf(design).every(
@@ -208,7 +210,7 @@ function webhooksOutcome({ snapshot: { webhooks }, plane: { damage } }: Situatio
     : outcome(true, 'every webhook that must answer has a pod');
 }
 
-/** The sections in which rules find defects that a failure brings out. */
+/** The snapshot sections in which lint rules find defects that a failure can expose. */
 const WITH_DEFECTS: readonly (SectionName | undefined)[] = [
   'nodes',
   'answers',
@@ -219,7 +221,7 @@ const WITH_DEFECTS: readonly (SectionName | undefined)[] = [
   'hosts',
   'paths',
 ];
-/** The other capabilities cover these findings, with the rest of the state. */
+/** These findings are skipped here, because other capabilities already model them together with the rest of the cluster's state. */
 const MODELLED = ['apiserver-not-ready', 'dns-on-one-node'];
 
 function defectsOutcome(situation: Situation): Outcome {
@@ -245,13 +247,16 @@ function defectsOutcome(situation: Situation): Outcome {
     : outcome(true, 'no known defect comes out');
 }
 
-/** Under which the failure brings a defect out; undefined if it does not. */
+/**
+ * Returns the condition under which the failure exposes a defect, such as "if cp-b takes over, ". Returns an empty string if it always
+ * does, and undefined if it never does.
+ */
 function conditionOf({ snapshot, plane, failed }: Situation, { shows }: Defect): string | undefined {
   if (!shows || shows.when === 'boot') return undefined;
   const { damage } = failed();
   if (shows.when === 'loss') return shows.hosts.some((host) => !damage.runs(host)) ? '' : undefined;
   const holding = (ifRead(snapshot.holders) ?? []).flatMap(({ host, holds }) => (holds ? host : []));
-  // Any host may be the leader of an election, and a balancer sends clients to all.
+  // Every control-plane node counts if the program elects a leader, which may be on any host, or if a balancer sends clients to all nodes.
   const isShared = holding.length === 0 || isElected(shows.program);
   const serving = isShared ? mastersOf(snapshot.design) : holding;
   const takers = shows.hosts.filter((host) => plane.damage.runs(host));

@@ -1,4 +1,4 @@
-// Models routers that spread clients over all control-plane nodes which announce the VIP to them (kube-vip in BGP mode).
+// Models routers that spread clients over all control-plane nodes that announce the VIP to them (kube-vip in BGP mode).
 import { type Description, hostsWithRole } from '../domain/description.ts';
 import type { Damage } from './damage.ts';
 
@@ -7,34 +7,34 @@ interface Plane {
   readonly damage: Damage;
 }
 
-/** undefined: uncertain. */
+/** Whether a node serves clients, or undefined if that is uncertain. */
 type Answer = boolean | undefined;
 type Answers = (master: string) => Answer;
 
-/** Answers of the nodes to which routers send clients once they and kube-vip have reacted. */
+/** Returns, for each node to which the routers send clients after they and kube-vip have reacted, whether that node serves them. */
 export function routedAnswers(plane: Plane, answers: Answers): readonly Answer[] {
   const { topology, damage } = plane;
   const isChecked = topology.cluster.balancer?.hungMs !== 'never';
   return hostsWithRole(topology, 'master').flatMap(({ name }): readonly Answer[] => {
     const answer = answers(name);
     if (!announces(plane, name) || (isChecked && answer === false)) return [];
-    // The routers may reach it.
+    // If the observer cannot reach the node directly, the routers still may, so the answer is uncertain.
     return [damage.linked(topology.observer.name, name) ? answer : undefined];
   });
 }
 
-/** How long clients may still be sent to a node that does not serve. */
+/** Returns how long the routers may keep sending clients to a node that does not serve. */
 export function reroutedMs(plane: Plane, answers: Answers): number {
   const { noticeMs = 'never', hungMs = 'never' } = plane.topology.cluster.balancer ?? {};
   const times = hostsWithRole(plane.topology, 'master').map(({ name }) => {
     if (!announces(plane, name)) return noticeMs === 'never' ? Infinity : noticeMs;
-    // Without a health check, the outcome stays uncertain.
+    // Without a health check the node is never withdrawn, so the outcome stays uncertain and has no transition time.
     return answers(name) === true || hungMs === 'never' ? 0 : hungMs;
   });
   return Math.max(...times);
 }
 
-/** Whether kube-vip runs, and anything reaches its host. */
+/** Whether the host announces the VIP: kube-vip runs there, and at least one other host can reach it. */
 function announces({ topology, damage }: Plane, host: string): boolean {
   const others = [topology.observer, ...topology.hosts].filter(({ name }) => name !== host);
   return damage.runsProcess(host, 'kube-vip') && others.some(({ name }) => damage.linked(name, host));

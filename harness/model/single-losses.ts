@@ -1,4 +1,4 @@
-// What the design promises for the loss of each single host, whichever scenarios ran.
+// What the design promises for the loss of each single host, regardless of which scenarios ran.
 import { hostsWithRole } from '../domain/description.ts';
 import { hasVipHolder, hasVrrp } from '../domain/facts.ts';
 import type { DescribedSnapshot } from '../domain/snapshot.ts';
@@ -6,7 +6,7 @@ import { electMaster, type VrrpInstance } from '../domain/vrrp.ts';
 import { impact } from './impact.ts';
 import type { Designed } from './schema.ts';
 
-/** Without losses whose outcome is uncertain. undefined if keepalived's configuration was not read. */
+/** Losses with an uncertain outcome are left out. Returns undefined if keepalived manages the VIP and its configuration was not read. */
 export function designResult(
   cluster: DescribedSnapshot,
   instances: readonly VrrpInstance[],

@@ -1,40 +1,42 @@
-// Timers of Kubernetes and etcd that expectations depend on, with their sources. VRRP timers are in vrrp.ts.
+// The timers of Kubernetes and etcd that predictions depend on, with their sources. The VRRP timers are in domain/vrrp.ts.
 import type { ClusterTimers, Description } from '../domain/description.ts';
 import { timerOf } from '../domain/facts.ts';
 import { sumOf, term, type Terms } from './budget.ts';
 
-/** Infinity: unknown. The API then gets a generous limit (worst-case.ts), and nothing else is judged by it. */
+/**
+ * Returns Infinity if the timer is unknown. The API then gets a fallback limit (worst-case.ts), and no other verdict is based on the timer.
+ */
 function timerMs(facts: Description, name: keyof ClusterTimers): number {
   return timerOf(facts, name)?.value ?? Infinity;
 }
 
 /**
- * etcd: a follower without a leader campaigns after a random time between one and two election timeouts. This allows for one
+ * An etcd follower without a leader starts an election after a random time between one and two election timeouts. The result allows for one
  * split vote.
  */
 export function etcdElectionMs(facts: Description): number {
   return 2 * 2 * timerMs(facts, 'etcdElection');
 }
 
-/** etcd: how long it waits for a request, such as a write that was sent to a lost leader (server/config: ReqTimeout). */
+/** Returns how long etcd waits for a request, such as a write that was sent to a lost leader (etcd, server/config: ReqTimeout). */
 export function etcdRequestMs(electionTimeoutMs: number): number {
   return 5_000 + 2 * electionTimeoutMs;
 }
 
-/** etcd: a member that is asked to end waits as long for its clients, while it still leads. */
+/** An etcd member that is asked to stop waits up to one request timeout for its clients, and remains the leader during that time. */
 export function etcdShutdownMs(facts: Description): number {
   return etcdRequestMs(timerMs(facts, 'etcdElection'));
 }
 
 /**
- * kube-apiserver: how long its etcd client keeps using an unreachable member: keepalive after 30 s, timeout 10 s later
+ * How long kube-apiserver's etcd client keeps using an unreachable member: it sends a keepalive after 30 s, which times out 10 s later
  * (k8s.io/apiserver, storage/storagebackend/factory/etcd3.go).
  */
 export const ETCD_CLIENT_GIVES_UP_MS = 30_000 + 10_000;
 
 /**
- * Clients of the API, such as kubelet: how long they keep using a connection that no longer answers: a ping after 30 s, and 15 s for its
- * answer (k8s.io/apimachinery, pkg/util/net/http.go).
+ * How long an API client such as the kubelet keeps using a dead connection: it sends a ping after 30 s, and waits 15 s for the reply
+ * (k8s.io/apimachinery, pkg/util/net/http.go).
  */
 export const CONNECTION_GIVEN_UP = term('kubelet gives up a silent connection', 30_000 + 15_000);
 
@@ -42,15 +44,15 @@ export interface LeaseTimes {
   readonly durationMs: number;
   /** A leader that has not renewed its lease for this long gives up. */
   readonly renewDeadlineMs: number;
-  /** Longest time between two looks of a candidate. */
+  /** The longest time between two polls of the lease by a candidate. */
   readonly lookMs: number;
   readonly takeoverMs: number;
 }
 
 /**
- * client-go leader election of controller-manager and scheduler: candidates look at the lease every retry period with a jitter factor
- * of 1.2 (k8s.io/client-go/tools/leaderelection: JitterFactor). A candidate may see the last renewal one look late, waits for the
- * duration of the lease, and takes over at its next look. Infinity: unknown.
+ * Returns the times of the leader election of controller-manager and scheduler, or Infinity for unknown times. Candidates poll the lease
+ * every retry period with a jitter factor of 1.2 (k8s.io/client-go/tools/leaderelection: JitterFactor). A candidate may see the last
+ * renewal one poll late, then waits for the lease duration, and takes over at its next poll.
  */
 export function leaseTimes(facts: Description): LeaseTimes {
   const durationMs = timerMs(facts, 'leaseDuration');
@@ -59,15 +61,18 @@ export function leaseTimes(facts: Description): LeaseTimes {
   return { durationMs, renewDeadlineMs, lookMs, takeoverMs: lookMs + durationMs + lookMs };
 }
 
-/** Longest wait for a new leader if the times of the lease are unknown or very long. */
+/** The wait for a new leader is capped at this time, in case the lease times are unknown or very long. */
 const LONGEST_TAKEOVER_MS = 240_000;
 
-/** Within this time after a leader of controller-manager or scheduler has died, another one leads. */
+/** Returns the longest time from the death of the leading controller-manager or scheduler until another instance leads. */
 export function leaderTakeoverMs(facts: Description): number {
   return Math.min(leaseTimes(facts).takeoverMs + 1_000, LONGEST_TAKEOVER_MS);
 }
 
-/** From steady state until new pods run: another scheduler may have to take over, and kubelets to connect again. */
+/**
+ * Returns the longest time from the return of the steady state until new pods run. Another scheduler may have to take over, and kubelets
+ * may have to reconnect.
+ */
 export function schedulingReturnsMs(facts: Description): number {
   return leaderTakeoverMs(facts) + sumOf(CONNECTION_GIVEN_UP);
 }
@@ -76,8 +81,9 @@ export const NODE_MONITOR_MS = 5_000;
 export const ENDPOINTS_ALLOWANCE_MS = 5_000;
 
 /**
- * kube-controller-manager: a node becomes NotReady after --node-monitor-grace-period, checked every --node-monitor-period
- * (5 s). Its pods are then removed from the endpoints, and kube-proxy updates its rules within seconds.
+ * Returns the time until a lost node's pods are removed from their Services. kube-controller-manager marks the node NotReady after
+ * --node-monitor-grace-period, which it checks every --node-monitor-period (5 s). It then removes the pods from the endpoints, and
+ * kube-proxy updates its rules within seconds.
  */
 export function endpointsRemoved(facts: Description): {
   readonly ms: number;
@@ -98,23 +104,26 @@ export function endpointsRemoved(facts: Description): {
 }
 
 /**
- * Pods of a lost node are replaced when their toleration of not-ready and unreachable ends: 10 s in
- * fixtures/manifests/logapi.yaml, 300 s by default (kube-apiserver --default-unreachable-toleration-seconds).
+ * How long logapi's pods tolerate a NotReady or unreachable node before they are replaced (fixtures/manifests/logapi.yaml). Kubernetes'
+ * default is 300 s (kube-apiserver --default-unreachable-toleration-seconds).
  */
 export const POD_TOLERATION_MS = 10_000;
 
-/** Time for replacement pods to be scheduled, started and ready, with their image already present. */
+/** The time for replacement pods to be scheduled, start and become ready, if their image is already on the node. */
 export const POD_START_MS = 30_000;
 
-/** kubeadm: how long programs of the control plane may take to start (timeouts.controlPlaneComponentHealthCheck, and their startup probes). */
+/**
+ * How long kubeadm lets the programs of the control plane take to start (timeouts.controlPlaneComponentHealthCheck, and their startup
+ * probes).
+ */
 export const START_MS = 240_000;
 
-/** Requests pending when a fault is injected may still be answered for this long. */
+/** Requests that are in flight when a fault is injected may still be answered for this long. */
 export const UNDER_WAY_MS = 1_000;
 
 /**
- * kube-apiserver: newer versions check etcd at most once per second, with a timeout of 2 s, and answer health requests in the
- * meantime with the last result (k8s.io/apiserver, storage/storagebackend/factory/etcd3.go).
+ * Newer versions of kube-apiserver check etcd at most once per second, with a timeout of 2 s. In between, they answer health requests with
+ * the last result (k8s.io/apiserver, storage/storagebackend/factory/etcd3.go).
  */
 export const ETCD_RESULT_KEPT_MS = 1_000;
 export const ETCD_CHECK_MS = ETCD_RESULT_KEPT_MS + 2_000;

@@ -7,9 +7,9 @@ import { departureOf, latestTakeover, whenTakenOver } from './departure.ts';
 import { leaseBudget } from './lease-election.ts';
 
 interface Move {
-  /** Latest time after the injection at which the VIP has moved. */
+  /** The terms of the longest time from the injection until the VIP has moved. */
   readonly terms: Terms;
-  /** No host holds the VIP in the meantime. */
+  /** Whether there is a time during the move in which no host holds the VIP. */
   readonly leavesGap: boolean;
   readonly because: string;
 }
@@ -34,7 +34,8 @@ export function moveOf(plane: ControlPlane): Move {
   const mayStay = plane.vip.some(({ masters }) => masters.join() === departure.holder);
   return {
     terms: latestTakeover(departure),
-    // A holder that lowers its priority keeps the address until it hears a better master; others may never lose it.
+    // A holder that only lowers its priority keeps the VIP until it hears a better master, so there is no gap. Neither is there a gap if
+    // the old holder never loses the VIP.
     leavesGap:
       departure.kind !== 'priority-drop' &&
       plane.vip.some(({ holders }) => holders.length > 0 && !holders.includes(departure.holder)),
@@ -42,7 +43,7 @@ export function moveOf(plane: ControlPlane): Move {
   };
 }
 
-/** The same as clients notice it: a host that they do not reach may take the VIP without any effect on them. */
+/** Predicts the move of the VIP as clients notice it. A host that they cannot reach may take the VIP without affecting them. */
 export function moveOfClients(plane: ControlPlane): Move {
   const { vip, holder, damage, topology } = plane;
   const move = moveOf(plane);
@@ -55,7 +56,7 @@ export function moveOfClients(plane: ControlPlane): Move {
     : move;
 }
 
-/** undefined when the holder keeps its lease. */
+/** Returns undefined if the holder keeps its lease. */
 function leaseMoveOf(plane: ControlPlane, lease: KubeVipLease): Move | undefined {
   const { vip, holder = '' } = plane;
   const others = [...new Set(vip.flatMap(({ masters }) => masters))].filter((host) => host !== holder);

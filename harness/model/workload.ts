@@ -1,5 +1,5 @@
-// Predicts the availability of services: the workload's and the cluster DNS. Every node forwards to the pods on all nodes, by
-// kernel rules that keep working without the API.
+// Predicts the availability of the test workload's Service and of the cluster DNS. Every node forwards requests to the pods on all nodes,
+// by kernel rules that keep working without the API.
 import { hostsWithRole } from '../domain/description.ts';
 import { hasVipHolder, releaseOf } from '../domain/facts.ts';
 import { slowest, term, type Terms } from './budget.ts';
@@ -21,7 +21,7 @@ import {
   POD_TOLERATION_MS,
 } from './timers.ts';
 
-/** The start of a pod that a client of the VIP creates. */
+/** The capability to start a new pod that a client creates through the VIP. */
 export const NEW_POD = 'new-pod';
 
 export function workloadNodes({ topology }: Pick<ControlPlane, 'topology'>): string[] {
@@ -29,8 +29,8 @@ export function workloadNodes({ topology }: Pick<ControlPlane, 'topology'>): str
 }
 
 /**
- * The service through one node.
- * @param client the observer, or the node itself for a pod on it
+ * Predicts requests to the test workload's Service through one node.
+ * @param client the observer, or the node itself for requests from a pod on that node
  */
 export function serviceOn(node: string, client: string, plane: ControlPlane): Outcome {
   const { damage } = plane;
@@ -65,12 +65,12 @@ export function serviceOn(node: string, client: string, plane: ControlPlane): Ou
   return withoutSilent(`requests to ${node}`, silent, plane);
 }
 
-/** Whether its kubelet may stop reporting, or report that it has no runtime. */
+/** Whether the node's kubelet may stop sending heartbeats, or report that its container runtime is down. */
 export function mayBecomeNotReady(node: string, plane: ControlPlane): boolean {
   return !PROGRAMS.every((program) => plane.damage.runsProcess(node, program)) || !reachesApi(node, plane);
 }
 
-/** False only if the node is cut off from hosts with the VIP, or from every control-plane node that runs. */
+/** Returns false only if the node is cut off from a VIP holder, or from every running control-plane node. */
 function reachesApi(node: string, { damage, topology, vip }: ControlPlane): boolean {
   const holders = vip
     .flatMap((one) => one.holders)
@@ -80,7 +80,7 @@ function reachesApi(node: string, { damage, topology, vip }: ControlPlane): bool
   return !holders.some(isCut) && !(masters.length > 0 && masters.every(isCut));
 }
 
-/** If all pods are on such nodes, the Service has no endpoints from when these are NotReady until new pods run on another node. */
+/** If all pods are on nodes that become NotReady, the Service has no endpoints from then until new pods run on another node. */
 function untilReplaced(node: string, nodes: readonly string[], plane: ControlPlane): Outcome {
   const { topology } = plane;
   const all = `all pods are on ${nodes.join(' and ')}`;
@@ -103,8 +103,8 @@ function untilReplaced(node: string, nodes: readonly string[], plane: ControlPla
 }
 
 /**
- * DNS from a pod on a node. The DNS pods run on the control-plane nodes, unless they were seen elsewhere, and kube-proxy picks any of them.
- * They work without the API, because they keep their data.
+ * Predicts DNS queries from a pod on a node. The DNS pods run on the control-plane nodes unless they were seen elsewhere, and kube-proxy
+ * picks any of them. They keep working without the API, because they cache their data.
  */
 export function dnsFrom(node: string, plane: ControlPlane): Outcome {
   const { damage, topology } = plane;
@@ -130,7 +130,7 @@ export function dnsFrom(node: string, plane: ControlPlane): Outcome {
   return withoutSilent('queries', silent, plane);
 }
 
-/** What is forwarded to pods on a lost host hangs until those pods are removed from the endpoints. */
+/** Requests that are forwarded to pods on a lost host hang until those pods are removed from the endpoints. */
 function withoutSilent(requests: string, silent: readonly string[], plane: ControlPlane): Outcome {
   const lost = silent.join(' and ');
   const removed = endpointsRemoved(plane.topology);
@@ -147,9 +147,9 @@ function withoutSilent(requests: string, silent: readonly string[], plane: Contr
 }
 
 /**
- * The API has to accept the pod, a leading scheduler to choose a node, and the kubelet there to notice it. The scheduler may choose a lost
- * node until that is NotReady, and control-plane nodes unless they are tainted.
- * @param writes through the VIP
+ * A new pod needs the API to accept it, a leading scheduler to choose a node, and that node's kubelet to notice it. The scheduler may
+ * choose a lost node until the node is NotReady, and may choose control-plane nodes unless they are tainted.
+ * @param writes the predicted outcome of writes through the VIP
  */
 export function newPodOutcome(plane: ControlPlane, writes: Outcome): Outcome {
   const { damage, topology } = plane;
@@ -180,16 +180,19 @@ export function newPodOutcome(plane: ControlPlane, writes: Outcome): Outcome {
   );
 }
 
-/** What a node needs to start a pod. */
+/** The programs that a node needs to start a pod. */
 const PROGRAMS = ['kubelet', 'containerd'] as const;
 
-/** Whether a scheduler and a controller-manager work. Each uses the apiserver on its own host. */
+/** Whether both a scheduler and a controller-manager work. Each uses the apiserver on its own host. */
 export function canSchedule(plane: ControlPlane): Answer {
   const works = [processWorks(plane, 'kube-scheduler'), processWorks(plane, 'kube-controller-manager')];
   return works.includes(false) ? false : agreed(works);
 }
 
-/** How long there may be no leader. If the leaders are unknown, or an election or a move of the VIP may disturb them, any host may matter. */
+/**
+ * Returns how long scheduler or controller-manager may be without a leader. Every control-plane node counts as a possible leader if the
+ * leaders are unknown, or if an etcd election or a move of the VIP may disturb them.
+ */
 export function leaderChangeMs(plane: ControlPlane): number {
   const { topology, damage, placement } = plane;
   const masters = hostsWithRole(topology, 'master').map(({ name }) => name);
@@ -205,7 +208,10 @@ export function leaderChange(plane: ControlPlane): Terms {
   return term('new leader (lease duration + 4.4 × retry period)', leaderChangeMs(plane));
 }
 
-/** Leaders may reach the API through the VIP or a balancer, and renew their leases in etcd. */
+/**
+ * Whether the leaders can renew their leases undisturbed. They may reach the API through the VIP or a balancer, and their leases are in
+ * etcd.
+ */
 function keepsPaths(plane: ControlPlane): boolean {
   const { topology, vip, holder } = plane;
   const staysPut = hasVipHolder(topology) && vip.every(({ holders }) => holders.join() === holder);

@@ -1,4 +1,4 @@
-// Limits for outcomes that the model cannot predict: what may fail, may not fail for any length of time.
+// Limits for outcomes that the model cannot predict. A capability that may fail must still not fail for an unlimited time.
 import { hostsWithRole } from '../domain/description.ts';
 import { hasVipHolder } from '../domain/facts.ts';
 import { advertMs, TAKEOVER_ALLOWANCE_MS, type VrrpInstance } from '../domain/vrrp.ts';
@@ -8,8 +8,10 @@ import { answersOfHolders, type ControlPlane, electionWithin, type Outcome } fro
 
 export interface WorstCase {
   /**
-   * lost host: that outage, at any time of the fault. two holders: that outage whenever clients change between them. unknown: clients must
-   * be served again within this time.
+   * What the limit applies to:
+   * - lost host: the outage that the loss of a host would cause, at any time during the fault
+   * - two holders: the outage each time that clients switch between two VIP holders
+   * - unknown: the time within which clients must be served again
    */
   readonly kind: 'lost host' | 'two holders' | 'unknown';
   readonly ms: number;
@@ -26,12 +28,12 @@ interface Bounded extends Outcome {
 }
 
 /**
- * For an endpoint whose timers are unknown. Slow load balancers give up a server after three checks of 30 s. It ends before the default of
- * --abort-when, so that the scenario fails instead of being aborted.
+ * The limit for an endpoint whose timers are unknown. Slow load balancers drop a server after three checks of 30 s. The limit is below the
+ * default of --abort-when, so that the scenario fails instead of being aborted.
  */
 export const GENEROUS = term('default for an unknown time', 100_000);
 
-/** The longest outage that is allowed; undefined without a limit. */
+/** Returns the longest allowed outage, or undefined if there is no limit. */
 export function limitOf({ works, transitionMs, atWorst }: Bounded): number | undefined {
   return works === true ? transitionMs : atWorst?.ms;
 }
@@ -40,7 +42,10 @@ export function limitTermsOf({ works, terms, atWorst }: Bounded): Terms | undefi
   return works === true ? terms : atWorst?.terms;
 }
 
-/** While the VIP passes between two hosts that both serve, both have it until one hears the other (RFC 5798, section 6.4.3); at least a second. */
+/**
+ * While the VIP passes between two hosts that both serve, both hold it until one receives the other's advert (RFC 5798, section 6.4.3). The
+ * model allows at least one second for that.
+ */
 export function handoverTerms(instances: readonly VrrpInstance[]): Terms {
   return [
     ...term('advert interval', Math.max(1_000, ...instances.map(advertMs))),
@@ -48,14 +53,14 @@ export function handoverTerms(instances: readonly VrrpInstance[]): Terms {
   ];
 }
 
-/** @returns undefined if one of them has no limit */
+/** Returns the longest limit among these outcomes, or undefined if any of them has no limit. */
 export function worstOfLosses(losses: readonly Bounded[]): WorstCase | undefined {
   const limits = losses.map(limitTermsOf).filter((terms) => terms !== undefined);
   if (limits.length === 0 || limits.length < losses.length) return undefined;
   return worstCase('lost host', slowest(...limits), 'the host is at worst lost');
 }
 
-/** As long as an apiserver works, the endpoint has to lead clients there. */
+/** Finds a limit for an API outcome that is uncertain. As long as one apiserver works, the endpoint has to lead clients to it. */
 export function worstCaseOfApi(
   { works, terms }: Outcome,
   planes: readonly ControlPlane[],
@@ -75,7 +80,7 @@ export function worstCaseOfApi(
     const because = 'it is unknown when the endpoint notices the fault';
     return { atWorst: worstCase('unknown', GENEROUS, because) };
   }
-  // Nothing keeps clients from a holder that cannot serve them.
+  // There is no limit if one of the holders cannot serve, because nothing keeps clients away from that holder.
   if (reached.flat().some((answer) => answer !== true)) return {};
   const change = slowest(handoverTerms(plane.instances), electionWithin(plane) > 0 ? terms : []);
   return { atWorst: worstCase('two holders', change, 'both holders serve clients') };

@@ -1,4 +1,5 @@
-// Which pods are on which nodes, and where another one would fit: the filters of kube-scheduler, without its scores.
+// Tracks which pods are on which nodes, and finds the nodes on which another pod fits. It implements kube-scheduler's filters, but not its
+// scoring.
 import {
   type PodNode,
   type PodSpec,
@@ -12,7 +13,7 @@ import { accepts, matches } from '../../domain/selectors.ts';
 export interface Resident {
   readonly spec: PodSpec;
   readonly node: PodNode;
-  /** It keeps its room and its affinities, but no longer counts for spread. */
+  /** A terminating pod still uses its resources and counts for affinities, but no longer counts for spread constraints. */
   isEnding: boolean;
 }
 
@@ -28,7 +29,7 @@ export type Obstacle =
 type Repulsion = readonly [PodSpec, PodTerm];
 type Filter = (node: PodNode) => boolean;
 
-/** Which specs the selectors of each other match. Boards share it, because it is the expensive part. */
+/** Caches which pod specs match which affinity terms. All simulations share one cache, because matching is the expensive part. */
 export class Relations {
   readonly #specs: readonly PodSpec[];
   readonly #repelling: readonly Repulsion[];
@@ -46,7 +47,7 @@ export class Relations {
     return found;
   }
 
-  /** The anti-affinities of others against this one. */
+  /** Returns the anti-affinity terms, each with its spec, that match this spec. */
   against(spec: PodSpec): readonly Repulsion[] {
     const found = this.#against.get(spec) ?? this.#repelling.filter(([, term]) => selects(term, spec));
     this.#against.set(spec, found);
@@ -69,7 +70,7 @@ export class Board {
   readonly #bySpec = new Map<PodSpec, Resident[]>();
   readonly #used = new Map<PodNode, Record<string, number>>();
 
-  /** @param isOffered whether new pods may go to a node; the others still count for affinity and spread */
+  /** @param isCandidateNode whether new pods may be placed on a node. Other nodes still count for affinity and spread. */
   constructor(
     nodes: readonly PodNode[],
     relations: Relations,
@@ -92,7 +93,7 @@ export class Board {
     this.#used.set(node, used);
   }
 
-  /** @returns the nodes on which it fits, or the filter that removes the last of them */
+  /** Returns the nodes on which the pod fits. If there are none, returns the filter that ruled out the last nodes. */
   nodesFor(pod: Newcomer, ignored?: Obstacle): readonly PodNode[] | Obstacle {
     const { spec, nodeName, volumes = [] } = pod;
     const { nodeSelector, nodeTerms, affinity, hostPorts } = spec;
@@ -120,13 +121,13 @@ export class Board {
     return nodes;
   }
 
-  /** The share of its CPU and of its memory that is requested, added up. */
+  /** Returns the requested share of the node's CPU plus the requested share of its memory. */
   loadOf(node: PodNode): number {
     const { cpu = 0, memory = 0 } = this.#used.get(node) ?? {};
     return cpu / (node.allocatable['cpu'] ?? 1) + memory / (node.allocatable['memory'] ?? 1);
   }
 
-  /** The same, after all pods with a lower priority have been preempted. */
+  /** Returns a copy of this state in which all pods with a lower priority have been preempted. */
   from(priority: number): Board {
     const left = [...this.#bySpec].flatMap(([spec, residents]) =>
       spec.priority < priority ? [] : residents,
@@ -146,7 +147,7 @@ export class Board {
     return specs.flatMap((spec) => this.#bySpec.get(spec) ?? []);
   }
 
-  /** Whether a node is in one domain with a pod of these specs. */
+  /** Returns a filter for the nodes that share a topology domain with a pod of one of these specs. */
   #isBeside(specs: readonly PodSpec[], { topologyKey }: PodTerm): Filter {
     const domains = new Set(this.#residents(specs).map(({ node }) => node.labels[topologyKey]));
     return ({ labels }) => topologyKey in labels && domains.has(labels[topologyKey]);
@@ -160,7 +161,9 @@ export class Board {
     return (node) => !conflicts.some((isBeside) => isBeside(node));
   }
 
-  /** One pod has to match all terms. The first of pods that are drawn to each other may go anywhere. */
+  /**
+   * A single existing pod has to match all affinity terms. If the pod matches its own terms and is the first such pod, it may go anywhere.
+   */
   #affinity(spec: PodSpec): Filter {
     const { affinity } = spec;
     const isPartner = (other: PodSpec): boolean => affinity.every((term) => selects(term, other));
@@ -173,7 +176,7 @@ export class Board {
     return (node) => wishes.every((isBeside) => isBeside(node));
   }
 
-  /** By default, a dead or cordoned node remains a domain, with the fewest pods. */
+  /** By default, a dead or cordoned node still counts as a topology domain, and it may be the domain with the fewest pods. */
   #spread(spec: PodSpec, spread: Spread): Filter {
     const { topologyKey: key, maxSkew, minDomains, honoursSelectors, honoursTaints } = spread;
     const counts = (node: PodNode): boolean =>

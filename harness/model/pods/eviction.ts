@@ -1,4 +1,4 @@
-// When Kubernetes gives up the pods of a silent node, and whether their controllers then replace them.
+// Predicts when Kubernetes evicts the pods of an unreachable node, and whether their controllers then replace them.
 import {
   isPerNode,
   type PodNode,
@@ -10,15 +10,15 @@ import {
 import { ZONE_LABEL } from '../../domain/zones.ts';
 import { groupedBy } from '../../util/grouped.ts';
 
-/** Defaults of kube-controller-manager: --unhealthy-zone-threshold, --large-cluster-size-threshold and the two eviction rates. */
+/** kube-controller-manager's defaults for --unhealthy-zone-threshold, --large-cluster-size-threshold and the two eviction rates. */
 const UNHEALTHY_SHARE = 0.55;
 const LARGE_ZONE = 50;
 const EVICTION_EVERY_MS = 10_000;
 const SLOW_EVICTION_EVERY_MS = 100_000;
 
 /**
- * Node → how much later than the first one it may be tainted. Infinity: never, because Kubernetes takes the loss of most nodes of a small
- * zone for a problem of the network (pkg/controller/nodelifecycle).
+ * Maps each lost node to how much later than the first node it may be tainted. Infinity means never: if most nodes of a small zone are
+ * lost, Kubernetes assumes a network problem and evicts nothing (pkg/controller/nodelifecycle).
  */
 export function evictionDelays(
   nodes: readonly PodNode[],
@@ -40,7 +40,7 @@ export function evictionDelays(
   );
 }
 
-/** How long it stays on a node that is tainted as unreachable. */
+/** Returns how long a pod stays on a node that is tainted as unreachable. */
 export function tolerationMs(spec: PodSpec): number {
   const found = tolerationOf(spec, { key: UNREACHABLE, effect: 'NoExecute' });
   return found ? 1000 * Math.max(0, found.tolerationSeconds ?? Infinity) : 0;
@@ -48,7 +48,7 @@ export function tolerationMs(spec: PodSpec): number {
 
 const REPLACING = ['Deployment', 'ReplicaSet', 'ReplicationController', 'Job'];
 
-/** @returns why an evicted pod gets no successor; undefined if it does, or if that is up to an operator */
+/** Returns why an evicted pod is not replaced, or undefined if it is replaced or if an operator decides that. */
 export function whyNotReplaced({ kind }: WorkloadFacts, isDrained: boolean): string | undefined {
   if (isPerNode(kind)) return 'its pods belong to their nodes';
   if (kind === 'Pod') return 'no controller replaces it';

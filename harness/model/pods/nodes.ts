@@ -1,4 +1,4 @@
-// Which nodes a failure takes from the workloads, and how soon the control plane reacts.
+// Predicts which nodes the workloads lose in a failure, and how soon the control plane reacts.
 import { hostsWithRole } from '../../domain/description.ts';
 import { downHosts } from '../../domain/down-hosts.ts';
 import { nodeGraceMs, releaseOf } from '../../domain/facts.ts';
@@ -10,13 +10,13 @@ import { NODE_MONITOR_MS } from '../timers.ts';
 import { canSchedule, leaderChangeMs, mayBecomeNotReady } from '../workload.ts';
 import type { NodeLoss, Recovery } from './workloads.ts';
 
-/** With the default lease of 15 s, if the API does not show the real one. */
+/** The time until a new controller-manager leads with the default lease of 15 s. It applies if the API does not show the real lease. */
 const USUAL_TAKEOVER_MS = 25_000;
 
-/** These take the pods from a node that keeps running. */
+/** These kinds of fault remove all pods from a node that keeps running. */
 const EMPTYING = ['drain', 'replace-node'];
 
-/** undefined if the fault leaves all pods alone. */
+/** Returns the fault's effect as far as pods are concerned, or undefined if the fault affects no pods. */
 export function effectOnPods({
   kind,
   targets,
@@ -43,7 +43,10 @@ export function mayCostPods({
   );
 }
 
-/** The pods of a node that only stops reporting keep running, until a controller-manager takes them out of their Services. */
+/**
+ * A node that only stops sending heartbeats is lost only if a controller-manager works. Its pods keep running until they are removed from
+ * their Services.
+ */
 export function nodeLossIn(snapshot: DescribedSnapshot, plane: ControlPlane): NodeLoss {
   const nodes = ifRead(snapshot.pods)?.nodes ?? [];
   const notReady = nodes.flatMap(({ name, isReady }) => (isReady ? [] : name));
@@ -57,12 +60,18 @@ export function nodeLossIn(snapshot: DescribedSnapshot, plane: ControlPlane): No
   };
 }
 
-/** A control plane without hosts is managed, or hidden from the API. No host of the cluster can take it along. */
+/**
+ * Whether the control plane can replace pods. A control plane without known hosts is managed or hidden from the API, so no host failure
+ * affects it.
+ */
 function worksIn(plane: ControlPlane): boolean | undefined {
   return hostsWithRole(plane.topology, 'master').length === 0 || canSchedule(plane);
 }
 
-/** The monitor sees the last heartbeat one look late, the end of the grace period another one, and taints the node at a third. */
+/**
+ * The time includes three periods of the node monitor: it may see the last heartbeat one period late, the end of the grace period another
+ * period late, and it taints the node in a third.
+ */
 export function recoveryIn({ design, programs }: DescribedSnapshot, plane: ControlPlane): Recovery {
   const flag = ifRead(programs)?.find(({ flags }) => 'node-monitor-grace-period' in flags)?.flags[
     'node-monitor-grace-period'

@@ -1,4 +1,4 @@
-// Plays through one way in which controllers and scheduler may replace the pods of lost nodes.
+// Simulates one possible way in which the controllers and the scheduler replace the pods of lost nodes.
 import {
   type ClusterPods,
   CORDONED,
@@ -21,26 +21,28 @@ import { evictionDelays, hasOwnController, tolerationMs, whyNotReplaced } from '
 export interface Loss {
   readonly pods: ClusterPods;
   readonly relations: Relations;
-  /** With the nodes that are down already. */
+  /** The lost nodes, including the nodes that were already down. */
   readonly lost: ReadonlySet<string>;
-  /** Those of `lost` whose pods are evicted and end properly. */
+  /** The lost nodes that are drained first, so that their pods are evicted and terminate properly. */
   readonly drained: ReadonlySet<string>;
 }
 
-/** The order in which pods come to the scheduler, and its choice among the nodes that fit, are not predictable. */
+/**
+ * One set of assumptions about what cannot be predicted: the order in which pods reach the scheduler, and which fitting node it chooses.
+ */
 export interface Chance {
   readonly isReversed: boolean;
   readonly packs: boolean;
 }
 
-/** What becomes of one pod. */
+/** The simulated result for one pod on a lost node. */
 export interface Fate {
-  /** From the first taint until its successor is ready. Absent: it has none. */
+  /** The time from the first taint until the pod's replacement is ready. Absent if the pod gets no replacement. */
   readonly readyMs?: number;
   readonly because?: string;
-  /** Why the opposite may happen. */
+  /** If the result is uncertain, the reason why the opposite may happen. */
   readonly doubt?: string | undefined;
-  /** Its successor may preempt pods on other nodes. */
+  /** Set if the pod's replacement may preempt pods on other nodes. */
   readonly preempts?: true;
 }
 
@@ -72,11 +74,13 @@ class Replay {
   readonly #loss: Loss;
   readonly #chance: Chance;
   readonly #board: Board;
-  /** The lost nodes, as if they were empty. */
+  /**
+   * A scheduler state that offers only the lost nodes, without their pods. It shows whether a pod could be scheduled back to a lost node.
+   */
   readonly #ruins: Board;
   readonly #displaced: Displaced[] = [];
   readonly #fates = new Map<PodFacts, Fate>();
-  /** For each webhook, the displaced pods that serve it. Absent if one of its pods keeps running. */
+  /** Maps each webhook to the displaced pods that serve it. A webhook has no entry if one of its pods keeps running. */
   readonly #silenced = new Map<PodWebhook, readonly PodFacts[]>();
 
   constructor(loss: Loss, chance: Chance) {
@@ -131,7 +135,8 @@ class Replay {
     for (const [atMs, wave] of waves) {
       for (const { resident } of wave) resident.isEnding = atMs < Infinity;
       waiting = [...waiting, ...wave.filter((one) => this.#getsSuccessor(one))];
-      // One pod may be what another one is drawn to, or the webhook that admits it.
+      // Repeat until no further pod can be placed, because a placed pod may satisfy another pod's affinity or serve the webhook that admits
+      // it.
       for (let before = Infinity; waiting.length < before && atMs < Infinity;) {
         before = waiting.length;
         waiting = waiting.filter((one) => !this.#place(one, atMs));
@@ -157,7 +162,7 @@ class Replay {
     return because === undefined;
   }
 
-  /** @returns whether it has a node now */
+  /** @returns whether the pod's replacement was placed on a node */
   #place(one: Displaced, atMs: number): boolean {
     const { pod, spec, volumes = [] } = one;
     const admission = this.#admission(spec, atMs);
@@ -170,7 +175,7 @@ class Replay {
     if (typeof nodes === 'string') {
       const isZonal = nodes === 'volume' && volumes.some(isInZone);
       const because = isZonal ? 'its volume is bound to that zone' : OBSTACLES[nodes];
-      // No scheduler and no operator can move a volume.
+      // A volume obstacle is certain, because neither another scheduler nor an operator can move a volume.
       this.#fates.set(pod, {
         because,
         doubt: nodes === 'volume' ? undefined : (spec.unsupported ?? controllerDoubt(one.workload)),
@@ -197,7 +202,10 @@ class Replay {
     );
   }
 
-  /** `readyMs` is when it is created. A ReplicaSet doubles its pause after each rejection. */
+  /**
+   * Predicts whether the webhooks admit a pod. In the result, `readyMs` is when the pod is created. The wait for a webhook counts twice,
+   * because a ReplicaSet doubles its back-off after each rejection.
+   */
   #admission({ namespace, labels }: PodSpec, atMs: number): Fate {
     const { webhooks } = this.#loss.pods;
     if (isUnread(webhooks)) return { doubt: webhooks.unread };

@@ -1,13 +1,16 @@
-// The loss of a workload in words, for lint, the preview and reports.
+// Describes a workload's loss for lint, the preview and reports.
 import { count } from '../../util/text.ts';
 import type { WorkloadLoss } from './workloads.ts';
 
-/** Rounded down, because the limit includes allowances. */
+/** The time is rounded down, because the predicted limit already includes allowances. */
 function aboutTime(ms: number): string {
   return ms < 120_000 ? `about ${10 * Math.floor(ms / 10_000)} s` : `about ${Math.floor(ms / 60_000)} min`;
 }
 
-/** "down for about 6 min". @param until ends the sentence "down until" */
+/**
+ * Returns a text such as "down for about 6 min".
+ * @param until the words that complete "down until …"
+ */
 export function costInWords(
   { ready, left, returns, withinMs = 0 }: Pick<WorkloadLoss, 'ready' | 'left' | 'returns' | 'withinMs'>,
   until: string,
@@ -23,7 +26,7 @@ export function reasonInWords({ ready, left, because, budget }: WorkloadLoss): s
   return `${['its only pod runs', 'both pods run'][ready - 1] ?? `all ${ready} pods run`} there`;
 }
 
-/** Empty if a drain would not help. */
+/** Advises draining the hosts first, or returns an empty string if a drain would not help. */
 export function adviceInWords({ ready, left, drained }: WorkloadLoss, hosts: number): string {
   if (!drained.returns) return '';
   return `drain ${hosts === 1 ? 'it' : 'them'} first${left === 0 && ready > 1 ? ', and spread the pods' : ''}`;

@@ -1,4 +1,4 @@
-// What the loss of nodes costs each workload: whether it keeps serving, and whether and when its pods return.
+// Predicts what the loss of nodes costs each workload: whether it keeps serving, and whether and when its pods are replaced.
 import {
   type ClusterPods,
   isPerNode,
@@ -12,37 +12,42 @@ import { agreed } from '../control-plane.ts';
 import { Relations } from './board.ts';
 import { type Chance, type Fate, type Loss, replay } from './replay.ts';
 
-/** A workload that has ready pods on the lost nodes. */
+/** The predicted loss for a workload that has ready pods on the lost nodes. */
 export interface WorkloadLoss {
   readonly kind: string;
-  /** <namespace>/<name> */
+  /** The workload, as "<namespace>/<name>". */
   readonly name: string;
-  /** Its ready pods now, and those that are left. It keeps serving while one is left. */
+  /**
+   * `ready` counts the workload's ready pods now, and `left` those that survive. The workload keeps serving if at least one pod is left.
+   */
   readonly ready: number;
   readonly left: number;
-  /** Without the lost nodes: whether it serves again, or if it keeps serving, whether all its pods are replaced. Absent: unknown. */
+  /**
+   * Whether the workload recovers while the nodes stay down. A workload that stopped needs one new pod, and a workload that kept serving
+   * needs all its pods replaced. Undefined if that is unknown.
+   */
   readonly returns: boolean | undefined;
-  /** The longest time until then, if the nodes have its image. */
+  /** The longest time until the workload recovers, assuming that the other nodes already have its image. */
   readonly withinMs?: number;
-  /** Why it does not return, or why that is unknown. */
+  /** Why the workload does not recover, or why that is unknown. */
   readonly because?: string;
-  /** The same if the nodes are drained first. */
+  /** Whether and when the workload recovers if the nodes are drained first. */
   readonly drained: Pick<WorkloadLoss, 'returns' | 'withinMs'>;
-  /** A disruption budget that needs more pods than are left: "shop/db needs 2". */
+  /** The disruption budget that needs more pods than are left, as a text such as "shop/db needs 2". */
   readonly budget?: string;
-  /** Its new pods may preempt those of other workloads. */
+  /** Set if the workload's new pods may preempt pods of other workloads. */
   readonly preempts?: true;
 }
 
 export interface NodeLoss {
-  /** The nodes that fail. */
+  /** The nodes that fail because of the fault. */
   readonly failing: ReadonlySet<string>;
-  /** Those that are down already. */
+  /** The nodes that were already down before the fault. */
   readonly down: ReadonlySet<string>;
 }
 
 export interface Recovery {
-  /** From the failure until the first node is tainted. */
+  /** The time from the failure until the first node is tainted. */
   readonly noticeMs: number;
   /** Whether a scheduler and a controller-manager work. */
   readonly canSchedule: boolean | undefined;
@@ -60,7 +65,7 @@ function isServing({ isReady, isEnding }: PodFacts): boolean {
   return isReady && !isEnding;
 }
 
-/** The workloads with ready pods on the failing nodes. This is cheap, because it places nothing. */
+/** Returns the workloads that have ready pods on the failing nodes. This is cheap, because it does not simulate scheduling. */
 export function exposedWorkloads(pods: ClusterPods, { failing, down }: NodeLoss): readonly Exposed[] {
   const isReady = (pod: PodFacts): boolean => isServing(pod) && !down.has(pod.node ?? '');
   const isLeft = (pod: PodFacts): boolean => isReady(pod) && !failing.has(pod.node ?? '');
@@ -93,7 +98,7 @@ function brokenBudget(
   return broken && `${broken.namespace}/${broken.name} needs ${broken.desiredHealthy}`;
 }
 
-/** Worst first. */
+/** Predicts the loss of each affected workload, with the worst loss first. */
 export function workloadLosses(
   pods: ClusterPods,
   nodes: NodeLoss,
@@ -118,7 +123,7 @@ export function workloadLosses(
         );
         return withControllers(commonTo(returns), recovery);
       }) as [Return, Return];
-      // What a drain cannot overcome either is the better reason.
+      // If a drain would not help either, report the obstacle that remains after a drain, because it is the more fundamental reason.
       const because =
         found.returns === false && ifDrained.returns === false ? ifDrained.because : found.because;
       return {
@@ -140,7 +145,7 @@ interface Return {
   readonly preempts?: boolean;
 }
 
-/** @param needsAll otherwise one pod is enough */
+/** @param needsAll whether all pods must be replaced. Otherwise one replacement is enough. */
 function returnOf(fates: readonly Fate[], needsAll: boolean): Return {
   const certain = fates.filter(({ doubt }) => doubt === undefined);
   const [placed, stuck] = [
