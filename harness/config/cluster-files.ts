@@ -1,4 +1,4 @@
-// Recognises the files that lint and predict are given by their content, because their names differ between installations.
+// Classifies the input files of `lint` and `predict` by their content, because file names differ between installations.
 import { existsSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
 import type { BalancerFile } from '../domain/balancer.ts';
@@ -32,17 +32,17 @@ export interface TextFile {
 }
 
 export interface ClusterFiles {
-  /** With the files of each folder in its place. */
+  /** The given names, with each folder replaced by the files in it. */
   readonly names: readonly string[];
   readonly topologies: readonly { readonly name: string; readonly topology: Plan }[];
   readonly keepalived: readonly TextFile[];
-  /** For keepalived's checks. */
+  /** The scripts that keepalived may run as checks. */
   readonly scripts: readonly TextFile[];
   readonly balancers: readonly BalancerFile[];
   readonly kubeVip: readonly KubeVipManifest[];
   readonly k0s: readonly K0sConfig[];
   readonly installers: readonly InstallerFile[];
-  /** Files that holdfast does not judge. `isNamed`: it was not only found in a folder. */
+  /** The files that holdfast does not check. `isNamed` is true if the user named the file, and false if it was only found in a folder. */
   readonly others: readonly (OtherFile & { readonly file: string; readonly isNamed: boolean })[];
 }
 
@@ -56,11 +56,17 @@ const SCRIPT: OtherFile = {
 };
 
 const MANUAL = /\.(md|rst|adoc|html?)$/i;
-/** Keywords outside of all blocks (keepalived.conf(5)). A line for one host only starts with @; nginx ends an include with a semicolon. */
+/**
+ * Matches a top-level keyword of keepalived.conf(5), optionally after an "@host" prefix. An include that ends with a semicolon belongs to
+ * nginx and does not match.
+ */
 const KEEPALIVED =
   /^\s*(@\S+\s+)?((global_defs|vrrp_(instance|script|sync_group|track_process|track_file)|virtual_server(_group)?|static_(ipaddress|routes|rules)|bfd_instance|track_(process|file))\b(?!:)|include[rmwba]?\s[^;]*$)/;
 
-/** @param given names of files, folders and built-in topologies. @throws UsageError for a named file that is invalid, and if no file is of use */
+/**
+ * @param given the names of files, folders and built-in topologies
+ * @throws UsageError if a named file is invalid, or if no file is usable
+ */
 export function readClusterFiles(given: readonly string[]): ClusterFiles {
   const names = [
     ...new Set(given.flatMap((name) => (isFile(name) && isFolder(name) ? filesIn(name) : name))),
@@ -121,7 +127,10 @@ export function readClusterFiles(given: readonly string[]): ClusterFiles {
 interface LeftOut {
   readonly others: ClusterFiles['others'];
   readonly leaveOut: (file: string, other: OtherFile) => [];
-  /** Leaves out a file that cannot be read, unless it was named: a folder may have anything in it. */
+  /**
+   * Runs `read`, and skips the file if that fails, because a folder may contain anything. The error is thrown only if the user named the
+   * file.
+   */
   readonly tolerant: <T>(file: string, read: () => T) => T[];
 }
 
@@ -154,7 +163,9 @@ function nothingKnown(given: readonly string[], others: ClusterFiles['others']):
   );
 }
 
-/** In a folder, only a script that a keepalived.conf mentions. */
+/**
+ * Returns true if the script may be a keepalived check. A script that was found in a folder counts only if a keepalived.conf mentions it.
+ */
 function isCheck({ file }: TextFile, keepalived: readonly TextFile[], given: readonly string[]): boolean {
   return keepalived.some(
     ({ text }) => given.includes(file) || text.includes(withoutTemplateEnding(basename(file))),
@@ -165,7 +176,10 @@ function valuesOf(documents: readonly LocatedYaml[]): readonly unknown[] {
   return documents.map(({ value }) => value);
 }
 
-/** A file with the name of a built-in topology wins, unless it is too large for a manifest, as the program kube-vip is. */
+/**
+ * Returns true if the name refers to a file and not to a built-in topology. A file with a topology's name wins, unless it is too large for
+ * a manifest, like the kube-vip binary.
+ */
 function isFile(name: string): boolean {
   if (!listTopologies().includes(name)) return existsSync(name) || /\.(conf|cfg|sh)$/.test(name);
   const found = statSync(name, { throwIfNoEntry: false });
@@ -176,9 +190,9 @@ function syntaxOf({ file, text }: TextFile): 'keepalived' | 'haproxy' | 'nginx' 
   const lines = text.split('\n').filter((line) => /^\s*[^\s#!]/.test(line));
   if (lines.length === 0) throw new UsageError(`${file} is empty`, { hint: JUDGED_FILES });
   if (/^#! ?\/\S*bin\//.test(text) || file.endsWith('.sh')) return 'scripts';
-  // Pages of a manual quote configurations.
+  // Documentation quotes configurations, so it must not be classified by its content.
   if (MANUAL.test(file)) return 'yaml';
-  // The first statement of an haproxy.cfg starts a section, except for conditions.
+  // The first statement of an haproxy.cfg starts a section, apart from directives such as ".if".
   const first = lines.find((line) => !/^\s*\./.test(line)) ?? '';
   if (/^(---|(- )?[\w-]+:(\s|$))/.test(first)) return 'yaml';
   if (lines.some((line) => KEEPALIVED.test(line))) return 'keepalived';
@@ -186,7 +200,7 @@ function syntaxOf({ file, text }: TextFile): 'keepalived' | 'haproxy' | 'nginx' 
   return isNginxConf(text) ? 'nginx' : 'yaml';
 }
 
-/** None if it was not meant to be YAML. */
+/** Parses a file's YAML documents. Returns an empty list for an invalid file that does not look like YAML. */
 function documentsIn({ file, text }: TextFile): readonly LocatedYaml[] {
   try {
     return LocatedYaml.documents(withMarkedPlaceholders(text), file, {
@@ -205,7 +219,10 @@ function documentsIn({ file, text }: TextFile): readonly LocatedYaml[] {
   }
 }
 
-/** Only a file whose keys are mostly those of a topology, or nearly so, gets the errors of one. */
+/**
+ * A file counts as a topology only if at least half of its keys are topology keys or near misses. Other files must not get a topology's
+ * validation errors.
+ */
 function isTopology({ documents }: YamlFile): boolean {
   const known = Object.keys(topologySchema.shape);
   const keys = documents.flatMap(({ value }) => (isMapping(value) ? Object.keys(value) : []));

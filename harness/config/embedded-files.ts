@@ -1,8 +1,9 @@
-// Configurations inside other files. Each gets empty lines in front, so that its lines keep their numbers.
+// Extracts configuration files that are embedded in other files. Each result is padded with leading empty lines, so that its line numbers
+// match the outer file.
 import type { LocatedYaml } from './located-yaml.ts';
 import { isMapping } from './yaml-documents.ts';
 
-/** In a YAML file: keys of a ConfigMap, or path and content as in cloud-init and Ansible. */
+/** Finds a file that is embedded in YAML: under a ConfigMap key, or as a path with content, as in cloud-init and Ansible. */
 export function embeddedFiles(document: LocatedYaml, name: string): readonly string[] {
   const visit = (value: unknown, path: readonly (string | number)[]): readonly string[] => {
     if (Array.isArray(value)) return value.flatMap((one, index) => visit(one, [...path, index]));
@@ -16,7 +17,10 @@ export function embeddedFiles(document: LocatedYaml, name: string): readonly str
   return visit(document.value, []);
 }
 
-/** In a shell script: what `cat` or `tee` writes to a file with this name. What it appends is only a part of a file. */
+/**
+ * Finds the here-documents that a shell script writes to a file with this name. Appended text is ignored, because it is only part of a
+ * file.
+ */
 export function hereDocuments(script: string, name: string): readonly string[] {
   const lines = script.split('\n');
   const found: string[] = [];

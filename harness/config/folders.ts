@@ -1,4 +1,4 @@
-// The files in a folder that a user names.
+// Lists the files in a folder that the user passes.
 import { type Dirent, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { asError, UsageError } from '../util/errors.ts';
@@ -14,8 +14,8 @@ export function isFolder(path: string): boolean {
 }
 
 /**
- * Sorted, with those in its subfolders. Leaves out hidden entries, node_modules, and links to folders.
- * @throws UsageError if there are too many, or a folder cannot be read
+ * Lists the files recursively, in sorted order. Skips hidden entries, node_modules and symbolic links to folders.
+ * @throws UsageError if there are too many files, or if a folder cannot be read
  */
 export function filesIn(folder: string): readonly string[] {
   const files: string[] = [];

@@ -1,4 +1,5 @@
-// Reads the few keys that decide availability from the files of kubeadm, k3s, RKE2 and Talos, and from a script that starts etcd.
+// Reads the settings that affect availability from the configuration files of kubeadm, k3s, RKE2 and Talos, and from scripts that start
+// etcd.
 import { distributionNamedIn } from '../domain/distributions.ts';
 import type { InstallerFile } from '../domain/installer.ts';
 import { API_PORT } from '../domain/ports.ts';
@@ -8,13 +9,16 @@ import { isMapping } from './yaml-documents.ts';
 
 type Read = Omit<InstallerFile, 'file' | 'placeholders'>;
 
-/** Keys of the config.yaml of both k3s and RKE2. */
+/** Matches keys that identify a config.yaml of k3s or RKE2. */
 const RANCHER =
   /^(server|(agent-)?token(-file)?|tls-san|cluster-(init|cidr)|write-kubeconfig-mode|node-(name|ip|taint|label)|cni|disable(-[\w-]+)?|(etcd|kube[\w-]*)-arg|flannel-backend|etcd-snapshot-[\w-]+)\+?$/;
-/** Agents have none of these. */
+/** Matches keys that only k3s and RKE2 servers have, and agents do not. */
 const OF_SERVERS =
   /^(tls-san|cluster-\w+|service-cidr|advertise-address|write-kubeconfig-mode|cni|disable|flannel-backend|etcd-[\w-]+|kube-(apiserver|scheduler|controller-manager)-arg|datastore-endpoint)\+?$/;
-/** A server with another value is refused when it joins ("Critical Configuration Values" in the manuals of both), with the defaults. */
+/**
+ * Settings that must be equal on all servers, with their defaults. A server with a different value cannot join ("Critical Configuration
+ * Values" in the k3s and RKE2 manuals).
+ */
 const CRITICAL: Readonly<Record<string, string | undefined>> = {
   'cluster-cidr': '10.42.0.0/16',
   'service-cidr': '10.43.0.0/16',
@@ -31,7 +35,7 @@ const CRITICAL: Readonly<Record<string, string | undefined>> = {
   'disable-network-policy': 'false',
 };
 
-/** The values of a file. Notes the keys whose values are placeholders. */
+/** Reads values from a configuration file by dotted key, and records the keys whose values are placeholders. */
 class Values {
   readonly placeholders = new Set<string>();
 
@@ -49,7 +53,7 @@ class Values {
     return this.all(document, key)[0];
   }
 
-  /** Of extraArgs: a mapping, or since kubeadm's v1beta4 a list of names and values. */
+  /** Reads one entry of extraArgs, which is a mapping or, since kubeadm's v1beta4, a list of names and values. */
   argument(document: unknown, key: string, name: string): string | undefined {
     const found = valueAt(document, key.split('.'));
     return Array.isArray(found)
@@ -61,7 +65,10 @@ class Values {
   }
 }
 
-/** @param values its YAML documents. @returns undefined for any other file */
+/**
+ * @param values the file's parsed YAML documents
+ * @returns undefined if the file belongs to no known installer
+ */
 export function installerIn(
   file: string,
   text: string,
@@ -82,7 +89,7 @@ export function installerIn(
   return found ? { file, ...found, placeholders: [...read.placeholders] } : undefined;
 }
 
-/** "https://10.0.0.1:6443/" → 10.0.0.1 */
+/** Extracts the host from an endpoint, such as "10.0.0.1" from "https://10.0.0.1:6443/". */
 function addressIn(endpoint: string | undefined): string | undefined {
   return endpoint
     ?.replace(/^\w+:\/\//, '')
@@ -116,7 +123,7 @@ function kubeadmIn(documents: readonly Readonly<Record<string, unknown>>[], read
     advertised: advertised || undefined,
     apiPort:
       local === undefined ? undefined : Number(read.one(local, 'localAPIEndpoint.bindPort') ?? API_PORT),
-    // One address may be that of a balancer.
+    // A single endpoint may be a load balancer, so it does not reveal the number of members.
     etcdMembers: members > 1 && !read.placeholders.has('etcd.external.endpoints') ? members : undefined,
     electionMs: Number(read.argument(cluster, 'etcd.local.extraArgs', 'election-timeout')) || undefined,
     withoutElection: withoutElection((key) => read.argument(cluster, `${key}.extraArgs`, 'leader-elect')),
@@ -158,7 +165,7 @@ function talosIn(documents: readonly Readonly<Record<string, unknown>>[], read: 
     withoutElection: withoutElection((key) =>
       read.argument(main, `cluster.${key}.extraArgs`, 'leader-elect'),
     ),
-    // A patch has only some of the keys.
+    // A file without an endpoint is probably a patch, so it is not compared with other nodes' files.
     shared:
       address === undefined
         ? undefined
@@ -184,7 +191,7 @@ function rancherIn(config: Readonly<Record<string, unknown>>, text: string, read
   const names = list('tls-san');
   return {
     program: named ?? 'RKE2 or k3s',
-    // For what the rules ask, both are alike.
+    // k3s is a safe fallback, because the lint rules treat k3s and RKE2 alike.
     distribution: named ?? 'k3s',
     isControlPlane,
     startsCluster: read.one(config, 'cluster-init') === 'true' && !('server' in config),
@@ -195,12 +202,15 @@ function rancherIn(config: Readonly<Record<string, unknown>>, text: string, read
     certifiedNames: read.placeholders.has('tls-san') || 'tls-san+' in config ? undefined : names,
     electionMs: Number(argument('etcd-arg', 'election-timeout')) || undefined,
     withoutElection: withoutElection((_, program) => argument(`${program}-arg`, 'leader-elect')),
-    // A file in config.yaml.d has only some of the keys.
+    // A file in config.yaml.d holds only some of the keys, so it is not compared with other servers' files.
     shared: text.includes('config.yaml.d/') ? undefined : Object.fromEntries(shared),
   };
 }
 
-/** A member that joins lists only those that exist by then. */
+/**
+ * Counts the members in a script that bootstraps etcd. A script that joins an existing cluster is ignored, because it lists only the
+ * members that exist at that time.
+ */
 export function etcdStartedBy(file: string, script: string): InstallerFile | undefined {
   const [, members] =
     /^[^#\n]*(?:--initial-cluster[= ]+|ETCD_INITIAL_CLUSTER=)["']?([^\s"']+=[^\s"']+)/m.exec(script) ?? [];

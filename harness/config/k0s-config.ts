@@ -1,4 +1,4 @@
-// Reads what decides the availability of k0s from its configuration: a k0s.yaml, or a k0sctl.yaml that contains one.
+// Reads the settings that affect availability from a k0s.yaml, or from a k0sctl.yaml that embeds one.
 import { z } from 'zod';
 import type { K0sConfig, K0sKeepalived } from '../domain/k0s.ts';
 import type { VrrpInstance } from '../domain/vrrp.ts';
@@ -7,7 +7,7 @@ import { isUnknown } from './placeholders.ts';
 import { overlay } from './read-topology.ts';
 import { isMapping } from './yaml-documents.ts';
 
-/** Keys without a value count as absent, as for k0s. Others than those listed are its own business. */
+/** As in k0s, a key without a value counts as absent. Keys that the schema does not list are ignored. */
 const mapping = <Shape extends z.core.$ZodLooseShape>(shape: Shape) =>
   z.object(shape, { error: 'a mapping' }).nullish();
 const list = <Item extends z.ZodType>(item: Item) => z.array(item, { error: 'a list' }).nullish();
@@ -48,7 +48,7 @@ const spec = mapping({
   }),
 });
 
-/** k0sctl refuses a key of the host that is indented too far. */
+/** Rejects a host-level key that is indented too far, as k0sctl does. */
 const ofHost = z.never({ error: 'this key one level higher, beside ssh' }).optional();
 const reached = mapping({
   address: text.nullish(),
@@ -74,19 +74,19 @@ const ofK0sctl = z.object({
   }),
 });
 
-/** Of the first VRRP instance; further ones count upwards. */
+/** k0s's default router ID for the first VRRP instance. Each further instance gets the next number. */
 const FIRST_ROUTER_ID = 51;
 
 /**
- * One for each cluster of k0sctl, which merges ClusterConfig documents into its own configuration, and one for each other k0s.yaml.
- * @throws UsageError with the place of every invalid value
+ * Returns one configuration per k0sctl cluster, with its ClusterConfig documents merged in as k0sctl does, and one per remaining k0s.yaml.
+ * @throws UsageError with the location of every invalid value
  */
 export function k0sConfigsIn(files: readonly YamlFile[]): readonly K0sConfig[] {
   const documents = files.flatMap(({ file, documents: all }) => all.map((document) => ({ file, document })));
   const of = (program: string): typeof documents =>
     documents.filter(({ document }) => programOf(document.value) === program);
   const [clusters, own] = [of('k0sctl'), of('k0s')];
-  // Several files of k0s beside one of k0sctl are those that its controllers have.
+  // A separate k0s.yaml is merged only if it is the only one. Several such files are assumed to be copies from the individual controllers.
   const isOnePair = clusters.length === 1 && own.length === 1;
   const merged = clusters.map(({ file, document }): K0sConfig => {
     const { hosts, k0s } = document.parse(ofK0sctl).spec ?? {};
@@ -117,7 +117,7 @@ export function k0sConfigsIn(files: readonly YamlFile[]): readonly K0sConfig[] {
   ];
 }
 
-/** k0s merges a file over its defaults, so it needs no apiVersion. */
+/** Returns "k0s" or "k0sctl". A k0s.yaml is also recognised without an apiVersion, because k0s merges the file over its defaults. */
 function programOf(document: unknown): string | undefined {
   if (!isMapping(document)) return undefined;
   const { apiVersion, kind = 'ClusterConfig', spec: given } = document;
@@ -129,19 +129,19 @@ function programOf(document: unknown): string | undefined {
     : undefined;
 }
 
-/** Empty unless it is enabled. */
+/** Returns k0s's keepalived settings, or an empty object if control-plane load balancing is disabled. */
 export function keepalivedOf(config: K0sConfig): K0sKeepalived {
   const balancing = config.spec?.network?.controlPlaneLoadBalancing;
   return (balancing?.enabled === true && balancing.keepalived) || {};
 }
 
-/** Whether the proxy of k0s is behind its VIP. */
+/** Returns true if k0s's built-in reverse proxy balances the traffic to its VIP. */
 export function hasK0sProxy(config: K0sConfig): boolean {
   const { vrrpInstances, virtualServers, disableLoadBalancer } = keepalivedOf(config);
   return Boolean(vrrpInstances?.length) && !virtualServers?.length && !disableLoadBalancer;
 }
 
-/** As k0s configures keepalived on one controller. */
+/** Returns the VRRP instances that k0s would configure on one controller. */
 export function k0sInstances(config: K0sConfig, host: string, address = '0.0.0.0'): readonly VrrpInstance[] {
   return (keepalivedOf(config).vrrpInstances ?? []).map((one, index) => ({
     ...{ host, address, name: `vrrpInstances[${index}]` },

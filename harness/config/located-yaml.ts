@@ -1,4 +1,4 @@
-// A YAML file written by the user. Every problem is reported with its line, column and what was expected.
+// Parses and validates a user's YAML file. Every problem is reported with its line, its column and the expected value.
 import { isMap, isNode, isScalar, isSeq, LineCounter, type ParsedNode } from 'yaml';
 import { z } from 'zod';
 import { formatPath, type Problem } from '../domain/topology/rules.ts';
@@ -9,15 +9,15 @@ import { isMapping, parseYaml, type YamlDocument } from './yaml-documents.ts';
 
 type Path = Problem['path'];
 
-/** Of one error. */
+/** The maximum number of problems that one error message lists. */
 const PROBLEMS_SHOWN = 50;
 const PROBLEM_LENGTH_MAX = 2_000;
 
 interface YamlKind {
-  /** "topology" */
+  /** The kind of file, as error messages name it, such as "topology". */
   readonly what: string;
   readonly hint: string;
-  /** Appended to a problem with a key that the file does not set. */
+  /** Text that is appended to a problem if the file does not set the key in question. */
   readonly leftOut?: string;
 }
 
@@ -28,12 +28,15 @@ export class LocatedYaml {
   readonly #lines: LineCounter;
   readonly #contents: ParsedNode | null;
 
-  /** Of a file of another program, which may have several. @throws UsageError when the text is not valid YAML */
+  /**
+   * Parses another program's file, which may contain several documents.
+   * @throws UsageError if the text is not valid YAML
+   */
   static documents(text: string, fileName: string, kind: YamlKind): readonly LocatedYaml[] {
     return validDocuments(text, fileName, kind, true).map((one) => new LocatedYaml(one, fileName, kind));
   }
 
-  /** @throws UsageError when the text is not one valid document */
+  /** @throws UsageError if the text is not a single valid YAML document */
   constructor(text: string | YamlDocument, fileName: string, kind: YamlKind) {
     this.#fileName = fileName;
     this.#kind = kind;
@@ -51,20 +54,23 @@ export class LocatedYaml {
     return this.#lines.linePos(offsetOf(this.#contents, path)).line;
   }
 
-  /** @param value the file's, completed with defaults. @throws UsageError with all problems */
+  /**
+   * @param value the data to validate, such as the file's content merged with defaults
+   * @throws UsageError that lists all problems
+   */
   parse<T>(schema: z.ZodType<T>, value = this.value): T {
     const read = schema.safeParse(value);
     if (read.success) return read.data;
     throw this.unusable(this.problems(schema, value));
   }
 
-  /** Where the file differs from the schema. */
+  /** Returns the places where the file violates the schema. */
   problems(schema: z.ZodType, value = this.value): readonly Problem[] {
     const { error } = schema.safeParse(value, { error: expectedByDefault });
     return (error?.issues ?? []).flatMap((issue) => describeIssue(issue, schema, this.value));
   }
 
-  /** One error with all problems in the file's order. A missing key is reported at the mapping that should contain it. */
+  /** Builds one error that lists all problems in file order. A missing key is reported at the mapping that should contain it. */
   unusable(problems: readonly Problem[]): UsageError {
     const placed = problems
       .map((problem) => ({ ...problem, offset: offsetOf(this.#contents, problem.path) }))
@@ -111,7 +117,7 @@ function unusable(fileName: string, { what, hint }: YamlKind, problems: readonly
   );
 }
 
-/** For the parts of a schema that do not say what they expect. */
+/** Describes the expected value for schemas that have no error message of their own. */
 function expectedByDefault(issue: z.core.$ZodRawIssue): string {
   const names: Readonly<Record<string, string>> = {
     string: 'a text',
@@ -145,7 +151,7 @@ function describeIssue(issue: z.core.$ZodIssue, schema: z.ZodType, file: unknown
   });
 }
 
-/** If several kinds of mapping are allowed: the issues of the kind that knows most of the keys. */
+/** For a union of mappings, returns the issues of the variant with the fewest unknown keys, or undefined if there is no clear winner. */
 function closestMapping(
   kinds: readonly (readonly z.core.$ZodIssue[])[],
 ): readonly z.core.$ZodIssue[] | undefined {
@@ -157,7 +163,7 @@ function closestMapping(
   return first && second && unknownKeys(first) < unknownKeys(second) ? first : undefined;
 }
 
-/** The keys that the schema allows in the mapping at a path. */
+/** Returns the keys that the schema allows in the mapping at this path. */
 function keysAt(schema: unknown, path: Path): string[] {
   const [part, ...rest] = path;
   if (schema instanceof z.ZodExactOptional) return keysAt(schema.unwrap(), path);

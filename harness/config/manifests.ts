@@ -9,7 +9,7 @@ import { isMapping } from './yaml-documents.ts';
 
 type Path = readonly (string | number)[];
 
-/** Enough of an object to find it again. It has no secrets. */
+/** The fields that identify a Kubernetes object. They contain no secrets. */
 export interface Reference {
   readonly apiVersion: string;
   readonly kind: string;
@@ -18,9 +18,12 @@ export interface Reference {
 
 export interface Manifest {
   readonly reference: Reference;
-  /** With the label of the application. Its containers pull no image, because a lab reaches no registry. */
+  /**
+   * The object to apply. It has the application label, and its containers use the pull policy IfNotPresent, because a lab cannot reach a
+   * registry.
+   */
   readonly object: object;
-  /** Of its containers, each with its file:line. */
+  /** The images of the object's containers, each with its "file:line". */
   readonly images: readonly { readonly name: string; readonly at: string }[];
 }
 
@@ -46,7 +49,7 @@ const objectSchema = z.looseObject(
 );
 const listSchema = z.looseObject({ items: z.array(objectSchema, 'a list of objects') });
 
-/** Where the built-in kinds have their pod. */
+/** The path of the pod spec in each built-in workload kind. */
 const POD_SPECS: Readonly<Record<string, Path>> = {
   Pod: ['spec'],
   CronJob: ['spec', 'jobTemplate', 'spec', 'template', 'spec'],
@@ -58,7 +61,10 @@ const POD_SPECS: Readonly<Record<string, Path>> = {
   ),
 };
 
-/** @param paths of files and folders. @throws UsageError with file, line and column */
+/**
+ * @param paths files and folders with manifests
+ * @throws UsageError with the file, line and column of each problem
+ */
 export function readManifests(paths: readonly string[]): readonly Manifest[] {
   return paths.flatMap((path) => {
     const files = isFolder(path) ? filesIn(path).filter((file) => /\.(ya?ml|json)$/.test(file)) : [path];

@@ -1,4 +1,5 @@
-// One file describes a cluster: attach reads how to reach it, and predict and lint read its design. Each skips the keys of the others.
+// Lets one YAML file serve as both inventory and topology. `attach` reads the keys that say how to reach the hosts, `predict` and `lint`
+// read the design, and each ignores the other keys.
 import { isIPv4 } from 'node:net';
 import { topologySchema } from '../domain/topology/schema.ts';
 import { UsageError } from '../util/errors.ts';
@@ -8,7 +9,10 @@ const SHARED = ['name', 'ssh', 'hosts', 'observer', 'protect', 'upgrade'];
 const OF_DESIGN = Object.keys(topologySchema.shape).filter((key) => !SHARED.includes(key));
 const OF_DESIGNED_HOST = ['roles', 'priority', 'zone', 'etcdName', 'etcdDataDir'];
 
-/** attach finds the design on the hosts. @throws UsageError for a design without hosts */
+/**
+ * Removes the design keys, which `attach` does not need because it discovers the design on the hosts.
+ * @throws UsageError if the file has a design but no hosts
+ */
 export function accessIn(file: unknown, fileName: string): unknown {
   if (!isMapping(file)) return file;
   const { hosts, observer, upgrade } = file;
@@ -26,7 +30,10 @@ export function accessIn(file: unknown, fileName: string): unknown {
   return withoutKeys(plain, [...OF_DESIGN, ...(isForLabs ? ['upgrade'] : [])]);
 }
 
-/** @throws UsageError for a file that only says how to reach the hosts */
+/**
+ * Removes the keys that only `attach` uses.
+ * @throws UsageError if the file is only an inventory and describes no design
+ */
 export function designIn(file: unknown, fileName: string, name: string): unknown {
   if (!isMapping(file)) return file;
   const { hosts, observer, upgrade } = file;

@@ -1,8 +1,8 @@
-// Recognises files of a cluster that holdfast does not judge, so that it can say what they are and what helps instead.
+// Recognises cluster files that holdfast does not check, so that a message can name the kind of file and suggest an alternative.
 import { isMapping } from './yaml-documents.ts';
 
 export interface OtherFile {
-  /** "a kubeconfig" */
+  /** The kind of file, such as "a kubeconfig". */
   readonly what: string;
   readonly hint: string;
 }
@@ -11,7 +11,10 @@ export const JUDGED_FILES =
   'holdfast reads topologies, and files of keepalived, HAProxy, nginx, kube-vip, kubeadm, k3s, RKE2, Talos and k0s';
 const RUNNING = 'check the running cluster instead: holdfast lint --context <name>';
 
-/** @param values its YAML documents, if it has any. @returns undefined for what may be a topology, and for anything unknown */
+/**
+ * @param values the file's parsed YAML documents, if it has any
+ * @returns undefined if the file is not recognised, which includes topologies
+ */
 export function otherFile(file: string, values: readonly unknown[]): OtherFile | undefined {
   const documents = values.filter(isMapping);
   const keys = documents.flatMap((one) => Object.keys(one));

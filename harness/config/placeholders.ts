@@ -1,11 +1,12 @@
-// Placeholders in the files of other programs, such as {{ vip }} and ${VIP}. Their braces would be read as YAML, so they become «vip».
+// Handles template placeholders such as {{ vip }} and ${VIP} in other programs' files. They are rewritten as «vip», because YAML would
+// misread their braces.
 
-/** Of Jinja, Go, Terraform and ERB: a line that decides which others are there. */
+/** Matches a line with a condition or loop of Jinja, Go templates, Terraform or ERB. */
 const CONTROL =
   /^\s*(\{%|%\{~?\s*(if|for|else|end)|<%[- ]|\{\{-?\s*(if|else|end|range|with|define|include|toYaml)\b).*$/m;
 const PLACEHOLDER = /\$?\{\{[^{}\n]*\}\}|\$\{[^{}\n]*\}/g;
 
-/** Lines keep their numbers. */
+/** Rewrites each placeholder as «name». Line numbers are preserved. */
 export function withMarkedPlaceholders(text: string): string {
   return text
     .split('\n')
@@ -17,17 +18,17 @@ export function withMarkedPlaceholders(text: string): string {
     .join('\n');
 }
 
-/** A value that is not in the files. */
+/** Returns the marker «name», which stands for a value that the given files do not contain. */
 export function unknownValue(name: string): string {
   return `«${name}»`;
 }
 
-/** Also as people mark what the reader has to fill in: $VIP, <vip>. */
+/** Recognises the marker «name», and also the forms $VIP and <vip> that guides use for values to fill in. */
 export function isUnknown(value: unknown): boolean {
   return typeof value === 'string' && /«|^\$\w|^<.+>$/.test(value);
 }
 
-/** The number of the first line that only a template engine can read. */
+/** Returns the number of the first line with a template condition or loop, if there is one. */
 export function controlLineIn(text: string): number | undefined {
   return text.split('\n').findIndex((line) => CONTROL.test(line)) + 1 || undefined;
 }

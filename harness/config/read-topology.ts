@@ -31,14 +31,14 @@ const REFERENCE = join(TOPOLOGIES, 'reference.yaml');
 
 export interface LoadedTopology {
   readonly topology: Plan;
-  /** Valid settings that reduce availability, one sentence each. */
+  /** One sentence for each valid setting that reduces availability. */
   readonly warnings: readonly string[];
 }
 
 /**
- * @param nameOrPath a path, or the name of a topology in fixtures/topologies; default `reference`
- * @param purpose all but `analysis` also apply the rules that only matter when holdfast builds the cluster
- * @throws UsageError with every problem at its file:line:column
+ * @param nameOrPath a path, or the name of a topology in fixtures/topologies (default: `reference`)
+ * @param purpose any purpose other than `analysis` also applies the rules for building the cluster
+ * @throws UsageError that lists every problem with its file:line:column
  */
 export function loadTopology(nameOrPath = 'reference', purpose: Purpose = 'analysis'): LoadedTopology {
   const isPath = /[\\/]|\.(ya?ml|json)$/.test(nameOrPath);
@@ -48,7 +48,7 @@ export function loadTopology(nameOrPath = 'reference', purpose: Purpose = 'analy
   return parseTopology(readUserFile(path, 'topology'), path, purpose);
 }
 
-/** Names of the built-in topologies. */
+/** Returns the names of the built-in topologies. */
 export function listTopologies(): readonly string[] {
   return readdirSync(TOPOLOGIES)
     .filter((file) => file.endsWith('.yaml'))
@@ -57,8 +57,8 @@ export function listTopologies(): readonly string[] {
 }
 
 /**
- * @param fileName used in errors, and as the topology's name if the file sets none
- * @throws UsageError with every problem at its file:line:column
+ * @param fileName the name for error messages, and the topology's name if the file sets none
+ * @throws UsageError that lists every problem with its file:line:column
  */
 export function parseTopology(text: string, fileName: string, purpose: Purpose = 'analysis'): LoadedTopology {
   const file = new LocatedYaml(text, fileName, {
@@ -89,10 +89,10 @@ export function parseTopology(text: string, fileName: string, purpose: Purpose =
 /** Replaces the defaults of the reference design that do not fit the rest of the file. */
 function withDerivedDefaults(planned: Topology, file: unknown, purpose: Purpose): Topology {
   const isSet = (...path: readonly string[]): boolean => valueAt(file, path) !== undefined;
-  // Most applications need DNS.
+  // DNS is enabled by default if there is an application, because most applications need it.
   const dns = planned.application && !isSet('dns') && ({ dns: 'deployment' } as const);
   const topology = { ...(isSet('vip') ? planned : withHarmlessVip(planned)), ...dns };
-  // Among existing hosts, a guessed address may belong to any machine.
+  // Addresses are derived only for labs. In an existing network, a guessed address could belong to any machine.
   if (purpose !== 'lab') return topology;
   const hasObserver = isSet('observer', 'address');
   const others = [
@@ -104,15 +104,16 @@ function withDerivedDefaults(planned: Topology, file: unknown, purpose: Purpose)
 }
 
 /**
- * The mask of the reference's VIP makes it the source of connections between masters (the rule vip-mask). Members of etcd on these would
- * lose each other whenever it moves, for a mistake that the file has not made.
+ * Uses a /32 VIP if several VIP hosts run etcd. With the reference design's mask, the VIP becomes the source address of connections between
+ * these hosts (lint rule vip-mask). etcd members would then lose contact whenever the VIP moves, although the user's file never chose that
+ * mask.
  */
 function withHarmlessVip(topology: Topology): Topology {
   const members = vipHosts(topology).filter(({ roles }) => roles.includes('etcd'));
   return members.length > 1 ? { ...topology, vip: { ...topology.vip, prefixLength: 32 } } : topology;
 }
 
-/** The default name of a topology: its file name without the extension, in the characters that names may have. */
+/** Derives a topology's default name from its file name, without the extension and with invalid characters replaced. */
 function nameOf(fileName: string): string {
   const name = basename(fileName)
     .toLowerCase()
@@ -120,7 +121,7 @@ function nameOf(fileName: string): string {
   return name.replaceAll(/[^a-z0-9.-]+/g, '-').replace(/^[-.]+/, '') || 'cluster';
 }
 
-/** Merges mappings key by key; any other value replaces the one below. */
+/** Merges mappings recursively. Any other value in `above` replaces the value in `below`. */
 export function overlay(below: unknown, above: unknown): unknown {
   if (!isMapping(below) || !isMapping(above)) return above;
   const merged: Record<string, unknown> = { ...below };
@@ -132,16 +133,16 @@ export function overlay(below: unknown, above: unknown): unknown {
 
 type TopologyFile = z.infer<typeof topologySchema> | z.infer<typeof kubeVipTopologySchema>;
 
-/** `by` is missing, because it is what makes a mapping of `vip` mean kube-vip. */
+/** `by` has no default, because the user must set it to select kube-vip. */
 function defaultKubeVip(vip: string): Partial<z.infer<typeof kubeVip>> {
   const { durationS: leaseDurationS, ...times } = KUBE_VIP_TIMES;
   return { address: vip.split('/')[0] ?? '', leaseDurationS, ...times, image: KUBE_VIP_IMAGE };
 }
 
 /**
- * Fills in the defaults that depend on the hosts (priorities 100, 95, 90 …; members etcd01, etcd02 …) and applies the common SSH
- * settings to every host.
- * @param folder base of relative paths in the file
+ * Fills in the defaults that depend on the hosts (priorities 100, 95, 90 …; members etcd01, etcd02 …), and applies the common SSH settings
+ * to every host.
+ * @param folder the folder against which relative paths are resolved
  */
 function completed(
   { ssh: common, balancer, vip, application, ...file }: TopologyFile,
@@ -185,7 +186,7 @@ function applicationOf({ manifests = [], images = [] }: ApplicationPlan, folder:
 }
 
 function vipOf(vip: TopologyFile['vip'], folder: string): Pick<Topology, 'vip' | 'kubeVip'> {
-  // Like keepalived and kube-vip, which take an address without a prefix length for a /32.
+  // An address without a prefix length is a /32, as in keepalived and kube-vip.
   const [address = '', prefixLength = '32'] = (typeof vip === 'string' ? vip : vip.address).split('/');
   const own = { vip: { address, prefixLength: Number(prefixLength) } };
   if (typeof vip === 'string') return own;
@@ -195,7 +196,7 @@ function vipOf(vip: TopologyFile['vip'], folder: string): Pick<Topology, 'vip' |
   return { ...own, kubeVip: { durationS, renewDeadlineS, retryPeriodS, ...source } };
 }
 
-/** Its image contains nothing else, such as libraries. */
+/** Checks that `vip.program` is a statically linked binary, because the image that is built from it contains no libraries. */
 function programProblems({ kubeVip }: Topology): readonly Problem[] {
   const program = kubeVip?.program;
   if (program === undefined || isStaticProgram(program)) return [];
@@ -205,7 +206,9 @@ function programProblems({ kubeVip }: Topology): readonly Problem[] {
 
 const ON_MASTERS_PORT = 8443;
 
-/** Timed like the same settings in an haproxy.cfg, with HAProxy's defaults. */
+/**
+ * Derives the balancer's detection times by generating and parsing its haproxy.cfg, so that they match a real file with the same settings.
+ */
 function balancerIn(
   hosts: TopologyFile['hosts'],
   balancer: TopologyFile['balancer'],

@@ -1,14 +1,14 @@
-// Shell code for POSIX sh that finds the static pods of a host.
+// Generates POSIX sh code that finds and restarts the static pods of a host.
 import type { ProcessName } from '../domain/description.ts';
 import { MANIFEST_FOLDERS } from '../domain/distributions.ts';
 
-/** Of kubeadm. It can name another folder (KubeletConfiguration, staticPodPath). */
+/** kubelet's configuration file in a kubeadm cluster. Its `staticPodPath` may name a non-default manifest folder. */
 const KUBELET_CONFIG = '/var/lib/kubelet/config.yaml';
 
 /**
- * Shell: prints the process ids of a static pod, or of a program without a unit of its own, one per line, and fails if there are
- * none. keepalived, for example, has several. Processes of the same name in another network namespace belong to other pods: control-plane pods use the
- * host network. etcd's program can also be a proxy for a member, as on OpenShift.
+ * Returns shell code that prints the PIDs of a static pod or of a program without its own unit, one per line, and fails if there are none.
+ * There may be several, as with keepalived. Processes in another network namespace are skipped, because control-plane pods use the host
+ * network. So is the etcd binary when it runs a subcommand such as a proxy, as on OpenShift.
  */
 export function staticPodPids(process: string): string {
   return `own=$(readlink /proc/1/ns/net)
@@ -18,8 +18,8 @@ done | grep .`;
 }
 
 /**
- * Shell: ends the programs, so that kubelet starts them again. An apiserver that is only asked to end refuses clients immediately, but waits
- * for open watches: in a lab for 65 s.
+ * Returns shell code that kills the programs, so that kubelet restarts them. SIGKILL follows SIGTERM, because a terminating apiserver
+ * refuses clients immediately but waits for open watches, which takes 65 s in a lab.
  */
 export function restartStaticPods(programs: readonly ProcessName[]): string {
   const pids = programs.map((one) => `{ ${staticPodPids(one)}; } || true`).join('; ');
@@ -28,8 +28,8 @@ export function restartStaticPods(programs: readonly ProcessName[]): string {
 }
 
 /**
- * Shell: prints the path of the pod's manifest, or nothing. The file may have any name, so it is also found by the name
- * of its pod, container or image. kubelet ignores files that start with a dot.
+ * Returns shell code that prints the path of the pod's manifest, or nothing. The file may have any name, so it is also searched by the name
+ * of its pod, container or image. Like kubelet, the code ignores files that start with a dot.
  */
 export function manifestOf(process: ProcessName): string {
   const named = `(name|image)[^[:alnum:]]?:[[:space:]]*[^[:alnum:]]?([^[:space:]]*/)?${process}([^-._/[:alnum:]]|$)`;

@@ -1,15 +1,15 @@
-// Reads the text of a file that a user wrote, however its editor saved it.
+// Reads a user's text file, whatever encoding and line endings the editor used.
 import { closeSync, openSync, readSync } from 'node:fs';
 import { asError, UsageError } from '../util/errors.ts';
 
-/** Templates of whole clusters, with their add-ons, have up to 2 MiB. */
+/** The limit leaves room for templates of whole clusters with add-ons, which reach 2 MiB. */
 const MOST_MIB = 8;
 const ENCODINGS: Readonly<Record<string, string>> = { fffe: 'utf-16le', feff: 'utf-16be' };
 
 /**
- * UTF-8, or UTF-16 with a byte order mark. All lines end with "\n".
- * @param what such as "topology"
- * @throws UsageError
+ * Reads UTF-8, or UTF-16 with a byte order mark, and normalizes line endings to LF.
+ * @param what the kind of file for error messages, such as "topology"
+ * @throws UsageError if the file is unreadable, too large or not text
  */
 export function readUserFile(path: string, what = 'file'): string {
   const bytes = firstBytes(path, what, MOST_MIB * 2 ** 20 + 1);
@@ -22,7 +22,7 @@ export function readUserFile(path: string, what = 'file'): string {
   return text.replaceAll(/\r\n?/g, '\n');
 }
 
-/** A pipe has no size that could be checked first. */
+/** Reads up to a maximum number of bytes. The size cannot be checked in advance, because the file may be a pipe. */
 function firstBytes(path: string, what: string, most: number): Buffer {
   const bytes = Buffer.allocUnsafe(most);
   let descriptor: number | undefined;
@@ -42,7 +42,10 @@ function firstBytes(path: string, what: string, most: number): Buffer {
   }
 }
 
-/** @param place file and line. @param found such as "more than 100 levels" */
+/**
+ * @param place the location, as "file:line"
+ * @param found the exceeded limit, such as "more than 100 levels"
+ */
 export function tooLarge(place: string, found: string): UsageError {
   return new UsageError(`${place}: found ${found}`, {
     hint: 'correct this line, or pass a copy with only the part for the Kubernetes API',

@@ -1,4 +1,4 @@
-// Parses the YAML of users: with anchors and merge keys, and within limits that keep a small file from becoming a huge value.
+// Parses users' YAML, including anchors and merge keys. Size limits prevent a small file from expanding into a huge value.
 import {
   type Document,
   isAlias,
@@ -13,21 +13,24 @@ import {
 import { DEEPEST, excessIn, TOO_DEEP } from './yaml-size.ts';
 
 interface Limits {
-  /** As written. */
+  /** The maximum number of tokens in the source text. */
   readonly tokens: number;
-  /** Of one list. */
+  /** The maximum number of items in one list. */
   readonly items: number;
-  /** Of one mapping. */
+  /** The maximum number of keys in one mapping. */
   readonly keys: number;
-  /** With every alias replaced. */
+  /** The maximum number of values after all aliases are expanded. */
   readonly values: number;
 }
 
-/** Enough for 8 MiB of manifests. */
+/** The limits for other programs' files, which are enough for 8 MiB of manifests. */
 const OF_OTHERS: Limits = { tokens: 1_000_000, items: Infinity, keys: Infinity, values: 1_000_000 };
-/** Enough for twice the 5,000 nodes that Kubernetes supports. Each value is validated, and may become an error. */
+/**
+ * The limits for holdfast's own files, which are enough for twice the 5,000 nodes that Kubernetes supports. They are lower because every
+ * value is validated and may produce an error.
+ */
 const OF_HOLDFAST: Limits = { tokens: 500_000, items: 10_000, keys: 1_000, values: 250_000 };
-/** With every alias replaced. */
+/** The maximum total length of all strings after all aliases are expanded. */
 const MOST_CHARACTERS = 32 * 2 ** 20;
 const MOST_MISTAKES = 10;
 const SMALLER = 'check the path, or split the file';
@@ -39,13 +42,13 @@ export interface YamlDocument {
 }
 
 export interface ParsedYaml {
-  /** Without empty ones. */
+  /** The documents of the file, except empty ones. */
   readonly documents: readonly YamlDocument[];
-  /** "3:7: …" */
+  /** Error messages that start with the line and column, such as "3:7: …". */
   readonly mistakes: readonly string[];
 }
 
-/** @param isForeign a file of another program. It may be larger, and of repeated keys the last one counts, as for kubectl */
+/** @param isForeign true for another program's file, which may be larger and may repeat keys (the last value wins, as in kubectl) */
 export function parseYaml(text: string, isForeign = false): ParsedYaml {
   const limits = isForeign ? OF_OTHERS : OF_HOLDFAST;
   const excess = excessIn(text, limits.tokens);
@@ -75,10 +78,10 @@ export function parseYaml(text: string, isForeign = false): ParsedYaml {
   return { documents, mistakes };
 }
 
-/** undefined if the text is nested too deeply for the parser. */
+/** Returns undefined if the text is nested so deeply that the parser overflows the stack. */
 function parsedWithinStack(text: string, lineCounter: LineCounter): readonly Document.Parsed[] | undefined {
   const { stackTraceLimit } = Error;
-  // Each token can be an error, and their stack traces would take most of the time and memory.
+  // Stack traces are disabled, because every token can produce an error and the traces would take most of the time and memory.
   Error.stackTraceLimit = 0;
   try {
     return parseAllDocuments(text, {
@@ -116,15 +119,18 @@ class Mistake extends Error {
 
 class Excess extends Mistake {}
 
-/** The library's own conversion reports a wrong alias without its line, accepts circles, and needs quadratic time for aliases. */
+/**
+ * Converts YAML nodes to plain values and expands aliases. The yaml library's own conversion reports a bad alias without its line, accepts
+ * cycles, and takes quadratic time for aliases.
+ */
 class Expansion {
   readonly #mayRepeatKeys: boolean;
   readonly #anchors = new Map<string, ParsedNode>();
-  /** An anchor may be set again later, so each alias keeps the node that it found first. */
+  /** An anchor may be redefined later, so each alias remembers the node that it resolved to first. */
   readonly #targets = new Map<ParsedNode, ParsedNode>();
   readonly #seen = new Set<ParsedNode>();
   readonly #limits: Limits;
-  /** Both are counted for all documents together. */
+  /** Values and characters are counted across all documents of the file. */
   #values = 0;
   #characters = 0;
 
@@ -179,7 +185,7 @@ class Expansion {
     for (const { key, value: node } of items) {
       const [name, value] = [this.valueOf(key, depth), this.valueOf(node, depth)];
       const text = typeof name === 'string' ? name : JSON.stringify(name);
-      // The quotes of keys within keys double at each level.
+      // A key that is itself a mapping or list counts towards the size limit, because its JSON escaping doubles with each level of nesting.
       if (typeof name === 'object' && name !== null) this.#count(key, text);
       if (text === '<<' && isScalar(key) && key.type === 'PLAIN') {
         for (const source of [value].flat()) {
@@ -194,7 +200,7 @@ class Expansion {
   }
 }
 
-/** Anything but a mapping stays as it is. */
+/** Returns a mapping without the given keys. Any other value is returned unchanged. */
 export function withoutKeys(value: unknown, keys: readonly string[]): unknown {
   return isMapping(value)
     ? Object.fromEntries(Object.entries(value).filter(([key]) => !keys.includes(key)))

@@ -1,10 +1,10 @@
-// Finds YAML that is too large to parse. The parser needs hundreds of bytes for each token, and the lexer needs none.
+// Detects YAML that is too large to parse. It uses only the lexer, because the parser needs hundreds of bytes of memory per token.
 import { CST, Lexer } from 'yaml';
 
 export const DEEPEST = 100;
 export const TOO_DEEP = `nested more than ${DEEPEST} levels deep`;
 
-/** The lexer adds them; they are not in the text. */
+/** The lexer inserts these marker tokens, which do not appear in the text. */
 const MARKERS: readonly string[] = [CST.DOCUMENT, CST.FLOW_END, CST.SCALAR];
 
 /** @returns the first place at which the text exceeds a limit */

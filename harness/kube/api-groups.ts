@@ -1,4 +1,5 @@
-// The parts of @kubernetes/client-node that calls.ts loads on demand. Loading the library itself that way would bundle all its API groups.
+// Re-exports the parts of @kubernetes/client-node that calls.ts imports dynamically. A dynamic import of the library itself would bundle
+// all its API groups.
 export {
   AdmissionregistrationV1Api,
   ApiregistrationV1Api,

@@ -1,5 +1,5 @@
-// Requests to the API, as the typed calls of @kubernetes/client-node. Paths are written out only where the library has no call: for
-// what differs between releases, such as the leases of v1.4.5, and for what is no object, such as /readyz.
+// Sends requests to the Kubernetes API through the typed calls of @kubernetes/client-node. Raw paths are used only where the library has no
+// call: for resources that differ between releases, such as the leases of v1.4.5, and for endpoints such as /readyz.
 import type * as k8s from '@kubernetes/client-node';
 import { type Page, readPages, withPage, withQuery } from '../domain/pages.ts';
 import { HoldfastError } from '../util/errors.ts';
@@ -17,7 +17,7 @@ interface Groups {
   readonly registration: k8s.ApiregistrationV1Api;
 }
 
-/** The API has answered, but not with success. */
+/** Thrown when the API responds with an error status. */
 export class StatusError extends HoldfastError {
   readonly answer: ApiAnswer;
 
@@ -27,12 +27,12 @@ export class StatusError extends HoldfastError {
   }
 }
 
-/** "HTTP 403 nodes is forbidden: …" */
+/** Returns a text such as "HTTP 403 nodes is forbidden: …". */
 export function reasonOf(answer: ApiAnswer): string {
   return `HTTP ${answer.status} ${messageOf(answer).slice(0, 300)}`.trim();
 }
 
-/** That of a Status, the failed checks of a health endpoint, or the text. */
+/** Extracts the message of a Status object or the failed checks of a health endpoint, or else returns the whole body. */
 export function messageOf({ body }: ApiAnswer): string {
   if (body.trimStart().startsWith('<'))
     return 'with a web page, such as a sign-in page, instead of an answer of the API';
@@ -42,7 +42,10 @@ export function messageOf({ body }: ApiAnswer): string {
     : (JSON.parse(quoted) as string);
 }
 
-/** @returns the body. @throws StatusError */
+/**
+ * @returns the response body
+ * @throws StatusError unless the response is a success
+ */
 async function send(api: Api, method: string, path: string, body?: object): Promise<string> {
   const answer = await api.request(method, path, body);
   if (answer.status >= 200 && answer.status < 300 && !/^\s*<(!doctype|html)/i.test(answer.body))
@@ -50,9 +53,12 @@ async function send(api: Api, method: string, path: string, body?: object): Prom
   throw new StatusError(method, path, answer);
 }
 
-/** @throws StatusError */
+/**
+ * Makes a typed call of @kubernetes/client-node over holdfast's own connection.
+ * @throws StatusError unless the response is a success
+ */
 export async function call<T>(api: Api, ask: (groups: Groups) => Promise<T>): Promise<T> {
-  // Imported on demand: it takes a third of a second, and many commands never ask an API.
+  // The library is imported on demand, because loading it takes a third of a second and many commands never call the API.
   const library = await import('./api-groups.ts');
   const httpApi = library.wrapHttpLibrary({
     send: async (request) => {
@@ -77,7 +83,7 @@ export async function call<T>(api: Api, ask: (groups: Groups) => Promise<T>): Pr
   });
 }
 
-/** For `catch`: answers with these statuses are no errors. */
+/** Returns a `catch` handler that turns the given HTTP statuses into undefined and rethrows all other errors. */
 export function unless(...statuses: readonly number[]): (thrown: unknown) => undefined {
   return (thrown) => {
     if (thrown instanceof StatusError && statuses.includes(thrown.answer.status)) return undefined;
@@ -90,7 +96,10 @@ type ListCall<T> = (
   page: { readonly limit: number; readonly _continue?: string },
 ) => Promise<{ readonly items: readonly T[]; readonly metadata?: k8s.V1ListMeta }>;
 
-/** All objects of a collection that can be large, at one revision. @throws HoldfastError if it cannot be read completely */
+/**
+ * Lists all objects of a collection page by page, at one consistent revision.
+ * @throws HoldfastError if the collection cannot be read completely
+ */
 export async function listAll<T>(api: Api, list: ListCall<T>, limit = PAGE): Promise<readonly T[]> {
   const { items } = await readPages<T>('a list', async (token) => {
     const page = { limit, ...(token !== undefined && { _continue: token }) };
@@ -115,17 +124,23 @@ export function listPods(
   return listAll(api, ({ core }, page) => core.listNamespacedPod({ ...which, ...page }));
 }
 
-/** @throws StatusError */
+/**
+ * Sends a request to a raw path and parses the JSON response.
+ * @throws StatusError unless the response is a success
+ */
 export async function sendTo<T>(api: Api, method: string, path: string, body?: object): Promise<T> {
   return JSON.parse(await send(api, method, path, body)) as T;
 }
 
-/** undefined if it does not exist. */
+/** Returns the object at this path, or undefined if it does not exist. */
 export function findAt<T>(api: Api, path: string): Promise<T | undefined> {
   return sendTo<T>(api, 'GET', path).catch(unless(404));
 }
 
-/** Like `listAll`. @param keep what is kept of each object, so that only one page is in memory */
+/**
+ * Like `listAllPages`, but for a raw path.
+ * @param keep reduces each object to the fields that are needed, so that only one full page is in memory
+ */
 export async function listAt<T, Kept = T>(
   api: Api,
   path: string,
@@ -142,7 +157,7 @@ export async function isListable(api: Api, path: string): Promise<boolean> {
   return (await api.request('GET', withPage(path, 1, undefined)).catch(() => undefined))?.status === 200;
 }
 
-/** Takes a second. Roles often allow only one of listing and watching. */
+/** Tests both listing and watching, because RBAC roles often allow only one of them. The test takes one second. */
 export async function areWatchable(api: Api, paths: readonly string[]): Promise<boolean> {
   const trials = paths.map(async (path) => {
     const empty = withQuery(path, 'watch=1&timeoutSeconds=1&fieldSelector=metadata.name%3Dholdfast-none');

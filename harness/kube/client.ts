@@ -1,6 +1,6 @@
-// The connection to an API server, for everything that is no measurement. calls.ts makes the typed calls of @kubernetes/client-node
-// over it. That library's own transport falls short of kubectl: it has no timeout, does not wait for a busy server, and can reach
-// neither a lab's network nor, for every request anew, a proxy.
+// The HTTP client for all API requests other than measurements; calls.ts runs the typed calls of @kubernetes/client-node over it. That
+// library's own transport is not used, because it has no timeout, does not retry on a busy server, cannot reach a lab's network, and cannot
+// open a new proxy connection for each request.
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
@@ -19,41 +19,44 @@ import { USER_AGENT } from '../util/user-agent.ts';
 import { letTimePass } from '../util/wait.ts';
 
 const TIMEOUT_MS = 10_000;
-/** Pauses before a request is repeated that a busy apiserver did not accept. */
+/** The back-off between retries of a request that a busy apiserver rejected. */
 const BUSY = { baseMs: 250, maxMs: 4_000 };
-/** Then its answer counts. */
+/** After this time, retries stop and the busy response is returned. */
 const BUSY_LIMIT_MS = 15_000;
-/** A fault can leave an idle connection dead, on which the next request would only time out. Longer than the pauses between requests. */
+/**
+ * Idle connections are closed after this time, which is longer than the usual pause between requests. A fault can silently kill an idle
+ * connection, and the next request on it would time out.
+ */
 const IDLE_MS = 4_000;
 
 export interface Api {
-  /** Sends any request; returns the body regardless of the status. Waits while the apiserver is busy. */
+  /** Sends a request and returns the response, whatever its status. Retries while the apiserver is busy. */
   request(method: string, path: string, body?: object): Promise<ApiAnswer>;
 }
 
 export interface ApiAnswer {
   readonly status: number;
   readonly body: string;
-  /** The host that answered, if there was a choice. */
+  /** The host that responded, if the request could go to several apiservers. */
   readonly host?: string;
 }
 
-/** How authenticated requests identify their client. */
+/** The credentials that a client sends with its requests. */
 export interface ClientIdentity {
   readonly certPem?: string | undefined;
   readonly keyPem?: string | undefined;
-  /** Such as Authorization. */
+  /** Extra request headers, such as Authorization. */
   readonly headers?: Readonly<Record<string, string | string[]>>;
 }
 
-/** Options of tls.connect. */
+/** Extra options for tls.connect. */
 export interface ApiConnect {
-  /** A Unix socket that leads to the API. */
+  /** The path of a Unix socket that is tunnelled to the API. */
   readonly path?: string;
   readonly rejectUnauthorized?: false;
 }
 
-/** Client certificate, its key and the trusted CA. */
+/** A client certificate, its private key and the trusted CA, all in PEM format. */
 export interface KubeCredentials {
   readonly caPem: string;
   readonly certPem: string;
@@ -61,26 +64,26 @@ export interface KubeCredentials {
 }
 
 export interface ApiConnection {
-  /** May have a path. */
+  /** The server's URL, which may include a path prefix. */
   readonly url: string;
-  /** Checked in the certificate instead of the host in the URL. */
+  /** The name to verify in the server's certificate instead of the URL's host. */
   readonly serverName?: string | undefined;
-  /** Default: public certificate authorities. */
+  /** The trusted CA. By default, the public certificate authorities are trusted. */
   readonly caPem?: string | undefined;
   readonly client: ClientIdentity;
   readonly connect?: ApiConnect | undefined;
-  /** The host from which connections are opened. Default: this machine. */
+  /** The host from which connections are opened. The default is this machine. */
   readonly from?: Pick<Host, 'dial'>;
   readonly timeoutMs?: number;
-  /** How many connections are kept for requests at the same time. */
+  /** The number of keep-alive connections for concurrent requests. */
   readonly sockets?: number;
-  /** Answers are read to their end, but their bodies are not kept: they may be endless. */
+  /** If set, response bodies are read to the end but discarded, because they may be arbitrarily large. */
   readonly dropsBodies?: true;
 }
 
 export class KubeClient implements Api {
   readonly agent: Agent;
-  /** Of later requests; credentials expire. */
+  /** The credentials for future requests. They can be replaced, because credentials expire. */
   identity: ClientIdentity;
   readonly #connection: ApiConnection;
   readonly #server: { readonly host: string; readonly port: number };
@@ -90,12 +93,12 @@ export class KubeClient implements Api {
     this.#connection = connection;
     this.#server = { host: hostOf(url), port: Number(url.port || 443) };
     this.identity = connection.client;
-    // Connections through a host are always kept, because they are slow to open.
+    // Connections through another host always use keep-alive, because they are slow to open.
     const { sockets: maxSockets = connection.from && 2 } = connection;
     this.agent = new Agent(maxSockets === undefined ? {} : { keepAlive: true, maxSockets, timeout: IDLE_MS });
     this.agent.createConnection = (_, callback) => {
       const { host, port } = this.#server;
-      // Only a connection that is returned counts for the limit while it opens.
+      // A direct socket is returned synchronously, because only then does the agent count it towards maxSockets while it connects.
       if (!connection.from) return this.#secure({ port, ...connection.connect });
       connection.from
         .dial(host, port)
@@ -113,14 +116,14 @@ export class KubeClient implements Api {
     for (let failures = 1; ; failures += 1) {
       const [answer, retryAfter] = await this.#send(method, path, body);
       const pauseMs = backOffMs(BUSY, failures, retryAfterMs(retryAfter));
-      // Neither status means that the request had an effect.
+      // A retry is safe, because HTTP 429 and 503 mean that the request had no effect.
       const isBusy = answer.status === 429 || answer.status === 503;
       if (!isBusy || performance.now() + pauseMs > untilMs) return answer;
       await letTimePass(pauseMs);
     }
   }
 
-  /** Also returns the answer of a busy apiserver. */
+  /** Sends the request without retries, so the result may be a busy apiserver's HTTP 429 or 503. */
   async requestOnce(method: string, path: string, body?: object, accept?: string): Promise<ApiAnswer> {
     const [answer] = await this.#send(method, path, body, accept);
     return answer;
@@ -139,7 +142,7 @@ export class KubeClient implements Api {
       ...(isIP(name) === 0 && { servername: name }),
       checkServerIdentity: (_, found) => checkServerIdentity(name, found),
     };
-    // An idle connection has no request that would handle its errors.
+    // Errors are ignored here, because an idle connection has no request that would handle them.
     return connect({ host, ca, cert, key, ...expected, ...way }).on('error', () => undefined);
   }
 
@@ -158,14 +161,14 @@ export class KubeClient implements Api {
       'user-agent': USER_AGENT,
       ...this.identity.headers,
       accept,
-      // Node.js sends no length with DELETE, so the server would take the body for the next request.
+      // Node.js sends no Content-Length with DELETE, so the server would mistake the body for the next request.
       ...(json && { 'content-type': type, 'content-length': Buffer.byteLength(json) }),
     };
     const whole = `${new URL(url).pathname.replace(/\/$/, '')}${path}`;
     const outgoing = request({ ...this.#server, agent: this.agent, method, path: whole, headers, signal });
     outgoing.end(json);
     try {
-      // A request that has no connection yet ignores its signal.
+      // The wait has its own signal, because a request that has no connection yet ignores the request's signal.
       outgoing.on('error', () => undefined);
       const [response] = (await once(outgoing, 'response', { signal })) as [IncomingMessage];
       const content = dropsBodies ? await finished(response.resume()).then(() => '') : await text(response);
@@ -180,7 +183,7 @@ export class KubeClient implements Api {
   }
 }
 
-/** A client of one apiserver, with the credentials of its administrator. */
+/** Creates a client for one apiserver, with the administrator's credentials. */
 export function clientOn(
   { address, port }: { readonly address: string; readonly port: number },
   { caPem, ...client }: KubeCredentials,

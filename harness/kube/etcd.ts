@@ -1,18 +1,21 @@
-// Asks etcd through its JSON gateway. Each host asks its own member, so that certificate and key do not leave the host.
+// Queries etcd through its JSON gateway. Each host queries its own member, so that the certificate and key never leave the host.
 import type { Testbed } from '../hosts/provider.ts';
 import { etcdShell, NEEDS_CURL } from '../domain/etcd-shell.ts';
 import { briefReason } from '../util/errors.ts';
 
 const TIMEOUT_MS = 10_000;
 
-/** The gateway writes 64-bit numbers as strings, and leaves out zeros and empty lists. */
+/** The gateway encodes 64-bit numbers as strings, and omits zeros and empty lists. */
 export interface EtcdAnswer {
   readonly header?: { readonly member_id?: string; readonly revision?: string };
-  /** Why there is no other answer. */
+  /** The error message, if the request failed. */
   readonly message?: string;
 }
 
-/** Never rejects. @param path below /v3 */
+/**
+ * Never rejects: a failure is returned in `message`.
+ * @param path the endpoint's path below /v3, such as maintenance/status
+ */
 export async function askEtcd<Answer = unknown>(
   testbed: Testbed,
   host: string,
@@ -30,7 +33,7 @@ export async function askEtcd<Answer = unknown>(
   return answer as Partial<Answer> & EtcdAnswer;
 }
 
-/** @param text as curl printed it */
+/** @param text the response body, as curl printed it */
 export function answerIn(text: string): EtcdAnswer {
   if (text.trim() === 'Not Found') return { message: 'etcd before version 3.5 does not offer it' };
   try {
@@ -47,7 +50,7 @@ interface Alarms {
   readonly alarms?: readonly { readonly memberID?: string; readonly alarm?: string }[];
 }
 
-/** Of all members. */
+/** Reads the alarms of all members through the member on this host. */
 export function alarmsOn(testbed: Testbed, host: string): Promise<Alarms & EtcdAnswer> {
   return askEtcd<Alarms>(testbed, host, 'maintenance/alarm', '{"action": "GET"}');
 }

@@ -1,4 +1,4 @@
-// The life cycle of holdfast's namespaces: one is created, what a killed holdfast has left goes, and it is removed at the end.
+// Creates and removes holdfast's namespaces, and cleans up the namespaces that a killed holdfast process left behind.
 import { randomBytes } from 'node:crypto';
 import type { V1ObjectMeta } from '@kubernetes/client-node';
 import { HoldfastError } from '../util/errors.ts';
@@ -7,7 +7,7 @@ import { call, listAll, unless } from './calls.ts';
 import type { Api } from './client.ts';
 
 const PURPOSE = 'holdfast.purpose';
-/** Of namespaces that belong to one process. docs/watch.md has a command with this label. */
+/** The labels of namespaces that belong to a single holdfast process. A command in docs/watch.md depends on this label. */
 const OF_A_PROCESS = { [PURPOSE]: 'watch' };
 const TIDYING_TIMEOUT_MS = 30_000;
 const DELETION_TIMEOUT_MS = 30_000;
@@ -17,18 +17,18 @@ export interface Purpose {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** Of the objects that the probes of a run read and write. An administrator may have created it, and it then stays. */
+/** The namespace for the objects that a run's probes read and write. If an administrator created it, it is not removed. */
 export const OF_RUNS: Purpose = { name: 'holdfast', labels: { [PURPOSE]: 'ledger' } };
 
-/** With a new name, so that several can exist. */
+/** Returns a namespace with a random name, so that several processes can run at the same time. */
 export function ofThisProcess(what: 'watch' | 'load'): Purpose {
   return { name: `holdfast-${what}-${randomBytes(4).toString('hex')}`, labels: OF_A_PROCESS };
 }
 
 interface Pace {
-  /** A process changes its namespace this often, so that others see that it is running. */
+  /** How often a process updates its namespace, to show other processes that it is still running. */
   readonly beatMs: number;
-  /** If a namespace does not change for this long although the API answers, its process was killed. */
+  /** If a namespace does not change for this long while the API is available, its process is assumed to be dead. */
   readonly silentMs: number;
 }
 
@@ -51,7 +51,7 @@ export class OwnNamespace {
     this.#pace = pace;
   }
 
-  /** @throws StatusError, with the status 409 if it exists */
+  /** @throws ApiStatusError with status 409 if the namespace already exists */
   async create(): Promise<void> {
     const body = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: this.name, labels: this.#labels } };
     this.#uid = (await call(this.#api, ({ core }) => core.createNamespace({ body }))).metadata?.uid;
@@ -60,13 +60,13 @@ export class OwnNamespace {
     this.#tidying = removeAbandoned(this.#api, this.name, this.#pace, this.#ending.signal);
   }
 
-  /** undefined if it does not exist. */
+  /** Returns the namespace's metadata, or undefined if the namespace does not exist. */
   async find(): Promise<V1ObjectMeta | undefined> {
     return (await call(this.#api, ({ core }) => core.readNamespace({ name: this.name })).catch(unless(404)))
       ?.metadata;
   }
 
-  /** @throws HoldfastError if someone has deleted it, and with it everything in it */
+  /** @throws HoldfastError if the namespace, and with it all its objects, was deleted or replaced */
   async requireIntact(): Promise<void> {
     const found = await this.find();
     if (found?.uid === this.#uid && !found?.deletionTimestamp) return;
@@ -74,13 +74,13 @@ export class OwnNamespace {
   }
 
   /**
-   * Idempotent, and works from any process. Kubernetes deletes the content afterwards.
-   * @param goneWithinMs waits for that
+   * Deletes the namespace. The call is idempotent and works from any process. Kubernetes deletes the content asynchronously.
+   * @param goneWithinMs if given, how long to wait until the namespace is gone
    * @throws WaitTimeoutError
    */
   async remove(goneWithinMs?: number): Promise<void> {
     clearInterval(this.#beat);
-    // A short watch may not know yet which other namespaces are abandoned.
+    // The cleanup of abandoned namespaces gets time to finish, because after a short watch it may still be running.
     await withTimeout('other watches', TIDYING_TIMEOUT_MS, this.#tidying).catch(() => undefined);
     this.#ending.abort();
     const limit = { timeoutMs: goneWithinMs ?? DELETION_TIMEOUT_MS, intervalMs: 500 };
@@ -101,7 +101,7 @@ export class OwnNamespace {
 }
 
 async function deleteNamespace(api: Api, name: string): Promise<void> {
-  // 409: it is being deleted.
+  // HTTP 409 means that the namespace is already being deleted.
   await call(api, ({ core }) => core.deleteNamespace({ name })).catch(unless(404, 409));
 }
 
@@ -111,7 +111,10 @@ async function ofProcesses(api: Api): Promise<readonly V1ObjectMeta[]> {
   return found.flatMap(({ metadata }) => metadata ?? []);
 }
 
-/** Without waiting for signs of life, so not for a cluster that a run is using. @returns their names */
+/**
+ * Deletes all namespaces of load generators without checking their heartbeats, so it must not be called while a run uses the cluster.
+ * @returns the names of the deleted namespaces
+ */
 export async function removeNamespacesOfLoad(api: Api): Promise<readonly string[]> {
   // A user who may not list namespaces cannot start a load either.
   const found = (await ofProcesses(api).catch(unless(403))) ?? [];
@@ -122,7 +125,7 @@ export async function removeNamespacesOfLoad(api: Api): Promise<readonly string[
   return left;
 }
 
-/** Removes the namespaces of processes that were killed. Ends when no other is left, or all others are in use. */
+/** Removes the namespaces of killed processes. Returns once every other namespace has been deleted or has shown a heartbeat. */
 async function removeAbandoned(
   api: Api,
   own: string,
@@ -136,7 +139,7 @@ async function removeAbandoned(
       ({ name = '' }) => !settled.has(name),
     );
     if (others?.length === 0) return;
-    // While the API does not answer, a running process cannot change its namespace either.
+    // The timers restart while the API is unavailable, because a running process cannot update its namespace then either.
     if (!others) unchanged.clear();
     for (const { name = '', resourceVersion: version = '' } of others ?? []) {
       const before = unchanged.get(name);

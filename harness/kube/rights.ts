@@ -1,13 +1,13 @@
-// Whether the user may do what holdfast is about to do on a cluster.
+// Checks that the user has the RBAC permissions that holdfast needs on a cluster.
 import { EnvironmentError } from '../util/errors.ts';
 import { filterAsync } from '../util/filter-async.ts';
 import { call } from './calls.ts';
 import type { Api } from './client.ts';
 
-/** As in a role. */
+/** A verb on a resource, as in an RBAC rule. */
 export interface Right {
   readonly verb: string;
-  /** With its subresource, such as pods/log. */
+  /** The resource, including any subresource, such as pods/log. */
   readonly resource: string;
   readonly group?: string;
 }
@@ -18,10 +18,10 @@ const OF_NAMESPACES: readonly Right[] = ['create', 'get', 'list', 'patch', 'dele
 }));
 
 /**
- * Creates nothing.
- * @param what needs these rights in a new namespace, and those to have one
- * @param otherwise what to do without them
- * @throws EnvironmentError with the rights that the user does not have
+ * Checks the given permissions, and the permissions to manage namespaces, without creating anything.
+ * @param what the feature that needs the permissions, for the error message
+ * @param otherwise the alternative to suggest if permissions are missing
+ * @throws EnvironmentError that lists the missing permissions
  */
 export async function requireRights(
   api: Api,
@@ -42,7 +42,7 @@ export async function requireRights(
 
 export async function isAllowed(api: Api, { verb, resource: path, group = '' }: Right): Promise<boolean> {
   const [resource = '', subresource] = path.split('/');
-  // The right has to exist for all namespaces, because the new one does not exist yet.
+  // The permission is checked cluster-wide, because holdfast's namespace does not exist yet.
   const body = {
     spec: { resourceAttributes: { verb, resource, group, ...(subresource && { subresource }) } },
   };

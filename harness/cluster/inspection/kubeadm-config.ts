@@ -10,7 +10,7 @@ import type { KubeadmSettings, LostFlag } from '../../domain/kubeadm-flags.ts';
 import { EnvironmentError } from '../../util/errors.ts';
 import { flagOf, flagsOf } from '../survey/manifests.ts';
 
-/** kubeadm's extraArgs is a mapping before v1beta4, and a list from v1beta4 on. */
+/** A field such as apiServer.extraArgs is a mapping before kubeadm's v1beta4, and a list from v1beta4 on. */
 const extraArgs = z.union([
   z.array(z.object({ name: z.string(), value: z.coerce.string().default('') })),
   z

@@ -3,15 +3,15 @@ import type { Backend, BalancerFile } from '../../domain/balancer.ts';
 import type { DistributionName } from '../../domain/description.ts';
 import { distributionNamedIn } from '../../domain/distributions.ts';
 
-/** Of kubeadm and nearly all distributions, and of MicroK8s. */
+/** The apiserver's port in kubeadm and nearly all distributions (6443), and in MicroK8s (16443). */
 const API_PORTS: ReadonlySet<number> = new Set([6443, 16443]);
 /**
- * Other services of a control-plane node: HTTP, the insecure port that v1.20 removed, k0s (8132, 9443), RKE2 (9345), OpenShift's machine
- * configuration (22623, 22624), and etcd.
+ * The ports of other services on a control-plane node: HTTP, the insecure port that v1.20 removed, k0s (8132, 9443), RKE2 (9345),
+ * OpenShift's machine configuration (22623, 22624), and etcd.
  */
 const OTHER_PORTS: ReadonlySet<number> = new Set([80, 8080, 8132, 9345, 9443, 22623, 22624, 2379, 2380]);
 
-/** By the port, by what the checks request, or by a name. */
+/** Recognises a backend of the Kubernetes API by its ports, by the path of its health check, or by its name. */
 export function servesApi({ name, frontends, servers, check }: Backend): boolean {
   const offered = frontends.flatMap(({ ports }) => ports);
   const ports = servers.flatMap(({ port }) => port ?? offered);
@@ -23,7 +23,7 @@ export function servesApi({ name, frontends, servers, check }: Backend): boolean
   return [name, ...frontends.map((frontend) => frontend.name)].some(isApiName);
 }
 
-/** Each with its file, and its place as file:line. */
+/** Returns each backend of the Kubernetes API, together with its file and its location as "file:line". */
 export function apiBackendsIn(
   files: readonly BalancerFile[],
 ): readonly { readonly backend: Backend; readonly balancer: BalancerFile; readonly where: string }[] {
@@ -34,7 +34,7 @@ export function apiBackendsIn(
   );
 }
 
-/** Such as apiserverbackend, k8s-masters or atomic-openshift-api, but not k8s-dashboard-api. */
+/** Matches names such as apiserverbackend, k8s-masters and atomic-openshift-api, but not k8s-dashboard-api. */
 function isApiName(name: string): boolean {
   if (/ingress|router|dashboard|machine|config|etcd|konnectivity/i.test(name)) return false;
   return (
@@ -43,13 +43,13 @@ function isApiName(name: string): boolean {
   );
 }
 
-/** Ports that only one distribution has: for nodes that join, konnectivity, and the API of Talos. */
+/** Ports that identify a distribution: RKE2's node registration, k0s's konnectivity, and the Talos API. */
 const OWN_PORTS: Readonly<Record<number, DistributionName>> = { 9345: 'RKE2', 8132: 'k0s', 50000: 'Talos' };
 
-/** By these ports, or by the names of the API's backends. */
+/** Guesses the distribution from the names in the API's backend, or from a distribution-specific port. */
 export function distributionBehind(backends: readonly Backend[]): DistributionName | undefined {
   const serving = backends.filter(servesApi);
-  // One HAProxy may serve several clusters.
+  // An HAProxy with several API backends may serve clusters of different distributions.
   if (serving.length !== 1) return undefined;
   const names = serving.flatMap((one) => [one, ...one.frontends, ...one.servers]).map(({ name }) => name);
   return (

@@ -1,4 +1,4 @@
-// The HAProxy through which clients reach the apiservers.
+// Computes how quickly the HAProxy in front of the apiservers detects a failed server.
 import type { Backend } from '../../domain/balancer.ts';
 import type { BalancerTimes } from '../../domain/description.ts';
 import { servesApi } from './api-backends.ts';
@@ -13,12 +13,12 @@ export function apiBalancerIn(
   return { port, ...balancerTimes([backend]) };
 }
 
-/** How long clients are sent to a silent host. */
+/** Returns how long the balancer keeps sending clients to an unresponsive host. */
 export function noticedWithinMs({ noticeMs }: BalancerTimes): number {
   return noticeMs === 'never' ? Infinity : noticeMs;
 }
 
-/** The slowest of all servers. */
+/** Returns the detection times of the slowest server in these backends. */
 export function balancerTimes(backends: readonly Backend[]): BalancerTimes {
   const servers = backends.flatMap((backend) => backend.servers);
   if (!servers.every(({ isChecked }) => isChecked)) return { noticeMs: 'never', hungMs: 'never' };
@@ -28,7 +28,7 @@ export function balancerTimes(backends: readonly Backend[]): BalancerTimes {
   };
 }
 
-/** Whether the checks need more than a connection: a TLS handshake or a response. */
+/** Returns true if the health checks need more than a TCP connection: a TLS handshake or a response. */
 function expectsAnswer({ check, servers }: Backend): boolean {
   return check.kind !== 'connection' || (check.connect?.tls ?? servers.every(({ checksTls }) => checksTls));
 }

@@ -1,17 +1,17 @@
-// Reads what matters to clients of the API from an haproxy.cfg (HAProxy Configuration Manual, chapters 4 and 5).
+// Parses the parts of an haproxy.cfg that affect clients of the Kubernetes API (HAProxy Configuration Manual, chapters 4 and 5).
 import type { Backend, Frontend, Server } from '../../domain/balancer.ts';
 import { healthCheckOf } from './haproxy-checks.ts';
 import { milliseconds, serversIn } from './haproxy-servers.ts';
 import { type CfgGap, type CfgSection, type CfgStatement, parseSections } from './haproxy-syntax.ts';
 
 export interface HaproxyCfg {
-  /** Those with servers. */
+  /** The backends that have at least one server. */
   readonly backends: readonly Backend[];
-  /** Of all frontends. */
+  /** The ports of all frontends. */
   readonly ports: readonly number[];
   readonly proxies: readonly Proxy[];
   readonly gaps: readonly CfgGap[];
-  /** Whether the certificates of servers are verified by default: none or required. */
+  /** The global `ssl-server-verify` setting: "none" or "required". */
   readonly verify: string;
 }
 
@@ -19,10 +19,10 @@ export interface HaproxyCfg {
 export interface Proxy {
   readonly kind: string;
   readonly name: string;
-  /** Before HAProxy 2.3, the address could follow the name: "listen api :6443". */
+  /** The addresses in the section header. Before HAProxy 2.3, an address could follow the name, as in "listen api :6443". */
   readonly addresses: readonly string[];
   readonly line: number;
-  /** The statements of each defaults section that applies, and its own. */
+  /** The statements of each defaults section that applies, followed by the section's own statements. */
   readonly levels: readonly (readonly CfgStatement[])[];
 }
 
@@ -58,7 +58,7 @@ export function parseHaproxyCfg(text: string, { sections, gaps } = parseSections
   };
 }
 
-/** A server that tracks another one is checked if that one is. */
+/** A server with the `track` option counts as checked if the server that it tracks is checked. */
 function withTracked(backends: readonly Backend[]): Backend[] {
   const all = new Map<string, Server>(
     backends.flatMap(({ name, servers }) =>
@@ -81,7 +81,10 @@ function withTracked(backends: readonly Backend[]): Backend[] {
   }));
 }
 
-/** Without "from", the last defaults section before it applies. A defaults section starts anew. */
+/**
+ * Returns the statements of a section and of the defaults that it inherits. Without "from", a proxy inherits from the last preceding
+ * defaults section, and a defaults section inherits nothing.
+ */
 function levelsOf(
   { words, statements }: CfgSection,
   before: readonly CfgSection[],
@@ -95,7 +98,7 @@ function levelsOf(
   return defaults ? [...levelsOf(defaults, before.slice(0, index)), statements] : [statements];
 }
 
-/** @param maxConnections of the whole process */
+/** @param maxConnections the global `maxconn` of the HAProxy process */
 function backendOf(proxy: Proxy, frontends: readonly Proxy[], maxConnections: number | undefined): Backend {
   const { name, line, levels } = proxy;
   const timeouts = { connectMs: timeout(proxy, 'connect'), checkMs: timeout(proxy, 'check') };
@@ -113,12 +116,12 @@ function backendOf(proxy: Proxy, frontends: readonly Proxy[], maxConnections: nu
   };
 }
 
-/** The last statement that starts with these words. */
+/** Returns the proxy's last statement that starts with these words. */
 export function setting({ levels }: Proxy, ...start: readonly string[]): readonly string[] | undefined {
   return levels.flat().findLast(({ words }) => start.every((word, at) => words[at] === word))?.words;
 }
 
-/** 0 means none. */
+/** Returns undefined if the timeout is not set or is 0, which HAProxy treats as no timeout. */
 function timeout(proxy: Proxy, name: string): number | undefined {
   return milliseconds(setting(proxy, 'timeout', name)?.[2]) || undefined;
 }
@@ -133,7 +136,7 @@ function usedBy({ levels }: Proxy): readonly string[] {
   return uses.map(({ words }) => words[1] ?? '');
 }
 
-/** "bind <address>:<port>[-<port>][, …]" */
+/** Reads the statements of the form "bind <address>:<port>[-<port>][, …]". */
 function frontendOf(proxy: Proxy, ofProcess: number | undefined): Frontend {
   const lines = proxy.levels.flat().filter(({ words: [word] }) => word === 'bind');
   const binds = [...proxy.addresses, ...lines.map(({ words }) => words[1] ?? '')]

@@ -1,4 +1,4 @@
-// What the health checks of an HAProxy backend do (HAProxy Configuration Manual: "option httpchk", "http-check", "tcp-check").
+// Parses the health checks of an HAProxy backend (HAProxy Configuration Manual: "option httpchk", "http-check", "tcp-check").
 import { API_STATUSES, type CheckRequest, type HealthCheck } from '../../domain/balancer.ts';
 import type { CfgStatement } from './haproxy-syntax.ts';
 
@@ -15,8 +15,8 @@ const isOk = (status: number): boolean => status >= 200 && status < 400;
 const ONLY_OK = API_STATUSES.filter(isOk);
 
 /**
- * @param levels the statements of the defaults sections that apply, and of the backend. Rules of a later level replace those of
- *   earlier levels, and the last option wins.
+ * @param levels the statements of the applicable defaults sections, then those of the backend. The rules of a later level replace the rules
+ * of earlier levels, and the last check option wins.
  */
 export function healthCheckOf(levels: readonly (readonly CfgStatement[])[]): HealthCheck {
   let option = '';
@@ -48,7 +48,7 @@ function httpCheck(rules: readonly Words[]): HealthCheck {
   const expected = rules.find(([action]) => action === 'expect');
   const request = requestOf(rules);
   const connect = connectOf(rules);
-  // Over TLS, HAProxy 2.6 waits for an answer even if no rule expects one.
+  // Over TLS, HAProxy 2.6 waits for a response even if no rule expects one.
   if (!request && !expected && !connect.connect?.tls)
     return { kind: 'connection', accepts: ONLY_OK, ...connect };
   return {
@@ -59,7 +59,7 @@ function httpCheck(rules: readonly Words[]): HealthCheck {
   };
 }
 
-/** The first send rule completes the request of the option. Of several options the last one counts. */
+/** Builds the check's HTTP request from the last "option httpchk", extended by the first "http-check send" rule. */
 function requestOf(rules: readonly Words[]): Part | undefined {
   let request: Part | undefined;
   let hasRule = false;
@@ -76,7 +76,7 @@ function requestOf(rules: readonly Words[]): Part | undefined {
 
 type Part = Partial<CheckRequest> & Pick<CheckRequest, 'headers'>;
 
-/** "option httpchk [[method] path [version]]". Headers used to be added to the version. */
+/** Parses "option httpchk [[method] path [version]]". Older configurations append headers to the version. */
 function fromOption([first, second, ...rest]: Words): Part {
   if (first === undefined) return { headers: [] };
   if (second === undefined) return { path: first, headers: [] };
@@ -89,7 +89,7 @@ function fromOption([first, second, ...rest]: Words): Part {
   };
 }
 
-/** The names of the headers after the first line. */
+/** Returns the lower-case names of the HTTP headers that follow the first line. */
 function headersAfter(text: string): readonly string[] {
   const [, ...lines] = text.split('\r\n');
   return lines.flatMap((line) => /^([^:]+):/.exec(line)?.[1]?.toLowerCase() ?? []);
@@ -111,7 +111,7 @@ function fromSend(words: Words): Part {
   return { ...part, headers };
 }
 
-/** "expect [options] [!] <match> <pattern>" */
+/** Turns a rule "expect [options] [!] <match> <pattern>" into a test for HTTP status codes. */
 function acceptedBy(words: Words): (status: number) => boolean {
   const at = words.findIndex((word) => MATCHES.has(word));
   const [match, pattern = ''] = words.slice(at);
@@ -126,7 +126,7 @@ function acceptedBy(words: Words): (status: number) => boolean {
     ranges.some(([least = 0, most = least]) => status >= least && status <= most) !== isNegated;
 }
 
-/** PCRE knows more than JavaScript. What JavaScript refuses matches nothing here. */
+/** HAProxy uses PCRE, which has more features than JavaScript. A pattern that JavaScript rejects matches no status. */
 function regularExpression(pattern: string): RegExp {
   try {
     return new RegExp(pattern);

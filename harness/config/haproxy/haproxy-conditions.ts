@@ -1,18 +1,18 @@
-// Conditions of .if blocks in haproxy.cfg (HAProxy Configuration Manual, section 2.4).
+// Evaluates the conditions of .if blocks in haproxy.cfg (HAProxy Configuration Manual, section 2.4).
 
 export type Environment = Map<string, string>;
 
 export interface Condition {
   readonly holds: boolean;
-  /** What the answer depends on and the file does not say. */
+  /** A variable or predicate that affects the result but cannot be determined from the file. */
   readonly unclear?: string;
 }
 
 const TOKEN = /&&|\|\||[!()]|[^\s!&|()]+(?:\([^()]*\))?/g;
 
 /**
- * HAProxy is taken for a current release with all features. Variables that the file does not set are taken as unset, as they are for
- * `haproxy -c` in an empty environment.
+ * Assumes a current HAProxy release with all features. Variables that the file does not set count as unset, as they do for `haproxy -c` in
+ * an empty environment.
  */
 export function evaluateCondition(text: string, environment: Environment): Condition {
   const tokens = text.match(TOKEN) ?? [];

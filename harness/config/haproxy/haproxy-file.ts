@@ -1,4 +1,4 @@
-// Reads an haproxy.cfg into the snapshot.
+// Parses and validates an haproxy.cfg for the `balancers` section of a snapshot.
 import type { BalancerFile } from '../../domain/balancer.ts';
 import { controlLineIn } from '../placeholders.ts';
 import { parseHaproxyCfg } from './haproxy-cfg.ts';

@@ -1,4 +1,4 @@
-// The words that HAProxy knows in frontends and backends, from 1.8 to 3.2 (HAProxy Configuration Manual, sections 4.1 and 5.2).
+// The keywords and values that HAProxy 1.8 to 3.2 accepts in frontends and backends (HAProxy Configuration Manual, sections 4.1 and 5.2).
 import { WITH_VALUE } from './haproxy-servers.ts';
 
 function wordsIn(text: string): readonly string[] {
@@ -18,7 +18,7 @@ export const KEYWORDS = wordsIn(
     'use_backend',
 );
 
-/** Removed by 2.6 at the latest. */
+/** Keywords that HAProxy removed in version 2.6 or earlier. */
 export const FORMER_KEYWORDS = wordsIn(
   'block clitimeout contimeout srvtimeout redispatch reqadd reqallow reqdel reqdeny reqiallow reqidel reqideny ' +
     'reqipass reqirep reqitarpit reqpass reqrep reqtarpit rspadd rspdel rspdeny rspidel rspideny rspirep rsprep',

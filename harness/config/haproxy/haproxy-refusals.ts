@@ -1,4 +1,5 @@
-// The lines of an haproxy.cfg that HAProxy refuses. A word that may be newer than holdfast is listed as not checked, unless it looks like a typo.
+// Finds the lines of an haproxy.cfg that HAProxy would reject. An unknown word may come from a newer HAProxy, so it is listed as not
+// checked, unless it looks like a typo.
 import type { BalancerFile, Refusal } from '../../domain/balancer.ts';
 import { nearestName } from '../../util/suggest.ts';
 import { isDisabled, type Proxy, setting } from './haproxy-cfg.ts';
@@ -14,17 +15,17 @@ import {
 import { WITH_VALUE } from './haproxy-servers.ts';
 import type { CfgStatement, CfgText } from './haproxy-syntax.ts';
 
-/** Without a remedy, it is only unknown. */
+/** A problem with one line. A problem without a remedy is reported as "not checked" instead of as an error. */
 type Remark = Omit<Refusal, 'line' | 'remedy'> & { readonly remedy?: string };
 
 const PLACEHOLDER = /[{}$«<%]/;
 const TIME = /^\d+(us|ms|s|m|h|d)?$/;
 const SECTIONS = ['global', 'defaults', 'frontend', 'backend', 'listen'];
 const VALUES = new Set([...MODES, ...TIMEOUTS, ...OPTIONS, ...ALGORITHMS, ...SERVER_OPTIONS]);
-/** One mistake, such as a misspelt section, can make every later line wrong. */
+/** The number of problems is capped, because one mistake, such as a misspelt section, can make every later line wrong. */
 const MAX_REMARKS = 50;
 
-/** @param isTemplate conditions and loops may add or remove sections */
+/** @param isTemplate whether the file has template conditions or loops, which may add or remove sections */
 export function reviewHaproxyCfg(
   { sections, gaps }: CfgText,
   proxies: readonly Proxy[],
@@ -99,7 +100,7 @@ function ofStatement([kind = '', name = '']: readonly string[], words: readonly 
     : ofArguments(words);
 }
 
-/** The line begins with what can only follow a keyword. */
+/** Returns true if the line begins with a value that is valid only after a keyword. */
 function lacksKeyword([first = '', second = '']: readonly string[]): boolean {
   if (KEYWORDS.includes(first)) return false;
   return VALUES.has(first) || (/^[\d.]+:\d+$/.test(second) && nearestName(first, KEYWORDS) === undefined);
@@ -148,7 +149,10 @@ function ofArguments(words: readonly string[]): Remark[] {
   }
 }
 
-/** @param isComplete no version has other words */
+/**
+ * Checks that a word is in a list of known words.
+ * @param isComplete true if no HAProxy version accepts any other word
+ */
 function ofWord(
   kind: string,
   word: string | undefined,
@@ -200,13 +204,13 @@ function ofServerOptions(words: readonly string[]): Remark[] {
               : [/./, 'its value'];
       remarks.push(...ofValue(option, words[at], valid, expected));
     }
-    // What follows an unknown option may be its value.
+    // Checking stops at the first problem, because the word after an unknown option may be its value.
     if (remarks.length > 0) return remarks;
   }
   return [];
 }
 
-/** Names that are missing or taken twice, and modes that do not fit. */
+/** Checks for duplicate section names, references to missing backends, and HTTP frontends with TCP backends. */
 function ofProxies(all: readonly Proxy[]): Refusal[] {
   const proxies = all.filter((proxy) => !isDisabled(proxy));
   const backends = new Map(all.filter(({ kind }) => kind !== 'frontend').map((proxy) => [proxy.name, proxy]));
@@ -248,7 +252,7 @@ function ofProxies(all: readonly Proxy[]): Refusal[] {
     .slice(0, MAX_REMARKS);
 }
 
-/** Of several lines default_backend, the last counts. */
+/** Returns the statements that select a backend. If default_backend is repeated, only the last line counts. */
 function usesOf({ levels }: Proxy): readonly CfgStatement[] {
   const named = (keyword: string): CfgStatement[] =>
     levels.flat().filter(({ words }) => words[0] === keyword);

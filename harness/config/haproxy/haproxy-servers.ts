@@ -1,10 +1,10 @@
-// The servers of an HAProxy backend (HAProxy Configuration Manual, section 5.2).
+// Parses the servers of an HAProxy backend (HAProxy Configuration Manual, section 5.2).
 import type { Server } from '../../domain/balancer.ts';
 import type { CfgStatement } from './haproxy-syntax.ts';
 
 type Options = Map<string, string>;
 
-/** Options with a value, so that a value such as "cookie check" is not taken for an option. */
+/** The server options that take a value. They are needed so that the value in "cookie check" is not mistaken for an option. */
 export const WITH_VALUE: ReadonlySet<string> = new Set(
   (
     'addr agent-addr agent-inter agent-port agent-send alpn ca-file check-alpn check-proto check-sni check-pool-conn-name ciphers ' +
@@ -24,7 +24,7 @@ const UNITS_MS: Readonly<Record<string, number>> = {
   d: 86_400_000,
 };
 
-/** A time with its unit; milliseconds without one. */
+/** Converts an HAProxy duration to milliseconds. A number without a unit is already in milliseconds. */
 export function milliseconds(text: string | undefined): number | undefined {
   const [, number, unit = 'ms'] = /^(\d+)(us|ms|s|m|h|d)?/.exec(text ?? '') ?? [];
   return number === undefined ? undefined : Number(number) * (UNITS_MS[unit] ?? 1);
@@ -35,7 +35,10 @@ export interface CheckTimeouts {
   readonly checkMs?: number | undefined;
 }
 
-/** @param statements of the defaults sections that apply, and of the backend. A default-server applies to the servers after it. */
+/**
+ * @param statements the statements of the applicable defaults sections, then those of the backend. A default-server line applies to the
+ * servers after it.
+ */
 export function serversIn(statements: readonly CfgStatement[], timeouts: CheckTimeouts): Server[] {
   const defaults: Options = new Map();
   const servers: Server[] = [];
@@ -69,7 +72,7 @@ export function serversIn(statements: readonly CfgStatement[], timeouts: CheckTi
   return servers;
 }
 
-/** The last one wins of an option and its opposite, such as check and no-check. */
+/** If both an option and its opposite are given, such as check and no-check, the last one wins. */
 function addOptions(options: Options, words: readonly string[]): Options {
   for (let at = 0; at < words.length; at += 1) {
     const option = words[at] ?? '';
@@ -90,7 +93,7 @@ function checkOf(
   const intervalMs = milliseconds(options.get('inter')) ?? 2_000;
   const fastMs = milliseconds(options.get('fastinter')) ?? intervalMs;
   const fall = Number(options.get('fall') ?? 3) || 3;
-  // The next check starts an interval after the previous one has ended.
+  // HAProxy starts the next check one interval after the previous check has ended.
   const noticeMs = (timeoutMs: number): number => intervalMs + fall * timeoutMs + (fall - 1) * fastMs;
   return {
     isChecked: options.has('check'),

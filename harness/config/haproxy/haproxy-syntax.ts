@@ -1,11 +1,11 @@
-// The syntax of haproxy.cfg: sections of statements, quotes, variables and conditions (HAProxy Configuration Manual, chapter 2).
+// Parses the syntax of haproxy.cfg: sections of statements, quotes, variables and conditions (HAProxy Configuration Manual, chapter 2).
 import { tooLarge } from '../user-file.ts';
 import { type Environment, evaluateCondition } from './haproxy-conditions.ts';
 
 export interface CfgStatement {
   /** The keyword and its arguments, unquoted. */
   readonly words: readonly string[];
-  /** From 1. */
+  /** The line number, starting at 1. */
   readonly line: number;
 }
 
@@ -13,7 +13,7 @@ export interface CfgSection extends CfgStatement {
   readonly statements: readonly CfgStatement[];
 }
 
-/** Something that the file alone does not answer. */
+/** Something that cannot be determined from the file alone, such as the value of an environment variable. */
 export interface CfgGap {
   readonly line: number;
   readonly what: string;
@@ -32,13 +32,13 @@ const SECTIONS: ReadonlySet<string> = new Set(
   ).split(' '),
 );
 
-/** As in HAProxy. */
+/** HAProxy has the same limit on nested .if blocks. */
 const DEEPEST = 100;
 const MOST_STATEMENTS = 200_000;
 const MOST_SECTIONS = 20_000;
-/** Each proxy inherits them. */
+/** Statements in defaults sections have a lower limit, because every proxy inherits them. */
 const MOST_DEFAULTS = 1_000;
-/** Of a line, with the values of its variables. HAProxy accepts only 64 words. */
+/** The maximum length of a line after its variables are expanded. HAProxy itself accepts only 64 words per line. */
 const MOST_CHARACTERS = 65_536;
 const MOST_IN_CONDITION = 1_000;
 
@@ -47,8 +47,8 @@ export function isSectionKeyword(word: string): boolean {
 }
 
 /**
- * Reads the statements that apply when only the variables that the file itself sets exist.
- * @throws UsageError if the file exceeds a limit
+ * Splits the file into sections. Conditions are evaluated as if only the variables that the file itself sets exist.
+ * @throws UsageError if the file exceeds a size limit
  */
 export function parseSections(text: string, file = 'haproxy.cfg'): CfgText {
   const sections: (CfgStatement & { readonly statements: CfgStatement[] })[] = [];
@@ -96,10 +96,10 @@ function setVariable([keyword, name = '', value = '']: readonly string[], enviro
   if (keyword === 'unsetenv') environment.delete(name);
 }
 
-/** The nested .if blocks around the current line. */
+/** Tracks the nested .if blocks around the current line. */
 class Conditions {
   readonly #environment: Environment;
-  /** `taken`: a branch of this block has applied already. */
+  /** `taken` is true once any branch of the block has been selected. */
   readonly #blocks: { isActive: boolean; taken: boolean }[] = [];
 
   constructor(environment: Environment) {
@@ -114,7 +114,10 @@ class Conditions {
     return this.#blocks.every((block) => block.isActive);
   }
 
-  /** @returns what is unclear about the condition, if anything */
+  /**
+   * Processes a directive such as .if or .else.
+   * @returns a message if the condition depends on something unknown
+   */
   follow(directive: string, condition: string, unknown: readonly string[]): string | undefined {
     const block = this.#blocks.at(-1);
     if (directive === '.endif') this.#blocks.pop();
@@ -132,15 +135,15 @@ class Conditions {
 
 interface Words {
   readonly words: readonly string[];
-  /** Variables without a value. Their references stay in the words. */
+  /** The variables that have no value. Their references are left in the words. */
   readonly unknown: readonly string[];
   readonly isOpen: boolean;
 }
 
-/** An escape; a variable; a quote; a comment; spaces; other characters. */
+/** Matches the next token of a line: an escape, a variable, a quote, a comment sign, whitespace, or a run of other characters. */
 const TOKEN =
   /^(?:\\(?:x[\da-f]{2}|.?)|\$(?:\{(?<braced>\.?\w+)(?<list>\[\*\])?(?:-(?<fallback>[^}]*))?\}|(?<plain>\.?[a-z_]\w*))|["'#$]|\s+|[^\\$"'#\s]+)/i;
-/** Nothing is special between single quotes. */
+/** No character has a special meaning between single quotes. */
 const STRONG = /^(?:'|[^']+)/;
 const ESCAPES = new Map([
   ['n', '\n'],
@@ -148,7 +151,7 @@ const ESCAPES = new Map([
   ['t', '\t'],
 ]);
 
-/** Cuts a line into words. Variables are expanded between double quotes only. It stops when the line is too long to be valid. */
+/** Splits a line into words, and stops once the line is too long to be valid. Variables are expanded only between double quotes. */
 export function splitWords(line: string, environment: Environment = new Map()): Words {
   const words: string[] = [];
   const unknown: string[] = [];
@@ -175,7 +178,7 @@ export function splitWords(line: string, environment: Environment = new Map()): 
     } else if (quote === '"' && (groups.braced ?? groups.plain) !== undefined) {
       const { value, name } = valueOf(groups, environment);
       if (value === undefined) unknown.push(name);
-      // Conditions need a value, and what is read otherwise is clearer with the name.
+      // An unknown variable becomes empty in a condition. Elsewhere its reference is kept, which makes reports clearer.
       const shown = value ?? (words[0]?.startsWith('.') ? '' : token);
       const [first = '', ...others] = groups.list === undefined ? [shown] : shown.split(/\s+/);
       word = (word ?? '') + first;

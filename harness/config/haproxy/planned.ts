@@ -1,4 +1,4 @@
-// The haproxy.cfg of a topology's balancer. Labs run it, and predictions read their times from it.
+// Generates the haproxy.cfg for a topology's load balancer. Labs run this file, and predictions take their timings from it.
 import type { HostPlan } from '../../domain/description.ts';
 import { API_PORT } from '../../domain/ports.ts';
 import type { HaproxyPlan } from '../../domain/topology/topology.ts';

@@ -1,4 +1,4 @@
-// Reads what a vrrp_instance or vrrp_sync_group of keepalived.conf tracks.
+// Reads the scripts, processes, files and interfaces that a vrrp_instance or vrrp_sync_group in keepalived.conf tracks.
 import type { IgnoredCheck, OtherCheck, TrackedCheck, TrackScript } from '../../domain/vrrp.ts';
 import { type Remark, Settings, valueOf } from './keepalived-settings.ts';
 import type { ConfNode } from './keepalived-syntax.ts';
@@ -9,7 +9,7 @@ export interface Checks {
   readonly ignoredChecks: readonly IgnoredCheck[];
 }
 
-/** Kind → the blocks that define such checks, and the weight without a setting. Interfaces need no definition. */
+/** For each kind of check other than scripts, the blocks that define it and its default weight. Interfaces need no definition. */
 const OTHERS: Readonly<Record<OtherCheck['kind'], { definedBy?: readonly string[]; weight: number }>> = {
   process: { definedBy: ['vrrp_track_process'], weight: 0 },
   file: { definedBy: ['vrrp_track_file', 'track_file'], weight: 1 },
@@ -18,9 +18,9 @@ const OTHERS: Readonly<Record<OtherCheck['kind'], { definedBy?: readonly string[
 };
 
 /**
- * @param tracking the settings track_script, track_process … of a block
- * @param nodes all blocks of the file
- * @param at the block's index among them: keepalived only finds checks that are defined before
+ * @param tracking the settings of the block that contains track_script, track_process and so on
+ * @param nodes all top-level blocks of the file
+ * @param at the block's index in `nodes`, because keepalived finds only checks that are defined earlier
  */
 export function readChecks(
   tracking: Settings,
@@ -29,7 +29,7 @@ export function readChecks(
   remark: Remark,
 ): Checks {
   const ignoredChecks: IgnoredCheck[] = [];
-  /** The definition, or an entry among the ignored checks. */
+  /** Returns the definition of a tracked check, or adds the check to `ignoredChecks` if keepalived would ignore it. */
   const find = (
     { keyword: name, words: [option] }: ConfNode,
     blocks: readonly string[],
@@ -65,7 +65,7 @@ export function readChecks(
   return { trackScripts, otherChecks, ignoredChecks };
 }
 
-/** keepalived ignores a check that is listed again. */
+/** keepalived ignores repeated entries for the same check. */
 function once(tracked: readonly ConfNode[]): readonly ConfNode[] {
   return tracked.filter(
     ({ keyword }, index) => tracked.findIndex((one) => one.keyword === keyword) === index,
@@ -91,8 +91,8 @@ function readScript(node: ConfNode, remark: Remark): TrackScript {
 }
 
 /**
- * Reads "weight -20 reverse", as a setting of its own or after the name of a tracked check.
- * @param usual what applies without it
+ * Reads a weight such as "weight -20 reverse", either as a separate setting or after the name of a tracked check.
+ * @param usual the values that apply if no weight is given
  */
 function readWeight(
   node: ConfNode | undefined,

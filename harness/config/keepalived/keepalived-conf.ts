@@ -1,5 +1,5 @@
-// Reads the VRRP part of a keepalived.conf as keepalived 2.2 does: instances with their checks and the defaults
-// (keepalived.conf(5); vrrp_complete_instance in keepalived's vrrp.c).
+// Reads the VRRP instances of a keepalived.conf, with their checks and defaults, the way keepalived 2.2 does (keepalived.conf(5);
+// vrrp_complete_instance in keepalived's vrrp.c).
 import type { LintFinding } from '../../domain/finding.ts';
 import { PRIORITY_OF_OWNER, type VrrpInstance } from '../../domain/vrrp.ts';
 import { readChecks } from './keepalived-checks.ts';
@@ -19,39 +19,39 @@ import {
 import { balances, remarkOnRealServers } from './keepalived-virtual-servers.ts';
 
 export interface ConfSource {
-  /** The host it was read from. */
+  /** The host that the file belongs to. */
   readonly host: string;
-  /** That host's address, which VRRP uses to break ties. */
+  /** The host's IP address, which VRRP uses to break ties between equal priorities. */
   readonly address: string;
   /** File name for error messages. */
   readonly file: string;
-  /** What "@ID" lines are compared with; by default the short host name. */
+  /** The ID against which "@ID" lines are matched. The default is the short host name. */
   readonly configId?: string;
-  /** Placeholders then stand for unknown values. On a host they are mistakes. */
+  /** If set, placeholders stand for unknown values. Otherwise, as in a file on a host, they are errors. */
   readonly mayBeTemplate?: true;
-  /** Without it, included files are not read. */
+  /** Reads included files. If it is absent, includes are not followed. */
   readonly readInclude?: ReadInclude;
-  /** The content of the script file that the command of a check runs. */
+  /** Returns the content of the script file that a check's command runs. */
   readonly readScript?: (command: string) => string | undefined;
 }
 
 export interface KeepalivedConf {
   readonly instances: readonly VrrpInstance[];
-  /** What keepalived ignores and what holdfast could not read, with file and line. */
+  /** The settings that keepalived would ignore and the includes that holdfast could not read, each with its file and line. */
   readonly findings: readonly LintFinding[];
-  /** "vrrp_instance VI_1" and "vrrp_script chk" → file:line */
+  /** The "file:line" of each top-level block, by a key such as "vrrp_instance VI_1" or "vrrp_script chk". */
   readonly places: ReadonlyMap<string, string>;
 }
 
 /**
- * Every vrrp_instance of a keepalived.conf, with the checks it tracks.
- * @throws UsageError "<file>:<line>: expected …, found …" for a file with which keepalived does not start
+ * Returns every vrrp_instance of a keepalived.conf, with the checks that it tracks.
+ * @throws UsageError "<file>:<line>: expected …, found …" if keepalived would not start with this file
  */
 export function parseKeepalivedConf(text: string, source: ConfSource): VrrpInstance[] {
   return [...readKeepalivedConf(text, source).instances];
 }
 
-/** @throws UsageError as parseKeepalivedConf does */
+/** @throws UsageError if keepalived would not start with this file */
 export function readKeepalivedConf(text: string, source: ConfSource): KeepalivedConf {
   const [shortName = ''] = source.host.split('.');
   const blocks = parseBlocks(
@@ -99,11 +99,11 @@ function withScripts(instance: VrrpInstance, { readScript }: ConfSource): VrrpIn
   return { ...instance, trackScripts };
 }
 
-/** Everything that keepalived knows outside of blocks. */
+/** Matches the keywords that keepalived accepts at the top level. */
 const BLOCKS =
   /^(global_defs|vrrp_(instance|script|sync_group|track_\w+)|virtual_server(_group)?|static_(ipaddress|routes|rules)|track_(file|group)|bfd_instance|garp_group|net_namespace(_ipvs)?|instance|SSL|linkbeat_\w+|interface_up_down_delays|use_pid_dir|child_wait_time|namespace_with_ipsets)$/;
 
-/** The blocks of this kind. Of several with the same name, keepalived uses the first. */
+/** Returns the blocks of one kind. If several blocks have the same name, only the first is kept, as in keepalived. */
 function unique(nodes: readonly ConfNode[], kind: string, remark: Remark): readonly ConfNode[] {
   const names = new Set<string>();
   return nodes.filter((node) => {
@@ -137,7 +137,10 @@ function remarkOnBlocks({ strayBraces, unread }: ConfBlocks, remark: Remark): vo
   }
 }
 
-/** The user that runs checks must exist (keepalived.conf(5), "script_user"). Few distributions create the default one. */
+/**
+ * The user that runs check scripts must exist (keepalived.conf(5), "script_user"). Few distributions create the default user,
+ * keepalived_script.
+ */
 function remarkOnScriptUser(nodes: readonly ConfNode[], remark: Remark): void {
   const globals = nodes
     .filter(({ keyword }) => keyword === 'global_defs')
@@ -188,7 +191,7 @@ function readInstance(
       own.integer('virtual_router_id', 1, 255) ??
       (isIncomplete ? 0 : fail(node, 'expected a virtual_router_id, found none')),
     priority,
-    // Version 2 has no fractions of seconds.
+    // VRRP version 2 supports only whole seconds.
     advertIntervalS: version === 2 ? Math.max(1, Math.round(advertS)) : advertS,
     preempt: own.prefers('preempt', 'nopreempt') ?? true,
     garpMasterRefreshS:
@@ -204,13 +207,13 @@ function readInstance(
   return { ...instance, ...readOptions(instance, own, globals) };
 }
 
-/** The fields that not every instance has. */
+/** Reads the optional fields of an instance. */
 function readOptions(instance: VrrpInstance, own: Settings, globals: Settings): Partial<VrrpInstance> {
   const { priority, version, preempt, state } = instance;
   const isStrict = own.flag('strict_mode') ?? globals.flag('vrrp_strict') ?? false;
   const accepts = own.prefers('accept', 'no_accept') ?? !isStrict;
   const strictness = own.has('strict_mode') ? 'strict_mode' : 'vrrp_strict';
-  // Version 2 does not allow strict routers to accept packets.
+  // In strict mode, VRRP version 2 does not allow a router to accept packets for the VIP.
   const dropsPackets =
     isStrict && (version === 2 || !accepts) ? strictness : accepts ? undefined : 'no_accept';
   const delayS = own.seconds('preempt_delay') ?? 0;

@@ -24,14 +24,16 @@ export function readConfFiles(
   };
 }
 
-/** A file with "@ID" lines describes several hosts. They are all checked, unless the file's path names one of them. */
+/**
+ * Splits a file with "@ID" lines into one configuration per host. If the file's path names one of these hosts, only that host is returned.
+ */
 export function confsByHost(file: ConfFile, isOnly: boolean): readonly ConfFile[] {
   const named = [...file.text.matchAll(/^\s*@\^?(\S+)\s/gm)].map(([, id = '']) => id);
   const ids = [...new Set(named)];
   const own = file.configId ?? ids.find((id) => file.host.split(/[/.]/).includes(id));
   if (own !== undefined) return [{ ...file, configId: own }];
   if (ids.length === 0) return [file];
-  // "@^ID" lines are those of all other hosts.
+  // With only one ID, a second host is added, because "@^ID" lines apply to all other hosts.
   const hosts = ids.length === 1 ? [...ids, `not ${ids.join()}`] : ids;
   return hosts.map((id) => ({ ...file, configId: id, host: isOnly ? id : `${file.host} (${id})` }));
 }

@@ -4,15 +4,18 @@ import { dirname, isAbsolute, join, relative } from 'node:path';
 import { readUserFile, tooLarge } from '../user-file.ts';
 import type { ReadInclude } from './keepalived-lines.ts';
 
-/** keepalived's own folder. What a copy of its file includes from there is expected next to the copy. */
+/**
+ * keepalived's configuration folder. When holdfast reads a copy of keepalived.conf, it looks for includes from this folder next to the
+ * copy.
+ */
 const HOME = '/etc/keepalived';
-/** Of one pattern. */
+/** The maximum number of wildcards in one include pattern. */
 const MOST_WILDCARDS = 6;
 const MOST_PATHS = 10_000;
 
-/** @param main path of the file that keepalived reads first */
+/** @param main the path of the top-level keepalived.conf */
 export function includesOf(main: string): ReadInclude {
-  // A generator, so that no further file is read after the text has become too large.
+  // A generator reads the files lazily, so that reading stops once the text is too large.
   return function* (pattern, from, line) {
     const limited = (paths: readonly string[]): readonly string[] => {
       if (paths.length <= MOST_PATHS) return paths;
@@ -32,10 +35,10 @@ export function includesOf(main: string): ReadInclude {
   };
 }
 
-/** Returns the paths, or throws if they are too many. */
+/** Returns the paths unchanged, or throws if there are too many. */
 type Limited = (paths: readonly string[]) => readonly string[];
 
-/** "a{b,c}" → ["ab", "ac"] */
+/** Expands braces in a pattern: "a{b,c}" becomes ["ab", "ac"]. */
 function alternatives(pattern: string, limited: Limited): readonly string[] {
   const [, before = '', inside, after = ''] = /^(.*?)\{([^{}]*)\}(.*)$/.exec(pattern) ?? [];
   return inside === undefined
@@ -43,7 +46,7 @@ function alternatives(pattern: string, limited: Limited): readonly string[] {
     : limited(inside.split(',').flatMap((one) => alternatives(before + one + after, limited)));
 }
 
-/** Readable files, in alphabetical order as with glob(3). */
+/** Returns the files that match a glob, in alphabetical order as with glob(3). */
 function filesMatching(pattern: string, limited: Limited): readonly string[] {
   const paths = pattern.split('/').reduce<readonly string[]>((found, part, index) => {
     if (index === 0) return [part === '' ? '/' : part];

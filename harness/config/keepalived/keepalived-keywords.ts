@@ -1,9 +1,13 @@
-// Keywords that keepalived does not know in their block. It logs them and goes on, and `keepalived -t` fails (keepalived.conf(5)).
+// Reports keywords that keepalived does not accept in their block. keepalived logs them and continues, but `keepalived -t` fails
+// (keepalived.conf(5)).
 import { nearestName } from '../../util/suggest.ts';
 import { type Remark, Settings } from './keepalived-settings.ts';
 import type { ConfNode } from './keepalived-syntax.ts';
 
-/** Block → its keywords; the empty name stands for the file itself. global_defs has far more, and is not checked. */
+/**
+ * The valid keywords of each block; the empty name stands for the top level. global_defs has many more keywords, so its content is not
+ * checked.
+ */
 const TEXTS = {
   '':
     'global_defs vrrp_instance vrrp_script vrrp_sync_group vrrp_track_process vrrp_track_file virtual_server ' +
@@ -27,9 +31,9 @@ const TEXTS = {
     'enable_script_security router_id script_user vrrp_garp_master_refresh vrrp_strict vrrp_version',
 };
 const KEYWORDS = new Map(Object.entries(TEXTS).map(([block, text]) => [block, text.split(' ')]));
-/** Also one for sed, such as MORE_SETTINGS. */
+/** Matches template placeholders, including upper-case markers for sed such as MORE_SETTINGS. */
 const PLACEHOLDER = /[$«<%]|\{\{|^[A-Z\d]*_[A-Z\d_]*$/;
-/** A missing brace makes every later line wrong. */
+/** The number of problems is capped, because one missing brace makes every later line wrong. */
 const MAX_REMARKS = 20;
 
 export function remarkOnKeywords(nodes: readonly ConfNode[], remark: Remark): void {
@@ -42,12 +46,12 @@ export function remarkOnKeywords(nodes: readonly ConfNode[], remark: Remark): vo
     });
   const ignored = strange('', nodes).map(([block, node]) => {
     const reason = reasonFor(block, node);
-    // A stray word there may be the password.
+    // An unknown word in an authentication block may be the password, so it is masked.
     const isSecret = block === 'authentication' && !/^\w*_(type|pass)$/.test(node.keyword);
     return { node: isSecret ? { ...node, keyword: '…' } : node, ...reason };
   });
   for (const { node, because, severity } of ignored.slice(0, MAX_REMARKS)) {
-    // Its words may be a password.
+    // The arguments are left out of the report, because they may contain a password.
     new Settings([], remark).ignored({ ...node, words: [] }, because, severity);
   }
 }

@@ -1,11 +1,11 @@
-// Expands a keepalived.conf to the lines that keepalived reads: without comments, with the lines of included files, with the
-// "@ID" lines of one host, and with its variables and repetitions (keepalived.conf(5), "Conditional configuration" ff.).
+// Preprocesses a keepalived.conf into the lines that keepalived parses. It removes comments, inserts included files, selects one host's
+// "@ID" lines, and expands variables and repetitions (keepalived.conf(5), from "Conditional configuration" on).
 import { UsageError } from '../../util/errors.ts';
 import { tooLarge } from '../user-file.ts';
 
 export interface ConfPlace {
   readonly file: string;
-  /** From 1. */
+  /** The line number, starting at 1. */
   readonly line: number;
 }
 
@@ -13,7 +13,10 @@ export interface ConfLine extends ConfPlace {
   readonly text: string;
 }
 
-/** The files that an include names, in order; empty if none can be read. @param line of the include, for errors */
+/**
+ * Returns the files that an include pattern matches, in order, or nothing if none can be read.
+ * @param line the line number of the include, for error messages
+ */
 export type ReadInclude = (
   pattern: string,
   from: string,
@@ -21,7 +24,7 @@ export type ReadInclude = (
 ) => Iterable<{ readonly file: string; readonly text: string }>;
 
 export interface ExpandOptions {
-  /** What "@ID" lines are compared with: keepalived's option --config-id, by default the short host name. */
+  /** The ID against which "@ID" lines are matched. This is keepalived's option --config-id, which defaults to the short host name. */
   readonly configId: string;
   readonly readInclude?: ReadInclude;
 }
@@ -32,7 +35,7 @@ export interface ExpandedConf {
   readonly unread: readonly ConfLine[];
 }
 
-/** @throws UsageError for an open quote, and for variables and includes that never end */
+/** @throws UsageError for an unclosed quote, and for variables or includes that expand endlessly */
 export function expandConf(text: string, file: string, options: ExpandOptions): ExpandedConf {
   const expansion = new Expansion(options);
   expansion.read(text, file, 0);
@@ -42,10 +45,12 @@ export function expandConf(text: string, file: string, options: ExpandOptions): 
 const MOST_LINES = 20_000;
 const MOST_CHARACTERS = 10_000;
 const DEEPEST = 200;
-/** Of all files and repetitions, with comments. */
+/** The limit on the total text of all files and repetitions, including comments. */
 const MOST_TEXT = 4 * 2 ** 20;
 
-/** "$NAME" before a space, comma, parenthesis or the end of the line, or "${NAME}", which may have parameters. */
+/**
+ * Matches a variable reference: "$NAME" before a space, comma, parenthesis or the end of the line, or "${NAME}", which may have parameters.
+ */
 const REFERENCE = /\$(?:([A-Za-z_]\w*)(?=[ \t,)]|$)|\{([A-Za-z_]\w*)[ \d]*\})/g;
 
 class Expansion implements ExpandedConf {
@@ -53,11 +58,11 @@ class Expansion implements ExpandedConf {
   readonly unread: ConfLine[] = [];
   readonly #options: ExpandOptions;
   readonly #variables: Map<string, readonly string[]>;
-  /** The lines of the variable whose definition continues. */
+  /** The lines so far of a multi-line variable whose definition is still being read. */
   #definition: string[] | undefined;
   #count = 0;
   #characters = 0;
-  /** The file that is being read, after those that include it. */
+  /** The stack of open files: the top-level file first, and the file that is being read last. */
   readonly #reading: string[] = [];
 
   constructor(options: ExpandOptions) {
@@ -96,7 +101,7 @@ class Expansion implements ExpandedConf {
   }
 
   #expand(line: string, place: ConfPlace, depth: number): void {
-    // `read` has counted the lines of a file as they were written.
+    // Only generated lines are counted here, because `read` has already counted the file's own lines.
     if (depth >= this.#reading.length) this.#spend(line, place);
     this.#count += 1;
     const excess = [
@@ -120,7 +125,7 @@ class Expansion implements ExpandedConf {
     else if (!this.#substitute(line, place, depth)) this.#add(line, place, depth);
   }
 
-  /** A definition goes on while its lines end with a backslash. */
+  /** A definition continues as long as its lines end with a backslash. */
   #continueDefinition(lines: string[], text: string): void {
     const goesOn = text.endsWith('\\');
     const own = goesOn ? text.slice(0, -1).trim() : text;
@@ -128,13 +133,13 @@ class Expansion implements ExpandedConf {
     this.#definition = goesOn ? lines : undefined;
   }
 
-  /** @returns false without a known variable in the line */
+  /** @returns false if the line contains no known variable */
   #substitute(line: string, place: ConfPlace, depth: number): boolean {
     for (const match of line.matchAll(REFERENCE)) {
       const [reference, plain, braced = ''] = match;
       const [before, after] = [line.slice(0, match.index), line.slice(match.index + reference.length)];
       const lines = this.#variables.get(plain ?? braced);
-      // A variable of several lines must be the last thing on its line.
+      // A multi-line variable must be the last item on its line.
       if (!lines || (lines.length > 1 && after !== '')) continue;
       const [first = '', ...others] = lines;
       for (const text of [before + first + after, ...others]) {
@@ -146,7 +151,7 @@ class Expansion implements ExpandedConf {
     return false;
   }
 
-  /** "~SEQ(name, first, step, last) text" and "~LST({names}, {values}, {values}) text" */
+  /** Expands the repetitions "~SEQ(name, first, step, last) text" and "~LST({names}, {values}, {values}) text". */
   #repeat(line: string, place: ConfPlace, depth: number): void {
     const [, kind = '', hex, list = '', text = ''] = /^~(SEQ|LST)(x?)\s*\(([^)]*)\)\s*(.*)$/.exec(line) ?? [];
     const sets = kind === 'SEQ' ? this.#sequence(list, hex === 'x') : valuesOf(list);
@@ -196,7 +201,7 @@ class Expansion implements ExpandedConf {
   }
 }
 
-/** "{a, b}, {1, 2}" or "a, 1, 2" → [[a, b], [1, 2]] */
+/** Parses the arguments of ~LST: "{a, b}, {1, 2}" becomes [[a, b], [1, 2]], and "a, 1, 2" becomes [[a], [1], [2]]. */
 function valuesOf(list: string): readonly (readonly string[])[] {
   return [...list.matchAll(/\{([^}]*)\}|[^\s,{}]+/g)].map(([whole, several]) =>
     (several ?? whole).split(',').map((value) => value.trim()),

@@ -1,15 +1,17 @@
-// Lets lint judge a keepalived.conf in which some values are still to be filled in.
+// Lets `lint` check a keepalived.conf template in which some values are still placeholders.
 import { controlLineIn, isUnknown, unknownValue } from '../placeholders.ts';
 import type { ConfNode } from './keepalived-syntax.ts';
 
-/** Or a quoted command, whose variables are those of its shell. */
+/**
+ * Matches template placeholders. It also matches quoted commands so that they can be skipped, because their variables belong to the shell.
+ */
 const PLACEHOLDER =
   /\$?\{\{.*?\}\}|\$\{(?:[^{}]|\{[^{}]*\})*\}|\$\([^()]*\)|\{\w[\w .-]*\}|<[^<>]+>|"[^"]*"/g;
-/** As people name what sed replaces: K8S_VIP, __priority__, %VIP%, [VIP], 10.x.x.x. */
+/** Matches markers that are typically replaced with sed, such as K8S_VIP, __priority__, %VIP%, [VIP] and 10.x.x.x. */
 const FOR_SED =
   /^(?!(MASTER|BACKUP|SLAVE|PASS|AH)$)([A-Z][A-Z\d_-]{2,}|[\d.]*[xX][\dxX.]*|[_%@[]+[A-Za-z][\w-]*[_%@\]]+)(\/\d+)?$/;
 
-/** Values with which no rule objects. Without one, the setting is left out. */
+/** Substitutes for placeholders, chosen so that no lint rule reports them. A checked setting without a substitute is dropped. */
 const HARMLESS: Readonly<Record<string, string | undefined>> = {
   ...{ priority: '100', virtual_router_id: '1', weight: '-253', state: 'BACKUP' },
   ...{ garp_master_refresh: '10', vrrp_garp_master_refresh: '10' },
@@ -20,7 +22,7 @@ const OPENS_LIST = /^(track_|virtual_ipaddress|unicast_peer|authentication|notif
 export const WHOLE_LINES = 'whole lines';
 const LISTS = ['virtual_ipaddress', 'unicast_peer'];
 
-/** So that each is one word, without braces. */
+/** Rewrites each placeholder in a line as a single word without braces, so that the block parser accepts it. */
 export function markedLine(text: string): string {
   if (controlLineIn(text) !== undefined) return text;
   return text.replaceAll(PLACEHOLDER, (one) =>
@@ -30,7 +32,7 @@ export function markedLine(text: string): string {
   );
 }
 
-/** @param open gets the keywords whose values are unknown */
+/** @param open receives the keywords whose values are placeholders */
 export function withoutPlaceholders(
   nodes: readonly ConfNode[],
   open: Set<string>,

@@ -1,11 +1,11 @@
-// Finds the script files that the checks of a keepalived.conf run. Their content decides what a check means.
+// Finds the script files that the checks of a keepalived.conf run. A script's content determines what the check detects.
 import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, extname, join } from 'node:path';
 import { readUserFile } from '../user-file.ts';
 import type { ConfSource } from './keepalived-conf.ts';
 import { includesOf } from './keepalived-includes.ts';
 
-/** Larger files are programs, not scripts. */
+/** A larger file is assumed to be a binary program and not a script. */
 export const MOST_SCRIPT_BYTES = 20_000;
 
 const TEMPLATE_ENDINGS = ['j2', 'tpl', 'tmpl', 'template', 'erb'];
@@ -14,7 +14,10 @@ export function withoutTemplateEnding(name: string): string {
   return TEMPLATE_ENDINGS.includes(extname(name).slice(1)) ? name.slice(0, -extname(name).length) : name;
 }
 
-/** "/usr/bin/timeout 1.9 bash /etc/keepalived/check.sh 6443" runs /etc/keepalived/check.sh. */
+/**
+ * Returns the program that a command runs, skipping sudo, timeout and shells. For "/usr/bin/timeout 1.9 bash /etc/keepalived/check.sh
+ * 6443", this is /etc/keepalived/check.sh.
+ */
 export function programOf(command: string): string {
   const [path = ''] = command
     .replace(/^["']?(\S*\bsudo +)?(\S*\btimeout +[\d.]+s? +)?((\S*\/)?(ba|da)?sh +(?=[^-]))?/, '')
@@ -22,7 +25,7 @@ export function programOf(command: string): string {
   return path;
 }
 
-/** Whether the command says by itself what it checks. */
+/** Returns true if the command runs a standard tool such as curl, so that the command line itself shows what is checked. */
 export function isPlainCommand(command: string): boolean {
   return (
     /^(curl|wget|nc|ncat|killall|pidof|pgrep|pkill|lsof|ss|netstat|echo|true|systemctl|(ba|da)?sh)$/.test(
@@ -32,8 +35,8 @@ export function isPlainCommand(command: string): boolean {
 }
 
 /**
- * On this machine: beside the keepalived.conf, in the same subfolder as on the host, or among the given files.
- * @returns the path for a command
+ * Finds the local copy of the script that a command runs: next to keepalived.conf, in the same subfolder as on the host, or among the given
+ * files.
  */
 export function scriptFileOf(command: string, conf: string, given: readonly string[]): string | undefined {
   const program = programOf(command);
@@ -47,7 +50,7 @@ export function scriptFileOf(command: string, conf: string, given: readonly stri
   );
 }
 
-/** How a keepalived.conf on this machine finds its other files. */
+/** Returns the functions that read the includes and check scripts of a keepalived.conf on this machine. */
 export function filesAround(
   conf: string,
   scripts: readonly { readonly file: string }[],

@@ -1,10 +1,11 @@
-// Reads single settings of keepalived.conf. Where keepalived logs an error and goes on, so does this, and makes a finding of it.
+// Reads individual settings of keepalived.conf. Where keepalived would log an error and continue, this code reports a finding and continues
+// too.
 import type { LintFinding, Severity } from '../../domain/finding.ts';
 import { UsageError } from '../../util/errors.ts';
 import type { ConfPlace } from './keepalived-lines.ts';
 import type { ConfNode } from './keepalived-syntax.ts';
 
-/** Collects findings about single lines. */
+/** A callback that reports a lint finding about one line. */
 export type Remark = (place: ConfPlace, finding: Omit<LintFinding, 'where'>) => void;
 
 /** The settings of one block, or of all blocks with the same name. */
@@ -26,25 +27,25 @@ export class Settings {
     return this.#last(keyword) !== undefined;
   }
 
-  /** Of two opposite settings, whether the last one is the first. */
+  /** Returns true if `keyword` comes after its opposite or stands alone, false if the opposite wins, and undefined if neither is set. */
   prefers(keyword: string, opposite: string): boolean | undefined {
     const setting = this.nodes.findLast((node) => node.keyword === keyword || node.keyword === opposite);
     return setting && setting.keyword === keyword;
   }
 
-  /** A setting without a value is on. */
+  /** Reads a boolean setting. A keyword without a value means true. */
   flag(keyword: string): boolean | undefined {
     const setting = this.#last(keyword);
     return setting && !['false', 'off', 'no'].includes(setting.words[0] ?? '');
   }
 
-  /** @throws UsageError without a value, as keepalived then ends */
+  /** @throws UsageError if the keyword has no value, because keepalived exits in that case */
   word(keyword: string): string | undefined {
     const setting = this.#last(keyword);
     return setting && valueOf(setting);
   }
 
-  /** All words after the keyword. */
+  /** Returns all words after the keyword, joined by spaces. */
   text(keyword: string): string | undefined {
     return this.#last(keyword)?.words.join(' ');
   }
@@ -56,7 +57,7 @@ export class Settings {
     });
   }
 
-  /** A positive number of seconds, fractions allowed. */
+  /** Reads a positive number of seconds, which may have a fraction. */
   seconds(keyword: string): number | undefined {
     return this.#number(keyword, 'seconds above 0', (value) => value > 0 && Number.isFinite(value));
   }
@@ -76,7 +77,10 @@ export class Settings {
     return setting && Number(valueOf(setting));
   }
 
-  /** @param because what keepalived expects instead */
+  /**
+   * Reports a setting that keepalived ignores.
+   * @param because what keepalived expects instead
+   */
   ignored(setting: ConfNode, because: string, severity: Severity = 'mistake'): void {
     this.remark(setting, {
       id: 'setting-ignored',
@@ -97,7 +101,7 @@ export class Settings {
   }
 }
 
-/** The word after the keyword. */
+/** Returns the first word after the keyword, or throws a UsageError if there is none. */
 export function valueOf(node: ConfNode): string {
   return node.words[0] ?? fail(node, `expected a value after ${node.keyword}, found the end of the line`);
 }

@@ -1,10 +1,10 @@
-// The vrrp_sync_group blocks of keepalived.conf: all instances of a group change their state together.
+// Applies the vrrp_sync_group blocks of keepalived.conf. All instances of a group change their state together.
 import type { TrackedCheck, VrrpInstance } from '../../domain/vrrp.ts';
 import { readChecks } from './keepalived-checks.ts';
 import { type Remark, Settings, valueOf } from './keepalived-settings.ts';
 import type { ConfNode } from './keepalived-syntax.ts';
 
-/** Adds the name and the checks of its group to each member. */
+/** Adds the group's name and checks to each instance that is a member of a sync group. */
 export function withSyncGroups(
   instances: readonly VrrpInstance[],
   groups: readonly ConfNode[],
@@ -32,7 +32,7 @@ export function withSyncGroups(
   }, instances);
 }
 
-/** In a group, keepalived ignores an instance's own checks with a weight. It tracks interfaces without their weight. */
+/** In a sync group, keepalived ignores an instance's own weighted checks, except that it still tracks interfaces, without their weight. */
 function withoutWeights(instance: VrrpInstance): VrrpInstance {
   const { trackScripts, otherChecks = [], ignoredChecks = [] } = instance;
   const others = otherChecks.map((check) => (check.kind === 'interface' ? { ...check, weight: 0 } : check));

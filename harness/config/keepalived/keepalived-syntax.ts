@@ -1,4 +1,4 @@
-// The syntax of keepalived.conf: a keyword with words on one line, and blocks in braces.
+// Parses the syntax of keepalived.conf: lines with a keyword and arguments, and blocks in braces.
 import { UsageError } from '../../util/errors.ts';
 import { RENDER_IT } from '../placeholders.ts';
 import { tooLarge } from '../user-file.ts';
@@ -6,9 +6,9 @@ import { type ConfLine, type ConfPlace, type ExpandOptions, expandConf } from '.
 
 export interface ConfNode extends ConfPlace {
   readonly keyword: string;
-  /** What follows the keyword on its line, unquoted. */
+  /** The arguments after the keyword, without quotes. */
   readonly words: readonly string[];
-  /** The settings inside its braces, if any. */
+  /** The settings inside the node's braces, if it has any. */
   readonly children: readonly ConfNode[];
 }
 
@@ -25,14 +25,14 @@ export interface ConfBlocks {
   readonly unread: readonly ConfLine[];
 }
 
-/** keepalived has no keyword below the fifth level. */
+/** A generous limit: keepalived's own blocks nest at most five levels deep. */
 const DEEPEST = 100;
 const MOST_TOKENS = 200_000;
 
-/** A quoted string, an open quote, something to be replaced before keepalived reads the file, a brace or a word. */
+/** Matches the next token: a quoted string, an unclosed quote, a template placeholder, a brace or a word. */
 const TOKEN = /"([^"]*)"|(")|(\$\{\w*\}|\{\{.*?\}\}|\{%.*?%\})|[{}]|(?:[^\s"{}$]|\$(?!\{))+|\$/g;
 
-/** @throws UsageError "<file>:<line>: …" for an open quote, and for placeholders of templates */
+/** @throws UsageError "<file>:<line>: …" for an unclosed quote or a template placeholder */
 export function parseBlocks(
   text: string,
   file: string,

@@ -1,14 +1,14 @@
-// Values in a vrrp_instance of keepalived.conf that are more than a word or a number.
+// Reads the settings of a vrrp_instance that need more parsing than a single word or number.
 import ipaddr from 'ipaddr.js';
 import type { VrrpInstance } from '../../domain/vrrp.ts';
 import type { Settings } from './keepalived-settings.ts';
 import type { ConfNode } from './keepalived-syntax.ts';
 
-/** undefined without a setting. BACKUP after MASTER has no effect. */
+/** Returns undefined if `state` is not set. If it is set several times, MASTER wins over BACKUP. */
 export function readState(settings: Settings): VrrpInstance['state'] | undefined {
   const states = settings.nodes.filter(({ keyword }) => keyword === 'state');
   for (const state of states) {
-    // Other words, such as SLAVE, mean BACKUP.
+    // keepalived treats other words, such as SLAVE, as BACKUP.
     if (!['MASTER', 'BACKUP'].includes(state.words[0] ?? ''))
       settings.ignored(state, 'the state is MASTER or BACKUP, which is the default', 'note');
   }
@@ -44,7 +44,10 @@ export function readPeers({ nodes, remark }: Settings): readonly string[] {
   return nodes.map(({ keyword }) => keyword);
 }
 
-/** Settings without which `keepalived -t` fails. @param open keywords whose values are placeholders */
+/**
+ * Reports missing settings, without which `keepalived -t` fails.
+ * @param open the keywords whose values are placeholders
+ */
 export function remarkOnMissing(instance: ConfNode, own: Settings, open: ReadonlySet<string>): void {
   const login = own.in('authentication');
   const hasPassword = login.nodes.some(({ keyword, words }) => keyword === 'auth_pass' && words.length > 0);
@@ -66,10 +69,10 @@ export function remarkOnMissing(instance: ConfNode, own: Settings, open: Readonl
   }
 }
 
-/** RFC 2338 section 5.3.6.2 */
+/** VRRP uses only this many bytes of the password (RFC 2338, section 5.3.6.2). */
 const AUTH_PASS_BYTES = 8;
 
-/** Type and password; undefined without one of them. */
+/** Returns "<type> <password>", or undefined if either is missing or the type is invalid. */
 export function readAuthentication(block: Settings): string | undefined {
   const setting = block.nodes.findLast(({ keyword }) => keyword === 'auth_pass');
   const type = block.nodes.findLast(({ keyword }) => keyword === 'auth_type');

@@ -1,10 +1,13 @@
-// The load balancer in keepalived.conf: virtual_server, and the checks of each real_server.
+// Checks keepalived's IPVS load balancer: the virtual_server blocks and the health checks of their real servers.
 import { API_PORT } from '../../domain/ports.ts';
 import { isOfK0s } from '../../domain/vrrp.ts';
 import { type Remark, Settings } from './keepalived-settings.ts';
 import type { ConfNode } from './keepalived-syntax.ts';
 
-/** Whether a virtual_server with health checks uses one of the addresses, or firewall marks or a group. */
+/**
+ * Returns true if a virtual_server with health checks serves one of the addresses. A virtual_server that uses a firewall mark or a group is
+ * assumed to do so.
+ */
 export function balances(virtualAddresses: readonly string[], nodes: readonly ConfNode[]): boolean {
   const addresses = virtualAddresses.map((address) => address.split('/')[0]);
   return nodes.some(
@@ -38,7 +41,7 @@ export function remarkOnRealServers(nodes: readonly ConfNode[], remark: Remark):
   }
 }
 
-/** Those of IPVS that keepalived accepts. */
+/** The IPVS scheduling algorithms that keepalived accepts. */
 const SCHEDULERS = [
   'rr',
   'wrr',

@@ -1,4 +1,5 @@
-// Through which apiserver kube-vip renews its lease (kube-vip, pkg/manager/manager.go). Only that of its own host is right.
+// Determines through which apiserver kube-vip renews its lease (kube-vip, pkg/manager/manager.go). The only safe choice is the apiserver on
+// its own host.
 import type { DistributionName } from '../../domain/description.ts';
 import { ADMIN_CONF, distributionNamedIn } from '../../domain/distributions.ts';
 import { isKubeVipFrom, type KubeVipManifest, kubeVipVersion } from '../../domain/kube-vip.ts';
@@ -7,19 +8,22 @@ import { isOn, type KubeVipSettings, vipIn } from './settings.ts';
 
 export interface ApiWay {
   /**
-   * loopback: its own host, by a name that not every certificate has. unresolved: the name "kubernetes" without an alias. one address:
-   * the same for all hosts. nothing: it has no credentials.
+   * Where kube-vip connects to. The less obvious values are:
+   * - loopback: its own host, but by a name that not every certificate contains.
+   * - unresolved: the name "kubernetes" without a host alias.
+   * - one address: the same fixed address on all hosts.
+   * - nothing: kube-vip has no credentials.
    */
   readonly through:
     'own host' | 'loopback' | 'service' | 'vip' | 'one address' | 'unresolved' | 'nothing' | 'unknown';
-  /** The variable that changes it. */
+  /** The environment variable with which the user can change the route. */
   readonly variable: 'KUBERNETES_SERVICE_HOST' | 'kubernetes_addr';
-  /** What decides it now. */
+  /** The setting that currently determines the route, as text for the report. */
   readonly because: string;
 }
 
 const HOME_CONFS = ['/.kube/config', '/root/.kube/config'];
-/** Of the load balancer on each node of Talos. */
+/** The port of KubePrism, the API load balancer on every Talos node. */
 const KUBE_PRISM_PORT = '7445';
 
 export function apiWayOf(manifest: KubeVipManifest): ApiWay {
@@ -28,7 +32,7 @@ export function apiWayOf(manifest: KubeVipManifest): ApiWay {
   if (!mounts || unread.length > 0)
     return { through: 'unknown', variable, because: 'a part of its pod is not in the files' };
   const named = settings['k8s_config_file'] ?? ADMIN_CONF;
-  // v1.2.2 began to read the setting, and took its default for the user's choice.
+  // kube-vip honours k8s_config_file since v1.2.2. That one version also treats the default value as an explicit choice.
   const isChosen =
     (isKubeVipFrom(image, '1.2.2') ?? true) && (named !== ADMIN_CONF || kubeVipVersion(image) === '1.2.2');
   const conf = [...(isChosen ? [named] : []), ADMIN_CONF, ...HOME_CONFS].find(
@@ -88,8 +92,9 @@ function isLoopback(host: string): boolean {
 }
 
 /**
- * For a process of a DaemonSet. kubelet has set the variable, unless the manifest does.
- * @param own the names and addresses of its host
+ * Returns true if a kube-vip process from a DaemonSet reaches the API through the `kubernetes` Service. kubelet sets
+ * KUBERNETES_SERVICE_HOST unless the manifest overrides it.
+ * @param own the names and addresses of the process's host
  */
 export function usesService(settings: KubeVipSettings, own: readonly string[]): boolean {
   const host = settings['KUBERNETES_SERVICE_HOST'] ?? '';
@@ -98,7 +103,10 @@ export function usesService(settings: KubeVipSettings, own: readonly string[]): 
   );
 }
 
-/** The path on the host; empty for another kind of volume, undefined if nothing is mounted there. */
+/**
+ * Translates a path in the container to the host path. Returns '' if the volume is not a hostPath, and undefined if nothing is mounted
+ * there.
+ */
 export function mountedFrom({ mounts = {} }: KubeVipManifest, path: string): string | undefined {
   const [folder] = Object.keys(mounts)
     .filter((one) => `${path}/`.startsWith(`${one}/`))
@@ -107,7 +115,7 @@ export function mountedFrom({ mounts = {} }: KubeVipManifest, path: string): str
   return source && `${source.replace(/\/$/, '')}${path.slice(folder?.length)}`;
 }
 
-/** By a path on a host. kubespray has those of kubeadm. */
+/** Guesses the distribution from a path on the host. kubespray uses the same paths as kubeadm. */
 export function distributionAt(path: string): DistributionName | undefined {
   if (/^\/etc\/kubernetes\/(super-)?admin\.conf$/.test(path)) return 'kubeadm';
   return distributionNamedIn(path);

@@ -1,5 +1,4 @@
-// Finds kube-vip wherever people keep it: in pods and their templates, lists, values of its Helm chart, and in files that other files
-// contain, as in Cluster API.
+// Finds kube-vip's configuration in pods, pod templates, lists, Helm values, and files that are embedded in other files, as in Cluster API.
 import { posix } from 'node:path';
 import { ADMIN_CONF } from '../../domain/distributions.ts';
 import type { KubeVipManifest } from '../../domain/kube-vip.ts';
@@ -9,10 +8,10 @@ import { isMapping } from '../yaml-documents.ts';
 import { type Found, fromBase64, type Mapping, mappingsIn, mappingsOf, textOf, textsOf } from './mappings.ts';
 import { type KubeVipSettings, kubeVipSettings } from './settings.ts';
 
-/** Stands for the address or name of the pod's own host. */
+/** A marker for a value that resolves to the address or name of the pod's own host. */
 export const OWN_HOST = '(its host)';
 
-/** Of the chart's values.yaml. */
+/** The defaults in the values.yaml of kube-vip's Helm chart. */
 const CHART_DEFAULTS = { vip_arp: 'true', cp_enable: 'false', svc_enable: 'true', vip_subnet: '32' };
 
 export interface YamlFile {
@@ -21,7 +20,7 @@ export interface YamlFile {
   readonly documents: readonly LocatedYaml[];
 }
 
-/** @returns also the files whose ConfigMaps or Secrets were used */
+/** @returns the manifests, and in `used` the files whose ConfigMaps or Secrets they refer to */
 export function kubeVipManifestsIn(files: readonly YamlFile[]): {
   readonly manifests: readonly KubeVipManifest[];
   readonly used: ReadonlySet<string>;
@@ -55,7 +54,7 @@ export function kubeVipManifestsIn(files: readonly YamlFile[]): {
 type DataOf = (kind: 'ConfigMap' | 'Secret', name: unknown) => KubeVipSettings | undefined;
 type Described = Omit<KubeVipManifest, 'file' | 'line'>;
 
-/** Not kube-vip-cloud-provider, which is another program. */
+/** Does not match kube-vip-cloud-provider, which is a different program. */
 function isKubeVip(image: string, name?: unknown): boolean {
   return (
     /(^|[/-])kube-?vip(-iptables)?([:@]|$)/.test(image) || (name === 'kube-vip' && !image.includes('cloud'))
@@ -82,7 +81,7 @@ function ofPod({ value: pod, object }: Found, dataOf: DataOf): readonly Describe
   });
 }
 
-/** Of kube-vip's own chart, or of a general one with its image. */
+/** Reads Helm values, either for kube-vip's own chart or for a generic chart with kube-vip's image. */
 function ofValues({ value, path, object }: Found, dataOf: DataOf): readonly Described[] {
   const { env, envValueFrom, extraArgs } = value;
   const [repository = '', tag = ''] = ['repository', 'tag'].map((key) =>
@@ -120,7 +119,7 @@ function ofValues({ value, path, object }: Found, dataOf: DataOf): readonly Desc
   return [{ ...one, unread, ...((isGeneral || hasMore) && { mounts: undefined }) }];
 }
 
-/** What "kube-vip manifest" prints, as cloud-init and Cluster API run it. */
+/** Derives the manifest that a "kube-vip manifest" command would print. cloud-init and Cluster API files run this command. */
 function ofCommands({ value }: Found): readonly Described[] {
   const script = Object.values(value)
     .flat()
@@ -146,7 +145,10 @@ function ofCommands({ value }: Found): readonly Described[] {
   ];
 }
 
-/** Commands in the same file may fill in values with sed, and add to /etc/hosts, which pods on the host's network inherit. */
+/**
+ * Accounts for shell commands in the same file. They may fill in values with sed, or add entries to /etc/hosts, which pods on the host
+ * network inherit.
+ */
 function afterCommands(one: Described, text = ''): Described {
   const replaced = new Set(
     [...text.matchAll(/\bsed\b[^\n]{0,40}?\bs[/#|](\w{4,})[/#|]/g)].map(([, word]) => word),
@@ -188,7 +190,7 @@ function described(pod: Mapping, container: Mapping, dataOf: DataOf): Described 
   };
 }
 
-/** As kubelet composes it: envFrom first, then env, whose values may refer to earlier ones. */
+/** Builds the container's environment as kubelet does: envFrom first, then env, whose values may refer to earlier variables. */
 function environmentOf(
   container: Mapping,
   dataOf: DataOf,

@@ -1,10 +1,10 @@
-// Every mapping of a YAML file, also of the files and scripts that it contains.
+// Collects every mapping in a YAML file, including the mappings in files and scripts that are embedded in it.
 import { LocatedYaml } from '../located-yaml.ts';
 import { withMarkedPlaceholders } from '../placeholders.ts';
 import { isMapping, parseYaml } from '../yaml-documents.ts';
 import type { KubeVipSettings } from './settings.ts';
 
-/** Files inside files. */
+/** The maximum depth of files that are embedded in other files. */
 const DEEPEST = 3;
 
 export type Mapping = Readonly<Record<string, unknown>>;
@@ -12,7 +12,7 @@ export type Mapping = Readonly<Record<string, unknown>>;
 export interface Found {
   readonly value: Mapping;
   readonly path: readonly (string | number)[];
-  /** The nearest Kubernetes object around it. */
+  /** The nearest Kubernetes object that contains this mapping. */
   readonly object: Mapping | undefined;
   readonly line: () => number;
 }
@@ -40,9 +40,9 @@ export function mappingsIn(
       /kube-vip|cp_enable/.test(value) &&
       /\n/.test(value)
     ) {
-      // kubectl keeps a copy of the object there.
+      // Annotations are skipped, because `kubectl apply` stores a copy of the object there.
       if (path.includes('annotations')) return;
-      // Empty lines in front keep the numbers of the others.
+      // Leading empty lines keep the line numbers the same as in the outer file.
       for (const inner of parseYaml(`${'\n'.repeat(line())}${hereDocumentsIn(value) ?? value}`, true)
         .documents)
         found.push(
@@ -54,7 +54,7 @@ export function mappingsIn(
   return found;
 }
 
-/** Of a shell script, as documents of YAML whose lines keep their numbers. */
+/** Turns the here-documents of a shell script into YAML documents, keeping their line numbers. */
 function hereDocumentsIn(script: string): string | undefined {
   let end: string | undefined;
   const lines = script.split('\n').map((line) => {

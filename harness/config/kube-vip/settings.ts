@@ -1,13 +1,13 @@
-// The settings of kube-vip, as it reads them from its flags and variables (kube-vip, cmd/kube-vip.go and pkg/kubevip). The same for a
-// manifest and for a running process.
+// Reads kube-vip's settings from its flags and environment variables, as kube-vip does (cmd/kube-vip.go and pkg/kubevip). It works for both
+// manifests and running processes.
 import type { KubeVipLease } from '../../domain/description.ts';
 import { KUBE_VIP_LEASE, KUBE_VIP_TIMES, kubeVipDefaults, type KubeVipTimes } from '../../domain/kube-vip.ts';
 import { isUnknown } from '../placeholders.ts';
 
-/** By the name of the variable. */
+/** kube-vip's settings, keyed by the name of the environment variable. */
 export type KubeVipSettings = Readonly<Record<string, string>>;
 
-/** Flag → variable. */
+/** Maps each boolean flag to the equivalent environment variable. */
 const SWITCHES: KubeVipSettings = {
   ...{ arp: 'vip_arp', bgp: 'bgp_enable', table: 'vip_routingtable', wireguard: 'vip_wireguard' },
   ...{ controlplane: 'cp_enable', services: 'svc_enable', leaderElection: 'vip_leaderelection' },
@@ -36,10 +36,10 @@ export const TIME_VARIABLES = {
   retryPeriodS: 'vip_retryperiod',
 } as const;
 
-/** As Go's strconv.ParseBool reads them. */
+/** The spellings of true and false that Go's strconv.ParseBool accepts. */
 const [ON, OFF] = [/^(1|t|T|true|True|TRUE)$/, /^(0|f|F|false|False|FALSE)$/];
 
-/** Variables take precedence over flags, unless they are empty. */
+/** Environment variables take precedence over flags, unless they are empty. */
 export function kubeVipSettings(words: readonly string[], env: KubeVipSettings): KubeVipSettings {
   const flags = words.flatMap((word, at) => {
     const [, flag = '', value] = /^--([\w-]+)(?:=(.*))?$/s.exec(word) ?? [];
@@ -59,12 +59,12 @@ export function vipIn(settings: KubeVipSettings): string | undefined {
   return settings['address'] ?? settings['vip_address'];
 }
 
-/** Whether the value of this variable matters to holdfast. */
+/** Returns true if holdfast's checks use the value of this variable. */
 export function isJudgedVariable(name: string): boolean {
   return [SWITCHES, NUMBERS, TEXTS].some((kind) => Object.values(kind).includes(name));
 }
 
-/** Variables that kube-vip cannot parse, with what it expects. */
+/** Returns the variables whose values kube-vip cannot parse, each with the expected format. */
 export function unparsable(
   settings: KubeVipSettings,
 ): readonly (readonly [name: string, expected: string])[] {
@@ -80,12 +80,12 @@ export function unparsable(
 
 export type KnownTimes = { readonly [Key in keyof KubeVipTimes]?: number | undefined };
 
-/** A time is undefined if it is no number, or neither set nor among the defaults. */
+/** Reads the leader-election times. A time is undefined if it is not a number, or if it is not set and has no known default. */
 export function timesIn(settings: KubeVipSettings, defaults: KubeVipTimes | undefined): KnownTimes {
   const time = (key: keyof KubeVipTimes): number | undefined => {
     const text = settings[TIME_VARIABLES[key]];
     if (text !== undefined) return /^[+-]?\d+$/.test(text) ? Number(text) : undefined;
-    // A configuration file can replace the defaults.
+    // The defaults are not used if there is a configuration file, because that file may override them.
     return settings['config_file'] === undefined ? defaults?.[key] : undefined;
   };
   return {

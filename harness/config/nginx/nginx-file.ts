@@ -1,4 +1,4 @@
-// Reads the part of an nginx.conf that passes TCP connections on (ngx_stream_proxy_module and ngx_stream_upstream_module).
+// Reads the part of an nginx.conf that proxies TCP connections (ngx_stream_proxy_module and ngx_stream_upstream_module).
 import type { Backend, BalancerFile, Frontend, Server } from '../../domain/balancer.ts';
 import { controlLineIn, withMarkedPlaceholders } from '../placeholders.ts';
 import { reviewNginx } from './nginx-refusals.ts';
@@ -33,7 +33,7 @@ export function readNginxFile({
     withMarkedPlaceholders(text).replaceAll(/^\s*?(\{%|\{\{).*$/gm, ''),
     file,
   );
-  // A file that the main one includes has no block of its own.
+  // A file without a top-level stream, http or events block is assumed to be included by a main nginx.conf.
   const isFragment = ['stream', 'http', 'events'].every((name) => named(directives, name).length === 0);
   const stream = isFragment ? directives : named(directives, 'stream').flatMap(({ inside }) => inside);
   const review = reviewNginx(directives, isFragment);
@@ -137,7 +137,7 @@ function frontendOf(name: string, listens: readonly Directive[]): Frontend {
   return { name, ports: binds.map(({ port }) => port), binds };
 }
 
-/** Seconds without a unit; units may be combined, as in 1h30m. */
+/** Converts an nginx duration to milliseconds. A number without a unit means seconds, and units may be combined, as in 1h30m. */
 function milliseconds(text: string | undefined): number | undefined {
   const parts = /^(\d+(ms|s|m|h|d)?)+$/.test(text?.slice(0, 20) ?? '')
     ? [...(text ?? '').matchAll(/(\d+)(ms|s|m|h|d)?/g)]

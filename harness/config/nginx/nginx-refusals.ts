@@ -1,13 +1,14 @@
-// The directives that nginx refuses. One that a module may add is listed as not checked, unless it looks like a typo.
+// Finds the directives that nginx would reject. An unknown directive may come from a module, so it is listed as not checked, unless it
+// looks like a typo.
 import type { BalancerFile, Refusal } from '../../domain/balancer.ts';
 import { nearestName } from '../../util/suggest.ts';
 import { type Directive, named } from './nginx-syntax.ts';
 
-/** Without a remedy, it is only unknown. */
+/** A problem with one directive. A problem without a remedy is reported as "not checked" instead of as an error. */
 type Remark = Omit<Refusal, 'remedy'> & { readonly remedy?: string };
 type Context = 'main' | 'stream' | 'server' | 'upstream';
 
-/** Each takes a value, and may stand once in its block. */
+/** Directives that take a value and may appear only once per block. */
 const SINGLE =
   'proxy_pass proxy_timeout proxy_connect_timeout proxy_protocol proxy_next_upstream proxy_next_upstream_tries ' +
   'proxy_next_upstream_timeout proxy_socket_keepalive proxy_buffer_size proxy_half_close proxy_bind proxy_responses ' +
@@ -25,7 +26,7 @@ const WITHOUT_VALUE = ['events', 'stream', 'http', 'mail', 'least_conn', 'random
 const PLACEHOLDER = /[$«<]/;
 const MAX_REMARKS = 50;
 
-/** @param isFragment another file includes it, into a block that is unknown */
+/** @param isFragment true if another file includes this file, so that the enclosing block is unknown */
 export function reviewNginx(
   directives: readonly Directive[],
   isFragment: boolean,
@@ -75,7 +76,8 @@ function ofServer({ line, inside }: Directive): Remark[] {
 function ofUnknown(name: string, known: readonly string[]): Omit<Remark, 'line'> {
   if (!/^[a-z]\w*$/.test(name))
     return { what: 'a line does not begin with a directive', remedy: 'complete or remove the line' };
-  // The names of directives are much alike, as proxy_responses and proxy_requests are.
+  // Only a distance of one character counts as a typo, because valid directives have similar names, such as proxy_responses and
+  // proxy_requests.
   const meant = nearestName(name, known, 1);
   return meant !== undefined
     ? { what: `nginx has no directive ${name}`, remedy: `write ${meant}` }

@@ -1,4 +1,4 @@
-// Access to a cluster as its kubeconfig says: through a proxy if necessary, and with credentials that are renewed.
+// Connects to a cluster as its kubeconfig specifies, through a proxy if necessary, and renews the credentials.
 import { isDeepStrictEqual } from 'node:util';
 import { type BackOff, backOffMs } from '../../util/back-off.ts';
 import { asError, explainError } from '../../util/errors.ts';
@@ -12,15 +12,18 @@ import { openTunnel } from './proxy.ts';
 export interface ApiAccess {
   readonly server: ApiServer;
   readonly client: KubeClient;
-  /** For the prober, which has connections of its own. */
+  /** The connection settings for the prober, which opens its own connections. */
   readonly config: Pick<ApiConnection, 'caPem' | 'client' | 'connect'>;
   readonly credentials: Credentials;
-  /** Name or address to which this machine connects: of the API, or of a proxy. */
+  /** The name or address that this machine connects to, which is either the API or a proxy. */
   readonly target: string;
   close(): void;
 }
 
-/** May ask the user to log in. @throws UsageError or EnvironmentError */
+/**
+ * Opens a connection to the API. A credential plugin may prompt the user to log in.
+ * @throws UsageError or EnvironmentError
+ */
 export async function openAccess(choice: KubeconfigChoice): Promise<ApiAccess> {
   const server = apiServerOf(readKubeconfig(choice));
   const { caPem, isInsecure, proxy, url } = server;
@@ -38,28 +41,31 @@ export async function openAccess(choice: KubeconfigChoice): Promise<ApiAccess> {
 
 /** Credentials are renewed this long before they expire. */
 const AHEAD_MS = 60_000;
-/** Between two attempts: until a token has expired, many plugins return the same one. */
+/** The minimum time between two renewal attempts. Many plugins return the same token until it has expired. */
 const PAUSE_MS = 5_000;
-/** Between attempts while the login has expired. Some plugins open a browser each time. */
+/** The back-off between attempts while the login has expired. It is long because some plugins open a browser each time. */
 const IN_VAIN: BackOff = { baseMs: 10_000, maxMs: 60_000 };
-/** The longest timer of Node.js is 24 days. */
+/** Delays are capped at one day, because Node.js timers overflow after about 24 days. */
 const LONGEST_MS = 24 * 3_600_000;
 
 export interface RenewalOptions {
   readonly choice: KubeconfigChoice;
   readonly first: Credentials;
   readonly onRenewed: (client: ClientIdentity) => void;
-  /** Called once for each login that has expired. */
+  /** Called once each time the login expires and cannot be renewed. */
   readonly onProblem: (text: string) => void;
 }
 
-/** Renews credentials before they expire, and when the API has rejected them: not all of them say when that is. */
+/**
+ * Renews credentials before they expire. It also renews them when the API rejects them, because not all credentials state their expiry
+ * time.
+ */
 export class Renewal {
   readonly #options: RenewalOptions;
   #timer: NodeJS.Timeout | undefined;
   #credentials: Credentials;
   #lastMs = -Infinity;
-  /** Attempts without new credentials, although the old ones are useless. */
+  /** The number of consecutive attempts that produced no new credentials after the old ones stopped working. */
   #inVain = 0;
   #isRejected = false;
   #isRenewing = false;
@@ -71,9 +77,9 @@ export class Renewal {
     this.#schedule(this.#leftMs - AHEAD_MS);
   }
 
-  /** The API has answered with HTTP status 401. */
+  /** Call this when the API responds with HTTP 401. */
   rejected(): void {
-    // Requests with the former credentials may still be under way.
+    // A rejection right after a renewal is ignored, because requests with the old credentials may still be in flight.
     if (this.#isRejected || performance.now() - this.#lastMs < PAUSE_MS) return;
     this.#isRejected = true;
     this.#schedule(0);
@@ -97,7 +103,7 @@ export class Renewal {
     this.#timer = setTimeout(() => void this.#renew(), limitedMs);
   }
 
-  /** Never rejects. */
+  /** Never rejects: a failure is reported through `onProblem` once the old credentials stop working. */
   async #renew(): Promise<void> {
     const { choice, onRenewed, onProblem } = this.#options;
     this.#isRenewing = true;

@@ -1,4 +1,4 @@
-// The credentials of a context at this moment. Tokens and certificates expire, so they are read again and again.
+// Obtains the current credentials of a kubeconfig context. They are read anew on each call, because tokens and certificates expire.
 import { X509Certificate } from 'node:crypto';
 import type { RequestOptions } from 'node:https';
 import type { KubeConfig } from '@kubernetes/client-node';
@@ -11,14 +11,14 @@ import { type OidcProvider, renewIdToken, tokenExpiryMs } from './oidc.ts';
 export interface Credentials {
   readonly certPem?: string | undefined;
   readonly keyPem?: string | undefined;
-  /** Sent with each request, such as Authorization. */
+  /** The headers to send with each request, such as Authorization. */
   readonly headers: Readonly<Record<string, string | string[]>>;
-  /** Wall clock. Infinity: never, or unknown. */
+  /** The expiry time in milliseconds since 1970, or Infinity if the credentials never expire or the time is unknown. */
   readonly expiresMs: number;
 }
 
 /**
- * @param mayAsk whether a plugin may ask the user to log in
+ * @param mayPrompt whether a credential plugin may prompt the user to log in
  * @throws UsageError or EnvironmentError
  */
 export async function currentCredentials(
@@ -44,12 +44,12 @@ async function credentialsOf(
   const [user, cluster] = [config.getCurrentUser(), config.getCurrentCluster()];
   if (!user || !cluster) return { headers: {}, expiresMs: Infinity };
   const { exec, authProvider } = user as { exec?: ExecPlugin; authProvider?: OidcProvider };
-  // As in client-go, other credentials take precedence.
+  // As in client-go, the exec plugin is used only if the user has no other credentials.
   const hasOthers = [user.token, user.username, user.certData, user.certFile, authProvider].some(Boolean);
   const issued = exec && !hasOthers ? await runPlugin(exec, cluster, mayAsk, signal) : undefined;
   if (authProvider?.name === 'oidc') await renewIdToken(user.name, authProvider);
   const options: RequestOptions = {};
-  // client-node would run the plugin again.
+  // `exec` is removed, because client-node would otherwise run the plugin a second time.
   Object.assign(user, { exec: undefined });
   await config.applyToHTTPSOptions(options);
   const headers = Object.entries({
@@ -61,7 +61,7 @@ async function credentialsOf(
   return {
     certPem,
     keyPem: issued?.clientKeyData ?? textOf(options.key),
-    // Files with tokens often end with a line break.
+    // The values are trimmed, because token files often end with a line break.
     headers: {
       ...Object.fromEntries(headers.map(([name, value]) => [name, value.trim()])),
       ...(user as Impersonation).impersonation,
@@ -74,7 +74,7 @@ async function credentialsOf(
   };
 }
 
-/** Of files and base64, which client-node returns as buffers. */
+/** client-node returns a Buffer for PEM data from files and base64 fields. */
 function textOf(pem: RequestOptions['cert'] | RequestOptions['key']): string | undefined {
   return (pem as string | Buffer | undefined)?.toString();
 }

@@ -1,4 +1,4 @@
-// Credential plugins of a kubeconfig, such as `aws eks get-token`. The protocol is that of client-go
+// Runs the credential plugins of a kubeconfig, such as `aws eks get-token`, with client-go's protocol
 // (https://kubernetes.io/docs/reference/config-api/client-authentication.v1/).
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -8,7 +8,7 @@ import type { Cluster } from '@kubernetes/client-node';
 import { asError, EnvironmentError } from '../../util/errors.ts';
 import { withTimeout } from '../../util/wait.ts';
 
-/** As in the kubeconfig. */
+/** The `exec` section of a user in a kubeconfig. */
 export interface ExecPlugin {
   apiVersion?: string;
   command: string;
@@ -21,19 +21,19 @@ export interface ExecPlugin {
 
 interface PluginStatus {
   readonly token?: string;
-  /** PEM */
+  /** The client certificate, in PEM format. */
   readonly clientCertificateData?: string;
   readonly clientKeyData?: string;
   readonly expirationTimestamp?: string;
 }
 
-/** Some plugins wait for a login in the browser. */
+/** The timeout is long because some plugins wait for a login in the browser. */
 const TIMEOUT_MS = 5 * 60_000;
 
 /**
- * Its messages appear on stderr, because they may ask for a login.
- * @param mayAsk whether it may read from the terminal
- * @throws EnvironmentError
+ * Runs a credential plugin. Its stderr is passed through, because it may contain login instructions.
+ * @param mayPrompt whether the plugin may read from the terminal
+ * @throws EnvironmentError if the plugin fails or returns no credentials
  */
 export async function runPlugin(
   { apiVersion = 'client.authentication.k8s.io/v1', command, args, env, installHint, ...plugin }: ExecPlugin,
@@ -62,7 +62,7 @@ export async function runPlugin(
     return status;
   } catch (thrown) {
     child.kill();
-    // Its own children may keep the pipe open.
+    // The plugin's child processes may keep the pipe open.
     child.stdout.destroy();
     child.unref();
     throw new EnvironmentError(`${what} failed: ${asError(thrown).message}`, {

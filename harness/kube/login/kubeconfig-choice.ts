@@ -1,8 +1,8 @@
-// Which kubeconfig and context to use. Apart from the code that reads them, because programs that import holdfast see this type, and cannot
-// resolve those of the Kubernetes client.
+// Selects a kubeconfig and context. This type has its own file because programs that import holdfast see it, and they cannot resolve the
+// types of the Kubernetes client.
 export interface KubeconfigChoice {
-  /** A file, instead of those in KUBECONFIG or ~/.kube/config. */
+  /** A kubeconfig file to use instead of KUBECONFIG or ~/.kube/config. */
   readonly kubeconfig?: string | undefined;
-  /** Default: the current context. */
+  /** The context to use. The default is the kubeconfig's current context. */
   readonly context?: string | undefined;
 }

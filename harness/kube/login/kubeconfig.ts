@@ -1,4 +1,4 @@
-// The kubeconfig as kubectl reads it: several files, contexts, and paths relative to each file.
+// Reads a kubeconfig as kubectl does: it merges several files, selects a context, and resolves paths relative to each file.
 import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
@@ -11,25 +11,25 @@ import { unknownName } from '../../util/suggest.ts';
 import type { ExecPlugin } from './exec-plugin.ts';
 import type { KubeconfigChoice } from './kubeconfig-choice.ts';
 
-/** The API as the kubeconfig describes it, without credentials. */
+/** The API server as the kubeconfig describes it, without credentials. */
 export interface ApiServer {
-  /** Name of the context. */
+  /** The name of the kubeconfig context. */
   readonly context: string;
-  /** Of the context. */
+  /** The default namespace of the context. */
   readonly namespace: string;
-  /** May have a path, and has no slash at its end. */
+  /** The server's URL, without a trailing slash. It may include a path prefix. */
   readonly url: string;
-  /** Checked in the certificate instead of the host in the URL. */
+  /** The name to verify in the server's certificate instead of the URL's host. */
   readonly serverName: string | undefined;
-  /** Default: public certificate authorities. */
+  /** The trusted CA. If it is undefined, the public certificate authorities are trusted. */
   readonly caPem: string | undefined;
-  /** Any certificate is accepted. */
+  /** True if the server's certificate is not verified (insecure-skip-tls-verify). */
   readonly isInsecure: boolean;
-  /** http, https or socks5 URL. */
+  /** The URL of an http, https or socks5 proxy. */
   readonly proxy: string | undefined;
 }
 
-/** The part of a file that client-node does not read as kubectl does. */
+/** The fields of a kubeconfig that client-node handles differently from kubectl. */
 interface Content {
   readonly clusters?: readonly { readonly name?: string; readonly cluster?: ClusterContent | null }[] | null;
   readonly users?: readonly { readonly name?: string; readonly user?: UserContent | null }[] | null;
@@ -39,7 +39,7 @@ interface ClusterContent {
   extensions?: readonly { readonly name: string; readonly extension: unknown }[] | null;
 }
 
-/** Further headers, which holdfast keeps with a user. */
+/** The impersonation headers, which holdfast adds to client-node's user object. */
 export interface Impersonation {
   readonly impersonation?: Readonly<Record<string, string[]>>;
 }
@@ -55,10 +55,10 @@ interface UserContent {
 }
 
 /**
- * Of several entries with one name, and of several current contexts, the first one counts. Missing files are skipped. Without any, a pod
- * uses its service account.
- * @param root of the file system, for tests
- * @throws UsageError that names the file, or the available contexts
+ * If several files define the same name or a current context, the first file wins. Missing files are skipped. If there is no file at all, a
+ * pod uses its service account.
+ * @param root a different file system root, for tests
+ * @throws UsageError that names the file or lists the available contexts
  */
 export function readKubeconfig({ kubeconfig, context }: KubeconfigChoice, root = ''): KubeConfig {
   const files = kubeconfig === undefined ? defaultFiles() : [kubeconfig];
@@ -91,7 +91,7 @@ function merged(configs: readonly KubeConfig[]): KubeConfig {
   return all;
 }
 
-/** undefined outside of a pod. */
+/** Returns undefined if holdfast does not run in a pod. */
 function serviceAccount(root: string): KubeConfig | undefined {
   const { KUBERNETES_SERVICE_HOST: host } = process.env;
   if (!host || !existsSync(`${root}/var/run/secrets/kubernetes.io/serviceaccount/token`)) return undefined;
@@ -113,14 +113,14 @@ function readFile(file: string): KubeConfig {
   }
 }
 
-/** The files that it names are not read. */
+/** Parses the text of a kubeconfig, without reading the files that it refers to. */
 export function parseKubeconfig(text: string, file: string): KubeConfig {
   const { documents, mistakes } = parseYaml(text, true);
   if (mistakes.length > 0) throw new UsageError(`${file}:${mistakes[0] ?? ''}`);
   const content = (documents[0]?.value ?? {}) as Content;
   for (const { user } of content.users ?? []) if (user) adapt(user, file);
   const config = new KubeConfig();
-  // kubectl checks only the entries that it uses.
+  // Invalid entries are dropped and not reported, because kubectl validates only the entries that it uses.
   config.loadFromString(JSON.stringify(content), { onInvalidEntry: 'filter' });
   for (const { name = '', user } of content.users ?? [])
     Object.assign(config.getUser(name) ?? {}, user && impersonationOf(user));
@@ -150,17 +150,17 @@ function impersonationOf({
   };
 }
 
-/** Converts what client-node does not know: tokenFile, and plugins beside the kubeconfig. */
+/** Rewrites the fields that client-node does not support: `tokenFile`, and plugin paths that are relative to the kubeconfig. */
 function adapt(user: UserContent, file: string): void {
   const folder = dirname(resolve(file));
   const { tokenFile, exec, 'auth-provider': provider } = user;
-  // The token is needed again when it is renewed.
+  // The file's path is recorded so that a renewed token can be written back to it.
   if (provider) provider.file = file;
   if (tokenFile !== undefined) {
     user['auth-provider'] = { name: 'tokenFile', config: { tokenFile: resolve(folder, tokenFile) } };
     delete user.token;
   }
-  // A name without a folder is looked up in PATH.
+  // A command without a slash is left unchanged, because it is looked up in PATH.
   if (exec?.command.includes('/')) exec.command = resolve(folder, exec.command);
 }
 
@@ -184,7 +184,7 @@ function requireContext(config: KubeConfig, files: string): void {
     );
 }
 
-/** @throws UsageError */
+/** @throws UsageError if the server is not an https URL, or if the CA file cannot be read */
 export function apiServerOf(config: KubeConfig): ApiServer {
   const { currentContext: context } = config;
   const cluster = config.getCurrentCluster();

@@ -1,5 +1,5 @@
-// Renews the ID token of a kubeconfig with `auth-provider: oidc`. Like kubectl, it writes the new tokens into the file: many providers
-// accept each refresh token only once, and the user would have to log in again.
+// Renews the ID token of a kubeconfig with `auth-provider: oidc`. Like kubectl, it writes the new tokens back to the file. Many providers
+// accept each refresh token only once, so the user would otherwise have to log in again.
 import { once } from 'node:events';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
@@ -9,19 +9,19 @@ import { parseDocument } from 'yaml';
 import { asError, EnvironmentError } from '../../util/errors.ts';
 import { waitFor } from '../../util/wait.ts';
 
-/** As in the kubeconfig. */
+/** The `auth-provider` section of a user in a kubeconfig. */
 export interface OidcProvider {
   readonly name: string;
   readonly config: Record<string, string | undefined>;
-  /** The kubeconfig. */
+  /** The path of the kubeconfig, to which renewed tokens are written. */
   readonly file: string;
 }
 
 const TIMEOUT_MS = 10_000;
-/** A token must outlive the request. */
+/** A token is renewed this long before it expires, so that it outlives the request. */
 const MARGIN_MS = 10_000;
 
-/** Of a JSON Web Token, also after "Bearer "; Infinity for anything else. */
+/** Returns the expiry time of a JSON Web Token, with or without a "Bearer " prefix. Returns Infinity for any other text. */
 export function tokenExpiryMs(token: string): number {
   try {
     const [, payload = ''] = token.split('.');
@@ -32,7 +32,10 @@ export function tokenExpiryMs(token: string): number {
   }
 }
 
-/** Does nothing while the token is valid. @throws EnvironmentError */
+/**
+ * Does nothing while the ID token is still valid.
+ * @throws EnvironmentError if the token cannot be renewed
+ */
 export async function renewIdToken(user: string, { config, file }: OidcProvider): Promise<void> {
   if (tokenExpiryMs(config['id-token'] ?? '') > Date.now() + MARGIN_MS && config['id-token']) return;
   try {
@@ -62,7 +65,7 @@ async function refresh(config: OidcProvider['config']): Promise<Tokens> {
   };
   if (endpoint === undefined) throw new Error(`${issuer} names no token endpoint`);
   const form = new URLSearchParams({ grant_type: 'refresh_token', refresh_token: token, client_id: id });
-  // Without a list, only the header is supported (OpenID Connect Discovery 1.0 section 3).
+  // A provider that lists no methods accepts the client secret only in the Authorization header (OpenID Connect Discovery 1.0, section 3).
   const isInForm = secret === '' || methods?.includes('client_secret_post');
   if (isInForm && secret !== '') form.set('client_secret', secret);
   const auth = isInForm ? undefined : `${encodeURIComponent(id)}:${encodeURIComponent(secret)}`;
@@ -90,7 +93,7 @@ async function ask(
   return JSON.parse(body) as unknown;
 }
 
-/** Uses kubectl's lock, because both may write at the same time. */
+/** Takes kubectl's lock file, because kubectl may write the kubeconfig at the same time. */
 async function save(file: string, user: string, tokens: Tokens): Promise<void> {
   const lock = `${file}.lock`;
   await waitFor(`the lock ${lock}`, { timeoutMs: TIMEOUT_MS }, () => {

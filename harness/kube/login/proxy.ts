@@ -1,4 +1,4 @@
-// Connections to the API through a proxy. A local socket leads there, so that the prober and its measurements need to know nothing of it.
+// Connects to the API through a proxy. The tunnel is offered as a local Unix socket, so that the prober needs no proxy support.
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import http, { type IncomingMessage } from 'node:http';
@@ -15,12 +15,12 @@ import { hostOf } from '../../util/host-of-url.ts';
 const TIMEOUT_MS = 10_000;
 
 export interface Tunnel {
-  /** Of a Unix socket. Each connection to it is one to the API. */
+  /** The path of a Unix socket. Each connection to the socket is forwarded to the API. */
   readonly path: string;
   close(): void;
 }
 
-/** @throws EnvironmentError if the proxy does not connect to the server */
+/** @throws EnvironmentError if the proxy cannot connect to the server */
 export async function openTunnel(proxy: string, server: URL): Promise<Tunnel> {
   const dial = await dialerFor(proxy, server);
   try {
@@ -30,7 +30,7 @@ export async function openTunnel(proxy: string, server: URL): Promise<Tunnel> {
     const text = `the proxy ${host} does not connect to ${server.host}: ${asError(thrown).message}`;
     throw new EnvironmentError(text, { cause: thrown });
   }
-  // Only this user may enter the folder.
+  // mkdtemp creates a folder that only this user can access, which protects the socket.
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-proxy-'));
   const path = join(folder, 'socket');
   const clients = new Set<Socket>();
@@ -57,7 +57,7 @@ async function dialerFor(proxy: string, server: URL): Promise<() => Promise<Dupl
   const host = hostOf(server);
   if (!proxy.startsWith('socks')) return () => throughHttp(new URL(proxy), `${server.hostname}:${port}`);
   const config = new KubeConfig();
-  // Like Go, let the proxy resolve names.
+  // socks5h makes the proxy resolve host names, as Go's client does.
   const cluster = { name: '', server: server.href, proxyUrl: proxy.replace(/^socks5:/, 'socks5h:') };
   config.loadFromClusterAndUser({ ...cluster, skipTLSVerify: false }, { name: '' });
   const options: https.RequestOptions = {};
