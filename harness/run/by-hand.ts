@@ -1,4 +1,4 @@
-// Performs a scenario with one fault without measuring it: recorded, injected, confirmed, active for its time, healed.
+// The action of `holdfast inject`: it records, injects, confirms and heals one fault, without measuring the cluster.
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import type { Evidence, JournalEvent, JournalWriter } from '../record/events.ts';
@@ -23,11 +23,11 @@ export interface HandOrder extends OneFault {
   /** After this time the hosts undo the fault by themselves. */
   readonly limitMs: number;
   readonly testbed: Testbed;
-  /** Absent: a lab without an API. */
+  /** Undefined for a lab whose API holdfast has no credentials for. */
   readonly cluster?: Cluster | undefined;
-  /** The ID of the lock on the cluster. */
+  /** The ID of the cluster lock that this process holds. */
   readonly lock?: string | undefined;
-  /** The Kubernetes version, or how the lab was built. */
+  /** The name of the profile that the lab was built with, or the Kubernetes version of an attached cluster. */
   readonly profile: string;
   readonly safety: SafetyPolicy;
   readonly folder: RunFolder;
@@ -37,15 +37,15 @@ export interface HandOrder extends OneFault {
 
 export interface HandOutcome {
   readonly evidence: readonly Evidence[];
-  /** Undefined if the fault was never injected. */
+  /** How long the fault was active. Undefined if the fault was never injected, or was not healed. */
   readonly inForceMs: number | undefined;
   readonly healed: boolean;
-  /** Why it ended early, if it did. */
+  /** The error that ended the injection early or prevented healing, if there was one. */
   readonly failure: Error | undefined;
 }
 
 export interface InjectCaller extends Caller {
-  /** Receives the evidence while the fault is active. */
+  /** Receives the evidence as soon as it is collected, while the fault is still active. */
   readonly evidence?: (evidence: readonly Evidence[]) => void;
 }
 
@@ -101,7 +101,7 @@ async function act(frame: Frame, order: HandOrder, caller: Required<InjectCaller
     return injection;
   };
   journal.append({ type: 'lab.ready', atMs: clock.now(), descriptor: testbed.descriptor, reused: true });
-  // From memory, in case the journal is deleted meanwhile.
+  // Healing uses the events in memory, because the journal file might be deleted while the fault is active.
   await healAtEnd(frame, testbed, () => events);
   await scenario.body({ inject, observe: (forMs) => countDown(forMs, events, clock, caller) });
   for (const one of injections.inForce) await injections.confirm(one);

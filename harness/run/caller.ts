@@ -1,4 +1,4 @@
-// How a caller follows the work of the library, and ends it early.
+// The hooks through which a caller of the library receives progress, and can cancel the work.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { JournalEvent } from '../record/events.ts';
 import { followJournal, sizeOf } from '../record/journal.ts';
@@ -6,18 +6,18 @@ import { Narrator } from '../report/narrator.ts';
 import type { RunClock } from '../util/clock.ts';
 import { type Phase, phaseInLines, silentProgress } from '../util/progress.ts';
 
-/** Time for the last lines of the journal. */
+/** After the work has ended, the journal is followed for this long, so that its last events are still reported. */
 const LAST_LINES_MS = 150;
 
-/** Everything is optional. */
+/** Callbacks for progress, and a signal for cancellation. All of them are optional. */
 export interface Caller {
-  /** Receives each line of progress, such as `console.error`. */
+  /** Receives each line of progress. For example, pass `console.error`. */
   readonly note?: (text: string) => void;
-  /** Ends the work early: faults are healed and new clusters removed first. */
+  /** Cancels the work. holdfast still heals its faults and removes new clusters before it returns. */
   readonly signal?: AbortSignal;
-  /** Shows a part of the work and its tasks. Default: as lines. */
+  /** Displays one phase of the work and its tasks. By default, the progress is passed to `note` as lines of text. */
   readonly phase?: Phase;
-  /** Shows a scenario while it runs, from its journal. Default: as lines. */
+  /** Displays a running scenario by following its journal. By default, the events are passed to `note` as lines of text. */
   readonly scenario?: <T>(journal: string, clock: RunClock, work: () => Promise<T>) => Promise<T>;
 }
 
@@ -36,11 +36,11 @@ export function withDefaults({ note, signal, phase, scenario }: Caller): Require
 interface Narration {
   readonly note: (text: string) => void;
   readonly narrator?: Narrator;
-  /** Called with each event, after the narrator. */
+  /** Called with each journal event, after the narrator has processed the event. */
   readonly see?: (event: JournalEvent) => void;
 }
 
-/** Reports what the journal gains during the work. */
+/** Runs `work`, and meanwhile passes a line of text to `note` for the new events in the journal. */
 export async function narrated<T>(
   journal: string,
   { note, narrator = new Narrator(), see }: Narration,

@@ -1,4 +1,4 @@
-// Finds the hidden defects of a running cluster before a run. Changes nothing.
+// Finds the hidden defects of a running cluster before a run, without changing the cluster.
 import { Coverage } from '../cluster/inspection/coverage.ts';
 import { snapshotThroughHosts } from '../cluster/snapshot/through-hosts.ts';
 import { surveyHost } from '../cluster/survey/host-survey.ts';
@@ -9,7 +9,10 @@ import type { Defect } from '../domain/finding.ts';
 import { ifRead } from '../domain/snapshot.ts';
 import { withCluster } from './testbeds/find.ts';
 
-/** The description of the cluster with its present defects. @param note gets what could not be checked */
+/**
+ * Returns the description of the cluster, with the defects that the cluster has now.
+ * @param note receives a line for each part that could not be checked
+ */
 export async function withDefects(
   testbed: Testbed,
   note: (text: string) => void,
@@ -18,7 +21,7 @@ export async function withDefects(
   const { topology } = testbed.descriptor;
   const coverage = new Coverage();
   const snapshot = await coverage.part('hidden defects', () =>
-    // With all workers, because a fault may restart any of them.
+    // The snapshot includes all workers, because a fault may restart any of them.
     withCluster(testbed, (cluster) => snapshotThroughHosts(cluster, coverage, { surveyOf })),
   );
   for (const { text, needsAccess } of coverage.gaps) if (!needsAccess) note(`not checked: ${text}`);

@@ -8,13 +8,13 @@ import { EnvironmentError } from '../util/errors.ts';
 import { ABOUT } from '../util/version.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
-/** In a checkout, and in the project that has installed holdfast. */
+/** The folders in which npm puts mermaid-cli: in a checkout of holdfast, and in a project that depends on holdfast. */
 const LOCAL_BINS = [
   join(ROOT, 'node_modules/.bin'),
   ...(basename(dirname(ROOT)) === 'node_modules' ? [join(ROOT, '../.bin')] : []),
 ];
 const MERMAID = '@mermaid-js/mermaid-cli';
-/** The argument of `npm install`, with the tested version. Newer ones need a newer Node than holdfast does. */
+/** The package and tested version to pass to `npm install`. Newer versions of mermaid-cli need a newer Node.js than holdfast does. */
 export const MERMAID_CLI = `${MERMAID}@${ABOUT.peerDependencies[MERMAID].replace('>=', '')}`;
 export const CHROMIUMS = ['chromium', 'chromium-browser', 'google-chrome'];
 const PICTURE_TIMEOUT_MS = 60_000;
@@ -40,7 +40,7 @@ export async function drawDiagrams(runFolder: string, format: 'svg' | 'png'): Pr
     const args = process.getuid?.() === 0 ? ['--no-sandbox'] : [];
     writeFileSync(browser, JSON.stringify({ executablePath, args }));
     const paths: string[] = [];
-    // One at a time: each starts its own browser.
+    // The diagrams are rendered one at a time, because each call of mermaid-cli starts its own browser.
     for (const source of sources) {
       const path = join(folder, source.replace(/\.mmd$/, `.${format}`));
       const argv = [
@@ -68,7 +68,7 @@ function findProgram(names: readonly string[], what: string, hint: string): stri
   throw new EnvironmentError(`cannot draw diagrams: ${what} not found`, { hint });
 }
 
-/** @param first directories searched before PATH */
+/** @param extraFolders folders that are searched before PATH */
 export function findOnPath(names: readonly string[], first: readonly string[] = []): string | undefined {
   const folders = [...first, ...(process.env['PATH'] ?? '').split(delimiter)];
   return folders

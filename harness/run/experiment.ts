@@ -1,4 +1,4 @@
-// The frame of `run`, `watch` and `inject`: record, act, heal, judge. They differ in their action.
+// The steps that `run`, `watch` and `inject` share: record, act, heal and judge. The commands differ only in their action.
 import type { Testbed } from '../hosts/provider.ts';
 import type { RunResultFile } from '../judge/result.ts';
 import {
@@ -30,30 +30,30 @@ export interface ExperimentPlan<Clock> {
   readonly folder: RunFolder;
   readonly details: Details;
   readonly caller: Required<Caller>;
-  /** Write no reports, because nothing is measured. */
+  /** If set, only the journal is written and no reports, because the action measures nothing. */
   readonly isJournalOnly?: true;
-  /** Default: the monotonic clock of this machine. */
+  /** Builds the clock of the run. By default, the run uses the monotonic clock of this machine. */
   readonly clock?: (monotonic: RunClock) => Clock;
 }
 
-/** What an action works with. */
+/** The journal, clock and callbacks that `runExperiment` gives to an action. */
 export interface Frame<Clock extends RunClock = RunClock> extends StartedRun {
   readonly clock: Clock;
   readonly folder: RunFolder;
   readonly reports: LiveReports;
-  /** Its tasks are recorded. */
+  /** Displays a phase of the work, and also records its tasks in the journal. */
   readonly phase: Phase;
-  /** Tells the user and the journal. */
+  /** Shows a line of text to the user, and records it in the journal. */
   readonly note: (text: string) => void;
-  /** Records that the action ends early, although nothing failed in holdfast. */
+  /** Records in the journal that the action is ending early, and why. */
   readonly interrupt: (reason: string) => void;
-  /** Cleanups run in reverse order, however the action ends, and whether or not the others succeed. */
+  /** Registers a cleanup. Cleanups run in reverse order, however the action ends, and even if other cleanups fail. */
   readonly atEnd: (cleanup: Cleanup) => void;
 }
 
 interface Cleanup extends Pick<CleanupFailed, 'namespace'> {
   readonly name: string;
-  /** What is left if it fails. Absent: nothing. */
+  /** What stays behind on the cluster if the cleanup fails. Undefined if a failure leaves nothing behind. */
   readonly what?: CleanupFailed['what'];
   readonly work: () => Promise<unknown>;
 }
@@ -61,15 +61,15 @@ interface Cleanup extends Pick<CleanupFailed, 'namespace'> {
 export interface RunOutcome {
   /** The contents of result.json (docs/reports.md). */
   readonly result: RunResultFile;
-  /** With the reports and the journal. */
+  /** The path of the folder that contains the reports and the journal. */
   readonly folder: string;
-  /** Why the run ended early, if it did. */
+  /** The error that ended the run early, if there was one. */
   readonly failure: Error | undefined;
-  /** The input of the reporters. */
+  /** The data from which the reporters write their files. */
   readonly report: RunReport;
 }
 
-/** An action that fails or is interrupted is healed and judged like any other. */
+/** Records, runs and judges an action. If the action fails or is interrupted, its faults are still healed and the run is still judged. */
 export async function experiment<Clock extends RunClock = RunClock>(
   plan: ExperimentPlan<Clock>,
   action: (frame: Frame<Clock>) => Promise<void>,
@@ -94,7 +94,7 @@ export async function experiment<Clock extends RunClock = RunClock>(
   try {
     await action(frame);
   } catch (thrown) {
-    // After a signal, whatever was under way fails too.
+    // After an abort, the operation in progress fails too, so the reason for the abort is the real cause.
     failure = asError(caller.signal.aborted ? caller.signal.reason : thrown);
     frame.interrupt(explainError(failure));
   } finally {
@@ -105,7 +105,10 @@ export async function experiment<Clock extends RunClock = RunClock>(
   return { result: report.result, folder: folder.path, failure, report };
 }
 
-/** Call it before the first fault. If this process dies, the note on the hosts leads `holdfast heal` to the journal. */
+/**
+ * Registers the cleanup that heals the run's faults; call it before the first fault. It also registers the run on the testbed, so that
+ * `holdfast heal` finds the journal if this process dies.
+ */
 export async function healAtEnd(
   { folder, journal, clock, atEnd }: Frame,
   testbed: Testbed,
@@ -161,14 +164,14 @@ function recordingProgress(
   };
 }
 
-/** A full disk must not stop the cleanup. */
+/** Returns a journal writer that ignores write errors, because a full disk must not stop the cleanup. */
 function ifPossible(journal: JournalWriter): JournalWriter {
   return {
     append: (event) => {
       try {
         journal.append(event);
       } catch {
-        // The last event of the journal fails too, and reports it.
+        // The error is reported later, when writing the journal's final event fails too.
       }
     },
   };

@@ -1,4 +1,4 @@
-// Injects one fault into a running cluster, and heals it after its time.
+// `holdfast inject`: injects one fault into a running cluster, and heals the fault after the requested duration.
 import { randomInt } from 'node:crypto';
 import type { Cluster } from '../cluster/cluster.ts';
 import { ClusterLock } from '../cluster/lock/cluster-lock.ts';
@@ -34,7 +34,7 @@ import { claimTestbed, requireUnused } from './testbeds/leases.ts';
 
 export interface Injected extends HandOutcome {
   readonly run: string;
-  /** Path of the journal. */
+  /** The path of the journal. */
   readonly record: string;
   readonly fault: string;
   readonly targets: readonly string[];
@@ -47,11 +47,11 @@ interface Intended extends OneFault {
   readonly limitMs: number;
 }
 
-/** Time for the injection and its evidence, so that the hosts' own limit does not cut them short. */
+/** By default, the fault's time limit is this much longer than its duration, to leave time for the injection and the evidence. */
 const INJECTION_MS = 30_000;
 const SEED_LIMIT = 2 ** 31;
 
-/** @throws HoldfastError before anything is touched. Later problems are in the result */
+/** @throws HoldfastError only before the cluster is changed; later errors are returned in the result's `failure` */
 export async function inject(request: InjectRequest, hooks: InjectCaller = {}): Promise<Injected> {
   const intended = intendedFault(request);
   const caller = { evidence: () => undefined, ...hooks, ...withDefaults(hooks) };
@@ -61,7 +61,7 @@ export async function inject(request: InjectRequest, hooks: InjectCaller = {}): 
   const named = namedTargets(topology, request.target);
   const safety = partOf(SAFETY_OPTIONS, request);
   requireConsent(descriptor, safety, `${request.fault} on ${request.target}`);
-  // Only a lab may get faults from two processes at once.
+  // With --force, a lab may get faults from two processes at once. An attached cluster never may.
   const isShared = request.force === true && !needsConsent(descriptor);
   return withTestbed(found, async (testbed) => {
     const lock = isShared ? undefined : await ClusterLock.take(testbed, { what: `inject ${request.fault}` });
@@ -85,7 +85,10 @@ export async function inject(request: InjectRequest, hooks: InjectCaller = {}): 
   });
 }
 
-/** A lab gets faults in any state, also if no control-plane node has its credentials. */
+/**
+ * Runs `work` with a client for the cluster. In a lab, the client is undefined if no control-plane node has credentials, because a lab
+ * accepts faults in any state.
+ */
 async function withApi<T>(testbed: Testbed, work: (cluster: Cluster | undefined) => Promise<T>): Promise<T> {
   const cluster = await attachCluster(testbed).catch((thrown: unknown) => {
     if (needsConsent(testbed.descriptor)) throw thrown;
@@ -98,7 +101,11 @@ async function withApi<T>(testbed: Testbed, work: (cluster: Cluster | undefined)
   }
 }
 
-/** The quick answers come first. The same rules apply again just before the fault. @throws like `requireAllowed` */
+/**
+ * Applies the safety rules twice: first to the quickly read state, then with the hidden defects, which take longer to find. The rules are
+ * applied again just before the injection.
+ * @throws the errors of `requireAllowed`
+ */
 async function requireInjectable(
   planned: PlannedFault,
   { testbed, cluster, safety: policy }: Pick<HandOrder, 'testbed' | 'cluster' | 'safety'>,
@@ -117,7 +124,10 @@ async function requireInjectable(
   });
 }
 
-/** With its hidden defects, if they could forbid the fault. */
+/**
+ * Returns the cluster's record. If the fault restarts something on an attached cluster, the record includes the hidden defects, which could
+ * forbid the fault.
+ */
 async function inspectedFor(
   { hostsDown, processesDown = [] }: FaultEffect,
   testbed: Testbed,
@@ -150,13 +160,13 @@ async function injectOn(
 }
 
 export interface InjectionPreview extends FaultPreview {
-  /** How the targets were resolved. */
+  /** A sentence for the user that explains how the targets were resolved. */
   readonly note: string | undefined;
 }
 
 /**
  * Shows what `inject` would do, without changing anything.
- * @param topology use this one instead of a cluster
+ * @param topology the name or file of a topology to preview on, instead of a running cluster
  */
 export async function previewInjection(
   request: InjectRequest,
@@ -220,7 +230,7 @@ async function previewOn(
   throw new HoldfastError(fault?.unresolved ?? `${one.fault.name} cannot be previewed`);
 }
 
-/** @throws UsageError for an unknown fault or parameter, or contradictory times */
+/** @throws UsageError for an unknown fault or parameter, or if the time limit is shorter than the duration */
 function intendedFault(request: InjectRequest): Omit<Intended, 'targets'> {
   requireOptions('inject', INJECT_OPTIONS, request);
   const fault = faultNamed(request.fault);
@@ -232,7 +242,7 @@ function intendedFault(request: InjectRequest): Omit<Intended, 'targets'> {
   });
 }
 
-/** @param target the names of hosts, or roles, which need a cluster that responds */
+/** @param target a list of host names, or a text with roles; roles can be resolved only if the cluster responds */
 async function targetsOn(
   testbed: Testbed,
   target: readonly string[] | string,

@@ -1,4 +1,4 @@
-// The load of --load: clients beside the scenarios of a run, in a namespace of their own.
+// Implements --load: background clients that send API requests during the scenarios, in a namespace of their own.
 import { readEtcdStatus } from '../cluster/inspection/etcd-status.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import { databaseSize, lintSize, mebibytes } from '../lint/cluster/etcd.ts';
@@ -18,31 +18,34 @@ const RIGHTS: readonly Right[] = [
   ...['create', 'patch'].map((verb) => ({ verb, resource: 'leases', group: 'coordination.k8s.io' })),
 ];
 const STORING: Right = { verb: 'create', resource: 'secrets' };
-/** The clients also end with their input. This is for a connection that hangs. */
+/** The clients normally exit when their stdin closes. This limit ends them if the connection hangs instead. */
 const LONGEST_MS = 12 * 3_600_000;
-/** Then the run begins with fewer objects. Two busy cores create 200 to 500 a second. */
+/**
+ * The base time that a run waits for the objects to be created; after that it starts with fewer objects. Two busy cores create 200 to 500
+ * objects per second.
+ */
 const FILLED_WITHIN_MS = 40_000;
 const FOR_EACH_OBJECT_MS = 10;
-/** What an object of 2 KiB takes in etcd's database, whose pages are not full. */
+/** The space that a 2 KiB object takes in etcd's database, whose pages are only partly filled. */
 const OBJECT_BYTES = 4_096;
 
 export interface LoadedRun {
   readonly testbed: Testbed;
   readonly load: Load;
   readonly journal: Journal;
-  /** Path of the same journal. */
+  /** The file path of `journal`. */
   readonly path: string;
   readonly clock: RunClock;
-  /** Ends the wait for the objects. */
+  /** Cancels the wait for the objects to be created. */
   readonly signal: AbortSignal;
-  /** Shows the user a line. */
+  /** Shows a line of text to the user. */
   readonly say: (text: string) => void;
 }
 
 /**
- * Resolves when the objects of the load exist. The load ends immediately if --abort-when ends the run.
- * @returns a function that ends it and removes its namespace
- * @throws EnvironmentError if the user may not create these objects, or etcd has no space for them
+ * Starts the load, and resolves when its objects exist. The load stops immediately if --abort-when ends the run.
+ * @returns a function that stops the load and removes its namespace
+ * @throws EnvironmentError if the user may not create the objects, or etcd has no space for them
  */
 export async function startLoad(loaded: LoadedRun): Promise<() => Promise<void>> {
   const { testbed, load, journal, clock, signal } = loaded;
@@ -93,7 +96,8 @@ export async function startLoad(loaded: LoadedRun): Promise<() => Promise<void>>
     void endOnAbort(loaded, following.signal, endClients);
     const limit = { timeoutMs: FILLED_WITHIN_MS + FOR_EACH_OBJECT_MS * objects, intervalMs: 500, signal };
     await waitFor(`${objects} objects of --load`, limit, () => {
-      // Then the clients begin to replace them, so that some are missing at any time.
+      // The first requests show that all objects were created. The object count cannot show that, because the clients then keep replacing
+      // objects.
       const { requests = 0, objects: exist = 0 } = reports.at(-1) ?? {};
       return Promise.resolve(requests > 0 ? { done: true } : { missing: `${exist} exist` });
     }).catch((thrown: unknown) => note(explainError(thrown)));
@@ -105,11 +109,11 @@ export async function startLoad(loaded: LoadedRun): Promise<() => Promise<void>>
   return stop;
 }
 
-/** A full etcd refuses the writes of all clients. */
+/** Refuses a load that would nearly fill etcd, because a full etcd rejects the writes of all clients. */
 async function requireSpace(testbed: Testbed, objects: number): Promise<void> {
   const { members } = await readEtcdStatus(testbed);
   const addedBytes = objects * OBJECT_BYTES;
-  // The levels themselves take a few megabytes.
+  // If etcd's size is unknown, the object counts of the predefined load levels are still allowed, because they take only a few megabytes.
   if (members.length === 0 && objects > LOAD_LEVELS.heavy.objects) {
     throw new EnvironmentError(
       `cannot tell whether ${objects} objects of --load fit into etcd: no member reports its size`,
@@ -130,7 +134,7 @@ async function requireSpace(testbed: Testbed, objects: number): Promise<void> {
 }
 
 function sayWhatWasCarried(reports: readonly LoadReport[], { load, say }: LoadedRun): void {
-  // While the clients create the objects, they send no other requests.
+  // Reports without requests are left out: they come from the time in which the clients were still creating objects.
   const working = reports.filter(({ requests }) => requests > 0);
   if (working.length === 0) return;
   const seconds = working.reduce((sum, { windowMs }) => sum + windowMs, 0) / 1_000;

@@ -1,15 +1,15 @@
-// A file with the output of other processes, without secrets. It exists only if they print something.
+// A log file for the output of child processes, with secrets masked. The file is created only if a process prints something.
 import { appendFileSync } from 'node:fs';
 import type { Readable } from 'node:stream';
 import { secretMask } from '../util/secrets.ts';
 
-/** Longer lines are written in parts. */
+/** A line that is longer than this is written before its end has arrived. */
 const LINE_MAX = 1024 * 1024;
 
 export class MaskedLog {
   readonly #path: string;
   readonly #mask = secretMask();
-  /** Unfinished lines wait here, because a secret may arrive in two parts. */
+  /** Buffers the incomplete last line of each stream, because a secret may be split across two chunks. */
   readonly #unfinished = new Map<Readable, string>();
 
   constructor(path: string) {
@@ -25,7 +25,7 @@ export class MaskedLog {
     });
   }
 
-  /** Writes the last lines, which have no line break. */
+  /** Writes the buffered lines that did not end with a line break. */
   flush(): void {
     for (const text of this.#unfinished.values()) this.#write(text && `${text}\n`);
     this.#unfinished.clear();
@@ -35,7 +35,7 @@ export class MaskedLog {
     try {
       if (text !== '') appendFileSync(this.#path, this.#mask(text));
     } catch {
-      // A full disk must not end a run during a fault. The journal fails too, and reports it.
+      // A full disk must not end a run during a fault. Writing the journal will fail too, and that error is reported.
     }
   }
 }

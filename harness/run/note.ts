@@ -1,15 +1,21 @@
-// Adds a note to the timeline of the run that is measuring, such as "draining cp-1".
+// Adds a user's note, such as "draining cp-1", to the timeline of the run that is in progress.
 import { existsSync, readlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { JournalReader, openJournal, readEvents, requireRunStarted, sizeOf } from '../record/journal.ts';
 import { runClock } from '../util/clock.ts';
 
-/** The last events of a journal. */
+/** How much of the end of the journal is read to find out whether the run has finished. */
 const TAIL_BYTES = 64 * 1024;
-/** The monotonic clock may stand still while the machine sleeps. Smaller differences are corrections of the wall clock. */
+/**
+ * If the wall clock is further ahead of the monotonic clock than this, the machine was suspended. Smaller differences are clock
+ * corrections.
+ */
 const SLEEP_MS = 3_000;
 
-/** @param reports output directory of the run. @returns the ID of the run; undefined if none is measuring */
+/**
+ * @param reports the output directory of the run
+ * @returns the ID of the run, or undefined if no run is in progress
+ */
 export function addNote(text: string, reports: string): string | undefined {
   const latest = join(reports, 'latest');
   const path = join(latest, 'journal.jsonl');

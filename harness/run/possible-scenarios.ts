@@ -1,4 +1,4 @@
-// Which scenarios can run on a cluster with the flags given, by their previews.
+// Uses the previews of scenarios to decide which of them can run on a cluster with the given flags.
 import { needsConsent } from '../scenario/safety/policy.ts';
 import { refusalText } from '../scenario/safety/refusals.ts';
 import { UsageError } from '../util/errors.ts';
@@ -11,7 +11,9 @@ import {
 
 export interface Selection {
   readonly possible: readonly string[];
-  /** For the user: how many fit, and why the others do not. The hosts may still lack what a fault needs. */
+  /**
+   * Lines that tell the user how many scenarios can run, and why the others cannot. The hosts may still lack something that a fault needs.
+   */
   readonly notes: readonly string[];
 }
 
@@ -34,7 +36,7 @@ export async function selectPossible(names: readonly string[], request: PreviewR
   };
 }
 
-/** undefined when the scenario can run with the flags given. */
+/** Returns the first reason why the scenario cannot run with the given flags, or undefined if it can run. */
 export function whyImpossible({ unavailable, faults, refused = [] }: ScenarioPreview): string | undefined {
   const ofFaults = faults.flatMap((fault) =>
     'preview' in fault ? fault.preview.refused.map(refusalText) : [fault.unresolved],
@@ -43,7 +45,7 @@ export function whyImpossible({ unavailable, faults, refused = [] }: ScenarioPre
   return unavailable ?? reasons[0];
 }
 
-/** @throws UsageError for unknown names, and on attached clusters for scenarios that need another flag */
+/** @throws UsageError for an unknown scenario, or if a scenario needs an additional flag on an attached cluster */
 export async function requirePossible(names: readonly string[], request: PreviewRequest): Promise<void> {
   const previews = await Promise.all(names.map((name) => previewScenario(name, request)));
   requireHosts(previews);

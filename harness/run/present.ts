@@ -1,4 +1,4 @@
-// What a preview finds out about a running cluster, so that it refuses what a run would refuse now.
+// Reads the current state of a running cluster, so that a preview refuses the same faults that a run would refuse now.
 import { type Cluster, publicCluster } from '../cluster/cluster.ts';
 import { whoUses } from '../cluster/lock/cluster-lock.ts';
 import { readPods } from '../cluster/pods/read.ts';
@@ -7,7 +7,7 @@ import { whyUnhealthy } from '../scenario/safeguard.ts';
 import { needsConsent } from '../scenario/safety/policy.ts';
 import type { Present } from './scenario-preview.ts';
 
-/** Changes nothing. A run does not wait for a lab that is in use: it builds another one. */
+/** Changes nothing. Only an attached cluster is refused for being in use: if a lab is in use, a run builds another lab. */
 export async function presentOf(cluster: Cluster): Promise<Present> {
   const { testbed } = cluster;
   const [snapshot, pods, inUse, unhealthy] = await Promise.all([

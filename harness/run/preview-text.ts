@@ -1,11 +1,11 @@
-// The preview of one scenario as text.
+// Formats the preview of one scenario as text.
 import { ifRead } from '../domain/snapshot.ts';
 import { named } from '../util/text.ts';
 import type { ScenarioPreview } from './scenario-preview.ts';
 import { faultHeadline, renderFaultPreview, stopsInWords } from '../scenario/safety/preview.ts';
 import { refusalText } from '../scenario/safety/refusals.ts';
 
-/** What the scenario would do in one line, such as "kill-process on 10-10-102-91.master". */
+/** Returns one line that says what the scenario would do, such as "kill-process on 10-10-102-91.master". */
 export function summaryOf({
   faults,
   refused: own = [],

@@ -1,22 +1,25 @@
-// The line that follows each scenario of a long run: its verdict, what it cost, and how much is left.
+// The progress line that a run prints after each scenario, with the verdict, the API outage and the remaining time.
 import type { ScenarioResult } from '../judge/result.ts';
 import { verdictText } from '../report/reporters/digest.ts';
 import { costText, worstCost } from '../report/reporters/failures.ts';
 import { graveNews } from '../report/reporters/worst-news.ts';
 import { secondsOf } from './shards/shards.ts';
 
-/** The usual durations count as much as this much measured time, so that one slow scenario does not double the estimate. */
+/**
+ * The estimate acts as if this much time had already passed at the usual speed, so that one slow scenario does not double the remaining
+ * time.
+ */
 const TRUSTED_MS = 180_000;
 
 export interface Position {
   readonly plan: readonly string[];
-  /** How many scenarios are over. */
+  /** How many scenarios have finished. */
   readonly done: number;
-  /** Since the first one began. */
+  /** The time since the first scenario began. */
   readonly elapsedMs: number;
 }
 
-/** "PASS power-off-vip-holder, API outage: 2.9–3.1 s (12 of 35, about 14 min left)" */
+/** Returns a text such as "PASS power-off-vip-holder, API outage: 2.9–3.1 s (12 of 35, about 14 min left)". */
 export function progressLine(result: ScenarioResult, position: Position): string {
   const { name, failures = [] } = result;
   const { plan, done } = position;

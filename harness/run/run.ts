@@ -1,4 +1,4 @@
-// One run: get a cluster, perform the scenarios, heal, judge, report, clean up.
+// `holdfast run`: gets a cluster, runs the scenarios, heals their faults, judges them, writes the reports and cleans up.
 import { join } from 'node:path';
 import { ClusterLock } from '../cluster/lock/cluster-lock.ts';
 import { collectHostLogs } from '../cluster/state/host-logs.ts';
@@ -46,8 +46,8 @@ import { ifUnused } from './testbeds/locks.ts';
 import { recorderOrder, requireComingBack, surveyed } from './testbeds/surveyed.ts';
 
 /**
- * Runs scenarios on an idle cluster, or on a new one that is removed afterwards.
- * @throws UsageError or EnvironmentError before anything is touched
+ * Runs scenarios on an attached cluster, on an idle lab, or on a new lab that is removed afterwards.
+ * @throws UsageError or EnvironmentError only before any cluster is changed
  */
 export async function run(request: RunRequest = {}, hooks: Caller = {}): Promise<RunOutcome> {
   const caller = withDefaults(hooks);
@@ -62,7 +62,7 @@ export async function run(request: RunRequest = {}, hooks: Caller = {}): Promise
   );
 }
 
-/** Performs a request that has been validated. */
+/** Runs the scenarios of a validated request on a single cluster. */
 export async function perform(request: CompleteRequest, caller: Required<Caller>): Promise<RunOutcome> {
   const application = await applicationOf(request.topology, caller);
   const folder = makeRunFolder(request.reports, newRunId(new Date()));
@@ -92,7 +92,7 @@ export async function perform(request: CompleteRequest, caller: Required<Caller>
   }
 }
 
-/** What outlasts the action: the cleanup needs the hosts, and the live page shows the last report. */
+/** Resources that are closed only after the experiment: the cleanups need the hosts, and the live page has to show the final report. */
 interface Open {
   testbed?: Testbed;
   page?: Served | undefined;
@@ -103,7 +103,7 @@ async function act(context: RunContext, open: Open): Promise<void> {
   if (request.ui) open.page = await serveLive(folder, caller.note);
   await context.reports.write();
   const provider = await request.build.openProvider(phase, signal);
-  // They take seconds to load, which they do while the cluster is created or surveyed.
+  // Both processes take seconds to load, so they are started before the cluster is created or surveyed.
   const performer = new ScenarioProcess(join(folder.path, 'scenarios.log'), signal);
   const recorder = new RecorderProcess();
   try {
@@ -142,7 +142,10 @@ async function act(context: RunContext, open: Open): Promise<void> {
   }
 }
 
-/** They start during the search for hidden defects, unless the user has yet to consent, or a load to begin. */
+/**
+ * Starts the probes during the search for hidden defects, to save time. It does nothing on a cluster that needs the user's consent, or with
+ * --load, which must start first.
+ */
 async function startProbesEarly(
   request: CompleteRequest,
   recorder: RecorderProcess,
@@ -150,7 +153,7 @@ async function startProbesEarly(
 ): Promise<void> {
   const [first] = request.scenarios;
   if (first === undefined || needsConsent(order.descriptor) || request.load !== undefined) return;
-  // The scenario asks for them again, and reports what fails.
+  // Errors are ignored here, because the scenario prepares its probes again and reports any failure.
   await recorder.prepare(order, (await loadScenario(first)).probes).catch(() => undefined);
 }
 
@@ -165,11 +168,11 @@ interface RunContext extends Frame {
   readonly application: Application | undefined;
   readonly caller: Required<Caller>;
   readonly signal: AbortSignal;
-  /** Ends the run like a signal. */
+  /** Aborting this controller ends the run in the same way as Ctrl-C. */
   readonly stop: AbortController;
 }
 
-/** Errors are only reported: the run continues without the live report. */
+/** Errors are only reported, so that the run continues without the live report. */
 async function serveLive(folder: RunFolder, note: Caller['note']): Promise<Served | undefined> {
   try {
     const served = await serveRun(folder, 0);
@@ -181,24 +184,30 @@ async function serveLive(folder: RunFolder, note: Caller['note']): Promise<Serve
   }
 }
 
-/** @throws UsageError if another run uses the cluster, or if a power command cannot work */
+/**
+ * Takes the cluster lock, and registers the cleanup that releases it.
+ * @throws UsageError if another run uses the cluster, or if a power command cannot work
+ */
 async function lockFor({ request, folder, atEnd, stop }: RunContext, testbed: Testbed): Promise<ClusterLock> {
   if (needsConsent(testbed.descriptor))
     await requirePowerCommands(request.scenarios, previewRequestOf(request), testbed);
   const lock = await ClusterLock.take(testbed, { what: `run ${folder.id}` });
   lock.lost.addEventListener('abort', () => stop.abort(lock.lost.reason));
-  // The survey replaces this testbed, whose connections the lock has opened again.
+  // The survey closes and replaces this testbed. The lock reopens its connections, so the testbed is closed again here.
   atEnd({ name: 'unlocking the cluster', work: () => lock.release().finally(() => testbed.close?.()) });
   return lock;
 }
 
-/** Heals what killed runs left, so that this run does not measure it. @returns whether there was anything */
+/**
+ * Heals the faults that killed runs left behind, so that they do not distort this run's measurements.
+ * @returns whether anything had to be healed
+ */
 async function healDeadRuns(
   { phase, caller, signal, note }: RunContext,
   testbed: Testbed,
   lock: ClusterLock,
 ): Promise<boolean> {
-  // Another machine's run may have switched off all hosts of the lock.
+  // If the lock could not be taken, a run on another machine may have switched off all hosts that store the lock.
   if (!lock.isHeld && (await notedRuns(testbed)).length === 0) await requireReachable(testbed);
   const healing = await phase('healing leftovers of earlier runs', (progress) =>
     healLeftovers({ testbed, progress, signal }),
@@ -266,13 +275,13 @@ async function performScenarios(
       }
     }
   } finally {
-    // Before the load, whose end is no part of the measurement.
+    // The recorder stops before the load, so that the end of the load is not measured.
     await recorder.stop();
     await endLoad?.();
   }
 }
 
-/** undefined without --load. */
+/** Returns the function that stops the load, or undefined if --load was not given. */
 async function loadOf(
   { request: { load }, folder, phase, journal, clock, signal, caller }: RunContext,
   testbed: Testbed,
@@ -283,9 +292,10 @@ async function loadOf(
 }
 
 /**
- * Heals what the scenario left, collects logs if it did not pass, and updates the reports.
- * @param fromByte where the scenario begins in the journal
- * @returns as its outcome, the verdict if a retry may change it; "stopped" if the run must not inject further faults
+ * Heals the faults that the scenario left, collects logs if the scenario did not pass, and updates the reports.
+ * @param fromByte the offset at which the scenario begins in the journal
+ * @returns an `outcome` that is the verdict if a retry may change it, "stopped" if the run must not inject more faults, and otherwise
+ * "done"
  */
 async function judgeScenario(
   { caller, signal, folder, journal, clock, reports, interrupt }: RunContext,
@@ -298,7 +308,7 @@ async function judgeScenario(
   await healEach(testbed, unhealed, journal, clock);
   const started = events.find((event) => event.type === 'scenario.started');
   const hasStarted = started !== undefined;
-  // An interrupted scenario is killed if its last measurements take long, and cannot record its end then.
+  // An interrupted scenario process is killed if its last measurements take too long, so the run records the end of the scenario instead.
   const lacksOnlyEnd = unhealed.length === 0 && !events.some(({ type }) => type === 'scenario.finished');
   if (started && signal.aborted && lacksOnlyEnd) {
     const { iteration } = started;
@@ -323,7 +333,7 @@ async function judgeScenario(
   return { outcome: isFinal || !isUndecided(verdict) ? 'done' : verdict, result: last };
 }
 
-/** A refused fault is refused again, and a step of maintenance cannot be repeated. */
+/** A retry is pointless after a refused fault, which would be refused again, and after a maintenance step, which cannot be repeated. */
 function isLasting(event: JournalEvent): boolean {
   return event.type === 'fault.refused' || (event.type === 'fault.prepared' && event.changes !== undefined);
 }

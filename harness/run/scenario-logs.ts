@@ -1,4 +1,4 @@
-// Records what the programs of the cluster logged during a scenario that did not pass.
+// Collects what the cluster's programs logged during a scenario that did not pass.
 import { type ProgramLogs, readProgramLogs } from '../cluster/state/program-logs.ts';
 import type { Host } from '../hosts/host.ts';
 import type { Testbed } from '../hosts/provider.ts';
@@ -13,21 +13,21 @@ import { secretMask } from '../util/secrets.ts';
 import { formatDuration, shortened } from '../util/text.ts';
 import { withTimeout } from '../util/wait.ts';
 
-/** Of one scenario. */
+/** The maximum amount of log lines that the journal stores for one scenario. */
 const MOST = { lines: 400, bytes: 64 * 1024 };
 const TEXT_MAX = 500;
 const LEAD_MS = 5_000;
 const PERIOD_MAX_MS = 10 * 60_000;
-/** A host that does not answer must not delay the next scenario. */
+/** The timeout keeps an unresponsive host from delaying the next scenario. */
 const HOST_TIMEOUT_MS = 10_000;
 
-/** From shortly before the fault until the cluster had recovered. Reads all hosts at once; never throws. */
+/** Collects the logs from shortly before the fault until the cluster had recovered. Reads all hosts in parallel, and never throws. */
 export async function collectScenarioLogs(
   testbed: Testbed,
   result: ScenarioResult,
   clock: RunClock,
 ): Promise<LogsCollected> {
-  // Nothing is recorded after the end of a scenario, and the offsets are part of the lines.
+  // The clock offsets are not written to the journal, because the scenario has ended and each log line already includes its offset.
   const clocks = new MeasuredClocks({ journal: { append: () => undefined }, clock });
   const period = periodOf(result);
   const found = await Promise.all(
@@ -42,7 +42,7 @@ export async function collectScenarioLogs(
       })),
     ),
   );
-  // Not awaited, because a host that does not answer would delay it.
+  // The call is not awaited, because an unresponsive host would delay it.
   clocks.stop().catch(() => undefined);
   const all = found.flatMap((one) => one.lines).toSorted((one, other) => one.atMs - other.atMs);
   const withoutSecrets = secretMask();
@@ -57,7 +57,7 @@ export async function collectScenarioLogs(
   };
 }
 
-/** Without the command, which is a long script. */
+/** Leaves the failed command out of the message, because the command is a long script. */
 function reasonOf(thrown: unknown): string {
   if (!(thrown instanceof CommandError)) return oneLine(asError(thrown).message);
   const { reason, exitCode, stderr } = thrown.failure;
@@ -65,18 +65,18 @@ function reasonOf(thrown: unknown): string {
 }
 
 interface FoundLines {
-  /** May contain secrets. */
+  /** These lines are not masked yet, and may contain secrets. */
   readonly lines: readonly LogLine[];
   readonly missing: readonly string[];
 }
 
 interface Period {
-  /** The fault, or the start of a scenario without one. */
+  /** The time of the injection, or the start of the scenario if it has no fault. */
   readonly faultMs: number;
   readonly toMs: number;
 }
 
-/** Around the first requirement that was not met, because some scenarios inject faults for hours. */
+/** Starts the period at the last fault before the first failed check, because some scenarios inject faults for hours. */
 function periodOf({ checks, faults, startedAtMs, recoveredAtMs, finishedAtMs }: ScenarioResult): Period {
   const broken = checks.flatMap(({ moment }) => moment?.fromMs ?? []);
   const injections = faults.flatMap(({ injectedAtMs }) => injectedAtMs ?? []);
@@ -107,7 +107,10 @@ async function linesOf(
   return { lines, missing: missingFrom(host, logs, hostClock, faultMs) };
 }
 
-/** kubelet deletes the log of a container when it was replaced twice, and some hosts lose their journal when they are switched off. */
+/**
+ * Lists the logs that are missing or begin after the fault. kubelet deletes the log of a container that was replaced twice, and some hosts
+ * lose their systemd journal when they are switched off.
+ */
 function missingFrom(
   { name }: Host,
   { begins, missing }: ProgramLogs,

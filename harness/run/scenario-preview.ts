@@ -37,36 +37,36 @@ export interface PreviewRequest {
   readonly clusterRecord: ClusterRecord;
   readonly policy: SafetyPolicy;
   readonly who: RoleLookup;
-  /** keepalived's configuration, which decides where the VIP goes after a fault. */
+  /** keepalived's configuration, which decides where the VIP moves after a fault. */
   readonly instances?: readonly VrrpInstance[] | undefined;
-  /** Used to check which faults the hosts support. */
+  /** If set, the preview also checks on the hosts whether they support the faults. */
   readonly testbed?: Testbed;
   readonly seed: number;
   readonly durationMs?: number | undefined;
-  /** Absent: the answers are for the topology. */
+  /** The current state of the cluster. Without it, the preview assumes a healthy cluster that matches the topology. */
   readonly now?: Present | undefined;
   readonly isUnjudged?: boolean;
 }
 
-/** What a preview has found on the running cluster. */
+/** The state that a preview has read from the running cluster. */
 export interface Present {
   readonly snapshot: ClusterState;
   readonly pods?: Section<ClusterPods>;
-  /** Against every scenario: the cluster is not healthy, or another run uses it. */
+  /** Refusals that apply to every scenario, because the cluster is not healthy or another run is using it. */
   readonly refusals: readonly Refusal[];
-  /** Absent if it does not answer. */
+  /** Undefined if the cluster's API does not answer. */
   readonly cluster?: PublicCluster;
 }
 
 interface DeclaredFaultPreview {
   /** The name under which the scenario declares the fault. */
   readonly name: string;
-  /** As declared, such as "vip-holder" or "one of masters". */
+  /** The target as the scenario declares it, such as "vip-holder" or "one of masters". */
   readonly target: string;
-  /** The hosts that the scenario can choose from. `preview` describes the fault on the first one. */
+  /** The hosts that the scenario can choose from. `preview` describes the fault on the first of these hosts. */
   readonly choices?: readonly string[];
   readonly preview: FaultPreview;
-  /** The faults in force when it is injected, such as "power-off on cp-1". */
+  /** The other faults that are active when this fault is injected, such as "power-off on cp-1". */
   readonly during?: readonly string[];
   /** Refusals that depend on an election, the timing, the seed, or an order that is not declared. */
   readonly mayBeRefused?: readonly Refusal[];
@@ -81,23 +81,23 @@ export interface ScenarioPreview {
   /** Changes that cannot be undone. */
   readonly lastingChanges?: readonly string[];
   readonly losesApi?: true;
-  /** The workloads that may be left without a ready pod. Absent without a running cluster, or if it leaves all pods alone. */
+  /** The workloads that may be left without a ready pod. Undefined without a running cluster, or if the scenario affects no pods. */
   readonly stops?: Section<readonly string[]>;
-  /** Why these are refused with the flags given. */
+  /** The reasons why the scenario as a whole is refused with the given flags. */
   readonly refused?: readonly Refusal[];
-  /** What clients may see in this scenario, beside the limits of the run. */
+  /** The scenario's own outage and availability limits, which apply in addition to the limits of the run. */
   readonly limits?: readonly string[];
-  /** --for was given, but the scenario has no fault whose length it could set. */
+  /** Set if --for was given, but the scenario has no fault whose duration --for could set. */
   readonly ignoresDuration?: true;
-  /** Why its faults are not known yet. */
+  /** The reason why the scenario's faults are not known before it runs. */
   readonly undecided?: string;
-  /** Why the preview could not play the faults in their order. */
+  /** The reason why the preview could not simulate the faults in their real order. */
   readonly unplayed?: string;
   /** Why the scenario cannot run on this cluster. */
   readonly unavailable?: string;
 }
 
-/** Of scenarios in the form of holdfast 0.1. */
+/** The explanation that the preview gives for a scenario in the format of holdfast 0.1. */
 const UNDECLARED =
   'the scenario names its faults only when it injects them; each is checked before it is injected';
 
@@ -203,7 +203,7 @@ async function previewSteps(
   return { planned, refusals };
 }
 
-/** @param moments every injection of one declared fault, the first expected injection first */
+/** @param moments all simulated injections of one declared fault, starting with the first expected injection */
 async function previewFault(
   moments: readonly Moment[],
   isOrdered: boolean,
@@ -242,12 +242,15 @@ async function previewFault(
     ...((declared.oneOf !== undefined || targets.length > plan.targets.length) && { choices: targets }),
     preview: previewOf(fault, { plan, limitMs, refused }),
     ...(during.length > 0 && { during }),
-    // Further doubts add nothing to a refusal that no flag can lift.
+    // Possible refusals are left out if the fault is already refused for a reason that no flag can override.
     ...(mayBeRefused.length > 0 && refused.every(({ flag }) => flag) && { mayBeRefused }),
   };
 }
 
-/** The run reads the cluster again before each fault, and then finds the VIP on its new holder. */
+/**
+ * Applies the safety rules to one simulated injection. The simulated VIP holders replace the current ones, because the run reads the
+ * cluster again before each fault.
+ */
 function refusalsAt(
   moment: Moment,
   { losesQuorum }: ScenarioDefinition,
@@ -282,8 +285,8 @@ async function powerMistakes(testbed: Testbed, hosts: readonly string[]): Promis
 }
 
 /**
- * Before the first scenario, because some drain a node before they switch it off.
- * @throws UsageError
+ * Checks the power commands before the first scenario, because some scenarios drain a node before they switch it off.
+ * @throws UsageError if a command cannot work
  */
 export async function requirePowerCommands(
   names: readonly string[],
@@ -299,7 +302,10 @@ export async function requirePowerCommands(
   if (mistakes.length > 0) throw powerError('the run is refused', mistakes);
 }
 
-/** One refusal for each flag, with its highest value, because the reasons differ only in the hosts; and one for each host that would be lost. */
+/**
+ * Keeps one refusal per flag, with the highest value that the flag needs, because such refusals differ only in their hosts. Also keeps one
+ * refusal for each host that would not come back.
+ */
 export function uniqueRefusals(refusals: readonly Refusal[]): readonly Refusal[] {
   const groups = groupedBy(refusals, ({ host, flag, reason }) => host ?? flag?.split(' ')[0] ?? reason);
   const valueOf = ({ flag }: Refusal): number => Number(flag?.split(' ')[1] ?? 0);

@@ -1,5 +1,5 @@
-// Performs scenarios in a process of their own. The run owns the cluster: if the process dies, the run heals and judges, and starts
-// another one for the next scenario.
+// Runs scenarios in a child process. The run still owns the cluster: if the child dies, the run heals and judges the scenario, and starts a
+// new child for the next scenario.
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
@@ -9,9 +9,12 @@ import { bodyLimitMs } from '../scenario/time-limits.ts';
 import { isRunning, startOwnProcess } from '../util/processes/own-process.ts';
 import { MaskedLog } from './masked-log.ts';
 
-/** Between SIGTERM and SIGKILL. */
+/** How long the process may take to exit after SIGTERM, before it gets SIGKILL. */
 const GRACE_MS = 5_000;
-/** A last resort: everything that a scenario waits for has a shorter limit. This is the time beside its body. */
+/**
+ * The process is killed if a scenario takes this much longer than the limit of its body. This is a last resort: every wait in a scenario
+ * has a shorter timeout.
+ */
 const BESIDE_BODY_MS = 12 * 60_000;
 
 export class ScenarioProcess {
@@ -19,16 +22,19 @@ export class ScenarioProcess {
   readonly #signal: AbortSignal;
   #process: ChildProcess | undefined;
 
-  /** Starts the process. @param logFile for what scenarios print */
+  /**
+   * Starts the child process.
+   * @param logFile the file that receives what the scenarios print
+   */
   constructor(logFile: string, signal: AbortSignal) {
     this.#log = new MaskedLog(logFile);
     this.#signal = signal;
     this.#running();
   }
 
-  /** Resolves when the scenario has ended, or its process. */
+  /** Resolves when the scenario has ended, or when the child process has exited. */
   async perform(context: ScenarioContext): Promise<void> {
-    // The process reports a scenario that cannot be loaded.
+    // A load error is ignored here, because the child process loads the scenario too and reports the error.
     const definition = await loadScenario(context.scenario).catch(() => undefined);
     const bodyMs = definition ? bodyLimitMs({ ...context, definition }) : 0;
     const child = this.#running();
@@ -40,7 +46,7 @@ export class ScenarioProcess {
     child.send(context);
     if (this.#signal.aborted) end();
     await ended;
-    // Otherwise each scenario of the run would leave its listeners behind.
+    // Aborting removes the unused listener, which would otherwise pile up with each scenario.
     waiting.abort();
     clearTimeout(limit);
     this.#signal.removeEventListener('abort', end);
@@ -54,7 +60,7 @@ export class ScenarioProcess {
   #running(): ChildProcess {
     if (isRunning(this.#process)) return this.#process;
     this.#process = startOwnProcess('scenarios', ['ignore', 'pipe', 'pipe', 'ipc']);
-    // A program that a scenario left behind may hold these pipes open, which must not keep holdfast running.
+    // The pipes are unreferenced, because a program that a scenario left running may hold them open and keep holdfast from exiting.
     for (const output of [this.#process.stdout, this.#process.stderr])
       this.#log.follow((output as Socket).unref());
     return this.#process;

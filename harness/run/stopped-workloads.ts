@@ -1,4 +1,4 @@
-// The applications that faults would stop, for the preview.
+// Predicts for the preview which workloads the faults would stop.
 import { nodeLossOf } from '../model/impact.ts';
 import { effectOnPods } from '../model/pods/nodes.ts';
 import { exposedWorkloads } from '../model/pods/workloads.ts';
@@ -8,8 +8,8 @@ import { isUnread, type Section } from '../domain/snapshot.ts';
 import type { PlannedFault } from '../scenario/safety/refusals.ts';
 
 /**
- * @param cases each has the faults that may be in force together
- * @returns <namespace>/<name> of the workloads that have no ready pod left in one of the cases
+ * @param cases the combinations of faults that may be active at the same time
+ * @returns the "<namespace>/<name>" of each workload that has no ready pod left in at least one of the cases
  */
 export function stoppedBy(
   cases: readonly (readonly PlannedFault[])[],

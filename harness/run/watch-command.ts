@@ -1,4 +1,4 @@
-// The command that runs during `holdfast watch`, with the terminal of holdfast.
+// Runs the user's command during `holdfast watch`. The command shares holdfast's terminal.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { accessSync, constants as access, statSync } from 'node:fs';
@@ -32,22 +32,22 @@ function isProgram(path: string): boolean {
 }
 
 export interface CommandOptions {
-  /** Output directory, which `holdfast note` finds in the environment. */
+  /** The output directory of the watch. It is passed in the environment, so that the command can call `holdfast note`. */
   readonly reports: string;
-  /** Whether what it prints to stdout goes to stderr. */
+  /** Whether the command's stdout is redirected to stderr. */
   readonly toStderr: boolean;
-  /** Passed on to the program, which may take its time to end. */
+  /** An abort is forwarded to the command as a POSIX signal, and holdfast then waits for the command to exit. */
   readonly signal: AbortSignal;
   readonly journal: JournalWriter;
   readonly clock: RunClock;
 }
 
-/** @returns its exit code; after a signal: 128 + its number */
+/** @returns the command's exit code, or 128 plus the signal number if a signal killed the command */
 export async function runCommand(
   argv: Argv,
   { reports, toStderr, signal, journal, clock }: CommandOptions,
 ): Promise<number> {
-  // Node.js does not pass on that SIGHUP is ignored.
+  // Under nohup, a shell makes the command ignore SIGHUP too, because Node.js resets ignored signals in child processes.
   const [file = '', ...rest] = isUnderNohup() ? ['sh', '-c', 'trap "" HUP; exec "$@"', 'sh', ...argv] : argv;
   const line = pasteableCommand(argv);
   const child = spawn(file, rest, {
@@ -56,7 +56,8 @@ export async function runCommand(
   });
   const passOn = (): void => {
     const name = signal.reason instanceof InterruptedError ? signal.reason.signal : 'SIGTERM';
-    // Ctrl-C on a terminal reaches the program as well, and many end immediately after the second one.
+    // On a terminal, Ctrl-C already reaches the command. It is not forwarded, because many programs exit without cleanup on a second
+    // SIGINT.
     const isOnTerminal = [process.stdin, process.stdout, process.stderr].some(({ isTTY }) => isTTY);
     if (name === 'SIGTERM' || !isOnTerminal) child.kill(name);
   };

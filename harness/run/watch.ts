@@ -1,4 +1,5 @@
-// Measures what clients of any cluster see while others change it: a run without faults, which needs only the API.
+// `holdfast watch`: measures what the clients of a cluster experience while someone else changes the cluster. A watch is a run without
+// faults, and needs only the API.
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { recordPods } from '../cluster/pods/read.ts';
@@ -26,18 +27,18 @@ import { commandFor, requireOptions } from './options/request.ts';
 import { requireProgram, runCommand } from './watch-command.ts';
 
 export interface WatchOutcome extends RunOutcome {
-  /** Of the program. After a signal: 128 + its number. Absent without a program. */
+  /** The exit code of the user's command, or 128 plus the signal number if a signal killed it. Undefined if the watch had no command. */
   readonly exitCode?: number | undefined;
 }
 
-/** Nodes report a change some seconds later. */
+/** The watch continues at least this long after the command, because nodes report a change some seconds late. */
 const AFTERWARDS_MS = 3_000;
-/** How long the measurement goes on while something still fails. */
+/** How much longer the watch continues after the command while a probe is still failing. */
 const RECOVERY_MAX_MS = 60_000;
 
 /**
- * The signal ends the watch, which is no interruption.
- * @throws UsageError or EnvironmentError before anything is measured
+ * Aborting the signal is the normal way to end a watch, and does not count as an interruption.
+ * @throws UsageError or EnvironmentError only before the measurement starts
  */
 export async function watch(request: WatchRequest = {}, hooks: Caller = {}): Promise<WatchOutcome> {
   requireOptions('watch', WATCH_OPTIONS, request);
@@ -65,7 +66,7 @@ export async function watch(request: WatchRequest = {}, hooks: Caller = {}): Pro
       await inside.open();
       return await record({ request, caller, subject });
     } finally {
-      // If the experiment began, it has recorded a failure.
+      // The error is ignored here: once the experiment has started, its own cleanup records a failed removal.
       await inside.remove().catch(() => undefined);
     }
   } finally {
@@ -83,7 +84,7 @@ interface Context {
   readonly subject: WatchSubject;
 }
 
-/** From the first event of the journal to the reports. */
+/** Creates the journal, runs the measurement, and writes the reports. */
 async function record(context: Context): Promise<WatchOutcome> {
   const { request, caller, subject } = context;
   const { during, reports = REPORTS, command } = request;
@@ -120,9 +121,9 @@ async function record(context: Context): Promise<WatchOutcome> {
 }
 
 interface Ended {
-  /** Of the program, if there is one. */
+  /** The exit code of the user's command, if the watch had one. */
   readonly exitCode?: number;
-  /** Why the measurement ended early. */
+  /** The reason why the measurement ended early, if it did. */
   readonly lost?: string;
 }
 
@@ -177,7 +178,7 @@ async function untilAborted(signal: AbortSignal): Promise<void> {
   if (!signal.aborted) await once(signal, 'abort');
 }
 
-/** An upgrade may end before the API is back. */
+/** Keeps measuring after the command until no probe fails, because an upgrade command may exit before the API is back. */
 async function recovered(
   failing: () => readonly string[],
   { caller: { signal, note }, subject, request: { limits = [] } }: Context,

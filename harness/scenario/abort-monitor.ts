@@ -11,9 +11,9 @@ export interface AbortMonitorOptions {
   readonly live: LiveState;
   readonly recorder: JournalWriter;
   readonly clock: RunClock;
-  /** Aborts the watch's own signal too. */
+  /** The scenario's signal. When it is aborted, the monitor's own signal is aborted too. */
   readonly signal: AbortSignal;
-  /** As in --abort-when. */
+  /** The conditions, in the syntax of --abort-when. */
   readonly conditions: readonly string[];
 }
 
@@ -28,14 +28,14 @@ export class AbortMonitor {
     this.#conditions = options.conditions.map(parseAbortCondition);
   }
 
-  /** Aborted when a condition is met; the reason names it. */
+  /** This signal is aborted when a condition is met, with a reason that names the condition. */
   get signal(): AbortSignal {
     return this.#controller.signal;
   }
 
   /**
-   * Checks the conditions until `close`. Call it once the probes run.
-   * @throws HoldfastError when no probe measures a condition
+   * Checks the conditions periodically until `close` is called. Call it after the probes have started.
+   * @throws HoldfastError if no probe measures one of the conditions
    */
   start(): void {
     const { live, signal } = this.#options;
@@ -49,7 +49,7 @@ export class AbortMonitor {
     this.#timer = setInterval(() => this.#check(), INTERVAL_MS);
   }
 
-  /** Idempotent. */
+  /** Stops the checks. A second call does nothing. */
   close(): void {
     clearInterval(this.#timer);
     this.#options.signal.removeEventListener('abort', this.#followParent);

@@ -1,4 +1,4 @@
-// Decides just before a fault or a step of maintenance whether the cluster can take it now, and keeps track of those in force.
+// Decides just before each fault or maintenance step whether the safety rules allow it now, and tracks which faults are active.
 import type { Cluster } from '../cluster/cluster.ts';
 import { requireLock } from '../cluster/lock/cluster-lock.ts';
 import { recordPods } from '../cluster/pods/read.ts';
@@ -16,19 +16,22 @@ import { requireAllowed } from './safeguard.ts';
 import { needsConsent, requireConsent } from './safety/policy.ts';
 import { type Circumstances, type PlannedFault, refusalsOf } from './safety/refusals.ts';
 
-/** For a cluster that is still electing a leader after the previous fault, or whose checks have yet to notice its end. */
+/**
+ * A refusal caused by the cluster's state is retried for this long, because the cluster may still be electing a leader after the previous
+ * fault, or its health checks may lag behind.
+ */
 const SETTLING_MS = 15_000;
 const SETTLING_INTERVAL_MS = 1_000;
-/** If trying the way back takes longer, the snapshot is taken again. */
+/** If testing the undo takes longer than this, the cluster's state is read and checked again. */
 const FRESH_MS = 2_000;
 
 export interface Safety extends Pick<
   Circumstances,
   'policy' | 'losesQuorum' | 'hasLastingChanges' | 'isUnjudged'
 > {
-  /** Answers for the apiservers. Without it, the state of the cluster is unknown. */
+  /** The client with which the cluster's state is read. Without it, the state is unknown. */
   readonly cluster?: Cluster | undefined;
-  /** The ID of the lock that this run holds. */
+  /** The ID of the cluster lock that this run holds. */
   readonly lock?: string | undefined;
 }
 
@@ -37,7 +40,7 @@ export class Admission {
   readonly #recorder: JournalWriter;
   readonly #clock: RunClock;
   readonly #safety: Safety;
-  /** Faults in force or being injected, by id. */
+  /** The faults that are active or are being injected, by id. */
   readonly #standing = new Map<string, PlannedFault>();
 
   constructor(testbed: Testbed, recorder: JournalWriter, clock: RunClock, safety: Safety) {
@@ -48,8 +51,8 @@ export class Admission {
   }
 
   /**
-   * Checks everything that may prevent the fault, before anything is changed, and counts it as in force until `end`.
-   * @param tryWayBack gets the other faults in force; throws to refuse this one
+   * Checks everything that may prevent the fault, without changing the cluster. An admitted fault counts as active until `end` is called.
+   * @param checkOnHosts tests the fault's support and undo; it receives the other active faults, and throws to refuse this fault
    */
   async admit(
     id: string,
@@ -80,7 +83,10 @@ export class Admission {
     this.#standing.delete(id);
   }
 
-  /** Under another fault the API may be away, and the pods are known from before that one. */
+  /**
+   * The pods are recorded only if no other fault is active. Otherwise the API may be down, and the pods were already recorded before that
+   * fault.
+   */
   async #recordPods(id: string, intended: PlannedFault): Promise<void> {
     const { cluster, isUnjudged } = this.#safety;
     if (cluster && !isUnjudged && effectOnPods(intended) && this.#others(id).length === 0)
@@ -91,7 +97,7 @@ export class Admission {
     const untilMs = this.#clock.now() + stretched(SETTLING_MS);
     for (;;) {
       const snapshot = await this.#look(id);
-      // Nothing is awaited from here on, so that of two faults that come at once, the second sees the first.
+      // Nothing is awaited between here and the admission, so that if two faults arrive at once, the second sees the first.
       const circumstances = {
         ...this.#safety,
         clusterRecord: this.#testbed.descriptor,
@@ -110,7 +116,10 @@ export class Admission {
     }
   }
 
-  /** No rule for labs needs the snapshot, so a second fault does not wait for hosts that the first has silenced. */
+  /**
+   * In a lab, the state is not read while another fault is active. No safety rule for labs needs it, and reading would wait for hosts that
+   * the first fault has cut off.
+   */
   async #look(id: string): Promise<ClusterState | undefined> {
     const { cluster } = this.#safety;
     const others = this.#others(id);

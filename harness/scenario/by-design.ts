@@ -1,5 +1,5 @@
-// Assigns roles from the topology alone, for a preview without a cluster. The preferred node holds the VIP, and the first
-// candidate is the leader.
+// Assigns roles from the topology alone, for a preview without a running cluster. The preferred node holds the VIP, and the first eligible
+// host is each leader.
 import { type Description, hostsWithRole } from '../domain/description.ts';
 import { preferredHolder } from '../domain/facts.ts';
 import type { RoleLookup } from './targets.ts';

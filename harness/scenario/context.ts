@@ -1,4 +1,5 @@
-// The inputs for running one scenario: as the run sends them to the process of the scenarios, and as that uses them.
+// The inputs for running one scenario, in two forms: the message that the run sends to the scenario process, and the options that the
+// process builds from the message.
 import type { Testbed } from '../hosts/provider.ts';
 import type { Measuring } from '../measure/recorder/cluster-recorder.ts';
 import type { Processes } from '../measure/recorder/cpu.ts';
@@ -10,27 +11,27 @@ import type { SafetyPolicy } from './safety/policy.ts';
 
 interface Settings {
   readonly iteration: number;
-  /** 2 or more for a retry. Default 1. */
+  /** The number of the attempt, which is 2 or more for a retry. The default is 1. */
   readonly attempt?: number;
-  /** Seed of the run, for all random choices. */
+  /** The seed of the run, from which all random choices are derived. */
   readonly seed: number;
-  /** From `--for`: the length of each fault, or of a scenario that reads it. */
+  /** The value of `--for`. It is the duration of each fault, unless the scenario's body reads the value itself. */
   readonly durationMs?: number | undefined;
-  /** From `--limit`, in addition to those of the scenario. */
+  /** The limits from `--limit`, which apply in addition to the scenario's own limits. */
   readonly limits?: readonly string[] | undefined;
-  /** What the user has allowed. Default: nothing that needs a flag. */
+  /** What the user has allowed with the safety flags. By default, nothing that needs a flag is allowed. */
   readonly safety?: SafetyPolicy | undefined;
   /** The ID of the run's lock on the cluster. */
   readonly lock?: string | undefined;
 }
 
-/** Plain JSON. */
+/** The IPC message that tells the scenario process to run a scenario. It must be plain JSON. */
 export interface ScenarioContext extends Settings {
   readonly scenario: string;
-  /** Name of the scenario after this one. */
+  /** The name of the next scenario in the run. */
   readonly next?: string | undefined;
   readonly journal: string;
-  /** Socket of the recorder that measures the cluster. */
+  /** The socket path of the recorder process that measures the cluster. */
   readonly recorder: string;
   readonly clock: ClockOrigin;
   readonly descriptor: TestbedDescriptor;
@@ -39,7 +40,7 @@ export interface ScenarioContext extends Settings {
 export interface ExecuteOptions extends Settings {
   readonly name: string;
   readonly definition: ScenarioDefinition;
-  /** The scenario after this one, if it finds the cluster as this one leaves it. */
+  /** The next scenario. Undefined if there is none, or if this scenario has a `setting`, whose cleanup changes the cluster. */
   readonly next?: ScenarioDefinition | undefined;
   readonly testbed: Testbed;
   readonly recorder: JournalWriter;

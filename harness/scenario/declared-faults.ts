@@ -1,4 +1,4 @@
-// The faults that a scenario declares. Its body injects them by name and can inject no others.
+// The faults that a scenario declares. The scenario's body injects them by name, and cannot inject any other fault.
 import type { FaultParams } from '../faults/fault.ts';
 import type { KnownFault } from '../faults/index.ts';
 import { isZoneTarget } from '../domain/zones.ts';
@@ -12,7 +12,7 @@ type ParameterName<F> = F extends { readonly parameters?: infer Parameters }
   ? keyof NonNullable<Parameters>
   : never;
 
-/** One type for each fault, so that the compiler finds unknown parameters. */
+/** A union with one member for each fault, so that the compiler rejects parameters that the fault does not have. */
 type FaultWithParams<F extends KnownFault = KnownFault> = F extends KnownFault
   ? {
       readonly fault: F['name'];
@@ -22,9 +22,9 @@ type FaultWithParams<F extends KnownFault = KnownFault> = F extends KnownFault
     }
   : never;
 
-/** Injected on all hosts of `target`, or on one host of `oneOf`, which the body chooses. */
+/** A fault is injected either on all hosts of `target`, or on the one host of `oneOf` that the body chooses. */
 export type DeclaredFault = FaultWithParams & {
-  /** file:line, for errors. */
+  /** The "file:line" of the declaration, for error messages. */
   readonly at?: string;
 } & (
     | { readonly target: Targets; readonly oneOf?: never }
@@ -33,21 +33,21 @@ export type DeclaredFault = FaultWithParams & {
 
 export type DeclaredFaults<Name extends string = string> = { readonly [Fault in Name]: DeclaredFault };
 
-/** "vip-holder, standby" or "one of masters" */
+/** Returns a text such as "vip-holder, standby" or "one of masters". */
 export function describeTarget({ target, oneOf }: DeclaredFault): string {
   return `${oneOf === undefined ? '' : 'one of '}${[target ?? oneOf].flat().join(', ')}`;
 }
 
-/** "kill-process (process=kubelet, stays=true) on vip-holder" */
+/** Returns a text such as "kill-process (process=kubelet, stays=true) on vip-holder". */
 export function describeFault(declared: DeclaredFault): string {
   return faultHeadline(declared.fault, [describeTarget(declared)], declared.params ?? {});
 }
 
 /**
- * What to inject for a declared fault.
- * @param chosen the host that the body chose, for a fault declared with `oneOf`
+ * Resolves a declared fault to its kind, parameters and target hosts.
+ * @param chosen the host that the body chose, for a fault that is declared with `oneOf`
  * @param hosts returns the hosts that a target currently stands for
- * @throws UsageError for an undeclared fault, HoldfastError for an undeclared host
+ * @throws UsageError for an undeclared fault, or HoldfastError for a host that the declaration does not allow
  */
 export async function declaredInjection(
   faults: DeclaredFaults,
@@ -70,7 +70,7 @@ export async function declaredInjection(
   );
 }
 
-/** The other end of a link may be any target, but a fault knows only the hosts that the topology can tell. */
+/** Replaces roles and zones in the parameter `to` with host names, because a fault can resolve only names that follow from the topology. */
 export async function withHosts(
   params: FaultParams,
   hosts: (target: Targets) => Promise<readonly string[]>,

@@ -17,54 +17,62 @@ export interface ScenarioDefinition<FaultName extends string = string> {
   /** The behaviour that the scenario expects, in one sentence. */
   readonly hypothesis: string;
   /**
-   * Every fault that the body can inject, by a name of your choice. If there are none, nothing may fail. Without `order`, safety
-   * checks assume that two of them can be in force at the same time.
+   * Every fault that the body can inject, under a name of your choice. A scenario without faults expects no failures at all. Without
+   * `order`, the safety rules assume that any two faults can be active at the same time.
    */
   readonly faults: DeclaredFaults<FaultName>;
-  /** The order in which the body injects and heals its faults. --dry-run plays it, and never runs the body. */
+  /** The order in which the body injects and heals its faults. --dry-run simulates this order, and never runs the body. */
   readonly order?: Order<NoInfer<FaultName>>;
-  /** Whether nothing may fail. Default: whether it declares no faults. */
+  /** Whether the scenario expects no failures at all. By default, this is true if the scenario declares no faults. */
   readonly faultless?: boolean;
-  /** In addition to the checks that apply to every scenario. */
+  /** Checks to run in addition to the checks that apply to every scenario. */
   readonly checks?: readonly CheckName[];
-  /** What clients may see, such as "api outage 5s" or "service availability 99.5%". */
+  /** The outage and availability limits that the cluster must keep, such as "api outage 5s" or "service availability 99.5%". */
   readonly limits?: readonly string[];
-  /** Which probes run, and how often; default: all, each at its own interval. */
+  /** Which probes run, and how often. By default, all probes run, each at its own interval. */
   readonly probes?: ProbeSelection;
-  /** Required features of the cluster; without them the scenario is unavailable. Default: none. */
+  /** The features that the cluster must have. On a cluster that lacks one, the scenario is unavailable. */
   readonly needs?: readonly Need[];
   /**
-   * The scenario may break etcd quorum on some topologies. On attached clusters such faults are refused without this and
+   * Declares that the scenario may break etcd quorum on some topologies. On attached clusters, such faults need both this key and
    * --allow-quorum-loss.
    */
   readonly losesQuorum?: true;
-  /** The API is away on purpose, for `--for` if that is given. The default of --abort-when allows for that, and workloads get time to recover. */
+  /**
+   * Declares that the scenario takes the API down on purpose, for the duration of `--for` if that is given. The default of --abort-when is
+   * extended accordingly, and workloads get time to recover.
+   */
   readonly losesApi?: true;
-  /** Faults in force at the same time are always on the same host, so they count as one affected host. */
+  /** Declares that overlapping faults are always on the same host, so that they count as one affected host. */
   readonly sameHost?: true;
-  /** Changes to the cluster other than faults, one clause each; shown by --dry-run. */
+  /** Short descriptions of the changes other than faults that the scenario makes to the cluster. --dry-run shows them. */
   readonly otherChanges?: readonly string[];
   /**
-   * Changes that cannot be undone, one clause each; shown by --dry-run. On attached clusters, `perform` is refused without them and
+   * Short descriptions of the changes that cannot be undone, which --dry-run shows. On attached clusters, `perform` needs both this key and
    * --allow-lasting-changes.
    */
   readonly lastingChanges?: readonly string[];
   /**
-   * The steps that the body will `perform`. They are checked before the scenario changes anything, and by --dry-run. Without this,
-   * each step is checked only when its turn comes.
+   * The maintenance steps that the body will `perform`. They are checked by --dry-run, and before the scenario changes anything. Without
+   * this key, each step is checked only just before it runs.
    */
   readonly steps?: (stage: Pick<Stage, 'cluster' | 'hosts'>) => Promise<readonly Operation[]>;
-  /** Preparations beyond the topology. Both are idempotent and run without probes. */
+  /**
+   * Setup and teardown for anything that the scenario needs beyond the topology. Both functions must be idempotent, and are not measured.
+   */
   readonly setting?: {
     prepare(cluster: PublicCluster): Promise<void>;
     clear(cluster: PublicCluster): Promise<void>;
   };
   /**
-   * Time limit of the body, to which the duration from `--for` is added. Default 180000. The waits for steady state have their
-   * own limits.
+   * The time limit of the body, which `--for` extends. The default is 180000. The waits for steady state before and after the body have
+   * their own limits.
    */
   readonly bodyTimeoutMs?: number;
-  /** About how long the body takes, for --dry-run. @param durationMs from `--for` */
+  /**
+   * Returns about how long the body takes, for --dry-run.
+   * @param durationMs the value of `--for`
+   */
   readonly plannedMs?: (durationMs: number | undefined) => number;
   body(stage: Stage<FaultName>): Promise<void>;
 }
@@ -72,8 +80,8 @@ export interface ScenarioDefinition<FaultName extends string = string> {
 const RECOVERY: readonly CheckName[] = ['one-holder-afterwards', 'nodes-ready-afterwards'];
 
 /**
- * Defines a scenario: the default export of a file in `scenarios/`. Gives editors the types, and `inject` the declared faults. Adds
- * the checks that the cluster has recovered.
+ * Defines a scenario, which is the default export of a scenario file. It gives editors the types, restricts `inject` to the declared
+ * faults, and adds the checks that the cluster has recovered.
  */
 export function scenario(definition: UndeclaredScenario): ScenarioDefinition;
 export function scenario<FaultName extends string>(
@@ -84,36 +92,37 @@ export function scenario(definition: ScenarioDefinition | UndeclaredScenario): S
   return { ...definition, checks: [...(definition.checks ?? []), ...RECOVERY] };
 }
 
-/** The operations available to the body of a scenario. All are recorded in the journal. */
+/** The operations that the body of a scenario can use. They are recorded in the journal. */
 export interface Stage<FaultName extends string = string> {
   readonly cluster: PublicCluster;
   readonly signal: AbortSignal;
   /**
-   * Injects a declared fault. Faults still in force are healed at the end of the body.
-   * @param host required for a fault declared with `oneOf`
+   * Injects a declared fault. Faults that are still active when the body ends are healed automatically.
+   * @param host the target, which is required for a fault that is declared with `oneOf`
    */
   readonly inject: (fault: FaultName, host?: string) => Promise<Injection>;
-  /** Performs a step of maintenance. It is recorded and judged like a fault, but not undone. */
+  /** Performs a maintenance step. The step is recorded and judged like a fault, but is not undone. */
   readonly perform: (operation: Operation) => Promise<void>;
-  /** The hosts that a target currently stands for. */
+  /** Returns the hosts that a target currently stands for. */
   readonly hosts: (target: Targets) => Promise<readonly string[]>;
-  /** Random numbers in [0, 1), derived from the run's seed, the scenario and the iteration. */
+  /** Returns a random number in [0, 1), derived from the run's seed, the scenario and the iteration. */
   readonly random: () => number;
-  /** Waits while the probes keep running. During a fault, it ends when that has lasted for `--for`. */
+  /** Waits while the probes keep running. With `--for`, the wait ends early when the newest active fault has lasted that long. */
   readonly observe: (durationMs: number) => Promise<void>;
-  /** Waits until a control-plane node other than these holds the VIP. A timeout is recorded, not thrown. */
+  /** Waits until a control-plane node other than `hosts` holds the VIP. A timeout is recorded as a note, and does not throw. */
   readonly vipLeaves: (hosts: readonly string[], timeoutMs: number) => Promise<void>;
   /**
-   * Waits until Kubernetes has had the time to mark a silent node as not Ready, counted from the newest fault: about a minute. If a
-   * worker is off, it also waits until logapi has new pods elsewhere. With `--for`, the fault has that length instead.
+   * Waits until Kubernetes has had time to mark an unresponsive node as NotReady, which is about a minute after the newest fault. If a
+   * worker is off, it also waits until logapi has new pods on other workers. With `--for`, it returns immediately, because `--for` sets the
+   * fault's duration.
    */
   readonly kubernetesReacts: () => Promise<void>;
   /** Waits for steady state, by default for up to three minutes. */
   readonly steadyAgain: (timeoutMs?: number) => Promise<void>;
   /**
-   * Waits for a state and records for the check demands-kept whether it was reached in time. A timeout is not an error. With a
+   * Waits for a state, and records for the check demands-kept whether the state was reached in time. A timeout does not throw. With a
    * timeout of 0, the state is checked once.
-   * @param missing returns what is missing, or undefined once the state is reached; errors count as missing
+   * @param missing returns what is still missing, or undefined once the state is reached; an error counts as not reached
    * @returns whether the state was reached
    */
   readonly demand: (
@@ -121,20 +130,20 @@ export interface Stage<FaultName extends string = string> {
     timeoutMs: number,
     missing: () => Promise<string | undefined>,
   ) => Promise<boolean>;
-  /** The workload, which is restored at the end of the scenario. */
+  /** Controls the test workload logapi, which is restored at the end of the scenario. */
   readonly logapi: Logapi;
-  /** Duration from `--for`, if given. It is the length of each fault, unless the body reads it. */
+  /** The value of `--for`, if given. If the body reads this property, `--for` no longer sets the duration of each fault. */
   readonly durationMs: number | undefined;
-  /** Time since the host's last VRRP advert on the wire; undefined if none was seen. */
+  /** Returns the time since the host's last VRRP advert was captured, or undefined if no advert was captured. */
   readonly sinceAdvertMs: (host: string) => number | undefined;
   readonly note: (text: string) => void;
 }
 
-// The form of holdfast 0.1: scenarios declare no faults, but name each one with its target when they inject it.
+// A scenario in the format of holdfast 0.1. It declares no faults, and names each fault and its target only when it injects the fault.
 
 interface UndeclaredScenario extends Omit<ScenarioDefinition, 'faults' | 'otherChanges' | 'body'> {
   readonly faults?: never;
-  /** `otherChanges` today. */
+  /** The name that `otherChanges` had in holdfast 0.1. */
   readonly besides?: readonly string[];
   readonly faultless?: true;
   body(stage: UndeclaredStage): Promise<void>;
@@ -148,12 +157,15 @@ interface UndeclaredStage extends Omit<Stage, 'inject' | 'hosts' | 'vipLeaves'> 
   readonly vipLeaves: (holder: string, timeoutMs: number) => Promise<void>;
 }
 
-/** Declares each fault when the body injects it. Until then they are unknown, so --dry-run cannot show them. */
+/**
+ * Converts a scenario in the format of holdfast 0.1. Each fault is declared only when the body injects it, so --dry-run cannot show the
+ * faults.
+ */
 function declaredLater({ besides = [], faultless, ...definition }: UndeclaredScenario): ScenarioDefinition {
   const faults: Record<string, DeclaredFault> = {};
   const declare = (fault: string, target: string, params: FaultParams = {}): string => {
     const name = faultHeadline(fault, [target], params);
-    // Unknown names are reported when the fault is injected.
+    // The cast is safe because unknown faults and parameters are reported when the fault is injected.
     faults[name] = { fault, target: targetsIn(target), params } as DeclaredFault;
     return name;
   };
@@ -174,7 +186,7 @@ function declaredLater({ besides = [], faultless, ...definition }: UndeclaredSce
   };
 }
 
-/** Without reading `durationMs`, which would count as the body's own use of --for. */
+/** Copies property descriptors instead of values, because reading the getter `durationMs` would count as the body's own use of --for. */
 function extended(
   stage: Stage,
   own: Pick<UndeclaredStage, 'inject' | 'hosts' | 'vipHolder' | 'vipLeaves'>,

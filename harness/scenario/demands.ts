@@ -1,4 +1,4 @@
-// Demands: states that a scenario expects to reach while it runs, recorded with the result.
+// A demand is a state that a scenario expects the cluster to reach. The journal records whether the state was reached.
 import { type Logapi, LOGAPI_AS_DEPLOYED, missingOf } from '../measure/workload/logapi.ts';
 import type { JournalWriter } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
@@ -8,7 +8,7 @@ import type { Stage } from './definition.ts';
 
 const INTERVAL_MS = 250;
 
-/** Stage.demand, into a journal. */
+/** Returns the implementation of `Stage.demand`, which records each result in the journal. */
 export function createDemand(recorder: JournalWriter, clock: RunClock, signal: AbortSignal): Stage['demand'] {
   return async (what, timeoutMs, missing) => {
     const fromMs = clock.now();
@@ -31,7 +31,7 @@ export function createDemand(recorder: JournalWriter, clock: RunClock, signal: A
   };
 }
 
-/** For waitFor: restores the workload and returns what is still missing. */
+/** One attempt for `waitFor`: restores logapi to its deployed state, and returns what is still missing. */
 export async function attemptWorkloadAsDeployed(logapi: Logapi): Promise<Attempt<undefined>> {
   await logapi.restore();
   const missing = missingOf(await logapi.state(), LOGAPI_AS_DEPLOYED);

@@ -1,5 +1,5 @@
-// Runs one scenario: wait for steady state, measure, inject and heal, wait for steady state again. The verdict is computed later
-// from the journal.
+// Runs one scenario: waits for steady state, starts the measurement, injects and heals the faults, and waits for steady state again. The
+// verdict is computed later from the journal.
 import { Cluster, publicCluster } from '../cluster/cluster.ts';
 import type { HostStates } from '../cluster/state/host-state.ts';
 import { checksOf } from '../judge/checks/index.ts';
@@ -28,17 +28,17 @@ import { awaitSteady, isLogapiSpread, recordHosts, recordNodes } from './state.t
 import { type Questionnaire, questionnaireOf, Survivor } from './survivor.ts';
 import { bodyLimitMs, scenarioLimitMs } from './time-limits.ts';
 
-/** An upgrade brings 130 MB to each host, and unpacks them. */
+/** The timeout is long because the setup of an upgrade copies 130 MB to each host and unpacks it. */
 const SETTING_TIMEOUT_MS = 300_000;
-/** The return from a fault is measured for at least this long, also if the cluster is steady immediately. */
+/** The recovery after healing is measured for at least this long, even if the cluster is steady immediately. */
 const RETURN_MS = 7_000;
 
-/** How long the end of a scenario describes the state of the cluster before the next one. */
+/** For this long, the next scenario may reuse the state that the previous scenario recorded at its end. */
 const STATE_LASTS_MS = 30_000;
 
 type State = SteadyState | FingerprintTaken | VitalsTaken | VrrpConfigured;
 
-/** What a scenario finds out at its end, so that the next need not wait for it. */
+/** The results of a scenario's final checks, which the next scenario reuses instead of repeating the checks. */
 export interface Handover {
   readonly state: readonly State[];
   readonly questionnaire: Questionnaire | undefined;
@@ -46,8 +46,8 @@ export interface Handover {
 
 /**
  * Runs the scenario and writes the journal. Errors of the scenario are recorded, not thrown.
- * @param known from the previous scenario; without it, the cluster is checked again
- * @returns undefined if the scenario failed
+ * @param known the handover from the previous scenario; without it, the cluster is checked again
+ * @returns the handover for the next scenario, or undefined if this scenario ended with an error or has a `setting`
  */
 export async function executeScenario(
   executed: ExecuteOptions,
@@ -95,7 +95,10 @@ export async function executeScenario(
   return failure || definition.setting ? undefined : { state: [...seen.state.values()], questionnaire };
 }
 
-/** Makes a scenario unavailable, not invalid. A lab lacks only what its machine cannot do. */
+/**
+ * Returns the error's message if the error makes the scenario unavailable rather than invalid. In a lab, that is the case only for a fault
+ * that the machine does not support.
+ */
 export function whatIsLacking(failure: Error | undefined, topology: Description): string | undefined {
   const lacking = topology.cluster.isLab ? UnavailableFaultError : EnvironmentError;
   return failure instanceof lacking && !(failure instanceof UnfitClusterError) ? failure.message : undefined;
@@ -105,16 +108,18 @@ function isState(event: JournalEvent): event is State {
   return ['steady', 'fingerprint', 'vitals', 'vrrp.configured'].includes(event.type);
 }
 
-/** What the scenario has written to the journal so far. */
+/** A summary of the events that the scenario has written to the journal so far. */
 interface Seen {
   faults: boolean;
-  /** The latest event of each type. */
+  /** The latest state event of each type. */
   readonly state: Map<State['type'], State>;
-  /** The parts of the fingerprint that steps of maintenance have changed. */
+  /** The parts of the hosts' fingerprint that maintenance steps have changed on purpose. */
   readonly changes: string[];
 }
 
-/** Call it before the second fingerprint is recorded. */
+/**
+ * Returns a test of whether a fingerprint matches the one from before the scenario. Call this before the second fingerprint is recorded.
+ */
 function restoredBy({ state, changes }: Seen): (parts: FingerprintTaken['parts']) => boolean {
   const before = state.get('fingerprint');
   return (parts) => before?.type !== 'fingerprint' || leftovers(before.parts, parts, changes).length === 0;
@@ -122,7 +127,7 @@ function restoredBy({ state, changes }: Seen): (parts: FingerprintTaken['parts']
 
 interface Outcome {
   readonly failure?: Error;
-  /** For the next scenario. */
+  /** The failover requests that were prepared for the next scenario. */
   readonly questionnaire?: Questionnaire | undefined;
 }
 
@@ -140,7 +145,7 @@ async function attempted(options: ExecuteOptions, seen: Seen, known?: Handover):
   }
 }
 
-/** Clears the setting even if the scenario fails. */
+/** Runs `work` between the scenario's `setting.prepare` and `setting.clear`. The teardown also runs if the scenario fails. */
 async function inSetting(
   { definition: { setting } }: ExecuteOptions,
   cluster: Cluster,
@@ -155,14 +160,14 @@ async function inSetting(
   }
 }
 
-/** Records the state before the scenario, and opens its window. */
+/** Records the cluster's state before the scenario, and opens the scenario's measurement window. */
 async function begin(options: ExecuteOptions, cluster: Cluster, known?: Handover): Promise<Survivor> {
   const { recorder, clock, signal, measuring, processes, definition } = options;
   const isRecent =
     known?.state.length && known.state.every(({ atMs }) => atMs > clock.now() - STATE_LASTS_MS);
   const recent = isRecent && (await isLogapiSpread(cluster)) ? known : undefined;
   const nowMs = clock.now();
-  // Since the cluster was steady, the recorder has been measuring the baseline of this scenario.
+  // The window starts when the previous scenario found the cluster steady, because the samples since then are this scenario's baseline.
   const fromMs = recent ? Math.min(...recent.state.map(({ atMs }) => atMs)) : nowMs;
   for (const event of recent?.state ?? []) {
     const when = event.type !== 'vrrp.configured' && ({ when: 'before' } as const);
@@ -182,11 +187,14 @@ async function begin(options: ExecuteOptions, cluster: Cluster, known?: Handover
   return new Survivor(options, cluster, questionnaire?.questions ?? []);
 }
 
-/** While the connections are still open. If anything fails, the next scenario asks again. */
+/**
+ * Prepares the next scenario's failover requests while the API connections are still open. If anything fails, the next scenario prepares
+ * them itself.
+ */
 async function prepareNext(options: ExecuteOptions, cluster: Cluster): Promise<Questionnaire | undefined> {
   const { next, signal } = options;
   if (!next || signal.aborted) return undefined;
-  // A retry of this scenario may come first.
+  // The tokens must last for either scenario, because a retry of this scenario may come before the next one.
   const forMs = Math.max(scenarioLimitMs(options), scenarioLimitMs({ ...options, definition: next }));
   const found = await questionnaireOf(cluster, forMs).catch(() => undefined);
   return found?.notes.length === 0 ? found : undefined;
@@ -223,7 +231,7 @@ async function perform(
   }
   errors.push(...(await injections.healAll()));
   const healedMs = clock.now();
-  // After an abort, the recovery is still recorded.
+  // After --abort-when has stopped the scenario, the recovery is still recorded, so the monitor's aborted signal is not used.
   const ending = guard.signal.aborted ? options : guarded;
   const hostsAfter = signal.aborted
     ? undefined
@@ -245,17 +253,20 @@ function isFaultless({ faultless, faults }: ScenarioDefinition): boolean {
   return faultless ?? Object.keys(faults).length === 0;
 }
 
-/** Otherwise, pods that are created after one has run again are not awaited. */
+/**
+ * Returns whether the measurement waits for every pending probe pod. If not, it skips the pods that were created after the first pod that
+ * ran again.
+ */
 function awaitsEveryPod({ definition, limits = [] }: ExecuteOptions): boolean {
   return isFaultless(definition) || [...(definition.limits ?? []), ...limits].length > 0;
 }
 
-/** Ends immediately on abort, even if the work ignores the signal. */
+/** Throws as soon as the signal is aborted, even if `work` ignores the signal. */
 async function unlessAborted(signal: AbortSignal, work: Promise<void>): Promise<void> {
   if (!(await untilAborted(signal, work))) signal.throwIfAborted();
 }
 
-/** Waits for steady state, and then for the end of every outage, which would otherwise have no end in the journal. */
+/** Waits for steady state, and then until all probes succeed again, so that the journal contains the end of every outage. */
 async function seeTheEnd(
   options: ExecuteOptions,
   cluster: Cluster,

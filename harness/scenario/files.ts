@@ -1,4 +1,4 @@
-// Finds and loads scenarios: those of holdfast by name, and those of the user by the path of their file.
+// Finds and loads scenarios: built-in scenarios by name, and the user's scenarios by file path.
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { SUITES } from '../../scenarios/suites.ts';
@@ -11,7 +11,7 @@ const SCENARIOS = new URL('../../scenarios/', import.meta.url);
 const COMPILER = new URL('../../bin/compile.mjs', import.meta.url).href;
 const EXTENSION = /\.scenario\.(ts|ya?ml)$/;
 
-/** Names of holdfast's own scenarios. A new one needs no registration. */
+/** Returns the names of the built-in scenarios. They are read from the folder, so a new scenario needs no registration. */
 export function scenarioNames(): readonly string[] {
   return readdirSync(SCENARIOS)
     .filter((file) => EXTENSION.test(file))
@@ -19,12 +19,15 @@ export function scenarioNames(): readonly string[] {
     .sort();
 }
 
-/** The scenarios of a suite, also by a name that it had in earlier versions. */
+/** Returns the scenarios of a suite, or undefined for an unknown suite. Suite names from earlier versions work too. */
 export function scenariosOf(suite: string): readonly string[] | undefined {
   return SUITES[currentName(suite)];
 }
 
-/** The absolute path, if the user named a file instead of a scenario. @throws UsageError if it cannot be one */
+/**
+ * Returns the absolute path if the argument names a file, or undefined if it is a scenario name.
+ * @throws UsageError if the file does not exist or has the wrong extension
+ */
 export function scenarioFile(given: string): string | undefined {
   if (!/\.(ts|ya?ml)$/.test(given)) return undefined;
   if (!EXTENSION.test(given)) {
@@ -40,7 +43,7 @@ export function scenarioFile(given: string): string | undefined {
   throw new UsageError(`no scenario file ${path}`, { hint: 'holdfast init creates an example' });
 }
 
-/** The name of a scenario, given by its name or by the path of its file. */
+/** Returns the name of a scenario, given either that name or the path of its file. */
 export function scenarioName(nameOrPath: string): string {
   return basename(nameOrPath).replace(EXTENSION, '');
 }
@@ -51,20 +54,23 @@ export async function loadScenario(nameOrPath: string): Promise<ScenarioDefiniti
   try {
     const { default: definition } = (await (EXTENSION.test(nameOrPath)
       ? importFile(nameOrPath)
-      : // With the path in place, so that the compiler finds the files.
+      : // The path is written out here, so that the bundler can find the built-in scenarios.
         import(`../../scenarios/${nameOrPath}.scenario.ts`))) as { readonly default?: ScenarioDefinition };
     if (definition?.body) return EXTENSION.test(nameOrPath) ? definition : withBuiltInOrder(definition);
   } catch (thrown) {
     if (thrown instanceof UsageError) throw thrown;
     const { name, message, hint } = asError(thrown) as Error & { readonly hint: string };
-    // From bin/cache.mjs: this machine is at fault, not the scenario.
+    // bin/cache.mjs throws this error if it has no usable cache folder, which is a problem of this machine and not of the scenario.
     if (name === 'NoCacheError') throw new EnvironmentError(message, { hint });
     throw new UsageError(`cannot load ${nameOrPath}`, { cause: asError(thrown) });
   }
   throw new UsageError(`${nameOrPath} has no scenario`, { hint: 'write: export default scenario({ … })' });
 }
 
-/** A built-in scenario with a single fault injects it once, unless it declares another order. order.test.ts checks that. */
+/**
+ * Adds the default order to a built-in scenario with a single fault: the fault is injected once. order.test.ts checks that the bodies do
+ * so.
+ */
 function withBuiltInOrder(definition: ScenarioDefinition): ScenarioDefinition {
   const [inject, second] = Object.keys(definition.faults);
   return inject === undefined || second !== undefined ? definition : { order: [{ inject }], ...definition };

@@ -1,5 +1,5 @@
-// Repairs what a failover leaves behind on some hosts, and what would last for minutes or forever, so that it does not affect the next
-// scenario. A cluster that was repaired did not recover: the check nodes-ready-afterwards fails.
+// Repairs stale network state that a VIP failover leaves on some hosts for minutes or forever, so that it does not affect the next
+// scenario. A cluster that needed a repair did not recover by itself, so the check nodes-ready-afterwards fails.
 import { endConnectionsFromVip, withDeadConnections } from '../cluster/state/dead-connections.ts';
 import { findMisled, flushVipArpEntries } from '../cluster/state/vip-neighbours.ts';
 import type { Testbed } from '../hosts/provider.ts';
@@ -10,13 +10,13 @@ import type { RunClock } from '../util/clock.ts';
 import { asError } from '../util/errors.ts';
 import type { ScenarioDefinition } from './definition.ts';
 
-/** Looking takes a command on every host, which would slow down a cluster that is recovering on the same machine. */
+/** The interval is long because each check runs a command on every host, which slows down a lab that is recovering on the same machine. */
 const INTERVAL_MS = 10_000;
 
 interface Flaw {
-  /** By then the hosts would have recovered by themselves. */
+  /** A host normally recovers by itself within this time. Only after that does holdfast repair it. */
   readonly longestMs: number;
-  /** The hosts that have the flaw now. */
+  /** Returns the hosts that currently have the problem. */
   find(testbed: Testbed): Promise<Found | undefined>;
   repair(testbed: Testbed, hosts: readonly string[]): Promise<unknown>;
 }
@@ -27,9 +27,9 @@ interface Found {
   readonly hosts: readonly string[];
 }
 
-/** Hosts that send to a former holder of the VIP. */
+/** Hosts whose ARP cache still sends the VIP's traffic to a former holder. */
 const MISLED: Flaw = {
-  // The kernel replaces outdated entries after 5 s and three probes (arp(7)), if it ever does.
+  // The kernel normally replaces an outdated ARP entry after 5 s and three probes (arp(7)).
   longestMs: 20_000,
   find: async (testbed) => {
     const misled = await findMisled(testbed);
@@ -38,9 +38,9 @@ const MISLED: Flaw = {
   repair: flushVipArpEntries,
 };
 
-/** Former holders of the VIP that wait for answers to that address. */
+/** Former VIP holders that still have connections with the VIP as their source address, and so never receive a reply. */
 const DEAD_CONNECTIONS: Flaw = {
-  // Clients in Go notice after 30 s without data and 15 s without an answer to their PING, if they send one.
+  // Go clients that send HTTP/2 PINGs notice a dead connection after 30 s without data plus 15 s without a reply to the PING.
   longestMs: 50_000,
   find: async (testbed) => ({
     event: { type: 'connections.ended' },
@@ -53,7 +53,7 @@ const DEAD_CONNECTIONS: Flaw = {
     ),
 };
 
-/** On attached clusters, only damage from the scenario's own faults is repaired. */
+/** On attached clusters, holdfast repairs only damage from the scenario's own faults, so never before the scenario. */
 export function mayRepair(
   topology: Description,
   { faults }: Pick<ScenarioDefinition, 'faults'>,
@@ -63,7 +63,7 @@ export function mayRepair(
   return topology.cluster.isLab || (when !== 'before' && Object.keys(faults).length > 0);
 }
 
-/** For --dry-run. */
+/** The description of the repair that --dry-run shows. */
 export const POSSIBLE_REPAIR =
   'if some hosts still do not reach the new holder of the VIP long after the faults are healed, holdfast deletes their ARP entries for ' +
   'the VIP, or ends their connections from it. The scenario then fails';
@@ -72,7 +72,7 @@ export class FlawRepair {
   readonly #testbed: Testbed;
   readonly #recorder: JournalWriter;
   readonly #clock: RunClock;
-  /** For each flaw the hosts that have it, and when that was first seen. */
+  /** For each problem, the hosts that have it, and when it was first seen on each host. */
   readonly #since = new Map<Flaw, ReadonlyMap<string, number>>();
   #lookedMs = -Infinity;
 
@@ -82,7 +82,7 @@ export class FlawRepair {
     this.#clock = clock;
   }
 
-  /** Call it repeatedly while waiting for steady state. */
+  /** Checks the hosts, and repairs those whose problem has lasted too long. Call this repeatedly while waiting for steady state. */
   async look(): Promise<void> {
     const nowMs = this.#clock.now();
     if (nowMs - this.#lookedMs < INTERVAL_MS) return;

@@ -22,31 +22,31 @@ const HEAL_TIMEOUT_MS = 90_000;
 
 export interface Injection {
   readonly id: string;
-  /** Host names. */
+  /** The names of the target hosts. */
   readonly targets: readonly string[];
-  /** From the call of `inject` until the fault took effect. */
+  /** The time from the call of `inject` until the fault took effect. */
   readonly leadMs: number;
-  /** Idempotent. */
+  /** Ends the fault. A second call does nothing. */
   heal(): Promise<void>;
 }
 
 export interface Wanted {
   readonly kind: string;
-  /** Host names. */
+  /** The names of the target hosts. */
   readonly targets: readonly string[];
   readonly params: FaultParams;
   /** After this time the hosts undo the fault by themselves. */
   readonly limitMs: number;
 }
 
-/** This cluster or its machine does not support the fault. Nothing was changed. */
+/** Thrown if the cluster or its machine does not support a fault. Nothing has been changed in that case. */
 export class UnavailableFaultError extends EnvironmentError {}
 
 export interface Injected {
   readonly fault: Fault;
   readonly call: FaultCall;
   readonly effect: FaultEffect;
-  /** When its injection was complete. */
+  /** The time at which the injection was complete. */
   readonly sinceMs: number;
 }
 
@@ -57,9 +57,9 @@ export class Injections {
   readonly #admission: Admission;
   readonly #scope = new Scope();
   readonly #underWay = new Set<Promise<unknown>>();
-  /** In the order of their injection, healed ones too. */
+  /** All faults in the order of their injection, including those that are healed. */
   readonly #injected: Injected[] = [];
-  /** IDs of those whose healing has begun. */
+  /** The ids of the faults whose healing has begun. */
   readonly #ended = new Set<string>();
   #isClosed = false;
   #settledAtMs = 0;
@@ -72,8 +72,9 @@ export class Injections {
   }
 
   /**
-   * @throws UsageError for an unknown or not yet allowed fault or parameter, EnvironmentError if the fault is unavailable or
-   * unsafe on this cluster; in all these cases nothing was changed
+   * Injects a fault. If one of the following errors is thrown, nothing has been changed.
+   * @throws UsageError for an unknown fault or parameter, or a fault that needs a flag; EnvironmentError if the fault is unavailable or
+   * unsafe on this cluster
    */
   async inject(wanted: Wanted): Promise<Injection> {
     const injecting = this.#inject(wanted);
@@ -122,20 +123,21 @@ export class Injections {
     return { id, targets, leadMs: effectMs - askedMs, heal };
   }
 
-  /** In the order of their injection. */
+  /** The active faults, in the order of their injection. */
   get inForce(): readonly Injected[] {
     return this.#injected.filter(({ call }) => !this.#ended.has(call.id));
   }
 
-  /** Whether any fault was injected. */
+  /** Whether at least one fault has been injected. */
   get hasInjected(): boolean {
     return this.#injected.length > 0;
   }
 
-  /** Records whether a fault is still in force. Call it just before the healing. Never rejects. */
+  /** Checks that a fault is still active, and records the evidence. Call this just before healing. It never rejects. */
   async confirm(one: Injected): Promise<void> {
     const { fault, call } = one;
-    // A host that a later fault has switched off or frozen cannot be asked, and has undone this fault if it has booted since.
+    // The check is skipped if a later fault switched off or froze one of the hosts. That host cannot answer, or has undone this fault when
+    // it booted.
     const later = this.#injected.slice(this.#injected.indexOf(one) + 1);
     const away = later.flatMap(({ effect }) => hostsAway(effect));
     const hosts = fault.scripts?.(call).map(({ host }) => host) ?? call.targets;
@@ -144,14 +146,14 @@ export class Injections {
       (evidence) => ({ evidence }),
       (thrown: unknown) => ({ evidence: [], unread: asError(thrown).message }),
     );
-    // If the scenario has ended early and healed the fault meanwhile, the evidence shows only that healing.
+    // If the scenario ended early and healed the fault during the check, the evidence is meaningless and is not recorded.
     if (this.#ended.has(call.id)) return;
     this.#recorder.append({ type: 'fault.remained', atMs: this.#clock.now(), id: call.id, ...found });
   }
 
   /**
-   * Like a fault, but it is completed instead of healed.
-   * @throws like `inject`, or if it fails
+   * Performs a maintenance step. It is recorded like a fault, but is completed instead of healed.
+   * @throws the errors of `inject`, or the error of the step itself
    */
   async perform(step: Operation): Promise<void> {
     const { kind, effect, changes, begin, finish } = step;
@@ -181,22 +183,25 @@ export class Injections {
     }
   }
 
-  /** Checks a step that is to be performed later, so that a scenario does not stop halfway. @throws like `perform` */
+  /**
+   * Checks a maintenance step in advance, so that a scenario does not stop halfway.
+   * @throws the errors with which `perform` would refuse the step
+   */
   async requirePerformable(step: Operation): Promise<void> {
     await this.#admitStep(step.kind, step);
     this.#admission.end(step.kind);
   }
 
-  /** Heals all faults at once and returns the errors. Afterwards no more faults can be injected. */
+  /** Heals all active faults, and returns the errors. After this call, no more faults can be injected. */
   async healAll(): Promise<readonly Error[]> {
     this.#isClosed = true;
     const errors = await this.#scope.close();
-    // Faults that were still being injected heal themselves in #undoLate.
+    // Faults whose injection was still in progress are healed by #healLateInjection.
     await Promise.allSettled(this.#underWay);
     return errors;
   }
 
-  /** Waits until the healed faults can have no further consequences that a steady state would not show. */
+  /** Waits until the healed faults can have no more delayed effects, which the check for steady state would miss. */
   async settle(signal: AbortSignal): Promise<void> {
     const leftMs = this.#settledAtMs - this.#clock.now();
     if (leftMs > 0) await letTimePass(leftMs, signal).catch(() => signal.throwIfAborted());
@@ -229,7 +234,7 @@ export class Injections {
       throw new HoldfastError(`cannot inject ${kind}: the scenario has already been healed`);
   }
 
-  /** `healAll` ran before the fault took effect, so it is healed again here. */
+  /** Heals a fault a second time, because `healAll` ran before its injection had finished. */
   async #undoLate(fault: Prepared): Promise<void> {
     await healFault(this.#testbed, this.#recorder, this.#clock, fault, 'scenario');
     this.#requireOpen(fault.kind);
@@ -246,7 +251,7 @@ export class Injections {
         this.#settledAtMs = Math.max(this.#settledAtMs, this.#clock.now() + lateMs);
         this.#admission.end(fault.id);
       } catch (thrown) {
-        // Allows a retry, at the latest at the end of the scenario, when the host may be reachable again.
+        // Forgetting the failed attempt allows a retry, at the latest when the scenario ends. The host may be reachable again by then.
         healed = undefined;
         const failure = { fromMs, id: fault.id, reason: asError(thrown).message };
         this.#recorder.append({ type: 'healing.failed', atMs: this.#clock.now(), ...failure });
@@ -259,7 +264,7 @@ export class Injections {
 
 type Prepared = Pick<FaultPrepared, 'id' | 'kind' | 'target' | 'params' | 'limitMs'>;
 
-/** Needs nothing but the journal entry, so that any process can heal the fault. */
+/** Healing needs only the fault's journal entry, so any process can call this. */
 export async function healFault(
   testbed: Testbed,
   recorder: JournalWriter,

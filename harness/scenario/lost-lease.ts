@@ -1,14 +1,14 @@
 // A controller-manager that was suspended notices only after its renew deadline that it has lost its lease, and then exits. In k3s and
-// MicroK8s, the apiserver ends with it. Until then the cluster only seems steady, and the next fault could cost etcd its quorum.
+// MicroK8s, the apiserver exits with it. Until then the cluster only seems steady, and the next fault could break etcd quorum.
 import { leaseTimes } from '../model/timers.ts';
 import type { Description } from '../domain/description.ts';
 import { endingWith } from '../domain/facts.ts';
 import type { FaultEffect } from '../record/events.ts';
 
-/** Also for timers that are unknown. */
+/** The upper bound for the delay, which also applies if the lease timers are unknown. */
 const LONGEST_MS = 60_000;
 
-/** How long after the healing of a fault an apiserver may still end because of it. */
+/** Returns how long after the healing of a fault an apiserver may still exit because of that fault. */
 export function lateExitMs(
   topology: Description,
   { hostsFrozen = [], processesDown = [] }: FaultEffect,

@@ -1,5 +1,5 @@
-// The process in which a run performs its scenarios, one after the other. It gets each as a message and answers when the scenario
-// has ended. Without its run, and after SIGTERM, it heals and ends.
+// The child process in which a run executes its scenarios, one after the other. It receives each scenario as an IPC message, and replies
+// when the scenario has ended. On SIGTERM, or if the run's process ends, it heals its faults and exits.
 import { providerKind } from '../lab/providers/providers.ts';
 import { connectRecorder } from '../measure/recorder/connection.ts';
 import { openJournal } from '../record/journal.ts';
@@ -17,7 +17,7 @@ process.on('message', (context: ScenarioContext) => {
   void current.work.then(() => process.connected && process.send?.('done'));
 });
 process.on('disconnect', () => void end(new Error('the run that started this scenario has ended')));
-// If the run was killed, its pipes are closed. Printing must not end this process before it has healed.
+// If the run was killed, the output pipes are closed. A failed write must not end this process before it has healed its faults.
 for (const output of [process.stdout, process.stderr]) output.on('error', () => undefined);
 process.on('SIGTERM', () => void end(new InterruptedError('SIGTERM')));
 
@@ -30,7 +30,7 @@ async function end(reason: Error): Promise<void> {
 async function perform(context: ScenarioContext): Promise<void> {
   const { scenario, next: nextName, recorder, descriptor, clock, ...settings } = context;
   const definition = await loadScenario(scenario);
-  // The next measurement begins when the cluster is as before.
+  // After a scenario with a `setting`, the next scenario's baseline must wait until the teardown has restored the cluster.
   const next = nextName === undefined || definition.setting ? undefined : await loadScenario(nextName);
   const journal = openJournal(context.journal, descriptor.topology);
   const measuring = await connectRecorder(recorder, {
@@ -38,7 +38,7 @@ async function perform(context: ScenarioContext): Promise<void> {
     next: next && (next.probes ?? {}),
   });
   try {
-    // The baseline begins while the steady state is checked.
+    // The probes start now, so that the baseline is measured while steady state is being checked.
     await measuring.prepare(definition.probes ?? {});
     const provider = await providerKind(descriptor.provider).open();
     const options = {

@@ -1,19 +1,19 @@
-// Shows whether the nodes notice changes of Services and pods. kube-proxy learns of them over one idle connection. When the VIP
-// moves, it stays connected to the former holder until it asks for a sign of life, which it does every 30 s.
+// Tests whether the nodes notice changes of Services and pods. kube-proxy watches them over one idle connection. When the VIP moves,
+// kube-proxy stays connected to the former holder until its next keepalive, which it sends every 30 s.
 import { call, unless } from '../kube/calls.ts';
 import type { Stage } from './definition.ts';
 
 const NAME = 'logapi-changed';
 const namespace = 'default';
 
-/** Demands that another Service for logapi, which exists only meanwhile, answers on every node. */
+/** Creates a temporary second Service for logapi, and demands that it answers on every node. */
 export async function demandNewService(
   { cluster, demand }: Pick<Stage, 'cluster' | 'demand'>,
   timeoutMs: number,
 ): Promise<void> {
   const remove = (): Promise<unknown> =>
     call(cluster, ({ core }) => core.deleteNamespacedService({ namespace, name: NAME })).catch(unless(404));
-  // A run that was killed may have left one.
+  // A killed run may have left the Service behind.
   await remove();
   const body = {
     apiVersion: 'v1',

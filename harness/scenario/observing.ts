@@ -1,4 +1,4 @@
-// How long scenarios let a fault last. Healing it before the cluster had time to react would prove nothing.
+// The waits that decide how long a fault lasts. A fault that is healed before the cluster had time to react would prove nothing.
 import { impact } from '../model/impact.ts';
 import { leaseTakeoverMs } from '../model/lease-election.ts';
 import { etcdElectionMs, leaderTakeoverMs, NODE_MONITOR_MS, schedulingReturnsMs } from '../model/timers.ts';
@@ -13,14 +13,17 @@ import { asError } from '../util/errors.ts';
 import { letTimePass, waitFor } from '../util/wait.ts';
 import type { ExecuteOptions } from './context.ts';
 
-/** Beyond a limit: for clients with an open connection, which notice a move later. */
+/** Extra waiting time after a promised limit, because clients with an open connection notice a failover late. */
 const NOTICE_MS = 4_000;
-/** Clients count as served after this long without a failure. */
+/** Clients count as served again after this long without a failed request. */
 const CALM_MS = 1_000;
-/** With longer limits, a proxy or an apiserver may send only a few requests to the lost host. */
+/**
+ * For limits from `fromLimitMs` on, the quiet period is longer, because a proxy or an apiserver may send only a few of its requests to the
+ * lost host.
+ */
 const SPREADING = { fromLimitMs: 10_000, calmMs: 3_000 };
 
-/** How long to measure on at the end while a probe still fails. */
+/** How long the measurement continues at the end of a scenario while a probe is still failing. */
 const TAIL_MAX_MS = 10_000;
 const LOOK_MS = 50;
 
@@ -31,9 +34,9 @@ export interface Observed<Known extends keyof LiveState> {
 }
 
 /**
- * Waits until clients of the API are served again, or the time that the design allows them has run out. Returns immediately if it promises
- * them nothing.
- * @param now the time of the run
+ * Waits until the API's clients are served again, or until the longest outage that the design allows has passed. Returns immediately if the
+ * design gives no limit.
+ * @param now returns the current time on the run's clock
  */
 export async function outlastOutage(
   { live, topology, signal }: Observed<'clientFailedMs' | 'faults' | 'instances'>,
@@ -49,15 +52,16 @@ export async function outlastOutage(
   if (limitMs === 0 || timeoutMs <= 0) return;
   const calmMs = limitMs >= SPREADING.fromLimitMs ? SPREADING.calmMs : CALM_MS;
   await waitFor('answers to all clients', { timeoutMs, intervalMs: LOOK_MS, signal }, () => {
-    // A request that hangs fails only after its timeout.
+    // The quiet period starts some time after the injection, because a hanging request fails only after its timeout.
     const isCalm = now() - Math.max(injectedMs + CALM_MS, live.clientFailedMs ?? -Infinity) >= calmMs;
     return Promise.resolve(isCalm ? { done: undefined } : { missing: 'some fail' });
   }).catch(() => signal.throwIfAborted());
 }
 
 /**
- * Waits until one controller-manager has led for long enough to mark every silent node. A new leader gives each node the whole time again.
- * @param sinceMs when the fault took effect
+ * Waits until one controller-manager has led for long enough to mark every unresponsive node as NotReady. A new leader restarts the grace
+ * period of each node.
+ * @param sinceMs the time at which the fault took effect
  */
 export async function outlastGracePeriod(
   { live, topology, signal }: Observed<'nodeController'>,
@@ -73,7 +77,7 @@ export async function outlastGracePeriod(
   }
 }
 
-/** Waits until every probe succeeds, and every pod is Ready again. A timeout is not an error. */
+/** Waits until every probe succeeds and every pod is Ready again. A timeout does not throw. */
 export async function outlastFailures(live: LiveState, signal: AbortSignal, atLeastMs = 0): Promise<void> {
   const limit = { timeoutMs: Math.max(TAIL_MAX_MS, atLeastMs), intervalMs: 100, signal };
   await waitFor('success of every probe', limit, () => {
@@ -83,8 +87,8 @@ export async function outlastFailures(live: LiveState, signal: AbortSignal, atLe
 }
 
 /**
- * From steady state, waits until a pod that was created after the healing has run, or one is created too late to keep the promise. A pending
- * pod fails only after its timeout, so `outlastFailures` does not see it.
+ * Waits until a probe pod that was created after the healing has run, or until the promised time for that has passed. Call this in steady
+ * state. `waitForProbesToSucceed` cannot do this, because a pending pod counts as failed only after its timeout.
  */
 export async function outlastPendingPods(
   { live, topology, signal }: Observed<'newPods' | 'series' | 'healingMs'>,
@@ -93,7 +97,7 @@ export async function outlastPendingPods(
 ): Promise<void> {
   const { newPods } = live;
   if (!newPods) return;
-  // The judge counts the time of the healing in the cluster's favour.
+  // The healing time is added because the judge adds it to the limit too.
   const dueMs = now() + live.healingMs + schedulingReturnsMs(topology) + noticeMs(newPods);
   while (now() < dueMs + 2 * newPods.intervalMs) {
     const { newestMs = 0, failingSinceMs } = live.series.get(newPods.name) ?? {};
@@ -103,8 +107,9 @@ export async function outlastPendingPods(
 }
 
 /**
- * Waits until another control-plane node holds the VIP, for `timeoutMs` or as long as kube-vip's lease may take to move.
- * @returns what is missing after that time, if anything
+ * Waits until another control-plane node holds the VIP, for `timeoutMs` or for as long as kube-vip's lease may take to move, whichever is
+ * longer.
+ * @returns the timeout message, or undefined if the VIP has moved
  */
 export async function awaitVipMove(
   { live, topology, signal }: Observed<'vipHolders'>,
@@ -130,10 +135,12 @@ function leaseMs(topology: Description): number {
   return lease ? leaseTakeoverMs(lease, isStacked ? etcdElectionMs(topology) : 0) : 0;
 }
 
-/** kubelet's longest pause before a restart. */
+/** The longest back-off of kubelet before it restarts a container. */
 const BACK_OFF_MS = 300_000;
 
-/** How long to wait for hurt workloads at the end; undefined if the scenario is not about them. */
+/**
+ * Returns how long a scenario waits at its end for affected workloads to recover, or undefined if the scenario does not judge workloads.
+ */
 export function patienceWithWorkloads({
   definition,
   limits = [],
@@ -144,5 +151,8 @@ export function patienceWithWorkloads({
   return definition.losesApi ? Math.max(BACK_OFF_MS, limit?.value ?? 0) : limit?.value;
 }
 
-/** kubelet repeats a failed report after 10 s, and a lease changes hands 15 s after the API is back. */
+/**
+ * Harm to workloads may show this late: kubelet retries a failed status report after 10 s, and a lease changes its holder 15 s after the
+ * API is back.
+ */
 export const HARM_SHOWS_MS = 20_000;

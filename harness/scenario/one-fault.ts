@@ -1,4 +1,4 @@
-// The scenario that `holdfast inject` performs.
+// The scenario with a single fault that `holdfast inject` runs.
 import type { Fault, FaultParams } from '../faults/fault.ts';
 import type { DeclaredFault } from './declared-faults.ts';
 import type { ScenarioDefinition, Stage } from './definition.ts';
@@ -6,15 +6,15 @@ import { faultHeadline } from './safety/preview.ts';
 
 export interface OneFault {
   readonly fault: Fault;
-  /** Host names. */
+  /** The names of the target hosts. */
   readonly targets: readonly string[];
   readonly params: FaultParams;
-  /** Counted from the injection. */
+  /** How long the fault lasts, counted from the injection. */
   readonly forMs: number;
 }
 
 interface OneFaultScenario extends ScenarioDefinition<'fault'> {
-  /** Needs no measurement. */
+  /** The body uses only operations that work without probes. */
   body(stage: Pick<Stage<'fault'>, 'inject' | 'observe'>): Promise<void>;
 }
 
@@ -22,7 +22,8 @@ export function scenarioWith({ fault, targets, params, forMs }: OneFault): OneFa
   return {
     hypothesis: `${faultHeadline(fault.name, targets, params)} takes effect and can be healed.`,
     faults: { fault: { fault: fault.name, target: targets, params } as DeclaredFault },
-    // Naming the fault and its target is consent to lose quorum.
+    // A user who names the fault and its target intends its effect, even a loss of quorum. Attached clusters still need
+    // --allow-quorum-loss.
     losesQuorum: true,
     async body({ inject, observe }) {
       await inject('fault');

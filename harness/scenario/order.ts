@@ -1,4 +1,4 @@
-// The order in which a scenario injects and heals its faults, as data that the preview can play.
+// The order in which a scenario injects and heals its faults, as data that the preview can simulate.
 import { z } from 'zod';
 import type { Description } from '../domain/description.ts';
 import { UsageError } from '../util/errors.ts';
@@ -8,7 +8,7 @@ import { isMoving, type Target } from './targets.ts';
 export type OrderStep<FaultName extends string = string> =
   | {
       readonly inject: FaultName;
-      /** The host of a fault that is declared with `oneOf`. Default: any of them. */
+      /** The host for a fault that is declared with `oneOf`. By default, the preview considers every possible host. */
       readonly on?: Target;
     }
   | { readonly heal: FaultName }
@@ -24,14 +24,14 @@ export interface OrderedFaults {
   readonly sameHost?: true;
 }
 
-/** @returns undefined if only the body knows the order */
+/** @returns the declared or implied order, or undefined if only the scenario's body determines the order */
 export function orderOf(
   { faults, order }: OrderedFaults,
   topology: Description,
 ): readonly OrderStep[] | undefined {
   if (order) return checked(typeof order === 'function' ? order(topology) : order, faults);
   const declared = Object.values(faults);
-  // A single fault on fixed hosts does the same damage however often the body injects it.
+  // A single fault on fixed hosts needs no declared order, because it does the same damage however often the body injects it.
   if (declared.length > 1 || declared.some(hasChangingHosts)) return undefined;
   return Object.keys(faults).map((inject) => ({ inject }));
 }
@@ -45,7 +45,10 @@ const STEPS = z.array(
   ]),
 );
 
-/** Scenarios run without type checking. @throws UsageError */
+/**
+ * Validates an order at run time, because scenarios are loaded without type checking.
+ * @throws UsageError for an invalid step, or if a declared fault is never injected
+ */
 function checked(steps: readonly OrderStep[], faults: DeclaredFaults): readonly OrderStep[] {
   if (!STEPS.safeParse(steps).success)
     throw new UsageError("order: expected a list of { inject }, { heal }, { waitMs } and 'steadyAgain'");
@@ -57,7 +60,7 @@ function checked(steps: readonly OrderStep[], faults: DeclaredFaults): readonly 
   });
 }
 
-/** Whether a second injection of the fault can hit other hosts than the first. */
+/** Returns whether a second injection of the fault can hit other hosts than the first injection. */
 export function hasChangingHosts({ target, params = {} }: DeclaredFault): boolean {
   return target === undefined || isMoving([target, 'to' in params ? String(params.to) : []].flat().join());
 }

@@ -1,16 +1,16 @@
-// Orders and plays the entries of a YAML scenario. Each is a fault, and the faults that overlap it.
+// Orders and runs the entries of a YAML scenario. Each entry, called a round, consists of one fault and the faults that overlap it.
 import type { Stage } from './definition.ts';
 import type { Injection } from './injections.ts';
 import type { OrderStep } from './order.ts';
 
 export interface Planned {
-  /** As the scenario declares it. */
+  /** The name under which the scenario declares the fault. */
   readonly name: string;
-  /** Of its entry in the file. */
+  /** The path of the fault's entry in the YAML file, for error messages. */
   readonly path: readonly (string | number)[];
-  /** Its kind, target and parameters. */
+  /** The fault's kind, target and parameters. */
   readonly which: object;
-  /** Since the start of the round. */
+  /** The time of the injection, counted from the start of the round. */
   readonly fromMs: number;
   readonly toMs: number;
 }
@@ -20,14 +20,15 @@ export interface Round {
   readonly faults: readonly Planned[];
 }
 
-/** The time that injections and healings take is not counted, so the order is always the planned one. */
+/** The waits do not account for the time that injecting and healing take, so the faults always run in the planned order. */
 export function orderOfRound({ faults }: Round): readonly OrderStep[] {
   const starts = faults.map(({ name, fromMs }) => ({ name, atMs: fromMs, isStart: true }));
-  // Of faults that end together, the last one is healed first: it may keep a host off that another one has to be undone on.
+  // If faults end at the same time, the one that is listed last is healed first. It may keep a host switched off on which another fault has
+  // to be undone.
   const ends = faults
     .map(({ name, fromMs, toMs }) => ({ name, atMs: toMs, isStart: false, lasts: toMs > fromMs }))
     .reverse();
-  // A fault that begins when another one ends does not overlap it.
+  // Healings come before injections at the same time, so that a fault that begins when another ends does not overlap it.
   const steps = [...ends.filter(({ lasts }) => lasts), ...starts, ...ends.filter(({ lasts }) => !lasts)];
   return steps
     .toSorted((one, other) => one.atMs - other.atMs)

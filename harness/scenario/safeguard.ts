@@ -1,4 +1,4 @@
-// Safety checks before a fault is injected. A refused fault changes nothing.
+// The safety checks that run before a fault is injected. A refused fault changes nothing.
 import type { Cluster } from '../cluster/cluster.ts';
 import { inspectSteadyState } from '../cluster/state/steady.ts';
 import { pendingUndosOn } from '../faults/undo/on-host.ts';
@@ -20,16 +20,21 @@ import {
 
 const TIMER_TIMEOUT_MS = 15_000;
 
-/** The cluster could take the fault if it were repaired. Unlike a fault that it never supports, this must not let a run pass. */
+/**
+ * Thrown if a fault is refused only because the cluster needs a repair. Unlike an unsupported fault, this error must not let a run pass.
+ */
 export class UnfitClusterError extends EnvironmentError {}
 
-/** @throws UsageError if flags can allow the fault, otherwise EnvironmentError; both with all reasons */
+/**
+ * Applies the safety rules. The error lists all reasons for the refusal.
+ * @throws UsageError if flags could allow the fault, and otherwise EnvironmentError
+ */
 export function requireAllowed(intended: PlannedFault, circumstances: Circumstances): void {
   requireConsent(circumstances.clusterRecord, circumstances.policy, nameOf(intended));
   refuse(intended, refusalsOf(intended, circumstances));
 }
 
-/** Throws like `requireAllowed`, unless there are no refusals. */
+/** Throws the errors of `requireAllowed` if there is at least one refusal. */
 export function refuse(intended: PlannedFault, refusals: readonly Refusal[]): void {
   if (refusals.length === 0) return;
   const text = `${nameOf(intended)} is refused: ${refusals.map(({ reason }) => reason).join('; ')}`;
@@ -48,9 +53,9 @@ function nameOf({ kind, targets }: PlannedFault): string {
 }
 
 /**
- * On attached clusters, checks on the hosts that no other fault is in force, and that the undo and its timer work.
- * @param standing faults of this run that are already in force
- * @throws EnvironmentError
+ * On attached clusters, checks that no fault of another run is active on the hosts, and that the undo and its timer work.
+ * @param standing the faults of this run that are already active
+ * @throws EnvironmentError if a check fails
  */
 export async function requireUndoable(
   intended: PlannedFault,
@@ -59,7 +64,8 @@ export async function requireUndoable(
 ): Promise<void> {
   if (!needsConsent(testbed.descriptor)) return;
   const affected = new Set(standing.flatMap(affectedHosts));
-  // Only before the first fault: later ones are our own, and hosts may be unreachable.
+  // The hosts are searched for foreign faults only before this run's first fault. Later, the search would find this run's own faults, and
+  // hosts may be unreachable.
   const others = standing.length > 0 ? [] : await Promise.all(testbed.hosts.map(findFaultsInForce));
   const timers = await Promise.all(
     [...groupedBy(intended.actions ?? [], ({ host }) => host)].map(([host, actions]) => {
@@ -74,15 +80,15 @@ export async function requireUndoable(
   });
 }
 
-/** The hosts that only a power command can bring back from this fault. */
+/** Returns the hosts that only a power command can bring back after this fault. */
 export function poweredOff({ effect, actions }: Pick<PlannedFault, 'effect' | 'actions'>): readonly string[] {
   return actions === undefined ? (effect.hostsDown ?? []) : [];
 }
 
 /**
- * Tries the command that switches each host on, while the host is still on.
- * @returns what the user should know about commands that failed, perhaps only because the power is on
- * @throws UsageError
+ * Tests the power-on command of each host while the host is still on.
+ * @returns warnings about commands that failed, perhaps only because the power is already on
+ * @throws UsageError if a command cannot work
  */
 export async function tryPower(intended: PlannedFault, testbed: Testbed): Promise<readonly string[]> {
   const trials = await Promise.all(poweredOff(intended).map(async (host) => testbed.power(host).tryOn?.()));
@@ -97,7 +103,7 @@ export function powerError(what: string, mistakes: readonly string[]): UsageErro
   });
 }
 
-/** What would stop a step of maintenance halfway. */
+/** Returns a refusal for each problem that would stop a maintenance step halfway. */
 export async function obstaclesOf({ obstacles }: Operation): Promise<readonly Refusal[]> {
   const reasons = await obstacles?.().catch((thrown: unknown) => [
     `holdfast cannot tell whether it could be completed: ${briefReason(thrown)}`,
@@ -105,7 +111,7 @@ export async function obstaclesOf({ obstacles }: Operation): Promise<readonly Re
   return (reasons ?? []).map((reason) => ({ reason, isOfState: true }));
 }
 
-/** Why no fault is injected into this attached cluster now; undefined if it is healthy. */
+/** Returns why an attached cluster is too unhealthy for a fault now. Returns undefined for a healthy cluster, and for a lab. */
 export async function whyUnhealthy(cluster: Cluster): Promise<string | undefined> {
   if (!needsConsent(cluster.testbed.descriptor)) return undefined;
   const { ok, broken } = await inspectSteadyState(cluster);
@@ -113,7 +119,10 @@ export async function whyUnhealthy(cluster: Cluster): Promise<string | undefined
   return ok ? undefined : `${cluster.topology.name} is not healthy: ${reasons}`;
 }
 
-/** For `holdfast inject`; scenarios wait for steady state instead. @throws EnvironmentError */
+/**
+ * Only `holdfast inject` uses this check; scenarios wait for steady state instead.
+ * @throws EnvironmentError if an attached cluster is not healthy
+ */
 export async function requireHealthy(cluster: Cluster): Promise<void> {
   const reason = await whyUnhealthy(cluster);
   if (reason === undefined) return;

@@ -1,4 +1,4 @@
-// Random, overlapping faults: computes a schedule from the seed and performs it.
+// Computes a schedule of random, overlapping faults from the seed, and runs the schedule.
 import type { FaultParams } from '../faults/fault.ts';
 import { asError } from '../util/errors.ts';
 import type { Stage } from './definition.ts';
@@ -6,11 +6,11 @@ import type { Injection } from './injections.ts';
 import type { Random } from './targets.ts';
 
 export interface SoakChoice {
-  /** The name under which the scenario declares it. */
+  /** The name under which the scenario declares the fault. */
   readonly fault: string;
-  /** Only of a scenario that does not declare its faults. */
+  /** The fault's parameters. Only scenarios in the format of holdfast 0.1, which declare no faults, need this field. */
   readonly params?: FaultParams;
-  /** Possible hosts. */
+  /** The hosts on which the fault may be injected. */
   readonly on: readonly string[];
 }
 
@@ -18,28 +18,29 @@ export interface PlannedFault {
   readonly fault: string;
   readonly params?: FaultParams;
   readonly host: string;
-  /** The same as `host`, whose name it was in holdfast 0.1. */
+  /** The same value as `host`. This was the field's name in holdfast 0.1. */
   readonly target: string;
-  /** Relative to the start of the schedule. */
+  /** The time of the injection, counted from the start of the schedule. */
   readonly fromMs: number;
   readonly untilMs: number;
 }
 
-/** Scenarios can also write schedules themselves, with either name of the host. */
+/** Scenarios may also write a schedule themselves, and name the host with either `host` or `target`. */
 type ScheduledFault = Omit<PlannedFault, 'host' | 'target'> &
   (Pick<PlannedFault, 'host'> | Pick<PlannedFault, 'target'>);
 
-/** With more faults at once, the results would say little. */
+/** With more faults at once, it would be hard to tell which fault caused an outage. */
 const MOST_AT_ONCE = 2;
-/** Between two injections; shorter than the faults last, so that they overlap. */
+/** The time between two injections. It is usually shorter than a fault lasts, so that faults overlap. */
 const PAUSE_MS: Range = [4_000, 14_000];
 const STANDS_MS: Range = [8_000, 20_000];
 
 type Range = readonly [least: number, most: number];
 
 /**
- * The same random numbers give the same schedule. Never schedules two faults on one host at once, because undoing one could affect the other. All end within the duration.
- * @throws RangeError if the duration is too short
+ * The same random numbers give the same schedule. Two faults never overlap on one host, because undoing one could affect the other. All
+ * faults end within the duration.
+ * @throws RangeError if the duration is too short for a single fault
  */
 export function soakSchedule(
   choices: readonly SoakChoice[],
@@ -63,7 +64,10 @@ export function soakSchedule(
   return schedule;
 }
 
-/** Follows the schedule; a late fault does not postpone the rest. Returns when the last fault is healed. */
+/**
+ * Injects and heals the faults at their scheduled times, and resolves when the last fault is healed. A late fault does not postpone the
+ * later ones.
+ */
 export async function performSchedule(
   {
     inject,
@@ -80,7 +84,7 @@ export async function performSchedule(
   for (const { fault, params, fromMs, untilMs, ...where } of schedule) {
     const host = 'host' in where ? where.host : where.target;
     await until(fromMs);
-    // Healing takes seconds, so the host's previous fault can be in force after its planned end.
+    // Healing takes seconds, so the host's previous fault may still be active after its planned end.
     for (const earlier of begun) if (earlier.host === host && earlier.untilMs <= fromMs) await earlier.healed;
     note(`${(fromMs / 1000).toFixed(1)} s: ${fault} on ${host} until ${(untilMs / 1000).toFixed(1)} s`);
     const injection = await inject(fault, host, params);

@@ -1,4 +1,4 @@
-// Spreads logapi over the workers. Kubernetes never moves a pod back, so after an eviction one worker may have all of them.
+// Spreads the pods of logapi over all workers. Kubernetes never moves a pod back, so after an eviction a single worker may have all pods.
 import { listNodes } from '../kube/calls.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { type Logapi, LOGAPI_AS_DEPLOYED, type LogapiPod, missingOf } from '../measure/workload/logapi.ts';
@@ -6,7 +6,7 @@ import { hostsWithRole } from '../domain/description.ts';
 import { groupedBy } from '../util/grouped.ts';
 import type { Attempt } from '../util/wait.ts';
 
-/** For waitFor. The scheduler prefers nodes without such pods, so the replacements of deleted pods go there. */
+/** One attempt for `waitFor`: deletes surplus pods. The scheduler prefers workers without a logapi pod, so the replacements start there. */
 export async function attemptSpread(cluster: Cluster, logapi: Logapi): Promise<Attempt<undefined>> {
   const missing = missingOf(await logapi.state(), LOGAPI_AS_DEPLOYED);
   if (missing !== undefined) return { missing };
@@ -15,7 +15,7 @@ export async function attemptSpread(cluster: Cluster, logapi: Logapi): Promise<A
   return surplus.length === 0 ? { done: undefined } : { missing: 'a worker has no pod of logapi' };
 }
 
-/** The pods that have to move; none if every worker that accepts pods has one. */
+/** Returns the pods that have to move to another worker. The list is empty if every schedulable worker has a pod. */
 export async function surplusPods(cluster: Cluster, logapi: Logapi): Promise<readonly LogapiPod[]> {
   const [nodes, pods] = await Promise.all([listNodes(cluster), logapi.pods()]);
   const cordoned = nodes.flatMap(({ metadata, spec }) => (spec?.unschedulable ? metadata?.name : []));

@@ -1,4 +1,4 @@
-// The operations that the body of a scenario can use, and the end of its faults.
+// Implements the operations that the body of a scenario can use, and decides when its faults may be healed.
 import { type Cluster, publicCluster } from '../cluster/cluster.ts';
 import { hostsAway } from '../model/damage.ts';
 import type { LiveState } from '../record/live-state.ts';
@@ -16,7 +16,7 @@ import { resolveTargets, type Targets } from './targets.ts';
 import { faultLimitMs } from './time-limits.ts';
 
 const STEADY_AGAIN_MS = 180_000;
-/** A body may call `observe` in a loop, so it never returns at once. */
+/** `observe` is never cut shorter than this, because a body may call it in a loop that would otherwise spin. */
 const SHORTEST_OBSERVATION_MS = 100;
 
 export class Performance {
@@ -24,7 +24,7 @@ export class Performance {
   readonly #cluster: Cluster;
   readonly #injections: Injections;
   readonly #survivor: Survivor;
-  /** A body that reads `durationMs` decides itself what --for means. */
+  /** Set once the body has read `durationMs`. Such a body decides for itself what --for means. */
   #ownsDuration = false;
 
   constructor(options: ExecuteOptions, cluster: Cluster, injections: Injections, survivor: Survivor) {
@@ -34,7 +34,7 @@ export class Performance {
     this.#survivor = survivor;
   }
 
-  /** Runs the body. The faults that it leaves in force are then ready to be healed. */
+  /** Runs the body, and then waits until the faults that are still active may be healed. */
   async run(): Promise<void> {
     const { definition, durationMs, name } = this.#options;
     const stage = this.#stage();
@@ -46,18 +46,21 @@ export class Performance {
     await this.#finish(this.#injections.inForce);
   }
 
-  /** The length of each fault, if --for sets it. */
+  /** The duration of each fault if --for sets it, and otherwise undefined. */
   get #lengthMs(): number | undefined {
     return this.#ownsDuration ? undefined : this.#options.durationMs;
   }
 
-  /** How long --for keeps the newest of these faults in force from now on; undefined if it does not apply. */
+  /** Returns how much longer --for keeps the newest of these faults active, or undefined if --for does not apply. */
   #leftMs(faults: readonly Injected[]): number | undefined {
     const [newest, lengthMs] = [faults.at(-1), this.#lengthMs];
     return newest && lengthMs && Math.max(0, newest.sinceMs + lengthMs - this.#options.clock.now());
   }
 
-  /** A fault lasts for --for, and at least as long as its promise needs to be tested. Then it is confirmed. */
+  /**
+   * Keeps the faults active for the duration of --for, and at least until their promise has been tested. Then checks that they are still
+   * active.
+   */
   async #finish(faults: readonly Injected[]): Promise<void> {
     await letTimePass(this.#leftMs(faults) ?? 0, this.#options.signal);
     await this.#outlastOutage();
@@ -99,7 +102,8 @@ export class Performance {
       perform: ({ finish, ...step }) =>
         injections.perform({
           ...step,
-          // Like a fault, a step lasts until clients are served again: an apiserver tells its version before it is ready.
+          // Like a fault, a maintenance step lasts until clients are served again, because an apiserver reports its new version before it
+          // is ready.
           finish: () => finish().then((evidence) => this.#outlastOutage().then(() => evidence)),
         }),
       observe: (wantedMs) => {

@@ -18,13 +18,16 @@ import { FlawRepair, mayRepair } from './flaw-repair.ts';
 import { attemptSpread, surplusPods } from './spread.ts';
 
 const STEADY_TIMEOUT_MS = 210_000;
-/** Each look costs a lab CPU time, which it needs for its clients while it recovers. */
+/** The interval is long because each check takes CPU time that a recovering lab needs for its clients. */
 const STEADY_INTERVAL_MS = 2_000;
-/** A unit that is still starting, or a pod whose state arrives late, has not stayed behind. */
+/**
+ * The hosts get this long to match their earlier fingerprint, so that a unit that is still starting, or a late pod status, is not reported
+ * as a leftover.
+ */
 const RESTORED_WITHIN_MS = 45_000;
 const LOGAPI_RESTORED = 'initial state of logapi';
 
-/** Waits for steady state and records the findings, even after a timeout. A wait that is aborted shows nothing, and records nothing. */
+/** Waits for steady state and records the result, even after a timeout. An aborted wait records nothing, because it proves nothing. */
 export async function awaitSteady(
   options: ExecuteOptions,
   cluster: Cluster,
@@ -55,12 +58,12 @@ export async function awaitSteady(
       await waitFor(LOGAPI_RESTORED, limit, () => mending(attemptWorkloadAsDeployed(logapi)));
     }
     if (when === 'before' && !(await isLogapiSpread(cluster))) {
-      // The scheduler uses only nodes that work.
+      // Steady state must come first, because the scheduler places pods only on healthy workers.
       const attempt = steadyStateAttempts(cluster);
       await waitFor('steady state before', limit, () => mending(attempt()));
       await waitFor('logapi on all workers', limit, () => mending(attemptSpread(cluster, logapiOf(cluster))));
     }
-    // Between two scenarios the cluster is usually steady, so everything is checked at once.
+    // Before a scenario the cluster is usually steady already, so all conditions are first checked in a single pass.
     const look = when === 'before' ? await inspectSteadyState(cluster) : undefined;
     const attemptSteadyState = steadyStateAttempts(cluster);
     const { findings, hosts } = look?.ok
@@ -79,9 +82,9 @@ export async function awaitSteady(
 }
 
 /**
- * Records configuration and start times of the hosts, for the comparison before and after.
- * @param hosts as they were when the cluster was steady, if it was
- * @param isRestored if given, the hosts get some time to be as before
+ * Records the configuration and start times of the hosts, so that the judge can compare them before and after the scenario.
+ * @param hosts the hosts' state when the cluster became steady, or undefined if it did not
+ * @param isRestored if given, the hosts get some time until this test passes
  */
 export async function recordHosts(
   { recorder, clock, signal }: ExecuteOptions,
@@ -92,11 +95,11 @@ export async function recordHosts(
 ): Promise<void> {
   const [first, instances] = await Promise.all([
     takeFingerprint(cluster, hosts),
-    // Like the fingerprint: a busy host may answer too late once.
+    // The read is retried, like that of the fingerprint, because a busy host may time out once.
     pRetry(() => cluster.vrrpInstances(hosts), { retries: 2, minTimeout: 500 }),
   ]);
   let { parts, lives } = first;
-  // Without `hosts`, the cluster has had its time to become steady already.
+  // Without `hosts`, the cluster has already used up its time to become steady, so there is no further wait.
   const untilMs = clock.now() + (hosts ? stretched(RESTORED_WITHIN_MS) : 0);
   while (!isRestored(parts) && clock.now() < untilMs && !signal.aborted) {
     await letTimePass(STEADY_INTERVAL_MS);
@@ -116,7 +119,10 @@ export function logapiOf(cluster: Cluster): Logapi {
   return new Logapi(cluster, releaseOf(cluster.topology));
 }
 
-/** In labs, every scenario starts with logapi on all workers. On other clusters, the promises use the pods where they are. */
+/**
+ * In labs, every scenario starts with logapi on all workers. Other clusters always count as spread, because their promises are based on
+ * where the pods are.
+ */
 export async function isLogapiSpread(cluster: Cluster): Promise<boolean> {
   const { isLab, hasWorkload } = cluster.topology.cluster;
   if (!isLab || !hasWorkload) return true;
@@ -124,8 +130,9 @@ export async function isLogapiSpread(cluster: Cluster): Promise<boolean> {
 }
 
 /**
- * Once Kubernetes has marked these hosts, waits until the pods of logapi that they had run on other workers.
- * @returns what is missing after the time that this may take, if anything
+ * Waits until the logapi pods of the lost workers have been replaced on other workers. Call this after Kubernetes has marked the lost
+ * workers as NotReady.
+ * @returns the timeout message, or undefined if the pods were replaced in time
  */
 export async function awaitReplacements(
   cluster: Cluster,

@@ -1,5 +1,5 @@
-// After a failover, asks through the clients' address what `holdfast lint` asks of each apiserver. The probes only show that something
-// answers there.
+// After a failover, sends to the clients' endpoint the test requests that `holdfast lint` sends to each apiserver. The probes show only
+// that some apiserver answers there, not that it works fully.
 import type { Cluster } from '../cluster/cluster.ts';
 import { Coverage } from '../cluster/inspection/coverage.ts';
 import { extensionQuestions } from '../cluster/inspection/extensions.ts';
@@ -22,19 +22,25 @@ import type { ExecuteOptions } from './context.ts';
 
 const MOST_KUBELETS = 6;
 const TIMEOUT_MS = 3_000;
-/** It needs etcd. While it fails, the API is down, which the probes measure. */
+/** The control request needs etcd. While it fails, the whole API is down, which the probes already measure. */
 const CONTROL: Question = { kind: 'ready', about: '', path: '/api/v1/nodes?limit=1' };
 
-/** kubelet on a control-plane node may use only the apiserver there, and that only the member there. */
+/**
+ * A node's kubelet is tested only if all these processes run there. kubelet on a control-plane node may use only the local apiserver, which
+ * may use only the local etcd member.
+ */
 const OF_NODE = ['kubelet', 'containerd', 'kube-apiserver', 'etcd'] as const;
 
 export interface Questionnaire {
   readonly questions: readonly Question[];
-  /** Why some are missing. */
+  /** Explanations for the requests that could not be prepared. */
   readonly notes: readonly string[];
 }
 
-/** The questions that some apiserver answers without any fault. @param forMs how long tokens have to be valid */
+/**
+ * Returns the test requests that at least one apiserver answers correctly before any fault.
+ * @param forMs how long the tokens in the requests must stay valid
+ */
 export async function questionnaireOf(cluster: Cluster, forMs: number): Promise<Questionnaire> {
   const notes: string[] = [];
   const noted = (thrown: unknown): undefined =>
@@ -58,7 +64,7 @@ export class Survivor {
   readonly #options: ExecuteOptions;
   readonly #cluster: Cluster;
   readonly #questions: readonly Question[];
-  /** The faults and holders when it was last asked. */
+  /** The faults and serving hosts at the time of the last test, as a key that prevents repeating the same test. */
   #asked = '';
 
   constructor(options: ExecuteOptions, cluster: Cluster, questions: readonly Question[]) {
@@ -67,7 +73,7 @@ export class Survivor {
     this.#cluster = cluster;
   }
 
-  /** Does nothing unless another host has taken over since the last time. */
+  /** Sends the test requests and records the responses. Does nothing unless another host has taken over since the last call. */
   async ask(): Promise<void> {
     const { measuring, recorder, clock } = this.#options;
     const { topology, masters } = this.#cluster;
@@ -91,7 +97,7 @@ export class Survivor {
       ),
     );
     const fromMs = clock.now();
-    // A balancer leads each connection to one of them.
+    // There is one round per host, because a load balancer sends each new connection to one of the hosts.
     const rounds = await Promise.all(hosts.map(() => this.#round(questions)));
     recorder.append({ type: 'survivor.asked', fromMs, atMs: clock.now(), hosts, answers: rounds.flat() });
   }
@@ -106,7 +112,10 @@ export class Survivor {
     );
   }
 
-  /** A failure counts if it repeats between two answers to the control question. Silence ends the round, to keep the fault short. */
+  /**
+   * A failed request counts only if it fails again between two successful control requests. A timeout ends the round, to keep the fault
+   * short.
+   */
   async #round(questions: readonly Question[]): Promise<readonly Answer[]> {
     const { topology, credentials, testbed } = this.#cluster;
     const endpoint = { address: topology.vip.address, port: endpointPort(topology) };
@@ -129,7 +138,8 @@ export class Survivor {
           answer = await ask(client, question);
           if (!(await isUp())) break;
         }
-        // Only these are passed on to another host. Other requests hang while etcd recovers.
+        // A timeout is recorded only for requests that the apiserver forwards to another node. Other requests may hang just because etcd is
+        // recovering.
         if (answer.outcome !== 'silent' || question.nodes) answers.push(answer);
         if (answer.outcome === 'silent') break;
       }
@@ -141,8 +151,9 @@ export class Survivor {
 }
 
 /**
- * kubelet asks the API whether a request is allowed, and may keep a dead connection for half a minute after a failover. That is not the fault of
- * the survivor. A path that does not exist needs no permission, and shows whether the survivor reaches it.
+ * kubelet authorizes each request through the API, and may keep a dead API connection for half a minute after a failover. The surviving
+ * apiserver is not to blame for that. A request for a nonexistent path needs no authorization, so it shows whether the apiserver can reach
+ * kubelet.
  */
 async function isKubeletWithoutApi(
   client: KubeClient,

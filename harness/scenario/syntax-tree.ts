@@ -1,7 +1,7 @@
-// What a syntax tree of JavaScript, as acorn makes it, says about names.
+// Helpers that find names and object literals in a JavaScript syntax tree from acorn.
 import type { AnyNode, Expression, ObjectExpression, ObjectPattern, Program } from 'acorn';
 
-/** The node and everything below it. */
+/** Yields the node and all its descendants. */
 export function* within(node: AnyNode): Generator<AnyNode> {
   yield node;
   for (const child of Object.values(node).flat() as readonly unknown[]) {
@@ -19,7 +19,7 @@ export interface Entry {
   readonly value: AnyNode;
 }
 
-/** The entries of an object or a pattern whose names are written out. */
+/** Returns the properties of an object literal or pattern, except spreads and properties with computed keys. */
 export function entriesOf({ properties }: ObjectExpression | ObjectPattern): readonly Entry[] {
   return properties.flatMap((one) => {
     const name = one.type === 'Property' && !one.computed ? nameOf(one.key) : undefined;
@@ -27,7 +27,7 @@ export function entriesOf({ properties }: ObjectExpression | ObjectPattern): rea
   });
 }
 
-/** Of a key or an identifier. */
+/** Returns the name of an identifier, or the value of a string literal that serves as a key. */
 export function nameOf(node: AnyNode): string | undefined {
   return node.type === 'Identifier' ? node.name : textOf(node);
 }
@@ -36,7 +36,7 @@ export function textOf(node: AnyNode | undefined): string | undefined {
   return node?.type === 'Literal' && typeof node.value === 'string' ? node.value : undefined;
 }
 
-/** An object that is written in place or in a constant of the module. */
+/** Returns the object literal that the node is, or that the module-level constant with the node's name is initialised with. */
 export function objectOf(program: Program, node: AnyNode | undefined): ObjectExpression | undefined {
   const value = node?.type === 'Identifier' ? constantOf(program, node.name) : node;
   return value?.type === 'ObjectExpression' ? value : undefined;
@@ -48,7 +48,10 @@ function constantOf(program: Program, name: string): Expression | null | undefin
     .find(({ id }) => id.type === 'Identifier' && id.name === name)?.init;
 }
 
-/** Variables that are used, but declared nowhere in the module. Scopes are ignored, so a name declared anywhere counts. */
+/**
+ * Returns the variables that are used but declared nowhere in the module, and all declared names. Scopes are ignored, so a declaration
+ * anywhere counts.
+ */
 export function undeclaredIn(program: Program): {
   readonly used: readonly { readonly node: AnyNode; readonly name: string }[];
   readonly declared: readonly string[];
@@ -90,7 +93,10 @@ function declaredBy(node: AnyNode): readonly AnyNode[] {
   }
 }
 
-/** Identifiers below a node that name properties, labels and the like; and what `typeof` may ask for in any case. */
+/**
+ * Returns the identifiers directly below a node that are not variable references, such as property names and labels. The operand of
+ * `typeof` is included, because it may be undeclared.
+ */
 function noVariablesOf(node: AnyNode): readonly AnyNode[] {
   switch (node.type) {
     case 'MemberExpression':

@@ -1,4 +1,4 @@
-// Resolves the targets of faults: host names, places such as master2, and roles such as vip-holder.
+// Resolves the targets of faults: host names, positions such as master2, and roles such as vip-holder.
 import type { Cluster } from '../cluster/cluster.ts';
 import { type Description, type HostRole, hostsWithRole } from '../domain/description.ts';
 import { hasVipHolder, missingRequirement } from '../domain/facts.ts';
@@ -11,13 +11,13 @@ import { unknownName } from '../util/suggest.ts';
 /** Returns the next random number in [0, 1), derived from the seed of the run. */
 export type Random = () => number;
 
-/** Finds the hosts with a role, in the live cluster or from the topology alone. */
+/** Finds the hosts that have a role, either in the running cluster or from the topology alone. */
 export type RoleLookup = Pick<Cluster, 'topology' | 'vipHolders' | 'etcdLeader' | 'leaseHolder'>;
 
 export interface TargetContext {
   readonly cluster: RoleLookup;
   readonly random: Random;
-  /** Hosts that a fault keeps off or frozen. Targets that choose one of several hosts skip them. */
+  /** The hosts that a fault keeps off or frozen. Targets that choose one of several hosts skip these hosts. */
   readonly away?: readonly string[];
 }
 
@@ -60,12 +60,12 @@ const SELECTORS = {
   ],
 } satisfies Record<string, readonly [summary: string, select: Selector]>;
 
-/** Roles, places and zones. */
+/** A role such as vip-holder, a position such as master2, or a zone such as zone:a. */
 export type Target = keyof typeof SELECTORS | `master${number}` | `node${number}` | `zone:${string}`;
 export type Targets = Target | readonly Target[];
 const PLACE = /^(master|node)\d+$/;
 
-/** The topology lacks a place such as master7. */
+/** Thrown if a target names a position that the topology does not have, such as master7. */
 export class MissingHostError extends EnvironmentError {}
 
 export const SELECTOR_SUMMARIES = [
@@ -74,7 +74,7 @@ export const SELECTOR_SUMMARIES = [
 ];
 
 /**
- * Resolves targets without access to the cluster; undefined if one of them is a role.
+ * Resolves targets without access to the cluster. Returns undefined if one of the targets is a role.
  * @throws UsageError for an unknown name
  */
 export function namedTargets(topology: Description, text: string): readonly string[] | undefined {
@@ -88,10 +88,11 @@ export function namedTargets(topology: Description, text: string): readonly stri
 }
 
 /**
- * Resolves host names, places (master2 is the second master in the topology) and roles, as a list or comma-separated. Returns no
- * duplicates.
- * @throws UsageError for an unknown name, EnvironmentError for a place or role that the topology does not have, HoldfastError if no host
- * currently has the role
+ * Resolves host names, positions and roles to a list of hosts without duplicates. A position such as master2 is the second control-plane
+ * node in the topology.
+ * @param target a list, or a comma-separated text
+ * @throws UsageError for an unknown name, EnvironmentError for a position or role that the topology does not have, or HoldfastError if no
+ * host currently has the role
  */
 export async function resolveTargets(
   context: TargetContext,
@@ -99,7 +100,7 @@ export async function resolveTargets(
 ): Promise<readonly string[]> {
   const hosts: string[] = [];
   const parts = typeof target === 'string' ? partsOf(target) : target;
-  // "masters, nodes" means all nodes of Kubernetes, also if none is a worker.
+  // "masters, nodes" means all Kubernetes nodes, so it must also work in a cluster without workers.
   const isCompact = parts.includes('masters') && withRole('node')(context).length === 0;
   for (const part of parts.filter((one) => !(isCompact && one === 'nodes')))
     hosts.push(...(await resolveOne(context, part)));
@@ -116,7 +117,7 @@ export function isRole(text: string): text is keyof typeof SELECTORS {
 
 const FIXED: readonly Target[] = ['masters', 'nodes', 'all', 'etcd-members', 'minority'];
 
-/** Whether comma-separated targets can stand for other hosts the next time. */
+/** Returns whether a comma-separated list of targets may resolve to different hosts the next time. */
 export function isMoving(text: string): boolean {
   return partsOf(text).some((part) => isRole(part) && !FIXED.includes(part));
 }
@@ -157,7 +158,10 @@ async function vipHolder({ cluster }: TargetContext): Promise<readonly string[]>
   throw new HoldfastError(`expected exactly one VIP holder, found ${holders.join(', ') || 'none'}`);
 }
 
-/** All masters if a load balancer has the address of the API; none if other hosts than masters hold the VIP. */
+/**
+ * Returns all control-plane nodes if the API's address belongs to an external load balancer, and no hosts if the VIP holder is not a
+ * control-plane node.
+ */
 async function standbys(context: TargetContext): Promise<readonly string[]> {
   const names = masters(context);
   if (!hasVipHolder(context.cluster.topology)) return names;

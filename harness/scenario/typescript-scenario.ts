@@ -1,5 +1,5 @@
-// Checks a user's scenario in TypeScript before it is loaded, as strictly as one in YAML, because most users run it without a compiler.
-// Only names that are written out are checked; `tsc` finds more.
+// Checks a user's TypeScript scenario before it is loaded, as strictly as a YAML scenario, because most users run it without a compiler.
+// Only literal names are checked; `tsc` finds more mistakes.
 import { readFileSync } from 'node:fs';
 import { SourceMap } from 'node:module';
 import type { AnyNode, CallExpression, ObjectExpression, Program } from 'acorn';
@@ -16,7 +16,7 @@ import { entriesOf, type Entry, nameOf, objectOf, textOf, undeclaredIn, within }
 
 type NamesOf<T> = Readonly<Record<keyof T, true>>;
 
-/** The last one is of holdfast 0.1, as in the stage. */
+/** The valid keys of a scenario. `besides` comes from holdfast 0.1, as does the stage's `vipHolder` below. */
 const KEYS = {
   ...{
     hypothesis: true,
@@ -55,7 +55,7 @@ interface Problem {
   readonly text: string;
 }
 
-/** @throws UsageError with every problem at its file:line:column */
+/** @throws UsageError that lists every problem with its file, line and column */
 export async function checkTypeScriptScenario(path: string): Promise<void> {
   const { code, map } = await javaScriptOf(path);
   const { parse } = await import('acorn');
@@ -114,7 +114,7 @@ function problemsIn(program: Program): readonly Problem[] {
   const valueOf = (name: string): AnyNode | undefined => entries.find((one) => one.name === name)?.value;
   const faults = objectOf(program, valueOf('faults'));
   const keys = unknownKeys('key', entries, KEYS);
-  // A scenario of holdfast 0.1 declares none. One that spreads another scenario may have them from there.
+  // A scenario without `faults` has the format of holdfast 0.1, unless it spreads another scenario that may declare them.
   const isFormer = valueOf('faults') === undefined && keys.length === 0 && namesIn(definition) !== undefined;
   return [
     ...unknown,
@@ -126,7 +126,7 @@ function problemsIn(program: Program): readonly Problem[] {
   ];
 }
 
-/** undefined if not all of them are written out. */
+/** Returns the keys of an object literal, or undefined if it has a spread or a computed key. */
 function namesIn(faults: ObjectExpression | undefined): readonly string[] | undefined {
   const names = faults && entriesOf(faults).map(({ name }) => name);
   return names?.length === faults?.properties.length ? names : undefined;
@@ -138,7 +138,7 @@ function isDefinition(node: AnyNode): node is CallExpression {
   );
 }
 
-/** "unknown key "fautls"; did you mean faults?" */
+/** Returns a text such as `unknown key "fautls"; did you mean faults?`. */
 function misspelt(kind: string, name: string, known: readonly string[]): string {
   const meant = nearestName(name, known);
   return `unknown ${kind} "${name}"${meant === undefined ? '' : `; did you mean ${meant}?`}`;
@@ -154,7 +154,7 @@ function textsIn(node: AnyNode | undefined): readonly AnyNode[] {
   return node?.type === 'ArrayExpression' ? node.elements.filter((one) => one !== null) : [];
 }
 
-/** What a check of the text says that the node contains. */
+/** If the node is a string literal, runs `check` on its value, and converts an error to a problem at that node. */
 function refused(node: AnyNode, check: (text: string) => unknown): readonly Problem[] {
   const text = textOf(node);
   if (text === undefined) return [];
@@ -181,7 +181,7 @@ function problemsOfFault(program: Program, value: AnyNode): readonly Problem[] {
   return [...keys, ...unknownKeys(`parameter of ${known.name}`, given, known.parameters ?? {})];
 }
 
-/** @param faults names that it can inject; undefined if they are not known */
+/** @param faults the names of the faults that the body may inject, or undefined if they are not known */
 function problemsOfBody(
   body: AnyNode | undefined,
   faults: readonly string[] | undefined,
@@ -220,7 +220,7 @@ function awaited(node: AnyNode | null | undefined): AnyNode | undefined {
   return node?.type === 'AwaitExpression' ? node.argument : undefined;
 }
 
-/** Members of these variables that do not exist. */
+/** Returns a problem for each access to a member of these variables that is not a key of `known`. */
 function unknownMembers(
   nodes: readonly AnyNode[],
   variables: readonly (string | undefined)[],

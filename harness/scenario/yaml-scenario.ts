@@ -1,5 +1,5 @@
-// Scenarios in YAML, for users who do not write TypeScript: a list of faults, each healed before the next one. An entry
-// can name further faults that overlap it.
+// Reads scenarios in YAML, for users who do not write TypeScript. Such a scenario is a list of faults, each of which is healed before the
+// next begins. An entry can name further faults that overlap it.
 import { basename } from 'node:path';
 import { z } from 'zod';
 import { LocatedYaml } from '../config/located-yaml.ts';
@@ -15,7 +15,7 @@ import { orderOfRound, type Planned, play, type Round } from './round.ts';
 
 const RECOVERY_TIMEOUT_MS = 210_000;
 const USUAL_RECOVERY_MS = 15_000;
-/** As for `holdfast inject`. */
+/** The same maximum as for `holdfast inject --for`. */
 const LONGEST_MS = 3_600_000;
 
 const text = z.string({ error: 'a text' }).min(1, { error: 'a text' });
@@ -63,7 +63,7 @@ const schema = z.strictObject(
   { error: 'a mapping with hypothesis and faults' },
 );
 
-/** @throws UsageError with every problem at its file:line:column */
+/** @throws UsageError that lists every problem with its file, line and column */
 export function readYamlScenario(path: string): ScenarioDefinition {
   const name = basename(path).replace(/\.scenario\.ya?ml$/, '');
   const file = new LocatedYaml(readUserFile(path, 'scenario'), path, {
@@ -95,7 +95,7 @@ export function readYamlScenario(path: string): ScenarioDefinition {
         ]),
   ];
   if (problems.length > 0) throw file.unusable(problems);
-  // Names of targets and parameters are checked like those of any scenario.
+  // The targets and parameters are not validated here: the preview validates them, as for any other scenario.
   const declared = rounds.flatMap((round) =>
     round.faults.map(({ name, path: keys, which }) => [
       name,

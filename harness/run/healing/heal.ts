@@ -15,8 +15,8 @@ export interface HealedLab extends TestbedHealing {
 }
 
 /**
- * What could not be healed is among the problems of each testbed.
- * @throws UsageError, before healing anything, if a testbed is in use and `force` is not set
+ * Faults that could not be healed are listed in the `problems` of each testbed.
+ * @throws UsageError before anything is healed, if a testbed is in use and `force` is not set
  */
 export async function heal(choice: ClusterChoice = {}, hooks: Caller = {}): Promise<readonly HealedLab[]> {
   requireOptions('heal', CLUSTER_OPTIONS, choice);

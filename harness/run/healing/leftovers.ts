@@ -1,5 +1,5 @@
-// Undoes what killed runs left on a testbed: hosts without power or frozen, unhealed faults in their journals, and undos stored on
-// hosts. Idempotent. Hosts that are only unreachable are left alone.
+// Undoes what killed runs left on a testbed: hosts that are off or frozen, unhealed faults in the runs' journals, and undo scripts on the
+// hosts. Healing is idempotent. An unreachable host is switched on only if a recorded fault switched it off.
 import { existsSync } from 'node:fs';
 import { pendingUndosOn, undoAllOn } from '../../faults/undo/on-host.ts';
 import type { Host } from '../../hosts/host.ts';
@@ -20,27 +20,27 @@ export const UNREACHABLE_HINT =
 export interface HealOptions {
   readonly testbed: Testbed;
   readonly progress: ProgressListener;
-  /** Ends the wait for hosts that are being switched on. */
+  /** Cancels the wait for hosts that are being switched on. */
   readonly signal?: AbortSignal;
-  /** Keep the notes of runs, because a running one may still inject faults. */
+  /** Keeps the runs registered on the testbed, because a run that is still in progress may inject more faults. */
   readonly keepNotes?: boolean;
 }
 
 export interface TestbedHealing {
-  /** All hosts and the observer. */
+  /** The result for each host, including the observer. */
   readonly hosts: readonly HostHealing[];
-  /** Faults from journals that were healed now. */
+  /** The faults from earlier journals that this call healed. */
   readonly faults: readonly HealedFault[];
-  /** Steps of maintenance whose end no run has seen. They cannot be undone. */
+  /** Maintenance steps that a run started, but whose end no journal records. These steps cannot be undone. */
   readonly unfinished: readonly HealedFault[];
   readonly problems: readonly string[];
 }
 
 export interface HostHealing {
   readonly host: string;
-  /** Such as "switched on", "resumed" or "undid kill-process-1a2b3c4d". */
+  /** What healing did on the host, such as "switched on", "resumed" or "undid kill-process-1a2b3c4d". */
   readonly done: readonly string[];
-  /** Why something may be left on it. */
+  /** Why a fault may still be active on the host. */
   readonly problem?: 'unreachable' | 'not healed';
 }
 
@@ -53,11 +53,11 @@ interface HostWork {
   readonly done: string[];
   readonly problems: string[];
   isUnreachable: boolean;
-  /** Ids of the undos that were stored on it. */
+  /** The ids of the faults whose undo scripts were on the host before healing. */
   undos: readonly string[];
 }
 
-/** Does not throw if something could not be healed: see `problems`. */
+/** Does not throw if something could not be healed. Such failures are listed in the `problems` of the result. */
 export async function healLeftovers(options: HealOptions): Promise<TestbedHealing> {
   const { testbed, keepNotes = false } = options;
   const accounts = [...testbed.hosts, testbed.observer].map((host): HostWork => ({
@@ -87,7 +87,7 @@ export async function healLeftovers(options: HealOptions): Promise<TestbedHealin
   };
 }
 
-/** Works on all hosts at once. A host with a problem is skipped from then on. */
+/** Runs `work` on all hosts in parallel, and records errors as problems. A host that already has a problem is skipped. */
 async function forEach(
   accounts: readonly HostWork[],
   work: (account: HostWork) => Promise<void>,
@@ -123,7 +123,7 @@ async function restorePower(
   done.push(action);
 }
 
-/** Hosts that a recorded, unhealed fault switched off. */
+/** Returns the hosts that were switched off by a fault that a journal records as unhealed. */
 async function switchedOffByFaults(testbed: Testbed): Promise<ReadonlySet<string>> {
   const journals = (await notedRuns(testbed))
     .map(({ journal }) => journal)
@@ -132,7 +132,7 @@ async function switchedOffByFaults(testbed: Testbed): Promise<ReadonlySet<string
   return new Set(faults.flatMap(({ effect }) => effect?.hostsDown ?? []));
 }
 
-/** The innermost cause with its hint. */
+/** Tries to run a command on the host, and returns the message of the innermost error, with its hint. */
 async function whyUnreachable(host: Host): Promise<string> {
   try {
     await host.run(['true'], { timeoutMs: ANSWER_TIMEOUT_MS });
@@ -148,7 +148,7 @@ async function whyUnreachable(host: Host): Promise<string> {
   }
 }
 
-/** Undefined if all hosts were reachable. */
+/** Returns an error that names the unreachable hosts, or undefined if all hosts were reachable. */
 export function unreachableError({ hosts }: TestbedHealing): EnvironmentError | undefined {
   const names = hosts.flatMap(({ host, problem }) => (problem === 'unreachable' ? [host] : []));
   return names.length === 0 ? undefined : unreachable(names);
@@ -166,7 +166,7 @@ function unreachable(names: readonly string[]): EnvironmentError {
   return new EnvironmentError(`${names.join(', ')} ${are} unreachable over SSH`, { hint: UNREACHABLE_HINT });
 }
 
-/** Runs the undos that are still stored on the host. */
+/** Runs the undo scripts that are still on the host after the journals' faults were healed. */
 async function undoRest({ host, done, problems, undos }: HostWork): Promise<void> {
   if (undos.length === 0) return;
   await undoAllOn(host).catch((thrown: unknown) => problems.push(explainError(thrown)));
@@ -181,7 +181,7 @@ async function healRecorded(
 ): Promise<RecordedHealing> {
   const healing: RecordedHealing = { faults: [], unfinished: [], problems: [] };
   const runs = await notedRuns(testbed).catch((thrown: unknown) => {
-    // An unreachable observer is reported as a host.
+    // If the host with the list of runs is unreachable, that is already reported as a problem of the host.
     if (!unreachable.includes(testbedNotes(testbed).host.name))
       healing.problems.push(`the faults of earlier runs are unknown: ${briefReason(thrown)}`);
     return [];
@@ -204,8 +204,8 @@ interface RecordedHealing {
 }
 
 /**
- * Heals the newest fault first and records it. Faults on unreachable hosts stay unhealed in the journal.
- * @returns the number of faults that are left
+ * Heals the faults of one run, newest first, and records that in the run's journal. Faults on unreachable hosts stay unhealed.
+ * @returns the number of faults that are still unhealed
  */
 async function healRun(
   testbed: Testbed,
@@ -243,7 +243,7 @@ async function healRun(
   return left.size;
 }
 
-/** One line per action and problem. */
+/** Returns one line of text for each healing action and each problem. */
 export function describeHealing({ hosts, faults, unfinished, problems }: TestbedHealing): readonly string[] {
   return [
     ...hosts.flatMap(({ host, done }) => (done.length === 0 ? [] : `${host}: ${done.join(', ')}`)),

@@ -1,4 +1,4 @@
-// What the clients of --load leave in a cluster if their run is killed.
+// Removes the namespaces that the clients of --load leave in a cluster if their run is killed.
 import type { Testbed } from '../../hosts/provider.ts';
 import { removeNamespacesOfLoad } from '../../kube/namespace.ts';
 import { asError } from '../../util/errors.ts';
@@ -8,8 +8,8 @@ import { withCluster } from '../testbeds/find.ts';
 const TIMEOUT_MS = 15_000;
 
 /**
- * Deletes the namespaces of runs that were killed. Kubernetes deletes their content afterwards. Not for a cluster that a run is using.
- * Without an answer from the API, it only tells the user.
+ * Deletes the load namespaces of killed runs; Kubernetes then deletes their content. Do not call this while a run uses the cluster. If the
+ * API does not answer, the function shows a note instead of failing.
  */
 export async function removeLoadRemains(testbed: Testbed, note: (text: string) => void): Promise<void> {
   const { name } = testbed.descriptor.topology;

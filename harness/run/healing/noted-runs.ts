@@ -1,5 +1,5 @@
-// Which journals may hold unhealed faults of a testbed. Each run leaves a note on the testbed's observer, so that any process finds its
-// journal, and the notes disappear with the testbed.
+// The register of runs whose journals may contain unhealed faults. Each run writes a file on the testbed's observer, so that any process
+// can find the run's journal, and so that the register disappears with the testbed.
 import { posix, resolve } from 'node:path';
 import { type Testbed, testbedNotes, type TestbedPlaces } from '../../hosts/provider.ts';
 import type { RunFolder } from '../../record/run-folder.ts';
@@ -10,23 +10,23 @@ const TIMEOUT_MS = 10_000;
 /** A run that may have left faults on the testbed. */
 export interface NotedRun {
   readonly id: string;
-  /** Path on the machine that started the run. */
+  /** The path of the journal on the machine that started the run. */
   readonly journal: string;
 }
 
-/** Call this before the first fault of a run. */
+/** Registers a run on the testbed. Call this before the run's first fault. */
 export async function noteRun(testbed: Testbed, { id, journal }: RunFolder): Promise<void> {
   const { host, folder } = runsOf(testbed);
   await host.upload(posix.join(folder, id), `${resolve(journal)}\n`);
 }
 
-/** Call this when nothing of the run is left to heal. Idempotent. */
+/** Removes a run from the register. Call this when all faults of the run are healed; a second call does nothing. */
 export async function forgetRun(testbed: Testbed, { id }: Pick<NotedRun, 'id'>): Promise<void> {
   const { host, folder } = runsOf(testbed);
   await host.run(['rm', '-f', posix.join(folder, id)], { timeoutMs: TIMEOUT_MS });
 }
 
-/** Newest first. */
+/** Returns the runs that are registered on the testbed, newest first. */
 export async function notedRuns(testbed: Testbed): Promise<readonly NotedRun[]> {
   const { host, folder } = runsOf(testbed);
   const script = `cd ${folder} 2> /dev/null || exit 0

@@ -1,4 +1,4 @@
-// Heals faults from their journal entries, after the process that injected them died.
+// Heals faults by using only their journal entries, so it also works after the process that injected them has died.
 import type { Testbed } from '../../hosts/provider.ts';
 import type { FaultPrepared, JournalEvent, JournalWriter } from '../../record/events.ts';
 import { healFault } from '../../scenario/injections.ts';
@@ -8,12 +8,14 @@ import { withTimeout } from '../../util/wait.ts';
 
 const HEAL_TIMEOUT_MS = 90_000;
 
-/** Newest first. */
+/** Returns the faults that the journal does not record as healed, newest first. */
 export function unhealedFaults(events: readonly JournalEvent[]): readonly FaultPrepared[] {
   return unended(events).filter(({ changes }) => changes === undefined);
 }
 
-/** Steps of maintenance, which cannot be undone, newest first. */
+/**
+ * Returns the maintenance steps that the journal does not record as finished, newest first. Unlike faults, these steps cannot be undone.
+ */
 export function unfinishedSteps(events: readonly JournalEvent[]): readonly FaultPrepared[] {
   return unended(events).filter(({ changes }) => changes !== undefined);
 }
@@ -26,7 +28,7 @@ function unended(events: readonly JournalEvent[]): readonly FaultPrepared[] {
     .reverse();
 }
 
-/** Tries every fault, then throws all failures together. */
+/** Tries to heal every fault, even if some attempts fail, and then throws all errors together. */
 export async function healEach(
   testbed: Testbed,
   faults: readonly FaultPrepared[],

@@ -1,4 +1,4 @@
-// The user's application in the commands that create or use a lab.
+// Loads and installs the user's application, for the commands that create or use a lab.
 import { type Application, readApplication } from '../../lab/application/application.ts';
 import { installApplication } from '../../lab/application/install.ts';
 import type { Testbed } from '../../hosts/provider.ts';
@@ -14,7 +14,10 @@ interface Caller {
   readonly signal: AbortSignal;
 }
 
-/** Checks the application of a topology, if it has one. @throws UsageError for an invalid manifest or a missing image */
+/**
+ * Reads and validates the application of a topology. Returns undefined if the topology has no application.
+ * @throws UsageError for an invalid manifest or a missing image
+ */
 export async function applicationOf(
   topology: Description,
   { phase, signal }: Caller,
@@ -30,7 +33,7 @@ export async function applicationOf(
   );
 }
 
-/** Does nothing if the lab has this version already. */
+/** Does nothing if there is no application, or if the lab already runs this version of it. */
 export async function install(
   lab: Testbed,
   application: Application | undefined,

@@ -1,4 +1,4 @@
-// Whether this machine can run another lab.
+// Estimates whether this machine has enough cores and memory for another lab.
 import { availableParallelism, freemem } from 'node:os';
 import { providerKind, type ProviderKind } from '../../lab/providers/providers.ts';
 import type { TestbedDescriptor } from '../../domain/description.ts';
@@ -10,13 +10,13 @@ import { letTimePass } from '../../util/wait.ts';
 import { findTestbeds, type FoundTestbed, withTestbed } from '../testbeds/find.ts';
 
 const GIB = 1024 ** 3;
-/** For the five hosts of the reference design and the observer. */
+/** The recommended and the minimum memory for a lab of the reference design: five hosts and the observer. */
 export const LAB_MEMORY_BYTES = { enough: 6 * GIB, least: 4 * GIB };
-/** While a suite runs, the reference design keeps two cores busy. */
+/** The resources that a lab of the reference design uses while a suite runs. Other labs are scaled by their number of hosts. */
 const REFERENCE = { hosts: 5, cores: 2, memoryBytes: LAB_MEMORY_BYTES.least };
 
 const LOAD_WINDOW_MS = 1_000;
-/** Used by a machine that does nothing in particular. */
+/** The share of the CPU that even an idle machine uses. It is counted as free. */
 const BACKGROUND_SHARE = 0.05;
 
 export interface Machine {
@@ -25,7 +25,8 @@ export interface Machine {
 }
 
 /**
- * An overloaded machine does not recover: slow apiservers are restarted, which slows down all others.
+ * Refuses a lab that would overload the machine. An overload does not clear up by itself: slow apiservers are restarted, which slows down
+ * everything else.
  * @throws EnvironmentError if the running labs leave too few cores or too little memory
  */
 export async function requireCapacity(kind: ProviderKind, topology: Plan): Promise<void> {
@@ -33,17 +34,17 @@ export async function requireCapacity(kind: ProviderKind, topology: Plan): Promi
   refuseBeyondCapacity(topology, await runningLabs(), thisMachine());
 }
 
-/** How many labs of this topology this machine can run beside those that are running; at least one. */
+/** Returns how many more labs of this topology fit on this machine beside the running labs. The result is at least one. */
 export async function labsThatFit({ hosts }: Plan): Promise<number> {
   const [running, idleCores] = await Promise.all([runningLabs(), measureIdleCores()]);
   const { cores, availableBytes } = thisMachine();
-  // A running lab needs more as soon as a suite starts on it.
+  // Running labs are counted at their full load, because an idle lab needs its cores as soon as a suite starts on it.
   const freeCores = Math.min(cores - coresFor(hostsOf(running)), idleCores + cores * BACKGROUND_SHARE);
   const fitting = Math.min(freeCores / coresFor(hosts.length), availableBytes / bytesFor(hosts.length));
   return Math.max(1, Math.floor(fitting));
 }
 
-/** All cores where the load cannot be measured. */
+/** Returns the number of all cores if the system does not report its idle time. */
 async function measureIdleCores(): Promise<number> {
   const before = idleSeconds();
   await letTimePass(LOAD_WINDOW_MS);
@@ -68,7 +69,6 @@ function thisMachine(): Machine {
   return { cores: availableParallelism(), availableBytes: freemem() };
 }
 
-/** On this machine. */
 async function runningLabs(): Promise<readonly TestbedDescriptor[]> {
   const testbeds = (await findTestbeds(() => undefined)).filter(
     ({ descriptor }) => providerKind(descriptor.provider).isLocal,
@@ -79,7 +79,7 @@ async function runningLabs(): Promise<readonly TestbedDescriptor[]> {
   return running.flat();
 }
 
-/** The first lab is never refused here, only by `requireLabMachine`. */
+/** Never refuses the first lab on a machine: `requireLabMachine` checks that case. */
 export function refuseBeyondCapacity(
   { hosts }: Plan,
   running: readonly TestbedDescriptor[],
@@ -111,7 +111,9 @@ export function refuseBeyondCapacity(
   );
 }
 
-/** Asks the observer, which is never a fault target. A lab without one is incomplete, and counts as running. */
+/**
+ * Reads the power state of the observer, which no fault switches off. If that fails, the lab is probably incomplete, and counts as running.
+ */
 async function isRunning(found: FoundTestbed): Promise<boolean> {
   const { observer } = found.descriptor.topology;
   try {

@@ -12,13 +12,13 @@ import { UsageError } from '../../util/errors.ts';
 import type { ProfileChoice } from '../options/options.ts';
 
 export const LATEST = 'latest';
-/** Default of --kubernetes. */
+/** The environment variable that gives the default for --kubernetes. */
 const VARIABLE = 'HOLDFAST_KUBERNETES';
 
 /**
- * Looks up the newest release if it is requested.
- * @param mayChoose false if no release is needed, because the hosts have Kubernetes already
- * @throws UsageError for contradictory flags and for an unknown profile or version
+ * Returns the profile that the flags select, and looks up the newest release for "latest".
+ * @param needsRelease false if no release has to be chosen, for example because the hosts already have Kubernetes
+ * @throws UsageError for contradictory flags, or an unknown profile or version
  */
 export async function profileFrom(flags: ProfileChoice, mayChoose = true): Promise<Profile> {
   const { profile, kubernetes, mirror } = flags;
@@ -66,7 +66,7 @@ export function refuseReleaseFlags({ profile, kubernetes, mirror }: ProfileChoic
   }
 }
 
-/** Notes to show before a cluster with this profile is created. */
+/** Returns the notes that the user sees before a cluster with this profile is created. */
 export function notesOf({ kubernetesVersion, reason, source }: Profile): readonly string[] {
   return [
     ...(reason === undefined ? [] : [`Kubernetes ${kubernetesVersion}: ${reason}`]),

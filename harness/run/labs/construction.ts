@@ -1,4 +1,4 @@
-// What a cluster is created from: a profile with its images, or the bundle of v1.4.5.
+// Chooses how a new cluster is built: from a profile and its images, or from the bundle of Kubernetes v1.4.5.
 import type { Provider } from '../../hosts/provider.ts';
 import {
   type ClusterBuild,
@@ -29,15 +29,15 @@ import { notesOf, profileFrom, refuseReleaseFlags } from './choose-profile.ts';
 import { hostFilesFrom, imageLogFolder, prepareBox, prepareImages } from './prepare-images.ts';
 
 export interface Construction extends ClusterBuild {
-  /** To show before a cluster is created. */
+  /** Notes that the user sees before the cluster is created. */
   readonly notes: readonly string[];
-  /** Prepares what the provider needs, such as images. */
+  /** Prepares what the provider needs, such as images, and then opens the provider. */
   openProvider(phase: Phase, signal: AbortSignal): Promise<Provider>;
   make(options: NewClusterOptions): Promise<NewCluster & { readonly repairs?: readonly RepairDone[] }>;
 }
 
 /**
- * @param isNeeded false if no cluster is going to be created
+ * @param willCreateCluster false if no cluster is going to be created, which skips the checks of this machine
  * @throws UsageError for contradictory choices
  */
 export async function constructionFrom(
@@ -48,7 +48,7 @@ export async function constructionFrom(
   if (kind.needsImages && isNeeded) requireLabSystem();
   if (choice.profile === SEED_PROFILE.name) {
     refuseReleaseFlags(choice);
-    // Before anything is changed.
+    // The bundle is opened now, so that a missing bundle fails before anything is changed.
     if (isNeeded) await requiredBundle(choice);
     return fromBundle(choice, kind);
   }
@@ -88,7 +88,7 @@ async function endpointImageOf({
   return topology.haproxy && haproxyArchive(await ownImageOptions(progress, signal));
 }
 
-/** For images that are the same with every release. */
+/** Returns the options for building holdfast's own images, which are the same for every Kubernetes release. */
 async function ownImageOptions(
   progress: ProgressListener,
   signal: AbortSignal,
@@ -137,7 +137,7 @@ const SEED_FLAGS = {
   image: '--image',
 } as const;
 
-/** @throws UsageError if a flag of the profile v1.4.5 is used with another one */
+/** @throws UsageError if a flag that only the profile v1.4.5 supports is used with another profile */
 function refuseSeedFlags(choice: { readonly [Name in keyof typeof SEED_FLAGS]?: unknown }): void {
   for (const [name, flag] of Object.entries(SEED_FLAGS)) {
     if (choice[name as keyof typeof SEED_FLAGS] === undefined) continue;

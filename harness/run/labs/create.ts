@@ -1,4 +1,4 @@
-// Creates a cluster that stays up.
+// `holdfast up`: creates a lab that keeps running after the command has ended.
 import { join } from 'node:path';
 import { knownCluster } from '../../cluster/survey/known-cluster.ts';
 import { loadTopology } from '../../config/read-topology.ts';
@@ -20,18 +20,18 @@ import { constructionFrom } from './construction.ts';
 import { withEngine } from './prepare-images.ts';
 
 export interface Created {
-  /** The run ID, which names the cluster. */
+  /** The run ID, by which other commands refer to the cluster. */
   readonly cluster: string;
   readonly lab: TestbedDescriptor;
-  /** Path of a kubeconfig that works on this machine until the cluster is removed. Set by `create`. */
+  /** The path of a kubeconfig that works on this machine until the cluster is removed. */
   readonly kubeconfig?: string;
   readonly totalMs: number;
   readonly steps: readonly StepTime[];
-  /** Of v1.4.5 only. */
+  /** The repairs that the installation needed. Only the profile v1.4.5 sets this field. */
   readonly repairs?: readonly RepairDone[];
 }
 
-/** @throws UsageError or EnvironmentError before anything is created */
+/** @throws UsageError or EnvironmentError if the request is invalid or this machine is unsuitable; nothing has been created then */
 export function create(request: CreateRequest = {}, hooks: Caller = {}): Promise<Created> {
   requireOptions('create', CREATE_OPTIONS, request);
   return withEngine(() => createLab(request, withDefaults(hooks)));

@@ -1,4 +1,4 @@
-// The cluster that `up` left for a run.
+// Finds a lab that `holdfast up` created and that a run can reuse.
 import { whoUses } from '../../cluster/lock/cluster-lock.ts';
 import type { Testbed, Provider } from '../../hosts/provider.ts';
 import { readMarker } from '../../lab/build/marker.ts';
@@ -7,7 +7,7 @@ import { currentName } from '../../domain/former-names.ts';
 import { type Plan, planIn } from '../../domain/topology/topology.ts';
 import { isTestbedBusy } from '../testbeds/leases.ts';
 
-/** A complete cluster of the same topology and build that no other command uses. */
+/** Returns a completely built lab with the same topology and profile, if there is one that no other command uses. */
 export async function findIdleCluster(
   provider: Provider,
   topology: Plan,
@@ -24,7 +24,10 @@ export async function findIdleCluster(
   return undefined;
 }
 
-/** The name alone is not enough: a topology file may have changed. Other instances have shifted addresses. */
+/**
+ * Compares the hosts as well as the name, because the topology file may have changed. Addresses are compared only for instance 0, because
+ * other instances have shifted addresses.
+ */
 function hasTopology({ instance, topology: made }: TestbedDescriptor, topology: Plan): boolean {
   const names = [made.name, currentName(made.name)];
   if (extrasOf(planIn(made)) !== extrasOf(topology)) return false;
@@ -35,7 +38,7 @@ function hasTopology({ instance, topology: made }: TestbedDescriptor, topology: 
   });
 }
 
-/** The content of an application may differ, because each run installs it. */
+/** Only the presence of an application is compared, not its content, because each run installs the application again. */
 function extrasOf({ kubeVip, haproxy, application }: Plan): string {
   return JSON.stringify([kubeVip, haproxy, application !== undefined]);
 }

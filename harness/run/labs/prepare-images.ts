@@ -1,4 +1,4 @@
-// The Docker Engine and the images that hosts in containers need.
+// Prepares the Docker Engine, and the images that the hosts of a container lab need.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { OpenHostFiles } from '../../hosts/provider.ts';
@@ -22,17 +22,17 @@ import { EnvironmentError } from '../../util/errors.ts';
 import type { Phase } from '../../util/progress.ts';
 import type { ImageRegistry } from '../../util/version.ts';
 
-/** Directory of the full image build logs. */
+/** Returns the folder that contains the full logs of image builds. */
 export function imageLogFolder(): string {
   return join(stateDirectory(), 'image-logs');
 }
 
-/** Directory of the boxes for virtual machines. */
+/** Returns the folder that contains the boxes (base images) of virtual machines. */
 export function boxFolder(): string {
   return join(stateDirectory(), 'boxes');
 }
 
-/** Releases the engine after the work. An engine that holdfast started stops with its last user. */
+/** Runs `work`, and then releases the Docker Engine. An engine that holdfast started stops when its last user releases it. */
 export async function withEngine<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
@@ -44,11 +44,11 @@ export async function withEngine<T>(work: () => Promise<T>): Promise<T> {
 export interface WantedImages {
   /** The value of --mirror. */
   readonly mirror?: string | undefined;
-  /** Default: `host`, which includes Kubernetes. */
+  /** The image for the hosts. The default is `host`, which includes Kubernetes. */
   readonly host?: HostImage;
 }
 
-/** Starts the engine and gets the profile's images, installing and fetching what is missing. */
+/** Starts the Docker Engine and returns the profile's images, after building or downloading any that are missing. */
 export async function prepareImages(
   profile: Profile,
   phase: Phase,
@@ -60,7 +60,10 @@ export async function prepareImages(
   return phase('images', (progress) => ensureImages({ ...prepared, progress, ...(host && { host }) }));
 }
 
-/** Gets the profile's images, and pushes them. @returns the registry as other machines can use it */
+/**
+ * Pushes the profile's images to a registry.
+ * @returns the settings with which other machines can use the registry
+ */
 export async function publishImages(
   profile: Profile,
   phase: Phase,
@@ -71,7 +74,10 @@ export async function publishImages(
   return phase('images', (progress) => pushImages({ ...prepared, progress }, repository));
 }
 
-/** Makes the box for virtual machines with the profile's programs. @returns its path */
+/**
+ * Builds the box (base image) for virtual machines, which contains the profile's programs.
+ * @returns the path of the box
+ */
 export async function prepareBox(
   profile: Profile,
   phase: Phase,
@@ -82,7 +88,7 @@ export async function prepareBox(
   return phase('box', (progress) => ensureBox({ ...prepared, progress }, boxFolder()));
 }
 
-/** What hosts can get that lack programs or images of the profile. */
+/** Returns a function that provides the profile's programs and images, for copying to hosts that lack them. */
 export function hostFilesFrom(profile: Profile, mirror: string | undefined): OpenHostFiles {
   return async (receiver, { progress, signal = new AbortController().signal }) => {
     const prepared = await prepareBuild(profile, (_, work) => work(progress), signal, mirror);
@@ -104,9 +110,9 @@ async function prepareBuild(
 }
 
 /**
- * Containers have the control groups of their machine.
- * @param controllers a file that exists with cgroup v2
- * @throws EnvironmentError if kubelet would not start with them
+ * Checks the cgroup version of this machine, which its containers inherit.
+ * @param controllers the path of a file that exists only with cgroup v2
+ * @throws EnvironmentError if the profile's kubelet needs cgroup v1, and the machine has v2
  */
 export function requireCgroups(
   { kubernetesVersion, kubelet }: Pick<Profile, 'kubernetesVersion' | 'kubelet'>,
@@ -119,7 +125,7 @@ export function requireCgroups(
   );
 }
 
-/** Runs before anything is installed, so that a broken mirror fails early. */
+/** The release is downloaded before anything is installed, so that a broken mirror fails early. */
 async function prepareRelease(
   profile: Profile,
   phase: Phase,

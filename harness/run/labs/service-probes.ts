@@ -1,4 +1,5 @@
-// Probes of the user for Services in a lab. The observer is outside of the cluster, so they run in the probe pod of each worker.
+// Support for the user's probes of Services in a lab. The observer is outside the cluster, so these probes run in the probe pod of each
+// worker.
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import { hostsWithRole } from '../../domain/description.ts';
@@ -6,10 +7,13 @@ import type { ProbeDefinition } from '../../record/events.ts';
 import { UsageError } from '../../util/errors.ts';
 import { withCluster } from '../testbeds/find.ts';
 
-/** Scheme, Service and namespace of http://checkout.shop.svc:8080/health. */
+/** Captures the scheme, the Service and the namespace of a URL such as http://checkout.shop.svc:8080/health. */
 const OF_SERVICE = /^(\w+:\/\/)([a-z0-9-]+)\.([a-z0-9-]+)\.svc(?:\.cluster\.local)?(?=[:/?]|$)/;
 
-/** Replaces each probe of a Service by one series for each worker. @throws UsageError if the Service does not exist */
+/**
+ * Replaces each probe of a Service with one probe per worker.
+ * @throws UsageError if the Service does not exist
+ */
 export async function withServiceProbes(
   testbed: Testbed,
   probes: readonly ProbeDefinition[],

@@ -1,4 +1,4 @@
-// The key accept of holdfast.yaml: findings of lint, and known weaknesses of scenarios.
+// The schema of the key `accept` in holdfast.yaml, which lists accepted findings of lint and known weaknesses of scenarios.
 import { z } from 'zod';
 import { CAUSE_NAMES } from '../../judge/causes/index.ts';
 import { DATA_CHECKS } from '../../judge/checks/index.ts';
@@ -20,7 +20,7 @@ const finding = z.strictObject({
 
 const weakness = z.strictObject({
   scenario: text.describe('for a weakness: the name of a scenario; * stands for any text'),
-  // A hidden defect is a cause with the id of its rule.
+  // Rule ids are valid causes too, because a hidden defect is reported under the id of the rule that found it.
   cause: text
     .refine((name) => CAUSE_NAMES.includes(name) || RULES.has(name), {
       error: ({ input }) => expectedCause(String(input)),

@@ -1,4 +1,4 @@
-// What holdfast.yaml accepts. lint and judge read this key alone, so that they need none of the variables that the others refer to.
+// Reads only the key `accept` of holdfast.yaml, so that lint and judge work without the environment variables that the other keys refer to.
 import { existsSync } from 'node:fs';
 import { z } from 'zod';
 import { LocatedYaml } from '../../config/located-yaml.ts';
@@ -16,15 +16,15 @@ export function loadAcceptances(path?: string): readonly Acceptance[] {
   return (loadEntries(path) ?? []).filter((entry) => 'id' in entry);
 }
 
-/** undefined if there is no settings file, or it lacks the key. */
+/** Returns undefined if there is no settings file, or if the file has no key `accept`. */
 export function loadWeaknesses(path?: string): readonly AcceptedWeakness[] | undefined {
   const entries = loadEntries(path);
   return entries && weaknessesAmong(entries);
 }
 
 /**
- * @param path default: the settings file of the current folder, if there is one
- * @throws UsageError with every problem at its file:line:column
+ * @param path the settings file; by default the one in the current folder, if it exists
+ * @throws UsageError that lists every problem with its file, line and column
  */
 function loadEntries(path = settingsFile()): AcceptEntries | undefined {
   if (path === undefined) return undefined;

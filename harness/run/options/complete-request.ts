@@ -1,4 +1,4 @@
-// Validates what a run is asked to do, before anything is touched.
+// Validates the request for a run and fills in its defaults, before any cluster is changed.
 import { randomInt } from 'node:crypto';
 import { DEFAULT_SUITE, SUBSTITUTES, SUITES } from '../../../scenarios/suites.ts';
 import { loadTopology } from '../../config/read-topology.ts';
@@ -34,45 +34,44 @@ import { attachedCluster } from '../testbeds/find.ts';
 import { REPORTS, RUN_OPTIONS, type RunRequest, SAFETY_OPTIONS } from './options.ts';
 import { commandFor, partOf, requireOptions } from './request.ts';
 
-/** A request with all choices made. */
+/** A run request with all defaults filled in, and all names resolved. */
 export interface CompleteRequest extends Omit<RunRequest, 'topology' | 'load' | 'shard'> {
-  /** Names, or absolute paths of files. */
+  /** The names of built-in scenarios, or the absolute paths of scenario files. */
   readonly scenarios: readonly string[];
-  /** If these are only a part of the run. */
+  /** Set if `scenarios` contains only one shard of the whole run. */
   readonly shard?: ShardOfRun | undefined;
   readonly repeat: number;
   readonly retries: number;
   readonly topology: Plan;
-  /** How to create a cluster if none can be used. */
+  /** Builds a new cluster if no existing cluster can be used. */
   readonly build: Construction;
   readonly providerName: string;
-  /** An attached cluster to use. */
+  /** The attached cluster to run on, if the user named one. */
   readonly attached?: TestbedDescriptor;
   readonly seed: number;
   readonly safety: SafetyPolicy;
   readonly ownProbes: readonly ProbeDefinition[];
   readonly limits: readonly string[];
-  /** Clients beside the scenarios. */
+  /** The background load that runs during the scenarios (--load). */
   readonly load?: Load | undefined;
   readonly reports: string;
-  /** Never use a lab that exists. Unlike with `fresh`, saved disks are used. */
+  /** Whether the run must create a new lab instead of reusing an idle one. Unlike `fresh`, this still allows booting from saved disks. */
   readonly isOnOwnLab?: boolean;
-  /** The change of the design that the run tries. */
+  /** The design change that the run tests (--change). */
   readonly change?: DesignChange;
   readonly command: string;
-  /** Which scenarios were left out, and why. */
+  /** Notes that tell the user which scenarios were left out, and why. */
   readonly selection: readonly string[];
-  /** To show before a cluster is created. */
+  /** Warnings that the user sees before a cluster is created. */
   readonly warnings: readonly string[];
 }
 
 const SEED_LIMIT = 2 ** 31;
-/** The suite of all scenarios. */
 const ALL = 'all';
 
 /**
- * @param isPreview whether nothing is going to be run
- * @throws UsageError or EnvironmentError
+ * @param isPreview true for a dry run, which creates no cluster
+ * @throws UsageError or EnvironmentError if the request cannot be carried out
  */
 export async function completeRequest(
   request: RunRequest,
@@ -135,7 +134,7 @@ async function complete(
   };
 }
 
-/** A load above the limit is replaced by the highest allowed rate, under whose name it is reported. */
+/** A load above the limit is lowered to the highest allowed rate, and reports then show that rate instead of the requested level. */
 function allowedLoad(
   { load: name, objects }: RunRequest,
   limitPerS: number,
@@ -154,7 +153,10 @@ export function planOf({
   return Array.from({ length: repeat }, () => scenarios).flat();
 }
 
-/** @throws UsageError for unknown names */
+/**
+ * Expands suites and resolves file paths.
+ * @throws UsageError for an unknown scenario or suite
+ */
 export function chosenScenarios(names: readonly string[]): readonly string[] {
   const known = scenarioNames();
   const chosen = (names.length > 0 ? names : [DEFAULT_SUITE]).flatMap((name) => {
@@ -180,7 +182,10 @@ async function withSubstitutes(request: CompleteRequest): Promise<CompleteReques
   return { ...request, scenarios };
 }
 
-/** Of the default suite and of all scenarios, an attached cluster gets those that can run there. */
+/**
+ * Keeps only the scenarios that can run on the attached cluster. Used for the default suite and for `all`, not for scenarios that the user
+ * named.
+ */
 async function possibleOf(request: CompleteRequest): Promise<CompleteRequest> {
   const { possible, notes } = await selectPossible(request.scenarios, previewRequestOf(request));
   if (possible.length > 0) return { ...request, scenarios: possible, selection: notes };
@@ -189,7 +194,7 @@ async function possibleOf(request: CompleteRequest): Promise<CompleteRequest> {
   });
 }
 
-/** Refuses scenarios that the safety policy forbids. @throws UsageError */
+/** @throws UsageError if the safety rules forbid one of the scenarios */
 export async function requirePermitted(request: CompleteRequest): Promise<void> {
   const { scenarios, safety } = request;
   const preview = previewRequestOf(request);
@@ -199,7 +204,7 @@ export async function requirePermitted(request: CompleteRequest): Promise<void> 
   if (!request.attached) await requireUpgradable(request);
 }
 
-/** @throws EnvironmentError if a scenario would upgrade the lab to a release that cannot be had */
+/** @throws EnvironmentError if a scenario would upgrade the lab to a release that is not available */
 async function requireUpgradable({ scenarios, topology }: CompleteRequest): Promise<void> {
   const definitions = await Promise.all(scenarios.map(loadScenario));
   const upgrades = definitions.some(({ needs = [] }) => needs.includes('upgrade'));

@@ -1,5 +1,6 @@
-// The options of the commands that create, break or measure a cluster. An entry gives a key of the library's request, a flag with its
-// help and its environment variable, and its part of "Reproduce this run". Lists with the same key in holdfast.yaml come first.
+// The options of the commands that create, break or measure a cluster. Each entry defines a key of the library's request, a flag with its
+// help text and environment variable, and how the option appears in "Reproduce this run". If holdfast.yaml has a list with the same key,
+// its entries come before those of the flag.
 import { parseLimit } from '../../judge/limits.ts';
 import { PROVIDERS } from '../../lab/providers/providers.ts';
 import { SEED_PROFILE } from '../../lab/v1.4.5/plan/index.ts';
@@ -32,7 +33,7 @@ const OF_SEED = `${SEED_PROFILE.name} only`;
 
 export const OUTPUT_OPTIONS = {
   reports: { ...option('--reports <dir>', TEXT, 'output directory for runs'), default: REPORTS },
-  /** How to repeat it, for reports. Default: the equivalent command. */
+  /** The command line that reports show for repeating the run. By default, it is generated from the request. */
   command: TEXT,
 };
 
@@ -152,14 +153,14 @@ const CLIENT_OPTIONS = {
 };
 
 export const RUN_OPTIONS = {
-  /** Names of scenarios and suites, or paths of files. Default: the suite `quick`. */
+  /** The names of scenarios and suites, or the paths of scenario files. The default is the suite `quick`. */
   scenarios: TEXTS,
   cluster: option('--cluster <name>', TEXT, 'run on this existing cluster (see holdfast attach)'),
   ...SAFETY_OPTIONS,
   ...LAB_OPTIONS,
   keep: option('--keep', SWITCH, 'keep the cluster running afterwards'),
   ...CLIENT_OPTIONS,
-  /** Known weaknesses that do not fail the run. The command takes them from holdfast.yaml. */
+  /** Known weaknesses that do not fail the run. The command line reads them from holdfast.yaml. */
   accept: WEAKNESSES,
   load: option(
     '--load <level>',
@@ -225,9 +226,9 @@ export const CHANGE_OPTIONS = {
 };
 
 export const WATCH_OPTIONS = {
-  /** A program and its arguments: the watch lasts as long as it runs. Default: until the signal is aborted. */
+  /** A program and its arguments. The watch lasts as long as the program runs; without a program, it lasts until it is aborted. */
   during: TEXTS,
-  /** Whether what the program prints to stdout goes to stderr. */
+  /** Whether the program's stdout is redirected to stderr. */
   toStderr: SWITCH,
   context: option('--context <name>', TEXT, 'context of the kubeconfig (default: the current one)'),
   kubeconfig: option('--kubeconfig <file>', TEXT, 'kubeconfig (default: KUBECONFIG, or ~/.kube/config)'),
@@ -253,7 +254,7 @@ export const WATCH_OPTIONS = {
 
 export const INJECT_OPTIONS = {
   fault: { ...TEXT, isRequired: true },
-  /** Host name, alias or role, or a comma-separated list. */
+  /** A host name, an alias or a role, or a comma-separated list of those. */
   target: { ...TEXT, isRequired: true },
   durationMs: {
     ...option('--for <duration>', durationUpTo('1h'), 'duration of the fault: 500ms, 30s, 2m (maximum: 1h)'),

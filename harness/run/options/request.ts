@@ -1,4 +1,4 @@
-// What follows from a table of options (options.ts): the type of a request, its validation, and the command that does the same.
+// Derives three things from a table of options (options.ts): the type of a request, its validation, and the equivalent command line.
 import { inspect } from 'node:util';
 import { pasteableCommand } from '../../hosts/host.ts';
 import { UsageError } from '../../util/errors.ts';
@@ -6,7 +6,7 @@ import { unknownName } from '../../util/suggest.ts';
 import type { Value } from './values.ts';
 
 export interface OptionSpec<T = unknown> extends Value<T> {
-  /** As in --help: "--for <duration>". Without one, only the library takes it. */
+  /** The flag as --help shows it, such as "--for <duration>". An option without a flag is available only in the library. */
   readonly flag?: string;
   readonly help?: string;
   readonly default?: T;
@@ -24,8 +24,8 @@ export function option<T>(flag: string, value: Value<T>, help: string): OptionSp
 }
 
 /**
- * Programs in JavaScript have no types, so a misspelt key would be ignored.
- * @throws UsageError for an unknown key or a value of another kind
+ * Validates a request at run time, because JavaScript callers have no type checks and a misspelt key would be ignored.
+ * @throws UsageError for an unknown key or a value of the wrong type
  */
 export function requireOptions(name: string, table: OptionTable, request: object): void {
   const given = new Map<string, unknown>(Object.entries(request));
@@ -39,13 +39,16 @@ export function requireOptions(name: string, table: OptionTable, request: object
   }
 }
 
-/** The part of a request that a smaller table describes. */
+/** Returns only those options of the request that are in the table and are set. */
 export function partOf<Table extends OptionTable>(table: Table, request: RequestOf<Table>): RequestOf<Table> {
   const entries = Object.entries(request).filter(([key, value]) => key in table && value !== undefined);
   return Object.fromEntries(entries) as RequestOf<Table>;
 }
 
-/** @param words the name of the command, and its arguments */
+/**
+ * Returns the holdfast command line that is equivalent to a request.
+ * @param words the name of the command, and its positional arguments
+ */
 export function commandFor(words: readonly string[], table: OptionTable, request: object): string {
   const flags = Object.entries(request).flatMap(([key, value]: [string, unknown]) => {
     const [flag] = table[key]?.flag?.split(' ') ?? [];

@@ -1,4 +1,4 @@
-// holdfast.yaml: what a project measures and allows, for everybody who runs holdfast there.
+// Reads holdfast.yaml, which holds a project's clusters, probes, limits and notifications for everyone who runs holdfast there.
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { z } from 'zod';
@@ -26,20 +26,20 @@ export const SETTINGS_FILE = 'holdfast.yaml';
 const SETTINGS_FILES = [SETTINGS_FILE, 'holdfast.yml'];
 
 export interface Settings {
-  /** By name. */
+  /** The inventories of existing clusters, by cluster name. */
   readonly clusters: Readonly<Record<string, Inventory>>;
   readonly probes: readonly ProbeDefinition[];
   readonly limits: readonly string[];
   readonly notify: readonly Notification[];
-  /** Known weaknesses; absent without any. */
+  /** The accepted weaknesses. Undefined if the file has no key `accept`. */
   readonly accept?: readonly AcceptedWeakness[];
-  /** Where they come from; absent if there is no file. */
+  /** The path of the settings file, or undefined if there is none. */
   readonly file?: string;
 }
 
-/** Where the summary of a run is sent. */
+/** A webhook that receives the summary of a run. */
 export interface Notification {
-  /** May refer to environment variables. */
+  /** The webhook's URL, which may refer to environment variables. */
   readonly url: string;
   readonly format: 'json' | 'slack';
   readonly when: 'always' | 'problem';
@@ -47,7 +47,7 @@ export interface Notification {
 
 const SHORTEST_MS = 100;
 const LONGEST_MS = 60_000;
-/** A Prometheus server answers a query with an empty result when its condition does not hold. */
+/** A Prometheus response contains this text only if the query has a result. A query whose condition is false has an empty result. */
 const HOLDS = '"result":[{';
 const PROMETHEUS_INTERVAL_MS = 1_000;
 
@@ -130,21 +130,21 @@ const schema = z.strictObject(
 
 type SettingsFile = z.infer<typeof schema>;
 
-/** For editors: docs/settings.schema.json. */
+/** Returns the JSON Schema that is published as docs/settings.schema.json, for completion in editors. */
 export function settingsJsonSchema(): z.core.JSONSchema.JSONSchema {
   return z.toJSONSchema(schema, { unrepresentable: 'any' });
 }
 
 const NO_SETTINGS: Settings = { clusters: {}, probes: [], limits: [], notify: [] };
 
-/** The one that the current folder has. */
+/** Returns the name of the settings file in the current folder, or undefined if there is none. */
 export function settingsFile(): string | undefined {
   return SETTINGS_FILES.find((name) => existsSync(name));
 }
 
 /**
- * @param path default: that of the current folder, if there is one and it is no topology or inventory
- * @throws UsageError with every problem at its file:line:column
+ * @param path the settings file; by default holdfast.yaml in the current folder, unless that file is a topology or an inventory
+ * @throws UsageError that lists every problem with its file, line and column
  */
 export function loadSettings(path?: string): Settings {
   const name = path ?? settingsFile();
@@ -156,11 +156,11 @@ export function loadSettings(path?: string): Settings {
     : { ...parseSettings(yaml, name), file: name };
 }
 
-/** Topologies and inventories may be called holdfast.yaml too. */
+/** Detects a topology or an inventory, because users may name such a file holdfast.yaml too. */
 function describesHosts(yaml: string): boolean {
   const keys = Object.keys(parseYaml(yaml).documents[0]?.value ?? {});
   if (keys.length === 0 || keys.some((key) => key in schema.shape)) return false;
-  // One key that they know is not enough: the others may be misspelt settings.
+  // Apart from `hosts`, one topology key does not prove that the file is a topology, because the other keys may be misspelt settings.
   return keys.includes('hosts') || keys.every((key) => key in topologySchema.shape);
 }
 
@@ -170,7 +170,7 @@ export function parseSettings(yaml: string, fileName: string): Settings {
     hint: 'see docs/settings.md for an example',
   });
   const problems = [...unset(file.value, []), ...file.problems(schema)];
-  // What these say nothing about is checked too, so that one error lists every mistake.
+  // The invalid entries are removed and the rest is checked further, so that a single error message lists every mistake.
   const sound = schema.safeParse(problems.reduce(withoutEntry, file.value));
   if (!sound.success) throw file.unusable(problems);
   const { data } = sound;
@@ -219,7 +219,7 @@ export function parseSettings(yaml: string, fileName: string): Settings {
   };
 }
 
-/** A query is a probe whose answer must contain a result. */
+/** Converts each Prometheus query to an HTTP probe that succeeds only if the query has a result. */
 function queriesOf({ prometheus }: SettingsFile, folder: string): readonly Parameters<typeof ownProbe>[0][] {
   if (!prometheus) return [];
   const { url, queries, ca, ...rest } = prometheus;
@@ -233,7 +233,7 @@ function queriesOf({ prometheus }: SettingsFile, folder: string): readonly Param
   }));
 }
 
-/** Power commands are left as they are, because a shell runs them. */
+/** Expands the environment variables in all strings, except in power commands, which the shell expands when it runs them. */
 function withVariables<T>(value: T): T {
   if (typeof value === 'string') return fromEnvironment(value) as T;
   if (Array.isArray(value)) return value.map(withVariables) as T;
@@ -243,7 +243,7 @@ function withVariables<T>(value: T): T {
   ) as T;
 }
 
-/** The file without the entry that has the problem, such as one probe or one limit. */
+/** Returns the file's content without the entry that has the problem, such as one probe or one limit. */
 function withoutEntry(file: unknown, { path: [key = '', name = ''] }: Pick<Problem, 'path'>): unknown {
   if (!isMapping(file)) return {};
   const entries = file[key];
@@ -252,7 +252,7 @@ function withoutEntry(file: unknown, { path: [key = '', name = ''] }: Pick<Probl
     : withoutKeys(file, [String(key)]);
 }
 
-/** Every reference to an environment variable that is not set. */
+/** Returns a problem for every reference to an environment variable that is not set. */
 function unset(value: unknown, path: Problem['path']): readonly Problem[] {
   if (typeof value === 'string') {
     return unsetVariables(value).map((name) => ({

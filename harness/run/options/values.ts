@@ -1,4 +1,4 @@
-// The kinds of values that options take: as data in the library, and as text on the command line.
+// The value types of options. Each type validates a value in the library, and parses and formats it on the command line.
 import { z } from 'zod';
 import type { FaultParams } from '../../faults/fault.ts';
 import type { AcceptedWeakness } from '../../domain/weakness.ts';
@@ -7,16 +7,16 @@ import { durationOf } from '../../util/duration.ts';
 import { UsageError } from '../../util/errors.ts';
 
 export interface Value<T = unknown> {
-  /** Its error says what is expected. */
+  /** Validates a value from the library. The schema's error message names the expected value. */
   readonly schema: z.ZodType<T>;
   readonly choices?: readonly string[];
   /**
-   * Reads the argument of a flag. Default: as it is.
+   * Parses the argument of a flag. Without this method, the argument is used unchanged.
    * @param before the value so far, if the flag is repeated
-   * @throws UsageError
+   * @throws UsageError for an invalid argument
    */
   parse?(argument: string, before?: T): T;
-  /** The reverse, with one argument for each repetition. */
+  /** Converts a value back to arguments, one for each repetition of the flag. */
   format?(value: T): readonly string[];
 }
 
@@ -35,7 +35,7 @@ export function integerFrom(lowest: number, highest = Infinity): Value<number> {
   return { schema, parse: (argument) => schema.safeParse(Number(argument)).data ?? refuse(expected) };
 }
 
-/** "1200" or "50k" */
+/** Accepts a positive count such as "1200" or "50k". */
 export function countUpTo(most: number): Value<number> {
   const parse = (argument: string): number => {
     const [, number = '', thousands] = /^(\d+(?:\.\d+)?)(k)?$/.exec(argument) ?? [];
@@ -46,7 +46,10 @@ export function countUpTo(most: number): Value<number> {
   return { ...integerFrom(1), parse };
 }
 
-/** In milliseconds. @param longest on the command line, such as "1h" */
+/**
+ * Accepts a duration, whose parsed value is in milliseconds.
+ * @param longest the maximum on the command line, as a text such as "1h"
+ */
 export function durationUpTo(longest: string, shortest?: string): Value<number> {
   const [leastMs = 0, mostMs = Infinity] = [shortest ?? '', longest].map((text) => durationOf(text));
   const parse = (argument: string): number => {
@@ -63,7 +66,7 @@ export function durationUpTo(longest: string, shortest?: string): Value<number> 
   return { schema, parse, format: (ms) => [`${ms}ms`] };
 }
 
-/** The code that uses an entry validates it. */
+/** The schema checks only that the value is a list. Each entry is validated by the code that uses it. */
 export function listOf<T>(
   parse: (argument: string) => T,
   format: (one: T) => string = String,

@@ -1,4 +1,4 @@
-// Creates the namespace of an access through pods, and the objects in it.
+// Creates the namespace and the objects that holdfast needs to reach a cluster's nodes through pods.
 import { type KubeObject, NAMESPACE, STAYS } from '../../hosts/pod-access/manifest.ts';
 import { call, StatusError } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
@@ -8,7 +8,10 @@ import { untilAborted } from '../../util/wait.ts';
 
 const DELETION_TIMEOUT_MS = 60_000;
 
-/** Replaces one that a killed holdfast has left. @throws UsageError if it is in use */
+/**
+ * Replaces a namespace that a killed holdfast process has left behind.
+ * @throws UsageError if an attached cluster still uses the namespace
+ */
 export async function createNamespace(api: Api, object: KubeObject, signal: AbortSignal): Promise<void> {
   const namespace = new OwnNamespace(api, { labels: {}, ...object.metadata });
   const former = await namespace.find();
@@ -30,7 +33,7 @@ export async function createObject(api: Api, body: KubeObject): Promise<void> {
   }).catch(rejected(body));
 }
 
-/** For `catch`. @throws EnvironmentError with the words of the API, such as those of Pod Security */
+/** Returns a `catch` handler that throws an EnvironmentError with the API's own message, such as a rejection by Pod Security. */
 function rejected({ kind, metadata }: KubeObject): (thrown: unknown) => never {
   return (thrown) => {
     if (!(thrown instanceof StatusError)) throw thrown;
@@ -46,7 +49,7 @@ function rejected({ kind, metadata }: KubeObject): (thrown: unknown) => never {
   };
 }
 
-/** Proxies answer with something else than a Status. */
+/** Returns the message of a Kubernetes Status object. Proxies may answer with other content, which is returned shortened. */
 function messageIn(body: string): string {
   try {
     return (JSON.parse(body) as { readonly message: string }).message;

@@ -1,5 +1,6 @@
-// Runs a holdfast command in the pod on a protected node, for clusters whose nodes this machine cannot reach. The command does not depend
-// on the connection: its output is collected there, and read whenever the API answers. Files have the same paths as on this machine.
+// Runs a holdfast command in the pod on a protected node, for clusters whose nodes this machine cannot reach. The command survives a lost
+// connection: its output is stored in the pod, and is read whenever the API answers. Files have the same paths in the pod as on this
+// machine.
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -13,27 +14,27 @@ import { asError, EnvironmentError, HoldfastError, InterruptedError } from '../.
 import { PodShell } from './pod-shell.ts';
 import { type PodsRecord, writePodsRecord } from './records.ts';
 
-/** Until then, nothing has happened, so a user does not wait for long. */
+/** The timeout for starting the command is short, because nothing has been changed yet and the user is waiting. */
 const START_TIMEOUT_MS = 30_000;
 const IN_RUN_FOLDER = /^\d{8}-\d{6}-[0-9a-f]{4}(\/|$)/;
 
 export interface PodCommand {
-  /** After "holdfast". */
+  /** The arguments that follow "holdfast" on the command line. */
   readonly words: readonly string[];
-  /** Content by absolute path. */
+  /** Files to write in the pod before the command starts, by absolute path. */
   readonly files?: Readonly<Record<string, string | Buffer>>;
   readonly variables?: Readonly<Record<string, string>>;
-  /** Absolute path of the folder to which it writes reports. */
+  /** The absolute path of the folder to which the command writes reports. */
   readonly reports?: string | undefined;
-  /** With an InterruptedError, whose signal the command gets. */
+  /** If this is aborted with an InterruptedError, the error's POSIX signal is sent to the command. */
   readonly signal?: AbortSignal;
   readonly stdout: (bytes: Buffer) => void;
   readonly stderr: (bytes: Buffer) => void;
 }
 
 /**
- * Also brings back the reports of earlier commands that were not awaited.
- * @returns its exit code
+ * Runs the command, and downloads its reports as well as those of earlier commands whose connection was lost.
+ * @returns the exit code of the command
  * @throws HoldfastError if the pod cannot be reached
  */
 export async function runInPod(known: PodsRecord, command: PodCommand): Promise<number> {
@@ -61,7 +62,10 @@ export async function runInPod(known: PodsRecord, command: PodCommand): Promise<
   }
 }
 
-/** Its last line starts the command, at most once. */
+/**
+ * Returns a shell script that writes the files and starts the command in the background. If the script is retried, it does not start the
+ * command again.
+ */
 function startScript(job: string, { words, files = {}, variables = {} }: PodCommand): string {
   const written = Object.entries(files).map(
     ([path, content]) => `mkdir -p ${shellQuote([dirname(path)])}
@@ -85,7 +89,7 @@ async function follow(shell: PodShell, job: string, { stdout, stderr, signal }: 
   for (;;) {
     const reason = signal?.aborted && !isSignalled ? asError(signal.reason) : undefined;
     const name = reason instanceof InterruptedError ? reason.signal.replace('SIG', '') : undefined;
-    // Each request starts processes on the node that measures, so it waits for news.
+    // The script waits up to 2 s for new output, because every poll starts processes on the node that runs the probes.
     const answer = await shell.run(`cd ${job}
 ${name ? `[ -e code ] || kill -${name} $(cat pid) || true` : ''}
 for look in 1 2 3 4; do
@@ -107,7 +111,10 @@ tail -c +${errBytes + 1} err | base64 -w 0`);
   }
 }
 
-/** The files of runs that have changed since the last time. Nothing else is written, whatever the pod sends. */
+/**
+ * Downloads the report files that have changed since the last download. Only files in run folders and the link `latest` are written,
+ * whatever the pod sends.
+ */
 async function bringBack(shell: PodShell, reports: string): Promise<void> {
   const folder = shellQuote([reports]);
   const packed = await shell.run(`mkdir -p ${folder}

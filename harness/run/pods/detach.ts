@@ -1,4 +1,4 @@
-// The part of `holdfast down` for pods that stay on a cluster.
+// The part of `holdfast down` that removes the access pods from an attached cluster.
 import { ACCESS_PORT, REMOVAL } from '../../hosts/pod-access/host-access.ts';
 import { COMMAND_POD, NAMESPACE } from '../../hosts/pod-access/manifest.ts';
 import { call, unless } from '../../kube/calls.ts';
@@ -14,9 +14,9 @@ interface Options {
 }
 
 /**
- * If holdfast runs in one of them, it heals and detaches the cluster first.
- * @returns what was removed
- * @throws HoldfastError; then the pods and their record stay
+ * If holdfast itself runs in one of the pods, that holdfast first heals and detaches the cluster.
+ * @returns a description of what was removed
+ * @throws HoldfastError if that fails, in which case the pods and their record are kept
  */
 export async function removePods(record: PodsRecord, options: Options): Promise<string> {
   const { cluster, choice, fromNode } = record;

@@ -1,4 +1,4 @@
-// The nodes of a cluster as hosts that holdfast reaches with a key of its own.
+// Converts the nodes of a cluster to inventory hosts, which holdfast reaches over SSH with its own key.
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, readFile } from 'node:fs/promises';
@@ -13,7 +13,6 @@ import type { SshSettings } from '../../domain/description.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { unknownName } from '../../util/suggest.ts';
 
-/** The file of holdfast's private key. */
 export const KEY = 'id_ed25519';
 export const POD_OBSERVER = 'holdfast-pod';
 
@@ -23,7 +22,10 @@ interface Node {
   readonly isTalos: boolean;
 }
 
-/** @throws EnvironmentError */
+/**
+ * Returns the Linux nodes that are Ready.
+ * @throws EnvironmentError if the nodes cannot be listed, or if none is Ready
+ */
 export async function readyNodes({ server }: ApiAccess, client: KubeClient): Promise<readonly Node[]> {
   const nodes = await listNodes(client, 'kubernetes.io/os=linux').catch((cause: unknown) => {
     throw new EnvironmentError(`context ${server.context}: cannot read the nodes from ${server.url}`, {
@@ -58,16 +60,17 @@ export function nodeOf(
 
 interface Places {
   readonly inventory: Inventory | undefined;
-  /** Its name. */
+  /** The name of the cluster. */
   readonly cluster: string;
   readonly nodes: readonly Node[];
-  /** Where holdfast runs, for the key and the host keys. */
+  /** The folder that contains the private key and the host keys, on the machine where holdfast runs. */
   readonly folder: string;
 }
 
 /**
- * Of an inventory, keeps the way to the hosts, such as a jump host, but not the login.
- * @throws UsageError if one of its hosts is no node
+ * Returns an inventory that logs in with holdfast's key. From the user's inventory, it keeps the route to each host, such as a jump host,
+ * but replaces the login.
+ * @throws UsageError if a host of the inventory is not a Ready node
  */
 export function throughPods({ inventory, cluster, nodes, folder }: Places): Inventory {
   if (!inventory) return inventoryFrom({ hosts: nodes.map((node) => hostOf(node, folder)) }, cluster, folder);
@@ -86,8 +89,9 @@ export function throughPods({ inventory, cluster, nodes, folder }: Places): Inve
 }
 
 /**
- * The same hosts for holdfast on one of them, which it protects. It needs no jump host there, and is its own observer.
- * @throws UsageError if that node is not among them
+ * Adapts the inventory for a holdfast that runs on one of the nodes. That node is protected from faults, needs no jump host, and serves as
+ * the observer.
+ * @throws UsageError if the node is not in the inventory
  */
 export function fromNodeItself(
   inventory: Inventory,
@@ -124,12 +128,15 @@ function hostOf({ name, addresses }: Node, folder: string): InventoryHost & { re
   return { name, address: addresses.find((one) => !one.includes(':')) ?? addresses[0] ?? name, ssh };
 }
 
-/** Each host has its own file, so its key is valid for every name and address of the host. */
+/** Each node has its own known_hosts file, so that its key can be valid for every name and address of the node. */
 export function knownHostsOf(folder: string, node: string): string {
   return join(folder, `${node}.known_hosts`);
 }
 
-/** Made once for each cluster. ssh2 can make keys too, but one in 300 is invalid. */
+/**
+ * Returns holdfast's public key for a cluster, and creates the key pair if needed. It uses ssh-keygen, because one in 300 keys that the
+ * package ssh2 generates is invalid.
+ */
 export async function publicKeyIn(folder: string): Promise<string> {
   const file = join(folder, KEY);
   if (!existsSync(file)) {

@@ -1,5 +1,5 @@
-// Access to the nodes of a cluster without an SSH login, through a pod on each node (harness/hosts/pod-access). During a fault, neither
-// the API nor kubelet may be needed, so the pods only start an SSH server: that of the host, or on Talos their own.
+// Gives holdfast access to the nodes of a cluster without an SSH login, through a pod on each node (harness/hosts/pod-access). A fault may
+// take down the API or kubelet, so the pods only start an SSH server: the host's own sshd, or on Talos an sshd in the pod.
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import { stringify } from 'yaml';
@@ -46,20 +46,20 @@ const STAYING_RIGHTS: readonly Right[] = [
   { verb: 'create', resource: 'daemonsets', group: 'apps' },
   { verb: 'get', resource: 'pods/log' },
 ];
-/** Which of the two is needed depends on the release. */
+/** The Kubernetes version decides whether `pods/exec` needs the verb get or create, so both are required. */
 const COMMAND_RIGHTS: readonly Right[] = ['get', 'create'].map((verb) => ({ verb, resource: 'pods/exec' }));
 
 export interface PodAccessRequest {
   readonly choice: KubeconfigChoice;
-  /** Default: the name of the context. */
+  /** The name under which the cluster is attached. The default is the inventory's name, or else the name of the context. */
   readonly name?: string | undefined;
-  /** Default: all Linux nodes that are Ready. */
+  /** The hosts to open. By default, all Linux nodes that are Ready are opened. */
   readonly inventory?: Inventory | undefined;
-  /** With a shell and nsenter. That of holdfast, if pods stay. */
+  /** The image of the pods, which needs a shell and nsenter. If the pods keep running, it must be holdfast's own image. */
   readonly image?: string | undefined;
-  /** The node on which holdfast is to run. */
+  /** The node on which holdfast itself should run. */
   readonly fromNode?: string | undefined;
-  /** Reports what could not be removed. */
+  /** Receives a message if the pods could not be removed. */
   readonly note: (text: string) => void;
 }
 
@@ -72,14 +72,14 @@ interface Parts extends Pick<PodAccessRequest, 'note'> {
 }
 
 export class PodAccess {
-  /** The hosts as they can be reached once the access is open. */
+  /** The inventory with which the hosts can be reached after `open`. */
   readonly inventory: Inventory;
   readonly #parts: Parts;
   #hasNamespace = false;
 
   /**
-   * Creates nothing on the cluster.
-   * @throws UsageError or EnvironmentError
+   * Plans the access without creating anything on the cluster.
+   * @throws UsageError for an invalid request, or EnvironmentError if the nodes cannot be read
    */
   static async plan(request: PodAccessRequest): Promise<PodAccess> {
     const access = await openAccess(request.choice);
@@ -127,12 +127,12 @@ export class PodAccess {
     return this.#parts.plan;
   }
 
-  /** Exactly what `open` creates. */
+  /** The exact objects that `open` will create. */
   get objects(): readonly KubeObject[] {
     return this.#parts.objects;
   }
 
-  /** @throws EnvironmentError that names what the user or the cluster does not allow */
+  /** @throws EnvironmentError that lists the RBAC permissions that the user lacks */
   async requireRights(): Promise<void> {
     const { client, plan } = this.#parts;
     const rights = [
@@ -145,8 +145,9 @@ export class PodAccess {
   }
 
   /**
-   * Resolves when all nodes accept the key of holdfast. They remove the access after five minutes, unless holdfast keeps it.
-   * @throws EnvironmentError with the reason of each node that does not
+   * Creates the pods, and resolves when all nodes accept holdfast's key. The nodes remove the access after five minutes, unless
+   * `keepAccess` is called.
+   * @throws EnvironmentError with the reason for each node that could not be opened
    */
   async open(signal: AbortSignal): Promise<void> {
     const { access, client, plan, objects, record } = this.#parts;
@@ -174,8 +175,8 @@ export class PodAccess {
   }
 
   /**
-   * After `open`, with `fromNode`: holdfast in the pod registers the cluster.
-   * @returns its exit code
+   * Makes the holdfast in the pod on `fromNode` attach the cluster. Call this after `open`.
+   * @returns the exit code of that command
    */
   async attachInPod(command: Omit<PodCommand, 'files'>): Promise<number> {
     const { plan, record } = this.#parts;
@@ -211,7 +212,10 @@ export class PodAccess {
     });
   }
 
-  /** Removes what `open` has created in the API. Idempotent. Does not throw, which would hide why the access is given up. */
+  /**
+   * Removes what `open` created in the API; a second call does nothing. Errors are only reported, because throwing would hide the error
+   * that made the caller give up.
+   */
   async abandon(): Promise<void> {
     const { client, plan, record, note } = this.#parts;
     if (!this.#hasNamespace) return;
@@ -232,7 +236,7 @@ export class PodAccess {
   }
 }
 
-/** @throws UsageError */
+/** @throws UsageError if pods have to keep running, but the image or a client certificate is missing, or the cluster is already attached */
 async function requireFit(
   places: Pick<AccessPlan, 'staying' | 'fromNode'>,
   { image }: PodAccessRequest,
@@ -263,7 +267,7 @@ async function requireFit(
   }
 }
 
-/** With everything in it, for hosts that have none of an administrator. */
+/** Returns a kubeconfig with embedded credentials, for hosts that have no admin kubeconfig of their own. */
 function kubeconfigOf({ server, credentials }: ApiAccess): string {
   const data = (pem = ''): string => Buffer.from(pem).toString('base64');
   const name = 'holdfast';

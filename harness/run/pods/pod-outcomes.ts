@@ -1,4 +1,4 @@
-// Waits until the pods of an access have done their work, and says why some have not.
+// Waits until the access pods have opened their nodes, and explains why a pod has failed.
 import type { V1Pod } from '@kubernetes/client-node';
 import { type AccessPlan, COMMAND_POD, NAMESPACE } from '../../hosts/pod-access/manifest.ts';
 import { listPods } from '../../kube/calls.ts';
@@ -8,21 +8,21 @@ import { EnvironmentError } from '../../util/errors.ts';
 import { type Attempt, waitFor } from '../../util/wait.ts';
 
 const PODS = `/api/v1/namespaces/${NAMESPACE}/pods`;
-/** The nodes may have to pull the image first. */
+/** The timeout is long because the nodes may have to pull the image first. */
 const START_TIMEOUT_MS = 120_000;
 const HOST_KEY = /^ssh-\S+ \S+/m;
 
 interface Outcome {
-  /** The host key, as type and base64. Empty for the pod in which holdfast runs. */
+  /** The node's SSH host key, as "<type> <base64>". It is empty for the pod in which holdfast runs. */
   readonly key?: string;
-  /** Why there is none. */
+  /** The reason why the pod has not reported a host key. */
   readonly text?: string;
   readonly isFinal: boolean;
 }
 
 /**
- * @returns the host keys, by node
- * @throws EnvironmentError with the reason of each node whose pod does not work
+ * @returns the SSH host key of each node
+ * @throws EnvironmentError with the reason for each node whose pod failed
  */
 export async function awaitPods(
   client: KubeClient,

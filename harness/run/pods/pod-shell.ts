@@ -1,4 +1,5 @@
-// Runs shell scripts in the pod in which holdfast runs, through the API. The API is under test, so they are repeated until it answers.
+// Runs shell scripts in the pod in which holdfast runs, through the API's exec. Faults may take the API down, so each script is retried
+// until the API answers.
 import type { RequestOptions } from 'node:https';
 import { PassThrough } from 'node:stream';
 import { Exec, type V1Status } from '@kubernetes/client-node';
@@ -11,18 +12,21 @@ import { HoldfastError } from '../../util/errors.ts';
 import { USER_AGENT } from '../../util/user-agent.ts';
 import { waitFor } from '../../util/wait.ts';
 
-/** A connection without data for this long has died in an outage. */
+/** A connection that delivers no data for this long is considered dead. */
 const SILENT_MS = 10_000;
-/** For a connection. A load balancer may have chosen an apiserver that hangs, so the first attempts are short. */
+/** The timeouts for connecting. The first attempts are short, because a load balancer may have picked an apiserver that hangs. */
 const CONNECT: BackOff = { baseMs: 2_000, maxMs: 15_000 };
-/** Longer than any fault of a scenario lasts. */
+/** The timeout for retries is longer than any fault of a scenario lasts. */
 const ANSWER_TIMEOUT_MS = 600_000;
 const CHUNK_BYTES = 32 * 1024;
-/** Before Kubernetes v1.30, the end of the input cannot be announced. Output without its last line is incomplete. */
+/**
+ * Reads a script of known length from stdin and runs it, because exec cannot close stdin before Kubernetes v1.30. The final line "end"
+ * shows that the output is complete.
+ */
 const RUN = 'script=$(head -c "$0") && printf %s "$script" | sh -eu && printf "\\nend"';
 const END = '\nend';
 
-/** The package of its WebSockets comes without types. */
+/** The WebSocket methods that are used here. The WebSocket package of the Kubernetes client has no type declarations. */
 interface Socket {
   on(event: 'close', listener: () => void): void;
   terminate(): void;
@@ -37,9 +41,9 @@ export class PodShell {
   }
 
   /**
-   * @param script must be idempotent
-   * @returns its output
-   * @throws HoldfastError if it fails, or WaitTimeoutError
+   * @param script must be idempotent, because it may be retried
+   * @returns the script's stdout
+   * @throws HoldfastError if the script fails, or WaitTimeoutError if the API does not answer
    */
   async run(script: string, timeoutMs = ANSWER_TIMEOUT_MS): Promise<Buffer> {
     const limit = { timeoutMs, intervalMs: 500 };
@@ -49,7 +53,7 @@ export class PodShell {
         const access = (this.#access ??= await openAccess(this.#choice));
         return { done: await this.#attempt(access, script, backOffMs(CONNECT, (attempts += 1))) };
       } catch (thrown) {
-        // The credentials may have expired.
+        // The next attempt reads the kubeconfig again, because the credentials may have expired.
         this.close();
         throw thrown;
       }
@@ -63,7 +67,10 @@ export class PodShell {
     this.#access = undefined;
   }
 
-  /** @returns the error of the script. @throws those of the connection */
+  /**
+   * @returns the script's stdout, or an error if the script itself failed
+   * @throws if the connection fails
+   */
   async #attempt(access: ApiAccess, script: string, connectMs: number): Promise<Buffer | Error> {
     const { agent, identity } = access.client;
     const applyToHTTPSOptions = (options: RequestOptions): Promise<void> => {
@@ -100,7 +107,7 @@ export class PodShell {
           (socket) => {
             clearTimeout(silence);
             silence = setTimeout(giveUp, SILENT_MS);
-            // The last messages may still be on their way through the streams.
+            // The rejection is delayed, because the last messages may still be passing through the streams.
             socket.on('close', () => setTimeout(reject, 100, new Error('the connection was closed')));
           },
           (event: unknown) => reject(new Error((event as { readonly message: string }).message)),

@@ -1,4 +1,4 @@
-// Records of clusters on which pods of holdfast stay until `holdfast down`.
+// Local records of the clusters on which holdfast's pods keep running until `holdfast down`.
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stateDirectory } from '../../hosts/state-directory.ts';
@@ -7,11 +7,11 @@ import { EnvironmentError } from '../../util/errors.ts';
 
 export interface PodsRecord {
   readonly cluster: string;
-  /** With the name of the context, and an absolute path. */
+  /** The kubeconfig's absolute path and the context's name, so that the record works from any directory. */
   readonly choice: KubeconfigChoice;
-  /** The node on which holdfast runs. Its pod has the record of the cluster. */
+  /** The node on which holdfast runs. In that case, the cluster is registered in the pod and not on this machine. */
   readonly fromNode?: string | undefined;
-  /** Folders in which commands in that pod have written reports. They have the same path on this machine. */
+  /** The folders to which commands in holdfast's pod have written reports. The folders have the same paths on this machine. */
   readonly reports: readonly string[];
 }
 
@@ -25,12 +25,15 @@ function pathOf(cluster: string): string {
   return join(folder(), `${cluster}${EXTENSION}`);
 }
 
-/** For the key of a cluster, and the host keys of its nodes. */
+/** Returns the folder that contains holdfast's SSH key for a cluster, and the host keys of the cluster's nodes. */
 export function accessFolder(cluster: string, state = stateDirectory()): string {
   return join(state, 'access', cluster);
 }
 
-/** @param cluster default: all. @throws EnvironmentError if one of these is damaged */
+/**
+ * @param cluster the cluster to read; by default, all clusters are read
+ * @throws EnvironmentError if a record is damaged
+ */
 export function podsRecords(cluster?: string): readonly PodsRecord[] {
   const files = existsSync(folder()) ? readdirSync(folder()).filter((name) => name.endsWith(EXTENSION)) : [];
   const names = files.map((file) => file.slice(0, -EXTENSION.length));
@@ -55,7 +58,7 @@ export function writePodsRecord(record: PodsRecord): void {
   renameSync(`${path}.new`, path);
 }
 
-/** With the key. */
+/** Also deletes holdfast's SSH key for the cluster. */
 export function removePodsRecord(cluster: string): void {
   rmSync(accessFolder(cluster), { recursive: true, force: true });
   rmSync(pathOf(cluster), { force: true });

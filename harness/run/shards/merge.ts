@@ -1,4 +1,4 @@
-// Makes one run folder out of those of several shards.
+// Merges the run folders of several shards into one run folder.
 import {
   cpSync,
   createReadStream,
@@ -30,15 +30,18 @@ interface ShardRun {
 }
 
 export interface MergeRequest {
-  /** Folders that contain the runs of the shards, at any depth. */
+  /** The folders to search for the runs of the shards, at any depth. */
   readonly folders: readonly string[];
-  /** Output directory for the merged run. Default: reports. */
+  /** The output directory for the merged run. The default is `reports`. */
   readonly reports?: string;
-  /** Repeats the whole run. Default: the commands of the shards. */
+  /** The command line that reports show for repeating the whole run. By default, they show the commands of the shards. */
   readonly command?: string;
 }
 
-/** Makes one run of several shards. @throws UsageError if they are not shards of one run */
+/**
+ * Merges the shards' journals, and writes the reports of the whole run.
+ * @throws UsageError if the folders are not shards of the same run
+ */
 export async function merge(request: MergeRequest): Promise<RunOutcome> {
   requireOptions('merge', { folders: TEXTS, ...OUTPUT_OPTIONS }, request);
   const { folders, reports = REPORTS, command } = request;
@@ -52,7 +55,10 @@ export async function merge(request: MergeRequest): Promise<RunOutcome> {
   return { result: report.result, folder: folder.path, failure, report };
 }
 
-/** Ordered by number. @throws UsageError if they are not shards of one run */
+/**
+ * Returns the shards in the folders, sorted by shard number.
+ * @throws UsageError if they are not shards of the same run
+ */
 function shardsIn(folders: readonly string[]): readonly [ShardRun, ...ShardRun[]] {
   const found = [...new Set(folders.flatMap(runFoldersIn))].map(readShard);
   const sorted = found.toSorted((one, other) => one.shard.current - other.shard.current);
@@ -74,7 +80,7 @@ function shardsIn(folders: readonly string[]): readonly [ShardRun, ...ShardRun[]
   return [first, ...others];
 }
 
-/** Without the links `latest`. */
+/** Returns the real paths of all run folders in a folder, so that a `latest` symlink resolves to the run that it points to. */
 export function runFoldersIn(folder: string): string[] {
   if (existsSync(join(folder, 'journal.jsonl'))) return [realpathSync(folder)];
   if (!statSync(folder, { throwIfNoEntry: false })?.isDirectory()) {
@@ -97,7 +103,7 @@ function readShard(folder: string): ShardRun {
   });
 }
 
-/** Shards of other scenarios or clusters would make a report that no single run could have. */
+/** Shards with different scenarios or clusters would give a report that no single run could have produced. */
 function requireSameRun(first: ShardRun, other: ShardRun): void {
   const keyOf = ({ started, shard }: ShardRun): string =>
     JSON.stringify([shard.total, shard.wholePlan, kindOfRun(started)]);
@@ -113,7 +119,7 @@ function kindOfRun({ topology, profile, provider, holdfast }: ShardRun['started'
   return `${kindOf({ topology: topology.name, profile, provider })}, holdfast ${holdfast}`;
 }
 
-/** @returns the new run folder, whose journal begins with the start of the whole run (see reportOfJournal) */
+/** @returns the new run folder, whose journal begins with a start event for the whole run (see reportOfJournal) */
 async function mergeJournals(
   shards: readonly [ShardRun, ...ShardRun[]],
   reports: string,
@@ -130,7 +136,7 @@ async function mergeJournals(
   for (const one of shards) {
     const events = createReadStream(join(one.folder, 'journal.jsonl'));
     await pipeline(events, createWriteStream(journal, { flags: 'a' }));
-    // Ends the last line, which a killed run leaves incomplete.
+    // Opening the journal adds the missing line break if a killed run left its last line incomplete.
     openJournal(journal).close();
     const logs = join(one.folder, 'hosts');
     const copy = join(path, 'hosts', `shard-${one.shard.current}`);

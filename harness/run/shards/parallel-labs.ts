@@ -1,4 +1,4 @@
-// Several clusters on this machine at once, each with a part of the scenarios, and one report of all.
+// Implements --workers: runs several labs on this machine at once, each with one shard of the scenarios, and merges their reports.
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -17,7 +17,10 @@ import type { CompleteRequest } from '../options/complete-request.ts';
 import type { RunRequest } from '../options/options.ts';
 import { merge } from './merge.ts';
 
-/** @throws UsageError or EnvironmentError if the user asked for more clusters than possible */
+/**
+ * Returns how many labs the run uses in parallel.
+ * @throws UsageError or EnvironmentError if the user asked for more labs than are possible
+ */
 export async function countLabs(request: CompleteRequest): Promise<number> {
   const { workers = 1, force } = request;
   if (workers === 1) return 1;
@@ -43,8 +46,8 @@ export async function countLabs(request: CompleteRequest): Promise<number> {
 }
 
 /**
- * @param given what was asked for, so that each part makes the same choices
- * @param start the program of a part, which gets its request as a message and sends its progress
+ * @param given the user's original request, so that each shard resolves it in the same way
+ * @param start starts the process of one shard, which receives its request as an IPC message and sends back its progress
  */
 export async function runOnLabs(
   given: RunRequest,
@@ -56,7 +59,7 @@ export async function runOnLabs(
   const { build, scenarios, seed, command } = request;
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-workers-'));
   try {
-    // Otherwise every part would build the images.
+    // The images are prepared once here, because otherwise every shard would build them.
     await build.openProvider(phase, signal);
     const parts = Array.from({ length: workers }, (_, index) => index + 1);
     await Promise.all(
@@ -77,7 +80,7 @@ export async function runOnLabs(
   }
 }
 
-/** Resolves when the part has ended, whatever its result. */
+/** Resolves when the shard's process has exited, whatever its result. */
 async function runPart(
   child: ChildProcess,
   request: RunRequest,
@@ -87,7 +90,7 @@ async function runPart(
   const interrupt = (): void => void child.kill('SIGINT');
   signal.addEventListener('abort', interrupt, { once: true });
   child.on('message', (text) => note(text as string));
-  // Only if it crashes.
+  // The process writes to stderr only if it crashes.
   if (child.stderr) createInterface({ input: child.stderr }).on('line', note);
   child.send(request);
   if (signal.aborted) interrupt();

@@ -1,5 +1,5 @@
-// Runs one part of the scenarios for parallel-labs.ts. It needs a process of its own: labs are leased to processes, holdfast's share of the CPU
-// time is measured by process, and judging one part must not delay another.
+// The child process that runs one shard for parallel-labs.ts. Each shard needs its own process, for three reasons: labs are leased to
+// processes, holdfast's CPU use is measured per process, and judging one shard must not delay another.
 import { explainError } from '../../util/errors.ts';
 import { interruptible } from '../../util/processes/interruptible.ts';
 import type { RunRequest } from '../options/options.ts';
@@ -20,5 +20,5 @@ async function perform(request: RunRequest): Promise<void> {
 }
 
 process.once('message', (request: RunRequest) => void perform(request));
-// Heals and cleans up if the process that merges the parts has ended.
+// If the parent process has ended, SIGTERM makes this process heal its faults and clean up.
 process.once('disconnect', () => process.kill(process.pid, 'SIGTERM'));

@@ -1,4 +1,4 @@
-// Divides the selected scenarios into parts of about the same duration.
+// Divides the selected scenarios into shards of about the same duration.
 import { SCENARIO_SECONDS, USUAL_SECONDS } from '../../../scenarios/durations.ts';
 import type { Shard } from '../../record/events.ts';
 import { scenarioName } from '../../scenario/files.ts';
@@ -6,8 +6,8 @@ import { UsageError } from '../../util/errors.ts';
 import { count } from '../../util/text.ts';
 
 /**
- * Depends only on its arguments and this version of holdfast, so that shards on different machines fit together.
- * @returns the scenarios of one shard, in their order
+ * The result depends only on the arguments and on the version of holdfast, so that shards on different machines fit together.
+ * @returns the scenarios of one shard, in their original order
  * @throws UsageError if there are more shards than scenarios
  */
 export function scenariosOfShard(scenarios: readonly string[], { current, total }: Shard): readonly string[] {
@@ -22,7 +22,10 @@ export function scenariosOfShard(scenarios: readonly string[], { current, total 
   return shareOfShard(scenarios, secondsOf, { current, total });
 }
 
-/** The longest tasks first, each to the shard that is shortest so far. @returns those of one shard, in their order */
+/**
+ * Assigns the tasks, longest first, each to the shard with the least work so far.
+ * @returns the tasks of one shard, in their original order
+ */
 export function shareOfShard<Task>(
   tasks: readonly Task[],
   lengthOf: (task: Task) => number,
@@ -38,7 +41,7 @@ export function shareOfShard<Task>(
   return tasks.filter((task) => own.has(task));
 }
 
-/** About how long a scenario takes, with the time until the next one starts. */
+/** Returns about how long a scenario takes, including the time until the next scenario starts. */
 export function secondsOf(scenario: string): number {
   return SCENARIO_SECONDS[scenarioName(scenario)] ?? USUAL_SECONDS;
 }

@@ -1,4 +1,4 @@
-// Registers an existing cluster, without changing anything on it, except for an access through pods.
+// Registers an existing cluster. Nothing on the cluster is changed, unless the access goes through pods.
 import { discover, type Discovery } from '../../cluster/survey/discover.ts';
 import type { Inventory } from '../../cluster/survey/inventory.ts';
 import type { Host } from '../../hosts/host.ts';
@@ -18,7 +18,7 @@ import { withDefects } from '../defects.ts';
 import { podsRecords } from '../pods/records.ts';
 import { withTestbed } from './find.ts';
 
-/** @param openAccess lets holdfast log in to the hosts */
+/** @param openAccess called before holdfast connects to the hosts, to set up the access through pods */
 export async function attach(
   inventory: Inventory,
   openAccess?: () => Promise<void>,
@@ -61,17 +61,17 @@ export async function attach(
   await provider.adopt(descriptor);
   if (isThroughPods(inventory)) await keepAccess(reached.hosts);
   const notChecked: string[] = [];
-  // They are not stored: each run looks again.
+  // The defects are not stored with the cluster, because each run searches for them again.
   const { cluster } = await withTestbed({ attach: () => provider.attach(descriptor) }, (testbed) =>
     withDefects(testbed, (text) => notChecked.push(text)),
   );
   return { notChecked, discovery, runId, defects: cluster.defects };
 }
 
-/** The build target of the prober (harness/util/processes/bundle.ts). */
+/** The oldest Node.js version that the prober is built for (harness/util/processes/bundle.ts). */
 const NODE_MIN = 18;
 
-/** The prober runs on Node.js. */
+/** The observer needs Node.js to run the prober. */
 async function requireNode(observer: Host, cluster: string): Promise<void> {
   const hint = `install Node.js ${NODE_MIN} or newer there, or choose another observer in the inventory, such as "observer: local"`;
   const version = await observer.run(['node', '--version']).catch((cause: unknown) => {

@@ -1,4 +1,4 @@
-// Removes labs, including those of crashed runs. Attached clusters are healed and unregistered, and keep running.
+// `holdfast down`: removes labs, including those of crashed runs. Attached clusters are healed and unregistered, but keep running.
 import type { Testbed } from '../../hosts/provider.ts';
 import { removeBuildRemains } from '../../lab/images/index.ts';
 import { ensureEngine, findEngine, hasEngineDied, releaseEngine } from '../../lab/providers/engine/engine.ts';
@@ -16,24 +16,25 @@ import { clustersNamed, findTestbeds, openProviders, withCluster, withTestbed } 
 import { requireUnused } from './leases.ts';
 import { requireUnlocked, whileLocked } from './locks.ts';
 
-/** Which existing clusters are meant. */
+/** Selects the existing clusters that a command acts on. */
 export interface ClusterChoice {
-  /** Name or run ID. Default: all clusters. */
+  /** The name or run ID of one cluster. By default, all clusters are selected. */
   readonly cluster?: string | undefined;
-  /** Even if another holdfast process is using them. */
+  /** Whether to act on a cluster even if another holdfast process is using it. */
   readonly force?: boolean | undefined;
 }
 
 export const CLUSTER_OPTIONS = { cluster: TEXT, force: SWITCH };
 
-/** @returns what was removed, such as hosts and networks */
+/** @returns descriptions of what was removed, such as hosts and networks */
 export async function destroy(choice: ClusterChoice = {}, hooks: Caller = {}): Promise<readonly string[]> {
   requireOptions('destroy', CLUSTER_OPTIONS, choice);
   const { cluster, force } = choice;
   const caller = withDefaults(hooks);
   if (await hasEngineDied()) await caller.phase('looking for labs', (progress) => ensureEngine({ progress }));
   const providers = await openProviders();
-  // A cluster in whose pod holdfast runs has no other record here. Its name does not mean a lab with the same name.
+  // A cluster in which holdfast runs as a pod has only a pods record on this machine. If the name matches such a record, a lab with the
+  // same name must not be removed.
   const isWithPods = cluster !== undefined && podsRecords(cluster).length > 0;
   const testbeds = clustersNamed(await findTestbeds(caller.note, providers), cluster).filter(
     ({ descriptor }) => !isWithPods || !descriptor.topology.cluster.isLab,
@@ -48,33 +49,33 @@ export async function destroy(choice: ClusterChoice = {}, hooks: Caller = {}): P
     );
   }
   const removed: string[] = [];
-  // Without a matching lab, there may still be containers of a run that was killed while it created them.
+  // Even if no lab matches, a run that was killed while it created its lab may have left containers behind.
   const runs =
     testbeds.length > 0 && cluster !== undefined
       ? testbeds.map((testbed) => testbed.descriptor.runId)
       : [cluster];
   for (const run of runs) await closeAccess(run);
   for (const provider of providers) for (const run of runs) removed.push(...(await provider.destroy(run)));
-  // A run ID means the pods of that cluster too.
+  // Pods records are stored by cluster name, so a run ID is translated to the name of its cluster.
   const attached = testbeds.flatMap(({ descriptor: { topology } }) =>
     topology.cluster.isLab ? [] : topology.name,
   );
   const names = cluster === undefined ? [undefined] : new Set([cluster, ...attached]);
   for (const record of [...names].flatMap((name) => podsRecords(name))) {
-    // Imported on demand, because the client of Kubernetes is slow to load.
+    // The module is imported on demand, because the Kubernetes client is slow to load.
     const { removePods } = await import('../pods/detach.ts');
     removed.push(await removePods(record, { force, note: caller.note }));
   }
   const docker = await findEngine();
   if (docker && cluster === undefined) await removeBuildRemains(docker);
-  // Stops an engine that holdfast started, once no lab needs it.
+  // A Docker Engine that holdfast started is stopped once no lab needs it.
   if (await releaseEngine()) removed.push('the Docker Engine that holdfast started');
   return removed;
 }
 
 /**
- * Hosts that holdfast did not create outlive the lab, so leftovers of crashed runs are healed before the lab is forgotten.
- * Problems are only reported, so that a cluster that no longer exists can be forgotten.
+ * Hosts that holdfast did not create keep running after `down`, so the faults of crashed runs are healed first. Problems are only reported,
+ * so that the user can still unregister a cluster that no longer exists.
  */
 async function healKeptHosts(
   testbed: Testbed,

@@ -16,7 +16,9 @@ export interface FoundTestbed {
 
 type Note = (text: string) => void;
 
-/** Skips providers whose engine is not running: they have no reachable testbeds. */
+/**
+ * Skips providers that cannot be opened, for example because the Docker Engine is not running. Their testbeds would be unreachable anyway.
+ */
 export async function openProviders(): Promise<readonly Provider[]> {
   const opened = PROVIDERS.map(async (kind) => {
     try {
@@ -30,7 +32,7 @@ export async function openProviders(): Promise<readonly Provider[]> {
 }
 
 /**
- * For the user, when no lab was found with this name, or none at all: without a Docker Engine, those in containers are out of sight.
+ * Returns the message for the user when no matching lab was found. It mentions a stopped Docker Engine, which hides all labs in containers.
  */
 export async function noLabText(found: readonly FoundTestbed[] = [], cluster = ''): Promise<string> {
   if (found.length > 0) return `no cluster named ${cluster}`;
@@ -39,7 +41,7 @@ export async function noLabText(found: readonly FoundTestbed[] = [], cluster = '
     : 'no lab found, but the Docker Engine does not answer: start it to see labs in containers';
 }
 
-/** @param note receives what the user should know about testbeds that are left out */
+/** @param note receives a message for each testbed whose record cannot be read */
 export async function findTestbeds(
   note: Note,
   providers?: readonly Provider[],
@@ -67,7 +69,7 @@ export async function isAttached(cluster: string): Promise<boolean> {
   return clustersNamed(await attachedClusters(() => undefined), cluster).length > 0;
 }
 
-/** @throws UsageError that lists the attached clusters */
+/** @throws UsageError if no attached cluster has this name; the error lists the attached clusters */
 export async function attachedCluster(name: string, note: Note): Promise<TestbedDescriptor> {
   const attached = await attachedClusters(note);
   const [found] = clustersNamed(attached, name);
@@ -84,8 +86,8 @@ export async function attachedCluster(name: string, note: Note): Promise<Testbed
 }
 
 /**
- * The clusters with this name or run ID, or all if it is undefined. The name of an attached cluster means that cluster, even if a lab
- * has the same topology name.
+ * Returns the clusters with this name or run ID, or all clusters if `cluster` is undefined. If a lab and an attached cluster have the same
+ * name, only the attached cluster is returned.
  */
 export function clustersNamed<L extends Pick<FoundTestbed, 'descriptor'>>(
   testbeds: readonly L[],
@@ -101,8 +103,8 @@ export function clustersNamed<L extends Pick<FoundTestbed, 'descriptor'>>(
 }
 
 /**
- * Returns the cluster with this name or run ID, or the only one if it is undefined.
- * @throws UsageError that lists the existing clusters
+ * Returns the cluster with this name or run ID, or the only existing cluster if `cluster` is undefined.
+ * @throws UsageError unless exactly one cluster matches
  */
 export function pickCluster(testbeds: readonly FoundTestbed[], cluster: string | undefined): FoundTestbed {
   const namesOf = (some: readonly FoundTestbed[]): string =>
@@ -125,7 +127,7 @@ export function pickCluster(testbeds: readonly FoundTestbed[], cluster: string |
   });
 }
 
-/** Closes the connections to the testbed after the work. */
+/** Connects to the testbed, runs `work`, and then closes the connections. */
 export async function withTestbed<T>(
   { attach }: Pick<FoundTestbed, 'attach'>,
   work: (testbed: Testbed) => Promise<T>,

@@ -1,4 +1,4 @@
-// Gets the cluster of a run: the attached one, an idle lab, or a new lab.
+// Gets the cluster for a run: an attached cluster, an idle lab, or a new lab.
 import { join } from 'node:path';
 import type { Provider, Testbed } from '../../hosts/provider.ts';
 import { providerKind } from '../../lab/providers/providers.ts';
@@ -13,7 +13,7 @@ interface Context extends Frame {
   readonly signal: AbortSignal;
 }
 
-/** A running cluster to use; undefined if one has to be created. */
+/** Returns a running cluster that the run can use, or undefined if a lab has to be created. */
 async function standingCluster({ request }: Context, provider: Provider): Promise<Testbed | undefined> {
   const { attached, fresh, isOnOwnLab, topology, build } = request;
   if (attached) return provider.attach(attached);

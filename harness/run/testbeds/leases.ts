@@ -1,4 +1,4 @@
-// Which testbeds are in use: each process that uses one holds a lease on it until it ends.
+// Tracks which testbeds are in use. A process that uses a testbed holds a lease on it until the process ends.
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { returnLease, takeLease, withLock } from '../../hosts/leases.ts';
@@ -11,7 +11,7 @@ const CHOICE_TIMEOUT_MS = 120_000;
 /** Marks a testbed as in use until this process ends. */
 export async function claimTestbed(runId: string): Promise<void> {
   const lock = { name: 'the lock on leases of labs', holder: 'another holdfast process is claiming a lab' };
-  // Without the lock, another process could find the testbed unused, and then remove its folder with the new lease.
+  // Without the lock, another process could see the testbed as unused, and delete its lease folder together with the new lease.
   const claim = async (): Promise<void> => {
     await forgetUnusedTestbeds();
     await takeLease(leasesOf(runId));
@@ -19,7 +19,7 @@ export async function claimTestbed(runId: string): Promise<void> {
   await withLock(join(stateDirectory(), 'leases'), CHOICE_TIMEOUT_MS, claim, lock);
 }
 
-/** Claims the testbed that the work finds, before another process can find it too. */
+/** Calls `find` under a lock and claims the testbed that it returns, so that no other process can pick the same testbed. */
 export async function claimFound<L extends { readonly descriptor: Pick<TestbedDescriptor, 'runId'> }>(
   signal: AbortSignal,
   find: () => Promise<L | undefined>,
@@ -48,7 +48,7 @@ async function forgetUnusedTestbeds(): Promise<void> {
   }
 }
 
-/** Whether another running holdfast process uses the testbed. */
+/** Returns whether another running holdfast process uses the testbed. */
 export async function isTestbedBusy(runId: string): Promise<boolean> {
   return (await returnLease(leasesOf(runId))).length > 0;
 }

@@ -1,4 +1,4 @@
-// How `heal`, `down` and the cleanup of a run respect the lock that another process has on a cluster.
+// Makes `heal`, `down` and the cleanup of a run respect a cluster lock that another process holds.
 import {
   ClusterInUseError,
   ClusterLock,
@@ -9,14 +9,20 @@ import type { Testbed } from '../../hosts/provider.ts';
 import { type FoundTestbed, withTestbed } from './find.ts';
 import { isTestbedBusy } from './leases.ts';
 
-/** A testbed that cannot be opened is left to the work that follows, which reports it. @throws UsageError that names the run */
+/**
+ * A testbed that cannot be opened passes this check, because the command reports that error later.
+ * @throws UsageError that names the run that holds the lock
+ */
 export async function requireUnlocked(testbeds: readonly FoundTestbed[]): Promise<void> {
   const found = await Promise.all(testbeds.map((one) => withTestbed(one, whoUses).catch(() => undefined)));
   const refusal = found.find((one) => one !== undefined);
   if (refusal) throw refusal;
 }
 
-/** Keeps runs away during the work. @param work learns whether a process that used the cluster is still running */
+/**
+ * Holds the cluster lock during `work`, so that no run can start.
+ * @param work receives whether another process that uses the cluster is still running
+ */
 export async function whileLocked<T>(
   testbed: Testbed,
   { note, ...request }: Pick<LockRequest, 'what' | 'force'> & { readonly note: (text: string) => void },
@@ -34,7 +40,10 @@ export async function whileLocked<T>(
   }
 }
 
-/** Cleans up under the own lock, or under a new one if that is lost. If another process has the lock, the objects are no longer ours. */
+/**
+ * Runs the cleanup under the run's own lock, or under a new lock if the run has lost its own. If another process holds the lock, the
+ * cleanup is skipped, because that process now uses the objects.
+ */
 export async function ifUnused(
   testbed: Testbed,
   own: ClusterLock,

@@ -1,4 +1,4 @@
-// What a run finds out about its cluster before the first scenario.
+// Surveys the cluster of a run, and measures its baseline, before the first scenario.
 import { availableParallelism } from 'node:os';
 import { surveyingOnce } from '../../cluster/survey/host-survey.ts';
 import { knownCluster } from '../../cluster/survey/known-cluster.ts';
@@ -20,9 +20,9 @@ import { withCluster } from './find.ts';
 const EMULATED = { intervalMs: 250, timeoutMs: 1000 };
 
 export interface Surveyed {
-  /** With how its cluster is built now. */
+  /** The testbed, with a description that reflects the survey. */
   readonly testbed: Testbed;
-  /** The same with its hidden defects, which take seconds to find. A lab that this run has built has none. */
+  /** Returns the testbed with its hidden defects too, which take seconds to find. A lab that this run has just built is not searched. */
   readonly inspected: () => Promise<Testbed>;
 }
 
@@ -62,7 +62,7 @@ export async function surveyed(
   return { testbed: { ...testbed, descriptor: describing(built) }, inspected };
 }
 
-/** @throws UsageError if a scenario restarts something that would not come back, and that is not allowed */
+/** @throws UsageError if a scenario would restart a host or program that a defect keeps from coming back, and no flag allows that */
 export async function requireComingBack(testbed: Testbed, request: CompleteRequest): Promise<void> {
   const { descriptor: clusterRecord } = testbed;
   if (!clusterRecord.topology.cluster.defects?.some(({ shows }) => shows?.when === 'boot')) return;
@@ -71,7 +71,10 @@ export async function requireComingBack(testbed: Testbed, request: CompleteReque
   );
 }
 
-/** @returns the pace, unless it is the full one. Without an API, the first scenario says what is wrong. */
+/**
+ * Measures the API's response times and chooses the probes' interval and timeout. If the API is down, the first scenario reports that.
+ * @returns the chosen timing, or undefined if the default timing applies
+ */
 async function takeBaseline(
   { journal, clock, note }: Frame,
   testbed: Testbed,
@@ -80,7 +83,7 @@ async function takeBaseline(
   const { topology } = testbed.descriptor;
   const time = timerOn(testbed.observer, `${endpointUrl(topology)}${releaseOf(topology).readyPath}`);
   const { slowness } = topology;
-  // An emulated machine answers its baseline far better than it does while programs start.
+  // Emulated machines get a slower fixed timing, because they respond much faster in the baseline than while programs are starting.
   const wanted = {
     intervalMs: request.intervalMs ?? (slowness && slowness * EMULATED.intervalMs),
     timeoutMs: request.timeoutMs ?? (slowness && slowness * EMULATED.timeoutMs),
@@ -101,7 +104,7 @@ async function takeBaseline(
   return isFullPace(pace) ? undefined : pace;
 }
 
-/** What the recorder needs to measure this cluster. */
+/** Measures the baseline, and returns the configuration with which the recorder measures this cluster. */
 export async function recorderOrder(
   frame: Frame,
   testbed: Testbed,

@@ -1,9 +1,9 @@
 // Runs a computation once for each combination of the choices that it makes.
 
-/** @returns undefined if there is nothing to choose from */
+/** Picks one of the options, or returns undefined if the list is empty. */
 export type Choose = <T>(options: readonly T[]) => T | undefined;
 
-/** The first result takes the first option of every choice. Stops after `limit` results. */
+/** Returns one result for each combination of choices, up to `limit` results. The first result uses the first option of every choice. */
 export async function alternativesOf<T>(
   compute: (choose: Choose) => Promise<T>,
   limit: number,

@@ -1,4 +1,4 @@
-// Finds the hosts of declared faults without injecting them.
+// Resolves the targets of declared faults to hosts, without injecting the faults.
 import type { FaultParams } from '../../faults/fault.ts';
 import { faultNamed } from '../../faults/index.ts';
 import { completeParams } from '../../faults/parameters.ts';
@@ -10,9 +10,9 @@ import { MissingHostError, resolveTargets, type Target, type TargetContext } fro
 
 export interface UnresolvedFault {
   readonly name: string;
-  /** The fault, and why its target currently has no host. */
+  /** A message that names the fault, and says why its target currently has no host. */
   readonly unresolved: string;
-  /** It will not have one later either. */
+  /** Set if the topology lacks the host, so that the target can never be resolved. */
   readonly isMissing?: true;
 }
 
@@ -30,11 +30,11 @@ export interface LocatedFault {
   readonly name: string;
   readonly declared: DeclaredFault;
   readonly params: FaultParams;
-  /** One for each host that the scenario can choose. */
+  /** One planned fault for each host that the scenario can choose. */
   readonly choices: readonly PlannedFault[];
 }
 
-/** @param on narrows the hosts of a fault that is declared with `oneOf` */
+/** @param on narrows down the possible hosts of a fault that is declared with `oneOf` */
 export async function locate(
   name: string,
   declared: DeclaredFault,

@@ -1,5 +1,5 @@
-// Plays the faults of a scenario on the model, each on the state that the earlier faults leave. Where an election, the timing or a random
-// target allows several courses, it follows all of them.
+// Simulates the faults of a scenario on the model, each in the state that the earlier faults leave. Where an election, the timing or a
+// random target allows several outcomes, the simulation branches and follows all of them.
 import { hostsAway } from '../../model/damage.ts';
 import { hasVipHolder } from '../../domain/facts.ts';
 import type { DescribedSnapshot } from '../../domain/snapshot.ts';
@@ -16,45 +16,45 @@ const MAX_COURSES = 1_000;
 
 export interface Start {
   readonly snapshot: DescribedSnapshot;
-  /** The roles before the first fault. */
+  /** Looks up which hosts have which roles before the first fault. */
   readonly who: RoleLookup;
-  /** Whether `who` reads the running cluster. Otherwise any host may be a leader. */
+  /** Whether `who` reads the running cluster. If not, the simulation assumes that any eligible host may be a leader. */
   readonly isLive: boolean;
   readonly random: Random;
-  /** From `--for`, which shortens waits. */
+  /** The value of `--for`, which caps the waits in the order. */
   readonly durationMs?: number | undefined;
 }
 
 export interface Standing {
   readonly name: string;
   readonly fault: PlannedFault;
-  /** The holder of the VIP just before the injection. */
+  /** The VIP holder just before the injection. */
   readonly holder: string | undefined;
   readonly ageMs: number;
 }
 
 interface Course {
-  /** The run most likely takes this course, with this seed. */
+  /** Whether this is the branch that the run most likely takes with this seed. */
   readonly isExpected: boolean;
   readonly standing: readonly Standing[];
   /** Faults that were healed since the last steady state. */
   readonly recovering: readonly PlannedFault[];
-  /** The hosts with the VIP; undefined until the first fault. */
+  /** The hosts that hold the VIP. Undefined until the first fault is injected. */
   readonly holders?: readonly string[];
-  /** The leaders that a target has asked for. */
+  /** The leaders that this branch has assumed so far, because a target referred to them. */
   readonly leaders: Readonly<Partial<Record<Elected, string | undefined>>>;
-  /** A healed fault may have changed the leaders. */
+  /** Set once a fault was healed, after which the leaders may differ from those at the start. */
   readonly hasHealed?: true;
 }
 
-/** One injection in one course, with the state that it meets. */
+/** One injection in one branch of the simulation, with the cluster's state just before the injection. */
 export interface Moment extends Course {
   readonly located: LocatedFault | UnresolvedFault;
 }
 
 export interface Rehearsal {
   readonly moments: readonly Moment[];
-  /** false if there were too many courses to follow. */
+  /** This is false if there were too many branches to follow them all. */
   readonly isComplete: boolean;
 }
 
@@ -94,7 +94,7 @@ interface Injection {
   readonly name: string;
   readonly declared: DeclaredFault;
   readonly on: Target | undefined;
-  /** The random numbers that the run would draw for it, shared by all courses. */
+  /** The random numbers that the run would draw for this injection. All branches share them. */
   readonly draws: number[];
 }
 
@@ -116,7 +116,7 @@ async function firstHolders({ who }: Start): Promise<readonly string[]> {
   return hasVipHolder(who.topology) ? who.vipHolders() : [];
 }
 
-/** While a healed host recovers, the VIP may or may not have returned to it. */
+/** Returns the possible sets of VIP holders. While a healed host recovers, the VIP may or may not have returned to that host. */
 function holdersAfter(course: Course, start: Start): readonly (readonly string[])[] {
   const now = aftermathOf(course, start);
   const effects = [...now.effects, ...course.recovering.map(({ effect }) => effect)];
@@ -180,7 +180,7 @@ function onSameHost(moment: Moment): Moment {
   return choices.length === 0 ? moment : { ...moment, located: { ...located, choices } };
 }
 
-/** A refused fault counts as injected, so that one preview shows all flags that the scenario needs. */
+/** A refused fault counts as injected too, so that a single preview shows all flags that the scenario needs. */
 function injected({ located, ...course }: Moment): readonly Course[] {
   if ('unresolved' in located) return [course];
   return located.choices.map((fault) => ({
@@ -193,7 +193,7 @@ function aged(course: Course, waitMs: number): Course {
   return { ...course, standing: course.standing.map((one) => ({ ...one, ageMs: one.ageMs + waitMs })) };
 }
 
-/** The run heals a fault only after its failover, and without preemption the VIP then stays on the new host. */
+/** A run heals a fault only after the failover has finished, and without preemption the VIP then stays on the new host. */
 function healed(course: Course, name: string, start: Start): readonly Course[] {
   const ended = course.standing.flatMap((one) => (one.name === name ? one.fault : []));
   return possibleHolders({ ...aftermathOf(course, start), elapsedMs: Infinity }).map((holders, index) => ({
@@ -206,7 +206,7 @@ function healed(course: Course, name: string, start: Start): readonly Course[] {
   }));
 }
 
-/** Expected courses come first, so they are the ones that remain. */
+/** Expected branches are sorted first, so that of two equal branches the expected one is kept. */
 function distinct(courses: readonly Course[]): readonly Course[] {
   const found = new Map<string, Course>();
   for (const course of courses.toSorted((one, other) => Number(other.isExpected) - Number(one.isExpected))) {

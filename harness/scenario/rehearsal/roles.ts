@@ -1,4 +1,4 @@
-// Predicts which hosts have the VIP and the leaderships after some faults. The most likely answer comes first.
+// Predicts which hosts hold the VIP and are leaders after some faults. In each result, the most likely answer comes first.
 import { sumOf } from '../../model/budget.ts';
 import { impact, planeUnder } from '../../model/impact.ts';
 import { etcdElectionMs, leaderTakeoverMs } from '../../model/timers.ts';
@@ -11,14 +11,14 @@ import type { FaultEffect } from '../../record/events.ts';
 export type Elected = 'etcd' | 'kube-controller-manager' | 'kube-scheduler';
 
 export interface Aftermath {
-  /** With the holder of the VIP before the newest fault. */
+  /** The snapshot, whose `holder` is the VIP holder before the newest fault. */
   readonly snapshot: DescribedSnapshot;
   readonly effects: readonly FaultEffect[];
-  /** The time since the newest fault, at least. */
+  /** The minimum time that has passed since the newest fault. */
   readonly elapsedMs: number;
 }
 
-/** Each answer lists the running hosts that have the VIP at the same time. */
+/** Returns the possible outcomes. Each outcome lists the running hosts that hold the VIP at the same time. */
 export function possibleHolders({ snapshot, effects, elapsedMs }: Aftermath): readonly (readonly string[])[] {
   const { design, holder } = snapshot;
   if (!hasVipHolder(design)) return [[]];
@@ -37,7 +37,7 @@ export function possibleHolders({ snapshot, effects, elapsedMs }: Aftermath): re
   return elapsedMs === 0 ? [[holder], ...all] : [...all, [holder]];
 }
 
-/** Without keepalived's configuration, any host that can serve clients may win the election. */
+/** If keepalived's configuration is unknown, any host that can serve clients may win the election. */
 function ableHolders(
   snapshot: DescribedSnapshot,
   effects: readonly FaultEffect[],
@@ -52,7 +52,7 @@ function ableHolders(
   return hosts.length === 0 ? [[]] : (kept.length > 0 ? kept : hosts).map((host) => [host]);
 }
 
-/** @returns no host if there is no leader, or if the API cannot report it */
+/** @returns the hosts that may be the leader; the list is empty if there is no leader, or if the API cannot report the leader */
 export function possibleLeaders(
   program: Elected,
   former: string | undefined,
@@ -69,7 +69,7 @@ export function possibleLeaders(
   if (former === undefined) return able;
   if (able.includes(former))
     return damage.impairment(former) === undefined ? [former] : [...new Set([former, ...able])];
-  // A lease names its lost holder until it expires. A member of etcd reports that it leads only while it runs.
+  // A lease still names a lost holder until the lease expires. An etcd member reports itself as the leader only while it runs.
   const isStillNamed =
     program === 'etcd'
       ? damage.runsProcess(former, program) && elapsedMs < etcdElectionMs(design)

@@ -1,9 +1,9 @@
-// What the preview checks of a scenario whose body decides the order of its faults.
+// The fault combinations that the preview checks if a scenario does not declare the order of its faults.
 import { hasChangingHosts, type OrderedFaults } from '../order.ts';
 import { locateFaults } from './locate.ts';
 import { type Moment, rehearse, type Start } from './rehearse.ts';
 
-/** Each fault alone, and while any one other fault is in force. */
+/** Simulates each fault alone, and together with each other fault. */
 export async function inPairs(definition: OrderedFaults, { who, random }: Start): Promise<readonly Moment[]> {
   const all = await locateFaults(definition, { cluster: who, random });
   return all.flatMap((located) => {
@@ -24,7 +24,10 @@ export async function inPairs(definition: OrderedFaults, { who, random }: Start)
   });
 }
 
-/** All faults with a target at once, as they are declared. A single fault is injected twice, because its target can move. */
+/**
+ * Simulates all faults that have a fixed `target` in their declared order, without healing any. A scenario's only fault is injected twice
+ * if its target can move to another host.
+ */
 export async function withoutHealing(definition: OrderedFaults, start: Start): Promise<readonly Moment[]> {
   if (definition.sameHost) return [];
   const faults = Object.entries(definition.faults).filter(([, { target }]) => target !== undefined);

@@ -1,4 +1,4 @@
-// The conditions of --abort-when, checked against the live state of a scenario.
+// Parses the conditions of --abort-when, and checks them against the live state of a scenario.
 import { clusterMembers, type Description } from '../../domain/description.ts';
 import { missingRequirement } from '../../domain/facts.ts';
 import type { LiveState } from '../../record/live-state.ts';
@@ -6,20 +6,20 @@ import { durationOf } from '../../util/duration.ts';
 import { UsageError } from '../../util/errors.ts';
 import { formatDuration } from '../../util/text.ts';
 
-/** Shorter ones would be met by the pause between two samples. */
+/** A shorter condition could be met by the normal pause between two samples. */
 const SHORTEST_MS = 1_000;
 const GRAMMAR = ['api down 60s', 'vip lost 20s', 'etcd unhealthy 30s', '2 nodes not ready 90s'] as const;
 
 export interface AbortCondition {
-  /** The condition as given. */
+  /** The condition as the user wrote it, in lower case and with single spaces. */
   readonly text: string;
   readonly subject: 'api' | 'vip' | 'etcd' | 'nodes';
-  /** Minimum number of nodes; only for nodes. */
+  /** How many nodes must be not Ready. Only conditions about nodes use this field. */
   readonly least: number;
   readonly durationMs: number;
 }
 
-/** @throws UsageError with the valid conditions */
+/** @throws UsageError for an invalid condition; the hint lists the valid forms */
 export function parseAbortCondition(text: string): AbortCondition {
   const said = text.trim().toLowerCase().replaceAll(/\s+/g, ' ');
   const [, count, subject = '', duration = ''] =
@@ -38,7 +38,7 @@ export function parseAbortCondition(text: string): AbortCondition {
   return { text: said, subject: first, least: Number(count ?? 1), durationMs };
 }
 
-/** The reason why a condition can never be met on a cluster, or undefined. */
+/** Returns the reason why a condition can never be met on this cluster, or undefined if it can be met. */
 export function unobservableReason(
   { subject, text, least }: AbortCondition,
   topology: Description,
@@ -53,13 +53,13 @@ export function unobservableReason(
 
 export interface ConditionMet {
   readonly condition: string;
-  /** Start of the uninterrupted time for which it has held. */
+  /** The time since which the condition has been true without interruption. */
   readonly sinceMs: number;
-  /** Description for the journal and the error message. */
+  /** A description for the journal and the error message. */
   readonly detail: string;
 }
 
-/** The first condition that has held for its time; undefined while none has. */
+/** Returns the first condition that has been true for its full duration, or undefined if there is none. */
 export function metCondition(
   conditions: readonly AbortCondition[],
   live: LiveState,
@@ -74,7 +74,7 @@ export function metCondition(
   return undefined;
 }
 
-/** Conditions that no running probe measures. */
+/** Returns the conditions that no running probe measures. */
 export function unmeasured(conditions: readonly AbortCondition[], live: LiveState): readonly string[] {
   return conditions
     .filter(({ subject }) => subject === 'api' || subject === 'etcd')
@@ -82,7 +82,7 @@ export function unmeasured(conditions: readonly AbortCondition[], live: LiveStat
     .map(({ text }) => text);
 }
 
-/** The API and etcd count as down since their last good answer, so silent probes count too. */
+/** The API and etcd count as down since their last successful response, so probes that hang count as failures too. */
 function heldSinceMs({ subject, least }: AbortCondition, live: LiveState): number | undefined {
   if (subject === 'vip') return live.vipLostSinceMs;
   return subject === 'nodes' ? live.notReadySinceMs(least) : live.answeredMs(subject);

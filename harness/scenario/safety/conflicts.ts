@@ -1,8 +1,8 @@
-// Faults that cannot be in force together, on any cluster and with any flag. The run and the preview both use these rules.
+// Rules for faults that cannot be active together, on any cluster and with any flags. Both the run and the preview use these rules.
 import { hostsAway } from '../../model/damage.ts';
 import type { PlannedFault } from './refusals.ts';
 
-/** @returns why the faults in force prevent the intended fault, as a clause */
+/** @returns the reason why an active fault prevents the intended fault, or undefined if there is no conflict */
 export function conflictOf(intended: PlannedFault, standing: readonly PlannedFault[]): string | undefined {
   return standing.flatMap((other) => CONFLICTS.flatMap((rule) => rule(intended, other) ?? []))[0];
 }

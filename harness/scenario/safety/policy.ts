@@ -1,20 +1,20 @@
-// What the user has allowed, and whether a cluster is a lab or attached. Plain JSON, because it is passed to the scenario
-// process.
+// What the user has allowed, and which defaults apply to labs and to attached clusters. The policy is plain JSON, because it is sent to the
+// scenario process.
 import type { TestbedDescriptor } from '../../domain/description.ts';
 import { currentName } from '../../domain/former-names.ts';
 import { UsageError } from '../../util/errors.ts';
 
-/** From the flags of `holdfast run` and `holdfast inject`. */
+/** The values of the safety flags of `holdfast run` and `holdfast inject`. */
 export interface SafetyPolicy {
-  /** Name of the attached cluster that may be broken. */
+  /** The name of the attached cluster that the user allows holdfast to break. */
   readonly yesBreak?: string | undefined;
-  /** How many hosts may be affected at once. Default: 1 on attached clusters, unlimited on labs. */
+  /** How many hosts may be affected at once. The default is 1 on attached clusters, and unlimited in labs. */
   readonly allowHosts?: number | undefined;
   readonly allowQuorumLoss?: boolean | undefined;
   readonly allowLastingChanges?: boolean | undefined;
-  /** How many requests per second the load may send. Default: 50 on attached clusters, unlimited on labs. */
+  /** How many requests per second --load may send. The default is 50 on attached clusters, and unlimited in labs. */
   readonly allowLoad?: number | undefined;
-  /** Syntax: abort-when.ts. */
+  /** The conditions that stop a run. abort-when.ts defines their syntax. */
   readonly abortWhen?: readonly string[] | undefined;
 }
 
@@ -23,7 +23,7 @@ export type ClusterRecord = Pick<TestbedDescriptor, 'provider' | 'topology'>;
 /** The provider for existing hosts, which holdfast did not create. */
 const FOREIGN_PROVIDER = 'inventory';
 
-/** Whether the cluster is attached or runs on existing hosts, so that stricter safety rules apply. */
+/** Returns whether the cluster is attached or runs on existing hosts, in which case the stricter safety rules apply. */
 export function needsConsent({ provider, topology }: ClusterRecord): boolean {
   return provider === FOREIGN_PROVIDER || !topology.cluster.isLab;
 }
@@ -32,19 +32,19 @@ export function hostLimit(clusterRecord: ClusterRecord, { allowHosts }: SafetyPo
   return allowHosts ?? (needsConsent(clusterRecord) ? 1 : Infinity);
 }
 
-/** That of the level `busy`. */
+/** In requests per second. This is the rate of the load level `busy`. */
 export const DEFAULT_LOAD_LIMIT = 50;
 
 export function loadLimit(clusterRecord: ClusterRecord, { allowLoad }: SafetyPolicy): number {
   return allowLoad ?? (needsConsent(clusterRecord) ? DEFAULT_LOAD_LIMIT : Infinity);
 }
 
-/** Stops scenarios on attached clusters, unless the user sets another condition for the API. */
+/** This condition stops scenarios on attached clusters, unless the user sets another condition for the API. */
 export const DEFAULT_ABORT_WHEN = 'api down 2m';
 
 const DEFAULT_ABORT_S = 120;
 
-/** @param awayMs for which the scenario takes the API away on purpose */
+/** @param awayMs how long the scenario takes the API down on purpose; the default condition is extended by this time */
 export function abortConditions(
   clusterRecord: ClusterRecord,
   { abortWhen = [] }: SafetyPolicy,
@@ -56,9 +56,9 @@ export function abortConditions(
 }
 
 /**
- * Requires the name of an attached cluster before anything on it is broken.
+ * Requires the user to confirm the name of an attached cluster with --yes-break, before anything on it is broken.
  * @param what the scenarios or the fault, such as "kill-process on 10-10-102-91.master"
- * @throws UsageError
+ * @throws UsageError if the flag is missing or names another cluster
  */
 export function requireConsent(clusterRecord: ClusterRecord, { yesBreak }: SafetyPolicy, what: string): void {
   const { name } = clusterRecord.topology;

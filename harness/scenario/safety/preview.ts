@@ -9,20 +9,23 @@ export interface FaultPreview {
   readonly fault: string;
   readonly targets: readonly string[];
   readonly params: FaultParams;
-  /** When holdfast heals it; undefined if the scenario decides. */
+  /** How long after the injection holdfast heals the fault. Undefined if the scenario decides that. */
   readonly forMs?: number;
   readonly limitMs: number;
   readonly effect: FaultEffect;
   readonly hosts: readonly HostAction[];
-  /** Whether `hosts` contains scripts that the hosts run, or only descriptions. */
+  /** Whether `hosts` contains scripts that the hosts run. If false, it contains only descriptions. */
   readonly onHosts: boolean;
-  /** In the preview of `inject`: the workloads that would be left without a ready pod. */
+  /** The workloads that would be left without a ready pod. Only the preview of `holdfast inject` sets this field. */
   readonly stops?: Section<readonly string[]>;
-  /** Reasons why it would be refused. */
+  /** The reasons why the fault would be refused. */
   readonly refused: readonly Refusal[];
 }
 
-/** Pure. @throws UsageError for an invalid plan */
+/**
+ * Has no side effects.
+ * @throws UsageError if the targets or parameters are invalid
+ */
 export function previewOf(
   fault: Fault,
   { plan, ...given }: Pick<FaultPreview, 'forMs' | 'limitMs' | 'refused'> & { readonly plan: FaultPlan },
@@ -33,7 +36,7 @@ export function previewOf(
   return { fault: fault.name, targets, params, ...given, effect, hosts, onHosts: actions !== undefined };
 }
 
-/** "kill-process (process=kubelet, stays=true) on 10-10-102-91.master" */
+/** Returns a text such as "kill-process (process=kubelet, stays=true) on 10-10-102-91.master". */
 export function faultHeadline(fault: string, targets: readonly string[], params: FaultParams): string {
   const values = Object.entries(params).map(([name, value]) => `${name}=${String(value)}`);
   return `${fault}${values.length === 0 ? '' : ` (${values.join(', ')})`} on ${targets.join(', ')}`;

@@ -1,4 +1,5 @@
-// Asks the model what a fault would take from the cluster as it is now, and puts the answer as a reason to refuse it.
+// Uses the model to predict whether a fault would break etcd quorum or the API in the cluster's current state, and words the result as a
+// reason for a refusal.
 import { hitsEtcd, impact } from '../../model/impact.ts';
 import type { Prediction } from '../../model/prediction.ts';
 import { memberProblem } from '../../model/present-damage.ts';
@@ -9,13 +10,13 @@ import type { FaultEffect } from '../../record/events.ts';
 
 export interface Intent {
   readonly topology: Description;
-  /** Of the fault that is to be injected. */
+  /** The effect of the fault that is about to be injected. */
   readonly effect: FaultEffect;
-  /** Of the faults in force. */
+  /** The effects of the faults that are already active. */
   readonly standing: readonly FaultEffect[];
 }
 
-/** The guard assumes the worst: an impaired host is lost, and nothing comes back by itself. */
+/** The safety rules assume the worst: an impaired host is lost, and nothing comes back by itself. */
 function atWorst({ impaired = [], hostsDown = [], processesDown = [], ...effect }: FaultEffect): FaultEffect {
   return {
     ...effect,
@@ -25,7 +26,7 @@ function atWorst({ impaired = [], hostsDown = [], processesDown = [], ...effect 
   };
 }
 
-/** @returns the prediction if the capability may be lost, and this fault takes something from it */
+/** @returns the prediction if the capability may be lost and this fault makes it worse, and otherwise undefined */
 function riskTo(
   capability: Redundancy,
   intent: Intent,
@@ -39,13 +40,16 @@ function riskTo(
   return before.works === true || (after.left ?? []).length < (before.left ?? []).length ? after : undefined;
 }
 
-/** The quorum if the members are the topology's, and all of them are healthy. undefined if it is kept. */
+/**
+ * Assumes that etcd has exactly the topology's members, all healthy. Returns why etcd would then lose quorum, or undefined if it keeps
+ * quorum.
+ */
 export function designedQuorumLoss({ topology: design, effect, standing }: Intent): string | undefined {
   const [quorum] = impact({ design }, [...standing, effect].map(atWorst), ['quorum']);
   return quorum?.works === true ? undefined : `etcd would lose its quorum: ${quorum?.because ?? ''}`;
 }
 
-/** Why etcd could lose its quorum through this fault; undefined if it cannot. */
+/** Returns why this fault could break etcd quorum with the members as they are now, or undefined if it cannot. */
 export function quorumRisk(intent: Intent, { etcd }: ClusterState): string | undefined {
   if (!hitsEtcd({ design: intent.topology, etcd }, [atWorst(intent.effect)])) return undefined;
   const effects = [...intent.standing, intent.effect].map(atWorst);
@@ -61,7 +65,10 @@ const QUESTIONS = {
   takeover: 'a host could take over the VIP',
 } as const;
 
-/** Why clients would lose the API, although the design has another apiserver or holder of the VIP. The quorum has its own rule. */
+/**
+ * Returns why clients would lose the API although the design has a spare apiserver or VIP holder, or undefined. A separate rule covers etcd
+ * quorum.
+ */
 export function apiRisk(intent: Intent, { apiservers, holders }: ClusterState): string | undefined {
   for (const capability of ['apiservers', 'takeover'] as const) {
     const risk = riskTo(capability, intent, { apiservers, holders });
@@ -74,8 +81,8 @@ export function apiRisk(intent: Intent, { apiservers, holders }: ClusterState): 
 }
 
 /**
- * Why a step that restarts, replaces or restores members could not be completed: etcd refuses to add or remove a member while another one
- * is down or still learns.
+ * Returns why a maintenance step that restarts, replaces or restores etcd members could not be completed, or undefined. etcd refuses to add
+ * or remove a member while another member is down or is still a learner.
  */
 export function membershipRisk(
   { topology: design, effect, standing }: Intent,
@@ -86,7 +93,7 @@ export function membershipRisk(
   const hits = (effects: readonly FaultEffect[]): boolean =>
     hitsEtcd({ design, etcd: members }, effects.map(atWorst));
   const isRestore = effect.etcdRestoredTo !== undefined;
-  // A step can be the repair of the scenario's own fault. It was checked before that fault.
+  // If an active fault already affects etcd, the step may be the repair of that fault. The step was checked before the fault was injected.
   if (hits(standing) || !(isRestore || hits([effect]))) return undefined;
   const problemWith = (member: EtcdMember): string | undefined => {
     if (isRestore && hostsWithRole(design, 'etcd').every(({ name }) => name !== member.host))

@@ -1,4 +1,4 @@
-// Rules for faults that must not be injected. They are pure, so --dry-run gives the same answers as a run.
+// The safety rules, which refuse faults that must not be injected. They are pure functions, so --dry-run gives the same answers as a run.
 import type { Fault, FaultCall, FaultPlan, HostAction } from '../../faults/fault.ts';
 import { restarts } from '../../judge/triggered-defects.ts';
 import { hostsWithRole } from '../../domain/description.ts';
@@ -8,21 +8,27 @@ import type { FaultEffect } from '../../record/events.ts';
 import { hostLimit, needsConsent, type ClusterRecord, type SafetyPolicy } from './policy.ts';
 import { apiRisk, designedQuorumLoss, type Intent, membershipRisk, quorumRisk } from './redundancy.ts';
 
-/** A fault to be injected, or in force. */
+/** A fault or maintenance step as the safety rules see it, before its injection or while it is active. */
 export interface PlannedFault extends Pick<FaultPlan, 'targets'> {
   readonly kind: string;
   readonly effect: FaultEffect;
-  /** The scripts of its hosts, which also undo it by a timer; undefined if it is injected and undone from outside. */
+  /**
+   * The scripts with which the hosts inject the fault and undo it on a timer. Undefined if the fault is injected and undone from outside
+   * the host.
+   */
   readonly actions: readonly HostAction[] | undefined;
-  /** It replaces the queueing discipline of its targets. */
+  /** Set if the fault replaces the root qdisc of its targets. */
   readonly replacesQueue?: true;
-  /** The process that it acts on, which must be running. */
+  /** The process that the fault acts on, which must be running. */
   readonly process?: string;
-  /** A step of maintenance, which cannot be undone. */
+  /** Set for a maintenance step, which cannot be undone. */
   readonly isLasting?: true;
 }
 
-/** Pure. @throws UsageError for an invalid plan */
+/**
+ * Has no side effects.
+ * @throws UsageError if the targets or parameters are invalid
+ */
 export function plannedFault(fault: Fault, plan: FaultPlan & Partial<Pick<FaultCall, 'id'>>): PlannedFault {
   const actions = fault.scripts?.({ id: `${fault.name}-00000000`, ...plan });
   const { process } = plan.params;
@@ -43,26 +49,26 @@ export function plannedStep({ kind, host, effect }: Operation): PlannedFault {
 export interface Circumstances {
   readonly clusterRecord: ClusterRecord;
   readonly policy: SafetyPolicy;
-  /** Faults already in force. */
+  /** The faults that are already active. */
   readonly standing: readonly PlannedFault[];
-  /** Whether the scenario declares `losesQuorum`; always true for `holdfast inject`. */
+  /** Whether the scenario declares `losesQuorum`. This is always true for `holdfast inject`. */
   readonly losesQuorum: boolean;
-  /** Whether the scenario declares `lastingChanges`. Default: no. */
+  /** Whether the scenario declares `lastingChanges`. */
   readonly hasLastingChanges?: boolean;
-  /** The cluster as it is now. Without it, the rules answer for the topology, before the cluster is asked. */
+  /** The current state of the cluster. Without it, the rules assume a healthy cluster that matches the topology. */
   readonly snapshot?: ClusterState | undefined;
   /** Set for `holdfast inject`, which gives no verdict. */
   readonly isUnjudged?: boolean | undefined;
 }
 
 export interface Refusal {
-  /** A clause without a full stop. */
+  /** The reason as a clause without a full stop, so that it can be joined with other reasons. */
   readonly reason: string;
   /** The flag that allows the fault, if there is one. */
   readonly flag?: string;
-  /** The one that would not come back. */
+  /** The host that would not come back after the fault. */
   readonly host?: string;
-  /** The present state of the cluster is the reason, and not its design. */
+  /** Set if the reason is the cluster's current state, and not its design. */
   readonly isOfState?: true;
 }
 
@@ -85,19 +91,19 @@ const RULES: readonly Rule[] = [
   losesApi,
 ];
 
-/** All reasons against injecting the fault. Pure. */
+/** Returns the refusals of all safety rules for this fault. Has no side effects. */
 export function refusalsOf(intended: PlannedFault, circumstances: Circumstances): readonly Refusal[] {
   return RULES.flatMap((rule) => rule(intended, circumstances) ?? []);
 }
 
-/** Hosts that a fault changes. A host that only loses its link to one of them does not count. */
+/** Returns the hosts that a fault changes. A host that only loses its link to an affected host does not count. */
 export function affectedHosts({ targets, effect, actions = [] }: PlannedFault): readonly string[] {
   const { hostsDown = [], hostsFrozen = [], processesDown = [], impaired = [] } = effect;
   const named = [...processesDown, ...impaired, ...actions].map(({ host }) => host);
   return [...new Set([...targets, ...hostsDown, ...hostsFrozen, ...named])];
 }
 
-/** Applies to labs too. */
+/** This rule applies to labs too. */
 function affectsProtectedHosts(
   intended: PlannedFault,
   { clusterRecord: { topology } }: Circumstances,
@@ -123,7 +129,7 @@ function affectsTooManyHosts(
   };
 }
 
-/** Every host is affected, because none can start new pods. */
+/** A fault that makes the API reject pods counts as affecting every host, because no host can start new pods. */
 function refusesPods(
   { effect }: PlannedFault,
   { clusterRecord, policy }: Circumstances,
@@ -193,7 +199,7 @@ function mayNotComeBack(
   };
 }
 
-/** Against everything that cannot be undone on this cluster. */
+/** Returns the refusal for a change that cannot be undone, or undefined if such changes are allowed on this cluster. */
 export function lastingRefusal(
   clusterRecord: ClusterRecord,
   { allowLastingChanges }: SafetyPolicy,
@@ -208,7 +214,7 @@ function losesQuorum(intended: PlannedFault, circumstances: Circumstances): Refu
   const flag = isMeant && { flag: '--allow-quorum-loss' };
   const byDesign = (reason: string): Refusal =>
     flag ? { reason, ...flag } : { reason: `${reason}; the scenario does not declare losesQuorum` };
-  // For clients this is worse: no majority can write either.
+  // Refusing all writes needs the same consent as a loss of quorum, because clients cannot write either way.
   if (intended.effect.etcdRefusesWrites) return byDesign('etcd would refuse every write');
   const intent = intentOf(intended, circumstances);
   const designed = designedQuorumLoss(intent);
@@ -216,7 +222,7 @@ function losesQuorum(intended: PlannedFault, circumstances: Circumstances): Refu
   if (designed === undefined)
     return risk === undefined ? undefined : { reason: risk, ...flag, isOfState: true };
   if (!snapshot || risk !== undefined) return byDesign(risk ?? designed);
-  // A scenario measures only the members of the topology, so it could not tell whether the others keep the quorum.
+  // A scenario measures only the etcd members in the topology, so it could not tell whether additional members keep the quorum.
   const listed = hostsWithRole(intent.topology, 'etcd')
     .map(({ name }) => name)
     .join(' and ');
@@ -232,12 +238,12 @@ function changesBrokenEtcd(intended: PlannedFault, circumstances: Circumstances)
   return reason === undefined ? undefined : { reason, isOfState: true };
 }
 
-/** What the design itself does not survive is a matter of --allow-hosts. */
+/** This rule covers only broken spares. Faults that even a healthy cluster would not survive are limited by --allow-hosts. */
 function losesApi(intended: PlannedFault, circumstances: Circumstances): Refusal | undefined {
   const { clusterRecord, snapshot } = circumstances;
   if (!snapshot || !needsConsent(clusterRecord)) return undefined;
   const intent = intentOf(intended, circumstances);
-  // While etcd refuses writes, which was allowed, no apiserver is ready.
+  // While an allowed fault makes etcd refuse writes, no apiserver is ready, so this rule would refuse every further fault.
   if (intent.standing.some(({ etcdRefusesWrites }) => etcdRefusesWrites)) return undefined;
   const reason = apiRisk(intent, snapshot);
   return reason === undefined ? undefined : { reason, isOfState: true };

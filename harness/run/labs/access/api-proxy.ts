@@ -1,4 +1,5 @@
-// An HTTP proxy on loopback that connects to the API of one lab, and to nothing else. TLS and login stay between client and apiserver.
+// An HTTP proxy on the loopback interface that connects only to the API of one lab. TLS and authentication stay end-to-end between the
+// client and the apiserver.
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { type Duplex, pipeline } from 'node:stream';
@@ -8,9 +9,9 @@ import { endpointPort } from '../../../domain/facts.ts';
 
 export const LOOPBACK = '127.0.0.1';
 
-/** @param observer opens the connections, so that they take the way of any other client of the lab */
+/** @param observer the host that opens the connections, so that they take the same network path as any other client of the lab */
 export async function startApiProxy(topology: Description, observer: Pick<Host, 'dial'>): Promise<Server> {
-  // lint and watch also ask each apiserver by itself.
+  // The address of each apiserver is allowed too, because lint and watch also query the apiservers directly.
   const allowed = [
     { address: topology.vip.address, port: endpointPort(topology) },
     ...hostsWithRole(topology, 'master').map(({ address }) => ({ address, port: topology.cluster.apiPort })),
@@ -36,7 +37,7 @@ export async function startApiProxy(topology: Description, observer: Pick<Host, 
 function join(client: Duplex, apiserver: Duplex, head: Buffer): void {
   client.write('HTTP/1.1 200 Connection established\r\n\r\n');
   if (head.length > 0) apiserver.write(head);
-  // A host without power never closes its side.
+  // The connection to the apiserver is destroyed here, because a host that has lost power never closes its side.
   client.on('end', () => apiserver.destroy());
   pipeline(client, apiserver, client, () => {
     client.destroy();

@@ -1,4 +1,5 @@
-// The kubeconfig with which the user reaches a lab: through its VIP, by a proxy on this machine's loopback.
+// Writes the kubeconfig with which the user reaches a lab. It points to the lab's VIP, through a proxy on this machine's loopback
+// interface.
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
@@ -21,7 +22,7 @@ const END_TIMEOUT_MS = 10_000;
 
 export interface ProxyOrder {
   readonly descriptor: TestbedDescriptor;
-  /** The proxy ends when it is deleted. */
+  /** The folder that contains the kubeconfig. The proxy exits when the folder is deleted. */
   readonly folder: string;
 }
 
@@ -31,13 +32,16 @@ function accessFolder(runId = ''): string {
   return resolve(stateDirectory(), 'access', runId);
 }
 
-/** Its path; undefined if `up` has not written one for this lab. */
+/** Returns the path of the lab's kubeconfig, or undefined if `holdfast up` has not written one. */
 export function findKubeconfig(runId: string): string | undefined {
   const path = join(accessFolder(runId), KUBECONFIG);
   return existsSync(path) ? path : undefined;
 }
 
-/** Starts the proxy. @returns the path of the kubeconfig */
+/**
+ * Starts the lab's proxy, and writes a kubeconfig that uses the proxy.
+ * @returns the path of the kubeconfig
+ */
 export async function openAccess(lab: Testbed): Promise<string> {
   const { descriptor } = lab;
   const { runId, topology } = descriptor;
@@ -103,7 +107,10 @@ function kubeconfigOf(topology: Description, credentials: KubeCredentials, port:
   });
 }
 
-/** Deletes the kubeconfig of a lab, or of all labs, and waits until its proxy has ended. Idempotent. */
+/**
+ * Deletes the kubeconfig of one lab, or of all labs if `runId` is undefined, and waits until the proxy has exited. A second call does
+ * nothing.
+ */
 export async function closeAccess(runId?: string): Promise<void> {
   const all = await readdir(accessFolder()).catch((thrown: unknown) => {
     if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') return [];

@@ -1,4 +1,4 @@
-// The process behind the kubeconfig of a lab. It outlives `holdfast up`, and ends when its folder or the lab is gone.
+// The proxy process that a lab's kubeconfig points to. It keeps running after `holdfast up`, and exits when its folder or the lab is gone.
 import { existsSync, rmSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { providerKind } from '../../../lab/providers/providers.ts';
@@ -10,7 +10,10 @@ import type { ProxyAnswer, ProxyOrder } from './kubeconfig.ts';
 
 const FOLDER_LOOK_MS = 250;
 const LAB_LOOK_MS = 5_000;
-/** An engine that is slow or restarts may still have the lab. */
+/**
+ * The proxy exits only after the provider has not answered for this long, because a slow or restarting Docker Engine may still have the
+ * lab.
+ */
 const SILENCE_MS = 120_000;
 
 function answer(message: ProxyAnswer): void {
