@@ -1,14 +1,17 @@
-// The times for which scenarios wait.
+// The Kubernetes timers that scenarios use to calculate how long they must wait.
 import { leaderTakeoverMs as takeoverOf } from './model/timers.ts';
 import { nodeGraceMs as graceOf } from './domain/facts.ts';
 import { describePartial, type PartialTopology } from './domain/topology/public-topology.ts';
 
-/** Time after which a silent node is NotReady. If it is unknown, the default of the release. */
+/**
+ * Returns the time after which an unresponsive node becomes NotReady. If the cluster's setting is unknown, the default of its Kubernetes
+ * release is used.
+ */
 export function nodeGraceMs(topology: PartialTopology): number {
   return graceOf(describePartial(topology));
 }
 
-/** Within this time after a leader of controller-manager or scheduler has died, another one leads. */
+/** Returns the longest time that a new controller-manager or scheduler needs to take over after the leader has died. */
 export function leaderTakeoverMs(topology: PartialTopology): number {
   return takeoverOf(describePartial(topology));
 }

@@ -51,7 +51,7 @@ export interface Circumstances {
   readonly policy: SafetyPolicy;
   /** The faults that are already active. */
   readonly standing: readonly PlannedFault[];
-  /** Whether the scenario declares `losesQuorum`. This is always true for `holdfast inject`. */
+  /** Whether the scenario declares that it may break etcd quorum. This is always true for `holdfast inject`. */
   readonly losesQuorum: boolean;
   /** Whether the scenario declares `lastingChanges`. */
   readonly hasLastingChanges?: boolean;
