@@ -26,6 +26,8 @@ export interface Survival {
   readonly answer: 'survives' | 'would not survive' | 'cannot tell';
   /** The parts of the cluster that the answer covers, such as "DNS". */
   readonly about: readonly string[];
+  /** Whether the answer covers the way from clients to the apiservers. */
+  readonly coversVip: boolean;
   /** The reasons why holdfast cannot give a definite answer, each with the access that would help. */
   readonly unknown: readonly string[];
   readonly isManaged?: true;
@@ -117,6 +119,7 @@ export function survivalOf(
         ? 'cannot tell'
         : 'survives',
     about: wanted.flatMap((name) => (name === 'dns-pods' && !snapshot.dns ? [] : (SUBJECTS[name] ?? []))),
+    coversVip: wanted.includes('api-write'),
     unknown,
     ...(snapshot.isManaged && { isManaged: true }),
     ...(isBroken && { isBroken }),
@@ -193,11 +196,11 @@ function lostAmong(predictions: readonly Prediction[]): readonly Prediction[] {
 }
 
 export function costsOf(predictions: readonly Prediction[]): readonly string[] {
-  return [...new Set(lostAmong(predictions).flatMap((one) => costOf(one).split('; ')))];
+  return [...new Set(lostAmong(predictions).flatMap(costOf))];
 }
 
-function costOf({ capability, because }: Prediction): string {
-  return { quorum: 'etcd has no quorum', 'api-write': 'the API fails' }[capability] ?? because;
+function costOf({ capability, because, clauses }: Prediction): string | readonly string[] {
+  return { quorum: 'etcd has no quorum', 'api-write': 'the API fails' }[capability] ?? clauses ?? because;
 }
 
 function unknownCost(predictions: readonly Prediction[]): string {
@@ -205,8 +208,13 @@ function unknownCost(predictions: readonly Prediction[]): string {
   return hasQuorum ? 'etcd keeps its quorum; the rest is unknown' : 'unknown';
 }
 
+/** Returns how long writes may fail before they work again. */
+export function failoverMsOf(predictions: readonly Prediction[]): number {
+  return predictions.find(({ capability }) => capability === 'api-write')?.transitionMs ?? 0;
+}
+
 export function usualCost(predictions: readonly Prediction[]): string {
-  const { transitionMs = 0 } = predictions.find(({ capability }) => capability === 'api-write') ?? {};
+  const transitionMs = failoverMsOf(predictions);
   return transitionMs > 0
     ? `up to ${readableTime(transitionMs)} without API`
     : 'no harm to the control plane was found';

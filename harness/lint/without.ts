@@ -6,7 +6,15 @@ import { named } from '../util/text.ts';
 import { impact, impactOnWorkloads, nodeLossOf } from '../model/impact.ts';
 import { exposedWorkloads, type WorkloadLoss } from '../model/pods/workloads.ts';
 import type { Prediction } from '../model/prediction.ts';
-import { capabilitiesOf, costsOf, defectsAmong, isExplained, OF_PODS, usualCost } from './losses.ts';
+import {
+  capabilitiesOf,
+  costsOf,
+  defectsAmong,
+  failoverMsOf,
+  isExplained,
+  OF_PODS,
+  usualCost,
+} from './losses.ts';
 import { ON_ONE_NODE } from './cluster/applications.ts';
 import { type Applied, RULES } from './index.ts';
 
@@ -20,6 +28,8 @@ export interface WithoutReport {
   readonly costs: readonly string[];
   /** What clients of the API would notice, if the control plane is affected and survives. */
   readonly failover?: string;
+  /** How long the API may be unavailable. Set together with `failover`. */
+  readonly failoverMs?: number;
   /** The workloads that have ready pods on the hosts, with the worst affected first. */
   readonly workloads: readonly ReportedLoss[];
   /** Other hosts that are down, or that have stopped reporting. */
@@ -49,7 +59,7 @@ export function isHarmed({ left, budget }: Pick<WorkloadLoss, 'left' | 'budget'>
 export function answerWithout(snapshot: DescribedSnapshot, question: Question): WithoutReport {
   const { hosts, accept } = question;
   const { down, unproven, leaving } = otherHosts(snapshot, hosts);
-  const { costs, unknown, failover } = ofCluster(snapshot, question, down);
+  const { costs, unknown, failover, failoverMs } = ofCluster(snapshot, question, down);
   const workloads = (impactOnWorkloads(asIfDown(snapshot, down), [{ hostsDown: hosts }]) ?? []).map((one) => {
     const accepted = isHarmed(one) ? acceptanceOf(one.name, accept) : undefined;
     return accepted === undefined ? one : { ...one, accepted };
@@ -79,7 +89,7 @@ export function answerWithout(snapshot: DescribedSnapshot, question: Question): 
     answer: isNo ? 'no' : doubts.length > 0 ? 'cannot tell' : 'yes',
     affectsControlPlane,
     costs,
-    ...(affectsControlPlane && costs.length + unknown.length === 0 && { failover }),
+    ...(affectsControlPlane && costs.length + unknown.length === 0 && { failover, failoverMs }),
     workloads,
     down,
     unknown: [...new Set(doubts)],
@@ -155,6 +165,7 @@ interface ClusterAnswer extends Pick<WithoutReport, 'costs' | 'unknown'> {
   /** The number of capabilities that would be lost. */
   readonly lost: number;
   readonly failover: string;
+  readonly failoverMs: number;
 }
 
 /**
@@ -202,5 +213,6 @@ function ofCluster(
       ...mistakes.map(({ id }) => `the effect of ${id} on a failover: repair it first`),
     ],
     failover: usualCost(predictions),
+    failoverMs: failoverMsOf(predictions),
   };
 }

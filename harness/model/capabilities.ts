@@ -24,7 +24,7 @@ import {
 } from './control-plane.ts';
 import type { VipOutcome } from './election.ts';
 import { GUARD_NOTICE_MS, guardStops } from './guard.ts';
-import { quorumInWords } from './quorum.ts';
+import { quorumClauses, quorumInWords } from './quorum.ts';
 import {
   ETCD_CHECK_MS,
   ETCD_CLIENT_GIVES_UP_MS,
@@ -99,10 +99,9 @@ function apiOutcome(plane: ControlPlane): Outcome {
   const { answer, guards } = afterGuards(plane, (vip) =>
     throughVip(plane, (host) => plane.serves(host), vip),
   );
-  const quorum = storeInWords(plane);
-  if (plane.quorum.state === 'lost') return outcome(answer, quorum, ETCD_CHECK);
+  if (plane.quorum.state === 'lost') return outcome(answer, quorumClauses(plane.quorum), ETCD_CHECK);
   const move = moveOfClients(plane);
-  const because = `${move.because}${answer === true ? '' : `; ${holdersInWords(plane)}`}; ${quorum}`;
+  const because = [move.because, ...(answer === true ? [] : [holdersInWords(plane)]), storeInWords(plane)];
   const notice =
     answer === false
       ? []

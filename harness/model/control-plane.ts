@@ -29,14 +29,18 @@ export interface Outcome {
   readonly terms: Terms;
   /** The reason for the outcome, as a clause without a full stop. */
   readonly because: string;
+  /** The clauses of `because`, if it has several. The first is the main reason. */
+  readonly clauses?: readonly string[];
   /** The hosts that still provide the capability. Set only for the capabilities in redundancy.ts. */
   readonly left?: readonly string[];
   /** What could not be read, if the outcome depends on it. */
   readonly unread?: readonly string[];
 }
 
-export function outcome(works: Answer, because: string, terms: Terms = []): Outcome {
-  return { works, transitionMs: sumOf(terms), terms, because };
+export function outcome(works: Answer, because: string | readonly string[], terms: Terms = []): Outcome {
+  const reason =
+    typeof because === 'string' ? { because } : { because: because.join('; '), clauses: because };
+  return { works, transitionMs: sumOf(terms), terms, ...reason };
 }
 
 export interface ControlPlane {

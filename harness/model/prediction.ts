@@ -1,6 +1,6 @@
 // The model's prediction for one capability, and how it maps to probes and to result.json.
 import type { ProbeDefinition } from '../record/events.ts';
-import { ms } from '../util/text.ts';
+import { timeText } from '../util/text.ts';
 import { slowest, sumOf, term } from './budget.ts';
 import { agreed, type Outcome } from './control-plane.ts';
 import type { Expectation } from './schema.ts';
@@ -37,7 +37,8 @@ export function combined(capability: string, outcomes: readonly Outcome[]): Pred
   const terms = slowest(...outcomes.map((one) => one.terms));
   const transitionMs = sumOf(terms);
   const because = [...new Set(outcomes.map((one) => one.because))].join('; or ');
-  const [{ left, unread } = {}] = outcomes;
+  const [{ left, unread, clauses } = {}] = outcomes;
+  const isAlike = outcomes.every((one) => one.because === because);
   const reason = { ...(left && { left }), ...(unread && { unread }) };
   if (transitionMs === Infinity) {
     const unlimited = `${because}; how long that takes is unknown`;
@@ -56,6 +57,7 @@ export function combined(capability: string, outcomes: readonly Outcome[]): Pred
       capability,
       expected: 'must-fail',
       because,
+      ...(isAlike && clauses && { clauses }),
       works,
       transitionMs: sumOf(underWay),
       terms: underWay,
@@ -77,10 +79,15 @@ export function asExpectation({
 }: Prediction): Expectation {
   if (expected !== 'may-fail') return { capability, expected, reason: `${because}.` };
   if (atWorst) {
-    const reason = `For at most ${ms(atWorst.ms)}, because ${atWorst.because}: ${because}.`;
+    const reason = `For at most ${timeText(atWorst.ms)}, because ${atWorst.because}: ${because}.`;
     return { capability, expected, withinMs: atWorst.ms, reason };
   }
   return works === true
-    ? { capability, expected, withinMs: transitionMs, reason: `For at most ${ms(transitionMs)}: ${because}.` }
+    ? {
+        capability,
+        expected,
+        withinMs: transitionMs,
+        reason: `For at most ${timeText(transitionMs)}: ${because}.`,
+      }
     : { capability, expected, reason: `Until healed: ${because}.` };
 }

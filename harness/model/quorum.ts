@@ -64,20 +64,25 @@ function isPartition(members: readonly string[], damage: Damage): boolean {
 }
 
 /** Returns a text such as "2 etcd members need 2 for quorum; 10-10-103-96.node is down, 1 is left". */
-export function quorumInWords({ members, needed, alive, state, serving }: Quorum): string {
-  if (members.length === 0) return 'etcd runs on other hosts, which the fault does not affect';
+export function quorumInWords(quorum: Quorum): string {
+  return quorumClauses(quorum).join('; ');
+}
+
+/** Returns the rule for the quorum, and then the state of the members. */
+export function quorumClauses({ members, needed, alive, state, serving }: Quorum): readonly string[] {
+  if (members.length === 0) return ['etcd runs on other hosts, which the fault does not affect'];
   const rule = `${members.length} etcd member${members.length === 1 ? ' needs' : 's need'} ${needed} for quorum`;
   const lost = members.filter((member) => !alive.includes(member));
   const down = lost.length > 0 ? `${lost.join(' and ')} ${areOrIs(lost.length)} down, ` : '';
   const left = down === '' ? 'all are running' : `${down}${alive.length} ${areOrIs(alive.length)} left`;
-  if (alive.length < needed) return `${rule}; ${left}`;
-  if (state === 'lost') return `${rule}; ${left}, but none can reach a quorum`;
+  if (alive.length < needed) return [rule, left];
+  if (state === 'lost') return [rule, `${left}, but none can reach a quorum`];
   if (state === 'possible') {
-    return `${rule}; ${left}, but partial or one-way links may prevent the election of a leader`;
+    return [rule, `${left}, but partial or one-way links may prevent the election of a leader`];
   }
   return serving.length < alive.length
-    ? `${rule}; ${left}, but only ${serving.join(' and ')} can reach a leader`
-    : `${rule}; ${left}`;
+    ? [rule, `${left}, but only ${serving.join(' and ')} can reach a leader`]
+    : [rule, left];
 }
 
 function areOrIs(number: number): string {

@@ -167,7 +167,11 @@ function controllersOutcome({ snapshot: { design, programs = [] }, plane }: Situ
       (host) => !plane.damage.runsProcess(host, program) || plane.serves(host) === false,
     ),
   );
-  if (lost.length > 0) return outcome(false, lost.map((program) => `no ${program} is left`).join('; '));
+  if (lost.length > 0)
+    return outcome(
+      false,
+      lost.map((program) => `no ${program} is left`),
+    );
   return isUnread(programs)
     ? unknown(programs.unread)
     : outcome(true, 'a scheduler and a controller-manager are left');
@@ -231,14 +235,15 @@ function defectsOutcome(situation: Situation): Outcome {
     defects.filter(({ id }) => !MODELLED.includes(id)),
     (defect) => conditionOf(situation, defect),
   );
-  const costs = [...byCondition]
-    .flatMap(([condition, same]) =>
-      condition === undefined ? [] : `${condition}${named(same.map(({ consequence }) => consequence))}`,
-    )
-    .sort((one, other) => Number(one.startsWith('if ')) - Number(other.startsWith('if ')));
+  const triggered = [...byCondition].flatMap(([condition, same]) =>
+    condition === undefined ? [] : { condition, same },
+  );
+  const costs = triggered
+    .toSorted((one, other) => Number(one.condition !== '') - Number(other.condition !== ''))
+    .map(({ condition, same }) => `${condition}${named(same.map(({ consequence }) => consequence))}`);
   const dependsOnHolder =
-    holders !== undefined && isUnread(holders) && costs.every((cost) => cost.startsWith('if '));
-  if (costs.length > 0) return outcome(dependsOnHolder ? undefined : false, costs.join('; '));
+    holders !== undefined && isUnread(holders) && triggered.every(({ condition }) => condition !== '');
+  if (costs.length > 0) return outcome(dependsOnHolder ? undefined : false, costs);
   const open = gaps.filter(
     ({ section, host = '' }) => WITH_DEFECTS.includes(section) && !down.includes(host),
   );

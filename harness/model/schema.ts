@@ -26,6 +26,10 @@ export const designedSchema = z
       .optional()
       .describe('milliseconds until writes succeed again; absent when they do not'),
     reason: z.string(),
+    mainReason: z
+      .string()
+      .optional()
+      .describe('the main clause of the reason for a loss; absent: the whole reason'),
   })
   .readonly();
 

@@ -27,6 +27,12 @@ export function designResult(
         : ({ processesDown: [{ host, process: 'kube-apiserver' }] } as const);
     const [writes] = impact({ ...cluster, vrrp: instances }, [effect], ['api-write']);
     if (writes?.works === undefined) return [];
-    return { lost, host, withinMs: writes.works ? writes.transitionMs : undefined, reason: writes.because };
+    return {
+      lost,
+      host,
+      withinMs: writes.works ? writes.transitionMs : undefined,
+      reason: writes.because,
+      mainReason: writes.clauses?.[0],
+    };
   });
 }

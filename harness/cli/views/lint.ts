@@ -93,6 +93,7 @@ function linesBelowHeadline({
   hosts = [],
   unknown = [],
   about = [],
+  coversVip,
   isManaged,
   skippedRules = [],
 }: LintReport): readonly string[] {
@@ -102,7 +103,7 @@ function linesBelowHeadline({
   );
   const left = [
     ...(isManaged ? ["the provider's control plane"] : []),
-    ...(!about.includes('the VIP') && !isManaged ? ['the way from clients to the apiservers'] : []),
+    ...(!coversVip && !isManaged ? ['the way from clients to the apiservers'] : []),
     ...(skippedRules.includes('path-between-members') ? ['what only the hosts show'] : []),
     'applications',
   ];

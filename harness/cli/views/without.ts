@@ -50,6 +50,7 @@ function headlineOf({
   workloads,
   affectsControlPlane,
   failover,
+  failoverMs = 0,
 }: WithoutReport): string {
   const without = `without ${named(hosts)}`;
   if (answer === 'cannot tell') return `Cannot tell what would happen ${without}.`;
@@ -68,7 +69,7 @@ function headlineOf({
   const survives =
     failover === undefined
       ? ''
-      : ` The control plane survives${failover.startsWith('up to') ? `, after ${failover}` : ''}.`;
+      : ` The control plane survives${failoverMs > 0 ? `, after ${failover}` : ''}.`;
   const controlPlane = affectsControlPlane ? survives : ' The control plane is not affected.';
   return `${answer === 'yes' ? 'Yes' : 'No'}: ${without}, ${harms.join('; ') || harmless}.${controlPlane}`;
 }

@@ -55,7 +55,7 @@ function judgedScenario(
   { checks, skipped, violations, undecided }: JudgedChecks,
 ): ScenarioResult {
   const { started, finished, run } = record;
-  const { cleanliness, differences, dirtyReason } = compareFingerprints(record);
+  const { differences, ...restored } = compareFingerprints(record);
   const failover = failoverPremise(record);
   // Additional information must not prevent a verdict: an error becomes a finding.
   const errors: string[] = [];
@@ -86,8 +86,7 @@ function judgedScenario(
     hypothesis: started.hypothesis,
     limits: started.limits?.length ? started.limits : undefined,
     verdict,
-    cleanliness,
-    dirtyReason,
+    ...restored,
     startedAt: timestamp(run, started.atMs),
     finishedAt: finished && timestamp(run, finished.atMs),
     startedAtMs: started.atMs,

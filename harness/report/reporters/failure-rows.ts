@@ -139,18 +139,18 @@ export function untriedRows(
   );
   const fatal = design
     .filter(({ withinMs }) => withinMs === undefined)
-    .map(({ lost, host, reason }) => {
+    .map(({ lost, host, reason, mainReason = reason }) => {
       const fault =
         lost === 'host'
           ? { kind: 'power-off', params: {} }
           : { kind: 'kill-process', params: { process: 'kube-apiserver', stays: true } };
-      return { ...lossOf({ ...fault, target: host }, topology, []), reason };
+      return { ...lossOf({ ...fault, target: host }, topology, []), mainReason };
     });
   return [...groupedBy(fatal, (loss) => labelOf([loss]))].flatMap(([label, same]): FailureRow[] => {
     const isShown = same.some(({ event, hosts }) =>
       shown.some((one) => one.event === event && one.hosts.join() === hosts.join()),
     );
-    const [because] = same[0]?.reason.split(';') ?? [];
+    const because = same[0]?.mainReason;
     return isShown ? [] : [{ label, labels: [label], outcome: 'weakness', because, violations: [] }];
   });
 }
