@@ -1,4 +1,4 @@
-// What a change means for the files of an existing cluster, and what it would gain. Nothing is changed.
+// Lists the edits that a design change needs in the files of an existing cluster, and predicts the gain. The cluster is not modified.
 import { type Description, hostsWithRole } from '../domain/description.ts';
 import { etcdMembersOf, keepalivedConf, supervisorOf, unitOf } from '../domain/facts.ts';
 import {
@@ -19,7 +19,7 @@ export interface ChangePlan {
   readonly cluster: string;
   readonly changes: readonly string[];
   readonly hosts: readonly HostChange[];
-  /** What to mind. */
+  /** Precautions for making the edits, such as the order of the hosts. */
   readonly advice: readonly string[];
   /** The longest outages that the design allows, without and with the change. */
   readonly predicted: DesignChange['predicted'];
@@ -27,30 +27,30 @@ export interface ChangePlan {
 
 interface HostChange {
   readonly host: string;
-  /** Its path, or what it configures. */
+  /** The path of the file, or a description such as "static pod manifest of etcd". */
   readonly file: string;
   readonly lines: readonly LineChange[];
-  /** What makes it take effect. */
+  /** The command or step that makes the edit take effect. */
   readonly apply: string;
 }
 
 interface LineChange {
-  /** "vrrp_instance VI_1" */
+  /** The configuration block that contains the line, such as "vrrp_instance VI_1". */
   readonly block?: string;
-  /** Absent if the line is new. */
+  /** The current line. Absent if the line must be added. */
   readonly now?: string;
-  /** Absent if the line has to go. */
+  /** The line after the change. Absent if the line must be removed. */
   readonly then?: string;
 }
 
 export interface ChangePlanRequest {
   readonly cluster: string;
   readonly changes: readonly string[];
-  /** Default: the suite `quick`. */
+  /** The scenarios for which the gain is predicted. An empty list selects the suite `quick`. */
   readonly scenarios: readonly string[];
 }
 
-/** @throws UsageError for an unknown cluster, and for a change that it has no use for */
+/** @throws UsageError if the cluster is unknown, or if a change does not apply to the cluster */
 export async function planChange(
   { cluster, changes: texts, scenarios }: ChangePlanRequest,
   note: (text: string) => void,
@@ -103,7 +103,7 @@ function keepalivedChange(topology: Description, now: VrrpInstance, then: VrrpIn
   const block = `vrrp_instance ${now.name}`;
   const lines = [
     ...(isOtherVersion ? [{ block: 'global_defs', then: `vrrp_version ${then.version ?? 2}` }] : []),
-    // Version 3 has none.
+    // VRRP version 3 has no authentication, so the block must be removed.
     ...(isOtherVersion && now.authentication !== undefined ? [{ block, now: 'authentication { … }' }] : []),
     ...lineOf(block, 'advert_int', now.advertIntervalS, then.advertIntervalS),
     ...lineOf(block, 'garp_master_refresh', now.garpMasterRefreshS, then.garpMasterRefreshS),
@@ -145,7 +145,7 @@ const LEASE_VARIABLES: Readonly<Partial<Record<SettingName, string>>> = {
   'vip.retryPeriod': 'vip_retryperiod',
 };
 
-/** kube-vip's variables take precedence over its flags. */
+/** Edits the lease times in kube-vip's environment variables, because the variables take precedence over its flags. */
 function leaseChanges(now: Design, changes: readonly Change[]): HostChange[] {
   const { topology } = now;
   const lines = changes.flatMap(({ name, value }): LineChange[] => {
@@ -171,7 +171,7 @@ const ETCD_FLAGS: Readonly<Partial<Record<SettingName, string>>> = {
   'etcd.heartbeatInterval': 'heartbeat-interval',
 };
 
-/** All members need the same times. */
+/** Lists the same edit for every etcd member, because all members need the same election timeout and heartbeat interval. */
 function etcdChanges(now: Design, changes: readonly Change[]): HostChange[] {
   const { topology } = now;
   const isUnit = supervisorOf('etcd', topology) === 'systemd';
@@ -202,7 +202,7 @@ function newMembers(now: Description, then: Description): HostChange[] {
   }));
 }
 
-/** An apiserver does not discover members by itself. */
+/** Adds the new etcd members to `--etcd-servers`, because an apiserver does not discover members by itself. */
 function newServers(now: Description, then: Description): HostChange[] {
   const urls = then.hosts.slice(now.hosts.length).map(({ etcdName = '' }) => `<URL of ${etcdName}>`);
   return hostsWithRole(now, 'master')

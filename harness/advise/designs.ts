@@ -1,4 +1,4 @@
-// What holdfast predict needs to know about a cluster: from a topology, and from its configuration files if they are given.
+// Builds the designs that `holdfast predict` works on, from topologies and from any configuration files that the user passes.
 import { isIPv4 } from 'node:net';
 import { snapshotOfFiles } from './from-files.ts';
 import { designOf } from './predict.ts';
@@ -25,9 +25,9 @@ import { UsageError } from '../util/errors.ts';
 type ConfFile = TextFile & ReturnType<typeof filesAround>;
 
 /**
- * @param names of topologies; one topology can be followed by the keepalived.conf of each host and an haproxy.cfg
- * @param note gets what is assumed or left out
- * @throws UsageError when a subject cannot be read or the files do not fit the topology
+ * @param names topologies; a single topology can be followed by the keepalived.conf of each host and an haproxy.cfg
+ * @param note receives a message for each assumption and each ignored file
+ * @throws UsageError if a file cannot be read or the files do not fit the topology
  */
 export function designsOf(
   names: readonly string[],
@@ -77,7 +77,7 @@ function configured(planned: Plan, { keepalived, scripts, balancers, kubeVip }: 
   return { topology, instances };
 }
 
-/** The slowest counts if hosts differ. */
+/** Reads the API load balancer from its configuration files. If the files differ, the slowest health check and the fewest servers count. */
 function balancedBy(files: readonly BalancerFile[], topology: Plan): Pick<Plan, 'balancer'> {
   const masters = hostsWithRole(topology, 'master');
   const found = files.map(({ file, backends }) => {
@@ -86,7 +86,7 @@ function balancedBy(files: readonly BalancerFile[], topology: Plan): Pick<Plan, 
     const servers = masters.filter((host) =>
       listed.some(({ address }) => [host.address, host.name].includes(address)),
     );
-    // Other addresses may be further names of the same hosts, unless there are too few of them.
+    // Unknown addresses may be other names of the control-plane nodes, so all nodes count as backends unless the list is too short.
     const isKnown = listed.every(({ address }) =>
       servers.some((host) => [host.address, host.name].includes(address)),
     );
@@ -105,7 +105,10 @@ function balancedBy(files: readonly BalancerFile[], topology: Plan): Pick<Plan, 
   return slowest ? { balancer: { ...slowest, ...(fewest && { servers: fewest }) } } : {};
 }
 
-/** By the host's name in the path, else in the order of the hosts. One file can be for all hosts if it has conditions ("@cp-1"). */
+/**
+ * Pairs each keepalived.conf with a host: by the host name in the path, or else by order. A single file with conditions such as "@cp-1"
+ * applies to all hosts.
+ */
 function hostsOf(
   confs: readonly ConfFile[],
   hosts: readonly HostPlan[],
@@ -126,7 +129,10 @@ function hostsOf(
   );
 }
 
-/** "confs/cp-1/keepalived.conf" and "keepalived-cp-1.conf" name cp-1, but not cp-11. */
+/**
+ * Returns the parts of a path that could be a host name. For example, "confs/cp-1/keepalived.conf" and "keepalived-cp-1.conf" both yield
+ * "cp-1".
+ */
 function wordsIn(file: string): readonly string[] {
   const parts = file.split('/').flatMap((part) => [part, part.replace(/\.conf$/, '')]);
   return parts.flatMap((part) => [
@@ -152,7 +158,7 @@ function instanceIn(
   });
 }
 
-/** The longest lease counts if hosts differ. */
+/** Returns the design with the lease times of the kube-vip manifests. If the manifests differ, the longest lease counts. */
 function withKubeVip(topology: Plan, manifests: readonly KubeVipManifest[]): Design {
   const leases = manifests.flatMap((manifest) => {
     const { file, line, settings, image, unread } = manifest;
@@ -188,7 +194,7 @@ function designOfK0s(config: K0sConfig): Design {
   const { storage } = config.spec ?? {};
   const hosts = (config.hosts ?? []).map(({ isController, isWorker, addresses }, index): HostPlan => ({
     name: `host-${index + 1}`,
-    // Only to decide between equal priorities.
+    // The address only breaks ties between equal VRRP priorities, so a made-up address is good enough.
     address: addresses.find((one) => isIPv4(one)) ?? `0.0.0.${index % 256}`,
     roles: isController ? ['master', 'etcd'] : ['node'],
     ...(!isWorker && { isNode: false }),
@@ -220,7 +226,7 @@ function designOfK0s(config: K0sConfig): Design {
     distribution: 'k0s' as const,
     ...(isBalanced && { balancer }),
   };
-  // The times of virtualServers are unknown, as those of any other load balancer.
+  // Without the proxy of k0s, virtualServers balance the API. Their failover time is unknown, like that of an external load balancer.
   const isKnown = hasK0sProxy(config) || !isBalanced;
   return isKnown
     ? { topology: { ...plan, cluster }, instances }
@@ -230,7 +236,7 @@ function designOfK0s(config: K0sConfig): Design {
       };
 }
 
-/** A prediction would be about a program that does not work. */
+/** Rejects files with a fatal lint mistake, because the prediction would describe a program that does not work. */
 function requireWorking(files: ClusterFiles): void {
   const { findings } = applyRules(snapshotOfFiles(files));
   const mistake = findings.find(({ id, severity }) => severity === 'mistake' && RULES.get(id)?.isFatal);

@@ -1,4 +1,4 @@
-// How long a run will take. People plan a maintenance window by it.
+// The estimated duration of a run, which users need to plan a maintenance window.
 import type { CompleteRequest } from '../run/options/complete-request.ts';
 import { secondsOf, shareOfShard } from '../run/shards/shards.ts';
 import { loadScenario, scenarioName } from '../scenario/files.ts';
@@ -6,16 +6,19 @@ import { faultLimitMs } from '../scenario/time-limits.ts';
 
 export interface RunDuration {
   readonly aboutMs: number;
-  /** Set if scenarios of the user decide in their code how long they take: with their time limits. */
+  /** An upper bound from the time limits of the scenarios. It is set only if the duration of a user's scenario depends on its code. */
   readonly atMostMs?: number;
 }
 
-/** With images that exist. */
+/** The time to create a lab whose images are already built. */
 const NEW_CLUSTER_MS = 60_000;
-/** Before the first fault, and after the last. */
+/** The time that a scenario spends before its first fault and after its last fault. */
 const AROUND_MS = 20_000;
 
-/** Without retries. @param labs that share the scenarios */
+/**
+ * Estimates the duration of a run without retries.
+ * @param labs the number of labs that share the scenarios
+ */
 export async function durationOfRun(
   { scenarios, repeat, durationMs }: Pick<CompleteRequest, 'scenarios' | 'repeat' | 'durationMs'>,
   { labs, isRunning }: { readonly labs: number; readonly isRunning: boolean },

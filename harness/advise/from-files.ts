@@ -1,4 +1,4 @@
-// The snapshot that the files of a cluster make together. lint and predict both start from it.
+// Builds one snapshot from the configuration files of a cluster. Both `lint` and `predict` start from this snapshot.
 import { basename } from 'node:path';
 import type { ClusterFiles } from '../config/cluster-files.ts';
 import { distributionBehind } from '../config/haproxy/api-backends.ts';
@@ -11,7 +11,10 @@ import { vipHosts } from '../domain/description.ts';
 import type { Known } from '../domain/snapshot.ts';
 import type { VrrpInstance } from '../domain/vrrp.ts';
 
-/** keepalived.conf does not contain the host's address; it only matters for equal priorities. */
+/**
+ * keepalived.conf does not contain the host's address. A placeholder is enough, because the address only breaks ties between equal
+ * priorities.
+ */
 const UNKNOWN_ADDRESS = '0.0.0.0';
 
 type OfFiles = Pick<ClusterFiles, 'balancers' | 'kubeVip' | 'k0s' | 'installers'> &
@@ -33,7 +36,7 @@ function knownIn(
     ...balancers.map(({ backends }) => distributionBehind(backends)),
   ];
   const defaults = knownOf(k0s.length > 0 ? 'k0s' : named.find(Boolean));
-  // Several topologies are alternatives, so none of them describes the hosts of the files.
+  // Several topologies are alternatives to each other, so host addresses are taken from a topology only if there is exactly one.
   const [only, another] = topologies.map(({ topology }) => topology);
   const vips = [
     ...vrrp.flatMap(({ virtualAddresses }) => virtualAddresses.map((one) => one.replace(/\/.*/, ''))),

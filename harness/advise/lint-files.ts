@@ -1,4 +1,4 @@
-// Checks topologies and the files of a cluster's hosts, and says what of them it has read.
+// Lints topologies and the configuration files of a cluster's hosts, and reports which files were checked.
 import { resolve } from 'node:path';
 import { readClusterFiles, type TextFile } from '../config/cluster-files.ts';
 import { parseKeepalivedConf } from '../config/keepalived/keepalived-conf.ts';
@@ -17,10 +17,10 @@ import { confsOf, snapshotOfFiles } from './from-files.ts';
 import { type LintReport, reported } from './lint-report.ts';
 
 /**
- * Checks each topology by itself, all files of keepalived and its balancers together, all of kube-vip, all of k0s, and all of other
- * installers. Each group knows what the others tell about the cluster.
- * @param names of files, folders and built-in topologies
- * @throws UsageError for a subject that cannot be read
+ * Lints each topology separately, and the other files in four groups: keepalived with its load balancers, kube-vip, k0s, and other
+ * installers. Each group also uses the facts about the cluster that the other groups provide.
+ * @param names files, folders and built-in topologies
+ * @throws UsageError if a file or topology cannot be read
  */
 export function lint(names: readonly string[], accept: readonly Acceptance[] = []): LintReport[] {
   const files = readClusterFiles(names);
@@ -36,7 +36,7 @@ export function lint(names: readonly string[], accept: readonly Acceptance[] = [
   };
   const reports = [
     ...topologies.flatMap(({ name, topology: design }) =>
-      // Also the keepalived.conf files that holdfast would write for it.
+      // The keepalived.conf files that holdfast would write for the topology are checked too.
       report([{ file: name }], { design, ...readConfFiles(plannedConfs(design, DEFAULT_PROFILE)) }, [
         {
           files: [name],
@@ -59,7 +59,9 @@ export function lint(names: readonly string[], accept: readonly Acceptance[] = [
   return reports.map((one, index) => (index === reports.length - 1 ? withOthers(one, others) : one));
 }
 
-/** A file that was named, and not only found in a folder, counts as unrelated. */
+/**
+ * Lists unrecognised files as not checked. A file that the user named directly, rather than through its folder, also counts as unrelated.
+ */
 function withOthers(report: LintReport, others: ReturnType<typeof readClusterFiles>['others']): LintReport {
   const unrelated = [
     ...(report.unrelated ?? []),

@@ -1,4 +1,5 @@
-// What lint says about a snapshot: its findings, which of them are accepted, and for a running cluster whether it would survive.
+// Builds the lint report of a snapshot: the findings, which findings are accepted, and whether a running cluster would survive the loss of
+// a host.
 import { type HostLoss, isExplained, type Survival, survivalOf } from '../lint/losses.ts';
 import { ON_ONE_NODE, onOneNode } from '../lint/cluster/applications.ts';
 import { applyRules, RULES } from '../lint/index.ts';
@@ -9,28 +10,31 @@ import { type DescribedSnapshot, ifRead } from '../domain/snapshot.ts';
 import { groupedBy } from '../util/grouped.ts';
 
 export interface LintReport extends Partial<Survival> {
-  /** A cluster, a topology, or the files that were checked together. */
+  /** What was linted: a cluster, a topology, or the files that were checked together. */
   readonly subject: string;
-  /** What is broken now comes first, then the most severe. */
+  /** The findings, in this order: what is broken now, other findings by severity, accepted findings. */
   readonly findings: readonly ReportedFinding[];
-  /** What was recognised, with its most important figures. */
+  /** One line for each component that lint recognised, with its most important figures. */
   readonly checked: readonly string[];
   /** What could not be checked, and why. */
   readonly notChecked: readonly string[];
   /** Files in which nothing could be checked, such as an haproxy.cfg without a backend for the API. */
   readonly unrelated?: readonly string[];
-  /** What could be checked with more access, and with which. */
+  /** The checks that need more access, each with the permission or login that it needs. */
   readonly needsAccess?: readonly string[];
-  /** The ids of the rules that did not run for one of these reasons. */
+  /** The ids of the rules that did not run because their input was unreadable or needs more access. */
   readonly skippedRules?: readonly string[];
-  /** For each node, the workloads that have no ready pod elsewhere; worst first. Absent if the pods were not read. */
+  /**
+   * For each node, the workloads that have no ready pod on another node. The node with the most such workloads comes first. Absent if the
+   * pods were not read.
+   */
   readonly workloads?: readonly { readonly host: string; readonly stops: readonly string[] }[];
   /** Entries of `accept` in holdfast.yaml that match no finding of any subject. */
   readonly unmatchedAcceptances?: readonly Acceptance[];
 }
 
 export interface ReportedFinding extends LintFinding {
-  /** The reason, from holdfast.yaml. */
+  /** The reason that holdfast.yaml gives for accepting the finding. Absent if the finding is not accepted. */
   readonly accepted?: string;
 }
 
@@ -38,7 +42,7 @@ export function lintSnapshot(snapshot: DescribedSnapshot, accept: readonly Accep
   const applied = applyRules(snapshot);
   const down = downHosts(snapshot);
   const pods = ifRead(snapshot.pods);
-  // That a host which is down could not be read is no news.
+  // A host that is down is already reported, so the failures to read that host are left out.
   const gaps = applied.gaps.filter(({ host = '' }) => !down.includes(host));
   const texts = (needsAccess: boolean): string[] =>
     gaps.filter((gap) => gap.needsAccess === needsAccess).map(({ text }) => text);
@@ -63,7 +67,7 @@ function stoppedByHost(pods: ClusterPods): NonNullable<LintReport['workloads']> 
     .sort((one, other) => other.stops.length - one.stops.length || one.host.localeCompare(other.host));
 }
 
-/** Identical findings become one, unless only some of them are accepted. */
+/** Sorts the findings and marks those that holdfast.yaml accepts. Identical findings are merged, unless only some of them are accepted. */
 export function reported(
   findings: readonly LintFinding[],
   accept: readonly Acceptance[],
@@ -89,10 +93,10 @@ export function withUnmatched(
   accept: readonly Acceptance[],
 ): readonly LintReport[] {
   const accepted = reports.flatMap(({ findings }) => findings.filter((one) => one.accepted !== undefined));
-  // Whether a workload would stop depends on the day and on the hosts that --without names.
+  // This acceptance always counts as used, because its finding depends on where pods run today and on the hosts that --without names.
   const isMatched = (entry: Acceptance): boolean =>
     entry.id === ON_ONE_NODE ||
-    // A rule that did not run may still have the finding.
+    // A skipped rule might have reported the accepted finding.
     reports.some(({ skippedRules }) => skippedRules?.includes(entry.id)) ||
     accepted.some((one) =>
       [one.where, ...one.where.split(', ')].some((where) => isAcceptedBy({ ...one, where }, entry)),
@@ -103,7 +107,7 @@ export function withUnmatched(
   );
 }
 
-/** Whether the loss of this host is fatal, for another reason than findings that are accepted. */
+/** Whether losing this host breaks the cluster for a reason that the accepted findings do not explain. */
 export function isOpenLoss(loss: HostLoss, { findings }: LintReport): boolean {
   const [accepted, open] = [true, false].map((is) =>
     findings.filter((one) => (one.accepted !== undefined) === is),

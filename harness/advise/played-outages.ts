@@ -1,4 +1,4 @@
-// What clients lose while the faults of a scenario are played on the model.
+// Predicts the outages that clients would see, by rehearsing the faults of a scenario on the model.
 import { holderOf, impact } from '../model/impact.ts';
 import type { Prediction } from '../model/prediction.ts';
 import { limitOf } from '../model/worst-case.ts';
@@ -10,13 +10,16 @@ import { type Moment, type Rehearsal, rehearse } from '../scenario/rehearsal/reh
 
 export interface PlayedOutage {
   readonly capability: string;
-  /** Infinity if the design sets no limit. */
+  /** The longest possible outage, or Infinity if the design sets no limit. */
   readonly limitMs: number;
-  /** It certainly lasts until the healing. */
+  /** Whether the outage is certain to last until the fault is healed. */
   readonly isLost: boolean;
 }
 
-/** Without a known order, each fault is played alone, and the rehearsal is incomplete. */
+/**
+ * Rehearses the faults of a scenario on the model. If their order is unknown, each fault is rehearsed separately and the result is marked
+ * incomplete.
+ */
 export async function rehearseOnDesign(
   definition: OrderedFaults,
   snapshot: DescribedSnapshot,
@@ -31,7 +34,10 @@ export async function rehearseOnDesign(
   return { moments: (await Promise.all(alone)).flatMap(({ moments }) => moments), isComplete: false };
 }
 
-/** The function that it returns remembers its predictions, because many scenarios have the same effects. */
+/**
+ * Returns a function that predicts the outages at one moment of a rehearsal. The function caches its results, because many scenarios have
+ * the same effects.
+ */
 export function outagePredictor(
   snapshot: DescribedSnapshot,
   capabilities: readonly string[],
@@ -55,7 +61,7 @@ export function outagePredictor(
           limitUnder([...before, effect, ...recovering.map((one) => one.effect)], holder),
         );
         if (limitUnder([effect], holder) === 0) return { ...outage, limitMs };
-        // An outage that begins before the previous one has ended continues it.
+        // If this outage begins before the previous outage has ended, clients see one longer outage.
         const earlierMs = standing.reduceRight(
           (sinceMs, one, place) =>
             one.ageMs - sinceMs < limitUnder(before.slice(0, place + 1), one.holder) ? one.ageMs : sinceMs,

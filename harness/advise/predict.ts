@@ -1,4 +1,4 @@
-// The longest outages that a design allows in each scenario, without breaking anything.
+// Predicts the longest outages that a design allows in each scenario, without injecting any fault.
 import { EVERY_SCENARIO } from '../../scenarios/suites.ts';
 import { readState } from '../cluster/snapshot/state.ts';
 import { parseKeepalivedConf } from '../config/keepalived/keepalived-conf.ts';
@@ -28,23 +28,23 @@ import { outagePredictor, type PlayedOutage, rehearseOnDesign } from './played-o
 
 export interface ScenarioPrediction {
   readonly scenario: string;
-  /** By capability: "none", "3.88 s", "may fail" or "until healed". */
+  /** The predicted outage of each capability, as a text such as "none", "3.88 s", "may fail" or "until healed". */
   readonly outages: Readonly<Record<string, string>>;
 }
 
 export interface ClusterPrediction {
-  /** Or the change of its design. */
+  /** The name of the cluster, or the text of the design change if the prediction is for a changed design. */
   readonly cluster: string;
   readonly scenarios: readonly ScenarioPrediction[];
 }
 
 interface PredictOptions {
-  /** Default: all scenarios of holdfast, and the loss of each zone. */
+  /** The scenarios to predict. The default is all built-in scenarios and the loss of each zone. */
   readonly scenarios?: readonly string[];
   readonly capabilities?: readonly string[];
 }
 
-/** With the keepalived.conf files that holdfast would write. */
+/** Returns the design of a topology, with the VRRP instances of the keepalived.conf files that holdfast would write. */
 export function designOf(topology: Plan): Design {
   const instances = plannedConfs(topology, DEFAULT_PROFILE).flatMap(({ text, ...source }) =>
     parseKeepalivedConf(text, source),
@@ -52,7 +52,7 @@ export function designOf(topology: Plan): Design {
   return { topology, instances };
 }
 
-/** Of a lab or an attached cluster, with its current keepalived.conf files and with what is broken now. */
+/** Reads the design of a lab or an attached cluster, including its current keepalived.conf files and the parts that are broken now. */
 export async function designOfCluster(name: string, note: (text: string) => void): Promise<Design> {
   return withTestbed(pickCluster(await findTestbeds(note), name), (testbed) =>
     withCluster(testbed, async (cluster) => {
@@ -62,7 +62,7 @@ export async function designOfCluster(name: string, note: (text: string) => void
   );
 }
 
-/** The outages that a run with a change is compared by, for scenarios that both designs support. */
+/** Predicts the outages before and after a design change, for the scenarios that both designs support. */
 export async function predictGain(
   now: Design,
   then: Design,
@@ -82,7 +82,10 @@ export async function predictGain(
   });
 }
 
-/** The design as it is, and with each change that may improve it. What is broken now is no part of a design. */
+/**
+ * Predicts the outages of the current design, and of each change that may improve it. Parts that are broken now are ignored, because they
+ * are not part of the design.
+ */
 export function predictChanges({ topology, instances }: Design): Promise<readonly ClusterPrediction[]> {
   const design = { topology, instances };
   const changed = usefulChanges(design).map((changes) =>
@@ -93,7 +96,8 @@ export function predictChanges({ topology, instances }: Design): Promise<readonl
 
 function usefulChanges(design: Design): readonly (readonly Change[])[] {
   const [members = 0] = presentValues(design, 'etcd.members');
-  // An odd number tolerates no more failures with one more, and a single member none at all.
+  // Suggests the next odd number of members, and at least three: an even number tolerates no more failures than one member fewer, and a
+  // single member tolerates none.
   const value = Math.max(3, members % 2 === 0 ? members + 1 : members);
   const more = { name: 'etcd.members', value, text: `etcd.members=${value}` } as const;
   return [
@@ -104,7 +108,7 @@ function usefulChanges(design: Design): readonly (readonly Change[])[] {
   ].filter((changes) => changes.length > 0);
 }
 
-/** Of kube-vip. All three times together, because each depends on the others. */
+/** Suggests better lease times for kube-vip. The three times change together, because each depends on the others. */
 function betterLease(design: Design): readonly Change[] {
   const { durationS, renewDeadlineS, retryPeriodS } = betterTimes(
     timerOf(design.topology, 'etcdElection')?.value,
@@ -124,7 +128,10 @@ export async function predict(design: Design, cluster = design.topology.name): P
   return { cluster, scenarios: await predictScenarios(design) };
 }
 
-/** Without scenarios that the cluster does not support, and those without faults. */
+/**
+ * Predicts the worst outage of each capability in each scenario. Scenarios without faults, and scenarios that the cluster does not support,
+ * are left out.
+ */
 export async function predictScenarios(
   design: Design,
   { scenarios, capabilities = ['api', 'vip', 'scheduling', 'service'] }: PredictOptions = {},
@@ -140,11 +147,11 @@ export async function predictScenarios(
 
 export interface WorstOutage {
   readonly scenario: string;
-  /** "none", "3.88 s", "may fail" or "until healed" */
+  /** The outage as a text such as "none", "3.88 s", "may fail" or "until healed". */
   readonly outage: string;
 }
 
-/** The longest outage of the API that the design allows in any of the scenarios; undefined if none has predictable faults. */
+/** Returns the longest API outage that the design allows in any of the scenarios, or undefined if no scenario has predictable faults. */
 export async function worstOutage(
   design: Design,
   scenarios: readonly string[],
@@ -160,7 +167,7 @@ export async function worstOutage(
 interface Row {
   readonly scenario: string;
   readonly predictions: readonly PlayedOutage[];
-  /** false if the faults may overlap in ways that were not played. */
+  /** False if the faults may overlap in ways that were not rehearsed. */
   readonly isComplete: boolean;
 }
 
@@ -179,7 +186,7 @@ async function predictionsOf(
   const snapshot = { ...state, design: topology, vrrp: instances };
   const predicted = outagePredictor(snapshot, capabilities);
   for (const [scenario, definition] of loaded) {
-    // A reboot costs the same if someone else has to do it.
+    // A reboot causes the same outage whoever performs it, so the prediction does not require that holdfast can reboot the hosts.
     const needs = definition.needs?.filter((need) => !need.endsWith('reboots'));
     if (missingRequirement(topology, needs) !== undefined) continue;
     const { moments, isComplete } = await rehearseOnDesign(definition, snapshot);
@@ -191,7 +198,7 @@ async function predictionsOf(
 
 type Predictable = Pick<ScenarioDefinition, 'faults' | 'needs'>;
 
-/** Each is named like the arguments of holdfast inject. */
+/** Returns a power-off scenario for each zone, named like the arguments of `holdfast inject`. */
 function zoneLosses(topology: Description): readonly (readonly [name: string, Predictable])[] {
   return [...zoneTargets(topology).keys()].map((target) => [
     `power-off ${target}`,
@@ -199,10 +206,13 @@ function zoneLosses(topology: Description): readonly (readonly [name: string, Pr
   ]);
 }
 
-/** One that fails, and one that remains. */
+/** A prediction needs at least two workers: one that fails, and one that remains. */
 const WORKERS = 2;
 
-/** Hosts that are only workers, and have no zone, are alike, so the first few stand for all. It keeps those up to the last one that a fault names. */
+/**
+ * Removes surplus workers from the description. Plain workers without a zone are interchangeable, so the first few represent them all.
+ * Every worker that a fault names is kept, with the workers before it.
+ */
 function withFewWorkers(topology: Description, faults: readonly DeclaredFaults[]): Description {
   const aliases = hostAliases(topology);
   const named = new Set(
@@ -221,7 +231,7 @@ function worstOf(predictions: readonly PlayedOutage[], name: string): PlayedOuta
   return predictions.filter(({ capability }) => capability === name).sort(byOutage)[0];
 }
 
-/** The worst first. */
+/** Sorts outages from the worst to the mildest. */
 function byOutage(one: PlayedOutage, other: PlayedOutage): number {
   const costOf = ({ limitMs, isLost }: PlayedOutage): number =>
     Math.min(limitMs, Number.MAX_SAFE_INTEGER / (isLost ? 1 : 2));

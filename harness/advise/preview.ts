@@ -24,25 +24,28 @@ export interface RunPreview {
   readonly provider: string;
   /** Whether --yes-break is required. */
   readonly needsConsent: boolean;
-  /** How roles such as vip-holder were resolved. */
+  /** A sentence that explains how roles such as vip-holder were resolved to hosts. */
   readonly roles: string;
-  /** The same seed gives the same random targets. */
+  /** The random seed. A run with the same seed picks the same random targets. */
   readonly seed: number;
   readonly abortWhen: readonly string[];
-  /** Of --load, in words. */
+  /** A description of the load that --load generates. */
   readonly load?: string;
-  /** What clients may see in every scenario. */
+  /** Descriptions of the limits that apply to every scenario. */
   readonly limits: readonly string[];
   /** The longest outage of the API that the design allows. */
   readonly worst?: WorstOutage;
   readonly scenarios: readonly ScenarioPreview[];
-  /** Of a running cluster. */
+  /** The hidden defects of the cluster. They are known only if the cluster is running. */
   readonly defects?: readonly Defect[] | undefined;
-  /** On attached clusters: which scenarios were left out, and why. */
+  /** For an attached cluster, the scenarios that were left out, with the reasons. */
   readonly selection: readonly string[];
 }
 
-/** On the running cluster, or from the topology if there is none. @throws UsageError */
+/**
+ * Previews a run on the running cluster, or from the topology if no cluster is running or responding.
+ * @throws UsageError if the request is invalid
+ */
 export async function preview(request: RunRequest = {}, hooks: Caller = {}): Promise<RunPreview> {
   const { note } = withDefaults(hooks);
   const complete = await completeRequest(request, note, true);

@@ -1,4 +1,4 @@
-// Connects lint to a running cluster: through its hosts, or with a kubeconfig alone.
+// Connects lint to a running cluster, either through its hosts or with only a kubeconfig.
 import { Cluster } from '../cluster/cluster.ts';
 import type { Api } from '../kube/client.ts';
 import type { KubeconfigChoice } from '../kube/login/kubeconfig-choice.ts';
@@ -13,7 +13,11 @@ export interface RunningCluster extends KubeconfigChoice {
   readonly cluster?: string | undefined;
 }
 
-/** @param work `connect` gives no API if holdfast cannot log in on the hosts */
+/**
+ * Connects to a running cluster for the duration of `work`.
+ * @param work receives `read`, which takes a snapshot, and `connect`, which returns an API client, or undefined if holdfast cannot log in
+ * to the hosts
+ */
 export async function withRunning<T>(
   { cluster, context, kubeconfig }: RunningCluster,
   note: (text: string) => void,

@@ -1,4 +1,4 @@
-// The snapshot of a running cluster, as far as its API alone shows it. Changes nothing.
+// Takes a snapshot of a running cluster through its API alone. The cluster is not modified.
 import { once } from 'node:events';
 import { TLSSocket } from 'node:tls';
 import type * as k8s from '@kubernetes/client-node';
@@ -49,7 +49,10 @@ const HANDSHAKE_MS = 10_000;
 const WITH_HOSTS = 'needs the hosts; run holdfast attach, then holdfast lint --cluster';
 const OF_HOSTS = 'the way to the API, keys, files, paths between hosts and reboots';
 
-/** @throws UsageError or EnvironmentError without a login */
+/**
+ * Opens an API client from a kubeconfig for the duration of `work`.
+ * @throws UsageError or EnvironmentError if holdfast cannot log in
+ */
 export async function withKubeconfig<T>(
   choice: KubeconfigChoice,
   work: (read: () => Promise<DescribedSnapshot>, api: Api) => Promise<T>,
@@ -81,7 +84,7 @@ async function readThrough(access: ApiAccess, coverage: Coverage): Promise<Descr
   ]);
   const version = ifRead(greeting)?.gitVersion ?? '';
   const known = describeThroughApi(server, version);
-  // Without an API, one reason is enough.
+  // If the API is unreachable, stop here, so that the report shows the reason only once.
   if (greeting && isUnread(greeting))
     return { design: known, certificates, apiservers: greeting, etcd: greeting, pods: greeting };
   const [basics, listed] = await Promise.all([
@@ -174,7 +177,7 @@ async function askDirectly(
     return { ...config, url, connect: tunnel && { path: tunnel.path } };
   };
   const name = server.serverName ?? hostOf(new URL(server.url));
-  // The certificates of the others need not have the name of one host.
+  // If the endpoint has the name or address of one apiserver, the certificates of the other apiservers need not contain that name.
   const isShared = apiservers.every(({ host, address }) => name !== host && name !== address);
   const clientOf: ApiserverAccess['clientOf'] = (one, how) => new KubeClient({ ...wayTo(one), ...how });
   try {
@@ -194,7 +197,10 @@ async function askDirectly(
   }
 }
 
-/** The host whose certificate every connection of a client gets. A balancer would spread them. */
+/**
+ * Identifies the VIP holder as the host whose certificate is served on every connection to the endpoint. Returns undefined behind a load
+ * balancer, which spreads the connections.
+ */
 async function holderAmong(
   hosts: ReadonlyMap<string, ApiConnection>,
   endpoint: ApiConnection,
@@ -208,7 +214,7 @@ async function holderAmong(
   return others.length === 0 && same.length === 1 ? same[0]?.[0] : undefined;
 }
 
-/** The API shows whether a standby can take the VIP only if the program that moves it runs in pods. */
+/** Determines which hosts could take over the VIP. The API shows this only if kube-vip or keepalived runs in pods. */
 async function holdersBeside(api: Api, holder: string, hosts: readonly string[]): Promise<readonly Holder[]> {
   const isKeeper = ({ spec }: k8s.V1Pod): boolean =>
     spec?.containers.some(({ image = '' }) => /(kube-vip|keepalived)(:|@|$)/.test(image)) ?? false;
@@ -232,7 +238,10 @@ async function holdersBeside(api: Api, holder: string, hosts: readonly string[])
   });
 }
 
-/** That of the API, and the user's own. */
+/**
+ * Returns the certificates that are visible without access to the hosts: the serving certificate of the API, and the client certificate of
+ * the kubeconfig.
+ */
 async function visibleCertificates({
   server: { url, serverName },
   config,
@@ -247,7 +256,7 @@ async function visibleCertificates({
   return found;
 }
 
-/** In PEM, also if it has expired. */
+/** Returns the certificate that the server presents, in PEM format, even if it has expired. */
 async function servedCertificate({ url, serverName, ...config }: ApiConnection): Promise<string> {
   const connect = { ...config.connect, rejectUnauthorized: false as const };
   const tls = tlsMaterial({ ...config, connect, probes: [], maxDurationMs: 0 });

@@ -1,4 +1,5 @@
-// The snapshot of a lab or an attached cluster for lint: what a run reads, and what only lint asks. Changes nothing.
+// Takes the snapshot of a lab or an attached cluster for lint. It contains what a run reads, plus the sections that only lint needs. The
+// cluster is not modified.
 import type { Cluster } from '../cluster/cluster.ts';
 import { certificatesOn } from '../cluster/inspection/certificates.ts';
 import { Coverage } from '../cluster/inspection/coverage.ts';
@@ -19,7 +20,7 @@ const MAX_WORKERS = 16;
 export async function snapshotOfTestbed(stored: Testbed): Promise<DescribedSnapshot> {
   const coverage = new Coverage();
   const surveyOf = surveyingOnce();
-  // A host that fails is reported where its survey is used.
+  // A failed survey is ignored here, because the code that uses the survey reports the failure.
   const settled = Promise.allSettled(stored.hosts.map(surveyOf));
   const readingHosts = readCertificatesAndEtcd(stored, coverage);
   const away = stored.hosts[(await settled).findIndex(({ status }) => status === 'rejected')];
@@ -68,7 +69,10 @@ async function readCluster(
   return { ...snapshot, ...more };
 }
 
-/** Settings can change after attach. The stored list of programs is kept, to detect those that have stopped. */
+/**
+ * Surveys the settings again, because they can change after `holdfast attach`. The stored list of programs is kept, to detect programs that
+ * have stopped since.
+ */
 async function withPresentSettings(testbed: Testbed, surveyOf: typeof surveyHost): Promise<Testbed> {
   const { descriptor } = testbed;
   const { cluster: stored } = descriptor.topology;
@@ -83,7 +87,7 @@ async function withPresentSettings(testbed: Testbed, surveyOf: typeof surveyHost
   return { ...testbed, descriptor: { ...descriptor, topology: { ...descriptor.topology, cluster } } };
 }
 
-/** Neither needs the API. */
+/** Reads the certificates and the status of etcd on the hosts, which works even while the API is down. */
 async function readCertificatesAndEtcd(
   testbed: Testbed,
   coverage: Coverage,

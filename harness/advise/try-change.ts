@@ -1,4 +1,4 @@
-// Tries a change of the design: the same run on a new lab without the change, then on one with it.
+// Tries a design change by performing the same run twice: on a new lab without the change, then on a new lab with the change.
 import { loadTopology } from '../config/read-topology.ts';
 import { outageRanges } from '../judge/results/design-change.ts';
 import { SEED_PROFILE } from '../lab/v1.4.5/plan/index.ts';
@@ -21,9 +21,12 @@ import { perform } from '../run/run.ts';
 import { asError, UsageError } from '../util/errors.ts';
 import { designOf, predictGain } from './predict.ts';
 
-/** Of the run with the change. `result.change` compares it with the one before. */
+/** The outcome of the run with the change. `result.change` compares this run with the run without the change. */
 export interface ChangeOutcome extends RunOutcome {
-  /** Of the run without the change. Absent if that ended early: this is then its outcome. */
+  /**
+   * The outcome of the run without the change. If that run ended early, this field is absent and the enclosing object is the outcome of
+   * that run.
+   */
   readonly before?: RunOutcome;
 }
 
@@ -61,13 +64,13 @@ export async function tryChange(request: ChangeRequest, hooks: Caller = {}): Pro
   });
 }
 
-/** @throws UsageError for options that mean another number of labs, or a cluster that exists */
+/** @throws UsageError if an option would use an existing cluster or another number of labs */
 function requireLabs({ cluster, shard, workers = 1, keep, profile }: RunRequest): void {
   if (cluster !== undefined) throw notWith(`--cluster ${cluster}`);
   if (shard) throw notWith('--shard');
   if (workers !== 1 && workers !== 'auto') throw notWith(`--workers ${workers}`);
   if (keep) throw notWith('--keep');
-  // Its configuration files are those of the design document.
+  // This profile takes its configuration files from the design document, so a design change cannot be applied to them.
   if (profile === SEED_PROFILE.name) throw notWith(`--profile ${profile}`);
 }
 
@@ -78,7 +81,7 @@ function notWith(flag: string): UsageError {
 }
 
 /**
- * Its name changes too, so that neither trends nor idle labs mix both designs.
+ * Applies the changes to a topology. The name changes too, so that trends and the reuse of idle labs do not mix the two designs.
  * @throws UsageError if nothing changes, or if holdfast cannot build the result
  */
 function changedTopology(topology: Plan, changes: readonly Change[]): Plan {
@@ -99,7 +102,7 @@ function withTopology(request: CompleteRequest, changed: Plan): CompleteRequest 
   const { safety } = request;
   return {
     ...request,
-    // With the Kubernetes version of the request.
+    // Merging with the topology of the request keeps the requested Kubernetes version.
     topology: describePlan({ ...request.topology, ...changed }),
     safety: { ...safety, ...(safety.yesBreak !== undefined && { yesBreak: changed.name }) },
   };

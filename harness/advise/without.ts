@@ -1,4 +1,5 @@
-// holdfast lint --without: reads a running cluster, and waits for the heartbeats that the answer depends on. Changes nothing.
+// Implements `holdfast lint --without`: reads a running cluster, and waits for the heartbeats that the answer depends on. The cluster is
+// not modified.
 import { listenForHeartbeats } from '../cluster/pods/heartbeats.ts';
 import { applyRules } from '../lint/index.ts';
 import { answerWithout, awaitsHeartbeats, type WithoutReport } from '../lint/without.ts';
@@ -13,7 +14,7 @@ import { letTimePass } from '../util/wait.ts';
 import { type RunningCluster, withRunning } from './running.ts';
 
 export interface WithoutRequest extends RunningCluster {
-  /** Names of hosts, or zones such as "zone:a". */
+  /** The hosts that are assumed to be lost: host names, or zones such as "zone:a". */
   readonly without: readonly string[];
   /** The file with accepted findings. Default: holdfast.yaml, if it exists. */
   readonly settings?: string | undefined;
@@ -21,7 +22,11 @@ export interface WithoutRequest extends RunningCluster {
 
 const LOOK_MS = 1_000;
 
-/** @throws UsageError for an unknown host or zone; EnvironmentError without a login */
+/**
+ * Predicts what would stop working if the given hosts were lost.
+ * @throws UsageError if a host or zone is unknown
+ * @throws EnvironmentError if holdfast cannot log in
+ */
 export async function lintWithout(request: WithoutRequest, hooks: Caller = {}): Promise<WithoutReport> {
   const { note, signal } = withDefaults(hooks);
   const names = Array.isArray(request.without) ? request.without.map((name) => String(name).trim()) : [];
@@ -42,7 +47,10 @@ export async function lintWithout(request: WithoutRequest, hooks: Caller = {}): 
   });
 }
 
-/** If the nodes could not be read, any name may be right, and the answer is "cannot tell". */
+/**
+ * Resolves host and zone names to hosts. If the nodes could not be read, unknown names are accepted, and the answer of lint is "cannot
+ * tell".
+ */
 function hostsNamed(
   names: readonly string[],
   { design, nodes: section }: DescribedSnapshot,

@@ -1,4 +1,4 @@
-// Completion in shells: the words after `holdfast` are sent to `holdfast complete --`, which prints what can follow.
+// Implements shell completion. The shell passes the words after `holdfast` to `holdfast complete --`, which prints the possible next words.
 import tab from '@bomb.sh/tab/commander';
 import type { Command } from 'commander';
 import { SUITES } from '../../scenarios/suites.ts';
@@ -11,7 +11,7 @@ Examples:
   source <(holdfast complete zsh)                              in ~/.zshrc
   holdfast complete fish > ~/.config/fish/completions/holdfast.fish`;
 
-/** Adds the command `complete`, for the commands that the program has. */
+/** Adds the `complete` command. Only commands that the program already has can be completed. */
 export function addCompletion(program: Command, summary: string): void {
   const { commands } = tab(program);
   program.commands

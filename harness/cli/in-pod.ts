@@ -1,4 +1,4 @@
-// Passes a command line on to holdfast in a pod, if the cluster that it names was attached with --from-node.
+// Forwards a command line to holdfast in a pod, if the named cluster was attached with --from-node.
 import { readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
@@ -15,7 +15,7 @@ interface Flags {
 }
 
 const PASSED_ON = ['run', 'inject', 'heal', 'status', 'exec', 'lint', 'predict'];
-/** Without --cluster, they are about all clusters. */
+/** Without --cluster, these commands apply to all clusters. */
 const ABOUT_ALL = ['heal', 'status'];
 
 export function passOnToPods(command: Command): void {

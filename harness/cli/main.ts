@@ -9,7 +9,7 @@ import { flushed, tolerateClosedPipe } from './terminal/streams.ts';
 
 /** Prints the error and returns its exit code (docs/cli.md). */
 function report(thrown: unknown): ExitCode {
-  // commander has printed its own message.
+  // commander has already printed the error message.
   if (thrown instanceof CommanderError) return thrown.exitCode === 0 ? EXIT_CODES.pass : EXIT_CODES.usage;
   const known = knownErrors(thrown);
   const hint = known.length > 0 ? '' : '\n→ unexpected error; set HOLDFAST_DEBUG=1 for a stack trace';
@@ -23,7 +23,7 @@ function report(thrown: unknown): ExitCode {
   return exact?.exitCode ?? EXIT_CODES.inconclusive;
 }
 
-/** All HoldfastErrors in the chain of causes. */
+/** Returns every HoldfastError in the error's chain of causes. */
 function knownErrors(thrown: unknown): HoldfastError[] {
   if (!(thrown instanceof Error)) return [];
   return [...(thrown instanceof HoldfastError ? [thrown] : []), ...knownErrors(thrown.cause)];
@@ -37,7 +37,7 @@ async function end(exitCode: number): Promise<void> {
 
 tolerateClosedPipe(process.stdout);
 tolerateClosedPipe(process.stderr);
-// Node would exit with 1, which is reserved for a failed verdict.
+// Handle uncaught errors here, because Node.js would exit with code 1, which is reserved for a failed verdict.
 process.on('uncaughtException', (error) => void end(report(error)));
 
 try {

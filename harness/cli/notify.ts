@@ -15,7 +15,10 @@ import { fetchThroughProxy } from '../util/proxy.ts';
 const TIMEOUT_MS = 10_000;
 const RETRIES = 2;
 
-/** @returns one sentence per notification that could not be sent; without URLs, which may be secrets */
+/**
+ * Sends the notifications that apply to the result of the run.
+ * @returns one message for each notification that failed; the messages omit the URLs, which may be secret
+ */
 export async function sendNotifications(
   notifications: readonly Notification[],
   report: RunReport,
@@ -48,7 +51,7 @@ async function post(url: string, body: string): Promise<void> {
   if (!ok) throw new Error(`HTTP ${status}`);
 }
 
-/** Otherwise, names such as <!channel> would be commands. */
+/** Escapes a text for Slack, which would otherwise treat a name such as <!channel> as a command. */
 function escapeSlack(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
 }
@@ -56,7 +59,7 @@ function escapeSlack(text: string): string {
 function messageFor(report: RunReport): { readonly text: string } & Readonly<Record<string, unknown>> {
   const { run, verdict, cleanliness, scenarios } = report.result;
   const counted = scenarios.filter(counts);
-  // The causes of the others name them.
+  // Skip failed scenarios whose violations all have a known cause, because the line for that cause already names them.
   const lines = counted
     .filter(
       (scenario) =>
@@ -85,7 +88,7 @@ function messageFor(report: RunReport): { readonly text: string } & Readonly<Rec
   };
 }
 
-/** The page of the CI job, on GitHub and GitLab. */
+/** Returns the URL of the current CI job on GitHub or GitLab, or undefined elsewhere. */
 function linkToJob(): string | undefined {
   const { CI_JOB_URL, GITHUB_SERVER_URL, GITHUB_REPOSITORY, GITHUB_RUN_ID } = process.env;
   if (CI_JOB_URL !== undefined) return CI_JOB_URL;

@@ -8,7 +8,7 @@ import { withPages } from './terminal/manual.ts';
 
 interface CommandEntry {
   readonly summary: string;
-  /** Loaded only if the command is used: the packages behind some take half a second to import. */
+  /** Imports the command on demand, because the dependencies of some commands take half a second to load. */
   readonly load: () => Promise<{ readonly defineCommand: (command: Command) => void }>;
 }
 
@@ -124,7 +124,7 @@ Exit codes:
 
 const COMPLETE = 'print a script that completes commands, flags and names in your shell';
 
-/** Only the command named in argv gets its arguments and options. */
+/** Builds the command-line program. To start quickly, it defines arguments and options only for the command that `argv` names. */
 export async function makeProgram(argv: readonly string[]): Promise<Command> {
   const program = new CommandWithVariables('holdfast')
     .description(ABOUT.description)
@@ -153,7 +153,7 @@ export async function makeProgram(argv: readonly string[]): Promise<Command> {
   if (first === 'complete') (await import('./completion.ts')).addCompletion(program, COMPLETE);
   else program.command('complete').description(COMPLETE);
   const isHelp = ['', 'help'].includes(first) || argv.includes('--help') || argv.includes('-h');
-  // Otherwise the same lists give the suggestions for misspelt names.
+  // Hide commands and flags only when help is printed, because commander takes its suggestions for misspelt names from the visible ones.
   groupHelp(program, !isHelp || argv.includes('--verbose'));
   return program;
 }

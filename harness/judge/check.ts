@@ -9,15 +9,15 @@ import type { Violation, ViolationSubject } from './violations/schema.ts';
 export type Explanation = Pick<CheckResult, 'explanation' | 'reason'>;
 
 export interface Judgement extends Explanation, Pick<CheckResult, 'verdict' | 'measured' | 'moment'> {
-  /** Default: that of the check. */
+  /** The limit that was applied. Defaults to the `limit` of the check. */
   readonly limit?: string;
-  /** Each thing that did not pass. Default: the judgement as a whole, with the subject of the check. */
+  /** The verdicts on single requirements. By default, the whole judgement counts as one requirement with the subject of the check. */
   readonly breaches?: readonly Breach[];
-  /** A few words for the headline, if it failed. */
+  /** A few words for the report's headline, used if the check failed. */
   readonly summary?: string | undefined;
 }
 
-/** The verdict on one requirement of a check. With the verdict fail, it becomes a violation. */
+/** The verdict on one requirement of a check. A requirement with the verdict `fail` becomes a violation. */
 export interface Breach extends Pick<
   Violation,
   'subject' | 'probe' | 'summary' | 'explanation' | 'reason' | 'moment' | 'measured'
@@ -27,12 +27,12 @@ export interface Breach extends Pick<
 
 export interface Check {
   readonly name: string;
-  /** One sentence, printed by `holdfast list`. */
+  /** The question that the check answers, as one sentence. `holdfast list` prints it. */
   readonly question: string;
   readonly limit: string;
-  /** What its violations are about, unless the judgement lists them. Default: other. */
+  /** The subject of the check's violations, unless the judgement lists them with their own subjects. Defaults to `other`. */
   readonly subject?: ViolationSubject;
-  /** Features of the cluster that the check requires; without them it is skipped. Default: none. */
+  /** Features that the cluster must have, or else the check is skipped. */
   readonly needs?: readonly Need[];
   /** @returns undefined if the record cannot answer the question; the check is then left out */
   judge(record: ScenarioRecord): Judgement | undefined;
@@ -62,7 +62,10 @@ export function listing(findings: readonly string[]): Explanation {
   return { explanation: sentences(findings), reason };
 }
 
-/** The judgement of the worst one, or else of the longest; undefined for an empty list. */
+/**
+ * Combines the verdicts on several requirements into one judgement. The worst verdict decides, and among equal verdicts the longest
+ * duration. Returns undefined for an empty list.
+ */
 export function judgedBy(breaches: readonly Breach[]): Judgement | undefined {
   const lengthMs = ({ measured }: Breach): number => measured?.lowerMs ?? -1;
   const [worst] = breaches.toSorted((one, other) => byVerdict(one, other) || lengthMs(other) - lengthMs(one));

@@ -1,4 +1,4 @@
-// What the result of a scenario has in addition if others changed the cluster while holdfast measured it (holdfast watch).
+// The extra fields in the result of `holdfast watch`, during which someone other than holdfast changes the cluster.
 import { z } from 'zod';
 import { CLUSTER_CHANGES } from '../record/cluster-changes.ts';
 import { atMs } from '../util/schema.ts';

@@ -1,4 +1,4 @@
-// What a change of the design gained, in result.json.
+// The part of result.json that compares the outages before and after a design change (--change).
 import { z } from 'zod';
 
 const range = z

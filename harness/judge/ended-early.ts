@@ -1,4 +1,4 @@
-// Finds faults that ended before they were healed. What the cluster did afterwards says nothing about these faults.
+// Finds faults that ended before they were healed. The cluster's later behaviour proves nothing about such faults.
 import type { ProcessName } from '../domain/description.ts';
 import type { Capability, ScenarioRecord } from '../record/events.ts';
 import { timeText } from '../util/text.ts';
@@ -6,18 +6,19 @@ import { damageBy } from '../model/damage.ts';
 import { judgedPromises } from './promises/judged.ts';
 import { type InjectedFault, injectedFaults } from './scenario-view.ts';
 
-/** The program that answers each probe of a single host. */
+/** The program that answers each kind of single-host probe. */
 const PROGRAMS: Readonly<Partial<Record<Capability, ProcessName>>> = {
   apiserver: 'kube-apiserver',
   etcd: 'etcd',
 };
 
-/** One sentence for each witness, without its full stop. */
+/** Returns one sentence, without a full stop, for each piece of evidence that a fault ended before it was healed. */
 export function endedEarly(record: ScenarioRecord): readonly string[] {
   return injectedFaults(record).flatMap((fault) => {
     const { prepared, remained } = fault;
     const damage = damageBy(fault);
-    // Older journals have no second check. There, the probe of the very program that the fault keeps down is the witness.
+    // Older journals have no evidence from the end of a fault. For these, an answer from the program that the fault should keep down shows
+    // that the fault had ended.
     const denials = remained
       ? remained.evidence.flatMap(({ witness, holds, detail }) => (holds ? [] : `${witness}: ${detail}`))
       : answersDuring(record, fault, (host, program) => damage.lostProcess(host, program) !== undefined);
@@ -27,7 +28,10 @@ export function endedEarly(record: ScenarioRecord): readonly string[] {
   });
 }
 
-/** Answers of hosts that a fault has switched off or cut off. Either the probe or the fault is not what it claims. */
+/**
+ * Describes answers from hosts that a fault had switched off or cut off. Such an answer means that the probe or the fault does not work as
+ * declared.
+ */
 export function impossibleAnswers(record: ScenarioRecord): readonly string[] {
   return injectedFaults(record).flatMap((fault) => {
     const damage = damageBy(fault);

@@ -1,10 +1,10 @@
-// Whether all etcd members store the same data after a scenario.
+// Checks that all etcd members store the same data after a scenario.
 import type { ScenarioRecord } from '../record/events.ts';
 import { count } from '../util/text.ts';
 import { type Explanation, fail, inconclusive, type Judgement, pass, withDetails } from './check.ts';
 import { eventsOfType } from './scenario-view.ts';
 
-/** undefined if no member was compared. */
+/** Returns undefined if the journal has no hashes of etcd members. */
 export function judgeEtcdMembers({ events }: ScenarioRecord): Judgement | undefined {
   const compared = eventsOfType(events, 'etcd.hashes').at(-1);
   if (!compared) return undefined;

@@ -1,4 +1,4 @@
-// Failures in result.json: what they cost, which the next run compares with, and what the design predicts.
+// The schema of the failures in result.json: their outages, which the next run compares with, and what the design predicts.
 import { z } from 'zod';
 import { durationMs } from '../util/schema.ts';
 import { readingSchema } from './violations/schema.ts';
@@ -32,7 +32,7 @@ const cost = z
   })
   .readonly();
 
-/** From worst to best. */
+/** The possible outcomes of a failure, from worst to best. */
 export const OUTCOMES = ['fails', 'unclear', 'weakness', 'impaired', 'survives', 'expected'] as const;
 
 /** In the order in which a headline prefers them. */

@@ -8,30 +8,30 @@ export type LedgerEntry = LedgerRead['entries'][number];
 
 /** One write, as seen by its client. */
 export interface Append extends NonNullable<Sample['append']> {
-  /** Earliest time at which it was sent. */
+  /** The earliest time at which the write may have been sent. */
   readonly beganMs: number;
-  /** Latest time at which its outcome was known. */
+  /** The latest time at which the client learned the outcome of the write. */
   readonly endedMs: number;
-  /** HTTP status of a refusal by the server. */
+  /** The HTTP status, if the server refused the write. */
   readonly status?: number | undefined;
 }
 
-/** Records are named by number and key: "record 17 (k1)". */
+/** The writes of a scenario, compared with the stored records. Lists name a record by number and key, such as "record 17 (k1)". */
 export interface LedgerAccount extends Omit<WritesResult, 'acknowledged' | 'refused' | 'indeterminate'> {
   readonly acknowledged: readonly Append[];
   readonly refused: readonly Append[];
   readonly indeterminate: readonly Append[];
-  /** Refused by the server, but stored. */
+  /** Records that are stored although the server refused them. */
   readonly refusedKept: readonly string[];
-  /** Stored although the client recorded them as never sent, so the client's records are wrong. */
+  /** Records that are stored although the client logged them as never sent, which means that the client's log is wrong. */
   readonly unsentKept: readonly string[];
-  /** Numbers without a recorded outcome. */
+  /** Record numbers for which the journal has no outcome. */
   readonly unaccounted: readonly string[];
-  /** Numbers used more than once, by two writers in one ledger. */
+  /** Record numbers that were used more than once, which happens if two writers share a ledger. */
   readonly repeated: readonly string[];
 }
 
-/** All writes of a scenario, sorted by number. */
+/** Returns all writes of a scenario, sorted by record number. */
 export function appendsOf({ events }: ScenarioRecord): Append[] {
   return eventsOfType(events, 'sample')
     .flatMap(({ append, atMs, durationMs, failure, status }): Append[] => {
@@ -42,7 +42,7 @@ export function appendsOf({ events }: ScenarioRecord): Append[] {
     .toSorted((one, other) => one.record - other.record);
 }
 
-/** The final reading of a scenario's ledger, with the records that were read and removed before. */
+/** Returns the final read of a scenario's ledger, plus the records that earlier reads had fetched and removed. */
 export function ledgerReadOf({ events }: ScenarioRecord): LedgerRead | undefined {
   const readings = eventsOfType(events, 'ledger.read');
   const last = readings.at(-1);
@@ -50,7 +50,7 @@ export function ledgerReadOf({ events }: ScenarioRecord): LedgerRead | undefined
   return last && { ...last, entries: [...earlier, last].flatMap(({ entries }) => entries) };
 }
 
-/** The ledger in result.json; undefined when nothing was written or read back. */
+/** Summarizes the writes for result.json. Returns undefined if nothing was written or read back. */
 export function writesOf(record: ScenarioRecord): WritesResult | undefined {
   const appends = appendsOf(record);
   const read = ledgerReadOf(record);
@@ -68,7 +68,7 @@ export function writesOf(record: ScenarioRecord): WritesResult | undefined {
   };
 }
 
-/** @param appends sorted by number */
+/** @param appends the writes, sorted by record number */
 export function accountOf(
   appends: readonly Append[],
   { entries: all, atMs }: Pick<LedgerRead, 'entries' | 'atMs'>,
@@ -100,7 +100,9 @@ export function accountOf(
   };
 }
 
-/** Acknowledged after the snapshot to which etcd was restored, and before that happened. */
+/**
+ * Returns the acknowledged records that a restore of etcd is expected to drop: the records written between the snapshot and the restore.
+ */
 export function forgottenIn(record: ScenarioRecord, acknowledged: readonly Append[]): ReadonlySet<string> {
   const forgotten = injectedFaults(record).flatMap(({ effect, injected }) => {
     const { etcdRestoredTo = Infinity } = effect ?? {};
@@ -115,7 +117,7 @@ function nameOf({ record, key }: Pick<LedgerEntry, 'record' | 'key'>): string {
   return `record ${record} (${key})`;
 }
 
-/** A different revision means that it is not the acknowledged object. */
+/** Describes the records that are stored at another revision than was acknowledged, and so are not the object that the client wrote. */
 function movedRecords(
   acknowledged: readonly Append[],
   kept: ReadonlyMap<string, readonly number[]>,

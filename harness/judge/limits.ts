@@ -1,4 +1,4 @@
-// Limits that users set for what their clients see: "api outage 5s", "logapi availability 99.5%".
+// Parses the limits that users set for their clients, such as "api outage 5s" or "logapi availability 99.5%".
 import { BYSTANDERS } from '../record/capabilities.ts';
 import { durationOf } from '../util/duration.ts';
 import { UsageError } from '../util/errors.ts';
@@ -12,16 +12,16 @@ const GRAMMAR = [
 ];
 
 export interface Limit {
-  /** As given. */
+  /** The limit as the user wrote it. */
   readonly text: string;
   /** A capability such as "api", or the name of a single series. */
   readonly subject: string;
   readonly kind: 'outage' | 'availability';
-  /** Longest outage in milliseconds, or lowest availability from 0 to 1. */
+  /** The longest accepted outage in milliseconds, or the lowest accepted availability from 0 to 1. */
   readonly value: number;
 }
 
-/** @throws UsageError with examples */
+/** @throws UsageError if the text is not a valid limit; the hint gives examples */
 export function parseLimit(text: string): Limit {
   const [, subject = '', kind = '', amount = ''] =
     /^(\S+) (outage|availability) (\S+)$/.exec(text.trim()) ?? [];
@@ -38,7 +38,10 @@ function shareOf(text: string): number | undefined {
   return number === undefined || Number(number) > 100 ? undefined : Number(number) / 100;
 }
 
-/** @param known subjects that are measured. @throws UsageError for a limit about anything else */
+/**
+ * @param known the subjects that are measured
+ * @throws UsageError if a limit has any other subject
+ */
 export function requireMeasured(limits: readonly string[], known: readonly string[]): void {
   for (const limit of limits) {
     const { subject } = parseLimit(limit);
@@ -57,7 +60,7 @@ export function isAbout(subject: string, { name, capability, partOf }: NamedSeri
   return [name, capability, partOf].includes(subject);
 }
 
-/** The lowest limit for the outages of a series. */
+/** Returns the strictest outage limit that applies to a series, or undefined if none applies. */
 export function outageLimitMs(limits: readonly string[], series: NamedSeries): number | undefined {
   const own = limits
     .map(parseLimit)

@@ -1,4 +1,4 @@
-// What the result of a scenario has about the clients that ran beside it (holdfast run --load).
+// The part of a scenario's result about the background load (holdfast run --load).
 import { z } from 'zod';
 import { durationMs } from '../util/schema.ts';
 

@@ -4,26 +4,26 @@ import type { LogLine } from '../record/events.ts';
 import { groupedBy } from '../util/grouped.ts';
 import type { ScenarioResult } from './result.ts';
 
-/** Levels as klog, zap, logrus, slog, capnslog and HAProxy print them. */
+/** Matches warning and error levels as klog, zap, logrus, slog, capnslog and HAProxy print them. */
 const BAD_LEVEL =
   /^[WEF] \S+:\d+\]|"level":"(?:warn|error|dpanic|panic|fatal)|\blevel="?(?:warn|error|fatal|panic)|^\W*(?:warn|error|alert|emerg)|(?:^| )[WEC] \| /i;
-/** keepalived prints no level, and client-go reports lost connections as information. */
+/** Levels alone are not enough: keepalived prints no level, and client-go logs lost connections at the info level. */
 const BAD_NEWS =
   /\b(?:errors?|fail(?:s|ed|ure)?|panic|timed? ?out|refused|unreachable|unhealthy|denied|lost|killed|x509)\b/i;
-/** Elections, leases, the VIP, health checks, starts and stops. */
+/** Matches log lines about elections, leases, the VIP, health checks, and programs that start or stop. */
 const TURNING_POINT =
   /\belect|\bleader|\bcandidate\b|\blease\b|\b(?:MASTER|BACKUP|FAULT) STATE|\bVIPs?\b|gratuitous ARPs|effective priority|\badvert|VRRP_Script|now returning|\bis (?:UP|DOWN)\b|Serving securely|shutting down|received signal|Killing container|StartContainer .*success|Node became/i;
-/** The rest of what systemd logs about a unit is about its configuration. */
+/** Matches systemd's messages about units that start, stop or fail. Its other messages are about configuration. */
 const SYSTEMD = /^systemd: (?:Start|Stop|.*(?:exited|killed|Failed with result|Scheduled restart))/;
 
-/** Whether it is an error, a warning, or an event that can start or end an outage. */
+/** Whether a log line is an error, a warning, or an event that can start or end an outage. */
 export function isTelling(text: string): boolean {
   if (text.startsWith('systemd: ')) return SYSTEMD.test(text);
   return BAD_LEVEL.test(text) || BAD_NEWS.test(text) || TURNING_POINT.test(text);
 }
 
 const FOLDED_WITHIN_MS = 10_000;
-/** Lines with the same message and different details, such as the resources that a client cannot watch. */
+/** How many lines are kept that have the same message but different details, such as the resources that a client cannot watch. */
 const VARIANTS_MAX = 3;
 
 interface Folded {
@@ -32,7 +32,10 @@ interface Folded {
   times: number;
 }
 
-/** Counts lines of a program that say the same, instead of repeating them. @param lines in order of time */
+/**
+ * Replaces a program's repeated log lines with one line and a count.
+ * @param lines log lines in order of time
+ */
 export function foldRepeated(lines: readonly LogLine[]): readonly LogLine[] {
   const latest = new Map<string, readonly Folded[]>();
   const folded = lines.flatMap((line) => {
@@ -53,17 +56,17 @@ export function foldRepeated(lines: readonly LogLine[]): readonly LogLine[] {
   return folded.map(({ line, times }) => (times === 1 ? line : { ...line, times }));
 }
 
-/** The same for the lines of one program that differ only in details. */
+/** Returns a key that is the same for all lines of one program that differ only in details. */
 export function messageOf({ host, program, text }: LogLine): string {
   return [host, program, MESSAGE.exec(text)?.[0] ?? withoutDetails(text)].join('\n');
 }
 
-/** Of klog and zap, which print details as further fields. */
+/** Matches the message of a klog or zap line. Both formats print details as separate fields. */
 const MESSAGE = /^[IWEF] \S+\] "(?:\\.|[^"\\])*"|"msg":"(?:\\.|[^"\\])*"/;
 
 /**
- * Without durations, pointers, numbers of channels, long numbers and UUIDs, and without the names of client-go's watches, which all
- * end immediately. Short numbers stay, because they distinguish hosts, ports and terms.
+ * Masks durations, pointers, channel numbers, long numbers, UUIDs and the names of client-go's watches, which all fail together. Short
+ * numbers stay, because they distinguish hosts, ports and Raft terms.
  */
 function withoutDetails(text: string): string {
   return text.replaceAll(
@@ -73,9 +76,9 @@ function withoutDetails(text: string): string {
 }
 
 /**
- * The lines that are closest to what happened, evenly from all programs: one that logs an error per millisecond must not hide the
- * others.
- * @returns in order of time
+ * Selects the log lines that are closest in time to the scenario's key events. Programs take turns, so that a program that logs an error
+ * every millisecond does not crowd out the others.
+ * @returns the selected lines in order of time
  */
 export function closestLines(
   lines: readonly LogLine[],
@@ -101,7 +104,7 @@ export function closestLines(
     .toSorted((one, other) => one.atMs - other.atMs);
 }
 
-/** When faults began and ended, clients lost and regained the API, and the VIP moved. */
+/** Returns the times at which faults began and ended, clients lost and regained the API, and the VIP moved. */
 function momentsOf({ startedAtMs, faults, probes, outages, vip }: ScenarioResult): readonly number[] {
   const client = probes.find(isApiClient)?.name;
   return [

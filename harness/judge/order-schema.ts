@@ -1,4 +1,4 @@
-// What the result of a scenario has about the order of maintenance.
+// The part of a scenario's result that suggests moving the VIP off a host before its maintenance.
 import { z } from 'zod';
 import { durationMs } from '../util/schema.ts';
 

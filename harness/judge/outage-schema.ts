@@ -1,4 +1,4 @@
-// Outages, disruptions and bad stretches in result.json.
+// The schemas of result.json for outages, disruptions and clusters of outages (`stretches`).
 import { z } from 'zod';
 import type { FailureKind } from '../record/events.ts';
 import { atMs, durationMs } from '../util/schema.ts';

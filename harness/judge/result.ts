@@ -22,7 +22,7 @@ import { reasonSchema, violationKeys } from './violations/schema.ts';
 
 export const RESULT_SCHEMA_VERSION = 1;
 
-// Types of the result are read-only.
+// These helpers make the inferred types of the result read-only.
 const object = <Shape extends z.core.$ZodLooseShape>(shape: Shape) => z.object(shape).readonly();
 const list = <Item extends z.ZodType>(item: Item) => z.array(item).readonly();
 
@@ -82,7 +82,7 @@ const probeWindowSchema = object({
   latencyMs: latencySummary.optional(),
 });
 
-/** As in the definition of the probe. Absent in older results. */
+/** Fields that are copied from the probe's definition. Older results lack them. */
 const probeSubject = {
   capability: z.enum(CAPABILITIES).optional().describe('what the probe measures'),
   host: z

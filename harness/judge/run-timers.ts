@@ -1,4 +1,4 @@
-// The timers that the limits of a run depend on, each with its source.
+// Lists the timers that the limits of a run depend on, each with the place where it was read.
 import { z } from 'zod';
 import type { ClusterTimers, Description } from '../domain/description.ts';
 import { isRouted, timerOf } from '../domain/facts.ts';
@@ -22,7 +22,7 @@ const NAMES: Readonly<Partial<Record<keyof ClusterTimers, string>>> = {
   nodeGrace: 'controller-manager: grace period of silent nodes',
 };
 
-/** @param instances keepalived's, as last read */
+/** @param instances keepalived's VRRP instances, as last read */
 export function runTimers(topology: Description, instances: readonly VrrpInstance[]): readonly TimerResult[] {
   const known = Object.entries(NAMES).flatMap(([key, name]) => {
     const timer = timerOf(topology, key as keyof ClusterTimers);
@@ -59,7 +59,7 @@ function timersOfBalancer(topology: Description): readonly TimerResult[] {
   return [timer('silent host', noticeMs), timer('hung apiserver', hungMs)];
 }
 
-/** Hosts with the same value share a line. */
+/** Hosts with the same value of a timer share one entry. */
 function timersOfKeepalived(instances: readonly VrrpInstance[]): readonly TimerResult[] {
   const hosts = new Map<string, string[]>();
   const add = (host: string, what: string, seconds: number | undefined): void => {

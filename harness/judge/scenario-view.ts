@@ -36,7 +36,7 @@ type EventOfType<Event, Type> = Event extends { readonly type: infer Own }
     : never
   : never;
 
-/** The events of one type, in the order of the journal. */
+/** Returns the events of one type, in the order of the journal. */
 export function eventsOfType<Type extends JournalEvent['type']>(
   events: readonly JournalEvent[],
   type: Type,
@@ -51,23 +51,23 @@ const byType = memoize(
 
 const eventCount = ({ events }: ScenarioRecord): number => events.length;
 
-/** One fault from preparation to healing; steps that did not happen are undefined. */
+/** One fault from its preparation to its healing. Steps that did not happen are undefined. */
 export interface FaultCourse {
   readonly prepared: FaultPrepared;
   readonly effect: FaultEffect | undefined;
-  /** Timed by the measurements, where these show more than the span of its command. */
+  /** The injection. Its time span is narrowed if the measurements are more precise than the duration of the injecting command. */
   readonly injected: FaultInjected | undefined;
-  /** When that command began. */
+  /** When the injecting command started. */
   readonly beganMs: number | undefined;
   readonly evidence: readonly Evidence[];
-  /** The second check, just before the healing. */
+  /** The evidence that was collected a second time, just before the healing. */
   readonly remained: FaultRemained | undefined;
-  /** How long its command took. */
+  /** How long the injecting command took. */
   readonly injectionMs: number | undefined;
   readonly healed: FaultHealed | undefined;
-  /** When the first attempt to heal it began, even if that failed. From then on, it may be without effect. */
+  /** When the first attempt to heal the fault began, even if that attempt failed. From then on, the fault may have no effect. */
   readonly healingMs: number | undefined;
-  /** Healed after the scenario's process had died; used by reports, not by checks. */
+  /** Set if the fault was healed after the scenario's process had died. Reports use this, but checks do not. */
   readonly healedAfterwards: FaultHealed | undefined;
 }
 
@@ -115,7 +115,7 @@ function coursesOf(record: ScenarioRecord): readonly FaultCourse[] {
 }
 
 /**
- * When the baseline ends: at the first injection, or at the first demand of a scenario without faults. undefined when there
+ * Returns when the baseline ends: at the first injection, or at the first demand of a scenario without faults. Returns undefined if there
  * is neither.
  */
 export function beginningMs(record: ScenarioRecord): number | undefined {
@@ -127,17 +127,17 @@ export function beginningMs(record: ScenarioRecord): number | undefined {
 
 export interface Series {
   readonly definition: ProbeDefinition;
-  /** Sorted by start. */
+  /** The samples, sorted by their start time. */
   readonly samples: readonly Sample[];
   readonly outages: readonly Outage[];
-  /** Outages in quick succession, with the answers between them. */
+  /** Clusters of outages that follow each other within a second, including the successes between them. */
   readonly stretches: readonly Outage[];
   readonly disruptions: readonly Disruption[];
 }
 
 /**
- * Detection time: how much longer than the real outage a client may see the service down. Sampling adds up to one interval at
- * each end. A reused connection to a lost server fails only after the request's timeout, and a watch needs one more timeout.
+ * Returns how much longer than the real outage a probe may see the service as down. Sampling adds up to one interval at each end. A reused
+ * connection to a lost server fails only after the request's timeout, and a watch needs one more timeout.
  */
 export function noticeTerms({ intervalMs, timeoutMs, connection, task }: ProbeDefinition): Terms {
   return [
@@ -156,7 +156,7 @@ const samplesByProbe = memoize(
   eventCount,
 );
 
-/** All samples of new connections to the API, in order. */
+/** Returns all samples of the probe that opens new connections to the API, in order of time. */
 function apiSamples(record: ScenarioRecord): readonly Sample[] {
   const definitions = eventsOfType(record.events, 'probes.started').flatMap(({ probes }) => probes);
   const name = definitions.find(isApiClient)?.name ?? '';
@@ -168,13 +168,13 @@ const awayTimesOf = memoize((record: ScenarioRecord): readonly Unmeasured[] => {
   return away.length === 0 ? [] : awayTimes(away, apiSamples(record), recordEndMs(record));
 }, eventCount);
 
-/** When the measuring machine was away, or the login of its user had expired. */
+/** Returns the periods in which the measuring machine was asleep or offline, or the user's login had expired. */
 export const unmeasuredTimesOf = memoize((record: ScenarioRecord): readonly Unmeasured[] => {
   const logins = eventsOfType(record.events, 'probes.started').flatMap(({ probes }) =>
     probes.filter((one) => one.loginExpires),
   );
   const rejected = logins.length > 0 ? rejectedTimes(apiSamples(record), recordEndMs(record)) : [];
-  // Journals without a baseline lack the renewals too.
+  // Journals without a measured baseline (`usualMs`) do not record login renewals either, so their rejections cannot be verified.
   const known = rejected.length > 0 ? logins.filter(({ usualMs }) => usualMs !== undefined) : [];
   const samples = inOrder(known.flatMap(({ name }) => samplesByProbe(record).get(name) ?? []));
   const wrongMs = wronglyRejected(
@@ -187,14 +187,14 @@ export const unmeasuredTimesOf = memoize((record: ScenarioRecord): readonly Unme
   ];
 }, eventCount);
 
-/** All series that were started, including those without samples. */
+/** Returns all series that were started, including series without samples. */
 export const seriesOf = memoize((record: ScenarioRecord): readonly Series[] => {
   const { events } = record;
   const away = awayTimesOf(record);
   const actionsMs = [
     ...eventsOfType(events, 'fault.injected').map(({ fromMs }) => fromMs),
     ...eventsOfType(events, 'fault.healed').map(({ fromMs, atMs }) => fromMs ?? atMs),
-    // In a watch, each note of the user begins a step.
+    // In a watch, each of the user's notes starts a new step, so it separates disruptions as a fault does.
     ...eventsOfType(events, 'note').flatMap(({ by, atMs }) => (by === undefined ? [] : atMs)),
   ];
   // A prober that restarts after its host was lost reports the same series again.
@@ -233,14 +233,17 @@ function isOfExpiredLogin(
   const isExpired = unmeasuredTimesOf(record).some(
     ({ why, fromMs, toMs }) => why === 'login' && isNear(fromMs, toMs),
   );
-  // A renewal can be so quick that the main series is never rejected.
+  // A login can be renewed so quickly that only this series is rejected, and the main API series never is.
   const isBrief = (): boolean =>
     eventsOfType(record.events, 'login.renewed').some((one) => isNear(one.atMs)) &&
     !apiSamples(record).some((one) => one.status === 401 && isNear(one.atMs));
   return usualMs === undefined || isExpired || isBrief();
 }
 
-/** Counts late answers as failed, and leaves out real failures. The wait for a connection belongs to the outage before it. */
+/**
+ * Counts late answers as failures, and leaves out real failures. The time to connect is ignored, because it belongs to the preceding
+ * outage.
+ */
 function slowAsFailed(samples: readonly Sample[], slowMs: number): readonly Sample[] {
   return samples
     .filter(({ ok }) => ok)
@@ -249,7 +252,10 @@ function slowAsFailed(samples: readonly Sample[], slowMs: number): readonly Samp
     );
 }
 
-/** The VRRP instances as last read by a time; undefined when not read, empty without keepalived. */
+/**
+ * Returns keepalived's VRRP instances as last read by that time. Undefined if they were not read, and empty if the cluster has no
+ * keepalived.
+ */
 export function vrrpInstancesAt(
   { events, run }: ScenarioRecord,
   atMs: number,
@@ -259,7 +265,7 @@ export function vrrpInstancesAt(
   return configured?.instances.length === 0 ? undefined : configured?.instances;
 }
 
-/** keepalived's instances, as last read; empty if they were not. */
+/** Returns keepalived's VRRP instances as last read, or an empty list if they were never read. */
 export function latestInstances(events: readonly JournalEvent[]): readonly VrrpInstance[] {
   return eventsOfType(events, 'vrrp.configured').at(-1)?.instances ?? [];
 }
@@ -268,7 +274,7 @@ export function mastersOf({ run }: ScenarioRecord): string[] {
   return hostsWithRole(run.topology, 'master').map(({ name }) => name);
 }
 
-/** The time of the last event. */
+/** Returns the time of the scenario's last event. */
 export const recordEndMs = memoize(
   ({ started, events, finished }: ScenarioRecord): number =>
     events.reduce((latest, { atMs }) => Math.max(latest, atMs), finished?.atMs ?? started.atMs),

@@ -1,4 +1,4 @@
-// Which of the defects that were found before a run a scenario has brought out.
+// Determines which of the defects that were found before the run a scenario has triggered.
 import { PROCESSES } from '../domain/description.ts';
 import type { Defect, Trigger } from '../domain/finding.ts';
 import type { FaultEffect, ScenarioRecord } from '../record/events.ts';
@@ -10,7 +10,7 @@ import { holdersAt, vipTimelineOf } from './timelines/vip-view.ts';
 export interface TriggeredDefect {
   readonly defect: Defect;
   readonly fault: InjectedFault;
-  /** "cp-b took over" */
+  /** What triggered the defect, such as "cp-b took over". */
   readonly how: string;
   /** When the fault ended. */
   readonly untilMs: number;
@@ -38,7 +38,7 @@ export function triggeredDefects(record: ScenarioRecord): readonly TriggeredDefe
   });
 }
 
-/** Whether a fault makes the host boot, or the program start again. */
+/** Whether a fault makes the host reboot, or makes the trigger's program restart. */
 export function restarts(
   { hostsDown = [], processesDown = [] }: FaultEffect,
   host: string,

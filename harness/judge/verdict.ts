@@ -1,5 +1,5 @@
-// Verdicts and how they combine: the worst one wins, and missing data never passes.
-/** From best to worst. `invalid`: the experiment did not take place as described. */
+// Defines the verdicts and how they combine: the worst verdict wins, and missing data never passes.
+/** The verdicts from best to worst. `invalid` means that the experiment did not take place as described. */
 export const VERDICTS = ['pass', 'inconclusive', 'invalid', 'fail'] as const;
 export type Verdict = (typeof VERDICTS)[number];
 
@@ -8,15 +8,14 @@ export function isUndecided(verdict: Verdict | undefined): boolean {
   return verdict === 'inconclusive' || verdict === 'invalid';
 }
 
-/** Whether the cluster was restored; independent of the verdict. */
+/** Whether the cluster was restored after a scenario, which is independent of the verdict. */
 export type Cleanliness = 'clean' | 'dirty' | 'unknown';
 
-/** The worst verdict; `invalid` for an empty list. */
+/** Returns the worst verdict, or `invalid` for an empty list. */
 export function worstVerdict(verdicts: readonly Verdict[]): Verdict {
   return VERDICTS.findLast((verdict) => verdicts.includes(verdict)) ?? 'invalid';
 }
 
-/** For sorting: the worst verdict first. */
 export function byVerdict(one: { readonly verdict: Verdict }, other: { readonly verdict: Verdict }): number {
   return VERDICTS.indexOf(other.verdict) - VERDICTS.indexOf(one.verdict);
 }
@@ -27,14 +26,17 @@ export function worstCleanliness(states: readonly Cleanliness[]): Cleanliness {
   return states.includes('unknown') ? 'unknown' : 'clean';
 }
 
-/** Bounds of a duration measured by sampling. */
+/** The lower and upper bound of a duration that was measured by sampling. */
 export interface Bounds {
   readonly lowerMs: number;
-  /** undefined: unbounded. */
+  /** Undefined if there is no upper bound. */
   readonly upperMs?: number | undefined;
 }
 
-/** Fails only if the lower bound exceeds the limit, and passes only if the upper bound does not. */
+/**
+ * Compares a duration with a limit. The verdict is `fail` if the lower bound exceeds the limit, `pass` if the upper bound is within it, and
+ * otherwise `inconclusive`.
+ */
 export function judgeAtMost({ lowerMs, upperMs = Infinity }: Bounds, limitMs: number): Verdict {
   if (lowerMs > limitMs) return 'fail';
   return upperMs <= limitMs ? 'pass' : 'inconclusive';

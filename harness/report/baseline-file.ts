@@ -1,4 +1,4 @@
-// holdfast-baseline.yaml: the accepted state of each cluster, which users commit.
+// Reads and writes holdfast-baseline.yaml, the file in which users commit the accepted state of each cluster.
 import { existsSync } from 'node:fs';
 import { Document, isPair, isScalar, visit } from 'yaml';
 import { z } from 'zod';
@@ -11,7 +11,7 @@ import type { Baseline } from './trend/regressions.ts';
 export const BASELINE_FILE = 'holdfast-baseline.yaml';
 const ON_ONE_LINE_MAX = 5;
 
-/** By the kind of run: topology, release and provider. */
+/** The baselines, keyed by the kind of run: its topology, Kubernetes release and provider. */
 export type Baselines = Readonly<Record<string, Baseline>>;
 
 const SECONDS = { error: 'a number of seconds that is not negative, or never' };
@@ -27,7 +27,10 @@ const schema = z.record(
   }),
 );
 
-/** Reads the file in the current folder, if there is one. @throws UsageError with every problem at its file:line:column */
+/**
+ * Reads holdfast-baseline.yaml from the current folder. Returns no baselines if the file does not exist.
+ * @throws UsageError that lists every problem with its file, line and column
+ */
 export function readBaselines(): Baselines {
   if (!existsSync(BASELINE_FILE)) return {};
   const file = new LocatedYaml(readUserFile(BASELINE_FILE, 'baseline'), BASELINE_FILE, {
@@ -42,7 +45,7 @@ export function readBaselines(): Baselines {
   }));
 }
 
-/** An invalid file must not cost a run its report. Such a file accepts nothing, and `holdfast trend` prints the error. */
+/** Reads the baselines, but treats an invalid file as empty, so that the run still gets its report. `holdfast trend` prints the error. */
 export function baselinesForReports(): Baselines {
   try {
     return readBaselines();

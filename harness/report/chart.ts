@@ -1,14 +1,17 @@
-// Chart data for the page: rows of spans, and the latency of each probe.
+// The data of a timeline chart in report.html: rows of time spans, and the latency of each probe.
 
-/** info: neutral, such as the current leader. unsure: not observed, or only some of the requests failed. */
+/**
+ * Decides how a span is drawn. `info` is neutral, such as the current leader. `unsure` means that the state was not observed, or that only
+ * some requests failed.
+ */
 export type SpanKind = 'good' | 'bad' | 'unsure' | 'fault' | 'info';
 
-/** Whole milliseconds since the chart's origin. A point in time has equal ends. */
+/** A time span in a lane, in whole milliseconds since the chart's origin. For a point in time, both ends are equal. */
 export type LaneSpan = readonly [fromMs: number, toMs: number, kind: SpanKind, label: string];
 
 export interface Lane {
   readonly name: string;
-  /** In order of time. */
+  /** The spans of the lane, oldest first. */
   readonly spans: readonly LaneSpan[];
 }
 
@@ -19,25 +22,25 @@ export interface Row extends Lane {
 
 export interface LatencySeries {
   readonly name: string;
-  /** Start of the first step, since the chart's origin. */
+  /** The start of the first step, in milliseconds since the chart's origin. */
   readonly fromMs: number;
-  /** The sampling interval, or more for long series. */
+  /** The length of one step. It is the sampling interval, or longer if a long series was downsampled. */
   readonly stepMs: number;
-  /** Per step: the slowest response in ms, FAILED if a request failed, or null without a sample. */
+  /** One value for each step: the slowest response in ms, FAILED_LATENCY if a request failed, or null if there is no sample. */
   readonly latenciesMs: readonly (number | null)[];
 }
 
 export const FAILED = -1;
 
-/** The origin is the first fault, or the start of the scenario if there was none. */
+/** The timeline of one scenario. Times count from the first fault, or from the start of the scenario if it had no fault. */
 export interface Chart {
-  /** Of the scenario; unique within a run. */
+  /** The name of the scenario, made unique within the run by its iteration and attempt. */
   readonly name: string;
   readonly fromMs: number;
   readonly toMs: number;
-  /** When faults were active; shaded in the chart. */
+  /** The periods in which faults were active. The chart shades them. */
   readonly faults: readonly LaneSpan[];
-  /** The few lanes that the timeline opens with. */
+  /** The summary lanes that the timeline shows until the user expands it. */
   readonly overview?: readonly Lane[];
   readonly rows: readonly Row[];
   readonly series: readonly LatencySeries[];

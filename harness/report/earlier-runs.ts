@@ -1,4 +1,4 @@
-// What a run is compared with: the earlier runs of its kind, from the folder with all runs, and the accepted baseline.
+// Finds what a run is compared with: the earlier runs with the same topology, release and provider, and the accepted baseline.
 import { closeSync, existsSync, openSync, readdirSync, readSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { RunStarted } from '../record/events.ts';
@@ -9,22 +9,22 @@ import { withReferenceRuns } from './reference-runs.ts';
 import type { RunReport } from './report.ts';
 import { kindOf, type Night, nightOf } from './trend/measures.ts';
 
-/** The first event of a journal is shorter. */
+/** This many bytes are enough to hold the first event of a journal. */
 const FIRST_LINE_MAX = 256 * 1024;
 
 export type References = Pick<RunReport, 'earlier' | 'baseline'>;
 
-/** @param folder of the run */
+/** @param folder the directory of the run, whose parent directory holds the earlier runs */
 export function referencesOf(folder: string, report: RunReport): References {
   return { earlier: earlierRuns(folder, report), baseline: baselinesForReports()[kindOf(report.result.run)] };
 }
 
-/** @returns the newest first; undefined if there are none */
+/** Returns the comparable earlier runs, newest first, or undefined if there are none or they cannot be read. */
 function earlierRuns(folder: string, report: RunReport): readonly Night[] | undefined {
   try {
     return comparableRuns(folder, report);
   } catch {
-    // The report is complete without a comparison, and old folders may contain anything.
+    // Old run folders may contain anything, and the report is still useful without a comparison.
     return undefined;
   }
 }
@@ -36,7 +36,8 @@ function comparableRuns(folder: string, { result, topology }: RunReport): readon
   const ids = readdirSync(all).filter((name) => RUN_ID.test(name) && name < id);
   const nights: Night[] = [];
   for (const earlier of ids) {
-    // The start of a journal is faster to read than a result, but CI keeps only the results.
+    // Filter by the first line of the journal, which is faster to read than result.json. The journal may be missing, because CI keeps only
+    // the results.
     const run = runIn(join(all, earlier, 'journal.jsonl'));
     if (run && kindOf({ ...run, topology: run.topology.name }) !== kind) continue;
     const found = readResult(join(all, earlier, 'result.json'));

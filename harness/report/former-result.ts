@@ -1,4 +1,5 @@
-// A run that is judged again can get another verdict, because the checks have changed. That never happens silently.
+// Tells the user when a run gets a different verdict on being judged again, which can happen after the checks have changed, and keeps the
+// former result.
 import { constants, copyFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
@@ -6,7 +7,7 @@ import type { RunResultFile } from '../judge/result.ts';
 import { asError, EnvironmentError } from '../util/errors.ts';
 
 const OUTCOME = { verdict: z.string(), cleanliness: z.string().optional() };
-/** Only what is compared, so that the results of every version can be read. */
+/** The schema has only the fields that are compared, so that it accepts the results of every holdfast version. */
 const storedSchema = z.object({
   ...OUTCOME,
   scenarios: z.array(
@@ -17,8 +18,8 @@ type Stored = z.infer<typeof storedSchema>;
 type Outcome = Pick<Stored, 'verdict' | 'cleanliness'>;
 
 /**
- * Call it before result.json is replaced. If a verdict changes, it copies that file to result.former-<n>.json.
- * @returns lines for the user; none if no verdict changes
+ * Copies result.json to result.former-<n>.json if the new result changes a verdict. Call this function before result.json is replaced.
+ * @returns messages for the user, or an empty list if no verdict changes
  * @throws EnvironmentError if the copy fails
  */
 export function keepFormerResult(folder: string, result: RunResultFile): readonly string[] {
@@ -31,7 +32,10 @@ export function keepFormerResult(folder: string, result: RunResultFile): readonl
   return changes.length === 0 ? [] : [...changes, `the former result is kept as ${keptCopy(folder, path)}`];
 }
 
-/** @param folder of a shard. @returns a line for each scenario whose verdict differs in the merged result */
+/**
+ * Returns a message for each scenario whose verdict in the merged result differs from its verdict in the shard.
+ * @param folder the run directory of the shard
+ */
 export function changesSinceShard(folder: string, merged: RunResultFile): readonly string[] {
   const path = join(folder, 'result.json');
   const stored = readStored(path);
@@ -61,7 +65,7 @@ function changesOf(subject: string, before: Outcome, after: Outcome): readonly s
   });
 }
 
-/** "drop-vrrp-only #1", or "drop-vrrp-only #1, attempt 2". */
+/** Returns a label such as "drop-vrrp-only #1" or "drop-vrrp-only #1, attempt 2". */
 export function numbered({ name, iteration, attempt }: Stored['scenarios'][number]): string {
   return `${name} #${iteration}${attempt === undefined ? '' : `, attempt ${attempt}`}`;
 }

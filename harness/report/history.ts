@@ -5,19 +5,23 @@ import { type RunResultFile, runResultSchema } from '../judge/result.ts';
 import { upgradedResult } from '../record/upgrade.ts';
 import { asError, UsageError } from '../util/errors.ts';
 
-/** Start time and random digits; sorts by time. */
+/** A run ID is the start time followed by random hex digits, so run IDs sort by time. */
 export const RUN_ID = /^\d{8}-\d{6}-[0-9a-f]+$/;
 
 export interface History {
-  /** Oldest first. */
+  /** The readable results, oldest first. */
   readonly results: readonly RunResultFile[];
   /** Run folders without a readable result, each with the reason. */
   readonly unreadable: readonly string[];
-  /** The newest result.json cannot be read, so the last of the results is not that of the newest run. */
+  /** Whether the newest result.json is unreadable. If so, the last element of `results` belongs to an older run. */
   readonly isNewestDamaged: boolean;
 }
 
-/** @param read replaced by callers that cache results. @throws UsageError when the folder does not exist */
+/**
+ * Reads the result of every run in the reports folder.
+ * @param read the function that reads one result; callers can pass a caching version
+ * @throws UsageError if the folder does not exist
+ */
 export function readHistory(reports: string, read: typeof readResult = readResult): History {
   if (!existsSync(reports)) {
     throw new UsageError(`reports folder ${reports} does not exist`, {
@@ -38,7 +42,7 @@ export function readHistory(reports: string, read: typeof readResult = readResul
   return { results, unreadable, isNewestDamaged };
 }
 
-/** The result of a run, or the reason why it is missing. */
+/** Reads a result.json. If the file is missing or invalid, returns the reason instead. */
 export function readResult(path: string): RunResultFile | { readonly missing: string } {
   if (!existsSync(path)) return { missing: `${path} does not exist` };
   try {

@@ -1,4 +1,5 @@
-// Excerpts from the hosts' system logs around the fault of a scenario. A page opened from disk cannot load the files itself.
+// Cuts excerpts from the hosts' system logs around the fault of a scenario. The report embeds them, because a page opened from disk cannot
+// load other files.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ScenarioReport } from './report.ts';
@@ -6,10 +7,13 @@ import type { HostLog } from './reporters/sections/blocks.ts';
 
 const LINES_BEFORE = 10;
 const LINES_AFTER = 30;
-/** Longer lines are cut. */
+/** Log lines are truncated to this many characters. */
 const LINE_MAX = 300;
 
-/** @param folder of the run. @returns the excerpts for one scenario, from hosts that its events name */
+/**
+ * Returns a function that reads the log excerpts of one scenario, from the hosts that its events mention.
+ * @param folder the directory of the run
+ */
 export function hostLogReader(folder: string): (scenario: ScenarioReport) => HostLog[] {
   const logs = new Map<string, readonly string[]>();
   const linesOf = (file: string): readonly string[] => {
@@ -32,10 +36,10 @@ export function hostLogReader(folder: string): (scenario: ScenarioReport) => Hos
   };
 }
 
-/** undefined: the log does not reach back to that time. */
+/** Returns the log lines around `atMs`, with `mark` inserted at that time, or undefined if the log does not cover that time. */
 function excerpt(lines: readonly string[], atMs: number, mark: string): string | undefined {
   const year = new Date(atMs).getUTCFullYear();
-  // "Dec 17 14:44:01.123456 host kubelet[713]: …", in UTC. Boots and continued lines have no time.
+  // A log line looks like "Dec 17 14:44:01.123456 host kubelet[713]: …", in UTC. Boot markers and continuation lines have no timestamp.
   const timeOf = (line: string): number => {
     const [, day, time] = /^(\w{3} \d\d) ([\d:.]{12})/.exec(line) ?? [];
     return day === undefined ? NaN : Date.parse(`${day} ${year} ${time}Z`);

@@ -1,4 +1,4 @@
-// Serves the report page of a running run on loopback, with live updates as server-sent events.
+// Serves the report page of a run in progress on the loopback interface, and sends live updates as server-sent events.
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { join } from 'node:path';
@@ -12,10 +12,14 @@ import { sendPage, type Served, serveFolder } from './serve.ts';
 
 /** Redrawing the chart costs as much CPU time as reporting the scenario, so it is done rarely. */
 const CHART_INTERVAL_MS = 2000;
-/** Time for open pages to load the final report before the server stops. */
+/** The server waits this long before it stops, so that open pages can load the final report. */
 const LAST_LOOK_MS = 2000;
 
-/** @param port 0: any free port. @throws EnvironmentError when the port is in use */
+/**
+ * Starts the server for the live report page.
+ * @param port the port to listen on, or 0 for any free port
+ * @throws EnvironmentError if the port is in use
+ */
 export async function serveRun(folder: RunFolder, port: number): Promise<Served> {
   const live = new LiveRun(folder);
   const served = await serveFolder(folder.path, port, (request, response) => {
@@ -48,7 +52,7 @@ class LiveRun {
     this.#folder = folder;
   }
 
-  /** The latest report, changed so that it subscribes to live updates. */
+  /** Returns the HTML of the latest report, modified so that the page subscribes to live updates. */
   page(): string {
     const path = join(this.#folder.path, 'report.html');
     if (!existsSync(path))

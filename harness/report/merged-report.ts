@@ -1,11 +1,11 @@
-// Combines the reports of shards to the report of the whole run.
+// Combines the reports of all shards into the report of the whole run.
 import { outcomeOf } from '../judge/results/judge.ts';
 import type { RunResultFile } from '../judge/result.ts';
 import type { RunReport, ScenarioReport } from './report.ts';
 
 /**
- * A missing or incomplete shard makes the run incomplete, so that it cannot pass.
- * @param whole the report of the run as planned, without scenarios
+ * Merges the reports of the shards. If a shard is missing or incomplete, the merged run is incomplete and cannot pass.
+ * @param whole the report of the run as planned, without any scenarios
  */
 export function mergedReport(whole: RunReport, shards: readonly RunReport[]): RunReport {
   const results = shards.map(({ result }) => result);
@@ -47,12 +47,12 @@ export function mergedReport(whole: RunReport, shards: readonly RunReport[]): Ru
   };
 }
 
-/** undefined if a shard was killed. */
+/** Returns the latest timestamp, or undefined if a timestamp is missing because its shard was killed. */
 function lastOf(timestamps: readonly (string | undefined)[]): string | undefined {
   return timestamps.includes(undefined) ? undefined : timestamps.toSorted().at(-1);
 }
 
-/** Shards create their clusters at the same time. */
+/** Shards create their clusters in parallel, so the slowest shard determines the provisioning time of the run. */
 function longestProvision(results: readonly RunResultFile[]): RunResultFile['provision'] {
   const provisions = results.map(({ provision }) => provision);
   return provisions.reduce((longest, one) => (one.totalMs > longest.totalMs ? one : longest));

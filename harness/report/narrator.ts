@@ -10,27 +10,27 @@ import { isMaintenance } from './reporters/loss.ts';
 
 const REMARK_MS = 10_000;
 
-/** For one scenario. */
+/** Converts the events of one scenario to progress lines. Create a new instance for each scenario. */
 export class Narrator {
   readonly live = new LiveState();
   #startedAtMs = 0;
   #api = 'API through the VIP';
-  /** Only of a cluster that others change. */
+  /** Tracks changes to the cluster. It is set only if someone other than holdfast changes the cluster, as during a watch. */
   #changes: ClusterChanges | undefined;
 
   /** Whether the last failures began with HTTP status 429. */
   #isThrottled = false;
-  /** Status → when it was last seen. */
+  /** The time at which each HTTP status was last seen, so that the status is not reported repeatedly. */
   readonly #remarkedMs = new Map<number | undefined, number>();
 
   readonly #isBrief: boolean;
 
-  /** @param isBrief only what holdfast does to the cluster, and an early end */
+  /** @param isBrief whether to report only injected faults and the early end of a scenario */
   constructor(isBrief = false) {
     this.#isBrief = isBrief;
   }
 
-  /** A progress line, or undefined for events that are not worth one. */
+  /** Returns the progress line for an event, or undefined if the event needs no line. */
   tell(event: JournalEvent): string | undefined {
     if (event.type === 'scenario.started') {
       this.#startedAtMs = event.atMs;
@@ -42,13 +42,13 @@ export class Narrator {
     const text = this.#describe(event);
     if (this.#isBrief && event.type !== 'fault.injected' && event.type !== 'scenario.finished')
       return undefined;
-    // The time from which the fault may have been active, as in the reports.
+    // Like the reports, date a fault from the earliest time at which it may have been active.
     const atMs = event.type === 'fault.injected' ? event.fromMs : event.atMs;
     const seconds = (atMs - this.#startedAtMs) / 1000;
     return text && `${seconds < 0 ? '-' : '+'}${Math.abs(seconds).toFixed(2).padStart(6)} s ${text}`;
   }
 
-  /** Draining, throttling and rejected credentials, once while they last. */
+  /** Describes a sample that shows draining, throttling or rejected credentials. Each condition is reported only once while it lasts. */
   #remarkOn(sample: Sample): string | undefined {
     const { status, atMs, probe } = sample;
     if (status !== 401 && status !== 429 && !isDraining(sample)) return undefined;

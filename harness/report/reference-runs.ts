@@ -1,4 +1,5 @@
-// reference-runs.json: the values of the runs that the gate depends on. Without it, deleting old runs would make a worse run the reference.
+// Reads and writes reference-runs.json, which keeps the values of the runs that `holdfast trend --gate` compares with. Without this file,
+// deleting old runs could make a worse run the reference.
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
@@ -37,7 +38,11 @@ const schema: z.ZodType<Night[]> = z.array(
   }),
 );
 
-/** Adds the reference runs whose results are gone. @returns oldest first. @throws UsageError if the file is damaged */
+/**
+ * Adds the stored reference runs whose result files have been deleted.
+ * @returns all runs, oldest first
+ * @throws UsageError if reference-runs.json is damaged
+ */
 export function withReferenceRuns(reports: string, nights: readonly Night[]): Night[] {
   const present = new Set(nights.map(({ id }) => id));
   return inOrder([...read(join(reports, FILE)).filter(({ id }) => !present.has(id)), ...nights]);
@@ -53,7 +58,10 @@ function read(path: string): Night[] {
   }
 }
 
-/** @param nights oldest first */
+/**
+ * Stores the runs that later comparisons depend on.
+ * @param allRuns all runs, oldest first
+ */
 export function saveReferenceRuns(reports: string, nights: readonly Night[]): void {
   const needed = new Set(
     [...groupedBy(nights, kindOf).values()].flatMap((alike) => {

@@ -1,4 +1,5 @@
-// Reporters and their input: the judged run, and what is shown of each scenario. Its size does not grow with the number of samples.
+// Defines reporters and their input: the judged run, and what reports show of each scenario. The size of this input does not grow with the
+// number of samples.
 import type { RunResultFile, ScenarioResult } from '../judge/result.ts';
 import type { Description } from '../domain/description.ts';
 import type { LogLine, LogsCollected } from '../record/events.ts';
@@ -13,17 +14,17 @@ import type { Baseline } from './trend/regressions.ts';
 export interface StoryLine {
   readonly atMs: number;
   readonly text: string;
-  /** The hosts concerned, if any. */
+  /** The hosts that the event concerns, if any. */
   readonly hosts?: readonly string[];
 }
 
 /** What happened in a scenario that failed without a known cause. */
 export interface Account {
-  /** The first thing that went otherwise than required, as a sentence. */
+  /** A sentence that describes the first deviation from the required behaviour. */
   readonly deviation: string;
-  /** The state before the fault, and what changed until the deviation ended. */
+  /** The state before the fault, followed by the events until the deviation ended. */
   readonly lines: readonly StoryLine[];
-  /** Those that concern the deviation. */
+  /** The log lines that are relevant to the deviation. */
   readonly logs: readonly LogLine[];
 }
 
@@ -35,11 +36,11 @@ export interface ScenarioReport {
   readonly tolerance: ToleranceRow;
   readonly trials: readonly Trial[];
   readonly chart: Chart;
-  /** Whether holdfast saw which hosts held the VIP. Behind a load balancer, none does. */
+  /** Whether holdfast observed which hosts held the VIP. It is false behind a load balancer, where no host holds the VIP. */
   readonly isVipMonitored: boolean;
-  /** What the programs of the cluster logged. Absent if it passed. */
+  /** The logs of the cluster's programs. Absent if the scenario passed. */
   readonly logs?: LogsCollected | undefined;
-  /** Without `logs`: of the files that holdfast copies from the hosts at the end of the run. */
+  /** A fallback if `logs` is absent: excerpts of the log files that holdfast copies from the hosts at the end of the run. */
   readonly excerpts?: readonly HostLog[];
 }
 
@@ -49,32 +50,30 @@ export interface RunReport {
   readonly scenarios: readonly ScenarioReport[];
   /** Names of the planned scenarios, in order. */
   readonly plan: readonly string[];
-  /** Comparable runs before this one, the newest first. Absent if there are none. */
+  /** The comparable earlier runs, newest first. Absent if there are none. */
   readonly earlier?: readonly Night[] | undefined;
   /** The state of this cluster that the user has accepted, if any. */
   readonly baseline?: Baseline | undefined;
-  /** Lines of the journal that could not be read. */
+  /** The number of journal lines that could not be read. */
   readonly unreadableLines: number;
 }
 
-/** Script and style of the page, built once because they are the same for every run. */
+/** The script and style sheet of the report page. They are built once, because they are the same for every run. */
 export interface PageAssets {
-  /** JavaScript */
   readonly script: string;
-  /** CSS */
   readonly style: string;
 }
 
 /** Renders a judged run as the text of one or more files. It has no side effects. */
 export interface Reporter {
   readonly name: string;
-  /** Shown by `holdfast list`. */
+  /** A one-line description, which `holdfast list` shows. */
   readonly summary: string;
-  /** File name in the run folder; for several files, their folder with a trailing slash. */
+  /** The name of the output file in the run folder. A reporter that writes several files gives their folder, with a trailing slash. */
   readonly file: string;
   /**
-   * @param files names of the files in the run folder, for links
-   * @returns path within the run folder → text
+   * @param files the names of the files in the run folder, to which the report may link
+   * @returns the text of each output file, keyed by its path within the run folder
    */
   readonly render: (
     report: RunReport,

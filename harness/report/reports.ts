@@ -1,4 +1,4 @@
-// From a run's journal to its reports. Of each scenario only what is reported stays in memory.
+// Builds the reports of a run from its journal. For each scenario, only the data that reports show stays in memory.
 import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { scenarioResult, runResult } from '../judge/results/judge.ts';
@@ -22,9 +22,9 @@ import { toleranceRow } from './reporters/tolerance.ts';
 import { trialsOf } from './reporters/trial.ts';
 
 /**
- * In a merged journal, the start of the whole run precedes the journals of its shards.
- * @param accept replaces the weaknesses that the run had accepted
- * @throws UsageError when the journal cannot be read
+ * Judges a journal and builds its report. In a merged journal, the start event of the whole run precedes the journals of the shards.
+ * @param accept the accepted weaknesses to use instead of those that the run recorded
+ * @throws UsageError if the journal cannot be read
  */
 export function reportOfJournal(path: string, accept?: readonly AcceptedWeakness[]): RunReport {
   const reader = new JournalReader(path);
@@ -46,14 +46,14 @@ export function reportOfJournal(path: string, accept?: readonly AcceptedWeakness
   );
 }
 
-/** Of these, a merged result has one summary for all shards. */
+/** The events that describe the load on the machine. A merged result summarises them once for all shards. */
 const OF_THE_MACHINE: ReadonlySet<JournalEvent['type']> = new Set<JournalEvent['type']>([
   'noise',
   'machine',
   'cpu',
 ]);
 
-/** Events that are about the run as a whole; the others are dropped once their scenario is judged. */
+/** The events that concern the run as a whole. All other events are dropped once their scenario is judged. */
 const OF_THE_RUN: ReadonlySet<JournalEvent['type']> = new Set<JournalEvent['type']>([
   'run.started',
   'step.started',
@@ -71,8 +71,8 @@ const OF_THE_RUN: ReadonlySet<JournalEvent['type']> = new Set<JournalEvent['type
 ]);
 
 /**
- * Judges a scenario when the next one starts or the report is needed, because its logs follow its end. Keeps one scenario's events at
- * a time: a run may be of any length.
+ * Builds a report incrementally from journal events. It keeps the events of only one scenario at a time, because a run can be of any
+ * length. A scenario is judged when the next one starts or the report is needed, because its logs arrive after its end.
  */
 export class ReportBuilder {
   readonly #journal: string;
@@ -82,7 +82,7 @@ export class ReportBuilder {
   #last: JournalEvent | undefined;
   #splitter: ScenarioSplitter | undefined;
 
-  /** @param journal its path, for errors */
+  /** @param journal the path of the journal, for error messages */
   constructor(journal: string) {
     this.#journal = journal;
   }
@@ -98,7 +98,7 @@ export class ReportBuilder {
     if (event.type === 'scenario.started') this.#judge();
   }
 
-  /** Also judges a scenario that has begun and not finished: its process was killed. */
+  /** Returns the report so far. A scenario that has started but not finished is judged as if its process had been killed. */
   report(unreadableLines: number): RunReport {
     this.#take(this.#splitter?.end() ?? []);
     this.#judge();
@@ -145,7 +145,7 @@ export class ReportBuilder {
   }
 }
 
-/** The reports of a current run, written again after each scenario. */
+/** Maintains the reports of a run in progress, and rewrites them after each scenario. */
 export class LiveReports {
   readonly #path: string;
   readonly #warn: (error: Error) => void;
@@ -161,23 +161,25 @@ export class LiveReports {
     this.#builder = new ReportBuilder(journal);
   }
 
-  /** Call it between scenarios: one that has begun is judged as killed. */
+  /**
+   * Judges the run so far and writes its reports. Call this method between scenarios, because an unfinished scenario is judged as killed.
+   */
   async write(): Promise<RunReport> {
     const report = this.judge();
     await this.#write(report);
     return report;
   }
 
-  /** Writes the files while the next scenario already begins. */
+  /** Writes the report files in the background, so that the next scenario can start immediately. */
   update(report: RunReport): void {
     setImmediate(() => void this.#write(report));
   }
 
-  /** Without writing files. */
+  /** Judges the run so far, without writing any files. */
   judge(): RunReport {
     for (const event of this.#reader.read()) this.#builder.add(event);
     const report = this.#builder.report(this.#reader.unreadableLines);
-    // They do not change during the run.
+    // The earlier runs and the baseline do not change during the run, so they are read only once.
     this.#references ??= referencesOf(this.#path, report);
     return { ...report, ...this.#references };
   }
@@ -189,11 +191,11 @@ export class LiveReports {
 
 export interface ReportsWritten {
   readonly paths: readonly string[];
-  /** One per failed reporter. */
+  /** One error for each reporter that failed. */
   readonly errors: readonly Error[];
 }
 
-/** If a reporter fails, the others still write their files. */
+/** Writes the files of all reporters. If one reporter fails, the others still write their files. */
 export function writeReports(
   folder: string,
   report: RunReport,

@@ -1,4 +1,4 @@
-// Serves recorded runs on loopback: the files of one folder and an index of all runs.
+// Serves recorded runs on the loopback interface: the files of one folder, and an index of all runs.
 import { once } from 'node:events';
 import { statSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
@@ -12,7 +12,7 @@ import { indexPage } from './trend/index-page.ts';
 import { nightOf } from './trend/measures.ts';
 
 const LOOPBACK = '127.0.0.1';
-/** Pages contain output of other programs; this policy keeps them from loading anything from elsewhere. */
+/** The pages contain output of other programs, so this policy forbids them to load anything from elsewhere. */
 const HEADERS = {
   'Content-Security-Policy':
     "default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; img-src data:; connect-src 'self'",
@@ -29,8 +29,8 @@ type Read = ReturnType<typeof readResult>;
 
 /**
  * Serves a folder of runs until `close` is called.
- * @param port 0: any free port
- * @throws EnvironmentError when the port is in use
+ * @param port the port to listen on, or 0 for any free port
+ * @throws EnvironmentError if the port is in use
  */
 export async function serveReports(reports: string, port: number): Promise<Served> {
   const assets = pageAssets();
@@ -64,9 +64,10 @@ export async function serveReports(reports: string, port: number): Promise<Serve
 }
 
 /**
- * Serves a folder on loopback only.
- * @param answer answers a request itself and returns true, or leaves it to the files
- * @param port 0: any free port. @throws EnvironmentError when the port is in use
+ * Serves the files of a folder on the loopback interface only.
+ * @param port the port to listen on, or 0 for any free port
+ * @param answer a handler that returns true if it has answered the request; otherwise the request is served from the folder
+ * @throws EnvironmentError if the port is in use
  */
 export async function serveFolder(
   folder: string,

@@ -1,22 +1,26 @@
-// How long to leave a busy server in peace.
+// Calculates how long to wait before retrying a request to a busy server.
 
 export interface BackOff {
-  /** Before the first repetition; doubles with each further failure. */
+  /** The delay before the first retry. It doubles with each further failure. */
   readonly baseMs: number;
   readonly maxMs: number;
 }
 
 /**
- * The pause before the next attempt. It varies by half, so that clients that failed together do not return together.
- * @param failures in a row, at least 1
- * @param askedMs the least that the server asks for
+ * Returns the delay before the next attempt. Random jitter shortens it by up to half, so that clients that failed together do not retry
+ * together.
+ * @param failures the number of consecutive failures, at least 1
+ * @param askedMs the minimum delay that the server requested
  */
 export function backOffMs({ baseMs, maxMs }: BackOff, failures: number, askedMs = 0): number {
   const pauseMs = Math.min(maxMs, baseMs * 2 ** (failures - 1));
   return Math.max(askedMs, pauseMs * (0.5 + Math.random() / 2));
 }
 
-/** The pause in a Retry-After header: seconds or a date (RFC 9110 section 10.2.3). undefined without a valid one. */
+/**
+ * Parses a Retry-After header, which holds seconds or a date (RFC 9110 section 10.2.3). Returns undefined if the header is missing or
+ * invalid.
+ */
 export function retryAfterMs(header: string | undefined, nowMs = Date.now()): number | undefined {
   if (header === undefined) return undefined;
   if (/^\d+$/.test(header)) return Number(header) * 1000;

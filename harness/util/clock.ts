@@ -3,18 +3,21 @@
 // uncertainty.
 
 export interface RunClock {
-  /** Milliseconds since the run began, with fractions. */
+  /** Returns the milliseconds since the run began, including fractions. */
   now(): number;
-  /** Converts a reading of process.hrtime.bigint(). */
+  /** Converts a reading of process.hrtime.bigint() to milliseconds since the run began. */
   fromMonotonicNs(ns: bigint): number;
-  /** Converts wall-clock milliseconds since 1970. Wrong if the wall clock is stepped. */
+  /**
+   * Converts a wall-clock time (milliseconds since 1970) to the time of the run. The result is wrong if the wall clock was stepped in
+   * between.
+   */
   fromEpochMs(epochMs: number): number;
 }
 
 export interface ClockOrigin {
   /** process.hrtime.bigint() at the start of the run, as a decimal string (JSON has no bigint). */
   readonly monotonicNs: string;
-  /** Wall clock at the same moment. */
+  /** The wall-clock time at the start of the run, in milliseconds since 1970. */
   readonly epochMs: number;
 }
 
@@ -28,7 +31,7 @@ export function clockOriginNow(): ClockOrigin {
 /** A point on the time axis of a run. */
 export interface Stamp {
   readonly atMs: number;
-  /** Maximum error in both directions. Absent for timestamps of the harness's own clock. */
+  /** The maximum error of `atMs` in either direction. Absent if the timestamp comes from holdfast's own clock. */
   readonly uncertaintyMs?: number;
 }
 
@@ -39,7 +42,7 @@ export function runClock(origin: ClockOrigin): RunClock {
     fromMonotonicNs,
     now: () => fromMonotonicNs(process.hrtime.bigint()),
     fromEpochMs: (epochMs) => {
-      // Relative to the current time, so that drift since the start has no effect.
+      // Convert relative to the current time, so that clock drift since the start of the run has no effect.
       const nowEpochMs = Date.now();
       return fromMonotonicNs(process.hrtime.bigint()) - (nowEpochMs - epochMs);
     },

@@ -1,8 +1,8 @@
-// Parses durations as Go writes them.
+// Parses durations in the format of Go, such as "1m30s".
 
 const UNITS_MS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
 
-/** "500ms", "30s", "1m30s", "1h" in milliseconds; undefined for anything else. */
+/** Converts a text such as "500ms", "30s", "1m30s" or "1h" to milliseconds. Returns undefined if the text is not a duration. */
 export function durationOf(text: string): number | undefined {
   if (!/^(\d+(\.\d+)?(ms|s|m|h))+$/.test(text)) return undefined;
   const parts = [...text.matchAll(/([\d.]+)([a-z]+)/g)];

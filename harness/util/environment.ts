@@ -1,7 +1,7 @@
-// References to environment variables in texts that users write, such as ${SHOP_TOKEN}.
+// Handles references to environment variables, such as ${SHOP_TOKEN}, in texts that users write.
 const REFERENCE = /\$\{([A-Za-z_]\w*)\}/g;
 
-/** The text with the values of the variables; those that are not set are left out. */
+/** Replaces each ${NAME} with the value of the environment variable, or with an empty string if the variable is not set. */
 export function fromEnvironment(text: string): string {
   return text.replaceAll(REFERENCE, (_, name: string) => process.env[name] ?? '');
 }
@@ -10,7 +10,7 @@ export function referencedVariables(text: string): readonly string[] {
   return [...text.matchAll(REFERENCE)].map(([, name = '']) => name);
 }
 
-/** Names of variables that the text refers to and that are not set. */
+/** Returns the names of the environment variables that the text refers to but that are not set. */
 export function unsetVariables(text: string): readonly string[] {
   return referencedVariables(text).filter((name) => process.env[name] === undefined);
 }

@@ -1,7 +1,7 @@
 // Errors with an exit code and an optional hint for the user.
 import { secretMask } from './secrets.ts';
 
-/** Exit codes of the CLI (docs/cli.md). After a signal: 128 + its number. */
+/** The exit codes of the CLI (docs/cli.md). After a signal, the code is 128 plus the number of the signal. */
 export const EXIT_CODES = {
   pass: 0,
   fail: 1,
@@ -14,7 +14,7 @@ export const EXIT_CODES = {
 export type ExitCode = (typeof EXIT_CODES)[keyof typeof EXIT_CODES];
 
 export interface HoldfastErrorOptions extends ErrorOptions {
-  /** What the user can do about it. */
+  /** Advice that tells the user how to fix the problem. */
   readonly hint?: string;
 }
 
@@ -35,15 +35,15 @@ export class UsageError extends HoldfastError {
   override readonly exitCode = EXIT_CODES.usage;
 }
 
-/** The environment does not support the operation. */
+/** This machine or the cluster lacks something that the operation requires. */
 export class EnvironmentError extends HoldfastError {
   override readonly exitCode = EXIT_CODES.environment;
 }
 
-/** A timeout. */
+/** An operation or a wait did not finish within its timeout. */
 export class WaitTimeoutError extends HoldfastError {}
 
-/** Stopped by SIGINT or SIGTERM. */
+/** The work was stopped by SIGINT or SIGTERM. */
 export class InterruptedError extends HoldfastError {
   override readonly exitCode: ExitCode;
   readonly signal: 'SIGINT' | 'SIGTERM';
@@ -59,12 +59,12 @@ export interface CommandFailure {
   readonly host: string;
   /** The command line, quoted for a shell. */
   readonly commandLine: string;
-  /** undefined when the command did not finish (timeout, lost connection). */
+  /** The exit code, or undefined if the command did not finish because of a timeout or a lost connection. */
   readonly exitCode: number | undefined;
   readonly stdout: string;
   readonly stderr: string;
   readonly durationMs: number;
-  /** Why there is no exit code. */
+  /** The reason why the command has no exit code. */
   readonly reason?: string;
 }
 
@@ -82,7 +82,8 @@ function describeFailure(failure: CommandFailure): string {
   const outcome = failure.reason ?? `exit code ${failure.exitCode ?? 'unknown'}`;
   const output = [failure.stderr, failure.stdout].map(lastLines).filter(Boolean).join('\n');
   const head = `${failure.host}: ${outcome} after ${Math.round(failure.durationMs)} ms: ${failure.commandLine}`;
-  // A command that is cut off may just have printed a file, such as keepalived.conf with its password.
+  // Mask secrets in the output, because an interrupted command may just have printed a file such as keepalived.conf, which contains a
+  // password.
   return output === '' ? head : `${head}\n${secretMask()(output)}`;
 }
 
@@ -115,7 +116,7 @@ export function explainError(thrown: unknown): string {
   return lines.join('\n');
 }
 
-/** Why something failed, in one line: for a command, without its text. */
+/** Returns a short reason for a failure. For a failed command, it is the last line of stderr, without the command line. */
 export function briefReason(thrown: unknown): string {
   if (!(thrown instanceof CommandError)) return asError(thrown).message;
   const { stderr, reason = 'the command failed' } = thrown.failure;

@@ -1,35 +1,35 @@
-// Makes text from elsewhere, such as names and program output, appear as it is in other formats.
+// Escapes untrusted text, such as names and program output, so that it appears literally in the terminal, Markdown and Mermaid.
 import { stripVTControlCharacters } from 'node:util';
 
-/** Without control characters, which could move the cursor or change colours. Keeps line breaks and tabs. */
+/** Removes control characters, which could move the cursor or change colours. Line breaks and tabs are kept. */
 export function printable(text: string): string {
   return stripVTControlCharacters(text).replaceAll(/[^\P{Cc}\n\t]/gu, '');
 }
 
-/** Joins the lines into one. */
+/** Joins the lines of a text with "; ", and removes control characters. */
 export function oneLine(text: string): string {
   return printable(text)
     .trim()
     .replaceAll(/\s*\n\s*/g, '; ');
 }
 
-/** One line for Markdown, also in a table, heading or list item. */
+/** Converts a text to one escaped line of Markdown, which is also safe in a table, heading or list item. */
 export function escapeMarkdown(text: string): string {
   return (
     oneLine(text)
-      // "_" within a word has no meaning, and most names would become hard to read.
+      // An underscore inside a word is not escaped, because Markdown ignores it and escaping would make most names hard to read.
       .replaceAll(/[\\`*[\]|~]|(?<![\p{L}\p{N}])_|_(?![\p{L}\p{N}])/gu, String.raw`\$&`)
       .replaceAll('&', '&amp;')
       .replaceAll('<', '&lt;')
       // GitHub ignores a backslash before the "$" of a formula, the "@" of a mention and the "#" of an issue.
       .replaceAll(/\$|(?<!\w)@(?=\w)|#(?=\d)/g, '<span>$&</span>')
-      // At the beginning, these would start a list, heading or quotation.
+      // At the start of a line, these characters would begin a list, heading or quotation.
       .replace(/^(?:[-+](?=[\s-]|$)|#(?=[#\s]|$)|[>=])/, String.raw`\$&`)
       .replace(/^(\d+)([.)])(?=\s|$)/, String.raw`$1\$2`)
   );
 }
 
-/** One line for any text in a Mermaid diagram, which writes special characters as #35; */
+/** Converts a text to one line that is safe anywhere in a Mermaid diagram. Special characters become entity codes such as "#35;". */
 export function escapeMermaid(text: string): string {
   return oneLine(text).replaceAll(/[!-'*:-@[-`{-~]/g, (character) => `#${character.charCodeAt(0)};`);
 }

@@ -1,4 +1,4 @@
-/** Array.filter with an asynchronous condition, checked for all values at once. */
+/** Like Array.filter, but with an asynchronous condition, which is evaluated for all values in parallel. */
 export async function filterAsync<Value>(
   values: readonly Value[],
   condition: (value: Value) => Promise<boolean>,

@@ -1,4 +1,4 @@
-/** Map.groupBy, which Node 20 does not have. */
+/** A replacement for Map.groupBy, which Node.js 20 does not have. */
 export function groupedBy<Key, Value>(
   values: readonly Value[],
   keyOf: (value: Value) => Key,
@@ -12,7 +12,7 @@ export function groupedBy<Key, Value>(
   return groups;
 }
 
-/** Adds up numbers by name. */
+/** Adds up the values of several records, key by key. */
 export function sumsOf(
   records: readonly Readonly<Record<string, number>>[],
 ): Readonly<Record<string, number>> {

@@ -1,4 +1,4 @@
-/** The name or address of the server. URLs have IPv6 addresses in brackets. */
+/** Returns the host name or address of a URL, without the brackets that URLs put around IPv6 addresses. */
 export function hostOf({ hostname }: URL): string {
   return hostname.replace(/^\[|\]$/g, '');
 }

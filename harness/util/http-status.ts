@@ -1,5 +1,5 @@
-// The HTTP status in errors of the Docker Engine client. 304: already in that state. 404: not found. 409: conflict, for example
-// killing a stopped container.
+// Returns the HTTP status of an error from the Docker Engine client. Docker answers 304 if an object is already in the requested state, 404
+// if it is not found, and 409 for a conflict such as killing a stopped container.
 
 export function httpStatusOf(thrown: unknown): number | undefined {
   const status = thrown instanceof Error && 'statusCode' in thrown ? thrown.statusCode : undefined;

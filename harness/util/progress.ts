@@ -1,21 +1,21 @@
-// The interface for progress output. terminal-progress.ts shows it.
+// Defines how tasks report their progress. terminal-progress.ts displays that progress.
 import { asError } from './errors.ts';
 import { formatDuration } from './text.ts';
 
-/** At most one line of output per task in this time, so that builds do not flood the log. */
+/** Each task prints at most one line of its output in this interval, so that builds do not flood the log. */
 const OUTPUT_INTERVAL_MS = 10_000;
 
 const NOTICED_MS = 1_000;
 
 export interface ProgressListener {
   started(task: string): void;
-  /** The latest line of output of a running task. */
+  /** Reports the latest line of output of a running task. */
   output(task: string, line: string): void;
   finished(task: string, durationMs: number, detail?: string): void;
   failed(task: string, durationMs: number, error: Error): void;
 }
 
-/** Shows the work under a title, and settles with its result. */
+/** A function that runs `work`, shows its progress under a title, and returns its result. */
 export type Phase = <T>(title: string, work: (listener: ProgressListener) => Promise<T>) => Promise<T>;
 
 export const silentProgress: ProgressListener = {
@@ -25,7 +25,7 @@ export const silentProgress: ProgressListener = {
   failed: () => undefined,
 };
 
-/** Reports the start and the end of a task, and settles with its result. */
+/** Runs `work` as a task, reports its start and its end, and returns its result. */
 export async function trackTask<T>(
   progress: ProgressListener,
   task: string,
@@ -43,7 +43,10 @@ export async function trackTask<T>(
   }
 }
 
-/** Reports each task as lines of text. @param isBrief only failed tasks, and phases that take time */
+/**
+ * Returns a phase runner that reports each task as plain lines of text.
+ * @param isBrief whether to report only failed tasks and slow phases
+ */
 export function phaseInLines(note: (text: string) => void, isBrief = false): Phase {
   return async (title, work) => {
     const startedAtMs = performance.now();
@@ -77,7 +80,7 @@ export function phaseInLines(note: (text: string) => void, isBrief = false): Pha
   };
 }
 
-/** Only the first line of the error: the full text is printed when the command ends. */
+/** Describes a failed task with only the first line of its error. The full error is printed when the command ends. */
 export function failureText(durationMs: number, error: Error): string {
   return `failed after ${formatDuration(durationMs)}: ${error.message.split('\n', 1)[0] ?? ''}`;
 }

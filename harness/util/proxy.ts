@@ -1,8 +1,8 @@
-// The proxy that the variables of this process name.
+// Chooses an HTTP proxy from the environment variables HTTP_PROXY, HTTPS_PROXY and NO_PROXY.
 import { BlockList, isIP } from 'node:net';
 import { hostOf } from './host-of-url.ts';
 
-/** The proxy that Go programs such as kubectl use for a server (golang.org/x/net/http/httpproxy). */
+/** Returns the proxy that Go programs such as kubectl would use for a server (golang.org/x/net/http/httpproxy). */
 export function proxyFor(server: URL, env: NodeJS.ProcessEnv): string | undefined {
   const isPlain = server.protocol === 'http:';
   const proxy = isPlain ? env.HTTP_PROXY || env.http_proxy : env.HTTPS_PROXY || env.https_proxy;
@@ -40,7 +40,7 @@ function isException(text: string, host: string, port: string): boolean {
   return name === host || host.endsWith(name.startsWith('.') ? name : `.${name}`);
 }
 
-/** Each in both spellings, for other programs: apt reads only the small one. */
+/** Returns the proxy variables for other programs, in both upper and lower case, because apt reads only the lower-case names. */
 export function proxyVariables(env = process.env): Readonly<Record<string, string>> {
   const pairs = ['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY'].flatMap((name) => {
     const value = env[name] || env[name.toLowerCase()];
@@ -54,7 +54,7 @@ type Request = Pick<RequestInit, 'method' | 'signal'> & {
   readonly body?: string;
 };
 
-/** The `fetch` of Node.js ignores these variables. */
+/** Like `fetch`, but honours the proxy environment variables, which the `fetch` of Node.js ignores. */
 export async function fetchThroughProxy(
   url: string,
   request: Request,
@@ -62,7 +62,7 @@ export async function fetchThroughProxy(
   const proxy = proxyFor(new URL(url), process.env);
   if (proxy === undefined) return fetch(url, request);
   const { fetch: through, ProxyAgent } = (await import('undici')).default;
-  // Proxies commonly allow tunnels to port 443 only.
+  // Send plain HTTP requests without a tunnel, because proxies commonly allow tunnels only to port 443.
   const dispatcher = new ProxyAgent({ uri: proxy, proxyTunnel: false });
   return through(url, { ...request, dispatcher });
 }

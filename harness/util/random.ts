@@ -1,6 +1,6 @@
-// Reproducible random numbers.
+// Generates reproducible random numbers from a seed.
 
-/** Generates numbers in [0, 1) (mulberry32). */
+/** Returns a generator of numbers in [0, 1) that uses the mulberry32 algorithm. */
 export function seededRandom(seed: number): () => number {
   let state = seed >>> 0;
   return () => {
@@ -11,9 +11,9 @@ export function seededRandom(seed: number): () => number {
   };
 }
 
-/** Derives a seed for a part of a run, so that new parts do not change the numbers of the others. */
+/** Derives a separate seed for one part of a run, so that adding a part does not change the random numbers of the other parts. */
 export function seedFor(seed: number, part: string): number {
-  // FNV-1a, 32 bit.
+  // The hash function is 32-bit FNV-1a.
   let hash = (0x811c9dc5 ^ seed) >>> 0;
   for (const byte of Buffer.from(part)) hash = Math.imul(hash ^ byte, 0x01000193) >>> 0;
   return hash;

@@ -2,7 +2,7 @@
 
 /**
  * Caches the result of a pure function for as long as its argument exists.
- * @param size of the argument; the result is computed again when it changes
+ * @param size returns the size of the argument; the result is computed again when that size changes
  */
 export function memoize<About extends object, Answer>(
   compute: (about: About) => Answer,

@@ -1,4 +1,4 @@
-// The two kinds of time in the schemas of result.json.
+// The zod schemas for the two kinds of time in result.json: a point in the run, and a duration.
 import { z } from 'zod';
 
 export const atMs = z.number().describe('milliseconds since the start of the run');

@@ -15,14 +15,14 @@ export class Scope {
     this.#undos.push(undo);
   }
 
-  /** Runs all in reverse order, each with its own timeout. Continues after errors and returns them. */
+  /** Runs all cleanups in reverse order, each with its own timeout. It continues after errors, and returns them. */
   async close(): Promise<readonly Error[]> {
     const errors: Error[] = [];
     for (let undo = this.#undos.pop(); undo; undo = this.#undos.pop()) errors.push(...(await attempt(undo)));
     return errors;
   }
 
-  /** Runs all in parallel, for cleanups that do not depend on each other. */
+  /** Runs all cleanups in parallel, and returns their errors. Use it for cleanups that do not depend on each other. */
   async closeTogether(): Promise<readonly Error[]> {
     return (await Promise.all(this.#undos.splice(0).map(attempt))).flat();
   }

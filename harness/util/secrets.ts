@@ -1,20 +1,26 @@
-// Masks secrets in text before holdfast records it: those that their form or name reveals, and the values of secret variables.
+// Masks secrets in a text before holdfast records it. A secret is recognised by its format, by the name next to it, or as the value of a
+// secret environment variable.
 
 const MASK = '***';
 
-/** The end of a name for a secret: K3S_TOKEN, --certificate-key, "dbPassword". A bare "key" is mostly a path or a key of etcd. */
+/**
+ * Matches the end of a name that suggests a secret, as in K3S_TOKEN, --certificate-key or "dbPassword". A bare "key" is not matched,
+ * because it usually means a path or an etcd key.
+ */
 const NAME = String.raw`(?:pass(?:word|wd|phrase)|[-_.]pass|authpass|(?<![a-z])pw|_pwd|token|[-_]secret|credentials?|(?:secret|private|api|access|account|certificate|encryption|master|auth)[-_]?key|key-data)`;
-/** These refer to a secret without containing it: $TOKEN, ${TOKEN}, $(cat file). */
+/**
+ * Matches a reference to a secret, such as $TOKEN, ${TOKEN} or $(cat file). A reference does not contain the secret, so it is not masked.
+ */
 const REFERENCE = /^\$(?:[({]|[A-Z_][A-Z\d_]*$)/;
-/** The quotes may be escaped, or be those of a command within a command. They stay. */
+/** Matches a quoted value. The quotes may be escaped, or belong to a nested command, and they are not masked. */
 const QUOTED = String.raw`(?<open>'\\''|\\?["'])(?:(?!\k<open>)(?:\\.|[^\\\n])){1,4096}(?=\k<open>)`;
 const OPEN_QUOTE = String.raw`(?<unclosed>(?:\\?["'])?)`;
 const WORD = String.raw`[^\s"'\\]+`;
 const VALUE = String.raw`(?:${QUOTED}|${OPEN_QUOTE}${WORD})`;
-/** Ends where the next field of JSON or the next parameter of a URL begins. */
+/** Matches a value up to the next JSON field or the next URL parameter. */
 const FIELD = String.raw`(?:${QUOTED}|${OPEN_QUOTE}(?:(?![,;}](?:["\s]|$)|&\w+=)[^\s"'\\])+)`;
 
-/** Programs whose short option takes a password, or a user with one. */
+/** For each short option, the programs in which that option takes a password or a user with a password. */
 const SHORT_OPTIONS = {
   P: 'ipmitool|ipmiutil|mosquitto_(?:pub|sub)',
   p: String.raw`sshpass|racadm|ipmipower|ilorest|redfishtool|fence_\w+|mysql\w*|(?:docker|podman|nerdctl|helm|oc|az)(?: registry)? login`,
@@ -24,36 +30,37 @@ const SHORT_OPTIONS = {
   t: 'k3s|rke2',
 };
 
-/** Group `before` and an opening quote stay. */
+/** Builds a pattern for a secret that follows `before`. The text that `before` matches, and an opening quote, are not masked. */
 function after(before: string, secret: string, flags = 'gi'): RegExp {
   return new RegExp(`(?<before>${before})${secret}`, flags);
 }
 
 const SECRETS: readonly RegExp[] = [
   after('-----BEGIN [A-Z ]*PRIVATE KEY-----', '.*?(?=-----END|$)', 'gm'),
-  // Tokens of k3s and RKE2.
+  // This pattern matches the tokens of k3s and RKE2.
   /\bK10[\da-f]{64}::[^\s"'\\]+/g,
-  // Further lines of a key, and its last one. Container IDs are as long, but have no capitals.
+  // The next two patterns match the base64 lines of a private key, including its shorter last line. Container IDs are equally long, but
+  // have no capital letters.
   /(?<![A-Za-z\d+/])(?=[a-z\d+/]*[A-Z])(?=[A-Za-z+/]*\d)[A-Za-z\d+/]{60,}=*/g,
   /(?<!\S)[A-Za-z\d+/=]+(?=\n.{0,100}-----END [A-Z ]*PRIVATE KEY)/g,
-  // JSON web tokens, and bootstrap tokens of kubeadm (abcdef.0123456789abcdef).
+  // The next two patterns match JSON web tokens, and kubeadm's bootstrap tokens (abcdef.0123456789abcdef).
   /(?<![\w-])eyJ[\w-]+\.[\w-]+\.[\w-]*/g,
   /(?<![\w.-])[a-z\d]{6}\.[a-z\d]{16}\b(?!\.\w)/g,
   after(String.raw`\b(?:bearer|authorization\W{1,9}(?:basic|token))\s+`, String.raw`[\w.~+/=-]{8,}`),
-  // postgres://user:password@host
+  // This pattern matches the password in a URL such as postgres://user:password@host.
   after(String.raw`://[^\s/:@]*:`, String.raw`[^\s/]+(?=@)`),
   after(String.raw`[?&](?:key|sig|signature|secret|auth|x-amz-signature)=`, FIELD),
-  // kubelet logs whole containers, with their variables.
+  // kubelet logs whole container specs, including the values of their environment variables.
   after(String.raw`EnvVar\{Name:[\w.-]+,Value:`, '(?!,ValueFrom).+?(?=,ValueFrom|$)', 'gm'),
   after(String.raw`${NAME}\\?",\s?\\?"value\\?":\s?`, QUOTED),
-  // "failed to fetch token: …" is a sentence, whose next word stays.
+  // In a sentence such as "failed to fetch token: …", the word after "token:" is not a secret and is not masked.
   after(
     String.raw`${NAME}(?:\\?["']?[ \t]*=[ \t]*|\\?["']:[ \t]*|:(?!(?<= token:) [a-z]+:? [a-z"])[ \t]*)`,
     FIELD,
   ),
   after(String.raw`(?:SECRET|_KEY|PASS)=`, VALUE, 'g'),
   after(String.raw`(?:\bauth_pass|(?<![\w-])--?[a-z\d-]{0,40}?(?:${NAME}|secret|pass))[ \t]+(?!-)`, VALUE),
-  // curl and etcdctl. Numbers are the user and group of a container.
+  // This pattern matches user:password for curl and etcdctl. A numeric pair is not masked, because it is the user and group of a container.
   after(
     String.raw`(?:(?<![\w-])(?:-[a-z]{0,6}u[ \t]*|--(?:proxy-)?user[ \t=]+)|ETCDCTL_USER=)[\\"']*[a-z_$][\w.@{}\\-]*:`,
     WORD,
@@ -64,18 +71,18 @@ const SECRETS: readonly RegExp[] = [
 ];
 
 const SECRET_VARIABLE = new RegExp(`(?:${NAME}|secret|_key)$`, 'i');
-/** Shorter values occur in other text too. */
+/** Shorter values of secret variables are not masked, because they also occur in unrelated text. */
 const VALUE_LENGTH_MIN = 8;
 
 /**
- * @param variables further names of environment variables that hold a secret
- * @returns a function that masks text. It reads the environment only once.
+ * Returns a function that masks the secrets in a text. The environment is read only once, when the function is created.
+ * @param variables the names of additional environment variables that hold secrets
  */
 export function secretMask(variables: readonly string[] = []): (text: string) => string {
   const values = Object.entries(process.env)
     .filter(([name]) => SECRET_VARIABLE.test(name) || variables.includes(name))
     .map(([, value = '']) => value)
-    // SSH_KEY=~/.ssh/lab is the path of a secret.
+    // A value such as SSH_KEY=~/.ssh/lab is only the path of a secret, so it is not masked.
     .filter((value) => value.length >= VALUE_LENGTH_MIN && !/^[~.]?\/[\w./-]+$/.test(value))
     .sort((one, other) => other.length - one.length);
   return (text) =>

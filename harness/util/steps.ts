@@ -1,4 +1,4 @@
-// Runs steps in parallel, each as soon as the steps it needs are done.
+// Runs steps in parallel. Each step starts as soon as the steps that it depends on have finished.
 import { asError, HoldfastError } from './errors.ts';
 import type { ProgressListener } from './progress.ts';
 import { withLimit, withTimeout } from './wait.ts';
@@ -22,7 +22,7 @@ export interface RunStepsOptions {
   readonly sequential?: boolean;
 }
 
-/** The cause has the details: host, command and output. */
+/** A step failed. The `cause` of this error has the details, such as the host, the command and its output. */
 export class StepError extends HoldfastError {
   readonly step: string;
 
@@ -75,14 +75,14 @@ async function runStep<Context>(
 ): Promise<number> {
   const startedAt = performance.now();
   progress.started(step.name);
-  // The signal aborts the step at its limit. One second later a step that ignores the signal is abandoned.
+  // The signal aborts the step at its timeout. A step that ignores the signal is abandoned one second later.
   try {
     await withLimit(step.timeoutMs, signal, (limited) =>
       withTimeout(`step "${step.name}"`, step.timeoutMs + 1000, step.run(context, limited)),
     );
   } catch (thrown) {
     const error = asError(thrown);
-    // Aborted because of another step, which reports the failure.
+    // If the step was aborted from outside, for example because another step failed, report it only as stopped.
     const failure = signal.aborted ? new Error('stopped') : error;
     progress.failed(step.name, performance.now() - startedAt, failure);
     throw signal.aborted ? error : new StepError(step.name, error);
@@ -92,7 +92,7 @@ async function runStep<Context>(
   return durationMs;
 }
 
-/** Steps may only need earlier ones, which keeps the list readable and excludes cycles. */
+/** Checks that each step depends only on earlier steps, which keeps the list readable and rules out cycles. */
 function requireKnownNeeds<Context>(steps: readonly Step<Context>[]): void {
   const known = new Set<string>();
   for (const step of steps) {

@@ -1,7 +1,7 @@
-// Errors for unknown names, with the available ones and "did you mean …".
+// Builds errors for unknown names, which list the available names and suggest the nearest one.
 import { UsageError } from './errors.ts';
 
-/** unknown check "x"; available: a, b. The hint suggests the nearest name. */
+/** Returns an error such as `unknown check "x"; available: a, b`. Its hint suggests the nearest name. */
 export function unknownName(kind: string, name: string, known: readonly string[]): UsageError {
   const meant = nearestName(name, known);
   return new UsageError(`unknown ${kind} "${name}"; available: ${known.join(', ')}`, {
@@ -9,14 +9,20 @@ export function unknownName(kind: string, name: string, known: readonly string[]
   });
 }
 
-/** Narrows typed text to one of the known names. @throws UsageError that lists them */
+/**
+ * Returns the typed text as one of the known names.
+ * @throws UsageError that lists the known names, if the text is not among them
+ */
 export function oneOf<T extends string>(known: readonly T[], kind: string, typed: string): T {
   const found = known.find((one) => one === typed);
   if (found === undefined) throw unknownName(kind, typed, known);
   return found;
 }
 
-/** The nearest candidate if it is close enough to be a typing error. @param limit of edited letters */
+/**
+ * Returns the nearest candidate, if it is close enough that the typed text could be a typo.
+ * @param limit the maximum edit distance
+ */
 export function nearestName(
   typed: string,
   candidates: readonly string[],
@@ -29,7 +35,7 @@ export function nearestName(
     .sort((a, b) => a.distance - b.distance)[0]?.candidate;
 }
 
-/** Levenshtein distance. */
+/** Returns the Levenshtein distance between two texts. */
 function editDistance(from: string, to: string): number {
   let row = Array.from({ length: to.length + 1 }, (_, column) => column);
   for (let index = 0; index < from.length; index += 1) {

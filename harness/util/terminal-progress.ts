@@ -1,26 +1,26 @@
-// Progress on stderr: a live task list on a terminal, plain lines elsewhere. Display errors never interrupt the work.
+// Shows progress on stderr, as a live task list on a terminal and as plain lines elsewhere. Display errors never interrupt the work.
 import { createLogUpdate } from 'log-update';
 import { printable } from './escape.ts';
 import { elapsed, failureText, phaseInLines, type ProgressListener } from './progress.ts';
 import { formatDuration } from './text.ts';
 
 interface ProgressOptions {
-  /** The format of the results, if scripts read them. */
+  /** The machine-readable output format, such as "json", if the user chose one. */
   readonly output?: string;
-  /** No progress at all. */
+  /** Whether to suppress all progress output. */
   readonly quiet?: boolean;
-  /** Plain lines even on a terminal; default: if there is an output format. */
+  /** Whether to print plain lines even on a terminal. The default is true if `output` is set. */
   readonly plain?: boolean;
-  /** Without the tasks of a phase, and with few events of a scenario. */
+  /** Whether to omit the tasks of each phase and most events of a scenario. */
   readonly isBrief?: boolean;
-  /** Default process.stderr. */
+  /** The stream to write to. The default is process.stderr. */
   readonly stream?: NodeJS.WriteStream;
 }
 
-/** Returns lines that fit into the columns. */
+/** Returns the current lines of a live display, cut to the given terminal width. */
 type Render = (columns: number) => readonly string[];
 
-/** Narrower live lists are unreadable. Terminals of unknown width report 0. */
+/** A narrower terminal gets plain lines, because the live list would be unreadable. A terminal of unknown width reports 0 columns. */
 const NARROWEST_COLUMNS = 40;
 const REDRAW_MS = 250;
 
@@ -29,7 +29,7 @@ export class Progress {
   readonly #stream: NodeJS.WriteStream;
   readonly #isQuiet: boolean;
   readonly #startedAtMs = performance.now();
-  /** undefined if lines cannot be redrawn. */
+  /** Redraws the live lines. It is undefined if only plain lines are printed. */
   readonly #redraw: ReturnType<typeof createLogUpdate> | undefined;
   readonly #live = new Set<Render>();
 
@@ -85,14 +85,14 @@ export class Progress {
     });
   }
 
-  /** Displays the tasks that the work reports, and settles with the result of the work. */
+  /** Runs `work`, displays the tasks that it reports, and returns its result. */
   phase<T>(title: string, work: (listener: ProgressListener) => Promise<T>): Promise<T> {
     return this.#redraw
       ? this.#livePhase(title, work)
       : phaseInLines((text) => this.note(text), this.isBrief)(title, work);
   }
 
-  /** A successful phase leaves one line, a failed one all its tasks. */
+  /** Runs a phase with a live task list. A successful phase leaves one line in the log, and a failed phase leaves all its tasks. */
   async #livePhase<T>(title: string, work: (listener: ProgressListener) => Promise<T>): Promise<T> {
     const startedAtMs = performance.now();
     const tasks = new Map<string, { readonly sinceMs: number; text: string; isRunning: boolean }>();
@@ -128,11 +128,10 @@ export class Progress {
   }
 }
 
-/** Ignores display errors. */
 function attempt(show: () => void): void {
   try {
     show();
   } catch {
-    // The work goes on without the display.
+    // A broken display must not interrupt the work.
   }
 }

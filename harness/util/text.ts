@@ -1,12 +1,12 @@
 // Formats durations, counts and percentages for messages and reports.
 import { escapeMarkdown } from './escape.ts';
 
-/** "3629 ms" */
+/** Formats a duration in whole milliseconds, such as "3629 ms". */
 export function ms(durationMs: number): string {
   return `${Math.round(durationMs)} ms`;
 }
 
-/** "340 ms", "3.63 s", "1 min 5 s", "2 h 5 min" */
+/** Formats a duration in a suitable unit, such as "340 ms", "3.63 s", "1 min 5 s" or "2 h 5 min". */
 export function formatDuration(durationMs: number): string {
   if (durationMs < 999.5) return ms(durationMs);
   if (durationMs < 59_950) return `${(durationMs / 1000).toFixed(durationMs < 9_995 ? 2 : 1)} s`;
@@ -17,12 +17,15 @@ export function formatDuration(durationMs: number): string {
     : `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
 }
 
-/** "3400–3600 ms", or "≥ 3400 ms" without an upper bound. */
+/** Formats a range of milliseconds, such as "3400–3600 ms", or "≥ 3400 ms" if there is no upper bound. */
 export function bounds(lowerMs: number, upperMs: number | undefined): string {
   return upperMs === undefined ? `≥ ${ms(lowerMs)}` : `${Math.round(lowerMs)}–${ms(upperMs)}`;
 }
 
-/** "450 ms", "3.1 s", "1 min 20 s": for reports. Rounding may make two times equal, but never swaps them. */
+/**
+ * Formats a rounded duration for reports, such as "450 ms", "3.1 s" or "1 min 20 s". Rounding may make two times equal, but never reverses
+ * their order.
+ */
 export function readableTime(durationMs: number, decimals = 1): string {
   if (durationMs < 995) return ms(roundedMs(durationMs));
   if (durationMs < 59_950) return `${(durationMs / 1000).toFixed(decimals)} s`;
@@ -33,7 +36,9 @@ function roundedMs(durationMs: number): number {
   return durationMs < 99.5 ? Math.round(durationMs) : Math.round(durationMs / 10) * 10;
 }
 
-/** "3.1–3.4 s", "450–600 ms", "up to 200 ms", or "at least 3.1 s" without an upper bound. */
+/**
+ * Formats a rounded range for reports, such as "3.1–3.4 s", "450–600 ms" or "up to 200 ms", or "at least 3.1 s" if there is no upper bound.
+ */
 export function readableBounds(lowerMs: number, upperMs: number | undefined, decimals = 1): string {
   if (upperMs === undefined) return `at least ${readableTime(lowerMs, decimals)}`;
   const upper = readableTime(upperMs, decimals);
@@ -42,7 +47,7 @@ export function readableBounds(lowerMs: number, upperMs: number | undefined, dec
     const lower = readableTime(lowerMs, decimals);
     return lower === upper ? upper : `${lower} – ${upper}`;
   }
-  // Both in the unit of the upper bound.
+  // Show the lower bound in the unit of the upper bound.
   const numberOf = (timeMs: number): string =>
     upperMs < 995 ? String(roundedMs(timeMs)) : (timeMs / 1000).toFixed(decimals);
   return numberOf(lowerMs) === numberOf(upperMs) ? upper : `${numberOf(lowerMs)}–${upper}`;
@@ -78,14 +83,14 @@ interface Measured {
   readonly unit: string;
 }
 
-/** Units are stored in the plural. */
+/** The singular of each unit, because results store units in the plural. */
 const SINGULAR: Readonly<Record<string, string>> = {
   'acknowledged writes': 'acknowledged write',
   witnesses: 'witness',
   'wrong answers': 'wrong answer',
 };
 
-/** The measured value of a check; "–" if there is none. */
+/** Formats the measured value of a check, or returns "–" if there is none. */
 export function measure(measured: Measured | undefined): string {
   if (!measured) return '–';
   const { lowerMs, upperMs, value, unit } = measured;
@@ -100,12 +105,12 @@ export function readableMeasure(measured: Measured | undefined): string {
   return unit === 'ms' && value >= 995 ? timeText(value) : measure(measured);
 }
 
-/** "99.47 %". Rounded down, so that 100 % means no failures at all. */
+/** Formats a share as a percentage, such as "99.47 %". It rounds down, so that 100 % means that nothing failed. */
 export function percent(share: number | undefined): string {
   return share === undefined ? '–' : `${(Math.floor(share * 10_000) / 100).toFixed(2)} %`;
 }
 
-/** Joins findings to sentences. Only the first three are written out. */
+/** Joins statements into sentences. Only the first three are written out, and the rest are counted. */
 export function sentences(findings: readonly string[]): string {
   const more = findings.length - 3;
   return [...findings.slice(0, 3), ...(more > 0 ? [`And ${more} more like these`] : [])]
@@ -113,41 +118,41 @@ export function sentences(findings: readonly string[]): string {
     .join(' ');
 }
 
-/** "1 sample", "2 samples". */
+/** Returns a number with its noun, such as "1 sample" or "2 samples". */
 export function count(number: number, noun: string): string {
   return `${number} ${noun}${number === 1 ? '' : 's'}`;
 }
 
-/** @param rows plain text */
+/** Renders a Markdown table. The cells are plain text, which this function escapes. */
 export function markdownTable(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const [title = [], ...lines] = [head, ...rows].map((cells) => cells.map(escapeMarkdown));
   return [title, head.map(() => '---'), ...lines].map((cells) => `| ${cells.join(' | ')} |`).join('\n');
 }
 
-/** "2026-12-17 14:43", of an ISO timestamp. */
+/** Shortens an ISO timestamp to the minute, such as "2026-12-17 14:43". */
 export function minute(timestamp: string): string {
   return timestamp.slice(0, 16).replace('T', ' ');
 }
 
-/** "2026-12-17 14:43:07 UTC" */
+/** Formats a time such as "2026-12-17 14:43:07 UTC". */
 export function utcTime(epochMs: number): string {
   return `${new Date(epochMs).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 }
 
-/** Leaves out the middle of a long text, because log lines often end with the error. */
+/** Shortens a long text by cutting out its middle, because log lines often end with the error. */
 export function shortened(text: string, characters: number): string {
   const half = Math.floor(characters / 2);
   return text.length <= characters ? text : `${text.slice(0, half)} … ${text.slice(-half)}`;
 }
 
-/** Programs usually print their error last. */
+/** Returns the last line of a text, which is where programs usually print their error. */
 export function lastLine(text: string): string {
   return text.trim().split('\n').at(-1) ?? '';
 }
 
 const MAX_NAMES = 4;
 
-/** "a, b and c"; each once, and of many only the first. */
+/** Joins distinct names into a list such as "a, b and c". A long list shows only the first names and counts the rest. */
 export function named(all: readonly string[]): string {
   const names = [...new Set(all)];
   const shown =
@@ -165,7 +170,7 @@ export function withoutFullStop(text: string): string {
   return text.endsWith('.') ? text.slice(0, -1) : text;
 }
 
-/** In the pattern, * stands for any text. */
+/** Whether a text matches a pattern in which * stands for any sequence of characters. */
 export function matchesWildcard(text: string, pattern: string): boolean {
   const [first = '', ...rest] = pattern.split('*');
   const last = rest.pop();

@@ -1,2 +1,2 @@
-/** Of every request to the API, so that administrators find holdfast in the audit log. */
+/** holdfast sends this User-Agent with every API request, so that administrators can find its requests in the audit log. */
 export const USER_AGENT = 'holdfast';

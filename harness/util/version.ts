@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 
-/** Where host images are pulled from. */
+/** The registry from which host images are pulled. */
 export interface ImageRegistry {
-  /** Such as ghcr.io/example/holdfast. */
+  /** The image repository, such as ghcr.io/example/holdfast. */
   readonly repository: string;
-  /** Tag → digest of all images that may be pulled. Default: any image. */
+  /** The digest of each tag that may be pulled. If this field is absent, any image may be pulled. */
   readonly digests?: Readonly<Record<string, string>>;
 }
 
@@ -12,8 +12,8 @@ export interface ImageRegistry {
 export const ABOUT = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as {
   readonly version: string;
   readonly description: string;
-  /** Optional packages, with their oldest tested versions: ">=1.2.3". */
+  /** The optional packages, each with its oldest tested version in the form ">=1.2.3". */
   readonly peerDependencies: { readonly '@mermaid-js/mermaid-cli': string };
-  /** Only in releases (.github/workflows/release.yml). */
+  /** The registry with prebuilt host images. Only releases have this field (.github/workflows/release.yml). */
   readonly hostImages?: ImageRegistry;
 };

@@ -1,4 +1,4 @@
-// Waiting and timeouts.
+// Helpers for polling, sleeping and timeouts.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { asError, WaitTimeoutError } from './errors.ts';
 import { stretched } from './patience.ts';
@@ -6,7 +6,7 @@ import { timeText } from './text.ts';
 
 export interface WaitOptions {
   readonly timeoutMs: number;
-  /** Pause between two attempts; default 200. */
+  /** The pause between two attempts. The default is 200 ms. */
   readonly intervalMs?: number;
   readonly signal?: AbortSignal;
 }
@@ -38,7 +38,7 @@ export async function waitFor<T>(
       await sleep(stretched(intervalMs), undefined, { signal });
     }
   };
-  // The race also ends attempts that ignore the signal.
+  // Racing against the signal ends the wait even if an attempt ignores the signal.
   const result = await withLimit(timeoutMs, parent, (signal) =>
     untilAborted(signal, repeat(signal)).catch(() => undefined),
   );
@@ -52,7 +52,7 @@ export async function waitFor<T>(
 }
 
 /**
- * Passes a signal to the work that is aborted after a timeout or with its parent. Does not use AbortSignal.any with
+ * Runs `work` with a signal that is aborted after the timeout, or when the parent signal is aborted. It avoids AbortSignal.any with
  * AbortSignal.timeout, because that signal can be garbage-collected before it fires (nodejs/node#57736).
  */
 export async function withLimit<T>(
@@ -73,14 +73,17 @@ export async function withLimit<T>(
   }
 }
 
-/** The abort reason after a timeout. */
+/** The reason with which a signal is aborted when its timeout expires. */
 export class LimitReached extends Error {
   constructor(timeoutMs: number) {
     super(`timed out (limit ${timeoutMs} ms)`);
   }
 }
 
-/** The value of the work; undefined if the signal is aborted first. Leaves no listener behind on signals that outlive the work. */
+/**
+ * Resolves with the value of `work`, or with undefined if the signal is aborted first. It leaves no listener on a signal that outlives the
+ * work.
+ */
 export async function untilAborted<T>(
   signal: AbortSignal,
   work: Promise<T>,
@@ -98,12 +101,14 @@ export async function untilAborted<T>(
   }
 }
 
-/** Sleeps for an observation period. To wait for a state, use `waitFor`. Rejects when aborted. */
+/**
+ * Sleeps for a fixed time, such as an observation period, and rejects if the signal is aborted. To wait for a state, use `waitFor` instead.
+ */
 export async function letTimePass(durationMs: number, signal?: AbortSignal): Promise<void> {
   await sleep(durationMs, undefined, signal ? { signal } : {});
 }
 
-/** Rejects with a WaitTimeoutError after the timeout. Does not stop the work. */
+/** Rejects with a WaitTimeoutError if `work` does not settle in time. The work itself is not stopped. */
 export async function withTimeout<T>(what: string, timeoutMs: number, work: Promise<T>): Promise<T> {
   const done = new AbortController();
   const limit = sleep(stretched(timeoutMs), undefined, { signal: done.signal, ref: false }).then(

@@ -32,7 +32,7 @@ import { attachedJson } from '../terminal/former-keys.ts';
 import { print, type ProgressFlags } from '../terminal/outputs.ts';
 import { defectLines } from '../views/lint.ts';
 
-/** Makes holdfast's SSH user root, and creates its user of the API. */
+/** The script that --print-access prints. It gives holdfast's SSH user root access, and creates holdfast's API user. */
 const ACCESS = new URL('../../../fixtures/access/allow-holdfast.sh', import.meta.url);
 
 interface AttachFlags extends ProgressFlags {
@@ -42,7 +42,9 @@ interface AttachFlags extends ProgressFlags {
   readonly kubeconfig?: string;
   readonly podImage?: string;
   readonly fromNode?: string;
-  /** In the pod of --from-node: a file with the hosts, whose access is open. */
+  /**
+   * A file with the inventory of hosts whose access is already set up. It is passed only to the holdfast process in the pod of --from-node.
+   */
   readonly opened?: string;
   readonly yes?: true;
 }
@@ -96,7 +98,8 @@ export function defineCommand(command: Command): void {
     .addOption(jsonFlag('print the discovered topology as JSON'))
     .addHelpText('after', HELP)
     .action(async (path: string | undefined, flags: AttachFlags) => {
-      // Variables such as HOLDFAST_CONTEXT may be meant for other commands.
+      // Only flags on the command line select access through pods, because variables such as HOLDFAST_CONTEXT may be meant for other
+      // commands.
       const usesPods = ['context', 'kubeconfig'].some((name) => command.getOptionValueSource(name) === 'cli');
       if (flags.printAccess && !usesPods) return void process.stdout.write(readFileSync(ACCESS));
       if (usesPods) return attachThroughPods(path, flags);
@@ -185,7 +188,7 @@ function report(
   print(output, value, describe(discovery, limits, defects).join('\n'));
 }
 
-/** Lines in the terminal; `--json` has all. */
+/** The terminal shows at most this many lines of limitations. `--json` lists all limitations. */
 const MOST_LIMITS = 4;
 
 export function describe(
@@ -244,7 +247,7 @@ function describeEtcd(topology: Description): string {
   return `${names} (${describeSupervisor('etcd', topology)}${topology.cluster.etcd.tls ? ', TLS' : ''})`;
 }
 
-/** "systemd units", "static pods", "started by k0scontroller". */
+/** Returns a text such as "systemd units", "static pods" or "started by k0scontroller". */
 function describeSupervisor(process: ProcessName, topology: Description): string {
   const supervisor = supervisorOf(process, topology);
   const unit = unitOf(process, topology);
@@ -258,7 +261,8 @@ function countHosts(topology: Description, role: 'master' | 'node'): string {
 }
 
 /**
- * @param flag that gives the consent without a terminal
+ * Asks a yes/no question in the terminal.
+ * @param flag the flag that gives the same consent when there is no terminal
  * @throws UsageError unless the answer is yes
  */
 async function confirm(question: string, flag: string): Promise<void> {

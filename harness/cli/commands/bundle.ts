@@ -1,4 +1,4 @@
-// holdfast bundle: checks the packages and images that users supply for v1.4.5.
+// holdfast bundle: checks the packages and images that users supply for a Kubernetes v1.4.5 lab.
 import { type Command, Option } from 'commander';
 import { pasteableCommand } from '../../hosts/host.ts';
 import { type BundleFinding, compareWithPlan } from '../../lab/v1.4.5/bundle/compare.ts';
@@ -16,7 +16,7 @@ interface BundleFlags extends ProgressFlags {
   readonly replace?: true;
 }
 
-/** JSON output of `verify`. */
+/** The JSON output of `holdfast bundle verify`. */
 export interface BundleReport {
   readonly profile: string;
   /** Whether the bundle is complete and correct, and matches its lock file if there is one. */
@@ -41,7 +41,7 @@ export function defineCommand(bundle: Command): void {
       .command(name)
       .description(description)
       .argument('<dir>', 'bundle directory')
-      // There is only one, so it need not be named.
+      // Only one profile uses a bundle, so the flag is optional and hidden.
       .addOption(new Option('--profile <name>').choices([VERSION]).hideHelp())
       .addHelpText('after', help);
   command(
@@ -93,7 +93,7 @@ async function verify(folder: string, flags: BundleFlags): Promise<void> {
 }
 
 async function lock(folder: string, flags: BundleFlags): Promise<void> {
-  // --replace also replaces an unreadable lock file.
+  // With --replace the old lock file is not read, so that an unreadable lock file can be replaced too.
   const before = flags.replace ? undefined : await readLock(folder);
   const contents = await read(folder, flags);
   const unsound = compareWithPlan(contents).filter(({ kind }) => kind !== 'note');

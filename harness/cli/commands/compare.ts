@@ -21,10 +21,10 @@ Examples:
   holdfast compare reports/two-etcd-night reports/three-etcd-night --json
   holdfast compare reports/v1.20.2 reports/v1.36.2 --markdown > compatibility.md`;
 
-/** The lists have one element for each run. */
+/** The results of one scenario in the compared runs. `verdicts` and `values` have one element for each run. */
 export interface ComparedRow {
   readonly scenario: string;
-  /** undefined if the run does not include the scenario. */
+  /** An element is undefined if that run does not include the scenario. */
   readonly verdicts: readonly (string | undefined)[];
   readonly measures: readonly {
     readonly measure: Measure;
@@ -103,7 +103,7 @@ export function comparisonText({ runs, rows }: Comparison): string {
   ]).join('\n');
 }
 
-/** Verdict and longest outages of clients: enough to see what a release or a topology changes. */
+/** Renders a Markdown table with only the verdicts and the longest API outages, which is enough to compare releases or topologies. */
 export function comparisonMd({ runs, rows }: Comparison): string {
   const shown: readonly Measure[] = ['API outage', 'API write outage'];
   const cells = ({ scenario, verdicts, measures }: ComparedRow): string[] => [

@@ -1,4 +1,4 @@
-// holdfast down: removes labs, found by their label, including those of crashed runs.
+// holdfast down: removes labs. Labs are found by their label, so the labs of crashed runs are removed too.
 import type { Command } from 'commander';
 import { destroy } from '../../run/testbeds/destroy.ts';
 import { Progress } from '../../util/terminal-progress.ts';

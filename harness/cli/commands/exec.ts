@@ -9,7 +9,7 @@ import { HoldfastError, InterruptedError } from '../../util/errors.ts';
 import { CLUSTER_FLAG, CLUSTER_HELP } from '../flags/options.ts';
 import { noteUnless } from '../terminal/outputs.ts';
 
-/** The longest timer that Node.js supports: commands may run as long as the user likes. */
+/** The longest timeout that Node.js supports, so that a command can run for as long as the user wants. */
 const NO_LIMIT_MS = 2 ** 31 - 1;
 const INPUT_NOTE_MS = 3000;
 
@@ -42,7 +42,7 @@ export function defineCommand(command: Command): void {
     });
 }
 
-/** Excludes terminals and /dev/null, which are character devices. */
+/** Whether stdin is a pipe, a file or a socket. Terminals and /dev/null are character devices, so they do not count. */
 function isInputPiped(): boolean {
   try {
     const stat = fstatSync(0);
@@ -71,7 +71,10 @@ export interface Outputs {
   readonly stderr: NodeJS.WritableStream;
 }
 
-/** Prints the output when the command has ended. @returns the command's exit code */
+/**
+ * Runs a command with the given input, and prints its output after it has ended.
+ * @returns the command's exit code
+ */
 export async function execWithInput(
   host: Host,
   argv: readonly string[],
@@ -86,9 +89,10 @@ export async function execWithInput(
 }
 
 /**
- * Prints lines as they arrive. Ctrl-C also ends the command on the host.
+ * Runs a command and prints its lines as they arrive. Ctrl-C also ends the command on the host.
  * @returns the command's exit code
- * @throws HoldfastError if the command ended without an exit code, InterruptedError after Ctrl-C
+ * @throws HoldfastError if the command ended without an exit code
+ * @throws InterruptedError after Ctrl-C
  */
 export async function execStreaming(
   host: Host,

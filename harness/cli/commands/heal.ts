@@ -42,7 +42,7 @@ export function defineCommand(command: Command): void {
     });
 }
 
-/** Lists the hosts first, then the recorded faults, then the problems. */
+/** For each testbed, lists the hosts first, then the recorded faults, then the problems. */
 export function renderHealing(labs: readonly HealedLab[]): string {
   return labs.map((lab) => `${renderLab(lab).join('\n')}\n`).join('\n');
 }

@@ -1,4 +1,4 @@
-// holdfast init: creates examples of own scenarios and of holdfast.yaml.
+// holdfast init: creates example scenarios and an example holdfast.yaml.
 import { constants, existsSync } from 'node:fs';
 import { copyFile, mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
-// holdfast inject: injects one fault into a running testbed. The undo is recorded and installed on the hosts first.
+// holdfast inject: injects one fault into a running testbed. Before that, it records how to undo the fault and installs the undo script on
+// the hosts.
 import { type Command } from 'commander';
 import type { Evidence } from '../../record/events.ts';
 import { inject, type Injected, previewInjection } from '../../run/inject.ts';

@@ -20,7 +20,7 @@ export interface Rejudged {
   readonly report: RunReport;
   /** The previous result.json, or the reason why it is missing. */
   readonly before: RunResultFile | { readonly missing: string };
-  /** Empty if there is no previous result. */
+  /** The differences from the previous result. The list is empty if there is no previous result. */
   readonly changes: readonly Difference[];
 }
 
@@ -67,7 +67,8 @@ Examples:
 }
 
 /**
- * @param folder run directory with a journal
+ * Judges a recorded run again, and compares the new result with the stored result.json.
+ * @param folder a run directory with a journal
  * @throws UsageError if the journal cannot be read
  */
 export function judgeAgain(folder: string, accept?: readonly AcceptedWeakness[]): Rejudged {
@@ -77,7 +78,7 @@ export function judgeAgain(folder: string, accept?: readonly AcceptedWeakness[])
   return { report, before, changes };
 }
 
-/** Output of --json. Without a previous result, `uncompared` contains the reason instead of `before`. */
+/** Builds the output of --json. If there is no previous result, the output has `uncompared`, with the reason, instead of `before`. */
 export function forScripts(
   { report: { result, unreadableLines }, before, changes }: Rejudged,
   written: readonly string[],

@@ -1,4 +1,4 @@
-// holdfast lint: checks a topology, the files of hosts, or a running cluster. Changes nothing.
+// holdfast lint: checks a topology, the configuration files of hosts, or a running cluster, without changing anything.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Command } from 'commander';
@@ -104,7 +104,10 @@ async function answer(
   process.exitCode = { yes: pass, no: fail, 'cannot tell': inconclusive }[report.answer];
 }
 
-/** Imports the Kubernetes client on demand, because it is slow to load. */
+/**
+ * Takes a snapshot of the running cluster, if the flags select a cluster. The Kubernetes client is imported on demand, because it is slow
+ * to load.
+ */
 async function snapshotOfRunning(
   subjects: readonly string[],
   flags: LintFlags,

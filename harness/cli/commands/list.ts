@@ -21,9 +21,9 @@ import { type OutputFormat, aligned, print } from '../terminal/outputs.ts';
 interface Entry extends Partial<Pick<Rule, 'severity' | 'remedy' | 'needs'>> {
   readonly name: string;
   readonly summary: string;
-  /** Of a fault. */
+  /** The parameters of a fault. Only faults have this field. */
   readonly parameters?: Fault['parameters'];
-  /** Of a scenario, such as "power-off on vip-holder". */
+  /** The faults of a scenario, such as "power-off on vip-holder". Only scenarios have this field. */
   readonly faults?: readonly string[];
 }
 
@@ -52,7 +52,10 @@ export function defineCommand(command: Command): void {
     });
 }
 
-/** @throws UsageError for an unknown kind */
+/**
+ * Returns the requested kinds of the catalogue, or all kinds if none is requested.
+ * @throws UsageError for an unknown kind
+ */
 export function chosenKinds<T>(
   catalogue: Readonly<Record<string, T>>,
   kinds: readonly string[],
@@ -123,7 +126,7 @@ function topologySummary(name: string): string {
 
 type Catalogue = Readonly<Record<string, readonly Entry[]>>;
 
-/** One line for each kind. */
+/** Renders one line for each kind (scenarios, faults and so on), cut to the width of the terminal. */
 export function renderOverview(catalogue: Catalogue, columns: number): string {
   const rows = Object.entries(catalogue).map(([kind, entries]) => [
     `${kind} (${entries.length})`,
@@ -155,12 +158,12 @@ export function renderCatalogue(catalogue: Catalogue, columns: number): string {
     .join('\n');
 }
 
-/** Breaks after spaces, and between the values of a parameter. */
+/** Wraps a text at spaces, and at the "|" between the values of a parameter. */
 function wrapped(text: string, columns: number): readonly string[] {
   return text.match(new RegExp(`\\S.{0,${Math.max(20, columns) - 1}}(?=\\s|$|(?<=\\|))|\\S+`, 'g')) ?? [];
 }
 
-/** Returns " (percent=20, direction=both|out|in)", with the default value first. */
+/** Returns a text such as " (percent=20, direction=both|out|in)". The default value of each parameter comes first. */
 function describeParameters(parameters: NonNullable<Fault['parameters']>): string {
   const described = Object.entries(parameters).map(([name, { default: value, values = [] }]) => {
     const others = values.filter((one) => one !== value);

@@ -1,4 +1,4 @@
-// holdfast merge-reports: makes one report of the shards of a run.
+// holdfast merge-reports: merges the shards of a run into one report.
 import type { Command } from 'commander';
 import { exitCodeOf } from '../../judge/result.ts';
 import { changesSinceShard } from '../../report/former-result.ts';
@@ -35,7 +35,7 @@ export function defineCommand(command: Command): void {
     .addHelpText('after', HELP)
     .action(async (folders: readonly string[], flags: MergeFlags) => {
       const { notify } = loadSettings(flags.settings);
-      // Before the merge, whose own run may be written into one of these folders.
+      // List the shards before merging, because the merged run may be written into one of these folders.
       const shards = new Set(folders.flatMap(runFoldersIn));
       const { folder, report, failure } = await merge({ folders, reports: flags.reports });
       for (const shard of shards) changesSinceShard(shard, report.result).forEach(noteUnless(false));

@@ -22,7 +22,7 @@ Examples:
   holdfast predict --cluster prod           predict for an attached cluster, as it is now
   holdfast predict --cluster prod --changes see what one change of its configuration would improve`;
 
-/** The capabilities shown, and their headings. */
+/** The column heading of each capability that `holdfast predict` shows. */
 const CAPABILITIES = { api: 'API', vip: 'VIP', scheduling: 'scheduling', service: 'service' } as const;
 
 interface PredictFlags extends ProgressFlags {
@@ -79,7 +79,10 @@ export function renderPredictions(predictions: readonly ClusterPrediction[]): st
   return `Longest outages of the API that these designs allow\n\n${aligned([head, ...rows]).join('\n')}\n`;
 }
 
-/** @param predictions of the design as it is, and with each change. Only scenarios that a change improves are shown. */
+/**
+ * Renders the scenarios whose API outage each design change would alter. The first prediction is for the current design, and each further
+ * prediction is for one change.
+ */
 export function renderChanges([now, ...changed]: readonly ClusterPrediction[]): string {
   const before = new Map(now?.scenarios.map(({ scenario, outages }) => [scenario, outages['api']]));
   const groups = changed.map(({ cluster: change, scenarios }) => {

@@ -86,14 +86,14 @@ async function runCommand(names: readonly string[], flags: RunFlags): Promise<vo
     return changes ? tryChange({ ...request, changes }, watching) : run(request, watching);
   });
   showOutcome(outcome.folder, outcome.report, flags);
-  // Shards are reported together, by merge-reports.
+  // A shard sends no notification, because `holdfast merge-reports` sends one for the whole run.
   const notify = shard ? [] : settings.notify;
   for (const text of await sendNotifications(notify, outcome.report)) progress.note(text);
   if (outcome.failure) throw outcome.failure;
   process.exitCode = exitCodeOf(outcome.result);
 }
 
-/** A cluster of the settings file is attached when it is first used. */
+/** Attaches a cluster that holdfast.yaml defines, unless the cluster is already attached. */
 async function attachNew(name: string, { clusters }: Settings): Promise<void> {
   const inventory = clusters[name];
   if (inventory && !(await isAttached(name))) await attach(inventory);

@@ -21,7 +21,7 @@ import { noteUnless, print, type ProgressFlags } from '../terminal/outputs.ts';
 
 const QUERY_TIMEOUT_MS = 15_000;
 
-/** The reason why a value is unknown. */
+/** Stands in for a value that could not be read, and holds the reason. */
 interface Unknown {
   readonly unknown: string;
 }
@@ -29,11 +29,11 @@ interface Unknown {
 export interface TestbedStatus {
   readonly run: string;
   readonly provider: string;
-  /** Number of the address range; 0 uses the addresses of the topology. */
+  /** The number of the lab's address range. Instance 0 uses the addresses of the topology. */
   readonly instance: number;
   readonly topology: string;
   readonly createdAt: string;
-  /** Its path, if `up` created the lab. */
+  /** The path of the kubeconfig, if `holdfast up` created the lab. */
   readonly kubeconfig?: string | undefined;
   readonly hosts: readonly {
     readonly name: string;
@@ -71,7 +71,7 @@ export function defineCommand(command: Command): void {
     });
 }
 
-/** Queries everything in parallel. Values that time out are unknown, with the reason. */
+/** Queries hosts, VIP, nodes and etcd in parallel. A value whose query fails or times out is reported as unknown, with the reason. */
 export async function statusOf({ descriptor, attach }: FoundTestbed): Promise<TestbedStatus> {
   const { runId: run, provider, instance, createdAt, topology } = descriptor;
   const head = {
@@ -163,7 +163,7 @@ function etcdText(members: readonly EtcdMemberStatus[]): string {
     .join(', ');
 }
 
-/** Only the first line of the reason; --json includes the full text. */
+/** Renders a value, or the first line of the reason why it is unknown. --json includes the full reason. */
 function textOf<T extends object | string>(value: T | Unknown, render: (known: T) => string): string {
   return isUnknown(value) ? `unknown (${value.unknown.split('\n', 1)[0] ?? ''})` : render(value);
 }

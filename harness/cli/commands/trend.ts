@@ -1,4 +1,4 @@
-// holdfast trend: compares the newest run with earlier ones or accepts it, and updates the index page.
+// holdfast trend: compares the newest run with earlier runs, or accepts it as the baseline, and updates the index page.
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Command, Option } from 'commander';
@@ -17,7 +17,7 @@ import { count } from '../../util/text.ts';
 import { jsonFlag, parserOf } from '../flags/options.ts';
 import { type OutputFormat, print } from '../terminal/outputs.ts';
 
-/** A CI job cannot commit, so it offers the file that --accept would write as an artifact. */
+/** This file holds the baseline that --accept would write. A CI job cannot commit, so it can publish this file as an artifact instead. */
 const PROPOSAL_FILE = 'proposed-baseline.yaml';
 
 const HELP = `
@@ -105,7 +105,10 @@ async function showTrend(flags: TrendFlags): Promise<void> {
   else if (isNewestDamaged) process.exitCode = EXIT_CODES.inconclusive;
 }
 
-/** Writes the baseline file, or a proposal for it. @returns what the user can do next */
+/**
+ * Writes the baseline file with --accept, and otherwise a proposal for that file.
+ * @returns messages that tell the user what to do next
+ */
 function acceptOrPropose(trend: Trend, proposed: Baselines, { accept, reports }: TrendFlags): string[] {
   const lost = trend.regressions.find(({ kind }) => kind === 'data');
   if (lost && accept) {

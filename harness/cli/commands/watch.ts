@@ -1,4 +1,4 @@
-// holdfast watch: measures what clients of a cluster see while others change it.
+// holdfast watch: measures what the clients of a cluster see while the user or another tool changes the cluster.
 import type { Command } from 'commander';
 import { parseLimit } from '../../judge/limits.ts';
 import { exitCodeOf } from '../../judge/result.ts';
@@ -47,7 +47,7 @@ async function watchCluster(during: readonly string[], flags: WatchFlags): Promi
   const measured = requestFrom(WATCH_OPTIONS, flags, settings);
   const others = settings.limits.filter((limit) => !canMeasure(limit, measured));
   const limits = settings.limits.filter((limit) => !others.includes(limit));
-  // Live lines would overwrite what the command prints.
+  // Use plain output if a command runs, because the live view would overwrite what the command prints.
   const progress = new Progress({ ...flags, plain: during.length > 0 || output !== undefined });
   for (const limit of others) progress.note(`not judged, because this watch does not measure it: ${limit}`);
   const request = {
@@ -71,7 +71,10 @@ async function watchCluster(during: readonly string[], flags: WatchFlags): Promi
   process.exitCode = exitCode || (isDecided ? exitCodeOf(result) : 0);
 }
 
-/** The limits of a project may also concern what only `holdfast run` measures, or a watch with other flags. */
+/**
+ * Whether this watch measures what the limit is about. holdfast.yaml can also have limits that need `holdfast run`, or a watch with other
+ * flags.
+ */
 function canMeasure(limit: string, { probes = [], writes, fromNodes }: WatchRequest): boolean {
   const { subject } = parseLimit(limit);
   if (subject === 'api-write') return writes === true;

@@ -1,4 +1,4 @@
-// Command line of holdfast doctor.
+// holdfast doctor: prints whether this machine meets the requirements of holdfast.
 import { jsonFlag } from '../flags/options.ts';
 import type { Command } from 'commander';
 import { type OutputFormat, print } from '../terminal/outputs.ts';

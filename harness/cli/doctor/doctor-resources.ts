@@ -1,4 +1,4 @@
-// Doctor findings about Node.js, memory and disk.
+// The checks of `holdfast doctor` for the Node.js version, memory and disk space.
 import { statfs } from 'node:fs/promises';
 import { freemem } from 'node:os';
 import { findEngine } from '../../lab/providers/engine/engine.ts';
@@ -8,7 +8,7 @@ import { gib, LAB_MEMORY_BYTES } from '../../run/labs/capacity.ts';
 
 const NODE_VERSION_MIN = '20.19';
 const GIB = 1024 ** 3;
-/** For all images with their build stages, and the data of the hosts. */
+/** The free disk space that is needed for all images, their build stages, and the data of the hosts. */
 const DISK_BYTES = { enough: 15 * GIB, least: 5 * GIB };
 
 export function nodeFinding(version: string): Finding {
@@ -55,6 +55,6 @@ export function amountFinding(
     limited: `${gib(bytes)} ${where}: ${gib(limits.enough)} is recommended`,
     missing: `${gib(bytes)} ${where}: a new lab needs ${gib(limits.least)}`,
   }[state];
-  // A lab or images that exist have taken their part already.
+  // A shortage is not fatal, because an existing lab or existing images already occupy their share.
   return { requirement, required: false, state, detail };
 }

@@ -10,11 +10,11 @@ import { diskFinding, memoryFinding, nodeFinding } from './doctor-resources.ts';
 export type { Finding } from '../../lab/providers/engine/finding.ts';
 
 export interface DiagnoseOptions {
-  /** Findings about the built images. */
+  /** Runs additional checks of the built images. */
   readonly imageFindings?: () => Promise<readonly Finding[]>;
 }
 
-/** Read-only. */
+/** Checks every requirement of holdfast, without changing anything on this machine. */
 export async function diagnose(options: DiagnoseOptions = {}): Promise<readonly Finding[]> {
   const findings = await Promise.all([
     Promise.resolve(nodeFinding(process.versions.node)),
@@ -29,7 +29,7 @@ export async function diagnose(options: DiagnoseOptions = {}): Promise<readonly 
   return findings.flat();
 }
 
-/** 0 if holdfast can run, 4 if a requirement is missing. */
+/** Returns 0 if holdfast can run, and 4 if a requirement is missing. */
 export function doctorExitCode(findings: readonly Finding[]): ExitCode {
   return findings.some(isUnmet) ? EXIT_CODES.environment : EXIT_CODES.pass;
 }
@@ -67,7 +67,7 @@ async function chromiumFinding(): Promise<Finding> {
   };
 }
 
-/** Only the provider `vagrant` needs virtual machines. */
+/** Vagrant is optional, because only the provider `vagrant` needs virtual machines. */
 async function machinesFinding(): Promise<Finding> {
   const base = { requirement: 'Vagrant', required: false } as const;
   const choice = await chooseHypervisor(undefined);

@@ -1,27 +1,31 @@
-// Flags that every command has, and environment variables as defaults of flags.
+// Adds the flags that every command has, and lets environment variables set the defaults of flags.
 import { Command, Option } from 'commander';
 import { durationOf } from '../../util/duration.ts';
 import type { OutputFormat } from '../terminal/outputs.ts';
 
-/** Consent has to be given in each command line. The others are read where an empty value has a meaning (choose-profile.ts). */
+/**
+ * These flags are not bound to an environment variable. Consent must be given on each command line. choose-profile.ts reads the variables
+ * for --kubernetes and --mirror itself, because an empty value has a meaning there.
+ */
 const WITHOUT_VARIABLE = ['--yes-break', '--yes', '--accept', '--kubernetes', '--mirror'];
 
-/** Flags that were renamed. The former names still work, and --help does not show them. */
+/** Maps each renamed flag to its former name. The former names still work, but --help does not show them. */
 const FORMER_NAMES: Readonly<Record<string, string>> = { '--cluster': '--run' };
 
-/** A command whose flags can also be set by variables: `HOLDFAST_REPORTS` for `--reports`. */
+/** A command whose flags can also be set by environment variables, such as `HOLDFAST_REPORTS` for `--reports`. */
 export class CommandWithVariables extends Command {
   override createCommand(name?: string): Command {
     return new CommandWithVariables(name);
   }
 
-  /** An empty variable is ignored, and 0 does not set a flag without a value. */
+  /** Adds a flag and binds it to its environment variable. An empty variable is ignored, and the value 0 leaves a boolean flag off. */
   override addOption(option: Option): this {
     const variable = `HOLDFAST_${option.name().toUpperCase().replaceAll('-', '_')}`;
     const value = process.env[variable];
     const isOff = option.isBoolean() && value === '0';
     const mayBeSet = !option.hidden && !WITHOUT_VARIABLE.includes(option.long ?? '');
-    // For inject, --limit is a duration. A variable that is set for all commands is meant for only one of them.
+    // --limit is a duration for `inject`, but a text such as "api outage 5s" for other commands. Each command ignores a HOLDFAST_LIMIT of
+    // the other form.
     const isForOthers =
       option.flags === '--limit <duration>'
         ? /\s/.test(value ?? '')

@@ -1,4 +1,4 @@
-// Which commands and flags --help shows, under which heading. The others work too, and `--help --verbose` shows them.
+// Defines which commands and flags --help shows, and under which headings. `--help --verbose` also shows the rarely needed ones.
 import type { Command } from 'commander';
 import { groupedBy } from '../../util/grouped.ts';
 
@@ -14,7 +14,7 @@ const COMMANDS: Groups = {
 const CONSENT = 'yes-break allow-hosts allow-quorum-loss allow-lasting-changes';
 const OUTPUT = { 'Output:': 'reports json verbose quiet' };
 
-/** Of commands with many flags. */
+/** The headings for the flags of each command that has many flags. */
 const FLAGS: Readonly<Record<string, Groups>> = {
   run: {
     'On your cluster:': `cluster ${CONSENT} abort-when`,
@@ -35,7 +35,7 @@ function headingOf(groups: Groups, name: string): string | undefined {
   return Object.keys(groups).find((heading) => groups[heading]?.split(' ').includes(name));
 }
 
-/** In the order of the groups. */
+/** Returns the items in the order in which the groups list them. Items without a group come last, and only if `showsAll` is set. */
 function arranged<T extends { name(): string }>(groups: Groups, items: readonly T[], showsAll: boolean): T[] {
   const usual = Object.values(groups)
     .flatMap((names) => names.split(' '))
@@ -44,7 +44,7 @@ function arranged<T extends { name(): string }>(groups: Groups, items: readonly 
 }
 
 export function groupHelp(program: Command, showsAll: boolean): void {
-  // commander would order the groups by their definition.
+  // Keep the groups in the order of the visible items. By default, commander orders them as the items were defined.
   const groupItems = <T>(_: T[], visible: T[], groupOf: (item: T) => string): Map<string, T[]> =>
     new Map([...groupedBy(visible, groupOf)].map(([heading, items]) => [heading, [...items]]));
   program.configureHelp({

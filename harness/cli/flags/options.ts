@@ -1,4 +1,4 @@
-// Makes flags of a table of options (run/options/options.ts), and a request to the library of their values.
+// Turns a table of options (run/options/options.ts) into command-line flags, and the parsed flags into a request for the library.
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { pasteableCommand } from '../../hosts/host.ts';
 import type { OptionTable, RequestOf } from '../../run/options/request.ts';
@@ -8,7 +8,7 @@ import { asError, HoldfastError } from '../../util/errors.ts';
 export const CLUSTER_FLAG = '--cluster <name>';
 export const CLUSTER_HELP = 'name or run ID of the cluster, if there are several';
 
-/** The flag --json of a command, which has a summary of its own; the others are added to all commands (program.ts). */
+/** Creates the --json flag, whose help text differs for each command. `addCommonFlags` adds --output and --quiet. */
 export function jsonFlag(summary: string): Option {
   return new Option('--json', summary).implies({ output: 'json' });
 }
@@ -25,7 +25,10 @@ export function addFlags(command: Command, table: OptionTable): Command {
   return command.hook('preAction', () => void command.setOptionValue('command', commandLine(command, table)));
 }
 
-/** As it was typed, and with the flags that variables have set, so that it does the same without them. */
+/**
+ * Returns the command line as it was typed, plus the flags that environment variables have set, so that it reproduces the run without those
+ * variables.
+ */
 function commandLine(command: Command, table: OptionTable): string {
   const flags = Object.entries(table).flatMap(([key, { flag }]) => (key === 'reports' ? [] : flag));
   const set = command.options.flatMap((option) => {
@@ -34,11 +37,11 @@ function commandLine(command: Command, table: OptionTable): string {
       return [];
     return option.isBoolean() ? [long] : [long, process.env[envVar] ?? ''];
   });
-  // Before the arguments, which may end with a command of the user.
+  // Insert the flags directly after the command name, because the arguments may end with a command of the user.
   return pasteableCommand(['holdfast', ...process.argv.slice(2).toSpliced(1, 0, ...set)]);
 }
 
-/** commander reports its errors with the name of the flag. */
+/** Adapts the parser of an option to commander. Errors become InvalidArgumentError, which commander reports with the name of the flag. */
 export function parserOf<T>(value: Value<T>): (argument: string, before?: T) => T | undefined {
   return (argument, before) => {
     try {
@@ -50,7 +53,10 @@ export function parserOf<T>(value: Value<T>): (argument: string, before?: T) => 
   };
 }
 
-/** @param settings of holdfast.yaml, whose lists the flags continue */
+/**
+ * Builds a request for the library from the parsed flags.
+ * @param settings the content of holdfast.yaml; values from flags are appended to its lists
+ */
 export function requestFrom<Table extends OptionTable>(
   table: Table,
   flags: object,

@@ -5,13 +5,13 @@ import { supervisorOf } from '../../domain/facts.ts';
 import type { ScenarioPreview } from '../../run/scenario-preview.ts';
 import type { FaultPreview } from '../../scenario/safety/preview.ts';
 
-/** Of `holdfast compare`. */
+/** Builds the JSON output of `holdfast compare`, with the first two runs also under the legacy keys `one` and `other`. */
 export function comparisonJson(comparison: { readonly runs: readonly unknown[] }): object {
   const [one, other] = comparison.runs;
   return { ...comparison, one, other };
 }
 
-/** Of `holdfast attach`: the description of the cluster was called `found`. */
+/** Builds the JSON output of `holdfast attach`, with the cluster description also under the legacy key `found`. */
 export function attachedJson(topology: Description): object {
   const { cluster } = topology;
   const electionTimeoutMs = cluster.timers.etcdElection?.value;
@@ -20,12 +20,12 @@ export function attachedJson(topology: Description): object {
   return { ...topology, found: { ...cluster, etcd, vip } };
 }
 
-/** Of `holdfast inject --dry-run`. */
+/** Builds the JSON output of `holdfast inject --dry-run`, with `inject` also under the legacy key `deed`. */
 export function faultJson(preview: FaultPreview): object {
   return { ...preview, hosts: preview.hosts.map((action) => ({ ...action, deed: action.inject })) };
 }
 
-/** Of `holdfast run --dry-run`. */
+/** Builds the JSON output of `holdfast run --dry-run`, including the keys of holdfast 0.1. */
 export function runJson(preview: {
   readonly needsConsent: boolean;
   readonly roles: string;
@@ -51,7 +51,7 @@ function scenarioJson(preview: ScenarioPreview): object {
   return { ...preview, faults, besides: preview.otherChanges, steps };
 }
 
-/** Of `holdfast up --dry-run`. */
+/** Builds the JSON output of `holdfast up --dry-run`, with `actions` also under the legacy key `deeds`. */
 export function planJson(plan: ShownPlan): object {
   return { ...plan, hosts: plan.hosts.map((host) => ({ ...host, deeds: host.actions })) };
 }

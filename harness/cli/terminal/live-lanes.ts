@@ -1,5 +1,5 @@
-// Live view of a running scenario, from its journal: VIP holder, API availability and active faults over the last minute. Of a cluster that
-// others change, all series.
+// Draws a live view of the running scenario in the terminal, from its journal: the VIP holder, API availability and active faults over the
+// last minute. During `holdfast watch`, it shows one line for each probe series instead.
 import type { JournalEvent, Sample } from '../../record/events.ts';
 import type { LiveFault, LiveSeries, LiveState } from '../../record/live-state.ts';
 import { formatDuration } from '../../util/text.ts';
@@ -11,21 +11,23 @@ const CELLS_MAX = 60;
 type Cell = 'good' | 'bad' | 'unknown';
 const SIGNS: Readonly<Record<Cell, string>> = { good: '█', bad: '·', unknown: ' ' };
 
-/** State changes of one lane, oldest first. */
+/** The state changes of one line of the live view, oldest first. */
 type Changes = { atMs: number; cell: Cell }[];
 
 export class LiveLanes {
   readonly #live: LiveState;
   readonly #holders = new Map<string, Changes>();
   readonly #api: Changes = [];
-  /** Only of a cluster that others change. */
+  /**
+   * The state changes of each probe series. They are tracked only if someone other than holdfast changes the cluster, as during a watch.
+   */
   #series: Map<string, Changes> | undefined;
 
   constructor(live: LiveState) {
     this.#live = live;
   }
 
-  /** @param event that the live state has already seen */
+  /** Updates the lanes with a journal event. The `LiveState` must have processed the event first. */
   see(event: JournalEvent): void {
     if (event.type === 'scenario.started' && event.changedByOthers) this.#series = new Map();
     if (event.type === 'vip.address') {
@@ -91,7 +93,7 @@ function change(changes: Changes, atMs: number, cell: Cell): void {
   if (changes.at(-1)?.cell !== cell) changes.push({ atMs, cell });
 }
 
-/** One cell per second up to now. A second with any failure is shown as bad. */
+/** Draws one character for each second up to now. A second with any failure is drawn as bad. */
 function strip(changes: Changes, nowMs: number, cells: number): string {
   return Array.from({ length: cells }, (_, index) => {
     const fromMs = nowMs - (cells - index) * CELL_MS;

@@ -1,10 +1,11 @@
-// Messages and help name pages of the manual as docs/<page>.md. Users have them where holdfast is installed.
+// Messages and help texts refer to the manual as docs/<page>.md. This module points those references to the folder in which holdfast is
+// installed.
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const DOCS = fileURLToPath(new URL('../../../docs/', import.meta.url));
 
-/** The text with paths that the user can open. */
+/** Replaces each docs/<page>.md in a text with a path that the user can open from the current directory. */
 export function withPages(text: string): string {
   return text.replaceAll(/\bdocs\/([\w.-]+\.md)\b/g, (_, page: string) => {
     const path = join(DOCS, page);

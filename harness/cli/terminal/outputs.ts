@@ -6,7 +6,7 @@ const FORMATS = {
   yaml: (value: unknown) => stringify(value, { aliasDuplicateObjects: false }),
 };
 
-/** For scripts. Without one, commands print text for people. */
+/** A machine-readable output format. If no format is chosen, commands print human-readable text. */
 export type OutputFormat = keyof typeof FORMATS;
 
 /** Flags of all commands that report progress. */
@@ -22,7 +22,7 @@ export function print(format: OutputFormat | undefined, value: unknown, text: st
   process.stdout.write(output.endsWith('\n') ? output : `${output}\n`);
 }
 
-/** For commands without progress. @returns a function that writes notes to stderr, unless the user wants only results */
+/** Returns a function that writes a note to stderr, unless `quiet` is set. Commands without a progress display use it. */
 export function noteUnless(quiet: boolean | undefined): (text: string) => void {
   return (text) => {
     if (!quiet) process.stderr.write(`${printable(text)}\n`);

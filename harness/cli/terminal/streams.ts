@@ -1,6 +1,9 @@
-// The standard outputs of the process. Loaded by every command, so it imports nothing.
+// Helpers for stdout and stderr. Every command loads this module, so it imports nothing.
 
-/** So that `holdfast run | head` still heals and cleans up, and a run whose terminal was closed (EIO). */
+/**
+ * Ignores write errors from a closed pipe (EPIPE) or a closed terminal (EIO), so that `holdfast run | head` still heals its faults and
+ * cleans up.
+ */
 export function tolerateClosedPipe(stream: NodeJS.WritableStream): void {
   stream.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code !== 'EPIPE' && error.code !== 'EIO') throw error;

@@ -1,4 +1,4 @@
-// Shows the work of the library on stderr: phases as task lists, scenarios as lines derived from the journal.
+// Returns the hooks that show the library's progress on stderr: phases as task lists, and scenarios as lines derived from the journal.
 import { Narrator } from '../../report/narrator.ts';
 import { narrated, type Caller } from '../../run/caller.ts';
 import type { Progress } from '../../util/terminal-progress.ts';

@@ -11,14 +11,14 @@ import { runJson } from '../terminal/former-keys.ts';
 import { aligned, type OutputFormat, print } from '../terminal/outputs.ts';
 import { defectLines } from './lint.ts';
 
-/** More names would hide the other facts, and the list follows. */
+/** The summary names at most this many items per line, because longer lists would hide the other facts. */
 const NAMES_MAX = 4;
 
 interface Shown {
   readonly output?: OutputFormat | undefined;
-  /** Also the commands for each host. One scenario always has them. */
+  /** Whether to show the commands for each host. The preview of a single scenario always shows them. */
   readonly verbose?: boolean | undefined;
-  /** The file with the limits and probes of the project. */
+  /** The path of the settings file, which holds the project's limits and probes. */
   readonly settings?: string | undefined;
 }
 
@@ -41,7 +41,10 @@ export function renderPreview(preview: RunPreview, { verbose = false, settings }
   return `${head}\n\n${list}\n\n→ --verbose shows the commands for each host\n`;
 }
 
-/** What a careful reader asks first, in about ten lines; facts that do not apply are empty. */
+/**
+ * Returns the labelled facts at the top of a dry run, such as duration, hosts and worst outage. A fact that does not apply has an empty
+ * text.
+ */
 function factsOf(
   preview: RunPreview,
   settings: string | undefined,
@@ -98,7 +101,10 @@ function durationText({ aboutMs, atMostMs }: RunDuration): string {
     : `up to ${rounded(atMostMs)}, by the time limits of your scenarios`;
 }
 
-/** The cost of steps that are no declared faults is unknown before they run. */
+/**
+ * Describes the worst predicted outage. It also names the scenarios that cannot be predicted, because they have steps other than declared
+ * faults or an unknown order of faults.
+ */
 function worstText({ worst, scenarios }: RunPreview): string {
   const unknown = scenarios.filter((one) => !one.unavailable && (one.lastingChanges ?? one.undecided));
   const unplayed = scenarios.flatMap((one) => (one.unplayed ? one.scenario : []));

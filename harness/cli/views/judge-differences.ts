@@ -6,20 +6,20 @@ import { groupedBy } from '../../util/grouped.ts';
 import { bounds, measure, ms, percent } from '../../util/text.ts';
 
 export interface Difference {
-  /** "power-off-vip-holder #1"; undefined for the whole run. */
+  /** The scenario with its number, such as "power-off-vip-holder #1". It is undefined if the difference concerns the whole run. */
   readonly scenario?: string;
-  /** The changed value: "verdict", "check enough-samples", "outages of api-vip-new" … */
+  /** The name of the value that changed, such as "verdict", "check enough-samples" or "outages of api-vip-new". */
   readonly what: string;
-  /** undefined if it is new. */
+  /** The value in the previous result, or undefined if the value is new. */
   readonly before?: string;
-  /** undefined if it was removed. */
+  /** The value in the new result, or undefined if the value was removed. */
   readonly after?: string;
 }
 
 interface Value {
   readonly what: string;
   readonly text: string;
-  /** Compared instead of the text, if another wording is not a difference. */
+  /** The key is compared instead of the text, so that a change of wording alone is not a difference. */
   readonly key: string;
 }
 
@@ -27,7 +27,7 @@ function value(what: string, text: string, key = text): Value {
   return { what, text, key };
 }
 
-/** In the order of the new result, followed by removed values. */
+/** Lists the differences between two results, in the order of the new result. Removed values come last. */
 export function differencesBetween(before: RunResultFile, after: RunResultFile): Difference[] {
   const byScenario = ({ scenarios }: RunResultFile): Map<string, Value[]> =>
     new Map(scenarios.map((one) => [numbered(one), scenarioValues(one)]));
@@ -95,7 +95,7 @@ function checkValue({ name, verdict, measured, limit }: ScenarioResult['checks']
   );
 }
 
-/** Values computed from the measurements. */
+/** Returns the values that the judge derives from the measurements: the failover limit, expectations, and the count of writes. */
 function derivedValues({ budget, decomposition, expectations = [], writes }: ScenarioResult): Value[] {
   const overrun = decomposition?.overrun;
   const term = decomposition?.terms.findIndex(({ name }) => name === overrun);

@@ -1,4 +1,4 @@
-// The output of holdfast lint.
+// Renders the output of `holdfast lint`, as text and as JUnit XML.
 import { isBrokenNow, isOpenLoss, type LintReport, type ReportedFinding } from '../../advise/lint-report.ts';
 import type { HostLoss } from '../../lint/losses.ts';
 import type { Acceptance, Defect } from '../../domain/finding.ts';
@@ -14,7 +14,7 @@ const HEADINGS = {
   note: 'Notes',
   accepted: 'Accepted',
 } as const;
-/** In `attach` and the preview. */
+/** The maximum number of hosts in a headline, and of defects in the output of `attach` and `run --dry-run`. */
 const MOST_SHOWN = 5;
 const WORST_HOSTS = 3;
 
@@ -144,7 +144,7 @@ function renderFinding({
   return `  ${id}  (${where})\n    ${what}:\n    ${consequence}\n${proof ? `    proof: ${proof}\n` : ''}    → ${remedy}\n${seen}`;
 }
 
-/** For other commands; no lines without defects. */
+/** Returns the lines with which other commands mention hidden defects, or no lines if there are no defects. */
 export function defectLines(cluster: string, defects: readonly Defect[] = []): readonly string[] {
   if (defects.length === 0) return [];
   const shown = defects.slice(0, MOST_SHOWN).map(({ what }) => `  - ${printable(what)}`);
@@ -154,7 +154,7 @@ export function defectLines(cluster: string, defects: readonly Defect[] = []): r
   ];
 }
 
-/** A test case for each host, finding, and part that was or was not checked. */
+/** Renders lint reports as JUnit XML, with a test case for each host, each finding, and each part that was or was not checked. */
 export function lintJunit(reports: readonly LintReport[]): string {
   const suites = reports.map((report) => {
     const { subject, hosts, findings, checked, notChecked, needsAccess = [], unrelated } = report;

@@ -1,4 +1,4 @@
-// The installation plan for v1.4.5: its flags, and its preview grouped by host.
+// Prints the installation plan of the v1.4.5 profile, grouped by host, for `holdfast up --dry-run`.
 import { loadTopology } from '../../config/read-topology.ts';
 import { shellQuote } from '../../hosts/host.ts';
 import { openBundle } from '../../lab/v1.4.5/install/bundle-folder.ts';
@@ -22,7 +22,10 @@ export interface SeedPlanFlags {
   readonly output?: OutputFormat;
 }
 
-/** @throws UsageError for another profile, which has no plan that could be shown */
+/**
+ * Prints the installation plan without changing anything.
+ * @throws UsageError for any profile other than v1.4.5, because only that profile has an installation plan
+ */
 export async function showSeedPlan(flags: SeedPlanFlags & ProfileChoice): Promise<void> {
   if (flags.profile !== SEED_PROFILE.name)
     throw new UsageError(`--dry-run requires --profile ${SEED_PROFILE.name}`);

@@ -1,4 +1,4 @@
-// The output of holdfast lint --without.
+// Renders the output of `holdfast lint --without`, as text and as JUnit XML.
 import { adviceInWords, costInWords, reasonInWords } from '../../model/pods/words.ts';
 import { isHarmed, type ReportedLoss, type WithoutReport } from '../../lint/without.ts';
 import { type PlainCase, plainJunitXml } from '../../report/reporters/junit.ts';

@@ -1,4 +1,4 @@
-// How long the probes of the user worked while the API was away.
+// Measures how long the user's own probes kept working during an API outage.
 import type { ScenarioRecord } from '../../record/events.ts';
 import { isApiClient } from '../../record/live-state.ts';
 import { readableTime } from '../../util/text.ts';
@@ -6,10 +6,10 @@ import { type Series, seriesOf } from '../scenario-view.ts';
 import { longestOf } from '../timelines/series.ts';
 import type { Application } from './schema.ts';
 
-/** Shorter outages are failovers, which applications do not notice. */
+/** Shorter API outages are failovers, which applications do not notice. */
 const AWAY_MS = 10_000;
 const NOTICED_MS = 1_000;
-/** A later failure has another cause. */
+/** A probe failure that starts more than this long after the API has recovered is not attributed to the API outage. */
 const AFTERMATH_MS = 60_000;
 
 export function apiOutages(record: ScenarioRecord): Series['stretches'] {
@@ -40,7 +40,7 @@ export function applicationsOf(record: ScenarioRecord): readonly Application[] {
     });
 }
 
-/** "checkout lasted 95 s, and was back 40 s after the API" */
+/** Returns a text such as "checkout lasted 95 s, and was back 40 s after the API". */
 export function applicationText({ probe, apiOutageMs, lastedMs, backAfterMs }: Application): string {
   if (lastedMs === undefined) return `${probe} lasted all ${readableTime(apiOutageMs)}`;
   const end =

@@ -1,4 +1,4 @@
-// Who else got hurt: workloads that suffered although no fault or drain was aimed at them.
+// Finds bystanders: workloads that were harmed although no fault or drain was aimed at them.
 import type { ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { readableTime } from '../../util/text.ts';
@@ -9,14 +9,14 @@ import { shortagesOf } from './losses.ts';
 import { withPredictions } from './predicted.ts';
 import { type Bystander, HARMS, type MeasuredLoss } from './schema.ts';
 
-/** A node counts as lost, and kubelet reports what happened meanwhile, up to this much later. */
+/** Kubernetes can take this long to mark a node as lost, and kubelet to report what happened to its pods. */
 const REPORTED_MS = 60_000;
-/** The events of a node and of its pods are at most so far apart. */
+/** A change of a node and the resulting changes of its pods are recorded at most this far apart. */
 const SETTLED_MS = 5_000;
-/** Scenarios roll, scale and delete these on purpose. */
+/** Scenarios roll out, scale and delete these workloads on purpose. */
 const OWN = /^(Deployment default\/logapi|\w+ kube-system\/kube-dns)$/;
 
-/** Since the first fault, without the pods that were restarting before, and those that scenarios replace on purpose. */
+/** Returns the harms since the first fault. Leaves out pods that were already restarting, and pods that scenarios replace on purpose. */
 function harmsOf(record: ScenarioRecord): readonly Harm[] {
   const { events, run } = record;
   const all = harmsIn(events);
@@ -35,12 +35,12 @@ function firstFaultMs(record: ScenarioRecord): number {
   return faultCourses(record)[0]?.beganMs ?? -Infinity;
 }
 
-/** Of all workloads, also those on broken hosts. Worst first. */
+/** Returns the worst shortage of ready pods of each workload, worst first. Pods on hosts with a fault count too. */
 export function workloadLossesOf(record: ScenarioRecord): readonly MeasuredLoss[] {
   return withPredictions(record, shortagesOf(record, harmsOf(record), firstFaultMs(record)));
 }
 
-/** Worst first. undefined if no workload was watched. */
+/** Returns the bystanders, worst first, or undefined if no workload was monitored. */
 export function bystandersOf(record: ScenarioRecord): readonly Bystander[] | undefined {
   const { events, started } = record;
   if (
@@ -50,7 +50,8 @@ export function bystandersOf(record: ScenarioRecord): readonly Bystander[] | und
     return undefined;
   const all = harmsOf(record);
   const broken = brokenNodes(record);
-  // A drain should keep every workload serving. In a run, it is a fault and aims at them.
+  // The user's drain should keep every workload serving, so a workload that it stops is a bystander. In a run, a drain is a fault that is
+  // aimed at the pods.
   const stopped = started.changedByOthers
     ? shortagesOf(record, all, -Infinity).flatMap(({ workload, fewestReady }) =>
         fewestReady === 0 ? workload : [],
@@ -83,8 +84,8 @@ export function bystandersOf(record: ScenarioRecord): readonly Bystander[] | und
 }
 
 /**
- * A kubelet that uses the apiserver of its own host becomes NotReady without it, and its pods with it
- * (test/fixtures/runs/scenarios/upgrade-control-plane.jsonl.gz).
+ * Whether a pod left its Service only because its node, a fault's target, stopped reporting. That happens if kubelet uses the apiserver of
+ * its own host (test/fixtures/runs/scenarios/upgrade-control-plane.jsonl.gz).
  */
 function followsTarget({ what, node = '', atMs }: Harm, record: ScenarioRecord): boolean {
   const isTarget = injectedFaults(record).some(
@@ -103,7 +104,10 @@ export function worstFirst(one: Cost, other: Cost): number {
   return Number(one.isBack) - Number(other.isBack) || other.outageMs - one.outageMs;
 }
 
-/** The API shows a crash only after its own return. A deletion needs the API, so its time is known. */
+/**
+ * Computes how long a harm lasted. A restart or a lost lease during an API outage shows only afterwards, so it counts from the end of that
+ * outage. A deletion needs the API, so its time is known.
+ */
 function outageOf({ what, atMs, backMs }: Harm, record: ScenarioRecord): Cost {
   const untilMs = backMs ?? recordEndMs(record);
   const isShownLate = what === 'restarted' || what === 'lost its lease';
@@ -127,7 +131,10 @@ interface Broken {
   readonly isDrain?: boolean;
 }
 
-/** The loss of a program of the control plane, or a restart of kubelet, must leave the pods of its host alone. */
+/**
+ * Returns the periods in which harm to the pods of a node is expected. Losing a control-plane program or restarting kubelet does not count,
+ * because neither should harm the pods of that host.
+ */
 function brokenNodes(record: ScenarioRecord): readonly Broken[] {
   const faults = injectedFaults(record);
   const byFaults = faults.flatMap(({ prepared, effect = {}, beganMs, healed }) => {
@@ -152,7 +159,7 @@ function brokenNodes(record: ScenarioRecord): readonly Broken[] {
       states.flatMap(({ atMs, ready, cordoned, boot, deleted }, index) => {
         const untilMs = states[index + 1]?.atMs ?? Infinity;
         const hasBooted = index > 0 && boot !== states[index - 1]?.boot;
-        // Beside a fault, another node that is not Ready is a consequence.
+        // In a scenario with faults, a NotReady node is a consequence of a fault, so its pods can be bystanders.
         const isLost = deleted ?? (faults.length === 0 && ready !== 'True');
         return [
           ...(cordoned ? [{ node, fromMs: atMs, toMs: untilMs + SETTLED_MS, isDrain: true }] : []),
@@ -165,7 +172,7 @@ function brokenNodes(record: ScenarioRecord): readonly Broken[] {
   return [...byFaults, ...byStates];
 }
 
-/** "Deployment ops/operator restarted and lost its lease (exit code 1); back 17 s after the API" */
+/** Returns a text such as "Deployment ops/operator restarted and lost its lease (exit code 1); back 17 s after the API". */
 export function bystanderText({
   workload,
   harms,

@@ -1,4 +1,4 @@
-// Everything that happened to the pods and leases of workloads, whatever the cause.
+// Finds all harm to the pods and leases of workloads, whatever its cause.
 import { hostnameOfHolder } from '../../domain/heartbeats.ts';
 import type { JournalEvent, PodState } from '../../record/events.ts';
 import type { LeaseHeld } from '../../record/workloads.ts';
@@ -11,17 +11,17 @@ export interface Harm {
   readonly workload: string;
   readonly what: (typeof HARMS)[number];
   readonly why: string | undefined;
-  /** As it was first seen. */
+  /** The first recorded state of the pod. */
   readonly pod?: PodState | undefined;
   readonly node: string | undefined;
   readonly atMs: number;
   readonly backMs: number | undefined;
 }
 
-/** The states of one pod. */
+/** The recorded states of one pod, oldest first. */
 export type Life = readonly [PodState, ...PodState[]];
 
-/** A pod that starts further from the end of another one does not replace it. */
+/** A new pod counts as a replacement only if it appears within this time of the old pod's deletion. */
 const REPLACEMENT_MS = 300_000;
 export const NEW_REVISION = 'its controller rolled out a new revision';
 export const DELETED = 'a pod was deleted';
@@ -59,7 +59,7 @@ export function livesIn(events: readonly JournalEvent[]): readonly Life[] {
   return lives;
 }
 
-/** "Deployment shop/checkout" */
+/** Returns a name such as "Deployment shop/checkout". */
 export function workloadName({ pod, owner = '' }: PodState): string {
   return owner.replace('/', ` ${pod.slice(0, pod.indexOf('/'))}/`);
 }
@@ -68,7 +68,10 @@ function about([pod]: Life): Pick<Harm, 'workload' | 'pod' | 'node'> {
   return { workload: workloadName(pod), pod, node: pod.node };
 }
 
-/** Of a pod that was Ready. While the API is away, it can restart and be Ready again unseen. */
+/**
+ * Returns each time that a Ready pod restarted or became unready. During an API outage, a pod can restart and be Ready again before the API
+ * shows any change.
+ */
 function interruptions(life: Life): Harm[] {
   return life.flatMap((state, index) => {
     const before = life[index - 1];
@@ -88,7 +91,7 @@ function interruptions(life: Life): Harm[] {
   });
 }
 
-/** The pods of one workload that have ended, other than by scaling or a clean rollout. */
+/** Returns a harm for each deleted pod of one workload, unless scaling or a clean rollout deleted the pod. */
 function replacements(lives: readonly Life[], wanted: Wanted): Harm[] {
   const taken = new Set<Life>();
   const ends = lives.flatMap((life) => {
@@ -133,7 +136,10 @@ interface Ending {
   readonly atMs: number;
 }
 
-/** A rollout is clean if its owner began it, a pod served all the time, and the new pod became ready. */
+/**
+ * Whether a pod was deleted by scaling or by a clean rollout. A rollout is clean if the workload's owner started it, another pod kept
+ * serving, and the new pod became ready.
+ */
 function wasPlanned({ life, next, atMs }: Ending, lives: readonly Life[], wanted: Wanted): boolean {
   const workload = workloadName(life[0]);
   const others = lives.flatMap((other) =>
@@ -145,7 +151,7 @@ function wasPlanned({ life, next, atMs }: Ending, lives: readonly Life[], wanted
   const wasRolling = lives.some(
     ([one]) => one.atMs < firstMs + REORDERED_MS && one.revision === next?.[0].revision,
   );
-  // An upgrade of Kubernetes has rolled out workloads that their owners had not touched.
+  // A Kubernetes upgrade can roll out workloads that their owners have not changed, which is not a planned rollout.
   if (isRollout && !wasRolling && wanted.isUntouched(workload, atMs)) return false;
   const needed = wanted.at(workload, atMs);
   // If the replicas are not recorded, a pod without a successor counts as scaled down.
@@ -153,7 +159,10 @@ function wasPlanned({ life, next, atMs }: Ending, lives: readonly Life[], wanted
   return isRollout && left.some(({ ready }) => ready) && next.some(({ ready }) => ready);
 }
 
-/** A holder that releases its lease has not lost it, and some leases are locks that change hands all the time. */
+/**
+ * Returns a harm for each time that a lease passed directly to another holder. Releases do not count, because some leases are locks that
+ * are released and taken all the time.
+ */
 function lostLeases(holders: readonly LeaseHeld[], lives: readonly Life[]): Harm[] {
   return holders.flatMap(({ lease, holder, atMs }, index) => {
     const { holder: former, durationS = 0 } = holders[index - 1] ?? {};
@@ -164,7 +173,7 @@ function lostLeases(holders: readonly LeaseHeld[], lives: readonly Life[]): Harm
       hostname,
       lives.filter(([first]) => first.atMs < atMs),
     );
-    // Its replacement is reported already.
+    // The former holder was deleted, which is already reported as a replacement.
     if (life?.some(({ deleted, atMs: seenMs }) => deleted && seenMs <= atMs)) return [];
     const who = life ? about(life) : { workload: `Lease ${lease}`, node: hostname };
     return {
@@ -177,7 +186,10 @@ function lostLeases(holders: readonly LeaseHeld[], lives: readonly Life[]): Harm
   });
 }
 
-/** In the network of its host, a pod has the hostname of its node, so only the names connect it with a lease. */
+/**
+ * Finds the pod that held a lease. A hostNetwork pod has the hostname of its node, so it is matched by its owner's name in the name of the
+ * lease.
+ */
 function holderOf(lease: string, hostname: string, lives: readonly Life[]): Life | undefined {
   const [namespace = '', name = ''] = lease.split('/');
   return (

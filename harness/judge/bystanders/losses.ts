@@ -1,4 +1,4 @@
-// What each workload lost, also on the hosts that were broken or drained: time without a ready pod, and time with too few.
+// Measures how long each workload had no ready pod, and how long it had too few. Pods on broken or drained hosts count too.
 import { isPerNode } from '../../domain/pods.ts';
 import type { PodState, ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
@@ -9,25 +9,25 @@ import { type Harm, type Life, livesIn, workloadName } from './harms.ts';
 import type { MeasuredLoss } from './schema.ts';
 import { Wanted } from './wanted.ts';
 
-/** Pods that return within this time count as returning together. */
+/** Pods that recover within this time of each other are reported as one recovery. */
 const TOGETHER_MS = 2_000;
 
-/** A pod begins or ends to serve. */
+/** A moment at which a pod starts or stops serving. */
 interface Change {
   readonly atMs: number;
   readonly by: 1 | -1;
-  /** Set if it is a loss, and no scaling or clean rollout. */
+  /** The node of the pod, if the pod was lost. Undefined if scaling or a clean rollout stopped the pod. */
   readonly lostOn?: string | undefined;
 }
 
 export interface Shortage extends Omit<MeasuredLoss, 'predicted'> {
-  /** Of the pod with which it began. */
+  /** The node of the pod whose loss started the shortage. */
   readonly node: string;
 }
 
 /**
- * The worst shortage of each workload, worst first.
- * @param harms those that count. Pods that end without one were meant to end.
+ * Returns the worst shortage of each workload, worst first.
+ * @param harms the harms that count as losses; a pod that stops without a harm was stopped on purpose
  */
 export function shortagesOf(
   record: ScenarioRecord,
@@ -62,7 +62,10 @@ function changesOf(life: Life, faults: readonly InjectedFault[], isHarmed: boole
   });
 }
 
-/** The API shows the pods of a silent host as Ready for most of a minute. After a boot, they count from the report of their restart. */
+/**
+ * Corrects the states of a pod whose host a fault took down, because the API shows such pods as Ready for most of a minute. After a reboot,
+ * the recorded states apply again once the API reports the pod's restart.
+ */
 function asItWas(
   states: readonly PodState[],
   { effect, beganMs, healed }: InjectedFault,
@@ -88,7 +91,9 @@ interface Span {
   readonly endMs: number;
 }
 
-/** A shortage begins with a loss, and lasts until the workload has as many pods as before, or as it still wants. */
+/**
+ * A shortage begins when a pod is lost. It ends when the workload has as many ready pods as before, or its desired number if that is lower.
+ */
 function shortagesIn(
   changes: readonly (Omit<Change, 'by'> & { readonly by: number })[],
   { workload, wanted, fromMs, endMs }: Span,
@@ -130,7 +135,7 @@ export function worstLossFirst(one: Cost, other: Cost): number {
   return other.downMs - one.downMs || other.belowMs - one.belowMs;
 }
 
-/** "StatefulSet shop/db had no ready pod for 58.0 s (predicted: down until it returns)" */
+/** Returns a text such as "StatefulSet shop/db had no ready pod for 58.0 s (predicted: down until it returns)". */
 export function lossText({
   workload,
   wanted,

@@ -1,4 +1,4 @@
-// What the model predicted for the workloads that lost pods, from the pods that were recorded before.
+// Adds the model's prediction to each workload that lost pods. The prediction uses the pods that were recorded before the loss.
 import { type ClusterPods, CORDONED, type PodNode, type WorkloadFacts } from '../../domain/pods.ts';
 import type { FaultEffect, PodState, ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
@@ -12,7 +12,7 @@ import type { Shortage } from './losses.ts';
 import type { MeasuredLoss } from './schema.ts';
 import { REORDERED_MS } from './wanted.ts';
 
-/** Each takes up to a second on a large cluster. */
+/** Predictions are capped, because each takes up to a second on a large cluster. */
 const MAX_CAUSES = 20;
 
 interface Cause {
@@ -42,7 +42,7 @@ function predictionOf(loss: WorkloadLoss, { isDrain }: Cause): MeasuredLoss['pre
   return { text: costInWords({ ready, left, returns, ...time }, 'the node is back'), ...time };
 }
 
-/** The faults in force, or else what happened to the node. */
+/** Returns the faults that were active when a shortage began. Without such faults, returns the drain or loss of the node. */
 function causeOf(record: ScenarioRecord, node: string, startedMs: number): Cause | undefined {
   const faults = injectedFaults(record).filter(
     ({ effect, beganMs, healed }) =>
@@ -66,7 +66,10 @@ function lossesBy(record: ScenarioRecord, { atMs, effects }: Cause): readonly Wo
   return impactOnWorkloads({ design: record.run.topology, pods }, effects) ?? [];
 }
 
-/** A watch reads the pods once. A new pod is taken to be like the others of its workload. */
+/**
+ * Updates a snapshot of the pods with later events, because `holdfast watch` takes only one snapshot. A new pod is assumed to have the same
+ * spec as the other pods of its workload.
+ */
 function movedOn(pods: ClusterPods, { events }: ScenarioRecord, toMs: number, fromMs: number): ClusterPods {
   const isBetween = ({ atMs }: { readonly atMs: number }): boolean => fromMs < atMs && atMs < toMs;
   const nodes = new Map(

@@ -1,10 +1,12 @@
-// How many pods the owner of each workload wanted, and when its template was changed.
+// Tracks the desired number of replicas of each workload, and when its pod template was changed.
 import type { JournalEvent } from '../../record/events.ts';
 import type { ReplicasWanted } from '../../record/workloads.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { eventsOfType } from '../scenario-view.ts';
 
-/** A workload and its pods arrive on different watches, so a change may be seen after its effect. */
+/**
+ * Workloads and pods arrive on different watches, so a change of a workload may be recorded up to this long after its effect on the pods.
+ */
 export const REORDERED_MS = 2_000;
 
 export class Wanted {
@@ -14,7 +16,7 @@ export class Wanted {
     this.#changes = groupedBy(eventsOfType(events, 'replicas'), ({ workload }) => workload);
   }
 
-  /** The fewest around that time. undefined: not recorded. */
+  /** Returns the lowest desired number of replicas around that time, or undefined if none was recorded. */
   at(workload: string, atMs: number): number | undefined {
     const all = this.#changes.get(workload) ?? [];
     const first = Math.max(
@@ -27,12 +29,12 @@ export class Wanted {
     return near.length === 0 ? undefined : Math.min(...near.map(({ wanted }) => wanted));
   }
 
-  /** The times at which it changed. */
+  /** Returns the times at which a change of the workload was recorded. */
   timesOf(workload: string): readonly number[] {
     return (this.#changes.get(workload) ?? []).map(({ atMs }) => atMs);
   }
 
-  /** Whether it is known that its owner has not changed it until then. */
+  /** Whether the record shows that the workload's owner had not changed the workload by that time. */
   isUntouched(workload: string, atMs: number): boolean {
     const [first, second] = this.#changes.get(workload) ?? [];
     return first !== undefined && (second?.atMs ?? Infinity) > atMs + REORDERED_MS;

@@ -1,4 +1,4 @@
-// All pods of a Service run on one node, so it has no endpoint once Kubernetes takes that node for lost.
+// All pods of a Service run on one node, so the Service has no endpoint once Kubernetes marks that node as lost.
 import type { Capability } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
 import { placementAt } from '../expectations/placement.ts';

@@ -1,7 +1,7 @@
-// Other work on the machine disturbed the cluster, which shares its cores.
+// Other work on the machine disturbed the lab, which shares the machine's cores.
 //
-// Most checks allow for that themselves and are inconclusive. The others, such as those of the VIP's holders, judge states: programs that wait
-// for a core miss adverts and leases like programs that have stopped.
+// Most checks detect that themselves and are inconclusive. Checks of states, such as who holds the VIP, still fail: a program that waits
+// for a core misses adverts and lease renewals just like a program that has stopped.
 import { formatDuration } from '../../util/text.ts';
 import { starvedTimes } from '../measurement/machine.ts';
 import { troubledControls } from '../measurement/noise-doubts.ts';
@@ -9,7 +9,7 @@ import { recordEndMs } from '../scenario-view.ts';
 import { lengthMs, overlap, totalMs } from '../timelines/span.ts';
 import { ANY_AVAILABILITY, type Cause } from './cause.ts';
 
-/** Otherwise the failure lasted without the other work, too. */
+/** The machine must have been overloaded for at least this share of a failure to count as its cause. */
 const LEAST_SHARE = 1 / 2;
 
 export const busyMachine: Cause = {
@@ -19,7 +19,7 @@ export const busyMachine: Cause = {
     'The whole lab runs on this machine. Programs that wait for a CPU core answer late, and other hosts treat them as failed.',
   explains: ANY_AVAILABILITY,
   prove(record, { checks }) {
-    // Even the server inside the prober answered late, so programs waited for a core.
+    // Slow control samples prove that programs waited for a core: their server runs inside the prober.
     const slow = troubledControls(record, undefined);
     const starved = starvedTimes(record).filter((time) =>
       slow.some(({ atMs, durationMs }) => overlap(time, { fromMs: atMs, toMs: atMs + durationMs })),

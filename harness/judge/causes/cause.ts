@@ -1,4 +1,4 @@
-// A cause is a known mechanism that makes scenarios fail. Its rule proves it with events of the journal, or stays silent.
+// A cause is a known mechanism that makes scenarios fail. A cause is reported only if events in the journal prove it.
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { Capability, LogLine, Sample, ScenarioRecord, VipAddress } from '../../record/events.ts';
 import { isApiClient } from '../../record/live-state.ts';
@@ -15,7 +15,7 @@ import { timeOfViolation } from '../violations/violations.ts';
 import type { ScenarioCause } from './schema.ts';
 
 export interface Proof extends Pick<ScenarioCause, 'steps' | 'remedy' | 'effectMs'> {
-  /** When its effect began. Default: with its first step. */
+  /** When the effect of the cause began. Defaults to the time of the first step. */
   readonly sinceMs?: number;
 }
 
@@ -24,7 +24,7 @@ export type Step = Proof['steps'][number];
 /** No cause explains lost or wrong data. */
 export type Explainable = Exclude<ViolationSubject, 'data'>;
 
-/** The API, and all that needs it. Services and DNS keep working without it. */
+/** The subjects that an API outage can harm. Services and DNS keep working without the API. */
 export const API_USERS: readonly Explainable[] = [
   'api',
   'node-api',
@@ -48,23 +48,22 @@ export const ANY_AVAILABILITY: readonly Explainable[] = [
 ];
 
 export interface Cause extends Pick<ScenarioCause, 'name' | 'title' | 'explanation'> {
-  /** What this mechanism can harm. It explains such violations at the time of its proof, and no others. */
+  /** The subjects that this mechanism can harm. The cause explains only violations of these subjects at the time of its proof. */
   readonly explains: readonly Explainable[];
-  /** Causes that follow from this one. They are not reported beside it. */
+  /** The names of causes that follow from this cause. They are not reported in addition to it. */
   readonly consequences?: readonly string[] | 'all';
-  /** It follows from no other cause. */
+  /** Set if the cause existed before the scenario, so that it is never the consequence of another cause. */
   readonly wasThereBefore?: true;
-  /** @returns undefined when the record does not prove it */
+  /** @returns undefined if the record does not prove the cause */
   readonly prove: (record: ScenarioRecord, result: ScenarioResult) => Proof | undefined;
 }
 
-/** "power-off on cp-a: etcd loses its leader" */
+/** Returns a proof step with a text such as "power-off on cp-a: etcd loses its leader". */
 export function injection({ prepared, injected }: InjectedFault, consequence?: string): Step {
   const fault = `${prepared.kind} on ${prepared.target.replaceAll(',', ', ')}`;
   return { atMs: injected.fromMs, text: consequence === undefined ? fault : `${fault}: ${consequence}` };
 }
 
-/** What a program logged, as proof. */
 export function logged({ atMs, host, program, text }: LogLine): Step {
   return { atMs, text, log: { host, program } };
 }
@@ -73,12 +72,12 @@ export function hits({ prepared }: InjectedFault, host: string): boolean {
   return prepared.target.split(',').includes(host);
 }
 
-/** From its injection to its healing. */
+/** Returns the time from the injection of a fault to its healing. */
 export function timeOf({ beganMs, healed }: InjectedFault): Span {
   return { fromMs: beganMs, toMs: healed?.atMs ?? Infinity };
 }
 
-/** The faults that are in force at any moment of that time. */
+/** Returns the faults that are active at any moment of the given time. */
 export function faultsDuring(record: ScenarioRecord, time: Span): readonly InjectedFault[] {
   return injectedFaults(record).filter((fault) => overlap(timeOf(fault), time));
 }
@@ -87,14 +86,14 @@ export function damageDuring(record: ScenarioRecord, time: Span): ReturnType<typ
   return damageBy(...faultsDuring(record, time));
 }
 
-/** From its first step until its effect has ended. */
+/** Returns the time that a proof covers: from the start of the cause's effect until that effect and all steps are over. */
 export function timeOfProof({ steps, effectMs, sinceMs }: Proof): Span {
   const timesMs = steps.map(({ atMs }) => atMs);
   const fromMs = sinceMs ?? Math.min(...timesMs);
   return { fromMs, toMs: Math.max(...timesMs, fromMs + effectMs) };
 }
 
-/** When Kubernetes first marked that node as not ready during the fault; undefined if it did not. */
+/** Returns when Kubernetes first marked the node as NotReady during the fault, or undefined if the node stayed Ready. */
 export function notReadyMs(record: ScenarioRecord, fault: InjectedFault, host: string): number | undefined {
   const { fromMs, toMs } = timeOf(fault);
   return eventsOfType(record.events, 'node').find(
@@ -106,33 +105,33 @@ export function hasFailed({ checks }: ScenarioResult, name: CheckName): boolean 
   return checks.some((check) => check.name === name && check.verdict === 'fail');
 }
 
-/** Whether a check failed because of something at that time. */
+/** Whether a violation that a cause may explain overlaps the given time. */
 export function hasFailedDuring(result: ScenarioResult, span: Span): boolean {
   return failureTimes(result).some((time) => overlap(span, time));
 }
 
-/** The times of the violations that a cause may explain. */
+/** Returns the times of the violations that a cause may explain, which excludes lost or wrong data. */
 export function failureTimes({ violations = [] }: ScenarioResult): readonly Span[] {
   return violations.filter(({ harm, moment }) => harm !== 'data' && moment).map(timeOfViolation);
 }
 
-/** Whenever a host gave up the VIP. */
+/** Returns the events in which a host gave up the VIP. */
 export function vipReleases({ events }: ScenarioRecord): readonly VipAddress[] {
   return eventsOfType(events, 'vip.address').filter(({ present, source }) => !present && source === 'event');
 }
 
-/** Of API clients. */
+/** Returns the samples of the probe that represents API clients. */
 export function clientSamples(record: ScenarioRecord): readonly Sample[] {
   return seriesOf(record).find(({ definition }) => isApiClient(definition))?.samples ?? [];
 }
 
-/** Of API clients. */
+/** Returns the outages of the probe that represents API clients. */
 export function clientOutages(result: ScenarioResult): readonly OutageResult[] {
   const client = result.probes.find(isApiClient);
   return disruptionsIn(result).filter(({ probe }) => probe === client?.name);
 }
 
-/** Outages that break a limit of the user. Without a limit, the design may allow them. */
+/** Returns the outages that break one of the user's limits, whether or not the design allows them. */
 export function forbiddenOutages(
   result: ScenarioResult,
   capabilities: ReadonlySet<Capability | undefined> = THROUGH_VIP,
@@ -151,7 +150,7 @@ export function spanOf({ startMs, endMs = Infinity }: OutageResult): Span {
   return { fromMs: startMs, toMs: endMs };
 }
 
-/** Without those from before the scenario found the cluster steady, which have other causes. */
+/** Drops the events from before the scenario's first steady state, because the scenario did not cause them. */
 export function sinceSteady<Event extends { readonly atMs: number }>(
   { events }: ScenarioRecord,
   some: readonly Event[],
@@ -160,17 +159,17 @@ export function sinceSteady<Event extends { readonly atMs: number }>(
   return some.filter(({ atMs }) => atMs >= (before?.atMs ?? -Infinity));
 }
 
-/** A fault during which clients of the API waited for longer than the design or the user allows. */
+/** A fault phase in which API clients waited for longer than the design or the user allows. */
 export interface BrokenPhase {
   readonly phase: Phase;
   readonly fault: InjectedFault;
-  /** From the first failed request to the last. */
+  /** The time from the first failed request to the last. */
   readonly time: Span;
   /** When the failed requests were sent. */
   readonly failuresMs: readonly number[];
 }
 
-/** For the series with the longest failure first. */
+/** Returns the fault phases in which an API probe broke its promise or a limit, the longest failure first. */
 export function brokenPhases(record: ScenarioRecord, result: ScenarioResult): readonly BrokenPhase[] {
   const forbidden = forbiddenOutages(result);
   return judgedPromises(record)
@@ -190,7 +189,7 @@ export function brokenPhases(record: ScenarioRecord, result: ScenarioResult): re
     .toSorted((one, other) => lengthMs(other.time) - lengthMs(one.time));
 }
 
-/** The share of the probes of one host's apiserver or etcd member that failed in that time; undefined without any. */
+/** Returns the share of samples of one host's apiserver or etcd member that failed in the given time, or undefined without samples. */
 export function failedShare(
   record: ScenarioRecord,
   of: { readonly capability: 'apiserver' | 'etcd'; readonly host: string },
@@ -203,7 +202,7 @@ export function failedShare(
   return samples.length === 0 ? undefined : samples.filter(({ ok }) => !ok).length / samples.length;
 }
 
-/** A control-plane node whose apiserver answered most probes in that time. */
+/** Returns a control-plane node whose apiserver answered more than 90 % of the samples in the given time. */
 export function workingMaster(
   record: ScenarioRecord,
   time: Span,

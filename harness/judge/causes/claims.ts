@@ -1,4 +1,4 @@
-// Decides which violations a proven cause explains: those about something that it can harm, at the time of its proof.
+// Decides which violations a proven cause explains: the cause must be able to harm the violation's subject, and their times must match.
 import type { ScenarioRecord } from '../../record/events.ts';
 import { schedulingReturnsMs } from '../../model/timers.ts';
 import type { ScenarioResult } from '../result.ts';
@@ -16,12 +16,18 @@ export interface Claim extends Proven {
   readonly violations: readonly Violation[];
 }
 
-/** Probes notice the same event at different times, and a request can fail that began before it. */
+/**
+ * Tolerance for matching a proof with a violation. Probes notice the same event at different times, and a request can fail that began
+ * before the event.
+ */
 const NEARBY_MS = 3_000;
 /** Before and after the events of a proof, clients can wait this long for an election, the move of the VIP and a new connection. */
 const FAILOVER_MS = 15_000;
 
-/** A cause that explains no violation is left out, and so is the consequence of another cause, which takes over its violations. */
+/**
+ * Matches the proven causes with the violations. Leaves out causes that explain no violation, and causes that follow from another cause,
+ * which then takes over their violations.
+ */
 export function claimsOf(
   causes: readonly Cause[],
   record: ScenarioRecord,
@@ -41,7 +47,7 @@ export function claimsOf(
       violations: explained.flatMap(({ violation, by }) => (by.includes(one) ? violation : [])),
     }))
     .filter(({ violations }) => violations.length > 0);
-  // If two causes each explain all others, the first in the list remains.
+  // If several causes claim all others as their consequences, the first in the list wins.
   const root = claims.find(({ cause }) => cause.consequences === 'all');
   const follows = (one: Claim, other: Claim): boolean =>
     one !== other &&
@@ -55,7 +61,10 @@ export function claimsOf(
     }));
 }
 
-/** An outage that lasts much longer than all its known causes has a further cause, and is unexplained. */
+/**
+ * Returns the causes that explain a violation. An outage that lasts much longer than all its known causes must have a further cause, so it
+ * stays unexplained.
+ */
 function explainersOf(
   violation: Violation,
   proven: readonly Proven[],
@@ -65,7 +74,7 @@ function explainersOf(
   const able = proven.filter(({ cause }) => cause.explains.some((one) => one === subject));
   if (!moment) return able;
   const { fromMs, toMs: endMs = recordEndMs(record) } = moment;
-  // What lasted beyond its phase is judged there again.
+  // The part of an outage that lasted beyond its phase is judged in the next phase.
   const isCut = harm === 'outage' && measured !== undefined && measured.upperMs === undefined;
   const time = { fromMs, toMs: isCut ? Math.min(endMs, fromMs + measured.lowerMs) : endMs };
   const lateMs = harm === 'outage' ? lateEffectsMs(violation, time, record) : 0;
@@ -78,7 +87,7 @@ function explainersOf(
       times.some((one) => one.toMs >= time.toMs - afterMs)
     );
   };
-  // Causes that only touch its end, or are near it, count if the others are not enough.
+  // Causes that only touch the end of the violation, or are near it, count only if the overlapping causes do not cover it.
   const core = { fromMs, toMs: Math.max(fromMs, time.toMs - NEARBY_MS) };
   const nearby = { fromMs: fromMs - NEARBY_MS - lateMs, toMs: time.toMs + NEARBY_MS };
   return (
@@ -88,7 +97,10 @@ function explainersOf(
   );
 }
 
-/** Kubelets and controllers notice late that the API is gone or back. After a healing, programs have to start. */
+/**
+ * Returns how long an outage can outlast its cause. Kubelets and controllers are slow to notice that the API is down or back, and programs
+ * need time to start after a healing.
+ */
 function lateEffectsMs(
   { subject, check }: Violation,
   { fromMs, toMs }: Span,

@@ -1,4 +1,5 @@
-// Defects that were found before the run, and that a scenario has brought out. Each is a cause, named like its finding.
+// Turns the defects that were found before the run, and that a scenario has triggered, into causes. Each cause has the id of its lint
+// finding.
 import type { ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { named } from '../../util/text.ts';
@@ -6,7 +7,7 @@ import { triggeredDefects } from '../triggered-defects.ts';
 import { eventsOfType, recordEndMs } from '../scenario-view.ts';
 import { ANY_AVAILABILITY, type Cause, injection } from './cause.ts';
 
-/** Probes notice these. The others explain no outage. */
+/** Matches the ids of the defects that probes can notice. Other defects explain no outage, unless they show at a boot. */
 const MEASURABLE = /^(path-|certificate-|pinned-|apiserver-|vip-|standby-|login-|dns-)/;
 
 export function hiddenDefects(record: ScenarioRecord): readonly Cause[] {

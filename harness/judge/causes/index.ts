@@ -1,4 +1,4 @@
-// The causes. To add one, write its file and add its line here.
+// The list of all known causes. To add a cause, write its file and add it to `CAUSES`.
 import type { ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { counts, type RunResultFile, type ScenarioResult } from '../result.ts';
@@ -84,10 +84,10 @@ export const CAUSES: readonly Cause[] = [
   nodeKeepsLostServer,
 ];
 
-/** The ids that holdfast.yaml can accept, apart from hidden defects. */
+/** The cause ids that holdfast.yaml can accept, in addition to the ids of hidden defects. */
 export const CAUSE_NAMES: readonly string[] = [...CAUSES, busyMachine].map(({ name }) => name);
 
-/** Adds the causes that the record proves, to the result and to each violation that they explain. */
+/** Adds the proven causes to the result, and their names to each violation that they explain. */
 export function explained(record: ScenarioRecord, result: ScenarioResult): ScenarioResult {
   if (!result.violations || record.started.changedByOthers) return result;
   const proven = claimsOf([...hiddenDefects(record), ...CAUSES], record, result);
@@ -113,7 +113,10 @@ export function explained(record: ScenarioRecord, result: ScenarioResult): Scena
   };
 }
 
-/** The failures of a run by cause, the one with the largest effect first. Both are absent when they would be empty. */
+/**
+ * Groups the failures of a run by cause, the largest effect first, and lists the scenarios with unexplained violations. An empty list is
+ * returned as undefined.
+ */
 export function explainedFailures(
   scenarios: readonly ScenarioResult[],
 ): Pick<RunResultFile, 'causes' | 'unexplained'> {
@@ -137,7 +140,6 @@ export function explainedFailures(
   };
 }
 
-/** A repeated scenario is named once. */
 function namesOf(scenarios: readonly string[]): readonly string[] {
   return [...new Set(scenarios)];
 }

@@ -1,4 +1,4 @@
-// controller-manager, scheduler: no work is done until the lease of the lost leader expires.
+// The controller-manager and the scheduler do no work until the lease of their lost leader expires.
 //
 // Another candidate may take a lease only when it has not seen a renewal for the lease's duration (client-go, tools/leaderelection;
 // kube-controller-manager --leader-elect-lease-duration).
@@ -41,7 +41,7 @@ export const leaderLeaseNotExpired: Cause = {
 
 interface Takeover {
   readonly fault: InjectedFault;
-  /** The last renewal of the lost holder. */
+  /** The last renewal by the lost lease holder. */
   readonly former: LeaseSeen;
   readonly next: LeaseSeen;
 }
@@ -54,7 +54,7 @@ function takeovers(record: ScenarioRecord): Takeover[] {
       if (former?.holder === undefined || next.holder === undefined || next.holder === former.holder)
         return [];
       const { holder, durationS } = former;
-      // Otherwise the former holder has released it. Both times are those at which the watch reported a renewal.
+      // A quicker takeover means that the former holder released the lease. Both timestamps show when the watch reported a renewal.
       if (next.atMs - former.atMs < 1000 * (durationS - 1)) return [];
       const fault = injectedFaults(record).findLast(
         (one) => one.injected.fromMs < next.atMs && hits(one, holder),
@@ -64,7 +64,7 @@ function takeovers(record: ScenarioRecord): Takeover[] {
   );
 }
 
-/** A state that the scenario demanded in vain, mostly while it waited for the lease. */
+/** Finds a demand of the scenario that was not met, and that spent most of its time waiting for the lease to expire. */
 function demandDuring(
   record: ScenarioRecord,
   result: ScenarioResult,
@@ -79,7 +79,7 @@ function demandDuring(
   return demand ? [{ ...takeover, demand }] : [];
 }
 
-/** The defaults, with more frequent renewals. */
+/** The leader election settings that the remedy recommends: the Kubernetes defaults, with more frequent renewals. */
 const BETTER = [
   { timer: 'leaseDuration', flag: '--leader-elect-lease-duration', ms: 15_000 },
   { timer: 'leaseRenewDeadline', flag: '--leader-elect-renew-deadline', ms: 10_000 },

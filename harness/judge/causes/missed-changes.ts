@@ -1,18 +1,18 @@
 // After the VIP has moved, a node sends requests to pods that are gone.
 //
-// kube-proxy learns of changes over one connection, which leads to the former holder of the VIP until kube-proxy notices that: client-go asks
-// for a sign of life after 30 s without data, and waits 15 s for it (kubernetes/kubernetes#95981).
+// kube-proxy receives changes over one connection, which still leads to the former VIP holder. To detect a dead connection, client-go sends
+// a ping after 30 s without data, and waits 15 s for the reply (kubernetes/kubernetes#95981).
 import type { PodState, Sample, ScenarioRecord } from '../../record/events.ts';
 import { count } from '../../util/text.ts';
 import type { VipMove } from '../result.ts';
 import { eventsOfType, seriesOf } from '../scenario-view.ts';
 import { type Cause, hasFailedDuring, logged, POD_USERS, type Proof } from './cause.ts';
 
-/** Seconds: after how long without data client-go asks for a sign of life, and how long it waits for it. */
+/** The idle time after which client-go sends an HTTP/2 ping, and how long it waits for the reply, in seconds. */
 const DEFAULT = { idleS: 30, answerS: 15 };
 const BETTER = { idleS: 5, answerS: 3 };
 
-/** A node that learns of a change has applied it within this time, also on a busy machine. */
+/** kube-proxy applies a change within this time of receiving it, even on a busy machine. */
 const APPLIED_MS = 5_000;
 
 export const missedChanges: Cause = {
@@ -52,7 +52,7 @@ interface Missed {
   readonly last: Sample;
 }
 
-/** kube-proxy logs that it has noticed. */
+/** Returns the log line in which kube-proxy reports its lost connection, as a proof step. */
 function connectionLost({ logs }: ScenarioRecord, { move, node }: Missed): Proof['steps'] {
   const line = logs?.lines.find(
     ({ host, atMs, text }) => host === node && atMs > move.atMs && text.includes('client connection lost'),
@@ -60,7 +60,7 @@ function connectionLost({ logs }: ScenarioRecord, { move, node }: Missed): Proof
   return line ? [logged(line)] : [];
 }
 
-/** Requests through each node that failed when the last pod had been gone for so long that only a missed change explains it. */
+/** Finds, for each node, the Service requests that failed so long after the last pod deletion that the node must have missed the change. */
 function missedAfter(record: ScenarioRecord, move: VipMove): Missed[] {
   const untilMs = move.atMs + 1000 * (DEFAULT.idleS + DEFAULT.answerS);
   const gone = eventsOfType(record.events, 'pod').filter(

@@ -1,4 +1,4 @@
-// A cluster with one control-plane node loses the API with it. No setting changes that.
+// A cluster with one control-plane node loses the API when that node fails. No setting can prevent that.
 import { hostsWithRole } from '../../domain/description.ts';
 import { injectedFaults } from '../scenario-view.ts';
 import {
@@ -20,7 +20,7 @@ export const noOtherMaster: Cause = {
   prove(record, result) {
     const [only, another] = hostsWithRole(record.run.topology, 'master');
     if (!only || another) return undefined;
-    // The design predicts the outage: it fails only a scenario that demands a failover, or a limit.
+    // The design predicts this outage, so it is a failure only if the scenario demands a failover or the user has set a limit.
     const demandsFailover = hasFailed(result, 'vip-moved-within-budget');
     const outages = demandsFailover ? clientOutages(result) : forbiddenOutages(result);
     for (const fault of injectedFaults(record).filter((one) => hits(one, only.name))) {

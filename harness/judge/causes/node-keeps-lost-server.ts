@@ -1,7 +1,7 @@
-// A node does not notice that the control-plane host it uses is gone, and becomes NotReady with it.
+// A node does not notice that the control-plane node that it uses is down, and becomes NotReady too.
 //
-// Nodes of RKE2, k3s, k0s, MicroK8s and kubespray reach the API through a load balancer of their own. RKE2's did not check its servers before
-// v1.28.9 (k3s, pull request 9757), and kept the connections to one that no longer worked.
+// Nodes of RKE2, k3s, k0s, MicroK8s and kubespray reach the API through a local load balancer. Before v1.28.9, RKE2's load balancer did not
+// check its servers (k3s, pull request 9757), and kept its connections to a failed server.
 import { type Description, hostsWithRole } from '../../domain/description.ts';
 import { endpointUrl } from '../../domain/facts.ts';
 import { compareVersions } from '../../domain/versions.ts';

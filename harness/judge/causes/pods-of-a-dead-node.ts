@@ -1,7 +1,7 @@
-// A Service sends requests to the pods of a dead node, until Kubernetes notices that the node is silent.
+// A Service sends requests to the pods of a dead node, until Kubernetes notices that the node has stopped reporting.
 //
-// kube-controller-manager waits for --node-monitor-grace-period before it marks the node and its pods as not ready (kubernetes.io, "Nodes", Node
-// controller). kubelet renews its lease every 10 s, so much shorter periods would lose nodes that are well.
+// kube-controller-manager waits for --node-monitor-grace-period before it marks the node and its pods as not ready (kubernetes.io, "Nodes",
+// Node controller). kubelet renews its lease every 10 s, so a much shorter period would mark healthy nodes as NotReady.
 import { timerOf } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
@@ -43,14 +43,14 @@ export const podsOfADeadNode: Cause = {
 interface Failures {
   readonly fault: InjectedFault;
   readonly outage: OutageResult;
-  /** The node that was asked, which works. */
+  /** The healthy node to which the probe sent its requests. */
   readonly through: string;
-  /** The dead one. */
+  /** The dead node. */
   readonly node: string;
   readonly end: { readonly atMs: number; readonly text: string };
 }
 
-/** Of the Service, through nodes that work, while the dead one still counts as ready. */
+/** Returns the Service outages that were seen through healthy nodes while Kubernetes still considered the dead node Ready. */
 function failuresAfter(record: ScenarioRecord, result: ScenarioResult, fault: InjectedFault): Failures[] {
   const { injected, healed } = fault;
   const damage = damageBy(fault);

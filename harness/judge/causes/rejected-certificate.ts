@@ -1,7 +1,7 @@
 // Clients reject the certificate of the apiserver that they are sent to.
 //
-// A certificate must be valid at this time and for the address that clients use (RFC 5280, section 6.1.3; RFC 9110, section 4.3.4). Each host
-// has its own, so the fault shows only when clients get there (kubernetes-sigs/kubespray#9098).
+// A certificate must be current, and valid for the address that clients use (RFC 5280, section 6.1.3; RFC 9110, section 4.3.4). Each host
+// has its own certificate, so a bad certificate shows only when clients reach that host (kubernetes-sigs/kubespray#9098).
 import { isServedByHolder } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
@@ -54,7 +54,10 @@ export const rejectedCertificate: Cause = {
   },
 };
 
-/** A failed handshake does not tell which server a balancer chose, so only a fault can name it. */
+/**
+ * Returns the hosts whose certificate clients may have rejected. A failed handshake does not show which server a load balancer chose, so
+ * behind a load balancer the suspects are the hosts that a fault impairs.
+ */
 function suspectsAt(record: ScenarioRecord, atMs: number): readonly string[] {
   const { topology } = record.run;
   if (isServedByHolder(topology)) return holdersAt(record, atMs);

@@ -1,7 +1,7 @@
 // A program stays down after a failure, because kubelet waits longer before each restart.
 //
-// 10 s after the first exit, then 20 s, 40 s … up to 5 min, until the container has run for 10 min (kubernetes.io, "Pod Lifecycle", Container
-// restarts). KEP-5593 makes the maximum configurable.
+// kubelet waits 10 s after the first exit, then 20 s, 40 s and so on up to 5 min, until the container has run for 10 min (kubernetes.io,
+// "Pod Lifecycle", Container restarts). KEP-5593 makes the maximum configurable.
 import { PROCESSES, type ProcessName } from '../../domain/description.ts';
 import { betterLease } from '../../model/kube-vip-settings.ts';
 import type { LogLine, ScenarioRecord } from '../../record/events.ts';
@@ -36,7 +36,7 @@ export const restartBackOff: Cause = {
   },
 };
 
-/** The time in which kubelet does not restart a program. */
+/** A period in which kubelet delays the restart of a program (CrashLoopBackOff). */
 interface BackOff extends Span {
   readonly host: string;
   readonly program: ProcessName;
@@ -45,7 +45,7 @@ interface BackOff extends Span {
 
 const BACK_OFF = /back-off (?:(\d+)m)?(?:(\d+)s)? restarting failed container=([\w-]+)/;
 
-/** kubelet repeats the line while it waits. The first one with each time counts. */
+/** Reads the back-offs from kubelet's log. kubelet repeats its message while it waits, so only the first line with each delay counts. */
 function backOffs({ logs }: ScenarioRecord): BackOff[] {
   const found = (logs?.lines ?? []).flatMap((line): BackOff[] => {
     const [, minutes = 0, seconds = 0, container] = BACK_OFF.exec(line.text) ?? [];
@@ -64,7 +64,7 @@ function backOffs({ logs }: ScenarioRecord): BackOff[] {
   );
 }
 
-/** Whether no host had the VIP, because each was disturbed or did not restart kube-vip. */
+/** Whether no host held the VIP during the back-off, because every control-plane node was a fault's target or had kube-vip in back-off. */
 function isVipOrphaned(record: ScenarioRecord, backOff: BackOff, all: readonly BackOff[]): boolean {
   const orphaned = certainVipTimelineOf(record).stretches.filter(
     (stretch) =>
@@ -81,7 +81,7 @@ function isVipOrphaned(record: ScenarioRecord, backOff: BackOff, all: readonly B
   });
 }
 
-/** Whether a probe of the program failed although no fault kept it down. */
+/** Whether a probe of the program failed during the back-off, although no fault kept the program down. */
 function isMissed(record: ScenarioRecord, { probes, outages }: ScenarioResult, backOff: BackOff): boolean {
   const { host, program, fromMs, toMs } = backOff;
   const inForce = injectedFaults(record).filter(({ healed }) => (healed?.atMs ?? Infinity) >= toMs);
@@ -94,7 +94,7 @@ function isMissed(record: ScenarioRecord, { probes, outages }: ScenarioResult, b
   );
 }
 
-/** Seconds, from 1 to 300. */
+/** The value that the remedy recommends for kubelet's maxContainerRestartPeriod, which accepts 1 to 300 seconds. */
 const MAXIMUM_S = 10;
 
 function remedyFor({ run: { topology } }: ScenarioRecord, longest: BackOff): string {

@@ -1,4 +1,4 @@
-// Causes in result.json.
+// The schema of the causes in result.json.
 import { z } from 'zod';
 
 const step = z

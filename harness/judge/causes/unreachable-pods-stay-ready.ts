@@ -50,7 +50,7 @@ export const unreachablePodsStayReady: Cause = {
   },
 };
 
-/** A node with pods that the fault keeps from the node of this probe, and that was Ready all the time. */
+/** Finds a node with pods that the fault cut off from the probe's node or impaired, but that stayed Ready all the time. */
 function unreachedBy(
   record: ScenarioRecord,
   fault: InjectedFault,

@@ -51,7 +51,7 @@ interface FailedCall {
 
 const FAILED_CALL = /failed calling (?:admission )?webhook(?:, failing closed | \\?")([\w.-]+)/i;
 
-/** As an apiserver logged it, or returned it to a client. */
+/** Returns the failed webhook calls that an apiserver logged or reported to a client. */
 function failedCalls(record: ScenarioRecord): FailedCall[] {
   const lines = record.logs?.lines.filter(({ program }) => program === 'kube-apiserver') ?? [];
   const writes = seriesOf(record).filter(({ definition }) => definition.capability === 'api-write');

@@ -1,5 +1,5 @@
-// Compares the writes that the API acknowledged with what is stored afterwards. Writes that were refused or got no clear
-// answer promise nothing to a client, so losing them is no failure.
+// Compares the writes that the API acknowledged with what is stored afterwards. Losing a write that was refused or got no clear answer is
+// not a failure, because its client had no guarantee.
 import type { LedgerRead, ScenarioRecord } from '../../record/events.ts';
 import { count } from '../../util/text.ts';
 import {
@@ -47,7 +47,7 @@ function judgeWrites(record: ScenarioRecord): Judgement {
 
   const account = accountOf(appends, read);
   const { acknowledged, refused, indeterminate, indeterminateKept, lost } = account;
-  // Records with the same number cannot be distinguished, so no other finding would be reliable.
+  // Records with the same number cannot be distinguished, so no other result of this check would be reliable.
   const doubled = found(account.repeated, 'with a duplicate number');
   if (doubled.length > 0) return invalid(listing(doubled));
   const measured = {
@@ -108,7 +108,7 @@ function doubtsAbout(
 
 const NAMED = 3;
 
-/** "2 records acknowledged but missing: record 17 (k1); record 18 (k2)", naming only the first few. */
+/** Returns a text such as "2 records acknowledged but missing: record 17 (k1); record 18 (k2)". Only the first few records are named. */
 function found(names: readonly string[], what: string): string[] {
   if (names.length === 0) return [];
   const more = names.length > NAMED ? ` and ${names.length - NAMED} more` : '';

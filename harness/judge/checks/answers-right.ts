@@ -1,4 +1,4 @@
-// Judges the content of answers: consistent reads and watches, compared with acknowledged writes (measure/prober/cluster/answer-rules.ts).
+// Checks that consistent reads and watches agree with the acknowledged writes. The rules are in measure/prober/cluster/answer-rules.ts.
 import { groupedBy, sumsOf } from '../../util/grouped.ts';
 import { count } from '../../util/text.ts';
 import { type Check, fail, listing, pass } from '../check.ts';

@@ -1,12 +1,12 @@
-// Checks that there is a baseline: without samples and writes from before the fault, its effect cannot be seen.
+// Checks that there is a baseline: without samples and writes from before the fault, the fault's effect cannot be measured.
 import type { Sample } from '../../record/events.ts';
 import { count, timeText } from '../../util/text.ts';
 import { type Check, inconclusive, listing, pass } from '../check.ts';
 import { beginningMs, type Series, seriesOf } from '../scenario-view.ts';
 
-/** Completed samples that each series needs before the fault. */
+/** Each series needs this many completed samples before the fault. */
 const LEAST_SAMPLES = 5;
-/** Share of the writes due before the fault that must have been acknowledged. */
+/** At least this share of the writes that were due before the fault must have been acknowledged. */
 const LEAST_SHARE = 0.5;
 const LEAST_WRITES = 10;
 
@@ -17,7 +17,8 @@ export const baselineLoad = {
   judge(record) {
     const faultMs = beginningMs(record);
     if (faultMs === undefined) return inconclusive('No fault was injected, so there is no baseline.');
-    // Pods are created so rarely that none may have been due. Series on workers are rare too, and exist only if they worked at first.
+    // Two kinds of series need no baseline. New pods are created so rarely that none may have been due. Series on workers sample rarely
+    // too, and exist only if their first request worked.
     const series = seriesOf(record).filter(
       ({ definition: { task, kubeconfig } }) => task !== 'new-pod' && kubeconfig === undefined,
     );

@@ -10,8 +10,8 @@ import { eventsOfType } from '../scenario-view.ts';
 import type { Span } from '../timelines/span.ts';
 
 /**
- * Half the interval between two samples: too little to affect the limits of other checks. Virtual machines were seen to correct their
- * clock by 26 ms in 5 s.
+ * The largest clock jump that is tolerated. It is half the interval between two samples, too little to affect other checks. Virtual
+ * machines were seen to correct their clock by 26 ms in 5 s.
  */
 const MOST_STEP_MS = 50;
 
@@ -54,7 +54,7 @@ function stepOf({ wallClockStepMs = 0, atMs, windowMs }: ProberNoise): Jump {
   return { clock: 'wall clock', byMs: wallClockStepMs, fromMs: atMs - windowMs, toMs: atMs };
 }
 
-/** Jumps between two offset measurements of the same boot, by at least what drift does not explain. */
+/** Returns how far each host's clocks jumped between two offset measurements of the same boot, beyond what normal drift explains. */
 function clocksMoved({ events }: ScenarioRecord): Jump[] {
   const boots = groupedBy(eventsOfType(events, 'clock.measured'), ({ host, boot }) => `${host} ${boot}`);
   return [...boots.values()].flatMap((measures) =>
@@ -84,7 +84,10 @@ function stepMs(window: ProberNoise | undefined): number {
   return Math.abs(window?.wallClockStepMs ?? 0);
 }
 
-/** @param windows of the observer's sampler, which runs during the whole scenario */
+/**
+ * Explains why a clock jump may have been missed, or returns undefined if the whole scenario was covered.
+ * @param windows the noise reports of the observer's sampler, which runs during the whole scenario
+ */
 function whyUnmeasured({ events }: ScenarioRecord, windows: readonly ProberNoise[]): string | undefined {
   const startedMs = eventsOfType(events, 'probes.started')[0]?.atMs;
   const stoppedMs = eventsOfType(events, 'probes.stopped').at(-1)?.atMs;
@@ -93,7 +96,7 @@ function whyUnmeasured({ events }: ScenarioRecord, windows: readonly ProberNoise
   if (startedMs === undefined || stoppedMs === undefined) {
     return 'The record does not show when the sampler started and stopped, so a clock jump may have been missed.';
   }
-  // The last window may be incomplete, and a prober that is lost takes one with it.
+  // One missing window is tolerated: the last window may be incomplete, and a prober that dies does not report its current window.
   const unwatchedMs = stoppedMs - startedMs - compared.reduce((sum, { windowMs }) => sum + windowMs, 0);
   const windowMs = Math.max(...compared.map((window) => window.windowMs));
   return unwatchedMs > windowMs

@@ -1,4 +1,4 @@
-// Judges the demands that a scenario made while it ran.
+// Checks that the cluster reached, in time, every state that the scenario demanded.
 import { count, sentences, timeText } from '../../util/text.ts';
 import { type Breach, type Check, invalid, pass, withDetails } from '../check.ts';
 import { eventsOfType } from '../scenario-view.ts';

@@ -1,4 +1,4 @@
-// Judges the cluster DNS as a resolver sees it: single lost queries are retried, so only longer outages count.
+// Judges the cluster DNS as a resolver sees it: a resolver retries single lost queries, so only longer outages count.
 import { boundsText, percent, timeText } from '../../util/text.ts';
 import { type Breach, type Check, invalid, judgedBy, pass } from '../check.ts';
 import { seriesOf } from '../scenario-view.ts';
@@ -6,7 +6,7 @@ import { stretchesOf } from '../timelines/series.ts';
 import { judgeAtMost } from '../verdict.ts';
 import { starvedTimes, unlessStarved } from '../measurement/machine.ts';
 
-/** resolv.conf(5): time after which a resolver retries. */
+/** The time after which a resolver retries a query (resolv.conf(5)). */
 const RESOLVER_TIMEOUT_MS = 5_000;
 
 export const dnsAnswered = {
@@ -14,7 +14,8 @@ export const dnsAnswered = {
   question: 'Did the cluster DNS answer at least once within every resolver timeout?',
   limit: `at least one answer every ${timeText(RESOLVER_TIMEOUT_MS)}`,
   judge(record) {
-    // From a kept port, a retry goes to the same pod. Only a topology with `dns`, or a limit, judges that.
+    // Probes that reuse their source port are left out, because their retries go to the same pod. They are judged only by a topology with
+    // `dns`, or by a limit.
     const asked = seriesOf(record).filter(
       ({ definition }) => definition.capability === 'dns' && definition.connection === 'new',
     );
@@ -22,7 +23,7 @@ export const dnsAnswered = {
     if (samples.length === 0) return invalid('No probe queried the cluster DNS.');
     const failures = samples.filter(({ ok }) => !ok).length;
     const overall = `${percent(1 - failures / samples.length)} of ${samples.length} DNS queries were answered.`;
-    // A single answer ends an outage here.
+    // The merge gap is 0, because a resolver needs only a single answer.
     const outages = asked.flatMap(({ definition: { name: probe }, samples: own }) =>
       stretchesOf(own, 0).map(({ lowerMs, upperMs, startMs, endMs, lastFailedMs }): Breach => {
         const verdict = judgeAtMost({ lowerMs, upperMs }, RESOLVER_TIMEOUT_MS);

@@ -53,7 +53,7 @@ function judgeSamplers(record: ScenarioRecord, samplers: readonly Sampler[]): Ju
   return pass(`${total} samples from ${covered.length} series${from} in ${timeText(longestMs)}.`, measured);
 }
 
-/** Shorter ones hide no outage that matters. */
+/** A shorter pause in the measurement cannot hide an outage that matters. */
 const ABSENCE_MS = 1_000;
 
 function doubtsAboutAbsence(record: ScenarioRecord): string[] {
@@ -76,21 +76,21 @@ function doubtsAboutEnd(sampler: Sampler): string[] {
 interface Coverage {
   readonly got: number;
   readonly due: number;
-  /** The longest gap that no fault on the sampler's host excuses. */
+  /** The longest gap between samples that no fault on the sampler's host explains. */
   readonly widestHoleMs: number;
 }
 
 function coverageOf({ definition, samples }: Series, sampler: Sampler, mayBeginLate = false): Coverage {
   const { intervalMs } = definition;
-  // The control series starts and ends with those of the API.
+  // The control series starts and stops together with the API series, so the timeout of the API series applies to it too.
   const paced = sampler.series.find((one) => one.definition.usualMs !== undefined)?.definition;
   const timeoutMs = Math.max(definition.timeoutMs, paced?.timeoutMs ?? 0);
-  // Among the changes of others, each series in a pod begins with its first success.
+  // During `holdfast watch`, each series that runs in a pod begins with its first successful sample.
   const firstMs = mayBeginLate && sampler.from !== undefined ? samples[0]?.atMs : undefined;
-  // The prober warms up with one request, which takes seconds at a distance. Nothing happens before the first samples.
+  // The prober warms up with one request, which takes seconds for a distant cluster. No fault is injected before the first samples.
   const warmMs = Math.min(samples[0]?.atMs ?? Infinity, sampler.startedMs + timeoutMs);
   const startMs = firstMs ?? (paced ? warmMs : sampler.startedMs);
-  // While the prober stops, it waits for pending samples and starts no new ones.
+  // While the prober stops, it waits for pending samples and starts no new samples.
   const endMs = Math.max(samples.at(-1)?.atMs ?? 0, sampler.dueUntilMs - timeoutMs);
   const gaps = samples.map(({ atMs }, index): Span => {
     const next = samples[index + 1];

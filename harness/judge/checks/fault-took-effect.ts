@@ -4,7 +4,7 @@ import { type Check, inconclusive, invalid, listing, pass } from '../check.ts';
 import { endedEarly, impossibleAnswers } from '../ended-early.ts';
 import { type FaultCourse, faultCourses } from '../scenario-view.ts';
 
-/** An injection that takes longer, such as a clean shutdown, is a measurement in itself. */
+/** An injection that takes at least this long, such as a clean shutdown, is reported with its duration. */
 const SLOW_MS = 5_000;
 
 export const faultTookEffect = {

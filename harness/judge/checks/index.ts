@@ -1,4 +1,4 @@
-// The checks by name. To add one, write its file and add its line here.
+// The list of all checks. To add a check, write its file and add it to one of the lists here.
 import { unknownName } from '../../util/suggest.ts';
 import type { Check } from '../check.ts';
 import { acknowledgedWritesKept } from './acknowledged-writes-kept.ts';
@@ -22,7 +22,6 @@ import { survivorDidItsJob } from './survivor-did-its-job.ts';
 import { vipHeldOnce } from './vip-held-once.ts';
 import { vipMovedWithinBudget } from './vip-moved-within-budget.ts';
 
-/** Checks that apply to every scenario. */
 const always = [
   scenarioCompleted,
   faultTookEffect,
@@ -50,32 +49,32 @@ const onRequest = [
 
 const checks = [...always, ...onRequest];
 
-/** Names of earlier versions, which scenario files and journals still use. */
+/** Names that checks had in earlier versions, and that scenario files and journals still use. */
 const former = {
   'api-outage-within-budget': outcomeAsExpected,
   'every-failover-within-budget': vipMovedWithinBudget,
 };
 
 export type CheckName = (typeof checks)[number]['name'] | keyof typeof former;
-/** By name, followed by those that have a former name. */
+/** All checks by their current names, followed by entries for their former names. */
 export const CHECKS: ReadonlyMap<string, Check> = new Map([
   ...checks.map((check): [string, Check] => [check.name, check]),
   ...Object.entries<Check>(former),
 ]);
 
-/** The checks that find lost or wrong data. */
+/** The names of the checks that detect lost or wrong data. */
 export const DATA_CHECKS: readonly string[] = [...CHECKS.values()].flatMap(({ name, subject }) =>
   subject === 'data' ? name : [],
 );
 
-/** The checks for every scenario, followed by those that this one names, with their present names. */
+/** Returns the names of the checks that every scenario gets, followed by the requested checks under their current names. */
 export function checkNames(named: readonly string[]): readonly string[] {
   const present = named.map((name) => CHECKS.get(name)?.name ?? name);
   return [...new Set([...always.map(({ name }) => name), ...present])];
 }
 
 /**
- * The checks for every scenario and those named.
+ * Returns the checks that every scenario gets, followed by the requested checks.
  * @throws UsageError for an unknown name
  */
 export function checksOf(named: readonly string[]): readonly Check[] {

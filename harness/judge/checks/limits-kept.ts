@@ -1,4 +1,4 @@
-// Judges what clients saw by the limits that the user set.
+// Compares the measured outages and availability with the limits that the user has set.
 import { FULL_PACE } from '../../domain/pace.ts';
 import { BYSTANDERS } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
@@ -43,7 +43,7 @@ function judgeLimit(limit: Limit, record: ScenarioRecord): readonly Breach[] {
   const all = seriesOf(record).filter(
     ({ definition, samples }) => isAbout(subject, definition) && samples.length > 0,
   );
-  // A client on a worker that is off or cut off says nothing about the application.
+  // A probe that runs on a fault's target is left out, because its failures do not show whether the application works.
   const hit = injectedFaults(record).flatMap(({ prepared }) => prepared.target.split(','));
   const unharmed = all.filter(
     ({ definition: { partOf, from = '' } }) => partOf === undefined || !hit.includes(from),
@@ -61,7 +61,7 @@ function judgeLimit(limit: Limit, record: ScenarioRecord): readonly Breach[] {
   });
 }
 
-/** A limit of 0 allows none, however quickly it is back. */
+/** Judges the bystanders by an outage limit. A limit of 0 allows no bystander at all, however quickly it recovers. */
 function judgeBystanders(limitMs: number, record: ScenarioRecord): Judged {
   const all = bystandersOf(record) ?? [];
   const over = all.filter(({ outageMs }) => limitMs === 0 || outageMs > limitMs);
@@ -98,11 +98,14 @@ function judgeOutages(series: Series, limitMs: number, record: ScenarioRecord): 
   ];
 }
 
-/** A slow pace can miss an outage: between two samples, or while a request waits. */
+/**
+ * Explains why a series could have missed an outage above the limit: its samples are too far apart, or a successful request waited too
+ * long. Returns undefined otherwise.
+ */
 function blindSpot({ definition, samples }: Series, limitMs: number): string | undefined {
   const { name, intervalMs, usualMs } = definition;
   if (usualMs === undefined) return undefined;
-  // Not even the full pace counts shorter waits.
+  // Waits below the request timeout do not count as outages even at the fastest sampling rate, so they are ignored here too.
   const seenMs = Math.max(limitMs, FULL_PACE.timeoutMs);
   const waitedMs = samples.reduce(
     (most, { ok, durationMs }) => Math.max(most, ok ? durationMs - usualMs : 0),
@@ -147,7 +150,9 @@ function judgeDisruption(
   };
 }
 
-/** Whether a fault was healed during the outage, before it had reached the limit: how long it would have lasted is unknown. */
+/**
+ * Whether a fault was healed during the outage, before the outage had reached the limit. Its length without the healing is then unknown.
+ */
 function isCutShort(
   record: ScenarioRecord,
   { startMs, endMs = Infinity }: Disruption,
@@ -155,7 +160,7 @@ function isCutShort(
   timeoutMs: number,
 ): boolean {
   return injectedFaults(record).some(({ injected, healingMs = Infinity }) => {
-    // The healing itself can end requests that are under way.
+    // An outage that starts just before the healing may be caused by the healing, which can break requests in flight.
     const isOfFault =
       startMs < Math.min(healingMs, Math.max(healingMs - timeoutMs, injected.toMs + timeoutMs));
     return isOfFault && healingMs < Math.min(endMs, startMs + limitMs);
@@ -171,7 +176,8 @@ function judgeAvailability(
   const available = availabilityBounds(samples, unmeasuredMs);
   if (!available) return { verdict: 'invalid', explanation: `${name} has too few samples.` };
   const { lower } = available;
-  // The bounds allow single failures to have lasted no time at all, which many in a row have not.
+  // The upper bound assumes that isolated failures lasted no time at all. That is too optimistic for many failures close together, so
+  // disruptions lower the bound.
   const watchedMs = (samples.at(-1)?.atMs ?? 0) - (samples[0]?.atMs ?? 0) - unmeasuredMs;
   const downMs = disruptions.reduce((sum, one) => sum + failedMs(one, intervalMs), 0);
   const upper = Math.max(lower, Math.min(available.upper, 1 - downMs / watchedMs));

@@ -62,7 +62,7 @@ function judgeNodes(record: ScenarioRecord, expected: readonly string[]): Judgem
   return pass(`All nodes were Ready ${afterMs} after healing. Steady state: ${found}.`, measured);
 }
 
-/** When the last fault was healed; undefined while one is in force. */
+/** Returns when the last fault was healed, or undefined while a fault is still active. */
 function healedAtMs(record: ScenarioRecord): number | undefined {
   const courses = faultCourses(record);
   const healed = courses.flatMap((course) => course.healed ?? []);

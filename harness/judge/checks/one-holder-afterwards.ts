@@ -47,13 +47,13 @@ function judgeEnd(record: ScenarioRecord, { fromMs, holders, unmonitored }: VipS
 }
 
 /**
- * Cross-checks the holder with captured VRRP adverts; undefined when they agree or were not captured.
- * @param sinceMs when it became the only one
+ * Cross-checks the VIP holder with the captured VRRP adverts. Returns undefined if they agree, or if no adverts were captured.
+ * @param sinceMs when the host became the only holder
  */
 function contradictionOnWire(record: ScenarioRecord, holder: string, sinceMs: number): Judgement | undefined {
   if (!hasVrrp(record.run.topology)) return undefined;
   const wire = advertTimelineOf(record);
-  // A capture that starts after the last one has ended belongs to the next scenario, with its adverts.
+  // A capture that starts after the last capture has ended belongs to the next scenario, so its adverts are ignored.
   const ended = eventsOfType(record.events, 'capture').findLast(({ state }) => state !== 'started');
   const endMs = ended?.atMs ?? wire?.captured.at(-1)?.toMs;
   const { keepalived } = record.run.topology;
@@ -62,12 +62,12 @@ function contradictionOnWire(record: ScenarioRecord, holder: string, sinceMs: nu
   const isOurs = (one: { readonly virtualRouterId: number }): boolean =>
     one.virtualRouterId === virtualRouterId;
   const intervalMs = 1000 * advertIntervalS;
-  // With unicast_peer, or from another network than a lab's, the observer cannot capture the adverts.
+  // The observer cannot capture adverts that are sent with unicast_peer, or in another network. Both are possible outside a lab.
   if (!record.run.topology.cluster.isLab && !wire.advertisers.some(isOurs)) return undefined;
 
   const offMs = eventsOfType(record.events, 'vrrp.advert').at(-1)?.uncertaintyMs ?? 0;
 
-  // Two active masters both advertise within one interval of the end; a second interval allows for a late advert.
+  // Two active VRRP masters both advertise within the last advert interval. A second interval allows for a late advert.
   const recentMs = Math.max(sinceMs, endMs - 2 * intervalMs);
   const rivals = wire.dual.filter(isOurs).findLast(({ toMs }) => toMs - offMs >= recentMs);
   if (rivals) return fail(`${rivals.senders.join(' and ')} still send VRRP adverts as master.`);

@@ -7,8 +7,8 @@ import { eventsOfType } from '../scenario-view.ts';
 import { explainedBy } from '../expectations/explained-restarts.ts';
 
 /**
- * These exit when they lose their lease, and kubelet restarts them with a back-off of up to five minutes. One that appears
- * during the scenario without having run before therefore exited earlier.
+ * These programs exit when they lose their lease, and kubelet restarts them with a back-off of up to five minutes. If such a program first
+ * appears during a scenario, it had exited before that scenario.
  */
 const BACKED_OFF: ReadonlySet<string> = new Set(['kube-controller-manager', 'kube-scheduler']);
 
@@ -16,7 +16,7 @@ type Lives = VitalsTaken['lives'][string];
 
 interface Change {
   readonly host: string;
-  /** A unit, a process, the host's boot or its OOM kills, as named in the vitals event. */
+  /** The name in the vitals event of what changed: a unit, a process, the host's boot or its count of OOM kills. */
   readonly what: string;
   readonly inWords: string;
 }
@@ -61,7 +61,7 @@ function isWhole(lives: Lives | undefined): boolean {
   return lives?.[BOOT] !== undefined;
 }
 
-/** A reboot counts as one change, not one for every process on the host. */
+/** Compares the vitals of a host before and after a scenario. A reboot counts as one change, not as a restart of every process. */
 function changesOn(host: string, before: Lives | undefined, after: Lives | undefined): Change[] {
   if (!before || !after) return [];
   const hasBooted = before[BOOT] !== after[BOOT] && isWhole(before) && isWhole(after);

@@ -14,8 +14,8 @@ export const otherNodesReady = {
     const nodes = otherNodes(record);
     const all = otherNodesLost(record);
     const lost = all.filter(({ isAlone }) => isAlone);
-    // Kubernetes waits before it marks a silent node, so most faults are too short to show anything. If the API was down for all clients,
-    // other checks judge that.
+    // Kubernetes waits before it marks a silent node as NotReady, so most faults are too short for this check. If the API was down for all
+    // clients, other checks judge that outage.
     const isShown = lost.length > 0 || (all.length === 0 && isSeenLongEnough(record));
     if (nodes.length === 0 || !isShown) return undefined;
     const measured = { value: nodes.length - lost.length, unit: `of ${count(nodes.length, 'node')}` };

@@ -76,7 +76,7 @@ function partsOfPromise(judged: JudgedPromise): readonly Compared[] {
   }));
 }
 
-/** What went wrong first. Within the same second or two, the order of the series stays, which begins with API clients. */
+/** Sorts results by their start. Results within two seconds of each other keep the order of their series, which begins with API clients. */
 function byStart(one: Comparison, other: Comparison): number {
   const apartMs = (one.moment?.fromMs ?? Infinity) - (other.moment?.fromMs ?? Infinity);
   return Math.abs(apartMs) > 2_000 ? apartMs : 0;
@@ -88,7 +88,7 @@ function starvedRemarkFor(record: ScenarioRecord, verdict: Verdict, moment: Comp
   return starvedRemark(starvedTimes(record), { fromMs, toMs });
 }
 
-/** The capabilities that no series measures. */
+/** The violation subjects of the capabilities that no series measures. */
 const STATES: Readonly<Record<string, ViolationSubject>> = {
   vip: 'takeover',
   'vip-unique': 'two holders',
@@ -107,7 +107,10 @@ function statesIn(record: ScenarioRecord, span: FaultSpan): Compared[] {
   });
 }
 
-/** When the holder is lost, no request through the VIP can succeed until that has moved. */
+/**
+ * Detects API probes that saw no outage although the VIP holder was lost. No request through the VIP can succeed until the VIP has moved,
+ * so such a measurement is invalid.
+ */
 function missedFailovers(record: ScenarioRecord, promises: readonly JudgedPromise[]): Compared[] {
   const failovers = failoversOf(record);
   if ('missing' in failovers || missingRequirement(record.run.topology, ['vip', 'vip limit'])) return [];

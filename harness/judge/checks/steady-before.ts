@@ -1,4 +1,4 @@
-// Requires a healthy cluster before the fault; otherwise later failures cannot be attributed to it.
+// Requires a healthy cluster before the fault. Otherwise, later failures cannot be attributed to the fault.
 import type { ProbeDefinition, Sample, ScenarioRecord } from '../../record/events.ts';
 import { count } from '../../util/text.ts';
 import { type Check, inconclusive, invalid, listing, pass, withDetails } from '../check.ts';
@@ -21,7 +21,7 @@ export const steadyBefore = {
       .flatMap((series) => doubtAboutBaseline(record, series, faultMs));
     if (doubts.length === 0) return pass(`Steady state before the fault: ${found}.`);
     const text = listing(doubts.map((doubt) => doubt.text));
-    // Without CPU time, a healthy apiserver answers too late.
+    // On an overloaded machine even a healthy apiserver times out, which makes the scenario inconclusive instead of invalid.
     const starved = starvedTimes(record);
     const remarks = doubts.flatMap(({ failed }) =>
       failed.length === 0 ? '' : failed.map((one) => remarkOn(one, starved)),
@@ -53,7 +53,7 @@ function doubtAboutBaseline(record: ScenarioRecord, series: Series, faultMs: num
   return [{ text: `${name} failed in ${share} before the fault (${kinds})`, failed }];
 }
 
-/** As at any other time, a few requests may time out (test/fixtures/runs/cases/one-timeout-before-the-fault.jsonl.gz). */
+/** A few requests may time out before the fault, as at any other time (test/fixtures/runs/cases/one-timeout-before-the-fault.jsonl.gz). */
 function areTolerated(failed: readonly Sample[], { intervalMs, timeoutMs }: ProbeDefinition): boolean {
   return failed.every(({ failure }) => failure === 'timeout') && failed.length * intervalMs <= timeoutMs;
 }

@@ -1,4 +1,4 @@
-// A failover is survived only if the host that takes over does everything that the lost one did.
+// Checks that the host that takes over in a failover can do everything that the lost host did.
 import { groupedBy } from '../../util/grouped.ts';
 import { count, named, sentences } from '../../util/text.ts';
 import { type Check, pass } from '../check.ts';
@@ -31,7 +31,7 @@ export const survivorDidItsJob = {
           detail: same[0]?.detail ?? '',
         }));
       }),
-      // At the end of the fault, so that what was measured counts as the first thing that went wrong.
+      // Defects are dated to the end of the fault, so that a measured failure is reported as the first thing that went wrong.
       ...triggeredDefects(record).map(({ defect, how, untilMs }) => ({
         moment: { fromMs: untilMs - 1, toMs: untilMs },
         verdict: 'fail' as const,

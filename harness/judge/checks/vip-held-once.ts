@@ -1,4 +1,5 @@
-// Detects a split: two hosts that hold the VIP for longer than VRRP needs to resolve it. With kube-vip, they never do.
+// Detects a split brain: two hosts that hold the VIP for longer than VRRP needs to resolve the conflict. With kube-vip, two hosts should
+// never hold the VIP.
 import { holderLease } from '../../domain/facts.ts';
 import { TAKEOVER_ALLOWANCE_MS } from '../../domain/vrrp.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
@@ -22,7 +23,7 @@ export const vipHeldOnce = {
     const instances = vrrpInstancesAt(record, recordEndMs(record));
     if (!instances)
       return inconclusive('The keepalived configuration was not read, so the limit is unknown.');
-    // Of two masters, the one with lower priority steps down at the first advert that it receives from the other.
+    // When two hosts are VRRP master, the host with the lower priority steps down at the first advert that it receives from the other.
     const intervalsMs = instances.map(({ advertIntervalS }) => 1000 * advertIntervalS);
     const { terms, totalMs: limitMs } = budgetOf([
       ...term('advert interval', Math.max(0, ...intervalsMs)),
@@ -35,7 +36,7 @@ export const vipHeldOnce = {
     }
     const allowed = joined(timesApart(record, limitMs));
     const certain = sharedSpells(certainVipTimelineOf(record).stretches);
-    // The worst verdict first, then unexpected ones, then the longest.
+    // Sort by worst verdict, then put unexpected splits before allowed splits, then sort by length.
     const spells = sharedSpells(stretches)
       .map((spell) => judgeSpell(spell, certain, allowed, limitMs))
       .toSorted(
@@ -80,16 +81,19 @@ function inWords({ holders, lowerMs, upperMs, verdict }: JudgedSpell): string {
 
 interface JudgedSpell {
   readonly moment: Span;
-  /** Bounds that allow for the clock uncertainty of the hosts. */
+  /** The bounds of the split's duration, which allow for the clock uncertainty of the hosts. */
   readonly lowerMs: number;
   readonly upperMs: number;
   readonly holders: readonly string[];
   readonly verdict: Verdict;
-  /** The fault makes a split unavoidable, for any length of time. */
+  /** True if a fault makes the split unavoidable, so that no time limit applies. */
   readonly isAllowed: boolean;
 }
 
-/** @param spell with its longest possible duration; `certain` holds the shortest, and may lack it entirely */
+/**
+ * @param spell the split, with its longest possible duration
+ * @param certain all splits with their shortest possible durations; a split that may not have happened is missing
+ */
 function judgeSpell(
   spell: VipStretch,
   certain: readonly VipStretch[],
@@ -106,12 +110,12 @@ function judgeSpell(
   const moment = { fromMs, toMs };
   const measured = { lowerMs: own ? lengthMs(own) : 0, upperMs: lengthMs(spell), holders, moment };
   const verdict = isAllowed ? 'pass' : judgeAtMost(measured, limitMs);
-  // With uncertain clocks it may have been entirely within the allowed time.
+  // Given the clock uncertainty, the split may have been entirely within the allowed time.
   const isOpen = verdict === 'fail' && own !== undefined && allowed.some((time) => isWithin(own, time));
   return { ...measured, isAllowed, verdict: isOpen ? 'inconclusive' : verdict };
 }
 
-/** Stretches with at least two holders, with adjacent ones merged. */
+/** Returns the periods with at least two VIP holders, and merges adjacent periods. */
 function sharedSpells(stretches: readonly VipStretch[]): VipStretch[] {
   const spells: VipStretch[] = [];
   for (const stretch of stretches.filter(({ holders }) => holders.length >= 2)) {
@@ -126,7 +130,7 @@ function sharedSpells(stretches: readonly VipStretch[]): VipStretch[] {
   return spells;
 }
 
-/** Merges overlapping times, as one fault may continue the split of another. */
+/** Merges overlapping spans, because one fault may continue the split that another fault began. */
 function joined(times: readonly Span[]): readonly Span[] {
   const all: Span[] = [];
   for (const time of times.toSorted((one, other) => one.fromMs - other.fromMs)) {
@@ -137,12 +141,12 @@ function joined(times: readonly Span[]): readonly Span[] {
   return all;
 }
 
-/** Time for a resumed or restarted keepalived to receive its first advert. */
+/** The time that a resumed or restarted keepalived needs to receive its first advert. */
 const RESUME_MS = 3_000;
 
 /**
- * A resumed kube-vip first tries to renew its lease, or to hand it back, and removes the address only afterwards. Both end with
- * the renew deadline, which client-go requires to be shorter than the lease.
+ * Returns how long a resumed holder may keep the VIP. kube-vip first tries to renew or release its lease, and removes the address only
+ * afterwards. Both attempts end at the renew deadline, which client-go requires to be shorter than the lease.
  */
 function givesUpWithinMs({ run: { topology } }: ScenarioRecord): number {
   const lease = holderLease(topology);
@@ -150,8 +154,8 @@ function givesUpWithinMs({ run: { topology } }: ScenarioRecord): number {
 }
 
 /**
- * The times in which two holders are expected: until the hosts can hear each other again, or until the guard stops
- * keepalived on one of them.
+ * Returns the periods in which two holders are expected: until the hosts can hear each other again, or until the guard stops keepalived on
+ * one host.
  */
 function timesApart(record: ScenarioRecord, hearingMs: number): readonly Span[] {
   const spans = faultSpans(record);

@@ -44,7 +44,10 @@ export const vipMovedWithinBudget = {
   },
 } as const satisfies Check;
 
-/** That the design predicts it does not make the hypothesis true. Without quorum, no host could serve clients anyway. */
+/**
+ * Judges a scenario in which no fault moves the VIP. A VIP that is stuck on the fault's target fails the check, even if the design predicts
+ * that. Without an etcd quorum the check is left out, because no host could serve clients.
+ */
 function judgeNoFailover({ missing, stuckAfter, hasNoQuorum }: NoFailover): Judgement | undefined {
   if (!stuckAfter) return hasNoQuorum ? undefined : invalid(missing);
   return { ...fail(missing), moment: { fromMs: stuckAfter.injected.fromMs, toMs: stuckAfter.healed?.atMs } };
@@ -64,7 +67,10 @@ function breachOf({ verdict, explanation, reason, moment, measured, premise: { b
   };
 }
 
-/** Of several failovers, also explains how the time depends on when in the advert cycle the holder failed. */
+/**
+ * Returns the judgement of the worst failover. With several failovers, the explanation compares the worst and the best, and says when in
+ * the advert cycle each fault was injected.
+ */
 function worstOf(record: ScenarioRecord, failovers: readonly Failover[]): Judgement {
   const upperMs = ({ measured }: Failover): number => measured?.upperMs ?? Infinity;
   const sorted = failovers.toSorted((one, other) => byVerdict(one, other) || upperMs(other) - upperMs(one));
@@ -79,7 +85,7 @@ function worstOf(record: ScenarioRecord, failovers: readonly Failover[]): Judgem
   return { verdict, measured, ...withDetails(worst, `${of}${fastest}.`), moment };
 }
 
-/** ", with the fault injected 20–60 ms after the last advert"; empty with kube-vip, which sends none. */
+/** Returns a clause such as ", with the fault injected 20–60 ms after the last advert". Empty with kube-vip, which sends no adverts. */
 function phaseInWords(record: ScenarioRecord, { departure, fault, holder }: FailoverPremise): string {
   const { fromMs, toMs } = fault.injected;
   const last = inOrder(eventsOfType(record.events, 'vrrp.advert')).findLast(
@@ -104,7 +110,7 @@ function judgeTakeover(record: ScenarioRecord, premise: FailoverPremise, untilMs
   const taken = takeoverBy(record, takers, fault.injected, untilMs);
   if (!taken) return judgeNoTakeover(record, premise, untilMs);
 
-  // The two times are from different clocks.
+  // The takeover and the injection are timestamped by different clocks, so the bounds include the clock uncertainty.
   const { atMs, uncertaintyMs = 0 } = taken;
   const { fromMs, toMs } = fault.injected;
   const lowerMs = Math.max(0, atMs - uncertaintyMs - toMs);
@@ -138,7 +144,7 @@ function judgeTakeover(record: ScenarioRecord, premise: FailoverPremise, untilMs
   };
 }
 
-/** The first time that one of the hosts may have held the VIP after the fault; undefined when none did. */
+/** Returns the first event after the fault in which one of the expected hosts took the VIP, allowing for clock uncertainty. */
 function takeoverBy(
   { events }: ScenarioRecord,
   takers: readonly string[],
@@ -154,7 +160,7 @@ function takeoverBy(
   );
 }
 
-/** The holders after the failover: the last ones before the fault was healed. */
+/** Returns the last hosts that held the VIP instead of the old holder before the fault was healed. */
 function holdersAfterFailover(
   record: ScenarioRecord,
   { holder, fault: { injected, healed } }: FailoverPremise,

@@ -15,15 +15,15 @@ import type { FaultSpan } from './fault-spans.ts';
 import type { Prediction } from '../../model/prediction.ts';
 
 export interface Comparison {
-  /** undefined: the expectation was not tested. */
+  /** Undefined if the expectation was not tested. */
   readonly verdict: Verdict | undefined;
-  /** The finding, as a sentence without its full stop; if not tested, the reason as a clause. */
+  /** The result as a sentence without a full stop. If the expectation was not tested, the reason as a clause. */
   readonly text: string;
   /** The first sentence of a text that has several, with its full stop. */
   readonly reason?: string | undefined;
-  /** When the capability was not as expected. */
+  /** When the capability did not behave as expected. */
   readonly moment?: Moment | undefined;
-  /** What was compared with the limit. */
+  /** The duration that was compared with the limit. */
   readonly measured?: Reading | undefined;
 }
 
@@ -36,7 +36,7 @@ export function unexpected(
   return { text: [finding, ...details, `Expected: ${expected}`].join('. '), reason: `${finding}.` };
 }
 
-/** Whether the VIP had a holder, or more than one, as expected. */
+/** Compares the number of VIP holders with the prediction: at least one holder for `vip`, at most one for `vip-unique`. */
 export function compareVip(record: ScenarioRecord, prediction: Prediction, span: FaultSpan): Comparison {
   const { capability, works, because, transitionMs } = prediction;
   if (works === undefined)
@@ -44,7 +44,8 @@ export function compareVip(record: ScenarioRecord, prediction: Prediction, span:
   const time = { fromMs: span.toMs + transitionMs, toMs: span.untilMs };
   const certain = clipped(certainVipTimelineOf(record).stretches, time);
   const possible = clipped(possibleVipTimelineOf(record).stretches, time);
-  // The longest possible holdings give the least time without a holder and the most with two.
+  // Judge the timeline in which the failure is certain. The `possible` timeline has the least time without a holder, and the `certain`
+  // timeline the least time with two.
   const [stretches, atMost] = capability === 'vip' ? [possible, certain] : [certain, possible];
   const wholeMs = totalMs(stretches);
   if (wholeMs === 0) {
@@ -92,7 +93,7 @@ export function compareVip(record: ScenarioRecord, prediction: Prediction, span:
   return { verdict: 'pass', text: works ? `${state} for ${timeText(brokenMs)}` : state };
 }
 
-/** Whether the scheduler and controller-manager renew their leases, as expected. */
+/** Compares the lease renewals of the scheduler and the controller-manager with the prediction. */
 export function compareScheduling(
   record: ScenarioRecord,
   prediction: Prediction,
@@ -113,7 +114,8 @@ export function compareScheduling(
     // A single renewal may have been written earlier and reported late.
     const renewed = names.filter((name) => seen.filter(({ lease }) => lease === name).length > 1);
     const silent = names.filter((name) => !renewed.includes(name));
-    // While the API takes writes, the loss of one of the two is enough (test/fixtures/runs/cases/no-scheduler-left.jsonl.gz).
+    // While the API accepts writes, scheduling already counts as lost if one of the two leases is not renewed
+    // (test/fixtures/runs/cases/no-scheduler-left.jsonl.gz).
     const needsAll = span.predictions.some((one) => one.capability === 'api-write' && one.works === false);
     if (renewed.length === 0) return { verdict: 'pass', text: 'No lease was renewed' };
     return silent.length > 0 && !needsAll

@@ -1,4 +1,4 @@
-// Which restarts a fault explains: those of its targets, and known consequences on other hosts and processes.
+// Decides which restarts a fault explains: restarts of its targets, and known consequences on other hosts and processes.
 import { type Description, hostsWithRole, type ProcessName } from '../../domain/description.ts';
 import { rowOf, supervisorOf, unitOf } from '../../domain/facts.ts';
 import type { FaultEffect, ScenarioRecord } from '../../record/events.ts';
@@ -8,29 +8,29 @@ import { guardStops } from '../../model/guard.ts';
 import { faultCourses } from '../scenario-view.ts';
 
 /**
- * These renew a lease through the API and exit when that fails for too long (client-go, leaderelection, RenewDeadline;
- * cmd/kube-controller-manager: "leaderelection lost"). This can happen on any host, because their connection may lead to one that became
- * unreachable, and because kube-vip may have to hand over the lease that it has just taken.
+ * These programs renew a lease through the API, and exit when that fails for too long (client-go, leaderelection, RenewDeadline;
+ * cmd/kube-controller-manager: "leaderelection lost"). They can exit on any host, because their connection may lead to a host that became
+ * unreachable, and because kube-vip may have to hand over a lease that it has just taken.
  */
 const LEASE_HOLDERS: readonly string[] = ['kube-controller-manager', 'kube-scheduler', 'kube-vip'];
-/** Processes that such a client needs to reach its lease. */
+/** The processes that a lease holder depends on to renew its lease. */
 const API_PATH: readonly ProcessName[] = ['kube-apiserver', 'keepalived', 'kube-vip', 'etcd', 'containerd'];
 
 /**
- * Whether the recorded faults explain a restart or exit on a host; `unit` is a name from the vitals event. A fault without a
- * recorded effect explains everything on its target.
+ * Returns a function that tests whether the recorded faults explain a restart or exit on a host. `unit` is a name from the vitals event. A
+ * fault without a recorded effect explains everything on its target.
  */
 export function explainedBy(record: ScenarioRecord): (host: string, unit: string) => boolean {
   const { topology } = record.run;
   const faults = faultCourses(record).map(({ prepared }) => prepared);
   const effects = faults.flatMap(({ effect }) => effect ?? []);
-  // Each fault alone and all together, as they may have overlapped.
+  // Consider the damage of each fault alone and of all faults together, because the faults may have overlapped.
   const damages = [effects, ...effects.map((effect) => [effect])].map((some) => damageOf(some));
   return (host, unit) => {
-    // Vitals name the runtime by its unit, fault effects always call it containerd.
+    // The vitals event names the container runtime by its systemd unit, but fault effects always call it containerd.
     const name = unit.replace(/\.service$/, '');
     const what = unit === `${unitOf('containerd', topology)}.service` ? 'containerd' : name;
-    // All of k3s ends when its controller-manager loses the lease.
+    // A unit also exits with any program that it contains. For example, all of k3s exits when its controller-manager loses the lease.
     const contained = topology.cluster.components
       .filter((one) => one.host === host && one.supervisor === 'systemd' && one.unit === name)
       .map(({ program }) => program);

@@ -1,4 +1,4 @@
-// Divides a scenario into spans with the same faults in force, each with its expectations.
+// Divides a scenario into spans in which the same faults are active, each with its predictions.
 import { electMaster, type VrrpInstance } from '../../domain/vrrp.ts';
 import type { Expectation } from '../../model/schema.ts';
 import type { FaultEffect, ScenarioRecord } from '../../record/events.ts';
@@ -25,22 +25,22 @@ import { NEW_POD } from '../../model/workload.ts';
 import { limitOf, worstOfLosses } from '../../model/worst-case.ts';
 
 /**
- * From the injection of one fault until the next injection, or until healing of a fault in force starts. A scenario without
- * faults is a single span. The fault took effect between `fromMs` and `toMs`.
+ * The time from the injection of one fault until the next injection, or until the healing of an active fault starts (`untilMs`). The fault
+ * took effect between `fromMs` and `toMs`. A scenario without faults is a single span.
  */
 export interface FaultSpan extends Span {
   readonly untilMs: number;
   readonly effects: readonly FaultEffect[];
   readonly predictions: readonly Prediction[];
-  /** When the faults are healed that keep VRRP peers from hearing each other; Infinity: not recorded. */
+  /** When the faults that keep VRRP peers from hearing each other were healed. Infinity if no healing was recorded. */
   readonly apartUntilMs: number;
-  /** Times in the whole record during which other work slowed the machine down. */
+  /** The periods of the whole record in which other work overloaded the machine. */
   readonly starved: readonly Starved[];
 }
 
 /**
- * One for each span. An injection that was cut short may have taken effect at any time since it began, and the faults before it must not be
- * blamed for that.
+ * Returns the fault that starts each span. Interrupted injections count too: they may have taken effect at any time since they began, and
+ * earlier faults must not be blamed for that.
  */
 export function faultsInOrder(record: ScenarioRecord): readonly InjectedFault[] {
   const certain = injectedFaults(record);
@@ -59,7 +59,7 @@ export function faultsInOrder(record: ScenarioRecord): readonly InjectedFault[] 
   return [...certain, ...possible].toSorted((one, other) => one.injected.fromMs - other.injected.fromMs);
 }
 
-/** The spans in order, or the reason why there are no expectations. */
+/** Returns the spans in order, or the reason why nothing can be predicted. */
 export const faultSpans = memoize(spansOf, ({ events }) => events.length);
 
 function spansOf(record: ScenarioRecord): readonly FaultSpan[] | { readonly unknown: string } {
@@ -94,7 +94,7 @@ function spansOf(record: ScenarioRecord): readonly FaultSpan[] | { readonly unkn
           : whileRecovering(
               expecting(effects),
               expecting([...effects, ...recovering]),
-              // The VIP may be returning to its preferred host, which does not know yet that this fault affects it.
+              // The VIP may be moving back to its preferred host, which has not yet noticed this fault.
               expecting(effects, electMaster(instances)?.host),
             ),
       apartUntilMs: apartUntilMs(inForce, (some) => expecting(effectsOf(some))),
@@ -103,7 +103,10 @@ function spansOf(record: ScenarioRecord): readonly FaultSpan[] | { readonly unkn
   });
 }
 
-/** Predicts with the VIP holder and the etcd leader of that time. Records that do not measure new pods, such as older ones, lack them. */
+/**
+ * Returns a function that predicts the impact of faults, with the VIP holder and the etcd leader of that time. New pods are predicted only
+ * if the record measures them, which older records do not.
+ */
 export function predictorAt(
   record: ScenarioRecord,
   instances: readonly VrrpInstance[],
@@ -119,7 +122,9 @@ export function predictorAt(
   };
 }
 
-/** Healing a fault that does not separate the peers changes nothing. */
+/**
+ * Returns when the VRRP peers can hear each other again. Healing a fault that does not separate the peers has no influence on that time.
+ */
 function apartUntilMs(
   inForce: readonly InjectedFault[],
   expecting: (some: readonly InjectedFault[]) => readonly Prediction[],
@@ -137,11 +142,11 @@ export function effectsOf(faults: readonly InjectedFault[]): FaultEffect[] {
   return faults.flatMap(({ effect }) => effect ?? []);
 }
 
-/** The fault is healed, but the cluster has not been seen steady since. */
+/** Whether a fault was healed by `atMs`, but the cluster has not been seen in a steady state since. */
 export function isRecovering(record: ScenarioRecord, course: InjectedFault, atMs: number): boolean {
   const { healed } = course;
   if (!healed || healedFromMs(course) > atMs) return false;
-  // A paused process has nothing to start, so it matters only for the next fault.
+  // A paused process does not have to restart, so its recovery affects only the next fault.
   const wasPaused = course.effect?.processesDown?.every(({ how }) => how === 'paused') === true;
   const since = injectedFaults(record).filter(
     ({ beganMs, injected }) => beganMs > healed.atMs && injected.toMs < atMs,
@@ -152,7 +157,7 @@ export function isRecovering(record: ScenarioRecord, course: InjectedFault, atMs
   );
 }
 
-/** What holds in any state that recovering from an earlier fault may have left. */
+/** Merges alternative predictions into predictions that hold in every state that the recovery from an earlier fault may have left. */
 function whileRecovering(
   without: readonly Prediction[],
   ...others: readonly (readonly Prediction[])[]
@@ -199,7 +204,7 @@ function withoutFault(record: ScenarioRecord): readonly FaultSpan[] | { readonly
   ];
 }
 
-/** The worst expected outcome for each capability over the whole scenario; undefined without expectations. */
+/** Returns the worst expected outcome of each capability over the whole scenario, or undefined if nothing can be predicted. */
 export function expectationsFor(record: ScenarioRecord): readonly Expectation[] | undefined {
   return worstPredictions(record)?.map(asExpectation);
 }
@@ -217,12 +222,12 @@ export function worstPredictions(record: ScenarioRecord): readonly Prediction[] 
   return [...worst.values()];
 }
 
-/** For sorting: the longest expected failure in ms. */
+/** Returns a sort key: the longest outage that a prediction allows, in milliseconds. */
 function costOf(prediction: Prediction): number {
   return prediction.expected === 'must-fail' ? Infinity : (limitOf(prediction) ?? Number.MAX_VALUE);
 }
 
-/** The earliest time at which the fault may have lost its effect. */
+/** Returns the earliest time at which the fault may have lost its effect, or Infinity if its healing never began. */
 export function healedFromMs({ healingMs = Infinity }: InjectedFault): number {
   return healingMs;
 }

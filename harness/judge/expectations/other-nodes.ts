@@ -1,5 +1,5 @@
-// Nodes that no fault affects, and whether they stay Ready. Their kubelets may reach the API on another way than the clients that holdfast
-// measures, such as a load balancer on each node.
+// Finds the nodes that no fault affects, and whether they stay Ready. Their kubelets may reach the API by another route than holdfast's
+// probes, such as a load balancer on each node.
 import { clusterMembers } from '../../domain/description.ts';
 import { timerOf } from '../../domain/facts.ts';
 import type { NodeCondition, ScenarioRecord } from '../../record/events.ts';
@@ -16,18 +16,18 @@ export interface LostNode {
   readonly node: string;
   readonly ready: NodeCondition['ready'];
   readonly reason: string | undefined;
-  /** When Kubernetes marked it. */
+  /** When Kubernetes marked the node as NotReady. */
   readonly atMs: number;
-  /** From when its kubelet was silent, if that is why. */
+  /** When the node's kubelet stopped reporting, if missing reports are why the node became NotReady. */
   readonly silentFromMs: number;
   readonly readyAgainMs: number | undefined;
-  /** Other clients reached the API in the meantime. */
+  /** True if other clients reached the API while this node's kubelet did not report. */
   readonly isAlone: boolean;
 }
 
 /**
- * Nodes that can reach every control-plane node that works. Empty if these cannot reach each other: nodes may then depend on one
- * without a quorum.
+ * Returns the nodes that are no fault's target and can reach every working control-plane node. Empty if the control-plane nodes cannot
+ * reach each other, because a node may then depend on an apiserver without a quorum.
  */
 export function otherNodes(record: ScenarioRecord): readonly string[] {
   const faults = injectedFaults(record);
@@ -44,7 +44,7 @@ export function otherNodes(record: ScenarioRecord): readonly string[] {
     .filter((name) => !targets.has(name) && reachesAll(name));
 }
 
-/** The first time that each of these nodes was not Ready after a fault. */
+/** Returns, for each unaffected node, the first time that it became NotReady after a fault. */
 export function otherNodesLost(record: ScenarioRecord): readonly LostNode[] {
   const [first] = injectedFaults(record);
   if (!first) return [];
@@ -65,7 +65,7 @@ export function otherNodesLost(record: ScenarioRecord): readonly LostNode[] {
   });
 }
 
-/** How long other clients are known to have written through the API, as kubelet does to renew its lease. */
+/** Returns for how long other clients wrote successfully through the API, as kubelet must to renew its lease. */
 function servedMs(record: ScenarioRecord, { fromMs, toMs }: Span): number {
   const clients = seriesOf(record).find(({ definition }) => definition.capability === 'api-write');
   if (!clients) return 0;
@@ -73,19 +73,19 @@ function servedMs(record: ScenarioRecord, { fromMs, toMs }: Span): number {
   return good.length * clients.definition.intervalMs;
 }
 
-/** Whether a node whose kubelet lost the API through a fault would have been seen as not Ready while that fault was in force. */
+/** Whether a fault lasted long enough for Kubernetes to mark a node as NotReady if its kubelet had lost the API. */
 export function isSeenLongEnough(record: ScenarioRecord): boolean {
   return injectedFaults(record).some((fault) => watchedMs(record, fault) > silenceShowsMs(record));
 }
 
-/** Infinity: unknown. */
+/** Returns how long Kubernetes needs to mark a silent node as NotReady, or Infinity if the grace period is unknown. */
 export function silenceShowsMs(record: ScenarioRecord): number {
   return (graceMs(record) ?? Infinity) + NODE_MONITOR_MS;
 }
 
 /**
- * How long a fault was in force while the same controller-manager renewed its lease, and holdfast saw it. A new one gives every node the
- * whole time again.
+ * Returns for how long holdfast saw the same controller-manager renew its lease during a fault. A new leader restarts the grace period of
+ * every node.
  */
 function watchedMs({ events }: ScenarioRecord, { injected, healingMs }: InjectedFault): number {
   const untilMs = healingMs ?? Infinity;

@@ -1,4 +1,4 @@
-// Where pods and leaders were at one time of a record.
+// Finds the hosts on which pods and leaders ran at a given time of a record.
 import type { Placement } from '../../domain/snapshot.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { eventsOfType } from '../scenario-view.ts';
@@ -8,7 +8,7 @@ import { CONTROLLERS } from '../../model/present-damage.ts';
 const LOGAPI = /^default\/logapi-/;
 const DNS = /^kube-system\/(kube-dns|(rke2-)?coredns)-(?!.*autoscaler)/;
 
-/** What the record does not show is absent. */
+/** Returns the nodes of the logapi pods, the DNS pods and the lease holders. A field is undefined if the record does not show it. */
 export function placementAt({ events }: ScenarioRecord, atMs: number): Placement {
   const states = inOrder(eventsOfType(events, 'pod')).filter((one) => one.atMs <= atMs);
   const serving = [...new Map(states.map((state) => [state.pod, state])).values()].filter(
@@ -27,7 +27,7 @@ export function placementAt({ events }: ScenarioRecord, atMs: number): Placement
   };
 }
 
-/** The host of the member that the latest report names as the leader. */
+/** Returns the host of the etcd leader, according to the latest report of any member. */
 export function etcdLeaderAt({ events }: ScenarioRecord, atMs: number): string | undefined {
   const members = inOrder(eventsOfType(events, 'etcd.member')).filter((one) => one.atMs <= atMs);
   return members.findLast(({ memberId }) => memberId === members.at(-1)?.leaderId)?.host;

@@ -1,4 +1,4 @@
-// The cluster of a recorded scenario, as the model needs it.
+// Builds the model's input from the record of a scenario.
 import { hostsWithRole } from '../../domain/description.ts';
 import { type DescribedSnapshot, type EtcdMember, ifRead, isBroken } from '../../domain/snapshot.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
@@ -7,8 +7,8 @@ import { planeUnder } from '../../model/impact.ts';
 import type { Quorum } from '../../model/quorum.ts';
 
 /**
- * With etcd's members as they were before the first fault. The steady state has shown that those of the topology are healthy, but it knows
- * nothing of votes and of other members.
+ * Returns the cluster with etcd's members as they were before the first fault. Members in the description count as healthy, because the
+ * steady state has verified them. Only the snapshot shows votes and additional members.
  */
 export function recordedCluster({
   run: { topology: design },
@@ -28,7 +28,7 @@ export function recordedCluster({
   return { design, etcd };
 }
 
-/** etcd's quorum while these faults of the scenario are in force. */
+/** Returns the state of etcd's quorum while the given faults are active. */
 export function recordedQuorum(record: ScenarioRecord, faults: readonly InjectedFault[]): Quorum {
   return planeUnder(
     recordedCluster(record),

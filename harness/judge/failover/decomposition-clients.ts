@@ -1,4 +1,4 @@
-// Failover terms that clients notice: new connections, reused connections and writes.
+// Computes the failover steps that clients notice: the recovery of new connections, reused connections and writes.
 import { hasVrrp } from '../../domain/facts.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { isApiClient } from '../../record/live-state.ts';
@@ -26,7 +26,7 @@ const CLIENT_TERMS: readonly ClientTerm[] = [
   { name: 'first acknowledged write', asks: (series) => series.capability === 'api-write' },
 ];
 
-/** If the VIP does not move, only series with an outage are included. */
+/** If the VIP does not move, only the steps of series with an outage are returned. */
 export function clientTerms(view: FailureView): Term[] {
   const series = seriesOf(view.record);
   const terms = CLIENT_TERMS.map(({ name, asks }): Term => {
@@ -46,7 +46,7 @@ function servedAgain(view: FailureView, name: string, series: Series | undefined
     const why = series.samples.length === 0 ? 'has no samples' : 'saw no outage';
     return notSeen(name, `${definition.name} ${why}`, allowedMs);
   }
-  // While requests fail again and again, clients are not served yet.
+  // If the outage is followed by repeated failures, clients count as served only after the last failure.
   const stretch = series.stretches.findLast(({ startMs }) => startMs <= outage.startMs) ?? outage;
   const parts = series.outages.filter(
     ({ startMs }) => startMs >= outage.startMs && startMs <= stretch.lastFailedMs,
@@ -60,7 +60,7 @@ function servedAgain(view: FailureView, name: string, series: Series | undefined
   return { name, moment: { fromMs: lastFailedMs, toMs: endMs }, stamped, detail, allowedMs };
 }
 
-/** The first outage that starts between the injection and the healing of the fault. */
+/** Returns the first outage that overlaps the time from the injection to the healing of the fault. */
 function outageOfFailover({ injection, untilMs }: FailureView, { outages }: Series): Outage | undefined {
   return outages.find(
     ({ startMs, endMs = Infinity, uncertaintyMs = 0 }) =>

@@ -1,4 +1,4 @@
-// Failover terms inside the cluster: new leaders, NotReady nodes and rescheduled pods.
+// Computes the failover steps inside the cluster: new leaders, NotReady nodes and rescheduled pods.
 import { clusterMembers, hostsWithRole, type ProcessName } from '../../domain/description.ts';
 import { nodeGraceMs } from '../../domain/facts.ts';
 import type { LeaseSeen, PodState } from '../../record/events.ts';
@@ -21,7 +21,10 @@ export function clusterTerms(view: FailureView, clientsBackMs: number | undefine
   return [...controller, ...scheduler, ...nodes, ...podsTerm(view, nodes)];
 }
 
-/** A leader that the fault spares matters only if the VIP moves: it may have to reconnect, or lose its lease if it used the lost apiserver. */
+/**
+ * Returns the step in which a lease has a working leader again. A leader that the fault did not hit is included only if the VIP moves: it
+ * may have to reconnect, or lose its lease if it used the lost apiserver.
+ */
 function leaderTerm(
   view: FailureView,
   name: string,
@@ -80,7 +83,7 @@ function notReadyTerm(view: FailureView, host: string, controllerMs: number | un
   return { name, moment: { fromMs: untilMs }, detail: 'it stayed Ready', dueMs };
 }
 
-/** Empty when no lost host had pods that can be rescheduled. */
+/** Returns the step in which the pods of the lost hosts are ready elsewhere. Empty if no lost host had pods that can be rescheduled. */
 function podsTerm(view: FailureView, nodes: readonly Term[]): Term[] {
   const name = 'pods rescheduled';
   const { injection, untilMs, lostHosts, record } = view;
@@ -119,7 +122,7 @@ function podsTerm(view: FailureView, nodes: readonly Term[]): Term[] {
 }
 
 /**
- * Names of ReplicaSet pods: <workload>-<template hash>-<suffix>, both in Kubernetes' safe alphabet
+ * Matches the names of ReplicaSet pods: <workload>-<template hash>-<suffix>, with hash and suffix in Kubernetes' safe alphabet
  * (k8s.io/apimachinery/pkg/util/rand). Static pods and DaemonSet pods have no hash and are not rescheduled.
  */
 const OF_REPLICA_SET =
@@ -131,7 +134,7 @@ interface Workload {
   readonly hosts: readonly string[];
 }
 
-/** @param states in order; the last state of each pod counts */
+/** @param states pod states in order of time; only the last state of each pod counts */
 function readyByWorkload(states: readonly PodState[]): Workload[] {
   const latest = new Map(states.map((state) => [state.pod, state]));
   const hosts = new Map<string, string[]>();

@@ -1,4 +1,4 @@
-// Terms after healing: the old holder's apiserver recovers, and the host takes the VIP back.
+// Computes the failover steps after the healing: the old holder's apiserver recovers, and that host takes the VIP back.
 import { giveBackBudget } from '../../model/departure.ts';
 import { guardStops } from '../../model/guard.ts';
 import { eventsOfType, seriesOf, vrrpInstancesAt } from '../scenario-view.ts';
@@ -7,7 +7,10 @@ import { holdersAt } from '../timelines/vip-view.ts';
 import { seenAt, stampedBy, type Term } from './decomposition-term.ts';
 import type { FailureView } from './decomposition-view.ts';
 
-/** Empty when the VIP does not move back: the fault is in force, the VIP stayed or is back already, or the old holder does not preempt. */
+/**
+ * Empty if the VIP does not have to move back: the fault is still active, the VIP never left or is already back, or the old holder does not
+ * preempt.
+ */
 export function returnTerms(view: FailureView): Term[] {
   const { departure, healedMs, record, injection, endMs } = view;
   const instances = vrrpInstancesAt(record, injection.fromMs);
@@ -35,7 +38,7 @@ export function returnTerms(view: FailureView): Term[] {
   return [...(ready ? [ready] : []), given];
 }
 
-/** undefined when the apiserver had no outage or was not probed. */
+/** Returns the step in which the old holder's apiserver is ready again, or undefined if it had no outage or was not probed. */
 function readyAgain({ record, observer }: FailureView, holder: string, healedMs: number): Term | undefined {
   const series = seriesOf(record).find(
     ({ definition: { capability, host } }) => capability === 'apiserver' && host === holder,

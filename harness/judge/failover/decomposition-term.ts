@@ -1,4 +1,4 @@
-// Interval arithmetic for the terms of a failover: when each happened, and whether it exceeded its limit.
+// Interval arithmetic for the steps of a failover: when each step happened, and whether it exceeded its limit.
 import type { Stamp } from '../../util/clock.ts';
 import type { Decomposition, Moment } from '../result.ts';
 import type { Bounds } from '../verdict.ts';
@@ -7,33 +7,33 @@ export type DecomposedTerm = Decomposition['terms'][number];
 
 export interface Term {
   readonly name: string;
-  /** undefined: not observed, for the reason in `detail`. */
+  /** Undefined if the step was not observed; `detail` then gives the reason. */
   readonly moment: Moment | undefined;
-  /** The clock and its uncertainty, which is ignored between two times of the same clock. Absent: exact. */
+  /** The clock that timestamped the step. Its uncertainty is ignored between two steps of the same clock. Absent if the time is exact. */
   readonly stamped?: Stamped | undefined;
   readonly detail: string;
-  /** Set for terms that clients notice. */
+  /** Set for steps that clients notice. */
   readonly client?: true;
-  /** Limit since the previous term. */
+  /** The time that the step may take after the previous step. */
   readonly allowedMs?: number | undefined;
-  /** Latest time in the run, for a limit that does not depend on the previous term. */
+  /** A deadline in run time, for a step whose limit does not depend on the previous step. */
   readonly dueMs?: number | undefined;
-  /** For a first term before the fault: how much earlier it may be. */
+  /** For a first step that happens before the fault: how long before the fault it may be. */
   readonly leadMs?: number | undefined;
 }
 
 interface Stamped {
-  /** A host's name. */
+  /** The name of the host whose clock took the timestamp. */
   readonly by: string;
   readonly uncertaintyMs: number;
 }
 
-/** The clock of a term that comes from a host's event. */
+/** Describes the clock of the host that reported an event. Returns undefined if the event's time is exact. */
 export function stampedBy(by: string, { uncertaintyMs }: Pick<Stamp, 'uncertaintyMs'>): Stamped | undefined {
   return uncertaintyMs === undefined || uncertaintyMs === 0 ? undefined : { by, uncertaintyMs };
 }
 
-/** Adds the clock's uncertainty, for comparison with other clocks. */
+/** Widens a moment by its clock's uncertainty, so that it can be compared with times from other clocks. */
 export function widened({ fromMs, toMs }: Moment, uncertaintyMs = 0): Moment {
   return { fromMs: fromMs - uncertaintyMs, ...(toMs !== undefined && { toMs: toMs + uncertaintyMs }) };
 }
@@ -42,7 +42,7 @@ export function exactly(atMs: number): Moment {
   return { fromMs: atMs, toMs: atMs };
 }
 
-/** A term that happened with an event, by the clock of the host that reported it. */
+/** Returns a step that happened at the time of an event, as timestamped by the host `by`. */
 export function seenAt(
   name: string,
   event: Pick<Stamp, 'atMs' | 'uncertaintyMs'>,
@@ -56,16 +56,15 @@ export function notSeen(name: string, why: string, allowedMs?: number): Term {
   return { name, moment: undefined, detail: `not seen: ${why}`, allowedMs };
 }
 
-/** Bounds of the time from one moment to a later one, never below 0. */
+/** Returns the bounds of the time from one moment to a later moment. The bounds are never negative. */
 export function span(from: Moment, to: Moment): Bounds {
   const lowerMs = from.toMs === undefined ? 0 : Math.max(0, to.fromMs - from.toMs);
   return to.toMs === undefined ? { lowerMs } : { lowerMs, upperMs: Math.max(0, to.toMs - from.fromMs) };
 }
 
 /**
- * Measures each term from the last observed one before it. A term overruns when its lower bound exceeds the limit, and the
- * one that does so by the most is named. A term that was not observed adds its limit to the next. Terms after one that never
- * happened are not judged.
+ * Measures each step from the last observed step before it. A step overruns if its lower bound exceeds its limit, and the result names the
+ * largest overrun. A step that was not observed adds its limit to the next step. Steps after a step that never happened are not judged.
  * @param injection when the fault was injected
  */
 export function chain(terms: readonly Term[], injection: Moment): Decomposition {
@@ -105,10 +104,10 @@ export function chain(terms: readonly Term[], injection: Moment): Decomposition 
 }
 
 interface Seen {
-  /** By its own clock. */
+  /** The time of the step, by the clock that timestamped it. */
   readonly own: Moment;
   readonly stamped: Stamped | undefined;
-  /** By any other clock. */
+  /** The time of the step, widened by the clock's uncertainty for comparison with other clocks. */
   readonly moment: Moment;
 }
 
@@ -117,7 +116,7 @@ function spanBetween(from: Seen, to: Seen): Bounds {
   return isOneClock ? span(from.own, to.own) : span(from.moment, to.moment);
 }
 
-/** The limit of a term, and the least time that it took; undefined without a limit. */
+/** Returns the limit of a step and the lower bound of its duration, or undefined if the step has no limit. */
 function limitOf(
   { allowedMs, dueMs, leadMs }: Term,
   seen: Seen,

@@ -1,4 +1,4 @@
-// The data that a decomposition needs from a record: the fault, the observed time and the expected failover.
+// Collects the data that the breakdown of a failover needs from a record: the fault, the observed time and the expected move of the VIP.
 import type { FaultInjected, ScenarioRecord } from '../../record/events.ts';
 import { type Damage, damageOf } from '../../model/damage.ts';
 import type { Departure } from '../../model/departure.ts';
@@ -9,22 +9,22 @@ import { failoverPremise } from './premise.ts';
 
 export interface FailureView {
   readonly record: ScenarioRecord;
-  /** The observer's name, which stands for its clock. */
+  /** The observer's host name, which identifies its clock. */
   readonly observer: string;
   readonly injection: FaultInjected;
-  /** When healing started; undefined while the fault is in force. */
+  /** When the healing started. Undefined if the fault was never healed. */
   readonly healedMs: number | undefined;
-  /** End of the failover: when healing started, or the end of the record. */
+  /** The end of the failover: the start of the healing, or else the end of the record. */
   readonly untilMs: number;
   readonly endMs: number;
   readonly damage: Damage;
   /** Hosts that are down or isolated. */
   readonly lostHosts: readonly string[];
-  /** undefined: the fault does not move the VIP, or this is uncertain. */
+  /** How the VIP is expected to leave its holder. Undefined if the fault does not move the VIP, or if that is uncertain. */
   readonly departure: Departure | undefined;
 }
 
-/** The view for the first injected fault; undefined when there is none. */
+/** Returns the context of the first injected fault, or undefined if no fault was injected. */
 export function failureView(record: ScenarioRecord): FailureView | undefined {
   const [fault] = injectedFaults(record);
   if (!fault) return undefined;
@@ -48,7 +48,7 @@ export function failureView(record: ScenarioRecord): FailureView | undefined {
   };
 }
 
-/** The end of the packet capture that was running at the injection, or the reason why there is none. */
+/** Returns until when packets were captured after the injection, or the reason why the capture cannot be used. */
 export function captureUntil({
   record,
   injection,
@@ -67,11 +67,12 @@ export function isClusterWatched({ record }: FailureView, atMs: number): boolean
   return last?.change === 'opened';
 }
 
-/** A new watch starts with the current state. Events within this time may therefore report older changes. */
+/** A new watch first lists the current state, so events within this time of its start may report older changes. */
 const LISTING_MS = 5_000;
 
 /**
- * When a change reported by the watch happened: at `atMs`, or at any time since the previous watch closed.
+ * Returns when a change that the watch reported really happened: at `atMs`, or, if the watch had just reopened, at any time since the
+ * previous watch closed.
  * @param earlier previous events for the same object
  */
 export function changeMoment(

@@ -1,4 +1,4 @@
-// Failover terms of the VIP: from the holder's last advert to the observer's ARP entry.
+// Computes the failover steps of the VIP, from the holder's last advert to the update of the observer's ARP entry.
 import { effectivePriority, TAKEOVER_ALLOWANCE_MS } from '../../domain/vrrp.ts';
 import type { VrrpAdvert } from '../../record/events.ts';
 import type { Stamp } from '../../util/clock.ts';
@@ -11,13 +11,13 @@ import { vipTimeline } from '../timelines/vip-timeline.ts';
 import { exactly, notSeen, seenAt, span, stampedBy, type Term, widened } from './decomposition-term.ts';
 import { captureUntil, type FailureView } from './decomposition-view.ts';
 
-/** Linux does not replace an ARP entry within this time: arp(7), locktime. */
+/** Linux does not replace an ARP entry that is younger than this (arp(7), locktime). */
 const ARP_LOCK_MS = 1_000;
 
-/** Hosts and packet capture take timestamps differently, so smaller deviations are ignored. */
+/** Hosts and the packet capture take their timestamps differently, so differences below this are ignored. */
 const STAMPS_DIFFER_MS = 20;
 
-/** Empty when the fault does not move the VIP. */
+/** Empty if the fault does not move the VIP. */
 export function vipTerms(view: FailureView): Term[] {
   const { departure } = view;
   if (!departure) return [];
@@ -38,7 +38,7 @@ export function vipTerms(view: FailureView): Term[] {
   ];
 }
 
-/** The host that took over, or else the one that should. */
+/** Returns the host that took over the VIP, or the expected successor if no host did. */
 function takerIn({ record, injection, untilMs }: FailureView, { holder, taker }: Departure): string {
   const masters = mastersOf(record);
   const taken = inOrder(eventsOfType(record.events, 'vip.address')).find(
@@ -52,7 +52,10 @@ function advertsOf({ record }: FailureView, host: string): VrrpAdvert[] {
   return inOrder(eventsOfType(record.events, 'vrrp.advert')).filter((advert) => advert.host === host);
 }
 
-/** The last advert that restarted the taker's timer, or the one with priority 0 that shortened it. */
+/**
+ * Returns the step of the old holder's last advert: the advert that last restarted the successor's timer, or the priority-0 advert that
+ * shortened that timer.
+ */
 function lastAdvert(view: FailureView, departure: Departure, takeover: Stamp | undefined): Term {
   const { kind, holder, taker, announced, noticeMs } = departure;
   const name = announced ? `priority-0 advert of ${holder} seen` : `last advert of ${holder} seen`;
@@ -85,8 +88,8 @@ function lastAdvert(view: FailureView, departure: Departure, takeover: Stamp | u
     moment: { fromMs: first.atMs, toMs: last.atMs },
     stamped: stampedBy(view.observer, last),
     detail: `priority ${last.priority}, ${relative(last.atMs, injection)}`,
-    // A healthy holder advertises every advert_int, so a longer silence means that it failed before the fault. If its check
-    // fails, it must lower its priority in time.
+    // A healthy holder advertises every advert_int, so a longer silence means that it failed before the fault. A holder whose health check
+    // fails must lower its priority in time.
     ...(kind === 'priority-drop'
       ? { dueMs: injection.toMs + noticeMs + intervalMs }
       : { leadMs: intervalMs + TAKEOVER_ALLOWANCE_MS }),
@@ -110,8 +113,8 @@ function estimatedLastAdvert(
 }
 
 /**
- * The timer cannot be observed, so its expiry is computed from the last advert. If it fires late, the next term shows it; it
- * cannot have fired after the taker's first activity.
+ * Returns the step in which the successor's VRRP timer expires. The timer cannot be observed, so its expiry is computed from the last
+ * advert, and capped at the successor's first activity. A late timer shows in the next step.
  */
 function timerTerm(view: FailureView, departure: Departure, taker: string, lastAdvertMoment: Moment): Term {
   const { announced, timerMs } = departure;
@@ -139,7 +142,7 @@ function timerTerm(view: FailureView, departure: Departure, taker: string, lastA
   };
 }
 
-/** The taker's first activity as the new master. */
+/** Returns the successor's first activity as VRRP master: an advert, the added address or a gratuitous ARP. */
 function firstSign(view: FailureView, taker: string): Stamp | undefined {
   const { record, injection, untilMs } = view;
   const isAfter = ({ atMs }: { readonly atMs: number }): boolean =>
@@ -172,7 +175,9 @@ function addressTerm(view: FailureView, departure: Departure, taker: string, due
   return { name, moment: { fromMs: monitoredMs }, detail: 'not during the fault', dueMs };
 }
 
-/** Until when a host certainly did not hold the VIP; undefined when it was not monitored after the fault. */
+/**
+ * Returns until when the addresses of a host were monitored during the fault, or undefined if they were not monitored after the injection.
+ */
 function monitoredWithoutMs({ record, injection, untilMs }: FailureView, host: string): number | undefined {
   const events = [...eventsOfType(record.events, 'vip.address'), ...eventsOfType(record.events, 'power')];
   const { stretches } = vipTimeline(events, mastersOf(record), untilMs);

@@ -1,4 +1,4 @@
-// Breaks a failover down into terms, from the holder's last advert to the last pod, to show which took too long.
+// Breaks a failover down into steps, from the holder's last advert to the last rescheduled pod, to show which step took too long.
 import type { ScenarioRecord } from '../../record/events.ts';
 import type { Decomposition } from '../result.ts';
 import { clientTerms } from './decomposition-clients.ts';
@@ -9,8 +9,8 @@ import { failureView } from './decomposition-view.ts';
 import { vipTerms } from './decomposition-vip.ts';
 
 /**
- * Decomposes the failover after the first fault. Terms that were not observed stay in the list, with the reason.
- * @returns undefined when no fault was injected or nothing failed over
+ * Breaks down the failover after the first fault. Steps that were not observed stay in the list, with the reason.
+ * @returns undefined if no fault was injected or nothing failed over
  */
 export function decompositionOf(record: ScenarioRecord): Decomposition | undefined {
   const view = failureView(record);

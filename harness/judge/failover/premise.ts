@@ -1,4 +1,4 @@
-// Which fault took the VIP from which host, and the time limit that the live configuration sets.
+// Predicts for each fault which host loses the VIP, which hosts may take over, and the time limit that the live configuration sets.
 import { vipHosts } from '../../domain/description.ts';
 import { holderLease } from '../../domain/facts.ts';
 import type { Budget } from '../../model/schema.ts';
@@ -15,27 +15,27 @@ export interface FailoverPremise {
   readonly fault: InjectedFault;
   /** The host that loses the VIP. */
   readonly holder: string;
-  /** The hosts that may take it over: with keepalived only those of the highest priority. */
+  /** The hosts that may take over the VIP. With keepalived, these are only the hosts with the highest priority. */
   readonly takers: readonly string[];
   readonly budget: Budget;
-  /** Longest time without the API: also until an HAProxy behind the VIP has noticed the fault. */
+  /** The longest expected API outage, including the time that an HAProxy behind the VIP needs to notice the fault. */
   readonly apiMs: number;
-  /** Set for keepalived. */
+  /** How the VIP leaves its holder. Set only with keepalived. */
   readonly departure?: Departure;
 }
 
 export interface NoFailover {
   readonly missing: string;
-  /** The fault does not move the VIP; otherwise the record is incomplete. */
+  /** Set if the design predicts that the fault does not move the VIP. If not set, the record is incomplete. */
   readonly isByDesign?: true;
-  /** Set if it hit the holder, and etcd kept its quorum, so that another host could have taken over. */
+  /** The fault, if it hit the VIP holder while etcd kept its quorum, so that another host could have served clients. */
   readonly stuckAfter?: InjectedFault;
   readonly hasNoQuorum?: true;
 }
 
 /**
- * The failovers of a scenario, or the reason why there are none. A fault that is injected while another one is in force
- * belongs to its failover.
+ * Returns the expected failovers of a scenario, or the reason why there are none. A fault that is injected while an earlier fault is active
+ * belongs to the earlier fault's failover.
  */
 export function failoversOf(record: ScenarioRecord): readonly FailoverPremise[] | NoFailover {
   const faults = injectedFaults(record);
@@ -54,8 +54,8 @@ export function failoversOf(record: ScenarioRecord): readonly FailoverPremise[] 
 const NOTHING_INJECTED: NoFailover = { missing: 'No fault was injected.' };
 
 /**
- * The premise of a failover, or the reason why there is none.
- * @param fault default: the first injected fault
+ * Returns the failover that a fault should cause, or the reason why there is none.
+ * @param fault defaults to the first injected fault
  */
 export function failoverPremise(
   record: ScenarioRecord,

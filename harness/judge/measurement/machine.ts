@@ -4,24 +4,24 @@ import { eventsOfType } from '../scenario-view.ts';
 import { clipped, overlap, type Span, totalMs } from '../timelines/span.ts';
 import type { Verdict } from '../verdict.ts';
 
-/** Share of all cores from which processes have to wait for a CPU. */
+/** When this share of all cores is busy, processes have to wait for a CPU. */
 const SATURATED_SHARE = 0.9;
-/** Share of all cores; the container engine and the kernel alone use less. */
+/** Other work counts as significant from this share of all cores. The container engine and the kernel alone use less. */
 const OTHER_SHARE = 0.2;
 
-/** CPU cores used by neither the lab nor holdfast. */
+/** Returns the number of CPU cores used by neither the lab nor holdfast. */
 export function otherCores({ busyCores, labCores, harnessCores }: MachineLoad): number {
   return Math.max(0, busyCores - labCores - harnessCores);
 }
 
-/** A time when all cores were busy, a significant part of them with work of neither the lab nor holdfast. */
+/** A period in which all cores of the machine were busy. */
 export interface Starved extends Span {
-  /** CPU seconds per second. */
+  /** The cores used by neither the lab nor holdfast, in CPU seconds per second. */
   readonly otherCores: number;
   readonly cores: number;
 }
 
-/** The times when all cores were busy, with whatever work. */
+/** Returns the periods in which all cores were busy, even if only the lab and holdfast used them. */
 export function saturatedTimes({ events }: ScenarioRecord): readonly Starved[] {
   return eventsOfType(events, 'machine')
     .filter(({ cores, busyCores }) => busyCores >= SATURATED_SHARE * cores)
@@ -38,8 +38,8 @@ export function starvedTimes(record: ScenarioRecord): readonly Starved[] {
 }
 
 /**
- * A time limit exceeded while the machine was overloaded is inconclusive, unless that is too short to explain it.
- * @param excessMs by how much it was exceeded
+ * Changes a failed time limit to inconclusive if the machine was overloaded for long enough to explain the excess.
+ * @param excessMs by how much the limit was exceeded
  */
 export function unlessStarved(
   verdict: Verdict,
@@ -51,7 +51,7 @@ export function unlessStarved(
   return verdict === 'fail' && isExplained ? 'inconclusive' : verdict;
 }
 
-/** A sentence with a leading space; empty when the machine was not overloaded. */
+/** Returns a sentence about the overload, with a leading space. Empty if the machine was not overloaded at that time. */
 export function starvedRemark(starved: readonly Starved[], time: Span): string {
   const worst = worstIn(starved, time);
   if (!worst) return '';

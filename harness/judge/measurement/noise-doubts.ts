@@ -1,4 +1,4 @@
-// Doubts from measurement noise: a sampler that is late or stalls measures itself, not the cluster.
+// Finds measurement noise that makes a result unreliable: a sampler that is late or stalls measures its own delays, not the cluster.
 import type { ProberNoise, Sample, ScenarioRecord } from '../../record/events.ts';
 import { isTroubled, weightOf } from '../../record/folding.ts';
 import { capitalized, count, timeText } from '../../util/text.ts';
@@ -17,14 +17,14 @@ export function noiseDoubts(record: ScenarioRecord, sampler: Sampler): string[] 
   ];
 }
 
-/** A late sample only widens the bounds of an outage, unless there are many. */
+/** Samples may start this many intervals late. Occasional late samples only widen the bounds of an outage. */
 const LATE_INTERVALS = 2;
 
-/** A stall of half a timeout can cause false failures. */
+/** Reports a sampler that was late, dropped samples or stalled. A stall of half a request timeout can cause false failures. */
 function doubtsAboutTiming(sampler: Sampler): string[] {
   const { noise, series } = sampler;
   const name = capitalized(samplerName(sampler));
-  // Each sample of curl is a process of its own, which cannot stall others. Late ones show as gaps.
+  // Each curl sample runs in its own process, so it cannot stall other samples. Late curl samples show as gaps.
   if (series.every(({ definition }) => definition.kubeconfig !== undefined)) return [];
   if (noise.length === 0) return [`${name} did not report its timing`];
   const intervalMs = Math.min(...series.map(({ definition }) => definition.intervalMs));
@@ -50,7 +50,10 @@ function doubtsAboutTiming(sampler: Sampler): string[] {
   return doubts;
 }
 
-/** Slow or failed control samples of the sampler on a host; undefined: the observer. */
+/**
+ * Returns the slow or failed control samples of one sampler.
+ * @param from the sampler's host; undefined for the observer
+ */
 export function troubledControls(record: ScenarioRecord, from: string | undefined): readonly Sample[] {
   const controls = seriesOf(record).filter(
     ({ definition }) => definition.capability === 'control' && definition.from === from,
@@ -60,7 +63,7 @@ export function troubledControls(record: ScenarioRecord, from: string | undefine
   );
 }
 
-/** Outages that coincide with problems of the control series. */
+/** Describes the outages that coincide with slow or failed control samples, and so may be measurement errors. */
 function doubtfulOutages({ definition, outages }: Series, troubled: readonly Sample[]): string[] {
   return outages.flatMap(({ startMs, lastFailedMs, endMs }) => {
     const overlapping = troubled.filter(

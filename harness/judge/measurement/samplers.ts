@@ -1,4 +1,4 @@
-// The samplers of a scenario: one on the observer, others on nodes, each with its series and noise reports.
+// Lists the samplers of a scenario, each with its series and noise reports. One sampler runs on the observer, and others run on nodes.
 import type { FaultEffect, ProberNoise, ProbesStopped, ScenarioRecord } from '../../record/events.ts';
 import { damageBy } from '../../model/damage.ts';
 import {
@@ -11,25 +11,25 @@ import {
 } from '../scenario-view.ts';
 import { overlap, type Span } from '../timelines/span.ts';
 
-/** Time after healing for the host to boot and the sampler's pod to start. */
+/** The time allowed after a healing for the host to boot and the sampler's pod to start. */
 const RETURN_MS = 60_000;
 
-/** Time after such an absence for each series to succeed again. */
+/** The time allowed for each series to succeed again after a period in which nothing could be measured. */
 const BACK_MS = 5_000;
 
 export interface Sampler {
-  /** The host on which it ran; undefined: the observer. */
+  /** The host on which the sampler ran. Undefined for the observer. */
   readonly from: string | undefined;
   readonly series: readonly Series[];
   readonly startedMs: number;
-  /** undefined: the record ends while it was running. */
+  /** Undefined if the record ends while the sampler was still running. */
   readonly stopped: ProbesStopped | undefined;
-  /** When sampling should have ended. For a sampler that exited early, this is the end of the last one. */
+  /** When sampling should have ended. For a sampler that exited early, this is when the last sampler stopped. */
   readonly dueUntilMs: number;
   readonly noise: readonly ProberNoise[];
   /**
-   * Times in which a fault kept its host from running, or `holdfast watch` could not measure, each to the latest time at which it must be
-   * back.
+   * The periods in which a fault stopped the sampler's host, or `holdfast watch` could not measure. Each period includes the time that the
+   * sampler may need to resume.
    */
   readonly absences: readonly Span[];
 }
@@ -61,7 +61,7 @@ export function samplersOf(record: ScenarioRecord): Sampler[] {
   });
 }
 
-/** "the sampler", "the sampler on 10-10-103-96.node". */
+/** Returns "the sampler" for the observer, or else a name such as "the sampler on 10-10-103-96.node". */
 export function samplerName({ from }: Sampler): string {
   return from === undefined ? 'the sampler' : `the sampler on ${from}`;
 }
@@ -90,7 +90,7 @@ function mayStopPrograms(effect: FaultEffect | undefined, host: string): boolean
   );
 }
 
-/** Others may restart or remove the nodes of a cluster that holdfast only watches. */
+/** Returns the periods in which the sampler on a node was down. During `holdfast watch`, the user may restart or remove nodes. */
 function restartsOf(record: ScenarioRecord, host: string): Span[] {
   const starts = eventsOfType(record.events, 'probes.started').filter(
     ({ probes }) => probes[0]?.from === host,
@@ -103,7 +103,7 @@ function restartsOf(record: ScenarioRecord, host: string): Span[] {
     });
 }
 
-/** Whether a fault on the sampler's host, or others, explain a gap that ended at this time. */
+/** Whether a gap in the samples that ended at `endMs` falls into a period in which the sampler could not run. */
 export function isExcused({ absences }: Sampler, endMs: number): boolean {
   return absences.some(({ fromMs, toMs }) => fromMs <= endMs && endMs <= toMs);
 }

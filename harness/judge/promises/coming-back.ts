@@ -1,4 +1,4 @@
-// By when something that a fault took away has to be back, once that fault is healed.
+// Computes the deadline by which a lost capability must work again after the fault is healed.
 import { hasVrrp } from '../../domain/facts.ts';
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { Capability, ScenarioRecord } from '../../record/events.ts';
@@ -18,10 +18,13 @@ import type { Span } from '../timelines/span.ts';
 import { holdersAt } from '../timelines/vip-view.ts';
 import { type Deadline, deadlineOf, type Promised, type Subject } from './promise.ts';
 
-/** The terms count from the start of the healing. */
+/** The time allowed for a recovery, counted from the start of the healing, and the reason for that time. */
 type Due = readonly [terms: Terms, because: string];
 
-/** @param before the promise under the fault */
+/**
+ * Returns the deadline for the recovery after a healing.
+ * @param before the promise that applied while the fault was active
+ */
 export function deadlineOfReturn(subject: Subject, before: Promised): Deadline | undefined {
   const { phase } = subject;
   if (!phase.fault) return undefined;
@@ -56,7 +59,7 @@ function dueAfter(subject: Subject, fault: InjectedFault, before: Promised): Due
   if (!THROUGH_VIP.has(capability))
     return [[...untilSteady, ...term('update of the endpoints', ENDPOINTS_ALLOWANCE_MS)], back];
   const { isAvoidable, atWorst } = predictionUnder(fault) ?? {};
-  // Clients may be using a host that was frozen or half connected, and its programs have to recover first.
+  // Clients may still be using a host that was frozen or partly cut off, whose programs have to recover first.
   const wasDoubtful = atWorst?.kind === 'lost host' && !fault.effect?.impaired;
   const wasServed = before.kind === 'limits' && !before.mayBeLost && !isAvoidable && !wasDoubtful;
   const [ready, because] = wasServed
@@ -78,9 +81,10 @@ export function healingOf({ healingMs, healed, injected }: InjectedFault): Span 
 }
 
 /**
- * TCP and gRPC wait longer before each attempt, at most as long as they have tried so far (RFC 6298, section 5.5). An apiserver is ready
- * with its first connection to etcd, and has others (test/fixtures/runs/cases/reads-after-isolation.jsonl.gz: reads failed for 6 s after the
- * VIP had returned, while /readyz succeeded).
+ * Returns how long apiservers may need to reconnect to etcd after a healing. TCP and gRPC back off between attempts, for at most as long as
+ * they have been retrying (RFC 6298, section 5.5). An apiserver is ready once its first etcd connection works, but it has several
+ * connections (test/fixtures/runs/cases/reads-after-isolation.jsonl.gz: reads failed for 6 s after the VIP had returned, while /readyz
+ * succeeded).
  */
 export function reconnectMs(fault: InjectedFault): number {
   const { etcdRefusesWrites, cuts } = fault.effect ?? {};
@@ -88,7 +92,10 @@ export function reconnectMs(fault: InjectedFault): number {
   return Math.min(healingOf(fault).toMs - fault.beganMs, ETCD_CLIENT_GIVES_UP_MS);
 }
 
-/** Once etcd and one apiserver work, clients have to get there as if the others had just failed. */
+/**
+ * Returns the time allowed for the API to recover. Once etcd and one apiserver work, clients must reach that apiserver within the time of a
+ * failover.
+ */
 function apiReady({ record, phase }: Subject, healing: Span): Due {
   const apiservers = readyTimes(record, 'apiserver', healing);
   const members = [...readyTimes(record, 'etcd', healing).values()].filter((atMs) => atMs < Infinity);
@@ -119,7 +126,7 @@ function apiReady({ record, phase }: Subject, healing: Span): Due {
     : [moved, 'once etcd and an apiserver are ready, clients must get there within the time of a failover'];
 }
 
-/** Host → since when all its health checks succeed; Infinity: never. */
+/** Maps each host to the time at which its health checks had recovered after the healing, or to Infinity if they never did. */
 export function readyTimes(
   record: ScenarioRecord,
   of: Capability,

@@ -1,15 +1,15 @@
-// A liveness probe replaces a paused process, and the new one answers while the fault is still in force
-// (test/fixtures/runs/cases/hanging-apiserver-restarted.jsonl.gz).
+// Finds when a hang ended early: after a failed liveness probe, kubelet replaces a paused process, and the new process answers while the
+// fault is still active (test/fixtures/runs/cases/hanging-apiserver-restarted.jsonl.gz).
 import { changesIn } from '../../record/cluster-changes.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { effectsOf, predictorAt } from '../expectations/fault-spans.ts';
 import { eventsOfType, type InjectedFault } from '../scenario-view.ts';
 import type { Subject } from './promise.ts';
 
-/** kubelet may have begun to stop the container this long before it reports the new one: a pod's default grace period. */
+/** kubelet may begin to stop a container this long before it reports the replacement. This is a pod's default grace period. */
 const REPLACING_MS = 30_000;
 
-/** Until when no request can succeed, in a phase for which that was predicted. */
+/** Returns until when every request must fail, in a phase for which the loss of the capability is predicted. */
 export function lostUntilMs({ record, phase, prediction }: Subject): number {
   const predict = predictorAt(record, phase.instances, phase.fromMs);
   const ends = phase.inForce.map((fault) => ({ fault, endMs: hangsUntilMs(record, fault) }));
@@ -21,7 +21,10 @@ export function lostUntilMs({ record, phase, prediction }: Subject): number {
   return Math.min(phase.untilMs, ...earlyMs.filter(mayWorkAfter));
 }
 
-/** Infinity if the fault paused nothing that was replaced. If the cluster did not report when, it may have been immediately. */
+/**
+ * Returns the earliest time at which kubelet may have replaced a process that the fault paused, or Infinity if none was replaced. If the
+ * cluster did not report the restart, it may have happened immediately.
+ */
 function hangsUntilMs({ events }: ScenarioRecord, { effect, beganMs }: InjectedFault): number {
   const vitals = eventsOfType(events, 'vitals');
   const endsMs = (effect?.processesDown ?? [])

@@ -1,4 +1,4 @@
-// Every promise of a scenario with its verdict.
+// Judges every promise of a scenario.
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { memoize } from '../../util/remembered.ts';
@@ -20,7 +20,7 @@ export interface JudgedPromise extends WithStalls {
   readonly promised: Promised;
 }
 
-/** Series by series, in the order of their phases. */
+/** Returns all promises with their verdicts, ordered by series and then by phase. */
 export const judgedPromises = memoize(
   (record: ScenarioRecord): readonly JudgedPromise[] => {
     const phases = phasesOf(record);
@@ -55,7 +55,7 @@ function unlessServed(
   return again?.verdict === 'pass' ? again : kept;
 }
 
-/** A sampler in a pod that the fault itself stops makes nothing inconclusive. */
+/** Removes an inconclusive verdict if the samples are missing because the fault stopped the sampler's own pod. */
 function withoutStoppedSampler(record: ScenarioRecord, judged: JudgedPromise): JudgedPromise {
   const { definition, phase } = judged.part;
   if (judged.verdict !== 'inconclusive' || definition.from === undefined) return judged;
@@ -65,12 +65,13 @@ function withoutStoppedSampler(record: ScenarioRecord, judged: JudgedPromise): J
     : judged;
 }
 
-/** No fault is to blame for what did not work before the first one. */
+/** Adjusts the verdict on failures that began before the first fault, because no fault can have caused them. */
 function withoutEarlierCauses(kept: Kept, index: number, parts: readonly Part[]): Kept {
   const [baseline] = parts;
   if (!baseline || kept.verdict === undefined || kept.verdict === 'pass') return kept;
   const { definition, phase, open } = baseline;
-  // Pods and services may suffer from what the scenario does to them before a fault, or from the previous scenario.
+  // Before a fault, pods and Services may be disturbed by the scenario's own preparation or by the previous scenario, so they are not
+  // judged.
   if (parts[index]?.phase.kind === 'baseline' && !THROUGH_VIP.has(definition.capability)) {
     return { ...kept, verdict: undefined };
   }
@@ -80,7 +81,10 @@ function withoutEarlierCauses(kept: Kept, index: number, parts: readonly Part[])
   return { ...kept, verdict: 'invalid', text, reason: undefined };
 }
 
-/** For result.json. Of single apiservers and etcd members only those that are not kept. */
+/**
+ * Returns the promises for result.json. A promise about a single apiserver or etcd member is included only if it was tested and did not
+ * pass.
+ */
 export function promiseResults(record: ScenarioRecord): readonly PromiseResult[] {
   return judgedPromises(record).flatMap(({ part: { definition, phase }, promised, verdict, figure }) => {
     if (isOfOneHost(definition) && (verdict ?? 'pass') === 'pass') return [];
@@ -106,7 +110,7 @@ export function promiseResults(record: ScenarioRecord): readonly PromiseResult[]
   });
 }
 
-/** Where a single apiserver or etcd member behaved otherwise than the model predicts. One sentence each. */
+/** Returns one sentence for each case in which a single apiserver or etcd member did not behave as the model predicts. */
 export function mispredictions(record: ScenarioRecord): readonly string[] {
   return judgedPromises(record).flatMap(({ part, verdict, text }) =>
     isOfOneHost(part.definition) && verdict === 'fail' ? `${text}.` : [],

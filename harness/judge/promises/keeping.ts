@@ -15,9 +15,9 @@ import { type Deadline, dueMs, type Limits, type Loss, type Promised } from './p
 import type { Figure } from './schema.ts';
 
 export interface Kept extends Comparison {
-  /** The one that decided the verdict; if all limits were kept, the longest outage. Absent if nothing failed. */
+  /** The outage that decided the verdict, or the longest outage if all limits were met. Absent if nothing failed. */
   readonly figure?: Figure | undefined;
-  /** Each outage and sum that did not keep its limit. */
+  /** The verdict on each outage, or sum of outages, that did not clearly meet its limit. */
   readonly broken?: readonly Kept[];
 }
 
@@ -42,7 +42,7 @@ function figureOf({ open }: Part, outage: Outage, limitMs?: number, most?: Bound
   };
 }
 
-/** A response that should be impossible means that the probe, the fault or the expectation is wrong. */
+/** Checks that all requests failed, as predicted. A successful request means that the probe, the fault or the prediction is wrong. */
 function judgeLoss({ definition, samples, phase }: Part, { fromMs, untilMs, because }: Loss): Comparison {
   const { name } = definition;
   const judged = samples.filter(
@@ -83,7 +83,7 @@ function judgeLimits(part: Part, limits: Limits, starved: readonly Starved[]): K
   for (const outage of outages) {
     if (!deadline || outage.startMs - (outage.uncertaintyMs ?? 0) > dueMs(deadline)) continue;
     const recovery = judgeRecovery(part, outage, deadline, starved);
-    // One that only happens to cross the deadline, or the end of the record, is like any later one.
+    // A short outage that only happens to cross the deadline or the end of the record is judged by its length, like any later outage.
     const earliestDueMs = deadline.since.fromMs + deadline.withinMs;
     const crosses =
       (outage.endMs ?? Infinity) > Math.min(earliestDueMs, isEndless(part, outage) ? Infinity : lastMs) &&
@@ -116,7 +116,7 @@ function limitInWords({ measured }: Kept): string[] {
   return measured?.terms ? [`The limit consists of ${termsText(measured.terms)}`] : [];
 }
 
-/** An outage that begins before the deadline is measured from the fault or its healing. */
+/** Judges an outage that begins before the deadline. Such an outage is measured from the fault or from its healing. */
 function judgeRecovery(part: Part, outage: Outage, deadline: Deadline, starved: readonly Starved[]): Kept {
   const { since, withinMs, after, terms } = deadline;
   const { startMs, lastFailedMs, endMs = Infinity, failureKinds, uncertaintyMs = 0 } = outage;
@@ -152,7 +152,9 @@ function judgeRecovery(part: Part, outage: Outage, deadline: Deadline, starved: 
   };
 }
 
-/** Also if only some requests fail, as behind a balancer that still uses a lost server. */
+/**
+ * Whether an outage lasts until the end of the phase. Repeated failures count too, as behind a load balancer that still uses a lost server.
+ */
 function lastsToEnd({ open, outages, phase, samples }: Part, outage: Outage): boolean {
   if (phase.endsWith === 'record' || outage !== outages.at(-1)) return outage === open;
   const recent = samples.filter(({ ok, atMs }) => !ok && atMs > phase.untilMs - 2 * MERGE_GAP_MS);
@@ -160,8 +162,9 @@ function lastsToEnd({ open, outages, phase, samples }: Part, outage: Outage): bo
 }
 
 /**
- * A host that reboots is back in the network before holdfast can log in, and a balancer may use it before its apiserver is ready. Clients
- * have shown that they do without it, and the next phase limits the rest (test/fixtures/runs/cases/fails-again-at-boot.jsonl.gz).
+ * Whether clients had recovered, and failed again only because a rebooting host came back. Such a host is on the network before holdfast
+ * can log in, and a load balancer may use it before its apiserver is ready. The next phase limits that outage
+ * (test/fixtures/runs/cases/fails-again-at-boot.jsonl.gz).
  */
 function returnsWithBoot({ outages, phase }: Part, outage: Outage): boolean {
   const { endMs: recoveredMs = phase.fromMs } = outages[outages.indexOf(outage) - 1] ?? {};
@@ -170,7 +173,9 @@ function returnsWithBoot({ outages, phase }: Part, outage: Outage): boolean {
   return reboots && isLate && phase.endsWith === 'return' && outage.startMs - recoveredMs > 2 * MERGE_GAP_MS;
 }
 
-/** The service might have recovered in time, or not. */
+/**
+ * Judges an outage whose phase ended before its limit was reached, so that it is unknown whether the service would have recovered in time.
+ */
 function cutShort({ definition, phase }: Part, after: string, sinceMs: number, limitMs: number): Comparison {
   const decimals = decimalsBeside(limitMs, sinceMs);
   const wasDown = `was still down ${timeText(sinceMs, decimals)} after the ${after}, when`;
@@ -183,13 +188,13 @@ function cutShort({ definition, phase }: Part, after: string, sinceMs: number, l
   if (phase.endsWith !== 'return' || after === 'healing')
     return { verdict: 'pass', text: `${wasDown} the next phase began` };
   return {
-    // Without a result for these, nothing is known about the fault.
+    // Only probes through the VIP make the scenario inconclusive, because without their result nothing is known about the fault.
     verdict: isOfApi && phase.kind === 'fault' ? 'inconclusive' : undefined,
     text: `${wasDown} it was healed; ${limit}`,
   };
 }
 
-/** Any other outage is judged by its own length. */
+/** Judges an outage that no deadline covers by its own length. */
 function judgeLength(
   part: Part,
   outage: Outage,
@@ -214,7 +219,7 @@ function judgeLength(
     phase.endsWith !== 'record' &&
     lowerMs <= longestMs
   ) {
-    // The next phase goes on judging an outage that no healing has ended.
+    // If the phase does not end with a healing, the next phase continues to judge this outage.
     return {
       ...seen,
       verdict: phase.endsWith === 'return' ? undefined : 'pass',
@@ -226,8 +231,8 @@ function judgeLength(
     return { ...seen, ...cutShort(part, 'fault', phase.untilMs - phase.since.toMs, longestMs) };
   }
   const time = { fromMs: startMs, toMs: lastFailedMs };
-  // The timeout is a tolerance, not a limit with intervals added. It counts from the first failure to the last, or else a slower pace
-  // would tolerate less (test/fixtures/runs/cases/two-writes-time-out.jsonl.gz).
+  // A limit of one request timeout includes no allowance for probe intervals, so it is compared with the lower bound. Otherwise a slower
+  // sampling rate would tolerate less (test/fixtures/runs/cases/two-writes-time-out.jsonl.gz).
   const mostMs = longestMs === definition.timeoutMs ? lowerMs : upperMs;
   const decimals = decimalsBeside(longestMs, lowerMs, figure.upperMs);
   return {
@@ -242,12 +247,14 @@ function judgeLength(
   };
 }
 
-/** Whether the record ends in it, so that its length is unknown. A single failure is taken to end there. */
+/**
+ * Whether the record ends during the outage, so that its length is unknown. An outage of a single failed request is assumed to end there.
+ */
 function isEndless({ open, phase }: Part, outage: Outage): boolean {
   return outage === open && phase.endsWith === 'record' && outage.failures > 1;
 }
 
-/** Adds up the requests that failed after the deadline, in whatever pattern. Empty if the limit is kept. */
+/** Compares the total time of all requests that failed after the deadline with its limit. Empty if the limit is met. */
 function judgeSum(
   part: Part,
   outages: readonly Outage[],
@@ -264,14 +271,14 @@ function judgeSum(
   );
   const [startMs, toMs] = [failed[0]?.atMs, failed.at(-1)?.atMs];
   if (startMs === undefined || toMs === undefined) return [];
-  // A single outage counts from its first failure to its last, as for its own limit.
+  // A single outage counts from its first failure to its last, as it does for the limit on single outages.
   const isSingle = outages.filter(({ lastFailedMs }) => lastFailedMs >= startMs).length === 1;
   const sumOf = (some: readonly Sample[]): number => (some.length - Number(isSingle)) * definition.intervalMs;
   if (sumOf(failed) <= totalMs) return [];
   const undisturbed = failed.filter(
     ({ atMs }) => !starved.some((busy) => overlap(busy, { fromMs: atMs, toMs: atMs })),
   );
-  // Only the late failures count, but the reader must learn when the trouble began.
+  // Only the failures after the deadline count, but the explanation also says when the first outage began.
   const fromMs = part.outages[0]?.startMs ?? startMs;
   const all = part.samples.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs);
   const counted = fromMs < startMs ? `the ${failed.length} after it had to be back` : 'together they';
@@ -289,7 +296,7 @@ function judgeSum(
   ];
 }
 
-/** Narrows the time to its large disruptions, if the other failures alone would have kept the limit. */
+/** Narrows a time span to its large disruptions, if the remaining stray failures alone would have met the limit. */
 function withoutStrays({ samples, definition }: Part, time: Span, limitMs: number): Span {
   const { intervalMs, timeoutMs } = definition;
   const all = disruptionsOf(
@@ -316,7 +323,7 @@ function kindsInWords(kinds: ReadonlyMap<FailureKind, number>): string {
   return [...kinds].map(([kind, failures]) => `${failures} × ${kind}`).join(', ');
 }
 
-/** Whether a series has no sample since its phase was in force. */
+/** Whether a series has no samples from after the phase took effect. */
 export function isSilent({ samples, phase }: Part): boolean {
   return !samples.some(({ atMs }) => atMs >= phase.since.toMs);
 }

@@ -1,4 +1,4 @@
-// What the verdict of a scenario does not cover.
+// Lists what the verdict of a scenario does not cover.
 import type { Capability, ScenarioRecord } from '../../record/events.ts';
 import { timeText } from '../../util/text.ts';
 import { compareScheduling } from '../expectations/comparison-of-states.ts';
@@ -11,7 +11,7 @@ import { eventsOfType } from '../scenario-view.ts';
 import { type JudgedPromise, judgedPromises } from './judged.ts';
 import type { NotJudged } from './schema.ts';
 
-/** What clients do. Other series explain outages. */
+/** Display names of the capabilities that clients use. The other series only help to explain outages. */
 const NOT_JUDGED_SUBJECTS: Readonly<Partial<Record<Capability, string>>> = {
   api: 'API',
   'api-read': 'API reads',
@@ -26,7 +26,7 @@ const NOT_JUDGED_SUBJECTS: Readonly<Partial<Record<Capability, string>>> = {
 
 const PARTS_OF_API: readonly (Capability | undefined)[] = ['api-read', 'api-write', 'api-watch'];
 
-/** Each subject once. */
+/** Returns what the verdict does not cover, with one entry for each subject. */
 export function notJudgedIn(record: ScenarioRecord, checks: readonly CheckResult[]): readonly NotJudged[] {
   const limited = (record.started.limits ?? []).map((text) => parseLimit(text).subject);
   const promises = judgedPromises(record);
@@ -47,7 +47,10 @@ export function notJudgedIn(record: ScenarioRecord, checks: readonly CheckResult
     .filter(({ capability }) => !hasApi || !PARTS_OF_API.includes(capability));
 }
 
-/** Without a failure that clients notice, every limit would have been kept. */
+/**
+ * Reports a promise that was not judged, or had only a fallback limit. It is reported only if clients saw failures, because otherwise any
+ * limit would have been met.
+ */
 function openPromise({ part, promised, verdict, text }: JudgedPromise): NotJudged[] {
   const { definition, phase, samples } = part;
   const { capability, cached, intervalMs, timeoutMs } = definition;
@@ -65,10 +68,10 @@ function openPromise({ part, promised, verdict, text }: JudgedPromise): NotJudge
       limit,
     };
     if (promised.kind === 'limits') return failedMs > 0 ? [open] : [];
-    // The loss of writes leaves nothing to watch, and is judged itself.
+    // While etcd refuses writes, a watch has no changes to deliver. The failed writes are judged separately.
     const isIdle =
       capability === 'api-watch' && phase.inForce.some(({ effect }) => effect?.etcdRefusesWrites);
-    // A single pod that fails has waited for a whole timeout.
+    // A single new pod that fails is significant, because it has waited for a whole timeout.
     const isNoticed = failedMs > timeoutMs || (capability === 'scheduling' && part.open !== undefined);
     return isNoticed && !isIdle ? [open] : [];
   }
@@ -79,7 +82,10 @@ function openPromise({ part, promised, verdict, text }: JudgedPromise): NotJudge
     : [];
 }
 
-/** Leases stand for scheduling in records without new pods. */
+/**
+ * Reports scheduling as not judged if its leases could not be compared. Leases stand in for scheduling in records that do not measure new
+ * pods.
+ */
 function leases(record: ScenarioRecord, promises: readonly JudgedPromise[]): NotJudged[] {
   const spans = faultSpans(record);
   if ('unknown' in spans || promises.some(({ part }) => part.definition.capability === 'scheduling'))
@@ -95,7 +101,10 @@ function leases(record: ScenarioRecord, promises: readonly JudgedPromise[]): Not
     : [];
 }
 
-/** Only the loss of an apiserver can cut off a node while other clients are served. */
+/**
+ * Reports the unaffected nodes as not judged if the fault was too short. This matters only after the loss of an apiserver, which can cut
+ * off a node while other clients are served.
+ */
 function nodes(record: ScenarioRecord, checks: readonly CheckResult[]): NotJudged[] {
   const spans = faultSpans(record);
   if ('unknown' in spans || checks.some(({ name }) => name === 'other-nodes-ready')) return [];

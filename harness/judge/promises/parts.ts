@@ -4,20 +4,22 @@ import { type Outage, outagesOf } from '../timelines/series.ts';
 import type { Phase } from './phases.ts';
 import type { Promised } from './promise.ts';
 
-/** The part of a series in one phase. */
 export interface Part {
   readonly definition: ProbeDefinition;
   readonly phase: Phase;
   readonly samples: readonly Sample[];
-  /** Cut at the edges of the phase. */
+  /** The outages, cut off at the start and end of the phase. */
   readonly outages: readonly Outage[];
-  /** The last one, if it lasts beyond the phase. */
+  /** The last outage, if it lasts beyond the phase. */
   readonly open: Outage | undefined;
-  /** When that one ended; undefined: never. */
+  /** When the `open` outage ended. Undefined if it never ended. */
   readonly backMs: number | undefined;
 }
 
-/** A sample belongs to the phase in which it started. Failures that begin with a request that was under way belong to the next one. */
+/**
+ * Assigns each sample to the phase in which it started. An outage that begins with a request in flight at the end of a phase belongs to the
+ * next phase.
+ */
 export function partsOf(
   definition: ProbeDefinition,
   all: readonly Sample[],
@@ -45,13 +47,16 @@ export function partsOf(
       ...samples,
       ...edge(after?.atMs ?? (last && last.atMs + definition.intervalMs)),
     ]);
-    // What works again only once the healing has begun may be due to that.
+    // If requests succeed again only after the healing has begun, the healing may be the reason, so the outage counts as open.
     const isOpen = last?.ok === false && (phase.endsWith === 'return' || after?.ok !== true);
     return { definition, phase, samples, outages, open: isOpen ? outages.at(-1) : undefined, backMs };
   });
 }
 
-/** The last answer before a deadline ends an outage even if it is a lucky one, so that earlier failures cannot change how later ones are judged. */
+/**
+ * Computes the outages of a phase. The last success before a deadline always ends an outage, even if it is an isolated success, so that
+ * earlier failures cannot change how later failures are judged.
+ */
 function outagesUnder(
   promised: Promised | undefined,
   phase: Phase,

@@ -1,4 +1,4 @@
-// Divides a whole record into phases, without gaps: the baseline, each fault, and the return from each.
+// Divides a whole record into phases, without gaps: the baseline, each fault, and the recovery from each fault.
 import type { VrrpInstance } from '../../domain/vrrp.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import {
@@ -21,28 +21,29 @@ import type { Span } from '../timelines/span.ts';
 
 export interface Phase {
   /**
-   * baseline: the cluster is steady, and a fault follows. fault: from an injection; without any, from when the scenario begins to act.
-   * return: from the start of a healing.
+   * `baseline`: the cluster is steady, and a fault follows.
+   * `fault`: starts with an injection, or with the first action of a scenario without faults.
+   * `return`: starts when a healing begins.
    */
   readonly kind: 'baseline' | 'fault' | 'return';
   readonly fromMs: number;
   readonly untilMs: number;
   readonly endsWith: Phase['kind'] | 'record';
-  /** When the fault took effect; in other phases, their start. */
+  /** In a fault phase, the span in which the fault took effect. In other phases, the start of the phase. */
   readonly since: Span;
-  /** That was injected or healed. */
+  /** The fault whose injection or healing starts this phase. */
   readonly fault?: InjectedFault | undefined;
   readonly inForce: readonly InjectedFault[];
-  /** Healed, but the cluster has not been steady since. */
+  /** The faults that are healed, but after which the cluster has not yet been steady. */
   readonly recovering: readonly InjectedFault[];
-  /** For the faults in force. */
+  /** The model's predictions for the active faults. */
   readonly predictions: readonly Prediction[];
   readonly instances: readonly VrrpInstance[];
 }
 
 type Start = Pick<Phase, 'kind' | 'fromMs' | 'fault'> & Partial<Pick<Phase, 'since' | 'predictions'>>;
 
-/** In order. Empty if there are no expectations. */
+/** Returns the phases in order of time. Empty if nothing can be predicted. */
 export function phasesOf(record: ScenarioRecord): readonly Phase[] {
   const spans = faultSpans(record);
   if ('unknown' in spans) return [];
@@ -83,7 +84,7 @@ export function phasesOf(record: ScenarioRecord): readonly Phase[] {
   });
 }
 
-/** When the cluster was steady between two faults. */
+/** Returns the times at which the cluster was steady between two faults. */
 function steadyBetween({ events }: ScenarioRecord, faults: readonly InjectedFault[]): readonly number[] {
   return eventsOfType(events, 'steady')
     .filter(({ when, ok }) => when === 'between' && ok)

@@ -8,20 +8,23 @@ import type { Phase } from './phases.ts';
 
 export type Promised = Limits | Loss | Unlimited;
 
-/** Until the deadline, anything may fail. The other limits apply afterwards. */
+/** A promise that outages stay within limits. Any request may fail until the deadline, and the other limits apply afterwards. */
 export interface Limits {
   readonly kind: 'limits';
   readonly deadline?: Deadline | undefined;
   readonly longestMs: number;
-  /** For the time that all failed requests stand for: their number × the interval. */
+  /** The limit for all failures together, counted as failed requests × probe interval. */
   readonly totalMs: number;
   readonly terms: { readonly longestMs: Terms; readonly totalMs: Terms };
   readonly because: string;
-  /** Why the faults may take it away until they are healed. An outage that the healing ends within the limit is then not judged. */
+  /**
+   * Why the faults may take the capability away until they are healed. If set, an outage that the healing ends within the limit is not
+   * judged.
+   */
   readonly mayBeLost?: string | undefined;
 }
 
-/** No request can succeed. */
+/** A prediction that every request fails between `fromMs` and `untilMs`. */
 export interface Loss {
   readonly kind: 'loss';
   readonly fromMs: number;
@@ -36,14 +39,14 @@ export interface Unlimited {
 
 export interface Deadline {
   readonly after: 'fault' | 'healing';
-  /** When that happened. */
+  /** When the fault took effect, or when its healing began. */
   readonly since: Span;
   readonly withinMs: number;
   readonly terms: Terms;
   readonly because: string;
 }
 
-/** Adds the time that the probe needs to notice the recovery. */
+/** Builds a deadline from the recovery time, plus the time that the probe needs to notice the recovery. */
 export function deadlineOf(
   { series, phase }: Subject,
   after: Deadline['after'],
@@ -54,23 +57,25 @@ export function deadlineOf(
   return { after, since: phase.since, withinMs: sumOf(terms), terms, because };
 }
 
-/** An outage that may happen at any time of the phase. */
+/** An outage that the promise allows at any time of the phase. */
 export interface Allowance {
   readonly terms: Terms;
   readonly times: number;
-  /** It breaks connections, so of new ones, only requests that are under way count for the sum. */
+  /**
+   * Set if the outage only breaks open connections. For a probe with new connections, only requests in flight then count towards the total.
+   */
   readonly isHandover?: true;
   readonly because: string;
 }
 
-/** What a promise is made for. */
+/** The series and phase for which a promise is made. */
 export interface Subject {
   readonly record: ScenarioRecord;
   readonly series: Series;
   readonly phase: Phase;
-  /** For the faults in force. */
+  /** The model's prediction for the active faults. */
   readonly prediction: Prediction;
-  /** From when that fault was injected. */
+  /** Returns the prediction for the phase in which the given fault was injected. */
   readonly predictionUnder: (fault: Phase['inForce'][number]) => Prediction | undefined;
 }
 
@@ -78,7 +83,10 @@ export function dueMs({ since, withinMs }: Deadline): number {
   return since.toMs + withinMs;
 }
 
-/** Whether a series asks a single apiserver or etcd member. Clients do not, so it explains a verdict, but decides none. */
+/**
+ * Whether a series probes a single apiserver or etcd member. Clients do not do that, so such a series can explain a verdict but never
+ * decides it.
+ */
 export function isOfOneHost({ capability }: Pick<ProbeDefinition, 'capability'>): boolean {
   return capability === 'apiserver' || capability === 'etcd';
 }

@@ -1,4 +1,4 @@
-// Makes a promise for every phase of a series, so that no moment of the record is without a limit or a reason.
+// Makes a promise for every phase of a series, so that every moment of the record has a limit, or a reason why it has none.
 import { hasVipHolder } from '../../domain/facts.ts';
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
@@ -25,10 +25,13 @@ import {
 import { allowancesOfReturn, handovers, returnsOfVip } from './return-costs.ts';
 import { staleConnections } from './stale-connections.ts';
 
-/** Beside one outage that is shorter than the timeout, so many requests may fail at any time: clients that retry do not notice that. */
+/**
+ * This share of the requests may always fail, in addition to one outage shorter than the timeout. Clients that retry do not notice such
+ * failures.
+ */
 const TOLERATED_SHARE = 0.02;
 
-/** One for each phase. */
+/** Returns one promise for each phase. */
 export function promisesOf(
   record: ScenarioRecord,
   series: Series,
@@ -62,7 +65,7 @@ function promiseOf(subject: Subject, earlier: readonly (Deadline | undefined)[])
     return limitsOf(subject, [], [], `another apiserver works, so clients must get there, but ${because}`);
   }
   if (works === false) {
-    // After the healing of another fault, it is uncertain from when.
+    // In a phase that starts with the healing of another fault, it is uncertain from when requests must fail.
     const fromMs = phase.kind === 'fault' ? phase.since.toMs + transitionMs + noticeOfLoss(series) : Infinity;
     return { kind: 'loss', fromMs, untilMs: lostUntilMs(subject), because };
   }
@@ -100,8 +103,8 @@ function promiseOf(subject: Subject, earlier: readonly (Deadline | undefined)[])
 }
 
 /**
- * An apiserver checks etcd only when it is asked, so its last good result lasts until the next request, too
- * (test/fixtures/runs/cases/livez-without-quorum.jsonl.gz: /livez answered 3.4 s after the loss of the quorum).
+ * Returns how long health probes may still succeed after a loss. An apiserver checks etcd only on request, so its last good result lasts
+ * until the next request (test/fixtures/runs/cases/livez-without-quorum.jsonl.gz: /livez answered 3.4 s after the loss of the quorum).
  */
 function noticeOfLoss({ definition: { capability, intervalMs } }: Series): number {
   return capability === 'api' || capability === 'apiserver' ? 2 * intervalMs : 0;
@@ -157,8 +160,8 @@ function limitsOf(
 }
 
 /**
- * A deadline outlasts its phase, except for API clients once the failover is over and the fault is healed. What the clients have seen must
- * not matter here, or else an earlier failure would excuse a later one.
+ * Returns the previous phase's deadline if it still applies. API clients get an earlier deadline once the failover is over and the fault is
+ * healed. Their samples must not influence this, or an earlier failure would excuse a later failure.
  */
 function pendingDeadline(subject: Subject, before: Limits): Deadline | undefined {
   const { series, phase } = subject;

@@ -1,4 +1,5 @@
-// What it may cost clients when a host comes back, and takes the VIP or serves again. Each is allowed only if the record shows that it happened.
+// Computes the outages that are allowed when a host comes back and takes the VIP or serves again. An outage is allowed only if the record
+// shows the event that causes it.
 import { hasVrrp, isServedByHolder } from '../../domain/facts.ts';
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord, VipAddress } from '../../record/events.ts';
@@ -12,9 +13,9 @@ import { arpTimelineOf, holdersAt } from '../timelines/vip-view.ts';
 import { healingOf, readyTimes, RECONNECTION, reconnectMs } from './coming-back.ts';
 import type { Allowance, Subject } from './promise.ts';
 
-/** An outage and what caused it can be on both sides of the edge of a phase. */
+/** Events this close to a phase count for it, because an outage and its cause can fall on different sides of a phase boundary. */
 const NEARBY_MS = 1_500;
-/** kube-vip repeats its gratuitous ARP (kube-vip, pkg/vip: arpBroadcastRate). */
+/** kube-vip repeats its gratuitous ARP at this interval (kube-vip, pkg/vip: arpBroadcastRate). */
 const KUBE_VIP_ARP_MS = 3_000;
 
 export function allowancesOfReturn(subject: Subject): readonly Allowance[] {
@@ -30,7 +31,10 @@ function isWithin(atMs: number, { fromMs, toMs }: Span): boolean {
   return atMs >= fromMs && atMs <= toMs;
 }
 
-/** How often the VIP went to the target of an earlier fault. @param hosts only these count; default: all */
+/**
+ * Counts how often the VIP moved to the target of an earlier fault.
+ * @param hosts if given, only moves to these hosts count
+ */
 export function returnsOfVip(subject: Subject, hosts?: readonly string[]): number {
   const { record } = subject;
   return eventsOfType(record.events, 'vip.address').filter(
@@ -45,7 +49,7 @@ export function returnsOfVip(subject: Subject, hosts?: readonly string[]): numbe
   ).length;
 }
 
-/** When the target of a healed fault took the VIP, or another host gave it up. */
+/** Returns the times at which the target of a healed fault took the VIP, or another host gave it up. */
 function changesOfHolder({ record, phase }: Subject): readonly number[] {
   return eventsOfType(record.events, 'vip.address')
     .filter(({ source, atMs }) => source === 'event' && atMs >= phase.fromMs && atMs <= phase.untilMs)
@@ -55,7 +59,10 @@ function changesOfHolder({ record, phase }: Subject): readonly number[] {
     .map(({ atMs }) => atMs);
 }
 
-/** How often clients were sent to another host. @param isSplit both hosts keep announcing the VIP */
+/**
+ * Counts how often clients were sent to another VIP holder.
+ * @param isSplit whether two hosts keep announcing the VIP
+ */
 export function handovers(subject: Subject, isSplit: boolean): number {
   const time = around(subject);
   const taken = eventsOfType(subject.record.events, 'vip.address').filter(
@@ -71,7 +78,7 @@ export function handovers(subject: Subject, isSplit: boolean): number {
   return Math.max(changes.length, isSplit ? taken.length : returnsOfVip(subject));
 }
 
-/** Longest time between two gratuitous ARPs of a holder; Infinity: it does not repeat them. */
+/** Returns the longest time between two gratuitous ARPs of a holder, or Infinity if the holder does not repeat them. */
 function announcedMs({ record, phase }: Subject): number {
   if (!hasVrrp(record.run.topology)) return KUBE_VIP_ARP_MS;
   return (
@@ -79,7 +86,7 @@ function announcedMs({ record, phase }: Subject): number {
   );
 }
 
-/** Faults under which two hosts may have held the VIP. */
+/** Returns the faults under which two hosts may have held the VIP. */
 const splitsOf = memoize(
   (record: ScenarioRecord): readonly InjectedFault[] =>
     injectedFaults(record).filter(({ effect, beganMs }) => {
@@ -103,7 +110,8 @@ function vipReturn(subject: Subject): Allowance | undefined {
     return { terms: handoverTerms(phase.instances), times, because, isHandover: true };
   }
   if (!hasVrrp(record.run.topology)) return undefined;
-  // kubeadm may still be at work on that host (test/fixtures/runs/recorded/v1.33.4-upgrade-control-plane.jsonl.gz).
+  // During a maintenance step, kubeadm may still be working on the host that gets the VIP back
+  // (test/fixtures/runs/recorded/v1.33.4-upgrade-control-plane.jsonl.gz).
   const step = phase.fault?.prepared.changes ? prediction.terms : [];
   const times = returnsOfVip(subject);
   const terms = handoverTerms(phase.instances);
@@ -113,9 +121,10 @@ function vipReturn(subject: Subject): Allowance | undefined {
 }
 
 /**
- * When one of two holders gives way, the other has no reason to announce the VIP, so clients wait for its next gratuitous ARP
- * (test/fixtures/runs/cases/clients-after-a-split.jsonl.gz). The wait can begin while both have the VIP (announces-and-gives-way.jsonl.gz). If
- * the fault swallows that ARP, clients wait until the holder is replaced (split-ends-during-the-fault.jsonl.gz).
+ * When one of two holders gives up the VIP, the other holder has no reason to announce it, so clients wait for the next gratuitous ARP
+ * (test/fixtures/runs/cases/clients-after-a-split.jsonl.gz). The wait can begin while both hosts have the VIP
+ * (announces-and-gives-way.jsonl.gz). If the fault drops that ARP, clients wait until the holder is replaced
+ * (split-ends-during-the-fault.jsonl.gz).
  */
 function endsOfSplits(subject: Subject): readonly Allowance[] {
   const { record, phase, prediction } = subject;
@@ -148,7 +157,10 @@ function endsOfSplits(subject: Subject): readonly Allowance[] {
     });
 }
 
-/** Whether one of two holders gave way, and the other announced nothing. One that announces in vain is the cause brief-takeover. */
+/**
+ * Whether one of two holders gave up the VIP, and the other holder sent no gratuitous ARP. If it did send one and clients still went to the
+ * wrong host, the cause brief-takeover applies instead.
+ */
 function isUnannounced({ record, phase }: Subject, { host, atMs }: VipAddress): boolean {
   const nearMs = sumOf(handoverTerms(phase.instances));
   const sent = eventsOfType(record.events, 'arp.gratuitous').filter((one) => one.atMs <= atMs + nearMs);
@@ -159,7 +171,7 @@ function isUnannounced({ record, phase }: Subject, { host, atMs }: VipAddress): 
   );
 }
 
-/** Clients are back on a host that was cut off. */
+/** Allows for the time that an apiserver that was cut off needs to reconnect to etcd, once clients use that apiserver again. */
 function reconnection(subject: Subject): Allowance | undefined {
   const { record, phase, series } = subject;
   const isDirect = isServedByHolder(record.run.topology);
@@ -174,7 +186,10 @@ function reconnection(subject: Subject): Allowance | undefined {
   return ms > 0 ? { terms: term(RECONNECTION, ms), times: 1, because } : undefined;
 }
 
-/** A balancer may use an apiserver as soon as it listens. That may cost as much as its loss, until it is ready. */
+/**
+ * A load balancer may use a returning apiserver as soon as it listens. Until that apiserver is ready, clients may fail for as long as they
+ * did when it was lost.
+ */
 function rejoiningApiserver({ record, phase, predictionUnder }: Subject): Allowance | undefined {
   const { topology } = record.run;
   if (isServedByHolder(topology)) return undefined;

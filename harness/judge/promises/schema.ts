@@ -1,4 +1,4 @@
-// Promises in result.json.
+// The schema of the promises in result.json.
 import { z } from 'zod';
 import { CAPABILITIES } from '../../record/capabilities.ts';
 import { atMs, durationMs } from '../../util/schema.ts';

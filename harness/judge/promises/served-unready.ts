@@ -1,12 +1,15 @@
-// An apiserver reports that it is not ready for some seconds after its etcd is back, while it serves clients already
-// (test/fixtures/runs/cases/serves-before-it-is-ready.jsonl.gz). The verdict is about clients, so such an answer breaks no promise.
+// An apiserver reports that it is not ready for some seconds after its etcd is back, although it already serves clients
+// (test/fixtures/runs/cases/serves-before-it-is-ready.jsonl.gz). The verdict is about clients, so such a /readyz failure breaks no promise.
 import type { Sample, ScenarioRecord } from '../../record/events.ts';
 import { type Series, seriesOf } from '../scenario-view.ts';
 
-/** Of its two checks of etcd, the one that only /readyz has. */
+/** Matches a response in which only etcd-readiness fails. The apiserver has two etcd checks, and only /readyz runs this one. */
 const ONLY_READINESS = /^\[-\]etcd-readiness failed[^[]*$/;
 
-/** The samples of a series of /readyz, in which these answers count as successes. undefined if it has none. */
+/**
+ * Returns the samples of a /readyz series, with readiness failures counted as successes if the same apiserver accepted the next write.
+ * Returns undefined if there are no such failures.
+ */
 export function withServedUnready(
   record: ScenarioRecord,
   { definition, samples }: Series,
@@ -16,7 +19,7 @@ export function withServedUnready(
   const isServed = ({ status, detail = '', answeredBy, atMs }: Sample): boolean => {
     if (status !== 500 || !ONLY_READINESS.test(detail) || answeredBy === undefined) return false;
     const next = writes.samples.find((write) => write.atMs >= atMs);
-    // Behind a balancer, the write may have gone to another apiserver.
+    // The hosts must match, because behind a load balancer the write may have gone to another apiserver.
     return (
       next?.ok === true && next.answeredBy === answeredBy && next.atMs - atMs <= writes.definition.intervalMs
     );

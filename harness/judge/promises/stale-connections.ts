@@ -1,8 +1,8 @@
-// After a node with pods was lost, a few new connections to the Service still go there.
+// After a node with pods is lost, a few new connections to the Service still go to that node.
 //
-// The node that forwards them keeps each unanswered attempt in its connection tracking for two minutes, with the pod that it chose
-// (nf_conntrack_tcp_timeout_syn_sent), and kube-proxy removes such entries only for UDP. A client that uses the same source port again
-// meets that entry (test/fixtures/runs/cases/source-port-used-again.jsonl.gz).
+// The forwarding node keeps each unanswered connection attempt in conntrack for two minutes, together with the chosen pod
+// (nf_conntrack_tcp_timeout_syn_sent), and kube-proxy removes such entries only for UDP. A client that reuses the source port hits that
+// entry (test/fixtures/runs/cases/source-port-used-again.jsonl.gz).
 import { term } from '../../model/budget.ts';
 import { hostsAway } from '../../model/damage.ts';
 import { workloadNodes } from '../../model/workload.ts';
@@ -10,7 +10,7 @@ import { injectedFaults } from '../scenario-view.ts';
 import type { Allowance, Subject } from './promise.ts';
 
 const SYN_SENT_MS = 120_000;
-/** Linux counts source ports up from a new start every 10 s, so the hits come in bursts. */
+/** Linux assigns source ports in sequence from a new start every 10 s, so reused ports come in bursts. */
 const BURSTS = 3;
 
 export function staleConnections({ record, series, phase }: Subject): readonly Allowance[] {

@@ -1,5 +1,5 @@
-// Slow answers that a lab causes itself. Its hosts share the cores of one machine, so a program that starts on one of them delays
-// the apiserver on another, which real hosts would not (test/fixtures/runs/cases/lab-without-free-cores.jsonl.gz).
+// Excuses slow answers that the lab itself causes (stalls). Lab hosts share the cores of one machine, so a program that starts on one host
+// delays the apiserver on another, which does not happen on real hosts (test/fixtures/runs/cases/lab-without-free-cores.jsonl.gz).
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ProbeDefinition, Sample, ScenarioRecord } from '../../record/events.ts';
 import { capabilityOf } from '../../model/prediction.ts';
@@ -13,19 +13,19 @@ import { judgePromise, type Kept } from './keeping.ts';
 import type { Part } from './parts.ts';
 import type { Promised } from './promise.ts';
 
-/** Below the 7 s after which etcd gives a request up, so that a wait for a lost member is not taken for one for a CPU. */
+/** This is below etcd's request timeout of 7 s, so that waiting for a lost member is not mistaken for waiting for a CPU. */
 const SLOWEST_MS = 5_000;
-/** With more failures than this in a phase, too little of it is left to judge. */
+/** If stalls remove more than this share of a phase's samples, too few samples are left to judge. */
 const MOST_SHARE = 0.25;
-/** From an election, a move of the VIP or a lack of CPU time to the failures that it may cause. */
+/** An election, a move of the VIP or a lack of CPU time can cause failures within this time. */
 const NEARBY_MS = 3_000;
 
 export interface WithStalls extends Kept {
-  /** The outages that were left out. */
+  /** The outages that were excused as stalls of the lab. */
   readonly stalls?: readonly Outage[];
 }
 
-/** Judges a promise again without such stalls, if it was not kept with them. */
+/** Judges a promise. If it does not pass, judges it again without the stalls that the lab caused. */
 export function judgeBesideStalls(
   record: ScenarioRecord,
   part: Part,
@@ -49,7 +49,9 @@ export function judgeBesideStalls(
   };
 }
 
-/** The samples without such stalls, if enough are left. For a time in which no fault is in force. */
+/**
+ * Removes the failures that are stalls of the lab, unless too few samples would remain. Use this only for times without an active fault.
+ */
 export function besideStalls(
   record: ScenarioRecord,
   definition: ProbeDefinition,
@@ -71,8 +73,9 @@ function areEnough(left: readonly Sample[], all: readonly Sample[]): boolean {
 }
 
 /**
- * If a fault slows down a host that these clients need, slow answers are what the scenario measures. They do not need a host whose loss
- * would cost them nothing (test/fixtures/runs/cases/stall-beside-impaired-standby.jsonl.gz).
+ * Whether stalls can be excused for this series and phase. They cannot if a fault slows down a host that the clients need, because slow
+ * answers are then what the scenario measures. Clients do not need a host whose loss would cause no outage
+ * (test/fixtures/runs/cases/stall-beside-impaired-standby.jsonl.gz).
  */
 function isUnimpaired({ definition, phase }: Part): boolean {
   const prediction = phase.predictions.find(({ capability }) => capability === capabilityOf(definition));
@@ -82,7 +85,7 @@ function isUnimpaired({ definition, phase }: Part): boolean {
   );
 }
 
-/** Timeouts while all cores were busy. */
+/** Returns the outages that are stalls of the lab: only timeouts, while all cores were busy and answers were merely slow. */
 function stallsAmong(
   record: ScenarioRecord,
   { name, timeoutMs, capability }: ProbeDefinition,
@@ -103,7 +106,10 @@ function stallsAmong(
   });
 }
 
-/** Nothing changed hands, and a client that waits longer got every answer. @param disruption includes the outage of that time */
+/**
+ * Whether the API was only slow: the VIP and the etcd leader stayed in place, and the probe with the long timeout got every answer.
+ * @param disruption the disruption that contains `time`
+ */
 function wasOnlySlow(record: ScenarioRecord, disruption: Outage, time: Span, timeoutMs: number): boolean {
   const patient = seriesOf(record).find(({ definition }) => definition.capability === 'api-latency');
   if (!patient || changesHands(record, { ...time, fromMs: time.fromMs - NEARBY_MS })) return false;
@@ -111,7 +117,7 @@ function wasOnlySlow(record: ScenarioRecord, disruption: Outage, time: Span, tim
     overlap({ fromMs: atMs, toMs: atMs + durationMs }, time),
   );
   if (meanwhile.some(({ ok, durationMs }) => !ok || durationMs > SLOWEST_MS)) return false;
-  // A short stall can fall between two of its requests. A longer one must show there, or else requests were lost.
+  // A short stall can fall between two requests of the latency probe. A longer stall must show as late answers, or else requests were lost.
   const isShort =
     lengthMs(time) - timeoutMs < patient.definition.intervalMs && disruption.lowerMs <= SLOWEST_MS;
   return isShort || isThroughout(lateAnswers(patient.samples, timeoutMs), time);
@@ -123,7 +129,10 @@ function lateAnswers(samples: readonly Sample[], timeoutMs: number): Span[] {
   );
 }
 
-/** Every moment needs evidence nearby. If one moment were enough, a longer outage would be excused more easily than a short one. */
+/**
+ * Whether there is evidence near every moment of the span. If one moment were enough, a long outage would be excused more easily than a
+ * short outage.
+ */
 function isThroughout(evidence: readonly Span[], { fromMs, toMs }: Span): boolean {
   let coveredMs = fromMs;
   for (const one of evidence.toSorted((first, second) => first.fromMs - second.fromMs)) {
@@ -133,7 +142,7 @@ function isThroughout(evidence: readonly Span[], { fromMs, toMs }: Span): boolea
 }
 
 /**
- * A query is not sent again, so a late answer shows a server that waited for a CPU, and not a lost packet
+ * A DNS query is never retransmitted, so a late answer shows that the server waited for a CPU, not that a packet was lost
  * (test/fixtures/runs/cases/dns-without-free-cores.jsonl.gz).
  */
 function wasDnsLate(record: ScenarioRecord, time: Span, timeoutMs: number): boolean {
@@ -144,7 +153,6 @@ function wasDnsLate(record: ScenarioRecord, time: Span, timeoutMs: number): bool
   return isThroughout(lateAnswers(queries, timeoutMs), time);
 }
 
-/** Whether the VIP moved, or etcd elected a leader. */
 function changesHands(record: ScenarioRecord, time: Span): boolean {
   const moves = eventsOfType(record.events, 'vip.address').filter(({ source }) => source === 'event');
   return (

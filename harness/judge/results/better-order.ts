@@ -1,4 +1,5 @@
-// Finds steps of maintenance that cost a failover because their host held the VIP, and what a planned move of the VIP would cost instead.
+// Finds maintenance steps that caused a failover because their host held the VIP, and predicts the outage of a planned move of the VIP
+// instead.
 import { missingRequirement } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
@@ -6,7 +7,7 @@ import { type FailoverPremise, failoverPremise } from '../failover/premise.ts';
 import type { BetterOrder } from '../order-schema.ts';
 import { injectedFaults } from '../scenario-view.ts';
 
-/** The longest times without the API that the timers of the cluster allow. */
+/** Compares the longest API outages that the cluster's timers allow, not measured outages. */
 export function betterOrders(record: ScenarioRecord): readonly BetterOrder[] {
   if (missingRequirement(record.run.topology, ['vrrp']) !== undefined) return [];
   const steps = injectedFaults(record).filter(({ prepared }) => prepared.changes !== undefined);
@@ -20,7 +21,7 @@ export function betterOrders(record: ScenarioRecord): readonly BetterOrder[] {
   });
   return [...groupedBy(costly, ({ host }) => host)].flatMap(([host, some]) => {
     const sumMs = some.reduce((sum, { failover }) => sum + failover.apiMs, 0);
-    // The VIP is away during all steps of the host, so it has to move once.
+    // The VIP stays away during all steps on the host, so it has to move only once.
     const movedMs = Math.max(...some.map(({ move }: { readonly move: FailoverPremise }) => move.apiMs));
     return movedMs < sumMs ? [{ host, failovers: some.length, nowMs: sumMs, movedMs }] : [];
   });

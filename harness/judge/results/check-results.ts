@@ -10,12 +10,12 @@ import { byGravity, violationOf } from '../violations/violations.ts';
 
 export interface JudgedChecks {
   readonly checks: readonly CheckResult[];
-  /** A sentence for each check that the cluster does not support. */
+  /** One sentence for each check that was skipped because the cluster does not support it. */
   readonly skipped: readonly string[];
   readonly violations: readonly Violation[];
-  /** Limits that may have been broken. */
+  /** Limits that may have been broken, where the measurement is not precise enough to decide. */
   readonly undecided: readonly Violation[];
-  /** Everything that is inconclusive or invalid. */
+  /** The requirements whose verdict is inconclusive or invalid. */
   readonly doubts: readonly Breach[];
 }
 
@@ -33,7 +33,7 @@ export function judgeChecks(record: ScenarioRecord): JudgedChecks {
     if (missing === undefined) judged.push(...judgeCheck(name, record));
     else skipped.push(`Not judged: ${name}, because ${missing}.`);
   }
-  // A watch without limits asks for no verdict, but lost or wrong data is never acceptable.
+  // `holdfast watch` without limits gives no verdict, but lost or wrong data always fails it.
   const unasked = started.changedByOthers ? DATA_CHECKS.filter((name) => !started.checks.includes(name)) : [];
   judged.push(
     ...unasked.flatMap((name) => judgeCheck(name, record)).filter(({ result }) => result.verdict === 'fail'),
@@ -53,7 +53,7 @@ export function judgeChecks(record: ScenarioRecord): JudgedChecks {
   };
 }
 
-/** Empty if the record cannot answer its question. */
+/** Runs one check. Empty if the record cannot answer the check's question. */
 export function judgeCheck(name: string, record: ScenarioRecord): readonly JudgedCheck[] {
   const judgement = judgementOf(name, record);
   if (!judgement) return [];
@@ -66,7 +66,7 @@ export function judgeCheck(name: string, record: ScenarioRecord): readonly Judge
   return [{ result, breaches: breaches.filter((one) => one.verdict !== 'pass') }];
 }
 
-/** A check that throws or is unknown to this version is invalid. */
+/** A check that throws, or that this version of holdfast does not have, gets the verdict `invalid`. */
 function judgementOf(name: string, record: ScenarioRecord): Judgement | undefined {
   const check = CHECKS.get(name);
   if (!check) return invalid('This version of holdfast does not have this check.');

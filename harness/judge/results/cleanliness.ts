@@ -1,4 +1,4 @@
-// Was the cluster restored? The fingerprints before and after a scenario, compared part by part.
+// Decides whether the cluster was restored, by comparing the fingerprints from before and after a scenario part by part.
 import { CONTROL_PLANE_PODS } from '../../domain/control-plane-pods.ts';
 import type { FingerprintTaken, ScenarioRecord } from '../../record/events.ts';
 import { eventsOfType } from '../scenario-view.ts';
@@ -15,7 +15,7 @@ export interface FingerprintComparison {
 }
 
 export function compareFingerprints(record: ScenarioRecord): FingerprintComparison {
-  // holdfast changed nothing.
+  // During a watch, holdfast changes nothing that it would have to restore.
   if (record.started.changedByOthers) return { cleanliness: 'clean', differences: [] };
   const taken = eventsOfType(record.events, 'fingerprint');
   const before = taken.find(({ when }) => when === 'before');
@@ -40,7 +40,10 @@ export function compareFingerprints(record: ScenarioRecord): FingerprintComparis
   return { cleanliness: differences.length === 0 ? 'clean' : 'dirty', differences, dirtyReason };
 }
 
-/** One line for each part that differs. @param meant the parts that steps of maintenance change for good */
+/**
+ * Returns one line for each part of the fingerprint that differs.
+ * @param intendedChanges the parts that maintenance steps change permanently
+ */
 export function leftovers(was: Parts, is: Parts, meant: readonly string[]): readonly string[] {
   return changedParts(was, is, meant).map((part) => differenceIn(part, was, is));
 }
@@ -49,7 +52,7 @@ function changedParts(was: Parts, is: Parts, meant: readonly string[]): readonly
   return (
     Object.keys({ ...was, ...is })
       .filter((part) => !meant.includes(part) && was[part] !== is[part])
-      // Pods that are not Ready matter most.
+      // List the control-plane pods first, because pods that are not Ready matter most.
       .sort((one, other) => Number(other === CONTROL_PLANE_PODS) - Number(one === CONTROL_PLANE_PODS))
   );
 }

@@ -1,17 +1,20 @@
-// What others did to a cluster, and which of it coincides with an outage.
+// Lists the changes that were made to a cluster during a watch, and finds the changes that coincide with an outage.
 import { APISERVER, changesIn, type ClusterChange } from '../../record/cluster-changes.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import type { OutageResult } from '../result.ts';
 import { seriesOf } from '../scenario-view.ts';
 
-/** A kubelet reports the new pod of its apiserver late: in a recorded upgrade, 46 s after the old one had stopped serving. */
+/** kubelet can report a new apiserver pod late: in a recorded upgrade, 46 s after the old pod had stopped serving. */
 const REPORTED_MS = 60_000;
-/** A host that shuts down gives up the address of the API before its apiserver ends: in a lab, by up to 1.2 s. */
+/** A host that shuts down gives up the API's address before its apiserver stops: up to 1.2 s earlier in a lab. */
 const SHUTDOWN_MS = 2_000;
-/** When a host returns, it may take the address of the API back, which ends connections. */
+/** An outage can follow a change by this long: a returning host may take the API's address back, which breaks connections. */
 const RETURN_MS = 15_000;
 
-/** Those of apiservers, and of nodes that are lost, begin when the apiserver there stopped answering. */
+/**
+ * Returns the changes of the cluster. A change of an apiserver, or a node that becomes NotReady, is dated back to when that host's
+ * apiserver stopped answering.
+ */
 export function changesOf(record: ScenarioRecord): readonly ClusterChange[] {
   const apiservers = seriesOf(record).filter(({ definition }) => definition.capability === 'apiserver');
   const reportedMs = new Map<string, number>();
@@ -20,7 +23,7 @@ export function changesOf(record: ScenarioRecord): readonly ClusterChange[] {
     if (change.host === undefined || !(isApiserver || change.what === 'not ready')) return change;
     const series = apiservers.filter(({ definition }) => definition.host === change.host);
     const stops = series.flatMap(({ outages }) => outages.map(({ startMs }) => startMs));
-    // It may have stopped more than once.
+    // The apiserver may have stopped more than once, so ignore the stops before its previous change.
     const earliestMs = Math.max(change.atMs - REPORTED_MS, reportedMs.get(change.host) ?? -Infinity);
     if (isApiserver) reportedMs.set(change.host, change.atMs);
     const known = stops.filter((atMs) => atMs >= earliestMs && atMs <= change.atMs);
@@ -29,7 +32,7 @@ export function changesOf(record: ScenarioRecord): readonly ClusterChange[] {
   });
 }
 
-/** From what interrupts clients the most to what they hardly notice. */
+/** Tests for kinds of changes, ordered from the most disruptive for clients to the least. */
 const WEIGHTS: readonly ((change: ClusterChange) => boolean)[] = [
   ({ program }) => program === APISERVER,
   ({ what }) => what === 'rebooted' || what === 'removed',
@@ -43,7 +46,7 @@ export interface Circumstances {
   readonly changes: readonly ClusterChange[];
 }
 
-/** The most important changes. undefined if nothing that can interrupt clients happened at that time. */
+/** Returns the most disruptive changes during or shortly before an outage, or undefined if nothing happened that can interrupt clients. */
 export function circumstancesOf(
   { startMs, endMs = Infinity }: Pick<OutageResult, 'startMs' | 'endMs'>,
   changes: readonly ClusterChange[],
@@ -57,7 +60,7 @@ export function circumstancesOf(
   return earlier.length > 0 ? { when: 'shortly after', changes: earlier } : undefined;
 }
 
-/** The last note before the outage ended. */
+/** Returns the text of the user's last note before the outage ended. */
 export function noteAt(
   { endMs = Infinity }: Pick<OutageResult, 'endMs'>,
   changes: readonly ClusterChange[],

@@ -1,4 +1,4 @@
-// What was wrong with the API without being an outage: draining, failed checks of readiness, throttling and slow answers.
+// Finds periods in which the API was degraded but not down: draining, failed readiness checks, throttling and slow answers.
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { isDraining, isSlow } from '../../record/failures.ts';
@@ -10,7 +10,7 @@ import type { Condition } from '../outage-schema.ts';
 import { seriesOf } from '../scenario-view.ts';
 import { inOrder } from '../timelines/series.ts';
 
-/** Samples that are further apart belong to two periods. */
+/** Degraded samples that are further apart than this belong to separate periods. */
 const APART_MS = 5_000;
 
 const KINDS: Readonly<Record<Condition['kind'], (series: ProbeDefinition, sample: Sample) => boolean>> = {
@@ -27,7 +27,7 @@ export function conditionsOf(record: ScenarioRecord): readonly Condition[] {
     const found = series.flatMap(({ definition, samples, outages }) =>
       samples
         .filter((one) => isIncluded(definition, one))
-        // Requests that wait for the end of an outage are a part of it.
+        // Requests that are slow because they wait for the end of an outage belong to that outage.
         .filter(
           ({ atMs }) =>
             kind !== 'slow' ||

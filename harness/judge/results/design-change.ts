@@ -1,4 +1,4 @@
-// Compares the outages of a run with those of the run before a change of the design.
+// Compares the outages of a run with the outages of the run before a design change.
 import type { DesignChange, OutageRange } from '../../record/design-change.ts';
 import { API_CLIENTS } from '../../record/live-state.ts';
 import { groupedBy } from '../../util/grouped.ts';
@@ -10,7 +10,7 @@ type Capability = ChangedOutage['capability'];
 
 export const COMPARED = ['api', 'api-read', 'api-write', 'vip'] as const satisfies readonly Capability[];
 
-/** Of each scenario that was measured, over all its repetitions. */
+/** Returns, for each scenario and capability, the range of the longest outage over all repetitions. */
 export function outageRanges(
   scenarios: readonly ScenarioResult[],
 ): readonly (OutageRange & { readonly capability: Capability })[] {
@@ -28,10 +28,10 @@ export function outageRanges(
 
 type Length = Pick<OutageRange, 'lowerMs' | 'upperMs'>;
 
-/** undefined: not measured. */
+/** Returns the longest outage of a capability since the first fault, or undefined if the capability was not measured. */
 function longestOutage(result: ScenarioResult, capability: Capability): Length | undefined {
   const { vip, probes, faults } = result;
-  // No probe stands for it: its holders are observed.
+  // No probe measures the VIP, so its outage is the time without a holder.
   if (capability === 'vip') return { lowerMs: vip.noHolderMs, upperMs: vip.noHolderMs };
   const names = probes
     .filter((probe) => probe.samples > 0 && API_CLIENTS[capability](probe))

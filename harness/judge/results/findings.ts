@@ -1,4 +1,4 @@
-// Findings about the design: weaknesses that the fault exposed, and those visible from the configuration alone.
+// Describes weaknesses of the design: those that the fault exposed, and those that the configuration alone shows.
 import { releaseOf } from '../../domain/facts.ts';
 import { bySeverity } from '../../domain/finding.ts';
 import { capabilityOf, type Prediction } from '../../model/prediction.ts';
@@ -15,7 +15,7 @@ import { clipped, totalMs } from '../timelines/span.ts';
 import { arpTimelineOf, certainVipTimelineOf } from '../timelines/vip-view.ts';
 import { repairsIn, whyMisled } from './repairs.ts';
 
-/** One sentence each: first what this scenario measured, then weaknesses of the configuration. */
+/** Returns one sentence for each weakness: first what this scenario measured, then the weaknesses of the configuration. */
 export function findingsOf(record: ScenarioRecord): readonly string[] {
   if (record.started.changedByOthers) return [];
   const spans = faultSpans(record);
@@ -26,10 +26,13 @@ export function findingsOf(record: ScenarioRecord): readonly string[] {
   return [...new Set([...proven, ...keptToLastHolder(record), ...staticFindings(record)])];
 }
 
-/** Longer than clients need to learn of a move from gratuitous ARP. */
+/** A stale ARP entry is reported from this duration, which is longer than clients need to process a gratuitous ARP. */
 const STALE_MS = 2_000;
 
-/** After a split, the remaining holder announces nothing, so clients of the other one keep sending to it. */
+/**
+ * Describes stale ARP entries and holdfast's repairs. After a split, the remaining holder sends no gratuitous ARP, so clients keep sending
+ * to the former holder.
+ */
 function keptToLastHolder(record: ScenarioRecord): string[] {
   const lostMs = arpTimelineOf(record)?.misledMs ?? 0;
   const stale = `For ${timeText(lostMs)} a client kept sending to a host that no longer held the VIP, while another host did: ${whyMisled(record).join(' ')}`;
@@ -56,7 +59,7 @@ const PROVABLE: ReadonlyMap<string, string> = new Map([
   ['api', 'Requests to the API'],
 ]);
 
-/** Expected failures that occurred, with their duration. */
+/** Describes the predicted losses that really occurred, with their duration. */
 function provenIn(record: ScenarioRecord, span: FaultSpan): string[] {
   const broken = span.predictions.filter(({ works }) => works === false);
   const findings = broken.flatMap((prediction) => {
@@ -70,7 +73,7 @@ function provenIn(record: ScenarioRecord, span: FaultSpan): string[] {
   return [...findings, ...misleadingHealth(record, broken, span)];
 }
 
-/** The longest outage of the capability during the fault, including healing and recovery. */
+/** Returns the longest outage of the capability during the fault, including the time for healing and recovery. */
 function longestOutage(
   record: ScenarioRecord,
   { capability }: Prediction,
@@ -83,7 +86,10 @@ function longestOutage(
   return longestOf(outages);
 }
 
-/** How long health endpoints reported success without etcd. Until then, load balancers send clients there. */
+/**
+ * Describes how long health endpoints reported success while all writes failed. During that time, load balancers keep sending clients to
+ * these apiservers.
+ */
 function misleadingHealth(record: ScenarioRecord, broken: readonly Prediction[], span: FaultSpan): string[] {
   const prediction = broken.find(({ capability }) => capability === 'api-write');
   const writes = prediction && longestOutage(record, prediction, span);
@@ -107,7 +113,10 @@ function misleadingHealth(record: ScenarioRecord, broken: readonly Prediction[],
   return [`While no write succeeded, apiservers still reported that they were healthy: ${times.join(', ')}.`];
 }
 
-/** One sentence for all faults with the same reason. Each has the time until the next one. */
+/**
+ * Describes how long two hosts held the VIP, in one sentence for all faults with the same reason. Each fault's time lasts until the next
+ * fault.
+ */
 function heldTwice(record: ScenarioRecord, spans: readonly FaultSpan[]): string[] {
   const twice = certainVipTimelineOf(record).stretches.filter(({ holders }) => holders.length > 1);
   const splits = spans.flatMap(({ fromMs, predictions }, index) => {

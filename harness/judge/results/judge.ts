@@ -57,7 +57,7 @@ function judgedScenario(
   const { started, finished, run } = record;
   const { differences, ...restored } = compareFingerprints(record);
   const failover = failoverPremise(record);
-  // Additional information must not prevent a verdict: an error becomes a finding.
+  // Optional parts of the result must not prevent a verdict, so their errors are listed in `findings`.
   const errors: string[] = [];
   const derive = <T>(what: string, compute: () => T): T | undefined => {
     try {
@@ -131,7 +131,7 @@ function promisedIn(
   verdict: ScenarioResult['verdict'],
 ): Pick<ScenarioResult, 'promises' | 'notJudged' | 'mispredicted'> {
   const [promises, notJudged] = [promiseResults(record), notJudgedIn(record, checks)];
-  // After a failure, or a fault that was not as declared, the predictions do not apply.
+  // The predictions do not apply after a failure, or after a fault that did not work as declared.
   const mispredicted = verdict === 'pass' ? mispredictions(record) : [];
   return {
     ...(promises.length > 0 && { promises }),
@@ -166,7 +166,7 @@ function commandOf({ events }: ScenarioRecord): ScenarioResult['command'] {
   return last && { line: last.line, exitCode: last.exitCode };
 }
 
-/** Without limits, a doubtful measurement decides nothing, but readers have to know. */
+/** In a watch without limits, an unreliable measurement changes no verdict, so it is reported as a warning. */
 function doubtsAbout(record: ScenarioRecord): string[] {
   const { changedByOthers, checks } = record.started;
   if (!changedByOthers || checks.includes(enoughSamples.name)) return [];
@@ -179,7 +179,7 @@ export function judgeRun(record: RunRecord): RunResultFile {
   return runResult(record, record.scenarios.map(scenarioResult));
 }
 
-/** @param judged every scenario that was started, in journal order */
+/** @param judged the results of all scenarios that were started, in journal order */
 export function runResult(frame: RunFrame, judged: readonly ScenarioResult[]): RunResultFile {
   const { run, events } = frame;
   const scenarios = markSuperseded(judged);
@@ -220,7 +220,7 @@ export function runResult(frame: RunFrame, judged: readonly ScenarioResult[]): R
   };
 }
 
-/** The parts of a result that follow from its scenarios and its end. */
+/** Computes the verdict, cleanliness and causes of a run from its scenarios and from how it ended. */
 export function outcomeOf(
   scenarios: readonly ScenarioResult[],
   interrupted: string | undefined,
@@ -245,8 +245,8 @@ export function outcomeOf(
 }
 
 /**
- * A retry replaces earlier attempts in the verdict. A run retries only what is inconclusive or invalid, and later checks that judge such an
- * attempt differently do not undo that. Cleanliness counts for every attempt.
+ * Marks the attempts that a retry replaces in the run's verdict. A run retries only inconclusive or invalid attempts, and they stay
+ * superseded even if a later version of the checks judges them differently. Cleanliness counts for every attempt.
  */
 function markSuperseded(scenarios: readonly ScenarioResult[]): ScenarioResult[] {
   return scenarios.map((one, index) => {
@@ -271,7 +271,7 @@ function faultResults(record: ScenarioRecord): FaultResult[] {
   );
 }
 
-/** Why planned scenarios are missing; undefined when the run is complete. */
+/** Explains why planned scenarios are missing, or returns undefined if the run is complete. */
 function whyEndedEarly({ run, events }: RunFrame, scenarios: readonly ScenarioResult[]): string | undefined {
   const interrupted = eventsOfType(events, 'run.interrupted').at(-1);
   if (interrupted) return interrupted.reason;

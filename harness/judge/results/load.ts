@@ -1,11 +1,11 @@
-// What the clients of --load did during a scenario, and what that cost.
+// Summarizes the requests and the CPU use of the background load (--load) during a scenario.
 import type { ScenarioRecord } from '../../record/events.ts';
 import type { LoadMeasured } from '../../record/observations.ts';
 import type { ScenarioResult } from '../result.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import { latencyOf } from './probe-results.ts';
 
-/** undefined without load. */
+/** Returns undefined if the scenario ran without background load. */
 export function loadResult({ events }: ScenarioRecord): ScenarioResult['load'] {
   const reports = eventsOfType(events, 'load');
   const [first] = reports;
@@ -22,7 +22,7 @@ export function loadResult({ events }: ScenarioRecord): ScenarioResult['load'] {
     requests: sum(({ requests }) => requests),
     failures: sum(({ failures }) => failures),
     longestOutageMs: longestOutageMs(reports),
-    // The first one of each latency is a sample, and the others are folded into it.
+    // `latencyPercentiles` takes samples, so each latency becomes one sample, into which the other requests with that latency are folded.
     latencyMs: latencyOf(
       latencies.map(([ms, count]) => {
         const more = { count: count - 1, latenciesMs: count > 1 ? { [ms]: count - 1 } : {} };
@@ -37,7 +37,10 @@ export function loadResult({ events }: ScenarioRecord): ScenarioResult['load'] {
   };
 }
 
-/** Requests that hang end later, so seconds without any belong to the outage. Without a failure, the clients were only idle. */
+/**
+ * Requests that hang are reported late, so seconds without any finished request count towards an outage. If no request failed, the clients
+ * were only idle.
+ */
 function longestOutageMs(reports: readonly LoadMeasured[]): number | undefined {
   let longestMs: number | undefined;
   let sinceGood = { ms: 0, failures: 0 };
@@ -51,7 +54,7 @@ function longestOutageMs(reports: readonly LoadMeasured[]): number | undefined {
   return longestMs;
 }
 
-/** The lowest rate, if the machine did not carry the whole load. */
+/** Returns the lowest rate to which the load was throttled, or undefined if the machine carried the full load. */
 function heldBack(wantedPerS: number, allowedPerS: readonly number[]): number | undefined {
   const least = Math.min(...allowedPerS);
   return least < wantedPerS ? least : undefined;

@@ -1,4 +1,4 @@
-// Computes the outages, disruptions and bad stretches of result.json.
+// Computes the outages, disruptions and clusters of outages (`stretches`) for result.json.
 import { FULL_PACE } from '../../domain/pace.ts';
 import type { FailureKind, ScenarioRecord } from '../../record/events.ts';
 import { failureInWords } from '../../record/failures.ts';
@@ -43,7 +43,7 @@ function describerOf({ definition, samples }: Series): (outage: Outage) => Outag
   };
 }
 
-/** "timeout (31), refused (2)", the most frequent first. */
+/** Returns a text such as "timeout (31), refused (2)", with the most frequent kind first. */
 function causeOf(kinds: ReadonlyMap<FailureKind, number>): string {
   return [...kinds]
     .toSorted(([, one], [, other]) => other - one)
@@ -77,7 +77,10 @@ export function stretchResult(
   };
 }
 
-/** Older results have no disruptions. They are estimated from the outages, so that an update of holdfast does not look like a regression. */
+/**
+ * Returns the disruptions of a result. Older results have none, so they are estimated from the outages; otherwise an update of holdfast
+ * would look like a regression.
+ */
 export function disruptionsIn({
   disruptions,
   outages,
@@ -88,7 +91,7 @@ export function disruptionsIn({
     [injectedAtMs ?? [], healedAtMs ?? []].flat(),
   );
   return [...groupedBy(outages, ({ probe }) => probe).values()].flatMap((own) => {
-    // The bounds of an outage are two intervals apart.
+    // The bounds of an outage are two probe intervals apart, which reveals the interval.
     const intervalsMs = own
       .flatMap(({ lowerMs, upperMs = lowerMs }) => (upperMs - lowerMs) / 2 || [])
       .toSorted((one, other) => one - other);

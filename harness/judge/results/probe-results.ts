@@ -1,4 +1,4 @@
-// The result of each probe series in result.json.
+// Computes the result of each probe series for result.json.
 import type { ProbeDefinition, Sample, ScenarioRecord } from '../../record/events.ts';
 import { weightOf } from '../../record/folding.ts';
 import type { LatencySummary } from '../load-schema.ts';
@@ -8,7 +8,7 @@ import { perSecond } from '../timelines/per-second.ts';
 import { availabilityBounds } from '../timelines/series.ts';
 import { totalMs } from '../timelines/span.ts';
 
-/** Includes series without any samples. */
+/** Series without any samples are included too. */
 export function probeResults(record: ScenarioRecord): ProbeResult[] {
   const faultTime = faultTimeOf(record);
   const unmeasuredMs = totalMs(unmeasuredTimesOf(record));
@@ -23,13 +23,13 @@ export function probeResults(record: ScenarioRecord): ProbeResult[] {
   }));
 }
 
-/** What tells the series apart, under the names of the definition. */
+/** Returns the fields of a probe's definition that identify its series in result.json. */
 function subjectOf(definition: ProbeDefinition): Omit<ProbeResult, 'samples' | 'failures'> {
   const { name, capability, host, from, connection, httpVersion, cached } = definition;
   return { name, capability, host, from, connection, httpVersion, cached };
 }
 
-/** From the first injection to the last healing. */
+/** Returns the time from the first injection to the last healing, or undefined without faults. */
 function faultTimeOf(record: ScenarioRecord): Moment | undefined {
   const faults = injectedFaults(record);
   if (faults.length === 0) return undefined;
@@ -52,9 +52,8 @@ export function summarizeSamples(samples: readonly Sample[]): ProbeWindow {
 }
 
 /**
- * Assigns each sample to the window in which it started, with injection and healing as the start of "during" and "after".
- * Empty windows are included with 0 samples.
- * @param faultTime undefined: no fault, so all samples are "before"
+ * Summarizes the samples that started before, during and after the faults. Empty windows are included with 0 samples.
+ * @param faultTime undefined if there was no fault, so that all samples count as "before"
  */
 export function windowsOf(
   samples: readonly Sample[],
@@ -71,7 +70,7 @@ export function windowsOf(
   };
 }
 
-/** Good samples per responding host; undefined when responses do not identify it. */
+/** Counts the successful samples of each responding host. Returns undefined if responses do not identify their host. */
 function answeredBy(samples: readonly Sample[]): ProbeResult['answeredBy'] {
   const counts = new Map<string, number>();
   for (const sample of samples) {
@@ -82,8 +81,8 @@ function answeredBy(samples: readonly Sample[]): ProbeResult['answeredBy'] {
 }
 
 /**
- * Percentiles by nearest rank, so each is a measured value. Those of folded samples are rounded to two digits.
- * @returns undefined for no samples
+ * Computes percentiles by nearest rank, so each percentile is a measured value. The latencies of folded samples are rounded to two digits.
+ * @returns undefined if there are no samples
  */
 export function latencyOf(
   samples: readonly Pick<Sample, 'durationMs' | 'folded'>[],

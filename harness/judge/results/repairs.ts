@@ -1,11 +1,14 @@
-// What holdfast repaired because the cluster did not recover from it by itself.
+// Describes the repairs that holdfast made because the cluster did not recover by itself.
 import type { ScenarioRecord } from '../../record/events.ts';
 import { timeText } from '../../util/text.ts';
 import { eventsOfType, latestInstances } from '../scenario-view.ts';
 import type { Span } from '../timelines/span.ts';
 import { type Explanation, withDetails } from '../check.ts';
 
-/** One sentence for each repair. @param sinceMs leaves out earlier ones */
+/**
+ * Returns a description and the time of each repair.
+ * @param sinceMs repairs before this time are left out
+ */
 export function repairsIn(
   record: ScenarioRecord,
   sinceMs = -Infinity,

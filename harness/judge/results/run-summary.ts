@@ -1,10 +1,10 @@
-// Summaries of a whole run: provisioning times, time between the faults, and measurement noise.
+// Summarizes a whole run: provisioning times, the overhead of scenarios, and measurement noise.
 import type { JournalEvent, ProberNoise, StepEvent } from '../../record/events.ts';
 import type { NoiseSummary, RunResultFile, ScenarioResult } from '../result.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import { otherCores } from '../measurement/machine.ts';
 
-/** The steps before the first scenario; the total is wall time because steps overlap. */
+/** Lists the steps before the first scenario. The total is the elapsed time and not a sum, because steps overlap. */
 export function summarizeProvision(events: readonly JournalEvent[]): RunResultFile['provision'] {
   const firstScenario = events.findIndex(({ type }) => type === 'scenario.started');
   const before = events
@@ -25,7 +25,7 @@ function isStep(event: JournalEvent): event is StepEvent {
   return event.type === 'step.started' || event.type === 'step.finished' || event.type === 'step.failed';
 }
 
-/** Median time of a scenario beside its fault and recovery, including the time since the previous scenario. */
+/** Returns the median time that a scenario took apart from its fault and recovery, including the time since the previous scenario. */
 export function overheadMsOf(
   events: readonly JournalEvent[],
   scenarios: readonly ScenarioResult[],
@@ -65,7 +65,7 @@ export function summarizeNoise(events: readonly JournalEvent[]): NoiseSummary {
   };
 }
 
-/** By process, over the scenarios in which it was measured. */
+/** Returns the mean CPU share of each process, over the scenarios in which that process was measured. */
 function meanShares(measured: readonly Readonly<Record<string, number>>[]): Record<string, number> {
   const processes = [...new Set(measured.flatMap((shares) => Object.keys(shares)))];
   return Object.fromEntries(

@@ -1,4 +1,4 @@
-// The VIP section of result.json, from host addresses, captured adverts and a client's ARP entry.
+// Computes the VIP section of result.json from the hosts' addresses, the captured adverts and the observer's ARP entry.
 import { hasVipHolder } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import type { ScenarioResult } from '../result.ts';
@@ -19,7 +19,7 @@ export function vipResult(record: ScenarioRecord): ScenarioResult['vip'] {
   for (const one of wire?.advertisers ?? []) adverts[one.sender] = (adverts[one.sender] ?? 0) + one.adverts;
   return {
     moves: vipTimelineOf(record).moves,
-    // Lower bounds, given the clock uncertainty of the hosts.
+    // Both times are lower bounds, given the clock uncertainty of the hosts.
     noHolderMs: possibleVipTimelineOf(record).noHolderMs,
     dualHolderMs: certainVipTimelineOf(record).dualHolderMs,
     ...(arp && { staleArpMs: arp.staleMs }),
@@ -27,7 +27,7 @@ export function vipResult(record: ScenarioRecord): ScenarioResult['vip'] {
   };
 }
 
-/** @returns undefined when the wire was not captured */
+/** @returns undefined if no packets were captured */
 export function advertTimelineOf(record: ScenarioRecord): AdvertTimeline | undefined {
   const adverts = eventsOfType(record.events, 'vrrp.advert');
   return advertisers([...eventsOfType(record.events, 'capture'), ...adverts], recordEndMs(record));

@@ -4,37 +4,39 @@ import { inOrder } from './series.ts';
 import { type Span, spansBetween, totalMs } from './span.ts';
 import { vipAt, type VipStretch, type VipTimeline } from './vip-timeline.ts';
 
-/** A period without changes to the entry or the holders. */
+/** A period in which neither the ARP entry nor the VIP holders changed. */
 export interface ArpStretch extends Span {
   /**
-   * fresh: the entry points to a holder. stale: it points to a host that certainly did not hold the VIP. unsure: it points to
-   * a possible holder or an unknown link address. unresolved: the entry has no link address.
+   * `fresh`: the entry points to a VIP holder.
+   * `stale`: the entry points to a host that certainly did not hold the VIP.
+   * `unsure`: the entry points to a possible holder or an unknown link address.
+   * `unresolved`: the entry has no link address.
    */
   readonly state: 'fresh' | 'stale' | 'unsure' | 'unresolved';
   /** The host that the entry points to. */
   readonly host?: string | undefined;
-  /** Another host certainly held the VIP, so that a fresh entry would have worked. */
+  /** True if another host certainly held the VIP, so that an up-to-date entry would have worked. */
   readonly isHeldElsewhere: boolean;
 }
 
 export interface ArpTimeline {
-  /** Excludes times in which the entry or all holders were unmonitored. */
+  /** The periods in order, without the times in which the entry or all holders were not monitored. */
   readonly stretches: readonly ArpStretch[];
-  /** Time in which the entry was certainly stale. */
+  /** The total time in which the entry was certainly stale. */
   readonly staleMs: number;
-  /** The part in which another host held the VIP: the outage caused by the stale entry alone. */
+  /** The part of `staleMs` in which another host held the VIP, which is the outage caused by the stale entry alone. */
   readonly misledMs: number;
 }
 
-/** A period in which a host lost the VIP at an unknown time. */
+/** A period in which it is uncertain whether a host held the VIP. */
 export interface Doubt extends Span {
   readonly host: string;
 }
 
 /**
- * @param entries of one observer, in the order of its kernel's events
- * @param endMs end of the last stretch, unless the watch ended earlier
- * @param doubts additional uncertainty about holders, such as the time at which a fault takes effect
+ * @param entries the ARP entries of one observer, in the order of its kernel's events
+ * @param endMs the end of the last period, unless monitoring ended earlier
+ * @param doubts periods in which a holder is uncertain, such as while a fault takes effect
  */
 export function arpTimeline(
   entries: readonly ArpEntry[],

@@ -1,12 +1,14 @@
-// What the samples of a series mean for a real client.
+// Adjusts the samples and outages of a series to what a real client would experience.
 import { isDraining } from '../../record/failures.ts';
 import type { ProbeDefinition, Sample } from '../../record/observations.ts';
 import type { Outage } from './series.ts';
 
-/** After which clients repeat a request that was throttled: the apiserver's shortest Retry-After. */
+/** Clients retry a throttled request after this time, which is the apiserver's shortest Retry-After. */
 const RETRY_MS = 1_000;
 
-/** An apiserver that drains serves its clients (the journal watch-graceful-restart). */
+/**
+ * Counts the answers of a draining apiserver as successes, because it still serves its clients (see the journal watch-graceful-restart).
+ */
 export function withoutDraining(
   { capability }: ProbeDefinition,
   samples: readonly Sample[],
@@ -15,7 +17,10 @@ export function withoutDraining(
   return samples.map((sample) => (isDraining(sample) ? { ...sample, ok: true } : sample));
 }
 
-/** Throttling is an outage only if a repeated request would have failed too. @param samples in order */
+/**
+ * Counts throttled requests (HTTP 429) as successes, unless a retry would have been throttled too.
+ * @param samples samples in order of time
+ */
 export function withoutThrottling(samples: readonly Sample[]): readonly Sample[] {
   const served = new Set<Sample>();
   let failed: Sample[] = [];
@@ -33,8 +38,8 @@ export function withoutThrottling(samples: readonly Sample[]): readonly Sample[]
 }
 
 /**
- * Samples have the time of their start, but take a while. The first failed one may have started before the outage, and the first good one may
- * have waited for its end.
+ * Widens the bounds of outages by the duration of requests, because a sample has the timestamp of its start. The first failed sample may
+ * have started before the outage, and the first good sample may have waited for the outage to end.
  */
 export function withTravel<One extends Outage>(
   { usualMs }: ProbeDefinition,

@@ -1,34 +1,34 @@
-// A disruption is the time in which one kind of client lost all of its requests, or a share of them. Limits, reports and the trend all read
-// this measure.
+// A disruption is a period in which all requests of one probe failed, or a share of them. Limits, reports and the trend all use this
+// measure.
 //
-// Failures belong together if the pause between them is short, compared with the failures on both sides of it. A balancer that takes turns
-// therefore causes the same disruption as one that fails in bursts, and a stray failure does not lengthen an outage. More failures can only
-// join and lengthen disruptions.
+// Failures belong to one disruption if the pause between them is short compared with the failures on both sides. A round-robin balancer
+// therefore causes the same disruption as a balancer that fails in bursts, and a stray failure does not lengthen an outage. Additional
+// failures can only merge and lengthen disruptions.
 import type { ProbeDefinition, Sample } from '../../record/events.ts';
 import { weightOf } from '../../record/folding.ts';
 import { joined, type Outage, stretchesOf } from './series.ts';
 
 export interface Disruption extends Outage {
-  /** The number of requests from its first failure to its last. */
+  /** The number of requests from the first failure to the last. */
   readonly samples: number;
 }
 
-/** Clients retry after about a second, so a shorter pause is of no use to them. */
+/** Clients retry after about a second, so a shorter pause between failures does not help them. */
 const USELESS_PAUSE_MS = 1_000;
 /** With one of five servers lost, four requests succeed for each that fails. */
 const SUCCESSES_PER_FAILURE = 4;
-/** After a longer pause, clients have been served, however long they waited before. */
+/** A longer pause between failures always ends a disruption, however long the disruption has lasted. */
 const MAX_PAUSE_MS = 8_000;
-/** After a longer pause, the failures that follow an injection or a healing are the cost of that action. */
+/** If a fault is injected or healed during a longer pause, the failures after that pause are a new disruption. */
 const MAX_PAUSE_AT_ACTION_MS = 2_000;
-/** Fewer failures with successes between them show no share of anything. */
+/** With fewer failures than this, separate outages are not merged, because their share of the requests would mean nothing. */
 const MIN_FAILURES = 4;
 
 type Pace = Pick<ProbeDefinition, 'intervalMs' | 'timeoutMs'>;
 type Failures = Pick<Outage, 'startMs' | 'endMs' | 'failures'>;
 
 /**
- * @param samples of one series, in order
+ * @param samples the samples of one series, in order of time
  * @param actionsMs when faults were injected and healed
  */
 export function disruptionsOf(
@@ -47,7 +47,10 @@ export function disruptionsOf(
   });
 }
 
-/** Divides the outages of one series into its disruptions. @param outages in order */
+/**
+ * Groups the outages of one series into disruptions.
+ * @param outages outages in order of time
+ */
 export function groupedFailures<One extends Failures>(
   outages: readonly One[],
   pace: Pace,
@@ -71,7 +74,7 @@ export function groupedFailures<One extends Failures>(
   });
 }
 
-/** In whole intervals, so that a request that starts a little late decides nothing. */
+/** Returns the pause between two outages, rounded to whole probe intervals so that a slightly late request does not change the result. */
 function pauseMs({ endMs = Infinity }: Failures, { startMs }: Failures, { intervalMs }: Pace): number {
   return Math.round((startMs - endMs) / intervalMs) * intervalMs;
 }
@@ -83,7 +86,7 @@ function belongTogether(
   actionsMs: readonly number[],
 ): boolean {
   const failedMs = Math.min(earlier.failures, later.failures) * pace.intervalMs;
-  // An action also ends the requests that are under way.
+  // An injection or healing also breaks requests in flight, so the failures can start up to one timeout before it.
   const hasAction = actionsMs.some(
     (atMs) => atMs >= (earlier.endMs ?? Infinity) && atMs <= later.startMs + pace.timeoutMs,
   );
@@ -93,10 +96,10 @@ function belongTogether(
   );
 }
 
-/** Above this share, the successes are the ragged edges of a complete outage. */
+/** From this share of failed requests, a disruption counts as a complete outage with a few successes at its edges. */
 const NEARLY_ALL = 0.9;
 
-/** The share of the requests that failed; undefined if nearly all did. */
+/** Returns the share of the requests that failed, or undefined if nearly all failed. */
 export function partialShare({
   failures,
   samples,
@@ -104,7 +107,10 @@ export function partialShare({
   return failures < NEARLY_ALL * samples ? failures / samples : undefined;
 }
 
-/** The failures among these samples as one disruption, whatever the pauses; undefined if none failed. @param samples in order */
+/**
+ * Merges all failures between two times into one disruption, whatever the pauses between them. Returns undefined if no request failed.
+ * @param samples samples in order of time
+ */
 export function disruptionBetween(
   samples: readonly Sample[],
   fromMs: number,

@@ -1,9 +1,9 @@
-// When etcd elected a leader, by the terms that its members reported.
+// Detects etcd leader elections from the Raft terms that the members reported.
 import type { ScenarioRecord } from '../../record/events.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import type { Span } from './span.ts';
 
-/** undefined: no member reported its term. */
+/** Whether etcd held an election during the span. Returns undefined if no member reported its Raft term. */
 export function hasElected({ events }: ScenarioRecord, { fromMs, toMs }: Span): boolean | undefined {
   const reports = eventsOfType(events, 'etcd.member');
   const [first] = reports;

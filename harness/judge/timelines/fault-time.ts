@@ -1,4 +1,5 @@
-// When a fault took effect. Its command can take seconds, which is too rough for limits below a second, so the measurements narrow that span.
+// Determines when a fault took effect. The injecting command can take seconds, which is too imprecise for limits below a second, so the
+// measurements narrow that span.
 import type {
   FaultInjected,
   FaultPrepared,
@@ -13,13 +14,13 @@ interface Seen {
   readonly addresses: readonly VipAddress[];
 }
 
-/** keepalived sends its last advert, and then removes the address. */
+/** keepalived sends its last advert up to this long before it removes the address. */
 const RELEASE_MS = 50;
 
-/** Samples are no finer than this. */
+/** An injection that is this quick needs no narrowing, because samples are not more precise. */
 const EXACT_MS = 100;
 
-/** Never outside the span of the command. */
+/** Narrows the time of an injection by the measurements. The result always lies within the run time of the injecting command. */
 export function timedByEvidence(command: FaultInjected, prepared: FaultPrepared, seen: Seen): FaultInjected {
   if (command.toMs - command.fromMs <= EXACT_MS) return command;
   const [earliestMs = -Infinity, latestMs = Infinity] = spanByEvidence(command, prepared, seen);
@@ -33,7 +34,7 @@ function spanByEvidence(
   { observer, series, addresses }: Seen,
 ): readonly [earliestMs?: number | undefined, latestMs?: number | undefined] {
   const { hostsDown = [], hostsComeBack = [], processesDown = [], cuts = [] } = effect;
-  // A clean shutdown takes effect step by step.
+  // A clean shutdown takes effect gradually, so it has no single moment to find.
   if (hostsComeBack.length > 0) return [];
   const isDuring = ({ atMs }: { readonly atMs: number }): boolean => atMs >= fromMs && atMs <= toMs;
   const isOnly = (name: string): boolean =>
@@ -64,6 +65,6 @@ function spanByEvidence(
   const silencesMs = own.flatMap(({ ok, atMs, durationMs, uncertaintyMs = 0 }) =>
     !ok && atMs > lastAnswerMs ? atMs + durationMs + uncertaintyMs : [],
   );
-  // Only a power cut ends everything on a host at once.
+  // Only a power cut stops everything on a host at the same time, so only then does the first failed sample give an upper bound.
   return [lastAnswerMs, isOff ? Math.min(...silencesMs) : undefined];
 }

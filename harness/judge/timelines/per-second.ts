@@ -1,20 +1,20 @@
-// Disruptions as OpenShift's disruption monitors would count them, for comparison.
+// Counts disruptions as OpenShift's disruption monitors would, so that the figures can be compared.
 import type { Sample } from '../../record/events.ts';
 import type { ProbeResult } from '../result.ts';
 
 const SECOND_MS = 1000;
 
 /**
- * By the definitions of openshift/origin: one sample a second, stamped at its start (pkg/disruption/backend/sampler,
- * pkg/monitor/backenddisruption: produceSamples at an interval of 1 s); a disruption lasts from the first failed
- * sample's start to the next good one's (intervalTracker in pkg/disruption/backend/disruption/interval.go) and counts
- * for a second at least, one that is open at the end for a second after its last sample; the sum is given in whole
- * seconds (Intervals.Duration and BackendDisruptionSeconds in pkg/monitor/monitorapi). Origin begins a new interval
- * where the error's text changes; here that stays one disruption.
+ * Follows the definitions of openshift/origin:
+ * - There is one sample a second, stamped at its start (pkg/disruption/backend/sampler; pkg/monitor/backenddisruption: produceSamples).
+ * - A disruption lasts from the start of the first failed sample to the start of the next good sample, and at least one second. A
+ * disruption that is open at the end lasts until one second after its last sample (intervalTracker in
+ * pkg/disruption/backend/disruption/interval.go).
+ * - The sum is in whole seconds (Intervals.Duration and BackendDisruptionSeconds in pkg/monitor/monitorapi).
  *
- * If a series has several samples per second, the first one in each second counts. A second without samples does not end a
- * disruption.
- * @returns undefined without samples
+ * Unlike in origin, a change of the error text does not start a new disruption. If a series has several samples per second, the first
+ * sample of each second counts. A second without samples does not end a disruption.
+ * @returns undefined if there are no samples
  */
 export function perSecond(samples: readonly Sample[]): ProbeResult['perSecond'] {
   const seconds = onePerSecond(samples);
@@ -28,7 +28,7 @@ export function perSecond(samples: readonly Sample[]): ProbeResult['perSecond'] 
   return seconds.length === 0 ? undefined : { disruptions, disruptedS };
 }
 
-/** In order; `second` counts from the first sample. */
+/** Returns the first sample of each second, in order of time. `second` counts from the first sample. */
 function onePerSecond(samples: readonly Sample[]): { readonly second: number; readonly ok: boolean }[] {
   const firstMs = samples.reduce((least, { atMs }) => Math.min(least, atMs), Infinity);
   const firstOf = new Map<number, Sample>();

@@ -1,40 +1,40 @@
-// Computes outages and availability from the samples of one series, in any order.
+// Computes outages and availability from the samples of one series, which may be in any order.
 //
-// An outage is the period in which new requests fail. Samples only show when it started and ended at the latest and at the
-// earliest, so its duration has a lower and an upper bound.
+// An outage is a period in which new requests fail. Samples show its start and end only to within the time between two samples, so its
+// duration has a lower and an upper bound.
 import type { FailureKind, Sample } from '../../record/events.ts';
 import { weightOf } from '../../record/folding.ts';
 import type { OutageResult } from '../result.ts';
 
-/** All that the samples of other programs have, too (bench/peers-clients.ts). */
+/** The fields that outages are computed from. The samples of other tools have these fields too (bench/peers-clients.ts). */
 type SampleResult = Pick<Sample, 'atMs' | 'uncertaintyMs' | 'ok' | 'failure' | 'folded'>;
 
-/** An outage as in result.json, with what checks need in addition. */
+/** An outage as in result.json, with the additional fields that checks need. */
 export interface Outage extends Omit<
   OutageResult,
   'probe' | 'cause' | 'reason' | 'failureKind' | 'status' | 'failureKinds'
 > {
-  /** Start of the last failed sample. */
+  /** The start of the last failed sample. */
   readonly lastFailedMs: number;
-  /** Start of the last good sample before; undefined when there is none. */
+  /** The start of the last good sample before the outage, or undefined if there is none. */
   readonly lastGoodMs: number | undefined;
   readonly failureKinds: ReadonlyMap<FailureKind, number>;
   /**
-   * Uncertainty of its times when compared with other clocks. The bounds are durations on the sampler's own clock, so
-   * they are not affected. Absent: exact.
+   * The uncertainty of the outage's timestamps compared with other clocks. Absent if they are exact. `lowerMs` and `upperMs` are not
+   * affected, because they are durations on the sampler's own clock.
    */
   readonly uncertaintyMs?: number;
 }
 
-/** Outages that are less than this apart form a bad stretch. */
+/** Outages that are less than this far apart form one cluster of outages. */
 export const MERGE_GAP_MS = 1000;
-/** A single answer is lucky, and ends no outage, if at least so many requests of that outage failed for each such answer. */
+/** An isolated success does not end an outage if at least this many requests of the outage failed for each such success. */
 const FAILURES_PER_LUCKY_ANSWER = 4;
 
-/** The outages of one series, in order. The time of a lucky answer is not part of their length. */
+/** Returns the outages of one series, in order of time. Isolated successes within an outage do not count towards its length. */
 export function outagesOf(samples: readonly SampleResult[]): Outage[] {
   const outages: { readonly outage: Outage; readonly lucky: number; readonly servedMs: number }[] = [];
-  // Each of these stands for many answers.
+  // A folded sample stands for many answers, so it is never an isolated success.
   const folded = new Set<number | undefined>(samples.flatMap((one) => (one.folded ? one.atMs : [])));
   for (const next of gapsOf(samples)) {
     const last = outages.at(-1);
@@ -59,8 +59,8 @@ export function outagesOf(samples: readonly SampleResult[]): Outage[] {
 }
 
 /**
- * Failures that are less than `mergeGapMs` apart, from the first good sample to the next failed one. The bounds include the answers in
- * between, so they are no time without service.
+ * Merges outages that are less than `mergeGapMs` apart, measured from the first good sample to the next failed sample. The resulting bounds
+ * include the successes in between, so they are longer than the real downtime.
  */
 export function stretchesOf(samples: readonly SampleResult[], mergeGapMs = MERGE_GAP_MS): Outage[] {
   const stretches: Outage[] = [];
@@ -73,7 +73,7 @@ export function stretchesOf(samples: readonly SampleResult[], mergeGapMs = MERGE
   return stretches;
 }
 
-/** Failures in a row. */
+/** Returns each run of consecutive failed samples as an outage. */
 function gapsOf(samples: readonly SampleResult[]): Outage[] {
   const gaps: Outage[] = [];
   let lastGood: SampleResult | undefined;
@@ -133,18 +133,18 @@ function withBounds(seen: Omit<Outage, 'lowerMs' | 'upperMs'>): Outage {
   };
 }
 
-/** Sorts samples by start, because timeouts are recorded late. */
+/** Sorts samples or events by time. The journal is not in that order, because a request that times out is recorded late. */
 export function inOrder<T extends { readonly atMs: number }>(samples: readonly T[]): readonly T[] {
-  // Most are already in order, and checking that is ten times faster than sorting.
+  // Most lists are already in order, and checking that is ten times faster than sorting.
   if (samples.every(({ atMs }, index) => index === 0 || atMs >= (samples[index - 1]?.atMs ?? atMs)))
     return samples;
   return samples.toSorted((one, other) => one.atMs - other.atMs);
 }
 
 /**
- * Bounds of the share of the observed time, from the first sample to the last, in which the series was up. Outages and recoveries
- * that are shorter than the gap between samples can be missed.
- * @param unmeasuredMs part of that time in which nothing was measured
+ * Returns the bounds of the share of time, from the first sample to the last, in which the series was up. Outages and recoveries that are
+ * shorter than the gap between samples can be missed.
+ * @param unmeasuredMs the part of that time in which nothing was measured
  * @returns undefined with fewer than two samples
  */
 export function availabilityBounds(
@@ -165,12 +165,12 @@ export function availabilityBounds(
   return { lower: Math.max(0, 1 - possiblyDownMs / measuredMs), upper: 1 - certainlyDownMs / measuredMs };
 }
 
-/** By how long it lasted at least. */
+/** Returns the outage with the highest lower bound. */
 export function longestOf<One extends Pick<Outage, 'lowerMs'>>(outages: readonly One[]): One | undefined {
   return outages.toSorted((one, other) => other.lowerMs - one.lowerMs)[0];
 }
 
-/** How long the failed requests of a stretch would have taken in a row, at least. */
+/** Returns how long the failed requests of an outage would have lasted at least, if they had been consecutive. */
 export function failedMs({ failures }: Pick<Outage, 'failures'>, intervalMs: number): number {
   return (failures - 1) * intervalMs;
 }

@@ -15,13 +15,13 @@ export function totalMs(spans: readonly Span[]): number {
   return spans.reduce((sum, span) => sum + lengthMs(span), 0);
 }
 
-/** The spans between neighbouring times, in order. */
+/** Returns the spans between consecutive times, in order. */
 export function spansBetween(timesMs: readonly number[]): Span[] {
   const edges = [...new Set(timesMs)].toSorted((one, other) => one - other);
   return edges.slice(1).map((toMs, index) => ({ fromMs: edges[index] ?? toMs, toMs }));
 }
 
-/** Their parts within a time. */
+/** Returns the parts of the spans that lie within the given time. */
 export function clipped<One extends Span>(spans: readonly One[], { fromMs, toMs }: Span): One[] {
   return spans
     .map((span) => ({ ...span, fromMs: Math.max(span.fromMs, fromMs), toMs: Math.min(span.toMs, toMs) }))

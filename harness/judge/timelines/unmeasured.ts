@@ -1,4 +1,4 @@
-// Times in which `holdfast watch` could not measure the cluster, for reasons that have nothing to do with it.
+// Finds the periods in which `holdfast watch` could not measure, for reasons that have nothing to do with the cluster.
 import type { MachineAway, Sample } from '../../record/events.ts';
 import type { Span } from './span.ts';
 
@@ -12,14 +12,21 @@ export interface Unmeasured extends Span {
   readonly why: keyof typeof UNMEASURED;
 }
 
-/** Failed samples shortly before a change of the network belong to it: systems try to save a connection before they give it up. */
+/**
+ * Samples that fail up to this long before a network change are attributed to that change, because an operating system tries to keep a
+ * connection before it gives up.
+ */
 const BEFORE_MS = 30_000;
-/** Clients notice only after a timeout that a connection ended with the former network. */
+/**
+ * Failures are ignored for this long after the machine is back, because clients notice only after a timeout that their old connections are
+ * dead.
+ */
 const AFTERWARDS_MS = 5_000;
 
 /**
- * From the last good answer of the API before each event to the first one afterwards, in order.
- * @param samples of new connections to the API, in order
+ * Returns the periods in which the machine was asleep or offline, in order. Each period lasts from the last good API answer before the
+ * event to the first good answer after it.
+ * @param samples the samples of new connections to the API, in order of time
  */
 export function awayTimes(
   away: readonly MachineAway[],
@@ -43,12 +50,15 @@ export function awayTimes(
   return apart;
 }
 
-/** Whether a sample says nothing about the cluster, because the machine that took it was away. */
+/** Whether a sample says nothing about the cluster, because the measuring machine was asleep or offline. */
 export function isAway({ atMs, ok }: Sample, times: readonly Unmeasured[]): boolean {
   return times.some(({ fromMs, toMs }) => atMs > fromMs && atMs < (ok ? toMs : toMs + AFTERWARDS_MS));
 }
 
-/** When the API rejected the login of the user. @param samples in order */
+/**
+ * Returns the periods in which the API rejected the user's credentials (HTTP 401).
+ * @param samples samples in order of time
+ */
 export function rejectedTimes(samples: readonly Sample[], endMs: number): readonly Unmeasured[] {
   const changes = samples.filter(
     ({ status }, index) => (status === 401) !== (samples[index - 1]?.status === 401),
@@ -61,7 +71,10 @@ export function rejectedTimes(samples: readonly Sample[], endMs: number): readon
 /** New credentials reach the prober within this time. */
 const RENEWAL_MS = 500;
 
-/** The times of rejections after which the same credentials were accepted, by any apiserver. @param samples in order */
+/**
+ * Returns the times of rejections that an expired login cannot explain, because an apiserver later accepted the same credentials.
+ * @param samples samples in order of time
+ */
 export function wronglyRejected(
   samples: readonly Sample[],
   renewalsMs: readonly number[],
@@ -71,7 +84,7 @@ export function wronglyRejected(
       ({ atMs, durationMs }) =>
         atMs > fromMs + RENEWAL_MS && atMs + durationMs < (renewalsMs[index] ?? Infinity),
     );
-    // An open watch presents no credentials.
+    // An open watch sends no credentials, so only new requests prove that the credentials were accepted.
     const acceptedMs =
       same.findLast(({ ok, firstByteMs }) => ok && firstByteMs !== undefined)?.atMs ?? -Infinity;
     return same

@@ -1,4 +1,4 @@
-// Which hosts acted as VRRP master, from captured adverts. Complements the addresses reported by the hosts.
+// Derives from captured adverts which hosts acted as VRRP master. This complements the addresses that the hosts report.
 import type { CaptureChanged, VrrpAdvert } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { inOrder } from './series.ts';
@@ -9,14 +9,14 @@ export interface Advertiser {
   /** The host's name, or the address of an unknown host. */
   readonly sender: string;
   readonly virtualRouterId: number;
-  /** Includes those with priority 0, sent when keepalived stops. */
+  /** The number of adverts, including the priority-0 adverts that keepalived sends when it stops. */
   readonly adverts: number;
   readonly lastMs: number;
-  /** Periods of regular adverts, each ended by priority 0 or by silence. */
+  /** The periods in which this sender advertised regularly. Each period ends with priority 0 or with silence. */
   readonly reigns: readonly Span[];
 }
 
-/** At least two senders acted as master of the same virtual router. */
+/** A period in which at least two senders acted as master of the same virtual router. */
 export interface DualStretch extends Span {
   readonly virtualRouterId: number;
   readonly senders: readonly string[];
@@ -24,7 +24,7 @@ export interface DualStretch extends Span {
 
 export interface AdvertTimeline {
   readonly advertisers: readonly Advertiser[];
-  /** When packets were captured; nothing is known about other times. */
+  /** The periods in which packets were captured. Nothing is known about other times. */
   readonly captured: readonly Span[];
   readonly dual: readonly DualStretch[];
 }
@@ -67,11 +67,11 @@ function capturedSpans(captures: readonly CaptureChanged[], endMs: number): Span
 }
 
 /**
- * A sender that is silent for longer than this many of its intervals has stopped: after three its backups believe so
- * (Master_Down_Interval, RFC 5798 section 6.1).
+ * A sender counts as stopped after this many advert intervals of silence, as it does for its backups (Master_Down_Interval, RFC 5798
+ * section 6.1).
  */
 const SILENT_INTERVALS = 3;
-/** Kernel timestamps and the ends of the capture may differ slightly. */
+/** The kernel's packet timestamps may lie slightly outside the recorded start and end of the capture. */
 const CAPTURE_TOLERANCE_MS = 2;
 
 function reignsOf(adverts: readonly VrrpAdvert[], captured: readonly Span[]): Span[] {
@@ -95,7 +95,7 @@ function isContinued(previous: VrrpAdvert, next: VrrpAdvert, captured: readonly 
   return isCaptured && next.atMs - previous.atMs <= SILENT_INTERVALS * 1000 * previous.advertIntervalS;
 }
 
-/** Overlapping reigns of different senders over one virtual router, split where one starts or ends. */
+/** Returns the periods in which several senders were master of the same virtual router, split wherever a sender starts or stops. */
 function overlaps(senders: readonly Advertiser[]): DualStretch[] {
   const routers = groupedBy(senders, ({ virtualRouterId }) => virtualRouterId);
   return [...routers].flatMap(([virtualRouterId, own]) => {

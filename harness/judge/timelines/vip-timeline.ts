@@ -1,30 +1,33 @@
-// Which hosts held the VIP over time, from address events and power changes.
+// Derives which hosts held the VIP over time from address events and power changes.
 import type { PowerChanged, VipAddress } from '../../record/events.ts';
 import type { VipMove } from '../result.ts';
 import { inOrder } from './series.ts';
 import { type Span, totalMs } from './span.ts';
 
-/** A period without changes. */
+/** A period in which the VIP holders did not change. */
 export interface VipStretch extends Span {
   /** Hosts known to hold the VIP. */
   readonly holders: readonly string[];
-  /** Running hosts without a watch: not started yet, lost, or just back from a power cut. */
+  /**
+   * Running hosts whose addresses were not monitored: the monitor had not started yet, was lost, or the host had just booted after a power
+   * cut.
+   */
   readonly unmonitored: readonly string[];
 }
 
 export interface VipTimeline {
   readonly stretches: readonly VipStretch[];
-  /** Excludes the first holder of the record; `to` is undefined when no other host took over. */
+  /** The moves of the VIP. The first holder of the record does not count as a move. `to` is undefined if no other host took over. */
   readonly moves: readonly VipMove[];
-  /** Time in which certainly no host held it, so times with unmonitored hosts do not count. */
+  /** The time in which certainly no host held the VIP. Times with unmonitored hosts do not count. */
   readonly noHolderMs: number;
-  /** Time in which two or more hosts were known to hold it. */
+  /** The time in which two or more hosts were known to hold the VIP. */
   readonly dualHolderMs: number;
 }
 
 /**
  * @param hosts all hosts that could hold the VIP
- * @param endMs end of the last stretch
+ * @param endMs the end of the last period
  */
 export function vipTimeline(
   events: readonly (VipAddress | PowerChanged)[],
@@ -43,7 +46,7 @@ export function vipTimeline(
   for (const [index, event] of ordered.entries()) {
     const { host } = event;
     const before = new Set(holders);
-    // A power cut removes the address; after the boot, only a new watch shows whether it is back.
+    // A power cut removes the address. After the boot, the host's addresses are unknown until its monitor has restarted.
     const isMonitored = event.type === 'vip.address' && event.source !== 'lost';
     const isOff = event.type === 'power' ? event.state === 'off' : !isMonitored && off.has(host);
     change(off, host, isOff);
@@ -62,9 +65,9 @@ export function vipTimeline(
 }
 
 /**
- * Shifts the events so that every host held the VIP for the shortest or longest time that its clock uncertainty allows. Exact
- * timestamps are unchanged.
- * @param moreMs additional uncertainty of the clock that they are compared with
+ * Shifts the events so that every host holds the VIP for the shortest or longest time that its clock uncertainty allows. Exact timestamps
+ * are unchanged.
+ * @param moreMs the uncertainty of another clock that the events will be compared with
  */
 export function withHoldings(
   events: readonly (VipAddress | PowerChanged)[],
@@ -83,12 +86,12 @@ export function withHoldings(
   });
 }
 
-/** The certain and possible holders at a time; undefined outside the record. */
+/** Returns the period of the timeline that contains the given time, or undefined if the time is outside the record. */
 export function vipAt(timeline: VipTimeline, atMs: number): VipStretch | undefined {
   return timeline.stretches.findLast((stretch) => stretch.fromMs <= atMs && atMs <= stretch.toMs);
 }
 
-/** Turns changes of the holders into moves; the host that took the VIP last counts as its holder. */
+/** Turns changes of the VIP holders into moves. With several holders, the host that took the VIP last counts as the holder. */
 class MoveLog {
   readonly moves: VipMove[] = [];
   #holder: string | undefined;
@@ -100,7 +103,7 @@ class MoveLog {
       else this.#moveTo(event.host, event.atMs);
     } else if (this.#holder !== undefined && before.has(this.#holder) && !holders.has(this.#holder)) {
       const [other] = holders;
-      // Until another host takes over, the loss itself is a move.
+      // Record the loss as a move without a destination, which is replaced if another host takes over.
       if (other === undefined) this.moves.push({ from: this.#holder, to: undefined, atMs: event.atMs });
       else this.#moveTo(other, event.atMs);
     }

@@ -1,4 +1,4 @@
-// Timelines of the VIP in a scenario: its holders, and the host that a client's ARP entry pointed to.
+// Builds the VIP timelines of a scenario: which hosts held the VIP, and which host the observer's ARP entry pointed to.
 import type { FaultInjected, PowerChanged, ScenarioRecord, VipAddress } from '../../record/events.ts';
 import { memoize } from '../../util/remembered.ts';
 import { eventsOfType, injectedFaults, mastersOf, recordEndMs } from '../scenario-view.ts';
@@ -7,11 +7,11 @@ import { vipAt, vipTimeline, type VipTimeline, withHoldings } from './vip-timeli
 
 type Holdings = readonly (VipAddress | PowerChanged)[];
 
-/** The holders of the VIP. A host without power is known not to hold it, although it cannot be monitored. */
+/** Returns the timeline of the VIP holders. A host without power counts as not holding the VIP, although it cannot be monitored. */
 export const vipTimelineOf = timelineWith((events) => events);
-/** The same with the shortest possible holdings: overlaps are certain. */
+/** Returns the timeline in which each host holds the VIP as briefly as the clock uncertainty allows, so every overlap in it is certain. */
 export const certainVipTimelineOf = timelineWith((events) => withHoldings(events, 'shortest'));
-/** The same with the longest possible holdings: overlaps are possible. */
+/** Returns the timeline in which each host holds the VIP as long as the clock uncertainty allows, so it has every possible overlap. */
 export const possibleVipTimelineOf = timelineWith((events) => withHoldings(events, 'longest'));
 
 function timelineWith(shifted: (events: Holdings) => Holdings): (record: ScenarioRecord) => VipTimeline {
@@ -21,7 +21,7 @@ function timelineWith(shifted: (events: Holdings) => Holdings): (record: Scenari
   );
 }
 
-/** The hosts that held the VIP at a time, or may have, because clocks are uncertain. */
+/** Returns the hosts that held the VIP at a given time, or may have held it given the clock uncertainty. */
 export function holdersAt(record: ScenarioRecord, atMs: number): readonly string[] {
   return vipAt(possibleVipTimelineOf(record), atMs)?.holders ?? [];
 }
@@ -40,7 +40,10 @@ function holdingsIn(record: ScenarioRecord): Holdings {
   return [...addresses, ...eventsOfType(record.events, 'power'), ...cutOff];
 }
 
-/** The latest time at which the host lost power: when its watch ended, if that was during the injection. */
+/**
+ * Returns the latest time at which a host may have lost power: when its address monitor was lost during the injection, or else the end of
+ * the injection.
+ */
 function offByMs(host: string, { fromMs, toMs }: FaultInjected, addresses: readonly VipAddress[]): number {
   const lost = addresses.find(
     (event) => event.host === host && event.source === 'lost' && event.atMs >= fromMs && event.atMs <= toMs,
@@ -48,7 +51,7 @@ function offByMs(host: string, { fromMs, toMs }: FaultInjected, addresses: reado
   return lost?.atMs ?? toMs;
 }
 
-/** @returns undefined when the observer's ARP entry was never monitored together with the holders */
+/** @returns undefined if the observer's ARP entry and the VIP holders were never monitored at the same time */
 export const arpTimelineOf = memoize(arpTimelineIn, ({ events }) => events.length);
 
 function arpTimelineIn(record: ScenarioRecord): ArpTimeline | undefined {
@@ -61,7 +64,7 @@ function arpTimelineIn(record: ScenarioRecord): ArpTimeline | undefined {
       return { host, fromMs: fromMs - observerMs, toMs: toMs + observerMs };
     }),
   );
-  // The time at which a host took the VIP is uncertain by both its own clock and the observer's.
+  // The time at which a host took or released the VIP has the uncertainty of both its own clock and the observer's clock.
   const moved = eventsOfType(record.events, 'vip.address').flatMap(
     ({ host, atMs, uncertaintyMs = 0 }): Doubt[] => {
       const offMs = uncertaintyMs + observerMs;

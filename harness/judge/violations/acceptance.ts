@@ -1,4 +1,4 @@
-// Applies the known weaknesses that the user has accepted. They stay in the result, and no longer fail the scenario.
+// Applies the known weaknesses that the user has accepted. Their violations stay in the result, but no longer fail the scenario.
 import type { AcceptedWeakness } from '../../domain/weakness.ts';
 import { matchesWildcard } from '../../util/text.ts';
 import type { Breach } from '../check.ts';
@@ -8,7 +8,10 @@ import { worstVerdict } from '../verdict.ts';
 import type { Violation } from './schema.ts';
 import { byGravity, isAccepted, timeOfViolation } from './violations.ts';
 
-/** @param doubts what the checks could not decide. A failed check does not show these in its verdict. */
+/**
+ * @param doubts the requirements that the checks could not decide. They are passed separately, because the verdict of a failed check hides
+ * them.
+ */
 export function withAcceptance(
   result: ScenarioResult,
   accept: readonly AcceptedWeakness[],
@@ -32,7 +35,10 @@ export function withAcceptance(
   return { ...result, violations, checks, verdict: worstVerdict(remaining.map(({ verdict }) => verdict)) };
 }
 
-/** An accepted outage can be just at the limit of a second probe, or of a second check. */
+/**
+ * Whether an inconclusive requirement is about the same outage as an accepted violation. One outage can break one limit, and be just at the
+ * limit of another probe or check.
+ */
 function isSameOutage(doubt: Breach, violation: Violation): boolean {
   return (
     doubt.verdict === 'inconclusive' &&
@@ -42,7 +48,10 @@ function isSameOutage(doubt: Breach, violation: Violation): boolean {
   );
 }
 
-/** Each of its causes needs an entry. @param entries the most generous first */
+/**
+ * Finds the acceptance of a violation. Every cause of the violation needs an accepted weakness.
+ * @param entries the accepted weaknesses, the longest accepted outage first
+ */
 function acceptanceOf(
   violation: Violation,
   result: ScenarioResult,
@@ -57,7 +66,10 @@ function acceptanceOf(
   return { isAccepted: lengthMs <= upToMs, lengthMs, upToMs, reason };
 }
 
-/** How long it lasted at most. undefined if it cannot be accepted: it harmed data, has no known cause, or did not end. */
+/**
+ * Returns the longest time that a violation may have lasted. Returns undefined if the violation cannot be accepted: it harmed data, has no
+ * known cause, or did not end.
+ */
 export function acceptableLengthMs(violation: Violation, result: ScenarioResult): number | undefined {
   const { harm, subject, disruption, measured, moment, causes } = violation;
   if (harm === 'data' || subject === 'steady state' || !causes) return undefined;

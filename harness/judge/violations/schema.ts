@@ -1,12 +1,12 @@
-// Violations in result.json. A violation is one failed check or broken limit.
+// The schema of the violations in result.json. A violation is one failed check or broken limit.
 import { z } from 'zod';
 import { atMs, durationMs } from '../../util/schema.ts';
 import { termsSchema } from '../promises/schema.ts';
 
-/** The gravest first. */
+/** The kinds of harm that a violation can do, the most severe first. */
 export const HARMS = ['data', 'recovery', 'outage', 'other'] as const;
 
-/** What a violation can be about, and how grave that is. */
+/** Maps each subject that a violation can have to its kind of harm. */
 export const SUBJECTS = {
   data: 'data',
   'steady state': 'recovery',
@@ -18,7 +18,7 @@ export const SUBJECTS = {
   scheduling: 'outage',
   service: 'outage',
   dns: 'outage',
-  /** A probe of the user. */
+  /** One of the user's own probes. */
   own: 'outage',
   bystanders: 'outage',
   nodes: 'outage',

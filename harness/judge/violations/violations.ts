@@ -1,4 +1,4 @@
-// Turns what the checks found into violations, and orders them by how grave they are.
+// Turns the failed requirements of checks into violations, and orders them by severity.
 import type { Capability, ScenarioRecord } from '../../record/events.ts';
 import type { Breach } from '../check.ts';
 import type { ScenarioResult } from '../result.ts';
@@ -36,14 +36,16 @@ export function violationOf(record: ScenarioRecord, check: string, breach: Breac
     upperMs: lost.upperMs,
     failedShare: partialShare(lost),
   };
-  // An interrupted scenario did not wait for the recovery.
+  // An interrupted scenario did not wait for the recovery, so its open outage does not count as a failure to recover.
   const isComplete = record.finished !== undefined && record.finished.error === undefined;
   if (lost.endMs !== undefined || !isComplete) return { ...found, disruption };
   const what = subject === 'api' ? 'the API' : (probe ?? subject);
   return { ...found, disruption, harm: 'recovery', summary: `${what} did not recover` };
 }
 
-/** A limit for the sum can be broken by several disruptions together. */
+/**
+ * Returns the disruption at the time of a violation. Several disruptions are merged, because together they can break a limit for the total.
+ */
 function disruptionAround(record: ScenarioRecord, violation: Violation): Disruption | undefined {
   const series = seriesOf(record).find(({ definition }) => definition.name === violation.probe);
   const { fromMs, toMs } = timeOfViolation(violation);
@@ -56,12 +58,12 @@ function disruptionAround(record: ScenarioRecord, violation: Violation): Disrupt
     : first;
 }
 
-/** Without a known time, it may have happened at any time. */
+/** Returns the time span of a violation. An unknown start or end is unbounded. */
 export function timeOfViolation({ moment }: Pick<Violation, 'moment'>): Span {
   return { fromMs: moment?.fromMs ?? -Infinity, toMs: moment?.toMs ?? Infinity };
 }
 
-/** The violations without a known cause, the gravest first. */
+/** Returns the violations without a known cause, the most severe first. */
 export function unexplainedIn({ violations = [] }: Pick<ScenarioResult, 'violations'>): readonly Violation[] {
   return violations.filter(({ causes }) => !causes);
 }
@@ -70,7 +72,10 @@ export function isAccepted({ acceptance }: Violation): boolean {
   return acceptance?.isAccepted === true;
 }
 
-/** For sorting: lost or wrong data, what did not recover, outages by their length, the rest, and then what the user has accepted. */
+/**
+ * Sorts violations in this order: lost or wrong data, failures to recover, outages by their length, other violations, and accepted
+ * violations.
+ */
 export function byGravity(one: Violation | undefined, other: Violation | undefined): number {
   const rank = (violation: Violation | undefined): number =>
     violation ? HARMS.indexOf(violation.harm) + (isAccepted(violation) ? HARMS.length : 0) : 2 * HARMS.length;

@@ -6,25 +6,25 @@ import { between, moment, moved, type View, zoomed } from './view.ts';
 
 const ZOOM = 0.5;
 const STEP = 0.25;
-/** Margin around the faults when zooming to them, as a share of their length. */
+/** The margin on each side when the chart zooms to the faults, as a fraction of their duration. */
 const ROOM = 0.25;
-/** A shorter drag counts as a click. */
+/** A drag over fewer pixels than this counts as a click. */
 const DRAG_PX = 4;
 
 export class ChartView {
   #chart: Chart;
   readonly #picture = element('div', 'timeline');
   readonly #readout = element('output', 'readout');
-  /** Shows and hides all lanes other than those of the overview. */
+  /** The button that shows or hides the lanes that are not part of the overview. */
   readonly #others = element('button', 'others');
   readonly #probeChoice = document.createElement('label');
   #rows: readonly Row[] = [];
   #showsAll = false;
-  /** The chart itself while all of it is shown. */
+  /** The visible time range. While the whole scenario is visible, this is the chart object itself. */
   #view: View;
   #layout: Layout;
   #dragFromMs: number | undefined;
-  /** Whose latency is shown. */
+  /** The name of the probe whose latency is plotted. */
   #probe: string | undefined;
 
   constructor(place: Element, chart: Chart) {
@@ -50,7 +50,7 @@ export class ChartView {
     return this.#chart.name;
   }
 
-  /** Shows new data of the same scenario. Keeps the zoom. */
+  /** Redraws the chart with new data for the same scenario, and keeps the zoom. */
   update(chart: Chart): void {
     if (this.#view === this.#chart) this.#view = chart;
     this.#chart = chart;
@@ -98,7 +98,7 @@ export class ChartView {
       button.type = 'button';
       button.textContent = label;
       button.title = hint;
-      // Screen readers do not read arrows.
+      // The arrow buttons need a label, because screen readers do not read arrow characters.
       if (key.startsWith('Arrow')) button.ariaLabel = hint;
       button.addEventListener('click', () => this.#press(key));
       tools.append(button);
@@ -122,7 +122,10 @@ export class ChartView {
     return line;
   }
 
-  /** @returns whether the key has a function */
+  /**
+   * Zooms or pans the chart for a key.
+   * @returns whether the key is one of the chart's shortcuts
+   */
   #press(key: string): boolean {
     const keys: Readonly<Record<string, () => View>> = {
       '+': () => zoomed(this.#view, this.#chart, ZOOM),
@@ -157,7 +160,7 @@ export class ChartView {
       if (this.#press(event.key)) event.preventDefault();
     });
     picture.addEventListener('wheel', (event) => {
-      // Without a modifier key, the page scrolls.
+      // The wheel zooms only with Ctrl or Cmd. Otherwise it scrolls the page as usual.
       if (!event.ctrlKey && !event.metaKey) return;
       event.preventDefault();
       this.#show(zoomed(this.#view, this.#chart, event.deltaY > 0 ? 1 / ZOOM : ZOOM, this.#atMs(event)));
@@ -178,7 +181,7 @@ export class ChartView {
     if (Math.abs(toMs - fromMs) > DRAG_PX * this.#msPerPx()) this.#show(between(fromMs, toMs, this.#chart));
   }
 
-  /** Describes what is under the pointer. */
+  /** Updates the readout with the time and the span under the pointer. */
   #read(event: PointerEvent): void {
     const atMs = this.#atMs(event);
     const y = event.clientY - this.#picture.getBoundingClientRect().top;

@@ -1,10 +1,14 @@
-// Live updates while the run is going on: progress lines, the chart of the current scenario, and a reload for each new report.
+// Updates the report page while the run is in progress: it shows progress lines and the chart of the current scenario, and reloads for each
+// new report.
 import type { Chart } from '../chart.ts';
 import { ChartView } from './chart-view.ts';
 
 const LINES_MAX = 40;
 
-/** @param url of the server-sent events: line, chart, report */
+/**
+ * Subscribes the page to live updates.
+ * @param url the source of the server-sent events `line`, `chart` and `report`
+ */
 export function followRun(url: string): void {
   const title = document.createElement('h2');
   const lines = document.createElement('pre');
@@ -12,7 +16,7 @@ export function followRun(url: string): void {
   title.textContent = 'Running now';
   lines.setAttribute('aria-live', 'polite');
   document.querySelector('main > header')?.after(title, lines, place);
-  // The verdict so far is not the verdict of the run.
+  // Hide the verdict of the scenarios so far, because readers would take it for the verdict of the whole run.
   const verdict = document.querySelector('main > header h1 strong');
   if (verdict) verdict.textContent = 'RUNNING';
   document.querySelector('main > header .action')?.remove();

@@ -1,14 +1,14 @@
-// The script of report.html: draws the charts. Everything else on the page works without it.
+// The script of report.html, which draws the charts. Everything else on the page works without JavaScript.
 import './style.css';
 import './costs.css';
 import type { Chart } from '../chart.ts';
 import { ChartView } from './chart-view.ts';
 import { followRun } from './live.ts';
 
-/** Charts are drawn this far ahead, so that they are ready when the reader scrolls to them. */
+/** A chart is drawn when it comes this close to the viewport, so that it is ready when the reader scrolls to it. */
 const AHEAD = '800px';
 
-/** Replaces the data of a chart with the chart. */
+/** Replaces the embedded JSON data of a chart with the drawn chart. */
 function draw(place: Element): void {
   const data = place.querySelector('script')?.textContent;
   if (data !== undefined) new ChartView(place, JSON.parse(data) as Chart).draw();
@@ -23,7 +23,7 @@ function drawWhenSeen(places: readonly Element[]): void {
     { rootMargin: AHEAD },
   );
   for (const place of places) observer.observe(place);
-  // Prints what is open: all details of a night would be hundreds of pages.
+  // Before printing, draw only the charts in open sections. All sections of a long run would fill hundreds of pages.
   addEventListener('beforeprint', () => {
     places.filter((place) => !place.closest('details:not([open])')).forEach(draw);
   });
@@ -35,7 +35,7 @@ function openTarget(): void {
   const details = target?.closest('details') ?? target?.querySelector('details');
   if (!details) return;
   details.open = true;
-  // The timeline of a single scenario is at the top of the page.
+  // If the run has only one scenario, its timeline is at the top of the page, so scroll there instead.
   (details.querySelector('.chart')
     ? target
     : (document.querySelector('main > .chart') ?? target)

@@ -1,7 +1,7 @@
-// What the timeline shows at one time, and what a row shows as a whole.
+// Looks up what the timeline shows at a given time, and describes whole rows for screen readers.
 import { FAILED, type LatencySeries, type Row, type LaneSpan } from '../chart.ts';
 
-/** The span at a time, or a point in time within reach of it. */
+/** Returns the span that covers `atMs`, or else a span that is at most `reachMs` away. */
 export function spanAt({ spans }: Row, atMs: number, reachMs: number): LaneSpan | undefined {
   const covering = spans.findLast(([fromMs, toMs]) => fromMs <= atMs && atMs < toMs);
   if (covering) return covering;
@@ -14,7 +14,7 @@ export function latencyAt({ fromMs, stepMs, latenciesMs }: LatencySeries, atMs: 
   return latencyMs === FAILED ? 'failed' : `${latencyMs} ms`;
 }
 
-/** A description for screen readers. */
+/** Describes a row of the timeline for screen readers. */
 export function describeRow({ name, spans }: Row): string {
   const bad = spans.filter(([, , kind]) => kind === 'bad' || kind === 'fault');
   if (spans.length === 0) return `${name}: no data`;

@@ -5,30 +5,30 @@ import { moment, ticks, type View } from './view.ts';
 
 const ROW = 18;
 const BAR = 12;
-/** The lanes of the overview, which have no group, are higher and have labels above their bars. */
+/** Overview lanes, which have no group, are taller and have labels above their bars. */
 const MAIN_ROW = 44;
 const MAIN_BAR = 18;
 const LABEL_CHARACTER = 7;
 const GROUP = 24;
 const AXIS = 22;
-/** Width of the column of names; on narrow pages names are above their rows instead. */
+/** The width of the column of row names. On narrow pages, the names are above their rows instead. */
 const NAMES = 210;
 const MAIN_NAMES = 130;
 const NARROW = 560;
-/** Minimum width, so that short spans stay visible. */
+/** Every span is drawn at least this wide, so that short spans stay visible. */
 const LEAST_WIDTH = 1.5;
 const TICK_WIDTH = 110;
-/** The latency plot: its height, and the room above its highest line, for the heading and marks of failures. */
+/** The height of the latency plot, including the header that holds its title and the failure marks. */
 const PLOT = 150;
 const PLOT_HEAD = 40;
 
 export interface Layout {
-  /** Start of the axis. */
+  /** The x coordinate at which the time axis starts. */
   readonly left: number;
   readonly width: number;
-  /** Of all rows; the latency plot follows. */
+  /** The total height of the rows, without the latency plot below them. */
   readonly height: number;
-  /** Top of each row's bar. */
+  /** The y coordinate of the top of each row's bar. */
   readonly tops: readonly number[];
   readonly groups: readonly { readonly title: string; readonly top: number }[];
 }
@@ -50,7 +50,10 @@ export function layoutOf(rows: readonly Row[], width: number): Layout {
   return { left: isNarrow ? 0 : names, width, height: top + 4, tops, groups };
 }
 
-/** @param series to plot */
+/**
+ * Renders the visible part of the timeline as SVG.
+ * @param series the probe whose latency is plotted below the rows, if any
+ */
 export function timelineSvg(
   { rows, faults }: Pick<Chart, 'rows' | 'faults'>,
   view: View,
@@ -88,7 +91,7 @@ function latencyPlot(
   { height: top, width }: Layout,
   x: (atMs: number) => number,
 ): string {
-  // Whole powers of ten on a logarithmic scale: a few milliseconds stay visible beside a second.
+  // The scale is logarithmic, so that a few milliseconds stay visible next to a second. It spans whole powers of ten.
   const powers = latenciesMs.flatMap((one) => (one === null || one === FAILED ? [] : [Math.log10(one)]));
   const lowest = Math.floor(powers.reduce((least, power) => Math.min(least, power), 0));
   const highest = Math.ceil(powers.reduce((most, power) => Math.max(most, power), 1));
@@ -102,7 +105,8 @@ function latencyPlot(
     if (latencyMs === null || atMs < view.fromMs || atMs > view.toMs) continue;
     if (latencyMs === FAILED) failures += `M${px(x(atMs))} ${top + PLOT_HEAD - 12}v8`;
     else {
-      // A slightly late sample leaves one empty step. h0 draws a dot where a sample stands alone.
+      // Continue the line across one empty step, which a slightly late sample leaves. The path command h0 draws a dot for an isolated
+      // sample.
       const before = latenciesMs[index - 1] ?? latenciesMs[index - 2] ?? FAILED;
       const command = before === FAILED || line === '' ? 'M' : 'L';
       line += `${command}${px(x(atMs))} ${y(Math.log10(latencyMs))}h0`;
@@ -158,7 +162,7 @@ function rowSvg(row: Row, layout: Layout, index: number, view: View, x: (atMs: n
   );
 }
 
-/** Above the bars, as many as fit. The longest spans get theirs first. */
+/** Renders as many labels above the bars as fit without overlapping. The longest spans are labelled first. */
 function labelsSvg(
   spans: readonly LaneSpan[],
   top: number,
@@ -181,7 +185,7 @@ function labelsSvg(
     .join('');
 }
 
-/** Cuts the middle: names often start alike and end with a host name. */
+/** Shortens a name by cutting out its middle, because names often start alike and end with a host name. */
 function shortened(name: string, { left }: Layout): string {
   const most = left === 0 ? 60 : left === NAMES ? 31 : 16;
   if (name.length <= most) return name;

@@ -1,11 +1,11 @@
-// The visible part of a chart: zooming and panning within its ends.
+// Zooms and pans the visible time range of a chart, without leaving the chart.
 
 export interface View {
   readonly fromMs: number;
   readonly toMs: number;
 }
 
-/** Zooming in further would show no more detail. */
+/** The shortest visible time range. Zooming in further would show no more detail. */
 const LEAST_MS = 200;
 
 export function zoomed(view: View, whole: View, factor: number, aroundMs = middleOf(view)): View {
@@ -14,13 +14,16 @@ export function zoomed(view: View, whole: View, factor: number, aroundMs = middl
   return within({ fromMs: aroundMs - share * lengthMs, toMs: aroundMs + (1 - share) * lengthMs }, whole);
 }
 
-/** @param share of the visible part; negative: to the left */
+/**
+ * Moves the visible range along the time axis.
+ * @param share the distance, as a fraction of the visible range; a negative value moves left
+ */
 export function moved(view: View, whole: View, share: number): View {
   const byMs = lengthOf(view) * share;
   return within({ fromMs: view.fromMs + byMs, toMs: view.toMs + byMs }, whole);
 }
 
-/** The view between two times, in either order, widened to the minimum length. */
+/** Returns the range between two times, given in either order, and widens it to the minimum length. */
 export function between(oneMs: number, otherMs: number, whole: View): View {
   const middleMs = (oneMs + otherMs) / 2;
   const halfMs = Math.max(LEAST_MS, Math.abs(otherMs - oneMs)) / 2;
@@ -41,7 +44,7 @@ function middleOf({ fromMs, toMs }: View): number {
   return (fromMs + toMs) / 2;
 }
 
-/** Round times within a view, at most `most`. */
+/** Returns round times for the ticks of the axis, which divide the visible range into at most `maxIntervals` parts. */
 export function ticks(view: View, most: number): number[] {
   const least = lengthOf(view) / most;
   const magnitude = 10 ** Math.floor(Math.log10(least));
@@ -51,7 +54,7 @@ export function ticks(view: View, most: number): number[] {
   return Array.from({ length: last - first + 1 }, (_, index) => (first + index) * step);
 }
 
-/** "+3.48 s", "−12 s" */
+/** Formats a time relative to the chart's origin, such as "+3.48 s" or "−12 s". */
 export function moment(atMs: number, digits = 2): string {
   const seconds = Math.abs(atMs / 1000).toFixed(digits);
   return `${atMs < 0 ? '−' : '+'}${seconds} s`;

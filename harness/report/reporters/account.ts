@@ -1,4 +1,4 @@
-// What happened in a scenario that failed without a known cause: the first thing that deviated, and the events that led there.
+// Summarises a scenario that failed without a known cause: the first deviation, and the events that led to it.
 import { etcdLeaderAt, placementAt } from '../../judge/expectations/placement.ts';
 import { messageOf } from '../../judge/log-lines.ts';
 import type { ScenarioResult } from '../../judge/result.ts';
@@ -16,18 +16,24 @@ import { changeText } from './cluster-change-text.ts';
 import { MUCH_LONGER_MS, reasonIn } from './digest.ts';
 import { faultLines, vipLine } from './story.ts';
 
-/** Events and log lines this close to the deviation still belong to it. */
+/** Events and log lines within this time of the deviation are treated as related to it. */
 const NEARBY_MS = 3_000;
 
 const OF_API = /keepalived|kube-vip|haproxy|etcd|kube-apiserver|k3s|rke2|k0s|kubelite/i;
-/** Which log lines concern a deviation, by what deviated. For the API, the program decides. */
+/**
+ * For each subject of a violation, the pattern of the relevant log lines. Other subjects, such as the API, select log lines by
+ * API_PROGRAM_PATTERN.
+ */
 const CONCERNS: Readonly<Partial<Record<Violation['subject'], RegExp>>> = {
   service: /logapi|Node became|NodeNotReady/,
   dns: /kube-dns|coredns|Node became|NodeNotReady/,
   scheduling: /^kube-scheduler |Node became|NodeNotReady|webhook/,
 };
 
-/** undefined unless a violation has no known cause. It is about harmed data, or else about the earliest such violation. */
+/**
+ * Summarises one violation without a known cause: a violation that harmed data, or else the earliest. Returns undefined if there is no such
+ * violation.
+ */
 export function accountOf(record: ScenarioRecord, result: ScenarioResult): Account | undefined {
   const unexplained = result.watched ? [] : unexplainedIn(result);
   const startOf = ({ moment }: Violation): number => moment?.fromMs ?? Number.MAX_VALUE;
@@ -87,7 +93,7 @@ function etcdLeaders({ events }: ScenarioRecord): readonly StoryLine[] {
   );
 }
 
-/** One line for the pods of a workload on one node to which the same happened. */
+/** Describes pod state changes. Pods of one workload on one node that change alike at about the same time share a line. */
 function podLines({ events }: ScenarioRecord): readonly StoryLine[] {
   const states = new Map<string, string>();
   const changes = inOrder(eventsOfType(events, 'pod')).flatMap((pod) => {
@@ -113,7 +119,10 @@ function stateOf({ ready, deleted }: PodState): string {
   return deleted ? 'deleted' : ready ? 'Ready' : 'not Ready';
 }
 
-/** Those about what deviated, from the fault until the deviation ended. What a program logged before the fault too is its usual noise. */
+/**
+ * Returns the relevant log lines from the fault until the end of the deviation. Messages that were also logged before the fault are left
+ * out as noise.
+ */
 function logsAbout(
   record: ScenarioRecord,
   beganMs: number,

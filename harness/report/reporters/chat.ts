@@ -1,4 +1,4 @@
-// What a chat message says about a run in addition to its verdict: only bad news.
+// Builds the lines that follow the verdict in a chat notification. They report only problems.
 import type { RunReport } from '../report.ts';
 import { sinceLastTime } from '../trend/last-time.ts';
 import { nightOf } from '../trend/measures.ts';

@@ -1,4 +1,4 @@
-// The names under which the first screen shows clients, and the subjects of violations.
+// The display names of probes and violation subjects in the summary of a report.
 import type { ProbeResult, ScenarioResult } from '../../judge/result.ts';
 import type { Violation, ViolationSubject } from '../../judge/violations/schema.ts';
 import type { Capability } from '../../record/capabilities.ts';
@@ -58,7 +58,7 @@ export function subjectName({ probe, subject }: Violation, { probes }: ScenarioR
   return series ? clientName(series) : (SUBJECT_NAMES[subject] ?? subject);
 }
 
-/** The column of the table that shows its figure; undefined if a note below the row does. */
+/** Returns the column of the summary table that shows the violation, or undefined if it appears as a note below the row. */
 export function columnOf({ subject, disruption }: Violation): 'api' | 'application' | undefined {
   if (!disruption) return undefined;
   if (subject === 'api') return 'api';

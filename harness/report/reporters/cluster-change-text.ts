@@ -1,4 +1,4 @@
-// What happened during a watch, in words.
+// Describes the events of `holdfast watch`: the start and end of the user's command, and changes to the cluster.
 import type { ClusterChange } from '../../record/cluster-changes.ts';
 import type { CommandRan } from '../../record/events.ts';
 

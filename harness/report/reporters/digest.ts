@@ -16,39 +16,45 @@ import { API_CLIENTS } from '../../record/live-state.ts';
 import { sumsOf } from '../../util/grouped.ts';
 import { count, percent, readableBounds, readableTime, shortened, withoutFullStop } from '../../util/text.ts';
 
-/** Reads and writes can fail although the API says that it is ready. */
+/**
+ * The three groups of API probes, with their labels. They are shown separately, because reads and writes can fail while the API reports
+ * that it is ready.
+ */
 export const OF_API = [
   ['API', API_CLIENTS.api],
   ['API reads', API_CLIENTS['api-read']],
   ['API writes', API_CLIENTS['api-write']],
 ] as const;
-/** More than a kept connection needs to time out, and to be opened again. */
+/**
+ * One outage counts as much longer than another if it exceeds it by this time, which is more than a persistent connection needs to time out
+ * and reconnect.
+ */
 export const MUCH_LONGER_MS = 2000;
 /** The usual limit for a note in a table, in characters. */
 export const NOTE_LENGTH = 240;
 
-/** "drop-vrrp-only (2), attempt 2": unique within a run. */
+/** Returns a name that is unique within the run, such as "drop-vrrp-only (2), attempt 2". */
 export function nameOf(scenario: Pick<ScenarioResult, 'name' | 'iteration' | 'attempt'>): string {
   const { name, iteration, attempt = 1 } = scenario;
   return `${name}${iteration > 1 ? ` (${iteration})` : ''}${attempt > 1 ? `, attempt ${attempt}` : ''}`;
 }
 
-/** Without promises or limits, all that is checked is that the measurement came to its end. */
+/** Whether any promise or limit was checked. Otherwise, the only check is that the measurement completed. */
 export function isJudged({ checks }: ScenarioResult): boolean {
   return checks.some(({ name }) => name !== 'scenario-completed');
 }
 
-/** The verdict, and whether a later attempt replaced it. */
+/** Returns the verdict for display, such as "pass", "accepted", "unavailable" or "inconclusive; retried". */
 export function verdictText({ verdict, superseded, unavailable, violations }: ScenarioResult): string {
   if (verdict === 'pass' && violations) return 'accepted';
   if (unavailable !== undefined) return 'unavailable';
   return superseded ? `${verdict}; retried` : verdict;
 }
 
-/** "power-off on 10-10-102-91.master, which held the VIP" */
+/** Returns a text such as "power-off on 10-10-102-91.master, which held the VIP". */
 export function faultSummary({ faults, budget, vip }: ScenarioResult): string {
   if (faults.length === 0) return 'none';
-  // A slow standby has a budget too, because it may take the VIP.
+  // A failover limit does not prove that the target held the VIP: a slow standby has one too, because it may take the VIP.
   const holder = budget && vip.moves[0]?.from;
   return faults
     .map(({ kind, target, injectedAtMs }) => {
@@ -76,7 +82,7 @@ export function clientProbes({ probes }: ScenarioResult): readonly ProbeResult[]
   return probes.filter(({ capability }) => capability !== 'control');
 }
 
-/** The longest outage and the success rate of the first API probe; the tables have the others. */
+/** Describes the longest outage and the success rate of the first API probe. The tables of the report cover the other probes. */
 export function apiImpact(result: ScenarioResult): string | undefined {
   const [probe] = apiProbes(result);
   if (!probe) return undefined;
@@ -92,7 +98,7 @@ export function apiImpact(result: ScenarioResult): string | undefined {
   return `${name}: ${isUnanswered(longest) && result.changes ? 'no answer' : 'down'} for ${readableBounds(longest.lowerMs, longest.upperMs)}${others}, ${succeeded}`;
 }
 
-/** "51 of 117 requests failed within 11.6 s (44 %)"; undefined if nearly all failed. */
+/** Returns a text such as "51 of 117 requests failed within 11.6 s (44 %)", or undefined if nearly all requests failed. */
 export function shareText(disruption: DisruptionResult): string | undefined {
   const { failures, samples, lowerMs } = disruption;
   const share = partialShare(disruption);
@@ -101,7 +107,7 @@ export function shareText(disruption: DisruptionResult): string | undefined {
     : `${failures} of ${samples} requests failed within ${readableTime(lowerMs)} (${Math.round(100 * share)} %)`;
 }
 
-/** With the limit that would judge it. */
+/** Explains why something was not judged, and suggests the --limit that would judge it. */
 export function notJudgedText({ what, why, limit }: NotJudged): string {
   return `${what}: ${why}${limit === undefined ? '' : `. --limit "${limit}" would judge it`}`;
 }
@@ -115,7 +121,7 @@ function originMs(result: ScenarioResult): number {
   return injectedMs(result) ?? result.startedAtMs;
 }
 
-/** The heading of such times. */
+/** Returns the column heading for times that count from the origin of the scenario. */
 export function sinceOrigin(result: ScenarioResult): string {
   return injectedMs(result) === undefined ? 'since the start' : 'since the fault';
 }
@@ -124,7 +130,7 @@ function firstTakeover(result: ScenarioResult): VipMove | undefined {
   return result.vip.moves.find(({ to, atMs }) => to !== undefined && atMs >= originMs(result));
 }
 
-/** "10-10-102-92.master, 3.48 s after the fault (limit 3.88 s)" */
+/** Returns a text such as "10-10-102-92.master, 3.48 s after the fault (limit 3.88 s)". */
 export function takeoverSummary(result: ScenarioResult): string {
   const move = firstTakeover(result);
   if (move?.to === undefined) return 'none';
@@ -137,11 +143,11 @@ export function takeoverSummary(result: ScenarioResult): string {
 
 export interface Takeover {
   readonly ms: number;
-  /** undefined: the time was measured, but not judged. */
+  /** The limit for the takeover, or undefined if the time was measured but not judged. */
   readonly allowedMs: number | undefined;
 }
 
-/** The first takeover after a fault, and the time since the last fault before it. */
+/** Measures the first VIP takeover after a fault, from the last injection before that takeover. */
 export function takeoverOf(result: ScenarioResult): Takeover | undefined {
   if (injectedMs(result) === undefined) return undefined;
   const move = firstTakeover(result);
@@ -149,18 +155,21 @@ export function takeoverOf(result: ScenarioResult): Takeover | undefined {
   const injections = result.faults.flatMap(({ injectedAtMs }) => injectedAtMs ?? []);
   const faultMs = Math.max(...injections.filter((atMs) => atMs <= move.atMs));
   const [ms, budgetMs] = [move.atMs - faultMs, result.budget?.totalMs];
-  // The budget is that of a sudden loss. It does not bind a holder that is only slow, or that takes its time to shut down.
+  // The failover limit is for a sudden loss. It does not apply to a VIP holder that is merely slow, or that shuts down gradually.
   const isUnbound = result.verdict === 'pass' && ms > (budgetMs ?? Infinity);
   return { ms, allowedMs: isUnbound ? undefined : budgetMs };
 }
 
-/** "+3.48 s" */
+/** Formats a time relative to the origin of the scenario, such as "+3.48 s". */
 export function relativeTime(atMs: number, scenario: ScenarioResult): string {
   const sinceMs = atMs - originMs(scenario);
   return `${sinceMs < 0 ? '−' : '+'}${(Math.abs(sinceMs) / 1000).toFixed(2)} s`;
 }
 
-/** Each with the command that finishes the cleanup: "cleanup failed: removing the lab: … → holdfast down --cluster …" */
+/**
+ * Describes each failed cleanup with the command that finishes it, for example "cleanup failed: removing the lab: … → holdfast down
+ * --cluster …".
+ */
 export function cleanupFailureLines({ run, cleanupFailures = [] }: RunResultFile): string[] {
   return cleanupFailures.map(({ what, namespace = 'holdfast', reason, run: id = run.id }) => {
     const remedies = {
@@ -173,7 +182,7 @@ export function cleanupFailureLines({ run, cleanupFailures = [] }: RunResultFile
   });
 }
 
-/** The original command, with the seed that was used. */
+/** Returns the command line of the run, including the seed that the run used. */
 export function reproduceCommand({
   run,
 }: {
@@ -182,7 +191,7 @@ export function reproduceCommand({
   return / --seed[ =]/.test(run.command) ? run.command : `${run.command} --seed ${run.seed}`;
 }
 
-/** Planned scenarios that have no record. */
+/** Returns the planned scenarios that never started. */
 export function notStarted(plan: readonly string[], scenarios: readonly ScenarioResult[]): string[] {
   const started = scenarios.flatMap(({ name, attempt = 1 }) => (attempt === 1 ? [name] : []));
   return plan.filter((name) => {
@@ -192,7 +201,7 @@ export function notStarted(plan: readonly string[], scenarios: readonly Scenario
   });
 }
 
-/** "412 writes acknowledged, all kept; 3 refused; 7 unanswered (2 of them stored)" */
+/** Returns a text such as "412 writes acknowledged, all kept; 3 refused; 7 unanswered (2 of them stored)". */
 export function writesSummary(writes: WritesResult): string {
   const { acknowledged, refused, indeterminate, indeterminateKept, lost, duplicated, reordered } = writes;
   const damage = [
@@ -207,7 +216,10 @@ export function writesSummary(writes: WritesResult): string {
   ].join('; ');
 }
 
-/** What the recovery waited for in all scenarios together, the longest first: "all nodes Ready: 12.4 s; …". */
+/**
+ * Lists how long recovery waited for each condition, summed over all scenarios and longest first. For example: "all nodes Ready: 12.4 s;
+ * …".
+ */
 export function recoveryWaits({ scenarios }: RunResultFile): string | undefined {
   const waits = sumsOf(scenarios.map(({ recoveryWaitsMs = {} }) => recoveryWaitsMs));
   const texts = Object.entries(waits)

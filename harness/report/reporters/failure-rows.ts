@@ -1,4 +1,4 @@
-// The table of a run: one row for each kind of failure, from all scenarios that tried it. Failures with one cause are one row.
+// Builds the summary table of a run, with one row for each kind of failure across all scenarios. Failures with the same cause share a row.
 import { type Cost, type Failure, OUTCOMES } from '../../judge/failure-schema.ts';
 import { counts, type ScenarioResult } from '../../judge/result.ts';
 import { byGravity } from '../../judge/violations/violations.ts';
@@ -15,24 +15,24 @@ import { causeTitles, type ViolationOfRun } from './worst-news.ts';
 import { shortened, withoutFullStop } from '../../util/text.ts';
 
 export interface FailureRow extends Omit<Failure, 'violations'> {
-  /** Those of all failures in this row, the gravest first. */
+  /** The violations of all failures in this row, the most severe first. */
   readonly violations: readonly ViolationOfRun[];
-  /** Where it was worst. Absent if the design predicts the failure, and no scenario tried it. */
+  /** The scenario in which this failure had its worst result. Absent if the design predicts the failure and no scenario tested it. */
   readonly scenario?: ScenarioResult;
   /** The labels of all failures in this row. */
   readonly labels: readonly string[];
-  /** Set if the outcome was better at other times. */
+  /** How often this outcome occurred. It is set only if the same failure had a better outcome at other times. */
   readonly share?: { readonly times: number; readonly of: number };
 }
 
-/** The worst first. Attempts that were retried do not count. */
+/** Builds the rows of the summary table, worst first. Attempts that were retried are ignored. */
 export function rowsOf(results: readonly ScenarioResult[]): FailureRow[] {
   const kinds = [...groupedBy(results.filter(counts).flatMap(failuresIn), ({ label }) => label).values()];
   const rows = kinds.flatMap(ofOneKind).toSorted(byNews);
   return [...groupedBy(rows, causeOf).values()].flatMap(merged).toSorted(byNews);
 }
 
-/** A scenario that did not pass always has a row, and so has every violation. */
+/** Builds the rows of one scenario. Every violation appears in a row, and a scenario that did not pass always has a row. */
 function failuresIn(scenario: ScenarioResult): FailureRow[] {
   const { verdict, checks, violations: all = [], failures = [] } = scenario;
   const { explanation = '', reason = explanation } = checks.find((check) => check.verdict === verdict) ?? {};
@@ -64,7 +64,7 @@ function ofOneKind(same: readonly FailureRow[]): FailureRow[] {
   const telling = sorted.filter((row) => !isMerelyUntold(row));
   const alike = telling.filter(({ outcome }) => outcome === telling[0]?.outcome);
   const share = alike.length < telling.length ? { times: alike.length, of: telling.length } : undefined;
-  // What proves nothing does not outweigh what does, but its outage must not be hidden behind a shorter one.
+  // Inconclusive trials do not override conclusive trials, but they keep a separate row if their outage was much longer.
   const untold = sorted.filter(
     (row) => isMerelyUntold(row) && telling.every((one) => isMuchLonger(row, one)),
   );
@@ -81,7 +81,7 @@ function isMuchLonger({ api }: FailureRow, other: FailureRow): boolean {
   return other.outcome === 'survives' && (api?.lowerMs ?? 0) > (other.api?.upperMs ?? 0) + MUCH_LONGER_MS;
 }
 
-/** The scenario passed, but proves nothing about this failure. */
+/** Whether the scenario passed but proved nothing about this failure. */
 export function isMerelyUntold({
   outcome,
   scenario,
@@ -89,7 +89,10 @@ export function isMerelyUntold({
   return outcome === 'unclear' && scenario?.verdict === 'pass';
 }
 
-/** Rows with the same key are merged. `soak` adds a harmless combination of faults every few seconds. */
+/**
+ * Returns the key by which rows are merged. Harmless combinations of faults share one key, because `soak` adds a new combination every few
+ * seconds.
+ */
 function causeOf(row: FailureRow): string {
   const { label, parts, outcome, because } = row;
   if (because !== undefined && (outcome === 'fails' || outcome === 'weakness'))
@@ -101,7 +104,10 @@ function isUnnoticed({ outcome, api, application, others = [] }: FailureRow): bo
   return outcome === 'survives' && [api, application, ...others].every((cost) => !cost || cost.upperMs === 0);
 }
 
-/** @param rows the worst first */
+/**
+ * Merges rows into a single row that is based on the first. Returns an empty list if there are no rows.
+ * @param rows the rows to merge, worst first
+ */
 function merged(rows: readonly FailureRow[]): FailureRow[] {
   return rows.slice(0, 1).map((worst) => ({
     ...worst,
@@ -114,7 +120,9 @@ function merged(rows: readonly FailureRow[]): FailureRow[] {
   }));
 }
 
-/** At the end come the rows that prove nothing, and then the failures that no client noticed. */
+/**
+ * Sorts rows from worst to best. Inconclusive rows of passed scenarios come near the end, and failures that no client noticed come last.
+ */
 function byNews(one: FailureRow, other: FailureRow): number {
   const rank = (row: FailureRow): number => {
     if (isUnnoticed(row)) return OUTCOMES.length + 1;
@@ -128,7 +136,7 @@ function byNews(one: FailureRow, other: FailureRow): number {
   );
 }
 
-/** Single losses that the design is known not to survive, unless a scenario has shown that. */
+/** Builds rows for the single failures that the design is known not to survive, except those that a scenario has already demonstrated. */
 export function untriedRows(
   design: readonly Designed[],
   topology: Description,
@@ -155,7 +163,10 @@ export function untriedRows(
   });
 }
 
-/** What the same failures cost in the last run that tried any of them. @param earlier the newest first */
+/**
+ * Returns the outages that the same failures caused in the most recent run that tested any of them.
+ * @param earlier the earlier runs, newest first
+ */
 export function lastTime(
   row: FailureRow,
   earlier: readonly Night[],

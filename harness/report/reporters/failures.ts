@@ -1,4 +1,4 @@
-// Reduces the trials of a scenario to one figure each for API clients and the application.
+// Summarises each trial of a scenario as one outage for API clients and one for the application.
 import type { Cost, Failure } from '../../judge/failure-schema.ts';
 import type { ScenarioResult } from '../../judge/result.ts';
 import { isUndecided } from '../../judge/verdict.ts';
@@ -12,16 +12,20 @@ import { isSingleFailure, labelOf } from './loss.ts';
 import type { Trial } from './trial.ts';
 import { type Figure, lastsUntilRepair, type Wait } from './wait.ts';
 
-/** An outage after the repair takes the place of the failover only if it is longer by this much. */
+/** An outage after the repair is shown instead of the failover only if it is longer by at least this time. */
 const LONGER_MS = 1000;
-/** An outage of this length is shown whatever its limit. */
+/** An outage of at least this length is shown even if it is within its limit. */
 const NOTABLE_MS = 10_000;
 
-/** undefined if the scenario is invalid or has too few samples, because its figures then mean nothing. */
+/**
+ * Summarises the trials of a scenario. Returns undefined if the scenario is invalid or has too few samples, because its figures then mean
+ * nothing.
+ */
 export function failuresOf(result: ScenarioResult, trials: readonly Trial[]): Failure[] | undefined {
   const samples = result.checks.find(({ name }) => name === 'enough-samples');
   if (trials.length === 0 || result.verdict === 'invalid' || isUndecided(samples?.verdict)) return undefined;
-  // A scenario can pass with an outage over its limit, if a stall of the lab excuses it. That limit did not judge it.
+  // A scenario can pass with an outage over its limit if a stall of the lab excuses the outage. The limit is then hidden, because it did
+  // not decide the verdict.
   const shown = (wait: Wait): Cost => {
     const cost = costOf(wait);
     const isExcused = result.verdict === 'pass' && (cost.judged ?? cost).lowerMs > (cost.limitMs ?? Infinity);
@@ -48,27 +52,29 @@ export function failuresOf(result: ScenarioResult, trials: readonly Trial[]): Fa
   });
 }
 
-/** Long outages of other clients, unless they only follow from the outage of the API that the row shows. */
+/** Returns the long outages of other clients, except those that merely follow from the API outage that the row already shows. */
 function notableAmong({ others = [] }: Trial, api: Cost | undefined, shown: (wait: Wait) => Cost): Cost[] {
   const costs = others.flatMap((wait) => {
     const cost = { ...shown(wait), of: wait.client };
     const lengthMs = cost.kind === 'until repair' ? wait.lowerMs + cost.lowerMs : cost.lowerMs;
     const isLonger =
       byCost(cost, api && { ...api, upperMs: (api.upperMs ?? api.lowerMs) + NOTABLE_MS / 2 }) < 0;
-    // DNS works without the API.
+    // DNS works without the API, so a DNS outage is never just a result of the API outage.
     return lengthMs >= NOTABLE_MS && (isLonger || wait.capability === 'dns') ? cost : [];
   });
   return worstOfEach(costs);
 }
 
-/** The worst for each kind of client. */
+/** Returns the worst outage of each kind of client, worst first. */
 export function worstOfEach(costs: readonly Cost[]): Cost[] {
   return [...groupedBy(costs, ({ of }) => of).values()]
     .flatMap((same) => worstCost(same) ?? [])
     .toSorted(byCost);
 }
 
-/** The figure that decided the verdict. New connections stand for the API, unless other clients waited much longer. */
+/**
+ * Returns the outage that decided the verdict. For the API, this is the outage of new connections, unless other clients waited much longer.
+ */
 function decidingCost(
   { deciding = [], healedMs, api }: Trial,
   column: 'api' | 'application',
@@ -89,7 +95,11 @@ function decidingCost(
   return isCutShort ? { ...cost, kind: 'outage', lowerMs, upperMs, judged: undefined } : cost;
 }
 
-/** One of the gravest: that of the first probe, with the strictest limit. @param violations about one subject, the gravest first */
+/**
+ * Picks the violation to display. Among those that are about as severe as the worst, it prefers the first probe, and then the strictest
+ * limit.
+ * @param violations violations about one subject, the most severe first
+ */
 export function representative(
   violations: readonly Violation[],
   { probes }: ScenarioResult,
@@ -110,7 +120,10 @@ export function representative(
     .toSorted((one, other) => place(one) - place(other) || excessMs(other) - excessMs(one))[0];
 }
 
-/** undefined if no time was measured. @param healedMs when the repair began */
+/**
+ * Converts a violation to the outage that the table shows. Returns undefined if the violation has no measured time.
+ * @param healedMs the time at which the repair began
+ */
 export function costOfViolation(
   { harm, disruption, measured }: Violation,
   healedMs = Infinity,
@@ -121,7 +134,7 @@ export function costOfViolation(
   const { startMs, lowerMs, upperMs, failedShare } = disruption;
   const reading = measured && { of: measured.of, lowerMs: measured.lowerMs };
   if (harm === 'recovery') return { kind: 'no recovery', lowerMs, failedShare, limitMs, judged: reading };
-  // The length alone will do if it is about what was judged, and on the same side of the limit.
+  // The judged time need not be shown separately if the length of the outage is nearly equal to it and on the same side of the limit.
   const isAlike =
     reading?.of !== 'sum' &&
     Math.abs(lowerMs - (reading?.lowerMs ?? 0)) <= LONGER_MS &&
@@ -179,7 +192,7 @@ function timesOf({ lowerMs, upperMs, allowed, judged, stretch }: Figure): Omit<C
   };
 }
 
-/** For sorting: the worst first. */
+/** Sorts outages from the worst to the mildest. */
 export function byCost(one: Cost | undefined, other: Cost | undefined): number {
   const rank = (cost: Cost | undefined): number => ['until repair', 'no recovery'].indexOf(cost?.kind ?? '');
   const lengthMs = (cost: Cost | undefined): number => (cost ? (cost.upperMs ?? cost.lowerMs) : -1);
@@ -190,7 +203,7 @@ export function worstCost(costs: readonly (Cost | undefined)[]): Cost | undefine
   return costs.toSorted(byCost)[0];
 }
 
-/** "2.9–3.1 s", "until repair + 8.0 s", "44 % for 11.6 s (writes)" */
+/** Returns a text such as "2.9–3.1 s", "until repair + 8.0 s" or "44 % for 11.6 s (writes)". */
 export function costText(cost: Cost): string {
   const { kind, lowerMs, upperMs, failedShare, judged, of } = cost;
   const share = failedShare === undefined ? '' : `${Math.round(100 * failedShare)} % for `;
@@ -212,7 +225,7 @@ const READINGS = {
   healing: 'since the repair',
 };
 
-/** "DNS: 51.8–52.6 s, limit 1 min 26 s" */
+/** Returns a text such as "DNS: 51.8–52.6 s, limit 1 min 26 s". */
 export function costWithLimit(name: string, cost: Cost): string {
   const limit = cost.limitMs === undefined ? '' : `, limit ${readableTime(cost.limitMs)}`;
   return `${name}: ${costText({ ...cost, of: undefined })}${limit}`;

@@ -43,7 +43,7 @@ export const REPORTERS: readonly Reporter[] = [
     file: 'metrics.prom',
     render: (report) => ({ 'metrics.prom': metricsText(report) }),
   },
-  // Last, because it links to the other files.
+  // The HTML reporter must run last, because its page links to the files of the other reporters.
   {
     name: 'html',
     summary: 'self-contained page with a summary and a timeline of each scenario',

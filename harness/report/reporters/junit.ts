@@ -1,5 +1,5 @@
-// junit.xml: one suite per scenario, one test case per check. A failed check is a <failure>, an undecided one an <error>.
-// What was not judged, or is an accepted weakness, is a skipped test case. The gravest violation comes first.
+// Renders junit.xml, with one suite for each scenario and one test case for each check. A failed check is a <failure>, and an undecided
+// check is an <error>. Accepted weaknesses and subjects that were not judged are skipped test cases. The most severe violation comes first.
 import { type CheckResult, counts, type ScenarioResult } from '../../judge/result.ts';
 import { isUndecided } from '../../judge/verdict.ts';
 import type { Violation } from '../../judge/violations/schema.ts';
@@ -28,7 +28,7 @@ export function junitXml({ result, scenarios, plan }: RunReport): string {
     ...scenarios
       .toSorted((one, other) => byGravity(violationsOf([one.result])[0], violationsOf([other.result])[0]))
       .map(suiteOf),
-    // CI would not notice that scenarios are missing.
+    // Report scenarios that never started as errors, because CI would not notice that they are missing.
     ...errorSuite(
       'not started',
       notStarted(plan, result.scenarios).map((name) => [name, run.interrupted ?? 'not started']),
@@ -46,7 +46,7 @@ export interface PlainCase extends Pick<Case, 'outcome'> {
   readonly message: string;
 }
 
-/** For results without times and figures. */
+/** Renders JUnit XML for results that have no durations or measured values, such as those of lint. */
 export function plainJunitXml(
   title: string,
   suites: readonly (readonly [name: string, cases: readonly PlainCase[]])[],
@@ -121,7 +121,7 @@ function suiteOf(report: ScenarioReport): Suite {
 
 function caseOf(classname: string, check: CheckResult, scenario: ScenarioResult): Case {
   const { name, verdict, measured, limit, explanation } = check;
-  // An attempt that was retried is no error.
+  // An undecided attempt that was retried counts as skipped, not as an error.
   const undecided = counts(scenario) ? 'error' : 'skipped';
   const violations = violationsOf([scenario]).filter((one) => one.check === name);
   const causes = (scenario.causes ?? []).filter((cause) =>
@@ -152,7 +152,7 @@ function caseOf(classname: string, check: CheckResult, scenario: ScenarioResult)
   return { outcome, xml };
 }
 
-/** None without errors. */
+/** Returns a list with one suite for the errors, or an empty list if there are no errors. */
 function errorSuite(name: string, errors: readonly (readonly [name: string, message: string])[]): Suite[] {
   const cases = errors.map(([what, message]): Case => {
     const error = element('error', { message, type: 'invalid' }, [escapeXml(message)]);
@@ -176,7 +176,10 @@ function properties(values: Values): string {
   );
 }
 
-/** @param children XML: elements or escaped text */
+/**
+ * Renders an XML element.
+ * @param children the content, which must already be XML elements or escaped text
+ */
 function element(name: string, attributes: Values, children: readonly string[]): string {
   const written = Object.entries(attributes)
     .filter(([, value]) => value !== undefined)
@@ -186,7 +189,7 @@ function element(name: string, attributes: Values, children: readonly string[]):
   return `<${name}${written}>\n${children.join('\n')}\n</${name}>`;
 }
 
-/** Also removes characters that XML 1.0 forbids, such as control characters in coloured output. */
+/** Escapes a text for XML, and removes characters that XML 1.0 forbids, such as the control characters in coloured output. */
 function escapeXml(text: string): string {
   return text
     .replaceAll(/[^\t\n\r\u{20}-\u{D7FF}\u{E000}-\u{FFFD}\u{10000}-\u{10FFFF}]/gu, '')

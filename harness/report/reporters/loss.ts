@@ -1,4 +1,4 @@
-// Labels a kind of failure: "Worker: power off", "VIP holder: apiserver hangs".
+// Builds the label of a kind of failure, such as "Worker: power off" or "VIP holder: apiserver hangs".
 import type { Description, HostPlan } from '../../domain/description.ts';
 import { zoneTargets } from '../../domain/zones.ts';
 import type { Failure } from '../../judge/failure-schema.ts';
@@ -6,16 +6,16 @@ import type { FaultPrepared } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { capitalized } from '../../util/text.ts';
 
-/** Faults with the same event on hosts of the same kind are the same loss. */
+/** What a fault did to which hosts. Faults with the same event on the same kind of host get the same label in reports. */
 export interface Loss {
-  /** "power off" */
+  /** What happened to the hosts, such as "power off". */
   readonly event: string;
   readonly kind: HostKind;
-  /** Sorted. */
+  /** The names of the affected hosts, sorted. */
   readonly hosts: readonly string[];
   /** How many hosts of this kind the cluster has. */
   readonly total: number;
-  /** Set if the hosts are all of a zone with several. */
+  /** The zone, if the fault hit all hosts of a zone that has more than one host. */
   readonly zone?: string | undefined;
 }
 
@@ -24,7 +24,7 @@ export type HostKind =
 
 type Params = FaultPrepared['params'];
 
-/** These follow the name of the process. */
+/** The text for each process fault. In a label it follows the name of the process, as in "apiserver hangs". */
 const PROCESS_EVENTS: Readonly<Record<string, (params: Params) => string>> = {
   'kill-process': ({ stays }) => (stays === true ? 'killed' : 'crashes'),
   'stop-process': () => 'stopped',
@@ -36,7 +36,7 @@ const UPGRADE = 'upgrade';
 const DRAIN = 'drain';
 const SILENT_WEBHOOK = 'Admission webhook: no answer';
 const FULL_ETCD = 'etcd: database full';
-/** These hit the whole cluster, whichever host injects them. */
+/** These events affect the whole cluster, regardless of the host on which the fault is injected. */
 const OF_CLUSTER: readonly string[] = [SILENT_WEBHOOK, FULL_ETCD];
 
 const HOST_EVENTS: Readonly<Record<string, (params: Params) => string>> = {
@@ -74,7 +74,7 @@ const HOST_EVENTS: Readonly<Record<string, (params: Params) => string>> = {
   'restore-etcd': () => 'etcd restored',
 };
 
-/** " (20 %)"; nothing if the record lacks the parameter. */
+/** Returns a suffix such as " (20 %)", or an empty string if the recorded fault lacks the parameter. */
 function size(value: Params[string] | undefined, unit: string): string {
   return value === undefined ? '' : ` (${String(value)} ${unit})`;
 }
@@ -83,10 +83,13 @@ function oneWay({ direction = 'both' }: Params): string {
   return direction === 'both' ? '' : ' (one way)';
 }
 
-/** The VIP depends on these, so it matters whether their host holds it. */
+/** The VIP depends on these processes, so the label says whether their host is the VIP holder or a standby. */
 const VIP_PROCESSES: readonly unknown[] = ['kube-apiserver', 'keepalived', 'kube-vip'];
 
-/** @param holders of the VIP when the fault was injected */
+/**
+ * Classifies a fault by its event and by the kind of host that it hit.
+ * @param holders the hosts that held the VIP when the fault was injected
+ */
 export function lossOf(
   { kind: fault, target, params }: Pick<FaultPrepared, 'kind' | 'target' | 'params'>,
   topology: Description,
@@ -110,7 +113,10 @@ export function lossOf(
   return { event, kind, hosts, total, zone };
 }
 
-/** @param hosts sorted. @returns "zone a" */
+/**
+ * Returns a text such as "zone a" if the hosts are exactly the hosts of one zone.
+ * @param hosts host names, sorted
+ */
 function zoneOf(hosts: readonly string[], topology: Description): string | undefined {
   const found = [...zoneTargets(topology)].find(([, members]) => members.toSorted().join() === hosts.join());
   return found?.[0].replace(':', ' ');
@@ -127,7 +133,7 @@ function hostsOf(kind: HostKind, { hosts }: Description): readonly HostPlan[] {
   return hosts.filter(KINDS.find(([name]) => name === kind)?.[1] ?? (() => true));
 }
 
-/** "host" if they are of different kinds. */
+/** Returns the kind that all the named hosts share, or "host" if they are of different kinds. */
 function kindOf(names: readonly string[], topology: Description): HostKind {
   const found = KINDS.find(([kind]) => {
     const known = hostsOf(kind, topology).map(({ name }) => name);
@@ -136,7 +142,10 @@ function kindOf(names: readonly string[], topology: Description): HostKind {
   return found?.[0] ?? 'host';
 }
 
-/** Combines the faults on the same hosts ("drain, reboot"), and the same fault on several hosts. An upgrade includes its drain. */
+/**
+ * Merges faults on the same hosts into one event, such as "drain, reboot", and then merges equal events on several hosts. A drain is not
+ * listed next to an upgrade, which includes it.
+ */
 export function combined(all: readonly Loss[]): readonly Loss[] {
   const place = ({ event, hosts }: Loss): string => (OF_CLUSTER.includes(event) ? event : hosts.join());
   const byHosts = [...groupedBy(all, place).values()].flatMap((same) => {
@@ -154,7 +163,7 @@ export function combined(all: readonly Loss[]): readonly Loss[] {
   });
 }
 
-/** @param losses that were active together */
+/** Returns the label for faults that were active at the same time, joined by " + ". */
 export function labelOf(losses: readonly Loss[]): string {
   return losses
     .map((loss) => (OF_CLUSTER.includes(loss.event) ? loss.event : `${hostsLabel(loss)}: ${loss.event}`))
@@ -184,14 +193,16 @@ export function failoverOf(
   return later.every((one) => one === first) ? first : undefined;
 }
 
-/** A design is meant to survive the loss of one host or one zone, but not of more. */
+/**
+ * Whether the faults count as one failure, which a design is meant to survive: the loss of one host or one zone, or a cluster-wide event.
+ */
 export function isSingleFailure(losses: readonly Loss[]): boolean {
   const [first, ...others] = losses;
   if (losses.some(({ event }) => OF_CLUSTER.includes(event))) return true;
   return others.length === 0 && (first?.zone !== undefined || first?.hosts.length === 1);
 }
 
-/** Such a step is done, not healed. */
+/** Whether a fault is a maintenance step. Reports say that such a step is "done" rather than "healed". */
 export function isMaintenance(kind: string): boolean {
   return /^(drain|(\w+-)?upgrade|renew-certificates|replace-node|restore-etcd)$/.test(kind);
 }

@@ -1,4 +1,5 @@
-// report.md: the run as a pull-request comment or job summary, verdict first. tolerance.md: the tolerance matrix.
+// Renders report.md, which summarises the run for a pull-request comment or a CI job page, and tolerance.md, which holds the tolerance
+// matrix.
 import { counts } from '../../judge/result.ts';
 import { escapeMarkdown, oneLine } from '../../util/escape.ts';
 import { count } from '../../util/text.ts';
@@ -16,7 +17,7 @@ import {
 import { toleranceTable } from './sections/faults.ts';
 import { sectionsOf } from './sections/run.ts';
 
-/** GitHub's limit for a comment is 65 536; some of our characters count as more than one. */
+/** GitHub limits a comment to 65,536 characters. The margin allows for characters in the report that count as more than one. */
 const CHARACTERS_MAX = 60_000;
 
 export function reportMd(report: RunReport): string {
@@ -62,7 +63,9 @@ Columns:
 - **DNS**: the client with the longest outage, also one that keeps its port and so its DNS pod.
 `;
 
-/** As many sections as fit, in their order. Those of failed scenarios are left out last. */
+/**
+ * Renders as many sections as fit into the given number of characters, in their original order. Sections of failed scenarios have priority.
+ */
 function fitting(sections: readonly Section[], characters: number): string[] {
   let left = characters;
   const texts = new Map<Section, string>();
@@ -78,7 +81,7 @@ function fitting(sections: readonly Section[], characters: number): string[] {
   return sections.flatMap((section) => texts.get(section) ?? []);
 }
 
-/** Blocks without content are left out. */
+/** Renders blocks as Markdown, and leaves out those that have no content. */
 function blocksMd(blocks: readonly Block[], depth = 2): string {
   return blocks
     .map((block) => (isEmpty(block) ? '' : blockMd(block, depth)))
@@ -145,13 +148,13 @@ function textMd(text: Text): string {
 }
 
 function fenced(text: string, language: string): string {
-  // The fence must be longer than any inside the text.
+  // The fence must be longer than any run of backticks inside the text.
   const longest = Math.max(0, ...[...text.matchAll(/`+/g)].map(([ticks]) => ticks.length));
   const fence = '`'.repeat(Math.max(3, longest + 1));
   return `${fence}${language}\n${text}\n${fence}\n`;
 }
 
-/** The summary is HTML: Markdown has no meaning there. */
+/** Wraps content in a collapsed <details> element. The summary is escaped as HTML, because Markdown is not rendered there. */
 function folded(summary: string, content: string): string {
   return `<details><summary>${escapeHtml(oneLine(summary))}</summary>\n\n${content}\n</details>\n`;
 }

@@ -1,14 +1,14 @@
-// diagrams/*.mmd: the topology, a Gantt chart of the run, and a sequence diagram per scenario.
+// Renders the Mermaid files in diagrams/: the topology, a Gantt chart of the run, and a sequence diagram for each scenario.
 import type { RunResultFile } from '../../judge/result.ts';
 import type { Description, HostPlan } from '../../domain/description.ts';
 import { escapeMermaid } from '../../util/escape.ts';
 import type { RunReport, ScenarioReport } from '../report.ts';
 import { nameOf, relativeTime } from './digest.ts';
 
-/** Keeps sequence diagrams readable. */
+/** A sequence diagram shows at most this many events, so that it stays readable. */
 const MOMENTS_MAX = 20;
 
-/** @returns path within the run folder → diagram */
+/** Returns the Mermaid source of each diagram, keyed by its path within the run folder. */
 export function diagramsOf({ topology, result, scenarios }: RunReport): Record<string, string> {
   return {
     'diagrams/topology.mmd': topologyDiagram(topology),
@@ -45,7 +45,7 @@ export function topologyDiagram({ hosts, vip, observer, keepalived }: Descriptio
   ].join('\n');
 }
 
-/** Includes scenarios that started but recorded nothing else. */
+/** Renders the run as a Gantt chart. It includes scenarios that started but recorded nothing else. */
 export function runDiagram({ run, scenarios, provision }: RunResultFile): string {
   const firstMs = scenarios[0]?.startedAtMs ?? 0;
   const bar = (name: string, tag: string, fromMs: number, toMs: number): string =>
@@ -74,7 +74,7 @@ export function runDiagram({ run, scenarios, provision }: RunResultFile): string
   ].join('\n');
 }
 
-/** The events of a scenario, each over the host that it concerns. */
+/** Renders the events of a scenario as a sequence diagram, each event as a note over the host that it concerns. */
 export function sequenceDiagram({ story, result }: ScenarioReport): string {
   const { vip, faults, name } = result;
   const targets = faults.flatMap(({ target }) => target.split(','));

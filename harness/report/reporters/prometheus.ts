@@ -1,11 +1,11 @@
-// metrics.prom: metrics for the textfile collector of the node exporter (Prometheus text format 0.0.4).
+// Renders metrics.prom for the textfile collector of the node exporter, in the Prometheus text format 0.0.4.
 import type { ScenarioResult } from '../../judge/result.ts';
 import { disruptionsIn } from '../../judge/results/outage-results.ts';
 import { VERDICTS } from '../../judge/verdict.ts';
 import type { RunReport } from '../report.ts';
 import { nameOf, takeoverOf } from './digest.ts';
 
-/** Without a value, the sample is left out. */
+/** The labels and value of one Prometheus sample. A sample whose value is undefined is not written. */
 type MetricSample = readonly [labels: Readonly<Record<string, string>>, value: number | undefined];
 
 export function metricsText({ result: { run, verdict, noise, scenarios } }: RunReport): string {
@@ -81,7 +81,7 @@ function longestOutages(result: ScenarioResult): MetricSample[] {
   });
 }
 
-/** Empty without samples. */
+/** Renders one metric family as a gauge. Returns an empty string if no sample has a value. */
 function familyText(name: string, help: string, samples: readonly MetricSample[]): string {
   const lines = samples.flatMap(([labels, value]) => {
     if (value === undefined) return [];

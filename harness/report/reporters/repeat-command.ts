@@ -1,14 +1,14 @@
-// The command that runs only the scenarios without a clear result again.
+// Builds the command that reruns only the inconclusive and invalid scenarios.
 import { counts, type RunResultFile } from '../../judge/result.ts';
 import { isUndecided } from '../../judge/verdict.ts';
 import { reproduceCommand } from './digest.ts';
 
-/** A word of a shell command, with its quotes. */
+/** Matches one word of a shell command, including its quotes. */
 const WORD = /(?:'[^']*'|\\.|[^\s'\\])+/g;
-/** These flags choose scenarios too. */
+/** Matches the flags that select or distribute scenarios, which the rerun must drop. */
 const SELECTION = /^--(suite|shard|workers)(=|$)/;
 
-/** The whole command if it is unknown which of its words name these scenarios. */
+/** Returns the command that reruns the undecided scenarios, or the original command if it cannot be narrowed down to them. */
 export function repeatCommand(result: RunResultFile, plan: readonly string[]): string {
   const whole = reproduceCommand(result);
   const names = new Set(

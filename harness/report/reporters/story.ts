@@ -1,4 +1,4 @@
-// The events of a scenario, as text.
+// Converts the events of a scenario to the lines of its timeline in a report.
 import type { DisruptionResult } from '../../judge/outage-schema.ts';
 import type { ScenarioResult, VipMove } from '../../judge/result.ts';
 import { disruptionsIn } from '../../judge/results/outage-results.ts';
@@ -10,7 +10,7 @@ import { apiProbes, clientProbes, shareText } from './digest.ts';
 import { isMaintenance } from './loss.ts';
 import { shortened } from '../../util/text.ts';
 
-/** The main events of the scenario, in order of time. */
+/** Returns the main events of the scenario, in order of time. */
 export function storyOf(record: ScenarioRecord, result: ScenarioResult): StoryLine[] {
   const disruptions = disruptionsIn(result);
   const lines: StoryLine[] = [
@@ -71,7 +71,7 @@ export function vipLine({ from, to, atMs }: VipMove): StoryLine {
   return { atMs, text: from === undefined ? `VIP on ${to}` : `VIP moved from ${from} to ${to}`, hosts: [to] };
 }
 
-/** Changes of the set of nodes that are not Ready. */
+/** Returns an entry for the first node status after the fault, and for each change in the set of nodes that are not Ready. */
 function nodeLines({ events }: ScenarioRecord): StoryLine[] {
   const seen = eventsOfType(events, 'nodes');
   const faultMs = eventsOfType(events, 'fault.injected')[0]?.toMs ?? -Infinity;

@@ -1,4 +1,4 @@
-// The summary printed at the end of a run. The verdict comes last, where a reader of a terminal looks first.
+// Renders the summary that is printed at the end of a run. The verdict comes last, because a terminal user reads the last lines first.
 import { unexplainedIn } from '../../judge/violations/violations.ts';
 import { oneLine, printable } from '../../util/escape.ts';
 import type { RunReport, ScenarioReport } from '../report.ts';
@@ -32,7 +32,11 @@ const COLORS: Readonly<Record<NonNullable<MarkedText['badge']>, number>> = {
   dirty: 31,
 };
 
-/** Ends with a newline. Of several scenarios, it describes those that need attention. `colors`: use ANSI colours. */
+/**
+ * Renders the report for the terminal, ending with a newline. If the run has several scenarios, only those that need attention are
+ * described.
+ * @param options `colors` enables ANSI colours, and `isBrief` selects the short report
+ */
 export function renderTerminal(
   report: RunReport,
   options: { readonly colors?: boolean; readonly isBrief?: boolean } = {},
@@ -43,7 +47,7 @@ export function renderTerminal(
       ? `\u001B[${COLORS[text.badge]}m${plain(text.text)}\u001B[0m`
       : plain(text);
   const { change } = report.result;
-  // The question was what a change gains. Details are on the page, and matter here only if something went wrong.
+  // If a run that tried a design change passed, show only the gain. The details are in the HTML report.
   const isShort = change !== undefined && verdict === 'pass';
   const below = (blocks: readonly Block[]): string[] => [
     titleLine(headline, [verdictMark(verdict)], paint),
@@ -60,7 +64,7 @@ export function renderTerminal(
   const shown = scenarios.flatMap((section, index) => {
     const scenario = report.scenarios[index];
     if (scenarios.length > 1 && !isOpen(scenario)) return [];
-    // Its title has the reason. Its checks would only repeat that nothing was injected.
+    // For an unavailable scenario, the title already gives the reason, and the checks would only repeat that nothing was injected.
     const isUnavailable = scenario?.result.unavailable !== undefined;
     return isUnavailable ? { ...section, blocks: section.blocks.slice(0, 1) } : section;
   });
@@ -71,7 +75,7 @@ export function renderTerminal(
   ].join('\n');
 }
 
-/** Whether it neither passed nor failed for a known reason, and was not retried. */
+/** Whether a scenario needs attention: it did not pass, did not fail for a known cause, and was not retried. */
 function isOpen(scenario: ScenarioReport | undefined): boolean {
   const { verdict, violations, superseded } = scenario?.result ?? {};
   return (
@@ -81,12 +85,12 @@ function isOpen(scenario: ScenarioReport | undefined): boolean {
   );
 }
 
-/** Without colours. Ends with a newline. */
+/** Renders blocks as text without colours. The text ends with a newline. */
 export function blocksText(blocks: readonly Block[]): string {
   return blockLines(blocks, plain).join('\n');
 }
 
-/** An empty line follows each block. Blocks without content are left out. */
+/** Renders blocks as lines, with an empty line after each block. Blocks without content are left out. */
 function blockLines(blocks: readonly Block[], paint: Paint): string[] {
   return blocks.flatMap((block) => {
     const lines = isEmpty(block) ? [] : linesOf(block, paint);
@@ -126,7 +130,7 @@ function linesOf(block: Block, paint: Paint): string[] {
   }
 }
 
-/** The notes of a row follow it, on lines of their own. */
+/** Renders the summary table. The notes of each row appear on separate lines below that row. */
 function costLines(costs: Costs, paint: Paint): string[] {
   const rows = costs.rows.flatMap(faultByFault);
   const [title = '', ...lines] = tableLines(
@@ -142,7 +146,7 @@ function costLines(costs: Costs, paint: Paint): string[] {
   ];
 }
 
-/** A line for each fault of a combination, because one long label would widen the whole table. */
+/** Splits a row for a combination of faults into one row for each fault, because one long label would widen the whole table. */
 function faultByFault({ notes = [], ...row }: CostRow): CostRow[] {
   return (row.parts ?? [row.label]).map((label, index, { length }) => ({
     ...(index === 0
@@ -152,7 +156,7 @@ function faultByFault({ notes = [], ...row }: CostRow): CostRow[] {
   }));
 }
 
-/** "PASS power-off-vip-holder, clean" */
+/** Returns a line such as "PASS power-off-vip-holder, clean". */
 function titleLine(title: string, [first, ...others]: readonly MarkedText[] = [], paint: Paint): string {
   const rest = [plain(title), ...others.filter(({ tone }) => tone !== 'soft').map(paint)].join(', ');
   return first ? `${paint({ ...first, text: first.text.toUpperCase() })} ${rest}` : rest;
@@ -175,7 +179,7 @@ function tableLines({ head, rows, isExplained }: Table, paint: Paint): string[] 
   ];
 }
 
-/** Pads all columns but the last. */
+/** Pads the cells so that the columns line up. Colour codes do not count towards the width. */
 function aligned(rows: readonly (readonly Text[])[], paint: Paint): string[] {
   const widths: number[] = [];
   for (const cells of rows)

@@ -1,4 +1,4 @@
-// Rows of the tolerance matrix: the longest outage of each capability, and the expected one.
+// Builds the rows of the tolerance matrix, which show the longest measured outage and the expected outage of each capability.
 import type { PromiseResult } from '../../judge/promises/schema.ts';
 import type { ScenarioResult } from '../../judge/result.ts';
 import { disruptionsIn } from '../../judge/results/outage-results.ts';
@@ -14,16 +14,18 @@ import { groupedBy } from '../../util/grouped.ts';
 import { readableBounds, readableTime } from '../../util/text.ts';
 import type { MarkedText } from './sections/blocks.ts';
 
-/** The columns, in order. */
+/** The columns of the tolerance matrix, in order. */
 export const CAPABILITIES = ['API', 'API read', 'API write', 'VIP', 'scheduling', 'service', 'DNS'] as const;
 
 /**
- * Each cell has the longest outage, such as "3.4–3.6 s" or "until healed (24.1 s)", and as its note the expected one, such as
- * "≤ 3.9 s" or "not judged"; no note if there is no expectation.
+ * One row of the tolerance matrix. The text of a cell is the longest outage, such as "3.4–3.6 s" or "until healed (24.1 s)". Its note is
+ * the expected outage, if any, such as "≤ 3.9 s" or "not judged".
  */
 export type ToleranceRow = Readonly<Record<(typeof CAPABILITIES)[number], MarkedText>>;
 
-/** Leaders renew their lease every 2 s with a jitter factor of 1.2 (client-go); after a longer gap there was no leader. */
+/**
+ * Leaders renew their lease every 2 s with a jitter factor of 1.2 (client-go), so a longer gap than this means that there was no leader.
+ */
 export const LEASE_RENEWAL_MS = 4_400;
 
 const NONE: MarkedText = { text: 'none', tone: 'none' };
@@ -52,9 +54,9 @@ export function toleranceRow(record: ScenarioRecord, result: ScenarioResult): To
 interface Context {
   readonly record: ScenarioRecord;
   readonly result: ScenarioResult;
-  /** Injection of the first fault, or the start of the scenario if there was none. */
+  /** The time at which the first fault was injected, or the start of the scenario if it had no fault. */
   readonly injectedMs: number;
-  /** Start of the last healing. */
+  /** The time at which the last healing began. */
   readonly healedMs: number;
 }
 
@@ -68,7 +70,7 @@ function timesOf(record: ScenarioRecord): Pick<Context, 'injectedMs' | 'healedMs
   };
 }
 
-/** The worst outage of these probes, with the limit that judged it. */
+/** Builds the cell for the selected probes: their worst outage, with the limit that judged it. */
 function seriesCell(context: Context, isIncluded: (definition: ProbeDefinition) => boolean): MarkedText {
   const { record, result, injectedMs } = context;
   const names = seriesOf(record).flatMap(({ definition }) => (isIncluded(definition) ? definition.name : []));
@@ -93,12 +95,15 @@ function seriesCell(context: Context, isIncluded: (definition: ProbeDefinition) 
   const share = longest && partialShare(longest);
   if (!longest || share === undefined) return cell;
   const partial = `${Math.round(100 * share)} % for ${readableTime(longest.lowerMs)}`;
-  // Unless it ended within the limit beside it, that limit has judged another figure.
+  // If the partial outage did not end within the limit shown, that limit judged a different figure, so show that figure too.
   const isWithin = worst?.verdict === 'pass' && longest.lowerMs <= (worst.outage?.limitMs ?? 0);
   return { ...cell, ...cost(isWithin || !worst ? partial : `${partial}; ${cell.text}`) };
 }
 
-/** @param when follows the outage */
+/**
+ * Builds the cell for one promise: the outage, with the limit as its note.
+ * @param when a suffix for the outage, such as " after healing"
+ */
 export function promiseCell(
   { kind, phase, outage, withinMs, longestMs }: PromiseResult,
   when = '',
@@ -128,7 +133,7 @@ function vipText({ vip }: ScenarioResult): MarkedText {
   return parts.length === 0 ? NONE : cost(parts.join(', '));
 }
 
-/** The expected time without a holder, and whether two holders are expected. */
+/** Returns the note of the VIP cell: the expected time without a holder, and whether two holders are expected. */
 function vipExpected({ expectations = [] }: ScenarioResult): Pick<MarkedText, 'note'> {
   const vip = expectations.find(({ capability }) => capability === 'vip');
   const unique = expectations.find(({ capability }) => capability === 'vip-unique');
@@ -146,7 +151,7 @@ function vipExpected({ expectations = [] }: ScenarioResult): Pick<MarkedText, 'n
 /** Two hosts may hold the VIP for this long while it is handed over. */
 const SHORT_MS = 250;
 
-/** By new pods. Older records have only the leases. */
+/** Builds the scheduling cell from the probe that starts new pods. Older records lack that probe, so their leases are used instead. */
 function schedulingCell(context: Context): MarkedText {
   const startsPods = ({ task }: ProbeDefinition): boolean => task === 'new-pod';
   const expected = context.result.expectations?.find(({ capability }) => capability === 'scheduling');
@@ -155,7 +160,7 @@ function schedulingCell(context: Context): MarkedText {
     : { ...scheduling(context), ...(expected && { note: expectationText(expected) }) };
 }
 
-/** The longest time without a lease renewal, minus the usual time between two renewals. */
+/** Estimates the scheduling outage as the longest gap between lease renewals, minus the usual time between two renewals. */
 function scheduling(context: Context): MarkedText {
   const leases = groupedBy(eventsOfType(context.record.events, 'lease'), ({ lease }) => lease);
   if (leases.size === 0) return UNMEASURED;
@@ -174,7 +179,10 @@ function scheduling(context: Context): MarkedText {
   return isUntilHealed ? cost(`until healed (${readableTime(longestGap.lowerMs)})`) : outageText(longestGap);
 }
 
-/** Limits are rounded like the measurements beside them: that must not change which is larger. */
+/**
+ * Describes the expected outage. The limit is rounded in the same way as the measurement next to it, so that rounding cannot reverse their
+ * order.
+ */
 function expectationText({ expected, withinMs }: Expectation): string {
   switch (expected) {
     case 'must-not-fail':

@@ -1,5 +1,5 @@
-// What clients saw while something was lost: faults that were active at the same time, usually one. The outcome follows from the
-// verdicts on the promises, so that it cannot contradict the verdict of the scenario.
+// Splits a scenario into trials. A trial is a set of faults that were active at the same time (usually one), with what clients saw
+// meanwhile. Its outcome follows from the verdicts on the promises, so it cannot contradict the verdict of the scenario.
 import { damageBy } from '../../model/damage.ts';
 import { worstPredictions } from '../../judge/expectations/fault-spans.ts';
 import { recordedQuorum } from '../../judge/expectations/recorded-cluster.ts';
@@ -23,14 +23,16 @@ import { type Seen, SHORT_MS, type Wait, waitIn } from './wait.ts';
 export interface Trial extends Wait {
   readonly losses: readonly Loss[];
   readonly failover?: Failure['failover'];
-  /** The outcomes of these two do not depend on the verdict. Absent if not measured. */
+  /**
+   * What API clients saw, absent if not measured. Unlike the outcome of the trial, `api` and `applications` do not depend on the verdict.
+   */
   readonly api?: Wait | undefined;
   readonly applications?: readonly Wait[];
-  /** The clients that have no column in the table, such as those of DNS. */
+  /** What the clients without a column in the summary table saw, such as DNS clients. */
   readonly others?: readonly Wait[];
-  /** What decided the verdict under these faults: violations, or else limits that may have been broken. */
+  /** The violations during these faults that decided the verdict, or else the limits that may have been broken. */
   readonly deciding?: readonly Violation[];
-  /** Start of the first repair; absent if nothing needed one. */
+  /** The time at which the first repair began. Absent if no fault needed a repair. */
   readonly healedMs?: number;
 }
 
@@ -53,7 +55,7 @@ export function trialsOf(record: ScenarioRecord, result: ScenarioResult): Trial[
     const time = { fromMs, toMs: groups[index + 1]?.fromMs ?? recordEndMs(record) };
     const seen = { record, result, time, healedMs: Math.min(...faults.map(healedFromMs)) };
     const api = OF_API.flatMap((client) => waitOf(client, seen) ?? []);
-    // These two count only if they are lost.
+    // New pods and the service affect the outcome only if they were lost until the repair.
     const [pods = [], service = []] = [NEW_PODS, SERVICE].map((one) => [waitOf(one, seen) ?? []].flat());
     const wait = together(api, [...pods, ...service]);
     const deciding = (result.violations ?? result.undecided ?? []).filter((one) => isDuring(one, time));
@@ -63,7 +65,7 @@ export function trialsOf(record: ScenarioRecord, result: ScenarioResult): Trial[
       judged.because ?? (judged.outcome === 'lost' ? reasonOf(faults, judged, seen) : undefined);
     const losses = combined(
       faults.map(({ prepared, beganMs }) => {
-        // A later fault can hit the host that has taken over.
+        // Also consider the holders when this fault began, because a later fault can hit the host that took over the VIP.
         const holders = [Math.min(beganMs, fromMs), beganMs].flatMap((atMs) => holdersAt(record, atMs));
         return lossOf(prepared, record.run.topology, holders);
       }),
@@ -90,7 +92,10 @@ interface Group {
   readonly faults: InjectedFault[];
 }
 
-/** In order of time. The first fault after a repair begins a group, together with those that are still active. */
+/**
+ * Groups the faults that were active at the same time, in order of time. The first fault after a repair begins a new group, which also
+ * contains the faults that are still active.
+ */
 function activeTogether(record: ScenarioRecord): Group[] {
   const groups: Group[] = [];
   const sorted = injectedFaults(record).toSorted((one, other) => one.injected.fromMs - other.injected.fromMs);
@@ -107,7 +112,7 @@ function healedFromMs({ healingMs = Infinity, effect }: InjectedFault): number {
   return effect && endsByItself(effect) ? Infinity : healingMs;
 }
 
-/** Hosts that reboot and processes that are restarted are back without a repair. */
+/** Whether a fault ends without a repair, as when a host reboots or a process is restarted. */
 function endsByItself(effect: FaultEffect): boolean {
   const { hostsDown = [], hostsComeBack = [], processesDown = [], hostsFrozen, cuts, impaired } = effect;
   return (
@@ -119,13 +124,16 @@ function endsByItself(effect: FaultEffect): boolean {
   );
 }
 
-/** undefined: nothing was measured. Of several series, such as those of a service on all nodes, each must be lost. */
+/**
+ * Returns what one kind of client saw, or undefined if nothing was measured. A client with several probes, such as a service on all nodes,
+ * counts as lost only if every probe was lost.
+ */
 function waitOf(client: Client, seen: Seen): Wait | undefined {
   const waits = waitsOf(client, seen).map(({ wait }) => wait);
   return waits.find(({ outcome }) => outcome !== 'lost') ?? waits[0];
 }
 
-/** The test service on the nodes that were left, and the user's own probes. */
+/** Returns what applications saw: the test service on the remaining nodes, and the user's own probes. */
 function applicationsIn(seen: Seen): Wait[] {
   const nodes = waitsOf(SERVICE, seen);
   const left = nodes.filter(({ isGone }) => !isGone);
@@ -137,7 +145,7 @@ function applicationsIn(seen: Seen): Wait[] {
   return [...(left.length > 0 ? left : nodes), ...own].map(({ wait }) => wait);
 }
 
-/** A client on a host that the faults hit says nothing about the cluster. */
+/** Returns what the remaining clients saw. Clients on a host that a fault hit are ignored, because they say nothing about the cluster. */
 function othersIn(seen: Seen, losses: readonly Loss[]): Wait[] {
   const hit = losses.flatMap(({ hosts }) => hosts);
   return seriesOf(seen.record)
@@ -151,13 +159,16 @@ function othersIn(seen: Seen, losses: readonly Loss[]): Wait[] {
     );
 }
 
-/** A request can fail that was sent shortly before a fault. */
+/**
+ * Whether a violation falls within a period. Its start is moved slightly later, because a request that was sent just before a fault can
+ * fail too.
+ */
 function isDuring(violation: Violation, time: Span): boolean {
   const { fromMs, toMs } = timeOfViolation(violation);
   return overlap(time, { fromMs: Math.min(fromMs + SHORT_MS, toMs), toMs });
 }
 
-/** One for each series. `isGone`: the faults take away what it measures. */
+/** Returns one result for each probe of the client. `isGone` is true if the faults remove the target that the probe measures. */
 function waitsOf([client, isIncluded]: Client, seen: Seen): { wait: Wait; isGone: boolean }[] {
   const { fromMs, toMs } = seen.time;
   return seriesOf(seen.record)
@@ -180,7 +191,10 @@ function waitsOf([client, isIncluded]: Client, seen: Seen): { wait: Wait; isGone
     });
 }
 
-/** New connections stand for the API. Reads and writes count if they alone failed, or for much longer. */
+/**
+ * Chooses the one result that represents a trial. New connections represent the API, unless only reads or writes failed, or they failed for
+ * much longer.
+ */
 function together(ofApi: readonly Wait[], ofWorkload: readonly Wait[]): Wait | undefined {
   const lostOf = (waits: readonly Wait[]): Wait[] => waits.filter(({ outcome }) => outcome === 'lost');
   const longestMs = Math.max(...lostOf(ofApi).map(({ lowerMs }) => lowerMs));
@@ -206,7 +220,10 @@ function together(ofApi: readonly Wait[], ofWorkload: readonly Wait[]): Wait | u
   return chosen && { ...chosen, repair };
 }
 
-/** Nothing is survived in a scenario that did not pass. @returns undefined if that is because of another trial */
+/**
+ * Adjusts the outcome of a trial to the verdict, because no trial counts as survived in a scenario that did not pass.
+ * @returns undefined if another trial is the reason why the scenario did not pass
+ */
 function withVerdict(
   wait: Wait,
   { verdict, checks }: ScenarioResult,
@@ -229,7 +246,7 @@ function withVerdict(
   return reason && { ...wait, outcome: 'unclear', because: reasonIn(reason) };
 }
 
-/** Why the design does not survive these faults. */
+/** Explains why the design does not survive these faults. */
 function reasonOf(
   faults: readonly InjectedFault[],
   { capability }: Wait,

@@ -1,8 +1,8 @@
-// What the verdicts of a whole run do not cover.
+// Finds the subjects that no scenario of a run has judged.
 import type { NotJudged } from '../../judge/promises/schema.ts';
 import type { ScenarioResult } from '../../judge/result.ts';
 
-/** Without the subjects that another scenario of the run has judged. */
+/** Returns what each scenario did not judge, except for the subjects that another scenario of the run has judged. */
 export function unjudgedIn(
   results: readonly ScenarioResult[],
 ): readonly (NotJudged & { result: ScenarioResult })[] {

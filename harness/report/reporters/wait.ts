@@ -1,4 +1,4 @@
-// What the clients of one series lost to a set of faults, beside the limit that judged it.
+// Calculates what the clients of one probe lost during a set of faults, and finds the limit that judged it.
 import { damageBy } from '../../model/damage.ts';
 import { schedulingReturnsMs } from '../../model/timers.ts';
 import type { Cost } from '../../judge/failure-schema.ts';
@@ -14,8 +14,12 @@ import type { Span } from '../../judge/timelines/span.ts';
 import type { Capability, ScenarioRecord } from '../../record/events.ts';
 
 /**
- * lost: only the repair ended the outage. failed: it ended earlier, but the scenario failed. impaired: a part of the requests failed until
- * the repair. unclear: the fault was healed too early, or the scenario is inconclusive. survived: none of these.
+ * How clients fared.
+ * `lost`: only the repair ended the outage.
+ * `failed`: the outage ended before the repair, but the scenario failed.
+ * `impaired`: some of the requests failed until the repair.
+ * `unclear`: the fault was healed too early to tell, or the scenario is inconclusive.
+ * `survived`: none of the above.
  */
 type Outcome = 'lost' | 'failed' | 'impaired' | 'unclear' | 'survived';
 
@@ -25,48 +29,51 @@ interface Allowed {
 }
 
 export interface Figure {
-  /** The longest disruption, or the time until the fault was healed. 0 without any. */
+  /** The length of the longest disruption, or the time until the fault was healed. It is 0 if there was no disruption. */
   readonly lowerMs: number;
   readonly upperMs: number | undefined;
-  /** The limit that judged it; undefined without a limit. */
+  /** The limit that judged this outage, or undefined if no limit applied. */
   readonly allowed?: Allowed | undefined;
   readonly judged?: Cost['judged'];
-  /** Set if only a share of the requests failed. */
+  /** The period in which only some of the requests failed. It is set only for such a partial outage. */
   readonly stretch?: StretchResult | undefined;
 }
 
 export interface Wait extends Figure {
   readonly outcome: Outcome;
-  /** What was unavailable: "API", "API reads and writes", "new pods". */
+  /** What was unavailable, such as "API", "API reads and writes" or "new pods". */
   readonly client: string;
   readonly capability: Capability;
   /** What was unavailable, if not all that its column stands for: "reads". */
   readonly part?: string | undefined;
-  /** Why it was lost, failed or is unclear, if known. */
+  /** The reason for the outcome `lost`, `failed` or `unclear`, if it is known. */
   readonly because?: string | undefined;
-  /** What else only the repair brought back. */
+  /** The other clients that recovered only with the repair. */
   readonly also?: readonly string[];
   /** The longest time without it after the repair had begun, if clients noticed one. `of`: who noticed it; default: this client. */
   readonly repair?: (Figure & { readonly of?: Pick<Wait, 'part'> }) | undefined;
-  /** Not even the repair ended the outage. */
+  /** Set if not even the repair ended the outage. */
   readonly isEndless?: true;
-  /** The design promises no better, and the scenario passed. */
+  /** Whether the design promises nothing better, and the scenario passed. */
   readonly isExpected?: boolean;
 }
 
-/** Clients that retry do not notice a shorter outage. */
+/** Clients that retry do not notice an outage that is shorter than this. */
 export const SHORT_MS = 1000;
 
 export interface Seen {
   readonly record: ScenarioRecord;
   readonly result: ScenarioResult;
-  /** From the first injection until the next faults, or the end of the record. */
+  /** The period from the first injection until the next faults begin or the record ends. */
   readonly time: Span;
-  /** Start of the first repair; Infinity: nothing needs one. */
+  /** The time at which the first repair began, or Infinity if no fault needs a repair. */
   readonly healedMs: number;
 }
 
-/** @param promises of that series */
+/**
+ * Calculates what the clients of one probe series saw during a trial.
+ * @param promises the judged promises of that series
+ */
 export function waitIn(
   series: Series,
   promises: readonly JudgedPromise[],
@@ -76,7 +83,7 @@ export function waitIn(
   const { samples } = series;
   const disruptions = series.disruptions
     .filter(({ startMs, endMs = Infinity }) => startMs < time.toMs && endMs > time.fromMs)
-    // Without the part that earlier faults caused. A request can fail that was sent shortly before.
+    // Cut off the part that earlier faults caused, but allow a margin: a request that was sent just before this fault can fail too.
     .flatMap((one) =>
       one.startMs < time.fromMs - SHORT_MS
         ? (disruptionBetween(samples, time.fromMs, one.lastFailedMs) ?? [])
@@ -100,7 +107,7 @@ export function waitIn(
   const repair = longestOf(disruptions.filter((one) => !early.includes(one) && one.lowerMs >= SHORT_MS));
   const isImpaired =
     longest !== undefined && partialShare(longest) !== undefined && lastsUntilRepair(longest, healedMs);
-  // A takeover may have been due only after the repair.
+  // The trial proves nothing if the fault was healed before the takeover was due.
   const deadline = last?.promised.kind === 'limits' ? last.promised.deadline : undefined;
   const isTooShort = !longest && deadline?.after === 'fault' && dueMs(deadline) > healedMs;
   const unjudged = promises.find(
@@ -117,7 +124,10 @@ export function waitIn(
   };
 }
 
-/** Failures that began just before the repair show nothing about the fault. */
+/**
+ * Whether a disruption lasted until the repair. Failures that began just before the repair do not count, because they show nothing about
+ * the fault.
+ */
 export function lastsUntilRepair(
   { startMs, endMs = Infinity }: Pick<Disruption, 'startMs' | 'endMs'>,
   healedMs: number,
@@ -125,7 +135,10 @@ export function lastsUntilRepair(
   return startMs < healedMs - 3 * SHORT_MS && endMs > healedMs - SHORT_MS;
 }
 
-/** undefined unless clients were down when the repair began. @param last the promise of that moment */
+/**
+ * Returns the impact if clients were still down when the repair began, and otherwise undefined.
+ * @param last the promise that applied when the repair began
+ */
 function untilRepair(
   last: JudgedPromise,
   early: readonly Disruption[],
@@ -137,7 +150,7 @@ function untilRepair(
     open && phase.untilMs === healedMs && early.findLast(({ startMs }) => startMs <= open.lastFailedMs);
   if (!whole) return undefined;
   const downMs = Math.min(healedMs - whole.startMs, whole.upperMs ?? Infinity);
-  // If a part of the requests failed all along, the last few failures in a row are not what happened.
+  // If some of the requests failed all along, a few consecutive failures at the end do not make it a full outage.
   const isRagged = partialShare(whole) !== undefined && whole.startMs < open.startMs - 3 * SHORT_MS;
   const isBroken = last.verdict !== 'pass' && !isRagged && whole === longestOf(early);
   if (downMs < SHORT_MS || !(isBroken || last.promised.kind === 'loss')) return undefined;
@@ -149,7 +162,7 @@ function untilRepair(
   const repair =
     lowerMs < SHORT_MS ? undefined : { lowerMs, upperMs, allowed: byDesign(longestOf(figures)?.limitMs) };
   if (!neededRepair(last, downMs, record)) {
-    // The repair came too early to tell whether it was needed, but clients did wait this long.
+    // The repair came too early to tell whether it was needed, but clients were down for at least this long.
     return { outcome: 'unclear', lowerMs: whole.lowerMs, upperMs: undefined, allowed: limitOf(last, record) };
   }
   return {
@@ -161,7 +174,7 @@ function untilRepair(
   };
 }
 
-/** The time to recover or the longest outage, by the design or by the user, whichever is stricter. */
+/** Returns the stricter of the design's limit and the user's limit, for the time to recover or the longest outage. */
 function limitOf(
   { promised, part }: JudgedPromise,
   { started }: ScenarioRecord,
@@ -177,7 +190,10 @@ function byDesign(ms = Infinity): Allowed | undefined {
   return ms === Infinity ? undefined : { ms, by: 'design' };
 }
 
-/** If a share of the requests failed for longer than any outage may last, the design has judged their sum. */
+/**
+ * Pairs a disruption with the limit that judged it. If a partial outage lasted longer than any single outage may, the judge has compared
+ * the sum of its failures instead.
+ */
 function figureOf(
   series: Series,
   disruption: Disruption,
@@ -201,7 +217,7 @@ function figureOf(
   const lateMs =
     failuresIn(main, deadline ? dueMs(deadline) : -Infinity, Infinity) * main.part.definition.intervalMs;
   if (lateMs > 0) return { ...length, judged: { of: 'sum', lowerMs: lateMs }, allowed: byDesign(totalMs) };
-  // It began in an earlier phase, or ended in a later one.
+  // The disruption began in an earlier phase or ended in a later one, so only a part of it was judged here.
   const { measured } = main;
   return {
     ...length,

@@ -1,4 +1,4 @@
-// The violations of a run in words, the gravest first. Every medium begins with them.
+// Describes the violations of a run, the most severe first. Every report format begins with these descriptions.
 import { counts, type ScenarioResult } from '../../judge/result.ts';
 import type { Violation } from '../../judge/violations/schema.ts';
 import { byGravity, isAccepted } from '../../judge/violations/violations.ts';
@@ -12,7 +12,7 @@ export interface ViolationOfRun extends Violation {
   readonly scenario: ScenarioResult;
 }
 
-/** The gravest first. Attempts that were retried do not count. */
+/** Returns the violations of all scenarios, the most severe first. Attempts that were retried are ignored. */
 export function violationsOf(results: readonly ScenarioResult[]): ViolationOfRun[] {
   return results
     .filter(counts)
@@ -20,7 +20,7 @@ export function violationsOf(results: readonly ScenarioResult[]): ViolationOfRun
     .toSorted(byGravity);
 }
 
-/** For the start of a headline: lost or wrong data, and the first thing that did not recover. */
+/** Returns the phrases that start a headline: lost or wrong data, and the first thing that did not recover. */
 export function graveNews(results: readonly ScenarioResult[]): string[] {
   const grave = violationsOf(results).filter((one) => one.summary !== undefined && !isAccepted(one));
   return [...groupedBy(grave, ({ harm, check }) => (harm === 'data' ? check : harm)).values()].map((same) => {
@@ -30,7 +30,10 @@ export function graveNews(results: readonly ScenarioResult[]): string[] {
   });
 }
 
-/** "API: 34 % for 52.1 s, limit 5.0 s". Empty unless an outage broke a limit. */
+/**
+ * Describes the worst outage that broke a limit, for example as "API: 34 % for 52.1 s, limit 5.0 s". Returns an empty list if there is
+ * none.
+ */
 export function longestViolation(results: readonly ScenarioResult[]): string[] {
   const outages = violationsOf(results).filter(
     (one) => one.harm === 'outage' && one.measured && !isAccepted(one),
@@ -40,7 +43,10 @@ export function longestViolation(results: readonly ScenarioResult[]): string[] {
     .flatMap((one) => figureText(one) ?? []);
 }
 
-/** Several probes see the same outage. This keeps one violation for each subject and cause. @param violations the gravest first */
+/**
+ * Keeps one violation for each subject and cause, because several probes see the same outage.
+ * @param violations the violations, the most severe first
+ */
 export function distinct(violations: readonly ViolationOfRun[]): ViolationOfRun[] {
   const keyOf = (one: Violation): string =>
     [
@@ -68,7 +74,7 @@ export function causeTitles({ causes = [], scenario }: ViolationOfRun): string[]
   return (scenario.causes ?? []).flatMap(({ name, title }) => (causes.includes(name) ? title : []));
 }
 
-/** undefined if holdfast.yaml has no entry for it. */
+/** Describes whether holdfast.yaml accepts the violation. Returns undefined if the file has no entry for it. */
 export function acceptanceText({ acceptance }: Violation): string | undefined {
   if (!acceptance) return undefined;
   const upTo = readableTime(acceptance.upToMs);
@@ -78,8 +84,8 @@ export function acceptanceText({ acceptance }: Violation): string | undefined {
 }
 
 /**
- * One line for each cause with what it explains, and one for each unexplained violation.
- * @param shown the scenario whose figures the columns of the row have already
+ * Returns one line for each cause, with the violations that it explains, and one line for each unexplained violation.
+ * @param shown the scenario whose outages the table row already shows in its columns
  */
 export function violationLines(violations: readonly ViolationOfRun[], shown?: ScenarioResult): string[] {
   const all = distinct(violations);

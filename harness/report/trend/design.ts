@@ -1,9 +1,13 @@
-// Explains why the design promises less than its reference. Limits follow the configuration, so no scenario fails when that gets worse.
+// Explains why the design promises less than in the reference run. Limits are derived from the configuration, so a worse configuration
+// makes no scenario fail.
 import { readableTime } from '../../util/text.ts';
 import type { Night } from './measures.ts';
 import type { ComparedTime } from './regressions.ts';
 
-/** Timers whose setting has a name that users search for, with its value in seconds. */
+/**
+ * The keepalived setting behind each of these timers. Messages use the setting's name, which users can search for, and give its value in
+ * seconds.
+ */
 const SETTINGS: Readonly<Record<string, string>> = {
   'keepalived: advert interval': 'advert_int',
   'keepalived: preempt_delay': 'preempt_delay',

@@ -1,4 +1,4 @@
-// index.html: all runs with a filter, the trend of each measure, and flaky scenarios.
+// Renders index.html: a filterable list of all runs, the trend of each measure, and the flaky scenarios.
 import { counts, type RunResultFile } from '../../judge/result.ts';
 import { VERDICTS } from '../../judge/verdict.ts';
 import { count, minute } from '../../util/text.ts';
@@ -12,16 +12,16 @@ import { trendOf, type TrendOptions } from './trend.ts';
 const NIGHTS = 30;
 
 export interface IndexOptions {
-  /** CSS */
+  /** The CSS of the page. */
   readonly style: string;
   /** Runs without a readable result, each with the reason. */
   readonly unreadable: readonly string[];
-  /** The runs to compare, if there are more than the results. */
+  /** The runs to compare. Pass them if they include reference runs whose results have been deleted. */
   readonly nights?: readonly Night[];
   readonly baselines?: TrendOptions['baselines'];
 }
 
-/** @param results oldest first */
+/** @param results the results of all runs, oldest first */
 export function indexPage(
   results: readonly RunResultFile[],
   { style, unreadable, nights = results.map(nightOf), baselines }: IndexOptions,
@@ -57,7 +57,7 @@ export function indexPage(
   return pageHtml('holdfast: all runs', style, body, FILTER);
 }
 
-/** Hides the runs that have another verdict or do not contain all words. */
+/** The script that filters the list of runs by the selected verdict and the search words. */
 const FILTER = `
 document.forms[0].addEventListener('input', ({ currentTarget: { elements } }) => {
   const words = elements.words.value.toLowerCase().split(' ');

@@ -1,4 +1,4 @@
-// Whether a run is worse than the ones before, in one line. The rule is that of `trend --gate`.
+// Says in one line whether a run is worse than earlier runs, by the same rule as `holdfast trend --gate`.
 import { named } from '../../util/text.ts';
 import type { Text } from '../reporters/sections/blocks.ts';
 import type { Night } from './measures.ts';
@@ -14,7 +14,10 @@ export interface SinceLastTime {
   readonly regressions: readonly Regression[];
 }
 
-/** @param earlier comparable runs, the newest first. @returns no text if nothing is worse, and no scenario was compared */
+/**
+ * Compares a run with earlier runs and the baseline. The result has no text if nothing is worse and no scenario could be compared.
+ * @param earlier the comparable runs, newest first
+ */
 export function sinceLastTime(
   night: Night,
   earlier: readonly Night[] = [],

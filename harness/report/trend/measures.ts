@@ -1,4 +1,4 @@
-// The measures of a run that are compared with other runs: milliseconds per scenario, smaller is better.
+// Extracts the measures by which runs are compared. Each measure is a time in milliseconds for one scenario, and smaller is better.
 import { counts, type ProbeResult, type RunResultFile, type ScenarioResult } from '../../judge/result.ts';
 import { disruptionsIn } from '../../judge/results/outage-results.ts';
 import { currentName } from '../../domain/former-names.ts';
@@ -31,10 +31,13 @@ const PROBES: Readonly<Partial<Record<Measure, (probe: ProbeResult) => boolean>>
   'time down': isApiClient,
 };
 
-/** Measures of one scenario; absent: not measured. */
+/** The measures of one scenario, in milliseconds. A measure is absent if it was not measured. */
 export type Measures = Readonly<Partial<Record<Measure, number>>>;
 
-/** With a random target, or after a leader has moved, the same scenario costs a failover in one run and nothing in the next. */
+/**
+ * What the design can predict for the API in a scenario. The prediction can differ between runs: with a random target, or after a leader
+ * has moved, the same scenario may cause a failover in one run and no outage in the next.
+ */
 export const PREDICTIONS = ['no outage', 'outage', 'failover'] as const;
 type Prediction = (typeof PREDICTIONS)[number];
 
@@ -46,7 +49,9 @@ export interface Night {
   readonly provider: string;
   readonly verdict: RunResultFile['verdict'];
   readonly cleanliness: RunResultFile['cleanliness'];
-  /** Loss → the longest outage that the design allows. Older results have it only for the failovers that they tried. */
+  /**
+   * The longest outage that the design allows for each kind of loss. Older results have this value only for the failovers that they tested.
+   */
   readonly promisesMs: Readonly<Record<string, number | 'never'>>;
   readonly timers?: RunResultFile['timers'];
   /** All scenarios of the run, without attempts that were retried. */
@@ -63,19 +68,19 @@ export interface Night {
   }[];
 }
 
-/** Only runs of the same kind are comparable. */
+/** Returns the key that groups comparable runs: their topology, Kubernetes release and provider. */
 export function kindOf(run: Pick<Night, 'topology' | 'profile' | 'provider'>): string {
   return `${currentName(run.topology)}, Kubernetes ${run.profile}, ${run.provider}`;
 }
 
-/** Oldest first. */
+/** Sorts runs by their start time, oldest first. */
 export function inOrder(nights: readonly Night[]): Night[] {
   return nights.toSorted(
     (one, other) => one.startedAt.localeCompare(other.startedAt) || one.id.localeCompare(other.id),
   );
 }
 
-/** The key of a scenario in `promisesMs`. Baseline files contain these keys. */
+/** Returns the key of a scenario's takeover in `promisesMs`. Do not change it, because baseline files contain these keys. */
 export function takeoverPromise(scenario: string): string {
   return `the takeover in ${scenario}`;
 }
@@ -119,7 +124,10 @@ export function nightOf({ run, verdict, cleanliness, scenarios, design = [], tim
   };
 }
 
-/** With two holders or an impaired host, chance decides which failures form one disruption, so only their sum is comparable. */
+/**
+ * Whether the probe's requests fail at random, as with two VIP holders or an impaired host. Chance then decides which failures form one
+ * disruption, so only their sum can be compared.
+ */
 function failsByChance({ promises = [], expectations = [], probes }: ScenarioResult, name: string): boolean {
   const { capability } = probes.find((probe) => probe.name === name) ?? {};
   const during = promises.filter(({ probe, phase }) => probe === name && phase === 'fault');

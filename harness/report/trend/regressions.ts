@@ -1,31 +1,40 @@
-// The one rule for "worse": the last value of each series is compared with a reference, and a worse run never becomes the reference.
+// Defines when a run counts as worse. The last value of each series is compared with a reference, and a worse run never becomes the
+// reference.
 import { DATA_CHECKS } from '../../judge/checks/index.ts';
 import type { Night } from './measures.ts';
 import { type Outcome, outcomeSeries, type Subject, type Time, timeSeries } from './series.ts';
 
-/** Smaller differences between promises come from the priority of the host that takes over. */
+/** Promises that differ by less than this are treated as equal, because they vary with the priority of the host that takes over. */
 const PROMISE_TOLERANCE_MS = 200;
-/** A failover depends on the phase of the timers at the fault. docs/ci.md has the recorded spread. */
+/**
+ * How much longer than its reference a measured time may be. The length of a failover depends on the phase of the timers at the fault;
+ * docs/ci.md has the recorded spread.
+ */
 const TOLERANCE = { times: 1.5, timesWithRepair: 2, plusMs: 1500 };
-/** After this many good runs the spread is known, and a time may exceed the longest of them only a little. */
+/**
+ * After `runs` good runs the spread is known, so a time may exceed the longest of them only by `share` of it, or by `leastMs` if that is
+ * more.
+ */
 const SETTLED = { runs: 10, share: 0.2, leastMs: 1000 };
 
 /** The state of one cluster that the user has accepted. It takes precedence over the history. */
 export interface Baseline {
-  /** By scenario; empty for a scenario that passes. */
+  /** The accepted failed checks of each scenario. The list is empty for a scenario that passes. */
   readonly failedChecks: Readonly<Record<string, readonly string[]>>;
-  /** By group and name. */
+  /** The accepted times, keyed by the group and then by the name of their series. */
   readonly timesMs: Readonly<Record<string, Readonly<Record<string, number>>>>;
 }
 
 interface Compared<Value> {
-  /** better: clearly better than the baseline. new: there was nothing to compare with. */
+  /**
+   * The result of the comparison. `better` means clearly better than the baseline, and `new` means that there was nothing to compare with.
+   */
   readonly state: 'worse' | 'steady' | 'better' | 'new';
-  /** From the newest run that has a value, which may not be the newest run. */
+  /** The value from the newest run that has one, which is not always the newest run overall. */
   readonly last: Value;
-  /** The run with the reference; undefined if the baseline has it. */
+  /** The run that provides the reference value, or undefined if the baseline provides it. */
   readonly referenceNight: Night | undefined;
-  /** The runs that give the same comparison without all other runs. */
+  /** The runs that must be kept to reproduce this comparison after all other runs are deleted. */
   readonly decisive: readonly Night[];
 }
 
@@ -45,7 +54,10 @@ export interface Comparison {
   readonly times: readonly ComparedTime[];
 }
 
-/** @param nights of one kind, oldest first */
+/**
+ * Compares the latest outcome and times of each scenario with their references.
+ * @param trendRuns runs with the same topology, release and provider, oldest first
+ */
 export function compareNights(nights: readonly Night[], baseline?: Baseline): Comparison {
   return {
     outcomes: [...outcomeSeries(nights)].flatMap(
@@ -68,7 +80,7 @@ function compareOutcomes(
   // A scenario that has passed once must keep passing.
   const reference = outcomes.find(({ failedChecks }) => failedChecks.length === 0) ?? first;
   const known = accepted ?? reference.failedChecks;
-  // Lost data is a regression whatever came before.
+  // Lost data is always a regression, even if earlier runs lost data too.
   const newlyFailed = last.failedChecks.filter(
     (check) => DATA_CHECKS.includes(check) || !known.includes(check),
   );
@@ -94,11 +106,11 @@ function compareTimes(
 ): ComparedTime | undefined {
   const [first, ...later] = times;
   if (!first) return undefined;
-  // The reference stays the first good run, so that small steps add up. Only a clearly better run replaces it.
+  // The first good run remains the reference, so that small deteriorations add up. Only a clearly better run replaces it.
   let good: [Time, ...Time[]] = [first];
   const decisive = [first.night];
   for (const time of later) {
-    // The widest tolerance applies here, or else the luckiest night would become the reference for all others.
+    // Use the widest tolerance here. Otherwise the luckiest run would become the reference for all others.
     const luckMs = limitOf(subject, [time], { ...time, includesRepair: true });
     if (!time.hasFailed && good[0].ms > luckMs) good = [time];
     else if (good.length < SETTLED.runs && time.ms <= limitOf(subject, good, time)) good.push(time);
@@ -126,7 +138,10 @@ function compareTimes(
   };
 }
 
-/** The longest time that is not worse. @param good the reference, then the good runs after it */
+/**
+ * Returns the longest time that does not count as a regression.
+ * @param good the reference, followed by the good runs after it
+ */
 function limitOf({ measure }: Subject, good: readonly [Pick<Time, 'ms'>, ...Time[]], judged: Time): number {
   const [{ ms }] = good;
   if (measure === undefined) return ms + PROMISE_TOLERANCE_MS;
@@ -147,7 +162,10 @@ function stateOf({
   return isBetter ? 'better' : 'steady';
 }
 
-/** The baseline that accepts the present state. Times that differ only by noise keep their value, so that a diff shows what changed. */
+/**
+ * Returns a baseline that accepts the current state. Times that differ only by noise keep their old value, so that a diff of the file shows
+ * only real changes.
+ */
 export function baselineOf({ outcomes, times }: Comparison, former?: Baseline): Baseline {
   const [failedChecks, timesMs] = [{ ...former?.failedChecks }, { ...former?.timesMs }];
   for (const { scenario, state, last } of outcomes) {

@@ -3,27 +3,30 @@ import { groupedBy } from '../../util/grouped.ts';
 import { type Measure, MEASURES, type Night, takeoverPromise } from './measures.ts';
 import { median } from './statistics.ts';
 
-/** This scenario draws other faults in every run, so only its checks can be compared. */
+/** This scenario picks different faults in every run, so only its checks can be compared, not its times. */
 const RANDOM_SCENARIO = 'soak';
 
 export interface Subject {
-  /** The group and the name identify the series, also in the baseline file. */
+  /** Together with `name`, the group identifies the series, here and in the baseline file. */
   readonly group: string;
   readonly name: string;
   readonly scenario?: string;
-  /** Absent for a promise of the design. */
+  /** The measure of the series. Absent if the series is a promise of the design. */
   readonly measure?: Measure;
 }
 
 export interface Time {
   readonly night: Night;
-  /** Infinity if the design promises no recovery. */
+  /** The measured or promised time. It is Infinity if the design promises no recovery. */
   readonly ms: number;
-  /** The outage ended only with the repair, whose duration varies more than a failover does. */
+  /** Whether the outage ended only with the repair, whose duration varies more than that of a failover. */
   readonly includesRepair?: boolean;
-  /** A failed scenario may have ended early, so a short time is no proof of an improvement. */
+  /** Whether the scenario failed. It may then have ended early, so a short time does not prove an improvement. */
   readonly hasFailed?: boolean;
-  /** Behind a balancer, only chance keeps the writer's connection off the lost server. Writes may fail for as long as new connections did. */
+  /**
+   * A write outage up to this length, the outage of new connections, is not a regression. Behind a load balancer, chance decides whether
+   * the writer is connected to the lost server.
+   */
   readonly byChanceMs?: number;
 }
 
@@ -34,7 +37,10 @@ export interface Outcome {
 
 type Scenario = Night['scenarios'][number];
 
-/** @param nights oldest first */
+/**
+ * Returns a series for each promise of the design, and for each measure of each scenario.
+ * @param runs the runs, oldest first
+ */
 export function timeSeries(nights: readonly Night[]): { subject: Subject; times: readonly Time[] }[] {
   const all = nights.flatMap((night) => [...promisedIn(night), ...measuredIn(night)]);
   const series = groupedBy(all, ({ subject }) => `${subject.group}\n${subject.name}`);
@@ -43,7 +49,10 @@ export function timeSeries(nights: readonly Night[]): { subject: Subject; times:
   );
 }
 
-/** @param nights oldest first. @returns the outcomes of each scenario */
+/**
+ * Returns the failed checks of each scenario in each run, keyed by scenario.
+ * @param runs the runs, oldest first
+ */
 export function outcomeSeries(nights: readonly Night[]): ReadonlyMap<string, readonly Outcome[]> {
   const all = nights.flatMap((night) =>
     [...groupedBy(decidedIn(night), ({ name }) => name)].map(([scenario, repeats]) => ({
@@ -55,18 +64,18 @@ export function outcomeSeries(nights: readonly Night[]): ReadonlyMap<string, rea
   return groupedBy(all, ({ scenario }) => scenario);
 }
 
-/** A failed scenario must differ from a pass even if its result names no failed check. */
+/** Returns the failed checks of a scenario. If a failed scenario names no check, a placeholder makes it differ from a pass. */
 function failedChecksOf({ verdict, failedChecks = [] }: Scenario): readonly string[] {
   return verdict === 'fail' && failedChecks.length === 0 ? ['verdict'] : failedChecks;
 }
 
-/** Inconclusive and invalid scenarios neither start a regression nor end one. */
+/** Returns the scenarios that passed or failed. Inconclusive and invalid scenarios neither start nor end a regression. */
 export function decidedIn({ scenarios }: Night): Scenario[] {
   return scenarios.filter(({ verdict }) => verdict === 'pass' || verdict === 'fail');
 }
 
 function promisedIn(night: Night): (Time & { subject: Subject })[] {
-  // A random target decides whether a scenario has a takeover at all, but not how long the takeover may last.
+  // Skip the takeover of the random scenario, because its targets decide whether it has a takeover at all.
   return Object.entries(night.promisesMs)
     .filter(([name]) => name !== takeoverPromise(RANDOM_SCENARIO))
     .map(([name, ms]) => ({ subject: { group: 'design', name }, night, ms: ms === 'never' ? Infinity : ms }));
@@ -88,7 +97,7 @@ function measuredIn(night: Night): (Time & { subject: Subject })[] {
     const hasFailed = repeats.some(({ verdict }) => verdict === 'fail');
     return MEASURES.flatMap((measure) => {
       const values = repeats.flatMap(({ measures }) => measures[measure] ?? []);
-      // A holder that is only slow loses the VIP by chance, at any time or never.
+      // Skip the takeover time of a VIP holder that is merely slow, because it loses the VIP at a random time or never.
       const isChance = measure === 'takeover' && (includesRepair || isImpaired);
       if (values.length === 0 || isChance) return [];
       return {

@@ -1,6 +1,6 @@
 // Statistics for small samples of unknown distribution: order statistics and the rank-sum test.
 
-/** NaN for an empty list. */
+/** Returns the median, or NaN for an empty list. */
 export function median(values: readonly number[]): number {
   const sorted = values.toSorted((one, other) => one - other);
   const middle = (sorted.length - 1) / 2;
@@ -15,15 +15,15 @@ export interface Interval {
 }
 
 /**
- * A confidence interval for the median of the distribution: the number of values below the median is binomial with
- * p = ½ (David and Nagaraja, Order Statistics, 7.1).
- * @returns undefined when there are too few values: 6 are needed for 95 %
+ * Returns a confidence interval for the median. It uses the fact that the number of values below the median is binomial with p = ½ (David
+ * and Nagaraja, Order Statistics, 7.1).
+ * @returns undefined if there are too few values; 95 % confidence needs 6
  */
 export function medianInterval(values: readonly number[], confidence: number): Interval | undefined {
   const sorted = values.toSorted((one, other) => one - other);
   const n = sorted.length;
   let found: Interval | undefined;
-  // From the outermost pair of values inwards, while the confidence suffices.
+  // Start with the outermost pair of values, and move inwards for as long as the confidence is high enough.
   for (let low = 0; low < n / 2; low += 1) {
     const covered = 1 - 2 * binomialBelow(n, low);
     const [lower, upper] = [sorted[low], sorted[n - 1 - low]];
@@ -33,7 +33,7 @@ export function medianInterval(values: readonly number[], confidence: number): I
   return found;
 }
 
-/** P(X ≤ most) of X ~ Binomial(n, ½). */
+/** Returns P(X ≤ most) for X ~ Binomial(n, ½). */
 function binomialBelow(n: number, most: number): number {
   let [term, sum] = [0.5 ** n, 0];
   for (let k = 0; k <= most; k += 1) {
@@ -44,9 +44,9 @@ function binomialBelow(n: number, most: number): number {
 }
 
 /**
- * The exact one-sided rank-sum test (Wilcoxon, Mann and Whitney): the probability that the fresh values rank at least this
- * high if both lists come from the same distribution. Equal values share their ranks.
- * @returns 1 when either is empty
+ * Runs the exact one-sided rank-sum test (Wilcoxon, Mann and Whitney). Equal values share their ranks.
+ * @returns the probability that the fresh values rank at least this high if both lists come from the same distribution, or 1 if either list
+ * is empty
  */
 export function rankSumP(past: readonly number[], fresh: readonly number[]): number {
   if (past.length === 0 || fresh.length === 0) return 1;
@@ -60,13 +60,13 @@ export function rankSumP(past: readonly number[], fresh: readonly number[]): num
   return asHigh / all;
 }
 
-/** Twice the rank of each value, so that shared ranks are integers. */
+/** Returns twice the rank of each value, so that the shared ranks of equal values are integers. */
 function doubledRanks(values: readonly number[]): number[] {
   const sorted = values.toSorted((one, other) => one - other);
   return values.map((value) => sorted.indexOf(value) + sorted.lastIndexOf(value) + 2);
 }
 
-/** For each sum (the index), the number of ways to choose `chosen` ranks with that sum. */
+/** Counts the ways to choose `chosen` of the ranks. The result is indexed by the sum of the chosen ranks. */
 function waysToSum(ranks: readonly number[], chosen: number): number[] {
   const most = ranks.reduce((sum, rank) => sum + rank, 0);
   const ways = Array.from({ length: chosen + 1 }, () => new Array<number>(most + 1).fill(0));

@@ -1,4 +1,4 @@
-// Describes a comparison for the gate and for reports: what is worse, and what was not compared.
+// Summarises a comparison of runs for `holdfast trend --gate` and for reports: what is worse, and what was not compared.
 import { readableTime } from '../../util/text.ts';
 import { promisesLess } from './design.ts';
 import type { Measure, Night } from './measures.ts';
@@ -9,15 +9,15 @@ export interface Regression {
   readonly scenario?: string | undefined;
   readonly measure?: Measure | undefined;
   readonly referenceMs?: number;
-  /** The newest run that shows the regression. No later run has a value for it. */
+  /** The ID of the newest run that shows the regression. No later run has measured this value. */
   readonly run: string;
-  /** Absent if the reference is in the baseline file. */
+  /** The ID of the reference run, or undefined if the reference comes from the baseline file. */
   readonly referenceRun: string | undefined;
   readonly text: string;
 }
 
 export interface Summary {
-  /** The gravest first. */
+  /** The regressions, the most severe first. */
   readonly regressions: readonly Regression[];
   /** How many scenario outcomes and times of the newest run had a reference. */
   readonly compared: number;
@@ -39,7 +39,7 @@ export function summaryOf({ outcomes, times }: Comparison, newest: Night): Summa
     .toSorted((one, other) => other.last.ms / other.limitMs - one.last.ms / one.limitMs);
   const regressions = [
     ...failures.toSorted((one, other) => Number(other.losesData) - Number(one.losesData)).map(newFailure),
-    // One timer changes many promises, so the largest loss stands for all of them.
+    // One timer affects many promises, so only the promise that deteriorated most is reported.
     ...longer
       .filter(({ measure }) => measure === undefined)
       .slice(0, 1)

@@ -1,11 +1,15 @@
-// The trend as tables, and as terminal output.
+// Renders the trend as report blocks and as terminal output.
 import { count, readableTime } from '../../util/text.ts';
 import { type Block, facts, paragraph, section, table } from '../reporters/sections/blocks.ts';
 import { blocksText } from '../reporters/terminal.ts';
 import { kindOf } from './measures.ts';
 import { type Flake, type Trend, type TrendRow } from './trend.ts';
 
-/** @param all include the history of each measure. @param notes further paragraphs */
+/**
+ * Renders the output of `holdfast trend`.
+ * @param all whether to include the history of each measure
+ * @param notes additional paragraphs
+ */
 export function trendText(trend: Trend, all: boolean, notes: readonly string[]): string {
   return blocksText([
     paragraph(...trend.fresh.slice(-1).map((newest) => `${newest.id} (${kindOf(newest)})`)),
@@ -67,7 +71,7 @@ export function flakyTable(flaky: readonly Flake[]): Block {
   );
 }
 
-/** "3.1 s (2.9 s – 3.4 s)": the median and its 95 % confidence interval. */
+/** Returns the median of the earlier runs with its 95 % confidence interval, such as "3.1 s (2.9 s – 3.4 s)". */
 function pastText({ past, pastMedian, pastInterval }: TrendRow): string {
   if (past.length === 0) return '–';
   if (!pastInterval) return readableTime(pastMedian);
@@ -76,7 +80,7 @@ function pastText({ past, pastMedian, pastInterval }: TrendRow): string {
 
 const BARS = '▁▂▃▄▅▆▇█';
 
-/** One bar per value. The scale starts at 0, so that small differences do not look large. */
+/** Draws one bar for each value. The scale starts at 0, so that small differences do not look large. */
 function sparkline(values: readonly number[]): string {
   const most = Math.max(1, ...values);
   return values.map((value) => BARS[Math.round((value / most) * (BARS.length - 1))]).join('');

@@ -1,28 +1,28 @@
-// Compares the newest runs with earlier ones, per scenario and measure. "Night" stands for one run of a nightly series.
+// Compares the newest runs with earlier runs, for each scenario and measure.
 import { inOrder, kindOf, type Measure, MEASURES, type Night } from './measures.ts';
 import { type Baseline, compareNights, type ComparedTime } from './regressions.ts';
 import { decidedIn } from './series.ts';
 import { type Interval, median, medianInterval, rankSumP } from './statistics.ts';
 import { type Summary, summaryOf } from './summary.ts';
 
-/** For the interval that is shown; it does not decide the state. */
+/** The confidence level of the interval that is displayed. It has no effect on whether a value counts as a regression. */
 const CONFIDENCE = 0.95;
 
-/** The state of the last value, by the rule in regressions.ts. */
+/** Whether the latest value is a regression, as decided in regressions.ts. */
 export type TrendState = 'worse' | 'steady' | 'not enough data';
 
 export interface TrendRow {
   readonly scenario: string;
   readonly measure: Measure;
-  /** Values of the earlier nights, oldest first. */
+  /** The values of the earlier runs, oldest first. */
   readonly past: readonly number[];
-  /** Values of the newest nights; a repeated scenario has several per night. */
+  /** The values of the newest runs. A repeated scenario has several values in each run. */
   readonly fresh: readonly number[];
   readonly pastMedian: number;
-  /** Confidence interval of the past median; undefined when there are too few nights. */
+  /** The confidence interval of `pastMedian`, or undefined if there are too few runs. */
   readonly pastInterval: Interval | undefined;
   readonly freshMedian: number;
-  /** Result of the rank-sum test, for scripts. It does not decide the state. */
+  /** The p-value of the rank-sum test. It is provided for scripts, and has no effect on `state`. */
   readonly p: number;
   readonly state: TrendState;
 }
@@ -32,32 +32,33 @@ export interface Trend extends Summary {
   readonly past: readonly Night[];
   readonly rows: readonly TrendRow[];
   readonly flaky: readonly Flake[];
-  /** How the design of the newest night promises less than its reference, if it does. */
+  /** A description of how the design of the newest run promises less than its reference, if it does. */
   readonly worseDesign?: string | undefined;
 }
 
-/** A scenario whose verdict changes between nights, or that needed retries. */
+/** A scenario whose verdict changes between runs, or that needed retries. */
 export interface Flake {
   readonly scenario: string;
-  /** Oldest first. */
+  /** The verdicts of the scenario, oldest first. */
   readonly verdicts: readonly Night['verdict'][];
   readonly retries: number;
 }
 
 export interface TrendOptions {
-  /** Maximum number of earlier nights in the rows. The reference may be older. */
+  /** The maximum number of earlier runs in the rows. The reference run may be older than these. */
   readonly last: number;
-  /** Number of newest nights whose median the rows show. */
+  /** The number of newest runs whose median the rows show. */
   readonly newest: number;
-  /** Id of a single comparable run, instead of the earlier nights and the baseline. */
+  /** The ID of a single run to compare with, instead of the earlier runs and the baseline. */
   readonly against?: string | undefined;
-  /** By the kind of run. */
+  /** The accepted baselines, keyed by topology, release and provider. */
   readonly baselines?: Readonly<Record<string, Baseline>> | undefined;
 }
 
 /**
- * @param nights in any order; only those comparable with the newest count
- * @returns undefined when there are no nights
+ * Computes the trend of the newest run.
+ * @param runs the runs, in any order; only those that are comparable with the newest run count
+ * @returns undefined if there are no runs
  */
 export function trendOf(
   nights: readonly Night[],

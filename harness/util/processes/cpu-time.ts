@@ -1,12 +1,12 @@
-// CPU time of this machine.
+// Reads how much CPU time this machine has used.
 import { readFileSync } from 'node:fs';
 
 /** Linux reports CPU time in hundredths of a second (USER_HZ) whatever the kernel's own tick is. */
 export const TICKS_PER_SECOND = 100;
 
 /**
- * Idle time of all cores from /proc/stat (proc(5)); undefined if that file does not exist. Everything else counts as busy, which
- * includes other users of the hardware: a virtual machine does not always see them as "steal" time.
+ * Returns the idle time of all cores from /proc/stat (proc(5)), or undefined if that file cannot be read. All other time counts as busy,
+ * including time taken by other users of the hardware, which a virtual machine does not always report as "steal" time.
  */
 export function idleSeconds(): number | undefined {
   try {

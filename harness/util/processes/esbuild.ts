@@ -1,10 +1,13 @@
-// Bundles programs with esbuild, which works in a process of its own.
+// Bundles programs with esbuild, which runs in a separate process.
 import type { BuildOptions, OutputFile } from 'esbuild';
 import { asError } from '../errors.ts';
 
-/** Ctrl-C in a terminal also ends esbuild's process, which would then refuse all work, such as the page of the last report. */
+/**
+ * Bundles with esbuild, and restarts its process if that has ended. Ctrl-C in a terminal also ends esbuild's process, and the final report
+ * page could otherwise not be built.
+ */
 export async function bundledFiles(options: BuildOptions): Promise<readonly OutputFile[]> {
-  // Imported on demand, because most commands do not need it.
+  // esbuild is imported on demand, because most commands do not need it.
   const { build, stop } = await import('esbuild');
   const attempt = async (): Promise<readonly OutputFile[]> =>
     (await build({ ...options, bundle: true, write: false, logLevel: 'silent' })).outputFiles;

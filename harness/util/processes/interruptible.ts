@@ -1,10 +1,11 @@
-// Ends work on Ctrl-C, SIGTERM, and when the terminal is closed.
+// Aborts work gracefully on Ctrl-C, on SIGTERM, and when the terminal is closed.
 import { fstatSync, readFileSync, statSync } from 'node:fs';
 import { InterruptedError } from '../errors.ts';
 
 /**
- * Turns SIGINT and SIGTERM into an abort, after which the work heals and cleans up. A second signal has no effect.
- * @param ending what the work does then
+ * Runs `work` with an abort signal that fires on SIGINT or SIGTERM, so that the work can heal and clean up. A second signal does not force
+ * an exit.
+ * @param ending a phrase that tells the user what the work does after the signal
  */
 export async function interruptible<T>(
   progress: { note(text: string): void },
@@ -16,7 +17,7 @@ export async function interruptible<T>(
     progress.note(controller.signal.aborted ? `still ${ending}` : `${signal}: ${ending}`);
     controller.abort(new InterruptedError(signal));
   };
-  // Asked now, because the parent may be gone by then.
+  // Check for nohup now, because the parent process may be gone when SIGHUP arrives.
   const onHangUp = isUnderNohup() ? () => undefined : () => onSignal('SIGTERM');
   process.on('SIGHUP', onHangUp);
   process.on('SIGINT', onSignal);
@@ -30,7 +31,10 @@ export async function interruptible<T>(
   }
 }
 
-/** Node.js resets ignored signals at its start, so only traces show it: the shell's variable, the output file, or a script as the parent. */
+/**
+ * Whether holdfast was started with nohup. Node.js resets ignored signals at startup, so the function looks for indirect signs: the shell's
+ * variable `_`, output to nohup.out, or a parent that ignores SIGHUP.
+ */
 export function isUnderNohup(): boolean {
   if (/(^|\/)nohup$/.test(process.env['_'] ?? '')) return true;
   try {

@@ -1,4 +1,4 @@
-// Processes of holdfast itself that run one of its programs. All but the proxy of a lab end with this process.
+// Starts and signals holdfast's own child processes. All of them end with this process, except the proxy of a lab.
 import { type ChildProcess, fork, type StdioOptions } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
@@ -8,7 +8,7 @@ export function startOwnProcess(
   program: 'recorder' | 'scenarios' | 'part' | 'proxy',
   stdio: StdioOptions,
 ): ChildProcess {
-  // A process group of its own: Ctrl-C reaches the run only, which then decides.
+  // The child gets its own process group, so that Ctrl-C reaches only the parent, which then decides how to stop the child.
   return fork(LAUNCHER, [program], { detached: true, execArgv: [], stdio });
 }
 
@@ -17,8 +17,8 @@ export function isRunning(child: ChildProcess | undefined): child is ChildProces
 }
 
 /**
- * Ignores a process that has ended, which it can do at any moment after a check.
- * @param pid negative for a process group
+ * Sends a signal, and ignores a process that has already ended, which can happen at any moment after a check.
+ * @param pid the process ID, or its negative for a process group
  */
 export function signalProcess(pid: number, signal: NodeJS.Signals): void {
   try {

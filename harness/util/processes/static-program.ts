@@ -1,14 +1,14 @@
-// Recognises Linux programs that need no libraries, by their header (elf(5)).
+// Recognises statically linked Linux programs by their ELF header (elf(5)).
 import { closeSync, openSync, readSync } from 'node:fs';
 
-/** With its program headers, which follow the header in practice. */
+/** This many bytes cover the ELF header and the program headers, which follow it directly in practice. */
 const HEADER_BYTES = 4096;
 const MAGIC = 0x7f454c46;
 const CLASS_64_LITTLE_ENDIAN = [2, 1];
-/** The program header that names the dynamic linker. */
+/** The type of the ELF program header that names the dynamic linker. */
 const PT_INTERP = 3;
 
-/** false for anything else, and for a file that cannot be read. */
+/** Whether the file is a statically linked 64-bit little-endian ELF program. Returns false if the file cannot be read. */
 export function isStaticProgram(path: string): boolean {
   const header = startOf(path);
   if (header.readUInt32BE(0) !== MAGIC) return false;
@@ -19,7 +19,7 @@ export function isStaticProgram(path: string): boolean {
   return !kinds.includes(PT_INTERP);
 }
 
-/** Zeros where the file is shorter. */
+/** Reads the first bytes of a file, and pads them with zeros if the file is shorter. */
 function startOf(path: string): Buffer {
   const start = Buffer.alloc(HEADER_BYTES);
   try {
@@ -30,7 +30,7 @@ function startOf(path: string): Buffer {
       closeSync(file);
     }
   } catch {
-    // As for a file with another content.
+    // An unreadable file yields only zeros, so it is treated like any file that is not an ELF program.
   }
   return start;
 }

@@ -1,6 +1,6 @@
-// A member of etcd loses its leader when the VIP moves, because their connection used the VIP as its source.
+// An etcd member loses its leader when the VIP moves, because their connection used the VIP as its source address.
 //
-// A VIP with a longer prefix than its network adds a more specific route, which new connections to the other masters take.
+// A VIP with a longer prefix than its network adds a more specific route, which new connections to other control-plane nodes take.
 import { ETCD_PEER_PORT } from '../../../domain/ports.ts';
 import type { ScenarioRecord, VipAddress } from '../../../record/events.ts';
 import { eventsOfType, recordEndMs } from '../../scenario-view.ts';
@@ -16,7 +16,7 @@ import {
 } from '../cause.ts';
 import { maskRemedy } from '../vip/mask.ts';
 
-/** Until the member misses its leader, and the next look at it. */
+/** Time for an etcd member to miss its leader, plus the time until holdfast next polls that member. */
 const NOTICED_MS = 4_000;
 
 export const etcdConnectsFromTheVip: Cause = {
@@ -42,7 +42,7 @@ function leaderlessAfter(record: ScenarioRecord, { host, atMs: releasedMs }: Vip
     (one) => one.host === host && one.program === 'etcd' && one.atMs > releasedMs && fromVip.test(one.text),
   );
   if (!lost || !line) return undefined;
-  // A fault moves the VIP and costs etcd its leader at once, whatever the addresses.
+  // A fault can move the VIP and take away etcd's leader at the same time, which proves nothing about source addresses.
   if (faultsDuring(record, { fromMs: lost.atMs, toMs: lost.atMs }).length > 0) return undefined;
   const led = reports.find(
     (one) => one.host === lost.host && one.atMs > lost.atMs && one.leaderId !== undefined,

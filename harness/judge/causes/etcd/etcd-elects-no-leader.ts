@@ -1,4 +1,4 @@
-// Enough members of etcd are left for a quorum, but they elect no leader. Whatever fails afterwards follows from that.
+// Enough etcd members are left for a quorum, but they elect no leader. All other causes count as consequences of this cause.
 import { formatDuration } from '../../../util/text.ts';
 import { damageBy } from '../../../model/damage.ts';
 import { etcdLeaderAt } from '../../expectations/placement.ts';
@@ -30,7 +30,8 @@ export const etcdElectsNoLeader: Cause = {
       reports.filter(({ atMs }) => atMs > phase.fromMs).map(({ leaderId }) => leaderId),
     );
     if (reports.some(({ host, memberId }) => hosts.includes(host) && leaders.has(memberId))) return undefined;
-    // Members that keep a slow leader report no change (test/fixtures/runs/cases/leader-without-bandwidth.jsonl.gz).
+    // Members that keep a slow leader report no leader change, which is not a failed election
+    // (test/fixtures/runs/cases/leader-without-bandwidth.jsonl.gz).
     const leader = etcdLeaderAt(record, phase.fromMs) ?? '';
     if (leaders.size === 0 && damageBy(...phase.inForce).impairment(leader) !== undefined) return undefined;
     const members = hosts.join(' and ');

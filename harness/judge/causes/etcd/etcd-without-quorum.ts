@@ -16,7 +16,7 @@ export const etcdWithoutQuorum: Cause = {
     'etcd accepts writes only while more than half of its members are running. Until enough of them are back, the API refuses all changes, and reads that must be up to date fail too.',
   explains: API_USERS,
   prove(record, result) {
-    // Without limits of the user, the loss of the quorum is what the design predicts, and no failure.
+    // The design predicts the loss of the quorum, so it is a failure only if it breaks one of the user's limits.
     if (!hasFailed(result, 'limits-kept')) return undefined;
     const loss = injectedFaults(record).flatMap((fault) => lossBy(record, fault))[0];
     if (!loss) return undefined;
@@ -40,19 +40,19 @@ export const etcdWithoutQuorum: Cause = {
 interface LostQuorum {
   readonly members: number;
   readonly lost: readonly string[];
-  /** So many members keep their quorum without those that were lost. */
+  /** The size of an etcd cluster that would keep its quorum without the lost members. */
   readonly needed: number;
 }
 
 interface Loss extends LostQuorum {
   readonly fault: InjectedFault;
-  /** Of writes, the longest. */
+  /** The longest outage of writes during the fault. */
   readonly outage: Outage;
 }
 
 /**
- * Counts the faults that were already in force too.
- * @returns undefined also when the network separates the members: more of them would not help
+ * Describes the loss of etcd's quorum by a fault, together with the faults that were already active.
+ * @returns undefined if the quorum is kept, or if only a network partition breaks it, because more members would not help then
  */
 export function quorumLostBy(record: ScenarioRecord, fault: InjectedFault): LostQuorum | undefined {
   const { toMs } = fault.injected;

@@ -1,4 +1,4 @@
-// keepalived: a cut link takes etcd from the apiserver with the VIP, and clients wait for the health check
+// keepalived: a cut link separates the VIP holder's apiserver from etcd, and clients wait until the health check fails
 // (test/fixtures/runs/cases/holder-cut-from-etcd-leader.jsonl.gz).
 import { etcdMembersOf, hasVrrp, isServedByHolder } from '../../../domain/facts.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
@@ -60,7 +60,10 @@ function proofOf(
   };
 }
 
-/** How the fault separates the holder from etcd. A holder that clients do not reach either has a different problem. */
+/**
+ * Describes how the fault separates the VIP holder from etcd. Returns undefined if clients cannot reach the holder either, which is a
+ * different problem.
+ */
 function cutOf(record: ScenarioRecord, fault: InjectedFault, holder: string): string | undefined {
   const { topology } = record.run;
   if (!damageBy(fault).linked(topology.observer.name, holder)) return undefined;

@@ -43,7 +43,7 @@ export const lostOwnEtcdMember: Cause = {
 
 interface Loss {
   readonly fault: InjectedFault;
-  /** It has the VIP, and lost its etcd member. */
+  /** The VIP holder, which lost its etcd member. */
   readonly host: string;
   readonly outage: OutageResult;
 }
@@ -82,7 +82,7 @@ function remedyFor(record: ScenarioRecord, { fault, host }: Loss): string | unde
   return `List all etcd members in --etcd-servers of every apiserver (now only its own): clients then wait for up to ${formatDuration(afterMs)}${before}, and the VIP stays.${priceOfAllMembers(topology)}`;
 }
 
-/** The same cluster, with apiservers that use all etcd members. */
+/** Returns a copy of the cluster description in which every apiserver uses all etcd members. */
 function withAllEtcdServers(topology: Description): Description {
   const namesOf = (role: 'master' | 'etcd'): string[] =>
     hostsWithRole(topology, role).map(({ name }) => name);

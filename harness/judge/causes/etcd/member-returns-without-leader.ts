@@ -1,6 +1,7 @@
-// A member that was cut off disturbs the other apiservers when it returns.
+// An etcd member that was cut off disturbs the apiservers of other hosts when it returns.
 //
-// They can connect to it within a second. Its peers may need several more, and it holds their requests until it hears the leader.
+// The apiservers reconnect to the member within a second. Its etcd peers may need several more seconds, and the member holds all requests
+// until it hears from the leader.
 import { etcdMembersOf } from '../../../domain/facts.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { healingOf } from '../../promises/coming-back.ts';
@@ -21,7 +22,7 @@ export const memberReturnsWithoutLeader: Cause = {
   },
 };
 
-/** @param failuresMs when the failures began */
+/** @param failuresMs the start times of the violations */
 function proofAfter(
   record: ScenarioRecord,
   fault: InjectedFault,
@@ -33,7 +34,7 @@ function proofAfter(
   const isMeanwhile = (atMs: number): boolean => atMs >= fromMs && atMs <= toMs;
   const usesMember = (host: string): boolean =>
     !hits(fault, host) && etcdMembersOf(record.run.topology, host)?.includes(member) === true;
-  // Asked directly, so that the VIP has no part in it.
+  // These probes reach each apiserver directly, so the VIP cannot explain their failures.
   const hanging = seriesOf(record).flatMap(({ definition: { capability, host }, samples }) => {
     if (capability !== 'apiserver' || host === undefined || !usesMember(host)) return [];
     const failed = samples.find(({ ok, atMs }) => !ok && isMeanwhile(atMs));
@@ -60,7 +61,10 @@ function proofAfter(
   };
 }
 
-/** From the healing until a member that was cut off knows the leader, which the others had all that time. */
+/**
+ * Returns the time from the healing until the member that was cut off has a leader again. Returns undefined unless the other members had
+ * that leader all the time.
+ */
 function leaderlessAfter(
   { events }: ScenarioRecord,
   fault: InjectedFault,
@@ -73,7 +77,7 @@ function leaderlessAfter(
   if (!back || back.leaderId !== undefined) return undefined;
   const led = since.find(({ host, leaderId }) => host === back.host && leaderId !== undefined);
   if (!led) return undefined;
-  // Members are recorded when their view changes.
+  // The journal records a member only when its state changes, so an old report is still valid.
   const other = reports.findLast(({ host, atMs }) => host !== back.host && atMs <= led.atMs);
   const wasLed = other !== undefined && other.atMs < fromMs && other.leaderId === led.leaderId;
   return wasLed ? { member: back.host, fromMs, toMs: led.atMs } : undefined;

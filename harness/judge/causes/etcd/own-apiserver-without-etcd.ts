@@ -1,7 +1,7 @@
-// Stacked etcd as a static pod: etcd starts late, because kubelet first deletes the pod's copy in the API.
+// Stacked etcd as a static pod: etcd starts late, because kubelet first deletes the mirror pod in the API.
 //
-// kubelet asks the apiserver of its own host (kubeadm, --control-plane), which uses only the etcd member that is to be started. Each request
-// lasts until the apiserver gives up, after 34 s.
+// kubelet sends that request to the apiserver of its own host (kubeadm, --control-plane), which uses only the etcd member that has yet to
+// start. Each request hangs until the apiserver times out, after 34 s.
 import { asksOwnMemberOnly } from '../../../domain/facts.ts';
 import type { LogLine, ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
@@ -40,7 +40,7 @@ interface Delay {
   readonly fault: InjectedFault;
   readonly host: string;
   readonly healedMs: number;
-  /** The last request of kubelet that timed out. */
+  /** The log line about kubelet's last request that timed out. */
   readonly line: LogLine;
 }
 

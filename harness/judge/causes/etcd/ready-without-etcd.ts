@@ -36,11 +36,11 @@ export const readyWithoutEtcd: Cause = {
   },
 };
 
-/** From the first error of another health endpoint until /readyz succeeded for the last time. */
+/** The time from the first error of another health endpoint until the last success of /readyz on the same apiserver. */
 interface Misleading extends Span {
   readonly host: string;
   readonly path: string;
-  /** Of the error. */
+  /** The error message of the other health endpoint. */
   readonly detail: string | undefined;
 }
 

@@ -1,6 +1,6 @@
 // etcd keeps a leader that is too slow to commit anything in time.
 //
-// Followers start an election only if heartbeats stay away, and a leader sends those without waiting for its disk
+// Followers start an election only if heartbeats stop, and a leader sends heartbeats without waiting for its disk
 // (test/fixtures/runs/cases/slow-etcd-leader.jsonl.gz).
 import { hostsWithRole } from '../../../domain/description.ts';
 import { formatDuration } from '../../../util/text.ts';
@@ -9,7 +9,7 @@ import { etcdLeaderAt } from '../../expectations/placement.ts';
 import { lengthMs } from '../../timelines/span.ts';
 import { brokenPhases, type Cause, failedShare, injection, VIP_USERS } from '../cause.ts';
 
-/** Of the health checks of each other member. */
+/** At least this share of the health checks of every follower must fail to prove that the leader is too slow. */
 const LEAST_FAILED = 0.1;
 
 export const slowEtcdLeader: Cause = {

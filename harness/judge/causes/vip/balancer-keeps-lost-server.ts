@@ -1,5 +1,5 @@
-// A load balancer keeps sending new connections to an apiserver that does not serve. The kernel accepts connections for a program that
-// hangs, and an apiserver without etcd even answers, so a check that only connects notices neither.
+// A load balancer keeps sending new connections to an apiserver that does not serve. A check that only connects misses two failures: the
+// kernel accepts connections for a program that hangs, and an apiserver without etcd still answers.
 import { hasVipHolder } from '../../../domain/facts.ts';
 import { THROUGH_VIP } from '../../../record/capabilities.ts';
 import type { Sample, ScenarioRecord } from '../../../record/events.ts';
@@ -19,9 +19,12 @@ import {
   spanOf,
 } from '../cause.ts';
 
-/** The end of the fault, in which requests must still fail. If the balancer takes servers in turn, a series can miss one for seconds. */
+/**
+ * Requests must still fail in this last part of the fault. It is long because a probe can miss one server of a round-robin balancer for
+ * seconds.
+ */
 const END_MS = 20_000;
-/** One of seven apiservers gets more of the requests. */
+/** The threshold is below one seventh, the share of requests that one of seven apiservers gets. */
 const LEAST_SHARE = 0.1;
 
 export const balancerKeepsLostServer: Cause = {
@@ -68,7 +71,8 @@ function proofsUntil(toMs: number, record: ScenarioRecord, fault: InjectedFault)
   if (!lost || !suspects.every((host) => hits(fault, host))) return [];
   const all = since(lost.startMs);
   const share = `${all.filter(({ ok }) => !ok).length} of ${all.length}`;
-  // If the balancer takes servers in turn, another series can still fail afterwards (test/fixtures/runs/cases/balancer-takes-turns.jsonl.gz).
+  // Behind a round-robin balancer, another probe can still fail after this probe's last failure
+  // (test/fixtures/runs/cases/balancer-takes-turns.jsonl.gz).
   const lastMs = seriesOf(record)
     .filter(({ definition }) => THROUGH_VIP.has(definition.capability) && definition.connection === 'new')
     .flatMap(({ samples }) => samples.findLast(({ ok, atMs }) => !ok && atMs < toMs) ?? [])

@@ -1,7 +1,7 @@
 // keepalived: the health check succeeds although the apiserver only returns errors.
 //
-// curl succeeds for every answer unless it gets -f (curl(1), --fail). The check script in kubeadm's high-availability guide lacked it until
-// 2023.
+// Without -f, curl exits with 0 for every HTTP status (curl(1), --fail). The check script in kubeadm's high-availability guide lacked that
+// flag until 2023.
 import { effectivePriority } from '../../../domain/vrrp.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
@@ -52,7 +52,7 @@ function proofFrom(record: ScenarioRecord, { startMs, endMs = Infinity }: Outage
   );
   if (!instance || !script) return [];
   const fault = injectedFaults(record).findLast(({ injected }) => injected.fromMs <= first.atMs);
-  // A fault on the host may have disturbed its apiserver before clients got there.
+  // A fault on the host may have broken its apiserver before the first client reached that host.
   const sinceMs = fault && hits(fault, instance.host) ? fault.injected.toMs : first.atMs;
   const noticedMs = 1000 * (script.intervalS * script.fall + script.timeoutS);
   const advert = eventsOfType(record.events, 'vrrp.advert').findLast(

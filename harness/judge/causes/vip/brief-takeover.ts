@@ -1,6 +1,7 @@
-// keepalived: a standby has the VIP for a moment, and its gratuitous ARP is the last one that clients get.
+// keepalived: a standby holds the VIP for a moment, and its gratuitous ARP is the last that clients receive.
 //
-// The holder answers the standby's advert at once, and announces the VIP again only after garp_lower_prio_delay (keepalived.conf(5)).
+// The VIP holder answers the standby's advert immediately, but announces the VIP again only after garp_lower_prio_delay
+// (keepalived.conf(5)).
 import { hasVrrp } from '../../../domain/facts.ts';
 import type { ScenarioRecord, VipAddress } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
@@ -16,9 +17,9 @@ import {
   vipReleases,
 } from '../cause.ts';
 
-/** A standby that the holder can reach gives way with the next advert. */
+/** A standby that can hear the VIP holder gives up the VIP at the next advert, which is within this time. */
 const BRIEF_MS = 2_000;
-/** The remedy cannot shorten less than this. */
+/** The remedy sets garp_lower_prio_delay to 1 s, so it helps only if clients were misled for longer than that. */
 const DELAY_MS = 1_000;
 
 export const briefTakeover: Cause = {

@@ -1,5 +1,5 @@
-// A proxy behind the VIP leaves out an apiserver that fails, but only for new connections. That of k0s never closes open ones, and HAProxy
-// only with on-marked-down shutdown-sessions.
+// A proxy behind the VIP avoids a failing apiserver, but only for new connections. The proxy of k0s never closes open connections, and
+// HAProxy closes them only with on-marked-down shutdown-sessions.
 import { THROUGH_VIP } from '../../../record/capabilities.ts';
 import type { Sample } from '../../../record/events.ts';
 import { injectedFaults, seriesOf } from '../../scenario-view.ts';
@@ -28,7 +28,7 @@ export const connectionOutlastsCheck: Cause = {
         const host = last?.answeredBy;
         if (!last || last.ok || host === undefined || !hits(fault, host)) return [];
         const ofNew = during(clientSamples(record));
-        // From then on, the proxy has left that apiserver out.
+        // From this sample on, the proxy sends new connections only to other apiservers.
         const other = ofNew[ofNew.findLastIndex(({ ok, answeredBy }) => !ok || answeredBy === host) + 1];
         const isStuck =
           fromMs >= fault.injected.fromMs && answers.every(({ answeredBy }) => answeredBy === host);

@@ -1,7 +1,7 @@
-// A control-plane node does not reach the API after it has lost the VIP.
+// A control-plane node cannot reach the API after it has lost the VIP.
 //
-// While a host has the VIP, connections to the VIP from the same host also come from that address (Linux chooses the destination as
-// the source of local connections). When the VIP moves, answers go to the new holder, and the client waits until its own timeout.
+// While a host has the VIP, its own connections to the VIP also come from that address (Linux uses the destination as the source of local
+// connections). When the VIP moves, replies go to the new holder, and the client waits until its own timeout.
 import { endpointUrl } from '../../../domain/facts.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
@@ -19,7 +19,7 @@ export const connectionsFromTheVip: Cause = {
     const ended = hasFailed(result, 'nodes-ready-afterwards')
       ? sinceSteady(record, eventsOfType(record.events, 'connections.ended'))
       : [];
-    // kubelet may give up its connection before holdfast ends it.
+    // kubelet may time out and close its dead connection before holdfast ends that connection.
     const silent = hasFailed(result, 'other-nodes-ready')
       ? silentFormerHolders(record).filter(({ node }) => !ended.some(({ hosts }) => hosts.includes(node)))
       : [];
@@ -43,7 +43,7 @@ export const connectionsFromTheVip: Cause = {
   },
 };
 
-/** Nodes that fell silent when they gave up the VIP, and whose kubelet then got no answer from it. */
+/** Returns the nodes that stopped reporting when they gave up the VIP, and whose kubelet then logged a timeout of the API endpoint. */
 export function silentFormerHolders(
   record: ScenarioRecord,
 ): readonly { readonly node: string; readonly forMs: number; readonly steps: readonly Step[] }[] {

@@ -1,7 +1,8 @@
-// keepalived: a hanging apiserver keeps the VIP longer than a dead one.
+// keepalived: a host keeps the VIP longer if its apiserver hangs than if its apiserver is dead.
 //
-// A dead apiserver refuses the connection of a health check immediately. One that hangs accepts it, and the check lasts until its timeout, which
-// is its interval unless set. keepalived starts no other check meanwhile (keepalived.conf(5), vrrp_script; vrrp_script_thread).
+// A dead apiserver refuses the health check's connection immediately. A hanging apiserver accepts the connection, and the check runs until
+// its timeout, which defaults to its interval. keepalived starts no other check meanwhile (keepalived.conf(5), vrrp_script;
+// vrrp_script_thread).
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
 import { type Cause, clientSamples, VIP_USERS } from '../cause.ts';
@@ -29,7 +30,7 @@ export const hangingHealthCheck: Cause = {
   },
 };
 
-/** Whether all clients were connected and then got no answer. */
+/** Whether every API request in that time connected and then timed out. */
 function isHanging(record: ScenarioRecord, fromMs: number, untilMs: number): boolean {
   const asked = clientSamples(record).filter(({ atMs }) => atMs >= fromMs && atMs < untilMs);
   return (

@@ -1,4 +1,4 @@
-// A host that is slow or loses packets keeps the VIP, because its health check asks only the apiserver on the host itself.
+// A host that is slow or loses packets keeps the VIP, because its health check tests only the local apiserver.
 import { formatDuration } from '../../../util/text.ts';
 import { damageBy } from '../../../model/damage.ts';
 import { mastersOf } from '../../scenario-view.ts';

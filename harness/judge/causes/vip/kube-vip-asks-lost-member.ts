@@ -1,7 +1,7 @@
-// kube-vip: a healthy holder gives up the VIP, because its apiserver also uses the etcd member on a host that has fallen silent.
+// kube-vip: a healthy holder gives up the VIP, because its apiserver also uses the etcd member of an unreachable host.
 //
-// The apiserver sends its requests to all members in turn, and notices a silent one only after 40 s. kube-vip waits for such a request
-// until its renew deadline has passed. No election is needed for this.
+// The apiserver sends its requests to all members in turn, and detects an unreachable member only after 40 s. kube-vip waits for such a
+// request until its renew deadline has passed. This happens even without an etcd election.
 import { etcdMembersOf } from '../../../domain/facts.ts';
 import { RELEASE_MS } from '../../../model/kube-vip-settings.ts';
 import type { ScenarioRecord, VipAddress } from '../../../record/events.ts';
@@ -66,7 +66,10 @@ function lossAt(
   return sign && !inForce.some((one) => hits(one, host)) ? [{ fault, host, sign }] : [];
 }
 
-/** What kube-vip logged. After a second restart kubelet has deleted that log; then the probes' requests to the same apiserver stand for it. */
+/**
+ * Returns kube-vip's log line about a renewal that timed out. kubelet deletes that log after a second restart; in that case, probe writes
+ * that hung on the same apiserver are the evidence.
+ */
 function signOfWaiting(
   { logs, events }: ScenarioRecord,
   { injected }: InjectedFault,
@@ -85,7 +88,7 @@ function signOfWaiting(
   );
   const hung = writes.filter(({ failure }) => failure === 'timeout');
   const [first] = hung;
-  // If none succeeds, more than one member is the reason.
+  // Some writes must still succeed. If all writes hang, a single lost member is not the reason.
   return first && writes.some((one) => one.ok && one.atMs > first.atMs)
     ? {
         atMs: first.atMs,

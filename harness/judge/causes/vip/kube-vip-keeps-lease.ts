@@ -1,7 +1,7 @@
-// kube-vip as a DaemonSet: the VIP stays with a host whose apiserver has failed.
+// kube-vip as a DaemonSet: the VIP stays on a host whose apiserver has failed.
 //
-// Without a kubeconfig, kube-vip reaches the API through the Service "kubernetes" (kube-vip, pkg/manager), so any apiserver renews its lease.
-// In ARP mode it has no other check of the apiserver on its own host.
+// Without a kubeconfig, kube-vip reaches the API through the Service "kubernetes" (kube-vip, pkg/manager), so it can renew its lease
+// through any apiserver. In ARP mode, kube-vip has no other check of the local apiserver.
 import { asksOwnMemberOnly } from '../../../domain/facts.ts';
 import { ownApiserverSettings, releasedWithinMs } from '../../../model/kube-vip-settings.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
@@ -45,7 +45,7 @@ interface Kept extends Span {
   readonly holder: string;
 }
 
-/** The times in which clients had no API, while the VIP was on a host whose apiserver this fault had disabled. */
+/** Returns the API outages during which the VIP was on a host whose apiserver this fault had disabled. */
 function keptUnder(record: ScenarioRecord, result: ScenarioResult, fault: InjectedFault): readonly Kept[] {
   const damage = damageBy(fault);
   const hasFailed = (host: string): boolean =>

@@ -1,10 +1,11 @@
-// Helpers that the causes about kube-vip's lease share.
+// Helper functions for the causes that involve kube-vip's lease.
 import type { Description } from '../../../domain/description.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { type InjectedFault, injectedFaults } from '../../scenario-view.ts';
 
 /**
- * Why another host could take the VIP at that time. The last renewal may have been one retry period before the fault.
+ * Returns the last fault that was injected early enough for the lease to have expired by `takenMs`. The last renewal may have been one
+ * retry period before the fault.
  */
 export function faultThatEndedLease(record: ScenarioRecord, takenMs: number): InjectedFault | undefined {
   const { durationS = Infinity, retryPeriodS = 0 } = record.run.topology.cluster.vip.lease ?? {};
@@ -13,7 +14,10 @@ export function faultThatEndedLease(record: ScenarioRecord, takenMs: number): In
   );
 }
 
-/** For the advice to list all members in --etcd-servers, which brings the cause kube-vip-asks-lost-member. */
+/**
+ * Returns a sentence about the drawback of listing all members in --etcd-servers. With kube-vip, the drawback is the cause
+ * kube-vip-asks-lost-member.
+ */
 export function priceOfAllMembers(topology: Description): string {
   return topology.cluster.vip.lease
     ? ' In return, kube-vip can lose its lease when the host of another member goes silent.'

@@ -1,8 +1,8 @@
 // kube-vip: a healthy holder gives up the VIP while etcd elects a leader.
 //
-// A write that was sent to the lost leader waits until etcd gives it up, after 5 s and two election timeouts (etcd, server/config:
-// ReqTimeout). If that takes as long as kube-vip may take to renew its lease, it stops leading (client-go, tools/leaderelection: renew).
-// With an election timeout of 2.5 s this happened in 3 of 3 runs, with 1 s in none, and never when the lost host did not lead etcd.
+// A write that was sent to the lost leader hangs until etcd times it out, after 5 s plus two election timeouts (etcd, server/config:
+// ReqTimeout). If that reaches kube-vip's renew deadline, kube-vip stops leading (client-go, tools/leaderelection: renew). This happened in
+// 3 of 3 runs with an election timeout of 2.5 s, in no run with 1 s, and never when the lost host was an etcd follower.
 import { etcdMembersOf, timerOf } from '../../../domain/facts.ts';
 import {
   betterLease,
@@ -42,7 +42,7 @@ export const kubeVipMissesRenewal: Cause = {
     return {
       steps: times.flatMap(({ fault, leader, elected, released, backMs }) => [
         injection(fault, 'etcd loses its leader'),
-        // With a short deadline, the holder gives up first.
+        // With a short renew deadline, the holder gives up the VIP before the election ends.
         ...[
           { atMs: elected.atMs, text: `etcd has a new leader, ${leader}` },
           {
@@ -59,12 +59,12 @@ export const kubeVipMissesRenewal: Cause = {
 };
 
 interface Loss {
-  /** It hit the leader of etcd. */
+  /** The fault that hit the etcd leader. */
   readonly fault: InjectedFault;
-  /** The new leader, and when a member first reported it. */
+  /** The host of the new etcd leader. `elected` is the first report that names this leader. */
   readonly leader: string;
   readonly elected: EtcdMember;
-  /** A host that no fault disabled gave up the VIP. */
+  /** The event in which a host gave up the VIP, although no fault had disabled that host. */
   readonly released: VipAddress;
 }
 
@@ -73,7 +73,8 @@ function lossesIn(record: ScenarioRecord): Loss[] {
   if (!lease) return [];
   const faults = injectedFaults(record);
   return vipReleases(record).flatMap((event): Loss[] => {
-    // If another host has taken the VIP meanwhile, that one may have ended the lease, unless the fault is more recent than a whole lease.
+    // If another host has already taken the VIP, that takeover may explain the release. The fault must then be more recent than one lease
+    // duration plus a retry period.
     const isReplaced = holdersAt(record, event.atMs - 1).length > 1;
     const sinceMs =
       event.atMs -
@@ -90,7 +91,7 @@ function lossesIn(record: ScenarioRecord): Loss[] {
   });
 }
 
-/** The loss of its own etcd member alone does not, if its apiserver uses others. */
+/** Whether a fault disables a host as VIP holder. Losing only the local etcd member does not, if the apiserver also uses other members. */
 function disables({ run: { topology } }: ScenarioRecord, fault: InjectedFault, host: string): boolean {
   const { processesDown = [], ...others } = fault.effect ?? {};
   const isOnlyEtcd =
@@ -100,7 +101,7 @@ function disables({ run: { topology } }: ScenarioRecord, fault: InjectedFault, h
   return hits(fault, host) && !(isOnlyEtcd && (etcdMembersOf(topology, host)?.length ?? 0) > 1);
 }
 
-/** Empty unless the fault hit the leader, and another one was elected by that time. */
+/** Returns the etcd election that followed a fault. Empty unless the fault hit the leader, and a new leader was elected by `untilMs`. */
 function electionAfter(
   { events }: ScenarioRecord,
   fault: InjectedFault,
@@ -124,7 +125,7 @@ function electionAfter(
 /** Clients notice the loss of the VIP within this time. */
 const NOTICED_MS = 1_000;
 
-/** When clients reached the API again, or a host had the VIP again if that was not measured. */
+/** Returns when clients reached the API again. If no outage was measured, returns when a host next took the VIP. */
 function servedAgainMs(record: ScenarioRecord, result: ScenarioResult, { atMs }: VipAddress): number {
   const outage = clientOutages(result).find(
     ({ startMs, endMs = Infinity }) => startMs < atMs + NOTICED_MS && endMs > atMs,
@@ -137,7 +138,7 @@ function remedyFor({ run: { topology } }: ScenarioRecord): string | undefined {
   const electionMs = timerOf(topology, 'etcdElection')?.value ?? ELECTION_MS;
   const election = `${SHORT_ELECTION.join(` (now ${electionMs}) and `)} for etcd on fast networks and disks`;
   const [waitedMs, leastMs] = [etcdRequestMs(electionMs), etcdRequestMs(ELECTION_MS)];
-  // The renew deadline is shorter than the lease, so it may be long enough only if this one is.
+  // The renew deadline is shorter than the lease, so it can outlast etcd's request timeout only if the lease does.
   const isLeaseLong = 1000 * (topology.cluster.vip.lease?.durationS ?? 0) > leastMs;
   if (electionMs > ELECTION_MS && isLeaseLong) {
     return `Set ${election}: renewals then wait up to ${leastMs / 1000} s instead of ${waitedMs / 1000} s, and the VIP stays.`;

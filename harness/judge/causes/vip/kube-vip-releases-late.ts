@@ -1,9 +1,9 @@
 // kube-vip: two hosts have the VIP after a failover.
 //
-// A holder that cannot renew its lease stops trying after the renew deadline. client-go then tries to release the lease, for as long
-// again (tools/leaderelection: ReleaseOnCancel), and kube-vip removes the address only afterwards (pkg/cluster: OnStoppedLeading).
-// In many releases of client-go, a release that arrives late also clears the lease of the new holder. Yet another host then takes it
-// at once, and the new holder keeps the address until its own renew deadline.
+// A holder that cannot renew its lease stops trying after the renew deadline. client-go then tries to release the lease for the same time
+// again (tools/leaderelection: ReleaseOnCancel), and kube-vip removes the address only afterwards (pkg/cluster: OnStoppedLeading). In many
+// versions of client-go, a late release also clears the lease of the new holder. A third host then takes the lease immediately, and the
+// second holder keeps the address until its own renew deadline.
 import { TAKEOVER_ALLOWANCE_MS } from '../../../domain/vrrp.ts';
 import { betterLease } from '../../../model/kube-vip-settings.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
@@ -53,7 +53,7 @@ interface Overlap extends Span {
   readonly taker: string;
 }
 
-/** The times in which a host still had the VIP after another one had taken it. */
+/** Returns the periods in which the old holder still had the VIP after another host had taken it. */
 function overlapsIn(record: ScenarioRecord): Overlap[] {
   const { stretches } = certainVipTimelineOf(record);
   return stretches.flatMap(({ fromMs, holders }, index) => {
@@ -66,12 +66,12 @@ function overlapsIn(record: ScenarioRecord): Overlap[] {
   });
 }
 
-/** The new holder lost its lease when the old one released it. */
+/** Returns a clause that explains an overlap, if the late release of the previous holder had cleared this holder's lease. */
 function becauseOfRelease({ old }: Overlap, previous: Overlap | undefined): string {
   return previous?.taker === old ? `: the late release of ${previous.old} has ended the lease of ${old}` : '';
 }
 
-/** Otherwise the old holder keeps the address for another reason. */
+/** Whether kube-vip was running on the old holder. If it was not, the address stayed for a reason other than a late release. */
 function isKubeVipRunning(record: ScenarioRecord, { old, toMs }: Overlap): boolean {
   const faults = injectedFaults(record).filter(({ injected }) => injected.fromMs < toMs);
   return damageBy(...faults).runsProcess(old, 'kube-vip');

@@ -1,4 +1,4 @@
-// The remedy for every cause in which the mask of the VIP makes it the source of connections.
+// The remedy for all causes in which the VIP's netmask makes the VIP the source address of outgoing connections.
 import type { Description } from '../../../domain/description.ts';
 
 export function maskRemedy({ address, prefixLength }: Description['vip']): string {

@@ -1,14 +1,14 @@
-// keepalived: hosts keep sending to a host that has released the VIP.
+// keepalived: clients keep sending to a host that has released the VIP.
 //
-// After two hosts have held the VIP, the one that keeps it announces nothing, because nothing changed for it (keepalived,
-// vrrp_state_master_rx sends no gratuitous ARP when it has heard a lower advert). ARP entries still point to the other one.
+// After two hosts have held the VIP, the remaining holder sends no gratuitous ARP, because its state has not changed (keepalived,
+// vrrp_state_master_rx, on an advert with a lower priority). ARP entries still point to the other host.
 import { hasVrrp } from '../../../domain/facts.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { eventsOfType, injectedFaults, latestInstances } from '../../scenario-view.ts';
 import { API_USERS, type Cause, hasFailed, injection, type Proof, sinceSteady } from '../cause.ts';
 
-/** Seconds; as in the labs of holdfast. */
+/** The remedy recommends the garp_master_refresh that holdfast's labs use. */
 const REFRESH_S = 10;
 
 export const missedGratuitousArp: Cause = {
@@ -46,7 +46,7 @@ function isNeverRepeated({ run, events }: ScenarioRecord): boolean {
   return hasVrrp(run.topology) && instances.length > 0 && isOff;
 }
 
-/** On the wire. */
+/** Returns the last gratuitous ARP that the packet capture saw by that time, as a proof step. */
 function lastAnnouncement({ events }: ScenarioRecord, beforeMs: number): Proof['steps'] {
   const last = eventsOfType(events, 'arp.gratuitous').findLast(({ atMs }) => atMs <= beforeMs);
   if (last?.host === undefined) return [];

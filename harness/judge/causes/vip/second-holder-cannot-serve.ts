@@ -1,7 +1,8 @@
-// Two hosts have the VIP, and clients are sent to the one that cannot serve them.
+// Two hosts have the VIP, and clients are sent to the host that cannot serve them.
 //
-// A check with a weight only lowers keepalived's priority. A host that hears no adverts becomes master with any priority, whereas a failed check
-// without a weight puts it into the state FAULT (keepalived.conf(5), vrrp_script). A frozen host keeps the address, and its kernel answers ARP.
+// A failed check with a weight only lowers keepalived's priority, and a host that hears no adverts becomes master with any priority. Only a
+// failed check without a weight puts keepalived into the state FAULT (keepalived.conf(5), vrrp_script). A frozen host also keeps the
+// address, and its kernel answers ARP requests.
 import { formatDuration } from '../../../util/text.ts';
 import { damageBy } from '../../../model/damage.ts';
 import { lengthMs } from '../../timelines/span.ts';

@@ -19,9 +19,9 @@ import type { OutageResult, ScenarioResult, VipMove } from '../../result.ts';
 import { eventsOfType, vrrpInstancesAt } from '../../scenario-view.ts';
 import { type Cause, damageDuring, hasFailedDuring, spanOf, VIP_USERS } from '../cause.ts';
 
-/** Two series notice the same event within this. */
+/** Two probes notice the same event within this time of each other. */
 const TOGETHER_MS = 3_000;
-/** By how much a busy host may overrun its timers. */
+/** A busy host may overrun its keepalived timers by this much. */
 const LATE_MS = 1_000;
 
 export const slowHealthCheck: Cause = {
@@ -56,7 +56,7 @@ export const slowHealthCheck: Cause = {
 };
 
 interface Delay {
-  /** Of clients. */
+  /** The outage that API clients saw. */
   readonly outage: OutageResult;
   readonly lowered: VrrpAdvert;
   readonly from: string;
@@ -64,7 +64,10 @@ interface Delay {
   readonly movedMs: number;
 }
 
-/** Empty unless clients waited from the end of an apiserver until the VIP left its host, because of its health check. */
+/**
+ * Describes how the health check delayed a move of the VIP. Empty unless clients waited from the failure of the holder's apiserver until
+ * that move.
+ */
 function delayOf(record: ScenarioRecord, result: ScenarioResult, move: VipMove): Delay[] {
   const { from, to, atMs: movedMs } = move;
   const { probes, outages } = result;
@@ -78,10 +81,12 @@ function delayOf(record: ScenarioRecord, result: ScenarioResult, move: VipMove):
   if (from === undefined || to === undefined || !outage || !ended) return [];
   // The apiserver of a slow host has not stopped, and passes some checks (test/fixtures/runs/cases/holder-with-slow-disk.jsonl.gz).
   if (damageDuring(record, spanOf(outage)).impairment(from) !== undefined) return [];
-  // Clients that failed while the apiserver still answered had another reason (test/fixtures/runs/cases/holder-with-expired-certificate.jsonl.gz).
+  // If clients failed while the apiserver still answered, the outage has another cause
+  // (test/fixtures/runs/cases/holder-with-expired-certificate.jsonl.gz).
   if (ended.startMs > outage.startMs + TOGETHER_MS) return [];
   const design = { topology: record.run.topology, instances: vrrpInstancesAt(record, movedMs) ?? [] };
-  // Shorter timers do not help a check that took longer than its own (test/fixtures/runs/cases/holder-without-bandwidth.jsonl.gz).
+  // Shorter timers do not help if the failover took longer than the current timers allow
+  // (test/fixtures/runs/cases/holder-without-bandwidth.jsonl.gz).
   if (movedMs - outage.startMs > longestWaitMs(design, from, 'paused') + LATE_MS) return [];
   const instance = design.instances.find(({ host }) => host === from);
   const lowered = eventsOfType(record.events, 'vrrp.advert').find(
@@ -95,10 +100,10 @@ function delayOf(record: ScenarioRecord, result: ScenarioResult, move: VipMove):
   return lowered ? [{ outage, lowered, from, to, movedMs }] : [];
 }
 
-/** What ended the apiserver: one that is paused accepts connections. */
+/** How the apiserver failed. A paused apiserver still accepts connections, so health checks wait for their timeout. */
 type How = 'killed' | 'paused';
 
-/** How long the design lets clients wait when the apiserver on the host with the VIP fails. */
+/** Returns the longest API outage that the design allows when the VIP holder's apiserver fails. */
 function longestWaitMs({ topology, instances }: Design, holder: string, how: How): number {
   const effect = { processesDown: [{ host: holder, process: 'kube-apiserver', how }] } as const;
   const [api] = impact({ design: topology, vrrp: instances, holder }, [effect], ['api']);
@@ -111,7 +116,7 @@ const FASTER = {
   'keepalived.check.fall': 2,
 } as const;
 
-/** The remedy, if it lets the VIP leave `from` earlier. */
+/** Returns a remedy with shorter keepalived timers, or undefined if they would not move the VIP off the host `from` any sooner. */
 export function fasterCheck(
   record: ScenarioRecord,
   { from, movedMs }: Pick<Delay, 'from' | 'movedMs'>,
@@ -128,7 +133,7 @@ export function fasterCheck(
     return `${text} (now ${present.join(' and ')})`;
   });
   const change = `--change ${changes.map(({ text }) => text).join(',')}`;
-  // VRRP 2 discards adverts with another interval (RFC 3768, section 7.1).
+  // All hosts must change together, because VRRP 2 discards adverts with a different interval (RFC 3768, section 7.1).
   const atOnce = changes.some(({ name }) => name === 'keepalived.advertInterval')
     ? 'Reload keepalived on all hosts at once: while their advert intervals differ, several hold the VIP. '
     : '';

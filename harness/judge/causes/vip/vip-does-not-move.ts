@@ -6,7 +6,7 @@ import { judgedPromises } from '../../promises/judged.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
 import { type Cause, injection, VIP_USERS } from '../cause.ts';
 
-/** Findings of lint with this consequence, the most direct first. */
+/** The ids of the lint findings that keep the VIP from moving, the most direct reason first. */
 const SETTINGS = [
   'no-check',
   'check-ignored',

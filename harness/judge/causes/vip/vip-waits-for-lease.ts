@@ -1,17 +1,17 @@
 // kube-vip: clients wait for the VIP until the lease of its lost holder has expired.
 //
 // Another host may take a lease only when it has not seen a renewal for the lease's duration (client-go, tools/leaderelection). A shorter
-// lease has other costs: see kube-vip-settings.ts.
+// lease has other drawbacks: see kube-vip-settings.ts.
 import { TAKEOVER_ALLOWANCE_MS } from '../../../domain/vrrp.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { leaseTakeoverMs } from '../../../model/lease-election.ts';
 import { type Cause, forbiddenOutages, hits, injection, VIP_USERS } from '../cause.ts';
 import { faultThatEndedLease } from './kube-vip-lease.ts';
 
-/** keepalived with its defaults: three adverts of 1 s, and a skew time of less than 1 s. */
+/** With its defaults, keepalived takes over after three adverts of 1 s, plus a skew time of less than 1 s. */
 const KEEPALIVED_MS = 3 * 1_000 + 1_000 + TAKEOVER_ALLOWANCE_MS;
 
-/** On a busy machine, the kernel's event can be this late. */
+/** On a busy machine, the kernel's event about a new VIP holder can be recorded this late. */
 const SEEN_WITHIN_MS = 1_000;
 
 export const vipWaitsForLease: Cause = {

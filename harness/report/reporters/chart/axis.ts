@@ -1,24 +1,24 @@
-// The time axis of a chart, and spans on it.
+// Defines the time axis of a chart, and converts times and state changes to spans on that axis.
 import { beginningMs, eventsOfType, recordEndMs } from '../../../judge/scenario-view.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import type { LaneSpan, SpanKind } from '../../chart.ts';
 
 export interface Axis {
-  /** Time 0 of the chart, in run time. */
+  /** The time that the chart shows as 0, in milliseconds since the start of the run. */
   readonly originMs: number;
-  /** Start and end of the record, in run time. */
+  /** The start of the recorded scenario. Like `endMs`, it counts from the start of the run. */
   readonly startMs: number;
   readonly endMs: number;
 }
 
 export function axisOf(record: ScenarioRecord): Axis {
-  // The baseline is measured before the scenario starts.
+  // The axis starts with the probes, because they measure the baseline before the scenario starts.
   const measuredMs = eventsOfType(record.events, 'probes.started').map(({ atMs }) => atMs);
   const startMs = Math.min(record.started.atMs, ...measuredMs);
   return { originMs: beginningMs(record) ?? startMs, startMs, endMs: recordEndMs(record) };
 }
 
-/** A new state from `atMs` on. Without a kind it is unknown, and nothing is drawn. */
+/** The state of a lane from `atMs` on. If `kind` is absent, nothing is drawn. */
 export interface StateChange {
   readonly atMs: number;
   readonly kind?: SpanKind;
@@ -29,7 +29,10 @@ export function span(axis: Axis, fromMs: number, toMs: number, kind: SpanKind, l
   return [Math.round(fromMs - axis.originMs), Math.round(toMs - axis.originMs), kind, label];
 }
 
-/** Merges consecutive equal states into one span. @param changes in order of time */
+/**
+ * Converts state changes to spans, and merges consecutive equal states.
+ * @param changes the state changes, oldest first
+ */
 export function spansOf(axis: Axis, changes: readonly StateChange[]): LaneSpan[] {
   const states = changes.filter(({ kind, label }, index) => {
     const before = changes[index - 1];

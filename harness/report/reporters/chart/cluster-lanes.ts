@@ -1,4 +1,4 @@
-// Lanes for the state of the cluster: leaders of etcd, controller-manager and scheduler, nodes, pods.
+// Builds the chart lanes for the state of the cluster: the leaders of etcd, controller-manager and scheduler, the nodes, and the pods.
 import { changesOf } from '../../../judge/results/cluster-changes.ts';
 import { eventsOfType } from '../../../judge/scenario-view.ts';
 import type { ClusterChange } from '../../../record/cluster-changes.ts';
@@ -19,7 +19,7 @@ export function clusterLanes(record: ScenarioRecord, axis: Axis): Lane[] {
   ];
 }
 
-/** What others did to the cluster. It happened within the span. */
+/** Builds lanes for the changes that others made to the cluster. Each change happened at some time within its span. */
 export function changeLanes(record: ScenarioRecord, axis: Axis): Lane[] {
   const changes = record.started.changedByOthers ? changesOf(record) : [];
   const subjectOf = ({ what, host }: ClusterChange): string =>
@@ -30,7 +30,7 @@ export function changeLanes(record: ScenarioRecord, axis: Axis): Lane[] {
   }));
 }
 
-/** The leader according to the members; several if they disagree. */
+/** Tracks the etcd leader that the members report. If the members disagree, the label names all reported leaders. */
 function leaderChanges(seen: readonly EtcdMember[]): StateChange[] {
   const hostOf = new Map(seen.map(({ memberId, host }) => [memberId, host]));
   const named = new Map<string, string | undefined>();
@@ -71,16 +71,16 @@ function nodeLanes({ events }: ScenarioRecord, axis: Axis): Lane[] {
 
 function podLanes({ events, run }: ScenarioRecord, axis: Axis): Lane[] {
   return [...groupedBy(eventsOfType(events, 'pod'), ownerOf)].map(([owner, pods]) => ({
-    // A static pod is named after its host, so it stands alone.
+    // A static pod is named after its host, so its lane shows a single pod rather than a group.
     name: run.topology.hosts.some((host) => owner.endsWith(`-${host.name}`)) ? owner : `pods of ${owner}`,
     spans: spansOf(axis, readyChanges(pods)),
   }));
 }
 
-/** Generated suffixes of replica sets and pods (apimachinery, util/rand: no vowels). */
+/** Matches the random suffixes in the names of ReplicaSets and pods. They contain no vowels (apimachinery, util/rand). */
 const GENERATED = /(-[bcdfghjklmnpqrstvwxz2456789]{8,10})?-[bcdfghjklmnpqrstvwxz2456789]{5}$/;
 
-/** "default/logapi-7f4c76f4d6-2gqqn" → "logapi" */
+/** Derives the workload from a pod name. For example, "default/logapi-7f4c76f4d6-2gqqn" yields "logapi". */
 function ownerOf({ pod }: PodState): string {
   return pod.slice(pod.indexOf('/') + 1).replace(GENERATED, '');
 }
@@ -97,7 +97,7 @@ function readyChanges(seen: readonly PodState[]): StateChange[] {
   });
 }
 
-/** When the watch on the cluster was open. */
+/** Returns spans that show when holdfast's watch of the Kubernetes API was open, and when it was lost. */
 function watchSpans({ events }: ScenarioRecord, axis: Axis): LaneSpan[] {
   const seen = eventsOfType(events, 'cluster.watch');
   const changes = seen.map(({ atMs, change, host }): StateChange =>

@@ -1,4 +1,4 @@
-// Lanes for failed checks, faults, power, required states and steady-state checks.
+// Builds the chart lanes for failed checks, faults, power state, required states and steady-state checks.
 import type { CheckResult } from '../../../judge/result.ts';
 import { eventsOfType, faultCourses } from '../../../judge/scenario-view.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
@@ -6,7 +6,7 @@ import { groupedBy } from '../../../util/grouped.ts';
 import type { Lane } from '../../chart.ts';
 import { type Axis, type StateChange, span, spansOf } from './axis.ts';
 
-/** One lane per fault: from the injection until it was healed, or to the end of the record. */
+/** Builds one lane for each fault, from its injection until it was healed or the record ends. */
 export function injectionLanes(record: ScenarioRecord, axis: Axis): Lane[] {
   return faultCourses(record).flatMap(({ prepared, injected, healed, healedAfterwards }) => {
     if (!injected) return [];
@@ -16,7 +16,7 @@ export function injectionLanes(record: ScenarioRecord, axis: Axis): Lane[] {
   });
 }
 
-/** When each check was not met, as far as it is about a certain time. */
+/** Builds a lane for each check that failed or was undecided during a particular period. */
 export function checkLanes(checks: readonly CheckResult[], axis: Axis): Lane[] {
   return checks.flatMap(({ name, verdict, explanation, moment }) => {
     if (!moment) return [];

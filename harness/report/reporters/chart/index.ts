@@ -1,4 +1,4 @@
-// The chart of a scenario, as data for the page.
+// Builds the chart data of a scenario for the report page.
 import type { CheckResult } from '../../../judge/result.ts';
 import { seriesOf } from '../../../judge/scenario-view.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
@@ -12,12 +12,12 @@ import { overviewLanes } from './overview-lanes.ts';
 import { probeSteps } from './probe-steps.ts';
 import { vipLanes } from './vip-lanes.ts';
 
-/** For all series of one scenario, so that browsers can draw the chart. */
+/** The maximum number of data points in all series of one scenario, so that browsers can still draw the chart. */
 const STEPS_MAX = 60_000;
-/** For all scenarios of the run, which keeps the page small enough to open. */
+/** The maximum number of data points in all scenarios of a run, which keeps the page small enough to open. */
 const STEPS_OF_RUN_MAX = 900_000;
 
-/** @param checks to mark when they were not met; during the scenario there are none */
+/** @param checks the judged checks, whose failures the chart marks; empty while the scenario is still running */
 export function chartOf(record: ScenarioRecord, checks: readonly CheckResult[] = []): Chart {
   const axis = axisOf(record);
   const all = seriesOf(record);
@@ -40,7 +40,7 @@ export function chartOf(record: ScenarioRecord, checks: readonly CheckResult[] =
       ...rows('Faults', [...faults, ...conditionLanes(record, axis)]),
       ...rows('VIP', vipLanes(record, axis)),
       ...rows('Cluster', [...changes, ...clusterLanes(record, axis)]),
-      // Also those without samples.
+      // Every probe gets a row, even if it has no samples.
       ...series.map(({ row }) => row),
       ...rows('Noise', noiseLanes(record, axis)),
     ],

@@ -1,4 +1,4 @@
-// Lanes for measurement quality: delays of the samplers and CPU load from other processes.
+// Builds the chart lanes for the quality of the measurement: delays of the samplers, and CPU load from other processes.
 import { otherCores } from '../../../judge/measurement/machine.ts';
 import { eventsOfType } from '../../../judge/scenario-view.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
@@ -7,9 +7,9 @@ import { count } from '../../../util/text.ts';
 import type { Lane } from '../../chart.ts';
 import { type Axis, span } from './axis.ts';
 
-/** A sample delayed by more than this is drawn at the wrong place. */
+/** A sampler that is later than this is marked, because its samples appear at the wrong place in the chart. */
 const LATE_MS = 50;
-/** Above this, other processes may disturb the measurement; Docker and the kernel need a tenth of a core. */
+/** Other processes that use more CPU cores than this may disturb the measurement. Docker and the kernel alone need a tenth of a core. */
 const OTHER_CORES = 0.4;
 
 export function noiseLanes(record: ScenarioRecord, axis: Axis): Lane[] {

@@ -1,4 +1,4 @@
-// The few lanes that a timeline opens with: fault, VIP holder, API, application.
+// Builds the summary lanes that a timeline shows first: fault, VIP holder, API and application.
 import { judgedPromises } from '../../../judge/promises/judged.ts';
 import { eventsOfType, type Series } from '../../../judge/scenario-view.ts';
 import { longestOf, type Outage } from '../../../judge/timelines/series.ts';
@@ -23,7 +23,7 @@ interface Probe extends Series {
 }
 
 const OWN_PROBES_MAX = 4;
-/** Failures with shorter pauses between them are drawn as one partial outage. */
+/** Failures that are less than this time apart are drawn as one partial outage. */
 const PAUSE_MS = 1000;
 
 export function overviewLanes(record: ScenarioRecord, axis: Axis, details: Details): Lane[] {
@@ -60,13 +60,16 @@ function moments(lanes: readonly Lane[]): LaneSpan[] {
     .toSorted(([one], [other]) => one - other);
 }
 
-/** A node without power says nothing about the application on the others. Its failures get the kind "fault". */
+/**
+ * Gives the kind "fault" to the spans in which the probe's own node is lost, because those failures say nothing about the application on
+ * other nodes.
+ */
 function markedIfGone({ definition, spans }: Probe, record: ScenarioRecord, axis: Axis): readonly LaneSpan[] {
   if (definition.capability !== 'service' || !record.finished) return spans;
   const gone = judgedPromises(record).flatMap(({ part, promised }) =>
     part.definition === definition && promised.kind === 'loss' ? part.phase : [],
   );
-  // It stays gone until it answers again, although the way in which it fails may change.
+  // The node counts as lost until it answers again, even if the type of failure changes in between.
   let isGone = false;
   return spans.map(([fromMs, toMs, kind, label]) => {
     isGone ||= gone.some(
@@ -77,7 +80,7 @@ function markedIfGone({ definition, spans }: Probe, record: ScenarioRecord, axis
   });
 }
 
-/** The spans of a long series are coarse, so the length of an outage comes from its samples. */
+/** Labels a span. The duration of an outage is taken from its samples, because the spans of a long series are too coarse. */
 function labelled([fromMs, toMs, kind]: State, outages: readonly Outage[], { originMs }: Axis): LaneSpan {
   if (kind === 'good') return [fromMs, toMs, kind, 'ok'];
   if (kind !== 'bad') return [fromMs, toMs, kind, 'some requests fail'];
@@ -95,7 +98,7 @@ function downMs({ spans }: Lane): number {
   return spans.reduce((sum, [fromMs, toMs, kind]) => sum + (kind === 'bad' ? toMs - fromMs : 0), 0);
 }
 
-/** As few lanes as possible in which no spans overlap. */
+/** Distributes the spans over as few lanes as possible, so that no two spans in a lane overlap. */
 function stacked(name: string, lanes: readonly Lane[]): Lane[] {
   const stack: LaneSpan[][] = [];
   for (const one of lanes.flatMap(({ spans }) => spans).toSorted(([first], [second]) => first - second)) {
@@ -121,7 +124,7 @@ function holderSpans(record: ScenarioRecord, axis: Axis): LaneSpan[] {
 
 type State = [fromMs: number, toMs: number, kind: SpanKind];
 
-/** Down while all series fail, and partly down while some do. @param spans of all series */
+/** Combines the spans of several probe series. The result is "bad" while all series fail, and "unsure" while only some fail. */
 function together(spans: readonly LaneSpan[]): State[] {
   const edges = spans
     .flatMap(([fromMs, toMs, kind]) => [
@@ -141,7 +144,7 @@ function together(spans: readonly LaneSpan[]): State[] {
   return states;
 }
 
-/** Joins equal neighbours, and the short pieces of a partial outage. */
+/** Appends a span. It merges adjacent spans of the same kind, and joins the short pieces of a partial outage. */
 function append(states: State[], next: State): void {
   const [before, last] = [states.at(-2), states.at(-1)];
   const isShort = ([fromMs, toMs]: State): boolean => toMs - fromMs < PAUSE_MS;

@@ -1,10 +1,10 @@
-// Reduces a series to steps of equal length, which bounds the size of the chart.
+// Downsamples a probe series into time buckets of equal length, which limits the size of the chart.
 import type { Series } from '../../../judge/scenario-view.ts';
 import type { Sample } from '../../../record/events.ts';
 import { FAILED, type LatencySeries, type Row, type LaneSpan, type SpanKind } from '../../chart.ts';
 import type { Axis } from './axis.ts';
 
-/** The samples of one step: the slowest response, or a failure. */
+/** The summary of the samples in one time bucket: the slowest response, or a failure. */
 interface Step {
   readonly latencyMs: number;
   readonly kind: SpanKind;
@@ -19,7 +19,7 @@ export function probeSteps(
   const firstMs = samples[0]?.atMs ?? axis.startMs;
   const lastMs = samples.at(-1)?.atMs ?? firstMs;
   const stepMs = Math.max(intervalMs, Math.ceil((lastMs - firstMs + 1) / stepsMax));
-  // Steps are centred on the due times, so a sample that is slightly early or late stays in its own step.
+  // Buckets are centred on the scheduled sample times, so that a slightly early or late sample stays in its own bucket.
   const fromMs = Math.round(firstMs - stepMs / 2 - axis.originMs);
   const length = samples.length === 0 ? 0 : Math.floor((lastMs - firstMs) / stepMs + 0.5) + 1;
   const steps = new Array<Step | undefined>(length).fill(undefined);
@@ -41,7 +41,7 @@ export function probeSteps(
 function stepOf({ ok, durationMs, failure = 'other', folded }: Sample): Step {
   if (!ok) return { latencyMs: FAILED, kind: 'bad', label: failure };
   const slowestMs = Math.max(durationMs, ...Object.keys(folded?.latenciesMs ?? {}).map(Number));
-  // The page shows tenths, on a logarithmic scale, which has no 0.
+  // Round to tenths of a millisecond, but never to 0, which the logarithmic scale of the page cannot show.
   return { latencyMs: Math.max(1, Math.round(slowestMs * 10)) / 10, kind: 'good', label: 'ok' };
 }
 
@@ -51,7 +51,9 @@ function worst(one: Step | undefined, other: Step): Step {
   return { latencyMs: FAILED, kind: 'unsure', label: one.kind === 'good' ? other.label : one.label };
 }
 
-/** Merges equal neighbours. A gap of one step is ignored: a slightly late sample causes it. */
+/**
+ * Merges adjacent buckets of the same state into spans. A gap of one bucket is ignored, because a slightly late sample causes such a gap.
+ */
 function spansOfSteps(steps: readonly (Step | undefined)[], fromMs: number, stepMs: number): LaneSpan[] {
   const spans: { from: number; to: number; step: Step }[] = [];
   for (const [index, step] of steps.entries()) {

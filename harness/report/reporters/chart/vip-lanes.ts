@@ -1,4 +1,4 @@
-// Lanes for the VIP: its holders, VRRP adverts and gratuitous ARP on the wire, and the observer's ARP entry.
+// Builds the chart lanes for the VIP: its holders, the VRRP adverts and gratuitous ARP on the wire, and the observer's ARP entry.
 import { eventsOfType, mastersOf } from '../../../judge/scenario-view.ts';
 import type { VipStretch } from '../../../judge/timelines/vip-timeline.ts';
 import { arpTimelineOf, vipTimelineOf } from '../../../judge/timelines/vip-view.ts';

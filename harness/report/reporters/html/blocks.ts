@@ -1,10 +1,10 @@
-// The blocks of a report as HTML.
+// Renders the blocks of a report as HTML.
 import { readableTime } from '../../../util/text.ts';
 import { type BarPart, type Block, isEmpty, type Section, slug, type Text } from '../sections/blocks.ts';
 import { costsHtml } from './costs.ts';
 import { html, type Html, jsonScript } from './markup.ts';
 
-/** Blocks without content are left out. */
+/** Renders a list of blocks, and leaves out those that have no content. */
 export function blocksHtml(blocks: readonly Block[], depth = 2): Html[] {
   return blocks.flatMap((block) => (isEmpty(block) ? [] : (blockHtml(block, depth) ?? [])));
 }

@@ -1,9 +1,9 @@
-// A small picture of the cluster: its address, the control plane, and the other hosts.
+// Renders a small diagram of the cluster: its address, the control plane, and the other hosts.
 import type { Description, HostPlan } from '../../../domain/description.ts';
 import { count } from '../../../util/text.ts';
 import { html, type Html } from './markup.ts';
 
-/** In one line of the picture. */
+/** One line of the diagram shows at most this many hosts. */
 const HOSTS_MAX = 5;
 
 const TIERS = [
@@ -37,7 +37,7 @@ export function clusterHtml({ vip, hosts, cluster }: Description): Html {
 
 function hostHtml({ name, address, roles, zone }: HostPlan, all: readonly HostPlan[]): Html {
   const hasEtcd = roles.includes('etcd') && roles.length > 1;
-  // Long names, such as those of clouds, do not fit. The end of the address does.
+  // Long host names, as cloud providers assign them, do not fit, so the last part of the address is shown instead.
   const isShort = all.every((host) => host.name.length <= 8);
   const label = isShort ? name : `.${address.split(/[.:]/).at(-1) ?? ''}`;
   return html`<b title="${[name, address, zone ?? []].flat().join(', ')}"

@@ -1,8 +1,8 @@
-// The table of the first screen, with a bar for each outage and a mark at its limit.
+// Renders the summary table of a report as HTML, with a bar for each outage and a mark at its limit.
 import { type CostCell, type CostColumn, costColumns, type CostRow, type Costs } from '../sections/blocks.ts';
 import { html, type Html } from './markup.ts';
 
-/** A limit that is longer than this many times the longest outage gets no mark, because it would shrink all bars. */
+/** A limit that exceeds the longest outage by more than this factor gets no mark, because fitting the mark would shrink all bars. */
 const LIMIT_IN_SIGHT = 2;
 
 export function costsHtml(costs: Costs): Html {

@@ -1,4 +1,4 @@
-// HTML from text: a template tag that escapes, and the frame of a page.
+// Builds HTML safely: a template tag that escapes its values, and the frame of a page.
 
 export class Html {
   readonly text: string;
@@ -10,13 +10,16 @@ export class Html {
 
 type Part = Html | string | number | undefined | readonly Part[];
 
-/** html`<p>${value}</p>`: escapes strings, joins lists, skips undefined. */
+/** A template tag for HTML, used as html`<p>${value}</p>`. It escapes strings, joins lists, and skips undefined. */
 export function html(strings: TemplateStringsArray, ...parts: readonly Part[]): Html {
   const texts = strings.map((text) => text.replaceAll(INDENTATION, ''));
   return new Html(texts.map((text, index) => text + written(parts[index])).join(''));
 }
 
-/** Between tags of a template: browsers would make a text node of each. */
+/**
+ * Matches the line breaks and indentation between the tags of a template. They are removed, because browsers would create a text node for
+ * each.
+ */
 const INDENTATION = /(?<=^|>)\n\s*|\n\s*(?=<|$)/g;
 
 function written(part: Part): string {
@@ -38,13 +41,16 @@ export function escapeHtml(text: string): string {
   return text.replaceAll(/[&<>"']/g, (character) => ENTITIES[character] ?? '');
 }
 
-/** Data for the script of the page. In JSON, "<" could end the script element or begin a comment. */
+/** Embeds JSON data in a script element. "<" is escaped, because it could end the element or begin a comment. */
 export function jsonScript(data: unknown): Html {
   const json = JSON.stringify(data).replaceAll('<', '\\u003c');
   return new Html(`<script type="application/json">${json}</script>`);
 }
 
-/** A page that loads nothing from elsewhere. @param script JavaScript */
+/**
+ * Renders a self-contained HTML page that loads no external resources.
+ * @param script the JavaScript code to embed
+ */
 export function pageHtml(title: string, style: string, body: Html, script: string): string {
   return `<!doctype html>
 <html lang="en">

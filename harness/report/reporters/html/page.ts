@@ -1,4 +1,4 @@
-// report.html: a self-contained page. Texts and tables are plain HTML; a script draws the charts.
+// Renders report.html, a self-contained page. Texts and tables are plain HTML, and a script draws the charts.
 import type { PageAssets, RunReport } from '../../report.ts';
 import { type Block, paragraph, section, table } from '../sections/blocks.ts';
 import { sectionsOf } from '../sections/run.ts';
@@ -6,7 +6,7 @@ import { blocksHtml } from './blocks.ts';
 import { clusterHtml } from './cluster.ts';
 import { html, pageHtml } from './markup.ts';
 
-/** @param files names of the files in the run folder, for links */
+/** @param files the names of the files in the run folder, to which the page may link */
 export function reportHtml(
   report: RunReport,
   { script, style }: PageAssets,
@@ -27,7 +27,7 @@ export function reportHtml(
   return pageHtml(`${verdict.toUpperCase()} · holdfast ${report.result.run.id}`, style, body, script);
 }
 
-/** Listed only if they exist in the run folder. */
+/** The files that the page links to, if they exist in the run folder. */
 const FILES: readonly (readonly [file: string, what: string])[] = [
   ['journal.jsonl', 'all recorded events, one per line; every report is computed from this file'],
   ['result.json', 'the results as JSON, for scripts'],

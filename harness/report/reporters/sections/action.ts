@@ -1,4 +1,4 @@
-// The one thing that the reader of a report should do first.
+// Chooses the "Do first" advice at the top of a report.
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { lintTopology } from '../../../lint/cluster/topology.ts';
 import { isAccepted } from '../../../judge/violations/violations.ts';
@@ -11,7 +11,7 @@ import { repeatCommand } from '../repeat-command.ts';
 import { violationsOf } from '../worst-news.ts';
 import type { Action } from './blocks.ts';
 
-/** undefined unless data was lost or wrong. */
+/** Returns the advice for lost or wrong data, or undefined if no data was harmed. */
 export function graveAction(results: readonly ScenarioResult[]): Action | undefined {
   const [gravest] = violationsOf(results);
   if (gravest?.harm !== 'data') return undefined;
@@ -21,7 +21,10 @@ export function graveAction(results: readonly ScenarioResult[]): Action | undefi
   };
 }
 
-/** undefined if there is nothing to do. @param rows the worst first */
+/**
+ * Returns the most urgent advice for the reader, or undefined if there is nothing to do.
+ * @param rows the rows of the summary table, worst first
+ */
 export function actionOf(
   { result, topology, plan }: RunReport,
   rows: readonly FailureRow[],

@@ -1,4 +1,4 @@
-// What a report consists of. Sections are data; the terminal, Markdown and the page each render the same ones.
+// Defines the building blocks of a report. Sections are plain data, so the terminal, Markdown and HTML all render the same content.
 import type { Cleanliness, Verdict } from '../../../judge/verdict.ts';
 import { readableTime } from '../../../util/text.ts';
 import type { Chart } from '../../chart.ts';
@@ -7,15 +7,15 @@ export type Text = string | MarkedText;
 
 export interface MarkedText {
   readonly text: string;
-  /** Stands out, in the colour of the verdict. */
+  /** Highlights the text in the colour of this verdict or cleanliness. */
   readonly badge?: Verdict | Cleanliness;
-  /** cost, none and unmeasured: of an outage in the tolerance matrix. */
+  /** The style of the text. `soft` is subdued. `cost`, `none` and `unmeasured` style the outages in the tolerance matrix. */
   readonly tone?: 'soft' | 'cost' | 'none' | 'unmeasured';
-  /** Address on the page: a file of the run, or the section of a scenario. */
+  /** The link target in the HTML report: a file of the run, or the section of a scenario. */
   readonly href?: string;
-  /** Less prominent, in brackets or below the text. */
+  /** A less prominent remark, shown in brackets or below the text. */
   readonly note?: string | undefined;
-  /** On the page only. */
+  /** A tooltip, which only the HTML report shows. */
   readonly tooltip?: string;
 }
 
@@ -25,29 +25,29 @@ export interface Table {
   readonly kind: 'table';
   readonly head: readonly string[];
   readonly rows: readonly (readonly Text[])[];
-  /** The last column explains each row. The terminal shows it only for rows with a badge other than "pass". */
+  /** Whether the last column explains each row. The terminal shows that column only for rows with a badge other than "pass". */
   readonly isExplained?: boolean;
 }
 
-/** Lines from logs. Shown on the page only. */
+/** A block of log lines, which only the HTML report shows. */
 export interface HostLog {
   readonly kind: 'log';
-  /** The file in the run folder that they are from. */
+  /** The file in the run folder from which the lines were taken. */
   readonly file?: string;
   readonly text: string;
 }
 
-/** One part of a bar; its length is in proportion to `ms`. */
+/** One segment of a stacked bar. Its length is proportional to `ms`. */
 export interface BarPart {
   readonly name: string;
   readonly ms: number;
   readonly overran?: boolean;
 }
 
-/** The table of the first screen. */
+/** The summary table at the top of a report, which lists the outages that clients saw. */
 export interface Costs {
   readonly kind: 'costs';
-  /** Above the labels, then above each kind of client. */
+  /** The column headings: first the heading of the labels, then one for each kind of client. */
   readonly head: readonly [string, ...string[]];
   readonly rows: readonly CostRow[];
 }
@@ -56,36 +56,36 @@ export interface CostRow {
   readonly label: string;
   /** The label of each fault, if the row is about a combination. */
   readonly parts?: readonly string[] | undefined;
-  /** Leads to its timeline. */
+  /** A link to the timeline of the scenario. */
   readonly href?: string | undefined;
   readonly answer?: MarkedText | undefined;
-  /** The reason, or the circumstances; one line each. */
+  /** Lines below the row that give the reason or the circumstances. */
   readonly notes?: readonly string[];
-  /** undefined: not measured. */
+  /** One cell for each kind of client. A cell is undefined if that client was not measured. */
   readonly cells: readonly (CostCell | undefined)[];
 }
 
 export interface CostCell {
   readonly text: string;
-  /** Length of the bar. Absent if the outage has no length to compare, or if there was no attempt. */
+  /** The length of the bar. Absent if the outage has no comparable length, or if the failure was not tested. */
   readonly ms?: number | undefined;
-  /** The outage lasted as long as the fault. */
+  /** Whether the outage lasted as long as the fault. */
   readonly isOpen?: boolean;
   readonly limitMs?: number | undefined;
   readonly previous?: string | undefined;
-  /** Much worse than in the previous run. */
+  /** Whether the outage is a regression compared with earlier runs. */
   readonly isWorse?: boolean;
 }
 
 export interface Section {
   readonly kind: 'section';
   readonly title: string;
-  /** Follow the title: verdict, cleanliness and a phrase. The terminal leaves out soft ones. */
+  /** Labels after the title: the verdict, the cleanliness and a short phrase. The terminal omits labels with the tone "soft". */
   readonly marks?: readonly MarkedText[];
   readonly blocks: readonly Block[];
-  /** Collapsed in Markdown and on the page. */
+  /** Whether the section is collapsed in Markdown and HTML. */
   readonly isFolded?: boolean;
-  /** Left out on the terminal. */
+  /** Whether the terminal omits the section. */
   readonly isExtra?: boolean;
 }
 
@@ -94,11 +94,11 @@ export type Block =
   | { readonly kind: 'list'; readonly items: readonly (readonly Text[])[] }
   | { readonly kind: 'code'; readonly text: string }
   | { readonly kind: 'facts'; readonly facts: readonly Fact[] }
-  /** Bars on one scale, on the page only. */
+  /** Stacked bars on a common scale, which only the HTML report shows. */
   | { readonly kind: 'bars'; readonly bars: Readonly<Record<string, readonly BarPart[]>> }
   | Costs
   | HostLog
-  /** A chart on the page, a Mermaid diagram in Markdown. */
+  /** A figure, which is an interactive chart in HTML and a Mermaid diagram in Markdown. */
   | { readonly kind: 'figure'; readonly title: string; readonly chart?: Chart; readonly diagram: string }
   | Table
   | Section;
@@ -109,28 +109,28 @@ export interface Action {
 }
 
 export interface ReportSections {
-  /** watched: nothing was judged. */
+  /** The verdict of the run, or "watched" if a watch judged nothing. */
   readonly verdict: Verdict | 'watched';
   readonly headline: string;
-  /** Directly below the headline. */
+  /** The line directly below the headline, with facts such as the cluster and the date. */
   readonly about: readonly Text[];
   /** The one thing to do first, and why. */
   readonly action?: Action | undefined;
-  /** What a reader should see first; on the terminal, last. */
+  /** The blocks that a reader should see first. The terminal prints them last, where they stay on screen. */
   readonly summary: readonly Block[];
-  /** Instead of everything else, on a terminal. */
+  /** The short form of the report, which the terminal prints instead of all other blocks unless --verbose is given. */
   readonly brief: readonly Block[];
   readonly scenarios: readonly Section[];
   readonly run: readonly Section[];
 }
 
-/** What depends on whose actions a report is about. */
+/** The parts of a report that differ between a run with holdfast's own faults and a watch of changes made by others. */
 export interface Opening extends Pick<
   ReportSections,
   'verdict' | 'headline' | 'action' | 'summary' | 'brief'
 > {
   readonly about?: readonly Text[];
-  /** Of random choices. */
+  /** The random seed of the run. */
   readonly seed?: string;
   readonly appendices?: readonly Section[];
 }
@@ -163,12 +163,12 @@ export function section(title: string, ...blocks: readonly Block[]): Section {
   return { kind: 'section', title, blocks };
 }
 
-/** A collapsed section for readers who want all data. */
+/** Creates a collapsed section with detailed data, which the terminal omits. */
 export function appendix(title: string, ...blocks: readonly Block[]): Section {
   return { ...section(title, ...blocks), isFolded: true, isExtra: true };
 }
 
-/** Leaves out columns without any value. */
+/** Creates a table block, and drops the columns that have no values. */
 export function table(head: readonly string[], rows: Table['rows'], isExplained = false): Table {
   const isKept = head.map((_, column) => rows.some((cells) => hasValue(cells[column])));
   const kept = <Cell>(cells: readonly Cell[]): Cell[] => cells.filter((_, column) => isKept[column]);
@@ -180,7 +180,10 @@ export function table(head: readonly string[], rows: Table['rows'], isExplained 
   };
 }
 
-/** The columns of the table that have any value: of each kind of client, its figure, the limit and the previous run. */
+/**
+ * Returns the columns of the summary table that have any value. Each kind of client can have three: its outage, the limit, and the previous
+ * run.
+ */
 export function costColumns({ head: [, ...clients], rows }: Costs): CostColumn[] {
   const columns = clients.flatMap((client, index): CostColumn[] => [
     { title: client, client: index, isFigure: true, textOf: ({ text }) => text },
@@ -198,13 +201,13 @@ export function costColumns({ head: [, ...clients], rows }: Costs): CostColumn[]
 
 export interface CostColumn {
   readonly title: string;
-  /** Index of the cell in a row. */
+  /** The index of this column's client in the `cells` of a row. */
   readonly client: number;
   readonly isFigure?: true;
   readonly textOf: (cell: CostCell) => string | undefined;
 }
 
-/** The same without bars. The last column has the notes. */
+/** Converts the summary table to a plain table without bars. The notes go into the last column. */
 export function costsAsTable(costs: Costs): Table {
   const columns = costColumns(costs);
   return table(
@@ -226,7 +229,7 @@ function hasValue(cell: Text = ''): boolean {
   return cell.tone !== 'unmeasured' && hasValue(cell.text);
 }
 
-/** Leaves out facts without a text. */
+/** Creates a block of labelled facts, and drops the facts that have no text. */
 export function facts(...list: readonly (readonly (string | undefined)[])[]): Block {
   const known = list.filter(([, text]) => text !== undefined);
   return {
@@ -235,7 +238,7 @@ export function facts(...list: readonly (readonly (string | undefined)[])[]): Bl
   };
 }
 
-/** Text from programs, or for a shell. */
+/** Creates a preformatted block, for program output or shell commands. */
 export function code(text = ''): Block {
   return { kind: 'code', text };
 }
@@ -249,7 +252,7 @@ export function plain(text: Text): string {
   return text.note === undefined ? text.text : `${text.text} [${text.note}]`;
 }
 
-/** A name as an element id, for links. */
+/** Converts a name to an HTML element id that links can refer to. */
 export function slug(name: string): string {
   return name
     .toLowerCase()

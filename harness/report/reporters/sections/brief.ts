@@ -1,4 +1,4 @@
-// What a terminal shows below the verdict: the table, and the next step.
+// Builds the short report that the terminal shows below the verdict: the summary table and the next step.
 import { counts, type RunResultFile } from '../../../judge/result.ts';
 import type { RunReport } from '../../report.ts';
 import { cleanupFailureLines, nameOf, notStarted, reproduceCommand } from '../digest.ts';
@@ -8,7 +8,7 @@ import { designChangeSection } from './design-change.ts';
 import { notJudgedSubjects } from './not-judged.ts';
 
 const SHOWN_MAX = 5;
-/** Of lines that are long. */
+/** The short report lists at most this many outages, because their lines are long. */
 export const FEW = 3;
 
 export function briefOf(report: RunReport, costs: Costs): readonly Block[] {
@@ -26,7 +26,7 @@ export function briefOf(report: RunReport, costs: Costs): readonly Block[] {
   ];
 }
 
-/** If it did not end as planned. */
+/** Returns the sections that report an early end of the run or a failed cleanup. They are empty if the run ended as planned. */
 export function howItEnded({ result, plan }: RunReport): Block[] {
   const missing = notStarted(plan, result.scenarios);
   const { interrupted, shards } = result.run;
@@ -42,7 +42,7 @@ export function howItEnded({ result, plan }: RunReport): Block[] {
   ];
 }
 
-/** The first few lines. */
+/** Creates a list with only the first few items, followed by the number of omitted items. */
 export function shortList(items: readonly (readonly Text[])[], most = SHOWN_MAX): Block {
   const rest = items.length - most;
   return {
@@ -51,7 +51,7 @@ export function shortList(items: readonly (readonly Text[])[], most = SHOWN_MAX)
   };
 }
 
-/** What the table does not show: scenarios that left something behind, or could not run. */
+/** Lists the scenarios that left the cluster dirty or could not run, which the summary table does not show. */
 function whatWentWrong({ scenarios }: RunResultFile): Block {
   return shortList([
     ...scenarios
@@ -63,7 +63,7 @@ function whatWentWrong({ scenarios }: RunResultFile): Block {
   ]);
 }
 
-/** Beside the one thing to do, which the headline has. */
+/** Suggests a command to run next, in addition to the "Do first" advice below the headline. */
 function nextStep({ verdict, cleanliness, run }: RunResultFile, isLab: boolean): string[] {
   if (verdict === 'fail') return [`To run it again: ${reproduceCommand({ run })}`];
   if (verdict !== 'pass' || cleanliness === 'dirty') return [];

@@ -1,4 +1,4 @@
-// What workloads lost, who else got hurt, and how long applications lasted without the API.
+// Reports what workloads lost, which bystanders were harmed, and how long applications kept working without the API.
 import { applicationText } from '../../../judge/bystanders/applications.ts';
 import { bystanderText, worstFirst } from '../../../judge/bystanders/bystanders.ts';
 import { lossText, worstLossFirst } from '../../../judge/bystanders/losses.ts';
@@ -10,8 +10,8 @@ import { nameOf } from '../digest.ts';
 const SHOWN_MAX = 5;
 
 /**
- * Each workload once, with its worst scenario. result.json has all.
- * @param isWhole also with the workloads that lost pods, but kept serving
+ * Lists each workload once, with its worst scenario. result.json has all scenarios.
+ * @param includeServing whether to include workloads that lost pods but kept serving
  */
 export function bystanderFacts(results: readonly ScenarioResult[], isWhole = true): Block {
   const where = (result: ScenarioResult): string => (results.length > 1 ? ` in ${nameOf(result)}` : '');

@@ -1,4 +1,5 @@
-// Why scenarios failed, and what helps: the failures grouped by cause, the one with the gravest violation first.
+// Builds the section that explains why scenarios failed and what helps. Failures are grouped by cause, and the cause of the most severe
+// violation comes first.
 import type { RunCause } from '../../../judge/causes/schema.ts';
 import type { RunResultFile } from '../../../judge/result.ts';
 import { acceptableLengthMs } from '../../../judge/violations/acceptance.ts';
@@ -12,11 +13,14 @@ import { code, paragraph, section, type Section, table } from './blocks.ts';
 import { logExcerpts } from './logs.ts';
 import { linkTo } from './scenario.ts';
 
-/** The report has to fit into a comment. Each scenario's own section has its events, too. */
+/**
+ * Only this many unexplained failures are described, so that the report fits into a pull-request comment. Each scenario's own section lists
+ * its events too.
+ */
 const ACCOUNTS_MAX = 6;
 const ACCOUNT_LINES_MAX = 20;
 
-/** Without content if nothing failed. */
+/** Builds the section about causes, which is empty if nothing failed. */
 export function causesSection(
   { causes = [], unexplained = [] }: RunResultFile,
   scenarios: readonly ScenarioReport[],
@@ -78,7 +82,10 @@ function causeSection(
   );
 }
 
-/** Empty if nothing is left that can be accepted. */
+/**
+ * Returns the `accept` entries for holdfast.yaml that would accept the violations with this cause, or an empty string if there are none to
+ * accept.
+ */
 function entriesFor(cause: string, scenarios: readonly ScenarioReport[]): string {
   const open = violationsOf(scenarios.map(({ result }) => result)).filter(
     (one) => one.causes?.includes(cause) && !isAccepted(one),

@@ -1,4 +1,5 @@
-// The opening of a report about a cluster that others changed while holdfast measured it: how long clients were without it.
+// Builds the opening of a report for `holdfast watch`, where others change the cluster. It shows how long clients could not use the
+// cluster.
 import { outageLimitMs } from '../../../judge/limits.ts';
 import type { Condition } from '../../../judge/outage-schema.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
@@ -20,13 +21,16 @@ import { findings } from './findings.ts';
 import { type Interruption, interruptions, isDeciding } from './interruptions.ts';
 import { notedSteps } from './steps.ts';
 
-/** The table of outages has all of them. */
+/** The summary lists at most this many outages. The table of outages in the details has all of them. */
 const SHOWN_MAX = 10;
 
-/** Longer watches need the date of each outage. */
+/** If a watch lasts longer than a day, the time of each outage includes the date. */
 const DAY_MS = 24 * 3_600_000;
 
-/** undefined if only holdfast acted on the cluster. @param shared the findings that all scenarios have */
+/**
+ * Returns the opening for a watch, or undefined if only holdfast changed the cluster.
+ * @param shared the observations that all scenarios have in common
+ */
 export function openingOfChanges(report: RunReport, shared: readonly string[]): Opening | undefined {
   const { scenarios, run, verdict } = report.result;
   const result = scenarios.find(({ changes }) => changes);
@@ -60,7 +64,7 @@ export function openingOfChanges(report: RunReport, shared: readonly string[]): 
   };
 }
 
-/** Only if an outage broke a limit. */
+/** Returns advice if an outage broke a limit, and otherwise undefined. */
 function actionOf(result: ScenarioResult): Action | undefined {
   const outage = byWeight(interruptions(result), result).find((one) => isDeciding(one, result));
   if (!outage || result.verdict !== 'fail') return undefined;
@@ -115,7 +119,7 @@ function outageBlocks(result: ScenarioResult, most = SHOWN_MAX): Block[] {
   ];
 }
 
-/** "12:04:31 UTC: the API was down for 9.1–9.3 s while kube-apiserver on cp-1 went from v1.33.4 to v1.34.3." */
+/** Returns a sentence such as "12:04:31 UTC: the API was down for 9.1–9.3 s while kube-apiserver on cp-1 went from v1.33.4 to v1.34.3." */
 function inWords(outage: Interruption, result: ScenarioResult): string {
   const { what, reason, lowerMs, upperMs } = outage;
   const all = result.changes ?? [];
@@ -130,7 +134,7 @@ function inWords(outage: Interruption, result: ScenarioResult): string {
   return `${timeOf(outage, result)}: ${what} ${length}${meanwhile}${details}.${reason ? ` Reason: ${withoutFullStop(reason)}.` : ''}${last}`;
 }
 
-/** The longest outages, each beside the limit for its series. */
+/** Builds the table of the longest outages, each next to the limit for its probe. */
 function costs(result: ScenarioResult): Block {
   const rows = byWeight(interruptions(result), result)
     .slice(0, SHOWN_MAX)
@@ -156,7 +160,7 @@ function costs(result: ScenarioResult): Block {
   return { kind: 'costs', head: ['outage', 'length'], rows };
 }
 
-/** The outage that decides the verdict, then the longest. */
+/** Sorts the outages that decided the verdict first, and the rest by length. */
 function byWeight(all: readonly Interruption[], result: ScenarioResult): Interruption[] {
   return all.toSorted(
     (one, other) =>
@@ -164,7 +168,10 @@ function byWeight(all: readonly Interruption[], result: ScenarioResult): Interru
   );
 }
 
-/** An apiserver does not explain the outage of a service. */
+/**
+ * Finds the cluster changes around an outage. Changes of an apiserver are ignored for the outage of a service, because they cannot explain
+ * it.
+ */
 function around(outage: Interruption, { changes = [] }: ScenarioResult): ReturnType<typeof circumstancesOf> {
   return circumstancesOf(
     outage,

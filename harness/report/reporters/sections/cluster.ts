@@ -1,4 +1,4 @@
-// What holdfast knew about the cluster, and how long its creation took.
+// Builds the sections about the cluster: what holdfast could not determine, the timers that limits depend on, and the setup time.
 import type { RunResultFile } from '../../../judge/result.ts';
 import { readableTime } from '../../../util/text.ts';
 import { appendix, paragraph, section, type Section, table } from './blocks.ts';

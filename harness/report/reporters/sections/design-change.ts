@@ -1,4 +1,4 @@
-// What a change of the design gained, beside what was predicted.
+// Builds the section that compares the measured gain of a design change with the predicted gain.
 import type { ChangedOutage } from '../../../judge/design-change-schema.ts';
 import type { RunResultFile } from '../../../judge/result.ts';
 import { count, readableBounds } from '../../../util/text.ts';
@@ -11,7 +11,7 @@ const NAMES: Readonly<Record<ChangedOutage['capability'], string>> = {
   vip: 'VIP',
 };
 
-/** Without content unless the run tried a change. */
+/** Builds the section about the design change, which is empty unless the run tried a change. */
 export function designChangeSection({ change, scenarios }: RunResultFile): Section {
   if (!change) return section('');
   const { settings, before, outages } = change;
@@ -50,7 +50,7 @@ function predictedText({ predicted }: ChangedOutage): string {
   return before === after ? before : `${before}, then ${after}`;
 }
 
-/** The interval of the samples: shorter differences mean nothing. */
+/** Differences shorter than the sampling interval mean nothing. */
 const NOTICEABLE_MS = 100;
 
 /** Whether the ranges are so far apart that chance does not explain the difference. */

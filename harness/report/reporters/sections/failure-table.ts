@@ -1,4 +1,4 @@
-// The table that opens a report: what each kind of failure cost, beside the limit and the previous run.
+// Builds the summary table of a report: the outage that each kind of failure caused, next to the limit and the previous run.
 import type { Cost, Failure } from '../../../judge/failure-schema.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { readableTime } from '../../../util/text.ts';
@@ -21,7 +21,7 @@ const ANSWERS: Readonly<Record<Failure['outcome'], MarkedText>> = {
   expected: { text: 'Expected', badge: 'pass' },
 };
 
-/** The measured rows, then the weaknesses that no scenario tried. */
+/** Returns the rows for measured failures, followed by the rows for known weaknesses that no scenario tested. */
 export function allRows({ result, topology, scenarios }: RunReport): FailureRow[] {
   const measured = rowsOf(result.scenarios);
   return measured.length === 0 ? [] : [...measured, ...untriedRows(result.design ?? [], topology, scenarios)];
@@ -98,7 +98,7 @@ function reasonsOf(row: FailureRow): string[] {
   );
 }
 
-/** @param worseThanMs the reference of a regression, which is shown instead of a last run that may be as bad */
+/** @param worseThanMs if the outage is a regression, the reference value; it replaces the previous run, which may have been just as bad */
 function cellOf(cost: Cost, previous: Cost | undefined, worseThanMs: number | undefined): CostCell {
   const { kind, lowerMs, upperMs = lowerMs, limitMs, judged } = cost;
   const isWorse = worseThanMs !== undefined && (cost.upperMs ?? Infinity) > 0;
@@ -113,7 +113,7 @@ function cellOf(cost: Cost, previous: Cost | undefined, worseThanMs: number | un
   };
 }
 
-/** Only its length, if it is of the same kind as the figure beside it. */
+/** Describes the outage in the previous run. If that outage is of the same kind as the current one, only its length is shown. */
 function previousText(previous: Cost, { kind }: Cost): string {
   const { upperMs } = previous;
   if (previous.kind !== kind || kind === 'partial' || !upperMs)
@@ -121,7 +121,7 @@ function previousText(previous: Cost, { kind }: Cost): string {
   return `${kind === 'until repair' ? '+ ' : ''}${readableTime(upperMs)}`;
 }
 
-/** One line for each row: "Survives – VIP holder: power off (API outage: 2.9–3.1 s)". */
+/** Returns one line for each row, such as "Survives – VIP holder: power off (API outage: 2.9–3.1 s)". */
 export function rowLines(rows: readonly FailureRow[]): string[] {
   return rows.map((row) => {
     const { api, application, violations } = row;

@@ -1,4 +1,4 @@
-// The opening of a report about holdfast's own faults: what each kind of failure cost, and why scenarios failed.
+// Builds the opening of a report for `holdfast run`: the outage that each kind of failure caused, and why scenarios failed.
 import { FAILOVERS } from '../../../judge/failure-schema.ts';
 import { counts, type ScenarioResult } from '../../../judge/result.ts';
 import { isUndecided, type Verdict } from '../../../judge/verdict.ts';
@@ -44,7 +44,7 @@ const RESTORED = {
 /** The headline names these if they were not judged. */
 const MAIN_CAPABILITIES: readonly (Capability | undefined)[] = ['api', 'api-read', 'api-write'];
 
-/** @param shared the findings that all scenarios have */
+/** @param shared the observations that all scenarios have in common */
 export function openingOfFaults(report: RunReport, shared: readonly string[]): Opening {
   const { result, scenarios } = report;
   const { run, verdict, cleanliness } = result;
@@ -77,11 +77,11 @@ export function openingOfFaults(report: RunReport, shared: readonly string[]): O
   };
 }
 
-/** Whether the run is worse than last time, by the rule of the gate. */
+/** Says whether the run is worse than earlier runs, by the same rule as `holdfast trend --gate`. */
 function comparison({ result, earlier, baseline, plan }: RunReport, { rows }: Costs): readonly Text[] {
   const { isWorse, texts } = sinceLastTime(nightOf(result), earlier, baseline);
   if (isWorse) return [{ text: 'Worse than last time:', badge: 'fail' }, ...texts.slice(1)];
-  // A run without a result cannot be called as good as the last.
+  // An inconclusive or invalid run must not be described as being as good as the previous run.
   if (isUndecided(result.verdict)) return [];
   return texts.length === 0 && plan.length > 1 && rows.length > 0
     ? ['No earlier run to compare with.']
@@ -107,7 +107,10 @@ function tally({ scenarios, plan }: RunReport): string {
   return number('fail') > 0 ? `${number('fail')} of ${total} failed` : `${number('pass')} of ${total} passed`;
 }
 
-/** The longest outage beyond a limit, or else the length of a failover, and what a reader must not miss beside the verdict. */
+/**
+ * Returns the key facts for the headline: the longest outage over a limit, or else the failover time; the number of weaknesses; and API
+ * subjects that were not judged.
+ */
 function mainFindings(rows: readonly FailureRow[], results: readonly ScenarioResult[]): string[] {
   const failovers = FAILOVERS.flatMap((failover) => {
     const { api, outcome } = rows.find((row) => row.failover === failover) ?? {};
@@ -130,7 +133,7 @@ function mainFindings(rows: readonly FailureRow[], results: readonly ScenarioRes
   ];
 }
 
-/** They are among the scenarios of the headline, and in no other figure. */
+/** Lists the scenarios that cannot run on this cluster. The total in the headline counts them, but no other figure does. */
 function unavailableFacts(results: readonly ScenarioResult[]): Block {
   const lines = results.flatMap(({ name, unavailable }) =>
     unavailable === undefined ? [] : `${name}: ${unavailable}`,
@@ -149,7 +152,7 @@ function overview(scenarios: readonly ScenarioReport[]): Section {
   );
 }
 
-/** The tolerance matrix, beside how each scenario ended. */
+/** Builds the tolerance matrix, with the verdict and cleanliness of each scenario. */
 export function toleranceTable(scenarios: readonly ScenarioReport[]): Block {
   return table(
     ['scenario', 'verdict', 'cluster', 'takeover', ...CAPABILITIES],

@@ -1,17 +1,17 @@
-// The findings of all scenarios, for the summary of a report.
+// Collects the observations of all scenarios (`findings` in result.json) for the summary of a report.
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { byVerdict } from '../../../judge/verdict.ts';
 import { groupedBy } from '../../../util/grouped.ts';
 import { nameOf } from '../digest.ts';
 import { type Block, section } from './blocks.ts';
 
-/** Such as weaknesses of the design. */
+/** Returns the observations that every scenario has in common, such as weaknesses of the design. */
 export function findingsOfAll([first, ...others]: readonly ScenarioResult[]): readonly string[] {
   if (!first) return [];
   return first.findings.filter((finding) => others.every(({ findings }) => findings.includes(finding)));
 }
 
-/** First what single scenarios measured: the first finding of each, then their second ones. */
+/** Lists the first observation of each scenario, then the second of each, and so on. Observations that all scenarios share come last. */
 export function findings(results: readonly ScenarioResult[], shared: readonly string[]): Block[] {
   const own = results.toSorted(byVerdict).flatMap((result) => {
     const notShared = result.findings.filter((finding) => !shared.includes(finding));

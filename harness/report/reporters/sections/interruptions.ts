@@ -1,4 +1,4 @@
-// What clients missed, in words: the outages of several series with the same cause count once.
+// Describes the interruptions that clients saw. Outages of several probes with the same cause count as one interruption.
 import type { DisruptionResult } from '../../../judge/outage-schema.ts';
 import type { OutageResult, ProbeResult, ScenarioResult } from '../../../judge/result.ts';
 import { disruptionsIn } from '../../../judge/results/outage-results.ts';
@@ -6,12 +6,14 @@ import { longestOf } from '../../../judge/timelines/series.ts';
 import { API_CLIENTS } from '../../../record/live-state.ts';
 import { isUnanswered } from '../digest.ts';
 
-/** What each probe stands for. One that is not listed explains outages instead of measuring what clients see. */
+/**
+ * The description of an outage for each kind of probe. Probes that are not listed serve to explain outages, and do not represent clients.
+ */
 const CLIENTS: readonly (readonly [isIncluded: (probe: ProbeResult) => boolean, what: string])[] = [
   [API_CLIENTS.api, 'the API was down'],
   [({ capability, connection }) => capability === 'api' && connection === 'new', 'HTTP/2 connections failed'],
   [({ capability }) => capability === 'api', 'kept connections failed'],
-  // On kept connections, too.
+  // This entry also covers reads on persistent connections.
   [API_CLIENTS['api-read'], 'reads from etcd failed'],
   [({ capability }) => capability === 'api-read', "reads from the apiserver's cache failed"],
   [API_CLIENTS['api-write'], 'writes failed'],
@@ -19,12 +21,15 @@ const CLIENTS: readonly (readonly [isIncluded: (probe: ProbeResult) => boolean, 
   [({ capability }) => capability === 'scheduling', 'new pods did not start'],
 ];
 
-/** Of the same interruption, outages of different clients begin and end at most this long apart: a timeout. */
+/** Outages of different clients belong to the same interruption if they are at most this far apart, which is one request timeout. */
 const APART_MS = 1_000;
-/** Each new connection can reach another endpoint, so pods often fail again and again until all lead to a healthy one. */
+/**
+ * Outages of pods that are at most this far apart count as one. Each new connection can reach a different endpoint, so pods fail
+ * intermittently until all endpoints are healthy.
+ */
 const PODS_APART_MS = 10_000;
 const KUBERNETES = 'kubernetes-from-';
-/** Series in pods, without the node, and what their outages mean. */
+/** The name prefix of each probe that runs in pods, and the description of its outages. The node name follows the prefix. */
 const INSIDE = [
   [KUBERNETES, 'could not reach the API'],
   ['dns-from-', 'got no answer from the cluster DNS'],
@@ -35,15 +40,18 @@ const INSIDE = [
 const REJECTIONS: readonly (number | undefined)[] = [401, 403, 429];
 
 export interface Interruption extends DisruptionResult {
-  /** "the API was down", "pods on cp-1 could not reach the API" */
+  /** A description such as "the API was down" or "pods on cp-1 could not reach the API". */
   readonly what: string;
-  /** The same without nodes. */
+  /** The description without node names, by which interruptions are grouped. */
   readonly kind: string;
-  /** It needs no apiserver. */
+  /** Set if the interrupted service does not depend on an apiserver. */
   readonly isService?: true;
 }
 
-/** In order of time. If new connections to the API failed, other clients of it failed for the same reason. */
+/**
+ * Returns the interruptions in order of time. If new connections to the API failed, simultaneous outages of other API clients are not
+ * listed separately.
+ */
 export function interruptions(result: ScenarioResult): Interruption[] {
   const { probes } = result;
   const outages = disruptionsIn(result);
@@ -72,7 +80,7 @@ export function interruptions(result: ScenarioResult): Interruption[] {
   return [...found, ...down, ...inside].toSorted((one, other) => one.startMs - other.startMs);
 }
 
-/** What pods on all nodes missed at about the same time, with the longest outage. */
+/** Groups the outages that pods on different nodes saw at about the same time. The longest outage represents each group. */
 function inPods(outages: readonly DisruptionResult[], series: string, what: string): Interruption[] {
   const groups: DisruptionResult[][] = [];
   let untilMs = -Infinity;
@@ -93,7 +101,7 @@ function inPods(outages: readonly DisruptionResult[], series: string, what: stri
   });
 }
 
-/** It broke a limit, or may have. */
+/** Whether the disruption broke one of the user's limits, or may have broken it. */
 export function isDeciding(disruption: DisruptionResult, { violations, undecided }: ScenarioResult): boolean {
   return (violations ?? undecided ?? []).some(
     ({ check, probe, moment, measured }) =>
@@ -104,13 +112,15 @@ export function isDeciding(disruption: DisruptionResult, { violations, undecided
   );
 }
 
-/** An API that is only silent, or that rejects requests, is not known to be down. */
+/**
+ * Replaces "was down" with a more precise phrase if the API only timed out or rejected requests, because it is then not known to be down.
+ */
 function wording(otherwise: string, outage: DisruptionResult): string {
   if (isUnanswered(outage) && !outage.failureKinds?.includes('refused')) return 'the API did not answer';
   return REJECTIONS.includes(outage.status) ? 'the API refused requests' : otherwise;
 }
 
-/** One that lasted much longer is another interruption. */
+/** Whether two outages overlap closely enough to be one interruption. A much longer outage counts as a separate interruption. */
 function isSame(one: OutageResult, { startMs, endMs = Infinity, lowerMs }: OutageResult): boolean {
   const isLonger = lowerMs > (one.upperMs ?? Infinity) + 2 * APART_MS;
   return !isLonger && one.startMs <= endMs + APART_MS && startMs <= (one.endMs ?? Infinity) + APART_MS;

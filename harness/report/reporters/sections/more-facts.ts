@@ -1,10 +1,10 @@
-// The short facts at the top of a scenario's section, other than those about its fault.
+// Builds the facts at the top of a scenario's section that do not concern its fault: writes, slow answers, new pods and load.
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { longestOf } from '../../../judge/timelines/series.ts';
 import { count, readableBounds, readableTime } from '../../../util/text.ts';
 import { writesSummary } from '../digest.ts';
 
-/** "busy: 47 of 50 requests/s, 12 of 1410 failed", and what the clients saw and cost. */
+/** Describes the generated load, for example as "busy: 47 of 50 requests/s; 12 of 1410 failed", followed by its latency and CPU cost. */
 function loadFacts({ load }: ScenarioResult): (string | undefined)[] {
   if (!load) return [];
   const { level, perS, wantedPerS, requests, failures, objects, latencyMs, cores, heldBackToPerS } = load;
@@ -24,7 +24,7 @@ function loadFacts({ load }: ScenarioResult): (string | undefined)[] {
   ];
 }
 
-/** "11 of 12 started; time from the request p50 / p99 / max: 1.1 / 1.9 / 1.9 s" */
+/** Describes how many new pods started, such as "11 of 12 started", and how long they took. */
 function newPodFacts({ probes }: ScenarioResult): (string | undefined)[] {
   const series = probes.find(({ capability }) => capability === 'scheduling');
   if (!series) return [];
@@ -38,7 +38,7 @@ function newPodFacts({ probes }: ScenarioResult): (string | undefined)[] {
   return [`${samples - failures} of ${samples} started`, times, pending];
 }
 
-/** Nothing if all answers came in time. */
+/** Describes the periods of slow API answers. Returns no lines if all answers came in time. */
 function slowFacts({ probes, outages }: ScenarioResult): (string | undefined)[] {
   const series = probes.find(({ capability }) => capability === 'api-latency');
   const slow = outages.filter(({ probe }) => probe === series?.name);
@@ -52,7 +52,7 @@ function slowFacts({ probes, outages }: ScenarioResult): (string | undefined)[] 
   ];
 }
 
-/** Nothing if it was not measured. */
+/** Describes the API outages that kubelets or pods saw on each worker. Returns no lines if they were not measured. */
 function insideFacts({ probes, outages }: ScenarioResult, capability: 'node-api' | 'pod-api'): string[] {
   const nodes = probes
     .filter((series) => series.capability === capability)

@@ -1,4 +1,4 @@
-// What the verdict of a run does not cover.
+// Lists the subjects that the verdict of a run does not cover.
 import type { NotJudged } from '../../../judge/promises/schema.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { groupedBy } from '../../../util/grouped.ts';
@@ -6,7 +6,7 @@ import { nameOf, notJudgedText } from '../digest.ts';
 import { unjudgedIn } from '../unjudged.ts';
 import { type Block, facts } from './blocks.ts';
 
-/** One line for each subject, with the reason in its first scenario. */
+/** Returns one line for each subject that was not judged, with the reason from the first scenario that skipped it. */
 export function notJudgedFacts(results: readonly ScenarioResult[]): Block {
   const all = unjudgedIn(results);
   const lines = [...groupedBy(all, ({ what }) => what).values()].flatMap(([first, ...others]) => {
@@ -18,7 +18,7 @@ export function notJudgedFacts(results: readonly ScenarioResult[]): Block {
   return facts(['Not judged', ...lines]);
 }
 
-/** Each subject once: "DNS", "other nodes". */
+/** Returns the distinct subjects that were not judged, such as "DNS" or "other nodes". */
 export function notJudgedSubjects(
   results: readonly ScenarioResult[],
   isIncluded: (one: NotJudged) => boolean = () => true,

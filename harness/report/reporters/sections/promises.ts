@@ -1,4 +1,4 @@
-// What each fault and each healing cost API clients, beside the limit that judged it.
+// Builds the tables that show the outage after each fault and each healing, next to the limit that judged it.
 import { exactSeconds, sumOf, termsText } from '../../../model/budget.ts';
 import type { PromiseResult } from '../../../judge/promises/schema.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
@@ -13,7 +13,7 @@ import { type Block, table } from './blocks.ts';
 
 const KEPT = { pass: 'kept', fail: 'broken', inconclusive: 'undecided', invalid: 'broken before the fault' };
 
-/** Of other probes only what did not pass. */
+/** Builds the table of promises. It has all promises for API probes, and for other probes only the outages that did not pass. */
 export function promiseTable(result: ScenarioResult): Block {
   const { promises = [], probes } = result;
   const clients = probes.filter((probe) => Object.values(API_CLIENTS).some((isOne) => isOne(probe)));
@@ -36,7 +36,7 @@ export function promiseTable(result: ScenarioResult): Block {
   );
 }
 
-/** The terms of each limit that clients have used. */
+/** Builds the table that breaks each limit down into its terms. It covers only the promises under which an outage occurred. */
 export function termTable(result: ScenarioResult): Block {
   const rows = (result.promises ?? []).flatMap((promise) => {
     const { terms, outage, probe } = promise;
@@ -66,7 +66,7 @@ const LIMITS = [
   ['totalMs', 'their sum'],
 ] as const;
 
-/** One row for each subject and cause, the gravest first. */
+/** Builds the table of violations, with one row for each subject and cause, the most severe first. */
 export function violationTable(result: ScenarioResult): Block {
   return table(
     ['violation', 'check', 'cause', 'terms of the limit'],

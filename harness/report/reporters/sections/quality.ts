@@ -1,4 +1,4 @@
-// How far the measurement can be trusted.
+// Builds the facts that show how far the measurement can be trusted, such as sampler delays, lost samples and CPU load.
 import { count, percent, readableTime } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
 import { recoveryWaits } from '../digest.ts';

@@ -1,4 +1,4 @@
-// All sections of a report: its opening, one section per scenario, and details of the run.
+// Assembles all sections of a report: its opening, one section for each scenario, and the details of the run.
 import { counts } from '../../../judge/result.ts';
 import { isFullPace, paceInWords } from '../../../domain/pace.ts';
 import { memoize } from '../../../util/remembered.ts';
@@ -12,7 +12,7 @@ import { findingsOfAll } from './findings.ts';
 import { measurementQuality } from './quality.ts';
 import { scenarioSection, timelineOf } from './scenario.ts';
 
-/** Computed once for all media. */
+/** Returns the sections of a report. The result is cached, because the terminal, Markdown and HTML all need it. */
 export const sectionsOf = memoize(computeSections, ({ scenarios }) => scenarios.length);
 
 function computeSections(report: RunReport): ReportSections {

@@ -1,4 +1,4 @@
-// The section of one scenario.
+// Builds the report section of one scenario.
 import type { Decomposition, ProbeResult, ProbeWindow, ScenarioResult } from '../../../judge/result.ts';
 import { unexplainedIn } from '../../../judge/violations/violations.ts';
 import { count, percent, readableBounds, readableMeasure, readableTime } from '../../../util/text.ts';
@@ -48,7 +48,10 @@ export function timelineOf(scenario: ScenarioReport): Block {
   };
 }
 
-/** @param isAlone the report already opens with its timeline, and says what was not judged */
+/**
+ * @param isOnlyScenario whether the run has only this scenario; the top of the report then already shows its timeline and what was not
+ * judged
+ */
 export function scenarioSection(scenario: ScenarioReport, isAlone: boolean): Section {
   const { result, story, excerpts = [] } = scenario;
   const impact = apiImpact(result);
@@ -108,12 +111,12 @@ function mispredicted({ mispredicted: sentences = [] }: ScenarioResult): string[
   return ['Otherwise than predicted, without effect on the verdict', ...sentences];
 }
 
-/** To the section of a scenario. */
+/** Returns a link to the section of a scenario. */
 export function linkTo(result: ScenarioResult): Text {
   return { text: nameOf(result), href: `#${slug(nameOf(result))}` };
 }
 
-/** The fault, its impact on API clients, and the takeover. */
+/** Returns the main facts of a scenario: the fault, its impact on API clients, and the VIP takeover. */
 function mainFacts({ result, isVipMonitored }: ScenarioReport): string[][] {
   return [
     ['Fault', faultSummary(result)],
@@ -172,7 +175,7 @@ function failover(result: ScenarioResult): Section[] {
   ];
 }
 
-/** Later steps take minutes and would dwarf the others. */
+/** Returns the failover steps up to the recovery of clients. Later steps take minutes and would dwarf the others in the bar. */
 function untilClientsRecover({ terms }: Decomposition): BarPart[] {
   const seen = terms.filter(({ sincePrevious }) => sincePrevious);
   return seen

@@ -1,4 +1,4 @@
-// The steps of a change, with what each cost clients. An outage belongs to the step in which it began.
+// Builds the table of the steps of a change, with the outages in each step. An outage belongs to the step in which it began.
 import type { DisruptionResult } from '../../../judge/outage-schema.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { partialShare } from '../../../judge/timelines/disruptions.ts';
@@ -7,9 +7,11 @@ import { count, readableBounds, readableTime } from '../../../util/text.ts';
 import { type Block, paragraph, table } from './blocks.ts';
 import { interruptions } from './interruptions.ts';
 
-/** With fewer faults, the rest of the report says the same. */
+/** With fewer faults than this, the table of steps would only repeat the rest of the report. */
 const FAULTS_MIN = 3;
-/** A request that a step interrupts began before it. */
+/**
+ * An outage that starts this shortly before a step belongs to that step, because the step interrupted a request that was already in flight.
+ */
 const BEFORE_MS = 200;
 
 interface Step {
@@ -18,7 +20,7 @@ interface Step {
   readonly toMs: number | undefined;
 }
 
-/** Of a watch: each note begins a step. */
+/** Builds the table of steps for a watch, in which each `holdfast note` begins a step. */
 export function notedSteps(result: ScenarioResult): Block {
   const notes = (result.changes ?? []).filter(({ what }) => what === 'note');
   return stepTable(
@@ -31,7 +33,7 @@ export function notedSteps(result: ScenarioResult): Block {
   );
 }
 
-/** Of a scenario: its faults. */
+/** Builds the table of steps for a scenario, in which each fault is a step. */
 export function faultSteps(result: ScenarioResult): Block {
   const steps = result.faults.flatMap(({ kind, target, injectedAtMs, healedAtMs }) =>
     injectedAtMs === undefined
@@ -41,7 +43,7 @@ export function faultSteps(result: ScenarioResult): Block {
   return stepTable(result, steps.length < FAULTS_MIN ? [] : steps);
 }
 
-/** What would have cost clients less, by the timers of the cluster. */
+/** Suggests an order of maintenance steps that would have caused shorter outages, judging by the timers of the cluster. */
 export function betterOrder({ betterOrder: orders = [] }: ScenarioResult): Block {
   return paragraph(
     ...orders.map(
