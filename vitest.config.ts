@@ -29,7 +29,7 @@ const TIMED = [
   'harness/measure/{probes,monitors,clock,prober}/**/*.test.ts',
   'harness/measure/recorder/cpu.test.ts',
   'harness/measure/in-pods/pod-log.test.ts',
-  'harness/run/by-hand.test.ts',
+  'harness/run/single-fault.test.ts',
   'harness/scenario/observing.test.ts',
   'harness/util/{steps,wait}.test.ts',
   'test/support/probes/*.test.ts',

@@ -8,9 +8,9 @@ import { SshConnections } from '../harness/hosts/ssh/connections.ts';
 import { SshHost } from '../harness/hosts/ssh/ssh.ts';
 import type { SshTarget } from '../harness/hosts/ssh/target.ts';
 import { DEFAULT_PROFILE } from '../harness/lab/images/profiles/index.ts';
-import { prepareImages, withEngine } from '../harness/run/labs/prepare-images.ts';
+import { prepareImages, withDockerEngine } from '../harness/run/labs/prepare-images.ts';
 import { EXIT_CODES, explainError, HoldfastError, UsageError } from '../harness/util/errors.ts';
-import { Progress } from '../harness/util/terminal-progress.ts';
+import { TerminalProgress } from '../harness/util/terminal-progress.ts';
 import { startSshd } from '../test/hosts/sshd-container.ts';
 import { table } from './prober-tables.ts';
 import { percentile } from './prober-watch.ts';
@@ -124,7 +124,7 @@ function medianOf(ms: readonly number[]): number {
 }
 
 async function main(): Promise<number> {
-  const progress = new Progress({ plain: true });
+  const progress = new TerminalProgress({ plain: true });
   try {
     const { values } = parseArgs({
       options: { rounds: { type: 'string', default: '200' }, json: { type: 'boolean', default: false } },
@@ -133,8 +133,8 @@ async function main(): Promise<number> {
     if (!(Number.isInteger(rounds) && rounds >= HEAVY_EVERY)) {
       throw new UsageError(`--rounds takes a number from ${HEAVY_EVERY}, not ${values.rounds}`);
     }
-    const times = await withEngine(async () => {
-      const phase: Progress['phase'] = (title, inside) => progress.phase(title, inside);
+    const times = await withDockerEngine(async () => {
+      const phase: TerminalProgress['phase'] = (title, inside) => progress.phase(title, inside);
       await prepareImages(DEFAULT_PROFILE, phase, new AbortController().signal);
       return onOneHost((ways) => measure(ways, rounds));
     });

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { runLocal } from '../harness/hosts/local.ts';
-import { interruptible } from '../harness/util/processes/interruptible.ts';
-import { Progress } from '../harness/util/terminal-progress.ts';
+import { runInterruptibly } from '../harness/util/processes/interruptible.ts';
+import { TerminalProgress } from '../harness/util/terminal-progress.ts';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const SCENARIO = 'kill-kubelet-on-standby';
@@ -71,8 +71,8 @@ async function measure(signal: AbortSignal, note: (text: string) => void): Promi
   }
 }
 
-const progress = new Progress({ plain: true });
-await interruptible(progress, (signal) =>
+const progress = new TerminalProgress({ plain: true });
+await runInterruptibly(progress, (signal) =>
   measure(signal, (text) => progress.note(text)).finally(() => rm(folder, { recursive: true, force: true })),
 );
 process.exit();

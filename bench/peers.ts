@@ -3,13 +3,13 @@
 import { spawnSync } from 'node:child_process';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { parseArgs } from 'node:util';
-import { MERGE_GAP_MS } from '../harness/judge/timelines/series.ts';
+import { OUTAGE_MERGE_GAP_MS } from '../harness/judge/timelines/series.ts';
 import { explainError } from '../harness/util/errors.ts';
-import { interruptible } from '../harness/util/processes/interruptible.ts';
+import { runInterruptibly } from '../harness/util/processes/interruptible.ts';
 import { seededRandom } from '../harness/util/random.ts';
-import { Progress } from '../harness/util/terminal-progress.ts';
+import { TerminalProgress } from '../harness/util/terminal-progress.ts';
 import { markdownTable } from '../harness/util/text.ts';
-import { letTimePass } from '../harness/util/wait.ts';
+import { sleepFor } from '../harness/util/wait.ts';
 import type { ReferenceScript } from '../test/support/probes/reference-server-program.ts';
 import { durationOf } from '../test/support/probes/reference-server.ts';
 import { planOutages } from '../test/support/probes/truth-plan.ts';
@@ -61,7 +61,7 @@ type Rows = readonly (readonly string[])[];
 async function measure(
   repeats: number,
   place: Place,
-  progress: Progress,
+  progress: TerminalProgress,
   signal: AbortSignal,
 ): Promise<Rows> {
   const script = scriptWith(repeats);
@@ -76,7 +76,7 @@ async function measure(
       const stalls = monitorEventLoopDelay();
       stalls.enable();
       const truths = await server.perform(clock);
-      await letTimePass(RECOVERY_MS, signal);
+      await sleepFor(RECOVERY_MS, signal);
       const cpuSeconds = cpuSecondsIn(await place.proberStat());
       return { truths, cpuSeconds, stallMs: stalls.max / 1e6, elapsedMs: clock.now() - startMs };
     });
@@ -102,7 +102,7 @@ function row(
     judgeOutages(
       samples.filter(({ probe }) => probe === kind),
       truths.filter(({ series }) => series === kind),
-      { intervalMs: CADENCE.intervalMs, mergeGapMs: MERGE_GAP_MS, kept: false },
+      { intervalMs: CADENCE.intervalMs, mergeGapMs: OUTAGE_MERGE_GAP_MS, kept: false },
     ),
   );
   const errorsMs = judged
@@ -123,7 +123,7 @@ function row(
   ];
 }
 
-const progress = new Progress({ plain: true });
+const progress = new TerminalProgress({ plain: true });
 try {
   const { values } = parseArgs({
     options: { markdown: { type: 'boolean' }, repeats: { type: 'string', default: '3' } },
@@ -133,7 +133,7 @@ try {
   const missing = missingPrograms();
   if (missing.length > 0)
     progress.note(`not installed; to include them: apt-get install ${missing.join(' ')}`);
-  const rows = await interruptible(progress, (signal) =>
+  const rows = await runInterruptibly(progress, (signal) =>
     atPlace({ withoutCluster: true, progress, signal }, (place) =>
       measure(Number(values.repeats), place, progress, signal),
     ),

@@ -2,9 +2,9 @@
 // second. Both are measured alternately, so that other work on the machine affects them equally.
 import { startProbes } from '../harness/measure/probes/sampler.ts';
 import type { JournalEvent } from '../harness/record/events.ts';
-import { clockOriginNow, runClock } from '../harness/util/clock.ts';
+import { clockOriginNow, createRunClock } from '../harness/util/clock.ts';
 import { bundleProgram } from '../harness/util/processes/bundle.ts';
-import { letTimePass } from '../harness/util/wait.ts';
+import { sleepFor } from '../harness/util/wait.ts';
 import type { CrowdedApi } from '../test/support/probes/crowded-api-program.ts';
 import { REFERENCE_SERVER_PATH } from '../test/support/probes/reference-server.ts';
 import { sharedClocks } from '../test/support/probes/shared-clocks.ts';
@@ -79,7 +79,7 @@ async function sample(
   events: JournalEvent[],
   signal: AbortSignal,
 ): Promise<number> {
-  const clock = runClock(clockOriginNow());
+  const clock = createRunClock(clockOriginNow());
   const probes = await startProbes({
     host,
     definitions: Array.from({ length: SERIES }, (_, index) => ({
@@ -98,7 +98,7 @@ async function sample(
     maxDurationMs: 10 * ROUND_MS,
   });
   try {
-    await letTimePass(ROUND_MS, signal);
+    await sleepFor(ROUND_MS, signal);
     const peak = await host.stream(['sh', '-c', PEAK_MIB]);
     const first = await peak.lines[Symbol.asyncIterator]().next();
     await peak.close();

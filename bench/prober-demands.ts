@@ -1,5 +1,5 @@
 // Compares the measurements with the requirements for the prober. A missing measurement counts as a failure.
-import { FULL_PACE } from '../harness/domain/pace.ts';
+import { FULL_PROBE_PACE } from '../harness/domain/pace.ts';
 import type { SeenOutage } from '../test/support/probes/truth.ts';
 import { type Crowd, PODS, ratioAt } from './prober-crowd.ts';
 import type { Load } from './prober-load.ts';
@@ -129,9 +129,9 @@ export function demandsOnCrowd(crowd: Crowd): readonly Demand[] {
     },
     {
       name: `longest gap between samples beside ${PODS} pods`,
-      limit: `${FULL_PACE.intervalMs} ms, the full pace`,
+      limit: `${FULL_PROBE_PACE.intervalMs} ms, the full pace`,
       measured: `${crowd.longestGapMs.toFixed(0)} ms`,
-      isMet: crowd.longestGapMs > 0 && crowd.longestGapMs < FULL_PACE.intervalMs,
+      isMet: crowd.longestGapMs > 0 && crowd.longestGapMs < FULL_PROBE_PACE.intervalMs,
     },
     {
       name: `memory if ${PODS} pods can be bystanders`,

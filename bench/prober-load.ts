@@ -1,6 +1,6 @@
 // Probes many series for a long time, to measure whether the prober keeps its interval and how much CPU and memory it needs.
 import type { ProberNoise } from '../harness/record/events.ts';
-import { letTimePass } from '../harness/util/wait.ts';
+import { sleepFor } from '../harness/util/wait.ts';
 import type { Place } from './prober-place.ts';
 import { CONTROL, type Lateness, latenessOf, watch, type WatchedSeries } from './prober-watch.ts';
 
@@ -74,7 +74,7 @@ export async function measureLoad({ place, minutes, note, signal }: LoadOptions)
   const { watched, result } = await watch({ place, script, series: SERIES, signal }, async ({ clock }) => {
     const from = { atMs: clock.now(), cpuSeconds: cpuSecondsIn(await place.proberStat()) };
     for (let leftMs = durationMs; leftMs > 0; leftMs -= NOTE_INTERVAL_MS) {
-      await letTimePass(Math.min(leftMs, NOTE_INTERVAL_MS), signal);
+      await sleepFor(Math.min(leftMs, NOTE_INTERVAL_MS), signal);
       note(`${((durationMs - leftMs) / 60_000 + Math.min(1, leftMs / 60_000)).toFixed(1)} of ${minutes} min`);
     }
     const to = { atMs: clock.now(), cpuSeconds: cpuSecondsIn(await place.proberStat()) };

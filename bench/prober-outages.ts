@@ -1,11 +1,11 @@
 // Compares reported outages with real ones of known length, with a short interval and several series at once.
-import { inOrder, MERGE_GAP_MS } from '../harness/judge/timelines/series.ts';
+import { sortedByTime, OUTAGE_MERGE_GAP_MS } from '../harness/judge/timelines/series.ts';
 import type { OutageKind, Protocol } from '../test/support/probes/reference-server-lines.ts';
 import type { ReferenceScript } from '../test/support/probes/reference-server-program.ts';
 import { durationOf } from '../test/support/probes/reference-server.ts';
 import { planOutages } from '../test/support/probes/truth-plan.ts';
 import { judgeOutages, type TrueOutage, type TruthJudgement } from '../test/support/probes/truth.ts';
-import { letTimePass } from '../harness/util/wait.ts';
+import { sleepFor } from '../harness/util/wait.ts';
 import type { Place } from './prober-place.ts';
 import { type Lateness, latenessOf, watch, type Watched, type WatchedSeries } from './prober-watch.ts';
 
@@ -119,7 +119,7 @@ async function measureGroup(
   const series = subjects.map(seriesFor);
   const { watched, result } = await watch({ place, script, series, signal }, async ({ server, clock }) => {
     const truths = await server.perform(clock);
-    await letTimePass(TIMEOUT_MS + MERGE_GAP_MS, signal);
+    await sleepFor(TIMEOUT_MS + OUTAGE_MERGE_GAP_MS, signal);
     return truths;
   });
   return {
@@ -140,7 +140,7 @@ function judged(
   const samples = watched.samples.filter(({ probe }) => probe === name);
   const kept = subject.connection === 'reused';
   const options = { intervalMs: OUTAGE_INTERVAL_MS, kept, noise: watched.noise };
-  const reported = judgeOutages(samples, truths, { ...options, mergeGapMs: MERGE_GAP_MS });
+  const reported = judgeOutages(samples, truths, { ...options, mergeGapMs: OUTAGE_MERGE_GAP_MS });
   return {
     ...subject,
     name,
@@ -153,7 +153,7 @@ function judged(
 }
 
 function gapAround(truth: TrueOutage, samples: readonly { readonly atMs: number }[]): Gap {
-  const ordered = inOrder(samples);
+  const ordered = sortedByTime(samples);
   return {
     truth,
     fromMs: ordered.findLast(({ atMs }) => atMs < truth.begin.fromMs)?.atMs,

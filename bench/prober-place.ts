@@ -6,12 +6,12 @@ import { loadTopology } from '../harness/config/read-topology.ts';
 import type { Host } from '../harness/hosts/host.ts';
 import type { Provider } from '../harness/hosts/provider.ts';
 import { DEFAULT_PROFILE } from '../harness/lab/images/profiles/index.ts';
-import { providerKind } from '../harness/lab/providers/providers.ts';
-import { create } from '../harness/run/labs/create.ts';
+import { providerDefinition } from '../harness/lab/providers/providers.ts';
+import { createPersistentLab } from '../harness/run/labs/create.ts';
 import { findIdleCluster } from '../harness/run/labs/idle-cluster.ts';
-import { prepareImages, withEngine } from '../harness/run/labs/prepare-images.ts';
+import { prepareImages, withDockerEngine } from '../harness/run/labs/prepare-images.ts';
 import { claimTestbed } from '../harness/run/testbeds/leases.ts';
-import type { Progress } from '../harness/util/terminal-progress.ts';
+import type { TerminalProgress } from '../harness/util/terminal-progress.ts';
 import { localHost } from '../test/support/probes/local-host.ts';
 import { REFERENCE_SERVER_PATH } from '../test/support/probes/reference-server.ts';
 
@@ -25,13 +25,13 @@ export interface Place {
 
 export interface PlaceOptions {
   readonly withoutCluster: boolean;
-  readonly progress: Progress;
+  readonly progress: TerminalProgress;
   readonly signal: AbortSignal;
 }
 
 /** Removes only what the benchmark created. */
 export async function atPlace<T>(options: PlaceOptions, work: (place: Place) => Promise<T>): Promise<T> {
-  return options.withoutCluster ? onThisMachine(work) : withEngine(() => besideCluster(options, work));
+  return options.withoutCluster ? onThisMachine(work) : withDockerEngine(() => besideCluster(options, work));
 }
 
 async function onThisMachine<T>(work: (place: Place) => Promise<T>): Promise<T> {
@@ -52,9 +52,9 @@ async function besideCluster<T>(
   { progress, signal }: PlaceOptions,
   work: (place: Place) => Promise<T>,
 ): Promise<T> {
-  const phase: Progress['phase'] = (title, inside) => progress.phase(title, inside);
+  const phase: TerminalProgress['phase'] = (title, inside) => progress.phase(title, inside);
   const images = await prepareImages(DEFAULT_PROFILE, phase, signal);
-  const provider = await providerKind('containers').open(images);
+  const provider = await providerDefinition('containers').open(images);
   const { topology } = loadTopology();
   const idle = await findIdleCluster(provider, topology, DEFAULT_PROFILE.name);
   if (idle) {
@@ -70,8 +70,8 @@ async function withNewCluster<T>(
   { progress, signal }: Pick<PlaceOptions, 'progress' | 'signal'>,
   work: (place: Place) => Promise<T>,
 ): Promise<T> {
-  const phase: Progress['phase'] = (title, inside) => progress.phase(title, inside);
-  const { cluster, lab } = await create({ profile: DEFAULT_PROFILE.name }, { phase, signal });
+  const phase: TerminalProgress['phase'] = (title, inside) => progress.phase(title, inside);
+  const { cluster, lab } = await createPersistentLab({ profile: DEFAULT_PROFILE.name }, { phase, signal });
   try {
     return await onObserver((await provider.attach(lab)).observer, work);
   } finally {

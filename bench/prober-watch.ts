@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import { type ProbesOptions, startProbes } from '../harness/measure/probes/sampler.ts';
 import type { JournalEvent, ProbeDefinition, ProberNoise, Sample } from '../harness/record/events.ts';
-import { clockOriginNow, runClock, type RunClock } from '../harness/util/clock.ts';
+import { clockOriginNow, createRunClock, type RunClock } from '../harness/util/clock.ts';
 import type { ReferenceScript } from '../test/support/probes/reference-server-program.ts';
 import { type ReferenceServer, startReferenceServer } from '../test/support/probes/reference-server.ts';
 import { sharedClocks } from '../test/support/probes/shared-clocks.ts';
@@ -36,7 +36,7 @@ export async function watch<T>(
   work: (watch: Watch) => Promise<T>,
 ): Promise<{ readonly watched: Watched; readonly result: T }> {
   signal.throwIfAborted();
-  const clock = runClock(clockOriginNow());
+  const clock = createRunClock(clockOriginNow());
   const events: JournalEvent[] = [];
   const server = await startReferenceServer(place.host, script);
   try {

@@ -5,9 +5,9 @@
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { EXIT_CODES, explainError, HoldfastError, UsageError } from '../harness/util/errors.ts';
-import { interruptible } from '../harness/util/processes/interruptible.ts';
+import { runInterruptibly } from '../harness/util/processes/interruptible.ts';
 import { seededRandom } from '../harness/util/random.ts';
-import { Progress } from '../harness/util/terminal-progress.ts';
+import { TerminalProgress } from '../harness/util/terminal-progress.ts';
 import { type Crowd, measureCrowd } from './prober-crowd.ts';
 import { type Demand, demandsOnCrowd, demandsOnLoad, demandsOnOutages } from './prober-demands.ts';
 import { type Load, measureLoad } from './prober-load.ts';
@@ -72,7 +72,7 @@ function numberIn(flag: string, text: string, min: number, max: number): number 
   return value;
 }
 
-async function measure(request: Request, progress: Progress, signal: AbortSignal): Promise<Result> {
+async function measure(request: Request, progress: TerminalProgress, signal: AbortSignal): Promise<Result> {
   const { seed, minutes, repeats, parts, withoutCluster } = request;
   const startedAt = new Date().toISOString();
   const note = (text: string): void => progress.note(text);
@@ -110,10 +110,10 @@ function print(result: Result, json: boolean): void {
 }
 
 async function main(): Promise<number> {
-  const progress = new Progress({ plain: true });
+  const progress = new TerminalProgress({ plain: true });
   try {
     const request = requestFrom(process.argv.slice(2));
-    const result = await interruptible(progress, (signal) => measure(request, progress, signal));
+    const result = await runInterruptibly(progress, (signal) => measure(request, progress, signal));
     print(result, request.json);
     return result.demands.every(({ isMet }) => isMet) ? EXIT_CODES.pass : EXIT_CODES.fail;
   } catch (thrown) {

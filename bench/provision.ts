@@ -3,16 +3,16 @@
 // one host and one step at a time.
 import { parseArgs } from 'node:util';
 import { DEFAULT_PROFILE } from '../harness/lab/images/profiles/index.ts';
-import { create } from '../harness/run/labs/create.ts';
-import { withEngine } from '../harness/run/labs/prepare-images.ts';
-import { destroy } from '../harness/run/testbeds/destroy.ts';
-import { interruptible } from '../harness/util/processes/interruptible.ts';
-import type { StepTime } from '../harness/util/steps.ts';
-import { Progress } from '../harness/util/terminal-progress.ts';
+import { createPersistentLab } from '../harness/run/labs/create.ts';
+import { withDockerEngine } from '../harness/run/labs/prepare-images.ts';
+import { destroyTestbeds } from '../harness/run/testbeds/destroy.ts';
+import { runInterruptibly } from '../harness/util/processes/interruptible.ts';
+import type { StepDuration } from '../harness/util/steps.ts';
+import { TerminalProgress } from '../harness/util/terminal-progress.ts';
 
 interface Measurement {
   readonly totalMs: number;
-  readonly steps: readonly StepTime[];
+  readonly steps: readonly StepDuration[];
 }
 
 const WAYS = {
@@ -24,9 +24,12 @@ type Way = keyof typeof WAYS;
 
 async function measure(way: Way, signal: AbortSignal): Promise<Measurement> {
   const startedAt = performance.now();
-  const { cluster, steps } = await create({ profile: DEFAULT_PROFILE.name, ...WAYS[way] }, { signal });
+  const { cluster, steps } = await createPersistentLab(
+    { profile: DEFAULT_PROFILE.name, ...WAYS[way] },
+    { signal },
+  );
   const totalMs = performance.now() - startedAt;
-  await destroy({ cluster });
+  await destroyTestbeds({ cluster });
   return { totalMs, steps };
 }
 
@@ -75,9 +78,9 @@ function print(measured: Readonly<Record<Way, readonly Measurement[]>>): void {
 const { values } = parseArgs({
   options: { runs: { type: 'string', default: '3' }, sequential: { type: 'string', default: '1' } },
 });
-const progress = new Progress({ plain: true });
-await interruptible(progress, (signal) =>
-  withEngine(async () => {
+const progress = new TerminalProgress({ plain: true });
+await runInterruptibly(progress, (signal) =>
+  withDockerEngine(async () => {
     const measured: Record<Way, Measurement[]> = { 'saved disks': [], 'step by step': [], sequential: [] };
     // Saves the disks, unless that has been done.
     progress.note('preparation');

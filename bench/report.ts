@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { goodRun } from '../test/fixtures/runs/good-run.ts';
 import type { JournalEvent } from '../harness/record/events.ts';
-import { pageAssets } from '../harness/report/page-assets.ts';
-import { reportOfJournal, writeReports } from '../harness/report/reports.ts';
+import { buildPageAssets } from '../harness/report/page-assets.ts';
+import { buildReportFromJournal, writeReports } from '../harness/report/reports.ts';
 import { launchChromium } from '../test/browser/chromium.ts';
 
 interface Load {
@@ -97,9 +97,9 @@ function later(event: JournalEvent, byMs: number, iteration: number): JournalEve
 async function measure(load: Load, folder: string): Promise<readonly string[]> {
   const journal = join(folder, 'journal.jsonl');
   const samples = writeJournal(journal, load);
-  const assets = await pageAssets();
+  const assets = await buildPageAssets();
   const startedAt = performance.now();
-  const report = reportOfJournal(journal);
+  const report = buildReportFromJournal(journal);
   const readAt = performance.now();
   writeReports(folder, report, assets);
   const seconds = (performance.now() - startedAt) / 1000;

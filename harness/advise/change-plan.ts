@@ -1,40 +1,40 @@
 // Lists the edits that a design change needs in the files of an existing cluster, and predicts the gain. The cluster is not modified.
 import { type Description, hostsWithRole } from '../domain/description.ts';
-import { etcdMembersOf, keepalivedConf, supervisorOf, unitOf } from '../domain/facts.ts';
+import { etcdHostsUsedBy, keepalivedConfPath, supervisorOf, systemdUnitOf } from '../domain/facts.ts';
 import {
-  type Change,
+  type SettingChange,
   type Design,
   parseChanges,
-  presentValues,
-  requireUsable,
+  presentSettingValues,
+  requireApplicableChanges,
   type SettingName,
-  withChanges,
+  applySettingChanges,
 } from '../domain/topology/settings.ts';
-import { speaksWith, type TrackScript, type VrrpInstance } from '../domain/vrrp.ts';
+import { hasCompatibleAdverts, type TrackScript, type VrrpInstance } from '../domain/vrrp.ts';
 import type { DesignChange } from '../record/design-change.ts';
-import { chosenScenarios } from '../run/options/complete-request.ts';
-import { designOfCluster, predictGain } from './predict.ts';
+import { resolveScenarioNames } from '../run/options/complete-request.ts';
+import { readClusterDesign, predictBeforeAndAfter } from './predict.ts';
 
 export interface ChangePlan {
   readonly cluster: string;
   readonly changes: readonly string[];
-  readonly hosts: readonly HostChange[];
+  readonly hosts: readonly HostFileEdit[];
   /** Precautions for making the edits, such as the order of the hosts. */
   readonly advice: readonly string[];
   /** The longest outages that the design allows, without and with the change. */
   readonly predicted: DesignChange['predicted'];
 }
 
-interface HostChange {
+interface HostFileEdit {
   readonly host: string;
   /** The path of the file, or a description such as "static pod manifest of etcd". */
   readonly file: string;
-  readonly lines: readonly LineChange[];
+  readonly lines: readonly LineEdit[];
   /** The command or step that makes the edit take effect. */
   readonly apply: string;
 }
 
-interface LineChange {
+interface LineEdit {
   /** The configuration block that contains the line, such as "vrrp_instance VI_1". */
   readonly block?: string;
   /** The current line. Absent if the line must be added. */
@@ -56,102 +56,114 @@ export async function planChange(
   note: (text: string) => void,
 ): Promise<ChangePlan> {
   const changes = parseChanges(texts);
-  const chosen = chosenScenarios(scenarios);
-  const now = await designOfCluster(cluster, note);
-  return changePlan(now, changes, chosen);
+  const chosen = resolveScenarioNames(scenarios);
+  const current = await readClusterDesign(cluster, note);
+  return planChangeOfDesign(current, changes, chosen);
 }
 
-export async function changePlan(
-  now: Design,
-  changes: readonly Change[],
+export async function planChangeOfDesign(
+  current: Design,
+  changes: readonly SettingChange[],
   scenarios: readonly string[],
 ): Promise<ChangePlan> {
-  const { topology } = now;
-  requireUsable(now, changes);
-  const then = withChanges(now, changes);
-  const pairs = now.instances.map(
-    (instance, index) => [instance, then.instances[index] ?? instance] as const,
+  const { topology } = current;
+  requireApplicableChanges(current, changes);
+  const proposed = applySettingChanges(current, changes);
+  const pairs = current.instances.map(
+    (instance, index) => [instance, proposed.instances[index] ?? instance] as const,
   );
   return {
     cluster: topology.name,
     changes: changes.map(({ text }) => text),
     hosts: [
-      ...pairs.flatMap(([instance, changed]) => keepalivedChange(topology, instance, changed)),
-      ...leaseChanges(now, changes),
-      ...etcdChanges(now, changes),
-      ...newMembers(topology, then.topology),
-      ...newServers(topology, then.topology),
+      ...pairs.flatMap(([instance, changed]) => keepalivedEdits(topology, instance, changed)),
+      ...kubeVipLeaseEdits(current, changes),
+      ...etcdTimerEdits(current, changes),
+      ...newEtcdMemberEdits(topology, proposed.topology),
+      ...etcdServersFlagEdits(topology, proposed.topology),
     ],
     advice: [
-      ...(pairs.some(([instance, changed]) => !speaksWith(instance, changed)) ? [ALL_AT_ONCE] : []),
-      ...(changes.some(({ name }) => name.startsWith('vip.')) ? [HOLDER_LAST] : []),
-      ...(changes.some(({ name }) => name.startsWith('etcd.')) ? [ONE_BY_ONE] : []),
+      ...(pairs.some(([instance, changed]) => !hasCompatibleAdverts(instance, changed))
+        ? [CHANGE_ALL_HOSTS_ADVICE]
+        : []),
+      ...(changes.some(({ name }) => name.startsWith('vip.')) ? [VIP_HOLDER_LAST_ADVICE] : []),
+      ...(changes.some(({ name }) => name.startsWith('etcd.')) ? [ONE_MEMBER_AT_A_TIME_ADVICE] : []),
     ],
-    predicted: await predictGain(now, then, scenarios),
+    predicted: await predictBeforeAndAfter(current, proposed, scenarios),
   };
 }
 
-const ALL_AT_ONCE =
+const CHANGE_ALL_HOSTS_ADVICE =
   'Change keepalived on all hosts within seconds: until then, they ignore the adverts of each other, and several can have the VIP.';
-const HOLDER_LAST =
+const VIP_HOLDER_LAST_ADVICE =
   'Change the holder of the VIP last, and wait each time until kube-vip runs again: the VIP moves when it restarts there.';
-const ONE_BY_ONE =
+const ONE_MEMBER_AT_A_TIME_ADVICE =
   'Change one etcd member after the other, and wait each time until all are healthy (etcdctl endpoint health).';
 
-function keepalivedChange(topology: Description, now: VrrpInstance, then: VrrpInstance): HostChange[] {
-  const isOtherVersion = then.version !== now.version;
-  const block = `vrrp_instance ${now.name}`;
+function keepalivedEdits(
+  topology: Description,
+  current: VrrpInstance,
+  proposed: VrrpInstance,
+): HostFileEdit[] {
+  const isOtherVersion = proposed.version !== current.version;
+  const block = `vrrp_instance ${current.name}`;
   const lines = [
-    ...(isOtherVersion ? [{ block: 'global_defs', then: `vrrp_version ${then.version ?? 2}` }] : []),
+    ...(isOtherVersion ? [{ block: 'global_defs', then: `vrrp_version ${proposed.version ?? 2}` }] : []),
     // VRRP version 3 has no authentication, so the block must be removed.
-    ...(isOtherVersion && now.authentication !== undefined ? [{ block, now: 'authentication { … }' }] : []),
-    ...lineOf(block, 'advert_int', now.advertIntervalS, then.advertIntervalS),
-    ...lineOf(block, 'garp_master_refresh', now.garpMasterRefreshS, then.garpMasterRefreshS),
-    ...now.trackScripts.flatMap((script, index) => scriptLines(script, then.trackScripts[index] ?? script)),
+    ...(isOtherVersion && current.authentication !== undefined
+      ? [{ block, now: 'authentication { … }' }]
+      : []),
+    ...settingEdit(block, 'advert_int', current.advertIntervalS, proposed.advertIntervalS),
+    ...settingEdit(block, 'garp_master_refresh', current.garpMasterRefreshS, proposed.garpMasterRefreshS),
+    ...current.trackScripts.flatMap((script, index) =>
+      trackScriptEdits(script, proposed.trackScripts[index] ?? script),
+    ),
   ];
   if (lines.length === 0) return [];
-  const unit = unitOf('keepalived', topology);
+  const unit = systemdUnitOf('keepalived', topology);
   const apply =
     supervisorOf('keepalived', topology) === 'systemd'
       ? `systemctl ${isOtherVersion ? 'restart' : 'reload'} ${unit}`
       : // A container can still see the former file after a reload.
         'pkill -o -x keepalived, which kubelet then starts again';
-  return [{ host: now.host, file: keepalivedConf(topology), lines, apply }];
+  return [{ host: current.host, file: keepalivedConfPath(topology), lines, apply }];
 }
 
-function scriptLines(now: TrackScript, then: TrackScript): LineChange[] {
-  const block = `vrrp_script ${now.name}`;
+function trackScriptEdits(current: TrackScript, proposed: TrackScript): LineEdit[] {
+  const block = `vrrp_script ${current.name}`;
   return [
-    ...lineOf(block, 'interval', now.intervalS, then.intervalS),
-    ...lineOf(block, 'fall', now.fall, then.fall),
-    ...lineOf(block, 'rise', now.rise, then.rise),
-    ...lineOf(block, 'weight', now.weight, then.weight),
+    ...settingEdit(block, 'interval', current.intervalS, proposed.intervalS),
+    ...settingEdit(block, 'fall', current.fall, proposed.fall),
+    ...settingEdit(block, 'rise', current.rise, proposed.rise),
+    ...settingEdit(block, 'weight', current.weight, proposed.weight),
   ];
 }
 
-function lineOf(
+function settingEdit(
   block: string,
   keyword: string,
-  now: number | undefined,
-  then: number | undefined,
-): LineChange[] {
-  if (now === then || then === undefined) return [];
-  return [{ block, ...(now !== undefined && { now: `${keyword} ${now}` }), then: `${keyword} ${then}` }];
+  current: number | undefined,
+  proposed: number | undefined,
+): LineEdit[] {
+  if (current === proposed || proposed === undefined) return [];
+  return [
+    { block, ...(current !== undefined && { now: `${keyword} ${current}` }), then: `${keyword} ${proposed}` },
+  ];
 }
 
-const LEASE_VARIABLES: Readonly<Partial<Record<SettingName, string>>> = {
+const KUBE_VIP_LEASE_VARIABLES: Readonly<Partial<Record<SettingName, string>>> = {
   'vip.leaseDuration': 'vip_leaseduration',
   'vip.renewDeadline': 'vip_renewdeadline',
   'vip.retryPeriod': 'vip_retryperiod',
 };
 
 /** Edits the lease times in kube-vip's environment variables, because the variables take precedence over its flags. */
-function leaseChanges(now: Design, changes: readonly Change[]): HostChange[] {
-  const { topology } = now;
-  const lines = changes.flatMap(({ name, value }): LineChange[] => {
-    const variable = LEASE_VARIABLES[name];
-    const [present] = presentValues(now, name);
-    return variable === undefined ? [] : lineOf('env', `${variable}:`, present, value);
+function kubeVipLeaseEdits(current: Design, changes: readonly SettingChange[]): HostFileEdit[] {
+  const { topology } = current;
+  const lines = changes.flatMap(({ name, value }): LineEdit[] => {
+    const variable = KUBE_VIP_LEASE_VARIABLES[name];
+    const [present] = presentSettingValues(current, name);
+    return variable === undefined ? [] : settingEdit('env', `${variable}:`, present, value);
   });
   if (lines.length === 0) return [];
   if (supervisorOf('kube-vip', topology) !== 'static-pod') {
@@ -172,15 +184,15 @@ const ETCD_FLAGS: Readonly<Partial<Record<SettingName, string>>> = {
 };
 
 /** Lists the same edit for every etcd member, because all members need the same election timeout and heartbeat interval. */
-function etcdChanges(now: Design, changes: readonly Change[]): HostChange[] {
-  const { topology } = now;
+function etcdTimerEdits(current: Design, changes: readonly SettingChange[]): HostFileEdit[] {
+  const { topology } = current;
   const isUnit = supervisorOf('etcd', topology) === 'systemd';
-  const unit = unitOf('etcd', topology);
-  const lines = changes.flatMap(({ name, value }): LineChange[] => {
+  const unit = systemdUnitOf('etcd', topology);
+  const lines = changes.flatMap(({ name, value }): LineEdit[] => {
     const flag = ETCD_FLAGS[name];
     if (flag === undefined) return [];
     const setting = isUnit ? `ETCD_${flag.toUpperCase().replaceAll('-', '_')}` : `--${flag}`;
-    const [present] = presentValues(now, name);
+    const [present] = presentSettingValues(current, name);
     if (present === value) return [];
     return [{ ...(present !== undefined && { now: `${setting}=${present}` }), then: `${setting}=${value}` }];
   });
@@ -193,8 +205,8 @@ function etcdChanges(now: Design, changes: readonly Change[]): HostChange[] {
   }));
 }
 
-function newMembers(now: Description, then: Description): HostChange[] {
-  return then.hosts.slice(now.hosts.length).map(({ etcdName = '' }) => ({
+function newEtcdMemberEdits(current: Description, proposed: Description): HostFileEdit[] {
+  return proposed.hosts.slice(current.hosts.length).map(({ etcdName = '' }) => ({
     host: 'a new host',
     file: 'configuration of etcd',
     lines: [{ then: `ETCD_NAME=${etcdName}` }, { then: 'ETCD_INITIAL_CLUSTER_STATE=existing' }],
@@ -203,10 +215,10 @@ function newMembers(now: Description, then: Description): HostChange[] {
 }
 
 /** Adds the new etcd members to `--etcd-servers`, because an apiserver does not discover members by itself. */
-function newServers(now: Description, then: Description): HostChange[] {
-  const urls = then.hosts.slice(now.hosts.length).map(({ etcdName = '' }) => `<URL of ${etcdName}>`);
-  return hostsWithRole(now, 'master')
-    .filter(({ name }) => etcdMembersOf(then, name)?.length !== etcdMembersOf(now, name)?.length)
+function etcdServersFlagEdits(current: Description, proposed: Description): HostFileEdit[] {
+  const urls = proposed.hosts.slice(current.hosts.length).map(({ etcdName = '' }) => `<URL of ${etcdName}>`);
+  return hostsWithRole(current, 'master')
+    .filter(({ name }) => etcdHostsUsedBy(proposed, name)?.length !== etcdHostsUsedBy(current, name)?.length)
     .map(({ name: host }) => ({
       host,
       file: 'flags of kube-apiserver',

@@ -3,39 +3,39 @@ import { isIPv4 } from 'node:net';
 import { snapshotOfFiles } from './from-files.ts';
 import { designOf } from './predict.ts';
 import { type ClusterFiles, readClusterFiles, type TextFile } from '../config/cluster-files.ts';
-import { servesApi } from '../config/haproxy/api-backends.ts';
-import { apiBalancerIn, noticedWithinMs } from '../config/haproxy/balancer.ts';
-import { hasK0sProxy, k0sInstances, keepalivedOf } from '../config/k0s-config.ts';
+import { isApiBackend } from '../config/haproxy/api-backends.ts';
+import { findApiBalancer, failureDetectionMs } from '../config/haproxy/balancer.ts';
+import { hasK0sProxy, k0sVrrpInstances, k0sKeepalivedSettings } from '../config/k0s-config.ts';
 import { parseKeepalivedConf } from '../config/keepalived/keepalived-conf.ts';
-import { filesAround } from '../config/keepalived/keepalived-scripts.ts';
-import { apiWayOf } from '../config/kube-vip/api-way.ts';
-import { isOn, leaseIn } from '../config/kube-vip/settings.ts';
+import { createLocalFileReaders } from '../config/keepalived/keepalived-scripts.ts';
+import { kubeVipApiRoute } from '../config/kube-vip/api-route.ts';
+import { isGoTrue, leaseFromSettings } from '../config/kube-vip/settings.ts';
 import { loadTopology } from '../config/read-topology.ts';
-import { applyRules, RULES } from '../lint/index.ts';
+import { applyRules, LINT_RULES } from '../lint/index.ts';
 import type { BalancerFile } from '../domain/balancer.ts';
-import { type HostPlan, hostsWithRole, vipHosts } from '../domain/description.ts';
+import { type HostPlan, hostsWithRole, vipCandidateHosts } from '../domain/description.ts';
 import { DISTRIBUTIONS } from '../domain/distributions.ts';
 import type { K0sConfig } from '../domain/k0s.ts';
 import { KUBE_VIP_IMAGE, type KubeVipManifest } from '../domain/kube-vip.ts';
 import type { Design } from '../domain/topology/settings.ts';
-import { describePlan, type Plan } from '../domain/topology/topology.ts';
+import { describePlan, type DescribedTopology } from '../domain/topology/topology.ts';
 import type { VrrpInstance } from '../domain/vrrp.ts';
 import { UsageError } from '../util/errors.ts';
 
-type ConfFile = TextFile & ReturnType<typeof filesAround>;
+type KeepalivedConfWithIncludes = TextFile & ReturnType<typeof createLocalFileReaders>;
 
 /**
  * @param names topologies; a single topology can be followed by the keepalived.conf of each host and an haproxy.cfg
  * @param note receives a message for each assumption and each ignored file
  * @throws UsageError if a file cannot be read or the files do not fit the topology
  */
-export function designsOf(
+export function loadDesigns(
   names: readonly string[],
   note: (text: string) => void = () => undefined,
 ): readonly Design[] {
   const files = readClusterFiles(names);
   const { keepalived, balancers, kubeVip, k0s } = files;
-  requireWorking(files);
+  requireNoFatalMistake(files);
   const topologies = files.topologies.map((one) => one.topology);
   if (topologies.length + keepalived.length + balancers.length + kubeVip.length + k0s.length === 0)
     throw new UsageError(`${names.join(', ')}: found nothing to predict from`, {
@@ -58,31 +58,37 @@ export function designsOf(
       hint: 'example: holdfast predict prod.yaml cp-1/keepalived.conf cp-2/keepalived.conf cp-3/keepalived.conf haproxy.cfg',
     });
   }
-  return [configured(topology, files)];
+  return [designFromConfigFiles(topology, files)];
 }
 
 export function designOfTopology(name: string): Design {
   return designOf(loadTopology(name).topology);
 }
 
-function configured(planned: Plan, { keepalived, scripts, balancers, kubeVip }: ClusterFiles): Design {
-  const confs = keepalived.map((one) => ({ ...one, ...filesAround(one.file, scripts) }));
+function designFromConfigFiles(
+  planned: DescribedTopology,
+  { keepalived, scripts, balancers, kubeVip }: ClusterFiles,
+): Design {
+  const confs = keepalived.map((one) => ({ ...one, ...createLocalFileReaders(one.file, scripts) }));
   const topology =
-    balancers.length === 0 ? planned : describePlan({ ...planned, ...balancedBy(balancers, planned) });
-  if (kubeVip.length > 0) return withKubeVip(topology, kubeVip);
+    balancers.length === 0 ? planned : describePlan({ ...planned, ...balancerFromFiles(balancers, planned) });
+  if (kubeVip.length > 0) return designWithKubeVip(topology, kubeVip);
   if (confs.length === 0) return designOf(topology);
-  const instances = hostsOf(confs, vipHosts(topology)).map(([conf, host]) =>
-    instanceIn(conf, host, topology),
+  const instances = pairConfsWithHosts(confs, vipCandidateHosts(topology)).map(([conf, host]) =>
+    findVipInstance(conf, host, topology),
   );
   return { topology, instances };
 }
 
 /** Reads the API load balancer from its configuration files. If the files differ, the slowest health check and the fewest servers count. */
-function balancedBy(files: readonly BalancerFile[], topology: Plan): Pick<Plan, 'balancer'> {
+function balancerFromFiles(
+  files: readonly BalancerFile[],
+  topology: DescribedTopology,
+): Pick<DescribedTopology, 'balancer'> {
   const masters = hostsWithRole(topology, 'master');
   const found = files.map(({ file, backends }) => {
-    const balancer = apiBalancerIn(backends);
-    const listed = backends.find(servesApi)?.servers ?? [];
+    const balancer = findApiBalancer(backends);
+    const listed = backends.find(isApiBackend)?.servers ?? [];
     const servers = masters.filter((host) =>
       listed.some(({ address }) => [host.address, host.name].includes(address)),
     );
@@ -98,7 +104,7 @@ function balancedBy(files: readonly BalancerFile[], topology: Plan): Pick<Plan, 
       hint: 'pass the haproxy.cfg of the hosts behind the VIP, or omit the file if clients reach the apiservers directly',
     });
   });
-  const [slowest] = found.toSorted((one, other) => noticedWithinMs(other) - noticedWithinMs(one));
+  const [slowest] = found.toSorted((one, other) => failureDetectionMs(other) - failureDetectionMs(one));
   const fewest = found.toSorted(
     (one, other) => (one.servers?.length ?? masters.length) - (other.servers?.length ?? masters.length),
   )[0]?.servers;
@@ -109,13 +115,13 @@ function balancedBy(files: readonly BalancerFile[], topology: Plan): Pick<Plan, 
  * Pairs each keepalived.conf with a host: by the host name in the path, or else by order. A single file with conditions such as "@cp-1"
  * applies to all hosts.
  */
-function hostsOf(
-  confs: readonly ConfFile[],
+function pairConfsWithHosts(
+  confs: readonly KeepalivedConfWithIncludes[],
   hosts: readonly HostPlan[],
-): readonly (readonly [ConfFile, HostPlan])[] {
+): readonly (readonly [KeepalivedConfWithIncludes, HostPlan])[] {
   const [only] = confs;
   if (confs.length === 1 && only && /^\s*@/m.test(only.text)) return hosts.map((host) => [only, host]);
-  const named = confs.map(({ file }) => hosts.find(({ name }) => wordsIn(file).includes(name)));
+  const named = confs.map(({ file }) => hosts.find(({ name }) => hostNameCandidates(file).includes(name)));
   const isNamed = new Set(named).size === confs.length && !named.includes(undefined);
   const pairs = hosts.flatMap((host, index) => {
     const conf = confs[isNamed ? named.indexOf(host) : index];
@@ -133,7 +139,7 @@ function hostsOf(
  * Returns the parts of a path that could be a host name. For example, "confs/cp-1/keepalived.conf" and "keepalived-cp-1.conf" both yield
  * "cp-1".
  */
-function wordsIn(file: string): readonly string[] {
+function hostNameCandidates(file: string): readonly string[] {
   const parts = file.split('/').flatMap((part) => [part, part.replace(/\.conf$/, '')]);
   return parts.flatMap((part) => [
     part,
@@ -142,10 +148,10 @@ function wordsIn(file: string): readonly string[] {
   ]);
 }
 
-function instanceIn(
-  { file, text, ...around }: ConfFile,
+function findVipInstance(
+  { file, text, ...around }: KeepalivedConfWithIncludes,
   { name, address }: HostPlan,
-  { vip }: Plan,
+  { vip }: DescribedTopology,
 ): VrrpInstance {
   const instances = parseKeepalivedConf(text, { host: name, address, file, ...around });
   const found = instances.find(({ virtualAddresses }) =>
@@ -159,14 +165,19 @@ function instanceIn(
 }
 
 /** Returns the design with the lease times of the kube-vip manifests. If the manifests differ, the longest lease counts. */
-function withKubeVip(topology: Plan, manifests: readonly KubeVipManifest[]): Design {
+function designWithKubeVip(topology: DescribedTopology, manifests: readonly KubeVipManifest[]): Design {
   const leases = manifests.flatMap((manifest) => {
     const { file, line, settings, image, unread } = manifest;
-    if (!isOn(settings['cp_enable']) || !isOn(settings['vip_arp'])) return [];
-    const lease = leaseIn(settings, unread.length > 0 ? '' : image, `${file}:${line}`);
+    if (!isGoTrue(settings['cp_enable']) || !isGoTrue(settings['vip_arp'])) return [];
+    const lease = leaseFromSettings(settings, unread.length > 0 ? '' : image, `${file}:${line}`);
     return lease.isGuess
       ? []
-      : [{ ...lease, ...(apiWayOf(manifest).through === 'service' && { isThroughService: true as const }) }];
+      : [
+          {
+            ...lease,
+            ...(kubeVipApiRoute(manifest).through === 'service' && { isThroughService: true as const }),
+          },
+        ];
   });
   const [lease] = leases.toSorted((one, other) => other.durationS - one.durationS);
   if (!lease) {
@@ -199,8 +210,8 @@ function designOfK0s(config: K0sConfig): Design {
     roles: isController ? ['master', 'etcd'] : ['node'],
     ...(!isWorker && { isNode: false }),
   }));
-  const instances = vipHosts({ hosts }).flatMap((host) =>
-    k0sInstances(config, host.name, host.address).slice(0, 1),
+  const instances = vipCandidateHosts({ hosts }).flatMap((host) =>
+    k0sVrrpInstances(config, host.name, host.address).slice(0, 1),
   );
   const [address] = instances[0]?.virtualAddresses[0]?.split('/') ?? [];
   if (address === undefined || storage?.type === 'kine' || storage?.etcd?.externalCluster) {
@@ -219,7 +230,7 @@ function designOfK0s(config: K0sConfig): Design {
     etcdServers: 'local',
   });
   const balancer = { noticeMs: DISTRIBUTIONS.k0s.proxyNoticeMs, from: 'the source of k0s' };
-  const isBalanced = !keepalivedOf(config).disableLoadBalancer;
+  const isBalanced = !k0sKeepalivedSettings(config).disableLoadBalancer;
   const cluster = {
     ...plan.cluster,
     isLab: false,
@@ -237,9 +248,9 @@ function designOfK0s(config: K0sConfig): Design {
 }
 
 /** Rejects files with a fatal lint mistake, because the prediction would describe a program that does not work. */
-function requireWorking(files: ClusterFiles): void {
+function requireNoFatalMistake(files: ClusterFiles): void {
   const { findings } = applyRules(snapshotOfFiles(files));
-  const mistake = findings.find(({ id, severity }) => severity === 'mistake' && RULES.get(id)?.isFatal);
+  const mistake = findings.find(({ id, severity }) => severity === 'mistake' && LINT_RULES.get(id)?.isFatal);
   if (mistake)
     throw new UsageError(`${mistake.where}: ${mistake.what}`, {
       hint: `holdfast lint ${files.names.join(' ')} shows the remedy`,

@@ -1,14 +1,14 @@
 // Builds one snapshot from the configuration files of a cluster. Both `lint` and `predict` start from this snapshot.
 import { basename } from 'node:path';
 import type { ClusterFiles } from '../config/cluster-files.ts';
-import { distributionBehind } from '../config/haproxy/api-backends.ts';
-import { type ConfFile, readConfFiles } from '../config/keepalived/keepalived-files.ts';
-import { filesAround } from '../config/keepalived/keepalived-scripts.ts';
-import { vipIn } from '../config/kube-vip/settings.ts';
-import { isUnknown } from '../config/placeholders.ts';
-import { knownOf } from '../lint/known.ts';
-import { vipHosts } from '../domain/description.ts';
-import type { Known } from '../domain/snapshot.ts';
+import { guessDistributionFromBackends } from '../config/haproxy/api-backends.ts';
+import { type KeepalivedConfFile, readKeepalivedConfFiles } from '../config/keepalived/keepalived-files.ts';
+import { createLocalFileReaders } from '../config/keepalived/keepalived-scripts.ts';
+import { vipFromSettings } from '../config/kube-vip/settings.ts';
+import { isPlaceholderValue } from '../config/placeholders.ts';
+import { clusterFactsOfDistribution } from '../lint/cluster-facts.ts';
+import { vipCandidateHosts } from '../domain/description.ts';
+import type { KnownClusterFacts } from '../domain/snapshot.ts';
 import type { VrrpInstance } from '../domain/vrrp.ts';
 
 /**
@@ -17,44 +17,53 @@ import type { VrrpInstance } from '../domain/vrrp.ts';
  */
 const UNKNOWN_ADDRESS = '0.0.0.0';
 
-type OfFiles = Pick<ClusterFiles, 'balancers' | 'kubeVip' | 'k0s' | 'installers'> &
-  ReturnType<typeof readConfFiles>;
+type SnapshotSectionsFromFiles = Pick<ClusterFiles, 'balancers' | 'kubeVip' | 'k0s' | 'installers'> &
+  ReturnType<typeof readKeepalivedConfFiles>;
 
 /** @throws UsageError for a keepalived.conf that cannot be parsed */
-export function snapshotOfFiles(files: ClusterFiles): OfFiles & { readonly known: Known } {
+export function snapshotOfFiles(
+  files: ClusterFiles,
+): SnapshotSectionsFromFiles & { readonly known: KnownClusterFacts } {
   const { balancers, kubeVip, k0s, installers } = files;
-  const ofKeepalived = readConfFiles(confsOf(files));
-  return { known: knownIn(files, ofKeepalived.vrrp), ...ofKeepalived, balancers, kubeVip, k0s, installers };
+  const ofKeepalived = readKeepalivedConfFiles(keepalivedConfsIn(files));
+  return {
+    known: clusterFactsFromFiles(files, ofKeepalived.vrrp),
+    ...ofKeepalived,
+    balancers,
+    kubeVip,
+    k0s,
+    installers,
+  };
 }
 
-function knownIn(
+function clusterFactsFromFiles(
   { topologies, balancers, kubeVip, k0s, installers }: ClusterFiles,
   vrrp: readonly VrrpInstance[],
-): Known {
+): KnownClusterFacts {
   const named = [
     ...installers.map((one) => one.distribution),
-    ...balancers.map(({ backends }) => distributionBehind(backends)),
+    ...balancers.map(({ backends }) => guessDistributionFromBackends(backends)),
   ];
-  const defaults = knownOf(k0s.length > 0 ? 'k0s' : named.find(Boolean));
+  const defaults = clusterFactsOfDistribution(k0s.length > 0 ? 'k0s' : named.find(Boolean));
   // Several topologies are alternatives to each other, so host addresses are taken from a topology only if there is exactly one.
   const [only, another] = topologies.map(({ topology }) => topology);
   const vips = [
     ...vrrp.flatMap(({ virtualAddresses }) => virtualAddresses.map((one) => one.replace(/\/.*/, ''))),
-    ...kubeVip.flatMap(({ settings }) => vipIn(settings) ?? []),
+    ...kubeVip.flatMap(({ settings }) => vipFromSettings(settings) ?? []),
   ];
   return {
     ...defaults,
     electionMs: installers.find(({ electionMs }) => electionMs)?.electionMs ?? defaults.electionMs,
     apiPort: installers.find(({ apiPort }) => apiPort)?.apiPort,
-    vips: vips.filter((vip) => !isUnknown(vip)),
+    vips: vips.filter((vip) => !isPlaceholderValue(vip)),
     holderAddresses: [
       ...vrrp.flatMap(({ sourceAddress }) => sourceAddress ?? []),
-      ...(only && !another && vrrp.length > 0 ? vipHosts(only).map(({ address }) => address) : []),
+      ...(only && !another && vrrp.length > 0 ? vipCandidateHosts(only).map(({ address }) => address) : []),
     ],
   };
 }
 
-export function confsOf({ keepalived, scripts }: ClusterFiles): readonly ConfFile[] {
+export function keepalivedConfsIn({ keepalived, scripts }: ClusterFiles): readonly KeepalivedConfFile[] {
   return keepalived.map(({ file, text }) => {
     // Files of several hosts usually have the same name, so the path identifies the host.
     const isAlone = keepalived.filter((one) => basename(one.file) === basename(file)).length === 1;
@@ -65,7 +74,7 @@ export function confsOf({ keepalived, scripts }: ClusterFiles): readonly ConfFil
       host: isAlone ? basename(file) : `${file}${isShared ? `:${text.search(/[^\n]/) + 1}` : ''}`,
       address: UNKNOWN_ADDRESS,
       mayBeTemplate: true,
-      ...filesAround(file, scripts),
+      ...createLocalFileReaders(file, scripts),
     };
   });
 }

@@ -1,15 +1,25 @@
 // Builds the lint report of a snapshot: the findings, which findings are accepted, and whether a running cluster would survive the loss of
 // a host.
-import { type HostLoss, isExplained, type Survival, survivalOf } from '../lint/losses.ts';
-import { ON_ONE_NODE, onOneNode } from '../lint/cluster/applications.ts';
-import { applyRules, RULES } from '../lint/index.ts';
+import {
+  type HostLossAnswer,
+  isLossExplainedBy,
+  type SurvivalAnswer,
+  assessSurvival,
+} from '../lint/losses.ts';
+import { WORKLOAD_ON_ONE_NODE_ID, workloadsReadyOnOneNode } from '../lint/cluster/applications.ts';
+import { applyRules, LINT_RULES } from '../lint/index.ts';
 import { downHosts } from '../domain/down-hosts.ts';
-import { type Acceptance, bySeverity, isAcceptedBy, type LintFinding } from '../domain/finding.ts';
+import {
+  type AcceptedFinding,
+  mergeAndSortFindings,
+  isAcceptedBy,
+  type LintFinding,
+} from '../domain/finding.ts';
 import type { ClusterPods } from '../domain/pods.ts';
-import { type DescribedSnapshot, ifRead } from '../domain/snapshot.ts';
-import { groupedBy } from '../util/grouped.ts';
+import { type SnapshotWithDesign, valueIfRead } from '../domain/snapshot.ts';
+import { groupBy } from '../util/grouped.ts';
 
-export interface LintReport extends Partial<Survival> {
+export interface LintReport extends Partial<SurvivalAnswer> {
   /** What was linted: a cluster, a topology, or the files that were checked together. */
   readonly subject: string;
   /** The findings, in this order: what is broken now, other findings by severity, accepted findings. */
@@ -30,7 +40,7 @@ export interface LintReport extends Partial<Survival> {
    */
   readonly workloads?: readonly { readonly host: string; readonly stops: readonly string[] }[];
   /** Entries of `accept` in holdfast.yaml that match no finding of any subject. */
-  readonly unmatchedAcceptances?: readonly Acceptance[];
+  readonly unmatchedAcceptances?: readonly AcceptedFinding[];
 }
 
 export interface ReportedFinding extends LintFinding {
@@ -38,19 +48,22 @@ export interface ReportedFinding extends LintFinding {
   readonly accepted?: string;
 }
 
-export function lintSnapshot(snapshot: DescribedSnapshot, accept: readonly Acceptance[] = []): LintReport {
+export function lintSnapshot(
+  snapshot: SnapshotWithDesign,
+  accept: readonly AcceptedFinding[] = [],
+): LintReport {
   const applied = applyRules(snapshot);
   const down = downHosts(snapshot);
-  const pods = ifRead(snapshot.pods);
+  const pods = valueIfRead(snapshot.pods);
   // A host that is down is already reported, so the failures to read that host are left out.
   const gaps = applied.gaps.filter(({ host = '' }) => !down.includes(host));
   const texts = (needsAccess: boolean): string[] =>
     gaps.filter((gap) => gap.needsAccess === needsAccess).map(({ text }) => text);
   return {
     subject: snapshot.design.name,
-    ...survivalOf(snapshot, applied),
-    ...(pods && { workloads: stoppedByHost(pods) }),
-    findings: reported(applied.findings, accept),
+    ...assessSurvival(snapshot, applied),
+    ...(pods && { workloads: singleNodeWorkloadsByHost(pods) }),
+    findings: toReportedFindings(applied.findings, accept),
     checked: applied.checked.toSorted(),
     notChecked: [...new Set(texts(false))].sort(),
     needsAccess: [...new Set([...texts(true), ...applied.notChecked])].sort(),
@@ -58,8 +71,8 @@ export function lintSnapshot(snapshot: DescribedSnapshot, accept: readonly Accep
   };
 }
 
-function stoppedByHost(pods: ClusterPods): NonNullable<LintReport['workloads']> {
-  return [...groupedBy(onOneNode(pods), ({ node }) => node)]
+function singleNodeWorkloadsByHost(pods: ClusterPods): NonNullable<LintReport['workloads']> {
+  return [...groupBy(workloadsReadyOnOneNode(pods), ({ node }) => node)]
     .map(([host, own]) => ({
       host,
       stops: own.toSorted((one, other) => other.ready - one.ready).map(({ workload }) => workload.name),
@@ -68,15 +81,15 @@ function stoppedByHost(pods: ClusterPods): NonNullable<LintReport['workloads']> 
 }
 
 /** Sorts the findings and marks those that holdfast.yaml accepts. Identical findings are merged, unless only some of them are accepted. */
-export function reported(
+export function toReportedFindings(
   findings: readonly LintFinding[],
-  accept: readonly Acceptance[],
+  accept: readonly AcceptedFinding[],
 ): readonly ReportedFinding[] {
   const reasonFor = (finding: LintFinding): string | undefined =>
     accept.find((entry) => isAcceptedBy(finding, entry))?.reason;
-  const open = bySeverity(findings.filter((finding) => reasonFor(finding) === undefined));
+  const open = mergeAndSortFindings(findings.filter((finding) => reasonFor(finding) === undefined));
   const accepted = [...new Set(accept.map(({ reason }) => reason))].flatMap((reason) =>
-    bySeverity(findings.filter((finding) => reasonFor(finding) === reason)).map((one) => ({
+    mergeAndSortFindings(findings.filter((finding) => reasonFor(finding) === reason)).map((one) => ({
       ...one,
       accepted: reason,
     })),
@@ -85,17 +98,17 @@ export function reported(
 }
 
 export function isBrokenNow({ id }: LintFinding): boolean {
-  return RULES.get(id)?.isBrokenNow === true;
+  return LINT_RULES.get(id)?.isBrokenNow === true;
 }
 
-export function withUnmatched(
+export function withUnmatchedAcceptances(
   reports: readonly LintReport[],
-  accept: readonly Acceptance[],
+  accept: readonly AcceptedFinding[],
 ): readonly LintReport[] {
   const accepted = reports.flatMap(({ findings }) => findings.filter((one) => one.accepted !== undefined));
   // This acceptance always counts as used, because its finding depends on where pods run today and on the hosts that --without names.
-  const isMatched = (entry: Acceptance): boolean =>
-    entry.id === ON_ONE_NODE ||
+  const isMatched = (entry: AcceptedFinding): boolean =>
+    entry.id === WORKLOAD_ON_ONE_NODE_ID ||
     // A skipped rule might have reported the accepted finding.
     reports.some(({ skippedRules }) => skippedRules?.includes(entry.id)) ||
     accepted.some((one) =>
@@ -108,19 +121,19 @@ export function withUnmatched(
 }
 
 /** Whether losing this host breaks the cluster for a reason that the accepted findings do not explain. */
-export function isOpenLoss(loss: HostLoss, { findings }: LintReport): boolean {
+export function isUnacceptedHostLoss(loss: HostLossAnswer, { findings }: LintReport): boolean {
   const [accepted, open] = [true, false].map((is) =>
     findings.filter((one) => (one.accepted !== undefined) === is),
   );
   const hasDefect = (open ?? []).some((one) => 'shows' in one && one.shows && one.severity !== 'note');
   const isOfDefects = loss.comesBack === false || loss.loses.includes('hidden-defects');
-  return (isOfDefects && hasDefect) || !isExplained(loss, accepted ?? []);
+  return (isOfDefects && hasDefect) || !isLossExplainedBy(loss, accepted ?? []);
 }
 
-export function hasFailed(report: LintReport): boolean {
+export function hasLintFailed(report: LintReport): boolean {
   const { findings, hosts = [] } = report;
   return (
     findings.some(({ severity, accepted }) => severity !== 'note' && accepted === undefined) ||
-    hosts.some((loss) => isOpenLoss(loss, report))
+    hosts.some((loss) => isUnacceptedHostLoss(loss, report))
   );
 }

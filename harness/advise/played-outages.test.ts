@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { loadTopology } from '../config/read-topology.ts';
-import { requirePossible } from '../run/possible-scenarios.ts';
-import { summaryOf } from '../run/preview-text.ts';
+import { requireScenariosCanRun } from '../run/possible-scenarios.ts';
+import { summarizeScenarioPreview } from '../run/preview-text.ts';
 import { previewScenario } from '../run/scenario-preview.ts';
-import { rolesByDesign } from '../scenario/by-design.ts';
-import { designOf, worstOutage } from './predict.ts';
+import { assumedRolesFromTopology } from '../scenario/assumed-roles.ts';
+import { designOf, predictWorstApiOutage } from './predict.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'played-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -25,7 +25,7 @@ const hosts = ['a', 'b', 'c', 'w'].map((name, index) => ({
 }));
 const { topology } = loadTopology(written('site.yaml', JSON.stringify({ hosts })));
 const design = designOf(topology);
-const COMMON = { policy: {}, who: rolesByDesign(topology), seed: 1 };
+const COMMON = { policy: {}, who: assumedRolesFromTopology(topology), seed: 1 };
 const LAB = { ...COMMON, clusterRecord: { provider: 'containers', topology }, instances: design.instances };
 const ATTACHED = { ...COMMON, clusterRecord: { provider: 'inventory', topology } };
 
@@ -44,7 +44,7 @@ const inTurn = (...faults: object[]): string =>
 const atOnce = (first: object, ...others: object[]): string =>
   inTurn({ ...first, meanwhile: others.map((one) => ({ after: '30s', ...one })) });
 const worst = async (file: string): Promise<string | undefined> =>
-  (await worstOutage(design, [file]))?.outage;
+  (await predictWorstApiOutage(design, [file]))?.outage;
 const CRASH = stop('kube-apiserver', 'vip-holder');
 
 test.each([
@@ -83,19 +83,23 @@ test.each([
   [off('b'), on('cut-link', 'a', { to: 'b' }), /REFUSED: another fault keeps b off or frozen$/],
   [stop('kubelet', 'w'), stop('kubelet', 'w'), /REFUSED: stop-process already keeps kubelet down on w$/],
 ])('%j, and meanwhile %j', async (first, second, summary) => {
-  expect(summaryOf(await previewScenario(atOnce(first, second), LAB))).toMatch(summary);
-  expect(summaryOf(await previewScenario(inTurn(first, first), LAB))).not.toMatch(/refused|exactly/i);
+  expect(summarizeScenarioPreview(await previewScenario(atOnce(first, second), LAB))).toMatch(summary);
+  expect(summarizeScenarioPreview(await previewScenario(inTurn(first, first), LAB))).not.toMatch(
+    /refused|exactly/i,
+  );
 });
 
 test('the VIP returns between two faults only with preemption', async () => {
   const file = inTurn(off('vip-holder'), CRASH);
   const instances = design.instances.map((one) => ({ ...one, preempt: false }));
-  expect(summaryOf(await previewScenario(file, LAB))).toMatch(/on a; .* on a$/);
-  expect(summaryOf(await previewScenario(file, { ...LAB, instances }))).toMatch(/on a; .* on b$/);
+  expect(summarizeScenarioPreview(await previewScenario(file, LAB))).toMatch(/on a; .* on a$/);
+  expect(summarizeScenarioPreview(await previewScenario(file, { ...LAB, instances }))).toMatch(
+    /on a; .* on b$/,
+  );
 });
 
 test('a run asks for the flags of later faults before the first fault', async () => {
-  const start = (name: string): Promise<void> => requirePossible([name], ATTACHED);
+  const start = (name: string): Promise<void> => requireScenariosCanRun([name], ATTACHED);
   await expect(start(atOnce(CRASH, CRASH))).rejects.toThrow('--allow-hosts 2');
   await expect(start('every-master-takes-over')).rejects.toThrow('--allow-hosts 2');
   await expect(start(atOnce(CRASH, CRASH, stop('kubelet', 'w')))).rejects.toThrow('--allow-hosts 3');

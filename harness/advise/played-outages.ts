@@ -1,14 +1,18 @@
 // Predicts the outages that clients would see, by rehearsing the faults of a scenario on the model.
-import { holderOf, impact } from '../model/impact.ts';
-import type { Prediction } from '../model/prediction.ts';
-import { limitOf } from '../model/worst-case.ts';
-import type { DescribedSnapshot } from '../domain/snapshot.ts';
+import { currentVipHolder, impact } from '../model/impact.ts';
+import type { CapabilityPrediction } from '../model/prediction.ts';
+import { allowedOutageMs } from '../model/worst-case.ts';
+import type { SnapshotWithDesign } from '../domain/snapshot.ts';
 import type { FaultEffect } from '../record/events.ts';
-import { rolesByDesign } from '../scenario/by-design.ts';
-import { type OrderedFaults, orderOf } from '../scenario/order.ts';
-import { type Moment, type Rehearsal, rehearse } from '../scenario/rehearsal/rehearse.ts';
+import { assumedRolesFromTopology } from '../scenario/assumed-roles.ts';
+import { type OrderedFaults, faultOrderOf } from '../scenario/order.ts';
+import {
+  type SimulatedInjection,
+  type SimulationResult,
+  simulateFaultOrder,
+} from '../scenario/rehearsal/rehearse.ts';
 
-export interface PlayedOutage {
+export interface RehearsedOutage {
   readonly capability: string;
   /** The longest possible outage, or Infinity if the design sets no limit. */
   readonly limitMs: number;
@@ -22,15 +26,17 @@ export interface PlayedOutage {
  */
 export async function rehearseOnDesign(
   definition: OrderedFaults,
-  snapshot: DescribedSnapshot,
-): Promise<Rehearsal> {
-  const planned = rolesByDesign(snapshot.design);
-  const holder = holderOf(snapshot);
+  snapshot: SnapshotWithDesign,
+): Promise<SimulationResult> {
+  const planned = assumedRolesFromTopology(snapshot.design);
+  const holder = currentVipHolder(snapshot);
   const vipHolders = holder === undefined ? planned.vipHolders : () => Promise.resolve([holder]);
   const start = { snapshot, who: { ...planned, vipHolders }, isLive: false, random: () => 0 };
-  const order = orderOf(definition, snapshot.design);
-  if (order) return rehearse(definition, order, start);
-  const alone = Object.keys(definition.faults).map((inject) => rehearse(definition, [{ inject }], start));
+  const order = faultOrderOf(definition, snapshot.design);
+  if (order) return simulateFaultOrder(definition, order, start);
+  const alone = Object.keys(definition.faults).map((inject) =>
+    simulateFaultOrder(definition, [{ inject }], start),
+  );
   return { moments: (await Promise.all(alone)).flatMap(({ moments }) => moments), isComplete: false };
 }
 
@@ -38,14 +44,18 @@ export async function rehearseOnDesign(
  * Returns a function that predicts the outages at one moment of a rehearsal. The function caches its results, because many scenarios have
  * the same effects.
  */
-export function outagePredictor(
-  snapshot: DescribedSnapshot,
+export function createOutagePredictor(
+  snapshot: SnapshotWithDesign,
   capabilities: readonly string[],
-): (moment: Moment) => readonly PlayedOutage[] {
-  const known = new Map<string, readonly PlayedOutage[]>();
-  const under = (effects: readonly FaultEffect[], holder: string | undefined): readonly PlayedOutage[] => {
+): (moment: SimulatedInjection) => readonly RehearsedOutage[] {
+  const known = new Map<string, readonly RehearsedOutage[]>();
+  const outagesUnder = (
+    effects: readonly FaultEffect[],
+    holder: string | undefined,
+  ): readonly RehearsedOutage[] => {
     const key = JSON.stringify([effects, holder]);
-    const outages = known.get(key) ?? impact({ ...snapshot, holder }, effects, capabilities).map(outageOf);
+    const outages =
+      known.get(key) ?? impact({ ...snapshot, holder }, effects, capabilities).map(toRehearsedOutage);
     known.set(key, outages);
     return outages;
   };
@@ -53,9 +63,9 @@ export function outagePredictor(
     if ('unresolved' in located) return [];
     const before = standing.map(({ fault }) => fault.effect);
     return located.choices.flatMap(({ effect }) =>
-      under([...before, effect], holder).map((outage, index) => {
+      outagesUnder([...before, effect], holder).map((outage, index) => {
         const limitUnder = (effects: readonly FaultEffect[], on: string | undefined): number =>
-          under(effects, on)[index]?.limitMs ?? 0;
+          outagesUnder(effects, on)[index]?.limitMs ?? 0;
         const limitMs = Math.max(
           outage.limitMs,
           limitUnder([...before, effect, ...recovering.map((one) => one.effect)], holder),
@@ -73,8 +83,8 @@ export function outagePredictor(
   };
 }
 
-function outageOf(prediction: Prediction): PlayedOutage {
+function toRehearsedOutage(prediction: CapabilityPrediction): RehearsedOutage {
   const { capability, works, atWorst } = prediction;
-  const limitMs = atWorst?.kind === 'unknown' ? Infinity : (limitOf(prediction) ?? Infinity);
+  const limitMs = atWorst?.kind === 'unknown' ? Infinity : (allowedOutageMs(prediction) ?? Infinity);
   return { capability, limitMs, isLost: works === false };
 }

@@ -2,21 +2,21 @@
 import { describeLoad } from '../measure/load/levels.ts';
 import type { Defect } from '../domain/finding.ts';
 import type { Design } from '../domain/topology/settings.ts';
-import { unreadState } from '../domain/snapshot.ts';
-import { withDefaults, type Caller } from '../run/caller.ts';
-import { withDefects } from '../run/defects.ts';
-import { type CompleteRequest, completeRequest } from '../run/options/complete-request.ts';
+import { unreadClusterState } from '../domain/snapshot.ts';
+import { withDefaultHooks, type CallerHooks } from '../run/caller.ts';
+import { describeClusterWithDefects } from '../run/defects.ts';
+import { type ResolvedRunRequest, resolveRunRequest } from '../run/options/complete-request.ts';
 import type { RunRequest } from '../run/options/options.ts';
-import { requireHosts } from '../run/possible-scenarios.ts';
+import { requireTargetHostsExist } from '../run/possible-scenarios.ts';
 import { type PreviewRequest, previewScenario, type ScenarioPreview } from '../run/scenario-preview.ts';
-import { presentOf } from '../run/present.ts';
-import { countLabs } from '../run/shards/parallel-labs.ts';
+import { readLiveClusterState } from '../run/live-cluster-state.ts';
+import { parallelLabCount } from '../run/shards/parallel-labs.ts';
 import { findTestbeds, withCluster, withTestbed } from '../run/testbeds/find.ts';
-import { rolesByDesign } from '../scenario/by-design.ts';
-import { abortConditions, needsConsent } from '../scenario/safety/policy.ts';
+import { assumedRolesFromTopology } from '../scenario/assumed-roles.ts';
+import { effectiveAbortConditions, needsConsent } from '../scenario/safety/policy.ts';
 import { asError } from '../util/errors.ts';
-import { durationOfRun, type RunDuration } from './duration.ts';
-import { designOf, type WorstOutage, worstOutage } from './predict.ts';
+import { estimateRunDuration, type RunDuration } from './duration.ts';
+import { designOf, type WorstOutage, predictWorstApiOutage } from './predict.ts';
 
 export interface RunPreview {
   readonly duration: RunDuration;
@@ -46,49 +46,52 @@ export interface RunPreview {
  * Previews a run on the running cluster, or from the topology if no cluster is running or responding.
  * @throws UsageError if the request is invalid
  */
-export async function preview(request: RunRequest = {}, hooks: Caller = {}): Promise<RunPreview> {
-  const { note } = withDefaults(hooks);
-  const complete = await completeRequest(request, note, true);
-  return previewLive(complete, note).catch((thrown: unknown) =>
-    previewDesign(complete, `the running cluster did not respond (${asError(thrown).message})`),
+export async function preview(request: RunRequest = {}, hooks: CallerHooks = {}): Promise<RunPreview> {
+  const { note } = withDefaultHooks(hooks);
+  const complete = await resolveRunRequest(request, note, true);
+  return previewOnRunningCluster(complete, note).catch((thrown: unknown) =>
+    previewFromTopology(complete, `the running cluster did not respond (${asError(thrown).message})`),
   );
 }
 
-async function previewLive(request: CompleteRequest, note: (text: string) => void): Promise<RunPreview> {
+async function previewOnRunningCluster(
+  request: ResolvedRunRequest,
+  note: (text: string) => void,
+): Promise<RunPreview> {
   const found = (await findTestbeds(note)).find(
     ({ descriptor: { provider, topology } }) =>
       provider === request.providerName && topology.name === request.topology.name,
   );
-  if (!found) return previewDesign(request, 'no cluster with this topology is running');
+  if (!found) return previewFromTopology(request, 'no cluster with this topology is running');
   const { descriptor } = found;
   const roles = `resolved on the running cluster (${descriptor.runId}); they are resolved again during the run`;
   return withTestbed(found, (testbed) =>
     withCluster(testbed, async (cluster) => {
-      const clusterRecord = { ...descriptor, topology: await withDefects(testbed, note) };
+      const clusterRecord = { ...descriptor, topology: await describeClusterWithDefects(testbed, note) };
       const instances = await cluster.vrrpInstances();
-      const now = await presentOf(cluster);
+      const now = await readLiveClusterState(cluster);
       const design = { topology: clusterRecord.topology, instances, state: now.snapshot };
-      return previewOn(request, { clusterRecord, who: cluster, testbed, design, now }, roles);
+      return buildRunPreview(request, { clusterRecord, who: cluster, testbed, design, now }, roles);
     }),
   );
 }
 
-function previewDesign(request: CompleteRequest, why: string): Promise<RunPreview> {
+function previewFromTopology(request: ResolvedRunRequest, why: string): Promise<RunPreview> {
   const { topology, providerName: provider } = request;
   const roles = `taken from the topology, because ${why}`;
   const design = topology.cluster.isLab ? designOf(topology) : undefined;
   const refusals = [{ reason: `the state of ${topology.name} is unknown`, isOfState: true } as const];
   const unread = 'the cluster did not respond';
-  const now = request.attached && { snapshot: unreadState(unread), pods: { unread }, refusals };
-  return previewOn(
+  const now = request.attached && { snapshot: unreadClusterState(unread), pods: { unread }, refusals };
+  return buildRunPreview(
     request,
-    { clusterRecord: { provider, topology }, who: rolesByDesign(topology), design, now },
+    { clusterRecord: { provider, topology }, who: assumedRolesFromTopology(topology), design, now },
     roles,
   );
 }
 
-async function previewOn(
-  request: CompleteRequest,
+async function buildRunPreview(
+  request: ResolvedRunRequest,
   {
     design,
     ...on
@@ -104,15 +107,15 @@ async function previewOn(
       await previewScenario(name, { ...on, instances: design?.instances, policy: safety, seed, durationMs }),
     );
   }
-  requireHosts(previews);
+  requireTargetHostsExist(previews);
   const possible = scenarios.filter((_, index) => previews[index]?.unavailable === undefined);
-  const place = { labs: await countLabs(request), isRunning: on.testbed !== undefined };
-  const duration = await durationOfRun({ ...request, scenarios: possible }, place);
+  const place = { labs: await parallelLabCount(request), isRunning: on.testbed !== undefined };
+  const duration = await estimateRunDuration({ ...request, scenarios: possible }, place);
   const { provider, topology } = on.clusterRecord;
-  const worst = design && (await worstOutage(design, possible));
+  const worst = design && (await predictWorstApiOutage(design, possible));
   return {
     ...{ cluster: topology.name, provider, needsConsent: needsConsent(on.clusterRecord), roles, seed },
-    abortWhen: abortConditions(
+    abortWhen: effectiveAbortConditions(
       on.clusterRecord,
       safety,
       previews.some(({ losesApi }) => losesApi) ? durationMs : 0,

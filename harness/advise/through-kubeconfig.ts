@@ -3,51 +3,51 @@ import { once } from 'node:events';
 import { TLSSocket } from 'node:tls';
 import type * as k8s from '@kubernetes/client-node';
 import type { ApiserverAccess } from '../cluster/inspection/apiservers.ts';
-import { usedCertificate } from '../cluster/inspection/certificates.ts';
-import { Coverage } from '../cluster/inspection/coverage.ts';
-import { etcdStatusIn, readDatabaseSize } from '../cluster/inspection/etcd-status.ts';
-import { listedApiservers } from '../cluster/inspection/objects.ts';
+import { pickUsedCertificate } from '../cluster/inspection/certificates.ts';
+import { InspectionCoverage } from '../cluster/inspection/coverage.ts';
+import { etcdStatusFromPods, readDatabaseSize } from '../cluster/inspection/etcd-status.ts';
+import { readApiserverEndpoints } from '../cluster/inspection/objects.ts';
 import {
-  readAnswers,
-  readBasics,
-  readObjects,
+  readApiserverCheckResults,
+  readNodesAndPrograms,
+  readApiObjectSections,
   readWebhooksAndWorkloads,
 } from '../cluster/snapshot/api-sections.ts';
 import {
-  apiserversIn,
-  designIn,
-  isManaged,
-  NO_APISERVERS,
-  type Objects,
-  stateIn,
+  apiserversFromObjects,
+  descriptionFromObjects,
+  isManagedControlPlane,
+  NO_APISERVERS_MESSAGE,
+  type ControlPlaneObjects,
+  clusterStateFromObjects,
 } from '../cluster/snapshot/from-objects.ts';
 import { isPodReady } from '../cluster/state/readiness.ts';
-import { listPods, sendTo, unless } from '../kube/calls.ts';
-import { type Api, type ApiConnection, KubeClient } from '../kube/client.ts';
-import { type ApiAccess, openAccess } from '../kube/login/access.ts';
+import { listPods, requestJson, ignoreHttpStatus } from '../kube/calls.ts';
+import { type KubeApi, type ApiConnection, KubeClient } from '../kube/client.ts';
+import { type KubeconfigConnection, connectWithKubeconfig } from '../kube/login/access.ts';
 import type { KubeconfigChoice } from '../kube/login/kubeconfig-choice.ts';
-import { openTunnel } from '../kube/login/proxy.ts';
-import { opener } from '../measure/prober/transport/target.ts';
-import { tlsMaterial } from '../measure/prober/transport/tls-material.ts';
+import { openApiProxyTunnel } from '../kube/login/proxy.ts';
+import { createSocketFactory } from '../measure/prober/transport/target.ts';
+import { parseTlsMaterial } from '../measure/prober/transport/tls-material.ts';
 import { describeThroughApi } from '../measure/recorder/api-series.ts';
-import { inUrl } from '../domain/facts.ts';
-import type { Apiserver, AskedApiserver, UsedCertificate } from '../domain/inspection.ts';
+import { bracketIfIpv6 } from '../domain/facts.ts';
+import type { ApiserverAddress, TestedApiserver, CertificateInUse } from '../domain/inspection.ts';
 import {
   type ClusterState,
-  type DescribedSnapshot,
+  type SnapshotWithDesign,
   type Health,
-  type Holder,
-  ifRead,
+  type VipHostState,
+  valueIfRead,
   isUnread,
 } from '../domain/snapshot.ts';
 import { asError, EnvironmentError } from '../util/errors.ts';
 import { filterAsync } from '../util/filter-async.ts';
-import { hostOf } from '../util/host-of-url.ts';
+import { hostnameOfUrl } from '../util/host-of-url.ts';
 import { withTimeout } from '../util/wait.ts';
 
-const HANDSHAKE_MS = 10_000;
-const WITH_HOSTS = 'needs the hosts; run holdfast attach, then holdfast lint --cluster';
-const OF_HOSTS = 'the way to the API, keys, files, paths between hosts and reboots';
+const TLS_HANDSHAKE_TIMEOUT_MS = 10_000;
+const NEEDS_HOST_ACCESS_TEXT = 'needs the hosts; run holdfast attach, then holdfast lint --cluster';
+const HOST_ONLY_CHECKS_TEXT = 'the way to the API, keys, files, paths between hosts and reboots';
 
 /**
  * Opens an API client from a kubeconfig for the duration of `work`.
@@ -55,14 +55,14 @@ const OF_HOSTS = 'the way to the API, keys, files, paths between hosts and reboo
  */
 export async function withKubeconfig<T>(
   choice: KubeconfigChoice,
-  work: (read: () => Promise<DescribedSnapshot>, api: Api) => Promise<T>,
+  work: (read: () => Promise<SnapshotWithDesign>, api: KubeApi) => Promise<T>,
 ): Promise<T> {
-  const access = await openAccess(choice);
+  const access = await connectWithKubeconfig(choice);
   const { url, serverName } = access.server;
   const client = new KubeClient({ ...access.config, url, serverName, sockets: 4 });
-  const read = async (): Promise<DescribedSnapshot> => {
-    const coverage = new Coverage();
-    const snapshot = await readThrough({ ...access, client }, coverage);
+  const read = async (): Promise<SnapshotWithDesign> => {
+    const coverage = new InspectionCoverage();
+    const snapshot = await readSnapshotThroughApi({ ...access, client }, coverage);
     const { checked, gaps } = coverage;
     return { access: 'kubeconfig', takenAtMs: Date.now(), endpoint: url, ...snapshot, checked, gaps };
   };
@@ -74,35 +74,50 @@ export async function withKubeconfig<T>(
   }
 }
 
-async function readThrough(access: ApiAccess, coverage: Coverage): Promise<DescribedSnapshot> {
+async function readSnapshotThroughApi(
+  access: KubeconfigConnection,
+  coverage: InspectionCoverage,
+): Promise<SnapshotWithDesign> {
   const { client: api, server } = access;
-  const [certificates, greeting] = await Promise.all([
-    coverage.of('certificates').read('certificates', () => visibleCertificates(access)),
+  const [certificates, versionResponse] = await Promise.all([
+    coverage.of('certificates').read('certificates', () => readVisibleCertificates(access)),
     coverage
       .of('apiservers')
-      .read('the API', () => sendTo<k8s.VersionInfo>(api, 'GET', '/version').catch(unless(403, 404))),
+      .read('the API', () =>
+        requestJson<k8s.VersionInfo>(api, 'GET', '/version').catch(ignoreHttpStatus(403, 404)),
+      ),
   ]);
-  const version = ifRead(greeting)?.gitVersion ?? '';
+  const version = valueIfRead(versionResponse)?.gitVersion ?? '';
   const known = describeThroughApi(server, version);
   // If the API is unreachable, stop here, so that the report shows the reason only once.
-  if (greeting && isUnread(greeting))
-    return { design: known, certificates, apiservers: greeting, etcd: greeting, pods: greeting };
+  if (versionResponse && isUnread(versionResponse))
+    return {
+      design: known,
+      certificates,
+      apiservers: versionResponse,
+      etcd: versionResponse,
+      pods: versionResponse,
+    };
   const [basics, listed] = await Promise.all([
-    readBasics(api, coverage),
-    coverage.of('apiservers').read('each apiserver', () => listedApiservers(api), 'get endpoints in default'),
+    readNodesAndPrograms(api, coverage),
+    coverage
+      .of('apiservers')
+      .read('each apiserver', () => readApiserverEndpoints(api), 'get endpoints in default'),
   ]);
   const objects = { ...basics, listed, version };
   const [controlPlane, ofObjects, others, size] = await Promise.all([
-    isManaged(objects) ? { isManaged: true as const } : readControlPlane(access, objects, coverage),
-    readObjects(api, basics, coverage),
+    isManagedControlPlane(objects)
+      ? { isManaged: true as const }
+      : readControlPlane(access, objects, coverage),
+    readApiObjectSections(api, basics, coverage),
     readWebhooksAndWorkloads(api, coverage, basics.nodes),
     coverage
       .of('etcdStatus')
-      .part("the size of etcd's database", () => readDatabaseSize(api), 'get /metrics'),
+      .readOptional("the size of etcd's database", () => readDatabaseSize(api), 'get /metrics'),
   ]);
-  const etcdStatus = etcdStatusIn(ifRead(basics.programs) ?? [], size);
+  const etcdStatus = etcdStatusFromPods(valueIfRead(basics.programs) ?? [], size);
   return {
-    design: designIn(objects, known),
+    design: descriptionFromObjects(objects, known),
     certificates,
     programs: basics.programs,
     ...(etcdStatus.members.length > 0 || size ? { etcdStatus } : {}),
@@ -113,16 +128,16 @@ async function readThrough(access: ApiAccess, coverage: Coverage): Promise<Descr
 }
 
 async function readControlPlane(
-  access: ApiAccess,
-  objects: Objects,
-  coverage: Coverage,
+  access: KubeconfigConnection,
+  objects: ControlPlaneObjects,
+  coverage: InspectionCoverage,
 ): Promise<
-  Pick<DescribedSnapshot, keyof ClusterState | 'answers' | 'hosts' | 'paths' | 'vrrp' | 'balancers'>
+  Pick<SnapshotWithDesign, keyof ClusterState | 'answers' | 'hosts' | 'paths' | 'vrrp' | 'balancers'>
 > {
-  const all = apiserversIn(objects).map(({ isListed, ...apiserver }) => ({ isListed, apiserver }));
+  const all = apiserversFromObjects(objects).map(({ isListed, ...apiserver }) => ({ isListed, apiserver }));
   const listed = all.filter(({ isListed }) => isListed).map(({ apiserver }) => apiserver);
-  const unread = coverage.needs(`${OF_HOSTS}: ${WITH_HOSTS}`);
-  if (all.length === 0 && !isUnread(objects.listed)) coverage.of('apiservers').needs(NO_APISERVERS);
+  const unread = coverage.needs(`${HOST_ONLY_CHECKS_TEXT}: ${NEEDS_HOST_ACCESS_TEXT}`);
+  if (all.length === 0 && !isUnread(objects.listed)) coverage.of('apiservers').needs(NO_APISERVERS_MESSAGE);
   else if (access.server.isInsecure && all.length > 1)
     coverage.of('answers').needs('each apiserver: needs a kubeconfig that verifies certificates');
   else if (listed.length === 0 && all.length > 1)
@@ -131,7 +146,7 @@ async function readControlPlane(
       .needs('each apiserver: needs their addresses, which the Service kubernetes does not list');
   const { asked, holder } = access.server.isInsecure
     ? { asked: [] }
-    : await askDirectly(access, listed, objects, coverage);
+    : await queryEachApiserver(access, listed, objects, coverage);
   const answers = all.map(
     ({ apiserver }) =>
       asked.find(({ host }) => host === apiserver.host) ?? { ...apiserver, version: undefined, answers: [] },
@@ -144,11 +159,11 @@ async function readControlPlane(
           .of('holders')
           .read(
             'the pods that move the VIP',
-            () => holdersBeside(access.client, holder, hosts),
+            () => readVipCandidates(access.client, holder, hosts),
             'list pods in kube-system',
           );
   return {
-    ...stateIn(objects, answers),
+    ...clusterStateFromObjects(objects, answers),
     holders,
     answers,
     hosts: unread,
@@ -158,39 +173,48 @@ async function readControlPlane(
   };
 }
 
-async function askDirectly(
-  { client: api, server, config }: ApiAccess,
-  apiservers: readonly Apiserver[],
-  objects: Objects,
-  coverage: Coverage,
-): Promise<{ readonly asked: readonly AskedApiserver[]; readonly holder?: string | undefined }> {
-  const urlOf = ({ address, port }: Apiserver): string => `https://${inUrl(address)}:${port}`;
+async function queryEachApiserver(
+  { client: api, server, config }: KubeconfigConnection,
+  apiservers: readonly ApiserverAddress[],
+  objects: ControlPlaneObjects,
+  coverage: InspectionCoverage,
+): Promise<{ readonly asked: readonly TestedApiserver[]; readonly holder?: string | undefined }> {
+  const urlOf = ({ address, port }: ApiserverAddress): string => `https://${bracketIfIpv6(address)}:${port}`;
   const { proxy } = server;
   const tunnels =
     proxy === undefined
       ? []
-      : await Promise.all(apiservers.map((one) => openTunnel(proxy, new URL(urlOf(one))).catch(asError)));
-  const wayTo = ({ host, ...place }: Apiserver): ApiConnection => {
+      : await Promise.all(
+          apiservers.map((one) => openApiProxyTunnel(proxy, new URL(urlOf(one))).catch(asError)),
+        );
+  const connectionTo = ({ host, ...place }: ApiserverAddress): ApiConnection => {
     const url = urlOf({ host, ...place });
     const tunnel = tunnels[apiservers.findIndex((one) => one.host === host)];
     if (tunnel instanceof Error) return { ...config, url, from: { dial: () => Promise.reject(tunnel) } };
     return { ...config, url, connect: tunnel && { path: tunnel.path } };
   };
-  const name = server.serverName ?? hostOf(new URL(server.url));
+  const name = server.serverName ?? hostnameOfUrl(new URL(server.url));
   // If the endpoint has the name or address of one apiserver, the certificates of the other apiservers need not contain that name.
   const isShared = apiservers.every(({ host, address }) => name !== host && name !== address);
-  const clientOf: ApiserverAccess['clientOf'] = (one, how) => new KubeClient({ ...wayTo(one), ...how });
+  const clientOf: ApiserverAccess['clientOf'] = (one, how) =>
+    new KubeClient({ ...connectionTo(one), ...how });
   try {
     const endpointNames = isShared ? [name] : [];
     const asked =
-      ifRead(await readAnswers({ api, apiservers, endpointNames, clientOf }, objects, coverage)) ?? [];
+      valueIfRead(
+        await readApiserverCheckResults({ api, apiservers, endpointNames, clientOf }, objects, coverage),
+      ) ?? [];
     const reached = asked.filter(
       ({ answers }) => isShared && answers.some(({ outcome }) => outcome === 'ok'),
     );
-    const ways = new Map(reached.map((one) => [one.host, wayTo(one)]));
+    const connections = new Map(reached.map((one) => [one.host, connectionTo(one)]));
     return {
       asked,
-      holder: await holderAmong(ways, { ...config, url: server.url, serverName: server.serverName }),
+      holder: await findVipHolderByCertificate(connections, {
+        ...config,
+        url: server.url,
+        serverName: server.serverName,
+      }),
     };
   } finally {
     for (const tunnel of tunnels) if (!(tunnel instanceof Error)) tunnel.close();
@@ -201,27 +225,32 @@ async function askDirectly(
  * Identifies the VIP holder as the host whose certificate is served on every connection to the endpoint. Returns undefined behind a load
  * balancer, which spreads the connections.
  */
-async function holderAmong(
+async function findVipHolderByCertificate(
   hosts: ReadonlyMap<string, ApiConnection>,
   endpoint: ApiConnection,
 ): Promise<string | undefined> {
   if (hosts.size === 0) return undefined;
-  const served = (way: ApiConnection): Promise<string> => servedCertificate(way).catch(() => '');
+  const served = (connection: ApiConnection): Promise<string> =>
+    fetchServedCertificate(connection).catch(() => '');
   const [only, ...others] = new Set(
     await Promise.all(Array.from({ length: 2 * hosts.size }, () => served(endpoint))),
   );
-  const same = await filterAsync([...hosts], async ([, way]) => (await served(way)) === only);
+  const same = await filterAsync([...hosts], async ([, connection]) => (await served(connection)) === only);
   return others.length === 0 && same.length === 1 ? same[0]?.[0] : undefined;
 }
 
 /** Determines which hosts could take over the VIP. The API shows this only if kube-vip or keepalived runs in pods. */
-async function holdersBeside(api: Api, holder: string, hosts: readonly string[]): Promise<readonly Holder[]> {
-  const isKeeper = ({ spec }: k8s.V1Pod): boolean =>
+async function readVipCandidates(
+  api: KubeApi,
+  holder: string,
+  hosts: readonly string[],
+): Promise<readonly VipHostState[]> {
+  const isVipManagerPod = ({ spec }: k8s.V1Pod): boolean =>
     spec?.containers.some(({ image = '' }) => /(kube-vip|keepalived)(:|@|$)/.test(image)) ?? false;
   const pods = await Promise.all(
     hosts.map(async (host) =>
       (await listPods(api, { namespace: 'kube-system', fieldSelector: `spec.nodeName=${host}` })).filter(
-        isKeeper,
+        isVipManagerPod,
       ),
     ),
   );
@@ -233,7 +262,7 @@ async function holdersBeside(api: Api, holder: string, hosts: readonly string[])
       host,
       holds: host === holder,
       isCandidate,
-      health: isInPods ? ofPod : { unread: `whether it can take the VIP ${WITH_HOSTS}` },
+      health: isInPods ? ofPod : { unread: `whether it can take the VIP ${NEEDS_HOST_ACCESS_TEXT}` },
     };
   });
 }
@@ -242,27 +271,27 @@ async function holdersBeside(api: Api, holder: string, hosts: readonly string[])
  * Returns the certificates that are visible without access to the hosts: the serving certificate of the API, and the client certificate of
  * the kubeconfig.
  */
-async function visibleCertificates({
+async function readVisibleCertificates({
   server: { url, serverName },
   config,
   credentials,
-}: ApiAccess): Promise<readonly UsedCertificate[]> {
-  const served = await servedCertificate({ ...config, url, serverName });
+}: KubeconfigConnection): Promise<readonly CertificateInUse[]> {
+  const served = await fetchServedCertificate({ ...config, url, serverName });
   const found = [
-    ...usedCertificate(url, served),
-    ...usedCertificate('kubeconfig', credentials.certPem ?? ''),
+    ...pickUsedCertificate(url, served),
+    ...pickUsedCertificate('kubeconfig', credentials.certPem ?? ''),
   ];
   if (found.length === 0) throw new EnvironmentError('none found');
   return found;
 }
 
 /** Returns the certificate that the server presents, in PEM format, even if it has expired. */
-async function servedCertificate({ url, serverName, ...config }: ApiConnection): Promise<string> {
+async function fetchServedCertificate({ url, serverName, ...config }: ApiConnection): Promise<string> {
   const connect = { ...config.connect, rejectUnauthorized: false as const };
-  const tls = tlsMaterial({ ...config, connect, probes: [], maxDurationMs: 0 });
-  const socket = opener({ kind: 'https', url, authenticated: true, serverName }, tls)();
+  const tls = parseTlsMaterial({ ...config, connect, probes: [], maxDurationMs: 0 });
+  const socket = createSocketFactory({ kind: 'https', url, authenticated: true, serverName }, tls)();
   try {
-    await withTimeout(`the certificate of ${url}`, HANDSHAKE_MS, once(socket, 'secureConnect'));
+    await withTimeout(`the certificate of ${url}`, TLS_HANDSHAKE_TIMEOUT_MS, once(socket, 'secureConnect'));
     return (socket instanceof TLSSocket && socket.getPeerX509Certificate()?.toString()) || '';
   } finally {
     socket.destroy();

@@ -1,43 +1,43 @@
 // Takes the snapshot of a lab or an attached cluster for lint. It contains what a run reads, plus the sections that only lint needs. The
 // cluster is not modified.
 import type { Cluster } from '../cluster/cluster.ts';
-import { certificatesOn } from '../cluster/inspection/certificates.ts';
-import { Coverage } from '../cluster/inspection/coverage.ts';
+import { readHostCertificates } from '../cluster/inspection/certificates.ts';
+import { InspectionCoverage } from '../cluster/inspection/coverage.ts';
 import { readEtcdStatus } from '../cluster/inspection/etcd-status.ts';
 import { readWebhooksAndWorkloads } from '../cluster/snapshot/api-sections.ts';
 import { snapshotThroughHosts } from '../cluster/snapshot/through-hosts.ts';
-import { type surveyHost, surveyingOnce } from '../cluster/survey/host-survey.ts';
+import { type surveyHost, createCachedHostSurveyor } from '../cluster/survey/host-survey.ts';
 import { surveyCluster } from '../cluster/survey/survey.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import { hostsWithRole } from '../domain/description.ts';
-import { type DescribedSnapshot, isUnread, type Snapshot } from '../domain/snapshot.ts';
+import { type SnapshotWithDesign, isUnread, type Snapshot } from '../domain/snapshot.ts';
 import { withCluster } from '../run/testbeds/find.ts';
 import { EnvironmentError } from '../util/errors.ts';
-import { count } from '../util/text.ts';
+import { pluralize } from '../util/text.ts';
 
-const MAX_WORKERS = 16;
+const MAX_WORKERS_TO_READ = 16;
 
-export async function snapshotOfTestbed(stored: Testbed): Promise<DescribedSnapshot> {
-  const coverage = new Coverage();
-  const surveyOf = surveyingOnce();
+export async function snapshotOfTestbed(stored: Testbed): Promise<SnapshotWithDesign> {
+  const coverage = new InspectionCoverage();
+  const surveyOf = createCachedHostSurveyor();
   // A failed survey is ignored here, because the code that uses the survey reports the failure.
   const settled = Promise.allSettled(stored.hosts.map(surveyOf));
   const readingHosts = readCertificatesAndEtcd(stored, coverage);
-  const away = stored.hosts[(await settled).findIndex(({ status }) => status === 'rejected')];
+  const unreachable = stored.hosts[(await settled).findIndex(({ status }) => status === 'rejected')];
   const present = await coverage
-    .of(undefined, away?.name)
-    .part('whether timers and etcd servers have changed since they were stored', () =>
-      withPresentSettings(stored, surveyOf),
+    .of(undefined, unreachable?.name)
+    .readOptional('whether timers and etcd servers have changed since they were stored', () =>
+      withCurrentSettings(stored, surveyOf),
     );
   const testbed = present ?? stored;
   const { topology: design } = testbed.descriptor;
-  coverage.checked.push(count(design.hosts.length, 'host'));
+  coverage.checked.push(pluralize(design.hosts.length, 'host'));
   const [onHosts, found] = await Promise.all([
     readingHosts,
     coverage
       .of('hosts')
       .read('hidden defects', () =>
-        withCluster(testbed, (cluster) => readCluster(cluster, coverage, surveyOf)),
+        withCluster(testbed, (cluster) => readSnapshotForLint(cluster, coverage, surveyOf)),
       ),
   ]);
   const read = isUnread(found)
@@ -57,13 +57,13 @@ export async function snapshotOfTestbed(stored: Testbed): Promise<DescribedSnaps
   return { access: 'hosts', takenAtMs: Date.now(), ...read, ...onHosts, checked, gaps };
 }
 
-async function readCluster(
+async function readSnapshotForLint(
   cluster: Cluster,
-  coverage: Coverage,
+  coverage: InspectionCoverage,
   surveyOf: typeof surveyHost,
-): Promise<DescribedSnapshot> {
+): Promise<SnapshotWithDesign> {
   const [snapshot, more] = await Promise.all([
-    snapshotThroughHosts(cluster, coverage, { maxWorkers: MAX_WORKERS, surveyOf }),
+    snapshotThroughHosts(cluster, coverage, { maxWorkers: MAX_WORKERS_TO_READ, surveyOf }),
     readWebhooksAndWorkloads(cluster.patient, coverage),
   ]);
   return { ...snapshot, ...more };
@@ -73,7 +73,7 @@ async function readCluster(
  * Surveys the settings again, because they can change after `holdfast attach`. The stored list of programs is kept, to detect programs that
  * have stopped since.
  */
-async function withPresentSettings(testbed: Testbed, surveyOf: typeof surveyHost): Promise<Testbed> {
+async function withCurrentSettings(testbed: Testbed, surveyOf: typeof surveyHost): Promise<Testbed> {
   const { descriptor } = testbed;
   const { cluster: stored } = descriptor.topology;
   const { timers, etcd, vip, balancer } = await surveyCluster(testbed, surveyOf);
@@ -90,21 +90,23 @@ async function withPresentSettings(testbed: Testbed, surveyOf: typeof surveyHost
 /** Reads the certificates and the status of etcd on the hosts, which works even while the API is down. */
 async function readCertificatesAndEtcd(
   testbed: Testbed,
-  coverage: Coverage,
+  coverage: InspectionCoverage,
 ): Promise<Pick<Snapshot, 'certificates' | 'etcdStatus'>> {
   const read = await Promise.all(
     testbed.hosts.map((host) =>
-      coverage.of('certificates', host.name).part(`certificates of ${host.name}`, () => certificatesOn(host)),
+      coverage
+        .of('certificates', host.name)
+        .readOptional(`certificates of ${host.name}`, () => readHostCertificates(host)),
     ),
   );
   const found = read.flatMap((some) => some ?? []);
   const certificates =
     found.length > 0 ? found : coverage.of('certificates').failed('certificates: none found');
   if (hostsWithRole(testbed.descriptor.topology, 'etcd').length === 0) return { certificates };
-  const away = testbed.hosts.filter((_, index) => read[index] === undefined).map(({ name }) => name);
+  const unreachable = testbed.hosts.filter((_, index) => read[index] === undefined).map(({ name }) => name);
   const own = coverage.of('etcdStatus');
   const etcdStatus = await own.read('etcd', async () => {
-    const status = await readEtcdStatus(testbed, away);
+    const status = await readEtcdStatus(testbed, unreachable);
     if (status.members.length === 0) throw new EnvironmentError('no member answers');
     for (const text of status.unread ?? []) own.failed(text);
     return status;

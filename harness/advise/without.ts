@@ -2,47 +2,50 @@
 // not modified.
 import { listenForHeartbeats } from '../cluster/pods/heartbeats.ts';
 import { applyRules } from '../lint/index.ts';
-import { answerWithout, awaitsHeartbeats, type WithoutReport } from '../lint/without.ts';
-import { type DescribedSnapshot, ifRead } from '../domain/snapshot.ts';
-import { zoneTargets } from '../domain/zones.ts';
-import { type Caller, withDefaults } from '../run/caller.ts';
-import { loadAcceptances } from '../run/options/accepted-findings.ts';
+import { assessHostRemoval, awaitsHeartbeats, type HostRemovalReport } from '../lint/without.ts';
+import { type SnapshotWithDesign, valueIfRead } from '../domain/snapshot.ts';
+import { hostsByZoneTarget } from '../domain/zones.ts';
+import { type CallerHooks, withDefaultHooks } from '../run/caller.ts';
+import { loadAcceptedFindings } from '../run/options/accepted-findings.ts';
 import { UsageError } from '../util/errors.ts';
 import { nearestName } from '../util/suggest.ts';
-import { named } from '../util/text.ts';
-import { letTimePass } from '../util/wait.ts';
-import { type RunningCluster, withRunning } from './running.ts';
+import { formatNameList } from '../util/text.ts';
+import { sleepFor } from '../util/wait.ts';
+import { type RunningClusterChoice, withRunningCluster } from './running-cluster.ts';
 
-export interface WithoutRequest extends RunningCluster {
+export interface WithoutRequest extends RunningClusterChoice {
   /** The hosts that are assumed to be lost: host names, or zones such as "zone:a". */
   readonly without: readonly string[];
   /** The file with accepted findings. Default: holdfast.yaml, if it exists. */
   readonly settings?: string | undefined;
 }
 
-const LOOK_MS = 1_000;
+const HEARTBEAT_POLL_INTERVAL_MS = 1_000;
 
 /**
  * Predicts what would stop working if the given hosts were lost.
  * @throws UsageError if a host or zone is unknown
  * @throws EnvironmentError if holdfast cannot log in
  */
-export async function lintWithout(request: WithoutRequest, hooks: Caller = {}): Promise<WithoutReport> {
-  const { note, signal } = withDefaults(hooks);
+export async function lintWithout(
+  request: WithoutRequest,
+  hooks: CallerHooks = {},
+): Promise<HostRemovalReport> {
+  const { note, signal } = withDefaultHooks(hooks);
   const names = Array.isArray(request.without) ? request.without.map((name) => String(name).trim()) : [];
   if (names.length === 0 || names.includes(''))
     throw new UsageError('--without: expected names of hosts or a zone', {
       hint: 'for example --without worker-1,worker-2 or --without zone:a',
     });
-  const accept = loadAcceptances(request.settings);
-  return withRunning(request, note, async (read, connect) => {
+  const accept = loadAcceptedFindings(request.settings);
+  return withRunningCluster(request, note, async (read, connect) => {
     const api = await connect();
     const [heartbeatsNow, found] = await Promise.all([api && listenForHeartbeats(api), read()]);
-    const question = { hosts: hostsNamed(names, found), applied: applyRules(found), accept };
+    const question = { hosts: resolveHostsAndZones(names, found), applied: applyRules(found), accept };
     for (;;) {
       const snapshot = heartbeatsNow ? { ...found, heartbeats: await heartbeatsNow() } : found;
-      if (!awaitsHeartbeats(snapshot, question)) return answerWithout(snapshot, question);
-      await letTimePass(LOOK_MS, signal);
+      if (!awaitsHeartbeats(snapshot, question)) return assessHostRemoval(snapshot, question);
+      await sleepFor(HEARTBEAT_POLL_INTERVAL_MS, signal);
     }
   });
 }
@@ -51,16 +54,16 @@ export async function lintWithout(request: WithoutRequest, hooks: Caller = {}): 
  * Resolves host and zone names to hosts. If the nodes could not be read, unknown names are accepted, and the answer of lint is "cannot
  * tell".
  */
-function hostsNamed(
+function resolveHostsAndZones(
   names: readonly string[],
-  { design, nodes: section }: DescribedSnapshot,
+  { design, nodes: section }: SnapshotWithDesign,
 ): readonly string[] {
-  const nodes = ifRead(section);
+  const nodes = valueIfRead(section);
   const hosts = [
     ...design.hosts,
     ...(nodes ?? []).map(({ name, zone }) => ({ name, ...(zone && { zone }) })),
   ];
-  const zones: ReadonlyMap<string, readonly string[]> = zoneTargets({ hosts });
+  const zones: ReadonlyMap<string, readonly string[]> = hostsByZoneTarget({ hosts });
   const known = [...new Set(hosts.map(({ name }) => name))];
   const found = names.flatMap((name) => {
     const meant = known.includes(name) ? [name] : (zones.get(name) ?? zones.get(`zone:${name}`));
@@ -71,7 +74,7 @@ function hostsNamed(
       nodes.find(({ addresses }) => addresses.includes(name))?.name ??
       nearestName(name, all);
     throw new UsageError(`--without: ${design.name} has no host or zone "${name}"`, {
-      hint: near === undefined ? `it has ${named(all)}` : `did you mean ${near}?`,
+      hint: near === undefined ? `it has ${formatNameList(all)}` : `did you mean ${near}?`,
     });
   });
   return [...new Set(found)];

@@ -3,9 +3,9 @@ import tab from '@bomb.sh/tab/commander';
 import type { Command } from 'commander';
 import { SUITES } from '../../scenarios/suites.ts';
 import { FAULTS } from '../faults/index.ts';
-import { scenarioNames } from '../scenario/files.ts';
+import { builtInScenarioNames } from '../scenario/files.ts';
 
-const HELP = `
+const COMPLETION_HELP = `
 Examples:
   source <(holdfast complete bash)                             in ~/.bashrc
   source <(holdfast complete zsh)                              in ~/.zshrc
@@ -17,12 +17,12 @@ export function addCompletion(program: Command, summary: string): void {
   program.commands
     .find((command) => command.name() === 'complete')
     ?.description(summary)
-    .addHelpText('after', HELP);
+    .addHelpText('after', COMPLETION_HELP);
   const offer = (command: string, argument: string, names: readonly string[]): void => {
     const known = commands.get(command)?.arguments.get(argument);
     if (known) known.handler = (complete) => names.forEach((name) => complete(name, ''));
   };
-  offer('run', 'scenario', [...Object.keys(SUITES), ...scenarioNames()]);
+  offer('run', 'scenario', [...Object.keys(SUITES), ...builtInScenarioNames()]);
   offer(
     'inject',
     'fault',

@@ -2,29 +2,29 @@
 import { readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
-import { type PodsRecord, podsRecords } from '../run/pods/records.ts';
+import { type PodsRecord, readPodsRecords } from '../run/pods/records.ts';
 import { referencedVariables } from '../util/environment.ts';
 import { UsageError } from '../util/errors.ts';
-import { interruptible } from '../util/processes/interruptible.ts';
+import { runInterruptibly } from '../util/processes/interruptible.ts';
 
-interface Flags {
+interface ForwardedCommandFlags {
   readonly cluster?: string;
   readonly settings?: string;
   readonly reports?: string;
   readonly ui?: true;
 }
 
-const PASSED_ON = ['run', 'inject', 'heal', 'status', 'exec', 'lint', 'predict'];
+const FORWARDED_COMMANDS = ['run', 'inject', 'heal', 'status', 'exec', 'lint', 'predict'];
 /** Without --cluster, these commands apply to all clusters. */
-const ABOUT_ALL = ['heal', 'status'];
+const ALL_CLUSTER_COMMANDS = ['heal', 'status'];
 
-export function passOnToPods(command: Command): void {
-  if (!PASSED_ON.includes(command.name())) return;
+export function addPodForwardingHook(command: Command): void {
+  if (!FORWARDED_COMMANDS.includes(command.name())) return;
   command.hook('preAction', () => {
-    const { cluster } = command.opts<Flags>();
-    if (cluster === undefined && !ABOUT_ALL.includes(command.name())) return;
-    for (const record of podsRecords(cluster).filter(({ fromNode }) => fromNode !== undefined)) {
-      if (cluster !== undefined) command.action(() => passOn(record, command));
+    const { cluster } = command.opts<ForwardedCommandFlags>();
+    if (cluster === undefined && !ALL_CLUSTER_COMMANDS.includes(command.name())) return;
+    for (const record of readPodsRecords(cluster).filter(({ fromNode }) => fromNode !== undefined)) {
+      if (cluster !== undefined) command.action(() => forwardCommandToPod(record, command));
       else
         process.stderr.write(
           `${record.cluster} is left out, because holdfast runs there in a pod: add --cluster ${record.cluster}\n`,
@@ -33,10 +33,10 @@ export function passOnToPods(command: Command): void {
   });
 }
 
-async function passOn(record: PodsRecord, command: Command): Promise<void> {
-  const { settings, reports, ui } = command.opts<Flags>();
+async function forwardCommandToPod(record: PodsRecord, command: Command): Promise<void> {
+  const { settings, reports, ui } = command.opts<ForwardedCommandFlags>();
   if (ui) throw new UsageError(`--ui is not available: holdfast runs in a pod on ${record.cluster}`);
-  const [{ runInPod }, { settingsFile }] = await Promise.all([
+  const [{ runInPod }, { findSettingsFile: settingsFile }] = await Promise.all([
     import('../run/pods/command-in-pod.ts'),
     import('../run/options/settings-file.ts'),
   ]);
@@ -59,12 +59,12 @@ async function passOn(record: PodsRecord, command: Command): Promise<void> {
       variables: Object.fromEntries(variables),
       reports: reports && resolve(reports),
       signal,
-      ...TO_TERMINAL,
+      ...TERMINAL_WRITERS,
     });
-  process.exitCode = await interruptible(progress, work, 'telling the pod, as soon as the API answers');
+  process.exitCode = await runInterruptibly(progress, work, 'telling the pod, as soon as the API answers');
 }
 
-export const TO_TERMINAL = {
+export const TERMINAL_WRITERS = {
   stdout: (bytes: Buffer): void => void process.stdout.write(bytes),
   stderr: (bytes: Buffer): void => void process.stderr.write(bytes),
 };

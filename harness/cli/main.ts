@@ -1,22 +1,22 @@
 // Entry point of the holdfast command: runs one command line and turns errors into exit codes.
 import { inspect } from 'node:util';
 import { CommanderError } from 'commander';
-import { printable } from '../util/escape.ts';
+import { stripControlCharacters } from '../util/escape.ts';
 import { EXIT_CODES, type ExitCode, explainError, HoldfastError } from '../util/errors.ts';
 import { makeProgram } from './program.ts';
-import { withPages } from './terminal/manual.ts';
-import { flushed, tolerateClosedPipe } from './terminal/streams.ts';
+import { resolveDocPaths } from './terminal/manual.ts';
+import { waitUntilFlushed, tolerateClosedPipe } from './terminal/streams.ts';
 
 /** Prints the error and returns its exit code (docs/cli.md). */
-function report(thrown: unknown): ExitCode {
+function reportFatalError(thrown: unknown): ExitCode {
   // commander has already printed the error message.
   if (thrown instanceof CommanderError) return thrown.exitCode === 0 ? EXIT_CODES.pass : EXIT_CODES.usage;
-  const known = knownErrors(thrown);
+  const known = holdfastErrorsInChain(thrown);
   const hint = known.length > 0 ? '' : '\n→ unexpected error; set HOLDFAST_DEBUG=1 for a stack trace';
   const text =
     process.env.HOLDFAST_DEBUG === '1'
       ? inspect(thrown)
-      : printable(withPages(`${explainError(thrown)}${hint}`));
+      : stripControlCharacters(resolveDocPaths(`${explainError(thrown)}${hint}`));
   process.stderr.write(`${text}\n`);
   // A general error such as "the cluster did not come up" takes the exit code of its specific cause.
   const exact = known.find(({ exitCode }) => exitCode !== EXIT_CODES.inconclusive);
@@ -24,27 +24,27 @@ function report(thrown: unknown): ExitCode {
 }
 
 /** Returns every HoldfastError in the error's chain of causes. */
-function knownErrors(thrown: unknown): HoldfastError[] {
+function holdfastErrorsInChain(thrown: unknown): HoldfastError[] {
   if (!(thrown instanceof Error)) return [];
-  return [...(thrown instanceof HoldfastError ? [thrown] : []), ...knownErrors(thrown.cause)];
+  return [...(thrown instanceof HoldfastError ? [thrown] : []), ...holdfastErrorsInChain(thrown.cause)];
 }
 
 /** Ends the process once all output has been read. */
-async function end(exitCode: number): Promise<void> {
-  await Promise.all([flushed(process.stdout), flushed(process.stderr)]);
+async function flushAndExit(exitCode: number): Promise<void> {
+  await Promise.all([waitUntilFlushed(process.stdout), waitUntilFlushed(process.stderr)]);
   process.exit(exitCode);
 }
 
 tolerateClosedPipe(process.stdout);
 tolerateClosedPipe(process.stderr);
 // Handle uncaught errors here, because Node.js would exit with code 1, which is reserved for a failed verdict.
-process.on('uncaughtException', (error) => void end(report(error)));
+process.on('uncaughtException', (error) => void flushAndExit(reportFatalError(error)));
 
 try {
   const program = await makeProgram(process.argv);
   await program.parseAsync(process.argv);
   // Commands set process.exitCode; process.exit(undefined) would reset it to 0.
-  await end(Number(process.exitCode ?? EXIT_CODES.pass));
+  await flushAndExit(Number(process.exitCode ?? EXIT_CODES.pass));
 } catch (thrown) {
-  await end(report(thrown));
+  await flushAndExit(reportFatalError(thrown));
 }

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { SUITES } from '../../scenarios/suites.ts';
 import { makeProgram } from './program.ts';
 import { FAULTS } from '../faults/index.ts';
-import { scenarioNames } from '../scenario/files.ts';
+import { builtInScenarioNames } from '../scenario/files.ts';
 import {
   anchorsOn,
   commandsOn,
@@ -29,7 +29,7 @@ const ADDRESSES =
 const WITHOUT_CLUSTER = ['list', 'predict', 'lint', 'report', 'judge', 'compare'];
 const PREVIEWS = ['run', 'up', 'inject'];
 
-const SCENARIOS = new Set([...scenarioNames(), ...Object.keys(SUITES)]);
+const SCENARIOS = new Set([...builtInScenarioNames(), ...Object.keys(SUITES)]);
 
 const folder = mkdtempSync(join(tmpdir(), 'manual-'));
 const cwd = process.cwd();

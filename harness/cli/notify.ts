@@ -1,35 +1,38 @@
 // Sends the summary of a run to the URLs in holdfast.yaml.
 import pRetry from 'p-retry';
-import { counts, exitCodeOf } from '../judge/result.ts';
-import { unexplainedIn } from '../judge/violations/violations.ts';
+import { countsTowardsVerdict, exitCodeOf } from '../judge/result.ts';
+import { unexplainedViolations } from '../judge/violations/violations.ts';
 import type { RunReport } from '../report/report.ts';
-import { badNews } from '../report/reporters/chat.ts';
-import { reasonIn } from '../report/reporters/digest.ts';
-import { sectionsOf } from '../report/reporters/sections/run.ts';
-import type { Notification } from '../run/options/settings-file.ts';
-import { fromEnvironment } from '../util/environment.ts';
+import { notificationProblemLines } from '../report/reporters/chat.ts';
+import { shortenExplanation } from '../report/reporters/digest.ts';
+import { getReportSections } from '../report/reporters/sections/run.ts';
+import type { WebhookNotification } from '../run/options/settings-file.ts';
+import { expandEnvVariables } from '../util/environment.ts';
 import { asError } from '../util/errors.ts';
-import { oneLine } from '../util/escape.ts';
+import { toSingleLine } from '../util/escape.ts';
 import { fetchThroughProxy } from '../util/proxy.ts';
 
-const TIMEOUT_MS = 10_000;
-const RETRIES = 2;
+const NOTIFICATION_TIMEOUT_MS = 10_000;
+const NOTIFICATION_RETRIES = 2;
 
 /**
  * Sends the notifications that apply to the result of the run.
  * @returns one message for each notification that failed; the messages omit the URLs, which may be secret
  */
 export async function sendNotifications(
-  notifications: readonly Notification[],
+  notifications: readonly WebhookNotification[],
   report: RunReport,
 ): Promise<readonly string[]> {
   const isProblem = exitCodeOf(report.result) !== 0;
   const wanted = notifications.filter(({ when }) => when === 'always' || isProblem);
-  const message = messageFor(report);
+  const message = buildNotification(report);
   const sent = wanted.map(async ({ url, format }, index) => {
     const body = JSON.stringify(format === 'slack' ? { text: escapeSlack(message.text) } : message);
     try {
-      await pRetry(() => post(fromEnvironment(url), body), { retries: RETRIES, minTimeout: 500 });
+      await pRetry(() => postJson(expandEnvVariables(url), body), {
+        retries: NOTIFICATION_RETRIES,
+        minTimeout: 500,
+      });
       return [];
     } catch (thrown) {
       return [`notification ${index + 1} (${format}) was not sent: ${asError(thrown).message}`];
@@ -38,9 +41,9 @@ export async function sendNotifications(
   return (await Promise.all(sent)).flat();
 }
 
-async function post(url: string, body: string): Promise<void> {
+async function postJson(url: string, body: string): Promise<void> {
   const headers = { 'content-type': 'application/json' };
-  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  const signal = AbortSignal.timeout(NOTIFICATION_TIMEOUT_MS);
   const { ok, status } = await fetchThroughProxy(url, { method: 'POST', headers, body, signal }).catch(
     (thrown: unknown) => {
       const { message, cause } = asError(thrown);
@@ -56,25 +59,27 @@ function escapeSlack(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
 }
 
-function messageFor(report: RunReport): { readonly text: string } & Readonly<Record<string, unknown>> {
+function buildNotification(report: RunReport): { readonly text: string } & Readonly<Record<string, unknown>> {
   const { run, verdict, cleanliness, scenarios } = report.result;
-  const counted = scenarios.filter(counts);
+  const counted = scenarios.filter(countsTowardsVerdict);
   // Skip failed scenarios whose violations all have a known cause, because the line for that cause already names them.
   const lines = counted
     .filter(
       (scenario) =>
-        scenario.verdict !== 'pass' && (scenario.verdict !== 'fail' || unexplainedIn(scenario).length > 0),
+        scenario.verdict !== 'pass' &&
+        (scenario.verdict !== 'fail' || unexplainedViolations(scenario).length > 0),
     )
     .map(({ name, verdict: shown, checks, violations }) => {
-      const worst = unexplainedIn({ violations })[0] ?? checks.find((check) => check.verdict === shown);
-      return `• ${name}: ${shown}${worst ? `. ${oneLine(reasonIn(worst))}.` : ''}`;
+      const worst =
+        unexplainedViolations({ violations })[0] ?? checks.find((check) => check.verdict === shown);
+      return `• ${name}: ${shown}${worst ? `. ${toSingleLine(shortenExplanation(worst))}.` : ''}`;
     });
-  const job = linkToJob();
-  const sections = sectionsOf(report);
+  const job = ciJobUrl();
+  const sections = getReportSections(report);
   return {
     text: [
       `*${sections.verdict.toUpperCase()}* ${sections.headline} on ${run.topology} (${run.profile}), ${cleanliness}`,
-      ...badNews(report).map((line) => `• ${line}`),
+      ...notificationProblemLines(report).map((line) => `• ${line}`),
       ...lines,
       ...(job === undefined ? [] : [job]),
     ].join('\n'),
@@ -89,7 +94,7 @@ function messageFor(report: RunReport): { readonly text: string } & Readonly<Rec
 }
 
 /** Returns the URL of the current CI job on GitHub or GitLab, or undefined elsewhere. */
-function linkToJob(): string | undefined {
+function ciJobUrl(): string | undefined {
   const { CI_JOB_URL, GITHUB_SERVER_URL, GITHUB_REPOSITORY, GITHUB_RUN_ID } = process.env;
   if (CI_JOB_URL !== undefined) return CI_JOB_URL;
   return GITHUB_RUN_ID === undefined

@@ -6,9 +6,9 @@ import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { loadTopology } from '../config/read-topology.ts';
 import { previewScenario } from '../run/scenario-preview.ts';
-import { rolesByDesign } from '../scenario/by-design.ts';
+import { assumedRolesFromTopology } from '../scenario/assumed-roles.ts';
 import { makeProgram } from './program.ts';
-import { runJson } from './terminal/former-keys.ts';
+import { runPreviewWithLegacyKeys } from './terminal/former-keys.ts';
 
 const FIXTURES = new URL('../../test/fixtures/', import.meta.url);
 const { json: OFFERED } = JSON.parse(readFileSync(new URL('offered.json', FIXTURES), 'utf8')) as {
@@ -65,10 +65,12 @@ test.each([
 test('holdfast run --dry-run', async () => {
   const { topology } = loadTopology();
   const clusterRecord = { provider: 'containers', topology };
-  const request = { clusterRecord, policy: {}, who: rolesByDesign(topology), seed: 1 };
+  const request = { clusterRecord, policy: {}, who: assumedRolesFromTopology(topology), seed: 1 };
   const shown = {
     ...{ cluster: 'seed', provider: 'containers', needsConsent: false, roles: '', seed: 1, abortWhen: [] },
     scenarios: [await previewScenario('kill-apiserver', request)],
   };
-  expect(keysOf(runJson(shown))).toEqual(expect.arrayContaining([...(OFFERED['run'] ?? ['?'])]));
+  expect(keysOf(runPreviewWithLegacyKeys(shown))).toEqual(
+    expect.arrayContaining([...(OFFERED['run'] ?? ['?'])]),
+  );
 });

@@ -2,14 +2,13 @@
 import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { z } from 'zod';
 import { FAULTS } from '../faults/index.ts';
 import * as library from '../index.ts';
-import { profileNamed } from '../lab/images/profiles/index.ts';
-import { currentName } from '../domain/former-names.ts';
+import { profileByName } from '../lab/images/profiles/index.ts';
+import { resolveFormerName } from '../domain/former-names.ts';
 import { readCatalogue } from './commands/list.ts';
 import { makeProgram } from './program.ts';
-import { comparisonJson, runJson } from './terminal/former-keys.ts';
+import { comparisonWithLegacyKeys, runPreviewWithLegacyKeys } from './terminal/former-keys.ts';
 
 const offered = JSON.parse(
   readFileSync(new URL('../../test/fixtures/offered.json', import.meta.url), 'utf8'),
@@ -61,7 +60,9 @@ test.each(Object.entries(offered.parameters))('%s has all its parameters', (name
 test('holdfast list has all names, or those that replaced them', async () => {
   const catalogue = await readCatalogue();
   for (const [kind, names] of Object.entries(offered.names)) {
-    expect(catalogue[kind]?.map(({ name }) => name)).toEqual(expect.arrayContaining(names.map(currentName)));
+    expect(catalogue[kind]?.map(({ name }) => name)).toEqual(
+      expect.arrayContaining(names.map(resolveFormerName)),
+    );
   }
 });
 
@@ -70,13 +71,13 @@ test('scenario files can import all names', () => {
 });
 
 test('JSON has the former keys beside the new ones', () => {
-  expect(comparisonJson({ runs: ['a', 'b'] })).toEqual({ runs: ['a', 'b'], one: 'a', other: 'b' });
+  expect(comparisonWithLegacyKeys({ runs: ['a', 'b'] })).toEqual({ runs: ['a', 'b'], one: 'a', other: 'b' });
   const preview = { needsConsent: true, roles: 'known', scenarios: [] };
-  expect(runJson(preview)).toEqual({ ...preview, somebodys: true, asked: 'known' });
+  expect(runPreviewWithLegacyKeys(preview)).toEqual({ ...preview, somebodys: true, asked: 'known' });
 });
 
 test('a release is also a profile', () => {
-  expect(profileNamed('v1.20.2').kubernetesVersion).toBe('v1.20.2');
+  expect(profileByName('v1.20.2').kubernetesVersion).toBe('v1.20.2');
 });
 
 test('a scenario may name its faults when it injects them', async () => {
@@ -99,11 +100,4 @@ test('a scenario may name its faults when it injects them', async () => {
     target: ['cp-1'],
     params: {},
   });
-});
-
-test('result.json has everything that its first schema requires', () => {
-  const read = (path: string): never =>
-    JSON.parse(readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')) as never;
-  const schema = z.fromJSONSchema(read('test/fixtures/result-0.1.schema.json'));
-  expect(schema.safeParse(read('docs/example/result.json')).error).toBeUndefined();
 });

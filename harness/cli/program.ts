@@ -1,18 +1,18 @@
 // Builds the commander program: commands, top-level help and error output. Never ends the process.
 import type { Command } from 'commander';
-import { ABOUT } from '../util/version.ts';
-import { addCommonFlags, CommandWithVariables } from './flags/common-flags.ts';
-import { groupHelp } from './flags/help-groups.ts';
-import { passOnToPods } from './in-pod.ts';
-import { withPages } from './terminal/manual.ts';
+import { PACKAGE_JSON } from '../util/version.ts';
+import { addCommonFlags, CommandWithEnvDefaults } from './flags/common-flags.ts';
+import { configureHelpGroups } from './flags/help-groups.ts';
+import { addPodForwardingHook } from './in-pod.ts';
+import { resolveDocPaths } from './terminal/manual.ts';
 
-interface CommandEntry {
+interface LazyCommand {
   readonly summary: string;
   /** Imports the command on demand, because the dependencies of some commands take half a second to load. */
   readonly load: () => Promise<{ readonly defineCommand: (command: Command) => void }>;
 }
 
-const COMMANDS: Readonly<Record<string, CommandEntry>> = {
+const CLI_COMMANDS: Readonly<Record<string, LazyCommand>> = {
   run: {
     summary: 'Prove it: break a cluster, judge it, and restore it',
     load: () => import('./commands/run.ts'),
@@ -107,7 +107,7 @@ const COMMANDS: Readonly<Record<string, CommandEntry>> = {
   },
 };
 
-const EXAMPLES = `
+const TOP_LEVEL_HELP = `
 Examples:
   holdfast lint --context prod      needs only a kubeconfig
   holdfast watch -- ./upgrade.sh    needs only a kubeconfig
@@ -122,38 +122,39 @@ Exit codes:
   130  interrupted by Ctrl-C, after healing
   143  interrupted by SIGTERM, after healing`;
 
-const COMPLETE = 'print a script that completes commands, flags and names in your shell';
+const COMPLETE_COMMAND_SUMMARY = 'print a script that completes commands, flags and names in your shell';
 
 /** Builds the command-line program. To start quickly, it defines arguments and options only for the command that `argv` names. */
 export async function makeProgram(argv: readonly string[]): Promise<Command> {
-  const program = new CommandWithVariables('holdfast')
-    .description(ABOUT.description)
-    .version(ABOUT.version)
-    .addHelpText('after', EXAMPLES)
+  const program = new CommandWithEnvDefaults('holdfast')
+    .description(PACKAGE_JSON.description)
+    .version(PACKAGE_JSON.version)
+    .addHelpText('after', TOP_LEVEL_HELP)
     .exitOverride()
     .configureOutput({
-      writeOut: (text) => void process.stdout.write(withPages(text)),
+      writeOut: (text) => void process.stdout.write(resolveDocPaths(text)),
       outputError: (text, write) => write(text.replace(/^error: /, '')),
     })
 
     .showHelpAfterError('Run with --help for usage');
   const [, , first = '', second = '', third = ''] = argv;
   const selected = { help: second, complete: third }[first] ?? first;
-  for (const [name, { summary, load }] of Object.entries(COMMANDS)) {
+  for (const [name, { summary, load }] of Object.entries(CLI_COMMANDS)) {
     const command = program.command(name).description(summary);
     if (name !== selected) continue;
     (await load()).defineCommand(command);
     addCommonFlags(command);
-    passOnToPods(command);
+    addPodForwardingHook(command);
   }
   program
     .command('version')
     .description('print the version')
-    .action(() => void process.stdout.write(`${ABOUT.version}\n`));
-  if (first === 'complete') (await import('./completion.ts')).addCompletion(program, COMPLETE);
-  else program.command('complete').description(COMPLETE);
+    .action(() => void process.stdout.write(`${PACKAGE_JSON.version}\n`));
+  if (first === 'complete')
+    (await import('./completion.ts')).addCompletion(program, COMPLETE_COMMAND_SUMMARY);
+  else program.command('complete').description(COMPLETE_COMMAND_SUMMARY);
   const isHelp = ['', 'help'].includes(first) || argv.includes('--help') || argv.includes('-h');
   // Hide commands and flags only when help is printed, because commander takes its suggestions for misspelt names from the visible ones.
-  groupHelp(program, !isHelp || argv.includes('--verbose'));
+  configureHelpGroups(program, !isHelp || argv.includes('--verbose'));
   return program;
 }

@@ -13,14 +13,14 @@ import { loadTopology } from '../config/read-topology.ts';
 import { parseYaml } from '../config/yaml-documents.ts';
 import type { RunRequest } from '../run/options/options.ts';
 import { loadSettings } from '../run/options/settings-file.ts';
-import { rolesByDesign } from '../scenario/by-design.ts';
-import { declaredInjection } from '../scenario/declared-faults.ts';
+import { assumedRolesFromTopology } from '../scenario/assumed-roles.ts';
+import { resolveDeclaredFault } from '../scenario/declared-faults.ts';
 import { resolveTargets } from '../scenario/targets.ts';
 import { asError, explainError } from '../util/errors.ts';
-import { designsOf } from '../advise/designs.ts';
+import { loadDesigns } from '../advise/designs.ts';
 import { makeProgram } from './program.ts';
 import { renderPreview } from './views/dry-run.ts';
-import { durationOf } from '../util/duration.ts';
+import { parseDurationMs } from '../util/duration.ts';
 
 const input = (name: string): string =>
   fileURLToPath(new URL(`../../test/fixtures/user-files/input/${name}`, import.meta.url));
@@ -111,13 +111,13 @@ describe('a scenario', () => {
       { preview: { params: { ports: '2379,2380', to: '10-10-103-96.node,10-10-103-97.node' } } },
     ]);
     expect(scenarios[1]?.limits).toEqual(['api outage 10s']);
-    expect(durationOf('1m30s')).toBe(90_000);
+    expect(parseDurationMs('1m30s')).toBe(90_000);
   });
 
   test('may choose a host by its alias, but only among those that it declares', async () => {
-    const context = { cluster: rolesByDesign(loadTopology().topology), random: () => 0 };
+    const context = { cluster: assumedRolesFromTopology(loadTopology().topology), random: () => 0 };
     const choose = (chosen: string): Promise<unknown> =>
-      declaredInjection(
+      resolveDeclaredFault(
         { cut: { fault: 'isolate-host', oneOf: 'masters' } },
         { name: 'cut', chosen },
         (target) => resolveTargets(context, target),
@@ -158,7 +158,7 @@ test('the preview announces no changes of scenarios that cannot run', async () =
 
 describe('predict', () => {
   const powerCutIn = async (...names: readonly string[]): Promise<readonly unknown[]> =>
-    (await Promise.all(designsOf(names).map((design) => predict(design)))).map(
+    (await Promise.all(loadDesigns(names).map((design) => predict(design)))).map(
       ({ scenarios }) =>
         scenarios.find(({ scenario }) => scenario === 'power-off-vip-holder')?.outages['api'],
     );

@@ -3,20 +3,34 @@ import { X509Certificate } from 'node:crypto';
 import type * as k8s from '@kubernetes/client-node';
 import type { Host } from '../hosts/host.ts';
 import type { Testbed } from '../hosts/provider.ts';
-import { call, findAt, listAt, listNodes, listPods, sendTo, unless } from '../kube/calls.ts';
-import { type Api, type ApiAnswer, clientOn, type KubeClient, type KubeCredentials } from '../kube/client.ts';
-import { controlPlanePods, type PodStates } from '../domain/control-plane-pods.ts';
+import {
+  callTypedApi,
+  getObjectIfExists,
+  listObjectsAtPath,
+  listNodes,
+  listPods,
+  requestJson,
+  ignoreHttpStatus,
+} from '../kube/calls.ts';
+import {
+  type KubeApi,
+  type KubeApiResponse,
+  createApiserverClient,
+  type KubeClient,
+  type KubeCredentials,
+} from '../kube/client.ts';
+import { controlPlanePodsByReadiness, type PodsByReadiness } from '../domain/control-plane-pods.ts';
 import { type Description, hostsWithRole } from '../domain/description.ts';
 import {
-  electionPath,
+  leaderElectionPath,
   endpointUrl,
   hasVrrp,
-  isHealthSecret,
-  releaseOf,
-  rowOf,
-  serverNameOf,
+  healthNeedsClientCertificate,
+  releaseFactsOf,
+  distributionLayoutOf,
+  tlsServerNameOf,
 } from '../domain/facts.ts';
-import { electionIn, lastHeartbeatMs, type RenewedObject } from '../domain/heartbeats.ts';
+import { parseLeaderElection, lastHeartbeatMs, type LeaseLikeObject } from '../domain/heartbeats.ts';
 import { LOGAPI_NODE_PORT } from '../domain/ports.ts';
 import type { ReleaseFacts } from '../domain/release-facts.ts';
 import type { PublicTopology } from '../domain/topology/public-topology.ts';
@@ -24,19 +38,19 @@ import type { VrrpInstance } from '../domain/vrrp.ts';
 import { EnvironmentError } from '../util/errors.ts';
 import { filterAsync } from '../util/filter-async.ts';
 import { USER_AGENT } from '../util/user-agent.ts';
-import { readAnyCredentials } from './host-credentials.ts';
-import { etcdLeaderOf, healthyEtcdEndpoints } from './state/etcd-members.ts';
+import { readCredentialsFromAnyHost } from './host-credentials.ts';
+import { findEtcdLeader, healthyEtcdEndpoints } from './state/etcd-members.ts';
 import type { HostStates } from './state/host-state.ts';
-import { containerIds, isPodReady, isReady } from './state/readiness.ts';
-import { vipHolders } from './state/vip.ts';
-import { readKeepalived } from './survey/keepalived-reader.ts';
+import { containerIds, isPodReady, hasReadyCondition } from './state/readiness.ts';
+import { findVipHolders } from './state/vip.ts';
+import { readKeepalivedFromHosts } from './survey/keepalived-reader.ts';
 
 const REQUEST_TIMEOUT_MS = 3_000;
 /**
  * A script that prints the addresses of the nodes on which a logapi request fails. Each request has its own connection, because kube-proxy
  * picks a pod per connection: with one of six backends dead, forty requests all succeed only once in 1500 times.
  */
-const ASK_LOGAPI = `port=$1; shift
+const CHECK_LOGAPI_SCRIPT = `port=$1; shift
 for node in "$@"; do
   url="http://$node:$port/api/log/greeting?[1-40]"
   curl -fsS -m 2 --fail-early -H 'Connection: close' "$url" > /dev/null || echo "$node"
@@ -47,7 +61,7 @@ export interface NodeStates {
   readonly notReady: readonly string[];
 }
 
-interface ControlPlanePods extends PodStates {
+interface ControlPlanePods extends PodsByReadiness {
   readonly containers: readonly PodContainers[];
 }
 
@@ -79,7 +93,7 @@ export class Cluster {
     this.lab = testbed;
     this.topology = testbed.descriptor.topology;
     this.credentials = credentials;
-    this.#release = releaseOf(this.topology);
+    this.#release = releaseFactsOf(this.topology);
     this.clients = this.masters.map((host) => ({
       host: host.name,
       client: this.#clientOf(host, { timeoutMs: REQUEST_TIMEOUT_MS }),
@@ -91,7 +105,7 @@ export class Cluster {
     const masters = hostsWithRole(testbed.descriptor.topology, 'master').map((plan) =>
       testbed.host(plan.name),
     );
-    return new Cluster(testbed, await readAnyCredentials(masters));
+    return new Cluster(testbed, await readCredentialsFromAnyHost(masters));
   }
 
   get masters(): readonly Host[] {
@@ -99,13 +113,15 @@ export class Cluster {
   }
 
   async vipHolders(signal?: AbortSignal): Promise<readonly string[]> {
-    return vipHolders(this.masters, this.topology.vip.address, signal);
+    return findVipHolders(this.masters, this.topology.vip.address, signal);
   }
 
   async nodeStates(): Promise<NodeStates> {
-    const nodes = await this.#ask((api) => listNodes(api));
+    const nodes = await this.#tryEachApiserver((api) => listNodes(api));
     const namesWhere = (ready: boolean): string[] =>
-      nodes.filter(({ status }) => isReady(status) === ready).map(({ metadata }) => metadata?.name ?? '');
+      nodes
+        .filter(({ status }) => hasReadyCondition(status) === ready)
+        .map(({ metadata }) => metadata?.name ?? '');
     return { ready: namesWhere(true), notReady: namesWhere(false) };
   }
 
@@ -115,7 +131,7 @@ export class Cluster {
     // Pods are listed per control-plane node, because kube-system in a large cluster has several pods on every node.
     const lists = [...namespaces].flatMap((namespace) =>
       this.masters.map(async ({ name }) => {
-        const found = await this.#ask((api) =>
+        const found = await this.#tryEachApiserver((api) =>
           listPods(api, { namespace, fieldSelector: `spec.nodeName=${name}` }),
         );
         return found.map((pod) => ({
@@ -128,19 +144,28 @@ export class Cluster {
     );
     const containers = (await Promise.all(lists)).flat();
     const seen = new Map(containers.map((one) => [one.pod, one.isReady]));
-    return { ...controlPlanePods(this.topology, seen), containers };
+    return { ...controlPlanePodsByReadiness(this.topology, seen), containers };
   }
 
   /** Returns the time of each node's last kubelet heartbeat, in milliseconds since 1970, by node name. */
   async heartbeatsMs(): Promise<ReadonlyMap<string, number>> {
-    const renewed = await this.#ask((api) => listAt<RenewedObject>(api, this.#release.heartbeats));
+    const renewed = await this.#tryEachApiserver((api) =>
+      listObjectsAtPath<LeaseLikeObject>(api, this.#release.heartbeats),
+    );
     return new Map(renewed.map((item) => [item.metadata?.name ?? '', lastHeartbeatMs(item)]));
   }
 
   /** Returns the workers whose NodePort fails at least one of several logapi requests from the observer. */
   async nodesWithoutLogapi(nodePort = LOGAPI_NODE_PORT): Promise<readonly string[]> {
     const nodes = hostsWithRole(this.topology, 'node');
-    const argv = ['sh', '-c', ASK_LOGAPI, 'sh', String(nodePort), ...nodes.map(({ address }) => address)];
+    const argv = [
+      'sh',
+      '-c',
+      CHECK_LOGAPI_SCRIPT,
+      'sh',
+      String(nodePort),
+      ...nodes.map(({ address }) => address),
+    ];
     const { stdout } = await this.testbed.observer.run(argv, { timeoutMs: 20_000 });
     return nodes.filter(({ address }) => stdout.split('\n').includes(address)).map(({ name }) => name);
   }
@@ -149,9 +174,9 @@ export class Cluster {
   async vipError(): Promise<string | undefined> {
     const url = `${endpointUrl(this.topology)}${this.#release.readyPath}`;
     // If the endpoint requires authentication, HTTP 401 or 403 also proves that the API answers.
-    const how = isHealthSecret(this.topology) ? '-sSk' : '-fsSk';
+    const curlFlags = healthNeedsClientCertificate(this.topology) ? '-sSk' : '-fsSk';
     const { exitCode, stderr } = await this.testbed.observer.run(
-      ['curl', how, '-m', '2', '-A', USER_AGENT, url],
+      ['curl', curlFlags, '-m', '2', '-A', USER_AGENT, url],
       {
         acceptExitCodes: [0, 7, 22, 28, 35, 52, 56],
         timeoutMs: 10_000,
@@ -162,23 +187,23 @@ export class Cluster {
 
   /** Returns the control-plane nodes whose apiserver is unreachable or not ready. */
   async mastersNotReady(): Promise<readonly string[]> {
-    const silent = await filterAsync(this.clients, async ({ client }) => {
+    const unreadyClients = await filterAsync(this.clients, async ({ client }) => {
       const answer = await client.request('GET', this.#release.readyPath).catch(() => undefined);
       return answer?.status !== 200;
     });
-    return silent.map(({ host }) => host);
+    return unreadyClients.map(({ host }) => host);
   }
 
   async logapiReplicas(): Promise<Replicas> {
     const path = `${this.#release.workloads}/namespaces/default/deployments/logapi`;
-    const logapi = await this.#find<k8s.V1Deployment>(path);
+    const logapi = await this.#findObject<k8s.V1Deployment>(path);
     return { wanted: logapi?.spec?.replicas ?? 0, available: logapi?.status?.availableReplicas ?? 0 };
   }
 
   /** Counts the replicas of the cluster DNS, whether it is a Deployment or a DaemonSet. Returns undefined if it is not deployed. */
   async dnsReplicas(): Promise<Replicas | undefined> {
     const listOf = <List>(kind: string): Promise<List | undefined> =>
-      this.#find(
+      this.#findObject(
         `${this.#release.workloads}/namespaces/kube-system/${kind}?labelSelector=k8s-app%3Dkube-dns`,
       );
     const [deployments, daemonSets] = await Promise.all([
@@ -196,7 +221,7 @@ export class Cluster {
     const sum = (index: 0 | 1): number => replicas.reduce((total, one) => total + (one[index] ?? 0), 0);
     // Ready pods are counted too: after a power cut, kubelet updates the status of the pods before a controller-manager becomes leader and
     // updates the replica counts.
-    const pods = await this.#ask((api) =>
+    const pods = await this.#tryEachApiserver((api) =>
       listPods(api, { namespace: 'kube-system', labelSelector: 'k8s-app=kube-dns' }),
     );
     const ready = pods.length > 0 ? pods.filter(isPodReady).length : Infinity;
@@ -210,21 +235,23 @@ export class Cluster {
 
   /** Returns the name of the host that runs the etcd leader, or undefined if there is no leader. */
   etcdLeader(): Promise<string | undefined> {
-    return etcdLeaderOf(this.testbed);
+    return findEtcdLeader(this.testbed);
   }
 
   /** Returns the control-plane node that holds the given leader-election lease. */
   async leaseHolder(lease: string): Promise<string | undefined> {
-    const found = await this.#find<RenewedObject>(electionPath(this.#release, rowOf(this.topology), lease));
+    const found = await this.#findObject<LeaseLikeObject>(
+      leaderElectionPath(this.#release, distributionLayoutOf(this.topology), lease),
+    );
     if (!found) throw new EnvironmentError(`no lease ${lease}: its leader is unknown`);
-    const { hostname } = electionIn(found);
+    const { hostname } = parseLeaderElection(found);
     return hostname === undefined ? undefined : ((await this.hostsByHostname())[hostname] ?? hostname);
   }
 
   /** Deletes the leases of a stopped controller-manager and scheduler, so that the next leaders need not wait for the leases to expire. */
   async endLeadership(): Promise<void> {
     for (const lease of ['kube-controller-manager', 'kube-scheduler']) {
-      await sendTo(this, 'DELETE', `${this.#release.elections}/${lease}`).catch(unless(404));
+      await requestJson(this, 'DELETE', `${this.#release.elections}/${lease}`).catch(ignoreHttpStatus(404));
     }
   }
 
@@ -234,7 +261,7 @@ export class Cluster {
    */
   async hostsByHostname(): Promise<Readonly<Record<string, string>>> {
     if (this.#hostnames) return this.#hostnames;
-    const hostnames = await hostnamesOf(this.masters);
+    const hostnames = await readHostnames(this.masters);
     // Only a complete result is cached, because an unreachable host may respond next time.
     if (Object.keys(hostnames).length === this.masters.length) this.#hostnames = hostnames;
     return hostnames;
@@ -259,22 +286,31 @@ export class Cluster {
 
   /** Returns the cluster IP of a Service, or undefined if the Service does not exist. */
   async serviceAddress(namespace: string, name: string): Promise<string | undefined> {
-    const service = await this.#ask((api) =>
-      call(api, ({ core }) => core.readNamespacedService({ namespace, name })).catch(unless(404)),
+    const service = await this.#tryEachApiserver((api) =>
+      callTypedApi(api, ({ core }) => core.readNamespacedService({ namespace, name })).catch(
+        ignoreHttpStatus(404),
+      ),
     );
     return service?.spec?.clusterIP;
   }
 
   /** Sends a request to the first apiserver that answers. */
-  async request(method: string, path: string, body?: object): Promise<ApiAnswer & { readonly host: string }> {
-    return this.#ask(async (client, host) => ({ ...(await client.request(method, path, body)), host }));
+  async request(
+    method: string,
+    path: string,
+    body?: object,
+  ): Promise<KubeApiResponse & { readonly host: string }> {
+    return this.#tryEachApiserver(async (client, host) => ({
+      ...(await client.request(method, path, body)),
+      host,
+    }));
   }
 
   /**
    * An API client for one-off requests. If no apiserver responds within the short timeout that suits polling, the request is retried on all
    * apiservers with the default timeout.
    */
-  get patient(): Api {
+  get patient(): KubeApi {
     return {
       request: (...asked) =>
         this.request(...asked).catch((thrown: unknown) => {
@@ -294,8 +330,9 @@ export class Cluster {
    */
   async vrrpInstances(hosts?: HostStates): Promise<readonly VrrpInstance[]> {
     if (!hasVrrp(this.topology)) return [];
-    return (await readKeepalived(this.masters, this.topology, (host) => hosts?.get(host)?.keepalivedConf))
-      .vrrp;
+    return (
+      await readKeepalivedFromHosts(this.masters, this.topology, (host) => hosts?.get(host)?.keepalivedConf)
+    ).vrrp;
   }
 
   close(): void {
@@ -307,16 +344,24 @@ export class Cluster {
    * cannot reach a lab's network.
    */
   #clientOf({ address }: Host, limit?: { readonly timeoutMs: number }): KubeClient {
-    const way = { from: this.testbed.observer, serverName: serverNameOf(this.topology), ...limit };
-    return clientOn({ address, port: this.topology.cluster.apiPort }, this.credentials, way);
+    const connectionOptions = {
+      from: this.testbed.observer,
+      serverName: tlsServerNameOf(this.topology),
+      ...limit,
+    };
+    return createApiserverClient(
+      { address, port: this.topology.cluster.apiPort },
+      this.credentials,
+      connectionOptions,
+    );
   }
 
-  #find<T>(path: string): Promise<T | undefined> {
-    return this.#ask((client) => findAt<T>(client, path));
+  #findObject<T>(path: string): Promise<T | undefined> {
+    return this.#tryEachApiserver((client) => getObjectIfExists<T>(client, path));
   }
 
   /** Sends a request to one apiserver after another until it succeeds. */
-  async #ask<T>(question: (client: KubeClient, host: string) => Promise<T>): Promise<T> {
+  async #tryEachApiserver<T>(question: (client: KubeClient, host: string) => Promise<T>): Promise<T> {
     const errors: unknown[] = [];
     for (const { client, host } of this.clients) {
       try {
@@ -339,12 +384,12 @@ export type PublicCluster = Cluster &
   Readonly<Record<'lab' | 'testbed', { readonly descriptor: WithTopology }>>;
 
 /** The cast is safe: a cluster with hosts is a lab or an attached cluster, and the descriptors of both contain the whole topology. */
-export function publicCluster(cluster: Cluster): PublicCluster {
+export function asPublicCluster(cluster: Cluster): PublicCluster {
   return cluster as PublicCluster;
 }
 
 /** Maps each hostname (`uname -n`) to the host's name in the topology. Unreachable hosts are left out. */
-async function hostnamesOf(hosts: readonly Host[]): Promise<Readonly<Record<string, string>>> {
+async function readHostnames(hosts: readonly Host[]): Promise<Readonly<Record<string, string>>> {
   const entries = hosts.map(async (host) => {
     try {
       const { stdout } = await host.run(['uname', '-n'], { timeoutMs: 5_000 });

@@ -8,17 +8,17 @@ import { TOPOLOGY } from '../../test/fixtures/runs/good-run-plan.ts';
 import { fakeLab, type FakeLab } from '../../test/support/hosts/fake-lab.ts';
 import { makeCertificate } from '../../test/support/probes/scripted-servers.ts';
 import { etcdEndpoints } from '../domain/etcd-shell.ts';
-import { preferredHolder } from '../domain/facts.ts';
-import type { Plan } from '../domain/topology/topology.ts';
+import { preferredVipHolder } from '../domain/facts.ts';
+import type { DescribedTopology } from '../domain/topology/topology.ts';
 import { Cluster } from './cluster.ts';
 import {
-  etcdLeaderOf,
+  findEtcdLeader,
   healthyEtcdEndpoints,
   readEtcdCredentials,
-  unreachableMembers,
+  findUnreachableEtcdMembers,
 } from './state/etcd-members.ts';
 import { inspectSteadyState } from './state/steady.ts';
-import { withScriptContents } from './survey/check-scripts.ts';
+import { loadTrackScriptContents } from './survey/check-scripts.ts';
 
 const PEM = Buffer.from('pem').toString('base64');
 const ADMIN_CONF = `apiVersion: v1
@@ -29,7 +29,7 @@ clusters: [{ name: k, cluster: { server: 'https://x', certificate-authority-data
 users: [{ name: u, user: { client-certificate-data: ${PEM}, client-key-data: ${PEM} } }]
 `;
 
-async function clusterOn(topology: Plan): Promise<{ lab: FakeLab; cluster: Cluster }> {
+async function clusterOn(topology: DescribedTopology): Promise<{ lab: FakeLab; cluster: Cluster }> {
   const lab = fakeLab(topology);
   lab.host(topology.hosts[0]?.name ?? '').when("sh -c 'cat ", { stdout: ADMIN_CONF });
   return { lab, cluster: await Cluster.attach(lab) };
@@ -73,9 +73,9 @@ describe('etcd with TLS', () => {
   ])('reports its leader in %s', async (_, leads, follows) => {
     const lab = fakeLab(STACKED);
     members(lab, (host) => (host === 'cp-3' ? leads : follows));
-    expect(await etcdLeaderOf(lab)).toBe('cp-3');
+    expect(await findEtcdLeader(lab)).toBe('cp-3');
     members(lab, () => follows);
-    expect(await etcdLeaderOf(lab)).toBeUndefined();
+    expect(await findEtcdLeader(lab)).toBeUndefined();
   });
 
   test('is not reported as unhealthy on a host without curl', async () => {
@@ -99,7 +99,7 @@ describe('etcd with TLS', () => {
     const lab = fakeLab(STACKED);
     lab.observer.when('curl', { exitCode: 56 });
     lab.observer.when((argv) => argv.at(-1)?.includes('10.10.102.92') === true, { exitCode: 7 });
-    expect(await unreachableMembers(lab)).toEqual(['cp-2']);
+    expect(await findUnreachableEtcdMembers(lab)).toEqual(['cp-2']);
   });
 });
 
@@ -107,7 +107,7 @@ describe('keepalived', () => {
   test('has no instances if it does not manage the VIP', async () => {
     const { cluster } = await clusterOn(BALANCED);
     expect(await cluster.vrrpInstances()).toEqual([]);
-    expect(preferredHolder(BALANCED).name).toBe('cp-1');
+    expect(preferredVipHolder(BALANCED).name).toBe('cp-1');
   });
 
   test('is read from its discovered configuration, with the content of its check script', async () => {
@@ -125,7 +125,7 @@ vrrp_instance API {\n interface ens3\n virtual_router_id 7\n priority 100\n virt
   test('has no script content if its check is a binary', async () => {
     const { lab } = await clusterOn(STACKED);
     lab.host('cp-1').when('sh -c', { stdout: '\u007FELF…' });
-    const [instance] = await withScriptContents(lab.host('cp-1'), STACKED_INSTANCES.slice(0, 1));
+    const [instance] = await loadTrackScriptContents(lab.host('cp-1'), STACKED_INSTANCES.slice(0, 1));
     expect(instance?.trackScripts[0]).not.toHaveProperty('content');
   });
 });
@@ -161,7 +161,7 @@ test('leaders are identified by the hostnames of the masters', async () => {
 });
 
 describe('steady state', () => {
-  const demandsOn = async (topology: Plan): Promise<string[]> => {
+  const demandsOn = async (topology: DescribedTopology): Promise<string[]> => {
     const { cluster } = await clusterOn(topology);
     return (await inspectSteadyState(cluster)).findings.map((line) => line.split(':')[0] ?? '');
   };

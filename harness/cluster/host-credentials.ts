@@ -1,14 +1,14 @@
 // Reads the administrator's credentials from the kubeconfig of a control-plane node. The credentials are kept in memory only.
 import type { Host } from '../hosts/host.ts';
 import type { KubeCredentials } from '../kube/client.ts';
-import { KUBECONFIG } from '../domain/facts.ts';
+import { FIND_KUBECONFIG_SHELL } from '../domain/facts.ts';
 import { asError, HoldfastError } from '../util/errors.ts';
 
 const READ_TIMEOUT_MS = 10_000;
 
 export async function readCredentials(master: Host): Promise<KubeCredentials> {
   const [{ stdout }, { parseKubeconfig }] = await Promise.all([
-    master.run(['sh', '-c', `cat "${KUBECONFIG}"`], { timeoutMs: READ_TIMEOUT_MS }),
+    master.run(['sh', '-c', `cat "${FIND_KUBECONFIG_SHELL}"`], { timeoutMs: READ_TIMEOUT_MS }),
     import('../kube/login/kubeconfig.ts'),
   ]);
   const config = parseKubeconfig(stdout, `${master.name}:kubeconfig`);
@@ -30,7 +30,7 @@ export async function readCredentials(master: Host): Promise<KubeCredentials> {
  * Reads the credentials from the first control-plane node that responds.
  * @throws HoldfastError if all nodes fail, with the error of the first node
  */
-export async function readAnyCredentials(masters: readonly Host[]): Promise<KubeCredentials> {
+export async function readCredentialsFromAnyHost(masters: readonly Host[]): Promise<KubeCredentials> {
   try {
     return await Promise.any(masters.map(readCredentials));
   } catch (thrown) {

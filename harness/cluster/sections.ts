@@ -1,5 +1,5 @@
 /** Splits a script's output at lines of the form "@@ <title>", and returns the text of each section by title. */
-export function sectionsOf(output: string): ReadonlyMap<string, string> {
+export function parseOutputSections(output: string): ReadonlyMap<string, string> {
   const sections = output.split(/^@@ /m).slice(1);
   return new Map(
     sections.map((section) => {

@@ -4,7 +4,7 @@ import type { LocatedYaml } from './located-yaml.ts';
 import { isMapping } from './yaml-documents.ts';
 
 /** Finds a file that is embedded in YAML: under a ConfigMap key, or as a path with content, as in cloud-init and Ansible. */
-export function embeddedFiles(document: LocatedYaml, name: string): readonly string[] {
+export function filesEmbeddedInYaml(document: LocatedYaml, name: string): readonly string[] {
   const visit = (value: unknown, path: readonly (string | number)[]): readonly string[] => {
     if (Array.isArray(value)) return value.flatMap((one, index) => visit(one, [...path, index]));
     if (!isMapping(value)) return [];
@@ -21,7 +21,7 @@ export function embeddedFiles(document: LocatedYaml, name: string): readonly str
  * Finds the here-documents that a shell script writes to a file with this name. Appended text is ignored, because it is only part of a
  * file.
  */
-export function hereDocuments(script: string, name: string): readonly string[] {
+export function filesInHereDocuments(script: string, name: string): readonly string[] {
   const lines = script.split('\n');
   const found: string[] = [];
   for (let at = 0; at < lines.length; at += 1) {

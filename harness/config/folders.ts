@@ -3,7 +3,7 @@ import { type Dirent, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { asError, UsageError } from '../util/errors.ts';
 
-const MAX_FILES = 2_000;
+const MAX_FILES_IN_FOLDER = 2_000;
 
 export function isFolder(path: string): boolean {
   try {
@@ -17,25 +17,25 @@ export function isFolder(path: string): boolean {
  * Lists the files recursively, in sorted order. Skips hidden entries, node_modules and symbolic links to folders.
  * @throws UsageError if there are too many files, or if a folder cannot be read
  */
-export function filesIn(folder: string): readonly string[] {
+export function listFilesRecursively(folder: string): readonly string[] {
   const files: string[] = [];
   const open = [folder];
   for (let next = open.pop(); next !== undefined; next = open.pop()) {
-    for (const entry of entriesOf(next)) {
+    for (const entry of readFolderEntries(next)) {
       const path = join(next, entry.name);
       if (entry.name.startsWith('.') || entry.name === 'node_modules') continue;
       if (entry.isDirectory()) open.push(path);
       else if (entry.isFile() || (entry.isSymbolicLink() && isLinkToFile(path))) files.push(path);
     }
-    if (files.length + open.length > MAX_FILES)
-      throw new UsageError(`${folder} has more than ${MAX_FILES} files and folders`, {
+    if (files.length + open.length > MAX_FILES_IN_FOLDER)
+      throw new UsageError(`${folder} has more than ${MAX_FILES_IN_FOLDER} files and folders`, {
         hint: 'pass the folder of one cluster',
       });
   }
   return files.sort();
 }
 
-function entriesOf(folder: string): readonly Dirent[] {
+function readFolderEntries(folder: string): readonly Dirent[] {
   try {
     return readdirSync(folder, { withFileTypes: true });
   } catch (thrown) {

@@ -3,23 +3,23 @@
 import { distributionNamedIn } from '../domain/distributions.ts';
 import type { InstallerFile } from '../domain/installer.ts';
 import { API_PORT } from '../domain/ports.ts';
-import { valueAt } from './located-yaml.ts';
-import { isUnknown } from './placeholders.ts';
+import { valueAtPath } from './located-yaml.ts';
+import { isPlaceholderValue } from './placeholders.ts';
 import { isMapping } from './yaml-documents.ts';
 
-type Read = Omit<InstallerFile, 'file' | 'placeholders'>;
+type InstallerSettings = Omit<InstallerFile, 'file' | 'placeholders'>;
 
 /** Matches keys that identify a config.yaml of k3s or RKE2. */
-const RANCHER =
+const RANCHER_KEY_PATTERN =
   /^(server|(agent-)?token(-file)?|tls-san|cluster-(init|cidr)|write-kubeconfig-mode|node-(name|ip|taint|label)|cni|disable(-[\w-]+)?|(etcd|kube[\w-]*)-arg|flannel-backend|etcd-snapshot-[\w-]+)\+?$/;
 /** Matches keys that only k3s and RKE2 servers have, and agents do not. */
-const OF_SERVERS =
+const RANCHER_SERVER_KEY_PATTERN =
   /^(tls-san|cluster-\w+|service-cidr|advertise-address|write-kubeconfig-mode|cni|disable|flannel-backend|etcd-[\w-]+|kube-(apiserver|scheduler|controller-manager)-arg|datastore-endpoint)\+?$/;
 /**
  * Settings that must be equal on all servers, with their defaults. A server with a different value cannot join ("Critical Configuration
  * Values" in the k3s and RKE2 manuals).
  */
-const CRITICAL: Readonly<Record<string, string | undefined>> = {
+const RANCHER_CRITICAL_DEFAULTS: Readonly<Record<string, string | undefined>> = {
   'cluster-cidr': '10.42.0.0/16',
   'service-cidr': '10.43.0.0/16',
   'cluster-dns': undefined,
@@ -36,17 +36,17 @@ const CRITICAL: Readonly<Record<string, string | undefined>> = {
 };
 
 /** Reads values from a configuration file by dotted key, and records the keys whose values are placeholders. */
-class Values {
+class ConfigValueReader {
   readonly placeholders = new Set<string>();
 
   all(document: unknown, key: string): readonly string[] {
-    const texts = [valueAt(document, key.split('.')) ?? []]
+    const texts = [valueAtPath(document, key.split('.')) ?? []]
       .flat()
       .flatMap((one) =>
         typeof one === 'string' || typeof one === 'number' || typeof one === 'boolean' ? String(one) : [],
       );
-    if (texts.some(isUnknown)) this.placeholders.add(key);
-    return texts.filter((one) => one !== '' && !isUnknown(one));
+    if (texts.some(isPlaceholderValue)) this.placeholders.add(key);
+    return texts.filter((one) => one !== '' && !isPlaceholderValue(one));
   }
 
   one(document: unknown, key: string): string | undefined {
@@ -55,10 +55,10 @@ class Values {
 
   /** Reads one entry of extraArgs, which is a mapping or, since kubeadm's v1beta4, a list of names and values. */
   argument(document: unknown, key: string, name: string): string | undefined {
-    const found = valueAt(document, key.split('.'));
+    const found = valueAtPath(document, key.split('.'));
     return Array.isArray(found)
       ? this.one(
-          found.findLast((one) => valueAt(one, ['name']) === name),
+          found.findLast((one) => valueAtPath(one, ['name']) === name),
           'value',
         )
       : this.one(document, `${key}.${name}`);
@@ -69,7 +69,7 @@ class Values {
  * @param values the file's parsed YAML documents
  * @returns undefined if the file belongs to no known installer
  */
-export function installerIn(
+export function parseInstallerFile(
   file: string,
   text: string,
   values: readonly unknown[],
@@ -77,34 +77,39 @@ export function installerIn(
   const documents = values.filter(isMapping);
   const keys = documents.flatMap((one) => Object.keys(one));
   const hasKind = keys.includes('kind');
-  const read = new Values();
-  const ofKubeadm = documents.filter(({ apiVersion }) => String(apiVersion).startsWith('kubeadm.k8s.io/'));
-  const isOfTalos =
+  const read = new ConfigValueReader();
+  const kubeadmDocuments = documents.filter(({ apiVersion }) =>
+    String(apiVersion).startsWith('kubeadm.k8s.io/'),
+  );
+  const isTalos =
     keys.includes('machine') || keys.includes('talosVersion') || (keys.includes('cluster') && !hasKind);
-  const isOfRancher = keys.some((key) => RANCHER.test(key)) && !keys.includes('hosts') && !hasKind;
+  const isRancher = keys.some((key) => RANCHER_KEY_PATTERN.test(key)) && !keys.includes('hosts') && !hasKind;
   const found =
-    (ofKubeadm.length > 0 && kubeadmIn(ofKubeadm, read)) ||
-    (isOfTalos && talosIn(documents, read)) ||
-    (isOfRancher && rancherIn(documents[0] ?? {}, `${file} ${text}`, read));
+    (kubeadmDocuments.length > 0 && parseKubeadmSettings(kubeadmDocuments, read)) ||
+    (isTalos && parseTalosSettings(documents, read)) ||
+    (isRancher && parseRancherSettings(documents[0] ?? {}, `${file} ${text}`, read));
   return found ? { file, ...found, placeholders: [...read.placeholders] } : undefined;
 }
 
 /** Extracts the host from an endpoint, such as "10.0.0.1" from "https://10.0.0.1:6443/". */
-function addressIn(endpoint: string | undefined): string | undefined {
+function hostOfEndpoint(endpoint: string | undefined): string | undefined {
   return endpoint
     ?.replace(/^\w+:\/\//, '')
     .replace(/(:\d+)?\/?$/, '')
     .replace(/^\[(.*)\]$/, '$1');
 }
 
-function kubeadmIn(documents: readonly Readonly<Record<string, unknown>>[], read: Values): Read {
+function parseKubeadmSettings(
+  documents: readonly Readonly<Record<string, unknown>>[],
+  read: ConfigValueReader,
+): InstallerSettings {
   const [cluster, init, join] = ['Cluster', 'Init', 'Join'].map((name) =>
     documents.find(({ kind }) => kind === `${name}Configuration`),
   );
-  const local = init ?? valueAt(join, ['controlPlane']);
+  const local = init ?? valueAtPath(join, ['controlPlane']);
   const own = read.all(local, 'localAPIEndpoint.advertiseAddress').filter((one) => one !== '0.0.0.0');
   const forAll = read.argument(cluster, 'apiServer.extraArgs', 'advertise-address');
-  const address = addressIn(read.one(cluster, 'controlPlaneEndpoint'));
+  const address = hostOfEndpoint(read.one(cluster, 'controlPlaneEndpoint'));
   const advertised =
     forAll !== undefined && forAll !== '0.0.0.0'
       ? { key: 'apiServer.extraArgs.advertise-address', address: forAll, isForAll: true }
@@ -126,21 +131,28 @@ function kubeadmIn(documents: readonly Readonly<Record<string, unknown>>[], read
     // A single endpoint may be a load balancer, so it does not reveal the number of members.
     etcdMembers: members > 1 && !read.placeholders.has('etcd.external.endpoints') ? members : undefined,
     electionMs: Number(read.argument(cluster, 'etcd.local.extraArgs', 'election-timeout')) || undefined,
-    withoutElection: withoutElection((key) => read.argument(cluster, `${key}.extraArgs`, 'leader-elect')),
+    withoutElection: componentsWithoutElection((key) =>
+      read.argument(cluster, `${key}.extraArgs`, 'leader-elect'),
+    ),
   };
 }
 
-function withoutElection(valueFor: (key: string, program: string) => string | undefined): readonly string[] {
+function componentsWithoutElection(
+  valueFor: (key: string, program: string) => string | undefined,
+): readonly string[] {
   const programs = { controllerManager: 'kube-controller-manager', scheduler: 'kube-scheduler' };
   return Object.entries(programs).flatMap(([key, program]) =>
     valueFor(key, program) === 'false' ? program : [],
   );
 }
 
-function talosIn(documents: readonly Readonly<Record<string, unknown>>[], read: Values): Read {
+function parseTalosSettings(
+  documents: readonly Readonly<Record<string, unknown>>[],
+  read: ConfigValueReader,
+): InstallerSettings {
   const main = documents.find((one) => 'machine' in one || 'cluster' in one);
-  const interfaces = [valueAt(main, ['machine', 'network', 'interfaces']) ?? []].flat();
-  const address = addressIn(read.one(main, 'cluster.controlPlane.endpoint'));
+  const interfaces = [valueAtPath(main, ['machine', 'network', 'interfaces']) ?? []].flat();
+  const address = hostOfEndpoint(read.one(main, 'cluster.controlPlane.endpoint'));
   const isControlPlane = /^(controlplane|init)$/.test(read.one(main, 'machine.type') ?? '');
   const vips = [
     ...interfaces.flatMap((one) => read.all(one, 'vip.ip')),
@@ -162,7 +174,7 @@ function talosIn(documents: readonly Readonly<Record<string, unknown>>[], read: 
     vip: vips[0],
     apiPort: Number(read.one(main, 'cluster.controlPlane.localAPIServerPort')) || undefined,
     electionMs: Number(read.argument(main, 'cluster.etcd.extraArgs', 'election-timeout')) || undefined,
-    withoutElection: withoutElection((key) =>
+    withoutElection: componentsWithoutElection((key) =>
       read.argument(main, `cluster.${key}.extraArgs`, 'leader-elect'),
     ),
     // A file without an endpoint is probably a patch, so it is not compared with other nodes' files.
@@ -173,7 +185,11 @@ function talosIn(documents: readonly Readonly<Record<string, unknown>>[], read: 
   };
 }
 
-function rancherIn(config: Readonly<Record<string, unknown>>, text: string, read: Values): Read {
+function parseRancherSettings(
+  config: Readonly<Record<string, unknown>>,
+  text: string,
+  read: ConfigValueReader,
+): InstallerSettings {
   const named = /:9345\b/.test(text) || 'cni' in config ? 'RKE2' : distributionNamedIn(text);
   const argument = (key: string, name: string): string | undefined =>
     read
@@ -183,8 +199,8 @@ function rancherIn(config: Readonly<Record<string, unknown>>, text: string, read
   const list = (key: string): readonly string[] => read.all(config, key).flatMap((one) => one.split(','));
   const key = 'advertise-address' in config ? 'advertise-address' : 'node-ip';
   const [address] = list(key);
-  const isControlPlane = Object.keys(config).some((one) => OF_SERVERS.test(one));
-  const shared = Object.entries(CRITICAL).flatMap(([name, usual]) => {
+  const isControlPlane = Object.keys(config).some((one) => RANCHER_SERVER_KEY_PATTERN.test(one));
+  const shared = Object.entries(RANCHER_CRITICAL_DEFAULTS).flatMap(([name, usual]) => {
     const value = read.all(config, name).join() || usual;
     return value === undefined ? [] : [[name, value] as const];
   });
@@ -195,13 +211,13 @@ function rancherIn(config: Readonly<Record<string, unknown>>, text: string, read
     distribution: named ?? 'k3s',
     isControlPlane,
     startsCluster: read.one(config, 'cluster-init') === 'true' && !('server' in config),
-    joinAddress: addressIn(read.one(config, 'server')),
+    joinAddress: hostOfEndpoint(read.one(config, 'server')),
     ownAddresses: list('node-ip'),
     advertised: isControlPlane && address !== undefined ? { key, address, isForAll: false } : undefined,
     apiPort: Number(read.one(config, 'https-listen-port') ?? API_PORT),
     certifiedNames: read.placeholders.has('tls-san') || 'tls-san+' in config ? undefined : names,
     electionMs: Number(argument('etcd-arg', 'election-timeout')) || undefined,
-    withoutElection: withoutElection((_, program) => argument(`${program}-arg`, 'leader-elect')),
+    withoutElection: componentsWithoutElection((_, program) => argument(`${program}-arg`, 'leader-elect')),
     // A file in config.yaml.d holds only some of the keys, so it is not compared with other servers' files.
     shared: text.includes('config.yaml.d/') ? undefined : Object.fromEntries(shared),
   };
@@ -211,7 +227,7 @@ function rancherIn(config: Readonly<Record<string, unknown>>, text: string, read
  * Counts the members in a script that bootstraps etcd. A script that joins an existing cluster is ignored, because it lists only the
  * members that exist at that time.
  */
-export function etcdStartedBy(file: string, script: string): InstallerFile | undefined {
+export function parseEtcdStartScript(file: string, script: string): InstallerFile | undefined {
   const [, members] =
     /^[^#\n]*(?:--initial-cluster[= ]+|ETCD_INITIAL_CLUSTER=)["']?([^\s"']+=[^\s"']+)/m.exec(script) ?? [];
   if (members === undefined || /initial.cluster.state[= "']+existing/i.test(script)) return undefined;

@@ -3,74 +3,74 @@ import { z } from 'zod';
 import type { K0sConfig, K0sKeepalived } from '../domain/k0s.ts';
 import type { VrrpInstance } from '../domain/vrrp.ts';
 import type { YamlFile } from './kube-vip/manifests.ts';
-import { isUnknown } from './placeholders.ts';
-import { overlay } from './read-topology.ts';
+import { isPlaceholderValue } from './placeholders.ts';
+import { deepMerge } from './read-topology.ts';
 import { isMapping } from './yaml-documents.ts';
 
 /** As in k0s, a key without a value counts as absent. Keys that the schema does not list are ignored. */
-const mapping = <Shape extends z.core.$ZodLooseShape>(shape: Shape) =>
+const optionalMapping = <Shape extends z.core.$ZodLooseShape>(shape: Shape) =>
   z.object(shape, { error: 'a mapping' }).nullish();
-const list = <Item extends z.ZodType>(item: Item) => z.array(item, { error: 'a list' }).nullish();
-const text = z.string({ error: 'a text' });
-const placeholder = text.refine(isUnknown, { abort: true });
-const number = z.union([z.int(), placeholder], 'a whole number').nullish();
-const enabled = z.union([z.boolean(), placeholder], 'true or false').nullish();
+const optionalList = <Item extends z.ZodType>(item: Item) => z.array(item, { error: 'a list' }).nullish();
+const textSchema = z.string({ error: 'a text' });
+const placeholderSchema = textSchema.refine(isPlaceholderValue, { abort: true });
+const optionalIntegerSchema = z.union([z.int(), placeholderSchema], 'a whole number').nullish();
+const optionalBooleanSchema = z.union([z.boolean(), placeholderSchema], 'true or false').nullish();
 
-const vrrpInstance = z.object(
+const vrrpInstanceSchema = z.object(
   {
-    virtualIPs: list(text),
-    virtualRouterID: number,
-    advertIntervalSeconds: number,
-    authPass: z.union([text, z.number()], { error: 'a text' }).nullish(),
-    unicastSourceIP: text.nullish(),
-    unicastPeers: list(text),
+    virtualIPs: optionalList(textSchema),
+    virtualRouterID: optionalIntegerSchema,
+    advertIntervalSeconds: optionalIntegerSchema,
+    authPass: z.union([textSchema, z.number()], { error: 'a text' }).nullish(),
+    unicastSourceIP: textSchema.nullish(),
+    unicastPeers: optionalList(textSchema),
   },
   { error: 'a mapping' },
 );
 
-const spec = mapping({
-  api: mapping({ address: text.nullish(), externalAddress: text.nullish() }),
-  storage: mapping({
-    type: text.nullish(),
-    etcd: mapping({ externalCluster: mapping({}) }),
-    kine: mapping({ dataSource: text.nullish() }),
+const k0sSpecSchema = optionalMapping({
+  api: optionalMapping({ address: textSchema.nullish(), externalAddress: textSchema.nullish() }),
+  storage: optionalMapping({
+    type: textSchema.nullish(),
+    etcd: optionalMapping({ externalCluster: optionalMapping({}) }),
+    kine: optionalMapping({ dataSource: textSchema.nullish() }),
   }),
-  network: mapping({
-    nodeLocalLoadBalancing: mapping({ enabled }),
-    controlPlaneLoadBalancing: mapping({
-      enabled,
-      keepalived: mapping({
-        vrrpInstances: list(vrrpInstance),
-        virtualServers: list(z.unknown()),
-        disableLoadBalancer: enabled,
+  network: optionalMapping({
+    nodeLocalLoadBalancing: optionalMapping({ enabled: optionalBooleanSchema }),
+    controlPlaneLoadBalancing: optionalMapping({
+      enabled: optionalBooleanSchema,
+      keepalived: optionalMapping({
+        vrrpInstances: optionalList(vrrpInstanceSchema),
+        virtualServers: optionalList(z.unknown()),
+        disableLoadBalancer: optionalBooleanSchema,
       }),
     }),
   }),
 });
 
 /** Rejects a host-level key that is indented too far, as k0sctl does. */
-const ofHost = z.never({ error: 'this key one level higher, beside ssh' }).optional();
-const reached = mapping({
-  address: text.nullish(),
-  role: ofHost,
-  installFlags: ofHost,
-  privateAddress: ofHost,
-  privateInterface: ofHost,
+const misplacedHostKeySchema = z.never({ error: 'this key one level higher, beside ssh' }).optional();
+const hostConnectionSchema = optionalMapping({
+  address: textSchema.nullish(),
+  role: misplacedHostKeySchema,
+  installFlags: misplacedHostKeySchema,
+  privateAddress: misplacedHostKeySchema,
+  privateInterface: misplacedHostKeySchema,
 });
-const ROLES = ['controller', 'worker', 'controller+worker', 'single'] as const;
-const ofK0s = z.object({ spec });
-const ofK0sctl = z.object({
-  spec: mapping({
-    hosts: list(
-      mapping({
-        role: z.union([z.enum(ROLES), placeholder], ROLES.join(', ')).nullish(),
-        privateAddress: text.nullish(),
-        ssh: reached,
-        openSSH: reached,
-        installFlags: list(text),
+const K0S_HOST_ROLES = ['controller', 'worker', 'controller+worker', 'single'] as const;
+const k0sFileSchema = z.object({ spec: k0sSpecSchema });
+const k0sctlFileSchema = z.object({
+  spec: optionalMapping({
+    hosts: optionalList(
+      optionalMapping({
+        role: z.union([z.enum(K0S_HOST_ROLES), placeholderSchema], K0S_HOST_ROLES.join(', ')).nullish(),
+        privateAddress: textSchema.nullish(),
+        ssh: hostConnectionSchema,
+        openSSH: hostConnectionSchema,
+        installFlags: optionalList(textSchema),
       }),
     ),
-    k0s: mapping({ config: mapping({ spec }) }),
+    k0s: optionalMapping({ config: optionalMapping({ spec: k0sSpecSchema }) }),
   }),
 });
 
@@ -81,20 +81,20 @@ const FIRST_ROUTER_ID = 51;
  * Returns one configuration per k0sctl cluster, with its ClusterConfig documents merged in as k0sctl does, and one per remaining k0s.yaml.
  * @throws UsageError with the location of every invalid value
  */
-export function k0sConfigsIn(files: readonly YamlFile[]): readonly K0sConfig[] {
+export function parseK0sConfigs(files: readonly YamlFile[]): readonly K0sConfig[] {
   const documents = files.flatMap(({ file, documents: all }) => all.map((document) => ({ file, document })));
   const of = (program: string): typeof documents =>
-    documents.filter(({ document }) => programOf(document.value) === program);
+    documents.filter(({ document }) => detectK0sFileKind(document.value) === program);
   const [clusters, own] = [of('k0sctl'), of('k0s')];
   // A separate k0s.yaml is merged only if it is the only one. Several such files are assumed to be copies from the individual controllers.
   const isOnePair = clusters.length === 1 && own.length === 1;
   const merged = clusters.map(({ file, document }): K0sConfig => {
-    const { hosts, k0s } = document.parse(ofK0sctl).spec ?? {};
+    const { hosts, k0s } = document.parse(k0sctlFileSchema).spec ?? {};
     const parts = own.filter((one) => isOnePair || one.file === file);
     return {
       files: [...new Set([file, ...parts.map((one) => one.file)])],
       spec: parts.reduce<K0sConfig['spec']>(
-        (below, one) => overlay(below, one.document.parse(ofK0s).spec ?? {}) as K0sConfig['spec'],
+        (below, one) => deepMerge(below, one.document.parse(k0sFileSchema).spec ?? {}) as K0sConfig['spec'],
         k0s?.config?.spec,
       ),
       hosts: (hosts ?? []).map((host) => ({
@@ -111,14 +111,14 @@ export function k0sConfigsIn(files: readonly YamlFile[]): readonly K0sConfig[] {
     ...merged,
     ...single.map(({ file, document }) => ({
       files: [file],
-      spec: document.parse(ofK0s).spec,
+      spec: document.parse(k0sFileSchema).spec,
       hosts: undefined,
     })),
   ];
 }
 
 /** Returns "k0s" or "k0sctl". A k0s.yaml is also recognised without an apiVersion, because k0s merges the file over its defaults. */
-function programOf(document: unknown): string | undefined {
+function detectK0sFileKind(document: unknown): string | undefined {
   if (!isMapping(document)) return undefined;
   const { apiVersion, kind = 'ClusterConfig', spec: given } = document;
   if (typeof apiVersion === 'string') return /^(k0s|k0sctl)\.k0sproject\.io\//.exec(apiVersion)?.[1];
@@ -130,20 +130,24 @@ function programOf(document: unknown): string | undefined {
 }
 
 /** Returns k0s's keepalived settings, or an empty object if control-plane load balancing is disabled. */
-export function keepalivedOf(config: K0sConfig): K0sKeepalived {
+export function k0sKeepalivedSettings(config: K0sConfig): K0sKeepalived {
   const balancing = config.spec?.network?.controlPlaneLoadBalancing;
   return (balancing?.enabled === true && balancing.keepalived) || {};
 }
 
 /** Returns true if k0s's built-in reverse proxy balances the traffic to its VIP. */
 export function hasK0sProxy(config: K0sConfig): boolean {
-  const { vrrpInstances, virtualServers, disableLoadBalancer } = keepalivedOf(config);
+  const { vrrpInstances, virtualServers, disableLoadBalancer } = k0sKeepalivedSettings(config);
   return Boolean(vrrpInstances?.length) && !virtualServers?.length && !disableLoadBalancer;
 }
 
 /** Returns the VRRP instances that k0s would configure on one controller. */
-export function k0sInstances(config: K0sConfig, host: string, address = '0.0.0.0'): readonly VrrpInstance[] {
-  return (keepalivedOf(config).vrrpInstances ?? []).map((one, index) => ({
+export function k0sVrrpInstances(
+  config: K0sConfig,
+  host: string,
+  address = '0.0.0.0',
+): readonly VrrpInstance[] {
+  return (k0sKeepalivedSettings(config).vrrpInstances ?? []).map((one, index) => ({
     ...{ host, address, name: `vrrpInstances[${index}]` },
     ...{ state: 'BACKUP', priority: 200, preempt: true, trackScripts: [] },
     virtualRouterId: Number(one.virtualRouterID) || FIRST_ROUTER_ID + index,
@@ -152,6 +156,6 @@ export function k0sInstances(config: K0sConfig, host: string, address = '0.0.0.0
     authentication: String(one.authPass ?? ''),
     ...(one.unicastSourceIP && { sourceAddress: one.unicastSourceIP }),
     ...(one.unicastPeers?.length && { unicastPeers: one.unicastPeers }),
-    ...(Object.values(one).flat().some(isUnknown) && { incomplete: true }),
+    ...(Object.values(one).flat().some(isPlaceholderValue) && { incomplete: true }),
   }));
 }

@@ -1,19 +1,19 @@
 // Parses and validates a user's YAML file. Every problem is reported with its line, its column and the expected value.
 import { isMap, isNode, isScalar, isSeq, LineCounter, type ParsedNode } from 'yaml';
 import { z } from 'zod';
-import { formatPath, type Problem } from '../domain/topology/rules.ts';
+import { formatKeyPath, type TopologyProblem } from '../domain/topology/rules.ts';
 import { UsageError } from '../util/errors.ts';
 import { nearestName } from '../util/suggest.ts';
-import { count, shortened } from '../util/text.ts';
+import { pluralize, truncateMiddle } from '../util/text.ts';
 import { isMapping, parseYaml, type YamlDocument } from './yaml-documents.ts';
 
-type Path = Problem['path'];
+type YamlKeyPath = TopologyProblem['path'];
 
 /** The maximum number of problems that one error message lists. */
-const PROBLEMS_SHOWN = 50;
-const PROBLEM_LENGTH_MAX = 2_000;
+const MAX_PROBLEMS_SHOWN = 50;
+const MAX_PROBLEM_LENGTH = 2_000;
 
-interface YamlKind {
+interface YamlErrorContext {
   /** The kind of file, as error messages name it, such as "topology". */
   readonly what: string;
   readonly hint: string;
@@ -24,7 +24,7 @@ interface YamlKind {
 export class LocatedYaml {
   readonly value: unknown;
   readonly #fileName: string;
-  readonly #kind: YamlKind;
+  readonly #kind: YamlErrorContext;
   readonly #lines: LineCounter;
   readonly #contents: ParsedNode | null;
 
@@ -32,26 +32,29 @@ export class LocatedYaml {
    * Parses another program's file, which may contain several documents.
    * @throws UsageError if the text is not valid YAML
    */
-  static documents(text: string, fileName: string, kind: YamlKind): readonly LocatedYaml[] {
-    return validDocuments(text, fileName, kind, true).map((one) => new LocatedYaml(one, fileName, kind));
+  static documents(text: string, fileName: string, kind: YamlErrorContext): readonly LocatedYaml[] {
+    return parseDocumentsOrThrow(text, fileName, kind, true).map(
+      (one) => new LocatedYaml(one, fileName, kind),
+    );
   }
 
   /** @throws UsageError if the text is not a single valid YAML document */
-  constructor(text: string | YamlDocument, fileName: string, kind: YamlKind) {
+  constructor(text: string | YamlDocument, fileName: string, kind: YamlErrorContext) {
     this.#fileName = fileName;
     this.#kind = kind;
-    const [first, second] = typeof text === 'string' ? validDocuments(text, fileName, kind, false) : [text];
+    const [first, second] =
+      typeof text === 'string' ? parseDocumentsOrThrow(text, fileName, kind, false) : [text];
     this.#lines = first?.lines ?? new LineCounter();
     this.#contents = first?.contents ?? null;
     this.value = first?.value ?? {};
     if (second)
-      throw unusable(fileName, kind, [
+      throw invalidFileError(fileName, kind, [
         `${this.#place(second.contents?.range[0] ?? 0)}: found a second document, expected one`,
       ]);
   }
 
-  lineOf(path: Path): number {
-    return this.#lines.linePos(offsetOf(this.#contents, path)).line;
+  lineOf(path: YamlKeyPath): number {
+    return this.#lines.linePos(sourceOffsetOfPath(this.#contents, path)).line;
   }
 
   /**
@@ -65,22 +68,22 @@ export class LocatedYaml {
   }
 
   /** Returns the places where the file violates the schema. */
-  problems(schema: z.ZodType, value = this.value): readonly Problem[] {
-    const { error } = schema.safeParse(value, { error: expectedByDefault });
+  problems(schema: z.ZodType, value = this.value): readonly TopologyProblem[] {
+    const { error } = schema.safeParse(value, { error: describeExpectedType });
     return (error?.issues ?? []).flatMap((issue) => describeIssue(issue, schema, this.value));
   }
 
   /** Builds one error that lists all problems in file order. A missing key is reported at the mapping that should contain it. */
-  unusable(problems: readonly Problem[]): UsageError {
+  unusable(problems: readonly TopologyProblem[]): UsageError {
     const placed = problems
-      .map((problem) => ({ ...problem, offset: offsetOf(this.#contents, problem.path) }))
+      .map((problem) => ({ ...problem, offset: sourceOffsetOfPath(this.#contents, problem.path) }))
       .sort((a, b) => a.offset - b.offset);
-    return unusable(
+    return invalidFileError(
       this.#fileName,
       this.#kind,
       placed.map(({ path, text, offset }) => {
-        const subject = path.length === 0 ? '' : `${formatPath(path)}: `;
-        const isLeftOut = path.length > 0 && valueAt(this.value, path.slice(0, 1)) === undefined;
+        const subject = path.length === 0 ? '' : `${formatKeyPath(path)}: `;
+        const isLeftOut = path.length > 0 && valueAtPath(this.value, path.slice(0, 1)) === undefined;
         return `${this.#place(offset)}: ${subject}${text}${isLeftOut ? (this.#kind.leftOut ?? '') : ''}`;
       }),
     );
@@ -92,15 +95,15 @@ export class LocatedYaml {
   }
 }
 
-function validDocuments(
+function parseDocumentsOrThrow(
   text: string,
   fileName: string,
-  kind: YamlKind,
+  kind: YamlErrorContext,
   isForeign: boolean,
 ): readonly YamlDocument[] {
   const { documents, mistakes } = parseYaml(text, isForeign);
   if (mistakes.length > 0)
-    throw unusable(
+    throw invalidFileError(
       fileName,
       kind,
       mistakes.map((one) => `${fileName}:${one}`),
@@ -108,17 +111,23 @@ function validDocuments(
   return documents;
 }
 
-function unusable(fileName: string, { what, hint }: YamlKind, problems: readonly string[]): UsageError {
-  const shown = problems.slice(0, PROBLEMS_SHOWN).map((problem) => shortened(problem, PROBLEM_LENGTH_MAX));
+function invalidFileError(
+  fileName: string,
+  { what, hint }: YamlErrorContext,
+  problems: readonly string[],
+): UsageError {
+  const shown = problems
+    .slice(0, MAX_PROBLEMS_SHOWN)
+    .map((problem) => truncateMiddle(problem, MAX_PROBLEM_LENGTH));
   if (problems.length > shown.length) shown.push(`and ${problems.length - shown.length} more`);
   return new UsageError(
-    `invalid ${what} ${fileName}, ${count(problems.length, 'problem')}:\n${shown.join('\n')}`,
+    `invalid ${what} ${fileName}, ${pluralize(problems.length, 'problem')}:\n${shown.join('\n')}`,
     { hint },
   );
 }
 
 /** Describes the expected value for schemas that have no error message of their own. */
-function expectedByDefault(issue: z.core.$ZodRawIssue): string {
+function describeExpectedType(issue: z.core.$ZodRawIssue): string {
   const names: Readonly<Record<string, string>> = {
     string: 'a text',
     number: 'a number',
@@ -130,20 +139,20 @@ function expectedByDefault(issue: z.core.$ZodRawIssue): string {
   return (issue.code === 'invalid_type' ? names[issue.expected] : undefined) ?? 'another value';
 }
 
-function describeIssue(issue: z.core.$ZodIssue, schema: z.ZodType, file: unknown): Problem[] {
+function describeIssue(issue: z.core.$ZodIssue, schema: z.ZodType, file: unknown): TopologyProblem[] {
   const path = issue.path.map((part) => (typeof part === 'number' ? part : String(part)));
   const closest =
-    issue.code === 'invalid_union' && isMapping(valueAt(file, path))
-      ? closestMapping(issue.errors)
+    issue.code === 'invalid_union' && isMapping(valueAtPath(file, path))
+      ? closestUnionVariantIssues(issue.errors)
       : undefined;
   if (closest)
     return closest.flatMap((inner) =>
       describeIssue({ ...inner, path: [...path, ...inner.path] }, schema, file),
     );
   if (issue.code !== 'unrecognized_keys') {
-    return [{ path, text: `found ${describeValue(valueAt(file, path))}, expected ${issue.message}` }];
+    return [{ path, text: `found ${describeValue(valueAtPath(file, path))}, expected ${issue.message}` }];
   }
-  const known = [...new Set(keysAt(schema, path))].filter((key) => !issue.keys.includes(key));
+  const known = [...new Set(allowedKeysAt(schema, path))].filter((key) => !issue.keys.includes(key));
   return issue.keys.map((key) => {
     const meant = nearestName(key, known);
     const advice = meant ? `; did you mean ${meant}?` : '.';
@@ -152,7 +161,7 @@ function describeIssue(issue: z.core.$ZodIssue, schema: z.ZodType, file: unknown
 }
 
 /** For a union of mappings, returns the issues of the variant with the fewest unknown keys, or undefined if there is no clear winner. */
-function closestMapping(
+function closestUnionVariantIssues(
   kinds: readonly (readonly z.core.$ZodIssue[])[],
 ): readonly z.core.$ZodIssue[] | undefined {
   const unknownKeys = (issues: readonly z.core.$ZodIssue[]): number =>
@@ -164,17 +173,17 @@ function closestMapping(
 }
 
 /** Returns the keys that the schema allows in the mapping at this path. */
-function keysAt(schema: unknown, path: Path): string[] {
+function allowedKeysAt(schema: unknown, path: YamlKeyPath): string[] {
   const [part, ...rest] = path;
-  if (schema instanceof z.ZodExactOptional) return keysAt(schema.unwrap(), path);
-  if (schema instanceof z.ZodUnion) return schema.options.flatMap((option) => keysAt(option, path));
-  if (schema instanceof z.ZodArray) return keysAt(schema.element, rest);
-  if (schema instanceof z.ZodRecord) return keysAt(schema.valueType, rest);
+  if (schema instanceof z.ZodExactOptional) return allowedKeysAt(schema.unwrap(), path);
+  if (schema instanceof z.ZodUnion) return schema.options.flatMap((option) => allowedKeysAt(option, path));
+  if (schema instanceof z.ZodArray) return allowedKeysAt(schema.element, rest);
+  if (schema instanceof z.ZodRecord) return allowedKeysAt(schema.valueType, rest);
   if (!(schema instanceof z.ZodObject)) return [];
-  return part === undefined ? Object.keys(schema.shape) : keysAt(schema.shape[part], rest);
+  return part === undefined ? Object.keys(schema.shape) : allowedKeysAt(schema.shape[part], rest);
 }
 
-export function valueAt(file: unknown, path: Path): unknown {
+export function valueAtPath(file: unknown, path: YamlKeyPath): unknown {
   return path.reduce<unknown>(
     (container, key) =>
       typeof container === 'object' && container !== null
@@ -190,7 +199,7 @@ function describeValue(value: unknown): string {
   return typeof value === 'object' ? 'a mapping' : JSON.stringify(value);
 }
 
-function offsetOf(contents: ParsedNode | null, path: Path): number {
+function sourceOffsetOfPath(contents: ParsedNode | null, path: YamlKeyPath): number {
   let node: unknown = contents;
   let offset = contents?.range[0] ?? 0;
   for (const part of path) {

@@ -2,22 +2,22 @@
 import { z } from 'zod';
 import { APPLICATION_LABEL } from '../domain/application.ts';
 import { UsageError } from '../util/errors.ts';
-import { filesIn, isFolder } from './folders.ts';
-import { LocatedYaml, valueAt } from './located-yaml.ts';
+import { listFilesRecursively, isFolder } from './folders.ts';
+import { LocatedYaml, valueAtPath } from './located-yaml.ts';
 import { readUserFile } from './user-file.ts';
 import { isMapping } from './yaml-documents.ts';
 
-type Path = readonly (string | number)[];
+type ManifestKeyPath = readonly (string | number)[];
 
 /** The fields that identify a Kubernetes object. They contain no secrets. */
-export interface Reference {
+export interface ManifestObjectReference {
   readonly apiVersion: string;
   readonly kind: string;
   readonly metadata: { readonly name: string; readonly namespace?: string | undefined };
 }
 
-export interface Manifest {
-  readonly reference: Reference;
+export interface ApplicationManifest {
+  readonly reference: ManifestObjectReference;
   /**
    * The object to apply. It has the application label, and its containers use the pull policy IfNotPresent, because a lab cannot reach a
    * registry.
@@ -27,12 +27,12 @@ export interface Manifest {
   readonly images: readonly { readonly name: string; readonly at: string }[];
 }
 
-const KIND = {
+const MANIFEST_ERROR_CONTEXT = {
   what: 'manifest',
   hint: 'name only files that kubectl apply -f accepts; render charts and kustomizations into a file first',
 };
 
-const objectSchema = z.looseObject(
+const kubernetesObjectSchema = z.looseObject(
   {
     apiVersion: z.string('a version such as apps/v1'),
     kind: z.string('a kind such as Deployment'),
@@ -47,10 +47,10 @@ const objectSchema = z.looseObject(
   },
   'an object of Kubernetes, with apiVersion, kind and metadata',
 );
-const listSchema = z.looseObject({ items: z.array(objectSchema, 'a list of objects') });
+const kubernetesListSchema = z.looseObject({ items: z.array(kubernetesObjectSchema, 'a list of objects') });
 
 /** The path of the pod spec in each built-in workload kind. */
-const POD_SPECS: Readonly<Record<string, Path>> = {
+const POD_SPEC_PATH_BY_KIND: Readonly<Record<string, ManifestKeyPath>> = {
   Pod: ['spec'],
   CronJob: ['spec', 'jobTemplate', 'spec', 'template', 'spec'],
   ...Object.fromEntries(
@@ -65,34 +65,45 @@ const POD_SPECS: Readonly<Record<string, Path>> = {
  * @param paths files and folders with manifests
  * @throws UsageError with the file, line and column of each problem
  */
-export function readManifests(paths: readonly string[]): readonly Manifest[] {
+export function readManifests(paths: readonly string[]): readonly ApplicationManifest[] {
   return paths.flatMap((path) => {
-    const files = isFolder(path) ? filesIn(path).filter((file) => /\.(ya?ml|json)$/.test(file)) : [path];
-    const manifests = files.flatMap(manifestsIn);
+    const files = isFolder(path)
+      ? listFilesRecursively(path).filter((file) => /\.(ya?ml|json)$/.test(file))
+      : [path];
+    const manifests = files.flatMap(readManifestFile);
     if (manifests.length > 0) return manifests;
-    throw new UsageError(`${path}: found no manifest`, { hint: KIND.hint });
+    throw new UsageError(`${path}: found no manifest`, { hint: MANIFEST_ERROR_CONTEXT.hint });
   });
 }
 
-function manifestsIn(file: string): readonly Manifest[] {
-  return LocatedYaml.documents(readUserFile(file, KIND.what), file, KIND).flatMap((document) => {
-    const placeOf = (path: Path): string => `${file}:${document.lineOf(path)}`;
-    if (valueAt(document.value, ['kind']) !== 'List')
-      return manifestOf(document.parse(objectSchema), placeOf);
-    const { items } = document.parse(listSchema);
-    return items.map((item, index) => manifestOf(item, (path) => placeOf(['items', index, ...path])));
+function readManifestFile(file: string): readonly ApplicationManifest[] {
+  return LocatedYaml.documents(
+    readUserFile(file, MANIFEST_ERROR_CONTEXT.what),
+    file,
+    MANIFEST_ERROR_CONTEXT,
+  ).flatMap((document) => {
+    const placeOf = (path: ManifestKeyPath): string => `${file}:${document.lineOf(path)}`;
+    if (valueAtPath(document.value, ['kind']) !== 'List')
+      return prepareManifest(document.parse(kubernetesObjectSchema), placeOf);
+    const { items } = document.parse(kubernetesListSchema);
+    return items.map((item, index) => prepareManifest(item, (path) => placeOf(['items', index, ...path])));
   });
 }
 
-function manifestOf(given: z.infer<typeof objectSchema>, placeOf: (path: Path) => string): Manifest {
+function prepareManifest(
+  given: z.infer<typeof kubernetesObjectSchema>,
+  placeOf: (path: ManifestKeyPath) => string,
+): ApplicationManifest {
   const object = structuredClone(given);
   object.metadata.labels = { ...object.metadata.labels, [APPLICATION_LABEL.name]: APPLICATION_LABEL.value };
-  const spec = Object.hasOwn(POD_SPECS, object.kind) ? POD_SPECS[object.kind] : undefined;
+  const spec = Object.hasOwn(POD_SPEC_PATH_BY_KIND, object.kind)
+    ? POD_SPEC_PATH_BY_KIND[object.kind]
+    : undefined;
   const lists = spec ? ['initContainers', 'containers'].map((key) => [...spec, key]) : [];
   const images = lists.flatMap((path) => {
-    const containers = valueAt(object, path);
+    const containers = valueAtPath(object, path);
     return (Array.isArray(containers) ? containers : []).flatMap((container: unknown, index) => {
-      const name = valueAt(container, ['image']);
+      const name = valueAtPath(container, ['image']);
       if (!isMapping(container) || typeof name !== 'string') return [];
       Object.assign(container, { imagePullPolicy: 'IfNotPresent' });
       return { name, at: placeOf([...path, index, 'image']) };

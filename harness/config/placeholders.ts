@@ -2,35 +2,36 @@
 // misread their braces.
 
 /** Matches a line with a condition or loop of Jinja, Go templates, Terraform or ERB. */
-const CONTROL =
+const TEMPLATE_CONTROL_PATTERN =
   /^\s*(\{%|%\{~?\s*(if|for|else|end)|<%[- ]|\{\{-?\s*(if|else|end|range|with|define|include|toYaml)\b).*$/m;
-const PLACEHOLDER = /\$?\{\{[^{}\n]*\}\}|\$\{[^{}\n]*\}/g;
+const PLACEHOLDER_PATTERN = /\$?\{\{[^{}\n]*\}\}|\$\{[^{}\n]*\}/g;
 
 /** Rewrites each placeholder as «name». Line numbers are preserved. */
-export function withMarkedPlaceholders(text: string): string {
+export function markPlaceholders(text: string): string {
   return text
     .split('\n')
     .map((line) =>
-      CONTROL.test(line)
+      TEMPLATE_CONTROL_PATTERN.test(line)
         ? line
-        : line.replaceAll(PLACEHOLDER, (one) => unknownValue(/\w[\w.]*/.exec(one)?.[0] ?? '')),
+        : line.replaceAll(PLACEHOLDER_PATTERN, (one) => placeholderMarker(/\w[\w.]*/.exec(one)?.[0] ?? '')),
     )
     .join('\n');
 }
 
 /** Returns the marker «name», which stands for a value that the given files do not contain. */
-export function unknownValue(name: string): string {
+export function placeholderMarker(name: string): string {
   return `«${name}»`;
 }
 
 /** Recognises the marker «name», and also the forms $VIP and <vip> that guides use for values to fill in. */
-export function isUnknown(value: unknown): boolean {
+export function isPlaceholderValue(value: unknown): boolean {
   return typeof value === 'string' && /«|^\$\w|^<.+>$/.test(value);
 }
 
 /** Returns the number of the first line with a template condition or loop, if there is one. */
-export function controlLineIn(text: string): number | undefined {
-  return text.split('\n').findIndex((line) => CONTROL.test(line)) + 1 || undefined;
+export function findTemplateControlLine(text: string): number | undefined {
+  return text.split('\n').findIndex((line) => TEMPLATE_CONTROL_PATTERN.test(line)) + 1 || undefined;
 }
 
-export const RENDER_IT = 'pass what it renders, such as the output of helm template or the file on a host';
+export const RENDER_TEMPLATE_HINT =
+  'pass what it renders, such as the output of helm template or the file on a host';

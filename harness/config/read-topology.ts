@@ -5,32 +5,41 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parse } from 'yaml';
 import type { z } from 'zod';
-import { isArchive } from '../domain/application.ts';
-import { type ApplicationPlan, hostsWithRole, type SshSettings, vipHosts } from '../domain/description.ts';
-import { currentName } from '../domain/former-names.ts';
-import { KUBE_VIP_IMAGE, KUBE_VIP_OF_PROGRAM, KUBE_VIP_TIMES } from '../domain/kube-vip.ts';
+import { isImageArchive } from '../domain/application.ts';
+import {
+  type ApplicationPlan,
+  hostsWithRole,
+  type SshSettings,
+  vipCandidateHosts,
+} from '../domain/description.ts';
+import { resolveFormerName } from '../domain/former-names.ts';
+import { KUBE_VIP_IMAGE, LOCAL_KUBE_VIP_IMAGE, DEFAULT_KUBE_VIP_TIMES } from '../domain/kube-vip.ts';
 import { API_PORT } from '../domain/ports.ts';
-import { weaknessOfSize } from '../domain/quorum.ts';
-import { withFreeObserver, withNetworkOfHosts } from '../domain/topology/addresses.ts';
-import { type Problem, problemsOf, type Purpose } from '../domain/topology/rules.ts';
-import { type kubeVip, kubeVipTopologySchema, topologySchema } from '../domain/topology/schema.ts';
-import { describePlan, type Plan, type Topology } from '../domain/topology/topology.ts';
+import { describeEtcdSizeWeakness } from '../domain/quorum.ts';
+import { withUnusedObserverAddress, withNetworkOfHosts } from '../domain/topology/addresses.ts';
+import {
+  type TopologyProblem,
+  findTopologyProblems,
+  type TopologyPurpose,
+} from '../domain/topology/rules.ts';
+import { type kubeVipSchema, kubeVipTopologySchema, topologySchema } from '../domain/topology/schema.ts';
+import { describePlan, type DescribedTopology, type Topology } from '../domain/topology/topology.ts';
 import { UsageError } from '../util/errors.ts';
-import { isStaticProgram } from '../util/processes/static-program.ts';
+import { isStaticallyLinked } from '../util/processes/static-program.ts';
 import { nearestName } from '../util/suggest.ts';
-import { apiBalancerIn } from './haproxy/balancer.ts';
+import { findApiBalancer } from './haproxy/balancer.ts';
 import { parseHaproxyCfg } from './haproxy/haproxy-cfg.ts';
-import { plannedHaproxyCfg } from './haproxy/planned.ts';
-import { LocatedYaml, valueAt } from './located-yaml.ts';
-import { designIn } from './one-file.ts';
+import { renderHaproxyCfg } from './haproxy/planned.ts';
+import { LocatedYaml, valueAtPath } from './located-yaml.ts';
+import { extractTopologyKeys } from './inventory-or-topology.ts';
 import { readUserFile } from './user-file.ts';
 import { isMapping } from './yaml-documents.ts';
 
-const TOPOLOGIES = fileURLToPath(new URL('../../fixtures/topologies/', import.meta.url));
-const REFERENCE = join(TOPOLOGIES, 'reference.yaml');
+const BUILT_IN_TOPOLOGY_DIR = fileURLToPath(new URL('../../fixtures/topologies/', import.meta.url));
+const REFERENCE_TOPOLOGY_PATH = join(BUILT_IN_TOPOLOGY_DIR, 'reference.yaml');
 
 export interface LoadedTopology {
-  readonly topology: Plan;
+  readonly topology: DescribedTopology;
   /** One sentence for each valid setting that reduces availability. */
   readonly warnings: readonly string[];
 }
@@ -40,17 +49,20 @@ export interface LoadedTopology {
  * @param purpose any purpose other than `analysis` also applies the rules for building the cluster
  * @throws UsageError that lists every problem with its file:line:column
  */
-export function loadTopology(nameOrPath = 'reference', purpose: Purpose = 'analysis'): LoadedTopology {
+export function loadTopology(
+  nameOrPath = 'reference',
+  purpose: TopologyPurpose = 'analysis',
+): LoadedTopology {
   const isPath = /[\\/]|\.(ya?ml|json)$/.test(nameOrPath);
-  const name = currentName(nameOrPath);
-  if (!isPath && !listTopologies().includes(name)) throw unknownTopology(nameOrPath);
-  const path = isPath ? nameOrPath : join(TOPOLOGIES, `${name}.yaml`);
+  const name = resolveFormerName(nameOrPath);
+  if (!isPath && !listTopologies().includes(name)) throw unknownTopologyError(nameOrPath);
+  const path = isPath ? nameOrPath : join(BUILT_IN_TOPOLOGY_DIR, `${name}.yaml`);
   return parseTopology(readUserFile(path, 'topology'), path, purpose);
 }
 
 /** Returns the names of the built-in topologies. */
 export function listTopologies(): readonly string[] {
-  return readdirSync(TOPOLOGIES)
+  return readdirSync(BUILT_IN_TOPOLOGY_DIR)
     .filter((file) => file.endsWith('.yaml'))
     .map((file) => basename(file, '.yaml'))
     .sort();
@@ -60,38 +72,42 @@ export function listTopologies(): readonly string[] {
  * @param fileName the name for error messages, and the topology's name if the file sets none
  * @throws UsageError that lists every problem with its file:line:column
  */
-export function parseTopology(text: string, fileName: string, purpose: Purpose = 'analysis'): LoadedTopology {
+export function parseTopology(
+  text: string,
+  fileName: string,
+  purpose: TopologyPurpose = 'analysis',
+): LoadedTopology {
   const file = new LocatedYaml(text, fileName, {
     what: 'topology',
     hint: 'see docs/topology.md for all keys and fixtures/topologies/reference.yaml for a complete example',
     leftOut: ' (default value: this file does not set it)',
   });
   const defaults = {
-    ...(parse(readFileSync(REFERENCE, 'utf8')) as { readonly vip: string }),
-    name: nameOf(fileName),
+    ...(parse(readFileSync(REFERENCE_TOPOLOGY_PATH, 'utf8')) as { readonly vip: string }),
+    name: topologyNameFromFile(fileName),
   };
-  const design = designIn(file.value, fileName, defaults.name);
+  const design = extractTopologyKeys(file.value, fileName, defaults.name);
   const hasKubeVip = isMapping(file.value) && isMapping(file.value['vip']);
   const data = hasKubeVip
-    ? file.parse(kubeVipTopologySchema, overlay({ ...defaults, vip: defaultKubeVip(defaults.vip) }, design))
-    : file.parse(topologySchema, overlay(defaults, design));
-  const planned = completed(data, dirname(resolve(fileName)));
+    ? file.parse(kubeVipTopologySchema, deepMerge({ ...defaults, vip: defaultKubeVip(defaults.vip) }, design))
+    : file.parse(topologySchema, deepMerge(defaults, design));
+  const planned = applyHostDefaults(data, dirname(resolve(fileName)));
   const topology = describePlan(withDerivedDefaults(planned, design, purpose));
   const problems = [
-    ...problemsOf(topology, purpose),
-    ...(purpose === 'analysis' ? [] : programProblems(topology)),
+    ...findTopologyProblems(topology, purpose),
+    ...(purpose === 'analysis' ? [] : kubeVipBinaryProblems(topology)),
   ];
   if (problems.length > 0) throw file.unusable(problems);
-  const weakness = weaknessOfSize(hostsWithRole(topology, 'etcd').length);
+  const weakness = describeEtcdSizeWeakness(hostsWithRole(topology, 'etcd').length);
   return { topology, warnings: weakness === undefined ? [] : [weakness] };
 }
 
 /** Replaces the defaults of the reference design that do not fit the rest of the file. */
-function withDerivedDefaults(planned: Topology, file: unknown, purpose: Purpose): Topology {
-  const isSet = (...path: readonly string[]): boolean => valueAt(file, path) !== undefined;
+function withDerivedDefaults(planned: Topology, file: unknown, purpose: TopologyPurpose): Topology {
+  const isSet = (...path: readonly string[]): boolean => valueAtPath(file, path) !== undefined;
   // DNS is enabled by default if there is an application, because most applications need it.
   const dns = planned.application && !isSet('dns') && ({ dns: 'deployment' } as const);
-  const topology = { ...(isSet('vip') ? planned : withHarmlessVip(planned)), ...dns };
+  const topology = { ...(isSet('vip') ? planned : withSafeVipPrefix(planned)), ...dns };
   // Addresses are derived only for labs. In an existing network, a guessed address could belong to any machine.
   if (purpose !== 'lab') return topology;
   const hasObserver = isSet('observer', 'address');
@@ -100,7 +116,7 @@ function withDerivedDefaults(planned: Topology, file: unknown, purpose: Purpose)
     ...(hasObserver ? [topology.observer.address] : []),
   ];
   const onNetwork = isSet('network') ? topology : withNetworkOfHosts(topology, others);
-  return hasObserver ? onNetwork : withFreeObserver(onNetwork);
+  return hasObserver ? onNetwork : withUnusedObserverAddress(onNetwork);
 }
 
 /**
@@ -108,13 +124,13 @@ function withDerivedDefaults(planned: Topology, file: unknown, purpose: Purpose)
  * these hosts (lint rule vip-mask). etcd members would then lose contact whenever the VIP moves, although the user's file never chose that
  * mask.
  */
-function withHarmlessVip(topology: Topology): Topology {
-  const members = vipHosts(topology).filter(({ roles }) => roles.includes('etcd'));
+function withSafeVipPrefix(topology: Topology): Topology {
+  const members = vipCandidateHosts(topology).filter(({ roles }) => roles.includes('etcd'));
   return members.length > 1 ? { ...topology, vip: { ...topology.vip, prefixLength: 32 } } : topology;
 }
 
 /** Derives a topology's default name from its file name, without the extension and with invalid characters replaced. */
-function nameOf(fileName: string): string {
+function topologyNameFromFile(fileName: string): string {
   const name = basename(fileName)
     .toLowerCase()
     .replace(/\.ya?ml$/, '');
@@ -122,11 +138,11 @@ function nameOf(fileName: string): string {
 }
 
 /** Merges mappings recursively. Any other value in `above` replaces the value in `below`. */
-export function overlay(below: unknown, above: unknown): unknown {
+export function deepMerge(below: unknown, above: unknown): unknown {
   if (!isMapping(below) || !isMapping(above)) return above;
   const merged: Record<string, unknown> = { ...below };
   for (const [key, value] of Object.entries(above)) {
-    merged[key] = key in below ? overlay(below[key], value) : value;
+    merged[key] = key in below ? deepMerge(below[key], value) : value;
   }
   return merged;
 }
@@ -134,8 +150,8 @@ export function overlay(below: unknown, above: unknown): unknown {
 type TopologyFile = z.infer<typeof topologySchema> | z.infer<typeof kubeVipTopologySchema>;
 
 /** `by` has no default, because the user must set it to select kube-vip. */
-function defaultKubeVip(vip: string): Partial<z.infer<typeof kubeVip>> {
-  const { durationS: leaseDurationS, ...times } = KUBE_VIP_TIMES;
+function defaultKubeVip(vip: string): Partial<z.infer<typeof kubeVipSchema>> {
+  const { durationS: leaseDurationS, ...times } = DEFAULT_KUBE_VIP_TIMES;
   return { address: vip.split('/')[0] ?? '', leaseDurationS, ...times, image: KUBE_VIP_IMAGE };
 }
 
@@ -144,23 +160,23 @@ function defaultKubeVip(vip: string): Partial<z.infer<typeof kubeVip>> {
  * to every host.
  * @param folder the folder against which relative paths are resolved
  */
-function completed(
+function applyHostDefaults(
   { ssh: common, balancer, vip, application, ...file }: TopologyFile,
   folder: string,
 ): Topology {
-  const holders = vipHosts(file);
+  const holders = vipCandidateHosts(file);
   const members = file.hosts.filter(({ roles }) => roles.includes('etcd'));
   const isStacked = file.hosts.every(({ roles }) => roles.includes('master') === roles.includes('etcd'));
   const { etcdServers = isStacked ? 'local' : undefined } = file;
   const sshOf = (own: SshSettings | undefined): { readonly ssh?: SshSettings } =>
-    common || own ? { ssh: completedSsh({ ...common, ...own }, folder) } : {};
+    common || own ? { ssh: resolveSshPaths({ ...common, ...own }, folder) } : {};
   const { name, address: observedFrom, local, ssh } = file.observer;
   return {
     ...file,
-    ...balancerIn(file.hosts, balancer),
+    ...planBalancer(file.hosts, balancer),
     ...(etcdServers && { etcdServers }),
-    ...vipOf(vip, folder),
-    ...(application && { application: applicationOf(application, folder) }),
+    ...parseVipSetting(vip, folder),
+    ...(application && { application: resolveApplicationPaths(application, folder) }),
     hosts: file.hosts.map((host) => {
       const { etcdName = `etcd${String(members.indexOf(host) + 1).padStart(2, '0')}` } = host;
       return {
@@ -174,56 +190,59 @@ function completed(
   };
 }
 
-function pathFrom(folder: string, path: string): string {
+function resolveUserPath(folder: string, path: string): string {
   return resolve(folder, path.replace(/^~(?=\/)/, homedir()));
 }
 
-function applicationOf({ manifests = [], images = [] }: ApplicationPlan, folder: string): ApplicationPlan {
+function resolveApplicationPaths(
+  { manifests = [], images = [] }: ApplicationPlan,
+  folder: string,
+): ApplicationPlan {
   return {
-    manifests: manifests.map((path) => pathFrom(folder, path)),
-    images: images.map((image) => (isArchive(image) ? pathFrom(folder, image) : image)),
+    manifests: manifests.map((path) => resolveUserPath(folder, path)),
+    images: images.map((image) => (isImageArchive(image) ? resolveUserPath(folder, image) : image)),
   };
 }
 
-function vipOf(vip: TopologyFile['vip'], folder: string): Pick<Topology, 'vip' | 'kubeVip'> {
+function parseVipSetting(vip: TopologyFile['vip'], folder: string): Pick<Topology, 'vip' | 'kubeVip'> {
   // An address without a prefix length is a /32, as in keepalived and kube-vip.
   const [address = '', prefixLength = '32'] = (typeof vip === 'string' ? vip : vip.address).split('/');
   const own = { vip: { address, prefixLength: Number(prefixLength) } };
   if (typeof vip === 'string') return own;
   const { leaseDurationS: durationS, renewDeadlineS, retryPeriodS, image, program } = vip;
-  const path = program === undefined ? undefined : pathFrom(folder, program);
-  const source = path === undefined ? { image } : { image: KUBE_VIP_OF_PROGRAM, program: path };
+  const path = program === undefined ? undefined : resolveUserPath(folder, program);
+  const source = path === undefined ? { image } : { image: LOCAL_KUBE_VIP_IMAGE, program: path };
   return { ...own, kubeVip: { durationS, renewDeadlineS, retryPeriodS, ...source } };
 }
 
 /** Checks that `vip.program` is a statically linked binary, because the image that is built from it contains no libraries. */
-function programProblems({ kubeVip }: Topology): readonly Problem[] {
+function kubeVipBinaryProblems({ kubeVip }: Topology): readonly TopologyProblem[] {
   const program = kubeVip?.program;
-  if (program === undefined || isStaticProgram(program)) return [];
+  if (program === undefined || isStaticallyLinked(program)) return [];
   const found = existsSync(program) ? 'which is no static Linux program' : 'which does not exist';
   return [{ path: ['vip', 'program'], text: `found ${program}, ${found}; expected the program kube-vip` }];
 }
 
-const ON_MASTERS_PORT = 8443;
+const COLOCATED_BALANCER_PORT = 8443;
 
 /**
  * Derives the balancer's detection times by generating and parsing its haproxy.cfg, so that they match a real file with the same settings.
  */
-function balancerIn(
+function planBalancer(
   hosts: TopologyFile['hosts'],
   balancer: TopologyFile['balancer'],
 ): Pick<Topology, 'balancer' | 'haproxy'> {
   if (balancer === undefined && !hosts.some(({ roles }) => roles.includes('balancer'))) return {};
-  const sharesHost = vipHosts({ hosts }).some(({ roles }) => roles.includes('master'));
-  const { port = sharesHost ? ON_MASTERS_PORT : API_PORT, intervalS = 2, fall = 3 } = balancer ?? {};
+  const sharesHost = vipCandidateHosts({ hosts }).some(({ roles }) => roles.includes('master'));
+  const { port = sharesHost ? COLOCATED_BALANCER_PORT : API_PORT, intervalS = 2, fall = 3 } = balancer ?? {};
   const haproxy = { port, intervalS, fall };
-  const cfg = plannedHaproxyCfg(haproxy, [{ name: 'any', address: '127.0.0.1' }]);
-  const read = apiBalancerIn(parseHaproxyCfg(cfg).backends);
+  const cfg = renderHaproxyCfg(haproxy, [{ name: 'any', address: '127.0.0.1' }]);
+  const read = findApiBalancer(parseHaproxyCfg(cfg).backends);
   return read ? { balancer: read, haproxy } : {};
 }
 
 /** Makes paths absolute, because later commands may run in another folder. */
-export function completedSsh(ssh: SshSettings, folder: string): SshSettings {
+export function resolveSshPaths(ssh: SshSettings, folder: string): SshSettings {
   const absolute = (path: string): string => (/^(~\/|\/|%)/.test(path) ? path : join(folder, path));
   const { config, identityFile, knownHosts } = ssh;
   return {
@@ -234,7 +253,7 @@ export function completedSsh(ssh: SshSettings, folder: string): SshSettings {
   };
 }
 
-function unknownTopology(name: string): UsageError {
+function unknownTopologyError(name: string): UsageError {
   const names = listTopologies();
   const meant = nearestName(name, names);
   return new UsageError(`unknown topology ${name}`, {

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { ProcessName } from '../domain/description.ts';
-import { manifestOf, staticPodPids } from './static-pods.ts';
+import { findManifestScript, staticPodPidsScript } from './static-pods.ts';
 
 const APISERVER = `spec:
   containers:
@@ -32,7 +32,7 @@ function found(process: ProcessName, files: Readonly<Record<string, string>>, co
   for (const [name, text] of Object.entries(files)) writeFileSync(join(manifests, name), text);
   const kubelet = join(folder, 'config.yaml');
   if (config !== '') writeFileSync(kubelet, config.replace('@', manifests));
-  const script = manifestOf(process)
+  const script = findManifestScript(process)
     .replaceAll('/etc/kubernetes/manifests', manifests)
     .replaceAll('/var/lib/kubelet/config.yaml', kubelet);
   const { stdout, stderr, status } = spawnSync('sh', ['-eu', '-c', script], { encoding: 'utf8' });
@@ -79,7 +79,7 @@ describe('the manifest of a static pod', () => {
 describe('the processes of a static pod', () => {
   /** An unprivileged user cannot read the namespaces of process 1. */
   const pids = (network = '/proc/self/ns/net'): string[] => {
-    const script = staticPodPids('keepalived').replace('/proc/1/ns/net', network);
+    const script = staticPodPidsScript('keepalived').replace('/proc/1/ns/net', network);
     return spawnSync('sh', ['-c', script], { encoding: 'utf8' }).stdout.trim().split('\n').filter(Boolean);
   };
 
@@ -93,7 +93,7 @@ describe('the processes of a static pod', () => {
 
   test('exclude a proxy that is the program of etcd', async () => {
     const [member, proxy] = await Promise.all([started('etcd --name=a'), started('etcd grpc-proxy start')]);
-    const script = staticPodPids('etcd').replace('/proc/1/ns/net', '/proc/self/ns/net');
+    const script = staticPodPidsScript('etcd').replace('/proc/1/ns/net', '/proc/self/ns/net');
     const found = spawnSync('sh', ['-c', script], { encoding: 'utf8' }).stdout.split('\n');
     expect([found.includes(member), found.includes(proxy)]).toEqual([true, false]);
   });

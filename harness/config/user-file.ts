@@ -3,8 +3,8 @@ import { closeSync, openSync, readSync } from 'node:fs';
 import { asError, UsageError } from '../util/errors.ts';
 
 /** The limit leaves room for templates of whole clusters with add-ons, which reach 2 MiB. */
-const MOST_MIB = 8;
-const ENCODINGS: Readonly<Record<string, string>> = { fffe: 'utf-16le', feff: 'utf-16be' };
+const MAX_FILE_SIZE_MIB = 8;
+const ENCODING_BY_BOM: Readonly<Record<string, string>> = { fffe: 'utf-16le', feff: 'utf-16be' };
 
 /**
  * Reads UTF-8, or UTF-16 with a byte order mark, and normalizes line endings to LF.
@@ -12,24 +12,24 @@ const ENCODINGS: Readonly<Record<string, string>> = { fffe: 'utf-16le', feff: 'u
  * @throws UsageError if the file is unreadable, too large or not text
  */
 export function readUserFile(path: string, what = 'file'): string {
-  const bytes = firstBytes(path, what, MOST_MIB * 2 ** 20 + 1);
-  if (bytes.length > MOST_MIB * 2 ** 20)
-    throw new UsageError(`${path} has more than ${MOST_MIB} MiB`, {
+  const bytes = readAtMostBytes(path, what, MAX_FILE_SIZE_MIB * 2 ** 20 + 1);
+  if (bytes.length > MAX_FILE_SIZE_MIB * 2 ** 20)
+    throw new UsageError(`${path} has more than ${MAX_FILE_SIZE_MIB} MiB`, {
       hint: 'check the path, or split the file',
     });
-  const text = new TextDecoder(ENCODINGS[bytes.subarray(0, 2).toString('hex')]).decode(bytes);
+  const text = new TextDecoder(ENCODING_BY_BOM[bytes.subarray(0, 2).toString('hex')]).decode(bytes);
   if (text.includes('\0')) throw new UsageError(`${path} is not a text file`, { hint: 'save it as UTF-8' });
   return text.replaceAll(/\r\n?/g, '\n');
 }
 
 /** Reads up to a maximum number of bytes. The size cannot be checked in advance, because the file may be a pipe. */
-function firstBytes(path: string, what: string, most: number): Buffer {
-  const bytes = Buffer.allocUnsafe(most);
+function readAtMostBytes(path: string, what: string, maxBytes: number): Buffer {
+  const bytes = Buffer.allocUnsafe(maxBytes);
   let descriptor: number | undefined;
   try {
     descriptor = openSync(path, 'r');
     for (let length = 0; ;) {
-      const read = readSync(descriptor, bytes, length, most - length, null);
+      const read = readSync(descriptor, bytes, length, maxBytes - length, null);
       if (read === 0) return bytes.subarray(0, length);
       length += read;
     }
@@ -46,7 +46,7 @@ function firstBytes(path: string, what: string, most: number): Buffer {
  * @param place the location, as "file:line"
  * @param found the exceeded limit, such as "more than 100 levels"
  */
-export function tooLarge(place: string, found: string): UsageError {
+export function inputTooLargeError(place: string, found: string): UsageError {
   return new UsageError(`${place}: found ${found}`, {
     hint: 'correct this line, or pass a copy with only the part for the Kubernetes API',
   });

@@ -10,9 +10,9 @@ import {
   type ParsedNode,
   type YAMLMap,
 } from 'yaml';
-import { DEEPEST, excessIn, TOO_DEEP } from './yaml-size.ts';
+import { MAX_YAML_DEPTH, findExceededYamlLimit, TOO_DEEP_MESSAGE } from './yaml-size.ts';
 
-interface Limits {
+interface YamlSizeLimits {
   /** The maximum number of tokens in the source text. */
   readonly tokens: number;
   /** The maximum number of items in one list. */
@@ -24,16 +24,21 @@ interface Limits {
 }
 
 /** The limits for other programs' files, which are enough for 8 MiB of manifests. */
-const OF_OTHERS: Limits = { tokens: 1_000_000, items: Infinity, keys: Infinity, values: 1_000_000 };
+const FOREIGN_FILE_LIMITS: YamlSizeLimits = {
+  tokens: 1_000_000,
+  items: Infinity,
+  keys: Infinity,
+  values: 1_000_000,
+};
 /**
  * The limits for holdfast's own files, which are enough for twice the 5,000 nodes that Kubernetes supports. They are lower because every
  * value is validated and may produce an error.
  */
-const OF_HOLDFAST: Limits = { tokens: 500_000, items: 10_000, keys: 1_000, values: 250_000 };
+const HOLDFAST_FILE_LIMITS: YamlSizeLimits = { tokens: 500_000, items: 10_000, keys: 1_000, values: 250_000 };
 /** The maximum total length of all strings after all aliases are expanded. */
-const MOST_CHARACTERS = 32 * 2 ** 20;
-const MOST_MISTAKES = 10;
-const SMALLER = 'check the path, or split the file';
+const MAX_EXPANDED_CHARACTERS = 32 * 2 ** 20;
+const MAX_REPORTED_YAML_ERRORS = 10;
+const FILE_TOO_LARGE_HINT = 'check the path, or split the file';
 
 export interface YamlDocument {
   readonly value: unknown;
@@ -50,28 +55,28 @@ export interface ParsedYaml {
 
 /** @param isForeign true for another program's file, which may be larger and may repeat keys (the last value wins, as in kubectl) */
 export function parseYaml(text: string, isForeign = false): ParsedYaml {
-  const limits = isForeign ? OF_OTHERS : OF_HOLDFAST;
-  const excess = excessIn(text, limits.tokens);
-  if (excess) return refused(text, excess.offset, excess.what);
+  const limits = isForeign ? FOREIGN_FILE_LIMITS : HOLDFAST_FILE_LIMITS;
+  const excess = findExceededYamlLimit(text, limits.tokens);
+  if (excess) return tooLargeResult(text, excess.offset, excess.what);
   const lines = new LineCounter();
-  const parsed = parsedWithinStack(text, lines);
-  if (!parsed) return refused(text, 0, TOO_DEEP);
+  const parsed = parseUnlessTooDeep(text, lines);
+  if (!parsed) return tooLargeResult(text, 0, TOO_DEEP_MESSAGE);
   const mistakes: string[] = [];
   const mistake = (offset: number, what: string): void => {
     const { line, col } = lines.linePos(offset);
-    if (mistakes.length < MOST_MISTAKES) mistakes.push(`${line}:${col}: invalid YAML: ${what}`);
+    if (mistakes.length < MAX_REPORTED_YAML_ERRORS) mistakes.push(`${line}:${col}: invalid YAML: ${what}`);
   };
   const documents: YamlDocument[] = [];
-  const expansion = new Expansion(isForeign, limits);
+  const expansion = new YamlAliasExpander(isForeign, limits);
   for (const { contents, errors } of parsed) {
     for (const { pos, message, code } of errors)
-      mistake(pos[0], code === 'RESOURCE_EXHAUSTION' ? TOO_DEEP : message);
+      mistake(pos[0], code === 'RESOURCE_EXHAUSTION' ? TOO_DEEP_MESSAGE : message);
     try {
       const value = errors.length > 0 ? null : expansion.valueOfDocument(contents);
       if (value !== null) documents.push({ value, contents, lines });
     } catch (thrown) {
-      if (thrown instanceof Excess) return refused(text, thrown.offset, thrown.message);
-      if (!(thrown instanceof Mistake)) throw thrown;
+      if (thrown instanceof YamlSizeLimitError) return tooLargeResult(text, thrown.offset, thrown.message);
+      if (!(thrown instanceof YamlContentError)) throw thrown;
       mistake(thrown.offset, thrown.message);
     }
   }
@@ -79,7 +84,7 @@ export function parseYaml(text: string, isForeign = false): ParsedYaml {
 }
 
 /** Returns undefined if the text is nested so deeply that the parser overflows the stack. */
-function parsedWithinStack(text: string, lineCounter: LineCounter): readonly Document.Parsed[] | undefined {
+function parseUnlessTooDeep(text: string, lineCounter: LineCounter): readonly Document.Parsed[] | undefined {
   const { stackTraceLimit } = Error;
   // Stack traces are disabled, because every token can produce an error and the traces would take most of the time and memory.
   Error.stackTraceLimit = 0;
@@ -98,17 +103,17 @@ function parsedWithinStack(text: string, lineCounter: LineCounter): readonly Doc
   }
 }
 
-function refused(text: string, offset: number, what: string): ParsedYaml {
+function tooLargeResult(text: string, offset: number, what: string): ParsedYaml {
   const before = text.slice(0, offset);
   const place = `${before.split('\n').length}:${offset - before.lastIndexOf('\n')}`;
-  return { documents: [], mistakes: [`${place}: too large: ${what}; ${SMALLER}`] };
+  return { documents: [], mistakes: [`${place}: too large: ${what}; ${FILE_TOO_LARGE_HINT}`] };
 }
 
 export function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-class Mistake extends Error {
+class YamlContentError extends Error {
   readonly offset: number;
 
   constructor({ range }: ParsedNode, message: string) {
@@ -117,24 +122,24 @@ class Mistake extends Error {
   }
 }
 
-class Excess extends Mistake {}
+class YamlSizeLimitError extends YamlContentError {}
 
 /**
  * Converts YAML nodes to plain values and expands aliases. The yaml library's own conversion reports a bad alias without its line, accepts
  * cycles, and takes quadratic time for aliases.
  */
-class Expansion {
+class YamlAliasExpander {
   readonly #mayRepeatKeys: boolean;
   readonly #anchors = new Map<string, ParsedNode>();
   /** An anchor may be redefined later, so each alias remembers the node that it resolved to first. */
   readonly #targets = new Map<ParsedNode, ParsedNode>();
   readonly #seen = new Set<ParsedNode>();
-  readonly #limits: Limits;
+  readonly #limits: YamlSizeLimits;
   /** Values and characters are counted across all documents of the file. */
   #values = 0;
   #characters = 0;
 
-  constructor(mayRepeatKeys: boolean, limits: Limits) {
+  constructor(mayRepeatKeys: boolean, limits: YamlSizeLimits) {
     this.#mayRepeatKeys = mayRepeatKeys;
     this.#limits = limits;
   }
@@ -146,7 +151,7 @@ class Expansion {
 
   valueOf(node: ParsedNode | null, depth: number): unknown {
     if (!node) return null;
-    if (depth > DEEPEST) throw new Excess(node, TOO_DEEP);
+    if (depth > MAX_YAML_DEPTH) throw new YamlSizeLimitError(node, TOO_DEEP_MESSAGE);
     this.#count(node, isScalar(node) && typeof node.value === 'string' ? node.value : '');
     if (isAlias(node)) return this.valueOf(this.#targetOf(node, node.source), depth);
     if (node.anchor !== undefined && !this.#seen.has(node)) {
@@ -162,19 +167,26 @@ class Expansion {
     this.#values += 1;
     this.#characters += text.length;
     if (isSeq(node) && node.items.length > items)
-      throw new Excess(node, `a list of more than ${items} items`);
+      throw new YamlSizeLimitError(node, `a list of more than ${items} items`);
     if (isMap(node) && node.items.length > keys)
-      throw new Excess(node, `a mapping of more than ${keys} keys`);
+      throw new YamlSizeLimitError(node, `a mapping of more than ${keys} keys`);
     if (this.#values > values)
-      throw new Excess(node, `more than ${values / 1e6} million values, with all aliases replaced`);
-    if (this.#characters > MOST_CHARACTERS)
-      throw new Excess(node, `more than ${MOST_CHARACTERS / 2 ** 20} MiB of text, with all aliases replaced`);
+      throw new YamlSizeLimitError(
+        node,
+        `more than ${values / 1e6} million values, with all aliases replaced`,
+      );
+    if (this.#characters > MAX_EXPANDED_CHARACTERS)
+      throw new YamlSizeLimitError(
+        node,
+        `more than ${MAX_EXPANDED_CHARACTERS / 2 ** 20} MiB of text, with all aliases replaced`,
+      );
   }
 
   #targetOf(alias: ParsedNode, name: string): ParsedNode {
     const target = this.#targets.get(alias) ?? this.#anchors.get(name);
-    if (!target) throw new Mistake(alias, `*${name} needs an anchor &${name} before it`);
-    if (alias.range[0] < target.range[1]) throw new Mistake(alias, `*${name} is inside its own anchor`);
+    if (!target) throw new YamlContentError(alias, `*${name} needs an anchor &${name} before it`);
+    if (alias.range[0] < target.range[1])
+      throw new YamlContentError(alias, `*${name} is inside its own anchor`);
     this.#targets.set(alias, target);
     return target;
   }
@@ -189,11 +201,12 @@ class Expansion {
       if (typeof name === 'object' && name !== null) this.#count(key, text);
       if (text === '<<' && isScalar(key) && key.type === 'PLAIN') {
         for (const source of [value].flat()) {
-          if (!isMapping(source)) throw new Mistake(key, '<< needs a mapping, or a list of mappings');
+          if (!isMapping(source))
+            throw new YamlContentError(key, '<< needs a mapping, or a list of mappings');
           for (const [inner, one] of Object.entries(source)) if (!merged.has(inner)) merged.set(inner, one);
         }
       } else if (own.has(text) && !this.#mayRepeatKeys)
-        throw new Mistake(key, `the key ${text} is there twice; keys must be unique`);
+        throw new YamlContentError(key, `the key ${text} is there twice; keys must be unique`);
       else own.set(text, value);
     }
     return Object.fromEntries([...merged, ...own]);

@@ -4,6 +4,6 @@
 export const APPLICATION_LABEL = { name: 'holdfast.purpose', value: 'application' } as const;
 
 /** Whether an entry of `application.images` is the path of a tar archive rather than the name of an image. */
-export function isArchive(image: string): boolean {
+export function isImageArchive(image: string): boolean {
   return /\.(tar|tgz|tar\.gz)$/.test(image);
 }

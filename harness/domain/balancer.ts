@@ -5,7 +5,7 @@ export interface BalancerFile {
   readonly file: string;
   readonly program: 'HAProxy' | 'nginx';
   /** All backends that have servers, including backends for services other than the Kubernetes API. */
-  readonly backends: readonly Backend[];
+  readonly backends: readonly BalancerBackend[];
   /** All ports on which the program listens. */
   readonly ports: readonly number[];
   /** HAProxy's default for verifying server certificates: "none" or "required". */
@@ -16,11 +16,11 @@ export interface BalancerFile {
   readonly unjudged: readonly { readonly line: number; readonly what: string }[];
   /** The number of the first line that contains a template condition or loop. Absent if there is no such line. */
   readonly templateLine?: number;
-  readonly refusals: readonly Refusal[];
+  readonly refusals: readonly RejectedConfigLine[];
 }
 
 /** A configuration line that prevents the load balancer from starting. */
-export interface Refusal {
+export interface RejectedConfigLine {
   readonly line: number;
   readonly what: string;
   readonly remedy: string;
@@ -29,22 +29,22 @@ export interface Refusal {
 }
 
 /** The HTTP statuses that an apiserver can return to a health check: ready (200), redirect (301), refused (4xx) or not ready (500). */
-export const API_STATUSES = [200, 301, 400, 401, 403, 404, 500] as const;
+export const APISERVER_HEALTH_STATUSES = [200, 301, 400, 401, 403, 404, 500] as const;
 
-export interface Backend {
+export interface BalancerBackend {
   /** The name of HAProxy's backend or listen section, or of nginx's upstream. */
   readonly name: string;
   readonly line: number;
   readonly mode: string;
-  readonly servers: readonly Server[];
-  readonly check: HealthCheck;
+  readonly servers: readonly BackendServer[];
+  readonly check: BalancerHealthCheck;
   /** The frontends that use this backend. A listen section is its own frontend. */
-  readonly frontends: readonly Frontend[];
+  readonly frontends: readonly BalancerFrontend[];
   /** The balancer closes a connection after this long without data. Infinity if no timeout is set. */
   readonly idleMs: number;
 }
 
-export interface Frontend {
+export interface BalancerFrontend {
   readonly name: string;
   /** The ports to which clients connect. */
   readonly ports: readonly number[];
@@ -54,7 +54,7 @@ export interface Frontend {
   readonly maxConnections?: number;
 }
 
-export interface Server {
+export interface BackendServer {
   readonly name: string;
   readonly line: number;
   /** The server's IP address or host name, without the port. */
@@ -90,7 +90,7 @@ export interface Server {
   readonly hungMs: number;
 }
 
-export interface CheckRequest {
+export interface HealthCheckRequest {
   readonly method: string;
   readonly path: string;
   readonly version: string;
@@ -98,7 +98,7 @@ export interface CheckRequest {
   readonly headers: readonly string[];
 }
 
-export interface HealthCheck {
+export interface BalancerHealthCheck {
   /**
    * How the balancer checks a server:
    * - passive: it runs no check, but retries a failed client connection on the next server
@@ -109,7 +109,7 @@ export interface HealthCheck {
    */
   readonly kind: 'passive' | 'connection' | 'hello' | 'http' | 'other';
   /** The request that an http check sends. Absent if the check sends no request, in which case it always fails. */
-  readonly request?: CheckRequest;
+  readonly request?: HealthCheckRequest;
   /** The statuses from APISERVER_HEALTH_STATUSES that the check treats as success. */
   readonly accepts: readonly number[];
   /** An explicit connect rule of the health check, which overrides the server's own TLS and port settings. */

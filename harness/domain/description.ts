@@ -1,7 +1,7 @@
 // The types that describe a cluster, whether it is a lab, an attached cluster or only planned.
 import type { z } from 'zod';
 import type { Defect } from './finding.ts';
-import type { power, ssh, upgrade } from './topology/schema.ts';
+import type { powerCommandsSchema, sshSchema, upgradeSchema } from './topology/schema.ts';
 
 /**
  * Everything that holdfast knows about how a cluster is built. A description comes from a topology (`describePlan`), from a survey of the
@@ -46,7 +46,7 @@ export interface ApplicationPlan {
 export type HostRole = 'master' | 'node' | 'etcd' | 'balancer';
 
 /** The SSH settings of an existing host. Missing settings come from the ssh_config(5) or from OpenSSH's defaults. */
-export type SshSettings = Readonly<z.infer<typeof ssh>> & {
+export type SshSettings = Readonly<z.infer<typeof sshSchema>> & {
   /** The host's name in the ssh_config, if it differs from its node name. */
   readonly alias?: string;
   /** Set if `holdfast attach --context` started this SSH server through a pod. `holdfast down` then removes the server. */
@@ -54,10 +54,10 @@ export type SshSettings = Readonly<z.infer<typeof ssh>> & {
 };
 
 /** Shell commands that switch an existing host off and on; they run on the machine where holdfast runs. */
-export type PowerCommands = Readonly<z.infer<typeof power>>;
+export type PowerCommands = Readonly<z.infer<typeof powerCommandsSchema>>;
 
 /** The target release of an upgrade, the shell commands that install its kubeadm and kubelet, and extra flags for `kubeadm upgrade`. */
-export type UpgradePlan = Readonly<z.infer<typeof upgrade>>;
+export type UpgradePlan = Readonly<z.infer<typeof upgradeSchema>>;
 
 export interface HostPlan {
   readonly name: string;
@@ -93,7 +93,7 @@ export interface KubeletAccess {
 export type Supervisor = 'systemd' | 'static-pod' | 'parent';
 
 /** A duration in milliseconds, together with the place where holdfast found it. */
-export interface SourcedMs {
+export interface DurationWithSource {
   readonly value: number;
   /** The source of the value, such as "kube-scheduler on cp-1 (--leader-elect-retry-period)". */
   readonly from: string;
@@ -102,19 +102,19 @@ export interface SourcedMs {
 /** The cluster's timers, in milliseconds. A missing timer is unknown, and no verdict is based on it. */
 export interface ClusterTimers {
   /** etcd's --election-timeout. */
-  readonly etcdElection?: SourcedMs;
+  readonly etcdElection?: DurationWithSource;
   /** etcd's --heartbeat-interval. A survey does not read this timer. */
-  readonly etcdHeartbeat?: SourcedMs;
+  readonly etcdHeartbeat?: DurationWithSource;
   /** The leader election lease of controller-manager and scheduler. If their settings differ, the slower setting counts. */
-  readonly leaseDuration?: SourcedMs;
-  readonly leaseRenewDeadline?: SourcedMs;
-  readonly leaseRetryPeriod?: SourcedMs;
+  readonly leaseDuration?: DurationWithSource;
+  readonly leaseRenewDeadline?: DurationWithSource;
+  readonly leaseRetryPeriod?: DurationWithSource;
   /** kube-controller-manager's --node-monitor-grace-period, after which a node without heartbeats becomes NotReady. */
-  readonly nodeGrace?: SourcedMs;
+  readonly nodeGrace?: DurationWithSource;
 }
 
 /** A program of the cluster on one host. */
-export interface Component {
+export interface ClusterComponent {
   readonly host: string;
   readonly program: ProcessName;
   readonly supervisor: Supervisor;
@@ -140,7 +140,7 @@ export interface ClusterDescription {
   readonly distribution?: DistributionName;
   /** The version that the apiserver reports, such as "v1.20.2". */
   readonly kubernetesVersion: string;
-  readonly components: readonly Component[];
+  readonly components: readonly ClusterComponent[];
   readonly apiPort: number;
   /** The port at which clients reach the API. Default: the apiservers' port. */
   readonly endpointPort?: number;
@@ -254,21 +254,21 @@ export function hostsWithRole(topology: Pick<Description, 'hosts'>, role: HostRo
 }
 
 /** Returns the hosts that can hold the VIP: the balancer hosts if there are any, and otherwise the control-plane nodes. */
-export function vipHosts<Host extends Pick<HostPlan, 'roles'>>(topology: {
+export function vipCandidateHosts<Host extends Pick<HostPlan, 'roles'>>(topology: {
   readonly hosts: readonly Host[];
 }): readonly Host[] {
   const balancers = topology.hosts.filter(({ roles }) => roles.includes('balancer'));
   return balancers.length > 0 ? balancers : topology.hosts.filter(({ roles }) => roles.includes('master'));
 }
 
-export function clusterMembers(topology: Pick<Description, 'hosts'>): readonly HostPlan[] {
+export function kubernetesNodeHosts(topology: Pick<Description, 'hosts'>): readonly HostPlan[] {
   return topology.hosts.filter(
     ({ roles, isNode = true }) => isNode && (roles.includes('master') || roles.includes('node')),
   );
 }
 
 /** The programs that make up a cluster. "containerd" stands for any container runtime. */
-export const PROCESSES = [
+export const CLUSTER_PROCESS_NAMES = [
   'kubelet',
   'keepalived',
   'kube-vip',
@@ -279,7 +279,7 @@ export const PROCESSES = [
   'kube-scheduler',
 ] as const;
 
-export type ProcessName = (typeof PROCESSES)[number];
+export type ProcessName = (typeof CLUSTER_PROCESS_NAMES)[number];
 
 /** Everything that another process needs to use a testbed, as plain JSON. */
 export interface TestbedDescriptor {

@@ -1,9 +1,9 @@
 // How each Kubernetes distribution lays out a host: where its files are, and what runs the cluster's programs. holdfast discovers
 // everything else on the hosts. To support another distribution, add an entry to DISTRIBUTIONS.
-import { CONTROL_PLANE } from './control-plane-pods.ts';
+import { CONTROL_PLANE_PROGRAMS } from './control-plane-pods.ts';
 import type { DistributionName, ProcessName } from './description.ts';
 
-export const ADMIN_CONF = '/etc/kubernetes/admin.conf';
+export const KUBEADM_ADMIN_KUBECONFIG = '/etc/kubernetes/admin.conf';
 
 export interface Distribution {
   /** Active systemd units or existing files that identify a control-plane host or worker of this distribution. */
@@ -17,7 +17,7 @@ export interface Distribution {
   /**
    * The systemd units whose main process contains or starts several cluster programs. All other programs have their own unit or static pod.
    */
-  readonly units?: Readonly<Record<string, UnitContent>>;
+  readonly units?: Readonly<Record<string, DistributionUnitPrograms>>;
   /** Shell patterns for the configuration files that the distribution's units read when they start. */
   readonly settings?: string;
   /**
@@ -56,7 +56,7 @@ export interface Distribution {
   readonly storeElectionMs?: number;
 }
 
-interface UnitContent {
+interface DistributionUnitPrograms {
   /** Programs that are part of the main process or exit with it. They fail only together, and the programs in `starts` fail with them. */
   readonly contains?: readonly ProcessName[];
   /** Programs that the main process starts, and restarts when they exit. */
@@ -65,8 +65,8 @@ interface UnitContent {
   readonly holdsLease?: true;
 }
 
-const RKE2_UNIT: UnitContent = { contains: ['containerd'], starts: ['kubelet'] };
-const K3S_TLS = '/var/lib/rancher/k3s/server/tls/etcd';
+const RKE2_UNIT: DistributionUnitPrograms = { contains: ['containerd'], starts: ['kubelet'] };
+const K3S_ETCD_TLS_DIR = '/var/lib/rancher/k3s/server/tls/etcd';
 
 /** The first matching distribution wins. kubeadm comes last, because other distributions are built on it and match it too. */
 export const DISTRIBUTIONS = {
@@ -77,7 +77,7 @@ export const DISTRIBUTIONS = {
     kubectl: 'k0s kubectl',
     settings: '/etc/k0s/k0s.yaml',
     units: {
-      k0scontroller: { starts: [...CONTROL_PLANE, 'etcd', 'keepalived', 'kubelet', 'containerd'] },
+      k0scontroller: { starts: [...CONTROL_PLANE_PROGRAMS, 'etcd', 'keepalived', 'kubelet', 'containerd'] },
       k0sworker: { starts: ['kubelet', 'containerd'] },
     },
     // The proxy's health check has no timeout, so the apiserver's entry in the endpoints of the Service "kubernetes" has to expire. That
@@ -98,14 +98,18 @@ export const DISTRIBUTIONS = {
     kubeconfig: '/etc/rancher/k3s/k3s.yaml',
     manifests: '/var/lib/rancher/k3s/agent/pod-manifests',
     units: {
-      k3s: { contains: [...CONTROL_PLANE, 'etcd', 'kubelet', 'containerd'] },
+      k3s: { contains: [...CONTROL_PLANE_PROGRAMS, 'etcd', 'kubelet', 'containerd'] },
       'k3s-agent': { contains: ['kubelet', 'containerd'] },
     },
     logsFlags: 'k3s',
     settings: '/etc/rancher/k3s/config.yaml /etc/rancher/k3s/config.yaml.d/*',
     kubeletKubeconfig: '/var/lib/rancher/k3s/agent/kubelet.kubeconfig',
     etcdConfig: '/var/lib/rancher/k3s/server/db/etcd/config',
-    etcdTls: { ca: `${K3S_TLS}/server-ca.crt`, cert: `${K3S_TLS}/client.crt`, key: `${K3S_TLS}/client.key` },
+    etcdTls: {
+      ca: `${K3S_ETCD_TLS_DIR}/server-ca.crt`,
+      cert: `${K3S_ETCD_TLS_DIR}/client.crt`,
+      key: `${K3S_ETCD_TLS_DIR}/client.key`,
+    },
   },
   MicroK8s: {
     // MicroK8s uses dqlite. The time is from the MicroK8s manual, "High Availability".
@@ -114,7 +118,7 @@ export const DISTRIBUTIONS = {
     kubeconfig: '/var/snap/microk8s/current/credentials/client.config',
     kubectl: '/snap/microk8s/current/kubectl',
     units: {
-      'snap.microk8s.daemon-kubelite': { contains: [...CONTROL_PLANE, 'kubelet'] },
+      'snap.microk8s.daemon-kubelite': { contains: [...CONTROL_PLANE_PROGRAMS, 'kubelet'] },
       'snap.microk8s.daemon-containerd': { contains: ['containerd'] },
     },
     workerMark: '/var/snap/microk8s/current/var/lock/clustered.lock',
@@ -126,7 +130,7 @@ export const DISTRIBUTIONS = {
     marks: ['/system/run/machined'],
     // Talos keeps no administrator's kubeconfig on its hosts. holdfast creates this file when it reaches the hosts through pods.
     kubeconfig: '/var/lib/holdfast/access/kubeconfig',
-    podsWithoutManifests: CONTROL_PLANE,
+    podsWithoutManifests: CONTROL_PLANE_PROGRAMS,
     endWithRuntime: ['etcd', 'kubelet'],
     hasOwnVip: true,
     configuresEachBoot: true,
@@ -147,22 +151,22 @@ export const DISTRIBUTIONS = {
   },
   kubespray: {
     marks: ['/etc/kubernetes/kubelet.env'],
-    kubeconfig: ADMIN_CONF,
+    kubeconfig: KUBEADM_ADMIN_KUBECONFIG,
   },
-  kubeadm: { marks: ['/etc/kubernetes'], kubeconfig: ADMIN_CONF },
+  kubeadm: { marks: ['/etc/kubernetes'], kubeconfig: KUBEADM_ADMIN_KUBECONFIG },
 } as const satisfies Readonly<Record<DistributionName, Distribution>>;
 
-const ROWS: readonly Distribution[] = Object.values(DISTRIBUTIONS);
+const ALL_DISTRIBUTIONS: readonly Distribution[] = Object.values(DISTRIBUTIONS);
 
 /** The folders to search for static pod manifests if kubelet's configuration names none. The last folder is kubeadm's. */
-export const MANIFEST_FOLDERS: readonly string[] = [
-  ...ROWS.flatMap(({ manifests = [] }) => manifests),
+export const STATIC_POD_FOLDERS: readonly string[] = [
+  ...ALL_DISTRIBUTIONS.flatMap(({ manifests = [] }) => manifests),
   '/etc/kubernetes/manifests',
 ];
 
 /** The systemd units, from all distributions, that contain or start cluster programs. The names are without ".service". */
-export const PARENT_UNITS: readonly string[] = [
-  ...new Set(ROWS.flatMap(({ units = {} }) => Object.keys(units))),
+export const DISTRIBUTION_UNITS: readonly string[] = [
+  ...new Set(ALL_DISTRIBUTIONS.flatMap(({ units = {} }) => Object.keys(units))),
 ];
 
 /** Returns the distribution whose name appears in a path or a name, such as "/etc/rancher/k3s" or "rke2_api". */

@@ -3,15 +3,15 @@ import { BALANCED, FOUND, STACKED } from '../../test/fixtures/runs/found-topolog
 import { TOPOLOGY } from '../../test/fixtures/runs/good-run-plan.ts';
 import { hostsWithRole } from './description.ts';
 import {
-  asksOwnMemberOnly,
+  usesOnlyLocalEtcdMember,
   hasVrrp,
-  isHealthSecret,
-  keepalivedConf,
+  healthNeedsClientCertificate,
+  keepalivedConfPath,
   missingRequirement,
   nodeGraceMs,
-  releaseOf,
+  releaseFactsOf,
   supervisorOf,
-  unitOf,
+  systemdUnitOf,
 } from './facts.ts';
 import { describePlan } from './topology/topology.ts';
 
@@ -21,12 +21,12 @@ test('a topology without detected facts has the properties of a lab', () => {
     true,
     true,
   ]);
-  expect(keepalivedConf(TOPOLOGY)).toBe('/etc/keepalived/keepalived.conf');
+  expect(keepalivedConfPath(TOPOLOGY)).toBe('/etc/keepalived/keepalived.conf');
   expect(supervisorOf('etcd', TOPOLOGY)).toBe('systemd');
   expect(supervisorOf('keepalived', TOPOLOGY)).toBe('systemd');
   expect(supervisorOf('kube-scheduler', TOPOLOGY)).toBe('static-pod');
-  expect(unitOf('containerd', TOPOLOGY)).toBe('containerd');
-  expect(TOPOLOGY.hosts.some(({ name }) => asksOwnMemberOnly(TOPOLOGY, name))).toBe(false);
+  expect(systemdUnitOf('containerd', TOPOLOGY)).toBe('containerd');
+  expect(TOPOLOGY.hosts.some(({ name }) => usesOnlyLocalEtcdMember(TOPOLOGY, name))).toBe(false);
   expect(missingRequirement(TOPOLOGY, ['vrrp', 'workload', 'own build'])).toBeUndefined();
 });
 
@@ -46,10 +46,13 @@ test('the time until a silent node is NotReady is the default of its release', (
 
 test('a cluster of v1.4.5 has the API, the runtime and the limits of that release', () => {
   const seed = describePlan({ ...TOPOLOGY, kubernetesVersion: 'v1.4.5' });
-  expect(releaseOf(seed)).toMatchObject({ readyPath: '/healthz', workloads: '/apis/extensions/v1beta1' });
-  expect([unitOf('containerd', seed), isHealthSecret(seed)]).toEqual(['docker', true]);
+  expect(releaseFactsOf(seed)).toMatchObject({
+    readyPath: '/healthz',
+    workloads: '/apis/extensions/v1beta1',
+  });
+  expect([systemdUnitOf('containerd', seed), healthNeedsClientCertificate(seed)]).toEqual(['docker', true]);
   expect(missingRequirement(seed, ['own build'])).toContain('no way to replace its hosts');
-  expect(releaseOf(describePlan({ ...TOPOLOGY, kubernetesVersion: 'v1.36.2' }))).toMatchObject({
+  expect(releaseFactsOf(describePlan({ ...TOPOLOGY, kubernetesVersion: 'v1.36.2' }))).toMatchObject({
     readyPath: '/readyz',
     workloads: '/apis/apps/v1',
     nodeGraceMs: 50_000,
@@ -63,7 +66,7 @@ describe('an attached cluster', () => {
       false,
       true,
     ]);
-    expect(keepalivedConf(STACKED)).toBe('/etc/ha/keepalived.conf');
+    expect(keepalivedConfPath(STACKED)).toBe('/etc/ha/keepalived.conf');
     expect(supervisorOf('etcd', STACKED)).toBe('static-pod');
     expect(supervisorOf('keepalived', STACKED)).toBe('static-pod');
     expect(supervisorOf('kubelet', STACKED)).toBe('systemd');
@@ -74,12 +77,12 @@ describe('an attached cluster', () => {
     ['docker', 'docker'],
     ['cri-o', 'crio'],
   ] as const)('with %s has the systemd unit %s', (runtime, unit) => {
-    expect(unitOf('containerd', { ...TOPOLOGY, cluster: { ...FOUND, runtime } })).toBe(unit);
+    expect(systemdUnitOf('containerd', { ...TOPOLOGY, cluster: { ...FOUND, runtime } })).toBe(unit);
   });
 
   test('has apiservers that only use their stacked etcd member', () => {
-    expect(asksOwnMemberOnly(STACKED, 'cp-2')).toBe(true);
-    expect(asksOwnMemberOnly(STACKED, 'worker-1')).toBe(false);
+    expect(usesOnlyLocalEtcdMember(STACKED, 'cp-2')).toBe(true);
+    expect(usesOnlyLocalEtcdMember(STACKED, 'worker-1')).toBe(false);
   });
 
   test('gives a reason for each missing requirement', () => {

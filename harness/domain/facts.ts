@@ -1,52 +1,52 @@
 // Values that are derived from a cluster's description: URLs, paths, timers and unmet requirements.
 import {
   type ClusterTimers,
-  type Component,
+  type ClusterComponent,
   type Description,
   type HostPlan,
   hostsWithRole,
   type KubeVipLease,
   type ProcessName,
-  type SourcedMs,
+  type DurationWithSource,
   type Supervisor,
-  vipHosts,
+  vipCandidateHosts,
 } from './description.ts';
 import { type Distribution, DISTRIBUTIONS } from './distributions.ts';
-import { ALL_LEASES } from './heartbeats.ts';
+import { NON_NODE_LEASES_PATH } from './heartbeats.ts';
 import { ETCD_PORT } from './ports.ts';
 import { type ReleaseFacts, releaseFacts } from './release-facts.ts';
 import { compareAddresses } from './vrrp.ts';
 
-const ADMIN_CONF = DISTRIBUTIONS.kubeadm.kubeconfig;
-const OTHER_CONFS = [...new Set(Object.values(DISTRIBUTIONS).map(({ kubeconfig }) => kubeconfig))]
-  .filter((conf) => conf !== ADMIN_CONF)
+const DEFAULT_ADMIN_KUBECONFIG = DISTRIBUTIONS.kubeadm.kubeconfig;
+const OTHER_ADMIN_KUBECONFIGS = [...new Set(Object.values(DISTRIBUTIONS).map(({ kubeconfig }) => kubeconfig))]
+  .filter((conf) => conf !== DEFAULT_ADMIN_KUBECONFIG)
   .join(' ');
 
 /** A kubeconfig made for holdfast, with fewer rights than the administrator's (fixtures/access/allow-holdfast.sh). */
-const OWN_CONF = '/etc/kubernetes/holdfast.conf';
+const HOLDFAST_KUBECONFIG_PATH = '/etc/kubernetes/holdfast.conf';
 
 /** A shell expression that expands to the path of the kubeconfig on a control-plane host of any distribution. */
-export const KUBECONFIG = `$(for conf in ${OWN_CONF} ${ADMIN_CONF} ${OTHER_CONFS}; do [ ! -e $conf ] || break; conf=${ADMIN_CONF}; done; echo $conf)`;
+export const FIND_KUBECONFIG_SHELL = `$(for conf in ${HOLDFAST_KUBECONFIG_PATH} ${DEFAULT_ADMIN_KUBECONFIG} ${OTHER_ADMIN_KUBECONFIGS}; do [ ! -e $conf ] || break; conf=${DEFAULT_ADMIN_KUBECONFIG}; done; echo $conf)`;
 
-export function rowOf({ cluster }: Description): Distribution {
+export function distributionLayoutOf({ cluster }: Description): Distribution {
   return DISTRIBUTIONS[cluster.distribution ?? 'kubeadm'];
 }
 
 /**
  * Returns a shell expression for the kubeconfig's path on a control-plane host: holdfast's own if it exists, or else the administrator's.
  */
-export function kubeconfigOf(description: Description): string {
-  return `$(ls ${OWN_CONF} 2> /dev/null || echo ${rowOf(description).kubeconfig})`;
+export function kubeconfigShellExpression(description: Description): string {
+  return `$(ls ${HOLDFAST_KUBECONFIG_PATH} 2> /dev/null || echo ${distributionLayoutOf(description).kubeconfig})`;
 }
 
 /** Returns the shell command that runs kubectl with the right kubeconfig on a control-plane host of this cluster. */
-export function kubectlOf(description: Description): string {
-  return `${rowOf(description).kubectl ?? 'kubectl'} --kubeconfig "${kubeconfigOf(description)}"`;
+export function kubectlCommandOf(description: Description): string {
+  return `${distributionLayoutOf(description).kubectl ?? 'kubectl'} --kubeconfig "${kubeconfigShellExpression(description)}"`;
 }
 
 /** Returns the program that must be installed on a host to run kubectl, such as "kubectl" or "k0s". */
 export function kubectlProgram(description: Description): string {
-  return kubectlOf(description).replace(/ .*/s, '');
+  return kubectlCommandOf(description).replace(/ .*/s, '');
 }
 
 export const DEFAULT_ETCD_TIMES = { electionTimeoutMs: 1_000, heartbeatIntervalMs: 100 } as const;
@@ -61,17 +61,21 @@ export const DEFAULT_TIMERS_MS: Readonly<
   leaseRetryPeriod: 2_000,
 };
 
-const KEEPALIVED_CONF = '/etc/keepalived/keepalived.conf';
+const DEFAULT_KEEPALIVED_CONF_PATH = '/etc/keepalived/keepalived.conf';
 
 /** The systemd unit of each container runtime. cri-o's unit is crio.service (cri-o, contrib/systemd/crio.service). */
-export const RUNTIME_UNITS = { containerd: 'containerd', docker: 'docker', 'cri-o': 'crio' } as const;
+export const CONTAINER_RUNTIME_UNITS = {
+  containerd: 'containerd',
+  docker: 'docker',
+  'cri-o': 'crio',
+} as const;
 
-export function releaseOf({ cluster }: Description): ReleaseFacts {
+export function releaseFactsOf({ cluster }: Description): ReleaseFacts {
   return releaseFacts(cluster.kubernetesVersion);
 }
 
 /** Returns the API path of the object by which controller-manager or scheduler elects its leader. */
-export function electionPath(
+export function leaderElectionPath(
   { elections }: ReleaseFacts,
   { schedulerLeases }: Distribution,
   name: string,
@@ -81,8 +85,10 @@ export function electionPath(
 }
 
 /** Returns the API path of a short list that contains the election objects of both controller-manager and scheduler. */
-export function electionsOf(description: Description): string {
-  return rowOf(description).schedulerLeases === undefined ? releaseOf(description).elections : ALL_LEASES;
+export function leaderElectionListPath(description: Description): string {
+  return distributionLayoutOf(description).schedulerLeases === undefined
+    ? releaseFactsOf(description).elections
+    : NON_NODE_LEASES_PATH;
 }
 
 /** Returns the port of the VIP. A load balancer may use a different port than the apiservers behind it. */
@@ -93,21 +99,21 @@ export function endpointPort(description: Description): number {
 /** Returns the URL at which clients reach the API. */
 export function endpointUrl(topology: Description): string {
   const { cluster, vip } = topology;
-  return cluster.endpointUrl ?? `https://${inUrl(vip.address)}:${endpointPort(topology)}`;
+  return cluster.endpointUrl ?? `https://${bracketIfIpv6(vip.address)}:${endpointPort(topology)}`;
 }
 
 /** Returns the name to verify in each apiserver's certificate, or undefined if the apiserver's address is verified. */
-export function serverNameOf(description: Description): string | undefined {
-  return description.cluster.serverName ?? releaseOf(description).serverName;
+export function tlsServerNameOf(description: Description): string | undefined {
+  return description.cluster.serverName ?? releaseFactsOf(description).serverName;
 }
 
 /** Puts an IPv6 address in brackets, as URLs require. */
-export function inUrl(address: string): string {
+export function bracketIfIpv6(address: string): string {
   return address.includes(':') ? `[${address}]` : address;
 }
 
 /** Whether the apiservers' health endpoints require a client certificate. */
-export function isHealthSecret({ cluster }: Description): boolean {
+export function healthNeedsClientCertificate({ cluster }: Description): boolean {
   return cluster.health === 'authenticated';
 }
 
@@ -117,7 +123,7 @@ export function hasVrrp(description: Description): boolean {
 }
 
 /** Whether every control-plane node announces the VIP to BGP routers, and the routers' failover times are known. */
-export function isRouted({ cluster }: Description): boolean {
+export function isVipRoutedByBgp({ cluster }: Description): boolean {
   return cluster.vip.bgp === 'all' && cluster.balancer !== undefined;
 }
 
@@ -127,7 +133,7 @@ export function hasVipHolder(description: Description): boolean {
 }
 
 /** Whether clients of the VIP reach the apiserver on the VIP holder directly, without a load balancer in between. */
-export function isServedByHolder(topology: Description): boolean {
+export function isApiServedByVipHolder(topology: Description): boolean {
   return hasVipHolder(topology) && !topology.cluster.balancer;
 }
 
@@ -135,13 +141,16 @@ export function isServedByHolder(topology: Description): boolean {
  * Returns the lease that decides which host holds the VIP: kube-vip's lease, or the lease that Talos keeps in etcd. The Talos lease has the
  * default duration of etcd's client (Talos, network/operator/vip.go). It was never measured, so it counts as a guess.
  */
-export function holderLease(description: Description): KubeVipLease | undefined {
+export function vipHolderLease(description: Description): KubeVipLease | undefined {
   const ofTalos = { name: 'of Talos in etcd', durationS: 60, retryPeriodS: 1, isGuess: true } as const;
   return description.cluster.vip.by === 'Talos' ? ofTalos : description.cluster.vip.lease;
 }
 
 /** Returns undefined if the timer's value is unknown. */
-export function timerOf({ cluster }: Description, name: keyof ClusterTimers): SourcedMs | undefined {
+export function clusterTimerOf(
+  { cluster }: Description,
+  name: keyof ClusterTimers,
+): DurationWithSource | undefined {
   return cluster.timers[name];
 }
 
@@ -150,16 +159,16 @@ export function timerOf({ cluster }: Description, name: keyof ClusterTimers): So
  * applies.
  */
 export function nodeGraceMs(description: Description): number {
-  return timerOf(description, 'nodeGrace')?.value ?? releaseOf(description).nodeGraceMs;
+  return clusterTimerOf(description, 'nodeGrace')?.value ?? releaseFactsOf(description).nodeGraceMs;
 }
 
-export function keepalivedConf({ cluster }: Description): string {
-  return cluster.vip.conf ?? KEEPALIVED_CONF;
+export function keepalivedConfPath({ cluster }: Description): string {
+  return cluster.vip.conf ?? DEFAULT_KEEPALIVED_CONF_PATH;
 }
 
 /** Returns the client URL of the etcd member with this address. */
 export function etcdUrl(description: Description, address: string): string {
-  return `${description.cluster.etcd.tls ? 'https' : 'http'}://${inUrl(address)}:${description.cluster.etcd.port ?? ETCD_PORT}`;
+  return `${description.cluster.etcd.tls ? 'https' : 'http'}://${bracketIfIpv6(address)}:${description.cluster.etcd.port ?? ETCD_PORT}`;
 }
 
 /** Returns the URL at which other hosts reach an etcd member over HTTP, or undefined if it serves HTTP only locally, as in k3s and RKE2. */
@@ -167,7 +176,7 @@ export function etcdHttpUrl(description: Description, address: string): string |
   const listener = description.cluster.etcd.httpUrl;
   if (listener === undefined) return etcdUrl(description, address);
   const { protocol, port } = new URL(listener);
-  return isLoopbackUrl(listener) ? undefined : `${protocol}//${inUrl(address)}:${port}`;
+  return isLoopbackUrl(listener) ? undefined : `${protocol}//${bracketIfIpv6(address)}:${port}`;
 }
 
 /** Returns the URL of etcd's metrics, which needs no client certificate. Older records lack the URL, and get kubeadm's default. */
@@ -180,10 +189,14 @@ export function isLoopbackUrl(url: string): boolean {
 }
 
 /** The programs that run as systemd units unless a survey says otherwise. All other programs are assumed to be static pods. */
-const UNITS: readonly ProcessName[] = ['kubelet', 'containerd', 'etcd', 'keepalived'];
+const DEFAULT_SYSTEMD_PROGRAMS: readonly ProcessName[] = ['kubelet', 'containerd', 'etcd', 'keepalived'];
 
 /** Returns the program's component on the given host, or on any host if the given host does not run the program. */
-function componentOf(process: ProcessName, { cluster }: Description, host?: string): Component | undefined {
+function componentOf(
+  process: ProcessName,
+  { cluster }: Description,
+  host?: string,
+): ClusterComponent | undefined {
   const found = cluster.components.filter(({ program }) => program === process);
   return found.find((one) => one.host === host) ?? found[0];
 }
@@ -191,27 +204,27 @@ function componentOf(process: ProcessName, { cluster }: Description, host?: stri
 /** Returns what restarts the process when it exits. */
 export function supervisorOf(process: ProcessName, description: Description, host?: string): Supervisor {
   const found = componentOf(process, description, host)?.supervisor;
-  return found ?? (UNITS.includes(process) ? 'systemd' : 'static-pod');
+  return found ?? (DEFAULT_SYSTEMD_PROGRAMS.includes(process) ? 'systemd' : 'static-pod');
 }
 
 /** Returns the systemd unit of the process or of its parent, without ".service". "containerd" stands for any container runtime. */
-export function unitOf(process: ProcessName, description: Description, host?: string): string {
+export function systemdUnitOf(process: ProcessName, description: Description, host?: string): string {
   const unit = componentOf(process, description, host)?.unit;
-  return unit ?? (process === 'containerd' ? RUNTIME_UNITS[description.cluster.runtime] : process);
+  return unit ?? (process === 'containerd' ? CONTAINER_RUNTIME_UNITS[description.cluster.runtime] : process);
 }
 
 /**
  * Returns the programs on a host that exit when the given program does: the program itself, and whatever else its unit contains or starts.
  * For example, all programs of k3s exit together.
  */
-export function endingWith(
+export function programsThatExitWith(
   process: ProcessName,
   description: Description,
   host: string,
 ): readonly ProcessName[] {
   const here = description.cluster.components.filter((one) => one.host === host);
   const own = here.find(({ program }) => program === process);
-  const inRuntime = process === 'containerd' ? (rowOf(description).endWithRuntime ?? []) : [];
+  const inRuntime = process === 'containerd' ? (distributionLayoutOf(description).endWithRuntime ?? []) : [];
   if (own?.supervisor !== 'systemd' || own.unit === undefined)
     return [process, ...inRuntime.filter((name) => here.some(({ program }) => program === name))];
   return here.filter(({ unit }) => unit === own.unit).map(({ program }) => program);
@@ -221,13 +234,13 @@ export function endingWith(
  * Returns the hosts of the etcd members that an apiserver uses, or undefined if they are unknown. With stacked etcd, kubeadm configures
  * only the local member (kubeadm, "Stacked etcd topology").
  */
-export function etcdMembersOf({ cluster }: Description, master: string): readonly string[] | undefined {
+export function etcdHostsUsedBy({ cluster }: Description, master: string): readonly string[] | undefined {
   return cluster.etcd.servers[master];
 }
 
 /** Whether an apiserver uses only the etcd member on its own host. */
-export function asksOwnMemberOnly(topology: Description, master: string): boolean {
-  const members = etcdMembersOf(topology, master);
+export function usesOnlyLocalEtcdMember(topology: Description, master: string): boolean {
+  const members = etcdHostsUsedBy(topology, master);
   return members?.length === 1 && members[0] === master;
 }
 
@@ -243,7 +256,7 @@ export function asksOwnMemberOnly(topology: Description, master: string): boolea
  * - kubeadm: kubeadm alone manages the control plane
  * - upgrade: kubeadm alone manages the control plane, and holdfast can install a newer release
  */
-export type Need =
+export type ClusterRequirement =
   | 'vip'
   | 'vip apiserver'
   | 'vip limit'
@@ -261,7 +274,7 @@ export type Need =
 /** Returns the reason why a cluster does not meet the requirements, or undefined if it meets them all. */
 export function missingRequirement(
   description: Description,
-  needs: readonly Need[] = [],
+  needs: readonly ClusterRequirement[] = [],
 ): string | undefined {
   const isAnnounced = description.cluster.vip.bgp !== undefined;
   if (isAnnounced && needs.some((need) => need === 'vip' || need === 'kube-vip'))
@@ -282,7 +295,7 @@ export function missingRequirement(
   if (needs.includes('several masters') && hostsWithRole(description, 'master').length < 2)
     return 'this cluster has only one control-plane node';
   const members = hostsWithRole(description, 'etcd');
-  if (needs.includes('remote etcd') && members.every((host) => host === preferredHolder(description)))
+  if (needs.includes('remote etcd') && members.every((host) => host === preferredVipHolder(description)))
     return 'no etcd member is known on another host than the holder of the VIP';
   if (needs.includes('workload') && !description.cluster.hasWorkload)
     return 'the test workload logapi is not deployed on this cluster';
@@ -294,27 +307,27 @@ export function missingRequirement(
     return `${distribution} has its own commands for this; measure them with holdfast watch`;
   if (needs.includes('upgrade') && !description.cluster.isLab && !description.upgrade)
     return 'no commands are configured that install a newer release ("upgrade" in the inventory)';
-  if ((needsKubeadm || needs.includes('own build')) && !releaseOf(description).hasOwnSteps)
+  if ((needsKubeadm || needs.includes('own build')) && !releaseFactsOf(description).hasOwnSteps)
     return 'this cluster was installed as in the design document, which describes no way to replace its hosts';
   const roles = (['master', 'node'] as const).filter((role) => needs.includes(`${role} reboots`));
-  return whyNoReboot(
+  return whyRebootIsUnsupported(
     description,
     roles.flatMap((role) => hostsWithRole(description, role)),
   );
 }
 
-function whyNoReboot(description: Description, hosts: readonly HostPlan[]): string | undefined {
+function whyRebootIsUnsupported(description: Description, hosts: readonly HostPlan[]): string | undefined {
   if (hosts.length === 0) return undefined;
-  const { shutsDownOnlyBy } = rowOf(description);
+  const { shutsDownOnlyBy } = distributionLayoutOf(description);
   if (shutsDownOnlyBy) return `only ${shutsDownOnlyBy} shuts a host down cleanly`;
   const without = description.cluster.isLab ? undefined : hosts.find(({ power }) => !power);
   return without && `no power commands configured for ${without.name} ("power" in the topology)`;
 }
 
 /** Returns the host that holds the VIP while all hosts are healthy. */
-export function preferredHolder(topology: Description): HostPlan {
+export function preferredVipHolder(topology: Description): HostPlan {
   // Without keepalived there are no priorities, so any control-plane node will do.
-  const [first] = vipHosts(topology).toSorted(
+  const [first] = vipCandidateHosts(topology).toSorted(
     ({ priority: one = 0, address }, { priority: other = 0, address: otherAddress }) =>
       other - one || (one === 0 ? 0 : compareAddresses(otherAddress, address)),
   );

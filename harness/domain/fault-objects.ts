@@ -1,6 +1,6 @@
 // The kinds of API objects that faults create. A cluster's fingerprint lists any such objects that were left behind.
 
-export const FAULT_OBJECTS = {
+export const FAULT_OBJECT_KINDS = {
   webhook: {
     apiVersion: 'admissionregistration.k8s.io/v1',
     kind: 'ValidatingWebhookConfiguration',

@@ -23,10 +23,10 @@ export interface LintFinding {
 export interface Defect extends LintFinding {
   readonly proof: string;
   /** The failure that exposes the defect. Absent if no single failure is known to expose it. */
-  readonly shows?: Trigger | undefined;
+  readonly shows?: DefectTrigger | undefined;
 }
 
-export interface Trigger {
+export interface DefectTrigger {
   /** The event that exposes the defect: one of the hosts takes over, is lost, or boots. */
   readonly when: 'takeover' | 'loss' | 'boot';
   readonly hosts: readonly string[];
@@ -34,11 +34,13 @@ export interface Trigger {
   readonly program?: string | undefined;
 }
 
-const ORDER: readonly Severity[] = ['mistake', 'weakness', 'note'];
+const SEVERITY_ORDER: readonly Severity[] = ['mistake', 'weakness', 'note'];
 
 /** Sorts findings with the most severe first, and merges identical findings into one that lists all their locations. */
-export function bySeverity<Finding extends LintFinding>(findings: readonly Finding[]): Finding[] {
-  const merged = new Map<string, Finding>();
+export function mergeAndSortFindings<AnyFinding extends LintFinding>(
+  findings: readonly AnyFinding[],
+): AnyFinding[] {
+  const merged = new Map<string, AnyFinding>();
   for (const finding of findings) {
     const key = `${finding.id} ${finding.what} ${finding.remedy}`;
     const known = merged.get(key);
@@ -46,12 +48,12 @@ export function bySeverity<Finding extends LintFinding>(findings: readonly Findi
     merged.set(key, { ...finding, where });
   }
   return [...merged.values()].toSorted(
-    (one, other) => ORDER.indexOf(one.severity) - ORDER.indexOf(other.severity),
+    (one, other) => SEVERITY_ORDER.indexOf(one.severity) - SEVERITY_ORDER.indexOf(other.severity),
   );
 }
 
 /** An entry of `accept` in holdfast.yaml. */
-export interface Acceptance {
+export interface AcceptedFinding {
   readonly id: string;
   /** The finding's location as lint prints it. `*` matches any text, and a line number may be left out. */
   readonly where: string;
@@ -59,7 +61,10 @@ export interface Acceptance {
 }
 
 /** A finding with several locations is accepted only if the entry covers all of its locations. */
-export function isAcceptedBy({ id, where }: Pick<LintFinding, 'id' | 'where'>, entry: Acceptance): boolean {
+export function isAcceptedBy(
+  { id, where }: Pick<LintFinding, 'id' | 'where'>,
+  entry: AcceptedFinding,
+): boolean {
   if (id !== entry.id) return false;
   const covers = (place: string): boolean =>
     [entry.where, ...entry.where.split(', ')].some((pattern) =>

@@ -1,7 +1,7 @@
 // Reads the current leader and the nodes' heartbeats from the objects that leaders and kubelets renew. release-facts.ts has their paths.
 
 /** An object that a leader or kubelet renews: a Lease, or in older releases an Endpoints or Node object. */
-export interface RenewedObject {
+export interface LeaseLikeObject {
   readonly metadata?: { readonly name?: string; readonly annotations?: Readonly<Record<string, string>> };
   readonly spec?: LeaderRecord & { readonly renewTime?: string };
   readonly status?: {
@@ -16,10 +16,10 @@ interface LeaderRecord {
 }
 
 /** Before v1.17, leaders wrote their record into this annotation, with `leaderTransitions` instead of `leaseTransitions`. */
-const ANNOTATION = 'control-plane.alpha.kubernetes.io/leader';
-type AnnotatedRecord = LeaderRecord & { readonly leaderTransitions?: number };
+const LEADER_ANNOTATION = 'control-plane.alpha.kubernetes.io/leader';
+type AnnotatedLeaderRecord = LeaderRecord & { readonly leaderTransitions?: number };
 
-export interface Election {
+export interface LeaderElectionState {
   /** The leader's hostname, or undefined if there is no leader. */
   readonly hostname: string | undefined;
   readonly durationS: number;
@@ -31,10 +31,10 @@ export function hostnameOfHolder(identity: string): string {
   return identity.replace(/_[^_]*$/, '');
 }
 
-export function electionIn({ metadata, spec = {} }: RenewedObject): Election {
-  const annotation = metadata?.annotations?.[ANNOTATION];
-  const record: AnnotatedRecord =
-    annotation === undefined ? spec : (JSON.parse(annotation) as AnnotatedRecord);
+export function parseLeaderElection({ metadata, spec = {} }: LeaseLikeObject): LeaderElectionState {
+  const annotation = metadata?.annotations?.[LEADER_ANNOTATION];
+  const record: AnnotatedLeaderRecord =
+    annotation === undefined ? spec : (JSON.parse(annotation) as AnnotatedLeaderRecord);
   const { holderIdentity = '', leaseDurationSeconds = 0, leaseTransitions = 0 } = record;
   return {
     hostname: hostnameOfHolder(holderIdentity) || undefined,
@@ -44,17 +44,18 @@ export function electionIn({ metadata, spec = {} }: RenewedObject): Election {
 }
 
 /** Returns the time of the last heartbeat in milliseconds since 1970, or 0 if there was none. */
-export function lastHeartbeatMs({ spec, status }: RenewedObject): number {
+export function lastHeartbeatMs({ spec, status }: LeaseLikeObject): number {
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
   return new Date(spec?.renewTime ?? ready?.lastHeartbeatTime ?? 0).getTime();
 }
 
 /** The API path that lists all leases except the heartbeats of nodes. */
-export const ALL_LEASES =
+export const NON_NODE_LEASES_PATH =
   '/apis/coordination.k8s.io/v1/leases?fieldSelector=metadata.namespace!%3Dkube-node-lease';
 
-const OF_CONTROL_PLANE = /^(kube-controller-manager|kube-scheduler|plndr-cp-lock|(kube-)?apiserver-\w{26})$/;
+const CONTROL_PLANE_LEASE_NAME =
+  /^(kube-controller-manager|kube-scheduler|plndr-cp-lock|(kube-)?apiserver-\w{26})$/;
 
 export function isWorkloadLease(name: string): boolean {
-  return !OF_CONTROL_PLANE.test(name);
+  return !CONTROL_PLANE_LEASE_NAME.test(name);
 }

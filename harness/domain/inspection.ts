@@ -1,6 +1,6 @@
 // The data that `holdfast lint` reads from a running cluster. It is plain JSON and contains no secrets.
 
-export interface UsedCertificate {
+export interface CertificateInUse {
   /** The certificate's location: a file such as "cp-1:/etc/kubernetes/pki/apiserver.crt", or the URL that serves it. */
   readonly where: string;
   readonly isCa: boolean;
@@ -47,7 +47,7 @@ export interface DnsPod {
   readonly isReady: boolean;
 }
 
-export interface Webhooks {
+export interface WebhookSummary {
   readonly total: number;
   readonly required: readonly RequiredWebhook[];
 }
@@ -87,7 +87,7 @@ export interface DisruptionBudget {
 }
 
 /** The kinds of test request that lint sends to each apiserver. Each kind stands for something that clients need. */
-export type QuestionKind =
+export type ApiserverTestKind =
   | 'ready'
   | 'certificate'
   | 'service-certificate'
@@ -98,8 +98,8 @@ export type QuestionKind =
   | 'aggregated-api'
   | 'webhook';
 
-export interface Answer {
-  readonly kind: QuestionKind;
+export interface ApiserverTestResult {
+  readonly kind: ApiserverTestKind;
   /** What the request tested: the name in the certificate, the issuer of the token, the node, the API or the webhook. */
   readonly about: string;
   /** "forbidden" means that the user may not send the request. "silent" means that the connection failed or the request timed out. */
@@ -108,15 +108,15 @@ export interface Answer {
   readonly detail?: string;
 }
 
-export interface Apiserver {
+export interface ApiserverAddress {
   readonly host: string;
   readonly address: string;
   readonly port: number;
 }
 
-export interface AskedApiserver extends Apiserver {
+export interface TestedApiserver extends ApiserverAddress {
   readonly version: string | undefined;
-  readonly answers: readonly Answer[];
+  readonly answers: readonly ApiserverTestResult[];
 }
 
 /** A program of the cluster on one host. */
@@ -144,7 +144,7 @@ export interface FileFacts {
 }
 
 /** A place where a client of the API is configured. */
-export interface ApiUser {
+export interface ApiClientConfig {
   /** The client, such as "kubelet on worker-2". */
   readonly who: string;
   /** The file or API object that configures the client. */
@@ -156,7 +156,7 @@ export interface ApiUser {
 }
 
 /** A workload that can run on only one node. */
-export interface TiedWorkload {
+export interface SingleNodeWorkload {
   readonly name: string;
   /** The workload's kind, namespace and name, such as "Deployment kube-system/ingress". */
   readonly where: string;

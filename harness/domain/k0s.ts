@@ -1,35 +1,38 @@
 // The settings in a k0s.yaml or k0sctl.yaml that affect availability.
 
 /** A YAML mapping whose keys may be missing or null. k0s treats a key without a value as absent. */
-type Mapping<Keys> = { readonly [Key in keyof Keys]?: Keys[Key] | null | undefined };
+type OptionalMapping<Keys> = { readonly [Key in keyof Keys]?: Keys[Key] | null | undefined };
 /** A value, or the template placeholder that stands in its place. */
-type Or<Value> = Value | string;
+type OrPlaceholder<T> = T | string;
 
-type VrrpSettings = Mapping<{
+type K0sVrrpSettings = OptionalMapping<{
   virtualIPs: readonly string[];
-  virtualRouterID: Or<number>;
-  advertIntervalSeconds: Or<number>;
+  virtualRouterID: OrPlaceholder<number>;
+  advertIntervalSeconds: OrPlaceholder<number>;
   authPass: string | number;
   unicastSourceIP: string;
   unicastPeers: readonly string[];
 }>;
 
-export type K0sKeepalived = Mapping<{
-  vrrpInstances: readonly VrrpSettings[];
+export type K0sKeepalived = OptionalMapping<{
+  vrrpInstances: readonly K0sVrrpSettings[];
   virtualServers: readonly unknown[];
-  disableLoadBalancer: Or<boolean>;
+  disableLoadBalancer: OrPlaceholder<boolean>;
 }>;
 
-type K0sSpec = Mapping<{
-  api: Mapping<{ address: string; externalAddress: string }>;
-  storage: Mapping<{
+type K0sSpec = OptionalMapping<{
+  api: OptionalMapping<{ address: string; externalAddress: string }>;
+  storage: OptionalMapping<{
     type: string;
-    etcd: Mapping<{ externalCluster: object }>;
-    kine: Mapping<{ dataSource: string }>;
+    etcd: OptionalMapping<{ externalCluster: object }>;
+    kine: OptionalMapping<{ dataSource: string }>;
   }>;
-  network: Mapping<{
-    nodeLocalLoadBalancing: Mapping<{ enabled: Or<boolean> }>;
-    controlPlaneLoadBalancing: Mapping<{ enabled: Or<boolean>; keepalived: K0sKeepalived }>;
+  network: OptionalMapping<{
+    nodeLocalLoadBalancing: OptionalMapping<{ enabled: OrPlaceholder<boolean> }>;
+    controlPlaneLoadBalancing: OptionalMapping<{
+      enabled: OrPlaceholder<boolean>;
+      keepalived: K0sKeepalived;
+    }>;
   }>;
 }>;
 

@@ -7,16 +7,16 @@ export interface KubeVipTimes {
   readonly retryPeriodS: number;
 }
 
-export const KUBE_VIP_TIMES: KubeVipTimes = { durationS: 15, renewDeadlineS: 10, retryPeriodS: 2 };
-const BEFORE_1_1: KubeVipTimes = { durationS: 5, renewDeadlineS: 3, retryPeriodS: 1 };
+export const DEFAULT_KUBE_VIP_TIMES: KubeVipTimes = { durationS: 15, renewDeadlineS: 10, retryPeriodS: 2 };
+const KUBE_VIP_TIMES_BEFORE_1_1: KubeVipTimes = { durationS: 5, renewDeadlineS: 3, retryPeriodS: 1 };
 
-export const KUBE_VIP_LEASE = 'plndr-cp-lock';
+export const KUBE_VIP_LEASE_NAME = 'plndr-cp-lock';
 
 /** The image that labs use unless their topology names another image. */
 export const KUBE_VIP_IMAGE = 'ghcr.io/kube-vip/kube-vip:v1.2.3';
 
 /** The name of the image that holdfast builds from a kube-vip binary on this machine. */
-export const KUBE_VIP_OF_PROGRAM = 'localhost/kube-vip:lab';
+export const LOCAL_KUBE_VIP_IMAGE = 'localhost/kube-vip:lab';
 
 /** Returns the version in the image's tag, such as "1.2.3", or undefined for a tag without a version, such as "latest". */
 export function kubeVipVersion(image: string): string | undefined {
@@ -24,7 +24,7 @@ export function kubeVipVersion(image: string): string | undefined {
 }
 
 /** Whether the image has at least this version. Returns undefined if the image's version is unknown. */
-export function isKubeVipFrom(image: string, version: string): boolean | undefined {
+export function isKubeVipAtLeast(image: string, version: string): boolean | undefined {
   const own = kubeVipVersion(image);
   return own === undefined ? undefined : compareVersions(own, version) >= 0;
 }
@@ -32,16 +32,16 @@ export function isKubeVipFrom(image: string, version: string): boolean | undefin
 /** Returns the default lease times of the image's version. If the version is unknown, returns all possible defaults, the newest first. */
 export function possibleKubeVipDefaults(image: string): readonly KubeVipTimes[] {
   const defaults = kubeVipDefaults(image);
-  return defaults ? [defaults] : [KUBE_VIP_TIMES, BEFORE_1_1];
+  return defaults ? [defaults] : [DEFAULT_KUBE_VIP_TIMES, KUBE_VIP_TIMES_BEFORE_1_1];
 }
 
 /** Returns the default lease times of the image's version, or undefined if the image's tag has no version. */
 export function kubeVipDefaults(image: string): KubeVipTimes | undefined {
   if (kubeVipVersion(image) === undefined) return undefined;
-  return isKubeVipFrom(image, '1.1') ? KUBE_VIP_TIMES : BEFORE_1_1;
+  return isKubeVipAtLeast(image, '1.1') ? DEFAULT_KUBE_VIP_TIMES : KUBE_VIP_TIMES_BEFORE_1_1;
 }
 
-interface WrongTime {
+interface InvalidLeaseTime {
   readonly time: keyof KubeVipTimes;
   readonly text: string;
 }
@@ -50,11 +50,11 @@ interface WrongTime {
  * Returns the lease time that would make kube-vip exit at startup, or undefined if all times are valid. The conditions are those of
  * NewLeaderElector in client-go (tools/leaderelection), whose jitter factor is 1.2.
  */
-export function wrongTimeOf({
+export function findInvalidLeaseTime({
   durationS,
   renewDeadlineS,
   retryPeriodS,
-}: KubeVipTimes): WrongTime | undefined {
+}: KubeVipTimes): InvalidLeaseTime | undefined {
   if (retryPeriodS <= 0) return { time: 'retryPeriodS', text: `found ${retryPeriodS}, expected more than 0` };
   if (durationS <= renewDeadlineS) {
     const text = `found ${durationS}, expected more than the renew deadline of ${renewDeadlineS} s`;
@@ -69,7 +69,10 @@ export function wrongTimeOf({
  * An isolated holder tries to renew its lease until the deadline, then tries to release it for as long again, and only then removes the VIP
  * (client-go, ReleaseOnCancel). docs/findings.md has the measurement with kube-vip v1.2.3.
  */
-export function releasedWithinS({ renewDeadlineS, retryPeriodS }: Omit<KubeVipTimes, 'durationS'>): number {
+export function maxVipReleaseTimeS({
+  renewDeadlineS,
+  retryPeriodS,
+}: Omit<KubeVipTimes, 'durationS'>): number {
   return 2 * renewDeadlineS + retryPeriodS;
 }
 

@@ -2,12 +2,12 @@
 // kubeadm rewrites its manifest.
 import type { ProgramFacts } from './inspection.ts';
 
-type Flags = ProgramFacts['flags'];
+type ProgramFlags = ProgramFacts['flags'];
 
 /** The part of kubeadm's ClusterConfiguration that determines the programs' flags. */
 export interface KubeadmSettings {
   /** Maps each program to its extraArgs. There is no entry for etcd if etcd is external. */
-  readonly extraArgs: Readonly<Record<string, Flags>>;
+  readonly extraArgs: Readonly<Record<string, ProgramFlags>>;
   readonly certificatesDir: string;
   readonly clusterName: string;
   readonly dnsDomain: string;
@@ -15,7 +15,7 @@ export interface KubeadmSettings {
   readonly podSubnet: string | undefined;
   readonly etcdDataDir: string;
   /** The flags with which apiservers reach an external etcd. */
-  readonly externalEtcd: Flags | undefined;
+  readonly externalEtcd: ProgramFlags | undefined;
 }
 
 export interface LostFlag {
@@ -27,41 +27,44 @@ export interface LostFlag {
 }
 
 /** Maps each flag to the value that kubeadm writes, or to a pattern if the value depends on the host or the release. */
-type Written = Readonly<Record<string, string | RegExp | undefined>>;
+type KubeadmWrittenFlags = Readonly<Record<string, string | RegExp | undefined>>;
 
-const OF_THE_HOST = /^/;
+const ANY_HOST_SPECIFIC_VALUE = /^/;
 
-export function lostFlags({ host, name, flags }: ProgramFacts, settings: KubeadmSettings): LostFlag[] {
+export function flagsLostOnRewrite(
+  { host, name, flags }: ProgramFacts,
+  settings: KubeadmSettings,
+): LostFlag[] {
   const extraArgs = settings.extraArgs[name];
   if (!extraArgs) return [];
-  const written: Written = { ...defaultFlags(settings)[name], ...extraArgs };
+  const written: KubeadmWrittenFlags = { ...kubeadmDefaultFlags(settings)[name], ...extraArgs };
   return Object.entries(flags)
-    .filter(([flag, value]) => !isSame(written[flag], value))
+    .filter(([flag, value]) => !matchesWrittenValue(written[flag], value))
     .map(([flag]) => ({ host, program: name, flag, isReplaced: written[flag] !== undefined }));
 }
 
 /** Returns a text such as "--audit-log-path" or "the value of --etcd-servers". It never includes the value, which may be a secret. */
-export function lostFlagInWords({ flag, isReplaced }: LostFlag): string {
+export function describeLostFlag({ flag, isReplaced }: LostFlag): string {
   return `${isReplaced ? 'the value of ' : ''}--${flag}`;
 }
 
-function isSame(written: Written[string], value: string): boolean {
+function matchesWrittenValue(written: KubeadmWrittenFlags[string], value: string): boolean {
   if (written instanceof RegExp) return written.test(value);
   const sorted = (list: string): string => list.split(',').sort().join();
   return written !== undefined && sorted(written) === sorted(value);
 }
 
-function defaultFlags(settings: KubeadmSettings): Readonly<Record<string, Written>> {
+function kubeadmDefaultFlags(settings: KubeadmSettings): Readonly<Record<string, KubeadmWrittenFlags>> {
   const pki = settings.certificatesDir.replace(/\/$/, '');
   return {
     'kube-apiserver': apiserverFlags(settings, pki),
-    'kube-controller-manager': controllerFlags(settings, pki),
-    'kube-scheduler': leaderFlags('scheduler'),
+    'kube-controller-manager': controllerManagerFlags(settings, pki),
+    'kube-scheduler': leaderElectedProgramFlags('scheduler'),
     etcd: etcdFlags(settings, `${pki}/etcd`),
   };
 }
 
-function apiserverFlags(settings: KubeadmSettings, pki: string): Written {
+function apiserverFlags(settings: KubeadmSettings, pki: string): KubeadmWrittenFlags {
   const stackedEtcd = {
     'etcd-servers':
       settings.extraArgs['etcd']?.['advertise-client-urls'] ?? /^https:\/\/(127\.0\.0\.1|\[::1\]):2379$/,
@@ -71,8 +74,8 @@ function apiserverFlags(settings: KubeadmSettings, pki: string): Written {
   };
   return {
     ...(settings.externalEtcd ?? stackedEtcd),
-    'advertise-address': OF_THE_HOST,
-    'secure-port': OF_THE_HOST,
+    'advertise-address': ANY_HOST_SPECIFIC_VALUE,
+    'secure-port': ANY_HOST_SPECIFIC_VALUE,
     'insecure-port': '0',
     'allow-privileged': 'true',
     'authorization-mode': 'Node,RBAC',
@@ -98,7 +101,7 @@ function apiserverFlags(settings: KubeadmSettings, pki: string): Written {
   };
 }
 
-function leaderFlags(name: string): Written {
+function leaderElectedProgramFlags(name: string): KubeadmWrittenFlags {
   const kubeconfig = `/etc/kubernetes/${name}.conf`;
   return {
     kubeconfig,
@@ -110,9 +113,12 @@ function leaderFlags(name: string): Written {
   };
 }
 
-function controllerFlags({ clusterName, podSubnet, serviceSubnet }: KubeadmSettings, pki: string): Written {
+function controllerManagerFlags(
+  { clusterName, podSubnet, serviceSubnet }: KubeadmSettings,
+  pki: string,
+): KubeadmWrittenFlags {
   return {
-    ...leaderFlags('controller-manager'),
+    ...leaderElectedProgramFlags('controller-manager'),
     ...(podSubnet !== undefined && {
       'allocate-node-cidrs': 'true',
       'cluster-cidr': podSubnet,
@@ -133,15 +139,15 @@ function controllerFlags({ clusterName, podSubnet, serviceSubnet }: KubeadmSetti
   };
 }
 
-function etcdFlags({ etcdDataDir }: KubeadmSettings, pki: string): Written {
+function etcdFlags({ etcdDataDir }: KubeadmSettings, pki: string): KubeadmWrittenFlags {
   return {
-    name: OF_THE_HOST,
-    'advertise-client-urls': OF_THE_HOST,
-    'listen-client-urls': OF_THE_HOST,
-    'listen-peer-urls': OF_THE_HOST,
-    'initial-advertise-peer-urls': OF_THE_HOST,
-    'initial-cluster': OF_THE_HOST,
-    'initial-cluster-state': OF_THE_HOST,
+    name: ANY_HOST_SPECIFIC_VALUE,
+    'advertise-client-urls': ANY_HOST_SPECIFIC_VALUE,
+    'listen-client-urls': ANY_HOST_SPECIFIC_VALUE,
+    'listen-peer-urls': ANY_HOST_SPECIFIC_VALUE,
+    'initial-advertise-peer-urls': ANY_HOST_SPECIFIC_VALUE,
+    'initial-cluster': ANY_HOST_SPECIFIC_VALUE,
+    'initial-cluster-state': ANY_HOST_SPECIFIC_VALUE,
     'listen-metrics-urls': /^http:\/\/(127\.0\.0\.1|\[::1\]):2381$/,
     'data-dir': etcdDataDir,
     'snapshot-count': '10000',

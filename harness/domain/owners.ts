@@ -15,25 +15,32 @@ export interface OwnedPod {
 }
 
 /** These workloads do not count as applications, because other checks cover the control plane. */
-const CONTROL_PLANE =
+const CONTROL_PLANE_WORKLOAD_NAME =
   /^(kube-apiserver|kube-controller-manager|(openshift-)?kube-scheduler|etcd(-manager-\w+)?|kube-vip(-ds)?|keepalived)$/;
 
 /** The API paths of the workload kinds that have a desired number of replicas. */
-export const SCALED = { Deployment: '/apis/apps/v1/deployments', StatefulSet: '/apis/apps/v1/statefulsets' };
+export const REPLICATED_WORKLOAD_PATHS = {
+  Deployment: '/apis/apps/v1/deployments',
+  StatefulSet: '/apis/apps/v1/statefulsets',
+};
 
-export function isOwnNamespace(namespace: string): boolean {
+export function isHoldfastNamespace(namespace: string): boolean {
   return /^holdfast($|-(watch|load|access))/.test(namespace);
 }
 
 /** Whether the pod is meant to keep running and belongs neither to the control plane nor to holdfast. */
-export function isApplication(pod: OwnedPod): boolean {
+export function isApplicationPod(pod: OwnedPod): boolean {
   const { namespace = '' } = pod.metadata;
-  if (pod.spec?.restartPolicy !== 'Always' || isOwnNamespace(namespace)) return false;
-  const [kind, name] = ownerOf(pod);
-  return !(/^(kube-system$|openshift-)/.test(namespace) && kind !== 'Deployment' && CONTROL_PLANE.test(name));
+  if (pod.spec?.restartPolicy !== 'Always' || isHoldfastNamespace(namespace)) return false;
+  const [kind, name] = owningWorkloadOf(pod);
+  return !(
+    /^(kube-system$|openshift-)/.test(namespace) &&
+    kind !== 'Deployment' &&
+    CONTROL_PLANE_WORKLOAD_NAME.test(name)
+  );
 }
 
-export function ownerOf({
+export function owningWorkloadOf({
   metadata: { name = '', labels, ownerReferences },
   spec,
 }: OwnedPod): readonly [kind: string, name: string] {

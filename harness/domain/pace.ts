@@ -1,7 +1,7 @@
 // The interval and timeout of probes. holdfast derives both from a baseline measurement unless the user sets them.
-import { readableTime } from '../util/text.ts';
+import { formatRoundedTime } from '../util/text.ts';
 
-export interface Pace {
+export interface ProbePace {
   /** The interval of the main probes. The other probes use a fixed multiple of this interval. */
   readonly intervalMs: number;
   readonly timeoutMs: number;
@@ -13,18 +13,18 @@ export interface Pace {
   readonly slowness?: number | undefined;
 }
 
-export type PaceRequest = { readonly [Key in 'intervalMs' | 'timeoutMs']?: number | undefined };
+export type RequestedProbePace = { readonly [Key in 'intervalMs' | 'timeoutMs']?: number | undefined };
 
 /** The interval and timeout for a fast cluster with low network latency. */
-export const FULL_PACE = { intervalMs: 100, timeoutMs: 1000 } as const;
+export const FULL_PROBE_PACE = { intervalMs: 100, timeoutMs: 1000 } as const;
 
-export function isFullPace({ intervalMs, timeoutMs }: PaceRequest): boolean {
-  return intervalMs === FULL_PACE.intervalMs && timeoutMs === FULL_PACE.timeoutMs;
+export function isFullProbePace({ intervalMs, timeoutMs }: RequestedProbePace): boolean {
+  return intervalMs === FULL_PROBE_PACE.intervalMs && timeoutMs === FULL_PROBE_PACE.timeoutMs;
 }
 
-export function paceInWords({ intervalMs, timeoutMs, roundTripMs, slowness }: Pace): string {
+export function describeProbePace({ intervalMs, timeoutMs, roundTripMs, slowness }: ProbePace): string {
   const emulated = slowness
     ? `; all times are those of emulation, with the timers of the cluster ${slowness} times as long`
     : '';
-  return `round trip ${readableTime(roundTripMs)}, a sample every ${readableTime(intervalMs)}, timeout ${readableTime(timeoutMs)}${emulated}`;
+  return `round trip ${formatRoundedTime(roundTripMs)}, a sample every ${formatRoundedTime(intervalMs)}, timeout ${formatRoundedTime(timeoutMs)}${emulated}`;
 }

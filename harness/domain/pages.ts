@@ -1,14 +1,14 @@
 // Reads Kubernetes API lists page by page, because one response with thousands of objects keeps an apiserver busy for seconds.
 
 /** How often a list is restarted after its continue token has expired, before holdfast gives up. */
-const RESTARTS_MAX = 3;
+const MAX_LIST_RESTARTS = 3;
 
-export interface Page<T> {
+export interface ListPage<T> {
   readonly metadata?: { readonly resourceVersion?: string; readonly continue?: string };
   readonly items?: readonly T[];
 }
 
-export interface List<T> {
+export interface VersionedList<T> {
   /** The list's resourceVersion, from which a watch can continue. */
   readonly version: string;
   readonly items: readonly T[];
@@ -19,25 +19,25 @@ export interface List<T> {
  * @param what the name of the list, for error messages
  * @param read fetches the first page, or the page for a continue token. It returns "expired" for HTTP status 410.
  */
-export async function readPages<T>(
+export async function readAllPages<T>(
   what: string,
-  read: (token?: string) => Promise<Page<T> | 'expired'>,
-): Promise<List<T>> {
-  for (let restarts = 0; restarts <= RESTARTS_MAX; restarts += 1) {
+  read: (token?: string) => Promise<ListPage<T> | 'expired'>,
+): Promise<VersionedList<T>> {
+  for (let restarts = 0; restarts <= MAX_LIST_RESTARTS; restarts += 1) {
     const items: T[] = [];
     for (let page = await read(); page !== 'expired'; page = await read(page.metadata.continue)) {
       for (const item of page.items ?? []) items.push(item);
       if (!page.metadata?.continue) return { version: page.metadata?.resourceVersion ?? '', items };
     }
   }
-  throw new Error(`${what}: the list expired ${RESTARTS_MAX + 1} times before it was complete`);
+  throw new Error(`${what}: the list expired ${MAX_LIST_RESTARTS + 1} times before it was complete`);
 }
 
 /**
  * Adds the query parameters that request one page.
  * @param path the API path of the collection, with or without a query
  */
-export function withPage(path: string, limit: number, token?: string): string {
+export function withPageQuery(path: string, limit: number, token?: string): string {
   return withQuery(
     path,
     `limit=${limit}${token === undefined ? '' : `&continue=${encodeURIComponent(token)}`}`,

@@ -1,19 +1,19 @@
 // The pods of a cluster, with the data that determines whether and where they are replaced. This is plain JSON, without images, commands or
 // settings.
-import type { Labels, NodeChoice, Selector } from './selectors.ts';
-import type { Section } from './section.ts';
+import type { Labels, NodeConstraints, LabelSelector } from './selectors.ts';
+import type { SnapshotSection } from './section.ts';
 
 export interface ClusterPods {
   readonly nodes: readonly PodNode[];
   readonly workloads: readonly WorkloadFacts[];
   /** The distinct pod specs. Pods refer to them by index, because replicas share one spec. */
   readonly specs: readonly PodSpec[];
-  readonly webhooks: Section<readonly PodWebhook[]>;
-  readonly budgets: Section<readonly PodBudget[]>;
+  readonly webhooks: SnapshotSection<readonly PodWebhook[]>;
+  readonly budgets: SnapshotSection<readonly PodDisruptionBudgetFacts[]>;
 }
 
 /** Resource amounts by resource name. CPU is in millicores, and memory is in bytes. */
-export type Resources = Readonly<Record<string, number>>;
+export type ResourceAmounts = Readonly<Record<string, number>>;
 
 export interface Taint {
   readonly key: string;
@@ -30,7 +30,7 @@ export interface PodNode {
   readonly name: string;
   readonly labels: Labels;
   readonly taints: readonly Taint[];
-  readonly allocatable: Resources;
+  readonly allocatable: ResourceAmounts;
   readonly isReady: boolean;
   readonly isCordoned: boolean;
 }
@@ -57,10 +57,10 @@ export interface PodFacts {
   readonly isEnding?: true;
   readonly spec: number;
   /** The volumes that restrict where and when the pod's replacement can start. Other volumes are left out. */
-  readonly volumes?: readonly Volume[];
+  readonly volumes?: readonly PodVolume[];
 }
 
-export interface Volume extends Pick<NodeChoice, 'nodeTerms'> {
+export interface PodVolume extends Pick<NodeConstraints, 'nodeTerms'> {
   /** Set if no other node can use the volume until this pod has terminated. */
   readonly isExclusive?: true;
   /** The reason why the volume could not be read. It is then unknown which nodes can use the volume. */
@@ -68,16 +68,16 @@ export interface Volume extends Pick<NodeChoice, 'nodeTerms'> {
 }
 
 /** A term of required affinity or anti-affinity to other pods. */
-export interface PodTerm {
+export interface PodAffinityTerm {
   /** The pods that the term applies to. If the selector is absent, the term matches no pod. */
-  readonly selector?: Selector | undefined;
+  readonly selector?: LabelSelector | undefined;
   /** The namespaces that the term applies to. Absent means all namespaces. */
   readonly namespaces?: readonly string[] | undefined;
   readonly topologyKey: string;
 }
 
 /** A topology spread constraint with DoNotSchedule. */
-export interface Spread extends PodTerm {
+export interface SpreadConstraint extends PodAffinityTerm {
   readonly maxSkew: number;
   readonly minDomains: number;
   /**
@@ -87,15 +87,15 @@ export interface Spread extends PodTerm {
   readonly honoursTaints: boolean;
 }
 
-export interface PodSpec extends Omit<NodeChoice, 'nodeName'> {
+export interface PodSpec extends Omit<NodeConstraints, 'nodeName'> {
   readonly namespace: string;
   readonly labels: Labels;
   /** The pod's resource requests, including 1 of the resource `pods`. */
-  readonly requests: Resources;
+  readonly requests: ResourceAmounts;
   readonly tolerations: readonly Toleration[];
-  readonly affinity: readonly PodTerm[];
-  readonly antiAffinity: readonly PodTerm[];
-  readonly spread: readonly Spread[];
+  readonly affinity: readonly PodAffinityTerm[];
+  readonly antiAffinity: readonly PodAffinityTerm[];
+  readonly spread: readonly SpreadConstraint[];
   /** The host ports that the pod uses, such as "TCP/80". */
   readonly hostPorts: readonly string[];
   readonly priority: number;
@@ -111,7 +111,7 @@ export interface PodWebhook {
   readonly name: string;
   /** The namespaces whose pods the webhook applies to. Absent if they are unknown. */
   readonly namespaces?: readonly string[] | undefined;
-  readonly selector?: Selector | undefined;
+  readonly selector?: LabelSelector | undefined;
   /** Whether the webhook has matchConditions, which holdfast does not evaluate. */
   readonly isConditional: boolean;
   /** The ready pods that serve the webhook, as "<namespace>/<name>". Absent if they are unknown. */
@@ -119,23 +119,23 @@ export interface PodWebhook {
 }
 
 /** A PodDisruptionBudget that no operator manages. */
-export interface PodBudget {
+export interface PodDisruptionBudgetFacts {
   readonly namespace: string;
   readonly name: string;
-  readonly selector: Selector;
+  readonly selector: LabelSelector;
   readonly desiredHealthy: number;
 }
 
-export const UNREACHABLE = 'node.kubernetes.io/unreachable';
-export const CORDONED: Taint = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' };
+export const UNREACHABLE_TAINT_KEY = 'node.kubernetes.io/unreachable';
+export const CORDON_TAINT: Taint = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' };
 
 /** Whether each pod of this owner kind belongs to one fixed node. Longhorn runs an InstanceManager on every node. */
-export function isPerNode(kind: string): boolean {
+export function isPerNodeKind(kind: string): boolean {
   return ['DaemonSet', 'Node', 'InstanceManager'].includes(kind);
 }
 
 /** Returns the first toleration that matches the taint, because Kubernetes also uses the first match. */
-export function tolerationOf({ tolerations }: PodSpec, taint: Taint): Toleration | undefined {
+export function findToleration({ tolerations }: PodSpec, taint: Taint): Toleration | undefined {
   return tolerations.find(
     ({ key, operator, value = '', effect }) =>
       (!effect || effect === taint.effect) &&

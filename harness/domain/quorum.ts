@@ -1,5 +1,5 @@
 // etcd's quorum arithmetic. https://etcd.io/docs/v3.4/faq/ ("Why an odd number of cluster members?")
-import { count } from '../util/text.ts';
+import { pluralize } from '../util/text.ts';
 
 /** Returns the size of a majority. `members` includes the members that are down. */
 export function quorumOf(members: number): number {
@@ -12,16 +12,16 @@ export function toleratedFailures(members: number): number {
 }
 
 /** Returns the smallest number of members that keeps its quorum after this many failures. */
-export function sizeThatTolerates(failures: number): number {
+export function minMembersToTolerate(failures: number): number {
   return 2 * failures + 1;
 }
 
 /** Describes what is wrong with an etcd of this size. Returns undefined for an odd size of at least 3, and for 0 members. */
-export function weaknessOfSize(members: number): string | undefined {
+export function describeEtcdSizeWeakness(members: number): string | undefined {
   const tolerated = toleratedFailures(members);
   const isEven = members % 2 === 0;
   if (members === 0 || (tolerated > 0 && !isEven)) return undefined;
-  const tolerates = tolerated === 0 ? 'tolerates no failure' : `tolerates ${count(tolerated, 'failure')}`;
-  const even = isEven ? `, the same as with ${count(members - 1, 'member')}` : '';
-  return `etcd with ${count(members, 'member')} (quorum ${quorumOf(members)}) ${tolerates}${even}`;
+  const tolerates = tolerated === 0 ? 'tolerates no failure' : `tolerates ${pluralize(tolerated, 'failure')}`;
+  const even = isEven ? `, the same as with ${pluralize(members - 1, 'member')}` : '';
+  return `etcd with ${pluralize(members, 'member')} (quorum ${quorumOf(members)}) ${tolerates}${even}`;
 }

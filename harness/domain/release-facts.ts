@@ -1,6 +1,6 @@
 // The differences between Kubernetes releases that holdfast depends on. Other code reads them here instead of comparing versions.
 import type { ClusterDescription } from './description.ts';
-import { minorOf } from './versions.ts';
+import { minorVersionOf } from './versions.ts';
 
 export interface ReleaseFacts {
   /** The health endpoint that succeeds while the apiserver can serve clients. */
@@ -50,7 +50,7 @@ export interface ReleaseFacts {
 }
 
 /** Each entry gives a minor version of v1 and the values that changed in it. The oldest version comes first. */
-const CHANGES: readonly (readonly [sinceMinor: number, changed: Partial<ReleaseFacts>])[] = [
+const FACT_CHANGES_BY_MINOR: readonly (readonly [sinceMinor: number, changed: Partial<ReleaseFacts>])[] = [
   [5, { manifestIntervalMs: 0 }],
   [6, { isHealthPublic: true, certificate: '/etc/kubernetes/pki/apiserver.crt', serverName: undefined }],
   [9, { readsNeedQuorum: true, workloads: '/apis/apps/v1' }],
@@ -66,7 +66,7 @@ const CHANGES: readonly (readonly [sinceMinor: number, changed: Partial<ReleaseF
   [34, { kubeletSettlesS: 6 }],
 ];
 
-const V1_4: ReleaseFacts = {
+const V1_4_FACTS: ReleaseFacts = {
   readyPath: '/healthz',
   livePath: '/healthz/ping',
   isHealthPublic: false,
@@ -88,22 +88,22 @@ const V1_4: ReleaseFacts = {
 };
 
 /** The Kubernetes version of a topology that does not specify one. */
-export const DEFAULT_VERSION = 'v1.20.2';
+export const DEFAULT_KUBERNETES_VERSION = 'v1.20.2';
 
 /** The facts are cached by version, because a prediction looks them up thousands of times. */
-const FACTS = new Map<string, ReleaseFacts>();
+const RELEASE_FACTS_CACHE = new Map<string, ReleaseFacts>();
 
 /** @param version a Kubernetes version such as "v1.20.2" */
-export function releaseFacts(version = DEFAULT_VERSION): ReleaseFacts {
-  const facts = FACTS.get(version) ?? factsUpTo(version);
-  FACTS.set(version, facts);
+export function releaseFacts(version = DEFAULT_KUBERNETES_VERSION): ReleaseFacts {
+  const facts = RELEASE_FACTS_CACHE.get(version) ?? computeReleaseFacts(version);
+  RELEASE_FACTS_CACHE.set(version, facts);
   return facts;
 }
 
-function factsUpTo(version: string): ReleaseFacts {
-  const minor = minorOf(version) || minorOf(DEFAULT_VERSION);
-  return CHANGES.filter(([since]) => since <= minor).reduce<ReleaseFacts>(
+function computeReleaseFacts(version: string): ReleaseFacts {
+  const minor = minorVersionOf(version) || minorVersionOf(DEFAULT_KUBERNETES_VERSION);
+  return FACT_CHANGES_BY_MINOR.filter(([since]) => since <= minor).reduce<ReleaseFacts>(
     (facts, [, changed]) => ({ ...facts, ...changed }),
-    V1_4,
+    V1_4_FACTS,
   );
 }

@@ -2,54 +2,57 @@
 
 export type Labels = Readonly<Record<string, string>>;
 
-interface Requirement {
+interface SelectorRequirement {
   readonly key: string;
   readonly operator: string;
   readonly values?: readonly string[];
 }
 
-export interface Selector {
+export interface LabelSelector {
   readonly matchLabels?: Labels;
-  readonly matchExpressions?: readonly Requirement[];
+  readonly matchExpressions?: readonly SelectorRequirement[];
 }
 
-export interface NodeTerm {
-  readonly matchExpressions?: readonly Requirement[];
-  readonly matchFields?: readonly Requirement[];
+export interface NodeSelectorTerm {
+  readonly matchExpressions?: readonly SelectorRequirement[];
+  readonly matchFields?: readonly SelectorRequirement[];
 }
 
 /** The constraints that determine which nodes a pod or a volume accepts. */
-export interface NodeChoice {
+export interface NodeConstraints {
   readonly nodeName?: string | undefined;
   readonly nodeSelector?: Labels | undefined;
   /** The terms of the required node affinity. At least one term has to match. */
-  readonly nodeTerms?: readonly NodeTerm[] | undefined;
+  readonly nodeTerms?: readonly NodeSelectorTerm[] | undefined;
 }
 
 /** An empty selector matches everything. */
-export function matches(selector: Selector | undefined, labels: Labels): boolean {
+export function matchesSelector(selector: LabelSelector | undefined, labels: Labels): boolean {
   const { matchLabels = {}, matchExpressions = [] } = selector ?? {};
   for (const key in matchLabels) if (labels[key] !== matchLabels[key]) return false;
-  return matchExpressions.every((one) => isMet(one, labels[one.key]));
+  return matchExpressions.every((one) => meetsRequirement(one, labels[one.key]));
 }
 
-export function accepts(
-  { nodeName, nodeSelector, nodeTerms }: NodeChoice,
+export function acceptsNode(
+  { nodeName, nodeSelector, nodeTerms }: NodeConstraints,
   { name, labels = {} }: { readonly name?: string; readonly labels?: Labels },
 ): boolean {
   if (!nodeName && !nodeSelector && !nodeTerms) return true;
-  const fits = ({ matchExpressions = [], matchFields = [] }: NodeTerm): boolean =>
+  const fits = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm): boolean =>
     matchExpressions.length + matchFields.length > 0 &&
-    matches({ matchExpressions }, labels) &&
-    matchFields.every((one) => isMet(one, name));
+    matchesSelector({ matchExpressions }, labels) &&
+    matchFields.every((one) => meetsRequirement(one, name));
   return (
     (nodeName ?? name) === name &&
-    matches({ matchLabels: nodeSelector ?? {} }, labels) &&
+    matchesSelector({ matchLabels: nodeSelector ?? {} }, labels) &&
     (nodeTerms?.some(fits) ?? true)
   );
 }
 
-function isMet({ operator, values = [] }: Requirement, value: string | undefined): boolean {
+function meetsRequirement(
+  { operator, values = [] }: SelectorRequirement,
+  value: string | undefined,
+): boolean {
   switch (operator) {
     case 'In':
       return value !== undefined && values.includes(value);

@@ -3,8 +3,8 @@ import type { BalancerFile } from './balancer.ts';
 import type { Description, DistributionName } from './description.ts';
 import type { Defect } from './finding.ts';
 import type {
-  ApiUser,
-  AskedApiserver,
+  ApiClientConfig,
+  TestedApiserver,
   DisruptionBudget,
   DnsPod,
   EtcdStatus,
@@ -13,63 +13,66 @@ import type {
   NetworkPath,
   NodeFacts,
   ProgramFacts,
-  TiedWorkload,
-  UsedCertificate,
-  Webhooks,
+  SingleNodeWorkload,
+  CertificateInUse,
+  WebhookSummary,
 } from './inspection.ts';
 import type { InstallerFile } from './installer.ts';
 import type { K0sConfig } from './k0s.ts';
 import type { KubeVipManifest } from './kube-vip.ts';
 import type { LostFlag } from './kubeadm-flags.ts';
 import type { ClusterPods } from './pods.ts';
-import type { Section, Unread } from './section.ts';
+import type { SnapshotSection, UnreadReason } from './section.ts';
 import type { KeepalivedFile, VrrpInstance } from './vrrp.ts';
 
 /** The part of a snapshot that a run records before each fault. */
 export interface ClusterState {
   /** All members that etcd lists, whether or not the topology has their hosts. */
-  readonly etcd: Section<readonly EtcdMember[]>;
+  readonly etcd: SnapshotSection<readonly EtcdMember[]>;
   /** The state of the apiserver on each control-plane node. */
-  readonly apiservers: Section<readonly Apiserver[]>;
+  readonly apiservers: SnapshotSection<readonly ApiserverHealth[]>;
   /** The hosts between which the VIP moves. Empty if a load balancer or routers own the API's address. */
-  readonly holders: Section<readonly Holder[]>;
+  readonly holders: SnapshotSection<readonly VipHostState[]>;
 }
 
 /** A snapshot of a running cluster contains no secrets. A snapshot of files contains VRRP passwords, and is therefore never stored. */
-export interface Sections extends ClusterState {
+export interface SnapshotSections extends ClusterState {
   readonly design: Description;
-  readonly vrrp: Section<readonly VrrpInstance[]>;
+  readonly vrrp: SnapshotSection<readonly VrrpInstance[]>;
   readonly keepalivedFiles: readonly KeepalivedFile[];
-  readonly balancers: Section<readonly BalancerFile[]>;
+  readonly balancers: SnapshotSection<readonly BalancerFile[]>;
   readonly kubeVip: readonly KubeVipManifest[];
   readonly k0s: readonly K0sConfig[];
   readonly installers: readonly InstallerFile[];
-  readonly nodes: Section<readonly NodeFacts[]>;
-  readonly answers: Section<readonly AskedApiserver[]>;
-  readonly programs: Section<readonly ProgramFacts[]>;
-  readonly lostFlags: Section<readonly LostFlag[]>;
-  readonly clients: Section<{ readonly users: readonly ApiUser[]; readonly tied: readonly TiedWorkload[] }>;
+  readonly nodes: SnapshotSection<readonly NodeFacts[]>;
+  readonly answers: SnapshotSection<readonly TestedApiserver[]>;
+  readonly programs: SnapshotSection<readonly ProgramFacts[]>;
+  readonly lostFlags: SnapshotSection<readonly LostFlag[]>;
+  readonly clients: SnapshotSection<{
+    readonly users: readonly ApiClientConfig[];
+    readonly tied: readonly SingleNodeWorkload[];
+  }>;
   /** The pods of the cluster DNS. Absent if the cluster has no DNS. */
-  readonly dns: Section<readonly DnsPod[]>;
-  readonly webhooks: Section<Webhooks>;
-  readonly certificates: Section<readonly UsedCertificate[]>;
-  readonly etcdStatus: Section<EtcdStatus>;
-  readonly workloads: Section<{
+  readonly dns: SnapshotSection<readonly DnsPod[]>;
+  readonly webhooks: SnapshotSection<WebhookSummary>;
+  readonly certificates: SnapshotSection<readonly CertificateInUse[]>;
+  readonly etcdStatus: SnapshotSection<EtcdStatus>;
+  readonly workloads: SnapshotSection<{
     readonly leases: readonly HeldLease[];
     readonly budgets: readonly DisruptionBudget[];
   }>;
-  readonly pods: Section<ClusterPods>;
-  readonly hosts: Section<readonly InspectedHost[]>;
-  readonly paths: Section<readonly NetworkPath[]>;
+  readonly pods: SnapshotSection<ClusterPods>;
+  readonly hosts: SnapshotSection<readonly InspectedHost[]>;
+  readonly paths: SnapshotSection<readonly NetworkPath[]>;
 }
 
-export type SectionName = keyof Sections;
+export type SectionName = keyof SnapshotSections;
 
 /**
  * A section is absent if the source cannot provide it: for example, files have no nodes. The model then assumes that this part of the
  * cluster works as designed.
  */
-export interface Snapshot extends Partial<Sections> {
+export interface Snapshot extends Partial<SnapshotSections> {
   /** How a running cluster was read. Absent for files and designs. */
   readonly access?: 'kubeconfig' | 'hosts';
   /** When the snapshot was taken, in milliseconds since 1970. */
@@ -81,25 +84,25 @@ export interface Snapshot extends Partial<Sections> {
   /** Hosts on which no command could be run. */
   readonly unreachable?: readonly string[];
   /** The nodes' heartbeats. Only `lint --without` waits for heartbeats and fills this section. */
-  readonly heartbeats?: Section<Heartbeats>;
+  readonly heartbeats?: SnapshotSection<NodesByHeartbeat>;
   /** Hosts that count as down, whatever the sections show. */
   readonly assumedDown?: readonly string[];
   /** The VIP holder, if `holders` does not show it. Default: the host that the design prefers. */
   readonly holder?: string | undefined;
   /** The host of etcd's leader. If it is absent, any member may be the leader. */
   readonly etcdLeader?: string | undefined;
-  readonly placement?: Placement | undefined;
+  readonly placement?: ComponentPlacement | undefined;
   /** The facts about the cluster that the rules for files need. By default they are derived from `design`. */
-  readonly known?: Known;
+  readonly known?: KnownClusterFacts;
   /** The defects that the lint rules have found in the other sections. */
   readonly defects?: readonly Defect[];
   /** Descriptions of what was read, for the output of lint. */
   readonly checked?: readonly string[];
-  readonly gaps?: readonly Gap[];
+  readonly gaps?: readonly SnapshotGap[];
 }
 
 /** The nodes, grouped by whether they have renewed their lease since holdfast first read it. */
-export interface Heartbeats {
+export interface NodesByHeartbeat {
   readonly alive: readonly string[];
   /** The nodes whose lease renewal is overdue. */
   readonly silent: readonly string[];
@@ -107,7 +110,7 @@ export interface Heartbeats {
 }
 
 /** Where the movable parts of the cluster run. If a list is absent, that part may be on any host that the design allows. */
-export interface Placement {
+export interface ComponentPlacement {
   /** The hosts that have ready logapi pods. */
   readonly logapi?: readonly string[] | undefined;
   /** The hosts that have ready pods of the cluster DNS. */
@@ -116,12 +119,12 @@ export interface Placement {
   readonly leaders?: readonly string[] | undefined;
 }
 
-export interface DescribedSnapshot extends Snapshot {
+export interface SnapshotWithDesign extends Snapshot {
   readonly design: Description;
 }
 
 /** What lint rules need to know about the cluster that a file belongs to. If a fact is unknown, a remedy that depends on it says so. */
-export interface Known {
+export interface KnownClusterFacts {
   readonly distribution?: DistributionName | undefined;
   /** Whether apiservers answer /readyz without credentials. */
   readonly isHealthPublic?: boolean | undefined;
@@ -136,7 +139,7 @@ export interface Known {
 }
 
 /** A snapshot section, or a part of a section, that could not be read. */
-export interface Gap {
+export interface SnapshotGap {
   /** What could not be read and why, such as "the files of cp-c: needs root". */
   readonly text: string;
   /** True if holdfast lacked the access to read this part, and false if it tried to read the part and failed. */
@@ -146,10 +149,10 @@ export interface Gap {
   readonly host?: string;
 }
 
-export type { Section, Unread };
+export type { SnapshotSection, UnreadReason };
 
 /** The text in `broken` is a clause without a subject, such as "does not answer". */
-export type Health = 'healthy' | { readonly broken: string } | Unread;
+export type Health = 'healthy' | { readonly broken: string } | UnreadReason;
 
 export interface EtcdMember {
   /** The member ID in decimal, as etcd's JSON gateway writes it. */
@@ -170,12 +173,12 @@ export interface EtcdMember {
   readonly peer?: string;
 }
 
-export interface Apiserver {
+export interface ApiserverHealth {
   readonly host: string;
   readonly health: Health;
 }
 
-export interface Holder {
+export interface VipHostState {
   readonly host: string;
   /** Whether the host has the VIP now. */
   readonly holds: boolean;
@@ -186,7 +189,7 @@ export interface Holder {
   readonly health: Health;
 }
 
-export function isUnread(value: object | string): value is Unread {
+export function isUnread(value: object | string): value is UnreadReason {
   return typeof value === 'object' && 'unread' in value;
 }
 
@@ -195,17 +198,17 @@ export function isBroken(health: Health): health is { readonly broken: string } 
 }
 
 /** Returns the value of a section, or undefined if the section is absent or could not be read. */
-export function ifRead<T extends object>(section: Section<T> | undefined): T | undefined {
+export function valueIfRead<T extends object>(section: SnapshotSection<T> | undefined): T | undefined {
   return section === undefined || isUnread(section) ? undefined : section;
 }
 
 /** Returns the state of a cluster that does not respond at all, with the same reason in every section. */
-export function unreadState(unread: string): ClusterState {
+export function unreadClusterState(unread: string): ClusterState {
   return { etcd: { unread }, apiservers: { unread }, holders: { unread } };
 }
 
 /** Returns a text such as "cp-c does not answer", or undefined if the part is healthy. */
-export function problemOf(name: string, health: Health): string | undefined {
+export function describeHealthProblem(name: string, health: Health): string | undefined {
   if (health === 'healthy') return undefined;
   return isUnread(health) ? `${name} was not checked (${health.unread})` : `${name} ${health.broken}`;
 }

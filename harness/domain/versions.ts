@@ -6,6 +6,6 @@ export function compareVersions(one: string, other: string): number {
 }
 
 /** Returns the minor version, such as 34 for "v1.34.3+k3s1", or NaN if there is none. */
-export function minorOf(version: string): number {
+export function minorVersionOf(version: string): number {
   return Number(/^v?\d+\.(\d+)/.exec(version)?.[1]);
 }

@@ -3,9 +3,9 @@ import { describe, expect, test } from 'vitest';
 import { VRRP_INSTANCES } from '../../test/fixtures/runs/good-run.ts';
 import {
   effectivePriority,
-  electMaster,
+  electVrrpMaster,
   masterDownMs,
-  priorityWith,
+  priorityForCheckResults,
   skewMs,
   type TrackScript,
   type VrrpInstance,
@@ -40,7 +40,7 @@ describe('VRRP arithmetic', () => {
     expect(effectivePriority({ ...backup, trackScripts: [], otherChecks: [process, file] })).toBe(105);
     const reversed = { ...backup, trackScripts: [{ ...script(-20), reverse: true }] };
     expect(effectivePriority(reversed)).toBe(95);
-    expect(priorityWith(reversed, () => false)).toBe(115);
+    expect(priorityForCheckResults(reversed, () => false)).toBe(115);
   });
 });
 
@@ -57,15 +57,15 @@ test('recorded instances show which hosts have the same password, but no passwor
 
 describe('the election', () => {
   test('is won by the highest priority, then by the highest address', () => {
-    expect(electMaster([third, backup, master])).toBe(master);
+    expect(electVrrpMaster([third, backup, master])).toBe(master);
     const equal = VRRP_INSTANCES.map((instance) => ({ ...instance, priority: 95 }));
-    expect(electMaster(equal)?.host).toBe(third.host);
+    expect(electVrrpMaster(equal)?.host).toBe(third.host);
     const ninth = { ...backup, address: '10.10.102.9' };
-    expect(electMaster([ninth, { ...backup, address: '10.10.102.10' }])?.address).toBe('10.10.102.10');
+    expect(electVrrpMaster([ninth, { ...backup, address: '10.10.102.10' }])?.address).toBe('10.10.102.10');
   });
 
   test('has no winner without instances', () => {
-    expect(electMaster([])).toBeUndefined();
+    expect(electVrrpMaster([])).toBeUndefined();
   });
 });
 

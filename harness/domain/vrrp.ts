@@ -32,7 +32,7 @@ export interface VrrpInstance {
   /** The only addresses to which adverts are sent. If this is absent, adverts use multicast. */
   readonly unicastPeers?: readonly string[];
   readonly syncGroup?: string;
-  readonly otherChecks?: readonly OtherCheck[];
+  readonly otherChecks?: readonly NonScriptCheck[];
   /** Checks that the file lists for the instance, but that have no effect. */
   readonly ignoredChecks?: readonly IgnoredCheck[];
   /** Whether included files could not be read, so that settings may be missing. A missing virtual router ID is stored as 0. */
@@ -60,7 +60,7 @@ export interface TrackedCheck {
   readonly reverse?: boolean;
 }
 
-export interface OtherCheck extends TrackedCheck {
+export interface NonScriptCheck extends TrackedCheck {
   readonly kind: 'process' | 'interface' | 'file' | 'bfd';
 }
 
@@ -88,22 +88,22 @@ export interface TrackScript extends TrackedCheck {
 export const TAKEOVER_ALLOWANCE_MS = 250;
 
 /** keepalived's VRRP_PRIO_OWNER: checks never change this base priority. */
-export const PRIORITY_OF_OWNER = 255;
+export const ADDRESS_OWNER_PRIORITY = 255;
 
 /** Returns the instance's priority while all its checks succeed. */
 export function effectivePriority(instance: VrrpInstance): number {
-  return priorityWith(instance, () => true);
+  return priorityForCheckResults(instance, () => true);
 }
 
 /**
  * Returns the priority for the given check results, limited to the range 1 to 254. A negative weight is added when its check fails, and a
  * positive weight when its check succeeds.
  */
-export function priorityWith(
+export function priorityForCheckResults(
   { priority, trackScripts, otherChecks = [] }: VrrpInstance,
   succeeds: (check: TrackedCheck) => boolean,
 ): number {
-  if (priority === PRIORITY_OF_OWNER) return priority;
+  if (priority === ADDRESS_OWNER_PRIORITY) return priority;
   // Tracked files are left out: their weight is multiplied by the file's value, which is 0 until a program writes to the file.
   const checks = [...trackScripts, ...otherChecks.filter(({ kind }) => kind !== 'file')];
   const change = checks.reduce((sum, check) => {
@@ -111,7 +111,7 @@ export function priorityWith(
     const own = succeeds(check) ? Math.max(0, weight) : Math.min(0, weight);
     return sum + (reverse ? -own : own);
   }, 0);
-  return Math.max(1, Math.min(PRIORITY_OF_OWNER - 1, priority + change));
+  return Math.max(1, Math.min(ADDRESS_OWNER_PRIORITY - 1, priority + change));
 }
 
 /** The address family matters, because keepalived has separate virtual router IDs for IPv4 and IPv6. */
@@ -141,30 +141,30 @@ export function skewMs(instance: VrrpInstance): number {
 
 /** Returns VRRP's Master_Down_Interval: the time from the last advert that a backup received until the backup takes over. */
 export function masterDownMs(instance: VrrpInstance): number {
-  return 3 * advertMs(instance) + skewMs(instance);
+  return 3 * advertIntervalMs(instance) + skewMs(instance);
 }
 
 /**
  * Returns the backup with the timers that it uses while it follows this master. In version 3, a backup adopts the master's advert interval
  * (RFC 5798, section 6.1, Master_Adver_Interval).
  */
-export function asBackupOf(master: VrrpInstance, backup: VrrpInstance): VrrpInstance {
+export function withMasterAdvertInterval(master: VrrpInstance, backup: VrrpInstance): VrrpInstance {
   return backup.version === 3 ? { ...backup, advertIntervalS: master.advertIntervalS } : backup;
 }
 
 /** VRRP version 2 supports only whole seconds (keepalived.conf(5)). It is also the only version with authentication. */
-export function needsVersion3(advertIntervalS: number): boolean {
+export function needsVrrpVersion3(advertIntervalS: number): boolean {
   return !Number.isInteger(advertIntervalS);
 }
 
 /** Hosts discard adverts of a different VRRP version. In version 2, they also discard adverts with a different interval. */
-export function speaksWith(one: VrrpInstance, other: VrrpInstance): boolean {
+export function hasCompatibleAdverts(one: VrrpInstance, other: VrrpInstance): boolean {
   const { version = 2 } = one;
   return version === (other.version ?? 2) && (version === 3 || one.advertIntervalS === other.advertIntervalS);
 }
 
 /** Returns the instance that VRRP elects: the highest effective priority wins, and the highest address breaks a tie. */
-export function electMaster(instances: readonly VrrpInstance[]): VrrpInstance | undefined {
+export function electVrrpMaster(instances: readonly VrrpInstance[]): VrrpInstance | undefined {
   return instances.toSorted(
     (one, other) =>
       effectivePriority(other) - effectivePriority(one) ||
@@ -183,7 +183,7 @@ export function skewFormula(instance: VrrpInstance): string {
   return `(256 − ${effectivePriority(instance)})/256 × ${unit}`;
 }
 
-export function advertMs({ advertIntervalS }: VrrpInstance): number {
+export function advertIntervalMs({ advertIntervalS }: VrrpInstance): number {
   return 1000 * advertIntervalS;
 }
 
@@ -197,12 +197,12 @@ export function compareAddresses(one: string, other: string): number {
 /**
  * Recognises a VRRP instance of k0s by its name. k0s rewrites its keepalived.conf at each start, so advice to edit that file is useless.
  */
-export function isOfK0s(name: string): boolean {
+export function isK0sVrrpInstance(name: string): boolean {
   return name.startsWith('k0s-vip-');
 }
 
 /** Returns the priority for the given script results, or undefined if a script without a weight fails (keepalived's FAULT state). */
-export function priorityWhile(
+export function priorityForScriptResults(
   instance: VrrpInstance,
   succeeds: (script: TrackScript) => boolean,
 ): number | undefined {
@@ -210,5 +210,5 @@ export function priorityWhile(
   if (trackScripts.some((script) => script.weight === 0 && succeeds(script) === (script.reverse ?? false)))
     return undefined;
   const failing: readonly TrackedCheck[] = trackScripts.filter((script) => !succeeds(script));
-  return priorityWith(instance, (check) => !failing.includes(check));
+  return priorityForCheckResults(instance, (check) => !failing.includes(check));
 }

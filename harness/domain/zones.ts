@@ -1,16 +1,16 @@
 // A zone is a group of hosts that may fail together.
-import { groupedBy } from '../util/grouped.ts';
+import { groupBy } from '../util/grouped.ts';
 import type { HostPlan } from './description.ts';
 
 export const ZONE_LABEL = 'topology.kubernetes.io/zone';
 
 /** Maps each zone's target name, such as "zone:a", to the names of the hosts in that zone. */
-export function zoneTargets({
+export function hostsByZoneTarget({
   hosts,
 }: {
   readonly hosts: readonly Pick<HostPlan, 'name' | 'zone'>[];
 }): ReadonlyMap<`zone:${string}`, readonly string[]> {
-  const zones = groupedBy(
+  const zones = groupBy(
     hosts.filter(({ zone }) => zone !== undefined),
     ({ zone = '' }) => zone,
   );

@@ -7,7 +7,7 @@ import type { Evidence, FaultEffect } from '../record/events.ts';
 export type FaultParams = Readonly<Record<string, string | number | boolean>>;
 
 /** The fault took effect between these two times, which are read from CLOCK_MONOTONIC. */
-export interface InjectionTime {
+export interface InjectionTimeRange {
   readonly fromNs: bigint;
   readonly toNs: bigint;
 }
@@ -32,7 +32,7 @@ export interface FaultCall extends FaultPlan {
 }
 
 /** The POSIX sh scripts with which one host injects and undoes a fault. */
-export interface HostAction {
+export interface HostFaultScripts {
   readonly host: string;
   /** A script that runs before `inject`, for up to 60 s. For example, it waits until the target has recovered from an earlier fault. */
   readonly ready?: string;
@@ -51,7 +51,7 @@ export interface HostAction {
   readonly timeoutMs?: number;
 }
 
-export interface Parameter {
+export interface FaultParameter {
   /** A description in a few words, which `holdfast list` prints. */
   readonly summary: string;
   /** A parameter without a default is required. */
@@ -65,7 +65,7 @@ export interface Fault<Name extends string = string, ParameterName extends strin
   readonly name: Name;
   /** A one-sentence description, which `holdfast list` prints. */
   readonly summary: string;
-  readonly parameters?: Readonly<Record<ParameterName, Parameter>>;
+  readonly parameters?: Readonly<Record<ParameterName, FaultParameter>>;
   /** Returns what the fault breaks, as input for the model. Has no side effects. */
   effect(plan: FaultPlan): FaultEffect;
   /** Returns whether the fault replaces the root qdisc of its targets, which only one fault can do at a time. Has no side effects. */
@@ -73,14 +73,14 @@ export interface Fault<Name extends string = string, ParameterName extends strin
   /** Returns the reason why the fault cannot be injected on this testbed, or undefined if it can. Changes nothing on the hosts. */
   unavailable?(call: FaultCall): Promise<string | undefined>;
   /** Returns the scripts of a fault that the hosts inject themselves. Does not run the scripts. */
-  scripts?(plan: FaultPlan & { readonly id: string }): readonly HostAction[];
+  scripts?(plan: FaultPlan & { readonly id: string }): readonly HostFaultScripts[];
   /**
    * Describes in words the injection and undo of a fault that is injected from outside the host, such as a power cut. Every fault has
    * either this method or `scripts`.
    */
-  outside?(plan: FaultPlan): readonly HostAction[];
+  outside?(plan: FaultPlan): readonly HostFaultScripts[];
   /** Arms the automatic undo, and then injects the fault. */
-  inject(call: FaultCall): Promise<InjectionTime>;
+  inject(call: FaultCall): Promise<InjectionTimeRange>;
   /** Checks that the fault took effect, by observations that do not depend on `inject`. */
   evidence(call: FaultCall): Promise<readonly Evidence[]>;
   /**
@@ -93,19 +93,19 @@ export interface Fault<Name extends string = string, ParameterName extends strin
 }
 
 /** Returns the `Fault.effect` of a fault whose targets keep running, but are unreliable. */
-export function impaired(targets: readonly string[], by: string): FaultEffect {
+export function impairedEffect(targets: readonly string[], by: string): FaultEffect {
   return { impaired: targets.map((host) => ({ host, by })) };
 }
 
 /** Builds a `Fault.evidence` method that runs every check on every target. */
-export function onEachTarget(
+export function checkEachTarget(
   ...checks: readonly ((call: FaultCall, target: string) => Promise<Evidence>)[]
 ): Fault['evidence'] {
   return (call) => Promise.all(call.targets.flatMap((target) => checks.map((check) => check(call, target))));
 }
 
 /** Builds a `Fault.unavailable` method that checks all targets, and returns the first reason why one of them is unsuitable. */
-export function firstReason(
+export function firstUnavailableReason(
   reasonOn: (call: FaultCall, target: string) => Promise<string | undefined>,
 ): NonNullable<Fault['unavailable']> {
   return async (call) => {

@@ -4,27 +4,27 @@ import { describe, expect, test } from 'vitest';
 import { BALANCED, FOUND, STACKED } from '../../test/fixtures/runs/found-topology.ts';
 import { TOPOLOGY } from '../../test/fixtures/runs/good-run-plan.ts';
 import { fakeLab } from '../../test/support/hosts/fake-lab.ts';
-import type { Plan } from '../domain/topology/topology.ts';
+import type { DescribedTopology } from '../domain/topology/topology.ts';
 import { leaveCluster } from './api/leave-cluster.ts';
 import { etcdDataLost } from './etcd/etcd-data-lost.ts';
-import type { Fault, FaultCall, FaultParams, HostAction } from './fault.ts';
+import type { Fault, FaultCall, FaultParams, HostFaultScripts } from './fault.ts';
 import { freeze } from './machine/freeze.ts';
 import { dropVrrp } from './network/drop-vrrp.ts';
 import { interfaceDown } from './network/interface-down.ts';
-import { completeParams } from './parameters.ts';
+import { resolveFaultParams } from './parameters.ts';
 import { crashLoop } from './process/crash-loop.ts';
 import { killProcess } from './process/kill-process.ts';
 import { pauseProcess } from './process/pause-process.ts';
 import { stopProcess } from './process/stop-process.ts';
 
 const OF_PROCESSES = [killProcess, stopProcess, pauseProcess, crashLoop];
-const DOCKER: Plan = { ...STACKED, cluster: { ...FOUND, runtime: 'docker' } };
+const DOCKER: DescribedTopology = { ...STACKED, cluster: { ...FOUND, runtime: 'docker' } };
 
-function planOf(fault: Fault, topology: Plan, given: FaultParams, target = 'cp-1') {
-  return { topology, targets: [target], params: completeParams(fault, given), id: 'fault-1' };
+function planOf(fault: Fault, topology: DescribedTopology, given: FaultParams, target = 'cp-1') {
+  return { topology, targets: [target], params: resolveFaultParams(fault, given), id: 'fault-1' };
 }
 
-function actionOf(fault: Fault, topology: Plan, given: FaultParams): HostAction {
+function actionOf(fault: Fault, topology: DescribedTopology, given: FaultParams): HostFaultScripts {
   const target = topology.hosts[0]?.name ?? '';
   const [action] = fault.scripts?.(planOf(fault, topology, given, target)) ?? [];
   if (!action) throw new Error(`${fault.name} has no action`);
@@ -33,7 +33,7 @@ function actionOf(fault: Fault, topology: Plan, given: FaultParams): HostAction 
 
 async function refusal(
   fault: Fault,
-  topology: Plan,
+  topology: DescribedTopology,
   given: FaultParams = {},
   lab = fakeLab(topology),
 ): Promise<string | undefined> {
@@ -103,7 +103,7 @@ describe('a process', () => {
 describe('a fault is unavailable', () => {
   test('if it deletes the data of an attached etcd', async () => {
     expect(await refusal(etcdDataLost, STACKED)).toContain('holdfast did not build this cluster');
-    const bySystemd: Plan = { ...STACKED, cluster: { ...FOUND, components: [] } };
+    const bySystemd: DescribedTopology = { ...STACKED, cluster: { ...FOUND, components: [] } };
     expect(await refusal(etcdDataLost, bySystemd)).toContain('holdfast did not build this cluster');
   });
 
@@ -132,7 +132,7 @@ describe('a fault is unavailable', () => {
 });
 
 test('interface-down stops keepalived only on clusters that have it', () => {
-  const stoppedBy = (topology: Plan): unknown =>
+  const stoppedBy = (topology: DescribedTopology): unknown =>
     interfaceDown.effect(planOf(interfaceDown, topology, {})).processesDown;
   expect(stoppedBy(STACKED)).toEqual([{ host: 'cp-1', process: 'keepalived', how: 'stopped' }]);
   expect(stoppedBy(BALANCED)).toEqual([]);

@@ -1,5 +1,5 @@
 // The list of all faults. To add a fault, create its file and list the fault here.
-import { unknownName } from '../util/suggest.ts';
+import { unknownNameError } from '../util/suggest.ts';
 import { apiFlood } from './api/api-flood.ts';
 import { drain } from './api/drain.ts';
 import { expiredCerts } from './api/expired-certs.ts';
@@ -70,10 +70,10 @@ export type FaultName = KnownFault['name'];
 export const FAULTS: readonly Fault[] = faults;
 
 /** @throws UsageError for an unknown name; the error lists the known faults */
-export function faultNamed(name: string): Fault {
+export function faultByName(name: string): Fault {
   const fault = FAULTS.find((one) => one.name === name);
   if (fault) return fault;
-  throw unknownName(
+  throw unknownNameError(
     'fault',
     name,
     FAULTS.map((one) => one.name),

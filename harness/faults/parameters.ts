@@ -1,18 +1,21 @@
 // Validation of a fault's parameters, which also fills in the defaults.
 import { UsageError } from '../util/errors.ts';
-import { unknownName } from '../util/suggest.ts';
-import type { Fault, FaultParams, Parameter } from './fault.ts';
+import { unknownNameError } from '../util/suggest.ts';
+import type { Fault, FaultParams, FaultParameter } from './fault.ts';
 
-type Value = FaultParams[string];
+type FaultParamValue = FaultParams[string];
 
 /**
  * @param given values from a scenario, or text from the command line
  * @throws UsageError for an unknown, missing or invalid parameter
  */
-export function completeParams(fault: Pick<Fault, 'name' | 'parameters'>, given: FaultParams): FaultParams {
+export function resolveFaultParams(
+  fault: Pick<Fault, 'name' | 'parameters'>,
+  given: FaultParams,
+): FaultParams {
   const known = fault.parameters ?? {};
   for (const name of Object.keys(given)) {
-    if (!(name in known)) throw unknownName(`parameter of ${fault.name}`, name, Object.keys(known));
+    if (!(name in known)) throw unknownNameError(`parameter of ${fault.name}`, name, Object.keys(known));
   }
   return Object.fromEntries(
     Object.entries(known).map(([name, parameter]) => {
@@ -20,13 +23,17 @@ export function completeParams(fault: Pick<Fault, 'name' | 'parameters'>, given:
       if (value === undefined) {
         throw new UsageError(`${fault.name}: missing parameter ${name} (${parameter.summary})`);
       }
-      return [name, checked(`${fault.name}: invalid ${name}`, parameter, value)];
+      return [name, parseParamValue(`${fault.name}: invalid ${name}`, parameter, value)];
     }),
   );
 }
 
 /** Validates one value. Text from the command line is converted if the parameter is a number or a boolean. */
-function checked(problem: string, parameter: Parameter, given: Value): Value {
+function parseParamValue(
+  errorPrefix: string,
+  parameter: FaultParameter,
+  given: FaultParamValue,
+): FaultParamValue {
   const { values, min, max } = parameter;
   const text = String(given).trim();
   let expected = values?.join(', ') ?? '';
@@ -39,5 +46,5 @@ function checked(problem: string, parameter: Parameter, given: Value): Value {
   } else if (!values || values.includes(String(given))) {
     return given;
   }
-  throw new UsageError(`${problem} "${String(given)}": expected ${expected}`);
+  throw new UsageError(`${errorPrefix} "${String(given)}": expected ${expected}`);
 }

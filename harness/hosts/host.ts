@@ -16,7 +16,7 @@ export const ANY_EXIT_CODE: readonly number[] = Array.from({ length: 256 }, (_, 
  * A shell command that lowers the CPU priority of the rest of a script, so that the script does not delay the cluster's clients on a busy
  * host.
  */
-export const YIELD = 'renice 10 $$ > /dev/null 2>&1 || true';
+export const LOWER_PRIORITY_COMMAND = 'renice 10 $$ > /dev/null 2>&1 || true';
 
 export interface RunResult {
   readonly exitCode: number;
@@ -90,11 +90,11 @@ export interface Power {
    */
   mistakes?(): Promise<readonly string[]>;
   /** Checks the user's power commands as `mistakes` does. If the host is on, it also runs the power-on command as a test. */
-  tryOn?(): Promise<PowerTrial>;
+  tryOn?(): Promise<PowerOnTestResult>;
 }
 
 /** The result of testing the user's power-on command. Each field is a clause for a message. If neither is set, the command works. */
-export interface PowerTrial {
+export interface PowerOnTestResult {
   readonly mistake?: string | undefined;
   /** Set if the command failed, but perhaps only because the host was already on. */
   readonly doubt?: string | undefined;

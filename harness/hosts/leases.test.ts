@@ -4,8 +4,8 @@ import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { returnLease, takeLease, withLock } from './leases.ts';
-import { identityOf, isAlive } from './processes.ts';
+import { releaseLease, takeLease, withLock } from './leases.ts';
+import { readProcessIdentity, isProcessAlive } from './processes.ts';
 
 async function inFolder(body: (folder: string) => Promise<void>): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-leases-'));
@@ -17,11 +17,11 @@ async function inFolder(body: (folder: string) => Promise<void>): Promise<void> 
 }
 
 test('a process is not confused with an earlier one with the same PID', async () => {
-  const identity = await identityOf(process.pid);
+  const identity = await readProcessIdentity(process.pid);
   expect(identity).toBeDefined();
   if (!identity) return;
-  expect(await isAlive(identity)).toBe(true);
-  expect(await isAlive({ ...identity, startTime: '1' })).toBe(false);
+  expect(await isProcessAlive(identity)).toBe(true);
+  expect(await isProcessAlive({ ...identity, startTime: '1' })).toBe(false);
 });
 
 test('a lease is valid only while its process is running', () =>
@@ -30,21 +30,21 @@ test('a lease is valid only while its process is running', () =>
     await once(other, 'spawn');
     await takeLease(folder);
     await takeLease(folder, other.pid);
-    expect(await returnLease(folder)).toEqual([other.pid]);
+    expect(await releaseLease(folder)).toEqual([other.pid]);
     other.kill('SIGKILL');
     await once(other, 'exit');
-    expect(await returnLease(folder)).toEqual([]);
+    expect(await releaseLease(folder)).toEqual([]);
     expect(await readdir(folder)).toEqual([]);
   }));
 
 test('removes the lease of a process whose PID was reused', () =>
   inFolder(async (folder) => {
     await writeFile(join(folder, `${process.ppid}-1`), '');
-    expect(await returnLease(folder)).toEqual([]);
+    expect(await releaseLease(folder)).toEqual([]);
   }));
 
 test('a folder without leases has no holders', async () => {
-  expect(await returnLease('/nowhere/at/all')).toEqual([]);
+  expect(await releaseLease('/nowhere/at/all')).toEqual([]);
 });
 
 test('the lock admits one holder at a time, also after a failure, and leaves no file', () =>

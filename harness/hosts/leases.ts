@@ -3,11 +3,11 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { letTimePass, waitFor } from '../util/wait.ts';
-import { identityOf, isAlive, type ProcessIdentity } from './processes.ts';
+import { sleepFor, waitFor } from '../util/wait.ts';
+import { readProcessIdentity, isProcessAlive, type ProcessIdentity } from './processes.ts';
 
 export async function takeLease(folder: string, pid = process.pid): Promise<void> {
-  const name = await leaseName(pid);
+  const name = await leaseFileName(pid);
   await mkdir(folder, { recursive: true });
   await writeFile(join(folder, name), '');
 }
@@ -16,23 +16,23 @@ export async function takeLease(folder: string, pid = process.pid): Promise<void
  * Removes the leases of this process and of dead processes.
  * @returns the PIDs of the remaining holders
  */
-export async function returnLease(folder: string, pid = process.pid): Promise<readonly number[]> {
+export async function releaseLease(folder: string, pid = process.pid): Promise<readonly number[]> {
   const holders: number[] = [];
   for (const name of await readdir(folder).catch(() => [])) {
-    const identity = holderOf(name);
-    if (identity.pid !== pid && (await isAlive(identity))) holders.push(identity.pid);
+    const identity = parseLeaseFileName(name);
+    if (identity.pid !== pid && (await isProcessAlive(identity))) holders.push(identity.pid);
     else await rm(join(folder, name), { force: true });
   }
   return holders;
 }
 
-async function leaseName(pid: number): Promise<string> {
-  const identity = await identityOf(pid);
+async function leaseFileName(pid: number): Promise<string> {
+  const identity = await readProcessIdentity(pid);
   if (!identity) throw new Error(`process ${pid} does not exist`);
   return `${pid}-${identity.startTime}`;
 }
 
-function holderOf(name: string): ProcessIdentity {
+function parseLeaseFileName(name: string): ProcessIdentity {
   const [pid = '', startTime = ''] = name.split('-');
   return { pid: Number(pid), startTime };
 }
@@ -53,11 +53,11 @@ export async function withLock<T>(
   { name: what, holder, signal }: typeof ENGINE_LOCK & { readonly signal?: AbortSignal } = ENGINE_LOCK,
 ): Promise<T> {
   const [parent, prefix] = [dirname(folder), `.${basename(folder)}.lock-`];
-  const own = `${prefix}${await leaseName(process.pid)}-${randomUUID()}`;
+  const own = `${prefix}${await leaseFileName(process.pid)}-${randomUUID()}`;
   const release = (): Promise<void> => rm(join(parent, own), { force: true });
   const isTaken = async (name: string): Promise<boolean> => {
     if (!name.startsWith(prefix) || name === own) return false;
-    if (await isAlive(holderOf(name.slice(prefix.length)))) return true;
+    if (await isProcessAlive(parseLeaseFileName(name.slice(prefix.length)))) return true;
     await rm(join(parent, name), { force: true });
     return false;
   };
@@ -70,7 +70,7 @@ export async function withLock<T>(
       const others = await Promise.all((await readdir(parent)).map(isTaken));
       if (!others.includes(true) && !waiting.aborted) return { done: undefined };
       await release();
-      await letTimePass(100 * Math.random());
+      await sleepFor(100 * Math.random());
       return { missing: holder };
     });
     return await work();

@@ -8,11 +8,11 @@ import { asError, HoldfastError } from '../util/errors.ts';
 import { signalProcess } from '../util/processes/own-process.ts';
 import { withTimeout } from '../util/wait.ts';
 import { shellQuote } from './host.ts';
-import { familyOf } from './processes.ts';
+import { listProcessTree } from './processes.ts';
 import { SessionHost } from './session-host.ts';
-import { exitCodeOf, type Session, type SessionEnd, type SessionRequest } from './session.ts';
+import { shellExitCode, type CommandSession, type SessionEnd, type SessionRequest } from './session.ts';
 
-const DIAL_LIMIT_MS = 5_000;
+const DIAL_TIMEOUT_MS = 5_000;
 
 export interface LocalCommandOptions {
   /** Variables that are added to the environment of this process. */
@@ -34,7 +34,7 @@ export class LocalHost extends SessionHost {
   async dial(address: string, port: number): Promise<Duplex> {
     const socket = connect({ host: address, port });
     try {
-      await withTimeout(`connection to ${address}:${port}`, DIAL_LIMIT_MS, once(socket, 'connect'));
+      await withTimeout(`connection to ${address}:${port}`, DIAL_TIMEOUT_MS, once(socket, 'connect'));
       return socket;
     } catch (thrown) {
       socket.destroy();
@@ -42,16 +42,16 @@ export class LocalHost extends SessionHost {
     }
   }
 
-  protected override async openSession({ argv, stdin, tag }: SessionRequest): Promise<Session> {
+  protected override async openSession({ argv, stdin, tag }: SessionRequest): Promise<CommandSession> {
     const { env, onLine } = this.#options;
     const [name = '', value = ''] = tag?.split('=') ?? [];
-    const marked = tag === undefined ? {} : { [name]: value };
+    const tagVariable = tag === undefined ? {} : { [name]: value };
     const [file = '', ...rest] = argv;
-    const child = spawn(file, rest, { env: { ...process.env, ...env, ...marked }, stdio: 'pipe' });
+    const child = spawn(file, rest, { env: { ...process.env, ...env, ...tagVariable }, stdio: 'pipe' });
     this.#pids.set(tag, child.pid);
     child.once('exit', () => this.#pids.delete(tag));
     const ended = new Promise<SessionEnd>((resolve) => {
-      child.once('close', (code, signal) => resolve({ exitCode: exitCodeOf(code, signal) }));
+      child.once('close', (code, signal) => resolve({ exitCode: shellExitCode(code, signal) }));
     });
     // Write errors are ignored: the exit code reports how the command ended.
     child.stdin.on('error', () => undefined);
@@ -74,7 +74,7 @@ export class LocalHost extends SessionHost {
   protected override async signalTagged(tag: string, name: 'TERM' | 'KILL'): Promise<void> {
     if (process.platform === 'linux') return super.signalTagged(tag, name);
     const pid = this.#pids.get(tag);
-    for (const one of pid === undefined ? [] : await familyOf(pid)) signalProcess(one, `SIG${name}`);
+    for (const one of pid === undefined ? [] : await listProcessTree(pid)) signalProcess(one, `SIG${name}`);
   }
 
   protected override pasteable(argv: readonly string[]): string {

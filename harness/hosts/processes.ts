@@ -11,31 +11,31 @@ export interface ProcessIdentity {
 }
 
 /** Returns undefined if the process does not exist or is a zombie. */
-export async function identityOf(pid: number): Promise<ProcessIdentity | undefined> {
-  const read = process.platform === 'linux' ? fromProc : fromPs;
+export async function readProcessIdentity(pid: number): Promise<ProcessIdentity | undefined> {
+  const read = process.platform === 'linux' ? readStateFromProc : readStateFromPs;
   const [state = 'Z', startTime] = await read(pid).catch(() => []);
   return state.startsWith('Z') || startTime === undefined ? undefined : { pid, startTime };
 }
 
-export async function isAlive({ pid, startTime }: ProcessIdentity): Promise<boolean> {
-  return (await identityOf(pid))?.startTime === startTime;
+export async function isProcessAlive({ pid, startTime }: ProcessIdentity): Promise<boolean> {
+  return (await readProcessIdentity(pid))?.startTime === startTime;
 }
 
-async function fromProc(pid: number): Promise<readonly (string | undefined)[]> {
+async function readStateFromProc(pid: number): Promise<readonly (string | undefined)[]> {
   const stat = await readFile(`/proc/${pid}/stat`, 'utf8');
   // The second field is the name in parentheses, which may contain spaces and parentheses.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return [fields[0], fields[19]];
 }
 
-async function fromPs(pid: number): Promise<readonly (string | undefined)[]> {
-  const [state, ...start] = (await ps('-o', 'stat=', '-o', 'lstart=', '-p', String(pid))).split(/\s+/);
+async function readStateFromPs(pid: number): Promise<readonly (string | undefined)[]> {
+  const [state, ...start] = (await runPs('-o', 'stat=', '-o', 'lstart=', '-p', String(pid))).split(/\s+/);
   return [state, String(Date.parse(`${start.join(' ')} UTC`))];
 }
 
 /** Returns the PIDs of the process and of all its descendants. */
-export async function familyOf(pid: number): Promise<readonly number[]> {
-  const pairs = (await ps('-A', '-o', 'pid=', '-o', 'ppid='))
+export async function listProcessTree(pid: number): Promise<readonly number[]> {
+  const pairs = (await runPs('-A', '-o', 'pid=', '-o', 'ppid='))
     .split('\n')
     .map((line) => line.trim().split(/\s+/).map(Number));
   const family = new Set([pid]);
@@ -44,7 +44,7 @@ export async function familyOf(pid: number): Promise<readonly number[]> {
   return [...family];
 }
 
-async function ps(...words: readonly string[]): Promise<string> {
+async function runPs(...words: readonly string[]): Promise<string> {
   const env = { PATH: process.env.PATH, LC_ALL: 'C', TZ: 'UTC' };
   return (await promisify(execFile)('ps', words, { env })).stdout.trim();
 }

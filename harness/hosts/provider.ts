@@ -1,7 +1,7 @@
 // A provider creates and removes the hosts of a lab, or connects to existing hosts. It does not install Kubernetes.
 import type { Readable } from 'node:stream';
 import type { TestbedDescriptor } from '../domain/description.ts';
-import type { Plan } from '../domain/topology/topology.ts';
+import type { DescribedTopology } from '../domain/topology/topology.ts';
 import type { ProgressListener } from '../util/progress.ts';
 import type { Host, Power } from './host.ts';
 
@@ -22,13 +22,13 @@ export interface Testbed {
   /** Set if the hosts booted from the saved disks of a completely built cluster. */
   readonly isRestored?: true;
   /** Where holdfast stores its files. By default they are on the observer, in folders that belong to root. */
-  readonly places?: TestbedPlaces;
+  readonly places?: TestbedFolders;
   /** Closes open connections, which would keep this process running. */
   close?(): void;
 }
 
 /** Where holdfast keeps its own files for a testbed. */
-export interface TestbedPlaces {
+export interface TestbedFolders {
   /** The folder that holds the records of the testbed and its runs, and the host that has this folder. */
   readonly notes: { readonly host: Host; readonly folder: string };
   /** A folder on the observer for programs, writable without root. */
@@ -50,7 +50,7 @@ export interface Watchdog {
 }
 
 /** What existing hosts must have before a cluster can be created on them. */
-export interface ClusterNeeds {
+export interface HostRequirements {
   /** Container images, by their names in containerd. */
   readonly images: readonly string[];
   /** The Kubernetes version, for example "v1.20.2". */
@@ -75,10 +75,10 @@ export interface HostFiles {
 }
 
 export interface ProvisionOptions {
-  readonly topology: Plan;
+  readonly topology: DescribedTopology;
   readonly runId: string;
   /** The requirements for existing hosts. If absent, holdfast installs everything except systemd. */
-  readonly needs?: ClusterNeeds;
+  readonly needs?: HostRequirements;
   /** The instance number of the lab. The default is the first free number. */
   readonly instance?: number;
   readonly progress: ProgressListener;
@@ -107,14 +107,14 @@ export interface Provider {
   destroy(runId?: string): Promise<readonly string[]>;
 }
 
-const NOTES_FOLDER = '/etc/holdfast';
+const TESTBED_RECORDS_FOLDER = '/etc/holdfast';
 
 /** Where the records of a testbed are kept. By default on its observer, so that they are removed with the testbed. */
-export function testbedNotes({
+export function testbedRecordsLocation({
   places,
   observer,
-}: Pick<Testbed, 'places' | 'observer'>): TestbedPlaces['notes'] {
-  return places?.notes ?? { host: observer, folder: NOTES_FOLDER };
+}: Pick<Testbed, 'places' | 'observer'>): TestbedFolders['notes'] {
+  return places?.notes ?? { host: observer, folder: TESTBED_RECORDS_FOLDER };
 }
 
 /** Tags of the images for hosts in containers. */

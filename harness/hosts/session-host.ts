@@ -5,34 +5,34 @@ import { type Duplex, Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { asError, CommandError, type CommandFailure } from '../util/errors.ts';
-import { LimitReached, untilAborted, withLimit } from '../util/wait.ts';
+import { TimeoutAbortReason, raceWithAbortSignal, withTimeoutSignal } from '../util/wait.ts';
 import type { Host, HostStream, RunOptions, RunResult, StreamOptions, UploadOptions } from './host.ts';
 import { readLines } from './lines.ts';
-import type { Session, SessionRequest } from './session.ts';
+import type { CommandSession, SessionRequest } from './session.ts';
 
 const DEFAULT_TIMEOUT_MS = 60_000;
 /** The time between SIGTERM and SIGKILL. It is also how long to wait for the output of a command that timed out. */
-const GRACE_MS = 2000;
-const STREAM_STDERR_CHARACTERS_MAX = 64 * 1024;
+const KILL_GRACE_PERIOD_MS = 2000;
+const MAX_STREAM_STDERR_LENGTH = 64 * 1024;
 
 /**
  * The upload script writes a temporary file and renames it, so that no process reads half a file (the kubelet watches folders). It checks
  * the size, because `cat` cannot distinguish a lost connection from the end of the file.
  */
-const UPLOAD = `set -e; mkdir -p "$(dirname "$1")"; trap '' PIPE; trap 'rm -f "$2"' EXIT; cat > "$2"
+const UPLOAD_SCRIPT = `set -e; mkdir -p "$(dirname "$1")"; trap '' PIPE; trap 'rm -f "$2"' EXIT; cat > "$2"
 size=$(wc -c < "$2"); test "$size" -eq "$4" || { echo "$size of $4 bytes came" >&2; exit 1; }
 chmod "$3" "$2"; mv -f "$2" "$1"`;
 
 /** This script signals every process that has the tag in its environment, because neither Docker nor sshd can kill a process tree. */
-const KILL_TAGGED = `for file in $(grep -lsxz -e "$1" /proc/[0-9]*/environ); do
+const KILL_BY_TAG_SCRIPT = `for file in $(grep -lsxz -e "$1" /proc/[0-9]*/environ); do
   pid=\${file#/proc/}; kill -s "$2" "\${pid%/environ}" 2>/dev/null; done; true`;
 const KILL_TIMEOUT_MS = 10_000;
 
-interface TaggedSession extends Session {
+interface TaggedSession extends CommandSession {
   readonly tag: string;
 }
 
-type Output = Omit<RunResult, 'stdout'> & { readonly stdout: Buffer };
+type BinaryRunResult = Omit<RunResult, 'stdout'> & { readonly stdout: Buffer };
 
 export abstract class SessionHost implements Host {
   readonly name: string;
@@ -44,7 +44,7 @@ export abstract class SessionHost implements Host {
   }
 
   abstract dial(address: string, port: number): Promise<Duplex>;
-  protected abstract openSession(request: SessionRequest): Promise<Session>;
+  protected abstract openSession(request: SessionRequest): Promise<CommandSession>;
   /** Returns a command line with which the user can run the same command from this machine. */
   protected abstract pasteable(argv: readonly string[], stdin: boolean): string;
   /** Returns an error if the command was refused, for example by sudo. The exit code is then not the command's own. */
@@ -61,7 +61,7 @@ export abstract class SessionHost implements Host {
     const session = await this.open({ argv, stdin: true, ...(options.signal && { signal: options.signal }) });
     let stderr = '';
     session.stderr.on('data', (chunk: Buffer) => {
-      stderr = (stderr + chunk.toString('utf8')).slice(-STREAM_STDERR_CHARACTERS_MAX);
+      stderr = (stderr + chunk.toString('utf8')).slice(-MAX_STREAM_STDERR_LENGTH);
     });
     let closing: Promise<void> | undefined;
     const close = (): Promise<void> => (closing ??= this.#end(session));
@@ -83,7 +83,9 @@ export abstract class SessionHost implements Host {
     const mode = (options.mode ?? 0o644).toString(8);
     const size = Buffer.byteLength(content);
     try {
-      await this.run(['sh', '-c', UPLOAD, 'sh', path, partial, mode, String(size)], { stdin: content });
+      await this.run(['sh', '-c', UPLOAD_SCRIPT, 'sh', path, partial, mode, String(size)], {
+        stdin: content,
+      });
     } catch (thrown) {
       const isFull = thrown instanceof CommandError && /No space left on device/i.test(thrown.failure.stderr);
       if (!isFull) throw thrown;
@@ -96,29 +98,35 @@ export abstract class SessionHost implements Host {
     return (await this.#runForBytes(['cat', '--', path], {})).stdout;
   }
 
-  async #runForBytes(argv: readonly string[], options: RunOptions): Promise<Output> {
-    return withLimit(options.timeoutMs ?? DEFAULT_TIMEOUT_MS, options.signal, (signal) =>
+  async #runForBytes(argv: readonly string[], options: RunOptions): Promise<BinaryRunResult> {
+    return withTimeoutSignal(options.timeoutMs ?? DEFAULT_TIMEOUT_MS, options.signal, (signal) =>
       this.#runUntil(signal, argv, options),
     );
   }
 
-  async #runUntil(signal: AbortSignal, argv: readonly string[], options: RunOptions): Promise<Output> {
+  async #runUntil(
+    signal: AbortSignal,
+    argv: readonly string[],
+    options: RunOptions,
+  ): Promise<BinaryRunResult> {
     const startedAt = performance.now();
     const interactive = options.stdin !== undefined;
     const session = await this.open({ argv, stdin: interactive, signal });
-    const stdout = collect(session.stdout);
-    const stderr = collect(session.stderr);
-    if (interactive) send(options.stdin, session);
+    const stdout = bufferOutput(session.stdout);
+    const stderr = bufferOutput(session.stderr);
+    if (interactive) writeStdin(options.stdin, session);
 
-    const end = (await untilAborted(signal, session.ended))?.value ?? {
+    const end = (await raceWithAbortSignal(signal, session.ended))?.value ?? {
       reason:
-        (signal.reason instanceof LimitReached ? signal.reason.message : 'aborted') +
+        (signal.reason instanceof TimeoutAbortReason ? signal.reason.message : 'aborted') +
         (await this.#kill(session)),
       cause: asError(signal.reason),
     };
     const outputs = Promise.all([stdout.complete, stderr.complete]);
     // After a timeout on a dead connection the streams may never end.
-    await ('exitCode' in end ? outputs : Promise.race([outputs, sleep(GRACE_MS, undefined, { ref: false })]));
+    await ('exitCode' in end
+      ? outputs
+      : Promise.race([outputs, sleep(KILL_GRACE_PERIOD_MS, undefined, { ref: false })]));
     const refusal = 'exitCode' in end && this.refusal?.(end.exitCode, stderr.bytes().toString('utf8'));
     if (refusal) throw this.failure(argv, startedAt, { reason: refusal.message, cause: refusal });
     const output = { stdout: stdout.bytes(), stderr: stderr.bytes().toString('utf8') };
@@ -143,12 +151,12 @@ export abstract class SessionHost implements Host {
 
   /** Signals a command and all its children. Rejects when the host is unreachable. */
   protected async signalTagged(tag: string, name: 'TERM' | 'KILL'): Promise<void> {
-    await withLimit(KILL_TIMEOUT_MS, undefined, async (signal) => {
-      const argv = ['sh', '-c', KILL_TAGGED, 'sh', tag, name];
+    await withTimeoutSignal(KILL_TIMEOUT_MS, undefined, async (signal) => {
+      const argv = ['sh', '-c', KILL_BY_TAG_SCRIPT, 'sh', tag, name];
       const session = await this.openSession({ argv, stdin: false, signal });
       session.stdout.resume();
       session.stderr.resume();
-      const end = (await untilAborted(signal, session.ended))?.value;
+      const end = (await raceWithAbortSignal(signal, session.ended))?.value;
       session.disconnect();
       if (!end) throw asError(signal.reason);
       if ('reason' in end) throw new Error(end.reason);
@@ -172,7 +180,10 @@ export abstract class SessionHost implements Host {
     session.stdin.end();
     try {
       await this.signalTagged(session.tag, 'TERM');
-      const ended = await Promise.race([session.ended, sleep(GRACE_MS, undefined, { ref: false })]);
+      const ended = await Promise.race([
+        session.ended,
+        sleep(KILL_GRACE_PERIOD_MS, undefined, { ref: false }),
+      ]);
       if (ended === undefined) await this.signalTagged(session.tag, 'KILL');
     } catch {
       // The host is down, so its processes have ended.
@@ -185,7 +196,7 @@ export abstract class SessionHost implements Host {
   protected failure(
     argv: readonly string[],
     startedAt: number,
-    { cause, interactive = false, ...details }: FailureDetails,
+    { cause, interactive = false, ...details }: CommandFailureDetails,
   ): CommandError {
     return new CommandError(
       {
@@ -203,27 +214,27 @@ export abstract class SessionHost implements Host {
 }
 
 /** Writes the input to the command's stdin. If an input stream fails, the session is disconnected, so that the command fails too. */
-function send(input: RunOptions['stdin'], session: Session): void {
+function writeStdin(input: RunOptions['stdin'], session: CommandSession): void {
   if (!(input instanceof Readable)) return void session.stdin.end(input);
   input.once('error', () => session.disconnect());
   void session.ended.then(() => input.destroy());
   input.pipe(session.stdin);
 }
 
-interface FailureDetails extends Partial<CommandFailure> {
+interface CommandFailureDetails extends Partial<CommandFailure> {
   readonly cause?: Error;
   /** Whether the command read standard input. */
   readonly interactive?: boolean;
 }
 
-interface Collected {
+interface BufferedOutput {
   /** Resolves when the stream has ended, also after an error. */
   readonly complete: Promise<void>;
   /** The bytes received so far. */
   bytes(): Buffer;
 }
 
-function collect(stream: Readable): Collected {
+function bufferOutput(stream: Readable): BufferedOutput {
   const chunks: Buffer[] = [];
   stream.on('data', (chunk: Buffer) => chunks.push(chunk));
   return { complete: finished(stream).catch(() => undefined), bytes: () => Buffer.concat(chunks) };

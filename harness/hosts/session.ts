@@ -5,7 +5,7 @@ import type { Readable, Writable } from 'node:stream';
 /** How a command ended: its exit code, or the reason why there is none. */
 export type SessionEnd = { readonly exitCode: number } | { readonly reason: string; readonly cause?: Error };
 
-export interface Session {
+export interface CommandSession {
   readonly stdin: Writable;
   readonly stdout: Readable;
   readonly stderr: Readable;
@@ -29,7 +29,7 @@ export interface SessionRequest {
  * @param code null if a signal ended the process
  * @param signal the name of that signal, such as "SIGKILL"
  */
-export function exitCodeOf(code: number | null, signal: string | null | undefined): number {
+export function shellExitCode(code: number | null, signal: string | null | undefined): number {
   if (code !== null) return code;
   return 128 + ((constants.signals as Readonly<Record<string, number>>)[signal ?? ''] ?? 0);
 }

@@ -11,28 +11,30 @@ export interface SystemdWaitOptions {
 }
 
 /** The error message of systemd 239 and older (as on CentOS 7), whose systemctl has no --wait. */
-const CANNOT_WAIT = "unrecognized option '--wait'";
+const WAIT_UNSUPPORTED_MESSAGE = "unrecognized option '--wait'";
 
 /** @throws HoldfastError that lists the failed units */
 export async function waitForSystemd(host: Host, options: SystemdWaitOptions): Promise<void> {
   const state = await waitFor(`systemd on ${host.name}`, { ...options, intervalMs: 100 }, async (signal) => {
     // --wait blocks until systemd has booted, but fails immediately while its bus is not available.
     const argv = ['systemctl', 'is-system-running'];
-    const asked = { acceptExitCodes: [0, 1], timeoutMs: options.timeoutMs, signal };
-    const waited = await host.run([...argv, '--wait'], asked);
-    const { stdout, stderr } = waited.stderr.includes(CANNOT_WAIT) ? await host.run(argv, asked) : waited;
+    const runOptions = { acceptExitCodes: [0, 1], timeoutMs: options.timeoutMs, signal };
+    const waited = await host.run([...argv, '--wait'], runOptions);
+    const { stdout, stderr } = waited.stderr.includes(WAIT_UNSUPPORTED_MESSAGE)
+      ? await host.run(argv, runOptions)
+      : waited;
     const answer = stdout.trim();
     return answer === 'running' || answer === 'degraded' || answer === 'maintenance'
       ? { done: answer }
       : { missing: [answer, stderr.trim()].join(' ').trim() };
   });
   if (state === 'running' || state === options.accepts) return;
-  throw new HoldfastError(`${host.name} is up but ${state}: ${await failedUnits(host)}`, {
+  throw new HoldfastError(`${host.name} is up but ${state}: ${await describeFailedUnits(host)}`, {
     hint: `holdfast exec ${host.name} -- systemctl status --failed`,
   });
 }
 
-async function failedUnits(host: Host): Promise<string> {
+async function describeFailedUnits(host: Host): Promise<string> {
   try {
     const { stdout } = await host.run(['systemctl', 'list-units', '--failed', '--plain', '--no-legend']);
     const units = stdout.split('\n').flatMap((line) => line.trim().split(/\s+/)[0] || []);

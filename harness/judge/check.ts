@@ -1,24 +1,24 @@
 // A check computes a verdict, with a measurement and an explanation, from the record of one scenario.
-import type { Need } from '../domain/facts.ts';
+import type { ClusterRequirement } from '../domain/facts.ts';
 import type { ScenarioRecord } from '../record/events.ts';
-import { sentences } from '../util/text.ts';
+import { joinAsSentences } from '../util/text.ts';
 import type { CheckResult } from './result.ts';
-import { byVerdict, type Verdict } from './verdict.ts';
+import { byWorstVerdict, type Verdict } from './verdict.ts';
 import type { Violation, ViolationSubject } from './violations/schema.ts';
 
 export type Explanation = Pick<CheckResult, 'explanation' | 'reason'>;
 
-export interface Judgement extends Explanation, Pick<CheckResult, 'verdict' | 'measured' | 'moment'> {
+export interface CheckJudgement extends Explanation, Pick<CheckResult, 'verdict' | 'measured' | 'moment'> {
   /** The limit that was applied. Defaults to the `limit` of the check. */
   readonly limit?: string;
   /** The verdicts on single requirements. By default, the whole judgement counts as one requirement with the subject of the check. */
-  readonly breaches?: readonly Breach[];
+  readonly breaches?: readonly RequirementVerdict[];
   /** A few words for the report's headline, used if the check failed. */
   readonly summary?: string | undefined;
 }
 
 /** The verdict on one requirement of a check. A requirement with the verdict `fail` becomes a violation. */
-export interface Breach extends Pick<
+export interface RequirementVerdict extends Pick<
   Violation,
   'subject' | 'probe' | 'summary' | 'explanation' | 'reason' | 'moment' | 'measured'
 > {
@@ -33,21 +33,24 @@ export interface Check {
   /** The subject of the check's violations, unless the judgement lists them with their own subjects. Defaults to `other`. */
   readonly subject?: ViolationSubject;
   /** Features that the cluster must have, or else the check is skipped. */
-  readonly needs?: readonly Need[];
+  readonly needs?: readonly ClusterRequirement[];
   /** @returns undefined if the record cannot answer the question; the check is then left out */
-  judge(record: ScenarioRecord): Judgement | undefined;
+  judge(record: ScenarioRecord): CheckJudgement | undefined;
 }
 
-type Judge = (explanation: string | Explanation, measured?: CheckResult['measured']) => Judgement;
+type JudgementFactory = (
+  explanation: string | Explanation,
+  measured?: CheckResult['measured'],
+) => CheckJudgement;
 
-const judge =
-  (verdict: Verdict): Judge =>
+const judgementFactory =
+  (verdict: Verdict): JudgementFactory =>
   (explanation, measured) => ({ verdict, measured, ...withDetails(explanation) });
 
-export const pass = judge('pass');
-export const fail = judge('fail');
-export const inconclusive = judge('inconclusive');
-export const invalid = judge('invalid');
+export const pass = judgementFactory('pass');
+export const fail = judgementFactory('fail');
+export const inconclusive = judgementFactory('inconclusive');
+export const invalid = judgementFactory('invalid');
 
 /** Adds sentences that tables and notifications leave out. Empty ones are skipped. */
 export function withDetails(main: string | Explanation, ...details: readonly string[]): Explanation {
@@ -58,17 +61,19 @@ export function withDetails(main: string | Explanation, ...details: readonly str
 
 /** A sentence for each of the first few findings; the first is the reason. @param findings without full stops */
 export function listing(findings: readonly string[]): Explanation {
-  const reason = findings.length > 1 ? sentences(findings.slice(0, 1)) : undefined;
-  return { explanation: sentences(findings), reason };
+  const reason = findings.length > 1 ? joinAsSentences(findings.slice(0, 1)) : undefined;
+  return { explanation: joinAsSentences(findings), reason };
 }
 
 /**
  * Combines the verdicts on several requirements into one judgement. The worst verdict decides, and among equal verdicts the longest
  * duration. Returns undefined for an empty list.
  */
-export function judgedBy(breaches: readonly Breach[]): Judgement | undefined {
-  const lengthMs = ({ measured }: Breach): number => measured?.lowerMs ?? -1;
-  const [worst] = breaches.toSorted((one, other) => byVerdict(one, other) || lengthMs(other) - lengthMs(one));
+export function judgementOfWorst(breaches: readonly RequirementVerdict[]): CheckJudgement | undefined {
+  const lengthMs = ({ measured }: RequirementVerdict): number => measured?.lowerMs ?? -1;
+  const [worst] = breaches.toSorted(
+    (one, other) => byWorstVerdict(one, other) || lengthMs(other) - lengthMs(one),
+  );
   if (!worst) return undefined;
   const { verdict, measured, explanation, reason, moment } = worst;
   const time = measured && { lowerMs: measured.lowerMs, upperMs: measured.upperMs, unit: 'ms' };

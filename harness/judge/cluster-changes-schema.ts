@@ -1,13 +1,13 @@
 // The extra fields in the result of `holdfast watch`, during which someone other than holdfast changes the cluster.
 import { z } from 'zod';
-import { CLUSTER_CHANGES } from '../record/cluster-changes.ts';
-import { atMs } from '../util/schema.ts';
+import { CLUSTER_CHANGE_KINDS } from '../record/cluster-changes.ts';
+import { runTimestampSchema } from '../util/schema.ts';
 
-const clusterChange = z
+const clusterChangeSchema = z
   .object({
-    fromMs: atMs.describe('earliest time at which the change may have happened'),
-    atMs: atMs.describe('when holdfast saw the change'),
-    what: z.enum(CLUSTER_CHANGES).describe('kind of change'),
+    fromMs: runTimestampSchema.describe('earliest time at which the change may have happened'),
+    atMs: runTimestampSchema.describe('when holdfast saw the change'),
+    what: z.enum(CLUSTER_CHANGE_KINDS).describe('kind of change'),
     host: z.string().optional().describe('name of the node that changed'),
     program: z.string().optional().describe('the program that changed; absent if the node itself changed'),
     was: z.string().optional().describe('former version or leader'),
@@ -15,7 +15,7 @@ const clusterChange = z
   })
   .readonly();
 
-export const clusterChangesResult = {
+export const watchResultFields = {
   watched: z
     .literal(true)
     .optional()
@@ -34,7 +34,7 @@ export const clusterChangesResult = {
     .optional()
     .describe('the command that holdfast watch ran while it measured'),
   changes: z
-    .array(clusterChange)
+    .array(clusterChangeSchema)
     .readonly()
     .optional()
     .describe('changes on the cluster that holdfast saw while it measured'),

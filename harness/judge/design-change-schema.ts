@@ -1,7 +1,7 @@
 // The part of result.json that compares the outages before and after a design change (--change).
 import { z } from 'zod';
 
-const range = z
+const outageRangeSchema = z
   .object({
     lowerMs: z.number().nonnegative().describe('lower end of the range over all repetitions'),
     upperMs: z
@@ -12,14 +12,16 @@ const range = z
   })
   .readonly();
 
-const outage = z
+const outageComparisonSchema = z
   .object({
     scenario: z.string().describe('name of the scenario'),
     capability: z
       .enum(['api', 'api-read', 'api-write', 'vip'])
       .describe('what was unavailable; vip means that no host held the VIP'),
-    before: range.optional().describe('the outage without the change; absent if it was not measured'),
-    after: range.optional().describe('the outage with the change; absent if it was not measured'),
+    before: outageRangeSchema
+      .optional()
+      .describe('the outage without the change; absent if it was not measured'),
+    after: outageRangeSchema.optional().describe('the outage with the change; absent if it was not measured'),
     predicted: z
       .object({ before: z.string(), after: z.string() })
       .readonly()
@@ -28,7 +30,7 @@ const outage = z
   })
   .readonly();
 
-export const designChangeResult = z
+export const designChangeResultSchema = z
   .object({
     settings: z
       .array(z.string())
@@ -36,7 +38,7 @@ export const designChangeResult = z
       .describe('the changed settings, such as keepalived.advertInterval=500ms'),
     before: z.string().describe('ID of the run without the change'),
     outages: z
-      .array(outage)
+      .array(outageComparisonSchema)
       .readonly()
       .describe(
         'the longest outage of each scenario before and after the change, as a range over the repetitions',
@@ -46,5 +48,5 @@ export const designChangeResult = z
   .optional()
   .describe('comparison of the outages with and without --change; absent without that flag');
 
-export type DesignChangeResult = NonNullable<z.infer<typeof designChangeResult>>;
-export type ChangedOutage = DesignChangeResult['outages'][number];
+export type DesignChangeResult = NonNullable<z.infer<typeof designChangeResultSchema>>;
+export type OutageBeforeAndAfter = DesignChangeResult['outages'][number];

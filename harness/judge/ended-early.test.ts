@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { goodRun } from '../../test/fixtures/runs/good-run.ts';
 import { recordOf } from '../../test/fixtures/runs/record-of.ts';
-import type { FaultRemained } from '../record/events.ts';
-import { scenarioResult } from './results/judge.ts';
+import type { FaultEvidenceBeforeHealing } from '../record/events.ts';
+import { judgeScenario } from './results/judge.ts';
 
-const witness = (holds: boolean): Partial<FaultRemained> => ({
+const witness = (holds: boolean): Partial<FaultEvidenceBeforeHealing> => ({
   evidence: [{ witness: 'power state', holds, detail: '' }],
 });
 
@@ -18,5 +18,5 @@ test.each([
       ? [{ type: 'fault.remained' as const, atMs: event.atMs, id: event.id, evidence: [], ...found }, event]
       : event,
   );
-  expect(scenarioResult(recordOf(events)).verdict).toBe(verdict);
+  expect(judgeScenario(recordOf(events)).verdict).toBe(verdict);
 });

@@ -1,11 +1,11 @@
 // Checks that all etcd members store the same data after a scenario.
 import type { ScenarioRecord } from '../record/events.ts';
-import { count } from '../util/text.ts';
-import { type Explanation, fail, inconclusive, type Judgement, pass, withDetails } from './check.ts';
+import { pluralize } from '../util/text.ts';
+import { type Explanation, fail, inconclusive, type CheckJudgement, pass, withDetails } from './check.ts';
 import { eventsOfType } from './scenario-view.ts';
 
 /** Returns undefined if the journal has no hashes of etcd members. */
-export function judgeEtcdMembers({ events }: ScenarioRecord): Judgement | undefined {
+export function judgeEtcdMembers({ events }: ScenarioRecord): CheckJudgement | undefined {
   const compared = eventsOfType(events, 'etcd.hashes').at(-1);
   if (!compared) return undefined;
   const { revision, members } = compared;
@@ -35,5 +35,5 @@ export function judgeEtcdMembers({ events }: ScenarioRecord): Judgement | undefi
         };
   }
   if (known.length < 2) return pass(withDetails("The data of etcd's members was not compared.", ...unknown));
-  return pass(withDetails(`${count(known.length, 'etcd member')} have the same data.`, ...unknown));
+  return pass(withDetails(`${pluralize(known.length, 'etcd member')} have the same data.`, ...unknown));
 }

@@ -1,9 +1,9 @@
 // The schema of the failures in result.json: their outages, which the next run compares with, and what the design predicts.
 import { z } from 'zod';
-import { durationMs } from '../util/schema.ts';
-import { readingSchema } from './violations/schema.ts';
+import { durationMsSchema } from '../util/schema.ts';
+import { judgedDurationSchema } from './violations/schema.ts';
 
-const cost = z
+const failureCostSchema = z
   .object({
     kind: z
       .enum(['outage', 'after repair', 'partial', 'until repair', 'no recovery'])
@@ -11,15 +11,17 @@ const cost = z
         'after repair: the repair caused the longest outage; partial: only some requests failed; ' +
           'until repair: it lasted as long as the fault, and the times count from the start of the repair',
       ),
-    lowerMs: durationMs.describe('milliseconds; 0 without an outage'),
-    upperMs: durationMs.optional().describe('absent if the end is unknown'),
-    limitMs: durationMs.optional().describe('what the design or --limit allows; absent without a limit'),
+    lowerMs: durationMsSchema.describe('milliseconds; 0 without an outage'),
+    upperMs: durationMsSchema.optional().describe('absent if the end is unknown'),
+    limitMs: durationMsSchema
+      .optional()
+      .describe('what the design or --limit allows; absent without a limit'),
     failedShare: z.number().optional().describe('of a partial outage: the share of requests that failed'),
     lastsUntilRepair: z
       .literal(true)
       .optional()
       .describe('set for a partial outage that only the repair ended'),
-    judged: readingSchema
+    judged: judgedDurationSchema
       .unwrap()
       .pick({ of: true, lowerMs: true })
       .readonly()
@@ -33,12 +35,12 @@ const cost = z
   .readonly();
 
 /** The possible outcomes of a failure, from worst to best. */
-export const OUTCOMES = ['fails', 'unclear', 'weakness', 'impaired', 'survives', 'expected'] as const;
+export const FAILURE_OUTCOMES = ['fails', 'unclear', 'weakness', 'impaired', 'survives', 'expected'] as const;
 
 /** In the order in which a headline prefers them. */
 export const FAILOVERS = ['power-off', 'isolation', 'apiserver-killed'] as const;
 
-const failure = z
+const failureResultSchema = z
   .object({
     label: z.string().describe('the kind of failure, for readers'),
     parts: z
@@ -53,16 +55,18 @@ const failure = z
         'set if the failure is one of these sudden losses of the control-plane node that may serve clients',
       ),
     outcome: z
-      .enum(OUTCOMES)
+      .enum(FAILURE_OUTCOMES)
       .describe(
         'weakness: one failure takes the API away, and the design promises no better, or holdfast.yaml accepts the failure; ' +
           'expected: the same after the loss of several hosts',
       ),
     because: z.string().optional(),
-    api: cost.optional().describe('the longest outage of API clients; absent if not measured'),
-    application: cost.optional().describe('the longest outage of the application; absent if not measured'),
+    api: failureCostSchema.optional().describe('the longest outage of API clients; absent if not measured'),
+    application: failureCostSchema
+      .optional()
+      .describe('the longest outage of the application; absent if not measured'),
     others: z
-      .array(cost)
+      .array(failureCostSchema)
       .readonly()
       .optional()
       .describe(
@@ -78,11 +82,11 @@ const failure = z
   })
   .readonly();
 
-export const failures = z
-  .array(failure)
+export const failureResultsSchema = z
+  .array(failureResultSchema)
   .readonly()
   .optional()
   .describe('one for each set of faults that were active together, in order of time');
 
-export type Cost = z.infer<typeof cost>;
-export type Failure = z.infer<typeof failure>;
+export type FailureCost = z.infer<typeof failureCostSchema>;
+export type FailureResult = z.infer<typeof failureResultSchema>;

@@ -1,14 +1,14 @@
 // The ledger, tested with simulated stores that keep or lose writes.
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { accountOf, type Append, type LedgerEntry } from './ledger.ts';
+import { auditLedger, type LedgerWrite, type LedgerEntry } from './ledger.ts';
 
 interface Write {
   readonly gapMs: number;
   readonly tookMs: number;
   /** When the store wrote it, as a share of that time. */
   readonly moment: number;
-  readonly outcome: Append['outcome'];
+  readonly outcome: LedgerWrite['outcome'];
   /** Whether the store carried out a write with an indeterminate outcome. */
   readonly carriedOut: boolean;
 }
@@ -22,7 +22,11 @@ const anyWrite = fc.record<Write>({
 });
 
 /** A store that writes each record once, between request and response, with increasing revisions. */
-function correctStore(writes: readonly Write[]): { appends: Append[]; entries: LedgerEntry[]; atMs: number } {
+function correctStore(writes: readonly Write[]): {
+  appends: LedgerWrite[];
+  entries: LedgerEntry[];
+  atMs: number;
+} {
   let beganMs = 0;
   const placed = writes.map(({ gapMs, tookMs, moment, outcome, carriedOut }, index) => {
     beganMs += gapMs;
@@ -36,7 +40,7 @@ function correctStore(writes: readonly Write[]): { appends: Append[]; entries: L
     .filter(({ isWritten }) => isWritten)
     .toSorted((one, other) => one.writtenMs - other.writtenMs);
   const revisions = new Map(written.map(({ append }, index) => [append.record, 100 + 3 * index]));
-  const appends = placed.map(({ append }): Append => {
+  const appends = placed.map(({ append }): LedgerWrite => {
     const revision = revisions.get(append.record);
     const hasRevision = append.outcome === 'acknowledged' && revision !== undefined;
     return hasRevision ? { ...append, revision } : append;
@@ -64,7 +68,7 @@ describe('a ledger', () => {
     fc.assert(
       fc.property(fc.array(anyWrite, { maxLength: 40 }), (writes) => {
         const { appends, ...read } = correctStore(writes);
-        const account = accountOf(appends, read);
+        const account = auditLedger(appends, read);
         expect(account).toMatchObject(CLEAN);
         const { acknowledged, refused, indeterminate, indeterminateKept } = account;
         expect(acknowledged.length + refused.length + indeterminate.length).toBe(writes.length);
@@ -82,7 +86,7 @@ describe('a ledger', () => {
         const expected = appends.filter(
           ({ record, outcome }) => gone.has(record) && outcome === 'acknowledged',
         );
-        const account = accountOf(appends, { entries: left, atMs });
+        const account = auditLedger(appends, { entries: left, atMs });
         expect(account.lost).toEqual(expected.map(({ record, key }) => `record ${record} (${key})`));
         expect(account.reordered).toEqual([]);
       }),
@@ -102,7 +106,7 @@ describe('a ledger', () => {
         });
         const revisions = new Map(swapped.map(({ record, revision }) => [record, revision]));
         const moved = entries.map((one) => ({ ...one, revision: revisions.get(one.record) ?? one.revision }));
-        const { reordered } = accountOf(swapped, { entries: moved, atMs });
+        const { reordered } = auditLedger(swapped, { entries: moved, atMs });
         expect(reordered.some((name) => name.startsWith(`record ${later.record} (`))).toBe(true);
       }),
     );
@@ -119,12 +123,14 @@ describe('a ledger', () => {
     const indeterminate = { outcome: 'indeterminate' } as const;
     const appends = [append(1, 0, 5, { revision: 8 }), append(4, 10, 90, indeterminate)];
     const found = (revision: number): readonly string[] =>
-      accountOf(appends, { atMs: 1000, entries: [entry(1, 8), entry(4, revision)] }).reordered;
+      auditLedger(appends, { atMs: 1000, entries: [entry(1, 8), entry(4, revision)] }).reordered;
     expect(found(7)).toHaveLength(1);
     // It may have been stored long after its client gave up.
     expect(found(900)).toEqual([]);
     const followed = [append(1, 0, 5, indeterminate), append(4, 10, 90, { revision: 8 })];
-    expect(accountOf(followed, { atMs: 1000, entries: [entry(1, 900), entry(4, 8)] }).reordered).toEqual([]);
+    expect(auditLedger(followed, { atMs: 1000, entries: [entry(1, 900), entry(4, 8)] }).reordered).toEqual(
+      [],
+    );
   });
 
   test('distinguishes stored records that the server refused from those that were never sent', () => {
@@ -132,33 +138,38 @@ describe('a ledger', () => {
       append(1, 0, 5, { outcome: 'refused', status: 403 }),
       append(2, 10, 15, { outcome: 'refused' }),
     ];
-    const account = accountOf(appends, { atMs: 1000, entries: [entry(1, 8), entry(2, 9)] });
+    const account = auditLedger(appends, { atMs: 1000, entries: [entry(1, 8), entry(2, 9)] });
     expect(account).toMatchObject({ refusedKept: ['record 1 (k1)'], unsentKept: ['record 2 (k2)'] });
   });
 
   test('identifies a record by its number and its key', () => {
     const read = { atMs: 1000, entries: [{ record: 1, key: 'k2', revision: 8 }] };
-    expect(accountOf([append(1, 0, 5, { revision: 8 })], read).lost).toEqual(['record 1 (k1)']);
+    expect(auditLedger([append(1, 0, 5, { revision: 8 })], read).lost).toEqual(['record 1 (k1)']);
   });
 
   test('does not count a record as lost if it was acknowledged after the read had started', () => {
     const read = { atMs: 5, entries: [] };
-    expect(accountOf([append(1, 0, 5, { revision: 8 })], read).lost).toEqual([]);
+    expect(auditLedger([append(1, 0, 5, { revision: 8 })], read).lost).toEqual([]);
   });
 
   test('reports numbers that were used by two writers', () => {
     const appends = [append(1, 0, 5, { revision: 8 }), append(1, 10, 15, { revision: 9 })];
-    expect(accountOf(appends, { atMs: 1000, entries: [] }).repeated).toEqual(['record 1']);
+    expect(auditLedger(appends, { atMs: 1000, entries: [] }).repeated).toEqual(['record 1']);
   });
 
   test('reports numbers without an outcome, also above the highest one with an outcome', () => {
     const appends = [append(1, 0, 5, { revision: 8 }), append(3, 10, 15, { revision: 9 })];
     const read = { atMs: 1000, entries: [entry(1, 8), entry(3, 9), entry(5, 10)] };
-    expect(accountOf(appends, read).unaccounted).toEqual(['record 2', 'record 5']);
+    expect(auditLedger(appends, read).unaccounted).toEqual(['record 2', 'record 5']);
   });
 });
 
-function append(record: number, beganMs: number, endedMs: number, more: Partial<Append> = {}): Append {
+function append(
+  record: number,
+  beganMs: number,
+  endedMs: number,
+  more: Partial<LedgerWrite> = {},
+): LedgerWrite {
   return { record, key: `k${record % 3}`, outcome: 'acknowledged', beganMs, endedMs, ...more };
 }
 
@@ -166,15 +177,15 @@ function entry(record: number, revision: number): LedgerEntry {
   return { record, key: `k${record % 3}`, revision };
 }
 
-function overtaken(appends: readonly Append[]): readonly string[] {
+function overtaken(appends: readonly LedgerWrite[]): readonly string[] {
   const entries = appends.map(({ key, record, revision = 0 }) => ({ key, record, revision }));
-  return accountOf(appends, { entries, atMs: 1000 }).reordered;
+  return auditLedger(appends, { entries, atMs: 1000 }).reordered;
 }
 
 /** Two acknowledged records with the same key, the later one sent after the earlier one was acknowledged. */
 function orderedPair(
-  appends: readonly Append[],
-): { readonly earlier: Append; readonly later: Append } | undefined {
+  appends: readonly LedgerWrite[],
+): { readonly earlier: LedgerWrite; readonly later: LedgerWrite } | undefined {
   const acknowledged = appends.filter(({ outcome }) => outcome === 'acknowledged');
   for (const earlier of acknowledged) {
     const later = acknowledged.find(({ key, beganMs }) => key === earlier.key && beganMs > earlier.endedMs);

@@ -1,13 +1,13 @@
 // Compares the outcome of every write with what was read back afterwards.
 import type { LedgerRead, Sample, ScenarioRecord } from '../record/events.ts';
-import { groupedBy } from '../util/grouped.ts';
+import { groupBy } from '../util/grouped.ts';
 import type { WritesResult } from './result.ts';
 import { eventsOfType, injectedFaults } from './scenario-view.ts';
 
 export type LedgerEntry = LedgerRead['entries'][number];
 
 /** One write, as seen by its client. */
-export interface Append extends NonNullable<Sample['append']> {
+export interface LedgerWrite extends NonNullable<Sample['append']> {
   /** The earliest time at which the write may have been sent. */
   readonly beganMs: number;
   /** The latest time at which the client learned the outcome of the write. */
@@ -17,10 +17,10 @@ export interface Append extends NonNullable<Sample['append']> {
 }
 
 /** The writes of a scenario, compared with the stored records. Lists name a record by number and key, such as "record 17 (k1)". */
-export interface LedgerAccount extends Omit<WritesResult, 'acknowledged' | 'refused' | 'indeterminate'> {
-  readonly acknowledged: readonly Append[];
-  readonly refused: readonly Append[];
-  readonly indeterminate: readonly Append[];
+export interface LedgerAudit extends Omit<WritesResult, 'acknowledged' | 'refused' | 'indeterminate'> {
+  readonly acknowledged: readonly LedgerWrite[];
+  readonly refused: readonly LedgerWrite[];
+  readonly indeterminate: readonly LedgerWrite[];
   /** Records that are stored although the server refused them. */
   readonly refusedKept: readonly string[];
   /** Records that are stored although the client logged them as never sent, which means that the client's log is wrong. */
@@ -32,9 +32,9 @@ export interface LedgerAccount extends Omit<WritesResult, 'acknowledged' | 'refu
 }
 
 /** Returns all writes of a scenario, sorted by record number. */
-export function appendsOf({ events }: ScenarioRecord): Append[] {
+export function ledgerWritesOf({ events }: ScenarioRecord): LedgerWrite[] {
   return eventsOfType(events, 'sample')
-    .flatMap(({ append, atMs, durationMs, failure, status }): Append[] => {
+    .flatMap(({ append, atMs, durationMs, failure, status }): LedgerWrite[] => {
       if (!append) return [];
       const refusedWith = failure === 'status' ? status : undefined;
       return [{ ...append, beganMs: atMs, endedMs: atMs + durationMs, status: refusedWith }];
@@ -43,7 +43,7 @@ export function appendsOf({ events }: ScenarioRecord): Append[] {
 }
 
 /** Returns the final read of a scenario's ledger, plus the records that earlier reads had fetched and removed. */
-export function ledgerReadOf({ events }: ScenarioRecord): LedgerRead | undefined {
+export function finalLedgerRead({ events }: ScenarioRecord): LedgerRead | undefined {
   const readings = eventsOfType(events, 'ledger.read');
   const last = readings.at(-1);
   const earlier = readings.slice(0, -1).filter(({ removed }) => removed);
@@ -51,11 +51,11 @@ export function ledgerReadOf({ events }: ScenarioRecord): LedgerRead | undefined
 }
 
 /** Summarizes the writes for result.json. Returns undefined if nothing was written or read back. */
-export function writesOf(record: ScenarioRecord): WritesResult | undefined {
-  const appends = appendsOf(record);
-  const read = ledgerReadOf(record);
+export function summarizeWrites(record: ScenarioRecord): WritesResult | undefined {
+  const appends = ledgerWritesOf(record);
+  const read = finalLedgerRead(record);
   if (appends.length === 0 || !read) return undefined;
-  const account = accountOf(appends, read);
+  const account = auditLedger(appends, read);
   const { indeterminateKept, lost, duplicated, reordered } = account;
   return {
     acknowledged: account.acknowledged.length,
@@ -69,69 +69,78 @@ export function writesOf(record: ScenarioRecord): WritesResult | undefined {
 }
 
 /** @param appends the writes, sorted by record number */
-export function accountOf(
-  appends: readonly Append[],
+export function auditLedger(
+  appends: readonly LedgerWrite[],
   { entries: all, atMs }: Pick<LedgerRead, 'entries' | 'atMs'>,
-): LedgerAccount {
+): LedgerAudit {
   // The ledger may have been in use before the scenario began.
   const first = appends[0]?.record ?? 1;
   const entries = all.filter(({ record }) => record >= first);
-  const kept = new Map(
-    [...groupedBy(entries, nameOf)].map(([name, found]) => [name, found.map(({ revision }) => revision)]),
+  const storedRevisions = new Map(
+    [...groupBy(entries, ledgerRecordName)].map(([name, found]) => [
+      name,
+      found.map(({ revision }) => revision),
+    ]),
   );
-  const isKept = (one: LedgerEntry | Append): boolean => kept.has(nameOf(one));
-  const withOutcome = (outcome: Append['outcome']): Append[] =>
+  const isStored = (one: LedgerEntry | LedgerWrite): boolean => storedRevisions.has(ledgerRecordName(one));
+  const withOutcome = (outcome: LedgerWrite['outcome']): LedgerWrite[] =>
     appends.filter((one) => one.outcome === outcome);
   const acknowledged = withOutcome('acknowledged');
   const refused = withOutcome('refused');
   const indeterminate = withOutcome('indeterminate');
-  const refusedKept = refused.filter(isKept);
+  const refusedKept = refused.filter(isStored);
   return {
     acknowledged,
     refused,
     indeterminate,
-    indeterminateKept: indeterminate.filter(isKept).length,
-    lost: acknowledged.filter((one) => one.endedMs < atMs && !isKept(one)).map(nameOf),
-    duplicated: [...kept].filter(([, revisions]) => revisions.length > 1).map(([name]) => name),
-    reordered: [...movedRecords(acknowledged, kept), ...overtakenRecords(appends, kept)],
-    refusedKept: refusedKept.filter(({ status }) => status !== undefined).map(nameOf),
-    unsentKept: refusedKept.filter(({ status }) => status === undefined).map(nameOf),
-    ...numberingOf(appends, entries),
+    indeterminateKept: indeterminate.filter(isStored).length,
+    lost: acknowledged.filter((one) => one.endedMs < atMs && !isStored(one)).map(ledgerRecordName),
+    duplicated: [...storedRevisions].filter(([, revisions]) => revisions.length > 1).map(([name]) => name),
+    reordered: [
+      ...recordsAtWrongRevision(acknowledged, storedRevisions),
+      ...recordsOutOfOrder(appends, storedRevisions),
+    ],
+    refusedKept: refusedKept.filter(({ status }) => status !== undefined).map(ledgerRecordName),
+    unsentKept: refusedKept.filter(({ status }) => status === undefined).map(ledgerRecordName),
+    ...auditRecordNumbers(appends, entries),
   };
 }
 
 /**
  * Returns the acknowledged records that a restore of etcd is expected to drop: the records written between the snapshot and the restore.
  */
-export function forgottenIn(record: ScenarioRecord, acknowledged: readonly Append[]): ReadonlySet<string> {
+export function recordsDroppedByRestore(
+  record: ScenarioRecord,
+  acknowledged: readonly LedgerWrite[],
+): ReadonlySet<string> {
   const forgotten = injectedFaults(record).flatMap(({ effect, injected }) => {
     const { etcdRestoredTo = Infinity } = effect ?? {};
     return acknowledged.filter(
       ({ beganMs, revision = 0 }) => revision > etcdRestoredTo && beganMs < injected.fromMs,
     );
   });
-  return new Set(forgotten.map(nameOf));
+  return new Set(forgotten.map(ledgerRecordName));
 }
 
-function nameOf({ record, key }: Pick<LedgerEntry, 'record' | 'key'>): string {
+function ledgerRecordName({ record, key }: Pick<LedgerEntry, 'record' | 'key'>): string {
   return `record ${record} (${key})`;
 }
 
 /** Describes the records that are stored at another revision than was acknowledged, and so are not the object that the client wrote. */
-function movedRecords(
-  acknowledged: readonly Append[],
-  kept: ReadonlyMap<string, readonly number[]>,
+function recordsAtWrongRevision(
+  acknowledged: readonly LedgerWrite[],
+  storedRevisions: ReadonlyMap<string, readonly number[]>,
 ): string[] {
   return acknowledged.flatMap((append) => {
     const { revision } = append;
-    const found = kept.get(nameOf(append));
+    const found = storedRevisions.get(ledgerRecordName(append));
     if (revision === undefined || !found || found.includes(revision)) return [];
-    return [`${nameOf(append)} acknowledged at revision ${revision}, found at ${found.join(', ')}`];
+    return [`${ledgerRecordName(append)} acknowledged at revision ${revision}, found at ${found.join(', ')}`];
   });
 }
 
-interface Placed {
-  readonly append: Append;
+interface WriteWithRevision {
+  readonly append: LedgerWrite;
   readonly revision: number;
 }
 
@@ -139,24 +148,24 @@ interface Placed {
  * Checks the real-time order for each key (linearizability, as far as a client can see it): a write that started after
  * another was acknowledged must have a higher revision. Concurrent writes may be stored in either order.
  */
-function overtakenRecords(
-  appends: readonly Append[],
-  kept: ReadonlyMap<string, readonly number[]>,
+function recordsOutOfOrder(
+  appends: readonly LedgerWrite[],
+  storedRevisions: ReadonlyMap<string, readonly number[]>,
 ): string[] {
-  const placed = appends.flatMap((append): Placed[] => {
-    const revision = append.revision ?? kept.get(nameOf(append))?.[0];
+  const placed = appends.flatMap((append): WriteWithRevision[] => {
+    const revision = append.revision ?? storedRevisions.get(ledgerRecordName(append))?.[0];
     return revision === undefined ? [] : [{ append, revision }];
   });
-  return [...groupedBy(placed, ({ append }) => append.key).values()].flatMap(overtakenOfKey);
+  return [...groupBy(placed, ({ append }) => append.key).values()].flatMap(orderViolationsOfKey);
 }
 
-function overtakenOfKey(placed: readonly Placed[]): string[] {
+function orderViolationsOfKey(placed: readonly WriteWithRevision[]): string[] {
   const byStart = placed.toSorted((one, other) => one.append.beganMs - other.append.beganMs);
   const byEnd = placed
     .filter(({ append }) => append.outcome === 'acknowledged')
     .toSorted((one, other) => one.append.endedMs - other.append.endedMs);
-  const findings: string[] = [];
-  let newest: Placed | undefined;
+  const problems: string[] = [];
+  let newest: WriteWithRevision | undefined;
   let next = 0;
   for (const later of byStart) {
     for (
@@ -167,20 +176,20 @@ function overtakenOfKey(placed: readonly Placed[]): string[] {
       if (!newest || earlier.revision > newest.revision) newest = earlier;
     }
     if (newest && newest.revision >= later.revision) {
-      findings.push(
-        `${nameOf(later.append)} at revision ${later.revision}, not after ${nameOf(newest.append)} at ${newest.revision}`,
+      problems.push(
+        `${ledgerRecordName(later.append)} at revision ${later.revision}, not after ${ledgerRecordName(newest.append)} at ${newest.revision}`,
       );
     }
   }
-  return findings;
+  return problems;
 }
 
 /** Writers number records without gaps, so a gap means a missing sample. */
-function numberingOf(
-  appends: readonly Append[],
+function auditRecordNumbers(
+  appends: readonly LedgerWrite[],
   entries: readonly LedgerEntry[],
-): Pick<LedgerAccount, 'unaccounted' | 'repeated'> {
-  const appended = groupedBy(appends, ({ record }) => record);
+): Pick<LedgerAudit, 'unaccounted' | 'repeated'> {
+  const appended = groupBy(appends, ({ record }) => record);
   const [first = 1, highest = 0] = [appends[0]?.record, appends.at(-1)?.record];
   const missing = Array.from({ length: highest - first + 1 }, (_, index) => first + index).filter(
     (number) => !appended.has(number),

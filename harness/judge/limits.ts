@@ -1,17 +1,17 @@
 // Parses the limits that users set for their clients, such as "api outage 5s" or "logapi availability 99.5%".
-import { BYSTANDERS } from '../record/capabilities.ts';
-import { durationOf } from '../util/duration.ts';
+import { BYSTANDERS_LIMIT_SUBJECT } from '../record/capabilities.ts';
+import { parseDurationMs } from '../util/duration.ts';
 import { UsageError } from '../util/errors.ts';
-import { unknownName } from '../util/suggest.ts';
+import { unknownNameError } from '../util/suggest.ts';
 
-const GRAMMAR = [
+const LIMIT_EXAMPLES = [
   'api outage 5s',
   'api-write outage 8s',
   'service availability 99.5%',
   'bystanders outage 30s',
 ];
 
-export interface Limit {
+export interface UserLimit {
   /** The limit as the user wrote it. */
   readonly text: string;
   /** A capability such as "api", or the name of a single series. */
@@ -22,18 +22,18 @@ export interface Limit {
 }
 
 /** @throws UsageError if the text is not a valid limit; the hint gives examples */
-export function parseLimit(text: string): Limit {
+export function parseLimit(text: string): UserLimit {
   const [, subject = '', kind = '', amount = ''] =
     /^(\S+) (outage|availability) (\S+)$/.exec(text.trim()) ?? [];
-  const value = kind === 'outage' ? durationOf(amount) : shareOf(amount);
-  if (value !== undefined && (subject !== BYSTANDERS || kind === 'outage'))
-    return { text, subject, kind: kind as Limit['kind'], value };
+  const value = kind === 'outage' ? parseDurationMs(amount) : parsePercentAsShare(amount);
+  if (value !== undefined && (subject !== BYSTANDERS_LIMIT_SUBJECT || kind === 'outage'))
+    return { text, subject, kind: kind as UserLimit['kind'], value };
   throw new UsageError(`invalid limit "${text}"`, {
-    hint: `use ${GRAMMAR.map((one) => `"${one}"`).join(', ')}; holdfast list shows the probes`,
+    hint: `use ${LIMIT_EXAMPLES.map((one) => `"${one}"`).join(', ')}; holdfast list shows the probes`,
   });
 }
 
-function shareOf(text: string): number | undefined {
+function parsePercentAsShare(text: string): number | undefined {
   const [, number] = /^(\d+(?:\.\d+)?)%$/.exec(text) ?? [];
   return number === undefined || Number(number) > 100 ? undefined : Number(number) / 100;
 }
@@ -42,10 +42,10 @@ function shareOf(text: string): number | undefined {
  * @param known the subjects that are measured
  * @throws UsageError if a limit has any other subject
  */
-export function requireMeasured(limits: readonly string[], known: readonly string[]): void {
+export function requireMeasuredSubjects(limits: readonly string[], known: readonly string[]): void {
   for (const limit of limits) {
     const { subject } = parseLimit(limit);
-    if (!known.includes(subject)) throw unknownName(`subject of the limit "${limit}":`, subject, known);
+    if (!known.includes(subject)) throw unknownNameError(`subject of the limit "${limit}":`, subject, known);
   }
 }
 
@@ -56,7 +56,7 @@ interface NamedSeries {
 }
 
 /** Whether a limit with this subject applies to the series. */
-export function isAbout(subject: string, { name, capability, partOf }: NamedSeries): boolean {
+export function limitAppliesTo(subject: string, { name, capability, partOf }: NamedSeries): boolean {
   return [name, capability, partOf].includes(subject);
 }
 
@@ -64,6 +64,6 @@ export function isAbout(subject: string, { name, capability, partOf }: NamedSeri
 export function outageLimitMs(limits: readonly string[], series: NamedSeries): number | undefined {
   const own = limits
     .map(parseLimit)
-    .filter(({ subject, kind }) => kind === 'outage' && isAbout(subject, series));
+    .filter(({ subject, kind }) => kind === 'outage' && limitAppliesTo(subject, series));
   return own.length === 0 ? undefined : Math.min(...own.map(({ value }) => value));
 }

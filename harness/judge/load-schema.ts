@@ -1,25 +1,25 @@
 // The part of a scenario's result about the background load (holdfast run --load).
 import { z } from 'zod';
-import { durationMs } from '../util/schema.ts';
+import { durationMsSchema } from '../util/schema.ts';
 
-const count = z.int().nonnegative();
+const countSchema = z.int().nonnegative();
 
-export const latencySummary = z
-  .object({ p50: durationMs, p95: durationMs, p99: durationMs, max: durationMs })
+export const latencySummarySchema = z
+  .object({ p50: durationMsSchema, p95: durationMsSchema, p99: durationMsSchema, max: durationMsSchema })
   .readonly();
 
-export const loadResult = z
+export const loadResultSchema = z
   .object({
     level: z.string().describe('light, busy, heavy, or a rate such as 200/s'),
     wantedPerS: z.number().describe('requests per second of this level'),
     perS: z.number().describe('requests per second that the clients sent'),
-    objects: count.optional().describe('number of objects that existed at the end'),
-    requests: count.describe('number of requests that the clients sent'),
-    failures: count.describe('number of failed requests'),
-    longestOutageMs: durationMs
+    objects: countSchema.optional().describe('number of objects that existed at the end'),
+    requests: countSchema.describe('number of requests that the clients sent'),
+    failures: countSchema.describe('number of failed requests'),
+    longestOutageMs: durationMsSchema
       .optional()
       .describe('longest time in which requests failed and none succeeded, with a resolution of one second'),
-    latencyMs: latencySummary.optional().describe('latency of the successful requests'),
+    latencyMs: latencySummarySchema.optional().describe('latency of the successful requests'),
     cores: z.number().nonnegative().describe('CPU cores that the clients used'),
     heldBackToPerS: z
       .number()
@@ -30,4 +30,4 @@ export const loadResult = z
   .optional()
   .describe('what the clients of --load did during the scenario');
 
-export type LatencySummary = z.infer<typeof latencySummary>;
+export type LatencySummary = z.infer<typeof latencySummarySchema>;

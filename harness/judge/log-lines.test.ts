@@ -2,10 +2,10 @@ import { expect, test } from 'vitest';
 import { goodRun, MOMENTS } from '../../test/fixtures/runs/good-run.ts';
 import { recordOf } from '../../test/fixtures/runs/record-of.ts';
 import type { LogLine } from '../record/events.ts';
-import { closestLines, foldRepeated, isTelling } from './log-lines.ts';
-import { scenarioResult } from './results/judge.ts';
+import { linesClosestToKeyEvents, collapseRepeatedLines, isRelevantLogLine } from './log-lines.ts';
+import { judgeScenario } from './results/judge.ts';
 
-const judged = scenarioResult(recordOf(goodRun()));
+const judged = judgeScenario(recordOf(goodRun()));
 /** Only the fault is left to be close to. */
 const result = { ...judged, outages: [], vip: { ...judged.vip, moves: [] } };
 const line = (atMs: number, text: string, own: Partial<LogLine> = {}): LogLine => {
@@ -30,7 +30,7 @@ test.each([
   'systemd: keepalived.service: Main process exited, code=killed, status=9/KILL',
   'systemd: Started Etcd Server.',
 ])('tells of an outage: %s', (text) => {
-  expect(isTelling(text)).toBe(true);
+  expect(isRelevantLogLine(text)).toBe(true);
 });
 
 test.each([
@@ -40,7 +40,7 @@ test.each([
   'Sending gratuitous ARP on eth0 for 10.10.102.100',
   'systemd: /etc/systemd/system/etcd.service.d/10.conf:3: Failed to parse resource value, ignoring: infinity',
 ])('tells nothing of an outage: %s', (text) => {
-  expect(isTelling(text)).toBe(false);
+  expect(isRelevantLogLine(text)).toBe(false);
 });
 
 test('lines that differ only in durations are counted for some seconds', () => {
@@ -53,7 +53,7 @@ test('lines that differ only in durations are counted for some seconds', () => {
     line(9_999, 'took 2ms'),
     line(10_000, 'took 3ms'),
   ];
-  expect(foldRepeated(lines)).toEqual([
+  expect(collapseRepeatedLines(lines)).toEqual([
     line(0, 'took 1.5ms', { times: 3 }),
     line(100, 'peer 10.0.0.2 lost'),
     line(300, 'took 7s', { host: 'cp-b' }),
@@ -66,7 +66,7 @@ test('of a message with different details, three lines are kept', () => {
   const watch = (atMs: number, resource: string): LogLine =>
     line(atMs, `E reflector.go:205] "Failed to watch" err="cannot list ${resource}"`);
   const resources = ['pods', 'nodes', 'services', 'leases', 'pods', 'jobs'];
-  expect(foldRepeated(resources.map((resource, index) => watch(index, resource)))).toEqual([
+  expect(collapseRepeatedLines(resources.map((resource, index) => watch(index, resource)))).toEqual([
     { ...watch(0, 'pods'), times: 2 },
     watch(1, 'nodes'),
     { ...watch(2, 'services'), times: 3 },
@@ -78,7 +78,10 @@ test('the lines closest to the fault are kept, and no program hides the others',
   const loud = Array.from({ length: 1000 }, (_, index) => line(faultFromMs + index, `error ${index}`));
   const quiet = line(faultFromMs + 800, 'Entering MASTER STATE', { program: 'keepalived' });
   const lines = [line(faultFromMs - 4_000, 'early error'), ...loud, quiet];
-  expect(closestLines(lines, result, { lines: 4, bytes: 64_000 })).toEqual([...loud.slice(0, 3), quiet]);
+  expect(linesClosestToKeyEvents(lines, result, { lines: 4, bytes: 64_000 })).toEqual([
+    ...loud.slice(0, 3),
+    quiet,
+  ]);
   const size = JSON.stringify(loud[0]).length;
-  expect(closestLines(loud, result, { lines: 400, bytes: 2.5 * size })).toEqual(loud.slice(0, 2));
+  expect(linesClosestToKeyEvents(loud, result, { lines: 400, bytes: 2.5 * size })).toEqual(loud.slice(0, 2));
 });

@@ -1,32 +1,33 @@
 // Selects the log lines that matter for an outage, so that a record stays small and a reader finds what happened.
-import { isApiClient } from '../record/live-state.ts';
+import { isApiClientSeries } from '../record/live-state.ts';
 import type { LogLine } from '../record/events.ts';
-import { groupedBy } from '../util/grouped.ts';
+import { groupBy } from '../util/grouped.ts';
 import type { ScenarioResult } from './result.ts';
 
 /** Matches warning and error levels as klog, zap, logrus, slog, capnslog and HAProxy print them. */
-const BAD_LEVEL =
+const WARNING_LEVEL_PATTERN =
   /^[WEF] \S+:\d+\]|"level":"(?:warn|error|dpanic|panic|fatal)|\blevel="?(?:warn|error|fatal|panic)|^\W*(?:warn|error|alert|emerg)|(?:^| )[WEC] \| /i;
 /** Levels alone are not enough: keepalived prints no level, and client-go logs lost connections at the info level. */
-const BAD_NEWS =
+const ERROR_WORD_PATTERN =
   /\b(?:errors?|fail(?:s|ed|ure)?|panic|timed? ?out|refused|unreachable|unhealthy|denied|lost|killed|x509)\b/i;
 /** Matches log lines about elections, leases, the VIP, health checks, and programs that start or stop. */
-const TURNING_POINT =
+const STATE_CHANGE_PATTERN =
   /\belect|\bleader|\bcandidate\b|\blease\b|\b(?:MASTER|BACKUP|FAULT) STATE|\bVIPs?\b|gratuitous ARPs|effective priority|\badvert|VRRP_Script|now returning|\bis (?:UP|DOWN)\b|Serving securely|shutting down|received signal|Killing container|StartContainer .*success|Node became/i;
 /** Matches systemd's messages about units that start, stop or fail. Its other messages are about configuration. */
-const SYSTEMD = /^systemd: (?:Start|Stop|.*(?:exited|killed|Failed with result|Scheduled restart))/;
+const SYSTEMD_LIFECYCLE_PATTERN =
+  /^systemd: (?:Start|Stop|.*(?:exited|killed|Failed with result|Scheduled restart))/;
 
 /** Whether a log line is an error, a warning, or an event that can start or end an outage. */
-export function isTelling(text: string): boolean {
-  if (text.startsWith('systemd: ')) return SYSTEMD.test(text);
-  return BAD_LEVEL.test(text) || BAD_NEWS.test(text) || TURNING_POINT.test(text);
+export function isRelevantLogLine(text: string): boolean {
+  if (text.startsWith('systemd: ')) return SYSTEMD_LIFECYCLE_PATTERN.test(text);
+  return WARNING_LEVEL_PATTERN.test(text) || ERROR_WORD_PATTERN.test(text) || STATE_CHANGE_PATTERN.test(text);
 }
 
-const FOLDED_WITHIN_MS = 10_000;
+const REPEATED_LINE_WINDOW_MS = 10_000;
 /** How many lines are kept that have the same message but different details, such as the resources that a client cannot watch. */
-const VARIANTS_MAX = 3;
+const MAX_VARIANTS_PER_MESSAGE = 3;
 
-interface Folded {
+interface RepeatedLogLine {
   readonly line: LogLine;
   readonly details: string;
   times: number;
@@ -36,15 +37,15 @@ interface Folded {
  * Replaces a program's repeated log lines with one line and a count.
  * @param lines log lines in order of time
  */
-export function foldRepeated(lines: readonly LogLine[]): readonly LogLine[] {
-  const latest = new Map<string, readonly Folded[]>();
+export function collapseRepeatedLines(lines: readonly LogLine[]): readonly LogLine[] {
+  const latest = new Map<string, readonly RepeatedLogLine[]>();
   const folded = lines.flatMap((line) => {
-    const details = withoutDetails(line.text);
-    const message = messageOf(line);
+    const details = maskVariableDetails(line.text);
+    const message = logMessageKey(line);
     const variants = (latest.get(message) ?? []).filter(
-      (one) => line.atMs - one.line.atMs < FOLDED_WITHIN_MS,
+      (one) => line.atMs - one.line.atMs < REPEATED_LINE_WINDOW_MS,
     );
-    const same = variants.find((one) => one.details === details) ?? variants[VARIANTS_MAX - 1];
+    const same = variants.find((one) => one.details === details) ?? variants[MAX_VARIANTS_PER_MESSAGE - 1];
     if (same) {
       same.times += 1;
       return [];
@@ -57,18 +58,18 @@ export function foldRepeated(lines: readonly LogLine[]): readonly LogLine[] {
 }
 
 /** Returns a key that is the same for all lines of one program that differ only in details. */
-export function messageOf({ host, program, text }: LogLine): string {
-  return [host, program, MESSAGE.exec(text)?.[0] ?? withoutDetails(text)].join('\n');
+export function logMessageKey({ host, program, text }: LogLine): string {
+  return [host, program, STRUCTURED_MESSAGE_PATTERN.exec(text)?.[0] ?? maskVariableDetails(text)].join('\n');
 }
 
 /** Matches the message of a klog or zap line. Both formats print details as separate fields. */
-const MESSAGE = /^[IWEF] \S+\] "(?:\\.|[^"\\])*"|"msg":"(?:\\.|[^"\\])*"/;
+const STRUCTURED_MESSAGE_PATTERN = /^[IWEF] \S+\] "(?:\\.|[^"\\])*"|"msg":"(?:\\.|[^"\\])*"/;
 
 /**
  * Masks durations, pointers, channel numbers, long numbers, UUIDs and the names of client-go's watches, which all fail together. Short
  * numbers stay, because they distinguish hosts, ports and Raft terms.
  */
-function withoutDetails(text: string): string {
+function maskVariableDetails(text: string): string {
   return text.replaceAll(
     /\d+(?:\.\d+)?(?=[mµn]?s\b)|0x[\da-f]+|#\d+|\d{5,}|[\da-f]{8}-[\da-f-]{27}|\b(?:reflector|type)="(?:\\.|[^"\\])*"/g,
     '#',
@@ -80,15 +81,15 @@ function withoutDetails(text: string): string {
  * every millisecond does not crowd out the others.
  * @returns the selected lines in order of time
  */
-export function closestLines(
+export function linesClosestToKeyEvents(
   lines: readonly LogLine[],
   result: ScenarioResult,
-  most: { readonly lines: number; readonly bytes: number },
+  maxSize: { readonly lines: number; readonly bytes: number },
 ): readonly LogLine[] {
-  const moments = momentsOf(result);
+  const moments = keyEventTimesMs(result);
   const distanceMs = ({ atMs }: LogLine): number =>
     Math.min(...moments.map((momentMs) => Math.abs(atMs - momentMs)));
-  const ranked = [...groupedBy(lines, ({ host, program }) => `${host} ${program}`).values()]
+  const ranked = [...groupBy(lines, ({ host, program }) => `${host} ${program}`).values()]
     .flatMap((group) =>
       group
         .map((line) => ({ line, distanceMs: distanceMs(line) }))
@@ -98,15 +99,15 @@ export function closestLines(
     .toSorted((one, other) => one.rank - other.rank || one.distanceMs - other.distanceMs);
   let bytes = 0;
   return ranked
-    .slice(0, most.lines)
+    .slice(0, maxSize.lines)
     .map(({ line }) => line)
-    .filter((line) => (bytes += Buffer.byteLength(JSON.stringify(line))) <= most.bytes)
+    .filter((line) => (bytes += Buffer.byteLength(JSON.stringify(line))) <= maxSize.bytes)
     .toSorted((one, other) => one.atMs - other.atMs);
 }
 
 /** Returns the times at which faults began and ended, clients lost and regained the API, and the VIP moved. */
-function momentsOf({ startedAtMs, faults, probes, outages, vip }: ScenarioResult): readonly number[] {
-  const client = probes.find(isApiClient)?.name;
+function keyEventTimesMs({ startedAtMs, faults, probes, outages, vip }: ScenarioResult): readonly number[] {
+  const client = probes.find(isApiClientSeries)?.name;
   return [
     startedAtMs,
     ...faults.flatMap(({ injectedAtMs, healedAtMs }) => [injectedAtMs ?? [], healedAtMs ?? []].flat()),

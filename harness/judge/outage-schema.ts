@@ -1,7 +1,7 @@
 // The schemas of result.json for outages, disruptions and clusters of outages (`stretches`).
 import { z } from 'zod';
 import type { FailureKind } from '../record/events.ts';
-import { atMs, durationMs } from '../util/schema.ts';
+import { runTimestampSchema, durationMsSchema } from '../util/schema.ts';
 
 const failureKind: z.ZodType<FailureKind> = z.enum([
   'refused',
@@ -17,12 +17,14 @@ const failureKind: z.ZodType<FailureKind> = z.enum([
 export const outageResultSchema = z
   .object({
     probe: z.string().describe('name of the probe'),
-    startMs: atMs.describe('start of the first failed sample'),
-    endMs: atMs.optional().describe('first good sample afterwards; absent when it did not recover'),
-    lowerMs: durationMs.describe(
+    startMs: runTimestampSchema.describe('start of the first failed sample'),
+    endMs: runTimestampSchema
+      .optional()
+      .describe('first good sample afterwards; absent when it did not recover'),
+    lowerMs: durationMsSchema.describe(
       'lower bound of the outage: from the first failed sample to the last, minus the time of isolated successes in between',
     ),
-    upperMs: durationMs
+    upperMs: durationMsSchema
       .optional()
       .describe(
         'upper bound of the outage: from the last good sample before it to the first after it; absent if either is missing',
@@ -42,29 +44,31 @@ export const outageResultSchema = z
 const disruptionSchema = outageResultSchema
   .unwrap()
   .extend({
-    lowerMs: durationMs.describe('lower bound of its length: from the first failed sample to the last'),
+    lowerMs: durationMsSchema.describe('lower bound of its length: from the first failed sample to the last'),
     samples: z.int().positive().describe('number of samples from the first failed one to the last'),
   })
   .readonly();
 
 export type DisruptionResult = z.infer<typeof disruptionSchema>;
 
-export const stretchSchema = z
+export const outageClusterSchema = z
   .object({
     probe: z.string().describe('name of the probe'),
-    startMs: atMs.describe('start of the first failed sample'),
-    endMs: atMs.optional().describe('first good sample afterwards; absent when it did not recover'),
-    lengthMs: durationMs.describe('from the first failed sample to the last'),
+    startMs: runTimestampSchema.describe('start of the first failed sample'),
+    endMs: runTimestampSchema
+      .optional()
+      .describe('first good sample afterwards; absent when it did not recover'),
+    lengthMs: durationMsSchema.describe('from the first failed sample to the last'),
     samples: z.int().nonnegative().describe('number of samples during the stretch'),
     failures: z.int().nonnegative().describe('number of failed samples during the stretch'),
   })
   .readonly();
 
-const conditionSchema = z
+const apiDegradationSchema = z
   .object({
     kind: z.enum(['draining', 'not-ready', 'throttled', 'slow']),
-    startMs: atMs,
-    lengthMs: durationMs.describe('time from the first sample with this condition to the last'),
+    startMs: runTimestampSchema,
+    lengthMs: durationMsSchema.describe('time from the first sample with this condition to the last'),
     hosts: z.array(z.string()).readonly().describe('hosts of the affected apiservers, if known'),
     requests: z.int().positive().describe('number of affected requests'),
     reason: z
@@ -73,7 +77,7 @@ const conditionSchema = z
   })
   .readonly();
 
-export const outageKeys = {
+export const outageResultFields = {
   outages: z.array(outageResultSchema).readonly(),
   disruptions: z
     .array(disruptionSchema)
@@ -83,33 +87,33 @@ export const outageKeys = {
       'times in which all requests of a probe failed, or a share of them; your limits, the table and the trend use these',
     ),
   conditions: z
-    .array(conditionSchema)
+    .array(apiDegradationSchema)
     .readonly()
     .optional()
     .describe('what was wrong with the API without being an outage'),
   stretches: z
-    .array(stretchSchema)
+    .array(outageClusterSchema)
     .readonly()
     .optional()
     .describe('times with several outages of a probe, less than a second apart; absent without any'),
 };
 
-export type Condition = z.infer<typeof conditionSchema>;
+export type ApiDegradation = z.infer<typeof apiDegradationSchema>;
 
-export const paceSchema = z
+export const samplingPaceSchema = z
   .object({
-    intervalMs: durationMs.describe(
+    intervalMs: durationMsSchema.describe(
       'time between two samples of the main probes; other probes use a multiple of it',
     ),
-    timeoutMs: durationMs.describe('time after which a request counts as failed'),
-    roundTripMs: durationMs.describe(
+    timeoutMs: durationMsSchema.describe('time after which a request counts as failed'),
+    roundTripMs: durationMsSchema.describe(
       'duration of a request on an open connection, measured before the first scenario',
     ),
     slowness: z
       .number()
       .optional()
       .describe('factor by which the timers of the cluster were lengthened; only for emulated machines'),
-    usualMs: durationMs.describe(
+    usualMs: durationMsSchema.describe(
       'duration of a request on a new connection, measured before the first scenario',
     ),
   })

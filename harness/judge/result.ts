@@ -1,59 +1,69 @@
 // The schema of result.json, version 1 (docs/reports.md). Scripts rely on it, so only compatible extensions are allowed.
 // docs/result.schema.json is generated from this file.
 import { z } from 'zod';
-import { budgetSchema, designedSchema, expectationSchema, stepTimeSchema } from '../model/schema.ts';
+import {
+  timeLimitSchema,
+  singleLossPromiseSchema,
+  expectationSchema,
+  namedDurationSchema,
+} from '../model/schema.ts';
 import { CAPABILITIES } from '../record/capabilities.ts';
 import type { Evidence } from '../record/events.ts';
 import { EXIT_CODES, type ExitCode } from '../util/errors.ts';
-import { atMs, durationMs } from '../util/schema.ts';
-import { workloadResults } from './bystanders/schema.ts';
-import { failureCauses, scenarioCauses } from './causes/schema.ts';
-import { clusterChangesResult } from './cluster-changes-schema.ts';
-import { designChangeResult } from './design-change-schema.ts';
-import { failures } from './failure-schema.ts';
-import { latencySummary, loadResult } from './load-schema.ts';
+import { runTimestampSchema, durationMsSchema } from '../util/schema.ts';
+import { workloadResultFields } from './bystanders/schema.ts';
+import { runCauseFields, scenarioCausesSchema } from './causes/schema.ts';
+import { watchResultFields } from './cluster-changes-schema.ts';
+import { designChangeResultSchema } from './design-change-schema.ts';
+import { failureResultsSchema } from './failure-schema.ts';
+import { latencySummarySchema, loadResultSchema } from './load-schema.ts';
 import { noiseSummarySchema } from './measurement/schema.ts';
-import { betterOrders } from './order-schema.ts';
-import { outageKeys, type outageResultSchema, paceSchema, type stretchSchema } from './outage-schema.ts';
-import { promiseKeys } from './promises/schema.ts';
-import { timerResult } from './run-timers.ts';
+import { maintenanceAdviceListSchema } from './order-schema.ts';
+import {
+  outageResultFields,
+  type outageResultSchema,
+  samplingPaceSchema,
+  type outageClusterSchema,
+} from './outage-schema.ts';
+import { promiseResultFields } from './promises/schema.ts';
+import { timerResultSchema } from './run-timers.ts';
 import { VERDICTS } from './verdict.ts';
-import { reasonSchema, violationKeys } from './violations/schema.ts';
+import { reasonSchema, violationResultFields } from './violations/schema.ts';
 
 export const RESULT_SCHEMA_VERSION = 1;
 
 // These helpers make the inferred types of the result read-only.
-const object = <Shape extends z.core.$ZodLooseShape>(shape: Shape) => z.object(shape).readonly();
-const list = <Item extends z.ZodType>(item: Item) => z.array(item).readonly();
+const readonlyObject = <Shape extends z.core.$ZodLooseShape>(shape: Shape) => z.object(shape).readonly();
+const readonlyArray = <Item extends z.ZodType>(item: Item) => z.array(item).readonly();
 
-const share = z.number().min(0).max(1);
-const count = z.int().nonnegative();
-const timestamp = z.iso.datetime().describe('UTC');
-const verdict = z.enum(VERDICTS);
-const cleanliness = z.enum(['clean', 'dirty', 'unknown']);
+const shareSchema = z.number().min(0).max(1);
+const countSchema = z.int().nonnegative();
+const timestampSchema = z.iso.datetime().describe('UTC');
+const verdictSchema = z.enum(VERDICTS);
+const cleanlinessSchema = z.enum(['clean', 'dirty', 'unknown']);
 
-const evidenceSchema: z.ZodType<Evidence> = object({
+const evidenceSchema: z.ZodType<Evidence> = readonlyObject({
   witness: z.string(),
   holds: z.boolean(),
   detail: z.string(),
 });
 
-const measuredSchema = object({
-  lowerMs: durationMs.optional(),
-  upperMs: durationMs.optional().describe('absent when there is no upper bound'),
+const measuredValueSchema = readonlyObject({
+  lowerMs: durationMsSchema.optional(),
+  upperMs: durationMsSchema.optional().describe('absent when there is no upper bound'),
   value: z.number().optional(),
   unit: z.string(),
 });
 
-const momentSchema = object({
-  fromMs: atMs,
-  toMs: atMs.optional().describe('absent when there is no upper bound'),
+const momentSchema = readonlyObject({
+  fromMs: runTimestampSchema,
+  toMs: runTimestampSchema.optional().describe('absent when there is no upper bound'),
 });
 
-const checkResultSchema = object({
+const checkResultSchema = readonlyObject({
   name: z.string(),
-  verdict,
-  measured: measuredSchema.optional(),
+  verdict: verdictSchema,
+  measured: measuredValueSchema.optional(),
   limit: z.string().describe('the limit that was applied, with its unit'),
   explanation: z.string().describe('one or two sentences that explain the verdict'),
   reason: reasonSchema,
@@ -63,27 +73,29 @@ const checkResultSchema = object({
   accepted: z.literal(true).optional().describe('set if holdfast.yaml accepts each of its violations'),
 });
 
-const faultResultSchema = object({
+const faultResultSchema = readonlyObject({
   kind: z.string(),
   target: z.string(),
-  injectedAtMs: atMs.optional().describe('earliest time at which the fault may have taken effect'),
-  healedAtMs: atMs.optional(),
-  injectionMs: durationMs.optional().describe('how long the injection took, such as a clean shutdown'),
-  evidence: list(evidenceSchema),
-  evidenceAtEnd: list(evidenceSchema)
+  injectedAtMs: runTimestampSchema
+    .optional()
+    .describe('earliest time at which the fault may have taken effect'),
+  healedAtMs: runTimestampSchema.optional(),
+  injectionMs: durationMsSchema.optional().describe('how long the injection took, such as a clean shutdown'),
+  evidence: readonlyArray(evidenceSchema),
+  evidenceAtEnd: readonlyArray(evidenceSchema)
     .optional()
     .describe('whether it was still in force just before its healing'),
 });
 
-const probeWindowSchema = object({
-  samples: count,
-  failures: count,
-  availability: share.optional(),
-  latencyMs: latencySummary.optional(),
+const probeWindowSchema = readonlyObject({
+  samples: countSchema,
+  failures: countSchema,
+  availability: shareSchema.optional(),
+  latencyMs: latencySummarySchema.optional(),
 });
 
 /** Fields that are copied from the probe's definition. Older results lack them. */
-const probeSubject = {
+const probeDefinitionFields = {
   capability: z.enum(CAPABILITIES).optional().describe('what the probe measures'),
   host: z
     .string()
@@ -101,20 +113,20 @@ const probeSubject = {
   cached: z.literal(true).optional().describe("set for reads from the apiserver's cache"),
 };
 
-const probeResultSchema = object({
+const probeResultSchema = readonlyObject({
   name: z.string(),
-  ...probeSubject,
-  samples: count,
-  failures: count,
-  pendingMs: list(durationMs)
+  ...probeDefinitionFields,
+  samples: countSchema,
+  failures: countSchema,
+  pendingMs: readonlyArray(durationMsSchema)
     .optional()
     .describe('age of each further sample that had no result when the scenario ended; absent without any'),
-  availability: share.optional().describe('share of good samples; absent without samples'),
-  latencyMs: latencySummary.optional().describe('of good samples only'),
-  available: object({ lower: share, upper: share })
+  availability: shareSchema.optional().describe('share of good samples; absent without samples'),
+  latencyMs: latencySummarySchema.optional().describe('of good samples only'),
+  available: readonlyObject({ lower: shareSchema, upper: shareSchema })
     .optional()
     .describe('share of the observed time in which the series was up, with the uncertainty of its outages'),
-  windows: object({
+  windows: readonlyObject({
     before: probeWindowSchema.optional(),
     during: probeWindowSchema.optional(),
     after: probeWindowSchema.optional(),
@@ -126,48 +138,48 @@ const probeResultSchema = object({
     .readonly()
     .optional()
     .describe('good samples per responding host'),
-  perSecond: object({ disruptions: count, disruptedS: count })
+  perSecond: readonlyObject({ disruptions: countSchema, disruptedS: countSchema })
     .optional()
     .describe("as defined by OpenShift's disruption monitors: one sample per second, whole seconds"),
 });
 
-const vipMoveSchema = object({
+const vipMoveSchema = readonlyObject({
   from: z.string().optional().describe('absent when no host held it before'),
   to: z.string().optional().describe('absent when no host took over'),
-  atMs,
+  atMs: runTimestampSchema,
 });
 
-const boundsSchema = object({ lowerMs: durationMs, upperMs: durationMs.optional() });
+const boundsSchema = readonlyObject({ lowerMs: durationMsSchema, upperMs: durationMsSchema.optional() });
 
-const termSchema = object({
+const failoverStepSchema = readonlyObject({
   name: z.string(),
   client: z.literal(true).optional().describe('set for steps that clients notice'),
   moment: momentSchema.optional().describe('when it happened; absent when it was not observed'),
   sincePrevious: boundsSchema.optional(),
   sinceFault: boundsSchema.optional(),
-  allowedMs: durationMs.optional().describe('time allowed since the previous step'),
+  allowedMs: durationMsSchema.optional().describe('time allowed since the previous step'),
   overran: z.boolean(),
   detail: z.string(),
 });
 
-const decompositionSchema = object({
-  terms: list(termSchema),
+const decompositionSchema = readonlyObject({
+  terms: readonlyArray(failoverStepSchema),
   overrun: z.string().optional().describe('the term that exceeded its limit by the most'),
 }).describe('one failover step by step, from the fault to the last rescheduled pod');
 
-const writesSchema = object({
-  acknowledged: count,
-  refused: count,
-  indeterminate: count,
-  indeterminateKept: count.describe('indeterminate writes that were found afterwards'),
-  lost: list(z.string()).describe('acknowledged writes that were missing when they were read back'),
-  duplicated: list(z.string()).describe('stored more than once'),
-  reordered: list(z.string()).describe(
+const writesSchema = readonlyObject({
+  acknowledged: countSchema,
+  refused: countSchema,
+  indeterminate: countSchema,
+  indeterminateKept: countSchema.describe('indeterminate writes that were found afterwards'),
+  lost: readonlyArray(z.string()).describe('acknowledged writes that were missing when they were read back'),
+  duplicated: readonlyArray(z.string()).describe('stored more than once'),
+  reordered: readonlyArray(z.string()).describe(
     'stored before an earlier acknowledged record, or at another revision than acknowledged',
   ),
 });
 
-const scenarioResultSchema = object({
+const scenarioResultSchema = readonlyObject({
   name: z.string(),
   iteration: z.int().positive(),
   attempt: z.int().min(2).optional().describe('number of the attempt, for a retry; absent: 1'),
@@ -176,35 +188,39 @@ const scenarioResultSchema = object({
     .optional()
     .describe('retried: a later attempt counts towards the verdict of the run, this one does not'),
   unavailable: z.string().optional().describe('why the scenario is not available on this cluster'),
-  ...clusterChangesResult,
-  ...workloadResults,
+  ...watchResultFields,
+  ...workloadResultFields,
   hypothesis: z.string(),
-  limits: list(z.string()).optional().describe('the limits that you set, as given; absent without any'),
-  verdict,
-  cleanliness,
+  limits: readonlyArray(z.string())
+    .optional()
+    .describe('the limits that you set, as given; absent without any'),
+  verdict: verdictSchema,
+  cleanliness: cleanlinessSchema,
   dirtyReason: z
     .string()
     .optional()
     .describe('the most important thing that was not restored; set if the cluster is dirty'),
-  startedAt: timestamp,
-  finishedAt: timestamp.optional().describe('absent when the record ends during the scenario'),
-  startedAtMs: atMs,
-  finishedAtMs: atMs.optional(),
-  recoveredAtMs: atMs.optional().describe('when the cluster was steady again after the last fault'),
+  startedAt: timestampSchema,
+  finishedAt: timestampSchema.optional().describe('absent when the record ends during the scenario'),
+  startedAtMs: runTimestampSchema,
+  finishedAtMs: runTimestampSchema.optional(),
+  recoveredAtMs: runTimestampSchema
+    .optional()
+    .describe('when the cluster was steady again after the last fault'),
   recoveryWaitsMs: z
-    .record(z.string(), durationMs)
+    .record(z.string(), durationMsSchema)
     .optional()
     .describe('how long the recovery waited for each condition of the steady state'),
-  faults: list(faultResultSchema),
-  checks: list(checkResultSchema),
-  load: loadResult,
-  probes: list(probeResultSchema),
-  ...outageKeys,
-  vip: object({
-    moves: list(vipMoveSchema),
-    noHolderMs: durationMs,
-    dualHolderMs: durationMs,
-    staleArpMs: durationMs
+  faults: readonlyArray(faultResultSchema),
+  checks: readonlyArray(checkResultSchema),
+  load: loadResultSchema,
+  probes: readonlyArray(probeResultSchema),
+  ...outageResultFields,
+  vip: readonlyObject({
+    moves: readonlyArray(vipMoveSchema),
+    noHolderMs: durationMsSchema,
+    dualHolderMs: durationMsSchema,
+    staleArpMs: durationMsSchema
       .optional()
       .describe("time in which the observer's ARP entry pointed to a host that did not hold the VIP"),
     adverts: z
@@ -213,24 +229,24 @@ const scenarioResultSchema = object({
       .optional()
       .describe('number of VRRP adverts from each host'),
   }),
-  budget: budgetSchema.optional(),
+  budget: timeLimitSchema.optional(),
   decomposition: decompositionSchema.optional(),
-  expectations: list(expectationSchema).optional().describe('what the design predicts'),
-  ...promiseKeys,
-  betterOrder: betterOrders,
+  expectations: readonlyArray(expectationSchema).optional().describe('what the design predicts'),
+  ...promiseResultFields,
+  betterOrder: maintenanceAdviceListSchema,
   writes: writesSchema.optional().describe('write outcomes, compared with the stored records'),
-  ...violationKeys,
-  causes: scenarioCauses.optional(),
-  failures,
-  findings: list(z.string()),
+  ...violationResultFields,
+  causes: scenarioCausesSchema.optional(),
+  failures: failureResultsSchema,
+  findings: readonlyArray(z.string()),
 });
 
-const shardSchema = object({
+const shardSchema = readonlyObject({
   shard: z.int().positive(),
   run: z.string().optional().describe('ID of its run; absent when the shard is missing'),
 });
 
-const cleanupFailureSchema = object({
+const cleanupFailureSchema = readonlyObject({
   what: z
     .enum(['faults', 'namespace', 'lab'])
     .describe("faults: healing faults; namespace: removing one of holdfast's; lab: removing the lab"),
@@ -239,12 +255,12 @@ const cleanupFailureSchema = object({
   run: z.string().optional().describe('in a merged result: ID of the run of the shard'),
 });
 
-export const runResultSchema = object({
+export const runResultSchema = readonlyObject({
   schemaVersion: z.literal(RESULT_SCHEMA_VERSION),
-  run: object({
+  run: readonlyObject({
     id: z.string(),
-    startedAt: timestamp,
-    finishedAt: timestamp.optional().describe('absent when the run was killed'),
+    startedAt: timestampSchema,
+    finishedAt: timestampSchema.optional().describe('absent when the run was killed'),
     seed: z.number(),
     holdfast: z.string().describe('version'),
     topology: z.string(),
@@ -256,46 +272,46 @@ export const runResultSchema = object({
     provider: z.string(),
     command: z.string(),
     interrupted: z.string().optional().describe('why the run ended early; absent when it completed'),
-    shard: object({ current: z.int().positive(), total: z.int().positive() })
+    shard: readonlyObject({ current: z.int().positive(), total: z.int().positive() })
       .optional()
       .describe('set when this is only a part of a run'),
-    shards: list(shardSchema)
+    shards: readonlyArray(shardSchema)
       .optional()
       .describe(
         'set when this result was merged from shards; times of a scenario then count from the start of its shard',
       ),
   }),
-  verdict,
-  cleanliness,
-  cleanupFailures: list(cleanupFailureSchema)
+  verdict: verdictSchema,
+  cleanliness: cleanlinessSchema,
+  cleanupFailures: readonlyArray(cleanupFailureSchema)
     .optional()
     .describe('what could not be healed or removed at the end of the run; absent when the cleanup succeeded'),
-  provision: object({ totalMs: durationMs, steps: list(stepTimeSchema) }),
-  pace: paceSchema.optional(),
-  overheadMs: durationMs
+  provision: readonlyObject({ totalMs: durationMsSchema, steps: readonlyArray(namedDurationSchema) }),
+  pace: samplingPaceSchema.optional(),
+  overheadMs: durationMsSchema
     .optional()
     .describe('median time that a scenario took beside its fault and the recovery of the cluster'),
-  timers: list(timerResult).optional().describe('timers of the cluster that limits depend on'),
-  design: list(designedSchema)
+  timers: readonlyArray(timerResultSchema).optional().describe('timers of the cluster that limits depend on'),
+  design: readonlyArray(singleLossPromiseSchema)
     .optional()
     .describe('what the design promises for single losses, whether or not they were tried'),
-  unknown: list(z.string()).optional().describe('what holdfast could not read, and where it looked'),
-  ...failureCauses,
-  change: designChangeResult,
-  scenarios: list(scenarioResultSchema),
+  unknown: readonlyArray(z.string()).optional().describe('what holdfast could not read, and where it looked'),
+  ...runCauseFields,
+  change: designChangeResultSchema,
+  scenarios: readonlyArray(scenarioResultSchema),
   noise: noiseSummarySchema,
 });
 
 export type RunResultFile = z.infer<typeof runResultSchema>;
 export type ScenarioResult = z.infer<typeof scenarioResultSchema>;
 export type CheckResult = z.infer<typeof checkResultSchema>;
-export type Moment = z.infer<typeof momentSchema>;
+export type TimeBounds = z.infer<typeof momentSchema>;
 export type FaultResult = z.infer<typeof faultResultSchema>;
 export type ProbeResult = z.infer<typeof probeResultSchema>;
 export type OutageResult = z.infer<typeof outageResultSchema>;
-export type StretchResult = z.infer<typeof stretchSchema>;
+export type OutageClusterResult = z.infer<typeof outageClusterSchema>;
 export type ProbeWindow = z.infer<typeof probeWindowSchema>;
-export type Decomposition = z.infer<typeof decompositionSchema>;
+export type FailoverDecomposition = z.infer<typeof decompositionSchema>;
 export type WritesResult = z.infer<typeof writesSchema>;
 export type VipMove = z.infer<typeof vipMoveSchema>;
 export type NoiseSummary = z.infer<typeof noiseSummarySchema>;
@@ -310,6 +326,6 @@ export function exitCodeOf({
 }
 
 /** Whether a scenario counts towards the verdict of its run. */
-export function counts(scenario: Pick<ScenarioResult, 'superseded' | 'unavailable'>): boolean {
+export function countsTowardsVerdict(scenario: Pick<ScenarioResult, 'superseded' | 'unavailable'>): boolean {
   return scenario.superseded !== true && scenario.unavailable === undefined;
 }

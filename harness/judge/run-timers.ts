@@ -1,10 +1,10 @@
 // Lists the timers that the limits of a run depend on, each with the place where it was read.
 import { z } from 'zod';
 import type { ClusterTimers, Description } from '../domain/description.ts';
-import { isRouted, timerOf } from '../domain/facts.ts';
+import { isVipRoutedByBgp, clusterTimerOf } from '../domain/facts.ts';
 import type { VrrpInstance } from '../domain/vrrp.ts';
 
-export const timerResult = z
+export const timerResultSchema = z
   .object({
     name: z.string().describe('name of the timer'),
     ms: z.number().nonnegative().optional().describe('value of the timer; absent if it never fires'),
@@ -12,9 +12,9 @@ export const timerResult = z
   })
   .readonly();
 
-type TimerResult = z.infer<typeof timerResult>;
+type TimerResult = z.infer<typeof timerResultSchema>;
 
-const NAMES: Readonly<Partial<Record<keyof ClusterTimers, string>>> = {
+const TIMER_LABELS: Readonly<Partial<Record<keyof ClusterTimers, string>>> = {
   etcdElection: 'etcd: election timeout',
   leaseDuration: 'controller-manager and scheduler: lease duration',
   leaseRenewDeadline: 'controller-manager and scheduler: renew deadline',
@@ -23,9 +23,12 @@ const NAMES: Readonly<Partial<Record<keyof ClusterTimers, string>>> = {
 };
 
 /** @param instances keepalived's VRRP instances, as last read */
-export function runTimers(topology: Description, instances: readonly VrrpInstance[]): readonly TimerResult[] {
-  const known = Object.entries(NAMES).flatMap(([key, name]) => {
-    const timer = timerOf(topology, key as keyof ClusterTimers);
+export function listClusterTimers(
+  topology: Description,
+  instances: readonly VrrpInstance[],
+): readonly TimerResult[] {
+  const known = Object.entries(TIMER_LABELS).flatMap(([key, name]) => {
+    const timer = clusterTimerOf(topology, key as keyof ClusterTimers);
     return timer ? [{ name, ms: timer.value, from: timer.from }] : [];
   });
   return [
@@ -52,7 +55,7 @@ function timersOfBalancer(topology: Description): readonly TimerResult[] {
   const { noticeMs, hungMs = noticeMs, from = 'haproxy.cfg' } = balancer;
   const proxy = balancer.from === undefined ? 'HAProxy' : 'load balancer';
   const timer = (what: string, ms: number | 'never'): TimerResult => ({
-    name: `${isRouted(topology) ? 'routers' : proxy}: time to notice a ${what}`,
+    name: `${isVipRoutedByBgp(topology) ? 'routers' : proxy}: time to notice a ${what}`,
     ...(ms !== 'never' && { ms }),
     from,
   });

@@ -8,26 +8,30 @@ import type {
   FaultHealed,
   FaultInjected,
   FaultPrepared,
-  FaultRemained,
+  FaultEvidenceBeforeHealing,
   JournalEvent,
   ProbeDefinition,
   Sample,
   ScenarioRecord,
 } from '../record/events.ts';
-import { isApiClient } from '../record/live-state.ts';
-import { groupedBy } from '../util/grouped.ts';
-import { memoize } from '../util/remembered.ts';
-import { sumOf, term, type Terms } from '../model/budget.ts';
-import { withoutDraining, withoutThrottling, withTravel } from './timelines/as-clients.ts';
-import { type Disruption, disruptionsOf } from './timelines/disruptions.ts';
-import { timedByEvidence } from './timelines/fault-time.ts';
-import { inOrder, type Outage, outagesOf, stretchesOf } from './timelines/series.ts';
+import { isApiClientSeries } from '../record/live-state.ts';
+import { groupBy } from '../util/grouped.ts';
+import { memoize } from '../util/memoize.ts';
+import { sumOfTermsMs, limitTerm, type TimeLimitTerms } from '../model/time-limit.ts';
 import {
-  awayTimes,
-  isAway,
-  rejectedTimes,
-  type Unmeasured,
-  wronglyRejected,
+  countDrainingAsSuccess,
+  excuseBriefThrottling,
+  widenByRequestDuration,
+} from './timelines/as-clients.ts';
+import { type Disruption, disruptionsOf } from './timelines/disruptions.ts';
+import { narrowInjectionTime } from './timelines/fault-time.ts';
+import { sortedByTime, type Outage, outagesOf, outageClustersOf } from './timelines/series.ts';
+import {
+  findOfflinePeriods,
+  wasTakenWhileOffline,
+  loginRejectedPeriods,
+  type UnmeasuredPeriod,
+  wrongRejectionTimesMs,
 } from './timelines/unmeasured.ts';
 
 type EventOfType<Event, Type> = Event extends { readonly type: infer Own }
@@ -41,18 +45,18 @@ export function eventsOfType<Type extends JournalEvent['type']>(
   events: readonly JournalEvent[],
   type: Type,
 ): readonly EventOfType<JournalEvent, Type>[] {
-  return (byType(events).get(type) ?? []) as EventOfType<JournalEvent, Type>[];
+  return (groupEventsByType(events).get(type) ?? []) as EventOfType<JournalEvent, Type>[];
 }
 
-const byType = memoize(
-  (events: readonly JournalEvent[]) => groupedBy(events, ({ type }) => type),
+const groupEventsByType = memoize(
+  (events: readonly JournalEvent[]) => groupBy(events, ({ type }) => type),
   (events) => events.length,
 );
 
 const eventCount = ({ events }: ScenarioRecord): number => events.length;
 
 /** One fault from its preparation to its healing. Steps that did not happen are undefined. */
-export interface FaultCourse {
+export interface FaultLifecycle {
   readonly prepared: FaultPrepared;
   readonly effect: FaultEffect | undefined;
   /** The injection. Its time span is narrowed if the measurements are more precise than the duration of the injecting command. */
@@ -61,7 +65,7 @@ export interface FaultCourse {
   readonly beganMs: number | undefined;
   readonly evidence: readonly Evidence[];
   /** The evidence that was collected a second time, just before the healing. */
-  readonly remained: FaultRemained | undefined;
+  readonly remained: FaultEvidenceBeforeHealing | undefined;
   /** How long the injecting command took. */
   readonly injectionMs: number | undefined;
   readonly healed: FaultHealed | undefined;
@@ -71,25 +75,25 @@ export interface FaultCourse {
   readonly healedAfterwards: FaultHealed | undefined;
 }
 
-export interface InjectedFault extends FaultCourse {
+export interface InjectedFault extends FaultLifecycle {
   readonly injected: FaultInjected;
   readonly beganMs: number;
 }
 
 export function injectedFaults(record: ScenarioRecord): InjectedFault[] {
-  return faultCourses(record).filter((fault): fault is InjectedFault => fault.injected !== undefined);
+  return faultLifecycles(record).filter((fault): fault is InjectedFault => fault.injected !== undefined);
 }
 
-export const faultCourses = memoize(
-  coursesOf,
+export const faultLifecycles = memoize(
+  computeFaultLifecycles,
   ({ events, healedAfterwards }) => events.length + healedAfterwards.length,
 );
 
-function coursesOf(record: ScenarioRecord): readonly FaultCourse[] {
+function computeFaultLifecycles(record: ScenarioRecord): readonly FaultLifecycle[] {
   const { events, healedAfterwards, run } = record;
   const seen = {
     observer: run.topology.observer.name,
-    series: seriesOf(record),
+    series: probeSeriesOf(record),
     addresses: eventsOfType(events, 'vip.address'),
   };
   return eventsOfType(events, 'fault.prepared').map((prepared) => {
@@ -100,7 +104,7 @@ function coursesOf(record: ScenarioRecord): readonly FaultCourse[] {
     return {
       prepared,
       effect: prepared.effect,
-      injected: command && timedByEvidence(command, prepared, seen),
+      injected: command && narrowInjectionTime(command, prepared, seen),
       beganMs: command?.fromMs,
       evidence: eventsOfType(events, 'fault.evidence')
         .filter(isOfThis)
@@ -118,14 +122,14 @@ function coursesOf(record: ScenarioRecord): readonly FaultCourse[] {
  * Returns when the baseline ends: at the first injection, or at the first demand of a scenario without faults. Returns undefined if there
  * is neither.
  */
-export function beginningMs(record: ScenarioRecord): number | undefined {
-  const beganMs = faultCourses(record)[0]?.beganMs;
+export function baselineEndMs(record: ScenarioRecord): number | undefined {
+  const beganMs = faultLifecycles(record)[0]?.beganMs;
   if (beganMs !== undefined || record.started.faultless !== true) return beganMs;
   const demanded = eventsOfType(record.events, 'demand').map(({ fromMs }) => fromMs);
   return demanded.length === 0 ? undefined : Math.min(...demanded);
 }
 
-export interface Series {
+export interface ProbeSeries {
   readonly definition: ProbeDefinition;
   /** The samples, sorted by their start time. */
   readonly samples: readonly Sample[];
@@ -139,58 +143,64 @@ export interface Series {
  * Returns how much longer than the real outage a probe may see the service as down. Sampling adds up to one interval at each end. A reused
  * connection to a lost server fails only after the request's timeout, and a watch needs one more timeout.
  */
-export function noticeTerms({ intervalMs, timeoutMs, connection, task }: ProbeDefinition): Terms {
+export function probeDetectionTerms({
+  intervalMs,
+  timeoutMs,
+  connection,
+  task,
+}: ProbeDefinition): TimeLimitTerms {
   return [
-    ...term('two probe intervals', 2 * intervalMs),
-    ...term('timeout of the open connection', connection === 'reused' ? timeoutMs : 0),
-    ...term('timeout of the watch', task === 'watch' ? timeoutMs : 0),
+    ...limitTerm('two probe intervals', 2 * intervalMs),
+    ...limitTerm('timeout of the open connection', connection === 'reused' ? timeoutMs : 0),
+    ...limitTerm('timeout of the watch', task === 'watch' ? timeoutMs : 0),
   ];
 }
 
-export function noticeMs(definition: ProbeDefinition): number {
-  return sumOf(noticeTerms(definition));
+export function probeDetectionMs(definition: ProbeDefinition): number {
+  return sumOfTermsMs(probeDetectionTerms(definition));
 }
 
 const samplesByProbe = memoize(
-  ({ events }: ScenarioRecord) => groupedBy(eventsOfType(events, 'sample'), ({ probe }) => probe),
+  ({ events }: ScenarioRecord) => groupBy(eventsOfType(events, 'sample'), ({ probe }) => probe),
   eventCount,
 );
 
 /** Returns all samples of the probe that opens new connections to the API, in order of time. */
-function apiSamples(record: ScenarioRecord): readonly Sample[] {
+function rawApiClientSamples(record: ScenarioRecord): readonly Sample[] {
   const definitions = eventsOfType(record.events, 'probes.started').flatMap(({ probes }) => probes);
-  const name = definitions.find(isApiClient)?.name ?? '';
-  return inOrder(samplesByProbe(record).get(name) ?? []);
+  const name = definitions.find(isApiClientSeries)?.name ?? '';
+  return sortedByTime(samplesByProbe(record).get(name) ?? []);
 }
 
-const awayTimesOf = memoize((record: ScenarioRecord): readonly Unmeasured[] => {
+const machineOfflinePeriodsOf = memoize((record: ScenarioRecord): readonly UnmeasuredPeriod[] => {
   const away = eventsOfType(record.events, 'away');
-  return away.length === 0 ? [] : awayTimes(away, apiSamples(record), recordEndMs(record));
+  return away.length === 0 ? [] : findOfflinePeriods(away, rawApiClientSamples(record), recordEndMs(record));
 }, eventCount);
 
 /** Returns the periods in which the measuring machine was asleep or offline, or the user's login had expired. */
-export const unmeasuredTimesOf = memoize((record: ScenarioRecord): readonly Unmeasured[] => {
+export const unmeasuredPeriodsOf = memoize((record: ScenarioRecord): readonly UnmeasuredPeriod[] => {
   const logins = eventsOfType(record.events, 'probes.started').flatMap(({ probes }) =>
     probes.filter((one) => one.loginExpires),
   );
-  const rejected = logins.length > 0 ? rejectedTimes(apiSamples(record), recordEndMs(record)) : [];
+  const rejected =
+    logins.length > 0 ? loginRejectedPeriods(rawApiClientSamples(record), recordEndMs(record)) : [];
   // Journals without a measured baseline (`usualMs`) do not record login renewals either, so their rejections cannot be verified.
   const known = rejected.length > 0 ? logins.filter(({ usualMs }) => usualMs !== undefined) : [];
-  const samples = inOrder(known.flatMap(({ name }) => samplesByProbe(record).get(name) ?? []));
-  const wrongMs = wronglyRejected(
+  const samples = sortedByTime(known.flatMap(({ name }) => samplesByProbe(record).get(name) ?? []));
+  const wrongMs = wrongRejectionTimesMs(
     samples,
     eventsOfType(record.events, 'login.renewed').map(({ atMs }) => atMs),
   );
   return [
-    ...awayTimesOf(record),
+    ...machineOfflinePeriodsOf(record),
     ...rejected.filter(({ fromMs, toMs }) => !wrongMs.some((atMs) => fromMs <= atMs && atMs <= toMs)),
   ];
 }, eventCount);
 
 /** Returns all series that were started, including series without samples. */
-export const seriesOf = memoize((record: ScenarioRecord): readonly Series[] => {
+export const probeSeriesOf = memoize((record: ScenarioRecord): readonly ProbeSeries[] => {
   const { events } = record;
-  const away = awayTimesOf(record);
+  const away = machineOfflinePeriodsOf(record);
   const actionsMs = [
     ...eventsOfType(events, 'fault.injected').map(({ fromMs }) => fromMs),
     ...eventsOfType(events, 'fault.healed').map(({ fromMs, atMs }) => fromMs ?? atMs),
@@ -205,24 +215,25 @@ export const seriesOf = memoize((record: ScenarioRecord): readonly Series[] => {
   return [...definitions.values()].map((definition) => {
     const all = samplesByProbe(record).get(definition.name) ?? [];
     const isMeasured = (sample: Sample): boolean =>
-      !isOfExpiredLogin(record, definition, sample) && !isAway(sample, away);
-    const samples = withoutDraining(
+      !isCausedByExpiredLogin(record, definition, sample) && !wasTakenWhileOffline(sample, away);
+    const samples = countDrainingAsSuccess(
       definition,
-      inOrder(away.length > 0 || definition.loginExpires ? all.filter(isMeasured) : all),
+      sortedByTime(away.length > 0 || definition.loginExpires ? all.filter(isMeasured) : all),
     );
-    const served = definition.loginExpires ? withoutThrottling(samples) : samples;
-    const judged = definition.slowMs === undefined ? served : slowAsFailed(samples, definition.slowMs);
+    const served = definition.loginExpires ? excuseBriefThrottling(samples) : samples;
+    const judged =
+      definition.slowMs === undefined ? served : markSlowSamplesFailed(samples, definition.slowMs);
     return {
       definition,
       samples,
-      outages: withTravel(definition, judged, outagesOf(judged)),
-      stretches: stretchesOf(judged),
-      disruptions: withTravel(definition, judged, disruptionsOf(judged, definition, actionsMs)),
+      outages: widenByRequestDuration(definition, judged, outagesOf(judged)),
+      stretches: outageClustersOf(judged),
+      disruptions: widenByRequestDuration(definition, judged, disruptionsOf(judged, definition, actionsMs)),
     };
   });
 }, eventCount);
 
-function isOfExpiredLogin(
+function isCausedByExpiredLogin(
   record: ScenarioRecord,
   { loginExpires, usualMs, intervalMs, timeoutMs }: ProbeDefinition,
   { status, atMs }: Sample,
@@ -230,13 +241,13 @@ function isOfExpiredLogin(
   if (!loginExpires || status !== 401) return false;
   const isNear = (fromMs: number, toMs = fromMs): boolean =>
     fromMs - intervalMs - timeoutMs <= atMs && atMs <= toMs + timeoutMs;
-  const isExpired = unmeasuredTimesOf(record).some(
+  const isExpired = unmeasuredPeriodsOf(record).some(
     ({ why, fromMs, toMs }) => why === 'login' && isNear(fromMs, toMs),
   );
   // A login can be renewed so quickly that only this series is rejected, and the main API series never is.
   const isBrief = (): boolean =>
     eventsOfType(record.events, 'login.renewed').some((one) => isNear(one.atMs)) &&
-    !apiSamples(record).some((one) => one.status === 401 && isNear(one.atMs));
+    !rawApiClientSamples(record).some((one) => one.status === 401 && isNear(one.atMs));
   return usualMs === undefined || isExpired || isBrief();
 }
 
@@ -244,7 +255,7 @@ function isOfExpiredLogin(
  * Counts late answers as failures, and leaves out real failures. The time to connect is ignored, because it belongs to the preceding
  * outage.
  */
-function slowAsFailed(samples: readonly Sample[], slowMs: number): readonly Sample[] {
+function markSlowSamplesFailed(samples: readonly Sample[], slowMs: number): readonly Sample[] {
   return samples
     .filter(({ ok }) => ok)
     .map((sample) =>
@@ -266,11 +277,11 @@ export function vrrpInstancesAt(
 }
 
 /** Returns keepalived's VRRP instances as last read, or an empty list if they were never read. */
-export function latestInstances(events: readonly JournalEvent[]): readonly VrrpInstance[] {
+export function latestVrrpInstances(events: readonly JournalEvent[]): readonly VrrpInstance[] {
   return eventsOfType(events, 'vrrp.configured').at(-1)?.instances ?? [];
 }
 
-export function mastersOf({ run }: ScenarioRecord): string[] {
+export function controlPlaneNodesOf({ run }: ScenarioRecord): string[] {
   return hostsWithRole(run.topology, 'master').map(({ name }) => name);
 }
 

@@ -1,11 +1,11 @@
 // Determines which of the defects that were found before the run a scenario has triggered.
-import { PROCESSES } from '../domain/description.ts';
-import type { Defect, Trigger } from '../domain/finding.ts';
+import { CLUSTER_PROCESS_NAMES } from '../domain/description.ts';
+import type { Defect, DefectTrigger } from '../domain/finding.ts';
 import type { FaultEffect, ScenarioRecord } from '../record/events.ts';
-import { damageBy } from '../model/damage.ts';
-import { isElected } from '../model/redundancy.ts';
+import { damageFromFaults } from '../model/damage.ts';
+import { isLeaderElectedProgram } from '../model/redundancy.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, recordEndMs } from './scenario-view.ts';
-import { holdersAt, vipTimelineOf } from './timelines/vip-view.ts';
+import { vipHoldersAt, vipTimelineOf } from './timelines/vip-view.ts';
 
 export interface TriggeredDefect {
   readonly defect: Defect;
@@ -16,7 +16,7 @@ export interface TriggeredDefect {
   readonly untilMs: number;
 }
 
-const HOW = { takeover: 'took over', loss: 'was lost', boot: 'had to start again' };
+const TRIGGER_TEXTS = { takeover: 'took over', loss: 'was lost', boot: 'had to start again' };
 
 export function triggeredDefects(record: ScenarioRecord): readonly TriggeredDefect[] {
   const { defects = [] } = record.run.topology.cluster;
@@ -27,22 +27,24 @@ export function triggeredDefects(record: ScenarioRecord): readonly TriggeredDefe
       const untilMs = fault.healingMs ?? recordEndMs(record);
       const host = shows.hosts.find((one) =>
         shows.when === 'takeover'
-          ? takersOf(record, fault, shows, untilMs).includes(one)
+          ? hostsThatTookOver(record, fault, shows, untilMs).includes(one)
           : shows.when === 'loss'
-            ? isLost(record, fault, one, shows)
-            : restarts(fault.effect ?? {}, one, shows),
+            ? isHostOrProgramLost(record, fault, one, shows)
+            : faultCausesRestart(fault.effect ?? {}, one, shows),
       );
-      return host === undefined ? [] : { defect, fault, untilMs, how: `${host} ${HOW[shows.when]}` };
+      return host === undefined
+        ? []
+        : { defect, fault, untilMs, how: `${host} ${TRIGGER_TEXTS[shows.when]}` };
     });
     return all.slice(0, 1);
   });
 }
 
 /** Whether a fault makes the host reboot, or makes the trigger's program restart. */
-export function restarts(
+export function faultCausesRestart(
   { hostsDown = [], processesDown = [] }: FaultEffect,
   host: string,
-  { program }: Trigger,
+  { program }: DefectTrigger,
 ): boolean {
   return (
     hostsDown.includes(host) ||
@@ -50,27 +52,27 @@ export function restarts(
   );
 }
 
-function isLost(
+function isHostOrProgramLost(
   { run }: ScenarioRecord,
   fault: InjectedFault,
   host: string,
-  { program }: Pick<Trigger, 'program'>,
+  { program }: Pick<DefectTrigger, 'program'>,
 ): boolean {
-  const damage = damageBy(fault);
-  const process = PROCESSES.find((one) => one === program);
+  const damage = damageFromFaults(fault);
+  const process = CLUSTER_PROCESS_NAMES.find((one) => one === program);
   const isCutOff = run.topology.hosts.every(({ name }) => name === host || !damage.linked(host, name));
   return isCutOff || !(process ? damage.runsProcess(host, process) : damage.runs(host));
 }
 
-function takersOf(
+function hostsThatTookOver(
   record: ScenarioRecord,
   fault: InjectedFault,
-  { program }: Trigger,
+  { program }: DefectTrigger,
   untilMs: number,
 ): readonly string[] {
   const { beganMs } = fault;
   const isDuring = (atMs: number): boolean => beganMs <= atMs && atMs <= untilMs;
-  if (isElected(program)) {
+  if (isLeaderElectedProgram(program)) {
     const seen = eventsOfType(record.events, 'lease').filter(({ lease }) => lease === program);
     const before = seen.findLast(({ atMs }) => atMs < beganMs)?.holder;
     return seen
@@ -83,6 +85,6 @@ function takersOf(
   const holders = vipTimelineOf(record).stretches.flatMap((one) => (isDuring(one.fromMs) ? one.holders : []));
   return [
     ...asked.flatMap(({ hosts }) => hosts),
-    ...holders.filter((host) => !holdersAt(record, beganMs).includes(host)),
+    ...holders.filter((host) => !vipHoldersAt(record, beganMs).includes(host)),
   ];
 }

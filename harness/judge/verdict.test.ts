@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { judgeAtMost, VERDICTS, worstCleanliness, worstVerdict } from './verdict.ts';
+import { judgeAgainstLimit, VERDICTS, worstCleanliness, worstVerdict } from './verdict.ts';
 
 const verdicts = fc.constantFrom(...VERDICTS);
 
@@ -26,8 +26,8 @@ describe('combining verdicts', () => {
 
 describe('judging a bounded duration against a limit', () => {
   it('fails only if the lower bound exceeds it and passes only if the upper bound does not', () => {
-    expect(judgeAtMost({ lowerMs: 101, upperMs: 200 }, 100)).toBe('fail');
-    expect(judgeAtMost({ lowerMs: 50, upperMs: 100 }, 100)).toBe('pass');
-    expect(judgeAtMost({ lowerMs: 99, upperMs: 101 }, 100)).toBe('inconclusive');
+    expect(judgeAgainstLimit({ lowerMs: 101, upperMs: 200 }, 100)).toBe('fail');
+    expect(judgeAgainstLimit({ lowerMs: 50, upperMs: 100 }, 100)).toBe('pass');
+    expect(judgeAgainstLimit({ lowerMs: 99, upperMs: 101 }, 100)).toBe('inconclusive');
   });
 });

@@ -16,7 +16,10 @@ export function worstVerdict(verdicts: readonly Verdict[]): Verdict {
   return VERDICTS.findLast((verdict) => verdicts.includes(verdict)) ?? 'invalid';
 }
 
-export function byVerdict(one: { readonly verdict: Verdict }, other: { readonly verdict: Verdict }): number {
+export function byWorstVerdict(
+  one: { readonly verdict: Verdict },
+  other: { readonly verdict: Verdict },
+): number {
   return VERDICTS.indexOf(other.verdict) - VERDICTS.indexOf(one.verdict);
 }
 
@@ -27,7 +30,7 @@ export function worstCleanliness(states: readonly Cleanliness[]): Cleanliness {
 }
 
 /** The lower and upper bound of a duration that was measured by sampling. */
-export interface Bounds {
+export interface DurationBounds {
   readonly lowerMs: number;
   /** Undefined if there is no upper bound. */
   readonly upperMs?: number | undefined;
@@ -37,7 +40,7 @@ export interface Bounds {
  * Compares a duration with a limit. The verdict is `fail` if the lower bound exceeds the limit, `pass` if the upper bound is within it, and
  * otherwise `inconclusive`.
  */
-export function judgeAtMost({ lowerMs, upperMs = Infinity }: Bounds, limitMs: number): Verdict {
+export function judgeAgainstLimit({ lowerMs, upperMs = Infinity }: DurationBounds, limitMs: number): Verdict {
   if (lowerMs > limitMs) return 'fail';
   return upperMs <= limitMs ? 'pass' : 'inconclusive';
 }

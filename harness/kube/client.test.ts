@@ -10,8 +10,8 @@ import { FOUND, STACKED } from '../../test/fixtures/runs/found-topology.ts';
 import { fakeLab } from '../../test/support/hosts/fake-lab.ts';
 import { makeCertificate } from '../../test/support/probes/scripted-servers.ts';
 import { Cluster } from '../cluster/cluster.ts';
-import { stretched } from '../util/patience.ts';
-import { letTimePass } from '../util/wait.ts';
+import { scaleTimeout } from '../util/timeout-scale.ts';
+import { sleepFor } from '../util/wait.ts';
 import { KubeClient } from './client.ts';
 
 const node = (name: string, status: string): object => ({
@@ -117,7 +117,7 @@ test('an inspection gets its answer over connections that open too slowly for po
   const { observer } = cluster.testbed;
   const dial = observer.dial.bind(observer);
   observer.dial = async (address, port) => {
-    if (address === '127.0.0.1') await letTimePass(stretched(3_500));
+    if (address === '127.0.0.1') await sleepFor(scaleTimeout(3_500));
     return dial(address, port);
   };
   await Promise.all([
@@ -151,7 +151,7 @@ test('connections that are still opening count for the limit', async () => {
   });
   const requests = Promise.allSettled(Array.from({ length: 6 }, () => client.request('GET', '/version')));
   await once(silent, 'connection');
-  await letTimePass(300);
+  await sleepFor(300);
   expect(accepted).toBe(2);
   await requests;
 });
@@ -162,7 +162,7 @@ test('a connection is used again, but not after a pause in which it may have die
   await cluster.request('GET', '/first');
   await cluster.request('GET', '/second');
   expect(connections()).toBe(1);
-  await letTimePass(4_500);
+  await sleepFor(4_500);
   await cluster.request('GET', '/third');
   expect(connections()).toBe(2);
 });

@@ -10,31 +10,31 @@ import { text } from 'node:stream/consumers';
 import { finished } from 'node:stream/promises';
 import { checkServerIdentity, connect, type ConnectionOptions } from 'node:tls';
 import type { Host } from '../hosts/host.ts';
-import { inUrl } from '../domain/facts.ts';
-import { backOffMs, retryAfterMs } from '../util/back-off.ts';
+import { bracketIfIpv6 } from '../domain/facts.ts';
+import { backOffDelayMs, retryAfterMs } from '../util/back-off.ts';
 import { asError, HoldfastError } from '../util/errors.ts';
-import { hostOf } from '../util/host-of-url.ts';
-import { stretched } from '../util/patience.ts';
+import { hostnameOfUrl } from '../util/host-of-url.ts';
+import { scaleTimeout } from '../util/timeout-scale.ts';
 import { USER_AGENT } from '../util/user-agent.ts';
-import { letTimePass } from '../util/wait.ts';
+import { sleepFor } from '../util/wait.ts';
 
-const TIMEOUT_MS = 10_000;
+const DEFAULT_REQUEST_TIMEOUT_MS = 10_000;
 /** The back-off between retries of a request that a busy apiserver rejected. */
-const BUSY = { baseMs: 250, maxMs: 4_000 };
+const BUSY_RETRY_BACKOFF = { baseMs: 250, maxMs: 4_000 };
 /** After this time, retries stop and the busy response is returned. */
-const BUSY_LIMIT_MS = 15_000;
+const BUSY_RETRY_TIMEOUT_MS = 15_000;
 /**
  * Idle connections are closed after this time, which is longer than the usual pause between requests. A fault can silently kill an idle
  * connection, and the next request on it would time out.
  */
-const IDLE_MS = 4_000;
+const IDLE_SOCKET_TIMEOUT_MS = 4_000;
 
-export interface Api {
+export interface KubeApi {
   /** Sends a request and returns the response, whatever its status. Retries while the apiserver is busy. */
-  request(method: string, path: string, body?: object): Promise<ApiAnswer>;
+  request(method: string, path: string, body?: object): Promise<KubeApiResponse>;
 }
 
-export interface ApiAnswer {
+export interface KubeApiResponse {
   readonly status: number;
   readonly body: string;
   /** The host that responded, if the request could go to several apiservers. */
@@ -50,7 +50,7 @@ export interface ClientIdentity {
 }
 
 /** Extra options for tls.connect. */
-export interface ApiConnect {
+export interface TlsConnectOptions {
   /** The path of a Unix socket that is tunnelled to the API. */
   readonly path?: string;
   readonly rejectUnauthorized?: false;
@@ -71,7 +71,7 @@ export interface ApiConnection {
   /** The trusted CA. By default, the public certificate authorities are trusted. */
   readonly caPem?: string | undefined;
   readonly client: ClientIdentity;
-  readonly connect?: ApiConnect | undefined;
+  readonly connect?: TlsConnectOptions | undefined;
   /** The host from which connections are opened. The default is this machine. */
   readonly from?: Pick<Host, 'dial'>;
   readonly timeoutMs?: number;
@@ -81,7 +81,7 @@ export interface ApiConnection {
   readonly dropsBodies?: true;
 }
 
-export class KubeClient implements Api {
+export class KubeClient implements KubeApi {
   readonly agent: Agent;
   /** The credentials for future requests. They can be replaced, because credentials expire. */
   identity: ClientIdentity;
@@ -91,18 +91,20 @@ export class KubeClient implements Api {
   constructor(connection: ApiConnection) {
     const url = new URL(connection.url);
     this.#connection = connection;
-    this.#server = { host: hostOf(url), port: Number(url.port || 443) };
+    this.#server = { host: hostnameOfUrl(url), port: Number(url.port || 443) };
     this.identity = connection.client;
     // Connections through another host always use keep-alive, because they are slow to open.
     const { sockets: maxSockets = connection.from && 2 } = connection;
-    this.agent = new Agent(maxSockets === undefined ? {} : { keepAlive: true, maxSockets, timeout: IDLE_MS });
+    this.agent = new Agent(
+      maxSockets === undefined ? {} : { keepAlive: true, maxSockets, timeout: IDLE_SOCKET_TIMEOUT_MS },
+    );
     this.agent.createConnection = (_, callback) => {
       const { host, port } = this.#server;
       // A direct socket is returned synchronously, because only then does the agent count it towards maxSockets while it connects.
-      if (!connection.from) return this.#secure({ port, ...connection.connect });
+      if (!connection.from) return this.#connectTls({ port, ...connection.connect });
       connection.from
         .dial(host, port)
-        .then((socket) => this.#secure({ socket }))
+        .then((socket) => this.#connectTls({ socket }))
         .then(
           (socket) => callback?.(null, socket),
           (error: unknown) => callback?.(asError(error), undefined as never),
@@ -111,20 +113,20 @@ export class KubeClient implements Api {
     };
   }
 
-  async request(method: string, path: string, body?: object): Promise<ApiAnswer> {
-    const untilMs = performance.now() + BUSY_LIMIT_MS;
+  async request(method: string, path: string, body?: object): Promise<KubeApiResponse> {
+    const untilMs = performance.now() + BUSY_RETRY_TIMEOUT_MS;
     for (let failures = 1; ; failures += 1) {
       const [answer, retryAfter] = await this.#send(method, path, body);
-      const pauseMs = backOffMs(BUSY, failures, retryAfterMs(retryAfter));
+      const pauseMs = backOffDelayMs(BUSY_RETRY_BACKOFF, failures, retryAfterMs(retryAfter));
       // A retry is safe, because HTTP 429 and 503 mean that the request had no effect.
       const isBusy = answer.status === 429 || answer.status === 503;
       if (!isBusy || performance.now() + pauseMs > untilMs) return answer;
-      await letTimePass(pauseMs);
+      await sleepFor(pauseMs);
     }
   }
 
   /** Sends the request without retries, so the result may be a busy apiserver's HTTP 429 or 503. */
-  async requestOnce(method: string, path: string, body?: object, accept?: string): Promise<ApiAnswer> {
+  async requestOnce(method: string, path: string, body?: object, accept?: string): Promise<KubeApiResponse> {
     const [answer] = await this.#send(method, path, body, accept);
     return answer;
   }
@@ -133,7 +135,7 @@ export class KubeClient implements Api {
     this.agent.destroy();
   }
 
-  #secure(way: ConnectionOptions): Duplex {
+  #connectTls(socketOptions: ConnectionOptions): Duplex {
     const { host } = this.#server;
     const { caPem: ca, serverName: name = host } = this.#connection;
     const { certPem: cert, keyPem: key } = this.identity;
@@ -143,7 +145,7 @@ export class KubeClient implements Api {
       checkServerIdentity: (_, found) => checkServerIdentity(name, found),
     };
     // Errors are ignored here, because an idle connection has no request that would handle them.
-    return connect({ host, ca, cert, key, ...expected, ...way }).on('error', () => undefined);
+    return connect({ host, ca, cert, key, ...expected, ...socketOptions }).on('error', () => undefined);
   }
 
   async #send(
@@ -151,9 +153,9 @@ export class KubeClient implements Api {
     path: string,
     body?: object,
     accept = 'application/json',
-  ): Promise<[ApiAnswer, retryAfter: string | undefined]> {
+  ): Promise<[KubeApiResponse, retryAfter: string | undefined]> {
     const { url, dropsBodies } = this.#connection;
-    const timeoutMs = stretched(this.#connection.timeoutMs ?? TIMEOUT_MS);
+    const timeoutMs = scaleTimeout(this.#connection.timeoutMs ?? DEFAULT_REQUEST_TIMEOUT_MS);
     const signal = AbortSignal.timeout(timeoutMs);
     const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
     const json = body && JSON.stringify(body);
@@ -184,10 +186,10 @@ export class KubeClient implements Api {
 }
 
 /** Creates a client for one apiserver, with the administrator's credentials. */
-export function clientOn(
+export function createApiserverClient(
   { address, port }: { readonly address: string; readonly port: number },
   { caPem, ...client }: KubeCredentials,
   more: Pick<ApiConnection, 'from' | 'serverName' | 'timeoutMs' | 'sockets'>,
 ): KubeClient {
-  return new KubeClient({ url: `https://${inUrl(address)}:${port}`, caPem, client, ...more });
+  return new KubeClient({ url: `https://${bracketIfIpv6(address)}:${port}`, caPem, client, ...more });
 }

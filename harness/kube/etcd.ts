@@ -1,12 +1,12 @@
 // Queries etcd through its JSON gateway. Each host queries its own member, so that the certificate and key never leave the host.
 import type { Testbed } from '../hosts/provider.ts';
-import { etcdShell, NEEDS_CURL } from '../domain/etcd-shell.ts';
-import { briefReason } from '../util/errors.ts';
+import { etcdShellFunction, REQUIRE_CURL_SCRIPT } from '../domain/etcd-shell.ts';
+import { briefErrorReason } from '../util/errors.ts';
 
-const TIMEOUT_MS = 10_000;
+const ETCD_QUERY_TIMEOUT_MS = 10_000;
 
 /** The gateway encodes 64-bit numbers as strings, and omits zeros and empty lists. */
-export interface EtcdAnswer {
+export interface EtcdGatewayResponse {
   readonly header?: { readonly member_id?: string; readonly revision?: string };
   /** The error message, if the request failed. */
   readonly message?: string;
@@ -16,28 +16,28 @@ export interface EtcdAnswer {
  * Never rejects: a failure is returned in `message`.
  * @param path the endpoint's path below /v3, such as maintenance/status
  */
-export async function askEtcd<Answer = unknown>(
+export async function queryEtcdGateway<ResponseFields = unknown>(
   testbed: Testbed,
   host: string,
   path: string,
   body = '{}',
-): Promise<Partial<Answer> & EtcdAnswer> {
-  const script = `${NEEDS_CURL}\n${etcdShell(testbed.descriptor.topology, host)}\netcd ${path} '${body}' || true`;
+): Promise<Partial<ResponseFields> & EtcdGatewayResponse> {
+  const script = `${REQUIRE_CURL_SCRIPT}\n${etcdShellFunction(testbed.descriptor.topology, host)}\netcd ${path} '${body}' || true`;
   const answer = await testbed
     .host(host)
-    .run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS })
+    .run(['sh', '-c', script], { timeoutMs: ETCD_QUERY_TIMEOUT_MS })
     .then(
-      ({ stdout }) => answerIn(stdout),
-      (thrown: unknown) => ({ message: briefReason(thrown) }),
+      ({ stdout }) => parseEtcdGatewayResponse(stdout),
+      (thrown: unknown) => ({ message: briefErrorReason(thrown) }),
     );
-  return answer as Partial<Answer> & EtcdAnswer;
+  return answer as Partial<ResponseFields> & EtcdGatewayResponse;
 }
 
 /** @param text the response body, as curl printed it */
-export function answerIn(text: string): EtcdAnswer {
+export function parseEtcdGatewayResponse(text: string): EtcdGatewayResponse {
   if (text.trim() === 'Not Found') return { message: 'etcd before version 3.5 does not offer it' };
   try {
-    const answer = JSON.parse(text) as EtcdAnswer & { readonly error?: string };
+    const answer = JSON.parse(text) as EtcdGatewayResponse & { readonly error?: string };
     // Only a header proves success. Errors have "message", and before etcd 3.6 also "error" (etcd-io/etcd#16595).
     if (answer.header) return answer;
     return { ...answer, message: answer.message || answer.error || text.trim().slice(0, 200) };
@@ -46,11 +46,11 @@ export function answerIn(text: string): EtcdAnswer {
   }
 }
 
-interface Alarms {
+interface EtcdAlarmList {
   readonly alarms?: readonly { readonly memberID?: string; readonly alarm?: string }[];
 }
 
 /** Reads the alarms of all members through the member on this host. */
-export function alarmsOn(testbed: Testbed, host: string): Promise<Alarms & EtcdAnswer> {
-  return askEtcd<Alarms>(testbed, host, 'maintenance/alarm', '{"action": "GET"}');
+export function readEtcdAlarms(testbed: Testbed, host: string): Promise<EtcdAlarmList & EtcdGatewayResponse> {
+  return queryEtcdGateway<EtcdAlarmList>(testbed, host, 'maintenance/alarm', '{"action": "GET"}');
 }

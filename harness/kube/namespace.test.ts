@@ -6,10 +6,10 @@ import { expect, onTestFinished, test } from 'vitest';
 import { ScriptedApi } from '../../test/support/probes/scripted-api.ts';
 import { makeCertificate } from '../../test/support/probes/scripted-servers.ts';
 import { KubeClient } from '../kube/client.ts';
-import { OwnNamespace } from '../kube/namespace.ts';
+import { ManagedNamespace } from '../kube/namespace.ts';
 import { waitFor } from '../util/wait.ts';
-import { ofThisProcess } from './namespace.ts';
-import { requireRights } from './rights.ts';
+import { newProcessNamespace } from './namespace.ts';
+import { requirePermissions } from './rights.ts';
 
 const NAMESPACES = '/api/v1/namespaces';
 const PACE = { beatMs: 50, silentMs: 1_500 };
@@ -37,12 +37,12 @@ test('missing rights are named, and nothing is created', async () => {
   api.denied.add('create namespaces').add('get pods/log');
 
   const rights = [{ verb: 'get', resource: 'pods/log' }];
-  await expect(requireRights(client, '--writes', rights)).rejects.toThrow(
+  await expect(requirePermissions(client, '--writes', rights)).rejects.toThrow(
     /^--writes needs rights .*: create namespaces, get pods\/log$/,
   );
   expect(names()).toEqual([]);
   api.denied.clear();
-  await requireRights(client, '--writes', rights);
+  await requirePermissions(client, '--writes', rights);
 });
 
 test('the namespace of a killed watch is removed, that of a running one and others are not', async () => {
@@ -50,8 +50,8 @@ test('the namespace of a killed watch is removed, that of a running one and othe
   api.put(NAMESPACES, { metadata: { name: 'holdfast-watch-killed', labels: LABELS } });
   api.put(NAMESPACES, { metadata: { name: 'holdfast', labels: { 'holdfast.purpose': 'ledger' } } });
   const [running, own] = [
-    new OwnNamespace(client, ofThisProcess('watch'), PACE),
-    new OwnNamespace(client, ofThisProcess('watch'), PACE),
+    new ManagedNamespace(client, newProcessNamespace('watch'), PACE),
+    new ManagedNamespace(client, newProcessNamespace('watch'), PACE),
   ];
   await running.create();
   await own.create();
@@ -67,7 +67,7 @@ test('the namespace of a killed watch is removed, that of a running one and othe
 test('a short watch removes what a killed one left before it ends', async () => {
   const { api, client, names } = await start();
   api.put(NAMESPACES, { metadata: { name: 'holdfast-watch-killed', labels: LABELS } });
-  const own = new OwnNamespace(client, ofThisProcess('watch'), PACE);
+  const own = new ManagedNamespace(client, newProcessNamespace('watch'), PACE);
   await own.create();
   await own.remove();
   expect(names()).toEqual([]);
@@ -75,7 +75,7 @@ test('a short watch removes what a killed one left before it ends', async () => 
 
 test('a namespace that someone deleted is not intact, even if there is a new one', async () => {
   const { api, client } = await start();
-  const own = new OwnNamespace(client, ofThisProcess('watch'), PACE);
+  const own = new ManagedNamespace(client, newProcessNamespace('watch'), PACE);
   await own.create();
   await own.requireIntact();
   api.remove(NAMESPACES, own.name);

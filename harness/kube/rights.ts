@@ -1,21 +1,23 @@
 // Checks that the user has the RBAC permissions that holdfast needs on a cluster.
 import { EnvironmentError } from '../util/errors.ts';
 import { filterAsync } from '../util/filter-async.ts';
-import { call } from './calls.ts';
-import type { Api } from './client.ts';
+import { callTypedApi } from './calls.ts';
+import type { KubeApi } from './client.ts';
 
 /** A verb on a resource, as in an RBAC rule. */
-export interface Right {
+export interface RequiredPermission {
   readonly verb: string;
   /** The resource, including any subresource, such as pods/log. */
   readonly resource: string;
   readonly group?: string;
 }
 
-const OF_NAMESPACES: readonly Right[] = ['create', 'get', 'list', 'patch', 'delete'].map((verb) => ({
-  verb,
-  resource: 'namespaces',
-}));
+const NAMESPACE_PERMISSIONS: readonly RequiredPermission[] = ['create', 'get', 'list', 'patch', 'delete'].map(
+  (verb) => ({
+    verb,
+    resource: 'namespaces',
+  }),
+);
 
 /**
  * Checks the given permissions, and the permissions to manage namespaces, without creating anything.
@@ -23,15 +25,15 @@ const OF_NAMESPACES: readonly Right[] = ['create', 'get', 'list', 'patch', 'dele
  * @param otherwise the alternative to suggest if permissions are missing
  * @throws EnvironmentError that lists the missing permissions
  */
-export async function requireRights(
-  api: Api,
+export async function requirePermissions(
+  api: KubeApi,
   what: string,
-  rights: readonly Right[],
+  rights: readonly RequiredPermission[],
   otherwise = `leave out ${what}`,
 ): Promise<void> {
   const missing = await filterAsync(
-    [...OF_NAMESPACES, ...rights],
-    async (right) => !(await isAllowed(api, right)),
+    [...NAMESPACE_PERMISSIONS, ...rights],
+    async (right) => !(await hasPermission(api, right)),
   );
   if (missing.length === 0) return;
   const names = missing.map(({ verb, resource }) => `${verb} ${resource}`).join(', ');
@@ -40,13 +42,16 @@ export async function requireRights(
   });
 }
 
-export async function isAllowed(api: Api, { verb, resource: path, group = '' }: Right): Promise<boolean> {
+export async function hasPermission(
+  api: KubeApi,
+  { verb, resource: path, group = '' }: RequiredPermission,
+): Promise<boolean> {
   const [resource = '', subresource] = path.split('/');
   // The permission is checked cluster-wide, because holdfast's namespace does not exist yet.
   const body = {
     spec: { resourceAttributes: { verb, resource, group, ...(subresource && { subresource }) } },
   };
-  const { status } = await call(api, ({ authorization }) =>
+  const { status } = await callTypedApi(api, ({ authorization }) =>
     authorization.createSelfSubjectAccessReview({ body }),
   );
   return status?.allowed === true;

@@ -1,83 +1,89 @@
 // The registry of all rules of `holdfast lint`, and the loop that applies them. Add a new rule to the rule set for its subject.
-import { type Gap, ifRead, type Snapshot } from '../domain/snapshot.ts';
+import { type SnapshotGap, valueIfRead, type Snapshot } from '../domain/snapshot.ts';
 import { BACKEND_RULES } from './balancer/backends.ts';
-import { HEALTH_CHECK_RULES } from './balancer/health-checks.ts';
-import { NEIGHBOUR_RULES } from './balancer/neighbours.ts';
-import { REFUSAL_RULES } from './balancer/refused.ts';
+import { BALANCER_HEALTH_CHECK_RULES } from './balancer/health-checks.ts';
+import { BALANCER_NEIGHBOUR_RULES } from './balancer/neighbours.ts';
+import { BALANCER_STARTUP_RULES } from './balancer/startup.ts';
 import { APPLICATION_RULES } from './cluster/applications.ts';
-import { BROKEN_RULES } from './cluster/broken.ts';
+import { BROKEN_NOW_RULES } from './cluster/broken.ts';
 import { CERTIFICATE_RULES } from './cluster/certificates.ts';
 import { DNS_RULES } from './cluster/dns.ts';
 import { ETCD_VERSION_RULES } from './cluster/etcd-versions.ts';
-import { ETCD_RULES } from './cluster/etcd.ts';
+import { ETCD_STATUS_RULES } from './cluster/etcd.ts';
 import { TOPOLOGY_RULES } from './cluster/topology.ts';
 import { WEBHOOK_RULES } from './cluster/webhooks.ts';
 import { WORKLOAD_RULES } from './cluster/workloads.ts';
-import { APISERVER_RULES } from './defects/answers.ts';
+import { APISERVER_RULES } from './defects/apiservers.ts';
 import { BOOT_RULES } from './defects/boot.ts';
 import { KUBEADM_RULES } from './defects/kubeadm.ts';
-import { PATH_RULES } from './defects/paths.ts';
-import { PINNED_RULES } from './defects/pinned.ts';
+import { NETWORK_PATH_RULES } from './defects/paths.ts';
+import { SINGLE_HOST_DEPENDENCY_RULES } from './defects/pinned.ts';
 import { PLACEMENT_RULES } from './defects/placement.ts';
 import { STANDBY_RULES } from './defects/standbys.ts';
 import { K0S_RULES } from './installers/k0s.ts';
 import { INSTALLER_RULES } from './installers/settings.ts';
-import { CHECK_RULES } from './keepalived/checks.ts';
-import { INSTANCE_RULES, LINE_RULES } from './keepalived/instances.ts';
-import { PEER_RULES } from './keepalived/peers.ts';
-import { LEASE_RULES } from './kube-vip/lease.ts';
-import { KUBE_VIP_RULES, ROUTE_RULES } from './kube-vip/manifests.ts';
+import { KEEPALIVED_CHECK_RULES } from './keepalived/checks.ts';
+import { VRRP_INSTANCE_RULES, KEEPALIVED_SYNTAX_RULES } from './keepalived/instances.ts';
+import { VRRP_PEER_RULES } from './keepalived/peers.ts';
+import { KUBE_VIP_LEASE_RULES } from './kube-vip/lease.ts';
+import { KUBE_VIP_MANIFEST_RULES, KUBE_VIP_BGP_RULES } from './kube-vip/manifests.ts';
 import { KUBE_VIP_PEER_RULES } from './kube-vip/peers.ts';
-import { type AnyRuleSet, type Finding, joined, type Reading, type RuleText } from './rule.ts';
-import { type Permission, SECTIONS, type Source, SOURCES } from './sections.ts';
+import {
+  type AnyRuleSet,
+  type RuleFinding,
+  mergeRuleSetResults,
+  type RuleSetResult,
+  type RuleDeclaration,
+} from './rule.ts';
+import { type ClusterRoleRule, SECTION_ACCESS, type SnapshotSource, SNAPSHOT_SOURCES } from './sections.ts';
 
 /** Findings of the same severity are listed in the order of these rule sets. */
-const SETS: readonly AnyRuleSet[] = [
-  BROKEN_RULES,
+const RULE_SETS: readonly AnyRuleSet[] = [
+  BROKEN_NOW_RULES,
   APISERVER_RULES,
   STANDBY_RULES,
-  PINNED_RULES,
+  SINGLE_HOST_DEPENDENCY_RULES,
   PLACEMENT_RULES,
   DNS_RULES,
-  PATH_RULES,
+  NETWORK_PATH_RULES,
   BOOT_RULES,
   TOPOLOGY_RULES,
   CERTIFICATE_RULES,
-  ETCD_RULES,
+  ETCD_STATUS_RULES,
   ETCD_VERSION_RULES,
   WEBHOOK_RULES,
   WORKLOAD_RULES,
   APPLICATION_RULES,
-  KUBE_VIP_RULES,
-  LEASE_RULES,
-  ROUTE_RULES,
+  KUBE_VIP_MANIFEST_RULES,
+  KUBE_VIP_LEASE_RULES,
+  KUBE_VIP_BGP_RULES,
   KUBE_VIP_PEER_RULES,
-  LINE_RULES,
-  INSTANCE_RULES,
-  CHECK_RULES,
-  PEER_RULES,
-  HEALTH_CHECK_RULES,
+  KEEPALIVED_SYNTAX_RULES,
+  VRRP_INSTANCE_RULES,
+  KEEPALIVED_CHECK_RULES,
+  VRRP_PEER_RULES,
+  BALANCER_HEALTH_CHECK_RULES,
   BACKEND_RULES,
-  NEIGHBOUR_RULES,
-  REFUSAL_RULES,
+  BALANCER_NEIGHBOUR_RULES,
+  BALANCER_STARTUP_RULES,
   K0S_RULES,
   KUBEADM_RULES,
   INSTALLER_RULES,
 ];
 
-export interface Rule extends RuleText {
+export interface LintRule extends RuleDeclaration {
   readonly id: string;
   readonly subject: string;
   /** The sources from which the rule can be checked. Any one of these sources is enough. */
-  readonly needs: readonly Source[];
+  readonly needs: readonly SnapshotSource[];
 }
 
-export const RULES: ReadonlyMap<string, Rule> = new Map(
-  SETS.flatMap(({ subject, rules }) =>
+export const LINT_RULES: ReadonlyMap<string, LintRule> = new Map(
+  RULE_SETS.flatMap(({ subject, rules }) =>
     Object.entries(rules).map(([id, text]) => {
-      const applying = SETS.filter((set) => idsOf(set).includes(id));
-      const needs = SOURCES.filter((source) =>
-        applying.some((set) => runsOn(set, (name) => SECTIONS[name].from.includes(source))),
+      const applying = RULE_SETS.filter((set) => ruleIdsOf(set).includes(id));
+      const needs = SNAPSHOT_SOURCES.filter((source) =>
+        applying.some((set) => canRunRuleSet(set, (name) => SECTION_ACCESS[name].from.includes(source))),
       );
       return [id, { id, subject, ...text, needs }] as const;
     }),
@@ -85,58 +91,65 @@ export const RULES: ReadonlyMap<string, Rule> = new Map(
 );
 
 /** Returns the RBAC permissions that the rules need to read their data through the API. */
-export function rightsOfRules(): readonly Permission[] {
-  return SETS.flatMap(({ needs, uses = [] }) => [...needs, ...uses]).flatMap(
-    (name) => SECTIONS[name].rights ?? [],
+export function permissionsNeededByRules(): readonly ClusterRoleRule[] {
+  return RULE_SETS.flatMap(({ needs, uses = [] }) => [...needs, ...uses]).flatMap(
+    (name) => SECTION_ACCESS[name].rights ?? [],
   );
 }
 
-function idsOf({ rules, borrows = [] }: AnyRuleSet): readonly string[] {
+function ruleIdsOf({ rules, borrows = [] }: AnyRuleSet): readonly string[] {
   return [...Object.keys(rules), ...borrows];
 }
 
-function runsOn({ needs, uses = [] }: AnyRuleSet, has: (name: keyof typeof SECTIONS) => boolean): boolean {
+function canRunRuleSet(
+  { needs, uses = [] }: AnyRuleSet,
+  has: (name: keyof typeof SECTION_ACCESS) => boolean,
+): boolean {
   return needs.length > 0 ? needs.every(has) : uses.some(has);
 }
 
-export interface Applied extends Required<Pick<Reading, 'findings' | 'files' | 'checked' | 'notChecked'>> {
+export interface AppliedRulesResult extends Required<
+  Pick<RuleSetResult, 'findings' | 'files' | 'checked' | 'notChecked'>
+> {
   /** What could not be read: the gaps in the snapshot, and further gaps that the rules noticed. */
-  readonly gaps: readonly Gap[];
+  readonly gaps: readonly SnapshotGap[];
   /** The ids of the rules that did not run, because the data that they need could not be read. */
   readonly skipped: readonly string[];
 }
 
-export function applyRules(snapshot: Snapshot): Applied {
-  const running = SETS.filter((set) => runsOn(set, (name) => ifRead<object>(snapshot[name]) !== undefined));
-  const readings = running.map((set) => ({ set, ...readingOf(set, snapshot) }));
-  const { findings, files, checked, notChecked } = joined(readings);
+export function applyRules(snapshot: Snapshot): AppliedRulesResult {
+  const running = RULE_SETS.filter((set) =>
+    canRunRuleSet(set, (name) => valueIfRead<object>(snapshot[name]) !== undefined),
+  );
+  const readings = running.map((set) => ({ set, ...runRuleSet(set, snapshot) }));
+  const { findings, files, checked, notChecked } = mergeRuleSetResults(readings);
   const gaps = readings.flatMap(({ set: { needs, uses = [] }, needsAccess = [] }) =>
     [...needs, ...uses]
       .slice(0, 1)
       .flatMap((section) => needsAccess.map((text) => ({ text, needsAccess: true, section }))),
   );
-  const possible = SETS.filter((set) => runsOn(set, (name) => snapshot[name] !== undefined));
-  const applied = new Set(running.flatMap(idsOf));
+  const possible = RULE_SETS.filter((set) => canRunRuleSet(set, (name) => snapshot[name] !== undefined));
+  const applied = new Set(running.flatMap(ruleIdsOf));
   return {
-    findings: findings.filter((finding) => !isSymptom(finding, findings)),
+    findings: findings.filter((finding) => !isSymptomOfOtherFinding(finding, findings)),
     files,
     checked: [...checked, ...(snapshot.checked ?? [])],
     notChecked,
     gaps: [...(snapshot.gaps ?? []), ...gaps],
-    skipped: [...new Set(possible.flatMap(idsOf))].filter((id) => !applied.has(id)),
+    skipped: [...new Set(possible.flatMap(ruleIdsOf))].filter((id) => !applied.has(id)),
   };
 }
 
-function readingOf(set: AnyRuleSet, snapshot: Snapshot): Reading {
+function runRuleSet(set: AnyRuleSet, snapshot: Snapshot): RuleSetResult {
   // The cast is safe, because `canRunRuleSet` has confirmed that the snapshot has the sections that this set needs.
   const found = set.check(snapshot as Parameters<AnyRuleSet['check']>[0]);
   const reading = 'findings' in found ? found : { findings: found };
-  const strange = reading.findings.find(({ id }) => !idsOf(set).includes(id));
-  if (strange) throw new Error(`the rules for ${set.subject} do not declare ${strange.id}`);
+  const undeclared = reading.findings.find(({ id }) => !ruleIdsOf(set).includes(id));
+  if (undeclared) throw new Error(`the rules for ${set.subject} do not declare ${undeclared.id}`);
   return reading;
 }
 
-function isSymptom({ id, where }: Finding, all: readonly Finding[]): boolean {
-  const causes = RULES.get(id)?.followsFrom;
+function isSymptomOfOtherFinding({ id, where }: RuleFinding, all: readonly RuleFinding[]): boolean {
+  const causes = LINT_RULES.get(id)?.followsFrom;
   return causes !== undefined && all.some((other) => other.where === where && causes.includes(other.id));
 }

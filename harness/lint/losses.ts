@@ -1,15 +1,15 @@
 // Uses the model to find out whether the cluster would survive the loss of each single host, and sums that up in one answer.
 import { type Description, hostsWithRole } from '../domain/description.ts';
 import { downHosts } from '../domain/down-hosts.ts';
-import { hasVipHolder, holderLease, isRouted, rowOf } from '../domain/facts.ts';
+import { hasVipHolder, vipHolderLease, isVipRoutedByBgp, distributionLayoutOf } from '../domain/facts.ts';
 import type { Defect } from '../domain/finding.ts';
-import { type DescribedSnapshot, ifRead } from '../domain/snapshot.ts';
-import { named, readableTime } from '../util/text.ts';
+import { type SnapshotWithDesign, valueIfRead } from '../domain/snapshot.ts';
+import { formatNameList, formatRoundedTime } from '../util/text.ts';
 import { impact } from '../model/impact.ts';
-import type { Prediction } from '../model/prediction.ts';
-import type { Applied } from './index.ts';
+import type { CapabilityPrediction } from '../model/prediction.ts';
+import type { AppliedRulesResult } from './index.ts';
 
-export interface HostLoss {
+export interface HostLossAnswer {
   readonly host: string;
   /** Whether the cluster survives the loss of the host. Undefined if that is unknown. */
   readonly survives: boolean | undefined;
@@ -22,7 +22,7 @@ export interface HostLoss {
   readonly loses: readonly string[];
 }
 
-export interface Survival {
+export interface SurvivalAnswer {
   readonly answer: 'survives' | 'would not survive' | 'cannot tell';
   /** The parts of the cluster that the answer covers, such as "DNS". */
   readonly about: readonly string[];
@@ -33,16 +33,16 @@ export interface Survival {
   readonly isManaged?: true;
   /** Set if a part that the answer covers is already broken, before any host is lost. */
   readonly isBroken?: true;
-  readonly hosts: readonly HostLoss[];
+  readonly hosts: readonly HostLossAnswer[];
 }
 
 /** Each of these capabilities depends on the earlier ones, so only the first lost capability is reported. */
-const CHAIN = ['quorum', 'apiservers', 'takeover', 'api-write'];
+const CAPABILITY_DEPENDENCY_CHAIN = ['quorum', 'apiservers', 'takeover', 'api-write'];
 
 /** The capabilities that depend on pods, and that the loss of any host, even a worker, can therefore break. */
-export const OF_PODS = ['dns-pods', 'webhooks', 'hidden-defects'];
+export const POD_CAPABILITIES = ['dns-pods', 'webhooks', 'hidden-defects'];
 
-const SUBJECTS: Readonly<Record<string, string>> = {
+const CAPABILITY_LABELS: Readonly<Record<string, string>> = {
   quorum: "etcd's quorum",
   apiservers: 'the apiservers',
   'api-write': 'the VIP',
@@ -53,7 +53,7 @@ const SUBJECTS: Readonly<Record<string, string>> = {
 };
 
 /** Maps each capability to the rules whose findings explain its loss. Hidden defects are not listed, because they name their own hosts. */
-const EXPLAINED_BY: Readonly<Record<string, readonly string[]>> = {
+const EXPLAINING_RULES: Readonly<Record<string, readonly string[]>> = {
   quorum: ['etcd-tolerates-nothing', 'etcd-member-missing', 'host-down', 'path-between-members'],
   apiservers: ['one-master', 'apiserver-not-ready', 'host-down'],
   takeover: ['one-master', 'standby-unfit', 'apiserver-not-ready', 'host-down'],
@@ -64,35 +64,37 @@ const EXPLAINED_BY: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Whether these findings explain every capability that is lost with the host. */
-export function isExplained(
-  { loses }: Pick<HostLoss, 'loses'>,
+export function isLossExplainedBy(
+  { loses }: Pick<HostLossAnswer, 'loses'>,
   findings: readonly { readonly id: string }[],
 ): boolean {
   return loses.every(
-    (capability) => EXPLAINED_BY[capability]?.some((id) => findings.some((one) => one.id === id)) ?? true,
+    (capability) => EXPLAINING_RULES[capability]?.some((id) => findings.some((one) => one.id === id)) ?? true,
   );
 }
 
-export function survivalOf(
-  read: DescribedSnapshot,
-  { findings, gaps }: Pick<Applied, 'findings' | 'gaps'>,
-): Survival {
+export function assessSurvival(
+  read: SnapshotWithDesign,
+  { findings, gaps }: Pick<AppliedRulesResult, 'findings' | 'gaps'>,
+): SurvivalAnswer {
   const snapshot = { ...read, defects: defectsAmong(findings), gaps };
-  const wanted = capabilitiesOf(snapshot);
+  const wanted = capabilitiesToAssess(snapshot);
   // The model does not predict how a configuration mistake affects a failover, so any mistake makes the answer uncertain.
   const mistakes = findings.filter(({ severity }) => severity === 'mistake').map(({ id }) => id);
-  const doubts =
-    mistakes.length === 0 ? [] : [`the effect of ${named(mistakes)} on a failover: repair it first`];
-  const judged = hostsOf(snapshot).map((host) => {
+  const mistakeCaveats =
+    mistakes.length === 0 ? [] : [`the effect of ${formatNameList(mistakes)} on a failover: repair it first`];
+  const judged = hostsToAssess(snapshot).map((host) => {
     const predictions = impact(snapshot, [{ hostsDown: [host] }], wanted);
     const open = predictions.filter(({ works }) => works === undefined);
     const unknown = [
       ...open.flatMap(({ unread, because }) => (unread?.length ? unread : because)),
-      ...doubts,
+      ...mistakeCaveats,
     ];
-    return { loss: lossOf(snapshot, host, predictions, unknown.length > 0), unknown };
+    return { loss: assessHostLoss(snapshot, host, predictions, unknown.length > 0), unknown };
   });
-  const shown = judged.filter(({ loss }) => loss.survives === false || isOfInterest(snapshot, loss.host));
+  const shown = judged.filter(
+    ({ loss }) => loss.survives === false || isControlPlaneOrInspected(snapshot, loss.host),
+  );
   const hasControlPlane = snapshot.isManaged || hostsWithRole(snapshot.design, 'master').length > 0;
   const hidden = hasControlPlane
     ? []
@@ -105,7 +107,7 @@ export function survivalOf(
       ...hidden.map(({ text }) => text),
       ...judged.flatMap((one) => one.unknown),
       ...general,
-      ...doubts,
+      ...mistakeCaveats,
     ]),
   ];
   const hosts = shown.map(({ loss }) => loss);
@@ -118,7 +120,9 @@ export function survivalOf(
       : unknown.length > 0 || !hasControlPlane
         ? 'cannot tell'
         : 'survives',
-    about: wanted.flatMap((name) => (name === 'dns-pods' && !snapshot.dns ? [] : (SUBJECTS[name] ?? []))),
+    about: wanted.flatMap((name) =>
+      name === 'dns-pods' && !snapshot.dns ? [] : (CAPABILITY_LABELS[name] ?? []),
+    ),
     coversVip: wanted.includes('api-write'),
     unknown,
     ...(snapshot.isManaged && { isManaged: true }),
@@ -127,100 +131,113 @@ export function survivalOf(
   };
 }
 
-export function defectsAmong(findings: Applied['findings']): readonly Defect[] {
+export function defectsAmong(findings: AppliedRulesResult['findings']): readonly Defect[] {
   return findings.filter((one): one is Defect => one.proof !== undefined);
 }
 
-export function capabilitiesOf({ design, isManaged }: DescribedSnapshot): readonly string[] {
-  if (isManaged || hostsWithRole(design, 'master').length === 0) return OF_PODS;
+export function capabilitiesToAssess({ design, isManaged }: SnapshotWithDesign): readonly string[] {
+  if (isManaged || hostsWithRole(design, 'master').length === 0) return POD_CAPABILITIES;
   return [
-    ...CHAIN.filter((name) => name !== 'api-write' || hasKnownTimers(design)),
+    ...CAPABILITY_DEPENDENCY_CHAIN.filter((name) => name !== 'api-write' || hasKnownFailoverTimes(design)),
     'controllers',
-    ...OF_PODS,
+    ...POD_CAPABILITIES,
   ];
 }
 
 /** Whether the failover times are known for the route from clients to the apiservers. */
-function hasKnownTimers(design: Description): boolean {
-  return isRouted(design) || (hasVipHolder(design) && !holderLease(design)?.isGuess);
+function hasKnownFailoverTimes(design: Description): boolean {
+  return isVipRoutedByBgp(design) || (hasVipHolder(design) && !vipHolderLease(design)?.isGuess);
 }
 
 /** Returns the hosts whose loss is worth predicting. The remaining workers are interchangeable and do not affect the control plane. */
-function hostsOf(snapshot: DescribedSnapshot): readonly string[] {
+function hostsToAssess(snapshot: SnapshotWithDesign): readonly string[] {
   const { design, dns, webhooks, defects = [] } = snapshot;
   const down = downHosts(snapshot);
   const all = new Set([
-    ...design.hosts.map(({ name }) => name).filter((host) => isOfInterest(snapshot, host)),
+    ...design.hosts.map(({ name }) => name).filter((host) => isControlPlaneOrInspected(snapshot, host)),
     ...defects.flatMap(({ shows }) => shows?.hosts ?? []),
-    ...(ifRead(dns) ?? []).flatMap(({ node }) => node ?? []),
-    ...(ifRead(webhooks)?.required ?? []).flatMap(({ readyOn = [] }) =>
+    ...(valueIfRead(dns) ?? []).flatMap(({ node }) => node ?? []),
+    ...(valueIfRead(webhooks)?.required ?? []).flatMap(({ readyOn = [] }) =>
       readyOn.filter((node) => node !== ''),
     ),
   ]);
   return [...all].filter((host) => !down.includes(host));
 }
 
-function isOfInterest({ design, hosts }: DescribedSnapshot, name: string): boolean {
+function isControlPlaneOrInspected({ design, hosts }: SnapshotWithDesign, name: string): boolean {
   const roles = design.hosts.find((plan) => plan.name === name)?.roles ?? [];
-  return roles.some((role) => role !== 'node') || (ifRead(hosts) ?? []).some(({ host }) => host === name);
+  return (
+    roles.some((role) => role !== 'node') || (valueIfRead(hosts) ?? []).some(({ host }) => host === name)
+  );
 }
 
-function lossOf(
-  snapshot: DescribedSnapshot,
+function assessHostLoss(
+  snapshot: SnapshotWithDesign,
   host: string,
-  predictions: readonly Prediction[],
-  isOpen: boolean,
-): HostLoss {
-  const lost = lostAmong(predictions);
+  predictions: readonly CapabilityPrediction[],
+  isUncertain: boolean,
+): HostLossAnswer {
+  const lost = lostCapabilitiesToReport(predictions);
   const cost =
-    costsOf(predictions).join('; ') || (isOpen ? unknownCost(predictions) : usualCost(predictions));
+    describeLostCapabilities(predictions).join('; ') ||
+    (isUncertain ? describeUncertainLoss(predictions) : describeSurvivedLoss(predictions));
   const afterBoot = (snapshot.defects ?? []).filter(
     ({ shows }) => shows?.when === 'boot' && shows.hosts.includes(host),
   );
   const boot =
-    afterBoot.length > 0 ? ` After a reboot, ${named(afterBoot.map(({ consequence }) => consequence))}.` : '';
+    afterBoot.length > 0
+      ? ` After a reboot, ${formatNameList(afterBoot.map(({ consequence }) => consequence))}.`
+      : '';
   return {
     host,
-    survives: lost.length > 0 ? false : !isOpen || undefined,
-    comesBack: afterBoot.length > 0 ? false : isBootRead(snapshot, host) || undefined,
+    survives: lost.length > 0 ? false : !isUncertain || undefined,
+    comesBack: afterBoot.length > 0 ? false : wasBootInspected(snapshot, host) || undefined,
     cost: `${cost}.${boot}`,
     sentence: `Without ${host}: ${cost}.${boot}`,
     loses: lost.map(({ capability }) => capability),
   };
 }
 
-function lostAmong(predictions: readonly Prediction[]): readonly Prediction[] {
+function lostCapabilitiesToReport(
+  predictions: readonly CapabilityPrediction[],
+): readonly CapabilityPrediction[] {
   const all = predictions.filter(({ works }) => works === false);
-  const first = all.find(({ capability }) => CHAIN.includes(capability));
+  const first = all.find(({ capability }) => CAPABILITY_DEPENDENCY_CHAIN.includes(capability));
   return first ? [first] : all;
 }
 
-export function costsOf(predictions: readonly Prediction[]): readonly string[] {
-  return [...new Set(lostAmong(predictions).flatMap(costOf))];
+export function describeLostCapabilities(predictions: readonly CapabilityPrediction[]): readonly string[] {
+  return [...new Set(lostCapabilitiesToReport(predictions).flatMap(describeLostCapability))];
 }
 
-function costOf({ capability, because, clauses }: Prediction): string | readonly string[] {
+function describeLostCapability({
+  capability,
+  because,
+  clauses,
+}: CapabilityPrediction): string | readonly string[] {
   return { quorum: 'etcd has no quorum', 'api-write': 'the API fails' }[capability] ?? clauses ?? because;
 }
 
-function unknownCost(predictions: readonly Prediction[]): string {
+function describeUncertainLoss(predictions: readonly CapabilityPrediction[]): string {
   const hasQuorum = predictions.some(({ capability, works }) => capability === 'quorum' && works);
   return hasQuorum ? 'etcd keeps its quorum; the rest is unknown' : 'unknown';
 }
 
 /** Returns how long writes may fail before they work again. */
-export function failoverMsOf(predictions: readonly Prediction[]): number {
+export function failoverMsOf(predictions: readonly CapabilityPrediction[]): number {
   return predictions.find(({ capability }) => capability === 'api-write')?.transitionMs ?? 0;
 }
 
-export function usualCost(predictions: readonly Prediction[]): string {
+export function describeSurvivedLoss(predictions: readonly CapabilityPrediction[]): string {
   const transitionMs = failoverMsOf(predictions);
   return transitionMs > 0
-    ? `up to ${readableTime(transitionMs)} without API`
+    ? `up to ${formatRoundedTime(transitionMs)} without API`
     : 'no harm to the control plane was found';
 }
 
-function isBootRead({ design, hosts, gaps = [] }: DescribedSnapshot, name: string): boolean {
-  const isRead = (ifRead(hosts) ?? []).some(({ host }) => host === name);
-  return isRead && !rowOf(design).configuresEachBoot && !gaps.some(({ host }) => host === name);
+function wasBootInspected({ design, hosts, gaps = [] }: SnapshotWithDesign, name: string): boolean {
+  const isRead = (valueIfRead(hosts) ?? []).some(({ host }) => host === name);
+  return (
+    isRead && !distributionLayoutOf(design).configuresEachBoot && !gaps.some(({ host }) => host === name)
+  );
 }

@@ -1,9 +1,9 @@
 // The types and helpers with which lint rules are declared. The rules of a set share one check function, because they often exclude each
 // other.
 import type { Defect, LintFinding, Severity } from '../domain/finding.ts';
-import type { SectionName, Sections, Snapshot, Unread } from '../domain/snapshot.ts';
+import type { SectionName, SnapshotSections, Snapshot, UnreadReason } from '../domain/snapshot.ts';
 
-export interface RuleText {
+export interface RuleDeclaration {
   /** The highest severity that the rule's findings can have. */
   readonly severity: Severity;
   readonly summary: string;
@@ -17,11 +17,11 @@ export interface RuleText {
   readonly followsFrom?: readonly string[];
 }
 
-export type Finding = LintFinding & Pick<Defect, 'shows'>;
+export type RuleFinding = LintFinding & Pick<Defect, 'shows'>;
 
 /** The findings of a rule set, together with what it could and could not check. */
-export interface Reading {
-  readonly findings: readonly Finding[];
+export interface RuleSetResult {
+  readonly findings: readonly RuleFinding[];
   /** The files in which something could be checked. */
   readonly files?: readonly string[];
   /** What was recognised and checked, with its most important figures. */
@@ -31,8 +31,8 @@ export interface Reading {
   readonly needsAccess?: readonly string[];
 }
 
-type With<Needs extends SectionName> = Snapshot & {
-  readonly [Name in Needs]: Exclude<Sections[Name], Unread>;
+type SnapshotWithSections<Needs extends SectionName> = Snapshot & {
+  readonly [Name in Needs]: Exclude<SnapshotSections[Name], UnreadReason>;
 };
 
 export interface RuleSet<Needs extends SectionName = never> {
@@ -43,37 +43,37 @@ export interface RuleSet<Needs extends SectionName = never> {
   /** Optional snapshot sections, which the check uses if they were read. If `needs` is empty, at least one of them must have been read. */
   readonly uses?: readonly SectionName[];
   /** The rules, by id. Ids are stable, because users accept findings by id. */
-  readonly rules: Readonly<Record<string, RuleText>>;
+  readonly rules: Readonly<Record<string, RuleDeclaration>>;
   /** The ids of rules that other sets declare, but that this set's check can report too. */
   readonly borrows?: readonly string[];
   /** This must be a pure function of the snapshot. */
-  check(snapshot: With<Needs>): Reading | readonly Finding[];
+  check(snapshot: SnapshotWithSections<Needs>): RuleSetResult | readonly RuleFinding[];
 }
 
 export type AnyRuleSet = RuleSet<SectionName>;
 
-export function ruleSet<Needs extends SectionName = never>(set: RuleSet<Needs>): AnyRuleSet {
+export function defineRuleSet<Needs extends SectionName = never>(set: RuleSet<Needs>): AnyRuleSet {
   return set;
 }
 
-type More = Pick<RuleText, 'isBrokenNow' | 'isFatal' | 'followsFrom'>;
+type RuleOptions = Pick<RuleDeclaration, 'isBrokenNow' | 'isFatal' | 'followsFrom'>;
 
-function withSeverity(severity: Severity, fixed: More = {}) {
-  return (summary: string, remedy: string, more: More = {}): RuleText => ({
+function ruleFactoryFor(severity: Severity, fixed: RuleOptions = {}) {
+  return (summary: string, remedy: string, options: RuleOptions = {}): RuleDeclaration => ({
     severity,
     summary,
     remedy,
     ...fixed,
-    ...more,
+    ...options,
   });
 }
 
-export const note = withSeverity('note');
-export const weakness = withSeverity('weakness');
-export const mistake = withSeverity('mistake');
-export const fatal = withSeverity('mistake', { isFatal: true });
+export const noteRule = ruleFactoryFor('note');
+export const weaknessRule = ruleFactoryFor('weakness');
+export const mistakeRule = ruleFactoryFor('mistake');
+export const fatalRule = ruleFactoryFor('mistake', { isFatal: true });
 
-export function joined(readings: readonly Reading[]): Required<Reading> {
+export function mergeRuleSetResults(readings: readonly RuleSetResult[]): Required<RuleSetResult> {
   return {
     findings: readings.flatMap(({ findings }) => findings),
     files: readings.flatMap(({ files = [] }) => files),

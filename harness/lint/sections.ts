@@ -2,11 +2,11 @@
 import type { SectionName } from '../domain/snapshot.ts';
 
 /** Where lint gets its data: "files" for `holdfast lint <files>`, "kubeconfig" for --context, and "hosts" for --cluster. */
-export type Source = 'files' | 'kubeconfig' | 'hosts';
+export type SnapshotSource = 'files' | 'kubeconfig' | 'hosts';
 
-export const SOURCES: readonly Source[] = ['files', 'kubeconfig', 'hosts'];
+export const SNAPSHOT_SOURCES: readonly SnapshotSource[] = ['files', 'kubeconfig', 'hosts'];
 
-export interface Permission {
+export interface ClusterRoleRule {
   readonly verbs: readonly string[];
   /** A resource with its API group, such as "apps/deployments", or a path such as "/metrics". */
   readonly on: string;
@@ -15,69 +15,96 @@ export interface Permission {
   readonly isPowerful?: true;
 }
 
-const list = (...resources: readonly string[]): Permission[] =>
+const listPermissions = (...resources: readonly string[]): ClusterRoleRule[] =>
   resources.map((on) => ({ verbs: ['list'], on }));
-const get = (on: string, ...names: readonly string[]): Permission => ({
+const getPermission = (on: string, ...names: readonly string[]): ClusterRoleRule => ({
   verbs: ['get'],
   on,
   ...(names.length > 0 && { names }),
 });
-const powerful = (permission: Permission): Permission => ({ ...permission, isPowerful: true });
+const markAsPowerful = (permission: ClusterRoleRule): ClusterRoleRule => ({
+  ...permission,
+  isPowerful: true,
+});
 
-const RUNNING = ['kubeconfig', 'hosts'] as const;
-const OF_CONTROL_PLANE = [...list('nodes', 'pods'), get('endpoints', 'kubernetes')];
-const OF_WEBHOOKS = list(
+const RUNNING_CLUSTER_SOURCES = ['kubeconfig', 'hosts'] as const;
+const CONTROL_PLANE_PERMISSIONS = [
+  ...listPermissions('nodes', 'pods'),
+  getPermission('endpoints', 'kubernetes'),
+];
+const WEBHOOK_PERMISSIONS = listPermissions(
   'admissionregistration.k8s.io/validatingwebhookconfigurations',
   'admissionregistration.k8s.io/mutatingwebhookconfigurations',
   'discovery.k8s.io/endpointslices',
   'namespaces',
 );
 
-export const SECTIONS: Readonly<
-  Record<SectionName, { readonly from: readonly Source[]; readonly rights?: readonly Permission[] }>
+export const SECTION_ACCESS: Readonly<
+  Record<
+    SectionName,
+    { readonly from: readonly SnapshotSource[]; readonly rights?: readonly ClusterRoleRule[] }
+  >
 > = {
-  design: { from: SOURCES, rights: OF_CONTROL_PLANE },
-  etcd: { from: RUNNING, rights: OF_CONTROL_PLANE },
-  apiservers: { from: RUNNING, rights: OF_CONTROL_PLANE },
-  holders: { from: RUNNING, rights: OF_CONTROL_PLANE },
+  design: { from: SNAPSHOT_SOURCES, rights: CONTROL_PLANE_PERMISSIONS },
+  etcd: { from: RUNNING_CLUSTER_SOURCES, rights: CONTROL_PLANE_PERMISSIONS },
+  apiservers: { from: RUNNING_CLUSTER_SOURCES, rights: CONTROL_PLANE_PERMISSIONS },
+  holders: { from: RUNNING_CLUSTER_SOURCES, rights: CONTROL_PLANE_PERMISSIONS },
   vrrp: { from: ['files', 'hosts'] },
   keepalivedFiles: { from: ['files', 'hosts'] },
   balancers: { from: ['files', 'hosts'] },
   kubeVip: { from: ['files'] },
   k0s: { from: ['files'] },
   installers: { from: ['files'] },
-  nodes: { from: RUNNING, rights: list('nodes') },
+  nodes: { from: RUNNING_CLUSTER_SOURCES, rights: listPermissions('nodes') },
   answers: {
-    from: RUNNING,
+    from: RUNNING_CLUSTER_SOURCES,
     rights: [
-      ...OF_WEBHOOKS,
-      ...list('apiregistration.k8s.io/apiservices'),
-      get('services'),
-      powerful({ verbs: ['create'], on: 'serviceaccounts/token', names: ['default'] }),
-      powerful({ verbs: ['create'], on: 'authentication.k8s.io/tokenreviews' }),
-      ...[...list('secrets'), get('nodes/proxy'), get('services/proxy')].map(powerful),
+      ...WEBHOOK_PERMISSIONS,
+      ...listPermissions('apiregistration.k8s.io/apiservices'),
+      getPermission('services'),
+      markAsPowerful({ verbs: ['create'], on: 'serviceaccounts/token', names: ['default'] }),
+      markAsPowerful({ verbs: ['create'], on: 'authentication.k8s.io/tokenreviews' }),
+      ...[...listPermissions('secrets'), getPermission('nodes/proxy'), getPermission('services/proxy')].map(
+        markAsPowerful,
+      ),
     ],
   },
-  programs: { from: RUNNING, rights: list('pods') },
-  lostFlags: { from: RUNNING, rights: [get('configmaps')] },
+  programs: { from: RUNNING_CLUSTER_SOURCES, rights: listPermissions('pods') },
+  lostFlags: { from: RUNNING_CLUSTER_SOURCES, rights: [getPermission('configmaps')] },
   clients: {
-    from: RUNNING,
+    from: RUNNING_CLUSTER_SOURCES,
     rights: [
-      get('configmaps'),
-      ...list('configmaps', 'endpoints', 'pods', 'apps/daemonsets', 'apps/deployments', 'apps/statefulsets'),
+      getPermission('configmaps'),
+      ...listPermissions(
+        'configmaps',
+        'endpoints',
+        'pods',
+        'apps/daemonsets',
+        'apps/deployments',
+        'apps/statefulsets',
+      ),
     ],
   },
-  dns: { from: RUNNING, rights: [...list('pods'), get('services')] },
-  webhooks: { from: RUNNING, rights: [...OF_WEBHOOKS, get('namespaces'), get('services')] },
-  certificates: { from: RUNNING },
-  etcdStatus: { from: RUNNING, rights: [...list('pods'), get('/metrics')] },
-  workloads: { from: RUNNING, rights: list('coordination.k8s.io/leases', 'policy/poddisruptionbudgets') },
+  dns: { from: RUNNING_CLUSTER_SOURCES, rights: [...listPermissions('pods'), getPermission('services')] },
+  webhooks: {
+    from: RUNNING_CLUSTER_SOURCES,
+    rights: [...WEBHOOK_PERMISSIONS, getPermission('namespaces'), getPermission('services')],
+  },
+  certificates: { from: RUNNING_CLUSTER_SOURCES },
+  etcdStatus: {
+    from: RUNNING_CLUSTER_SOURCES,
+    rights: [...listPermissions('pods'), getPermission('/metrics')],
+  },
+  workloads: {
+    from: RUNNING_CLUSTER_SOURCES,
+    rights: listPermissions('coordination.k8s.io/leases', 'policy/poddisruptionbudgets'),
+  },
   pods: {
-    from: RUNNING,
+    from: RUNNING_CLUSTER_SOURCES,
     rights: [
-      ...OF_WEBHOOKS,
-      ...list('nodes', 'pods', 'persistentvolumes', 'apps/deployments', 'apps/statefulsets'),
-      ...list('policy/poddisruptionbudgets'),
+      ...WEBHOOK_PERMISSIONS,
+      ...listPermissions('nodes', 'pods', 'persistentvolumes', 'apps/deployments', 'apps/statefulsets'),
+      ...listPermissions('policy/poddisruptionbudgets'),
     ],
   },
   hosts: { from: ['hosts'] },

@@ -7,8 +7,8 @@ import { waitFor } from '../util/wait.ts';
 const STAGE_TIMEOUT_MS = 480_000;
 
 /** The names of the script and of its log in the folder of a job. */
-export const JOB_SCRIPT = 'script';
-const LOG = 'log';
+export const JOB_SCRIPT_FILE = 'script';
+const JOB_LOG_FILE = 'log';
 
 export interface HostJob {
   readonly host: Host;
@@ -25,20 +25,20 @@ export interface HostJob {
   readonly look?: string;
 }
 
-export function jobUnit(name: string): string {
+export function jobUnitName(name: string): string {
   return `holdfast-${name}`;
 }
 
 /** Returns the content of the job's script file, which runs `body` in the job's folder and logs its output. */
 export function jobScript(folder: string, body: string): string {
-  return `set -eu\ncd ${folder}\nexec >> ${LOG} 2>&1\n${body}\n`;
+  return `set -eu\ncd ${folder}\nexec >> ${JOB_LOG_FILE} 2>&1\n${body}\n`;
 }
 
 export async function startJob({ host, name, folder }: HostJob): Promise<void> {
-  const unit = jobUnit(name);
+  const unit = jobUnitName(name);
   // systemd-run cannot reuse the name of a failed unit until the unit is reset.
   await host.run(['systemctl', 'reset-failed', unit], { acceptExitCodes: [0, 1] });
-  await host.run(['systemd-run', '--quiet', `--unit=${unit}`, 'sh', `${folder}/${JOB_SCRIPT}`]);
+  await host.run(['systemd-run', '--quiet', `--unit=${unit}`, 'sh', `${folder}/${JOB_SCRIPT_FILE}`]);
 }
 
 /**
@@ -46,7 +46,7 @@ export async function startJob({ host, name, folder }: HostJob): Promise<void> {
  * @returns the earliest and the latest time at which the stage can have been reached
  * @throws HoldfastError if the job failed
  */
-export async function untilStage(
+export async function waitForJobStage(
   job: HostJob,
   wanted: readonly string[],
 ): Promise<{ readonly fromNs: bigint; readonly toNs: bigint }> {
@@ -55,23 +55,23 @@ export async function untilStage(
   const argv = [
     'sh',
     '-c',
-    `systemctl show -p SubState ${jobUnit(name)} | cut -d = -f 2\ncd ${folder} || exit 0\nls\n${look}`,
+    `systemctl show -p SubState ${jobUnitName(name)} | cut -d = -f 2\ncd ${folder} || exit 0\nls\n${look}`,
   ];
   const limit = { timeoutMs: STAGE_TIMEOUT_MS, intervalMs: 100 };
   const hasFailed = await waitFor(`the ${name} of ${host.name}`, limit, async () => {
-    const askedNs = process.hrtime.bigint();
+    const polledAtNs = process.hrtime.bigint();
     const { stdout } = await host.run(argv, { timeoutMs: 10_000 });
-    const [state = '', ...seen] = stdout.trim().split('\n');
-    if (seen.some((line) => wanted.includes(line))) return { done: false };
-    const isInterrupted = state === 'dead' && !seen.includes(lastStage);
+    const [state = '', ...reachedStages] = stdout.trim().split('\n');
+    if (reachedStages.some((line) => wanted.includes(line))) return { done: false };
+    const isInterrupted = state === 'dead' && !reachedStages.includes(lastStage);
     if (state === 'failed' || (isInterrupted && !canResume)) return { done: true };
     if (isInterrupted) await startJob(job);
-    fromNs = askedNs;
+    fromNs = polledAtNs;
     return { missing: state };
   });
   const toNs = process.hrtime.bigint();
   if (!hasFailed) return { fromNs, toNs };
-  const { stdout } = await host.run(['tail', '-n', '5', `${folder}/${LOG}`]);
+  const { stdout } = await host.run(['tail', '-n', '5', `${folder}/${JOB_LOG_FILE}`]);
   throw new HoldfastError(`the ${name} of ${host.name} failed: ${stdout.trim()}`, {
     hint: `the script and its log are on that host, in ${folder}. ${job.afterFailure}`,
   });

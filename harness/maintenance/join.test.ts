@@ -4,7 +4,7 @@ import { parse } from 'yaml';
 import { STACKED } from '../../test/fixtures/runs/found-topology.ts';
 import { FakeHost } from '../../test/support/hosts/fake-host.ts';
 import { parseKubeadmConfig } from '../cluster/inspection/kubeadm-config.ts';
-import { discoveryFile, joinConfiguration, type JoiningNode } from './join.ts';
+import { discoveryKubeconfig, joinConfiguration, type JoiningNode } from './join.ts';
 
 const ANNOTATED = { 'kubeadm.alpha.kubernetes.io/cri-socket': 'unix:///annotated.sock' };
 
@@ -49,7 +49,7 @@ test.each([
   ['api.test', `https://api.test:${STACKED.cluster.apiPort}`],
   ['fd00::1', `https://[fd00::1]:${STACKED.cluster.apiPort}`],
 ])('the discovery file has the token and the endpoint %s', (endpoint, server) => {
-  expect(parse(discoveryFile(joining('', {}, endpoint), 'token'))).toMatchObject({
+  expect(parse(discoveryKubeconfig(joining('', {}, endpoint), 'token'))).toMatchObject({
     clusters: [{ cluster: { server } }],
     users: [{ user: { token: 'token' } }],
   });

@@ -10,20 +10,25 @@ import type { KubeadmConfig } from '../cluster/inspection/kubeadm-config.ts';
 import { type Host, shellQuote } from '../hosts/host.ts';
 import { releaseProfile } from '../lab/images/profiles/index.ts';
 import type { Description } from '../domain/description.ts';
-import { ADMIN_CONF } from '../domain/distributions.ts';
+import { KUBEADM_ADMIN_KUBECONFIG } from '../domain/distributions.ts';
 import { EnvironmentError } from '../util/errors.ts';
-import { obstaclesOn, PKI } from './obstacles.ts';
-import { stackedEtcd } from './operation.ts';
-import { KUBELET_CONFIG, type KubeadmInput, lostSettings, readManifest } from './rewritten-files.ts';
+import { findObstaclesOnHost, PKI_FOLDER } from './obstacles.ts';
+import { stackedEtcdPrograms } from './operation.ts';
+import {
+  KUBELET_CONFIG_PATH,
+  type KubeadmInput,
+  findLostSettings,
+  readStaticPodManifest,
+} from './rewritten-files.ts';
 
 /** These kubectl flags impersonate the user and groups of a kubeadm bootstrap token. */
-const AS_JOINING_NODE =
+const IMPERSONATE_TOKEN_FLAGS =
   '--as system:bootstrap:abcdef --as-group system:bootstrappers --as-group system:bootstrappers:kubeadm:default-node-token';
 /**
  * This script prints the CRI socket. Since v1.34, kubeadm stores the socket in these files instead of an annotation
  * (kubernetes/kubernetes#129279).
  */
-const PRINT_SOCKET = `for file in ${KUBELET_CONFIG} /var/lib/kubelet/instance-config.yaml; do
+const PRINT_CRI_SOCKET_SCRIPT = `for file in ${KUBELET_CONFIG_PATH} /var/lib/kubelet/instance-config.yaml; do
   [ ! -e $file ] || sed -n 's/^containerRuntimeEndpoint: *//p' $file | tr -d "\\"'"
 done`;
 
@@ -35,7 +40,7 @@ export interface JoiningNode {
 }
 
 /** Returns the kubeconfig that kubeadm join uses for discovery. It authenticates with the bootstrap token. */
-export function discoveryFile({ topology, input }: JoiningNode, token: string): string {
+export function discoveryKubeconfig({ topology, input }: JoiningNode, token: string): string {
   return stringify({
     apiVersion: 'v1',
     kind: 'Config',
@@ -43,8 +48,8 @@ export function discoveryFile({ topology, input }: JoiningNode, token: string): 
       {
         name: 'cluster',
         cluster: {
-          server: endpointOf(topology, input.config).origin,
-          'certificate-authority': `${PKI}/ca.crt`,
+          server: controlPlaneEndpointUrl(topology, input.config).origin,
+          'certificate-authority': `${PKI_FOLDER}/ca.crt`,
         },
       },
     ],
@@ -54,7 +59,7 @@ export function discoveryFile({ topology, input }: JoiningNode, token: string): 
   });
 }
 
-function endpointOf({ cluster }: Description, { controlPlaneEndpoint }: KubeadmConfig): URL {
+function controlPlaneEndpointUrl({ cluster }: Description, { controlPlaneEndpoint }: KubeadmConfig): URL {
   if (controlPlaneEndpoint === undefined)
     throw new EnvironmentError(
       'kubeadm-config has no controlPlaneEndpoint, so no control-plane node can join',
@@ -98,36 +103,42 @@ export async function joinConfiguration(joining: JoiningNode, kubeConfigPath: st
 
 /** Finds the node's CRI socket. Without an explicit socket, kubeadm searches for a container runtime, and fails if it finds two. */
 async function criSocketOf({ host, node }: JoiningNode): Promise<string> {
-  const { stdout } = await host.run(['sh', '-euc', PRINT_SOCKET]);
+  const { stdout } = await host.run(['sh', '-euc', PRINT_CRI_SOCKET_SCRIPT]);
   const socket =
     stdout.split('\n').find(Boolean) ??
     node.metadata?.annotations?.['kubeadm.alpha.kubernetes.io/cri-socket'];
   if (socket !== undefined) return socket;
   throw new EnvironmentError(`cannot tell which container runtime kubelet on ${host.name} uses`, {
-    hint: `set containerRuntimeEndpoint in ${KUBELET_CONFIG}`,
+    hint: `set containerRuntimeEndpoint in ${KUBELET_CONFIG_PATH}`,
   });
 }
 
 /** @returns the reasons why the node could not join again, in the form that `MaintenanceOperation.obstacles` returns */
 export async function joinObstacles(joining: JoiningNode): Promise<readonly string[]> {
   const { topology, host, input } = joining;
-  if (input.config.certificatesDir !== PKI)
-    return [`kubeadm-config has the certificates in ${input.config.certificatesDir} instead of ${PKI}`];
-  const etcd = stackedEtcd(topology, host.name);
+  if (input.config.certificatesDir !== PKI_FOLDER)
+    return [
+      `kubeadm-config has the certificates in ${input.config.certificatesDir} instead of ${PKI_FOLDER}`,
+    ];
+  const etcd = stackedEtcdPrograms(topology, host.name);
   const found = await Promise.all([
     // admin.conf stands in for the discovery file, because kubeadm checks only that the file exists.
-    obstaclesOn(host, joinTrial(joining), await joinConfiguration(joining, ADMIN_CONF)),
-    lostSettings(host, etcd, input),
-    etcd.length > 0 ? otherEtcdImage(joining) : [],
-    withoutTokens(host),
-    lostNames(joining),
+    findObstaclesOnHost(
+      host,
+      joinCheckScript(joining),
+      await joinConfiguration(joining, KUBEADM_ADMIN_KUBECONFIG),
+    ),
+    findLostSettings(host, etcd, input),
+    etcd.length > 0 ? etcdImageObstacles(joining) : [],
+    bootstrapTokenObstacles(host),
+    certificateNameObstacles(joining),
   ]);
   return found.flat();
 }
 
 /** Returns a script that prints each reason why kubeadm join would fail. The script reads the JoinConfiguration from its standard input. */
-function joinTrial({ topology, host, input }: JoiningNode): string {
-  const endpoint = endpointOf(topology, input.config);
+function joinCheckScript({ topology, host, input }: JoiningNode): string {
+  const endpoint = controlPlaneEndpointUrl(topology, input.config);
   const name = endpoint.hostname.replaceAll(/[[\]]/g, '');
   const isApiserverPort = Number(endpoint.port || 443) === topology.cluster.apiPort;
   const rights = [
@@ -136,7 +147,7 @@ function joinTrial({ topology, host, input }: JoiningNode): string {
     'create certificatesigningrequests',
     'create certificatesigningrequests --subresource nodeclient',
   ];
-  const kubectl = `kubectl --kubeconfig ${ADMIN_CONF} --request-timeout 10s -n kube-system`;
+  const kubectl = `kubectl --kubeconfig ${KUBEADM_ADMIN_KUBECONFIG} --request-timeout 10s -n kube-system`;
   return `last() { echo "$1" | grep -v 'stack trace' | tail -n 1; }
 answer=$(cat | kubeadm config migrate --old-config /dev/stdin 2>&1) || echo "could not join, because kubeadm rejects the configuration: $(last "$answer")"
 is_own() { getent ahosts "$1" | cut -d ' ' -f 1 | grep -qxE ${shellQuote([`${host.address}|127\\..*|::1`])}; }
@@ -144,13 +155,13 @@ ${isApiserverPort ? `! is_own ${shellQuote([name])} || echo "could not join, bec
 endpoint=${shellQuote([endpoint.origin])}
 answer=$(${kubectl} --server "$endpoint" get --raw /version 2>&1) || { echo "cannot use the API at $endpoint: $(last "$answer")"; exit; }
 for right in ${shellQuote(rights)}; do
-  answer=$(${kubectl} --server "$endpoint" auth can-i $right ${AS_JOINING_NODE} --as-group system:authenticated 2>&1) ||
+  answer=$(${kubectl} --server "$endpoint" auth can-i $right ${IMPERSONATE_TOKEN_FLAGS} --as-group system:authenticated 2>&1) ||
     echo "could not join, because bootstrap tokens may not $right: $(last "$answer")"
 done`;
 }
 
-async function withoutTokens(host: Host): Promise<readonly string[]> {
-  const { words } = await readManifest(host, 'kube-apiserver');
+async function bootstrapTokenObstacles(host: Host): Promise<readonly string[]> {
+  const { words } = await readStaticPodManifest(host, 'kube-apiserver');
   const isEnabled = words.some((word) => /^--enable-bootstrap-token-auth(=true)?$/.test(word));
   return isEnabled ? [] : [`${host.name} could not join, because the apiserver accepts no bootstrap tokens`];
 }
@@ -159,8 +170,8 @@ async function withoutTokens(host: Host): Promise<readonly string[]> {
  * Reports an obstacle if the node would get a different etcd image. The node might be unable to pull that image, or the new version might
  * be unable to join the other members.
  */
-async function otherEtcdImage({ host, input }: JoiningNode): Promise<readonly string[]> {
-  const [running] = (await readManifest(host, 'etcd')).images;
+async function etcdImageObstacles({ host, input }: JoiningNode): Promise<readonly string[]> {
+  const [running] = (await readStaticPodManifest(host, 'etcd')).images;
   const argv = ['sh', '-c', 'cat | kubeadm config images list --config /dev/stdin'];
   const { stdout } = await host.run(argv, { stdin: input.text });
   const next = stdout.split('\n').find((image) => /\/etcd:/.test(image));
@@ -172,22 +183,26 @@ async function otherEtcdImage({ host, input }: JoiningNode): Promise<readonly st
 }
 
 /** Reports names that were added to the apiserver's certificate by hand, and that a new certificate would lack. */
-async function lostNames({ topology, host, input: { config } }: JoiningNode): Promise<readonly string[]> {
-  const { subjectAltName = '' } = new X509Certificate(await host.download(`${PKI}/apiserver.crt`));
+async function certificateNameObstacles({
+  topology,
+  host,
+  input: { config },
+}: JoiningNode): Promise<readonly string[]> {
+  const { subjectAltName = '' } = new X509Certificate(await host.download(`${PKI_FOLDER}/apiserver.crt`));
   const family = (address: string): 'ipv4' | 'ipv6' => (address.includes(':') ? 'ipv6' : 'ipv4');
-  const kept = [
+  const keptNames = [
     ...config.certSANs,
-    ...[host.name, host.address, endpointOf(topology, config).hostname.replaceAll(/[[\]]/g, '')],
+    ...[host.name, host.address, controlPlaneEndpointUrl(topology, config).hostname.replaceAll(/[[\]]/g, '')],
     ...['', '.default', '.default.svc', `.default.svc.${config.dnsDomain}`].map((end) => `kubernetes${end}`),
   ].map((name) => name.toLowerCase());
   // BlockList is used as a set of addresses, because it matches an address regardless of its notation.
   const addresses = new BlockList();
-  for (const name of kept.filter(isIP)) addresses.addAddress(name, family(name));
+  for (const name of keptNames.filter(isIP)) addresses.addAddress(name, family(name));
   for (const [network = '', bits] of config.serviceSubnet.split(',').map((subnet) => subnet.split('/')))
     addresses.addSubnet(network, Number(bits), family(network));
   const lost = [...subjectAltName.matchAll(/(?:DNS|IP Address):([^,\s]+)/g)]
     .map(([, name = '']) => name.toLowerCase())
-    .filter((name) => !(isIP(name) ? addresses.check(name, family(name)) : kept.includes(name)));
+    .filter((name) => !(isIP(name) ? addresses.check(name, family(name)) : keptNames.includes(name)));
   if (lost.length === 0) return [];
   return [
     `the apiserver's certificate on ${host.name} would lose ${lost.join(', ')} (add what is missing to apiServer.certSANs in kubeadm-config)`,

@@ -3,16 +3,20 @@
 import { ANY_EXIT_CODE, type Host } from '../hosts/host.ts';
 import type { Description } from '../domain/description.ts';
 import { lastLine } from '../util/text.ts';
-import { stackedEtcd } from './operation.ts';
+import { stackedEtcdPrograms } from './operation.ts';
 
-export const PKI = '/etc/kubernetes/pki';
+export const PKI_FOLDER = '/etc/kubernetes/pki';
 export const CHECK_TIMEOUT_MS = 60_000;
 
 /**
  * Runs a script that prints one obstacle on each line, and puts the name of the host in front of each. A script that fails is an
  * obstacle too.
  */
-export async function obstaclesOn(host: Host, script: string, stdin?: string): Promise<readonly string[]> {
+export async function findObstaclesOnHost(
+  host: Host,
+  script: string,
+  stdin?: string,
+): Promise<readonly string[]> {
   const { stdout, stderr, exitCode } = await host.run(['sh', '-euc', script], {
     acceptExitCodes: ANY_EXIT_CODE,
     timeoutMs: CHECK_TIMEOUT_MS,
@@ -24,19 +28,19 @@ export async function obstaclesOn(host: Host, script: string, stdin?: string): P
 }
 
 /** Returns a script for `findObstaclesOnHost` that reports each missing program. */
-export function needsPrograms(...programs: readonly string[]): string {
+export function checkProgramsScript(...programs: readonly string[]): string {
   return `for program in ${programs.join(' ')}; do command -v "$program" > /dev/null || echo "has no $program"; done`;
 }
 
 /** Returns a script for `findObstaclesOnHost` that reports missing CA keys. kubeadm needs these keys to sign new certificates. */
-export function needsAuthorityKeys(topology: Description, host: string): string {
-  const keys = ['ca', 'front-proxy-ca', ...stackedEtcd(topology, host).map(() => 'etcd/ca')];
-  return `for key in ${keys.map((name) => `${PKI}/${name}.key`).join(' ')}; do
+export function checkCaKeysScript(topology: Description, host: string): string {
+  const keys = ['ca', 'front-proxy-ca', ...stackedEtcdPrograms(topology, host).map(() => 'etcd/ca')];
+  return `for key in ${keys.map((name) => `${PKI_FOLDER}/${name}.key`).join(' ')}; do
   [ -s $key ] || echo "has no $key, as with an external authority"
 done`;
 }
 
 /** Returns a script for `findObstaclesOnHost` that reports whether the job of an earlier run is still running. */
-export function needsNoRunningJob(unit: string): string {
+export function checkNoRunningJobScript(unit: string): string {
   return `! systemctl is-active --quiet ${unit} || echo "is still running the unit ${unit} of an earlier run"`;
 }

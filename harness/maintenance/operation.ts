@@ -1,12 +1,12 @@
 // A maintenance operation, such as an upgrade. Unlike a fault, it changes the cluster permanently, so it is completed instead of undone.
 import type { Cluster } from '../cluster/cluster.ts';
-import type { Api } from '../kube/client.ts';
+import type { KubeApi } from '../kube/client.ts';
 import { type Description, hostsWithRole, type ProcessName } from '../domain/description.ts';
 import { supervisorOf } from '../domain/facts.ts';
 import type { Evidence, FaultEffect } from '../record/events.ts';
 import { HoldfastError } from '../util/errors.ts';
 
-export interface Operation {
+export interface MaintenanceOperation {
   /** The name of the operation in reports, such as "upgrade". */
   readonly kind: string;
   /** The host that the operation changes. With a list, the operation runs only if it is allowed on all of these hosts. */
@@ -30,25 +30,25 @@ export interface Operation {
 }
 
 /** Returns the effect of an operation that stops programs on a host and starts them again. */
-export function restarting(host: string, programs: readonly ProcessName[]): FaultEffect {
+export function restartEffect(host: string, programs: readonly ProcessName[]): FaultEffect {
   return { processesDown: programs.map((process) => ({ host, process, how: 'stopped', comesBack: true })) };
 }
 
 /** Returns ['etcd'] if kubeadm runs etcd as a static pod on this host, and an empty list otherwise. */
-export function stackedEtcd(topology: Description, host: string): readonly 'etcd'[] {
+export function stackedEtcdPrograms(topology: Description, host: string): readonly 'etcd'[] {
   const isMember = hostsWithRole(topology, 'etcd').some(({ name }) => name === host);
   return isMember && supervisorOf('etcd', topology, host) === 'static-pod' ? ['etcd'] : [];
 }
 
 /** Returns an API client with holdfast's credentials that connects only to the apiserver on this host. */
-export function apiserverOn({ clients }: Cluster, name: string): Api {
+export function apiClientForHost({ clients }: Cluster, name: string): KubeApi {
   const found = clients.find(({ host }) => host === name);
   if (!found) throw new HoldfastError(`${name} is not a control-plane node`);
   return found.client;
 }
 
 /** Returns the program that moves the VIP between control-plane nodes, as a list that is empty if there is no such program. */
-export function keeperOf(topology: Description): readonly ('keepalived' | 'kube-vip')[] {
+export function vipManagerPrograms(topology: Description): readonly ('keepalived' | 'kube-vip')[] {
   const keeper = topology.cluster.vip.by;
   return keeper === 'other' || keeper === 'Talos' ? [] : [keeper];
 }

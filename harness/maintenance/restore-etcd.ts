@@ -4,22 +4,22 @@
 // only grow. The restore therefore raises the revision far above all earlier revisions and marks those as compacted, so that every watch
 // starts again (etcd.io, "Disaster recovery", "Restoring with revision bump").
 import type { Cluster } from '../cluster/cluster.ts';
-import { staticPodPids } from '../config/static-pods.ts';
+import { staticPodPidsScript } from '../config/static-pods.ts';
 import { type Host, shellQuote } from '../hosts/host.ts';
-import { askEtcd } from '../kube/etcd.ts';
+import { queryEtcdGateway } from '../kube/etcd.ts';
 import { type HostPlan, hostsWithRole } from '../domain/description.ts';
 import { etcdctlFlags } from '../domain/etcd-shell.ts';
 import type { Evidence } from '../record/events.ts';
 import { EnvironmentError, HoldfastError } from '../util/errors.ts';
-import { obstaclesOn } from './obstacles.ts';
-import type { Operation } from './operation.ts';
+import { findObstaclesOnHost } from './obstacles.ts';
+import type { MaintenanceOperation } from './operation.ts';
 
 /** This folder on every etcd host holds the snapshot, etcdctl and etcdutl. */
-const FOLDER = '/var/lib/holdfast/etcd-restore';
-const SNAPSHOT = `${FOLDER}/snapshot.db`;
+const RESTORE_FOLDER = '/var/lib/holdfast/etcd-restore';
+const SNAPSHOT_PATH = `${RESTORE_FOLDER}/snapshot.db`;
 /** The folder, inside each member's data directory, that keeps the data from before the restore. */
-const FORMER_DATA = 'member.before-restore';
-const TIMEOUT_MS = 120_000;
+const OLD_DATA_FOLDER = 'member.before-restore';
+const SCRIPT_TIMEOUT_MS = 120_000;
 /** The revision is raised by more than a cluster writes between two snapshots. etcd's documentation uses the same number. */
 const REVISION_BUMP = 1_000_000_000;
 
@@ -27,20 +27,20 @@ const REVISION_BUMP = 1_000_000_000;
  * Defines the shell function `path_of <name>`, which prints the path of an etcd tool. It prefers the tool in etcd's container, whose
  * version matches the server, to the tool on the host.
  */
-const PATH_OF = `etcd=$({ ${staticPodPids('etcd')}; } | head -n 1)
+const FIND_ETCD_TOOL_SCRIPT = `etcd=$({ ${staticPodPidsScript('etcd')}; } | head -n 1)
 path_of() { ls "/proc/$etcd/root/usr/local/bin/$1" 2> /dev/null || command -v "$1"; }`;
 
-const COPY_PROGRAMS = `${PATH_OF}
-rm -rf ${FOLDER}
-mkdir -p -m 700 ${FOLDER}
-for name in etcdctl etcdutl; do cp -L "$(path_of $name)" ${FOLDER}/$name; done`;
+const COPY_ETCD_TOOLS_SCRIPT = `${FIND_ETCD_TOOL_SCRIPT}
+rm -rf ${RESTORE_FOLDER}
+mkdir -p -m 700 ${RESTORE_FOLDER}
+for name in etcdctl etcdutl; do cp -L "$(path_of $name)" ${RESTORE_FOLDER}/$name; done`;
 
 /**
  * Returns a script for `findObstaclesOnHost` that checks etcd's tools, its data and the free disk space. The snapshot and the restored data
  * may be on the same disk, and etcd reserves 128 MiB for a new log.
  */
-function savingTrial({ etcdDataDir = '' }: HostPlan): string {
-  return `${PATH_OF}
+function checkSnapshotNeedsScript({ etcdDataDir = '' }: HostPlan): string {
+  return `${FIND_ETCD_TOOL_SCRIPT}
 advice='(install etcdctl and etcdutl of version 3.5.10 or newer there)'
 path_of etcdctl > /dev/null || echo "has no etcdctl $advice"
 if etcdutl=$(path_of etcdutl); then
@@ -54,7 +54,7 @@ for folder in "$data" /var/lib; do
 done`;
 }
 
-interface Member {
+interface EtcdSnapshotMember {
   readonly name: string;
   readonly peerURLs: readonly string[];
 }
@@ -63,7 +63,7 @@ export interface EtcdSnapshot {
   /** The last etcd revision that the snapshot contains. */
   readonly revision: number;
   /** The members as etcd listed them when the snapshot was taken. */
-  readonly members: readonly Member[];
+  readonly members: readonly EtcdSnapshotMember[];
 }
 
 /**
@@ -72,24 +72,26 @@ export interface EtcdSnapshot {
  */
 export async function saveEtcd(cluster: Cluster): Promise<EtcdSnapshot> {
   const { testbed, topology } = cluster;
-  const { members, obstacles } = await trySaving(cluster);
+  const { members, obstacles } = await checkSnapshotPreconditions(cluster);
   const hosts = hostsWithRole(topology, 'etcd').map(({ name }) => testbed.host(name));
   const [first, ...others] = hosts;
   if (!first || obstacles.length > 0)
     throw new EnvironmentError(`cannot restore etcd: ${obstacles.join('; ')}`);
-  await Promise.all(hosts.map((host) => host.run(['sh', '-euc', COPY_PROGRAMS], { timeoutMs: TIMEOUT_MS })));
-  const { revision } = await lastLineOf<Status>(
-    first,
-    `ETCDCTL_API=3 ${FOLDER}/etcdctl ${etcdctlFlags(topology, first.name)} snapshot save ${SNAPSHOT} > /dev/null
-${FOLDER}/etcdutl snapshot status ${SNAPSHOT} --write-out json`,
+  await Promise.all(
+    hosts.map((host) => host.run(['sh', '-euc', COPY_ETCD_TOOLS_SCRIPT], { timeoutMs: SCRIPT_TIMEOUT_MS })),
   );
-  const snapshot = await first.download(SNAPSHOT);
-  await Promise.all(others.map((host) => host.upload(SNAPSHOT, snapshot, { mode: 0o600 })));
+  const { revision } = await runAndParseLastLine<EtcdSnapshotStatus>(
+    first,
+    `ETCDCTL_API=3 ${RESTORE_FOLDER}/etcdctl ${etcdctlFlags(topology, first.name)} snapshot save ${SNAPSHOT_PATH} > /dev/null
+${RESTORE_FOLDER}/etcdutl snapshot status ${SNAPSHOT_PATH} --write-out json`,
+  );
+  const snapshot = await first.download(SNAPSHOT_PATH);
+  await Promise.all(others.map((host) => host.upload(SNAPSHOT_PATH, snapshot, { mode: 0o600 })));
   return { revision, members };
 }
 
 /** Lists etcd's members and any obstacles to saving and restoring a snapshot. It changes nothing, and needs a running etcd. */
-async function trySaving({
+async function checkSnapshotPreconditions({
   testbed,
   topology,
 }: Cluster): Promise<Pick<EtcdSnapshot, 'members'> & { readonly obstacles: readonly string[] }> {
@@ -97,10 +99,14 @@ async function trySaving({
   const [first] = plans;
   if (!first) return { members: [], obstacles: ['no host of this cluster runs etcd'] };
   const onHosts = await Promise.all(
-    plans.map((plan) => obstaclesOn(testbed.host(plan.name), savingTrial(plan))),
+    plans.map((plan) => findObstaclesOnHost(testbed.host(plan.name), checkSnapshotNeedsScript(plan))),
   );
   const obstacles = onHosts.flat();
-  const { members, message } = await askEtcd<EtcdSnapshot>(testbed, first.name, 'cluster/member/list');
+  const { members, message } = await queryEtcdGateway<EtcdSnapshot>(
+    testbed,
+    first.name,
+    'cluster/member/list',
+  );
   if (!members)
     return {
       members: [],
@@ -118,16 +124,18 @@ async function trySaving({
 }
 
 /** Checks that every etcd host has the snapshot and etcdutl. The check does not query etcd, which is stopped by now. */
-async function missingCopies({ testbed, topology }: Cluster): Promise<readonly string[]> {
-  const script = `for file in ${SNAPSHOT} ${FOLDER}/etcdutl; do [ -s $file ] || echo "has no $file"; done`;
-  const found = hostsWithRole(topology, 'etcd').map(({ name }) => obstaclesOn(testbed.host(name), script));
+async function missingSnapshotObstacles({ testbed, topology }: Cluster): Promise<readonly string[]> {
+  const script = `for file in ${SNAPSHOT_PATH} ${RESTORE_FOLDER}/etcdutl; do [ -s $file ] || echo "has no $file"; done`;
+  const found = hostsWithRole(topology, 'etcd').map(({ name }) =>
+    findObstaclesOnHost(testbed.host(name), script),
+  );
   return (await Promise.all(found)).flat();
 }
 
 /** Deletes the snapshot from all hosts, because it contains all Secrets of the cluster. The operation is idempotent. */
 export async function clearEtcdSnapshot({ testbed, topology }: Cluster): Promise<void> {
   const clear = (plan: HostPlan): Promise<unknown> =>
-    testbed.host(plan.name).run(['rm', '-rf', FOLDER, restoredData(plan)]);
+    testbed.host(plan.name).run(['rm', '-rf', RESTORE_FOLDER, restoredDataFolder(plan)]);
   await Promise.all(hostsWithRole(topology, 'etcd').map(clear));
 }
 
@@ -136,7 +144,11 @@ export async function clearEtcdSnapshot({ testbed, topology }: Cluster): Promise
  * @param snapshot is omitted in the `steps` of a scenario, which are only checked and not run
  * @param bump the amount by which the revision is raised; 0 demonstrates the problem that etcd's recommended bump prevents
  */
-export function restoreEtcd(cluster: Cluster, snapshot?: EtcdSnapshot, bump = REVISION_BUMP): Operation {
+export function restoreEtcd(
+  cluster: Cluster,
+  snapshot?: EtcdSnapshot,
+  bump = REVISION_BUMP,
+): MaintenanceOperation {
   const { testbed, topology } = cluster;
   const { revision = 1, members = [] } = snapshot ?? {};
   const plans = hostsWithRole(topology, 'etcd');
@@ -146,7 +158,8 @@ export function restoreEtcd(cluster: Cluster, snapshot?: EtcdSnapshot, bump = RE
     host: plans.map(({ name }) => name),
     effect: { etcdRestoredTo: revision },
     changes: [],
-    obstacles: async () => (snapshot ? missingCopies(cluster) : (await trySaving(cluster)).obstacles),
+    obstacles: async () =>
+      snapshot ? missingSnapshotObstacles(cluster) : (await checkSnapshotPreconditions(cluster)).obstacles,
     begin: async () => {
       if (!snapshot) throw new HoldfastError('restoreEtcd needs the snapshot that saveEtcd returns');
       // All members prepare their data before any member switches to it, because members with data of different origins cannot form a
@@ -155,12 +168,14 @@ export function restoreEtcd(cluster: Cluster, snapshot?: EtcdSnapshot, bump = RE
         plans.map((plan) =>
           testbed
             .host(plan.name)
-            .run(['sh', '-euc', unpacking(plan, members, bump)], { timeoutMs: TIMEOUT_MS }),
+            .run(['sh', '-euc', restoreSnapshotScript(plan, members, bump)], {
+              timeoutMs: SCRIPT_TIMEOUT_MS,
+            }),
         ),
       );
       const fromNs = process.hrtime.bigint();
       evidence = await Promise.all(
-        plans.map((plan) => replaceData(testbed.host(plan.name), plan, revision, bump)),
+        plans.map((plan) => replaceMemberData(testbed.host(plan.name), plan, revision, bump)),
       );
       return { fromNs, toNs: process.hrtime.bigint() };
     },
@@ -169,11 +184,13 @@ export function restoreEtcd(cluster: Cluster, snapshot?: EtcdSnapshot, bump = RE
 }
 
 /** Returns a script that restores the snapshot into a separate folder, without changing the data that etcd uses. */
-function unpacking(plan: HostPlan, members: readonly Member[], bump: number): string {
+function restoreSnapshotScript(plan: HostPlan, members: readonly EtcdSnapshotMember[], bump: number): string {
   const name = memberName(plan);
   const own = members.find((member) => member.name === name)?.peerURLs ?? [];
   const all = members.flatMap((member) => member.peerURLs.map((url) => `${member.name}=${url}`));
-  const [data, restored] = [plan.etcdDataDir ?? '', restoredData(plan)].map((path) => shellQuote([path]));
+  const [data, restored] = [plan.etcdDataDir ?? '', restoredDataFolder(plan)].map((path) =>
+    shellQuote([path]),
+  );
   const flags = [
     '--name',
     name,
@@ -182,22 +199,27 @@ function unpacking(plan: HostPlan, members: readonly Member[], bump: number): st
     '--initial-advertise-peer-urls',
     own.join(),
   ];
-  return `if { ${staticPodPids('etcd')}; } > /dev/null; then echo "etcd is running" >&2; exit 1; fi
+  return `if { ${staticPodPidsScript('etcd')}; } > /dev/null; then echo "etcd is running" >&2; exit 1; fi
 rm -rf ${restored}
-${FOLDER}/etcdutl snapshot restore ${SNAPSHOT} --data-dir ${restored} ${shellQuote(flags)} \\
+${RESTORE_FOLDER}/etcdutl snapshot restore ${SNAPSHOT_PATH} --data-dir ${restored} ${shellQuote(flags)} \\
   ${bump > 0 ? `--bump-revision ${bump} --mark-compacted` : ''} 2>&1
 chown -R --reference=${data} ${restored}`;
 }
 
 /** Swaps the member's data for the restored data. The data directory itself stays, because it is often a mount point. */
-async function replaceData(host: Host, plan: HostPlan, wanted: number, bump: number): Promise<Evidence> {
-  const { revision } = await lastLineOf<Status>(
+async function replaceMemberData(
+  host: Host,
+  plan: HostPlan,
+  wanted: number,
+  bump: number,
+): Promise<Evidence> {
+  const { revision } = await runAndParseLastLine<EtcdSnapshotStatus>(
     host,
     `cd ${shellQuote([plan.etcdDataDir ?? ''])}
-rm -rf ${FORMER_DATA}
-mv member ${FORMER_DATA}
-mv ${shellQuote([`${restoredData(plan)}/member`])} member
-${FOLDER}/etcdutl snapshot status member/snap/db --write-out json`,
+rm -rf ${OLD_DATA_FOLDER}
+mv member ${OLD_DATA_FOLDER}
+mv ${shellQuote([`${restoredDataFolder(plan)}/member`])} member
+${RESTORE_FOLDER}/etcdutl snapshot status member/snap/db --write-out json`,
   );
   return {
     witness: `data of etcd on ${host.name}`,
@@ -206,10 +228,10 @@ ${FOLDER}/etcdutl snapshot status member/snap/db --write-out json`,
   };
 }
 
-type Status = Pick<EtcdSnapshot, 'revision'>;
+type EtcdSnapshotStatus = Pick<EtcdSnapshot, 'revision'>;
 
-async function lastLineOf<Json>(host: Host, script: string): Promise<Json> {
-  const { stdout } = await host.run(['sh', '-euc', script], { timeoutMs: TIMEOUT_MS });
+async function runAndParseLastLine<Json>(host: Host, script: string): Promise<Json> {
+  const { stdout } = await host.run(['sh', '-euc', script], { timeoutMs: SCRIPT_TIMEOUT_MS });
   return JSON.parse(stdout.trim().split('\n').at(-1) ?? '') as Json;
 }
 
@@ -217,6 +239,6 @@ function memberName({ name, etcdName = name }: HostPlan): string {
   return etcdName;
 }
 
-function restoredData({ etcdDataDir = '' }: HostPlan): string {
+function restoredDataFolder({ etcdDataDir = '' }: HostPlan): string {
   return `${etcdDataDir}/holdfast-restored`;
 }

@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { STACKED } from '../../test/fixtures/runs/found-topology.ts';
 import { FakeHost } from '../../test/support/hosts/fake-host.ts';
-import { CONTROL_PLANE } from '../domain/control-plane-pods.ts';
-import { KUBELET_CONFIG, lostSettings, readKubeadmInput } from './rewritten-files.ts';
+import { CONTROL_PLANE_PROGRAMS } from '../domain/control-plane-pods.ts';
+import { KUBELET_CONFIG_PATH, findLostSettings, readKubeadmInput } from './rewritten-files.ts';
 
-const PROGRAMS = [...CONTROL_PLANE, 'etcd'];
+const PROGRAMS = [...CONTROL_PLANE_PROGRAMS, 'etcd'];
 const ENCRYPTION = '--encryption-provider-config=/etc/kubernetes/pki/secrets.yaml';
 const KUBELET = 'kind: KubeletConfiguration\ncgroupDriver: systemd\n';
 
@@ -35,7 +35,7 @@ async function lostOn({
   const host = new FakeHost('cp-a');
   for (const name of PROGRAMS)
     await host.upload(`/etc/kubernetes/manifests/${name}.yaml`, fixture(name, manifests));
-  await host.upload(KUBELET_CONFIG, kubelet);
+  await host.upload(KUBELET_CONFIG_PATH, kubelet);
   const data = {
     ClusterConfiguration: fixture('cluster-configuration', config ? [config] : []),
     kubelet: KUBELET,
@@ -44,7 +44,11 @@ async function lostOn({
   const files = Object.entries(patches ?? {}).map(([name, text]) => `\n@@ ${name}\n${text}`);
   host.when('sh -euc', { stdout: files.join('') });
   const upgrade = { to: 'v1.35.0', kubeadm: 'a', kubelet: 'b', flags: patches ? '--patches=/patches' : '' };
-  const clauses = await lostSettings(host, PROGRAMS, await readKubeadmInput(host, { ...STACKED, upgrade }));
+  const clauses = await findLostSettings(
+    host,
+    PROGRAMS,
+    await readKubeadmInput(host, { ...STACKED, upgrade }),
+  );
   return clauses.map((clause) => clause.replace(/, (which|so) .*/, ''));
 }
 
@@ -104,7 +108,7 @@ test.each<[string, Node]>([
   ],
   ['kube-apiserver on cp-a refuses anonymous requests', CLOSED],
   [
-    `kubelet on cp-a would lose cgroupDriver, maxPods of ${KUBELET_CONFIG}`,
+    `kubelet on cp-a would lose cgroupDriver, maxPods of ${KUBELET_CONFIG_PATH}`,
     { kubelet: 'cgroupDriver: cgroupfs\nmaxPods: 200' },
   ],
 ])('%s', async (clause, node) => {

@@ -1,34 +1,38 @@
 // Finds the settings that a node would lose when kubeadm rewrites its manifests and kubelet's configuration from the cluster's ConfigMaps.
 import type { V1ConfigMap } from '@kubernetes/client-node';
 import {
-  isPatched,
+  isFlagSetByPatch,
   type KubeadmConfig,
   parseKubeadmConfig,
-  type Patches,
-  readPatches,
+  type KubeadmPatches,
+  readKubeadmPatches,
 } from '../cluster/inspection/kubeadm-config.ts';
-import { flagsOf, podsIn, type StaticPod } from '../cluster/survey/manifests.ts';
+import {
+  parseCommandLineFlags,
+  parseStaticPodManifest,
+  type StaticPod,
+} from '../cluster/survey/manifests.ts';
 import { parseYaml } from '../config/yaml-documents.ts';
 import { ANY_EXIT_CODE, type Host } from '../hosts/host.ts';
 import type { Description } from '../domain/description.ts';
-import { ADMIN_CONF } from '../domain/distributions.ts';
-import { lostFlagInWords, lostFlags } from '../domain/kubeadm-flags.ts';
-import { minorOf } from '../domain/versions.ts';
+import { KUBEADM_ADMIN_KUBECONFIG } from '../domain/distributions.ts';
+import { describeLostFlag, flagsLostOnRewrite } from '../domain/kubeadm-flags.ts';
+import { minorVersionOf } from '../domain/versions.ts';
 import { EnvironmentError } from '../util/errors.ts';
 import { lastLine } from '../util/text.ts';
 import { CHECK_TIMEOUT_MS } from './obstacles.ts';
 
-export const KUBELET_CONFIG = '/var/lib/kubelet/config.yaml';
+export const KUBELET_CONFIG_PATH = '/var/lib/kubelet/config.yaml';
 /** Matches the paths that kubeadm mounts by default, apart from its folder of certificates. */
 const STANDARD_MOUNTS = /^\/etc\/(ssl\/certs|pki|kubernetes\/[\w-]+\.conf)|ca-certificates|kubelet-plugins/;
 /** kubeadm sets these keys of kubelet's configuration separately for each node, so they are never lost. */
-const KUBELET_OWN = ['resolvConf', 'containerRuntimeEndpoint'];
+const PER_NODE_KUBELET_KEYS = ['resolvConf', 'containerRuntimeEndpoint'];
 /** If one of these keys gets another value, kubelet or the static pods do not start. */
-const KUBELET_VITAL = ['cgroupDriver', 'failSwapOn', 'failCgroupV1', 'staticPodPath'];
+const CRITICAL_KUBELET_KEYS = ['cgroupDriver', 'failSwapOn', 'failCgroupV1', 'staticPodPath'];
 
 /** This script prints a ConfigMap as JSON. It retries, because the API may be briefly unavailable after the VIP has moved. */
-const READ_MAP = `for attempt in 1 2 3; do
-  kubectl --kubeconfig ${ADMIN_CONF} --request-timeout 10s -n kube-system get configmap "$1" --ignore-not-found -o json && exit
+const READ_CONFIG_MAP_SCRIPT = `for attempt in 1 2 3; do
+  kubectl --kubeconfig ${KUBEADM_ADMIN_KUBECONFIG} --request-timeout 10s -n kube-system get configmap "$1" --ignore-not-found -o json && exit
   sleep 1
 done
 exit 1`;
@@ -39,7 +43,7 @@ export interface KubeadmInput {
   /** The ClusterConfiguration in `config`, as its original YAML text. */
   readonly text: string;
   readonly kubeletMap: { readonly name: string; readonly text: string };
-  readonly patches: Patches;
+  readonly patches: KubeadmPatches;
 }
 
 /**
@@ -47,32 +51,35 @@ export interface KubeadmInput {
  * @throws HoldfastError if a part cannot be read
  */
 export async function readKubeadmInput(host: Host, topology: Description): Promise<KubeadmInput> {
-  const text = await readMap(host, 'kubeadm-config', 'ClusterConfiguration');
+  const text = await readConfigMapKey(host, 'kubeadm-config', 'ClusterConfiguration');
   const [, version = topology.cluster.kubernetesVersion] = /^kubernetesVersion: *(\S+)/m.exec(text) ?? [];
-  const name = minorOf(version) < 24 ? `kubelet-config-1.${minorOf(version)}` : 'kubelet-config';
+  const name =
+    minorVersionOf(version) < 24 ? `kubelet-config-1.${minorVersionOf(version)}` : 'kubelet-config';
   return {
     config: parseKubeadmConfig(text),
     text,
-    kubeletMap: { name, text: await readMap(host, name, 'kubelet') },
-    patches: await readPatches(host, topology),
+    kubeletMap: { name, text: await readConfigMapKey(host, name, 'kubelet') },
+    patches: await readKubeadmPatches(host, topology),
   };
 }
 
-async function readMap(host: Host, name: string, key: string): Promise<string> {
-  const { stdout, stderr, exitCode } = await host.run(['sh', '-c', READ_MAP, 'sh', name], {
+async function readConfigMapKey(host: Host, name: string, key: string): Promise<string> {
+  const { stdout, stderr, exitCode } = await host.run(['sh', '-c', READ_CONFIG_MAP_SCRIPT, 'sh', name], {
     acceptExitCodes: ANY_EXIT_CODE,
     timeoutMs: CHECK_TIMEOUT_MS,
   });
   if (exitCode !== 0)
-    throw new EnvironmentError(`${host.name} cannot read ${name} with ${ADMIN_CONF}: ${lastLine(stderr)}`);
+    throw new EnvironmentError(
+      `${host.name} cannot read ${name} with ${KUBEADM_ADMIN_KUBECONFIG}: ${lastLine(stderr)}`,
+    );
   const text = (JSON.parse(stdout || '{}') as V1ConfigMap).data?.[key];
   if (text !== undefined) return text;
   throw new EnvironmentError(`kubeadm needs ${key} in the ConfigMap kube-system/${name}, which is missing`);
 }
 
-export async function readManifest(host: Host, program: string): Promise<StaticPod> {
+export async function readStaticPodManifest(host: Host, program: string): Promise<StaticPod> {
   const path = `/etc/kubernetes/manifests/${program}.yaml`;
-  const [pod] = podsIn((await host.download(path)).toString());
+  const [pod] = parseStaticPodManifest((await host.download(path)).toString());
   if (!pod) throw new EnvironmentError(`${host.name}: ${path} is not a valid manifest`);
   return pod;
 }
@@ -82,25 +89,30 @@ export async function readManifest(host: Host, program: string): Promise<StaticP
  * @param programs the programs whose manifests kubeadm rewrites
  * @returns clauses for `MaintenanceOperation.obstacles`
  */
-export async function lostSettings(
+export async function findLostSettings(
   host: Host,
   programs: readonly string[],
   input: KubeadmInput,
 ): Promise<readonly string[]> {
   const lost = await Promise.all(
     programs.map(async (program) =>
-      lostByProgram(host.name, program, await readManifest(host, program), input),
+      lostManifestSettings(host.name, program, await readStaticPodManifest(host, program), input),
     ),
   );
-  return [...lost.flat(), ...(await lostByKubelet(host, input))];
+  return [...lost.flat(), ...(await lostKubeletSettings(host, input))];
 }
 
-function lostByProgram(host: string, name: string, pod: StaticPod, input: KubeadmInput): readonly string[] {
+function lostManifestSettings(
+  host: string,
+  name: string,
+  pod: StaticPod,
+  input: KubeadmInput,
+): readonly string[] {
   const { config, patches } = input;
-  const flags = flagsOf(pod.words);
-  const lost = lostFlags({ host, name, flags, isRunning: true }, config)
-    .filter((one) => !isPatched(one, patches))
-    .map(lostFlagInWords);
+  const flags = parseCommandLineFlags(pod.words);
+  const lost = flagsLostOnRewrite({ host, name, flags, isRunning: true }, config)
+    .filter((one) => !isFlagSetByPatch(one, patches))
+    .map(describeLostFlag);
   const mounts = lostMounts(name, pod, input).map((path) => `the volume ${path}`);
   const clauses = [];
   if (lost.length + mounts.length > 0)
@@ -125,7 +137,7 @@ function lostMounts(program: string, pod: StaticPod, { config, patches }: Kubead
   const isIn = (path: string, folder: string): boolean => `${path}/`.startsWith(folder.replace(/\/?$/, '/'));
   const kept = [config.certificatesDir, config.etcdDataDir, ...(config.extraMounts[program] ?? [])];
   const ofEtcd = Object.values(config.externalEtcd ?? {});
-  const paths = Object.values(flagsOf(pod.words)).filter(
+  const paths = Object.values(parseCommandLineFlags(pod.words)).filter(
     (path) => !ofEtcd.includes(path) && !kept.some((folder) => isIn(path, folder)),
   );
   return Object.keys(pod.mounts ?? {})
@@ -137,22 +149,25 @@ function lostMounts(program: string, pod: StaticPod, { config, patches }: Kubead
  * Reports kubelet settings that the ConfigMap lacks, and critical settings whose values differ. Other values may differ on purpose, because
  * an upgrade is how a changed ConfigMap reaches the nodes.
  */
-async function lostByKubelet(host: Host, { kubeletMap, patches }: KubeadmInput): Promise<readonly string[]> {
-  const own = settingsIn((await host.download(KUBELET_CONFIG)).toString());
-  const shared = settingsIn(kubeletMap.text);
+async function lostKubeletSettings(
+  host: Host,
+  { kubeletMap, patches }: KubeadmInput,
+): Promise<readonly string[]> {
+  const own = parseKubeletConfig((await host.download(KUBELET_CONFIG_PATH)).toString());
+  const shared = parseKubeletConfig(kubeletMap.text);
   // Empty values are ignored, because each release of kubeadm writes a different set of them.
   const isEmpty = (value: unknown): boolean => /^(0|"(0s)?"|null|\{\}|\[\])$/.test(JSON.stringify(value));
   const lost = Object.keys(own)
-    .filter((key) => (KUBELET_VITAL.includes(key) ? own[key] !== shared[key] : !(key in shared)))
-    .filter((key) => !isEmpty(own[key]) && !KUBELET_OWN.includes(key))
+    .filter((key) => (CRITICAL_KUBELET_KEYS.includes(key) ? own[key] !== shared[key] : !(key in shared)))
+    .filter((key) => !isEmpty(own[key]) && !PER_NODE_KUBELET_KEYS.includes(key))
     .filter((key) => !patches.textFor('kubeletconfiguration').includes(key));
   if (lost.length === 0) return [];
   return [
-    `kubelet on ${host.name} would lose ${lost.join(', ')} of ${KUBELET_CONFIG}, which the ConfigMap ${kubeletMap.name} lacks ` +
+    `kubelet on ${host.name} would lose ${lost.join(', ')} of ${KUBELET_CONFIG_PATH}, which the ConfigMap ${kubeletMap.name} lacks ` +
       '(add what is missing there, or name your --patches in upgrade.flags)',
   ];
 }
 
-function settingsIn(text: string): Readonly<Record<string, unknown>> {
+function parseKubeletConfig(text: string): Readonly<Record<string, unknown>> {
   return (parseYaml(text, true).documents[0]?.value ?? {}) as Readonly<Record<string, unknown>>;
 }

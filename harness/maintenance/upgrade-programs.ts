@@ -5,27 +5,27 @@ import { basename, join } from 'node:path';
 import type { Cluster } from '../cluster/cluster.ts';
 import { type Host, shellQuote } from '../hosts/host.ts';
 import { podPatches } from '../lab/build/kubeadm.ts';
-import { nextRelease, requireNext } from '../lab/images/next-release.ts';
+import { downloadNextRelease, requireValidUpgradePath } from '../lab/images/next-release.ts';
 import { releaseProfile } from '../lab/images/profiles/index.ts';
-import { releaseFolder } from '../lab/images/release/index.ts';
+import { releaseStoreFolder } from '../lab/images/release/index.ts';
 import type { UpgradePlan } from '../domain/description.ts';
 import { compareVersions } from '../domain/versions.ts';
-import { JOB_SCRIPT, jobScript, jobUnit } from './host-job.ts';
-import { addWitness, removeWitness } from './witness.ts';
+import { JOB_SCRIPT_FILE, jobScript, jobUnitName } from './host-job.ts';
+import { deployBystanderWorkload, removeBystanderWorkload } from './bystander-workload.ts';
 
 /** The folder on each host that holds the upgrade script and the new programs. */
 export const UPGRADE_FOLDER = '/opt/holdfast/next';
-export const UPGRADE_JOB = 'upgrade';
+export const UPGRADE_JOB_NAME = 'upgrade';
 /** The script creates these stage files after it has upgraded the control-plane pods, and after it has upgraded kubelet. */
-export const PODS_UPGRADED = 'pods-upgraded';
-export const KUBELET_UPGRADED = 'kubelet-upgraded';
+export const STAGE_PODS_UPGRADED = 'pods-upgraded';
+export const STAGE_KUBELET_UPGRADED = 'kubelet-upgraded';
 /**
  * Before it upgrades kubelet, the script waits for this file, for at most `PROCEED_TIMEOUT_S`. holdfast drains the node in the meantime.
  */
-export const PROCEED = 'proceed';
-const PROCEEDS_AFTER_S = 240;
+export const PROCEED_FILE = 'proceed';
+const PROCEED_TIMEOUT_S = 240;
 /** How long the script waits for the API, which may still be down when the script resumes after a power cut. */
-const API_BACK_WITHIN_S = 300;
+const API_RECOVERY_TIMEOUT_S = 300;
 
 const UNPACK_TIMEOUT_MS = 240_000;
 
@@ -33,7 +33,7 @@ const UNPACK_TIMEOUT_MS = 240_000;
  * This script imports the new images under the names that kubeadm writes into the manifests. $1 is the image repository, and $2 is the
  * version.
  */
-const UNPACK = `cd ${UPGRADE_FOLDER}
+const IMPORT_IMAGES_SCRIPT = `cd ${UPGRADE_FOLDER}
 if [ -e references ]; then
   while read -r name reference; do
     ctr --namespace k8s.io images import "$name.tar" < /dev/null > /dev/null
@@ -59,7 +59,7 @@ CONFIG
 done`;
 
 /** The upgrade commands for a lab. kubeadm must skip etcd and CoreDNS, because a lab installs its own etcd and DNS. */
-const IN_LABS: Omit<UpgradePlan, 'to'> = {
+const LAB_UPGRADE_COMMANDS: Omit<UpgradePlan, 'to'> = {
   kubeadm: 'install kubeadm /usr/bin/kubeadm',
   kubelet: 'install kubelet kubectl /usr/bin/',
   flags: '--etcd-upgrade=false --skip-phases=preflight,addon/coredns,addon/kube-proxy --patches patches',
@@ -71,23 +71,23 @@ const IN_LABS: Omit<UpgradePlan, 'to'> = {
  */
 function upgradeScript({ to, kubeadm, kubelet, flags = '' }: UpgradePlan): string {
   return `export KUBECONFIG=/etc/kubernetes/admin.conf
-if [ ! -e ${PODS_UPGRADED} ]; then
+if [ ! -e ${STAGE_PODS_UPGRADED} ]; then
   ${shellQuote(['sh', '-ec', kubeadm])}
   found=$(kubeadm version -o short)
   [ "$found" = ${to} ] || { echo "the command for kubeadm installed $found instead of ${to}"; exit 1; }
-  for second in $(seq ${API_BACK_WITHIN_S}); do
+  for second in $(seq ${API_RECOVERY_TIMEOUT_S}); do
     config=$(kubectl --request-timeout 5s -n kube-system get configmap kubeadm-config -o yaml) && break || sleep 1
   done
   what="apply ${to} --yes"
   if echo "$config" | grep -qx " *kubernetesVersion: ${to}"; then what=node; fi
   kubeadm upgrade $what ${flags}
-  touch ${PODS_UPGRADED}
+  touch ${STAGE_PODS_UPGRADED}
 fi
-for second in $(seq ${PROCEEDS_AFTER_S}); do [ ! -e ${PROCEED} ] || break; sleep 1; done
+for second in $(seq ${PROCEED_TIMEOUT_S}); do [ ! -e ${PROCEED_FILE} ] || break; sleep 1; done
 ${shellQuote(['sh', '-ec', kubelet])}
 systemctl daemon-reload
 systemctl restart kubelet
-touch ${KUBELET_UPGRADED}`;
+touch ${STAGE_KUBELET_UPGRADED}`;
 }
 
 /**
@@ -114,19 +114,23 @@ export async function outdatedMasters(
 export async function prepareUpgrade(cluster: Cluster): Promise<void> {
   const { testbed, topology } = cluster;
   const { version, names } = await outdatedMasters(cluster);
-  if (topology.upgrade) requireNext(version, topology.upgrade.to);
+  if (topology.upgrade) requireValidUpgradePath(version, topology.upgrade.to);
   const hosts = names.map((name) => testbed.host(name));
   // A failed job is reset, so that `clearUpgrade` removes its stage files. They must not count for the new upgrade.
-  const forget = ['sh', '-c', `systemctl reset-failed ${jobUnit(UPGRADE_JOB)} 2> /dev/null || true`];
-  await Promise.all(hosts.map((host) => host.run(forget)));
+  const resetFailedJob = [
+    'sh',
+    '-c',
+    `systemctl reset-failed ${jobUnitName(UPGRADE_JOB_NAME)} 2> /dev/null || true`,
+  ];
+  await Promise.all(hosts.map((host) => host.run(resetFailedJob)));
   await clearUpgrade(cluster);
-  await addWitness(cluster);
+  await deployBystanderWorkload(cluster);
   const { upgrade } = topology;
   const plan =
     upgrade && 'kubeadm' in upgrade
       ? upgrade
-      : { ...IN_LABS, to: await copyNextRelease(hosts, version, upgrade?.to) };
-  const files = { [JOB_SCRIPT]: jobScript(UPGRADE_FOLDER, upgradeScript(plan)), version: plan.to };
+      : { ...LAB_UPGRADE_COMMANDS, to: await copyNextRelease(hosts, version, upgrade?.to) };
+  const files = { [JOB_SCRIPT_FILE]: jobScript(UPGRADE_FOLDER, upgradeScript(plan)), version: plan.to };
   for (const [name, text] of Object.entries(files))
     await Promise.all(hosts.map((host) => host.upload(`${UPGRADE_FOLDER}/${name}`, text, { mode: 0o600 })));
 }
@@ -136,8 +140,8 @@ export async function prepareUpgrade(cluster: Cluster): Promise<void> {
  * @returns the version of that release
  */
 async function copyNextRelease(hosts: readonly Host[], version: string, wanted?: string): Promise<string> {
-  const { version: next, files: stored, references } = await nextRelease(version, wanted);
-  const folder = releaseFolder();
+  const { version: next, files: stored, references } = await downloadNextRelease(version, wanted);
+  const folder = releaseStoreFolder();
   const profile = releaseProfile(next);
   const copy = async (host: Host): Promise<void> => {
     for (const [name, file] of Object.entries(stored))
@@ -145,7 +149,7 @@ async function copyNextRelease(hosts: readonly Host[], version: string, wanted?:
     if (references !== undefined) await host.upload(`${UPGRADE_FOLDER}/references`, references);
     for (const [path, text] of podPatches(profile))
       await host.upload(`${UPGRADE_FOLDER}/patches/${basename(path)}`, text);
-    const argv = ['sh', '-euc', UNPACK, 'sh', profile.images.repository, next];
+    const argv = ['sh', '-euc', IMPORT_IMAGES_SCRIPT, 'sh', profile.images.repository, next];
     await host.run(argv, { timeoutMs: UNPACK_TIMEOUT_MS });
   };
   await Promise.all(hosts.map(copy));
@@ -154,8 +158,8 @@ async function copyNextRelease(hosts: readonly Host[], version: string, wanted?:
 
 /** Removes what `prepareUpgrade` left on the hosts, except where an upgrade is still under way or has failed. Idempotent. */
 export async function clearUpgrade(cluster: Cluster): Promise<void> {
-  const unit = jobUnit(UPGRADE_JOB);
+  const unit = jobUnitName(UPGRADE_JOB_NAME);
   const script = `systemctl is-active --quiet ${unit} || systemctl is-failed --quiet ${unit} || rm -rf ${UPGRADE_FOLDER}`;
   await Promise.all(cluster.masters.map((host) => host.run(['sh', '-c', script])));
-  await removeWitness(cluster);
+  await removeBystanderWorkload(cluster);
 }

@@ -4,22 +4,34 @@
 import type { VersionInfo } from '@kubernetes/client-node';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Host } from '../hosts/host.ts';
-import { call, sendTo } from '../kube/calls.ts';
-import { removeMarker } from '../lab/build/marker.ts';
-import { CONTROL_PLANE } from '../domain/control-plane-pods.ts';
-import { etcdCurl } from '../domain/etcd-shell.ts';
+import { callTypedApi, requestJson } from '../kube/calls.ts';
+import { removeCreationMarker } from '../lab/build/marker.ts';
+import { CONTROL_PLANE_PROGRAMS } from '../domain/control-plane-pods.ts';
+import { etcdCurlCommand } from '../domain/etcd-shell.ts';
 import { supervisorOf } from '../domain/facts.ts';
 import type { Evidence } from '../record/events.ts';
 import { asError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
-import { type HostJob, JOB_SCRIPT, startJob, untilStage } from './host-job.ts';
-import { apiserverOn, keeperOf, type Operation, restarting, stackedEtcd } from './operation.ts';
-import { installerObstacles, upgradeObstacles } from './upgrade-obstacles.ts';
-import { KUBELET_UPGRADED, PODS_UPGRADED, PROCEED, UPGRADE_FOLDER, UPGRADE_JOB } from './upgrade-programs.ts';
+import { type HostJob, JOB_SCRIPT_FILE, startJob, waitForJobStage } from './host-job.ts';
+import {
+  apiClientForHost,
+  vipManagerPrograms,
+  type MaintenanceOperation,
+  restartEffect,
+  stackedEtcdPrograms,
+} from './operation.ts';
+import { installCommandObstacles, upgradeObstacles } from './upgrade-obstacles.ts';
+import {
+  STAGE_KUBELET_UPGRADED,
+  STAGE_PODS_UPGRADED,
+  PROCEED_FILE,
+  UPGRADE_FOLDER,
+  UPGRADE_JOB_NAME,
+} from './upgrade-programs.ts';
 
-const BACK_TIMEOUT_MS = 120_000;
+const RECOVERY_TIMEOUT_MS = 120_000;
 /** If a new kubelet restarts the pods, it does so within 5 s. After this longer time, holdfast assumes that no restart follows. */
-const RESTARTS_WITHIN_S = 30;
+const POD_RESTART_WINDOW_S = 30;
 
 /**
  * Describes the upgrade job, with two extra stages. "refused" means that the apiserver or etcd refuses connections (curl's exit code 7).
@@ -28,15 +40,15 @@ const RESTARTS_WITHIN_S = 30;
 function upgradeJob({ testbed, topology }: Cluster, name: string): HostJob {
   const requests = [
     `curl -sk -m 1 https://127.0.0.1:${topology.cluster.apiPort}/livez`,
-    ...stackedEtcd(topology, name).map(() => etcdCurl(topology, name, 'version', 1)),
+    ...stackedEtcdPrograms(topology, name).map(() => etcdCurlCommand(topology, name, 'version', 1)),
   ];
   const look = [
-    `[ -z "$(find ${KUBELET_UPGRADED} -mmin +${RESTARTS_WITHIN_S / 60} 2> /dev/null)" ] || echo settled`,
+    `[ -z "$(find ${STAGE_KUBELET_UPGRADED} -mmin +${POD_RESTART_WINDOW_S / 60} 2> /dev/null)" ] || echo settled`,
     ...requests.map((request) => `${request} > /dev/null || [ $? != 7 ] || echo refused`),
   ].join('\n');
-  const place = { host: testbed.host(name), name: UPGRADE_JOB, folder: UPGRADE_FOLDER };
-  const afterFailure = `Neither the host nor holdfast heal continues it: remove the cause, then run there: sh ${UPGRADE_FOLDER}/${JOB_SCRIPT}`;
-  return { ...place, lastStage: KUBELET_UPGRADED, canResume: true, look, afterFailure };
+  const place = { host: testbed.host(name), name: UPGRADE_JOB_NAME, folder: UPGRADE_FOLDER };
+  const afterFailure = `Neither the host nor holdfast heal continues it: remove the cause, then run there: sh ${UPGRADE_FOLDER}/${JOB_SCRIPT_FILE}`;
+  return { ...place, lastStage: STAGE_KUBELET_UPGRADED, canResume: true, look, afterFailure };
 }
 
 /**
@@ -44,47 +56,58 @@ function upgradeJob({ testbed, topology }: Cluster, name: string): HostJob {
  * it finishes, including kubelet, even if holdfast is killed.
  * @param meanwhile runs after the first control-plane pod has stopped. If it cuts the host's power, the upgrade resumes afterwards.
  */
-export function upgradePods(cluster: Cluster, name: string, meanwhile?: () => Promise<void>): Operation {
+export function upgradePods(
+  cluster: Cluster,
+  name: string,
+  meanwhile?: () => Promise<void>,
+): MaintenanceOperation {
   const { testbed, topology } = cluster;
   const job = upgradeJob(cluster, name);
   return {
     kind: 'kubeadm-upgrade',
     host: name,
-    effect: restarting(name, [...CONTROL_PLANE, ...stackedEtcd(topology, name)]),
+    effect: restartEffect(name, [...CONTROL_PLANE_PROGRAMS, ...stackedEtcdPrograms(topology, name)]),
     changes: ['manifests'],
     obstacles: () => upgradeObstacles(cluster, job.host),
     begin: async () => {
       // The marker is removed so that later runs do not mistake the lab for a cluster of its former release.
-      if (topology.cluster.isLab) await removeMarker(testbed);
+      if (topology.cluster.isLab) await removeCreationMarker(testbed);
       await startJob(job);
-      return untilStage(job, ['refused', PODS_UPGRADED]);
+      return waitForJobStage(job, ['refused', STAGE_PODS_UPGRADED]);
     },
     finish: async () => {
       await meanwhile?.();
-      await untilStage(job, [PODS_UPGRADED]);
-      return [await apiserverVersion(cluster, job.host)];
+      await waitForJobStage(job, [STAGE_PODS_UPGRADED]);
+      return [await verifyApiserverVersion(cluster, job.host)];
     },
   };
 }
 
 /** Returns the operation that replaces kubelet. `upgradePods` must have run on the node first. */
-export function upgradeKubelet(cluster: Cluster, name: string): Operation {
+export function upgradeKubelet(cluster: Cluster, name: string): MaintenanceOperation {
   const { topology } = cluster;
   const job = upgradeJob(cluster, name);
-  const keeper = keeperOf(topology).filter((one) => supervisorOf(one, topology, name) === 'static-pod');
+  const keeper = vipManagerPrograms(topology).filter(
+    (one) => supervisorOf(one, topology, name) === 'static-pod',
+  );
   return {
     kind: 'kubelet-upgrade',
     host: name,
-    effect: restarting(name, [...CONTROL_PLANE, ...stackedEtcd(topology, name), ...keeper, 'kubelet']),
+    effect: restartEffect(name, [
+      ...CONTROL_PLANE_PROGRAMS,
+      ...stackedEtcdPrograms(topology, name),
+      ...keeper,
+      'kubelet',
+    ]),
     changes: ['manifests'],
-    obstacles: () => installerObstacles(cluster, job.host),
+    obstacles: () => installCommandObstacles(cluster, job.host),
     begin: async () => {
-      await job.host.run(['touch', `${UPGRADE_FOLDER}/${PROCEED}`]);
-      return untilStage(job, ['refused', 'settled']);
+      await job.host.run(['touch', `${UPGRADE_FOLDER}/${PROCEED_FILE}`]);
+      return waitForJobStage(job, ['refused', 'settled']);
     },
     finish: async () => {
-      await untilStage(job, [KUBELET_UPGRADED]);
-      return [await kubeletVersion(cluster, name), await apiserverVersion(cluster, job.host)];
+      await waitForJobStage(job, [STAGE_KUBELET_UPGRADED]);
+      return [await verifyKubeletVersion(cluster, name), await verifyApiserverVersion(cluster, job.host)];
     },
   };
 }
@@ -93,27 +116,31 @@ export function upgradeKubelet(cluster: Cluster, name: string): Operation {
  * Waits until the host's apiserver reports the new version. The request uses holdfast's credentials, because the apiserver may refuse
  * anonymous requests.
  */
-function apiserverVersion(cluster: Cluster, host: Host): Promise<Evidence> {
-  return awaitVersion('the apiserver', host, async () => {
-    const { gitVersion } = await sendTo<VersionInfo>(apiserverOn(cluster, host.name), 'GET', '/version');
+function verifyApiserverVersion(cluster: Cluster, host: Host): Promise<Evidence> {
+  return waitForNewVersion('the apiserver', host, async () => {
+    const { gitVersion } = await requestJson<VersionInfo>(
+      apiClientForHost(cluster, host.name),
+      'GET',
+      '/version',
+    );
     return gitVersion;
   });
 }
 
-function kubeletVersion(cluster: Cluster, name: string): Promise<Evidence> {
-  return awaitVersion('the API', cluster.testbed.host(name), async () => {
-    const node = await call(cluster, ({ core }) => core.readNode({ name }));
+function verifyKubeletVersion(cluster: Cluster, name: string): Promise<Evidence> {
+  return waitForNewVersion('the API', cluster.testbed.host(name), async () => {
+    const node = await callTypedApi(cluster, ({ core }) => core.readNode({ name }));
     return node.status?.nodeInfo?.kubeletVersion;
   });
 }
 
-async function awaitVersion(
+async function waitForNewVersion(
   witness: string,
   host: Host,
   readVersion: () => Promise<string | undefined>,
 ): Promise<Evidence> {
   const wanted = (await host.download(`${UPGRADE_FOLDER}/version`)).toString().trim();
-  const limit = { timeoutMs: BACK_TIMEOUT_MS, intervalMs: 500 };
+  const limit = { timeoutMs: RECOVERY_TIMEOUT_MS, intervalMs: 500 };
   return waitFor<Evidence>(`${host.name} to run ${wanted}`, limit, async () => {
     const version = await readVersion();
     const evidence = { witness, holds: true, detail: `${host.name} runs ${wanted}` };

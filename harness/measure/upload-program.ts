@@ -4,9 +4,9 @@ import { type Host, pasteableCommand } from '../hosts/host.ts';
 import { EnvironmentError } from '../util/errors.ts';
 
 /** The default folder for uploaded programs, which only root can write to. The probe pods mount it (fixtures/manifests/probe-pods.yaml). */
-const PROGRAMS = '/usr/local/lib/holdfast';
-const NOT_OWN = 73;
-const OWN_FOLDER = `mkdir -p -m 755 "$1" && { [ ! -L "$1" ] && [ -O "$1" ] || exit ${NOT_OWN}; }`;
+const DEFAULT_PROGRAM_FOLDER = '/usr/local/lib/holdfast';
+const FOREIGN_FOLDER_EXIT_CODE = 73;
+const CREATE_OWN_FOLDER_SCRIPT = `mkdir -p -m 755 "$1" && { [ ! -L "$1" ] && [ -O "$1" ] || exit ${FOREIGN_FOLDER_EXIT_CODE}; }`;
 
 /**
  * @param folder replaces the default folder, which needs root. Its owner is checked, because in /tmp another user could create it first and
@@ -21,14 +21,17 @@ export async function uploadProgram(
   folder?: string,
 ): Promise<string> {
   if (folder !== undefined) {
-    const argv = ['sh', '-c', OWN_FOLDER, 'sh', folder];
-    if ((await host.run(argv, { acceptExitCodes: [0, NOT_OWN] })).exitCode === NOT_OWN) {
+    const argv = ['sh', '-c', CREATE_OWN_FOLDER_SCRIPT, 'sh', folder];
+    if (
+      (await host.run(argv, { acceptExitCodes: [0, FOREIGN_FOLDER_EXIT_CODE] })).exitCode ===
+      FOREIGN_FOLDER_EXIT_CODE
+    ) {
       throw new EnvironmentError(`${host.name}: ${folder} belongs to another user, or is a link`, {
         hint: `holdfast runs programs from there. Remove it as root: ${pasteableCommand(['rm', '-r', folder])}`,
       });
     }
   }
-  const path = posix.join(folder ?? PROGRAMS, name);
+  const path = posix.join(folder ?? DEFAULT_PROGRAM_FOLDER, name);
   await host.upload(path, code);
   return path;
 }

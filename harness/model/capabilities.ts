@@ -2,135 +2,148 @@
 // behaviour of the individual programs.
 import { type Description, type HostRole, hostsWithRole } from '../domain/description.ts';
 import {
-  asksOwnMemberOnly,
-  etcdMembersOf,
+  usesOnlyLocalEtcdMember,
+  etcdHostsUsedBy,
   hasVipHolder,
-  holderLease,
-  isServedByHolder,
+  vipHolderLease,
+  isApiServedByVipHolder,
 } from '../domain/facts.ts';
-import { slowest, term, type Terms } from './budget.ts';
+import { slowestTerms, limitTerm, type TimeLimitTerms } from './time-limit.ts';
 import {
-  agreed,
-  type Answer,
-  anyOf,
-  balancerMs,
-  type ControlPlane,
-  electionWithin,
-  holdersInWords,
-  type Outcome,
-  outcome,
-  storeInWords,
-  throughVip,
+  unanimousAnswer,
+  type ModelAnswer,
+  anyAnswerTrue,
+  balancerDetectionMs,
+  type ControlPlaneState,
+  maxDatastoreElectionMs,
+  describeVipHolderProblem,
+  type CapabilityOutcome,
+  createOutcome,
+  describeDatastoreState,
+  worksThroughVip,
 } from './control-plane.ts';
-import type { VipOutcome } from './election.ts';
-import { GUARD_NOTICE_MS, guardStops } from './guard.ts';
-import { quorumClauses, quorumInWords } from './quorum.ts';
+import type { VipElectionResult } from './election.ts';
+import { GUARD_STOP_DELAY_MS, whyGuardStopsKeepalived } from './guard.ts';
+import { quorumClauses, describeQuorum } from './quorum.ts';
 import {
-  ETCD_CHECK_MS,
-  ETCD_CLIENT_GIVES_UP_MS,
-  etcdElectionMs,
+  MAX_ETCD_CHECK_DELAY_MS,
+  ETCD_CLIENT_TIMEOUT_MS,
+  maxEtcdElectionMs,
   etcdShutdownMs,
-  leaseTimes,
+  leaderElectionTimes,
 } from './timers.ts';
-import { moveOf, moveOfClients } from './vip-move.ts';
+import { predictVipMove, vipMoveSeenByClients } from './vip-move.ts';
 import {
   canSchedule,
-  dnsFrom,
-  leaderChange,
+  dnsFromNodeOutcome,
+  leaderChangeTerms,
   leaderChangeMs,
-  NEW_POD,
+  NEW_POD_CAPABILITY,
   newPodOutcome,
-  serviceOn,
-  workloadNodes,
+  serviceThroughNodeOutcome,
+  workerNames,
 } from './workload.ts';
 
-type Capability = readonly [name: string, outcomeIn: (plane: ControlPlane) => Outcome];
+type MeasuredCapability = readonly [name: string, outcomeIn: (plane: ControlPlaneState) => CapabilityOutcome];
 
-export function measuredCapabilities(topology: Description): readonly Capability[] {
+export function measuredCapabilities(topology: Description): readonly MeasuredCapability[] {
   const observer = topology.observer.name;
   const names = (role: HostRole): string[] => hostsWithRole(topology, role).map(({ name }) => name);
-  const capabilities: Capability[] = [
+  const capabilities: MeasuredCapability[] = [
     ['api', apiOutcome],
     ['api-read', apiOutcome],
-    ['api-read-cached', cachedOutcome],
+    ['api-read-cached', cachedReadOutcome],
     ['api-write', writeOutcome],
     ['api-watch', watchOutcome],
   ];
-  if (hasVipHolder(topology)) capabilities.push(['vip', vipOutcome], ['vip-unique', uniqueOutcome]);
+  if (hasVipHolder(topology)) capabilities.push(['vip', vipOutcome], ['vip-unique', singleVipHolderOutcome]);
   for (const host of names('master')) {
     capabilities.push([`apiserver ${host}`, (plane) => apiserverOutcome(host, plane)]);
   }
-  for (const host of names('etcd')) capabilities.push([`etcd ${host}`, (plane) => etcdOutcome(host, plane)]);
+  for (const host of names('etcd'))
+    capabilities.push([`etcd ${host}`, (plane) => etcdMemberOutcome(host, plane)]);
   capabilities.push(['scheduling', schedulingOutcome]);
-  capabilities.push([NEW_POD, (plane) => newPodOutcome(plane, writeOutcome(plane))]);
+  capabilities.push([NEW_POD_CAPABILITY, (plane) => newPodOutcome(plane, writeOutcome(plane))]);
   if (topology.cluster.hasWorkload && names('node').length > 0) {
     for (const node of names('node')) {
-      capabilities.push([`service ${node}`, (plane) => serviceOn(node, observer, plane)]);
-      capabilities.push([`service-from ${node}`, (plane) => serviceOn(node, node, plane)]);
+      capabilities.push([`service ${node}`, (plane) => serviceThroughNodeOutcome(node, observer, plane)]);
+      capabilities.push([`service-from ${node}`, (plane) => serviceThroughNodeOutcome(node, node, plane)]);
     }
-    capabilities.push(['service', serviceAsAWhole]);
+    capabilities.push(['service', serviceOnAnyNodeOutcome]);
   }
   if ((topology.dns ?? 'none') !== 'none') {
     for (const node of names('node'))
-      capabilities.push([`dns-from ${node}`, (plane) => dnsFrom(node, plane)]);
+      capabilities.push([`dns-from ${node}`, (plane) => dnsFromNodeOutcome(node, plane)]);
   }
   return capabilities;
 }
 
-const ETCD_CHECK = term("the apiserver's check of etcd", ETCD_CHECK_MS);
-const SILENT_MEMBER = term('the apiserver gives up a silent etcd member', ETCD_CLIENT_GIVES_UP_MS);
-const ELECTION = 'election of etcd (4 × election timeout)';
-const REFUSES_WRITES = 'etcd refuses every write until its alarm is disarmed';
+const ETCD_CHECK_TERMS = limitTerm("the apiserver's check of etcd", MAX_ETCD_CHECK_DELAY_MS);
+const SILENT_MEMBER_TIMEOUT_TERMS = limitTerm(
+  'the apiserver gives up a silent etcd member',
+  ETCD_CLIENT_TIMEOUT_MS,
+);
+const ETCD_ELECTION_TERM_NAME = 'election of etcd (4 × election timeout)';
+const ETCD_ALARM_REASON = 'etcd refuses every write until its alarm is disarmed';
 
 /** Returns the answer after the guards on the hosts have reacted, and the guards' reaction time if they change the answer. */
-function afterGuards(
-  { vip, vipBeforeGuards }: ControlPlane,
-  answerOf: (vip: readonly VipOutcome[]) => Answer,
-): { readonly answer: Answer; readonly guards: Terms } {
+function answerAfterGuardsReact(
+  { vip, vipBeforeGuards }: ControlPlaneState,
+  answerOf: (vip: readonly VipElectionResult[]) => ModelAnswer,
+): { readonly answer: ModelAnswer; readonly guards: TimeLimitTerms } {
   const answer = answerOf(vip);
   return {
     answer,
-    guards: answerOf(vipBeforeGuards) === answer ? [] : term('the guard stops keepalived', GUARD_NOTICE_MS),
+    guards:
+      answerOf(vipBeforeGuards) === answer
+        ? []
+        : limitTerm('the guard stops keepalived', GUARD_STOP_DELAY_MS),
   };
 }
 
 /** Predicts requests through the VIP that need etcd: quorum reads, writes and /readyz. */
-function apiOutcome(plane: ControlPlane): Outcome {
-  const { answer, guards } = afterGuards(plane, (vip) =>
-    throughVip(plane, (host) => plane.serves(host), vip),
+function apiOutcome(plane: ControlPlaneState): CapabilityOutcome {
+  const { answer, guards } = answerAfterGuardsReact(plane, (vip) =>
+    worksThroughVip(plane, (host) => plane.serves(host), vip),
   );
-  if (plane.quorum.state === 'lost') return outcome(answer, quorumClauses(plane.quorum), ETCD_CHECK);
-  const move = moveOfClients(plane);
-  const because = [move.because, ...(answer === true ? [] : [holdersInWords(plane)]), storeInWords(plane)];
+  if (plane.quorum.state === 'lost')
+    return createOutcome(answer, quorumClauses(plane.quorum), ETCD_CHECK_TERMS);
+  const move = vipMoveSeenByClients(plane);
+  const because = [
+    move.because,
+    ...(answer === true ? [] : [describeVipHolderProblem(plane)]),
+    describeDatastoreState(plane),
+  ];
   const notice =
     answer === false
       ? []
-      : slowest(
-          etcdChange(plane),
-          cutMember(usedByClients(plane), plane),
-          term('health checks of the balancer', balancerMs(plane)),
+      : slowestTerms(
+          etcdFailoverTerms(plane),
+          unreachableMemberTerms(apiserversUsedByClients(plane), plane),
+          limitTerm('health checks of the balancer', balancerDetectionMs(plane)),
         );
-  return outcome(answer, because, slowest(move.terms, guards, notice));
+  return createOutcome(answer, because, slowestTerms(move.terms, guards, notice));
 }
 
 /** Unlike reads, writes need etcd's quorum in every Kubernetes release. */
-function writeOutcome(plane: ControlPlane): Outcome {
-  if (plane.damage.refusesWrites) return outcome(false, REFUSES_WRITES);
+function writeOutcome(plane: ControlPlaneState): CapabilityOutcome {
+  if (plane.damage.refusesWrites) return createOutcome(false, ETCD_ALARM_REASON);
   const api = apiOutcome(plane);
   return plane.quorum.state === 'lost' ? { ...api, works: false } : api;
 }
 
 /** The watch probe measures how long a newly written object takes to arrive, so it depends on writes. */
-function watchOutcome(plane: ControlPlane): Outcome {
-  if (plane.damage.refusesWrites) return outcome(undefined, `${REFUSES_WRITES}, so that nothing changes`);
+function watchOutcome(plane: ControlPlaneState): CapabilityOutcome {
+  if (plane.damage.refusesWrites)
+    return createOutcome(undefined, `${ETCD_ALARM_REASON}, so that nothing changes`);
   return apiOutcome(plane);
 }
 
 /** Cached reads need no etcd, but without etcd the apiserver fails its liveness probe and is restarted. */
-function cachedOutcome(plane: ControlPlane): Outcome {
+function cachedReadOutcome(plane: ControlPlaneState): CapabilityOutcome {
   const api = apiOutcome(plane);
   if (api.works !== false) return api;
-  const answer = throughVip(plane, (host) => {
+  const answer = worksThroughVip(plane, (host) => {
     if (!plane.damage.runsProcess(host, 'kube-apiserver')) return false;
     return plane.serves(host) === true ? true : undefined;
   });
@@ -139,91 +152,95 @@ function cachedOutcome(plane: ControlPlane): Outcome {
   return { ...api, works: undefined, because };
 }
 
-function vipOutcome(plane: ControlPlane): Outcome {
-  const { answer, guards } = afterGuards(plane, (vip) =>
-    agreed(vip.map(({ holders }) => holders.length > 0)),
+function vipOutcome(plane: ControlPlaneState): CapabilityOutcome {
+  const { answer, guards } = answerAfterGuardsReact(plane, (vip) =>
+    unanimousAnswer(vip.map(({ holders }) => holders.length > 0)),
   );
-  const move = moveOf(plane);
+  const move = predictVipMove(plane);
   const because =
-    answer === true ? move.because : `no running ${keeperOf(plane)} can take the VIP${guardsInWords(plane)}`;
-  return outcome(answer, because, slowest(guards, move.leavesGap ? move.terms : []));
+    answer === true
+      ? move.because
+      : `no running ${vipManagerName(plane)} can take the VIP${describeGuardActions(plane)}`;
+  return createOutcome(answer, because, slowestTerms(guards, move.leavesGap ? move.terms : []));
 }
 
-function keeperOf({ topology }: ControlPlane): string {
+function vipManagerName({ topology }: ControlPlaneState): string {
   return topology.cluster.vip.by;
 }
 
 /** Returns a text such as "; the guard stops keepalived: m1 reaches no other host", or an empty string if no guard acts. */
-function guardsInWords({ topology, damage }: ControlPlane): string {
+function describeGuardActions({ topology, damage }: ControlPlaneState): string {
   const reasons = hostsWithRole(topology, 'master').flatMap(
-    ({ name }) => guardStops(topology, damage, name) ?? [],
+    ({ name }) => whyGuardStopsKeepalived(topology, damage, name) ?? [],
   );
   return reasons.length === 0 ? '' : `; the guard stops keepalived: ${reasons.join(', ')}`;
 }
 
-function uniqueOutcome(plane: ControlPlane): Outcome {
-  const { answer, guards } = afterGuards(plane, (vip) =>
-    agreed(vip.map(({ holders }) => holders.length <= 1)),
+function singleVipHolderOutcome(plane: ControlPlaneState): CapabilityOutcome {
+  const { answer, guards } = answerAfterGuardsReact(plane, (vip) =>
+    unanimousAnswer(vip.map(({ holders }) => holders.length <= 1)),
   );
   if (answer === true) {
-    const elected = holderLease(plane.topology)
+    const elected = vipHolderLease(plane.topology)
       ? 'only the holder of the lease has the VIP'
       : "all hosts that can hold the VIP receive each other's adverts, so only one is elected";
-    const because = `${elected}${guardsInWords(plane)}`;
-    return outcome(answer, because, guards);
+    const because = `${elected}${describeGuardActions(plane)}`;
+    return createOutcome(answer, because, guards);
   }
   const several = plane.vip.map(({ holders }) => holders).find((holders) => holders.length > 1) ?? [];
   const left = plane.vip.flatMap(({ holders, masters }) => holders.filter((host) => !masters.includes(host)));
   const why =
     left.length > 0
-      ? `${left[0]} keeps the address because its ${keeperOf(plane)} hangs or is gone, while another host takes it over`
+      ? `${left[0]} keeps the address because its ${vipManagerName(plane)} hangs or is gone, while another host takes it over`
       : `${several.join(' and ')} do not receive each other's adverts, so each becomes master`;
-  return outcome(answer, why, slowest(moveOf(plane).terms, guards));
+  return createOutcome(answer, why, slowestTerms(predictVipMove(plane).terms, guards));
 }
 
-function apiserverOutcome(host: string, plane: ControlPlane): Outcome {
+function apiserverOutcome(host: string, plane: ControlPlaneState): CapabilityOutcome {
   const { damage, topology } = plane;
-  if (!damage.linked(topology.observer.name, host)) return outcome(false, `${host} is unreachable`);
+  if (!damage.linked(topology.observer.name, host)) return createOutcome(false, `${host} is unreachable`);
   if (!damage.runsProcess(host, 'kube-apiserver')) {
-    return outcome(false, `no apiserver is running on ${host}`);
+    return createOutcome(false, `no apiserver is running on ${host}`);
   }
-  const needs = asksOwnMemberOnly(topology, host) ? 'its local etcd member' : 'etcd';
-  const because = `the apiserver on ${host} needs ${needs}; ${storeInWords(plane)}`;
+  const needs = usesOnlyLocalEtcdMember(topology, host) ? 'its local etcd member' : 'etcd';
+  const because = `the apiserver on ${host} needs ${needs}; ${describeDatastoreState(plane)}`;
   const answer = plane.serves(host);
-  return outcome(
+  return createOutcome(
     answer,
     because,
-    answer === false ? ETCD_CHECK : slowest(etcdChange(plane), cutMember([host], plane)),
+    answer === false
+      ? ETCD_CHECK_TERMS
+      : slowestTerms(etcdFailoverTerms(plane), unreachableMemberTerms([host], plane)),
   );
 }
 
-function etcdOutcome(host: string, plane: ControlPlane): Outcome {
+function etcdMemberOutcome(host: string, plane: ControlPlaneState): CapabilityOutcome {
   const { damage, topology, quorum } = plane;
   // An alarm also makes the member's health check fail (etcd, server/etcdserver/api/etcdhttp).
-  if (damage.refusesWrites) return outcome(false, REFUSES_WRITES);
+  if (damage.refusesWrites) return createOutcome(false, ETCD_ALARM_REASON);
   if (!damage.runsProcess(host, 'etcd') || !damage.linked(topology.observer.name, host)) {
-    return outcome(false, `${host} is down or unreachable`);
+    return createOutcome(false, `${host} is down or unreachable`);
   }
   // Every member's health check waits for the leader, and the impaired member may be the leader.
   const isImpaired = quorum.alive.some((member) => damage.impairment(member) !== undefined);
   const certain = quorum.state === 'possible' || isImpaired ? undefined : true;
   const answer = quorum.serving.includes(host) ? certain : false;
-  return outcome(answer, quorumInWords(quorum), [
-    ...term('shutdown of the member', leavingMs(plane)),
-    ...term(ELECTION, electionWithin(plane)),
+  return createOutcome(answer, describeQuorum(quorum), [
+    ...limitTerm('shutdown of the member', memberShutdownDelayMs(plane)),
+    ...limitTerm(ETCD_ELECTION_TERM_NAME, maxDatastoreElectionMs(plane)),
   ]);
 }
 
-function schedulingOutcome(plane: ControlPlane): Outcome {
-  if (plane.damage.refusesWrites) return outcome(false, REFUSES_WRITES);
+function schedulingOutcome(plane: ControlPlaneState): CapabilityOutcome {
+  if (plane.damage.refusesWrites) return createOutcome(false, ETCD_ALARM_REASON);
   const answer = canSchedule(plane);
-  const quorum = storeInWords(plane);
+  const quorum = describeDatastoreState(plane);
   if (answer !== true) {
     const because = `scheduling needs a scheduler and a controller-manager that can write to the API; ${quorum}`;
-    return outcome(answer, because);
+    return createOutcome(answer, because);
   }
   const changeMs = leaderChangeMs(plane);
-  const { durationMs, lookMs } = leaseTimes(plane.topology);
+  const { durationMs, lookMs } = leaderElectionTimes(plane.topology);
   const times =
     changeMs === Infinity
       ? 'its lease'
@@ -232,22 +249,27 @@ function schedulingOutcome(plane: ControlPlane): Outcome {
     changeMs === 0
       ? `all schedulers and controller-managers work; ${quorum}`
       : `a leader may be lost; another one takes over after ${times}; ${quorum}`;
-  return outcome(answer, because, [...leaderChange(plane), ...etcdChange(plane)]);
+  return createOutcome(answer, because, [...leaderChangeTerms(plane), ...etcdFailoverTerms(plane)]);
 }
 
 /** The Service works if it works through any node, as it would for a client that tries all nodes. */
-function serviceAsAWhole(plane: ControlPlane): Outcome {
-  const nodes = workloadNodes(plane).map((node) => serviceOn(node, plane.topology.observer.name, plane));
+function serviceOnAnyNodeOutcome(plane: ControlPlaneState): CapabilityOutcome {
+  const nodes = workerNames(plane).map((node) =>
+    serviceThroughNodeOutcome(node, plane.topology.observer.name, plane),
+  );
   const serving = nodes.filter(({ works }) => works === true);
   const best = serving.toSorted((one, other) => one.transitionMs - other.transitionMs)[0];
   if (best) return best;
-  return outcome(anyOf(nodes.map(({ works }) => works)), nodes.map(({ because }) => because).join('; '));
+  return createOutcome(
+    anyAnswerTrue(nodes.map(({ works }) => works)),
+    nodes.map(({ because }) => because).join('; '),
+  );
 }
 
 /**
  * Returns how long the election is delayed by a clean shutdown: an etcd leader exits only some time after its host has stopped responding.
  */
-function leavingMs({ quorum, damage, topology }: ControlPlane): number {
+function memberShutdownDelayMs({ quorum, damage, topology }: ControlPlaneState): number {
   const isShuttingDown = (host: string): boolean =>
     !damage.runs(host) && damage.lostProcess(host, 'keepalived')?.how === 'stopped';
   return quorum.members.some(isShuttingDown) ? etcdShutdownMs(topology) : 0;
@@ -257,16 +279,17 @@ function leavingMs({ quorum, damage, topology }: ControlPlane): number {
  * Returns how long apiservers need to recover from the loss of an etcd member: an election, plus a timeout if the member did not close its
  * connections.
  */
-function etcdChange(plane: ControlPlane): Terms {
+function etcdFailoverTerms(plane: ControlPlaneState): TimeLimitTerms {
   const { quorum, damage, topology, etcdLeader } = plane;
-  if (quorum.members.length === 0) return term('election of the datastore', electionWithin(plane));
+  if (quorum.members.length === 0)
+    return limitTerm('election of the datastore', maxDatastoreElectionMs(plane));
   // Without a quorum, switching to another member does not help.
   if (quorum.state === 'lost' || quorum.serving.length === quorum.members.length) return [];
   // With stacked etcd, apiservers use only their local member and cannot switch.
   const masters = hostsWithRole(topology, 'master');
-  if (masters.every(({ name }) => etcdMembersOf(topology, name)?.length === 1)) {
+  if (masters.every(({ name }) => etcdHostsUsedBy(topology, name)?.length === 1)) {
     const keepsLeader = quorum.state === 'kept' && quorum.serving.some((member) => member === etcdLeader);
-    return keepsLeader ? [] : term(ELECTION, etcdElectionMs(topology));
+    return keepsLeader ? [] : limitTerm(ETCD_ELECTION_TERM_NAME, maxEtcdElectionMs(topology));
   }
   const hasClosedConnections = quorum.members.every((member) => {
     const how = damage.lostProcess(member, 'etcd')?.how ?? 'killed';
@@ -275,11 +298,14 @@ function etcdChange(plane: ControlPlane): Terms {
       (damage.runs(member) && !quorum.alive.includes(member) && how !== 'paused')
     );
   });
-  return [...term(ELECTION, etcdElectionMs(topology)), ...(hasClosedConnections ? [] : SILENT_MEMBER)];
+  return [
+    ...limitTerm(ETCD_ELECTION_TERM_NAME, maxEtcdElectionMs(topology)),
+    ...(hasClosedConnections ? [] : SILENT_MEMBER_TIMEOUT_TERMS),
+  ];
 }
 
-function usedByClients({ topology, vip }: ControlPlane): readonly string[] {
-  const isDirect = isServedByHolder(topology);
+function apiserversUsedByClients({ topology, vip }: ControlPlaneState): readonly string[] {
+  const isDirect = isApiServedByVipHolder(topology);
   return isDirect
     ? vip.flatMap(({ holders }) => holders)
     : hostsWithRole(topology, 'master').map(({ name }) => name);
@@ -289,8 +315,13 @@ function usedByClients({ topology, vip }: ControlPlane): readonly string[] {
  * Adds the time for which an apiserver keeps sending requests to an etcd member that it no longer reaches
  * (test/fixtures/runs/cases/apiserver-cut-from-one-member.jsonl.gz).
  */
-function cutMember(masters: readonly string[], { topology, damage, quorum, serves }: ControlPlane): Terms {
+function unreachableMemberTerms(
+  masters: readonly string[],
+  { topology, damage, quorum, serves }: ControlPlaneState,
+): TimeLimitTerms {
   const hasCutMember = (master: string): boolean =>
-    (etcdMembersOf(topology, master) ?? quorum.members).some((member) => !damage.linked(master, member));
-  return masters.some((master) => serves(master) === true && hasCutMember(master)) ? SILENT_MEMBER : [];
+    (etcdHostsUsedBy(topology, master) ?? quorum.members).some((member) => !damage.linked(master, member));
+  return masters.some((master) => serves(master) === true && hasCutMember(master))
+    ? SILENT_MEMBER_TIMEOUT_TERMS
+    : [];
 }

@@ -1,32 +1,44 @@
 // Predicts the state of the control plane under a fault: which apiservers serve, and which hosts hold the VIP. An answer is true, false, or
 // undefined if it is uncertain.
-import { noticedWithinMs } from '../config/haproxy/balancer.ts';
+import { failureDetectionMs } from '../config/haproxy/balancer.ts';
 import { type Description, type HostPlan, hostsWithRole } from '../domain/description.ts';
-import { endpointPort, etcdMembersOf, hasVipHolder, isRouted, releaseOf, rowOf } from '../domain/facts.ts';
-import type { Placement } from '../domain/snapshot.ts';
+import {
+  endpointPort,
+  etcdHostsUsedBy,
+  hasVipHolder,
+  isVipRoutedByBgp,
+  releaseFactsOf,
+  distributionLayoutOf,
+} from '../domain/facts.ts';
+import type { ComponentPlacement } from '../domain/snapshot.ts';
 import type { TrackScript, VrrpInstance } from '../domain/vrrp.ts';
-import { sumOf, type Terms } from './budget.ts';
-import type { Damage } from './damage.ts';
-import { type ScriptOutcome, scriptSucceeds, type VipOutcome, vipOutcomes } from './election.ts';
-import { guardedDamage } from './guard.ts';
-import { leaseOutcomes } from './lease-election.ts';
-import { type Quorum, quorumInWords } from './quorum.ts';
-import { reroutedMs, routedAnswers } from './routers.ts';
-import { etcdElectionMs } from './timers.ts';
+import { sumOfTermsMs, type TimeLimitTerms } from './time-limit.ts';
+import type { ClusterDamage } from './damage.ts';
+import {
+  type ScriptResultPredictor,
+  scriptSucceeds,
+  type VipElectionResult,
+  possibleVrrpResults,
+} from './election.ts';
+import { damageAfterGuardsReact } from './guard.ts';
+import { possibleLeaseResults } from './lease-election.ts';
+import { type EtcdQuorumState, describeQuorum } from './quorum.ts';
+import { reroutingTimeMs, answersOfRoutedNodes } from './routers.ts';
+import { maxEtcdElectionMs } from './timers.ts';
 
-export type Answer = boolean | undefined;
+export type ModelAnswer = boolean | undefined;
 
 /** The predicted effect of a fault on one capability. */
-export interface Outcome {
+export interface CapabilityOutcome {
   /** Whether the capability works from the end of the transition until the fault is healed. Undefined means that either is possible. */
-  readonly works: Answer;
+  readonly works: ModelAnswer;
   /**
    * The time from the injection until the final state must be reached. Until then, a working capability may fail, and a failing capability
    * may still answer pending requests.
    */
   readonly transitionMs: number;
   /** The terms that add up to `transitionMs`. */
-  readonly terms: Terms;
+  readonly terms: TimeLimitTerms;
   /** The reason for the outcome, as a clause without a full stop. */
   readonly because: string;
   /** The clauses of `because`, if it has several. The first is the main reason. */
@@ -37,13 +49,17 @@ export interface Outcome {
   readonly unread?: readonly string[];
 }
 
-export function outcome(works: Answer, because: string | readonly string[], terms: Terms = []): Outcome {
+export function createOutcome(
+  works: ModelAnswer,
+  because: string | readonly string[],
+  terms: TimeLimitTerms = [],
+): CapabilityOutcome {
   const reason =
     typeof because === 'string' ? { because } : { because: because.join('; '), clauses: because };
-  return { works, transitionMs: sumOf(terms), terms, ...reason };
+  return { works, transitionMs: sumOfTermsMs(terms), terms, ...reason };
 }
 
-export interface ControlPlane {
+export interface ControlPlaneState {
   readonly topology: Description;
   /** keepalived's VRRP instances, as they were read before the fault. */
   readonly instances: readonly VrrpInstance[];
@@ -51,48 +67,48 @@ export interface ControlPlane {
   readonly holder: string | undefined;
   /** The host of etcd's leader when the fault was injected, if it is known. */
   readonly etcdLeader?: string | undefined;
-  readonly placement?: Placement | undefined;
-  readonly damage: Damage;
-  readonly quorum: Quorum;
-  readonly vip: readonly VipOutcome[];
+  readonly placement?: ComponentPlacement | undefined;
+  readonly damage: ClusterDamage;
+  readonly quorum: EtcdQuorumState;
+  readonly vip: readonly VipElectionResult[];
   /** The possible VIP holders before the guards on the hosts react. */
-  readonly vipBeforeGuards: readonly VipOutcome[];
+  readonly vipBeforeGuards: readonly VipElectionResult[];
   /** Whether a host's apiserver serves quorum reads and writes for the clients that can reach it. */
-  readonly serves: (master: string) => Answer;
+  readonly serves: (master: string) => ModelAnswer;
   /** Whether a keepalived check script succeeds. */
-  readonly checkSucceeds: ScriptOutcome;
+  readonly checkSucceeds: ScriptResultPredictor;
 }
 
-export function controlPlaneOf(
+export function predictControlPlane(
   topology: Description,
   instances: readonly VrrpInstance[],
-  damage: Damage,
+  damage: ClusterDamage,
   knownHolder: string | undefined,
-  quorum: Quorum,
-): ControlPlane {
+  quorum: EtcdQuorumState,
+): ControlPlaneState {
   const masters = hostsWithRole(topology, 'master').map(({ name }) => name);
   const isLeased = ['kube-vip', 'Talos'].includes(topology.cluster.vip.by);
   // If the lease holder is unknown, any control-plane node could be the holder, so the model picks the first.
   const holder = knownHolder ?? (isLeased ? masters[0] : undefined);
   const known = new Map(masters.map((master) => [master, apiserverServes(master, topology, quorum, damage)]));
-  const serves = (master: string): Answer =>
+  const serves = (master: string): ModelAnswer =>
     known.has(master) ? known.get(master) : apiserverServes(master, topology, quorum, damage);
-  const checkSucceeds: ScriptOutcome = ({ host }, script) => {
-    if (looksForHaproxy(script)) return true;
-    return isAboutBalancer(topology, script)
-      ? scriptSucceeds(script, throughBalancer(topology, damage, host, serves), true)
+  const checkSucceeds: ScriptResultPredictor = ({ host }, script) => {
+    if (checksHaproxyProcess(script)) return true;
+    return checksBalancerPort(topology, script)
+      ? scriptSucceeds(script, worksThroughBalancer(topology, damage, host, serves), true)
       : scriptSucceeds(script, serves(host), damage.runsProcess(host, 'kube-apiserver'));
   };
-  const renews = (host: string): Answer => {
+  const renews = (host: string): ModelAnswer => {
     if (damage.refusesWrites) return false;
     if (!topology.cluster.vip.lease?.isThroughService) return serves(host);
-    return anyOf(masters.map((master) => damage.linked(host, master) && serves(master)));
+    return anyAnswerTrue(masters.map((master) => damage.linked(host, master) && serves(master)));
   };
-  const outcomes = (left: Damage): readonly VipOutcome[] =>
+  const outcomes = (left: ClusterDamage): readonly VipElectionResult[] =>
     isLeased && holder !== undefined
-      ? leaseOutcomes(masters, holder, left, renews)
-      : vipOutcomes(instances, left, holder, checkSucceeds);
-  const guarded = guardedDamage(topology, damage);
+      ? possibleLeaseResults(masters, holder, left, renews)
+      : possibleVrrpResults(instances, left, holder, checkSucceeds);
+  const guarded = damageAfterGuardsReact(topology, damage);
   const vip = outcomes(guarded);
   return {
     topology,
@@ -111,15 +127,20 @@ export function controlPlaneOf(
  * An apiserver needs an etcd member that has a leader. If it also reaches members without a leader, the outcome is uncertain, because its
  * etcd client does not check for a leader. If it is unknown which members the apiserver uses, all members must be able to serve.
  */
-function apiserverServes(master: string, topology: Description, quorum: Quorum, damage: Damage): Answer {
+function apiserverServes(
+  master: string,
+  topology: Description,
+  quorum: EtcdQuorumState,
+  damage: ClusterDamage,
+): ModelAnswer {
   if (!damage.runsProcess(master, 'kube-apiserver')) return false;
-  const withoutEtcd = releaseOf(topology).readsNeedQuorum ? false : undefined;
+  const withoutEtcd = releaseFactsOf(topology).readsNeedQuorum ? false : undefined;
   if (quorum.state === 'lost') return withoutEtcd;
   if (quorum.members.length === 0) {
     const isCutOff = topology.hosts.some(({ name }) => damage.runs(name) && !damage.linked(master, name));
     return isCutOff ? undefined : true;
   }
-  const asked = etcdMembersOf(topology, master);
+  const asked = etcdHostsUsedBy(topology, master);
   const reached = quorum.alive.filter(
     (member) => (asked?.includes(member) ?? true) && damage.linked(master, member),
   );
@@ -132,76 +153,78 @@ function apiserverServes(master: string, topology: Description, quorum: Quorum, 
 }
 
 /** A script that only looks for HAProxy's process always succeeds, because no fault stops HAProxy while its host runs. */
-function looksForHaproxy({ command, content = '' }: TrackScript): boolean {
+function checksHaproxyProcess({ command, content = '' }: TrackScript): boolean {
   return /\b(killall -0|pkill -0|pidof|pgrep|is-active)\b[^\n]*\bhaproxy\b/.test(`${command}\n${content}`);
 }
 
-function isAboutBalancer(topology: Description, { command, content = '' }: TrackScript): boolean {
+function checksBalancerPort(topology: Description, { command, content = '' }: TrackScript): boolean {
   const port = topology.cluster.balancer?.port ?? endpointPort(topology);
   return topology.cluster.balancer !== undefined && `${command}${content}`.includes(`:${port}`);
 }
 
 /** Whether the balancer on a host serves clients. Once it has noticed which apiservers are down, one working apiserver is enough. */
-function throughBalancer(
+function worksThroughBalancer(
   topology: Description,
-  damage: Damage,
+  damage: ClusterDamage,
   host: string,
-  answers: (master: string) => Answer,
-): Answer {
-  const reached = balancedMasters(topology).filter(({ name }) => damage.linked(host, name));
+  answers: (master: string) => ModelAnswer,
+): ModelAnswer {
+  const reached = hostsBehindBalancer(topology).filter(({ name }) => damage.linked(host, name));
   const isKept = reached.some(({ name }) => answers(name) !== true && acceptsConnections(name, damage));
-  const answer = anyOf(reached.map(({ name }) => answers(name)));
+  const answer = anyAnswerTrue(reached.map(({ name }) => answers(name)));
   return answer === true && isKept && topology.cluster.balancer?.hungMs === 'never' ? undefined : answer;
 }
 
-function balancedMasters(topology: Description): readonly HostPlan[] {
+function hostsBehindBalancer(topology: Description): readonly HostPlan[] {
   const servers = topology.cluster.balancer?.servers;
   return hostsWithRole(topology, 'master').filter(({ name }) => servers?.includes(name) ?? true);
 }
 
 /** The kernel still accepts connections for a paused process, and on a frozen host. */
-function acceptsConnections(master: string, damage: Damage): boolean {
+function acceptsConnections(master: string, damage: ClusterDamage): boolean {
   if (damage.isFrozen(master)) return true;
   const lost = damage.lostProcess(master, 'kube-apiserver');
   return damage.runs(master) && (lost === undefined || lost.how === 'paused');
 }
 
 /** Returns how long etcd may be without a leader. Any lost member may have been the leader. */
-export function electionWithin(plane: ControlPlane): number {
+export function maxDatastoreElectionMs(plane: ControlPlaneState): number {
   const { quorum, topology } = plane;
-  if (quorum.members.length === 0) return ownStoreElectionMs(plane);
-  return quorum.serving.length === quorum.members.length ? 0 : etcdElectionMs(topology);
+  if (quorum.members.length === 0) return nonEtcdElectionMs(plane);
+  return quorum.serving.length === quorum.members.length ? 0 : maxEtcdElectionMs(topology);
 }
 
 /**
  * Returns the election time of a datastore other than etcd that runs on the control-plane nodes, or 0 if it needs no election
  * (test/fixtures/runs/cases/dqlite-elects-a-leader.jsonl.gz).
  */
-function ownStoreElectionMs({ topology, damage }: ControlPlane): number {
+function nonEtcdElectionMs({ topology, damage }: ControlPlaneState): number {
   const masters = hostsWithRole(topology, 'master').map(({ name }) => name);
   const isWhole = masters.every(
     (one) => damage.runs(one) && masters.every((other) => damage.linked(one, other)),
   );
-  return isWhole ? 0 : (rowOf(topology).storeElectionMs ?? 0);
+  return isWhole ? 0 : (distributionLayoutOf(topology).storeElectionMs ?? 0);
 }
 
-export function storeInWords(plane: ControlPlane): string {
-  const elects = plane.quorum.members.length === 0 && ownStoreElectionMs(plane) > 0;
-  return elects ? 'the datastore on the control-plane nodes may elect a leader' : quorumInWords(plane.quorum);
+export function describeDatastoreState(plane: ControlPlaneState): string {
+  const elects = plane.quorum.members.length === 0 && nonEtcdElectionMs(plane) > 0;
+  return elects
+    ? 'the datastore on the control-plane nodes may elect a leader'
+    : describeQuorum(plane.quorum);
 }
 
 /** Returns how long a balancer or router may keep sending clients to an apiserver that does not serve. */
-export function balancerMs({ topology, damage, vip, serves }: ControlPlane): number {
-  if (isRouted(topology)) return reroutedMs({ topology, damage }, serves);
+export function balancerDetectionMs({ topology, damage, vip, serves }: ControlPlaneState): number {
+  if (isVipRoutedByBgp(topology)) return reroutingTimeMs({ topology, damage }, serves);
   const balancer = topology.cluster.balancer;
-  const useless = balancedMasters(topology).filter(({ name }) => serves(name) !== true);
-  if (!balancer || useless.length === 0) return 0;
-  const noticeMs = noticedWithinMs(balancer);
+  const notServing = hostsBehindBalancer(topology).filter(({ name }) => serves(name) !== true);
+  if (!balancer || notServing.length === 0) return 0;
+  const noticeMs = failureDetectionMs(balancer);
   const { hungMs = noticeMs } = balancer;
   const balancing = vip
     .flatMap(({ holders }) => holders)
     .filter((holder) => damage.linked(topology.observer.name, holder));
-  const isHung = useless.some(
+  const isHung = notServing.some(
     ({ name }) => acceptsConnections(name, damage) && balancing.some((host) => damage.linked(host, name)),
   );
   // If the balancer never notices a hung apiserver, `worksThroughBalancer` leaves the outcome uncertain instead.
@@ -212,16 +235,16 @@ export function balancerMs({ topology, damage, vip, serves }: ControlPlane): num
  * Whether a request from the observer through the VIP succeeds.
  * @param vip the possible VIP holders. Default: the holders after all transitions.
  */
-export function throughVip(
-  plane: ControlPlane,
-  answers: (holder: string) => Answer,
-  vip: readonly VipOutcome[] = plane.vip,
-): Answer {
-  if (!hasVipHolder(plane.topology)) return throughAnyMaster(plane, answers);
-  return agreed(
+export function worksThroughVip(
+  plane: ControlPlaneState,
+  answers: (holder: string) => ModelAnswer,
+  vip: readonly VipElectionResult[] = plane.vip,
+): ModelAnswer {
+  if (!hasVipHolder(plane.topology)) return worksThroughExternalBalancer(plane, answers);
+  return unanimousAnswer(
     vip.map(({ holders }) => {
-      const reached = answersOfHolders(plane, holders, answers);
-      const answer = agreed(reached);
+      const reached = answersOfReachableHolders(plane, holders, answers);
+      const answer = unanimousAnswer(reached);
       // With two holders, the last gratuitous ARP decides which holder clients reach, and connections break whenever that changes.
       return reached.length > 1 && answer === true ? undefined : answer;
     }),
@@ -229,22 +252,25 @@ export function throughVip(
 }
 
 /** Returns, for each VIP holder that clients can reach, whether it serves them. */
-export function answersOfHolders(
-  { topology, damage }: ControlPlane,
+export function answersOfReachableHolders(
+  { topology, damage }: ControlPlaneState,
   holders: readonly string[],
-  answers: (master: string) => Answer,
-): readonly Answer[] {
+  answers: (master: string) => ModelAnswer,
+): readonly ModelAnswer[] {
   return holders
     .filter((host) => damage.linked(topology.observer.name, host))
     .map((host) =>
-      topology.cluster.balancer ? throughBalancer(topology, damage, host, answers) : answers(host),
+      topology.cluster.balancer ? worksThroughBalancer(topology, damage, host, answers) : answers(host),
     );
 }
 
 /** An unknown load balancer may choose any control-plane node, so the outcome is certain only if all agree. */
-function throughAnyMaster({ topology, damage }: ControlPlane, answers: (master: string) => Answer): Answer {
-  if (isRouted(topology)) return agreed(routedAnswers({ topology, damage }, answers));
-  return agreed(
+function worksThroughExternalBalancer(
+  { topology, damage }: ControlPlaneState,
+  answers: (master: string) => ModelAnswer,
+): ModelAnswer {
+  if (isVipRoutedByBgp(topology)) return unanimousAnswer(answersOfRoutedNodes({ topology, damage }, answers));
+  return unanimousAnswer(
     hostsWithRole(topology, 'master').map(({ name }) => {
       const answer = answers(name);
       return answer === true && !damage.linked(topology.observer.name, name) ? undefined : answer;
@@ -253,25 +279,25 @@ function throughAnyMaster({ topology, damage }: ControlPlane, answers: (master: 
 }
 
 /** Returns the answer that all answers share, undefined if they differ, and false if the list is empty. */
-export function agreed(answers: readonly Answer[]): Answer {
+export function unanimousAnswer(answers: readonly ModelAnswer[]): ModelAnswer {
   if (answers.length === 0) return false;
   return answers.every((answer) => answer === answers[0]) ? answers[0] : undefined;
 }
 
 /** Returns true if any answer is true, false if all answers are false, and otherwise undefined. */
-export function anyOf(answers: readonly Answer[]): Answer {
+export function anyAnswerTrue(answers: readonly ModelAnswer[]): ModelAnswer {
   if (answers.includes(true)) return true;
   return answers.every((answer) => answer === false) ? false : undefined;
 }
 
 /** Describes why requests to the VIP can fail. */
-export function holdersInWords(plane: ControlPlane): string {
+export function describeVipHolderProblem(plane: ControlPlaneState): string {
   const { vip, damage, topology } = plane;
   if (!hasVipHolder(topology)) {
-    const useless = hostsWithRole(topology, 'master').flatMap(({ name }) =>
+    const notServing = hostsWithRole(topology, 'master').flatMap(({ name }) =>
       plane.serves(name) ? [] : [name],
     );
-    return `${useless.join(' and ') || 'some control-plane node'} may not be serving requests`;
+    return `${notServing.join(' and ') || 'some control-plane node'} may not be serving requests`;
   }
   const all = [...new Set(vip.flatMap(({ holders }) => holders))];
   const reached = all.filter((host) => damage.linked(topology.observer.name, host));

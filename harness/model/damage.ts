@@ -4,11 +4,11 @@ import type { FaultEffect } from '../record/events.ts';
 
 type ProcessDown = NonNullable<FaultEffect['processesDown']>[number];
 
-export interface Damage {
+export interface ClusterDamage {
   /** Returns a copy of this damage with the effect added. */
-  with(effect: FaultEffect): Damage;
+  with(effect: FaultEffect): ClusterDamage;
   /** Returns a copy of this damage in which the process is also stopped on these hosts. */
-  stopped(process: ProcessName, hosts: readonly string[]): Damage;
+  stopped(process: ProcessName, hosts: readonly string[]): ClusterDamage;
   /** Whether the host has power and is not frozen. */
   runs(host: string): boolean;
   isFrozen(host: string): boolean;
@@ -34,7 +34,10 @@ export interface Damage {
  * Combines the effects of several faults.
  * @param hostsWithoutAdverts hosts whose VRRP adverts are lost in both directions, for whatever reason
  */
-export function damageOf(effects: readonly FaultEffect[], unheard: readonly string[] = []): Damage {
+export function damageFromEffects(
+  effects: readonly FaultEffect[],
+  hostsWithoutAdverts: readonly string[] = [],
+): ClusterDamage {
   const down = new Set(effects.flatMap(({ hostsDown = [] }) => hostsDown));
   const frozen = new Set(effects.flatMap(({ hostsFrozen = [] }) => hostsFrozen));
   const processes = effects.flatMap(({ processesDown = [] }) => processesDown);
@@ -43,20 +46,21 @@ export function damageOf(effects: readonly FaultEffect[], unheard: readonly stri
     effects.flatMap((effect) => (effect.impaired ?? []).map(({ host, by }) => [host, by] as const)),
   );
   const runs = (host: string): boolean => !down.has(host) && !frozen.has(host);
-  const lostProcess: Damage['lostProcess'] = (host, process) =>
+  const lostProcess: ClusterDamage['lostProcess'] = (host, process) =>
     processes.find((lost) => lost.host === host && lost.process === process);
-  const isCut: Damage['hears'] = (to, from, traffic) =>
+  const isCut: ClusterDamage['hears'] = (to, from, traffic) =>
     cuts.some(
       (cut) => cut.from === from && cut.to === to && (cut.traffic === 'all' || cut.traffic === traffic),
     );
-  const hears: Damage['hears'] = (to, from, traffic) =>
+  const hears: ClusterDamage['hears'] = (to, from, traffic) =>
     to === from ||
-    (!isCut(to, from, traffic) && !(traffic === 'vrrp' && (unheard.includes(to) || unheard.includes(from))));
+    (!isCut(to, from, traffic) &&
+      !(traffic === 'vrrp' && (hostsWithoutAdverts.includes(to) || hostsWithoutAdverts.includes(from))));
   return {
-    with: (effect) => damageOf([...effects, effect], unheard),
+    with: (effect) => damageFromEffects([...effects, effect], hostsWithoutAdverts),
     stopped: (process, hosts) => {
       const processesDown = hosts.map((host) => ({ host, process, how: 'stopped' as const }));
-      return damageOf([...effects, { processesDown }], unheard);
+      return damageFromEffects([...effects, { processesDown }], hostsWithoutAdverts);
     },
     runs,
     isFrozen: (host) => frozen.has(host) && !down.has(host),
@@ -72,32 +76,34 @@ export function damageOf(effects: readonly FaultEffect[], unheard: readonly stri
 }
 
 /** Returns the hosts on which nothing runs, because they are off or frozen. */
-export function hostsAway({ hostsDown = [], hostsFrozen = [] }: FaultEffect = {}): readonly string[] {
+export function hostsDownOrFrozen({ hostsDown = [], hostsFrozen = [] }: FaultEffect = {}): readonly string[] {
   return [...hostsDown, ...hostsFrozen];
 }
 
 /** Combines the effects of these faults. A fault without an effect does no damage. */
-export function damageBy(...faults: readonly { readonly effect?: FaultEffect | undefined }[]): Damage {
-  return damageOf(faults.flatMap(({ effect }) => effect ?? []));
+export function damageFromFaults(
+  ...faults: readonly { readonly effect?: FaultEffect | undefined }[]
+): ClusterDamage {
+  return damageFromEffects(faults.flatMap(({ effect }) => effect ?? []));
 }
 
 /** This limits the number of combinations. With more uncertain parts, only "all are back" and "all are down" are considered. */
-const MOST_UNDECIDED = 6;
+const MAX_UNCERTAIN_PARTS = 6;
 
 /**
  * Returns all states in which these effects may leave the cluster. A process or host that restarts by itself is down in some states and
  * back in others. Likewise, the adverts of an impaired host arrive in only some states.
  */
-export function possibleDamages(effects: readonly FaultEffect[]): Damage[] {
+export function possibleDamages(effects: readonly FaultEffect[]): ClusterDamage[] {
   const undecided = effects.flatMap((effect) => [
     ...(effect.processesDown ?? []).filter(({ comesBack }) => comesBack),
     ...(effect.hostsComeBack ?? []),
     ...(effect.impaired ?? []),
   ]);
   const impaired = effects.flatMap((effect) => effect.impaired ?? []);
-  const all = undecided.length > MOST_UNDECIDED ? [[], undecided] : subsetsOf(undecided);
+  const all = undecided.length > MAX_UNCERTAIN_PARTS ? [[], undecided] : subsetsOf(undecided);
   return all.map((back) =>
-    damageOf(
+    damageFromEffects(
       effects.map(({ processesDown = [], hostsDown = [], hostsComeBack = [], ...effect }) => ({
         ...effect,
         processesDown: processesDown.filter((process) => !back.includes(process)),

@@ -3,11 +3,11 @@ import { expect, test } from 'vitest';
 import { HOLDER, MASTERS, NODES, TOPOLOGY, VRRP_INSTANCES } from '../../test/fixtures/runs/good-run-plan.ts';
 import { expectationsOf } from '../../test/support/expectations.ts';
 import type { FaultEffect } from '../record/events.ts';
-import type { Prediction } from './prediction.ts';
+import type { CapabilityPrediction } from './prediction.ts';
 
 const [NODE, OTHER] = NODES;
 
-function dnsUnder(effect: FaultEffect): Prediction | undefined {
+function dnsUnder(effect: FaultEffect): CapabilityPrediction | undefined {
   const topology = { ...TOPOLOGY, dns: 'daemonset' as const };
   const found = expectationsOf(topology, VRRP_INSTANCES, [effect]);
   return found.find(({ capability }) => capability === `dns-from ${NODE}`);
@@ -18,7 +18,7 @@ test('a cluster without DNS has no expectations for it', () => {
   expect(found.filter(({ capability }) => capability.startsWith('dns'))).toEqual([]);
 });
 
-test.each<[string, FaultEffect, Partial<Prediction>]>([
+test.each<[string, FaultEffect, Partial<CapabilityPrediction>]>([
   ['must not fail without a fault', {}, { expected: 'must-not-fail' }],
   // 23.8 s until a new controller-manager leads, and 50 s until the master is removed from the endpoints.
   [

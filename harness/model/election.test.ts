@@ -1,9 +1,15 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { VRRP_INSTANCES } from '../../test/fixtures/runs/good-run-plan.ts';
-import { priorityWhile, type TrackScript, type VrrpInstance } from '../domain/vrrp.ts';
-import { damageOf, subsetsOf } from './damage.ts';
-import { type Candidate, electHolders, failsOnStatus, scriptSucceeds, vipOutcomes } from './election.ts';
+import { priorityForScriptResults, type TrackScript, type VrrpInstance } from '../domain/vrrp.ts';
+import { damageFromEffects, subsetsOf } from './damage.ts';
+import {
+  type VrrpCandidate,
+  simulateVrrpElection,
+  curlFailsOnHttpError,
+  scriptSucceeds,
+  possibleVrrpResults,
+} from './election.ts';
 
 const [first, second, third] = VRRP_INSTANCES as [VrrpInstance, VrrpInstance, VrrpInstance];
 const HOSTS = VRRP_INSTANCES.map(({ host }) => host);
@@ -28,7 +34,7 @@ describe('the election', () => {
           for (const holder of [undefined, ...HOSTS]) {
             const sideOf = (host: string): number => sides.findIndex((side) => side.includes(host));
             const hears = (to: string, from: string): boolean => sideOf(to) === sideOf(from);
-            const holders = electHolders(running, hears, holder);
+            const holders = simulateVrrpElection(running, hears, holder);
             for (const side of sides) {
               const present = running.filter(({ instance }) => side.includes(instance.host));
               const held = holders.filter((host) => side.includes(host));
@@ -59,7 +65,7 @@ describe('the election', () => {
           }));
           const hears = (to: string, from: string): boolean =>
             heard[3 * HOSTS.indexOf(to) + HOSTS.indexOf(from)] ?? false;
-          const holders = electHolders(all, hears, holder);
+          const holders = simulateVrrpElection(all, hears, holder);
           for (const one of all) {
             const others = all.filter(
               (other) =>
@@ -83,13 +89,13 @@ describe('the election', () => {
 
   test('keeps a holder of equal priority, and one of lower priority with nopreempt', () => {
     const all = (): boolean => true;
-    expect(electHolders(candidates([95, 95, 95]), all, first.host)).toEqual([first.host]);
-    expect(electHolders(candidates([95, 95, 95]), all, undefined)).toEqual([third.host]);
+    expect(simulateVrrpElection(candidates([95, 95, 95]), all, first.host)).toEqual([first.host]);
+    expect(simulateVrrpElection(candidates([95, 95, 95]), all, undefined)).toEqual([third.host]);
     const nonPreempting = candidates([100, 95, 90]).map(({ instance, priority }) => ({
       priority,
       instance: { ...instance, preempt: false },
     }));
-    expect(electHolders(nonPreempting, all, third.host)).toEqual([third.host]);
+    expect(simulateVrrpElection(nonPreempting, all, third.host)).toEqual([third.host]);
   });
 });
 
@@ -109,7 +115,9 @@ describe('the effective priority', () => {
     (priority, weights, failing, expected) => {
       const trackScripts = weights.map((weight) => script({ weight }));
       const fails = (one: TrackScript): boolean => failing.includes(trackScripts.indexOf(one));
-      expect(priorityWhile({ ...first, priority, trackScripts }, (one) => !fails(one))).toBe(expected);
+      expect(priorityForScriptResults({ ...first, priority, trackScripts }, (one) => !fails(one))).toBe(
+        expected,
+      );
     },
   );
 });
@@ -122,7 +130,7 @@ describe('a check script', () => {
     ['curl -k http://127.0.0.1:8080/healthz', false],
     ['curl -k https://127.0.0.1:6443/file-f', false],
   ])('%s fails on an HTTP error: %s', (command, expected) => {
-    expect(failsOnStatus(command)).toBe(expected);
+    expect(curlFailsOnHttpError(command)).toBe(expected);
   });
 
   test('without -f accepts HTTP 500, but not a dead apiserver', () => {
@@ -138,7 +146,7 @@ describe('the VIP', () => {
 
   test('has two holders if only adverts are lost', () => {
     const cuts = HOSTS.slice(1).map((to) => ({ from: first.host, to, traffic: 'vrrp' as const }));
-    expect(vipOutcomes(VRRP_INSTANCES, damageOf([{ cuts }]), first.host, works)).toEqual([
+    expect(possibleVrrpResults(VRRP_INSTANCES, damageFromEffects([{ cuts }]), first.host, works)).toEqual([
       { masters: [first.host, second.host], holders: [first.host, second.host] },
     ]);
   });
@@ -148,31 +156,35 @@ describe('the VIP', () => {
     ['killed', [second.host, first.host]],
     ['paused', [second.host, first.host]],
   ] as const)('after keepalived on its holder was %s is on %j', (how, holders) => {
-    const damage = damageOf([{ processesDown: [{ host: first.host, process: 'keepalived', how }] }]);
-    expect(vipOutcomes(VRRP_INSTANCES, damage, first.host, works)[0]?.holders).toEqual(holders);
+    const damage = damageFromEffects([{ processesDown: [{ host: first.host, process: 'keepalived', how }] }]);
+    expect(possibleVrrpResults(VRRP_INSTANCES, damage, first.host, works)[0]?.holders).toEqual(holders);
   });
 
   test('goes to any of several backups of equal priority, and leaves no such holder', () => {
     const equal = VRRP_INSTANCES.map((instance) => ({ ...instance, priority: 100 }));
     const holdersIf = (hostsDown: readonly string[]): unknown =>
-      vipOutcomes(equal, damageOf([{ hostsDown }]), first.host, works).map(({ holders }) => holders);
+      possibleVrrpResults(equal, damageFromEffects([{ hostsDown }]), first.host, works).map(
+        ({ holders }) => holders,
+      );
     expect(holdersIf([first.host])).toEqual([[third.host], [second.host]]);
     expect(holdersIf([])).toEqual([[first.host]]);
   });
 
   test("stays if all checks fail, and moves if only the holder's check fails", () => {
-    const none = damageOf([]);
-    expect(vipOutcomes(VRRP_INSTANCES, none, first.host, () => false)[0]?.holders).toEqual([first.host]);
-    const oneFails = vipOutcomes(VRRP_INSTANCES, none, first.host, ({ host }) => host !== first.host);
+    const none = damageFromEffects([]);
+    expect(possibleVrrpResults(VRRP_INSTANCES, none, first.host, () => false)[0]?.holders).toEqual([
+      first.host,
+    ]);
+    const oneFails = possibleVrrpResults(VRRP_INSTANCES, none, first.host, ({ host }) => host !== first.host);
     expect(oneFails[0]?.holders).toEqual([second.host]);
-    const unknown = vipOutcomes(VRRP_INSTANCES, none, first.host, ({ host }) =>
+    const unknown = possibleVrrpResults(VRRP_INSTANCES, none, first.host, ({ host }) =>
       host === first.host ? undefined : true,
     );
     expect(unknown.map(({ holders }) => holders)).toEqual([[first.host], [second.host]]);
   });
 });
 
-function candidates(priorities: readonly number[]): Candidate[] {
+function candidates(priorities: readonly number[]): VrrpCandidate[] {
   return VRRP_INSTANCES.map((instance, index) => ({ instance, priority: priorities[index] ?? 1 }));
 }
 
@@ -184,8 +196,12 @@ describe('adverts with another interval', () => {
   const holdersIn = (version: 2 | 3, advertIntervalS: number): readonly string[] | undefined => {
     const instances = VRRP_INSTANCES.map((instance) => ({ ...instance, version }));
     const [one, ...others] = instances as [VrrpInstance, ...VrrpInstance[]];
-    return vipOutcomes([{ ...one, advertIntervalS }, ...others], damageOf([]), one.host, () => true)[0]
-      ?.holders;
+    return possibleVrrpResults(
+      [{ ...one, advertIntervalS }, ...others],
+      damageFromEffects([]),
+      one.host,
+      () => true,
+    )[0]?.holders;
   };
 
   test('are discarded in version 2, so two hosts hold the VIP, and accepted in version 3', () => {

@@ -3,19 +3,19 @@
 import {
   advertAddress,
   compareAddresses,
-  priorityWhile,
-  speaksWith,
+  priorityForScriptResults,
+  hasCompatibleAdverts,
   type TrackScript,
   type VrrpInstance,
 } from '../domain/vrrp.ts';
-import { groupedBy } from '../util/grouped.ts';
-import type { Damage } from './damage.ts';
+import { groupBy } from '../util/grouped.ts';
+import type { ClusterDamage } from './damage.ts';
 
 /** Returns whether a check script succeeds on a host, or undefined if that cannot be told from its command. */
-export type ScriptOutcome = (instance: VrrpInstance, script: TrackScript) => boolean | undefined;
+export type ScriptResultPredictor = (instance: VrrpInstance, script: TrackScript) => boolean | undefined;
 
 /** A host in the VRRP election, with the priority that it currently advertises. */
-export interface Candidate {
+export interface VrrpCandidate {
   readonly instance: VrrpInstance;
   readonly priority: number;
 }
@@ -30,21 +30,22 @@ export interface Candidate {
  * @param hears whether adverts from one host reach another
  * @param quickest the host whose timer fires first among hosts of equal priority. Default: the host with the highest address.
  */
-export function electHolders(
-  candidates: readonly Candidate[],
+export function simulateVrrpElection(
+  candidates: readonly VrrpCandidate[],
   hears: (to: string, from: string) => boolean,
   holder: string | undefined,
   quickest?: string,
 ): readonly string[] {
-  const lead = ({ instance }: Candidate): number => Number(instance.host === quickest);
+  const lead = ({ instance }: VrrpCandidate): number => Number(instance.host === quickest);
   const ranked = candidates.toSorted(
-    (one, other) => other.priority - one.priority || lead(other) - lead(one) || byRank(one, other),
+    (one, other) => other.priority - one.priority || lead(other) - lead(one) || compareCandidates(one, other),
   );
   const masters = new Set(ranked.filter(({ instance }) => instance.host === holder));
-  const heardBy = (one: Candidate): Candidate[] =>
+  const heardBy = (one: VrrpCandidate): VrrpCandidate[] =>
     [...masters].filter((other) => other !== one && hears(one.instance.host, other.instance.host));
-  const stepsDown = (one: Candidate): boolean => heardBy(one).some((other) => byRank(other, one) < 0);
-  const takesOver = (one: Candidate): boolean => {
+  const stepsDown = (one: VrrpCandidate): boolean =>
+    heardBy(one).some((other) => compareCandidates(other, one) < 0);
+  const takesOver = (one: VrrpCandidate): boolean => {
     const heard = heardBy(one);
     return (
       heard.length === 0 || (one.instance.preempt && heard.every(({ priority }) => priority < one.priority))
@@ -61,14 +62,14 @@ export function electHolders(
   return ranked.filter((one) => masters.has(one)).map(({ instance }) => instance.host);
 }
 
-function byRank(one: Candidate, other: Candidate): number {
+function compareCandidates(one: VrrpCandidate, other: VrrpCandidate): number {
   return (
     other.priority - one.priority ||
     compareAddresses(advertAddress(other.instance), advertAddress(one.instance))
   );
 }
 
-export interface VipOutcome {
+export interface VipElectionResult {
   /** The hosts that have the VIP: VRRP masters, and hosts whose keepalived could not remove the address. */
   readonly holders: readonly string[];
   /** The holders on which keepalived is in MASTER state. */
@@ -80,21 +81,21 @@ export interface VipOutcome {
  * priority race. In a race, the first advert silences the other backups, so their addresses do not decide.
  * @param holder the VIP holder when the fault was injected
  */
-export function vipOutcomes(
+export function possibleVrrpResults(
   instances: readonly VrrpInstance[],
-  damage: Damage,
+  damage: ClusterDamage,
   holder: string | undefined,
-  outcomeOf: ScriptOutcome,
-): readonly VipOutcome[] {
+  outcomeOf: ScriptResultPredictor,
+): readonly VipElectionResult[] {
   const running = instances.filter(({ host }) => damage.runsProcess(host, 'keepalived'));
-  const leftWithIt = holder !== undefined && keepsAddress(holder, damage, 'keepalived') ? [holder] : [];
+  const leftWithIt = holder !== undefined && isVipLeftOnHost(holder, damage, 'keepalived') ? [holder] : [];
   const hears = (to: string, from: string): boolean => hearsAdverts(running, damage, to, from);
-  return candidateLists(running, outcomeOf).flatMap((candidates) => {
+  return possibleCandidateLists(running, outcomeOf).flatMap((candidates) => {
     const isRace = new Set(candidates.map(({ priority }) => priority)).size < candidates.length;
     const elections = [undefined, ...(isRace ? running.map(({ host }) => host) : [])].map((quickest) =>
-      electHolders(candidates, hears, holder, quickest),
+      simulateVrrpElection(candidates, hears, holder, quickest),
     );
-    const different = groupedBy(elections, (masters) => masters.toSorted().join());
+    const different = groupBy(elections, (masters) => masters.toSorted().join());
     return [...different.values()].map(([masters = []]) => ({
       masters,
       holders: [...new Set([...masters, ...leftWithIt])],
@@ -105,29 +106,41 @@ export function vipOutcomes(
 /** Whether one host's adverts arrive at another host and are not discarded there. */
 export function hearsAdverts(
   instances: readonly VrrpInstance[],
-  damage: Damage,
+  damage: ClusterDamage,
   to: string,
   from: string,
 ): boolean {
   const [one, other] = [to, from].map((name) => instances.find(({ host }) => host === name));
-  return damage.hears(to, from, 'vrrp') && one !== undefined && other !== undefined && speaksWith(one, other);
+  return (
+    damage.hears(to, from, 'vrrp') &&
+    one !== undefined &&
+    other !== undefined &&
+    hasCompatibleAdverts(one, other)
+  );
 }
 
 /**
  * Whether the VIP stays on the host after a fault. A killed or paused process does not remove the VIP, and a frozen host still answers for
  * it.
  */
-export function keepsAddress(host: string, damage: Damage, process: 'keepalived' | 'kube-vip'): boolean {
+export function isVipLeftOnHost(
+  host: string,
+  damage: ClusterDamage,
+  process: 'keepalived' | 'kube-vip',
+): boolean {
   if (damage.isFrozen(host)) return true;
   const lost = damage.lostProcess(host, process);
   return damage.runs(host) && lost !== undefined && lost.how !== 'stopped';
 }
 
 /** Returns the candidates with their priorities, once for every combination of uncertain script results. */
-function candidateLists(instances: readonly VrrpInstance[], outcomeOf: ScriptOutcome): Candidate[][] {
-  return instances.reduce<Candidate[][]>(
+function possibleCandidateLists(
+  instances: readonly VrrpInstance[],
+  outcomeOf: ScriptResultPredictor,
+): VrrpCandidate[][] {
+  return instances.reduce<VrrpCandidate[][]>(
     (lists, instance) => {
-      const options = prioritiesOf(instance, outcomeOf);
+      const options = possiblePriorities(instance, outcomeOf);
       return lists.flatMap((list) =>
         options.map((priority) => (priority === undefined ? list : [...list, { instance, priority }])),
       );
@@ -137,13 +150,13 @@ function candidateLists(instances: readonly VrrpInstance[], outcomeOf: ScriptOut
 }
 
 /** Returns the priorities that an instance may have, depending on its scripts. An undefined entry stands for the FAULT state. */
-export function prioritiesOf(
+export function possiblePriorities(
   instance: VrrpInstance,
-  outcomeOf: ScriptOutcome,
+  outcomeOf: ScriptResultPredictor,
 ): readonly (number | undefined)[] {
   const results = new Map(instance.trackScripts.map((script) => [script, outcomeOf(instance, script)]));
   const when = (unknown: boolean): number | undefined =>
-    priorityWhile(instance, (script) => results.get(script) ?? unknown);
+    priorityForScriptResults(instance, (script) => results.get(script) ?? unknown);
   return [...new Set([when(true), when(false)])];
 }
 
@@ -158,22 +171,22 @@ export function scriptSucceeds(
   serving: boolean | undefined,
   running: boolean,
 ): boolean | undefined {
-  const local = requestsOf(script).filter((one) => /127\.0\.0\.1|localhost/.test(one));
+  const local = curlCommandsOf(script).filter((one) => /127\.0\.0\.1|localhost/.test(one));
   if (local.length === 0) return undefined;
   if (!running) return false;
-  return local.some(failsOnStatus) ? serving : true;
+  return local.some(curlFailsOnHttpError) ? serving : true;
 }
 
-export function requestsOf({
+export function curlCommandsOf({
   command,
   content,
 }: Pick<TrackScript, 'command' | 'content'>): readonly string[] {
-  const commands = content === undefined ? [command] : commandsIn(content);
+  const commands = content === undefined ? [command] : splitShellCommands(content);
   return commands.filter((one) => /\bcurl\b/.test(one));
 }
 
 /** Splits a script into commands, so that each option is attributed to the right command. */
-function commandsIn(script: string): readonly string[] {
+function splitShellCommands(script: string): readonly string[] {
   return script
     .replaceAll(/\\\n/g, ' ')
     .split('\n')
@@ -182,6 +195,6 @@ function commandsIn(script: string): readonly string[] {
 }
 
 /** Whether the curl command has -f, alone or combined with other letters. Without -f, an HTTP 500 counts as success. */
-export function failsOnStatus(command: string): boolean {
+export function curlFailsOnHttpError(command: string): boolean {
   return /(^|\s)(--fail(-with-body|-early)?|-[A-Za-z]*f[A-Za-z]*)(\s|$)/.test(command);
 }

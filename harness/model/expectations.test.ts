@@ -8,13 +8,13 @@ import {
   VRRP_INSTANCES,
 } from '../../test/fixtures/runs/good-run-plan.ts';
 import { expectationsOf } from '../../test/support/expectations.ts';
-import type { Plan } from '../domain/topology/topology.ts';
+import type { DescribedTopology } from '../domain/topology/topology.ts';
 import type { FaultEffect } from '../record/events.ts';
 import { subsetsOf } from './damage.ts';
-import type { Prediction } from './prediction.ts';
+import type { CapabilityPrediction } from './prediction.ts';
 
 const THIRD_ETCD = '10-10-103-98.etcd';
-const THREE_ETCD: Plan = {
+const THREE_ETCD: DescribedTopology = {
   ...TOPOLOGY,
   name: 'three-etcd',
   hosts: [
@@ -89,12 +89,13 @@ describe.each([
   });
 
   test('fewer failed hosts never make an expectation worse', () => {
-    const rank = ({ works }: Prediction): number => (works === false ? 0 : works === undefined ? 1 : 2);
+    const rank = ({ works }: CapabilityPrediction): number =>
+      works === false ? 0 : works === undefined ? 1 : 2;
     for (const hostsDown of subsets) {
       const worse = expectationsOf(topology, VRRP_INSTANCES, [{ hostsDown }]);
       const better = expectationsOf(topology, VRRP_INSTANCES, [{ hostsDown: hostsDown.slice(1) }]);
       for (const [index, prediction] of worse.entries()) {
-        expect(rank(prediction)).toBeLessThanOrEqual(rank(better[index] as Prediction));
+        expect(rank(prediction)).toBeLessThanOrEqual(rank(better[index] as CapabilityPrediction));
       }
     }
   });
@@ -135,7 +136,7 @@ describe('the expectations', () => {
     processesDown: [{ host: HOLDER, process, ...more }],
   });
 
-  test.each<[string, FaultEffect, Record<string, Prediction['expected']>]>([
+  test.each<[string, FaultEffect, Record<string, CapabilityPrediction['expected']>]>([
     [
       'isolate-vip-holder',
       isolated('all', others),
@@ -259,7 +260,11 @@ test('health requests may succeed until the apiserver detects the loss of quorum
   }
 });
 
-function predict(effects: readonly FaultEffect[], capability: string, topology: Plan = TOPOLOGY): Prediction {
+function predict(
+  effects: readonly FaultEffect[],
+  capability: string,
+  topology: DescribedTopology = TOPOLOGY,
+): CapabilityPrediction {
   const found = expectationsOf(topology, VRRP_INSTANCES, effects).find(
     (one) => one.capability === capability,
   );

@@ -8,16 +8,20 @@ import {
   STACKED_MASTERS,
 } from '../../test/fixtures/runs/found-topology.ts';
 import { expectationsOf } from '../../test/support/expectations.ts';
-import type { BalancerTimes, ClusterTimers, SourcedMs } from '../domain/description.ts';
-import type { Plan } from '../domain/topology/topology.ts';
+import type { BalancerTimes, ClusterTimers, DurationWithSource } from '../domain/description.ts';
+import type { DescribedTopology } from '../domain/topology/topology.ts';
 import type { FaultEffect } from '../record/events.ts';
 import { subsetsOf } from './damage.ts';
 import { scriptSucceeds } from './election.ts';
-import type { Prediction } from './prediction.ts';
+import type { CapabilityPrediction } from './prediction.ts';
 
 const API = ['api', 'api-read', 'api-write', 'api-watch'];
 
-function predict(topology: Plan, effects: readonly FaultEffect[], capability: string): Prediction {
+function predict(
+  topology: DescribedTopology,
+  effects: readonly FaultEffect[],
+  capability: string,
+): CapabilityPrediction {
   const instances = topology.cluster?.vip.by === 'keepalived' ? STACKED_INSTANCES : [];
   const found = expectationsOf(topology, instances, effects).find((one) => one.capability === capability);
   if (!found) throw new Error(`no expectation for ${capability}`);
@@ -57,7 +61,7 @@ describe('with etcd stacked on the masters', () => {
   });
 
   test('if systemd runs etcd, apiservers use all members and survive the loss of one', () => {
-    const bySystemd: Plan = {
+    const bySystemd: DescribedTopology = {
       ...STACKED,
       cluster: { ...FOUND, etcd: { servers: { 'cp-1': STACKED_MASTERS } } },
     };
@@ -77,7 +81,7 @@ describe('with etcd stacked on the masters', () => {
   test('the loss of a member on another host affects an apiserver for one leader election at most', () => {
     const down = [{ hostsDown: ['cp-3'] }];
     expect(predict(STACKED, down, 'apiserver cp-2').transitionMs).toBe(4_000);
-    const slowElection: Plan = {
+    const slowElection: DescribedTopology = {
       ...STACKED,
       cluster: { ...FOUND, timers: { etcdElection: { value: 2_500, from: 'etcd on cp-1' } } },
     };
@@ -94,15 +98,18 @@ describe('with etcd stacked on the masters', () => {
   test('a service is expected only if there is a workload', () => {
     const names = expectationsOf(STACKED, STACKED_INSTANCES, []).map(({ capability }) => capability);
     expect(names.filter((name) => name.startsWith('service'))).toEqual([]);
-    const withWorkload: Plan = { ...STACKED, cluster: { ...FOUND, hasWorkload: true } };
+    const withWorkload: DescribedTopology = { ...STACKED, cluster: { ...FOUND, hasWorkload: true } };
     const more = expectationsOf(withWorkload, STACKED_INSTANCES, []).map(({ capability }) => capability);
     expect(more).toContain('service worker-1');
   });
 });
 
 describe('with timers read from its programs', () => {
-  const sourced = (value: number): SourcedMs => ({ value, from: 'etcd on cp-1' });
-  const withTimers = (timers: ClusterTimers): Plan => ({ ...STACKED, cluster: { ...FOUND, timers } });
+  const sourced = (value: number): DurationWithSource => ({ value, from: 'etcd on cp-1' });
+  const withTimers = (timers: ClusterTimers): DescribedTopology => ({
+    ...STACKED,
+    cluster: { ...FOUND, timers },
+  });
   const down = [{ hostsDown: ['cp-3'] }];
 
   test('an election of etcd takes as long as its timeout says', () => {
@@ -133,7 +140,7 @@ describe('with timers read from its programs', () => {
 });
 
 describe('an apiserver', () => {
-  const withServers = (servers: Readonly<Record<string, readonly string[]>>): Plan => ({
+  const withServers = (servers: Readonly<Record<string, readonly string[]>>): DescribedTopology => ({
     ...STACKED,
     cluster: { ...FOUND, etcd: { ...FOUND.etcd, servers } },
   });
@@ -191,7 +198,7 @@ describe('with an endpoint that keepalived does not manage', () => {
 
 describe('with kube-vip', () => {
   const lease = { name: 'plndr-cp-lock', durationS: 5, retryPeriodS: 1 };
-  const topology: Plan = { ...STACKED, cluster: { ...FOUND, vip: { by: 'kube-vip', lease } } };
+  const topology: DescribedTopology = { ...STACKED, cluster: { ...FOUND, vip: { by: 'kube-vip', lease } } };
   const lost = (process: 'kube-apiserver' | 'kube-vip', how: 'killed' | 'paused'): FaultEffect => ({
     processesDown: [{ host: 'cp-1', process, how }],
   });
@@ -208,7 +215,7 @@ describe('with kube-vip', () => {
 
   test('the move is not judged if the times of the lease are unknown', () => {
     const vip = { by: 'kube-vip', lease: { ...lease, isGuess: true } } as const;
-    const guessed: Plan = { ...STACKED, cluster: { ...FOUND, vip } };
+    const guessed: DescribedTopology = { ...STACKED, cluster: { ...FOUND, vip } };
     expect(predict(guessed, [{ hostsDown: ['cp-1'] }], 'api').works).toBeUndefined();
     expect(predict(guessed, [{ hostsDown: ['cp-2'] }], 'vip').expected).toBe('must-not-fail');
   });
@@ -229,7 +236,7 @@ describe('with kube-vip', () => {
 });
 
 describe('with a VIP that every node announces to routers', () => {
-  const announced = (hungMs: number | 'never'): Plan => ({
+  const announced = (hungMs: number | 'never'): DescribedTopology => ({
     ...STACKED,
     cluster: { ...FOUND, vip: { by: 'other', bgp: 'all' }, balancer: { noticeMs: 30_000, hungMs } },
   });
@@ -263,7 +270,7 @@ describe('with a VIP that every node announces to routers', () => {
 });
 
 describe('with HAProxy behind the VIP', () => {
-  const behind = (balancer: BalancerTimes): Plan => ({
+  const behind = (balancer: BalancerTimes): DescribedTopology => ({
     ...STACKED,
     cluster: { ...FOUND, endpointPort: 9443, balancer },
   });

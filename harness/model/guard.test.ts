@@ -10,16 +10,21 @@ import {
   VRRP_INSTANCES,
 } from '../../test/fixtures/runs/good-run-plan.ts';
 import { expectationsOf } from '../../test/support/expectations.ts';
-import type { Plan } from '../domain/topology/topology.ts';
+import type { DescribedTopology } from '../domain/topology/topology.ts';
 import { masterDownMs, skewMs, TAKEOVER_ALLOWANCE_MS } from '../domain/vrrp.ts';
 import type { FaultEffect } from '../record/events.ts';
-import { planeUnder } from './impact.ts';
-import { damageOf } from './damage.ts';
-import { type Departure, departureBudget, departureOf, giveBackBudget } from './departure.ts';
-import { GUARD_NOTICE_MS, GUARD_RETURN_MS, guardStops } from './guard.ts';
-import type { Prediction } from './prediction.ts';
+import { controlPlaneUnderEffects } from './impact.ts';
+import { damageFromEffects } from './damage.ts';
+import {
+  type VrrpFailover,
+  vrrpFailoverLimit,
+  predictVrrpFailover,
+  vipFailbackLimit,
+} from './vrrp-failover.ts';
+import { GUARD_STOP_DELAY_MS, GUARD_RESTART_DELAY_MS, whyGuardStopsKeepalived } from './guard.ts';
+import type { CapabilityPrediction } from './prediction.ts';
 
-const GUARDED: Plan = { ...TOPOLOGY, guard: 'on' };
+const GUARDED: DescribedTopology = { ...TOPOLOGY, guard: 'on' };
 const [, successor] = VRRP_INSTANCES;
 
 function kubeletDown(host: string, more: object = {}): FaultEffect {
@@ -69,19 +74,19 @@ describe('the guard of the holder', () => {
     ['treats a frozen host as reachable', { hostsFrozen: [SUCCESSOR], hostsDown: [THIRD, ...NODES] }, false],
     ['does nothing on a host without power', { hostsDown: [HOLDER] }, false],
   ])('%s', (_, effect, stops) => {
-    expect(guardStops(GUARDED, damageOf([effect]), HOLDER) !== undefined).toBe(stops);
-    expect(guardStops(TOPOLOGY, damageOf([effect]), HOLDER)).toBeUndefined();
+    expect(whyGuardStopsKeepalived(GUARDED, damageFromEffects([effect]), HOLDER) !== undefined).toBe(stops);
+    expect(whyGuardStopsKeepalived(TOPOLOGY, damageFromEffects([effect]), HOLDER)).toBeUndefined();
   });
 });
 
 describe('with a guard', () => {
   test('a dead kubelet on the holder moves the VIP by a clean stop', () => {
     const departure = departureBy(kubeletDown(HOLDER));
-    expect(departure).toMatchObject({ kind: 'clean-stop', announced: true, noticeMs: GUARD_NOTICE_MS });
-    const budget = departureBudget(departure as Departure);
+    expect(departure).toMatchObject({ kind: 'clean-stop', announced: true, noticeMs: GUARD_STOP_DELAY_MS });
+    const budget = vrrpFailoverLimit(departure as VrrpFailover);
     expect(budget.terms[0]?.name).toBe('guard (3 rounds)');
     const skew = successor ? skewMs(successor) : Number.NaN;
-    expect(budget.totalMs).toBeCloseTo(GUARD_NOTICE_MS + skew + TAKEOVER_ALLOWANCE_MS, 6);
+    expect(budget.totalMs).toBeCloseTo(GUARD_STOP_DELAY_MS + skew + TAKEOVER_ALLOWANCE_MS, 6);
     expect(predict(kubeletDown(HOLDER), 'api')).toMatchObject({ works: true, expected: 'may-fail' });
     expect(predict(kubeletDown(HOLDER), 'vip-unique').expected).toBe('must-not-fail');
     expect(predict(kubeletDown(HOLDER), 'api', TOPOLOGY).expected).toBe('must-not-fail');
@@ -93,7 +98,7 @@ describe('with a guard', () => {
     }
     // The standby no longer takes part in the election.
     const both = [kubeletDown(SUCCESSOR), { hostsDown: [HOLDER] }];
-    const plane = planeUnder({ design: GUARDED, vrrp: VRRP_INSTANCES, holder: HOLDER }, both);
+    const plane = controlPlaneUnderEffects({ design: GUARDED, vrrp: VRRP_INSTANCES, holder: HOLDER }, both);
     expect(plane.vip.map(({ holders }) => holders)).toEqual([[THIRD]]);
   });
 
@@ -102,7 +107,7 @@ describe('with a guard', () => {
     expect(predict(isolated(HOLDER), 'vip-unique')).toMatchObject({
       works: true,
       expected: 'may-fail',
-      transitionMs: GUARD_NOTICE_MS,
+      transitionMs: GUARD_STOP_DELAY_MS,
     });
     expect(predict(isolated(HOLDER), 'vip-unique').because).toContain(`${HOLDER} reaches no other host`);
     // No other master receives the announcement.
@@ -122,7 +127,7 @@ describe('with a guard', () => {
     const vip = expectationsOf(GUARDED, VRRP_INSTANCES, effects).find(
       ({ capability }) => capability === 'vip',
     );
-    expect(vip).toMatchObject({ expected: 'must-fail', transitionMs: GUARD_NOTICE_MS });
+    expect(vip).toMatchObject({ expected: 'must-fail', transitionMs: GUARD_STOP_DELAY_MS });
   });
 
   test('the last master with power keeps the VIP', () => {
@@ -144,19 +149,25 @@ describe('with a guard', () => {
   });
 
   test('the time limit for taking the VIP back includes the guard', () => {
-    const without = giveBackBudget(VRRP_INSTANCES, HOLDER);
-    const budget = giveBackBudget(VRRP_INSTANCES, HOLDER, true);
+    const without = vipFailbackLimit(VRRP_INSTANCES, HOLDER);
+    const budget = vipFailbackLimit(VRRP_INSTANCES, HOLDER, true);
     expect(budget?.terms[0]?.name).toBe('guard (2 rounds)');
-    expect(budget?.totalMs).toBe(GUARD_RETURN_MS + (without?.totalMs ?? 0));
+    expect(budget?.totalMs).toBe(GUARD_RESTART_DELAY_MS + (without?.totalMs ?? 0));
   });
 });
 
-function departureBy(effect: FaultEffect, topology: Plan = GUARDED): Departure | undefined {
-  const plane = planeUnder({ design: topology, vrrp: VRRP_INSTANCES, holder: HOLDER }, [effect]);
-  return departureOf(plane);
+function departureBy(effect: FaultEffect, topology: DescribedTopology = GUARDED): VrrpFailover | undefined {
+  const plane = controlPlaneUnderEffects({ design: topology, vrrp: VRRP_INSTANCES, holder: HOLDER }, [
+    effect,
+  ]);
+  return predictVrrpFailover(plane);
 }
 
-function predict(effect: FaultEffect, capability: string, topology: Plan = GUARDED): Prediction {
+function predict(
+  effect: FaultEffect,
+  capability: string,
+  topology: DescribedTopology = GUARDED,
+): CapabilityPrediction {
   const found = expectationsOf(topology, VRRP_INSTANCES, [effect]).find(
     (one) => one.capability === capability,
   );

@@ -5,25 +5,25 @@ import { designOf } from '../advise/predict.ts';
 import { parseTopology } from '../config/read-topology.ts';
 import type { Description } from '../domain/description.ts';
 import {
-  type DescribedSnapshot,
+  type SnapshotWithDesign,
   type EtcdMember,
   type Health,
-  type Holder,
-  ifRead,
+  type VipHostState,
+  valueIfRead,
 } from '../domain/snapshot.ts';
 import type { FaultEffect } from '../record/events.ts';
 import { impact } from './impact.ts';
-import { REDUNDANCIES } from './redundancy.ts';
+import { REDUNDANCY_CAPABILITIES } from './redundancy.ts';
 
 const [DOWN, UNREAD] = [{ broken: 'does not answer' }, { unread: 'it was not asked' }] as const;
 const WORKERS = ['w1', 'w2'];
-const WANTED = [...Object.keys(REDUNDANCIES), 'api-write'];
+const WANTED = [...Object.keys(REDUNDANCY_CAPABILITIES), 'api-write'];
 
 function stacked(
   masters: readonly string[],
   isBalanced: boolean,
   usesAll: boolean,
-): Pick<DescribedSnapshot, 'design' | 'vrrp'> {
+): Pick<SnapshotWithDesign, 'design' | 'vrrp'> {
   const lines = [...masters, ...WORKERS].map(
     (name, index) =>
       `  - { name: ${name}, address: 10.10.102.${91 + index}, roles: [${masters.includes(name) ? 'master, etcd' : 'node'}] }`,
@@ -57,7 +57,7 @@ const snapshots = fc
     dns: fc.subarray(WORKERS, { minLength: 1 }),
     webhook: fc.subarray(WORKERS, { minLength: 1 }),
   })
-  .map(({ masters, isBalanced, usesAll, parts, spare, dns, webhook }): DescribedSnapshot => {
+  .map(({ masters, isBalanced, usesAll, parts, spare, dns, webhook }): SnapshotWithDesign => {
     // The first host holds the VIP, and works.
     const own = masters.map((host, index) => ({
       host,
@@ -111,20 +111,20 @@ const snapshots = fc
   })
   .filter((snapshot) => impact(snapshot, [], ['quorum'])[0]?.works === true);
 
-const hostIn = ({ design: { hosts } }: DescribedSnapshot, number: number): string =>
+const hostIn = ({ design: { hosts } }: SnapshotWithDesign, number: number): string =>
   hosts[number % hosts.length]?.name ?? '';
 
 /** The snapshot with one part, or one section, unread. */
-function hidden(snapshot: DescribedSnapshot, number: number): DescribedSnapshot {
+function hidden(snapshot: SnapshotWithDesign, number: number): SnapshotWithDesign {
   const [kind, host] = [number % 9, hostIn(snapshot, Math.floor(number / 9))];
-  const members = ifRead(snapshot.etcd) ?? [];
+  const members = valueIfRead(snapshot.etcd) ?? [];
   const ofHost = <T extends { readonly host?: string }>(all: readonly T[] | undefined, hide: (one: T) => T) =>
     (all ?? []).map((one) => (one.host === host ? hide(one) : one));
-  const changes: readonly Partial<DescribedSnapshot>[] = [
+  const changes: readonly Partial<SnapshotWithDesign>[] = [
     { etcd: ofHost<EtcdMember>(members, (one) => ({ ...one, health: UNREAD })) },
-    { apiservers: ofHost(ifRead(snapshot.apiservers), (one) => ({ ...one, health: UNREAD })) },
+    { apiservers: ofHost(valueIfRead(snapshot.apiservers), (one) => ({ ...one, health: UNREAD })) },
     {
-      holders: ofHost<Holder>(ifRead(snapshot.holders), () => ({
+      holders: ofHost<VipHostState>(valueIfRead(snapshot.holders), () => ({
         host,
         holds: false,
         isCandidate: true,
@@ -163,7 +163,7 @@ test('less knowledge changes an answer only to unknown', () => {
 });
 
 /** Hosts, programs and paths that can be missing. */
-function missing(snapshot: DescribedSnapshot, number: number): FaultEffect {
+function missing(snapshot: SnapshotWithDesign, number: number): FaultEffect {
   const [host, other] = [hostIn(snapshot, Math.floor(number / 6)), hostIn(snapshot, Math.floor(number / 60))];
   const process = (['etcd', 'kube-apiserver', 'keepalived', 'kube-scheduler'] as const)[number % 6];
   if (process) return { processesDown: [{ host, process, how: 'stopped' }] };
@@ -184,7 +184,7 @@ test('what is lost for lack of a member, program or path stays lost when more is
       (snapshot, some, more) => {
         const effects = some.map((number) => missing(snapshot, number));
         // Not the VIP: a host that cannot serve clients may hold it, and they get the API back when that host is lost as well.
-        const wanted = Object.keys(REDUNDANCIES).filter((name) => name !== 'takeover');
+        const wanted = Object.keys(REDUNDANCY_CAPABILITIES).filter((name) => name !== 'takeover');
         const lost = impact(snapshot, effects, wanted)
           .filter(({ works }) => works === false)
           .map(({ capability }) => capability);
@@ -201,7 +201,7 @@ test('what is lost for lack of a member, program or path stays lost when more is
 test('a member that is down counts like one that a fault has stopped', () => {
   fc.assert(
     fc.property(snapshots, fc.nat(), (snapshot, lost) => {
-      const members = ifRead(snapshot.etcd) ?? [];
+      const members = valueIfRead(snapshot.etcd) ?? [];
       const processesDown = members.flatMap(({ host, name, health }) =>
         health === DOWN ? { host: host ?? name, process: 'etcd' as const } : [],
       );

@@ -3,8 +3,8 @@ import { HOLDER, MASTERS, NODES, TOPOLOGY, VRRP_INSTANCES } from '../../test/fix
 import type { Description } from '../domain/description.ts';
 import type { FaultEffect } from '../record/events.ts';
 import { impact } from './impact.ts';
-import type { Prediction } from './prediction.ts';
-import { limitOf } from './worst-case.ts';
+import type { CapabilityPrediction } from './prediction.ts';
+import { allowedOutageMs } from './worst-case.ts';
 
 /** Each apiserver uses the member on its own host. */
 const STACKED: Description = {
@@ -36,7 +36,7 @@ function faultsOf(host: string): readonly FaultEffect[] {
   ];
 }
 
-function writes(design: Description, effect: FaultEffect): Prediction {
+function writes(design: Description, effect: FaultEffect): CapabilityPrediction {
   const [prediction] = impact({ design, vrrp: VRRP_INSTANCES, holder: HOLDER }, [effect], ['api-write']);
   if (!prediction) throw new Error('no prediction');
   return prediction;
@@ -46,7 +46,7 @@ describe('the failure of one host', () => {
   test.each(STACKED.hosts.map(({ name }) => name))('has a limit if etcd has three members: %s', (host) => {
     const unlimited = faultsOf(host).filter((effect) => {
       const prediction = writes(STACKED, effect);
-      return limitOf(prediction) === undefined && !prediction.isAvoidable;
+      return allowedOutageMs(prediction) === undefined && !prediction.isAvoidable;
     });
     expect(unlimited).toEqual([]);
   });
@@ -105,7 +105,7 @@ test('a cut of ports costs a failover only if it separates the member of the hol
       { design: STACKED, vrrp: VRRP_INSTANCES, holder: HOLDER, etcdLeader },
       [{ impaired: [{ host: from, by: 'a port is cut' }], portCuts: [{ from, to: HOLDER, ports: [port] }] }],
       ['api-write'],
-    ).map(limitOf)[0];
+    ).map(allowedOutageMs)[0];
   const failoverMs = writes(STACKED, { processesDown: [{ host: HOLDER, process: 'etcd' }] }).transitionMs;
   expect([limitMs(2380, from), limitMs(2380)]).toEqual([failoverMs, failoverMs]);
   for (const other of [limitMs(10250, from), limitMs(2380, third), limitMs(2380, HOLDER)])

@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { quorumOf, toleratedFailures } from '../domain/quorum.ts';
 import type { FaultEffect } from '../record/events.ts';
-import { damageOf, possibleDamages, subsetsOf } from './damage.ts';
-import { etcdQuorum, quorumInWords } from './quorum.ts';
+import { damageFromEffects, possibleDamages, subsetsOf } from './damage.ts';
+import { predictEtcdQuorum, describeQuorum } from './quorum.ts';
 
 const MEMBERS = ['a', 'b', 'c'];
 
@@ -38,7 +38,7 @@ describe.each([1, 2, 3])('with %i members, the quorum', (size) => {
   test('is lost exactly if no election can be won, for any lost members and one-way links', () => {
     for (const hostsDown of subsetsOf(members)) {
       for (const cuts of subsetsOf(links)) {
-        const quorum = etcdQuorum(members, damageOf([{ hostsDown, cuts }]));
+        const quorum = predictEtcdQuorum(members, damageFromEffects([{ hostsDown, cuts }]));
         const winners = winnersOf(members, hostsDown, cuts);
         expect(quorum.state === 'lost', JSON.stringify({ hostsDown, cuts })).toBe(winners.length === 0);
         expect(winners.every((winner) => quorum.serving.includes(winner))).toBe(true);
@@ -49,7 +49,7 @@ describe.each([1, 2, 3])('with %i members, the quorum', (size) => {
 
   test('has a description that contains the numbers of members', () => {
     for (const hostsDown of subsetsOf(members)) {
-      const words = quorumInWords(etcdQuorum(members, damageOf([{ hostsDown }])));
+      const words = describeQuorum(predictEtcdQuorum(members, damageFromEffects([{ hostsDown }])));
       expect(words).toContain(`${size} etcd member`);
       if (hostsDown.length > 0) expect(words).toContain(`${size - hostsDown.length} `);
     }
@@ -77,26 +77,26 @@ test('a leader is possible, but not certain, if two members reach each other onl
     { from: 'a', to: 'c', traffic: 'all' as const },
     { from: 'c', to: 'a', traffic: 'all' as const },
   ];
-  expect(etcdQuorum(MEMBERS, damageOf([{ cuts }])).state).toBe('possible');
+  expect(predictEtcdQuorum(MEMBERS, damageFromEffects([{ cuts }])).state).toBe('possible');
   const isolated = [
     ...cuts,
     { from: 'b', to: 'c', traffic: 'all' as const },
     { from: 'c', to: 'b', traffic: 'all' as const },
   ];
-  expect(etcdQuorum(MEMBERS, damageOf([{ cuts: isolated }]))).toMatchObject({
+  expect(predictEtcdQuorum(MEMBERS, damageFromEffects([{ cuts: isolated }]))).toMatchObject({
     state: 'kept',
     serving: ['a', 'b'],
   });
 });
 
 test('the description of a lost quorum names the failed member', () => {
-  const quorum = etcdQuorum(['a', 'b'], damageOf([{ hostsDown: ['a'] }]));
-  expect(quorumInWords(quorum)).toBe('2 etcd members need 2 for quorum; a is down, 1 is left');
+  const quorum = predictEtcdQuorum(['a', 'b'], damageFromEffects([{ hostsDown: ['a'] }]));
+  expect(describeQuorum(quorum)).toBe('2 etcd members need 2 for quorum; a is down, 1 is left');
 });
 
 describe('damage', () => {
   test('by lost adverts does not affect other traffic', () => {
-    const damage = damageOf([{ cuts: [{ from: 'a', to: 'b', traffic: 'vrrp' }] }]);
+    const damage = damageFromEffects([{ cuts: [{ from: 'a', to: 'b', traffic: 'vrrp' }] }]);
     expect([damage.hears('b', 'a', 'vrrp'), damage.hears('b', 'a', 'all'), damage.linked('a', 'b')]).toEqual([
       false,
       true,

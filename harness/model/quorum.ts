@@ -1,9 +1,9 @@
 // Models etcd's quorum under a fault.
 // https://etcd.io/docs/v3.4/faq/ ("Why an odd number of cluster members?"); raft, section 5.2 and 5.3.
 import { quorumOf } from '../domain/quorum.ts';
-import type { Damage } from './damage.ts';
+import type { ClusterDamage } from './damage.ts';
 
-export interface Quorum {
+export interface EtcdQuorumState {
   readonly members: readonly string[];
   readonly needed: number;
   /** The members whose etcd process is running. */
@@ -28,7 +28,11 @@ export interface Quorum {
  * hears from no quorum for an election timeout steps down.
  * @param leader the leader before the damage. If it is absent, any member may have been the leader.
  */
-export function etcdQuorum(members: readonly string[], damage: Damage, leader?: string): Quorum {
+export function predictEtcdQuorum(
+  members: readonly string[],
+  damage: ClusterDamage,
+  leader?: string,
+): EtcdQuorumState {
   // An empty list means that all members run on hosts that holdfast does not know, so no fault affects them.
   if (members.length === 0) return { members, needed: 0, alive: [], state: 'kept', leaders: [], serving: [] };
   const needed = quorumOf(members.length);
@@ -36,7 +40,7 @@ export function etcdQuorum(members: readonly string[], damage: Damage, leader?: 
   const peersOf = (member: string): string[] => alive.filter((other) => damage.linked(member, other));
   const leaders = alive.filter((member) => peersOf(member).length >= needed);
   const serving = alive.filter((member) => leaders.some((leader) => damage.linked(member, leader)));
-  const state = isPartition(alive, damage) ? 'kept' : 'possible';
+  const state = isCleanPartition(alive, damage) ? 'kept' : 'possible';
   const possible = leaders.filter((member) => member === leader || !leaders.includes(leader ?? ''));
   const isImpaired = possible.some((member) => damage.impairment(member) !== undefined);
   return {
@@ -51,7 +55,7 @@ export function etcdQuorum(members: readonly string[], damage: Damage, leader?: 
 }
 
 /** Whether the members form groups that are fully connected internally and fully separated from each other. */
-function isPartition(members: readonly string[], damage: Damage): boolean {
+function isCleanPartition(members: readonly string[], damage: ClusterDamage): boolean {
   const groupOf = (member: string): string =>
     members.filter((other) => damage.linked(member, other)).join(' ');
   return members.every((one) =>
@@ -64,12 +68,18 @@ function isPartition(members: readonly string[], damage: Damage): boolean {
 }
 
 /** Returns a text such as "2 etcd members need 2 for quorum; 10-10-103-96.node is down, 1 is left". */
-export function quorumInWords(quorum: Quorum): string {
+export function describeQuorum(quorum: EtcdQuorumState): string {
   return quorumClauses(quorum).join('; ');
 }
 
 /** Returns the rule for the quorum, and then the state of the members. */
-export function quorumClauses({ members, needed, alive, state, serving }: Quorum): readonly string[] {
+export function quorumClauses({
+  members,
+  needed,
+  alive,
+  state,
+  serving,
+}: EtcdQuorumState): readonly string[] {
   if (members.length === 0) return ['etcd runs on other hosts, which the fault does not affect'];
   const rule = `${members.length} etcd member${members.length === 1 ? ' needs' : 's need'} ${needed} for quorum`;
   const lost = members.filter((member) => !alive.includes(member));

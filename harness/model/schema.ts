@@ -1,11 +1,11 @@
 // The model's predictions, in the form in which result.json stores them.
 import { z } from 'zod';
-import { durationMs } from '../util/schema.ts';
+import { durationMsSchema } from '../util/schema.ts';
 
-export const stepTimeSchema = z.object({ name: z.string(), ms: durationMs }).readonly();
+export const namedDurationSchema = z.object({ name: z.string(), ms: durationMsSchema }).readonly();
 
-export const budgetSchema = z
-  .object({ terms: z.array(stepTimeSchema).readonly(), totalMs: durationMs })
+export const timeLimitSchema = z
+  .object({ terms: z.array(namedDurationSchema).readonly(), totalMs: durationMsSchema })
   .readonly()
   .describe('time limit for the failover, term by term');
 
@@ -13,16 +13,18 @@ export const expectationSchema = z
   .object({
     capability: z.string(),
     expected: z.enum(['must-fail', 'may-fail', 'must-not-fail']),
-    withinMs: durationMs.optional().describe('how long the capability may fail; it must work after that'),
+    withinMs: durationMsSchema
+      .optional()
+      .describe('how long the capability may fail; it must work after that'),
     reason: z.string(),
   })
   .readonly();
 
-export const designedSchema = z
+export const singleLossPromiseSchema = z
   .object({
     lost: z.enum(['host', 'apiserver']),
     host: z.string(),
-    withinMs: durationMs
+    withinMs: durationMsSchema
       .optional()
       .describe('milliseconds until writes succeed again; absent when they do not'),
     reason: z.string(),
@@ -33,6 +35,6 @@ export const designedSchema = z
   })
   .readonly();
 
-export type Budget = z.infer<typeof budgetSchema>;
+export type TimeLimit = z.infer<typeof timeLimitSchema>;
 export type Expectation = z.infer<typeof expectationSchema>;
-export type Designed = z.infer<typeof designedSchema>;
+export type SingleLossPromise = z.infer<typeof singleLossPromiseSchema>;

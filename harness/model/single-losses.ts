@@ -1,20 +1,20 @@
 // What the design promises for the loss of each single host, regardless of which scenarios ran.
 import { hostsWithRole } from '../domain/description.ts';
 import { hasVipHolder, hasVrrp } from '../domain/facts.ts';
-import type { DescribedSnapshot } from '../domain/snapshot.ts';
-import { electMaster, type VrrpInstance } from '../domain/vrrp.ts';
+import type { SnapshotWithDesign } from '../domain/snapshot.ts';
+import { electVrrpMaster, type VrrpInstance } from '../domain/vrrp.ts';
 import { impact } from './impact.ts';
-import type { Designed } from './schema.ts';
+import type { SingleLossPromise } from './schema.ts';
 
 /** Losses with an uncertain outcome are left out. Returns undefined if keepalived manages the VIP and its configuration was not read. */
-export function designResult(
-  cluster: DescribedSnapshot,
+export function predictSingleLosses(
+  cluster: SnapshotWithDesign,
   instances: readonly VrrpInstance[],
-): Designed[] | undefined {
+): SingleLossPromise[] | undefined {
   const { design: topology } = cluster;
   if (hasVrrp(topology) && instances.length === 0) return undefined;
   const [first] = hostsWithRole(topology, 'master');
-  const holder = hasVipHolder(topology) ? (electMaster(instances)?.host ?? first?.name) : first?.name;
+  const holder = hasVipHolder(topology) ? (electVrrpMaster(instances)?.host ?? first?.name) : first?.name;
   const hosts = topology.hosts.filter(({ roles }) => roles.some((role) => role !== 'node'));
   const losses = [
     ...hosts.map(({ name: host }) => ({ lost: 'host', host }) as const),

@@ -1,46 +1,49 @@
 // The timers of Kubernetes and etcd that predictions depend on, with their sources. The VRRP timers are in domain/vrrp.ts.
 import type { ClusterTimers, Description } from '../domain/description.ts';
-import { timerOf } from '../domain/facts.ts';
-import { sumOf, term, type Terms } from './budget.ts';
+import { clusterTimerOf } from '../domain/facts.ts';
+import { sumOfTermsMs, limitTerm, type TimeLimitTerms } from './time-limit.ts';
 
 /**
  * Returns Infinity if the timer is unknown. The API then gets a fallback limit (worst-case.ts), and no other verdict is based on the timer.
  */
-function timerMs(facts: Description, name: keyof ClusterTimers): number {
-  return timerOf(facts, name)?.value ?? Infinity;
+function timerMsOrInfinity(description: Description, name: keyof ClusterTimers): number {
+  return clusterTimerOf(description, name)?.value ?? Infinity;
 }
 
 /**
  * An etcd follower without a leader starts an election after a random time between one and two election timeouts. The result allows for one
  * split vote.
  */
-export function etcdElectionMs(facts: Description): number {
-  return 2 * 2 * timerMs(facts, 'etcdElection');
+export function maxEtcdElectionMs(description: Description): number {
+  return 2 * 2 * timerMsOrInfinity(description, 'etcdElection');
 }
 
 /** Returns how long etcd waits for a request, such as a write that was sent to a lost leader (etcd, server/config: ReqTimeout). */
-export function etcdRequestMs(electionTimeoutMs: number): number {
+export function etcdRequestTimeoutMs(electionTimeoutMs: number): number {
   return 5_000 + 2 * electionTimeoutMs;
 }
 
 /** An etcd member that is asked to stop waits up to one request timeout for its clients, and remains the leader during that time. */
-export function etcdShutdownMs(facts: Description): number {
-  return etcdRequestMs(timerMs(facts, 'etcdElection'));
+export function etcdShutdownMs(description: Description): number {
+  return etcdRequestTimeoutMs(timerMsOrInfinity(description, 'etcdElection'));
 }
 
 /**
  * How long kube-apiserver's etcd client keeps using an unreachable member: it sends a keepalive after 30 s, which times out 10 s later
  * (k8s.io/apiserver, storage/storagebackend/factory/etcd3.go).
  */
-export const ETCD_CLIENT_GIVES_UP_MS = 30_000 + 10_000;
+export const ETCD_CLIENT_TIMEOUT_MS = 30_000 + 10_000;
 
 /**
  * How long an API client such as the kubelet keeps using a dead connection: it sends a ping after 30 s, and waits 15 s for the reply
  * (k8s.io/apimachinery, pkg/util/net/http.go).
  */
-export const CONNECTION_GIVEN_UP = term('kubelet gives up a silent connection', 30_000 + 15_000);
+export const DEAD_CONNECTION_TIMEOUT_TERMS = limitTerm(
+  'kubelet gives up a silent connection',
+  30_000 + 15_000,
+);
 
-export interface LeaseTimes {
+export interface LeaderElectionTimes {
   readonly durationMs: number;
   /** A leader that has not renewed its lease for this long gives up. */
   readonly renewDeadlineMs: number;
@@ -54,30 +57,30 @@ export interface LeaseTimes {
  * every retry period with a jitter factor of 1.2 (k8s.io/client-go/tools/leaderelection: JitterFactor). A candidate may see the last
  * renewal one poll late, then waits for the lease duration, and takes over at its next poll.
  */
-export function leaseTimes(facts: Description): LeaseTimes {
-  const durationMs = timerMs(facts, 'leaseDuration');
-  const lookMs = Math.round(timerMs(facts, 'leaseRetryPeriod') * (1 + 1.2));
-  const renewDeadlineMs = timerMs(facts, 'leaseRenewDeadline');
+export function leaderElectionTimes(description: Description): LeaderElectionTimes {
+  const durationMs = timerMsOrInfinity(description, 'leaseDuration');
+  const lookMs = Math.round(timerMsOrInfinity(description, 'leaseRetryPeriod') * (1 + 1.2));
+  const renewDeadlineMs = timerMsOrInfinity(description, 'leaseRenewDeadline');
   return { durationMs, renewDeadlineMs, lookMs, takeoverMs: lookMs + durationMs + lookMs };
 }
 
 /** The wait for a new leader is capped at this time, in case the lease times are unknown or very long. */
-const LONGEST_TAKEOVER_MS = 240_000;
+const MAX_LEADER_TAKEOVER_MS = 240_000;
 
 /** Returns the longest time from the death of the leading controller-manager or scheduler until another instance leads. */
-export function leaderTakeoverMs(facts: Description): number {
-  return Math.min(leaseTimes(facts).takeoverMs + 1_000, LONGEST_TAKEOVER_MS);
+export function leaderTakeoverMs(description: Description): number {
+  return Math.min(leaderElectionTimes(description).takeoverMs + 1_000, MAX_LEADER_TAKEOVER_MS);
 }
 
 /**
  * Returns the longest time from the return of the steady state until new pods run. Another scheduler may have to take over, and kubelets
  * may have to reconnect.
  */
-export function schedulingReturnsMs(facts: Description): number {
-  return leaderTakeoverMs(facts) + sumOf(CONNECTION_GIVEN_UP);
+export function schedulingRecoveryMs(description: Description): number {
+  return leaderTakeoverMs(description) + sumOfTermsMs(DEAD_CONNECTION_TIMEOUT_TERMS);
 }
 
-export const NODE_MONITOR_MS = 5_000;
+export const NODE_MONITOR_PERIOD_MS = 5_000;
 export const ENDPOINTS_ALLOWANCE_MS = 5_000;
 
 /**
@@ -85,19 +88,19 @@ export const ENDPOINTS_ALLOWANCE_MS = 5_000;
  * --node-monitor-grace-period, which it checks every --node-monitor-period (5 s). It then removes the pods from the endpoints, and
  * kube-proxy updates its rules within seconds.
  */
-export function endpointsRemoved(facts: Description): {
+export function endpointRemovalTime(description: Description): {
   readonly ms: number;
-  readonly terms: Terms;
+  readonly terms: TimeLimitTerms;
   readonly because: string;
 } {
-  const graceMs = timerMs(facts, 'nodeGrace');
+  const graceMs = timerMsOrInfinity(description, 'nodeGrace');
   const terms = [
-    ...term('node monitor grace period', graceMs),
-    ...term('node monitor period', NODE_MONITOR_MS),
-    ...term('update of the endpoints', ENDPOINTS_ALLOWANCE_MS),
+    ...limitTerm('node monitor grace period', graceMs),
+    ...limitTerm('node monitor period', NODE_MONITOR_PERIOD_MS),
+    ...limitTerm('update of the endpoints', ENDPOINTS_ALLOWANCE_MS),
   ];
   return {
-    ms: sumOf(terms),
+    ms: sumOfTermsMs(terms),
     terms,
     because: `node monitor grace period ${graceMs / 1000} s + 5 s, propagation 5 s`,
   };
@@ -107,7 +110,7 @@ export function endpointsRemoved(facts: Description): {
  * How long logapi's pods tolerate a NotReady or unreachable node before they are replaced (fixtures/manifests/logapi.yaml). Kubernetes'
  * default is 300 s (kube-apiserver --default-unreachable-toleration-seconds).
  */
-export const POD_TOLERATION_MS = 10_000;
+export const LOGAPI_TOLERATION_MS = 10_000;
 
 /** The time for replacement pods to be scheduled, start and become ready, if their image is already on the node. */
 export const POD_START_MS = 30_000;
@@ -116,14 +119,14 @@ export const POD_START_MS = 30_000;
  * How long kubeadm lets the programs of the control plane take to start (timeouts.controlPlaneComponentHealthCheck, and their startup
  * probes).
  */
-export const START_MS = 240_000;
+export const CONTROL_PLANE_START_TIMEOUT_MS = 240_000;
 
 /** Requests that are in flight when a fault is injected may still be answered for this long. */
-export const UNDER_WAY_MS = 1_000;
+export const IN_FLIGHT_REQUESTS_MS = 1_000;
 
 /**
  * Newer versions of kube-apiserver check etcd at most once per second, with a timeout of 2 s. In between, they answer health requests with
  * the last result (k8s.io/apiserver, storage/storagebackend/factory/etcd3.go).
  */
-export const ETCD_RESULT_KEPT_MS = 1_000;
-export const ETCD_CHECK_MS = ETCD_RESULT_KEPT_MS + 2_000;
+export const ETCD_CHECK_CACHE_MS = 1_000;
+export const MAX_ETCD_CHECK_DELAY_MS = ETCD_CHECK_CACHE_MS + 2_000;

@@ -1,21 +1,21 @@
 // Predicts whether the VIP moves under a fault, where to, and how long that takes.
 import type { KubeVipLease } from '../domain/description.ts';
-import { hasVipHolder, holderLease } from '../domain/facts.ts';
-import { term, type Terms } from './budget.ts';
-import { type ControlPlane, electionWithin } from './control-plane.ts';
-import { departureOf, latestTakeover, whenTakenOver } from './departure.ts';
-import { leaseBudget } from './lease-election.ts';
+import { hasVipHolder, vipHolderLease } from '../domain/facts.ts';
+import { limitTerm, type TimeLimitTerms } from './time-limit.ts';
+import { type ControlPlaneState, maxDatastoreElectionMs } from './control-plane.ts';
+import { predictVrrpFailover, latestTakeoverTerms, describeTakeoverTrigger } from './vrrp-failover.ts';
+import { leaseTakeoverLimit } from './lease-election.ts';
 
-interface Move {
+interface PredictedVipMove {
   /** The terms of the longest time from the injection until the VIP has moved. */
-  readonly terms: Terms;
+  readonly terms: TimeLimitTerms;
   /** Whether there is a time during the move in which no host holds the VIP. */
   readonly leavesGap: boolean;
   readonly because: string;
 }
 
-export function moveOf(plane: ControlPlane): Move {
-  const stays = (because: string): Move => ({ terms: [], leavesGap: false, because });
+export function predictVipMove(plane: ControlPlaneState): PredictedVipMove {
+  const stays = (because: string): PredictedVipMove => ({ terms: [], leavesGap: false, because });
   if (!hasVipHolder(plane.topology)) {
     return stays(
       plane.topology.cluster.vip.bgp
@@ -23,9 +23,9 @@ export function moveOf(plane: ControlPlane): Move {
         : 'clients reach the API through a load balancer, which may choose any control-plane node',
     );
   }
-  const lease = holderLease(plane.topology);
-  if (lease) return leaseMoveOf(plane, lease) ?? stays('the VIP does not move');
-  const departure = departureOf(plane);
+  const lease = vipHolderLease(plane.topology);
+  if (lease) return predictLeaseMove(plane, lease) ?? stays('the VIP does not move');
+  const departure = predictVrrpFailover(plane);
   if (!departure) {
     const isHeld = plane.vip.some(({ holders }) => holders.length > 0);
     return stays(isHeld ? 'the VIP does not move' : 'no other host takes over the VIP');
@@ -33,20 +33,20 @@ export function moveOf(plane: ControlPlane): Move {
   const to = departure.takers.map(({ host }) => host).join(' or ');
   const mayStay = plane.vip.some(({ masters }) => masters.join() === departure.holder);
   return {
-    terms: latestTakeover(departure),
+    terms: latestTakeoverTerms(departure),
     // A holder that only lowers its priority keeps the VIP until it hears a better master, so there is no gap. Neither is there a gap if
     // the old holder never loses the VIP.
     leavesGap:
       departure.kind !== 'priority-drop' &&
       plane.vip.some(({ holders }) => holders.length > 0 && !holders.includes(departure.holder)),
-    because: `the VIP ${mayStay ? 'may move' : 'moves'} to ${to} ${whenTakenOver(departure)}`,
+    because: `the VIP ${mayStay ? 'may move' : 'moves'} to ${to} ${describeTakeoverTrigger(departure)}`,
   };
 }
 
 /** Predicts the move of the VIP as clients notice it. A host that they cannot reach may take the VIP without affecting them. */
-export function moveOfClients(plane: ControlPlane): Move {
+export function vipMoveSeenByClients(plane: ControlPlaneState): PredictedVipMove {
   const { vip, holder, damage, topology } = plane;
-  const move = moveOf(plane);
+  const move = predictVipMove(plane);
   const isUnnoticed = vip.every(({ holders }) => {
     const [first, second] = holders.filter((host) => damage.linked(topology.observer.name, host));
     return first !== undefined && first === holder && second === undefined;
@@ -57,13 +57,15 @@ export function moveOfClients(plane: ControlPlane): Move {
 }
 
 /** Returns undefined if the holder keeps its lease. */
-function leaseMoveOf(plane: ControlPlane, lease: KubeVipLease): Move | undefined {
+function predictLeaseMove(plane: ControlPlaneState, lease: KubeVipLease): PredictedVipMove | undefined {
   const { vip, holder = '' } = plane;
   const others = [...new Set(vip.flatMap(({ masters }) => masters))].filter((host) => host !== holder);
   const isLost = vip.some(({ masters }) => !masters.includes(holder));
   if (!isLost) return undefined;
   return {
-    terms: lease.isGuess ? term('unknown lease', Infinity) : leaseBudget(lease, electionWithin(plane)).terms,
+    terms: lease.isGuess
+      ? limitTerm('unknown lease', Infinity)
+      : leaseTakeoverLimit(lease, maxDatastoreElectionMs(plane)).terms,
     leavesGap: vip.some(({ holders }) => !holders.includes(holder)),
     because:
       others.length === 0

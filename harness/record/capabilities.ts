@@ -19,10 +19,10 @@ export const CAPABILITIES = [
   'control',
 ] as const;
 
-export type Capability = (typeof CAPABILITIES)[number];
+export type ProbedCapability = (typeof CAPABILITIES)[number];
 
 /** The capabilities that clients use through the VIP. */
-export const THROUGH_VIP: ReadonlySet<Capability | undefined> = new Set([
+export const CAPABILITIES_THROUGH_VIP: ReadonlySet<ProbedCapability | undefined> = new Set([
   'api',
   'api-read',
   'api-write',
@@ -30,4 +30,4 @@ export const THROUGH_VIP: ReadonlySet<Capability | undefined> = new Set([
 ]);
 
 /** The name under which a user sets a limit for all workloads that no fault was aimed at. */
-export const BYSTANDERS = 'bystanders';
+export const BYSTANDERS_LIMIT_SUBJECT = 'bystanders';

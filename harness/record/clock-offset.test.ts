@@ -2,19 +2,19 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
-  begun,
+  initialClockOffset,
   type ClockExchange,
-  type ClockMeasure,
-  contradictionMs,
-  followed,
-  measureOf,
-  middleOf,
-  type Resolution,
-  uncertaintyAt,
-  uncertaintyOf,
+  type ClockMeasurement,
+  offsetContradictionMs,
+  refineClockOffset,
+  estimateClockOffset,
+  offsetMidpointNs,
+  type ClockResolution,
+  timestampUncertaintyMs,
+  offsetUncertaintyMs,
 } from './clock-offset.ts';
 
-const EXACT: Resolution = { monotonicNs: 1n, wallNs: 1n };
+const EXACT: ClockResolution = { monotonicNs: 1n, wallNs: 1n };
 
 interface Delays {
   readonly requestNs: bigint;
@@ -58,7 +58,7 @@ function floored(ns: bigint, stepNs: bigint): bigint {
 }
 
 describe('a clock measurement', () => {
-  const resolutions = fc.constantFrom<Resolution>(
+  const resolutions = fc.constantFrom<ClockResolution>(
     EXACT,
     { monotonicNs: 1_000n, wallNs: 1_000n },
     { monotonicNs: 10_000_000n, wallNs: 1n },
@@ -75,11 +75,11 @@ describe('a clock measurement', () => {
           const exchanges = delays.map((one, index) =>
             exchange(BigInt(index) * 1_000_000_000n, one, offsetNs, resolution),
           );
-          const measure = measureOf(exchanges, resolution);
+          const measure = estimateClockOffset(exchanges, resolution);
           expect(measure.leastNs).toBeLessThanOrEqual(offsetNs);
           expect(measure.mostNs).toBeGreaterThanOrEqual(offsetNs);
-          const offMs = Math.abs(Number(offsetNs - middleOf(measure))) / 1e6;
-          expect(offMs).toBeLessThanOrEqual(uncertaintyOf(measure) + 1e-6);
+          const offMs = Math.abs(Number(offsetNs - offsetMidpointNs(measure))) / 1e6;
+          expect(offMs).toBeLessThanOrEqual(offsetUncertaintyMs(measure) + 1e-6);
         },
       ),
     );
@@ -88,7 +88,7 @@ describe('a clock measurement', () => {
   test('reports the wall clock within its stated uncertainty', () => {
     fc.assert(
       fc.property(anyDelays, anyOffsetNs, resolutions, (delays, offsetNs, resolution) => {
-        const measure = measureOf([exchange(0n, delays, offsetNs, resolution)], resolution);
+        const measure = estimateClockOffset([exchange(0n, delays, offsetNs, resolution)], resolution);
         const offNs = measure.wallAheadNs - (WALL_NS - offsetNs);
         expect(offNs < 0n ? -offNs : offNs).toBeLessThanOrEqual(measure.wallUncertaintyNs + 1n);
       }),
@@ -98,13 +98,13 @@ describe('a clock measurement', () => {
   test('uses the exchange with the shortest delay, ignoring the time on the host', () => {
     const slow = exchange(0n, { requestNs: 40_000_000n, hostNs: 0n, responseNs: 0n }, 7n);
     const busy = exchange(10n ** 9n, { requestNs: 100_000n, hostNs: 90_000_000n, responseNs: 100_000n }, 7n);
-    const measure = measureOf([slow, busy], EXACT);
+    const measure = estimateClockOffset([slow, busy], EXACT);
     expect(measure.roundTripNs).toBe(200_000n);
-    expect(uncertaintyOf(measure)).toBeCloseTo(0.1, 3);
+    expect(offsetUncertaintyMs(measure)).toBeCloseTo(0.1, 3);
   });
 
   test('requires at least one exchange', () => {
-    expect(() => measureOf([], EXACT)).toThrow(RangeError);
+    expect(() => estimateClockOffset([], EXACT)).toThrow(RangeError);
   });
 });
 
@@ -123,7 +123,7 @@ describe('the clock offset during one boot', () => {
         (steps, rate, firstNs, laterS) => {
           const offsetAt = (ns: bigint): bigint => firstNs + (ns * BigInt(rate)) / 1_000_000n;
           let nowNs = 0n;
-          let offset: ReturnType<typeof begun> | undefined;
+          let offset: ReturnType<typeof initialClockOffset> | undefined;
           for (const { delays, afterS } of steps) {
             nowNs += BigInt(afterS) * SECOND_NS;
             // The delays are short, so that drift within one exchange is negligible.
@@ -132,49 +132,52 @@ describe('the clock offset during one boot', () => {
               hostNs: 0n,
               responseNs: delays.responseNs / 1000n,
             };
-            const measure = measureOf([exchange(nowNs, short, offsetAt(nowNs + short.requestNs))], EXACT);
-            offset = offset ? followed(offset, measure) : begun(measure);
+            const measure = estimateClockOffset(
+              [exchange(nowNs, short, offsetAt(nowNs + short.requestNs))],
+              EXACT,
+            );
+            offset = offset ? refineClockOffset(offset, measure) : initialClockOffset(measure);
             expect(offset).toBeDefined();
           }
           if (!offset) throw new Error('never measured');
           const atNs = nowNs + BigInt(laterS) * SECOND_NS;
           const offMs = Math.abs(Number(offsetAt(atNs) - offset.offsetNs)) / 1e6;
-          expect(offMs).toBeLessThanOrEqual(uncertaintyAt(offset, atNs) + 0.002);
+          expect(offMs).toBeLessThanOrEqual(timestampUncertaintyMs(offset, atNs) + 0.002);
         },
       ),
     );
   });
 
   test('changes only if a new measurement contradicts it', () => {
-    const first = begun(measure(0n, 0n, 400_000n));
-    const second = followed(first, measure(10n * SECOND_NS, 150_000n, 450_000n));
+    const first = initialClockOffset(measure(0n, 0n, 400_000n));
+    const second = refineClockOffset(first, measure(10n * SECOND_NS, 150_000n, 450_000n));
     expect(second?.offsetNs).toBe(200_000n);
     // Both bounds come from the new measurement, because drift could have exceeded the old upper bound.
-    expect(second && uncertaintyAt(second, second.atNs)).toBe(0.26);
-    const third = followed(first, measure(10n * SECOND_NS, 300_000n, 450_000n));
+    expect(second && timestampUncertaintyMs(second, second.atNs)).toBe(0.26);
+    const third = refineClockOffset(first, measure(10n * SECOND_NS, 300_000n, 450_000n));
     expect(third?.offsetNs).toBe(375_000n);
   });
 
   test('is undefined after a clock jump', () => {
-    const first = begun(measure(0n, 0n, 400_000n));
-    expect(followed(first, measure(SECOND_NS, 2_000_000n, 2_400_000n))).toBeUndefined();
+    const first = initialClockOffset(measure(0n, 0n, 400_000n));
+    expect(refineClockOffset(first, measure(SECOND_NS, 2_000_000n, 2_400_000n))).toBeUndefined();
   });
 
   test('becomes less certain with the distance from the last measurement', () => {
-    const offset = begun(measure(0n, 0n, 2_000_000n));
-    expect(uncertaintyAt(offset, 0n)).toBe(1.01);
-    expect(uncertaintyAt(offset, 60n * SECOND_NS)).toBe(31.01);
-    expect(uncertaintyAt(offset, -60n * SECOND_NS)).toBe(31.01);
+    const offset = initialClockOffset(measure(0n, 0n, 2_000_000n));
+    expect(timestampUncertaintyMs(offset, 0n)).toBe(1.01);
+    expect(timestampUncertaintyMs(offset, 60n * SECOND_NS)).toBe(31.01);
+    expect(timestampUncertaintyMs(offset, -60n * SECOND_NS)).toBe(31.01);
   });
 });
 
 test('contradictionMs is the difference that neither uncertainty nor drift explains', () => {
   const one = { atMs: 0, offsetMs: 100, uncertaintyMs: 2 };
-  expect(contradictionMs(one, { atMs: 10_000, offsetMs: 108, uncertaintyMs: 2 })).toBe(0);
-  expect(contradictionMs(one, { atMs: 10_000, offsetMs: 150, uncertaintyMs: 2 })).toBe(41);
-  expect(contradictionMs(one, { atMs: 10_000, offsetMs: 50, uncertaintyMs: 2 })).toBe(41);
+  expect(offsetContradictionMs(one, { atMs: 10_000, offsetMs: 108, uncertaintyMs: 2 })).toBe(0);
+  expect(offsetContradictionMs(one, { atMs: 10_000, offsetMs: 150, uncertaintyMs: 2 })).toBe(41);
+  expect(offsetContradictionMs(one, { atMs: 10_000, offsetMs: 50, uncertaintyMs: 2 })).toBe(41);
 });
 
-function measure(atNs: bigint, leastNs: bigint, mostNs: bigint): ClockMeasure {
+function measure(atNs: bigint, leastNs: bigint, mostNs: bigint): ClockMeasurement {
   return { atNs, leastNs, mostNs, roundTripNs: mostNs - leastNs, wallAheadNs: 0n, wallUncertaintyNs: 0n };
 }

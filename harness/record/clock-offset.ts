@@ -19,7 +19,7 @@ export interface ClockExchange {
 }
 
 /** The resolution of a host's clocks. Readings are rounded down to multiples of these values. */
-export interface Resolution {
+export interface ClockResolution {
   readonly monotonicNs: bigint;
   readonly wallNs: bigint;
 }
@@ -32,7 +32,7 @@ export interface OffsetInterval {
   readonly atNs: bigint;
 }
 
-export interface ClockMeasure extends OffsetInterval {
+export interface ClockMeasurement extends OffsetInterval {
   readonly roundTripNs: bigint;
   /** The host's wall clock minus its CLOCK_MONOTONIC. Changes only when the wall clock is set. */
   readonly wallAheadNs: bigint;
@@ -43,13 +43,16 @@ export interface ClockMeasure extends OffsetInterval {
  * The maximum drift between two clocks. It is the kernel's limit for slewing (adjtimex(2)), and far more than hardware clocks differ. Each
  * measurement checks this bound for the time since the previous measurement.
  */
-const DRIFT_PPM = 500;
+const MAX_CLOCK_DRIFT_PPM = 500;
 
 /**
  * Derives the clock offset from the exchange with the shortest round trip.
  * @throws RangeError if there are no exchanges
  */
-export function measureOf(exchanges: readonly ClockExchange[], resolution: Resolution): ClockMeasure {
+export function estimateClockOffset(
+  exchanges: readonly ClockExchange[],
+  resolution: ClockResolution,
+): ClockMeasurement {
   const [best] = exchanges.toSorted((one, other) => Number(roundTripNs(one) - roundTripNs(other)));
   if (!best) throw new RangeError('no exchange');
   const { askedNs, heardNs, beforeNs, afterNs, wallNs } = best;
@@ -68,12 +71,12 @@ function roundTripNs({ askedNs, heardNs, beforeNs, afterNs }: ClockExchange): bi
   return heardNs - askedNs - (afterNs - beforeNs);
 }
 
-export function middleOf({ leastNs, mostNs }: OffsetInterval): bigint {
+export function offsetMidpointNs({ leastNs, mostNs }: OffsetInterval): bigint {
   return (leastNs + mostNs) / 2n;
 }
 
 /** Returns half the width of the interval, in ms. */
-export function uncertaintyOf({ leastNs, mostNs }: OffsetInterval): number {
+export function offsetUncertaintyMs({ leastNs, mostNs }: OffsetInterval): number {
   return Number(mostNs - leastNs) / 2e6;
 }
 
@@ -87,47 +90,47 @@ export interface ClockOffset extends OffsetInterval {
  * timestamps of one host do not shift against each other.
  * @returns undefined if the measurements contradict each other, because a clock was stopped or changed faster than the maximum drift
  */
-export function followed(previous: ClockOffset, next: OffsetInterval): ClockOffset | undefined {
-  const slackNs = driftNs(previous, next.atNs);
-  const leastNs = larger(previous.leastNs - slackNs, next.leastNs);
-  const mostNs = -larger(-previous.mostNs - slackNs, -next.mostNs);
+export function refineClockOffset(previous: ClockOffset, next: OffsetInterval): ClockOffset | undefined {
+  const slackNs = maxDriftNs(previous, next.atNs);
+  const leastNs = maxBigInt(previous.leastNs - slackNs, next.leastNs);
+  const mostNs = -maxBigInt(-previous.mostNs - slackNs, -next.mostNs);
   if (leastNs > mostNs) return undefined;
   const interval = { leastNs, mostNs, atNs: next.atNs };
   const isStillRight = leastNs <= previous.offsetNs && previous.offsetNs <= mostNs;
-  return { ...interval, offsetNs: isStillRight ? previous.offsetNs : middleOf(interval) };
+  return { ...interval, offsetNs: isStillRight ? previous.offsetNs : offsetMidpointNs(interval) };
 }
 
-export function begun(measure: OffsetInterval): ClockOffset {
+export function initialClockOffset(measure: OffsetInterval): ClockOffset {
   const { leastNs, mostNs, atNs } = measure;
-  return { leastNs, mostNs, atNs, offsetNs: middleOf(measure) };
+  return { leastNs, mostNs, atNs, offsetNs: offsetMidpointNs(measure) };
 }
 
 /**
  * Returns the maximum error, in ms and rounded up, of a timestamp that is converted with this offset at the time `atNs` of holdfast's
  * clock.
  */
-export function uncertaintyAt(offset: ClockOffset, atNs: bigint): number {
+export function timestampUncertaintyMs(offset: ClockOffset, atNs: bigint): number {
   const { leastNs, mostNs, offsetNs } = offset;
-  const offNs = larger(mostNs - offsetNs, offsetNs - leastNs) + driftNs(offset, atNs);
+  const offNs = maxBigInt(mostNs - offsetNs, offsetNs - leastNs) + maxDriftNs(offset, atNs);
   // The result is rounded to hundredths of a millisecond, because more digits would only make the journal longer.
   return Math.ceil(Number(offNs) / 1e4) / 100;
 }
 
 /** Returns by how many ms two measurements from the same boot contradict each other, or 0 if both can be true. */
-export function contradictionMs(
+export function offsetContradictionMs(
   one: { readonly atMs: number; readonly offsetMs: number; readonly uncertaintyMs: number },
   other: { readonly atMs: number; readonly offsetMs: number; readonly uncertaintyMs: number },
 ): number {
   const allowedMs =
-    one.uncertaintyMs + other.uncertaintyMs + (Math.abs(other.atMs - one.atMs) * DRIFT_PPM) / 1e6;
+    one.uncertaintyMs + other.uncertaintyMs + (Math.abs(other.atMs - one.atMs) * MAX_CLOCK_DRIFT_PPM) / 1e6;
   return Math.max(0, Math.abs(other.offsetMs - one.offsetMs) - allowedMs);
 }
 
-function driftNs({ atNs }: OffsetInterval, otherNs: bigint): bigint {
+function maxDriftNs({ atNs }: OffsetInterval, otherNs: bigint): bigint {
   const awayNs = otherNs > atNs ? otherNs - atNs : atNs - otherNs;
-  return (awayNs * BigInt(DRIFT_PPM)) / 1_000_000n + 1n;
+  return (awayNs * BigInt(MAX_CLOCK_DRIFT_PPM)) / 1_000_000n + 1n;
 }
 
-function larger(one: bigint, other: bigint): bigint {
+function maxBigInt(one: bigint, other: bigint): bigint {
   return one > other ? one : other;
 }

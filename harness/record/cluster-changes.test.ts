@@ -1,18 +1,18 @@
 // What events of the watch on the API say about a cluster.
 import { describe, expect, test } from 'vitest';
-import { changesIn } from './cluster-changes.ts';
-import type { ClusterWatch, JournalEvent, NodeCondition, PodState } from './events.ts';
+import { findClusterChanges } from './cluster-changes.ts';
+import type { ClusterWatchEvent, JournalEvent, NodeStateEvent, PodStateEvent } from './events.ts';
 
-function watch(atMs: number, change: ClusterWatch['change'], version?: string): ClusterWatch {
+function watch(atMs: number, change: ClusterWatchEvent['change'], version?: string): ClusterWatchEvent {
   return { type: 'cluster.watch', atMs, host: 'cp-a', change, version };
 }
 
-function apiserverPod(atMs: number, version: string, more: Partial<PodState> = {}): PodState {
+function apiserverPod(atMs: number, version: string, more: Partial<PodStateEvent> = {}): PodStateEvent {
   const pod = 'kube-system/kube-apiserver-cp-a';
   return { type: 'pod', atMs, pod, node: 'cp-a', phase: 'Running', ready: true, version, ...more };
 }
 
-function node(atMs: number, more: Partial<NodeCondition> = {}): NodeCondition {
+function node(atMs: number, more: Partial<NodeStateEvent> = {}): NodeStateEvent {
   return { type: 'node', atMs, node: 'cp-a', ready: 'True', boot: 'b1', kubelet: 'v1.33.4', ...more };
 }
 
@@ -37,7 +37,7 @@ describe('an apiserver', () => {
       was: 'v1.33.4',
       is: 'v1.34.3',
     };
-    expect(changesIn(upgrade)).toEqual([{ fromMs: 68_080, atMs: 68_080, ...version }]);
+    expect(findClusterChanges(upgrade)).toEqual([{ fromMs: 68_080, atMs: 68_080, ...version }]);
   });
 
   test('restarts without a new version', () => {
@@ -46,13 +46,15 @@ describe('an apiserver', () => {
       apiserverPod(0, 'v1', { started: '1' }),
       apiserverPod(9_000, 'v1', { started: '2' }),
     ];
-    expect(changesIn(events)).toMatchObject([{ atMs: 9_000, what: 'restarted', program: 'kube-apiserver' }]);
+    expect(findClusterChanges(events)).toMatchObject([
+      { atMs: 9_000, what: 'restarted', program: 'kube-apiserver' },
+    ]);
   });
 
   test('of a managed cluster shows its version when the watch connects', () => {
     const events = [watch(0, 'opened', 'v1'), watch(9_000, 'closed'), watch(9_500, 'opened', 'v2')];
     const version = { what: 'version', program: 'kube-apiserver', was: 'v1', is: 'v2' };
-    expect(changesIn(events)).toEqual([{ fromMs: 9_000, atMs: 9_500, ...version }]);
+    expect(findClusterChanges(events)).toEqual([{ fromMs: 9_000, atMs: 9_500, ...version }]);
   });
 });
 
@@ -66,7 +68,7 @@ describe('a node', () => {
     [{ node: 'cp-d' }, [{ what: 'joined', host: 'cp-d' }]],
     [{ reason: 'another' }, []],
   ])('%j', (changed, expected) => {
-    expect(changesIn([watch(0, 'opened'), node(1), node(5_000, changed)])).toEqual(
+    expect(findClusterChanges([watch(0, 'opened'), node(1), node(5_000, changed)])).toEqual(
       expected.map((one) => ({ fromMs: 5_000, atMs: 5_000, host: 'cp-a', ...one })),
     );
   });
@@ -79,7 +81,7 @@ describe('a node', () => {
       watch(8_000, 'opened'),
       node(8_001, { boot: 'b2' }),
     ];
-    expect(changesIn(events)).toMatchObject([{ fromMs: 5_000, atMs: 8_001, what: 'rebooted' }]);
+    expect(findClusterChanges(events)).toMatchObject([{ fromMs: 5_000, atMs: 8_001, what: 'rebooted' }]);
   });
 });
 
@@ -88,7 +90,9 @@ test('a leader may have stopped leading at any time since its last renewal', () 
     const about = { type: 'lease', lease: 'kube-scheduler', transitions: 0, durationS: 15 } as const;
     return { ...about, atMs, ...(holder !== undefined && { holder }) };
   };
-  expect(changesIn([lease(0, 'cp-a'), lease(2_000, 'cp-a'), lease(3_000), lease(9_000, 'cp-b')])).toEqual([
+  expect(
+    findClusterChanges([lease(0, 'cp-a'), lease(2_000, 'cp-a'), lease(3_000), lease(9_000, 'cp-b')]),
+  ).toEqual([
     { fromMs: 3_000, atMs: 9_000, what: 'leader', program: 'kube-scheduler', was: 'cp-a', is: 'cp-b' },
   ]);
 });

@@ -1,11 +1,17 @@
 // Derives the changes of a cluster, such as node states, versions, leaders and restarts, from holdfast's watch on its API.
-import type { ClusterWatch, JournalEvent, LeaseSeen, NodeCondition, PodState } from './events.ts';
+import type {
+  ClusterWatchEvent,
+  JournalEvent,
+  LeaderLeaseEvent,
+  NodeStateEvent,
+  PodStateEvent,
+} from './events.ts';
 
 /** A change of the cluster that happened at some time between `fromMs` and `atMs`. */
 export interface ClusterChange {
   readonly fromMs: number;
   readonly atMs: number;
-  readonly what: (typeof CLUSTER_CHANGES)[number];
+  readonly what: (typeof CLUSTER_CHANGE_KINDS)[number];
   /** The node that changed. It is absent for leader changes, notes, and the apiservers of a managed cluster. */
   readonly host?: string | undefined;
   /** The program that changed. It is absent if the change concerns the node itself. */
@@ -15,7 +21,7 @@ export interface ClusterChange {
   readonly is?: string | undefined;
 }
 
-export const CLUSTER_CHANGES = [
+export const CLUSTER_CHANGE_KINDS = [
   'joined',
   'removed',
   'cordoned',
@@ -30,19 +36,19 @@ export const CLUSTER_CHANGES = [
 ] as const;
 
 /** Lists, and the events that were missed, arrive within this time after the watch has opened. */
-const LISTS_MS = 1_000;
-export const APISERVER = 'kube-apiserver';
+const WATCH_CATCH_UP_MS = 1_000;
+export const APISERVER_PROGRAM = 'kube-apiserver';
 /**
  * A restart this shortly before a version change is part of the upgrade. The kubelet first reports an upgraded static pod's new start with
  * the old version, which lasted 0.8 s in a real upgrade.
  */
-const REPLACED_MS = 5_000;
+const UPGRADE_RESTART_WINDOW_MS = 5_000;
 
 /** Takes events in the order of the journal, and returns the changes that each one shows. */
-export class ClusterChanges {
-  readonly #nodes = new Map<string, NodeCondition>();
-  readonly #pods = new Map<string, PodState>();
-  readonly #leases = new Map<string, LeaseSeen>();
+export class ClusterChangeDetector {
+  readonly #nodes = new Map<string, NodeStateEvent>();
+  readonly #pods = new Map<string, PodStateEvent>();
+  readonly #leases = new Map<string, LeaderLeaseEvent>();
   #version: string | undefined;
   #firstMs: number | undefined;
   #openedMs = -Infinity;
@@ -70,10 +76,13 @@ export class ClusterChanges {
    * closed.
    */
   #span(atMs: number): Pick<ClusterChange, 'fromMs' | 'atMs'> {
-    return { fromMs: atMs - this.#openedMs < LISTS_MS ? Math.min(atMs, this.#closedMs) : atMs, atMs };
+    return {
+      fromMs: atMs - this.#openedMs < WATCH_CATCH_UP_MS ? Math.min(atMs, this.#closedMs) : atMs,
+      atMs,
+    };
   }
 
-  #seeWatch({ atMs, change, version }: ClusterWatch): ClusterChange[] {
+  #seeWatch({ atMs, change, version }: ClusterWatchEvent): ClusterChange[] {
     if (change === 'closed') {
       this.#closedMs = atMs;
       return [];
@@ -84,10 +93,10 @@ export class ClusterChanges {
     this.#version = version ?? was;
     // If static pods are visible, they report the version of each apiserver. This fallback is for managed clusters, which hide those pods.
     if (this.#pods.size > 0 || was === undefined || version === undefined || version === was) return [];
-    return [{ ...this.#span(atMs), what: 'version', program: APISERVER, was, is: version }];
+    return [{ ...this.#span(atMs), what: 'version', program: APISERVER_PROGRAM, was, is: version }];
   }
 
-  #seeNode(event: NodeCondition): ClusterChange[] {
+  #seeNode(event: NodeStateEvent): ClusterChange[] {
     const { node: host, atMs, deleted, ready, cordoned, kubelet, boot } = event;
     const before = this.#nodes.get(host);
     const change = (what: ClusterChange['what'], more: Partial<ClusterChange> = {}): ClusterChange => ({
@@ -101,7 +110,7 @@ export class ClusterChanges {
       return [change('removed')];
     }
     this.#nodes.set(host, event);
-    if (!before) return atMs - (this.#firstMs ?? atMs) < LISTS_MS ? [] : [change('joined')];
+    if (!before) return atMs - (this.#firstMs ?? atMs) < WATCH_CATCH_UP_MS ? [] : [change('joined')];
     const isReady = ready === 'True';
     return [
       ...(boot === before.boot ? [] : [change('rebooted')]),
@@ -114,7 +123,7 @@ export class ClusterChanges {
   }
 
   /** Only static pods are tracked here. Other pods have no `version`. */
-  #seePod(event: PodState): ClusterChange[] {
+  #seePod(event: PodStateEvent): ClusterChange[] {
     const { pod, node: host = '', version, started, atMs, deleted } = event;
     if (version === undefined || deleted !== undefined) return [];
     const before = this.#pods.get(pod);
@@ -132,7 +141,7 @@ export class ClusterChanges {
   }
 
   /** A leader may have lost its lease at any time since its last renewal. */
-  #seeLease(event: LeaseSeen): ClusterChange[] {
+  #seeLease(event: LeaderLeaseEvent): ClusterChange[] {
     const { lease: program, holder: is, atMs } = event;
     const before = this.#leases.get(program);
     // A leader that shuts down cleanly releases its lease first. Keep the old holder, so that the next holder counts as a change.
@@ -143,15 +152,18 @@ export class ClusterChanges {
 }
 
 /** Returns the changes in order of time. A restart that is part of an upgrade is left out. */
-export function changesIn(events: readonly JournalEvent[]): readonly ClusterChange[] {
-  const seen = new ClusterChanges();
+export function findClusterChanges(events: readonly JournalEvent[]): readonly ClusterChange[] {
+  const seen = new ClusterChangeDetector();
   const changes = events.flatMap((event) => seen.see(event)).toSorted((one, other) => one.atMs - other.atMs);
   const versions = changes.filter(({ what }) => what === 'version');
   const isUpgrade = ({ what, host, program, atMs }: ClusterChange): boolean =>
     what === 'restarted' &&
     versions.some(
       (one) =>
-        one.host === host && one.program === program && one.atMs >= atMs && one.atMs - atMs <= REPLACED_MS,
+        one.host === host &&
+        one.program === program &&
+        one.atMs >= atMs &&
+        one.atMs - atMs <= UPGRADE_RESTART_WINDOW_MS,
     );
   return changes.filter((change) => !isUpgrade(change));
 }

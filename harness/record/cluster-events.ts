@@ -1,15 +1,15 @@
 // Journal events with what the API and etcd reported about nodes, pods, leases and etcd members.
-import type { Stamp } from '../util/clock.ts';
+import type { RunTimestamp } from '../util/clock.ts';
 import type {
-  AnswersCompared,
-  LeaseHeld,
-  PodsRead,
-  ReplicasWanted,
-  Workload,
-  WrongAnswer,
+  ConsistencyCheckCounts,
+  WorkloadLeaseEvent,
+  PodsSnapshotEvent,
+  DesiredReplicasEvent,
+  PodWorkloadDetails,
+  InconsistentAnswerEvent,
 } from './workloads.ts';
 
-export interface NodesSeen {
+export interface NodeReadinessEvent {
   readonly type: 'nodes';
   readonly atMs: number;
   readonly ready: readonly string[];
@@ -20,7 +20,7 @@ export interface NodesSeen {
  * holdfast's own watch on the cluster has opened or closed. The watch connects directly to one apiserver at a time, and sees no changes
  * while it is closed.
  */
-export interface ClusterWatch extends Stamp {
+export interface ClusterWatchEvent extends RunTimestamp {
   readonly type: 'cluster.watch';
   /** The apiserver's host. */
   readonly host: string;
@@ -31,7 +31,7 @@ export interface ClusterWatch extends Stamp {
 }
 
 /** A node's state, at the start and after each change. */
-export interface NodeCondition extends Stamp {
+export interface NodeStateEvent extends RunTimestamp {
   readonly type: 'node';
   readonly node: string;
   readonly ready: 'True' | 'False' | 'Unknown';
@@ -46,7 +46,7 @@ export interface NodeCondition extends Stamp {
 }
 
 /** A pod's state, at the start and after each change. */
-export interface PodState extends Stamp, Partial<Workload> {
+export interface PodStateEvent extends RunTimestamp, Partial<PodWorkloadDetails> {
   readonly type: 'pod';
   /** The pod's name, as "<namespace>/<name>". */
   readonly pod: string;
@@ -62,7 +62,7 @@ export interface PodState extends Stamp, Partial<Workload> {
 }
 
 /** A leader-election lease, at the start and after each renewal. */
-export interface LeaseSeen extends Stamp {
+export interface LeaderLeaseEvent extends RunTimestamp {
   readonly type: 'lease';
   /** The name of the lease: kube-controller-manager or kube-scheduler. */
   readonly lease: string;
@@ -73,7 +73,7 @@ export interface LeaseSeen extends Stamp {
 }
 
 /** What an etcd member reports, at the start and after each change. */
-export interface EtcdMember extends Stamp {
+export interface EtcdMemberEvent extends RunTimestamp {
   readonly type: 'etcd.member';
   readonly host: string;
   readonly memberId: string;
@@ -100,15 +100,15 @@ export interface EtcdHashes {
 }
 
 export type ClusterEvent =
-  | NodesSeen
-  | ClusterWatch
-  | NodeCondition
-  | PodState
-  | LeaseSeen
-  | EtcdMember
+  | NodeReadinessEvent
+  | ClusterWatchEvent
+  | NodeStateEvent
+  | PodStateEvent
+  | LeaderLeaseEvent
+  | EtcdMemberEvent
   | EtcdHashes
-  | LeaseHeld
-  | ReplicasWanted
-  | PodsRead
-  | AnswersCompared
-  | WrongAnswer;
+  | WorkloadLeaseEvent
+  | DesiredReplicasEvent
+  | PodsSnapshotEvent
+  | ConsistencyCheckCounts
+  | InconsistentAnswerEvent;

@@ -1,14 +1,14 @@
 // The events of a run's journal, one JSON object per line. `atMs` is the time since the start of the run (harness/util/clock.ts).
 // Everything that holdfast reports is computed from these events.
 import type { ClusterDescription, Description, TestbedDescriptor } from '../domain/description.ts';
-import type { Answer } from '../domain/inspection.ts';
+import type { ApiserverTestResult } from '../domain/inspection.ts';
 import type { VrrpInstance } from '../domain/vrrp.ts';
 import type { AcceptedWeakness } from '../domain/weakness.ts';
 import type { ClockOrigin } from '../util/clock.ts';
 import type { DesignChange } from './design-change.ts';
 import type { FaultEvent, FaultHealed } from './fault-events.ts';
 import type { LogsCollected } from './logs.ts';
-import type { Observation } from './observations.ts';
+import type { MeasurementEvent } from './observations.ts';
 
 export type * from './fault-events.ts';
 export type * from './logs.ts';
@@ -114,7 +114,7 @@ export interface VrrpConfigured {
   readonly instances: readonly VrrpInstance[];
 }
 
-export interface SteadyState {
+export interface SteadyStateEvent {
   readonly type: 'steady';
   readonly atMs: number;
   /** "between" means during the scenario, after a fault was healed. */
@@ -127,7 +127,7 @@ export interface SteadyState {
 }
 
 /** A state that the scenario itself required, in addition to its checks. */
-export interface DemandMade {
+export interface RequiredStateEvent {
   readonly type: 'demand';
   /** When the state was reached, or the wait ended. */
   readonly atMs: number;
@@ -146,13 +146,13 @@ export interface DemandMade {
  * The answers to test requests that were sent through the clients' address to the hosts that took over. If there are no answers, the API
  * was down.
  */
-export interface SurvivorAsked {
+export interface TakeoverRequestsEvent {
   readonly type: 'survivor.asked';
   readonly fromMs: number;
   readonly atMs: number;
   /** The hosts that took over. Behind a load balancer, there can be several. */
   readonly hosts: readonly string[];
-  readonly answers: readonly Answer[];
+  readonly answers: readonly ApiserverTestResult[];
 }
 
 /** The state of the hosts and the cluster, compared before and after a scenario. */
@@ -174,7 +174,7 @@ export interface SafetyAborted {
   readonly detail: string;
 }
 
-export interface Note {
+export interface NoteEvent {
   readonly type: 'note';
   readonly atMs: number;
   readonly text: string;
@@ -183,7 +183,7 @@ export interface Note {
 }
 
 /** Some hosts kept sending packets to a control-plane node that had released the VIP, until holdfast deleted their stale ARP entries. */
-export interface MisledMended {
+export interface StaleArpEntriesDeleted {
   readonly type: 'vip.misled';
   readonly atMs: number;
   /** The control-plane node that held the VIP. */
@@ -194,7 +194,7 @@ export interface MisledMended {
 }
 
 /** Former VIP holders still had connections from the VIP that waited for answers, until holdfast ended these connections. */
-export interface ConnectionsEnded {
+export interface StuckConnectionsEnded {
   readonly type: 'connections.ended';
   readonly atMs: number;
   readonly hosts: readonly string[];
@@ -244,16 +244,16 @@ export type JournalEvent =
   | ScenarioStarted
   | CommandRan
   | VrrpConfigured
-  | SteadyState
-  | DemandMade
-  | SurvivorAsked
-  | Observation
+  | SteadyStateEvent
+  | RequiredStateEvent
+  | TakeoverRequestsEvent
+  | MeasurementEvent
   | FaultEvent
   | FingerprintTaken
   | SafetyAborted
-  | MisledMended
-  | ConnectionsEnded
-  | Note
+  | StaleArpEntriesDeleted
+  | StuckConnectionsEnded
+  | NoteEvent
   | ScenarioFinished
   | LogsCollected
   | RunInterrupted
@@ -286,7 +286,7 @@ export interface ScenarioRecord {
 }
 
 /** The events about a run as a whole, without those of its scenarios. */
-export interface RunFrame {
+export interface RunLevelRecord {
   readonly run: RunStarted;
   /** The events in the order of the journal. The journal's last event is always included. */
   readonly events: readonly JournalEvent[];
@@ -295,6 +295,6 @@ export interface RunFrame {
 }
 
 /** A complete run, read from its journal. */
-export interface RunRecord extends RunFrame {
+export interface RunRecord extends RunLevelRecord {
   readonly scenarios: readonly ScenarioRecord[];
 }

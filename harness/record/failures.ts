@@ -1,13 +1,13 @@
 // Classifies and describes failed and slow samples.
-import { readableTime } from '../util/text.ts';
+import { formatRoundedTime } from '../util/text.ts';
 import type { ProbeDefinition, Sample } from './observations.ts';
 
-const BY_STATUS: Readonly<Record<number, string>> = {
+const FAILURE_TEXT_BY_STATUS: Readonly<Record<number, string>> = {
   401: 'credentials rejected',
   403: 'forbidden',
   429: 'throttled',
 };
-const BY_KIND = {
+const FAILURE_TEXT_BY_KIND = {
   refused: 'connection refused',
   reset: 'connection closed',
   unreachable: 'no route',
@@ -18,27 +18,29 @@ const BY_KIND = {
  * Returns whether a sample failed only because the apiserver is shutting down. /readyz then fails on purpose while the apiserver still
  * serves. Any other failed check would be listed before "shutdown".
  */
-export function isDraining({ detail }: Pick<Sample, 'detail'>): boolean {
+export function isApiserverDraining({ detail }: Pick<Sample, 'detail'>): boolean {
   return detail?.startsWith('[-]shutdown failed') === true;
 }
 
 /** Returns whether a sample succeeded, but took longer than halfway between its usual duration and its timeout. */
-export function isSlow({ usualMs, timeoutMs }: ProbeDefinition, { ok, durationMs }: Sample): boolean {
+export function isSlowSample({ usualMs, timeoutMs }: ProbeDefinition, { ok, durationMs }: Sample): boolean {
   return ok && usualMs !== undefined && durationMs > (usualMs + timeoutMs) / 2;
 }
 
 /** Returns a text such as "throttled, HTTP 429: Too many requests" or "no answer within 1.0 s". */
-export function failureInWords(
+export function describeSampleFailure(
   sample: Pick<Sample, 'failure' | 'status' | 'detail'>,
   timeoutMs: number,
 ): string {
   const { failure = 'other', status, detail } = sample;
   if (status !== undefined) {
-    const name = isDraining(sample) ? 'draining' : BY_STATUS[status];
+    const name = isApiserverDraining(sample) ? 'draining' : FAILURE_TEXT_BY_STATUS[status];
     return `${name ? `${name}, ` : ''}HTTP ${status}${detail ? `: ${detail.replace(': reason withheld', '')}` : ''}`;
   }
-  if (failure === 'timeout') return `no answer within ${readableTime(timeoutMs)}`;
+  if (failure === 'timeout') return `no answer within ${formatRoundedTime(timeoutMs)}`;
   if (/no application protocol|ALPN|NO_APPLICATION_PROTOCOL/.test(detail ?? ''))
     return 'the server does not speak HTTP/2';
-  return failure in BY_KIND ? BY_KIND[failure as keyof typeof BY_KIND] : (detail ?? failure);
+  return failure in FAILURE_TEXT_BY_KIND
+    ? FAILURE_TEXT_BY_KIND[failure as keyof typeof FAILURE_TEXT_BY_KIND]
+    : (detail ?? failure);
 }

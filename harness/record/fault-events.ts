@@ -8,7 +8,7 @@ export type FaultEvent =
   | FaultPrepared
   | FaultInjected
   | FaultEvidence
-  | FaultRemained
+  | FaultEvidenceBeforeHealing
   | FaultHealed
   | HealingFailed;
 
@@ -108,7 +108,7 @@ export interface FaultEvidence {
  * Evidence of whether the fault was still in effect just before it was healed. The event is absent in older journals, and if holdfast had
  * to heal the fault urgently.
  */
-export interface FaultRemained {
+export interface FaultEvidenceBeforeHealing {
   readonly type: 'fault.remained';
   readonly atMs: number;
   readonly id: string;

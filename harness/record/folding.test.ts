@@ -2,10 +2,10 @@
 import { expect, test } from 'vitest';
 import { sampleAt } from '../../test/fixtures/runs/sample-at.ts';
 import { summarizeSamples } from '../judge/results/probe-results.ts';
-import { perSecond } from '../judge/timelines/per-second.ts';
-import { availabilityBounds, inOrder, outagesOf } from '../judge/timelines/series.ts';
+import { countOpenShiftDisruptions } from '../judge/timelines/per-second.ts';
+import { availabilityBounds, sortedByTime, outagesOf } from '../judge/timelines/series.ts';
 import type { JournalEvent, ProbeDefinition, Sample } from './events.ts';
-import { FoldingJournal, weightOf } from './folding.ts';
+import { FoldingJournal, representedSampleCount } from './folding.ts';
 
 const HOUR_MS = 3_600_000;
 const PROBE: ProbeDefinition = {
@@ -47,20 +47,20 @@ test('outages, availability and latencies stay the same', () => {
     const { latencyMs, ...counts } = summarizeSamples(samples);
     expect(latencyMs).toEqual({ p50: 8, p95: 11, p99: 11, max: 11 });
     const [outages, available] = [outagesOf(samples), availabilityBounds(samples)];
-    return { counts, outages, available, perSecond: perSecond(samples) };
+    return { counts, outages, available, perSecond: countOpenShiftDisruptions(samples) };
   };
   expect(resultOf(some)).toEqual(resultOf(whole));
 });
 
 test('a gap in the samples stays visible', () => {
   const whole = samplesOf(HOUR_MS, () => false).filter(({ atMs }) => atMs < 2_000_000 || atMs > 2_000_700);
-  const starts = inOrder(folded(whole)).map((sample) => sample.folded?.fromMs ?? sample.atMs);
+  const starts = sortedByTime(folded(whole)).map((sample) => sample.folded?.fromMs ?? sample.atMs);
   expect(starts).toContain(2_000_800);
 });
 
 test('a steady night needs little space', () => {
   const some = folded(samplesOf(12 * HOUR_MS, () => false));
-  expect(some.reduce((sum, sample) => sum + weightOf(sample), 0)).toBe(432_000);
+  expect(some.reduce((sum, sample) => sum + representedSampleCount(sample), 0)).toBe(432_000);
   const bytes = some.reduce((sum, sample) => sum + JSON.stringify(sample).length, 0);
   expect(bytes / 12).toBeLessThan(200_000);
 });

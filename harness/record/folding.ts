@@ -1,43 +1,46 @@
 // Keeps the journal of a long watch small. Consecutive samples with the same result are folded into one sample, but outages are recorded in
 // full.
 import type { JournalEvent, JournalWriter, ProbeDefinition, ProberNoise, Sample } from './events.ts';
-import { isDraining, isSlow } from './failures.ts';
+import { isApiserverDraining, isSlowSample } from './failures.ts';
 import type { FoldedSamples } from './observations.ts';
 
 /** One folded sample covers at most this share of the measurement so far, which is less than the report's chart can show. */
-const SHARE = 1 / 600;
+const MAX_FOLD_SHARE_OF_ELAPSED = 1 / 600;
 /** Folding starts only when a folded sample may cover this much time, so the first five minutes are recorded in full. */
-const SHORTEST_MS = 500;
+const MIN_FOLD_SPAN_MS = 500;
 /** This limit on a folded sample also limits how much data is lost if holdfast is killed. */
-const LONGEST_MS = 60_000;
+const MAX_FOLD_SPAN_MS = 60_000;
 /** Only this much of an outage is recorded in full. The rest is folded, because the server may be gone for good. */
-const OUTAGE_MS = 60_000;
+const MAX_UNFOLDED_OUTAGE_MS = 60_000;
 /**
  * Samples arrive in the order in which they end, and slightly later than that. Folding waits this much beyond the timeout for late samples.
  */
-const DELAY_MS = 1_000;
+const SAMPLE_ARRIVAL_DELAY_MS = 1_000;
 
 /** A gap of more than this many intervals between two samples could hide a relevant outage. */
-export const HOLE_INTERVALS = 5;
+export const MAX_SAMPLE_GAP_INTERVALS = 5;
 /**
  * Control samples go to a server inside the prober. If such a sample fails or takes more than this share of its timeout, the machine itself
  * had a problem that may affect all other samples at that time.
  */
-const CONTROL_SHARE = 1 / 4;
+const MAX_CONTROL_TIMEOUT_SHARE = 1 / 4;
 
 /** Returns whether a sample of the control series shows that the measuring machine itself had a problem. */
-export function isTroubled({ timeoutMs }: ProbeDefinition, { ok, durationMs }: Sample): boolean {
-  return !ok || durationMs > CONTROL_SHARE * timeoutMs;
+export function isControlSampleDisturbed(
+  { timeoutMs }: ProbeDefinition,
+  { ok, durationMs }: Sample,
+): boolean {
+  return !ok || durationMs > MAX_CONTROL_TIMEOUT_SHARE * timeoutMs;
 }
 
 /** Returns how many samples a possibly folded sample stands for. */
-export function weightOf({ folded }: Pick<Sample, 'folded'>): number {
+export function representedSampleCount({ folded }: Pick<Sample, 'folded'>): number {
   return 1 + (folded?.count ?? 0);
 }
 
 export class FoldingJournal implements JournalWriter {
   readonly #journal: JournalWriter;
-  readonly #series = new Map<string, SeriesFold>();
+  readonly #series = new Map<string, SeriesSampleFolder>();
   #noise: ProberNoise | undefined;
   #startMs: number | undefined;
 
@@ -47,7 +50,7 @@ export class FoldingJournal implements JournalWriter {
 
   append(event: JournalEvent): void {
     this.#startMs ??= event.atMs;
-    const foldMs = Math.min(LONGEST_MS, (event.atMs - this.#startMs) * SHARE);
+    const foldMs = Math.min(MAX_FOLD_SPAN_MS, (event.atMs - this.#startMs) * MAX_FOLD_SHARE_OF_ELAPSED);
     const series = event.type === 'sample' && this.#series.get(event.probe);
     if (event.type === 'noise' && event.from === undefined) this.#addNoise(event, foldMs);
     else if (series) series.add(event, foldMs);
@@ -58,7 +61,7 @@ export class FoldingJournal implements JournalWriter {
     if (event.type !== 'probes.started') return;
     // Write samples are never folded, because each write is compared with the ledger.
     const folded = event.probes.filter(({ task }) => task !== 'append');
-    for (const one of folded) this.#series.set(one.name, new SeriesFold(one, this.#journal));
+    for (const one of folded) this.#series.set(one.name, new SeriesSampleFolder(one, this.#journal));
   }
 
   /** Writes all buffered samples and noise to the journal. The call is idempotent. */
@@ -69,7 +72,7 @@ export class FoldingJournal implements JournalWriter {
   }
 
   #addNoise(event: ProberNoise, foldMs: number): void {
-    const noise = this.#noise ? joined(this.#noise, event) : event;
+    const noise = this.#noise ? mergeNoiseWindows(this.#noise, event) : event;
     const isFull = noise.windowMs >= foldMs;
     if (isFull) this.#journal.append(noise);
     this.#noise = isFull ? undefined : noise;
@@ -77,17 +80,17 @@ export class FoldingJournal implements JournalWriter {
 }
 
 /** Merges two consecutive noise windows: delays take the maximum, shares are averaged, and counts are added. */
-function joined(one: ProberNoise, next: ProberNoise): ProberNoise {
-  const most = (of: (noise: ProberNoise) => number): number => Math.max(of(one), of(next));
+function mergeNoiseWindows(one: ProberNoise, next: ProberNoise): ProberNoise {
+  const maxOf = (of: (noise: ProberNoise) => number): number => Math.max(of(one), of(next));
   const windowMs = one.windowMs + next.windowMs;
   const mean = (of: (noise: ProberNoise) => number): number =>
     (of(one) * one.windowMs + of(next) * next.windowMs) / windowMs;
   return {
     ...next,
     windowMs,
-    latenessMsP99: most(({ latenessMsP99 }) => latenessMsP99),
-    latenessMsMax: most(({ latenessMsMax }) => latenessMsMax),
-    eventLoopStallMsMax: most(({ eventLoopStallMsMax }) => eventLoopStallMsMax),
+    latenessMsP99: maxOf(({ latenessMsP99 }) => latenessMsP99),
+    latenessMsMax: maxOf(({ latenessMsMax }) => latenessMsMax),
+    eventLoopStallMsMax: maxOf(({ eventLoopStallMsMax }) => eventLoopStallMsMax),
     lost: one.lost + next.lost,
     proberCpuShare: mean(({ proberCpuShare }) => proberCpuShare),
     stealShare: mean(({ stealShare }) => stealShare),
@@ -99,7 +102,7 @@ function joined(one: ProberNoise, next: ProberNoise): ProberNoise {
  * Folds the samples of one series. In each sequence with the same result, the first and the last sample are kept, so that outages keep
  * their exact start and end.
  */
-class SeriesFold {
+class SeriesSampleFolder {
   readonly #definition: ProbeDefinition;
   readonly #journal: JournalWriter;
   /** The samples that are not written yet, in the order of their arrival. All have the same result. */
@@ -118,18 +121,19 @@ class SeriesFold {
     const { intervalMs, timeoutMs } = this.#definition;
     const { atMs, ok } = sample;
     const result = this.#resultOf(sample);
-    const isNew = result !== this.#result || atMs - this.#newestMs > HOLE_INTERVALS * intervalMs;
+    const isNew = result !== this.#result || atMs - this.#newestMs > MAX_SAMPLE_GAP_INTERVALS * intervalMs;
     this.#newestMs = Math.max(this.#newestMs, atMs);
     if (isNew) {
       this.#begin(sample);
       this.#result = result;
-    } else if (foldMs < SHORTEST_MS || (!ok && atMs - this.#sinceMs < OUTAGE_MS)) {
+    } else if (foldMs < MIN_FOLD_SPAN_MS || (!ok && atMs - this.#sinceMs < MAX_UNFOLDED_OUTAGE_MS)) {
       this.flush();
       this.#journal.append(sample);
     } else {
       this.#held.push(sample);
-      const ripeMs = atMs - timeoutMs - DELAY_MS;
-      if (ripeMs - (this.#held[0]?.atMs ?? atMs) >= foldMs) this.#fold((one) => one.atMs <= ripeMs);
+      const completeUntilMs = atMs - timeoutMs - SAMPLE_ARRIVAL_DELAY_MS;
+      if (completeUntilMs - (this.#held[0]?.atMs ?? atMs) >= foldMs)
+        this.#fold((one) => one.atMs <= completeUntilMs);
     }
   }
 
@@ -154,7 +158,10 @@ class SeriesFold {
     const included = this.#held.filter(isIncluded).toSorted((one, other) => one.atMs - other.atMs);
     this.#held = this.#held.filter((sample) => !isIncluded(sample));
     const last = included.pop();
-    if (last) this.#journal.append(included.length === 0 ? last : { ...last, folded: foldedFrom(included) });
+    if (last)
+      this.#journal.append(
+        included.length === 0 ? last : { ...last, folded: summarizeFoldedSamples(included) },
+      );
   }
 
   #resultOf(sample: Sample): string {
@@ -164,14 +171,14 @@ class SeriesFold {
       ok,
       failure,
       status,
-      isDraining(sample),
-      isSlow(this.#definition, sample),
-      isControl && isTroubled(this.#definition, sample),
+      isApiserverDraining(sample),
+      isSlowSample(this.#definition, sample),
+      isControl && isControlSampleDisturbed(this.#definition, sample),
     ].join();
   }
 }
 
-function foldedFrom(samples: readonly Sample[]): FoldedSamples {
+function summarizeFoldedSamples(samples: readonly Sample[]): FoldedSamples {
   const latenciesMs: Record<string, number> = {};
   for (const { ok, durationMs } of samples) {
     const rounded = durationMs.toPrecision(2);

@@ -7,10 +7,10 @@ import { goodRun } from '../../test/fixtures/runs/good-run.ts';
 import { workbench } from '../../test/support/hosts/stubbed-programs.ts';
 import { pasteableCommand } from '../hosts/host.ts';
 import type { Description } from '../domain/description.ts';
-import { pageAssets } from '../report/page-assets.ts';
-import { reportOfJournal, writeReports } from '../report/reports.ts';
+import { buildPageAssets } from '../report/page-assets.ts';
+import { buildReportFromJournal, writeReports } from '../report/reports.ts';
 import type { JournalEvent } from './events.ts';
-import { journalMask } from './journal-mask.ts';
+import { secretMaskingReplacer } from './journal-mask.ts';
 import { openJournal, readEvents } from './journal.ts';
 
 /** No pattern could recognise the secrets in these commands. */
@@ -44,8 +44,8 @@ test('no file of a run has a secret of its cluster, its command line or its erro
     else journal.append(event.type === 'scenario.finished' ? { ...event, error: ERRORS } : event);
   }
   journal.close();
-  const report = reportOfJournal(join(folder, 'journal.jsonl'));
-  const { paths } = writeReports(folder, report, await pageAssets());
+  const report = buildReportFromJournal(join(folder, 'journal.jsonl'));
+  const { paths } = writeReports(folder, report, await buildPageAssets());
   expect(paths.length).toBeGreaterThan(4);
   for (const path of [...paths, join(folder, 'journal.jsonl')])
     expect(readFileSync(path, 'utf8').match(/.{0,40}canary/g), path).toBeNull();
@@ -71,7 +71,7 @@ test('another process of the run masks the same, but leaves names as they are', 
 
 test('the mask changes nothing that real runs observed', () => {
   const folder = new URL('../../test/fixtures/runs/recorded/', import.meta.url).pathname;
-  const mask = journalMask();
+  const mask = secretMaskingReplacer();
   for (const file of readdirSync(folder).filter((name) =>
     /kube-vip-failures.*gz|blind-check.*gz/.test(name),
   )) {

@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { describe, expect, test as base } from 'vitest';
 import { goodRun } from '../../test/fixtures/runs/good-run.ts';
 import { runOf } from '../../test/fixtures/runs/record-of.ts';
-import { planIn } from '../domain/topology/topology.ts';
+import { requireDescribedTopology } from '../domain/topology/topology.ts';
 import { UsageError } from '../util/errors.ts';
-import type { JournalEvent, Note, RunRecord } from './events.ts';
-import { followJournal, JournalReader, openJournal, readEvents, readRun, sizeOf } from './journal.ts';
+import type { JournalEvent, NoteEvent, RunRecord } from './events.ts';
+import { followJournal, JournalReader, openJournal, readEvents, readRun, fileSizeBytes } from './journal.ts';
 
 const test = base.extend<{ path: string }>({
   path: async ({}, use) => {
@@ -44,7 +44,7 @@ describe('a journal', () => {
     journal.append(JSON.parse(JSON.stringify(started).replace('(not told)', 'sesame12')) as JournalEvent);
     journal.close();
     expect(readFileSync(path, 'utf8')).not.toContain('sesame12');
-    expect(planIn(readRun(path).run.topology).keepalived.authPass).toBe('(not told)');
+    expect(requireDescribedTopology(readRun(path).run.topology).keepalived.authPass).toBe('(not told)');
   });
 
   test('rejects events after it is closed, and can be closed twice', ({ path }) => {
@@ -224,7 +224,7 @@ describe('reading a growing journal', () => {
   test('can start at an earlier size of the file', ({ path }) => {
     const journal = openJournal(path);
     journal.append(started);
-    const before = sizeOf(path);
+    const before = fileSizeBytes(path);
     journal.append(note(1, 'last'));
     journal.close();
     expect(readEvents(path, before)).toEqual([note(1, 'last')]);
@@ -267,7 +267,7 @@ describe('following a journal', () => {
   });
 });
 
-function note(atMs: number, text: string): Note {
+function note(atMs: number, text: string): NoteEvent {
   return { type: 'note', atMs, text };
 }
 

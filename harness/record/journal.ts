@@ -10,12 +10,12 @@ import {
   type RunRecord,
   type RunStarted,
 } from './events.ts';
-import { journalMask } from './journal-mask.ts';
+import { secretMaskingReplacer } from './journal-mask.ts';
 import { ScenarioSplitter } from './scenario-splitter.ts';
-import { upgradedEvent } from './upgrade.ts';
+import { upgradeStoredEvent } from './upgrade.ts';
 
 const NEWLINE = 0x0a;
-const CHUNK_BYTES = 4 * 1024 * 1024;
+const READ_CHUNK_BYTES = 4 * 1024 * 1024;
 
 export interface Journal extends JournalWriter {
   /** Closes the file. The call is idempotent, and any later `append` throws. */
@@ -30,17 +30,17 @@ export interface Journal extends JournalWriter {
  * @throws HoldfastError if the file cannot be opened, or (from `append`) written
  */
 export function openJournal(path: string, cluster?: Description): Journal {
-  const file = attempt(`cannot open the journal ${path}`, () => openSync(path, 'a+'));
+  const file = withErrorContext(`cannot open the journal ${path}`, () => openSync(path, 'a+'));
   let open = true;
-  let mask = journalMask(cluster);
-  endCutLine(file);
+  let mask = secretMaskingReplacer(cluster);
+  terminateIncompleteLine(file);
   return {
     append(event) {
       if (!open) throw new HoldfastError(`the journal ${path} is closed: ${event.type} cannot be written`);
-      if (event.type === 'run.started') mask = journalMask(event.topology);
-      if (event.type === 'lab.ready') mask = journalMask(event.descriptor.topology);
+      if (event.type === 'run.started') mask = secretMaskingReplacer(event.topology);
+      if (event.type === 'lab.ready') mask = secretMaskingReplacer(event.descriptor.topology);
       const line = Buffer.from(`${JSON.stringify(event, mask)}\n`);
-      const written = attempt(`cannot write to the journal ${path}`, () => writeSync(file, line));
+      const written = withErrorContext(`cannot write to the journal ${path}`, () => writeSync(file, line));
       // The rest cannot be written separately, because another process may write its own event in between.
       if (written < line.length) throw new HoldfastError(`the journal ${path} took only half an event`);
     },
@@ -52,7 +52,7 @@ export function openJournal(path: string, cluster?: Description): Journal {
 }
 
 /** Ends a line that a killed writer left incomplete, so that the next event starts on its own line. */
-function endCutLine(file: number): void {
+function terminateIncompleteLine(file: number): void {
   const { size } = fstatSync(file);
   const last = Buffer.alloc(1);
   if (size > 0 && readSync(file, last, 0, 1, size - 1) === 1 && last[0] !== NEWLINE) writeSync(file, '\n');
@@ -78,8 +78,8 @@ export class JournalReader {
    */
   *read(): Generator<JournalEvent, void> {
     const failure = `cannot read the journal ${this.#path}`;
-    const file = attempt(failure, () => openSync(this.#path, 'r'), UsageError);
-    const next = (): Buffer => attempt(failure, () => readChunk(file, this.#position), UsageError);
+    const file = withErrorContext(failure, () => openSync(this.#path, 'r'), UsageError);
+    const next = (): Buffer => withErrorContext(failure, () => readChunk(file, this.#position), UsageError);
     try {
       for (let chunk = next(); chunk.length > 0; chunk = next()) {
         this.#position += chunk.length;
@@ -114,7 +114,7 @@ export class JournalReader {
 
 /** Allocates only as much as there is to read, because journals are read many times a second and little is new each time. */
 function readChunk(file: number, position: number): Buffer {
-  const chunk = Buffer.alloc(Math.min(CHUNK_BYTES, Math.max(0, fstatSync(file).size - position)));
+  const chunk = Buffer.alloc(Math.min(READ_CHUNK_BYTES, Math.max(0, fstatSync(file).size - position)));
   return chunk.subarray(0, readSync(file, chunk, 0, chunk.length, position));
 }
 
@@ -123,7 +123,7 @@ export function readEvents(path: string, fromByte?: number): readonly JournalEve
   return [...new JournalReader(path, fromByte).readToEnd()];
 }
 
-export function sizeOf(path: string): number {
+export function fileSizeBytes(path: string): number {
   return statSync(path).size;
 }
 
@@ -131,14 +131,18 @@ export function sizeOf(path: string): number {
 export function readRun(path: string): RunRecord {
   const reader = new JournalReader(path);
   const events = [...reader.readToEnd()];
-  return runRecord(events, reader.unreadableLines, path);
+  return buildRunRecord(events, reader.unreadableLines, path);
 }
 
 /**
  * Groups the events of a journal into the record of a run.
  * @param name the name of the journal, for error messages
  */
-export function runRecord(events: readonly JournalEvent[], unreadableLines: number, name: string): RunRecord {
+export function buildRunRecord(
+  events: readonly JournalEvent[],
+  unreadableLines: number,
+  name: string,
+): RunRecord {
   const run = requireRunStarted(events[0], name);
   const splitter = new ScenarioSplitter(run);
   const records = [...events.flatMap((event) => splitter.add(event)), ...splitter.end()];
@@ -168,7 +172,7 @@ export function requireRunStarted(first: JournalEvent | undefined, name: string)
 export function parseEvent(line: string): JournalEvent | undefined {
   try {
     const value: unknown = JSON.parse(line);
-    return isEvent(value) ? upgradedEvent(value) : undefined;
+    return isEvent(value) ? upgradeStoredEvent(value) : undefined;
   } catch {
     return undefined;
   }
@@ -184,7 +188,7 @@ function isEvent(value: unknown): value is JournalEvent {
   return typeof type === 'string' && typeof atMs === 'number' && Number.isFinite(atMs);
 }
 
-export interface FollowOptions {
+export interface FollowJournalOptions {
   /** When this signal is aborted, the iteration ends after the events that are in the journal by then. */
   readonly signal: AbortSignal;
   /** How often the file is polled. The default is 200 ms. */
@@ -195,7 +199,7 @@ export interface FollowOptions {
 /** Yields the events of a journal while it grows. The file does not have to exist yet. */
 export async function* followJournal(
   path: string,
-  { signal, intervalMs = 200, fromByte }: FollowOptions,
+  { signal, intervalMs = 200, fromByte }: FollowJournalOptions,
 ): AsyncGenerator<JournalEvent, void> {
   const reader = new JournalReader(path, fromByte);
   for (let isLast = false; !isLast;) {
@@ -206,7 +210,11 @@ export async function* followJournal(
 }
 
 /** Runs `work`, and prefixes any error with a description of what failed. */
-function attempt<T>(what: string, work: () => T, ErrorClass: typeof HoldfastError = HoldfastError): T {
+function withErrorContext<T>(
+  what: string,
+  work: () => T,
+  ErrorClass: typeof HoldfastError = HoldfastError,
+): T {
   try {
     return work();
   } catch (thrown) {

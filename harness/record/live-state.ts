@@ -1,42 +1,42 @@
 // The current state of a running scenario, updated from its events as they are written.
 import type { VrrpInstance } from '../domain/vrrp.ts';
-import { THROUGH_VIP } from './capabilities.ts';
+import { CAPABILITIES_THROUGH_VIP } from './capabilities.ts';
 import type {
-  Capability,
+  ProbedCapability,
   FaultPrepared,
   JournalEvent,
-  LeaseSeen,
+  LeaderLeaseEvent,
   ProbeDefinition,
   Sample,
 } from './events.ts';
-import { isDraining } from './failures.ts';
-import type { PodState } from './observations.ts';
+import { isApiserverDraining } from './failures.ts';
+import type { PodStateEvent } from './observations.ts';
 
 /** The fields that describe a series' requests. Both probe definitions and probe results have them. */
-type Requests = {
+type SeriesRequestFields = {
   readonly [Key in 'capability' | 'connection' | 'httpVersion' | 'cached']?: ProbeDefinition[Key] | undefined;
 };
 
 /** Whether a series stands for API clients: a new HTTP/1.1 connection through the VIP for each request. */
-export function isApiClient({ capability, connection, httpVersion }: Requests): boolean {
+export function isApiClientSeries({ capability, connection, httpVersion }: SeriesRequestFields): boolean {
   return capability === 'api' && connection === 'new' && httpVersion === undefined;
 }
 
 /** Whether a series stands for clients of the test service: a new connection to one node for each request. */
-export function isServiceOfNode({ capability, from, connection }: ProbeDefinition): boolean {
+export function isNodePortClientSeries({ capability, from, connection }: ProbeDefinition): boolean {
   return capability === 'service' && from === undefined && connection === 'new';
 }
 
 /** The series that stand for what clients do with the API. */
-export const API_CLIENTS = {
-  api: isApiClient,
+export const API_CLIENT_SERIES_FILTERS = {
+  api: isApiClientSeries,
   'api-read': ({ capability, cached }) => capability === 'api-read' && !cached,
   'api-write': ({ capability }) => capability === 'api-write',
-} as const satisfies Readonly<Partial<Record<Capability, (series: Requests) => boolean>>>;
+} as const satisfies Readonly<Partial<Record<ProbedCapability, (series: SeriesRequestFields) => boolean>>>;
 
 /** The current state of one series, as its clients see it. */
 export interface LiveSeries {
-  readonly capability: Capability;
+  readonly capability: ProbedCapability;
   /** The start time of the newest request that has ended. */
   readonly newestMs: number;
   /** The start time of the first failed request since the last success. It is undefined while requests succeed. */
@@ -64,7 +64,7 @@ export interface LiveFault extends FaultPrepared {
 }
 
 /** The current holder of a leader-election lease, with the times of its election and its last renewal. */
-export interface Leadership {
+export interface LeaseLeadership {
   readonly holder: string | undefined;
   readonly leadsSinceMs: number;
   readonly renewedMs: number;
@@ -74,18 +74,18 @@ export class LiveState {
   readonly #series = new Map<string, SeriesState>();
   #apiClient: SeriesState | undefined;
   #newPods: ProbeDefinition | undefined;
-  readonly #answeredMs = new Map<Capability, number>();
+  readonly #answeredMs = new Map<ProbedCapability, number>();
   readonly #vipHolders = new Set<string>();
   readonly #advertisedMs = new Map<string, number>();
   readonly #nodesNotReady = new Set<string>();
   /** Entry n − 1 is the time since which at least n nodes have been not Ready. */
   readonly #notReadySinceMs: number[] = [];
   readonly #readyPods = new Set<string>();
-  readonly #hurtPods = new Set<string>();
+  readonly #podsNoLongerReady = new Set<string>();
   #vipLostSinceMs: number | undefined;
   #clientFailedMs: number | undefined;
   #healingMs = 0;
-  #nodeController: Leadership | undefined;
+  #nodeController: LeaseLeadership | undefined;
   #instances: readonly VrrpInstance[] = [];
   readonly #faults = new Map<string, LiveFault>();
 
@@ -96,7 +96,7 @@ export class LiveState {
           const { name, capability, loginExpires = false } = definition;
           const series = { capability, loginExpires, isFailing: false, newestMs: 0 };
           this.#series.set(name, series);
-          if (isApiClient(definition)) this.#apiClient = series;
+          if (isApiClientSeries(definition)) this.#apiClient = series;
           if (definition.task === 'new-pod') this.#newPods = definition;
           // The time without answers is counted from the start of the probes, because no answer could come earlier.
           if (!this.#answeredMs.has(capability)) this.#answeredMs.set(capability, event.atMs);
@@ -150,7 +150,7 @@ export class LiveState {
     }
   }
 
-  #seeLease({ lease, holder, atMs }: LeaseSeen): void {
+  #seeLease({ lease, holder, atMs }: LeaderLeaseEvent): void {
     if (lease !== 'kube-controller-manager') return;
     const before = this.#nodeController;
     const leadsSinceMs = before && before.holder === holder ? before.leadsSinceMs : atMs;
@@ -158,30 +158,30 @@ export class LiveState {
   }
 
   /** The leading controller-manager, whose node controller marks unresponsive nodes. It is undefined if its lease is not watched. */
-  get nodeController(): Leadership | undefined {
+  get nodeController(): LeaseLeadership | undefined {
     return this.#nodeController;
   }
 
-  #seePod({ pod, owner, ready, deleted, loopedAt }: PodState): void {
+  #seePod({ pod, owner, ready, deleted, loopedAt }: PodStateEvent): void {
     if (owner === undefined || loopedAt !== undefined) return;
     const wasReady = this.#readyPods.delete(pod);
     if (ready && !deleted) this.#readyPods.add(pod);
-    if (ready || deleted) this.#hurtPods.delete(pod);
-    else if (wasReady) this.#hurtPods.add(pod);
+    if (ready || deleted) this.#podsNoLongerReady.delete(pod);
+    else if (wasReady) this.#podsNoLongerReady.add(pod);
   }
 
   /** Pods of workloads that were Ready, and no longer are. */
   get hurtPods(): readonly string[] {
-    return [...this.#hurtPods];
+    return [...this.#podsNoLongerReady];
   }
 
   #seeSample(sample: Sample): void {
     const { probe, atMs, durationMs, status } = sample;
     const series = this.#series.get(probe);
     if (!series || (series.loginExpires && status === 401)) return;
-    const ok = sample.ok || (series.capability !== 'apiserver' && isDraining(sample));
+    const ok = sample.ok || (series.capability !== 'apiserver' && isApiserverDraining(sample));
     series.isFailing = !ok;
-    if (!ok && THROUGH_VIP.has(series.capability)) {
+    if (!ok && CAPABILITIES_THROUGH_VIP.has(series.capability)) {
       this.#clientFailedMs = Math.max(this.#clientFailedMs ?? -Infinity, atMs + durationMs);
     }
     // Timeouts are written late, and say nothing about the time after a newer sample.
@@ -242,7 +242,7 @@ export class LiveState {
   }
 
   /** Returns when a series of this capability last got a successful answer, or undefined if no series measures the capability. */
-  answeredMs(capability: Capability): number | undefined {
+  answeredMs(capability: ProbedCapability): number | undefined {
     return this.#answeredMs.get(capability);
   }
 

@@ -1,6 +1,6 @@
 // The journal events that hold the logs of a cluster's programs during a scenario that did not pass.
 import type { ProcessName } from '../domain/description.ts';
-import type { Stamp } from '../util/clock.ts';
+import type { RunTimestamp } from '../util/clock.ts';
 
 /** The programs whose logs are collected. "containerd" stands for any container runtime. */
 export type LoggingProgram = ProcessName | 'haproxy' | 'kube-proxy';
@@ -16,7 +16,7 @@ export interface LogsCollected {
 }
 
 /** One log line. Its timestamp is the time at which the program logged it, converted to run time. */
-export interface LogLine extends Stamp {
+export interface LogLine extends RunTimestamp {
   readonly host: string;
   readonly program: LoggingProgram;
   /** The logged text, without its timestamp and with secrets masked. Long lines are truncated. */

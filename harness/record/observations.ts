@@ -1,12 +1,12 @@
 // The journal events of the measurement: samples of the probes, holders of the VIP, VRRP and ARP packets, and the state of the cluster.
 // Events that extend Stamp were timestamped by a host: either the observer, or the host that the event names.
-import type { Pace } from '../domain/pace.ts';
-import type { Stamp } from '../util/clock.ts';
-import type { Capability } from './capabilities.ts';
+import type { ProbePace } from '../domain/pace.ts';
+import type { RunTimestamp } from '../util/clock.ts';
+import type { ProbedCapability } from './capabilities.ts';
 import type { ClusterEvent } from './cluster-events.ts';
 import type { VipEvent } from './vip-events.ts';
 
-export type { Capability } from './capabilities.ts';
+export type { ProbedCapability } from './capabilities.ts';
 export type * from './cluster-events.ts';
 export type * from './vip-events.ts';
 
@@ -28,7 +28,7 @@ export interface ProbeDefinition {
   /** Duration of a request in the baseline. Absent in runs at full pace. */
   readonly usualMs?: number;
   /** The capability of the cluster that the series measures. */
-  readonly capability: Capability;
+  readonly capability: ProbedCapability;
   /** The host that the series measures, if it measures a single host. */
   readonly host?: string;
   /** The host on which the series runs, inside a pod. If absent, the series runs on the observer. */
@@ -75,7 +75,7 @@ export type FailureKind =
   'refused' | 'timeout' | 'reset' | 'unreachable' | 'tls' | 'status' | 'slow' | 'other';
 
 /** The result of one request. `atMs` is its start. */
-export interface Sample extends Stamp {
+export interface Sample extends RunTimestamp {
   readonly type: 'sample';
   /** Name of the series. */
   readonly probe: string;
@@ -99,7 +99,7 @@ export interface Sample extends Stamp {
 }
 
 /** A sample that began after the recovery of its series, and had no result when the scenario ended. */
-export interface PendingSample extends Stamp {
+export interface PendingSample extends RunTimestamp {
   readonly type: 'sample.pending';
   readonly probe: string;
   readonly waitedMs: number;
@@ -140,7 +140,7 @@ export interface LedgerRead {
 }
 
 /** The watch on the ledger through the VIP was opened or closed. What it delivers is in the samples of its series. */
-export interface WatchChanged extends Stamp {
+export interface LedgerWatchEvent extends RunTimestamp {
   readonly type: 'watch';
   readonly probe: string;
   readonly change: 'opened' | 'closed';
@@ -149,7 +149,7 @@ export interface WatchChanged extends Stamp {
 }
 
 /** The prober's own timing noise and resource use, recorded every few seconds and at the end. */
-export interface ProberNoise extends Stamp {
+export interface ProberNoise extends RunTimestamp {
   readonly type: 'noise';
   /** The prober's host; absent for the observer. */
   readonly from?: string;
@@ -198,7 +198,7 @@ export interface MachineLoad {
  * This machine slept or changed its network between `fromMs` and `atMs`, which disturbed the measurement. Only `holdfast watch` records
  * this event.
  */
-export interface MachineAway {
+export interface LocalMachineInterruption {
   readonly type: 'away';
   readonly fromMs: number;
   readonly atMs: number;
@@ -243,7 +243,7 @@ export interface ClockMeasured {
 }
 
 /** When each host booted and its services started, to find restarts that no fault explains. */
-export interface VitalsTaken {
+export interface HostVitalsEvent {
   readonly type: 'vitals';
   readonly atMs: number;
   readonly when: 'before' | 'after';
@@ -272,10 +272,10 @@ export interface LoadMeasured {
 }
 
 /** The pace of the probes, which is measured before the first scenario. */
-export interface BaselineTaken {
+export interface PaceMeasured {
   readonly type: 'baseline';
   readonly atMs: number;
-  readonly pace: Pace;
+  readonly pace: ProbePace;
 }
 
 /** The user's login was renewed, so later requests use new credentials. */
@@ -284,21 +284,21 @@ export interface LoginRenewed {
   readonly atMs: number;
 }
 
-export type Observation =
-  | BaselineTaken
+export type MeasurementEvent =
+  | PaceMeasured
   | LoginRenewed
   | LoadMeasured
   | ProbesStarted
   | Sample
   | PendingSample
   | LedgerRead
-  | WatchChanged
+  | LedgerWatchEvent
   | ProberNoise
   | CpuMeasured
   | MachineLoad
-  | MachineAway
+  | LocalMachineInterruption
   | ProbesStopped
   | VipEvent
   | ClusterEvent
   | ClockMeasured
-  | VitalsTaken;
+  | HostVitalsEvent;

@@ -19,11 +19,11 @@ export function newRunId(now: Date): string {
 export function makeRunFolder(reports: string, id: string): RunFolder {
   const folder = makeJournalFolder(reports, id);
   mkdirSync(join(folder.path, 'hosts'));
-  linkLatest(reports, id);
+  linkLatestRun(reports, id);
   return folder;
 }
 
-export function linkLatest(reports: string, id: string): void {
+export function linkLatestRun(reports: string, id: string): void {
   const latest = join(reports, 'latest');
   rmSync(latest, { force: true });
   symlinkSync(id, latest);

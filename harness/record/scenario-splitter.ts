@@ -8,10 +8,10 @@ import type {
   ScenarioRecord,
   ScenarioStarted,
 } from './events.ts';
-import { upgradedScenario } from './upgrade.ts';
+import { upgradeScenarioEvents } from './upgrade.ts';
 
 /** Events that the run writes only between scenarios. A scenario that has not finished by then was killed. */
-const ENDS_KILLED_SCENARIO: ReadonlySet<JournalEvent['type']> = new Set<JournalEvent['type']>([
+const BETWEEN_SCENARIO_EVENT_TYPES: ReadonlySet<JournalEvent['type']> = new Set<JournalEvent['type']>([
   'step.started',
   'step.finished',
   'step.failed',
@@ -46,7 +46,7 @@ export class ScenarioSplitter {
       this.#run = { ...this.#run, topology: { ...this.#run.topology, cluster: event.cluster } };
       return [];
     }
-    if (ENDS_KILLED_SCENARIO.has(event.type)) return this.#close(undefined);
+    if (BETWEEN_SCENARIO_EVENT_TYPES.has(event.type)) return this.#close(undefined);
     if (!this.#started) return [];
     if (event.type === 'fault.healed' && event.by === 'harness') this.#healedAfterwards.push(event);
     else this.#events.push(event);
@@ -64,7 +64,7 @@ export class ScenarioSplitter {
   }
 
   /** The unfinished scenario with its events so far. */
-  get underWay(): ScenarioRecord | undefined {
+  get unfinishedScenario(): ScenarioRecord | undefined {
     return this.#record(undefined);
   }
 
@@ -85,7 +85,7 @@ export class ScenarioSplitter {
 
   #record(finished: ScenarioFinished | undefined): ScenarioRecord | undefined {
     const [run, started] = [this.#run, this.#started];
-    const events = upgradedScenario(this.#events, run.topology);
+    const events = upgradeScenarioEvents(this.#events, run.topology);
     return started && { run, started, events, finished, healedAfterwards: this.#healedAfterwards };
   }
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { FaultPrepared, ProbeDefinition } from './events.ts';
-import { upgradedEvent } from './upgrade.ts';
+import { upgradeStoredEvent } from './upgrade.ts';
 
 const api: ProbeDefinition = {
   name: 'api-read-quorum',
@@ -26,7 +26,7 @@ test('probes get the host that they are about, and whether they read from the ca
   const dns: ProbeDefinition = { ...api, kind: 'dns', capability: 'dns', from: 'node1' };
   const apiserver: ProbeDefinition = { ...api, capability: 'apiserver', host: 'master1' };
   const probes = [api, cached, dns, apiserver];
-  expect(upgradedEvent({ type: 'probes.started', atMs: 1, probes })).toEqual({
+  expect(upgradeStoredEvent({ type: 'probes.started', atMs: 1, probes })).toEqual({
     type: 'probes.started',
     atMs: 1,
     probes: [api, { ...cached, cached: true }, { ...dns, host: 'node1' }, apiserver],
@@ -35,14 +35,14 @@ test('probes get the host that they are about, and whether they read from the ca
 
 test('the end of probes was ordered if its text says so', () => {
   const ended = (reason: string): object => ({ type: 'probes.stopped', atMs: 1, reason });
-  const ordered = (reason: string): unknown => upgradedEvent(ended(reason) as never);
+  const ordered = (reason: string): unknown => upgradeStoredEvent(ended(reason) as never);
   expect(ordered('stopped by the harness')).toMatchObject({ ordered: true });
   expect(ordered('SIGTERM')).toMatchObject({ ordered: false });
 });
 
 test('a power cut gets its effect', () => {
-  expect(upgradedEvent(powerOff)).toEqual({ ...powerOff, effect: { hostsDown: ['master1'] } });
+  expect(upgradeStoredEvent(powerOff)).toEqual({ ...powerOff, effect: { hostsDown: ['master1'] } });
   const own = { ...powerOff, effect: { hostsDown: ['master1'], hostsComeBack: ['master1'] } };
   const other = { ...powerOff, kind: 'something' };
-  expect([own, other].map(upgradedEvent)).toEqual([own, other]);
+  expect([own, other].map(upgradeStoredEvent)).toEqual([own, other]);
 });

@@ -1,7 +1,7 @@
 // The journal events of the VIP's monitors: the holders of the VIP, and VRRP and ARP packets.
-import type { Stamp } from '../util/clock.ts';
+import type { RunTimestamp } from '../util/clock.ts';
 
-export interface VipAddress extends Stamp {
+export interface VipAddressEvent extends RunTimestamp {
   readonly type: 'vip.address';
   readonly host: string;
   readonly present: boolean;
@@ -28,7 +28,7 @@ export interface LinkAddresses {
 }
 
 /** The packet capture on the observer started or stopped. Nothing is known of packets at other times. */
-export interface CaptureChanged {
+export interface PacketCaptureEvent {
   readonly type: 'capture';
   readonly atMs: number;
   readonly state: 'started' | 'stopped';
@@ -38,7 +38,7 @@ export interface CaptureChanged {
 }
 
 /** A VRRP advert on the wire (RFC 3768 section 5, RFC 5798 section 5). */
-export interface VrrpAdvert extends Stamp {
+export interface VrrpAdvert extends RunTimestamp {
   readonly type: 'vrrp.advert';
   readonly source: string;
   /** The host that has the source address. The field is absent for an unknown sender. */
@@ -50,14 +50,14 @@ export interface VrrpAdvert extends Stamp {
 }
 
 /** A gratuitous ARP for the VIP on the wire (RFC 5227 section 3). */
-export interface GratuitousArp extends Stamp {
+export interface GratuitousArp extends RunTimestamp {
   readonly type: 'arp.gratuitous';
   readonly linkAddress: string;
   readonly host?: string;
 }
 
 /** The observer's own ARP entry for the VIP. */
-export interface ArpEntry extends Stamp {
+export interface ArpEntry extends RunTimestamp {
   readonly type: 'arp.entry';
   /** The MAC address. It is absent if there is no resolved entry. */
   readonly linkAddress?: string;
@@ -75,4 +75,4 @@ export interface ArpEntry extends Stamp {
 }
 
 export type VipEvent =
-  VipAddress | PowerChanged | LinkAddresses | CaptureChanged | VrrpAdvert | GratuitousArp | ArpEntry;
+  VipAddressEvent | PowerChanged | LinkAddresses | PacketCaptureEvent | VrrpAdvert | GratuitousArp | ArpEntry;

@@ -1,9 +1,9 @@
 // Events about the workloads of a cluster, and about the correctness of the API's answers. Part of the journal.
 import type { ClusterPods } from '../domain/pods.ts';
-import type { Stamp } from '../util/clock.ts';
+import type { RunTimestamp } from '../util/clock.ts';
 
 /** The workload details of a pod that is meant to keep running, and belongs to neither the control plane nor holdfast. */
-export interface Workload {
+export interface PodWorkloadDetails {
   /** The pod's controller, such as "Deployment/shop". A pod without a controller is its own owner. */
   readonly owner: string;
   /** The hash of the pod's template. */
@@ -19,7 +19,7 @@ export interface Workload {
 }
 
 /** The lease of a workload, at the start and when its holder changes. */
-export interface LeaseHeld extends Stamp {
+export interface WorkloadLeaseEvent extends RunTimestamp {
   readonly type: 'lease.held';
   /** The name of the lease, as "<namespace>/<name>". */
   readonly lease: string;
@@ -29,7 +29,7 @@ export interface LeaseHeld extends Stamp {
 }
 
 /** A Deployment or StatefulSet, at the start and after each change of its spec. Absent in older records. */
-export interface ReplicasWanted extends Stamp {
+export interface DesiredReplicasEvent extends RunTimestamp {
   readonly type: 'replicas';
   /** The workload's kind and name, such as "Deployment shop/web". */
   readonly workload: string;
@@ -42,23 +42,23 @@ export interface ReplicasWanted extends Stamp {
  * The pod data from which the model predicts the loss of workloads. It is read before a fault that may affect pods, and at the start of a
  * watch.
  */
-export interface PodsRead {
+export interface PodsSnapshotEvent {
   readonly type: 'pods';
   readonly atMs: number;
   readonly pods: ClusterPods;
 }
 
 /** How many answers were compared with acknowledged writes since the last event of this type. */
-export interface AnswersCompared extends Stamp {
+export interface ConsistencyCheckCounts extends RunTimestamp {
   readonly type: 'answers';
   /** The number of reads that were checked, by the apiserver's host or API_ENDPOINT_NAME. `changes` counts watch events in the same way. */
   readonly reads: Readonly<Record<string, number>>;
   readonly changes: Readonly<Record<string, number>>;
 }
 
-export const ENDPOINT = 'the endpoint';
+export const API_ENDPOINT_NAME = 'the endpoint';
 
-export interface WrongAnswer extends Stamp {
+export interface InconsistentAnswerEvent extends RunTimestamp {
   readonly type: 'answer.wrong';
   readonly from: string;
   readonly rule: 'stale read' | 'missed change' | 'repeated change' | 'change out of order';
@@ -68,4 +68,4 @@ export interface WrongAnswer extends Stamp {
 /**
  * The `detail` of a `cluster.watch` event when holdfast itself closed the watch. Stored journals contain this text, so it must not change.
  */
-export const WATCH_STOPPED = 'the watch was stopped';
+export const WATCH_STOPPED_DETAIL = 'the watch was stopped';

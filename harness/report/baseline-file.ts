@@ -4,26 +4,29 @@ import { Document, isPair, isScalar, visit } from 'yaml';
 import { z } from 'zod';
 import { LocatedYaml } from '../config/located-yaml.ts';
 import { readUserFile } from '../config/user-file.ts';
-import { DATA_CHECKS } from '../judge/checks/index.ts';
+import { DATA_CHECK_NAMES } from '../judge/checks/index.ts';
 import { UsageError } from '../util/errors.ts';
-import type { Baseline } from './trend/regressions.ts';
+import type { AcceptedBaseline } from './trend/regressions.ts';
 
 export const BASELINE_FILE = 'holdfast-baseline.yaml';
-const ON_ONE_LINE_MAX = 5;
+const MAX_INLINE_YAML_ITEMS = 5;
 
 /** The baselines, keyed by the kind of run: its topology, Kubernetes release and provider. */
-export type Baselines = Readonly<Record<string, Baseline>>;
+export type Baselines = Readonly<Record<string, AcceptedBaseline>>;
 
-const SECONDS = { error: 'a number of seconds that is not negative, or never' };
-const time = z.union([z.number().nonnegative(SECONDS), z.literal('never')], SECONDS);
-const check = z.string().refine((name) => !DATA_CHECKS.includes(name), {
+const INVALID_SECONDS_ERROR = { error: 'a number of seconds that is not negative, or never' };
+const secondsOrNeverSchema = z.union(
+  [z.number().nonnegative(INVALID_SECONDS_ERROR), z.literal('never')],
+  INVALID_SECONDS_ERROR,
+);
+const acceptableCheckSchema = z.string().refine((name) => !DATA_CHECK_NAMES.includes(name), {
   error: 'another check: lost or wrong data cannot be accepted',
 });
-const schema = z.record(
+const baselineFileSchema = z.record(
   z.string(),
   z.strictObject({
-    failedChecks: z.record(z.string(), z.array(check)),
-    seconds: z.record(z.string(), z.record(z.string(), time)),
+    failedChecks: z.record(z.string(), z.array(acceptableCheckSchema)),
+    seconds: z.record(z.string(), z.record(z.string(), secondsOrNeverSchema)),
   }),
 );
 
@@ -37,7 +40,7 @@ export function readBaselines(): Baselines {
     what: 'baseline',
     hint: 'correct the file, or delete it and run holdfast trend --accept',
   });
-  return mapValues(file.parse(schema), ({ failedChecks, seconds }) => ({
+  return mapValues(file.parse(baselineFileSchema), ({ failedChecks, seconds }) => ({
     failedChecks,
     timesMs: mapValues(seconds, (group) =>
       mapValues(group, (one) => (one === 'never' ? Infinity : one * 1000)),
@@ -46,7 +49,7 @@ export function readBaselines(): Baselines {
 }
 
 /** Reads the baselines, but treats an invalid file as empty, so that the run still gets its report. `holdfast trend` prints the error. */
-export function baselinesForReports(): Baselines {
+export function readBaselinesOrEmpty(): Baselines {
   try {
     return readBaselines();
   } catch (thrown) {
@@ -55,7 +58,7 @@ export function baselinesForReports(): Baselines {
   }
 }
 
-export function baselinesYaml(baselines: Baselines): string {
+export function renderBaselinesYaml(baselines: Baselines): string {
   const content = mapValues(baselines, ({ failedChecks, timesMs }) => ({
     failedChecks,
     seconds: mapValues(timesMs, (group) =>
@@ -69,7 +72,7 @@ export function baselinesYaml(baselines: Baselines): string {
   visit(document, {
     Collection(_, node) {
       node.flow =
-        node.items.length <= ON_ONE_LINE_MAX &&
+        node.items.length <= MAX_INLINE_YAML_ITEMS &&
         node.items.every((item) => isScalar(isPair(item) ? item.value : item));
     },
   });

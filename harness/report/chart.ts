@@ -9,13 +9,13 @@ export type SpanKind = 'good' | 'bad' | 'unsure' | 'fault' | 'info';
 /** A time span in a lane, in whole milliseconds since the chart's origin. For a point in time, both ends are equal. */
 export type LaneSpan = readonly [fromMs: number, toMs: number, kind: SpanKind, label: string];
 
-export interface Lane {
+export interface ChartLane {
   readonly name: string;
   /** The spans of the lane, oldest first. */
   readonly spans: readonly LaneSpan[];
 }
 
-export interface Row extends Lane {
+export interface ChartRow extends ChartLane {
   /** The heading above the rows of this group. */
   readonly group: string;
 }
@@ -30,7 +30,7 @@ export interface LatencySeries {
   readonly latenciesMs: readonly (number | null)[];
 }
 
-export const FAILED = -1;
+export const FAILED_LATENCY = -1;
 
 /** The timeline of one scenario. Times count from the first fault, or from the start of the scenario if it had no fault. */
 export interface Chart {
@@ -41,7 +41,7 @@ export interface Chart {
   /** The periods in which faults were active. The chart shades them. */
   readonly faults: readonly LaneSpan[];
   /** The summary lanes that the timeline shows until the user expands it. */
-  readonly overview?: readonly Lane[];
-  readonly rows: readonly Row[];
+  readonly overview?: readonly ChartLane[];
+  readonly rows: readonly ChartRow[];
   readonly series: readonly LatencySeries[];
 }

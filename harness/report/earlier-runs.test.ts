@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { goodRun } from '../../test/fixtures/runs/good-run.ts';
 import type { JournalEvent } from '../record/events.ts';
-import { reportOfJournal, writeReports } from './reports.ts';
+import { buildReportFromJournal, writeReports } from './reports.ts';
 
 function reportsFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-earlier-'));
@@ -25,7 +25,7 @@ function addRun(
   const journal = join(folder, 'journal.jsonl');
   mkdirSync(folder);
   writeFileSync(journal, `${events.map((event) => JSON.stringify(event)).join('\n')}\n`);
-  writeReports(folder, reportOfJournal(journal), { script: '', style: '' });
+  writeReports(folder, buildReportFromJournal(journal), { script: '', style: '' });
   return journal;
 }
 
@@ -38,7 +38,7 @@ test('a report knows the comparable runs before it, the newest first', () => {
   mkdirSync(join(reports, '20260130-030000-0005'));
   const journal = addRun(reports, '20260131-020000-0006');
   addRun(reports, '20260201-020000-0007');
-  const ids = reportOfJournal(journal).earlier?.map(({ id }) => id);
+  const ids = buildReportFromJournal(journal).earlier?.map(({ id }) => id);
   expect(ids).toEqual(['20260129-020000-0002', '20260128-020000-0001']);
 });
 
@@ -46,7 +46,7 @@ test('a run counts although CI has kept only its result', () => {
   const reports = reportsFolder();
   rmSync(addRun(reports, '20260128-020000-0001'));
   rmSync(addRun(reports, '20260128-030000-0002', { provider: 'vagrant' }));
-  expect(reportOfJournal(addRun(reports, '20260129-020000-0003')).earlier).toMatchObject([
+  expect(buildReportFromJournal(addRun(reports, '20260129-020000-0003')).earlier).toMatchObject([
     { id: '20260128-020000-0001' },
   ]);
 });
@@ -54,7 +54,7 @@ test('a run counts although CI has kept only its result', () => {
 test('a damaged result is left out, and the first run has no earlier ones', () => {
   const reports = reportsFolder();
   const first = addRun(reports, '20260128-020000-0001');
-  expect(reportOfJournal(first).earlier).toBeUndefined();
+  expect(buildReportFromJournal(first).earlier).toBeUndefined();
   writeFileSync(join(reports, '20260128-020000-0001', 'result.json'), '{"schemaVersion":');
-  expect(reportOfJournal(addRun(reports, '20260129-020000-0002')).earlier).toBeUndefined();
+  expect(buildReportFromJournal(addRun(reports, '20260129-020000-0002')).earlier).toBeUndefined();
 });

@@ -6,59 +6,69 @@ import { z } from 'zod';
 import type { RunResultFile } from '../judge/result.ts';
 import { asError, EnvironmentError } from '../util/errors.ts';
 
-const OUTCOME = { verdict: z.string(), cleanliness: z.string().optional() };
+const VERDICT_FIELDS = { verdict: z.string(), cleanliness: z.string().optional() };
 /** The schema has only the fields that are compared, so that it accepts the results of every holdfast version. */
-const storedSchema = z.object({
-  ...OUTCOME,
+const storedVerdictsSchema = z.object({
+  ...VERDICT_FIELDS,
   scenarios: z.array(
-    z.object({ ...OUTCOME, name: z.string(), iteration: z.number(), attempt: z.number().optional() }),
+    z.object({ ...VERDICT_FIELDS, name: z.string(), iteration: z.number(), attempt: z.number().optional() }),
   ),
 });
-type Stored = z.infer<typeof storedSchema>;
-type Outcome = Pick<Stored, 'verdict' | 'cleanliness'>;
+type StoredVerdicts = z.infer<typeof storedVerdictsSchema>;
+type VerdictAndCleanliness = Pick<StoredVerdicts, 'verdict' | 'cleanliness'>;
 
 /**
  * Copies result.json to result.former-<n>.json if the new result changes a verdict. Call this function before result.json is replaced.
  * @returns messages for the user, or an empty list if no verdict changes
  * @throws EnvironmentError if the copy fails
  */
-export function keepFormerResult(folder: string, result: RunResultFile): readonly string[] {
+export function backUpResultIfVerdictChanged(folder: string, result: RunResultFile): readonly string[] {
   const path = join(folder, 'result.json');
   if (!existsSync(path)) return [];
-  const stored = readStored(path);
+  const stored = readStoredVerdicts(path);
   const changes = stored
-    ? [...changesOf('the run', stored, result), ...scenarioChanges(stored, result)]
+    ? [...describeVerdictChanges('the run', stored, result), ...scenarioVerdictChanges(stored, result)]
     : ['the former result cannot be read, so its verdict may have been different'];
-  return changes.length === 0 ? [] : [...changes, `the former result is kept as ${keptCopy(folder, path)}`];
+  return changes.length === 0
+    ? []
+    : [...changes, `the former result is kept as ${backUpResultFile(folder, path)}`];
 }
 
 /**
  * Returns a message for each scenario whose verdict in the merged result differs from its verdict in the shard.
  * @param folder the run directory of the shard
  */
-export function changesSinceShard(folder: string, merged: RunResultFile): readonly string[] {
+export function verdictChangesSinceShard(folder: string, merged: RunResultFile): readonly string[] {
   const path = join(folder, 'result.json');
-  const stored = readStored(path);
-  const changes = stored ? scenarioChanges(stored, merged) : [];
+  const stored = readStoredVerdicts(path);
+  const changes = stored ? scenarioVerdictChanges(stored, merged) : [];
   return changes.length === 0 ? [] : [...changes, `the former result stays in ${path}`];
 }
 
-function readStored(path: string): Stored | undefined {
+function readStoredVerdicts(path: string): StoredVerdicts | undefined {
   try {
-    return storedSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
+    return storedVerdictsSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
   } catch {
     return undefined;
   }
 }
 
-function scenarioChanges(stored: Stored, result: RunResultFile): readonly string[] {
-  const now = new Map(result.scenarios.map((one) => [numbered(one), one]));
+function scenarioVerdictChanges(stored: StoredVerdicts, result: RunResultFile): readonly string[] {
+  const now = new Map(result.scenarios.map((one) => [numberedScenarioName(one), one]));
   return stored.scenarios.flatMap((one) =>
-    changesOf(numbered(one), one, now.get(numbered(one)) ?? { verdict: 'none' }),
+    describeVerdictChanges(
+      numberedScenarioName(one),
+      one,
+      now.get(numberedScenarioName(one)) ?? { verdict: 'none' },
+    ),
   );
 }
 
-function changesOf(subject: string, before: Outcome, after: Outcome): readonly string[] {
+function describeVerdictChanges(
+  subject: string,
+  before: VerdictAndCleanliness,
+  after: VerdictAndCleanliness,
+): readonly string[] {
   return (['verdict', 'cleanliness'] as const).flatMap((key) => {
     const [was, is] = [before[key], after[key]];
     return was && is && was !== is ? [`the ${key} of ${subject} has changed: ${was} → ${is}`] : [];
@@ -66,11 +76,15 @@ function changesOf(subject: string, before: Outcome, after: Outcome): readonly s
 }
 
 /** Returns a label such as "drop-vrrp-only #1" or "drop-vrrp-only #1, attempt 2". */
-export function numbered({ name, iteration, attempt }: Stored['scenarios'][number]): string {
+export function numberedScenarioName({
+  name,
+  iteration,
+  attempt,
+}: StoredVerdicts['scenarios'][number]): string {
   return `${name} #${iteration}${attempt === undefined ? '' : `, attempt ${attempt}`}`;
 }
 
-function keptCopy(folder: string, path: string): string {
+function backUpResultFile(folder: string, path: string): string {
   let number = 1;
   const copy = (): string => join(folder, `result.former-${number}.json`);
   while (existsSync(copy())) number += 1;

@@ -5,8 +5,8 @@ import { describe, expect, test as base } from 'vitest';
 import { goodRun } from '../../test/fixtures/runs/good-run.ts';
 import { reportOf } from '../../test/fixtures/runs/record-of.ts';
 import { UsageError } from '../util/errors.ts';
-import { readHistory } from './history.ts';
-import { nightOf } from './trend/measures.ts';
+import { readRunHistory } from './history.ts';
+import { toTrendRun } from './trend/measures.ts';
 
 const test = base.extend<{ reports: string }>({
   reports: async ({}, use) => {
@@ -21,7 +21,7 @@ function write(reports: string, id: string, text: string | undefined): void {
   if (text !== undefined) writeFileSync(join(reports, id, 'result.json'), text);
 }
 
-describe('readHistory', () => {
+describe('readRunHistory', () => {
   test('returns all results, and the reason for each run without one', ({ reports }) => {
     const result = JSON.stringify(reportOf(goodRun()).result);
     write(reports, '20260202-020000-0002', result);
@@ -30,7 +30,7 @@ describe('readHistory', () => {
     write(reports, '20260204-020000-0004', result.slice(0, 100));
     write(reports, '20260205-020000-0005', '{"schemaVersion": 1}');
     write(reports, 'something else', result);
-    const { results, unreadable } = readHistory(reports);
+    const { results, unreadable } = readRunHistory(reports);
     expect(results).toHaveLength(2);
     expect(unreadable).toEqual([
       expect.stringMatching(/^20260203-020000-0003: .*result\.json does not exist$/),
@@ -46,11 +46,11 @@ describe('readHistory', () => {
       probes: scenario.probes.map(({ name, samples, failures }) => ({ name, samples, failures })),
     }));
     write(reports, '20260201-020000-0001', JSON.stringify({ ...result, scenarios }));
-    const [read] = readHistory(reports).results;
-    expect(read && nightOf(read)).toEqual(nightOf(result));
+    const [read] = readRunHistory(reports).results;
+    expect(read && toTrendRun(read)).toEqual(toTrendRun(result));
   });
 
   test('fails if the folder does not exist', ({ reports }) => {
-    expect(() => readHistory(join(reports, 'nowhere'))).toThrow(UsageError);
+    expect(() => readRunHistory(join(reports, 'nowhere'))).toThrow(UsageError);
   });
 });

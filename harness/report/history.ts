@@ -2,13 +2,13 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type RunResultFile, runResultSchema } from '../judge/result.ts';
-import { upgradedResult } from '../record/upgrade.ts';
+import { upgradeStoredResult } from '../record/upgrade.ts';
 import { asError, UsageError } from '../util/errors.ts';
 
 /** A run ID is the start time followed by random hex digits, so run IDs sort by time. */
-export const RUN_ID = /^\d{8}-\d{6}-[0-9a-f]+$/;
+export const RUN_ID_PATTERN = /^\d{8}-\d{6}-[0-9a-f]+$/;
 
-export interface History {
+export interface RunHistory {
   /** The readable results, oldest first. */
   readonly results: readonly RunResultFile[];
   /** Run folders without a readable result, each with the reason. */
@@ -22,7 +22,7 @@ export interface History {
  * @param read the function that reads one result; callers can pass a caching version
  * @throws UsageError if the folder does not exist
  */
-export function readHistory(reports: string, read: typeof readResult = readResult): History {
+export function readRunHistory(reports: string, read: typeof readResult = readResult): RunHistory {
   if (!existsSync(reports)) {
     throw new UsageError(`reports folder ${reports} does not exist`, {
       hint: 'record a run with holdfast run, or choose another folder with --reports',
@@ -30,7 +30,7 @@ export function readHistory(reports: string, read: typeof readResult = readResul
   }
   const results: RunResultFile[] = [];
   const unreadable: string[] = [];
-  const ids = readdirSync(reports).filter((name) => RUN_ID.test(name));
+  const ids = readdirSync(reports).filter((name) => RUN_ID_PATTERN.test(name));
   let isNewestDamaged = false;
   for (const id of ids.sort()) {
     const path = join(reports, id, 'result.json');
@@ -47,7 +47,7 @@ export function readResult(path: string): RunResultFile | { readonly missing: st
   if (!existsSync(path)) return { missing: `${path} does not exist` };
   try {
     const parsed = runResultSchema.safeParse(JSON.parse(readFileSync(path, 'utf8')));
-    if (parsed.success) return upgradedResult(parsed.data);
+    if (parsed.success) return upgradeStoredResult(parsed.data);
     const [issue] = parsed.error.issues;
     return {
       missing: `${path} is not a valid result: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}`,

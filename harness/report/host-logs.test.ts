@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { goodRun, HOLDER, SUCCESSOR } from '../../test/fixtures/runs/good-run.ts';
 import { reportOf } from '../../test/fixtures/runs/record-of.ts';
-import { hostLogReader } from './host-logs.ts';
+import { createHostLogReader } from './host-logs.ts';
 
 const [scenario] = reportOf(goodRun()).scenarios;
 if (!scenario) throw new Error('no scenario');
@@ -25,7 +25,7 @@ function log(fromS: number, toS: number): string {
 test('the logs of the hosts concerned are shown around the fault', () => {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-logs-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  expect(hostLogReader(folder)(scenario)).toEqual([]);
+  expect(createHostLogReader(folder)(scenario)).toEqual([]);
   // The second log does not reach back to the fault.
   for (const [host, text] of [
     [HOLDER, log(-100, 100)],
@@ -34,7 +34,7 @@ test('the logs of the hosts concerned are shown around the fault', () => {
     mkdirSync(join(folder, 'hosts', host), { recursive: true });
     writeFileSync(join(folder, 'hosts', host, 'journal.log'), text);
   }
-  const logs = hostLogReader(folder)(scenario);
+  const logs = createHostLogReader(folder)(scenario);
   expect(logs.map(({ file }) => file)).toEqual([`hosts/${HOLDER}/journal.log`]);
   const lines = logs[0]?.text.split('\n') ?? [];
   expect(lines).toHaveLength(41);

@@ -3,18 +3,18 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ScenarioReport } from './report.ts';
-import type { HostLog } from './reporters/sections/blocks.ts';
+import type { LogBlock } from './reporters/sections/blocks.ts';
 
-const LINES_BEFORE = 10;
-const LINES_AFTER = 30;
+const LOG_LINES_BEFORE_FAULT = 10;
+const LOG_LINES_AFTER_FAULT = 30;
 /** Log lines are truncated to this many characters. */
-const LINE_MAX = 300;
+const MAX_LOG_LINE_LENGTH = 300;
 
 /**
  * Returns a function that reads the log excerpts of one scenario, from the hosts that its events mention.
  * @param folder the directory of the run
  */
-export function hostLogReader(folder: string): (scenario: ScenarioReport) => HostLog[] {
+export function createHostLogReader(folder: string): (scenario: ScenarioReport) => LogBlock[] {
   const logs = new Map<string, readonly string[]>();
   const linesOf = (file: string): readonly string[] => {
     const path = join(folder, file);
@@ -30,14 +30,14 @@ export function hostLogReader(folder: string): (scenario: ScenarioReport) => Hos
     const hosts = new Set(story.flatMap((line) => line.hosts ?? []));
     return [...hosts].flatMap((host) => {
       const file = `hosts/${host}/journal.log`;
-      const text = excerpt(linesOf(file), faultMs, mark);
+      const text = logExcerptAround(linesOf(file), faultMs, mark);
       return text === undefined ? [] : [{ kind: 'log', file, text }];
     });
   };
 }
 
 /** Returns the log lines around `atMs`, with `mark` inserted at that time, or undefined if the log does not cover that time. */
-function excerpt(lines: readonly string[], atMs: number, mark: string): string | undefined {
+function logExcerptAround(lines: readonly string[], atMs: number, mark: string): string | undefined {
   const year = new Date(atMs).getUTCFullYear();
   // A log line looks like "Dec 17 14:44:01.123456 host kubelet[713]: …", in UTC. Boot markers and continuation lines have no timestamp.
   const timeOf = (line: string): number => {
@@ -46,7 +46,7 @@ function excerpt(lines: readonly string[], atMs: number, mark: string): string |
   };
   const first = lines.findIndex((line) => timeOf(line) >= atMs);
   if (!lines.slice(0, Math.max(0, first)).some((line) => timeOf(line) < atMs)) return undefined;
-  const before = lines.slice(Math.max(0, first - LINES_BEFORE), first);
-  const after = lines.slice(first, first + LINES_AFTER);
-  return [...before, mark, ...after].map((line) => line.slice(0, LINE_MAX)).join('\n');
+  const before = lines.slice(Math.max(0, first - LOG_LINES_BEFORE_FAULT), first);
+  const after = lines.slice(first, first + LOG_LINES_AFTER_FAULT);
+  return [...before, mark, ...after].map((line) => line.slice(0, MAX_LOG_LINE_LENGTH)).join('\n');
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test as base } from 'vitest';
 import { goodRun } from '../../test/fixtures/runs/good-run.ts';
 import type { RunFolder } from '../record/run-folder.ts';
-import { serveRun } from './live.ts';
+import { serveLiveReport } from './live.ts';
 
 const test = base.extend<{ folder: RunFolder }>({
   folder: async ({}, use) => {
@@ -33,10 +33,10 @@ async function eventsFrom(url: string, kinds: readonly string[]): Promise<Map<st
   return found;
 }
 
-describe('serveRun', () => {
+describe('serveLiveReport', () => {
   test('serves the latest report with live updates', async ({ folder }) => {
     writeFileSync(folder.journal, `${lines.slice(0, 20).join('\n')}\n`);
-    const served = await serveRun(folder, 0);
+    const served = await serveLiveReport(folder, 0);
     expect(await (await fetch(served.url)).text()).toContain('The run is starting');
     writeFileSync(
       join(folder.path, 'report.html'),

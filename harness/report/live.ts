@@ -5,23 +5,23 @@ import { join } from 'node:path';
 import { followJournal } from '../record/journal.ts';
 import type { RunFolder } from '../record/run-folder.ts';
 import { ScenarioSplitter } from '../record/scenario-splitter.ts';
-import { letTimePass } from '../util/wait.ts';
-import { Narrator } from './narrator.ts';
-import { chartOf } from './reporters/chart/index.ts';
-import { sendPage, type Served, serveFolder } from './serve.ts';
+import { sleepFor } from '../util/wait.ts';
+import { ProgressLineFormatter } from './narrator.ts';
+import { buildScenarioChart } from './reporters/chart/index.ts';
+import { sendPage, type RunningReportServer, serveFolder } from './serve.ts';
 
 /** Redrawing the chart costs as much CPU time as reporting the scenario, so it is done rarely. */
-const CHART_INTERVAL_MS = 2000;
+const CHART_UPDATE_INTERVAL_MS = 2000;
 /** The server waits this long before it stops, so that open pages can load the final report. */
-const LAST_LOOK_MS = 2000;
+const SHUTDOWN_GRACE_MS = 2000;
 
 /**
  * Starts the server for the live report page.
  * @param port the port to listen on, or 0 for any free port
  * @throws EnvironmentError if the port is in use
  */
-export async function serveRun(folder: RunFolder, port: number): Promise<Served> {
-  const live = new LiveRun(folder);
+export async function serveLiveReport(folder: RunFolder, port: number): Promise<RunningReportServer> {
+  const live = new LiveReportFeed(folder);
   const served = await serveFolder(folder.path, port, (request, response) => {
     if (request.url === '/') sendPage(response, live.page());
     else if (request.url === '/events') live.subscribe(request, response);
@@ -38,11 +38,11 @@ export async function serveRun(folder: RunFolder, port: number): Promise<Served>
   };
 }
 
-class LiveRun {
+class LiveReportFeed {
   readonly #folder: RunFolder;
-  readonly #readers = new Set<ServerResponse>();
-  readonly #over = new AbortController();
-  #narrator = new Narrator();
+  readonly #subscribers = new Set<ServerResponse>();
+  readonly #shutdown = new AbortController();
+  #narrator = new ProgressLineFormatter();
   #scenarios: ScenarioSplitter | undefined;
   #reportMtimeMs = 0;
   #timer: NodeJS.Timeout | undefined;
@@ -58,7 +58,7 @@ class LiveRun {
     if (!existsSync(path))
       return '<!doctype html><meta http-equiv="refresh" content="1"><p>The run is starting. This page reloads by itself.</p>';
     const report = readFileSync(path, 'utf8');
-    if (this.#over.signal.aborted) return report;
+    if (this.#shutdown.signal.aborted) return report;
     return report
       .replace('<html lang="en">', '<html lang="en" data-live="/events">')
       .replace("default-src 'none';", "default-src 'none'; connect-src 'self';");
@@ -66,8 +66,8 @@ class LiveRun {
 
   subscribe(request: IncomingMessage, response: ServerResponse): void {
     response.writeHead(200, { 'Content-Type': 'text/event-stream' });
-    this.#readers.add(response);
-    request.once('close', () => this.#readers.delete(response));
+    this.#subscribers.add(response);
+    request.once('close', () => this.#subscribers.delete(response));
     this.#sendChart();
   }
 
@@ -76,20 +76,20 @@ class LiveRun {
     this.#timer = setInterval(() => {
       this.#announceReport();
       this.#sendChart();
-    }, CHART_INTERVAL_MS);
+    }, CHART_UPDATE_INTERVAL_MS);
   }
 
   async end(): Promise<void> {
     clearInterval(this.#timer);
-    this.#over.abort();
+    this.#shutdown.abort();
     await this.#following;
     this.#announceReport();
-    if (this.#readers.size > 0) await letTimePass(LAST_LOOK_MS);
+    if (this.#subscribers.size > 0) await sleepFor(SHUTDOWN_GRACE_MS);
   }
 
   async #follow(): Promise<void> {
-    for await (const event of followJournal(this.#folder.journal, { signal: this.#over.signal })) {
-      if (event.type === 'scenario.started') this.#narrator = new Narrator();
+    for await (const event of followJournal(this.#folder.journal, { signal: this.#shutdown.signal })) {
+      if (event.type === 'scenario.started') this.#narrator = new ProgressLineFormatter();
       const line = this.#narrator.tell(event);
       if (line !== undefined) this.#send('line', line);
       if (event.type === 'run.started') this.#scenarios = new ScenarioSplitter(event);
@@ -107,13 +107,13 @@ class LiveRun {
   }
 
   #sendChart(): void {
-    const record = this.#scenarios?.underWay;
-    if (!record || this.#readers.size === 0) return;
-    this.#send('chart', JSON.stringify(chartOf(record)));
+    const record = this.#scenarios?.unfinishedScenario;
+    if (!record || this.#subscribers.size === 0) return;
+    this.#send('chart', JSON.stringify(buildScenarioChart(record)));
   }
 
   #send(event: 'line' | 'chart' | 'report', data: string): void {
-    for (const reader of this.#readers)
+    for (const reader of this.#subscribers)
       reader.write(`event: ${event}\ndata: ${data.replaceAll('\n', ' ')}\n\n`);
   }
 }

@@ -1,5 +1,5 @@
 // Combines the reports of all shards into the report of the whole run.
-import { outcomeOf } from '../judge/results/judge.ts';
+import { summarizeRunOutcome } from '../judge/results/judge.ts';
 import type { RunResultFile } from '../judge/result.ts';
 import type { RunReport, ScenarioReport } from './report.ts';
 
@@ -7,7 +7,7 @@ import type { RunReport, ScenarioReport } from './report.ts';
  * Merges the reports of the shards. If a shard is missing or incomplete, the merged run is incomplete and cannot pass.
  * @param whole the report of the run as planned, without any scenarios
  */
-export function mergedReport(whole: RunReport, shards: readonly RunReport[]): RunReport {
+export function mergeShardReports(whole: RunReport, shards: readonly RunReport[]): RunReport {
   const results = shards.map(({ result }) => result);
   const total = results[0]?.run.shard?.total ?? 0;
   const parts = Array.from({ length: total }, (_, index) =>
@@ -33,11 +33,11 @@ export function mergedReport(whole: RunReport, shards: readonly RunReport[]): Ru
       ...whole.result,
       run: {
         ...whole.result.run,
-        finishedAt: lastOf(results.map(({ run }) => run.finishedAt)),
+        finishedAt: latestFinishTime(results.map(({ run }) => run.finishedAt)),
         interrupted,
         shards: parts.map((part, index) => ({ shard: index + 1, run: part?.run.id })),
       },
-      ...outcomeOf(judged, interrupted, cleanupFailures),
+      ...summarizeRunOutcome(judged, interrupted, cleanupFailures),
       provision: longestProvision(results),
       timers: results[0]?.timers,
       design: results[0]?.design,
@@ -48,7 +48,7 @@ export function mergedReport(whole: RunReport, shards: readonly RunReport[]): Ru
 }
 
 /** Returns the latest timestamp, or undefined if a timestamp is missing because its shard was killed. */
-function lastOf(timestamps: readonly (string | undefined)[]): string | undefined {
+function latestFinishTime(timestamps: readonly (string | undefined)[]): string | undefined {
   return timestamps.includes(undefined) ? undefined : timestamps.toSorted().at(-1);
 }
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { sampleAt } from '../../test/fixtures/runs/sample-at.ts';
 import type { JournalEvent, ProbeDefinition } from '../record/events.ts';
-import { Narrator } from './narrator.ts';
+import { ProgressLineFormatter } from './narrator.ts';
 
 function series(name: string, capability: ProbeDefinition['capability']): ProbeDefinition {
   return {
@@ -16,7 +16,7 @@ function series(name: string, capability: ProbeDefinition['capability']): ProbeD
 }
 
 function linesOf(events: readonly JournalEvent[]): string[] {
-  const narrator = new Narrator();
+  const narrator = new ProgressLineFormatter();
   const probes = [series('api-vip-new', 'api'), series('apiserver-a', 'apiserver')];
   narrator.tell({ type: 'probes.started', atMs: 0, probes });
   return events.map((event) => narrator.tell(event)).filter((line) => line !== undefined);

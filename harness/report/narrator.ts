@@ -1,27 +1,27 @@
 // Turns the journal of a running scenario into progress lines for the terminal and the live page.
-import { UNMEASURED } from '../judge/timelines/unmeasured.ts';
-import { ClusterChanges } from '../record/cluster-changes.ts';
+import { UNMEASURED_REASON_TEXTS } from '../judge/timelines/unmeasured.ts';
+import { ClusterChangeDetector } from '../record/cluster-changes.ts';
 import type { JournalEvent } from '../record/events.ts';
-import { failureInWords, isDraining } from '../record/failures.ts';
+import { describeSampleFailure, isApiserverDraining } from '../record/failures.ts';
 import { LiveState } from '../record/live-state.ts';
 import type { Sample } from '../record/observations.ts';
-import { changeText, commandText } from './reporters/cluster-change-text.ts';
-import { isMaintenance } from './reporters/loss.ts';
+import { describeClusterChange, describeCommandEvent } from './reporters/cluster-change-text.ts';
+import { isMaintenanceStep } from './reporters/failure-label.ts';
 
-const REMARK_MS = 10_000;
+const STATUS_REPEAT_AFTER_MS = 10_000;
 
 /** Converts the events of one scenario to progress lines. Create a new instance for each scenario. */
-export class Narrator {
+export class ProgressLineFormatter {
   readonly live = new LiveState();
   #startedAtMs = 0;
-  #api = 'API through the VIP';
+  #apiLabel = 'API through the VIP';
   /** Tracks changes to the cluster. It is set only if someone other than holdfast changes the cluster, as during a watch. */
-  #changes: ClusterChanges | undefined;
+  #changes: ClusterChangeDetector | undefined;
 
   /** Whether the last failures began with HTTP status 429. */
   #isThrottled = false;
   /** The time at which each HTTP status was last seen, so that the status is not reported repeatedly. */
-  readonly #remarkedMs = new Map<number | undefined, number>();
+  readonly #statusLastSeenMs = new Map<number | undefined, number>();
 
   readonly #isBrief: boolean;
 
@@ -35,8 +35,8 @@ export class Narrator {
     if (event.type === 'scenario.started') {
       this.#startedAtMs = event.atMs;
       if (event.changedByOthers) {
-        this.#api = 'API';
-        this.#changes = new ClusterChanges();
+        this.#apiLabel = 'API';
+        this.#changes = new ClusterChangeDetector();
       }
     }
     const text = this.#describe(event);
@@ -49,23 +49,23 @@ export class Narrator {
   }
 
   /** Describes a sample that shows draining, throttling or rejected credentials. Each condition is reported only once while it lasts. */
-  #remarkOn(sample: Sample): string | undefined {
+  #describeNewStatus(sample: Sample): string | undefined {
     const { status, atMs, probe } = sample;
-    if (status !== 401 && status !== 429 && !isDraining(sample)) return undefined;
-    const isNew = atMs - (this.#remarkedMs.get(status) ?? -Infinity) > REMARK_MS;
-    this.#remarkedMs.set(status, atMs);
-    return isNew ? `${probe}: ${failureInWords(sample, 0)}` : undefined;
+    if (status !== 401 && status !== 429 && !isApiserverDraining(sample)) return undefined;
+    const isNew = atMs - (this.#statusLastSeenMs.get(status) ?? -Infinity) > STATUS_REPEAT_AFTER_MS;
+    this.#statusLastSeenMs.set(status, atMs);
+    return isNew ? `${probe}: ${describeSampleFailure(sample, 0)}` : undefined;
   }
 
   #describe(event: JournalEvent): string | undefined {
     const fault = 'id' in event ? this.live.faults.get(event.id) : undefined;
-    const remark = event.type === 'sample' ? this.#remarkOn(event) : undefined;
+    const remark = event.type === 'sample' ? this.#describeNewStatus(event) : undefined;
     const wasFailingSinceMs = this.live.failingSinceMs();
     this.live.see(event);
     const changes = this.#changes?.see(event) ?? [];
-    if (changes.length > 0) return changes.map(changeText).join('; ');
+    if (changes.length > 0) return changes.map(describeClusterChange).join('; ');
     const what = fault ? `${fault.kind} on ${fault.target}` : 'id' in event && event.id;
-    const isStep = fault !== undefined && (fault.changes !== undefined || isMaintenance(fault.kind));
+    const isStep = fault !== undefined && (fault.changes !== undefined || isMaintenanceStep(fault.kind));
     switch (event.type) {
       case 'fault.prepared':
         return event.changes && `next step, which cannot be undone: ${event.kind} on ${event.target}`;
@@ -87,12 +87,12 @@ export class Narrator {
         if (isFailing === (wasFailingSinceMs !== undefined)) return remark;
         if (isFailing) this.#isThrottled = event.status === 429;
         if (this.#isThrottled) return remark;
-        return `${this.#api}: ${isFailing ? (event.status === undefined ? (event.failure ?? 'failing') : failureInWords(event, 0)) : `back after about ${Math.round(event.atMs - (wasFailingSinceMs ?? 0))} ms`}`;
+        return `${this.#apiLabel}: ${isFailing ? (event.status === undefined ? (event.failure ?? 'failing') : describeSampleFailure(event, 0)) : `back after about ${Math.round(event.atMs - (wasFailingSinceMs ?? 0))} ms`}`;
       }
       case 'command':
-        return commandText(event);
+        return describeCommandEvent(event);
       case 'away':
-        return `not measured: ${UNMEASURED[event.why]}`;
+        return `not measured: ${UNMEASURED_REASON_TEXTS[event.why]}`;
       case 'note':
         return event.text;
       case 'scenario.finished':

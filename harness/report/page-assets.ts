@@ -1,14 +1,14 @@
 // Bundles the script and the style of the report page.
 import { fileURLToPath } from 'node:url';
 import { HoldfastError } from '../util/errors.ts';
-import { bundledFiles } from '../util/processes/esbuild.ts';
+import { bundleWithEsbuild } from '../util/processes/esbuild.ts';
 import type { PageAssets } from './report.ts';
 
-const ENTRY = new URL('./page/main.ts', import.meta.url);
+const PAGE_ENTRY_POINT = new URL('./page/main.ts', import.meta.url);
 
-export async function pageAssets(): Promise<PageAssets> {
-  const files = await bundledFiles({
-    entryPoints: [fileURLToPath(ENTRY)],
+export async function buildPageAssets(): Promise<PageAssets> {
+  const files = await bundleWithEsbuild({
+    entryPoints: [fileURLToPath(PAGE_ENTRY_POINT)],
     minify: true,
     outdir: 'page',
     platform: 'browser',

@@ -3,17 +3,22 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { failures } from '../judge/failure-schema.ts';
-import { timerResult } from '../judge/run-timers.ts';
+import { failureResultsSchema } from '../judge/failure-schema.ts';
+import { timerResultSchema } from '../judge/run-timers.ts';
 import { VERDICTS } from '../judge/verdict.ts';
 import { UsageError } from '../util/errors.ts';
-import { groupedBy } from '../util/grouped.ts';
-import { inOrder, kindOf, type Night, PREDICTIONS } from './trend/measures.ts';
-import { compareNights } from './trend/regressions.ts';
+import { groupBy } from '../util/grouped.ts';
+import {
+  sortRunsByStartTime,
+  comparableRunKey,
+  type TrendRun,
+  API_PREDICTION_KINDS,
+} from './trend/measures.ts';
+import { compareRunHistory } from './trend/regressions.ts';
 
-const FILE = 'reference-runs.json';
+const REFERENCE_RUNS_FILE = 'reference-runs.json';
 
-const schema: z.ZodType<Night[]> = z.array(
+const referenceRunsSchema: z.ZodType<TrendRun[]> = z.array(
   z.object({
     id: z.string(),
     startedAt: z.string(),
@@ -23,16 +28,16 @@ const schema: z.ZodType<Night[]> = z.array(
     verdict: z.enum(VERDICTS),
     cleanliness: z.enum(['clean', 'dirty', 'unknown']),
     promisesMs: z.record(z.string(), z.union([z.number(), z.literal('never')])),
-    timers: z.array(timerResult).optional(),
+    timers: z.array(timerResultSchema).optional(),
     scenarios: z.array(
       z.object({
         name: z.string(),
         verdict: z.enum(VERDICTS),
         retried: z.boolean(),
         measures: z.record(z.string(), z.number()),
-        failures,
+        failures: failureResultsSchema,
         failedChecks: z.array(z.string()),
-        predicted: z.enum(PREDICTIONS),
+        predicted: z.enum(API_PREDICTION_KINDS),
       }),
     ),
   }),
@@ -43,14 +48,17 @@ const schema: z.ZodType<Night[]> = z.array(
  * @returns all runs, oldest first
  * @throws UsageError if reference-runs.json is damaged
  */
-export function withReferenceRuns(reports: string, nights: readonly Night[]): Night[] {
-  const present = new Set(nights.map(({ id }) => id));
-  return inOrder([...read(join(reports, FILE)).filter(({ id }) => !present.has(id)), ...nights]);
+export function withReferenceRuns(reports: string, allRuns: readonly TrendRun[]): TrendRun[] {
+  const present = new Set(allRuns.map(({ id }) => id));
+  return sortRunsByStartTime([
+    ...readReferenceRuns(join(reports, REFERENCE_RUNS_FILE)).filter(({ id }) => !present.has(id)),
+    ...allRuns,
+  ]);
 }
 
-function read(path: string): Night[] {
+function readReferenceRuns(path: string): TrendRun[] {
   try {
-    return existsSync(path) ? schema.parse(JSON.parse(readFileSync(path, 'utf8'))) : [];
+    return existsSync(path) ? referenceRunsSchema.parse(JSON.parse(readFileSync(path, 'utf8'))) : [];
   } catch {
     throw new UsageError(`cannot read ${path}: expected the list of runs that holdfast trend writes`, {
       hint: 'restore the file, or delete it to compare only with the runs that are still in the folder',
@@ -62,14 +70,14 @@ function read(path: string): Night[] {
  * Stores the runs that later comparisons depend on.
  * @param allRuns all runs, oldest first
  */
-export function saveReferenceRuns(reports: string, nights: readonly Night[]): void {
+export function saveReferenceRuns(reports: string, allRuns: readonly TrendRun[]): void {
   const needed = new Set(
-    [...groupedBy(nights, kindOf).values()].flatMap((alike) => {
-      const { outcomes, times } = compareNights(alike);
+    [...groupBy(allRuns, comparableRunKey).values()].flatMap((alike) => {
+      const { outcomes, times } = compareRunHistory(alike);
       return [...outcomes, ...times].flatMap(({ decisive }) => decisive);
     }),
   );
-  const path = join(reports, FILE);
-  writeFileSync(`${path}.new`, JSON.stringify(nights.filter((night) => needed.has(night))));
+  const path = join(reports, REFERENCE_RUNS_FILE);
+  writeFileSync(`${path}.new`, JSON.stringify(allRuns.filter((run) => needed.has(run))));
   renameSync(`${path}.new`, path);
 }

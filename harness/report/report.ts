@@ -4,14 +4,14 @@ import type { RunResultFile, ScenarioResult } from '../judge/result.ts';
 import type { Description } from '../domain/description.ts';
 import type { LogLine, LogsCollected } from '../record/events.ts';
 import type { Chart } from './chart.ts';
-import type { HostLog } from './reporters/sections/blocks.ts';
+import type { LogBlock } from './reporters/sections/blocks.ts';
 import type { ToleranceRow } from './reporters/tolerance.ts';
-import type { Trial } from './reporters/trial.ts';
-import type { Night } from './trend/measures.ts';
-import type { Baseline } from './trend/regressions.ts';
+import type { FaultTrial } from './reporters/trial.ts';
+import type { TrendRun } from './trend/measures.ts';
+import type { AcceptedBaseline } from './trend/regressions.ts';
 
 /** One event of a scenario, as text. */
-export interface StoryLine {
+export interface TimelineEntry {
   readonly atMs: number;
   readonly text: string;
   /** The hosts that the event concerns, if any. */
@@ -19,11 +19,11 @@ export interface StoryLine {
 }
 
 /** What happened in a scenario that failed without a known cause. */
-export interface Account {
+export interface UnexplainedFailureSummary {
   /** A sentence that describes the first deviation from the required behaviour. */
   readonly deviation: string;
   /** The state before the fault, followed by the events until the deviation ended. */
-  readonly lines: readonly StoryLine[];
+  readonly lines: readonly TimelineEntry[];
   /** The log lines that are relevant to the deviation. */
   readonly logs: readonly LogLine[];
 }
@@ -31,17 +31,17 @@ export interface Account {
 /** A judged scenario, and what reports show in addition to its result. */
 export interface ScenarioReport {
   readonly result: ScenarioResult;
-  readonly story: readonly StoryLine[];
-  readonly account?: Account | undefined;
+  readonly story: readonly TimelineEntry[];
+  readonly account?: UnexplainedFailureSummary | undefined;
   readonly tolerance: ToleranceRow;
-  readonly trials: readonly Trial[];
+  readonly trials: readonly FaultTrial[];
   readonly chart: Chart;
   /** Whether holdfast observed which hosts held the VIP. It is false behind a load balancer, where no host holds the VIP. */
   readonly isVipMonitored: boolean;
   /** The logs of the cluster's programs. Absent if the scenario passed. */
   readonly logs?: LogsCollected | undefined;
   /** A fallback if `logs` is absent: excerpts of the log files that holdfast copies from the hosts at the end of the run. */
-  readonly excerpts?: readonly HostLog[];
+  readonly excerpts?: readonly LogBlock[];
 }
 
 export interface RunReport {
@@ -51,9 +51,9 @@ export interface RunReport {
   /** Names of the planned scenarios, in order. */
   readonly plan: readonly string[];
   /** The comparable earlier runs, newest first. Absent if there are none. */
-  readonly earlier?: readonly Night[] | undefined;
+  readonly earlier?: readonly TrendRun[] | undefined;
   /** The state of this cluster that the user has accepted, if any. */
-  readonly baseline?: Baseline | undefined;
+  readonly baseline?: AcceptedBaseline | undefined;
   /** The number of journal lines that could not be read. */
   readonly unreadableLines: number;
 }

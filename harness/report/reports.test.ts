@@ -8,7 +8,7 @@ import type { JournalEvent } from '../record/events.ts';
 import { JournalReader, readRun } from '../record/journal.ts';
 import { REPORTERS } from './reporters/index.ts';
 import type { Reporter } from './report.ts';
-import { ReportBuilder, reportOfJournal, writeReports } from './reports.ts';
+import { ReportBuilder, buildReportFromJournal, writeReports } from './reports.ts';
 
 const test = base.extend<{ folder: string }>({
   folder: async ({}, use) => {
@@ -79,8 +79,8 @@ describe('the report of a journal', () => {
   test('is the same if the file is read at once or line by line', ({ folder }) => {
     const path = join(folder, 'journal.jsonl');
     writeFileSync(path, `${lines.join('\n')}\n{"type":"sam`);
-    expect(reportOfJournal(path)).toEqual({ ...reportOf(readRun(path).events), unreadableLines: 1 });
-    expect(reportOfJournal(path).unreadableLines).toBe(1);
+    expect(buildReportFromJournal(path)).toEqual({ ...reportOf(readRun(path).events), unreadableLines: 1 });
+    expect(buildReportFromJournal(path).unreadableLines).toBe(1);
   });
 
   test('is the same if the journal is read while it grows', ({ folder }) => {
@@ -93,7 +93,7 @@ describe('the report of a journal', () => {
       appendFileSync(path, `${lines.slice(cuts[index - 1] ?? 0, cut).join('\n')}\n`);
       for (const event of reader.read()) builder.add(event);
     });
-    expect(builder.report(reader.unreadableLines)).toEqual(reportOfJournal(path));
+    expect(builder.report(reader.unreadableLines)).toEqual(buildReportFromJournal(path));
   });
 
   test('gets the logs that are collected after a scenario was judged', () => {
@@ -108,14 +108,14 @@ describe('the report of a journal', () => {
   test('exists for a run that has not ended', ({ folder }) => {
     const path = join(folder, 'journal.jsonl');
     writeFileSync(path, `${lines.slice(0, 5).join('\n')}\n`);
-    const { result, plan } = reportOfJournal(path);
+    const { result, plan } = buildReportFromJournal(path);
     expect(result.run.interrupted).toMatch(/^the record ends .* the run was killed or is still running$/);
     expect(plan).toEqual(['power-off-vip-holder']);
   });
 
   test('is an error for files that are not a journal', ({ folder }) => {
     writeFileSync(join(folder, 'empty'), '');
-    expect(() => reportOfJournal(join(folder, 'empty'))).toThrow(/empty:1: not a holdfast journal/);
-    expect(() => reportOfJournal(join(folder, 'missing'))).toThrow(/cannot read the journal/);
+    expect(() => buildReportFromJournal(join(folder, 'empty'))).toThrow(/empty:1: not a holdfast journal/);
+    expect(() => buildReportFromJournal(join(folder, 'missing'))).toThrow(/cannot read the journal/);
   });
 });

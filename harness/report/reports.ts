@@ -1,32 +1,32 @@
 // Builds the reports of a run from its journal. For each scenario, only the data that reports show stays in memory.
 import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { scenarioResult, runResult } from '../judge/results/judge.ts';
+import { judgeScenario, buildRunResult } from '../judge/results/judge.ts';
 import type { AcceptedWeakness } from '../domain/weakness.ts';
 import type { JournalEvent, ScenarioRecord, ScenarioStarted } from '../record/events.ts';
 import { JournalReader, requireRunStarted } from '../record/journal.ts';
 import { ScenarioSplitter } from '../record/scenario-splitter.ts';
 import { asError } from '../util/errors.ts';
 import type { RunFolder } from '../record/run-folder.ts';
-import { type References, referencesOf } from './earlier-runs.ts';
-import { hostLogReader } from './host-logs.ts';
-import { mergedReport } from './merged-report.ts';
-import { pageAssets } from './page-assets.ts';
+import { type ComparisonReferences, readComparisonReferences } from './earlier-runs.ts';
+import { createHostLogReader } from './host-logs.ts';
+import { mergeShardReports } from './merged-report.ts';
+import { buildPageAssets } from './page-assets.ts';
 import type { PageAssets, Reporter, RunReport, ScenarioReport } from './report.ts';
-import { accountOf } from './reporters/account.ts';
-import { chartOf } from './reporters/chart/index.ts';
-import { failuresOf } from './reporters/failures.ts';
+import { summariseUnexplainedFailure } from './reporters/unexplained-failure.ts';
+import { buildScenarioChart } from './reporters/chart/index.ts';
+import { summariseTrials } from './reporters/failures.ts';
 import { REPORTERS } from './reporters/index.ts';
-import { storyOf } from './reporters/story.ts';
+import { scenarioTimelineEntries } from './reporters/story.ts';
 import { toleranceRow } from './reporters/tolerance.ts';
-import { trialsOf } from './reporters/trial.ts';
+import { splitIntoFaultTrials } from './reporters/trial.ts';
 
 /**
  * Judges a journal and builds its report. In a merged journal, the start event of the whole run precedes the journals of the shards.
  * @param accept the accepted weaknesses to use instead of those that the run recorded
  * @throws UsageError if the journal cannot be read
  */
-export function reportOfJournal(path: string, accept?: readonly AcceptedWeakness[]): RunReport {
+export function buildReportFromJournal(path: string, accept?: readonly AcceptedWeakness[]): RunReport {
   const reader = new JournalReader(path);
   const whole = new ReportBuilder(path);
   const shards: ReportBuilder[] = [];
@@ -35,26 +35,26 @@ export function reportOfJournal(path: string, accept?: readonly AcceptedWeakness
     if (event.type === 'run.started' && !isFirst) shards.push(new ReportBuilder(path));
     isFirst = false;
     (shards.at(-1) ?? whole).add(accept && event.type === 'run.started' ? { ...event, accept } : event);
-    if (shards.length > 0 && OF_THE_MACHINE.has(event.type)) whole.add(event);
+    if (shards.length > 0 && MACHINE_LOAD_EVENT_TYPES.has(event.type)) whole.add(event);
   }
   const report = whole.report(reader.unreadableLines);
-  const complete = { ...report, ...referencesOf(dirname(path), report) };
+  const complete = { ...report, ...readComparisonReferences(dirname(path), report) };
   if (shards.length === 0) return complete;
-  return mergedReport(
+  return mergeShardReports(
     complete,
     shards.map((shard) => shard.report(0)),
   );
 }
 
 /** The events that describe the load on the machine. A merged result summarises them once for all shards. */
-const OF_THE_MACHINE: ReadonlySet<JournalEvent['type']> = new Set<JournalEvent['type']>([
+const MACHINE_LOAD_EVENT_TYPES: ReadonlySet<JournalEvent['type']> = new Set<JournalEvent['type']>([
   'noise',
   'machine',
   'cpu',
 ]);
 
 /** The events that concern the run as a whole. All other events are dropped once their scenario is judged. */
-const OF_THE_RUN: ReadonlySet<JournalEvent['type']> = new Set<JournalEvent['type']>([
+const RUN_LEVEL_EVENT_TYPES: ReadonlySet<JournalEvent['type']> = new Set<JournalEvent['type']>([
   'run.started',
   'step.started',
   'step.finished',
@@ -64,7 +64,7 @@ const OF_THE_RUN: ReadonlySet<JournalEvent['type']> = new Set<JournalEvent['type
   'vrrp.configured',
   'scenario.started',
   'scenario.finished',
-  ...OF_THE_MACHINE,
+  ...MACHINE_LOAD_EVENT_TYPES,
   'run.interrupted',
   'cleanup.failed',
   'run.finished',
@@ -93,7 +93,7 @@ export class ReportBuilder {
     this.#last = event;
     const isFirstSnapshot =
       event.type === 'snapshot' && !this.#events.some(({ type }) => type === 'snapshot');
-    if (OF_THE_RUN.has(event.type) || isFirstSnapshot) this.#events.push(event);
+    if (RUN_LEVEL_EVENT_TYPES.has(event.type) || isFirstSnapshot) this.#events.push(event);
     this.#take(this.#splitter.add(event));
     if (event.type === 'scenario.started') this.#judge();
   }
@@ -107,7 +107,7 @@ export class ReportBuilder {
     const events = this.#events.at(-1) === last ? this.#events : [...this.#events, last];
     const scenarios = [...this.#scenarios.values()];
     const judged = scenarios.map(({ result }) => result);
-    const result = runResult({ run, events, unreadableLines }, judged);
+    const result = buildRunResult({ run, events, unreadableLines }, judged);
     return {
       result,
       // Later attempts supersede earlier ones, so the result of a scenario can change.
@@ -129,16 +129,16 @@ export class ReportBuilder {
     const record = this.#unjudged;
     this.#unjudged = undefined;
     if (!record) return;
-    const judged = scenarioResult(record);
-    const trials = trialsOf(record, judged);
-    const result = { ...judged, failures: failuresOf(judged, trials) };
+    const judged = judgeScenario(record);
+    const trials = splitIntoFaultTrials(record, judged);
+    const result = { ...judged, failures: summariseTrials(judged, trials) };
     this.#scenarios.set(record.started, {
       result,
-      story: storyOf(record, result),
-      account: accountOf(record, result),
+      story: scenarioTimelineEntries(record, result),
+      account: summariseUnexplainedFailure(record, result),
       tolerance: toleranceRow(record, result),
       trials,
-      chart: chartOf(record, result.checks),
+      chart: buildScenarioChart(record, result.checks),
       isVipMonitored: record.events.some(({ type }) => type === 'vip.address'),
       logs: record.logs,
     });
@@ -146,13 +146,13 @@ export class ReportBuilder {
 }
 
 /** Maintains the reports of a run in progress, and rewrites them after each scenario. */
-export class LiveReports {
+export class IncrementalReportWriter {
   readonly #path: string;
   readonly #warn: (error: Error) => void;
   readonly #reader: JournalReader;
   readonly #builder: ReportBuilder;
-  readonly #assets = pageAssets();
-  #references: References | undefined;
+  readonly #assets = buildPageAssets();
+  #references: ComparisonReferences | undefined;
 
   constructor({ path, journal }: RunFolder, warn: (error: Error) => void) {
     this.#path = path;
@@ -180,7 +180,7 @@ export class LiveReports {
     for (const event of this.#reader.read()) this.#builder.add(event);
     const report = this.#builder.report(this.#reader.unreadableLines);
     // The earlier runs and the baseline do not change during the run, so they are read only once.
-    this.#references ??= referencesOf(this.#path, report);
+    this.#references ??= readComparisonReferences(this.#path, report);
     return { ...report, ...this.#references };
   }
 
@@ -189,7 +189,7 @@ export class LiveReports {
   }
 }
 
-export interface ReportsWritten {
+export interface WriteReportsResult {
   readonly paths: readonly string[];
   /** One error for each reporter that failed. */
   readonly errors: readonly Error[];
@@ -201,16 +201,16 @@ export function writeReports(
   report: RunReport,
   assets: PageAssets,
   reporters: readonly Reporter[] = REPORTERS,
-): ReportsWritten {
+): WriteReportsResult {
   const paths: string[] = [];
   const errors: Error[] = [];
-  const excerptsOf = hostLogReader(folder);
+  const excerptsOf = createHostLogReader(folder);
   const scenarios = report.scenarios.map((one) => (one.logs ? one : { ...one, excerpts: excerptsOf(one) }));
   const complete = { ...report, scenarios };
   for (const { name, file, render } of reporters) {
     try {
       for (const [path, text] of Object.entries(render(complete, assets, readdirSync(folder)))) {
-        paths.push(writeWhole(join(folder, path), text));
+        paths.push(writeFileAtomically(join(folder, path), text));
       }
     } catch (thrown) {
       const where = join(folder, file);
@@ -221,7 +221,7 @@ export function writeReports(
 }
 
 /** Writes to a temporary file and renames it, so that readers never see an incomplete report. */
-function writeWhole(path: string, text: string): string {
+function writeFileAtomically(path: string, text: string): string {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(`${path}.new`, text);
   renameSync(`${path}.new`, path);

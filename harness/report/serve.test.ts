@@ -7,11 +7,11 @@ import { goodRun } from '../../test/fixtures/runs/good-run.ts';
 import { reportOf } from '../../test/fixtures/runs/record-of.ts';
 import { EnvironmentError } from '../util/errors.ts';
 import { writeReports } from './reports.ts';
-import { type Served, serveReports } from './serve.ts';
+import { type RunningReportServer, serveReports } from './serve.ts';
 
 const ID = '20260131-062720-9f3a';
 
-const test = base.extend<{ served: Served }>({
+const test = base.extend<{ served: RunningReportServer }>({
   served: async ({}, use) => {
     const folder = mkdtempSync(join(tmpdir(), 'holdfast-serve-'));
     writeFileSync(join(folder, 'secret.txt'), 'secret content');

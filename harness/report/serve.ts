@@ -4,39 +4,39 @@ import { statSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import sirv from 'sirv';
 import { asError, EnvironmentError, explainError } from '../util/errors.ts';
-import { baselinesForReports } from './baseline-file.ts';
-import { readHistory, readResult } from './history.ts';
-import { pageAssets } from './page-assets.ts';
+import { readBaselinesOrEmpty } from './baseline-file.ts';
+import { readRunHistory, readResult } from './history.ts';
+import { buildPageAssets } from './page-assets.ts';
 import { withReferenceRuns } from './reference-runs.ts';
-import { indexPage } from './trend/index-page.ts';
-import { nightOf } from './trend/measures.ts';
+import { renderIndexPage } from './trend/index-page.ts';
+import { toTrendRun } from './trend/measures.ts';
 
-const LOOPBACK = '127.0.0.1';
+const LOOPBACK_ADDRESS = '127.0.0.1';
 /** The pages contain output of other programs, so this policy forbids them to load anything from elsewhere. */
-const HEADERS = {
+const SECURITY_HEADERS = {
   'Content-Security-Policy':
     "default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; img-src data:; connect-src 'self'",
   'X-Content-Type-Options': 'nosniff',
   'Cache-Control': 'no-store',
 } as const;
 
-export interface Served {
+export interface RunningReportServer {
   readonly url: string;
   close(): Promise<void>;
 }
 
-type Read = ReturnType<typeof readResult>;
+type ReadResultOutcome = ReturnType<typeof readResult>;
 
 /**
  * Serves a folder of runs until `close` is called.
  * @param port the port to listen on, or 0 for any free port
  * @throws EnvironmentError if the port is in use
  */
-export async function serveReports(reports: string, port: number): Promise<Served> {
-  const assets = pageAssets();
-  const known = new Map<string, { readonly mtimeMs: number; readonly result: Read }>();
+export async function serveReports(reports: string, port: number): Promise<RunningReportServer> {
+  const assets = buildPageAssets();
+  const known = new Map<string, { readonly mtimeMs: number; readonly result: ReadResultOutcome }>();
   /** Reads a result again only if its file has changed. */
-  const read = (path: string): Read => {
+  const read = (path: string): ReadResultOutcome => {
     const mtimeMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
     const before = known.get(path);
     const result = before?.mtimeMs === mtimeMs ? before.result : readResult(path);
@@ -44,13 +44,13 @@ export async function serveReports(reports: string, port: number): Promise<Serve
     return result;
   };
   const index = async (): Promise<string> => {
-    const { results, unreadable } = readHistory(reports, read);
-    const nights = withReferenceRuns(reports, results.map(nightOf));
-    return indexPage(results, {
+    const { results, unreadable } = readRunHistory(reports, read);
+    const nights = withReferenceRuns(reports, results.map(toTrendRun));
+    return renderIndexPage(results, {
       style: (await assets).style,
       unreadable,
       nights,
-      baselines: baselinesForReports(),
+      baselines: readBaselinesOrEmpty(),
     });
   };
   return serveFolder(reports, port, ({ url }, response) => {
@@ -73,25 +73,25 @@ export async function serveFolder(
   folder: string,
   port: number,
   answer: (request: IncomingMessage, response: ServerResponse) => boolean,
-): Promise<Served> {
+): Promise<RunningReportServer> {
   const files = sirv(folder, { dev: true, dotfiles: false, etag: false });
   const server = createServer((request, response) => {
-    for (const [name, value] of Object.entries(HEADERS)) response.setHeader(name, value);
+    for (const [name, value] of Object.entries(SECURITY_HEADERS)) response.setHeader(name, value);
     if (request.method !== 'GET' && request.method !== 'HEAD') response.writeHead(405).end();
     else if (!answer(request, response))
       files(request, response, () => void response.writeHead(404).end('file not found'));
   });
   try {
-    await once(server.listen(port, LOOPBACK), 'listening');
+    await once(server.listen(port, LOOPBACK_ADDRESS), 'listening');
   } catch (thrown) {
-    throw new EnvironmentError(`cannot listen on ${LOOPBACK}:${port}`, {
+    throw new EnvironmentError(`cannot listen on ${LOOPBACK_ADDRESS}:${port}`, {
       hint: 'choose another port with --port',
       cause: asError(thrown),
     });
   }
   const address = server.address();
   return {
-    url: `http://${LOOPBACK}:${typeof address === 'object' && address ? address.port : port}/`,
+    url: `http://${LOOPBACK_ADDRESS}:${typeof address === 'object' && address ? address.port : port}/`,
     close: async () => {
       server.closeAllConnections();
       await new Promise((resolve) => server.close(resolve));

@@ -1,26 +1,26 @@
 // Finds the hidden defects of a running cluster before a run, without changing the cluster.
-import { Coverage } from '../cluster/inspection/coverage.ts';
+import { InspectionCoverage } from '../cluster/inspection/coverage.ts';
 import { snapshotThroughHosts } from '../cluster/snapshot/through-hosts.ts';
 import { surveyHost } from '../cluster/survey/host-survey.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import { applyRules } from '../lint/index.ts';
 import type { Description } from '../domain/description.ts';
 import type { Defect } from '../domain/finding.ts';
-import { ifRead } from '../domain/snapshot.ts';
+import { valueIfRead } from '../domain/snapshot.ts';
 import { withCluster } from './testbeds/find.ts';
 
 /**
  * Returns the description of the cluster, with the defects that the cluster has now.
  * @param note receives a line for each part that could not be checked
  */
-export async function withDefects(
+export async function describeClusterWithDefects(
   testbed: Testbed,
   note: (text: string) => void,
   surveyOf = surveyHost,
 ): Promise<Description> {
   const { topology } = testbed.descriptor;
-  const coverage = new Coverage();
-  const snapshot = await coverage.part('hidden defects', () =>
+  const coverage = new InspectionCoverage();
+  const snapshot = await coverage.readOptional('hidden defects', () =>
     // The snapshot includes all workers, because a fault may restart any of them.
     withCluster(testbed, (cluster) => snapshotThroughHosts(cluster, coverage, { surveyOf })),
   );
@@ -30,7 +30,7 @@ export async function withDefects(
     applyRules(snapshot).findings.filter(
       (one): one is Defect => one.proof !== undefined && one.severity !== 'note',
     );
-  const read = (ifRead(snapshot?.hosts) ?? []).map(({ host }) => host);
+  const read = (valueIfRead(snapshot?.hosts) ?? []).map(({ host }) => host);
   const uncheckedHosts = topology.hosts.map(({ name }) => name).filter((name) => !read.includes(name));
   return { ...topology, cluster: { ...topology.cluster, ...(defects && { defects }), uncheckedHosts } };
 }

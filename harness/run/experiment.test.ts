@@ -5,15 +5,18 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { TOPOLOGY } from '../../test/fixtures/runs/good-run-plan.ts';
 import { makeJournalFolder } from '../record/run-folder.ts';
 import { HoldfastError, InterruptedError } from '../util/errors.ts';
-import { withDefaults } from './caller.ts';
-import { experiment, type Frame, type RunOutcome } from './experiment.ts';
+import { withDefaultHooks } from './caller.ts';
+import { runExperiment, type ExperimentFrame, type ExperimentOutcome } from './experiment.ts';
 
-function perform(action: (frame: Frame) => void, signal = new AbortController().signal): Promise<RunOutcome> {
+function perform(
+  action: (frame: ExperimentFrame) => void,
+  signal = new AbortController().signal,
+): Promise<ExperimentOutcome> {
   const reports = mkdtempSync(join(tmpdir(), 'experiment-'));
   onTestFinished(() => rmSync(reports, { recursive: true }));
   const details = { seed: 1, command: 'holdfast', topology: TOPOLOGY, profile: '', provider: '', plan: [] };
-  const plan = { folder: makeJournalFolder(reports, 'one'), details, caller: withDefaults({ signal }) };
-  return experiment({ ...plan, isJournalOnly: true }, (frame) => Promise.resolve(frame).then(action));
+  const plan = { folder: makeJournalFolder(reports, 'one'), details, caller: withDefaultHooks({ signal }) };
+  return runExperiment({ ...plan, isJournalOnly: true }, (frame) => Promise.resolve(frame).then(action));
 }
 
 test('all cleanups run in reverse order, although the action and one of them fail', async () => {

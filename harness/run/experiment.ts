@@ -12,24 +12,24 @@ import {
 import { type Journal, openJournal, readEvents } from '../record/journal.ts';
 import type { RunFolder } from '../record/run-folder.ts';
 import type { RunReport } from '../report/report.ts';
-import { LiveReports } from '../report/reports.ts';
-import { type ClockOrigin, clockOriginNow, runClock, type RunClock } from '../util/clock.ts';
+import { IncrementalReportWriter } from '../report/reports.ts';
+import { type ClockOrigin, clockOriginNow, createRunClock, type RunClock } from '../util/clock.ts';
 import { asError, explainError } from '../util/errors.ts';
-import { type Phase, type ProgressListener, trackTask } from '../util/progress.ts';
-import { ABOUT } from '../util/version.ts';
-import type { Caller } from './caller.ts';
-import { forgetRun, noteRun } from './healing/noted-runs.ts';
-import { healEach, unhealedFaults } from './healing/recorded-faults.ts';
+import { type PhaseRunner, type ProgressListener, trackTask } from '../util/progress.ts';
+import { PACKAGE_JSON } from '../util/version.ts';
+import type { CallerHooks } from './caller.ts';
+import { unregisterRunFromTestbed, registerRunOnTestbed } from './healing/registered-runs.ts';
+import { healRecordedFaults, unhealedFaults } from './healing/recorded-faults.ts';
 
-type Details = Omit<
+type RunStartDetails = Omit<
   RunStarted,
   'type' | 'atMs' | 'journalVersion' | 'id' | 'startedAt' | 'clock' | 'holdfast'
 >;
 
 export interface ExperimentPlan<Clock> {
   readonly folder: RunFolder;
-  readonly details: Details;
-  readonly caller: Required<Caller>;
+  readonly details: RunStartDetails;
+  readonly caller: Required<CallerHooks>;
   /** If set, only the journal is written and no reports, because the action measures nothing. */
   readonly isJournalOnly?: true;
   /** Builds the clock of the run. By default, the run uses the monotonic clock of this machine. */
@@ -37,28 +37,28 @@ export interface ExperimentPlan<Clock> {
 }
 
 /** The journal, clock and callbacks that `runExperiment` gives to an action. */
-export interface Frame<Clock extends RunClock = RunClock> extends StartedRun {
+export interface ExperimentFrame<Clock extends RunClock = RunClock> extends StartedRun {
   readonly clock: Clock;
   readonly folder: RunFolder;
-  readonly reports: LiveReports;
+  readonly reports: IncrementalReportWriter;
   /** Displays a phase of the work, and also records its tasks in the journal. */
-  readonly phase: Phase;
+  readonly phase: PhaseRunner;
   /** Shows a line of text to the user, and records it in the journal. */
   readonly note: (text: string) => void;
   /** Records in the journal that the action is ending early, and why. */
   readonly interrupt: (reason: string) => void;
   /** Registers a cleanup. Cleanups run in reverse order, however the action ends, and even if other cleanups fail. */
-  readonly atEnd: (cleanup: Cleanup) => void;
+  readonly atEnd: (cleanup: ExperimentCleanup) => void;
 }
 
-interface Cleanup extends Pick<CleanupFailed, 'namespace'> {
+interface ExperimentCleanup extends Pick<CleanupFailed, 'namespace'> {
   readonly name: string;
   /** What stays behind on the cluster if the cleanup fails. Undefined if a failure leaves nothing behind. */
   readonly what?: CleanupFailed['what'];
   readonly work: () => Promise<unknown>;
 }
 
-export interface RunOutcome {
+export interface ExperimentOutcome {
   /** The contents of result.json (docs/reports.md). */
   readonly result: RunResultFile;
   /** The path of the folder that contains the reports and the journal. */
@@ -70,19 +70,19 @@ export interface RunOutcome {
 }
 
 /** Records, runs and judges an action. If the action fails or is interrupted, its faults are still healed and the run is still judged. */
-export async function experiment<Clock extends RunClock = RunClock>(
+export async function runExperiment<Clock extends RunClock = RunClock>(
   plan: ExperimentPlan<Clock>,
-  action: (frame: Frame<Clock>) => Promise<void>,
-): Promise<RunOutcome> {
+  action: (frame: ExperimentFrame<Clock>) => Promise<void>,
+): Promise<ExperimentOutcome> {
   const { folder, caller } = plan;
   const { journal, origin, clock: monotonic } = startRun(folder, plan.details);
   const clock = plan.clock?.(monotonic) ?? (monotonic as Clock);
-  const reports = new LiveReports(folder, (error) => caller.note(explainError(error)));
-  const cleanups: Cleanup[] = [];
-  const frame: Frame<Clock> = {
+  const reports = new IncrementalReportWriter(folder, (error) => caller.note(explainError(error)));
+  const cleanups: ExperimentCleanup[] = [];
+  const frame: ExperimentFrame<Clock> = {
     ...{ folder, journal, origin, clock, reports },
     phase: (title, work) =>
-      caller.phase(title, (listener) => work(recordingProgress(listener, title, frame))),
+      caller.phase(title, (listener) => work(journalingProgressListener(listener, title, frame))),
     note: (text) => {
       journal.append({ type: 'note', atMs: clock.now(), text });
       caller.note(text);
@@ -98,7 +98,7 @@ export async function experiment<Clock extends RunClock = RunClock>(
     failure = asError(caller.signal.aborted ? caller.signal.reason : thrown);
     frame.interrupt(explainError(failure));
   } finally {
-    if (cleanups.length > 0) await cleanUp(frame, cleanups);
+    if (cleanups.length > 0) await runCleanups(frame, cleanups);
   }
   finishRun(frame);
   const report = plan.isJournalOnly ? reports.judge() : await reports.write();
@@ -109,25 +109,28 @@ export async function experiment<Clock extends RunClock = RunClock>(
  * Registers the cleanup that heals the run's faults; call it before the first fault. It also registers the run on the testbed, so that
  * `holdfast heal` finds the journal if this process dies.
  */
-export async function healAtEnd(
-  { folder, journal, clock, atEnd }: Frame,
+export async function registerHealingCleanup(
+  { folder, journal, clock, atEnd }: ExperimentFrame,
   testbed: Testbed,
   recorded = (): readonly JournalEvent[] => readEvents(folder.journal),
 ): Promise<void> {
   const work = async (): Promise<void> => {
-    await healEach(testbed, unhealedFaults(recorded()), journal, clock);
-    await forgetRun(testbed, folder);
+    await healRecordedFaults(testbed, unhealedFaults(recorded()), journal, clock);
+    await unregisterRunFromTestbed(testbed, folder);
   };
   atEnd({ name: 'healing', what: 'faults', work });
-  await noteRun(testbed, folder);
+  await registerRunOnTestbed(testbed, folder);
 }
 
-function cleanUp({ phase, journal, clock }: Frame, cleanups: readonly Cleanup[]): Promise<void> {
+function runCleanups(
+  { phase, journal, clock }: ExperimentFrame,
+  cleanups: readonly ExperimentCleanup[],
+): Promise<void> {
   return phase('cleaning up', async (progress) => {
     for (const { name, what, namespace, work } of cleanups) {
       await trackTask(progress, name, work).catch((thrown: unknown) => {
         if (what)
-          ifPossible(journal).append({
+          bestEffortJournal(journal).append({
             type: 'cleanup.failed',
             atMs: clock.now(),
             what,
@@ -140,13 +143,13 @@ function cleanUp({ phase, journal, clock }: Frame, cleanups: readonly Cleanup[])
 }
 
 /** Writes progress to the journal too, so that the report shows where the time went. */
-function recordingProgress(
+function journalingProgressListener(
   next: ProgressListener,
   phase: string,
-  { journal, clock }: Frame,
+  { journal, clock }: ExperimentFrame,
 ): ProgressListener {
   const record = (event: Omit<StepEvent, 'atMs' | 'phase'>): void =>
-    ifPossible(journal).append({ ...event, atMs: clock.now(), phase });
+    bestEffortJournal(journal).append({ ...event, atMs: clock.now(), phase });
   return {
     started: (step) => {
       record({ type: 'step.started', step });
@@ -165,7 +168,7 @@ function recordingProgress(
 }
 
 /** Returns a journal writer that ignores write errors, because a full disk must not stop the cleanup. */
-function ifPossible(journal: JournalWriter): JournalWriter {
+function bestEffortJournal(journal: JournalWriter): JournalWriter {
   return {
     append: (event) => {
       try {
@@ -185,11 +188,11 @@ export interface StartedRun {
 
 export function startRun(
   { id, journal: path }: Pick<RunFolder, 'id' | 'journal'>,
-  details: Details,
+  details: RunStartDetails,
 ): StartedRun {
   const journal = openJournal(path);
   const origin = clockOriginNow();
-  const clock = runClock(origin);
+  const clock = createRunClock(origin);
   journal.append({
     type: 'run.started',
     atMs: clock.now(),
@@ -197,7 +200,7 @@ export function startRun(
     id,
     startedAt: new Date(origin.epochMs).toISOString(),
     clock: origin,
-    holdfast: ABOUT.version,
+    holdfast: PACKAGE_JSON.version,
     ...details,
   });
   return { journal, origin, clock };

@@ -1,37 +1,37 @@
 // Implements --load: background clients that send API requests during the scenarios, in a namespace of their own.
 import { readEtcdStatus } from '../cluster/inspection/etcd-status.ts';
 import type { Testbed } from '../hosts/provider.ts';
-import { databaseSize, lintSize, mebibytes } from '../lint/cluster/etcd.ts';
-import { ofThisProcess, OwnNamespace } from '../kube/namespace.ts';
-import { requireRights, type Right } from '../kube/rights.ts';
-import { type Load, LOAD_LEVELS, type LoadReport } from '../measure/load/levels.ts';
-import { type Clients, startClients } from '../measure/load/start-clients.ts';
+import { describeDatabaseSize, lintDatabaseSize, formatMebibytes } from '../lint/cluster/etcd.ts';
+import { newProcessNamespace, ManagedNamespace } from '../kube/namespace.ts';
+import { requirePermissions, type RequiredPermission } from '../kube/rights.ts';
+import { type ApiLoad, LOAD_LEVELS, type LoadReport } from '../measure/load/levels.ts';
+import { type RunningLoadClients, startLoadClients } from '../measure/load/start-clients.ts';
 import { endpointUrl } from '../domain/facts.ts';
-import { followJournal, type Journal, sizeOf } from '../record/journal.ts';
+import { followJournal, type Journal, fileSizeBytes } from '../record/journal.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError, EnvironmentError, explainError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
-import { attachCluster } from './testbeds/find.ts';
+import { connectToCluster } from './testbeds/find.ts';
 
-const RIGHTS: readonly Right[] = [
+const LOAD_PERMISSIONS: readonly RequiredPermission[] = [
   ...['create', 'list', 'watch', 'patch', 'delete'].map((verb) => ({ verb, resource: 'configmaps' })),
   ...['create', 'patch'].map((verb) => ({ verb, resource: 'leases', group: 'coordination.k8s.io' })),
 ];
-const STORING: Right = { verb: 'create', resource: 'secrets' };
+const CREATE_SECRETS_PERMISSION: RequiredPermission = { verb: 'create', resource: 'secrets' };
 /** The clients normally exit when their stdin closes. This limit ends them if the connection hangs instead. */
-const LONGEST_MS = 12 * 3_600_000;
+const MAX_LOAD_DURATION_MS = 12 * 3_600_000;
 /**
  * The base time that a run waits for the objects to be created; after that it starts with fewer objects. Two busy cores create 200 to 500
  * objects per second.
  */
-const FILLED_WITHIN_MS = 40_000;
-const FOR_EACH_OBJECT_MS = 10;
+const FILL_BASE_TIMEOUT_MS = 40_000;
+const FILL_TIMEOUT_PER_OBJECT_MS = 10;
 /** The space that a 2 KiB object takes in etcd's database, whose pages are only partly filled. */
-const OBJECT_BYTES = 4_096;
+const ETCD_BYTES_PER_OBJECT = 4_096;
 
-export interface LoadedRun {
+export interface LoadRunContext {
   readonly testbed: Testbed;
-  readonly load: Load;
+  readonly load: ApiLoad;
   readonly journal: Journal;
   /** The file path of `journal`. */
   readonly path: string;
@@ -47,15 +47,15 @@ export interface LoadedRun {
  * @returns a function that stops the load and removes its namespace
  * @throws EnvironmentError if the user may not create the objects, or etcd has no space for them
  */
-export async function startLoad(loaded: LoadedRun): Promise<() => Promise<void>> {
+export async function startLoad(loaded: LoadRunContext): Promise<() => Promise<void>> {
   const { testbed, load, journal, clock, signal } = loaded;
   const { name: level, ...work } = load;
   const objects = work.objects + work.stored;
   const note = (text: string): void => journal.append({ type: 'note', atMs: clock.now(), text });
-  const cluster = await attachCluster(testbed);
-  const namespace = new OwnNamespace(cluster, ofThisProcess('load'));
+  const cluster = await connectToCluster(testbed);
+  const namespace = new ManagedNamespace(cluster, newProcessNamespace('load'));
   const [following, ending] = [new AbortController(), new AbortController()];
-  let clients: Clients | undefined;
+  let clients: RunningLoadClients | undefined;
   let isCreated = false;
   const endClients = async (): Promise<void> => {
     ending.abort();
@@ -65,7 +65,7 @@ export async function startLoad(loaded: LoadedRun): Promise<() => Promise<void>>
   const stop = async (): Promise<void> => {
     following.abort();
     await endClients();
-    sayWhatWasCarried(reports, loaded);
+    reportAchievedLoad(reports, loaded);
     const problem = isCreated ? await namespace.remove().catch(asError) : undefined;
     cluster.close();
     if (problem === undefined) return;
@@ -73,8 +73,12 @@ export async function startLoad(loaded: LoadedRun): Promise<() => Promise<void>>
     journal.append({ type: 'cleanup.failed', atMs: clock.now(), ...left });
   };
   try {
-    await requireRights(cluster, '--load', work.stored > 0 ? [...RIGHTS, STORING] : RIGHTS);
-    await requireSpace(testbed, objects);
+    await requirePermissions(
+      cluster,
+      '--load',
+      work.stored > 0 ? [...LOAD_PERMISSIONS, CREATE_SECRETS_PERMISSION] : LOAD_PERMISSIONS,
+    );
+    await requireEtcdSpace(testbed, objects);
     isCreated = true;
     await namespace.create();
     const { caPem, ...client } = cluster.credentials;
@@ -84,17 +88,21 @@ export async function startLoad(loaded: LoadedRun): Promise<() => Promise<void>>
       serverName: cluster.topology.cluster.endpointName,
       ...{ caPem, client },
       namespace: namespace.name,
-      maxDurationMs: LONGEST_MS,
+      maxDurationMs: MAX_LOAD_DURATION_MS,
     };
-    clients = await startClients(testbed, config, (report) => {
+    clients = await startLoadClients(testbed, config, (report) => {
       reports.push(report);
       journal.append({ type: 'load', atMs: clock.now(), level, perS: work.perS, ...report });
     });
     void clients.ended.catch(explainError).then((reason) => {
       if (!ending.signal.aborted) note(`the clients of --load ended by themselves: ${reason}`);
     });
-    void endOnAbort(loaded, following.signal, endClients);
-    const limit = { timeoutMs: FILLED_WITHIN_MS + FOR_EACH_OBJECT_MS * objects, intervalMs: 500, signal };
+    void stopLoadOnAbort(loaded, following.signal, endClients);
+    const limit = {
+      timeoutMs: FILL_BASE_TIMEOUT_MS + FILL_TIMEOUT_PER_OBJECT_MS * objects,
+      intervalMs: 500,
+      signal,
+    };
     await waitFor(`${objects} objects of --load`, limit, () => {
       // The first requests show that all objects were created. The object count cannot show that, because the clients then keep replacing
       // objects.
@@ -110,9 +118,9 @@ export async function startLoad(loaded: LoadedRun): Promise<() => Promise<void>>
 }
 
 /** Refuses a load that would nearly fill etcd, because a full etcd rejects the writes of all clients. */
-async function requireSpace(testbed: Testbed, objects: number): Promise<void> {
+async function requireEtcdSpace(testbed: Testbed, objects: number): Promise<void> {
   const { members } = await readEtcdStatus(testbed);
-  const addedBytes = objects * OBJECT_BYTES;
+  const addedBytes = objects * ETCD_BYTES_PER_OBJECT;
   // If etcd's size is unknown, the object counts of the predefined load levels are still allowed, because they take only a few megabytes.
   if (members.length === 0 && objects > LOAD_LEVELS.heavy.objects) {
     throw new EnvironmentError(
@@ -124,16 +132,17 @@ async function requireSpace(testbed: Testbed, objects: number): Promise<void> {
   }
   const full = members.find(
     (member) =>
-      lintSize({ ...member, sizeBytes: (member.usedBytes ?? member.sizeBytes ?? 0) + addedBytes }).length > 0,
+      lintDatabaseSize({ ...member, sizeBytes: (member.usedBytes ?? member.sizeBytes ?? 0) + addedBytes })
+        .length > 0,
   );
   if (!full) return;
   throw new EnvironmentError(
-    `${objects} objects of --load would nearly fill etcd on ${full.host}: they take ${mebibytes(addedBytes)}, and it has ${databaseSize(full)}`,
+    `${objects} objects of --load would nearly fill etcd on ${full.host}: they take ${formatMebibytes(addedBytes)}, and it has ${describeDatabaseSize(full)}`,
     { hint: 'choose fewer with --objects. Nothing was changed' },
   );
 }
 
-function sayWhatWasCarried(reports: readonly LoadReport[], { load, say }: LoadedRun): void {
+function reportAchievedLoad(reports: readonly LoadReport[], { load, say }: LoadRunContext): void {
   // Reports without requests are left out: they come from the time in which the clients were still creating objects.
   const working = reports.filter(({ requests }) => requests > 0);
   if (working.length === 0) return;
@@ -144,8 +153,12 @@ function sayWhatWasCarried(reports: readonly LoadReport[], { load, say }: Loaded
   say(`load: the cluster carried ${perS} of ${load.perS} requests/s, with ${objects} objects`);
 }
 
-async function endOnAbort({ path }: LoadedRun, signal: AbortSignal, end: () => Promise<void>): Promise<void> {
-  for await (const { type } of followJournal(path, { signal, fromByte: sizeOf(path) })) {
+async function stopLoadOnAbort(
+  { path }: LoadRunContext,
+  signal: AbortSignal,
+  end: () => Promise<void>,
+): Promise<void> {
+  for await (const { type } of followJournal(path, { signal, fromByte: fileSizeBytes(path) })) {
     if (type === 'safety.abort') await end();
   }
 }

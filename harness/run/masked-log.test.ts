@@ -4,7 +4,7 @@ import { PassThrough } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { workbench } from '../../test/support/hosts/stubbed-programs.ts';
-import type { ScenarioContext } from '../scenario/context.ts';
+import type { RunScenarioMessage } from '../scenario/context.ts';
 import { MaskedLog } from './masked-log.ts';
 import { ScenarioProcess } from './scenario-process.ts';
 
@@ -27,7 +27,7 @@ test('what the process of scenarios prints is masked', async () => {
   const performer = new ScenarioProcess(path, new AbortController().signal);
   onTestFinished(() => performer.close());
   // It prints the error for this unknown name.
-  await performer.perform({ scenario: 'K3S_TOKEN=hunter2' } as ScenarioContext);
+  await performer.perform({ scenario: 'K3S_TOKEN=hunter2' } as RunScenarioMessage);
   await expect.poll(() => existsSync(path) && readFileSync(path, 'utf8')).toContain('K3S_TOKEN=***');
   expect(readFileSync(path, 'utf8')).not.toContain('hunter2');
 });

@@ -1,14 +1,14 @@
 // A log file for the output of child processes, with secrets masked. The file is created only if a process prints something.
 import { appendFileSync } from 'node:fs';
 import type { Readable } from 'node:stream';
-import { secretMask } from '../util/secrets.ts';
+import { createSecretMasker } from '../util/secrets.ts';
 
 /** A line that is longer than this is written before its end has arrived. */
-const LINE_MAX = 1024 * 1024;
+const MAX_BUFFERED_LINE_LENGTH = 1024 * 1024;
 
 export class MaskedLog {
   readonly #path: string;
-  readonly #mask = secretMask();
+  readonly #mask = createSecretMasker();
   /** Buffers the incomplete last line of each stream, because a secret may be split across two chunks. */
   readonly #unfinished = new Map<Readable, string>();
 
@@ -19,7 +19,7 @@ export class MaskedLog {
   follow(output: Readable): void {
     output.setEncoding('utf8').on('data', (chunk: string) => {
       const text = `${this.#unfinished.get(output) ?? ''}${chunk}`;
-      const end = text.length > LINE_MAX ? text.length : text.lastIndexOf('\n') + 1;
+      const end = text.length > MAX_BUFFERED_LINE_LENGTH ? text.length : text.lastIndexOf('\n') + 1;
       this.#unfinished.set(output, text.slice(end));
       this.#write(text.slice(0, end));
     });

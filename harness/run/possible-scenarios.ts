@@ -9,7 +9,7 @@ import {
   uniqueRefusals,
 } from './scenario-preview.ts';
 
-export interface Selection {
+export interface ScenarioSelection {
   readonly possible: readonly string[];
   /**
    * Lines that tell the user how many scenarios can run, and why the others cannot. The hosts may still lack something that a fault needs.
@@ -18,11 +18,14 @@ export interface Selection {
 }
 
 /** Selects the scenarios that can run on an attached cluster with the flags given. */
-export async function selectPossible(names: readonly string[], request: PreviewRequest): Promise<Selection> {
+export async function selectPossibleScenarios(
+  names: readonly string[],
+  request: PreviewRequest,
+): Promise<ScenarioSelection> {
   const possible: string[] = [];
   const excluded = new Map<string, string[]>();
   for (const name of names) {
-    const why = whyImpossible(await previewScenario(name, request));
+    const why = whyScenarioCannotRun(await previewScenario(name, request));
     if (why === undefined) possible.push(name);
     else excluded.set(why, [...(excluded.get(why) ?? []), name]);
   }
@@ -37,7 +40,11 @@ export async function selectPossible(names: readonly string[], request: PreviewR
 }
 
 /** Returns the first reason why the scenario cannot run with the given flags, or undefined if it can run. */
-export function whyImpossible({ unavailable, faults, refused = [] }: ScenarioPreview): string | undefined {
+export function whyScenarioCannotRun({
+  unavailable,
+  faults,
+  refused = [],
+}: ScenarioPreview): string | undefined {
   const ofFaults = faults.flatMap((fault) =>
     'preview' in fault ? fault.preview.refused.map(refusalText) : [fault.unresolved],
   );
@@ -46,9 +53,12 @@ export function whyImpossible({ unavailable, faults, refused = [] }: ScenarioPre
 }
 
 /** @throws UsageError for an unknown scenario, or if a scenario needs an additional flag on an attached cluster */
-export async function requirePossible(names: readonly string[], request: PreviewRequest): Promise<void> {
+export async function requireScenariosCanRun(
+  names: readonly string[],
+  request: PreviewRequest,
+): Promise<void> {
   const previews = await Promise.all(names.map((name) => previewScenario(name, request)));
-  requireHosts(previews);
+  requireTargetHostsExist(previews);
   if (!needsConsent(request.clusterRecord)) return;
   const missingFlags = previews.flatMap(({ scenario, faults, refused: own = [] }) => {
     const refusals = [own, ...faults.map((fault) => ('preview' in fault ? fault.preview.refused : []))];
@@ -64,7 +74,7 @@ export async function requirePossible(names: readonly string[], request: Preview
 }
 
 /** @throws UsageError if nothing would run, because every scenario names a host that the cluster lacks */
-export function requireHosts(previews: readonly ScenarioPreview[]): void {
+export function requireTargetHostsExist(previews: readonly ScenarioPreview[]): void {
   const missing = previews.map(({ faults }) =>
     faults.flatMap((one) => ('isMissing' in one ? one.unresolved : [])),
   );

@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 import { goodRun } from '../../test/fixtures/runs/good-run.ts';
 import { reportOf } from '../../test/fixtures/runs/record-of.ts';
 import { progressLine } from './progress-line.ts';
-import { secondsOf } from './shards/shards.ts';
+import { estimatedScenarioSeconds } from './shards/shards.ts';
 
 const results = reportOf(goodRun()).result.scenarios;
 const plan = new Array<string>(35).fill('power-off-vip-holder');
-const usualMs = 1000 * secondsOf('power-off-vip-holder');
+const usualMs = 1000 * estimatedScenarioSeconds('power-off-vip-holder');
 const linesAt = (done: number, elapsedMs: number): string[] =>
   results.map((result) => progressLine(result, { plan, done, elapsedMs }));
 

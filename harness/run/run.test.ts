@@ -7,9 +7,9 @@ import { STACKED } from '../../test/fixtures/runs/found-topology.ts';
 import { fakeLab } from '../../test/support/hosts/fake-lab.ts';
 import type { Provider } from '../hosts/provider.ts';
 import { DEFAULT_PROFILE } from '../lab/images/profiles/index.ts';
-import { reportOfJournal } from '../report/reports.ts';
-import { withDefaults } from './caller.ts';
-import { perform } from './run.ts';
+import { buildReportFromJournal } from '../report/reports.ts';
+import { withDefaultHooks } from './caller.ts';
+import { runOnOneCluster } from './run.ts';
 
 test('a cleanup that fails is in the result, and in what its journal says later', async () => {
   const reports = mkdtempSync(join(tmpdir(), 'run-'));
@@ -54,7 +54,7 @@ test('a cleanup that fails is in the result, and in what its journal says later'
     selection: [],
     warnings: [],
   };
-  const { result, folder, failure } = await perform(request, withDefaults({}));
+  const { result, folder, failure } = await runOnOneCluster(request, withDefaultHooks({}));
   expect(failure).toBeUndefined();
   expect(result).toMatchObject({
     cleanliness: 'dirty',
@@ -63,5 +63,5 @@ test('a cleanup that fails is in the result, and in what its journal says later'
       { what: 'namespace', reason: expect.stringContaining('cannot read API credentials') as string },
     ],
   });
-  expect(reportOfJournal(join(folder, 'journal.jsonl')).result).toEqual(result);
+  expect(buildReportFromJournal(join(folder, 'journal.jsonl')).result).toEqual(result);
 });

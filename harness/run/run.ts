@@ -7,64 +7,82 @@ import type { ScenarioResult } from '../judge/result.ts';
 import { isUndecided, type Verdict } from '../judge/verdict.ts';
 import type { Application } from '../lab/application/application.ts';
 import { describeLoad } from '../measure/load/levels.ts';
-import { type RecorderOrder, RecorderProcess } from '../measure/recorder/connection.ts';
-import { dismantleLedger } from '../measure/workload/ledger.ts';
+import { type RecorderProcessConfig, RecorderProcess } from '../measure/recorder/connection.ts';
+import { removeLedgerNamespace } from '../measure/workload/ledger.ts';
 import type { JournalEvent } from '../record/events.ts';
-import { readEvents, sizeOf } from '../record/journal.ts';
+import { readEvents, fileSizeBytes } from '../record/journal.ts';
 import { makeRunFolder, newRunId, type RunFolder } from '../record/run-folder.ts';
-import { serveRun } from '../report/live.ts';
-import type { Served } from '../report/serve.ts';
-import type { ScenarioContext } from '../scenario/context.ts';
+import { serveLiveReport } from '../report/live.ts';
+import type { RunningReportServer } from '../report/serve.ts';
+import type { RunScenarioMessage } from '../scenario/context.ts';
 import { loadScenario, scenarioName } from '../scenario/files.ts';
 import { needsConsent, requireConsent } from '../scenario/safety/policy.ts';
 import { asError, explainError, HoldfastError } from '../util/errors.ts';
-import { withDefaults, type Caller } from './caller.ts';
-import { experiment, type Frame, healAtEnd, type RunOutcome } from './experiment.ts';
-import { describeHealing, healLeftovers, requireReachable, unreachableError } from './healing/leftovers.ts';
-import { removeLoadRemains } from './healing/load-remains.ts';
-import { notedRuns } from './healing/noted-runs.ts';
-import { healEach, unhealedFaults } from './healing/recorded-faults.ts';
-import { applicationOf, install } from './labs/application.ts';
-import { withEngine } from './labs/prepare-images.ts';
+import { withDefaultHooks, type CallerHooks } from './caller.ts';
+import {
+  runExperiment,
+  type ExperimentFrame,
+  registerHealingCleanup,
+  type ExperimentOutcome,
+} from './experiment.ts';
+import {
+  describeHealing,
+  healLeftovers,
+  requireReachable,
+  unreachableErrorIfAny,
+} from './healing/leftovers.ts';
+import { removeLeftoverLoadNamespaces } from './healing/load-remains.ts';
+import { listRegisteredRuns } from './healing/registered-runs.ts';
+import { healRecordedFaults, unhealedFaults } from './healing/recorded-faults.ts';
+import { loadTopologyApplication, installApplicationInLab } from './labs/application.ts';
+import { withDockerEngine } from './labs/prepare-images.ts';
 import { startLoad } from './load.ts';
 import {
-  type CompleteRequest,
-  completeRequest,
-  planOf,
+  type ResolvedRunRequest,
+  resolveRunRequest,
+  scenariosWithRepeats,
   previewRequestOf,
-  requirePermitted,
+  requireScenariosPermitted,
 } from './options/complete-request.ts';
 import type { RunRequest } from './options/options.ts';
 import { progressLine } from './progress-line.ts';
 import { collectScenarioLogs } from './scenario-logs.ts';
 import { requirePowerCommands } from './scenario-preview.ts';
 import { ScenarioProcess } from './scenario-process.ts';
-import { countLabs, runOnLabs } from './shards/parallel-labs.ts';
+import { parallelLabCount, runOnParallelLabs } from './shards/parallel-labs.ts';
 import { withCluster } from './testbeds/find.ts';
-import { clusterFor } from './testbeds/for-run.ts';
-import { ifUnused } from './testbeds/locks.ts';
-import { recorderOrder, requireComingBack, surveyed } from './testbeds/surveyed.ts';
+import { obtainTestbedForRun } from './testbeds/for-run.ts';
+import { cleanUpUnlessTakenOver } from './testbeds/locks.ts';
+import { prepareRecorderConfig, requireRestartsAreSafe, surveyTestbed } from './testbeds/surveyed.ts';
 
 /**
  * Runs scenarios on an attached cluster, on an idle lab, or on a new lab that is removed afterwards.
  * @throws UsageError or EnvironmentError only before any cluster is changed
  */
-export async function run(request: RunRequest = {}, hooks: Caller = {}): Promise<RunOutcome> {
-  const caller = withDefaults(hooks);
-  const complete = await completeRequest(request, caller.note);
+export async function runScenarios(
+  request: RunRequest = {},
+  hooks: CallerHooks = {},
+): Promise<ExperimentOutcome> {
+  const caller = withDefaultHooks(hooks);
+  const complete = await resolveRunRequest(request, caller.note);
   for (const text of complete.selection) caller.note(text);
-  await requirePermitted(complete);
+  await requireScenariosPermitted(complete);
   for (const text of complete.warnings) caller.note(text);
-  const workers = await countLabs(complete);
+  const workers = await parallelLabCount(complete);
   caller.signal.throwIfAborted();
-  return withEngine(() =>
-    workers > 1 ? runOnLabs(request, complete, { workers, caller }) : perform(complete, caller),
+  return withDockerEngine(() =>
+    workers > 1
+      ? runOnParallelLabs(request, complete, { workers, caller })
+      : runOnOneCluster(complete, caller),
   );
 }
 
 /** Runs the scenarios of a validated request on a single cluster. */
-export async function perform(request: CompleteRequest, caller: Required<Caller>): Promise<RunOutcome> {
-  const application = await applicationOf(request.topology, caller);
+export async function runOnOneCluster(
+  request: ResolvedRunRequest,
+  caller: Required<CallerHooks>,
+): Promise<ExperimentOutcome> {
+  const application = await loadTopologyApplication(request.topology, caller);
   const folder = makeRunFolder(request.reports, newRunId(new Date()));
   const details = {
     seed: request.seed,
@@ -73,18 +91,21 @@ export async function perform(request: CompleteRequest, caller: Required<Caller>
     profile: request.attached?.topology.cluster.kubernetesVersion ?? request.build.name,
     ...(request.build.reason !== undefined && { profileReason: request.build.reason }),
     provider: request.providerName,
-    plan: planOf(request).map(scenarioName),
+    plan: scenariosWithRepeats(request).map(scenarioName),
     ...(request.shard && { shard: request.shard }),
     ...(request.change && { change: request.change }),
     ...(request.accept?.[0] && { accept: request.accept }),
   };
   caller.note(`run ${folder.id} (seed ${request.seed}), output directory: ${folder.path}`);
-  const open: Open = {};
+  const open: OpenRunResources = {};
   const stop = new AbortController();
   const stoppable = { ...caller, signal: AbortSignal.any([caller.signal, stop.signal]) };
   try {
-    return await experiment({ folder, details, caller: stoppable }, (frame) =>
-      act({ ...frame, request, application, caller: stoppable, signal: stoppable.signal, stop }, open),
+    return await runExperiment({ folder, details, caller: stoppable }, (frame) =>
+      prepareClusterAndRun(
+        { ...frame, request, application, caller: stoppable, signal: stoppable.signal, stop },
+        open,
+      ),
     );
   } finally {
     open.testbed?.close?.();
@@ -93,36 +114,37 @@ export async function perform(request: CompleteRequest, caller: Required<Caller>
 }
 
 /** Resources that are closed only after the experiment: the cleanups need the hosts, and the live page has to show the final report. */
-interface Open {
+interface OpenRunResources {
   testbed?: Testbed;
-  page?: Served | undefined;
+  page?: RunningReportServer | undefined;
 }
 
-async function act(context: RunContext, open: Open): Promise<void> {
+async function prepareClusterAndRun(context: RunContext, open: OpenRunResources): Promise<void> {
   const { request, caller, folder, phase, signal } = context;
-  if (request.ui) open.page = await serveLive(folder, caller.note);
+  if (request.ui) open.page = await tryServeLiveReport(folder, caller.note);
   await context.reports.write();
   const provider = await request.build.openProvider(phase, signal);
   // Both processes take seconds to load, so they are started before the cluster is created or surveyed.
-  const performer = new ScenarioProcess(join(folder.path, 'scenarios.log'), signal);
+  const scenarioProcess = new ScenarioProcess(join(folder.path, 'scenarios.log'), signal);
   const recorder = new RecorderProcess();
   try {
-    const found = await clusterFor(context, provider);
+    const found = await obtainTestbedForRun(context, provider);
     open.testbed = found;
     if (found.descriptor.runId === folder.id && !request.keep)
       context.atEnd({ name: 'removing the cluster', what: 'lab', work: () => provider.destroy(folder.id) });
-    const lock = await lockFor(context, found);
-    const isRecovering = found.descriptor.runId !== folder.id && (await healDeadRuns(context, found, lock));
+    const lock = await takeClusterLock(context, found);
+    const isRecovering =
+      found.descriptor.runId !== folder.id && (await healLeftoversOfKilledRuns(context, found, lock));
     await lock.requireHeld();
-    await install(found, context.application, context);
-    const survey = await surveyed(context, found, provider);
-    const measured = await recorderOrder(context, survey.testbed, request);
+    await installApplicationInLab(found, context.application, context);
+    const survey = await surveyTestbed(context, found, provider);
+    const measured = await prepareRecorderConfig(context, survey.testbed, request);
     const [testbed] = await Promise.all([
       survey.inspected(),
       isRecovering || startProbesEarly(request, recorder, measured),
     ]);
     open.testbed = testbed;
-    await requireComingBack(testbed, request);
+    await requireRestartsAreSafe(testbed, request);
     context.atEnd({
       name: "hosts' logs",
       work: () => collectHostLogs(testbed, join(folder.path, 'hosts')),
@@ -131,14 +153,14 @@ async function act(context: RunContext, open: Open): Promise<void> {
       context.atEnd({
         name: 'removing the namespace holdfast',
         what: 'namespace',
-        work: () => ifUnused(testbed, lock, () => withCluster(testbed, dismantleLedger)),
+        work: () => cleanUpUnlessTakenOver(testbed, lock, () => withCluster(testbed, removeLedgerNamespace)),
       });
-    await healAtEnd(context, testbed);
+    await registerHealingCleanup(context, testbed);
     requireConsent(testbed.descriptor, request.safety, request.scenarios.map(scenarioName).join(', '));
-    await performScenarios(context, testbed, { performer, recorder, lock }, measured);
+    await performScenarios(context, testbed, { performer: scenarioProcess, recorder, lock }, measured);
   } finally {
     await recorder.stop();
-    performer.close();
+    scenarioProcess.close();
   }
 }
 
@@ -147,9 +169,9 @@ async function act(context: RunContext, open: Open): Promise<void> {
  * --load, which must start first.
  */
 async function startProbesEarly(
-  request: CompleteRequest,
+  request: ResolvedRunRequest,
   recorder: RecorderProcess,
-  order: RecorderOrder,
+  order: RecorderProcessConfig,
 ): Promise<void> {
   const [first] = request.scenarios;
   if (first === undefined || needsConsent(order.descriptor) || request.load !== undefined) return;
@@ -157,25 +179,28 @@ async function startProbesEarly(
   await recorder.prepare(order, (await loadScenario(first)).probes).catch(() => undefined);
 }
 
-interface Owned {
+interface RunProcessesAndLock {
   readonly performer: ScenarioProcess;
   readonly recorder: RecorderProcess;
   readonly lock: ClusterLock;
 }
 
-interface RunContext extends Frame {
-  readonly request: CompleteRequest;
+interface RunContext extends ExperimentFrame {
+  readonly request: ResolvedRunRequest;
   readonly application: Application | undefined;
-  readonly caller: Required<Caller>;
+  readonly caller: Required<CallerHooks>;
   readonly signal: AbortSignal;
   /** Aborting this controller ends the run in the same way as Ctrl-C. */
   readonly stop: AbortController;
 }
 
 /** Errors are only reported, so that the run continues without the live report. */
-async function serveLive(folder: RunFolder, note: Caller['note']): Promise<Served | undefined> {
+async function tryServeLiveReport(
+  folder: RunFolder,
+  note: CallerHooks['note'],
+): Promise<RunningReportServer | undefined> {
   try {
-    const served = await serveRun(folder, 0);
+    const served = await serveLiveReport(folder, 0);
     note?.(`live report: ${served.url}`);
     return served;
   } catch (thrown) {
@@ -188,7 +213,10 @@ async function serveLive(folder: RunFolder, note: Caller['note']): Promise<Serve
  * Takes the cluster lock, and registers the cleanup that releases it.
  * @throws UsageError if another run uses the cluster, or if a power command cannot work
  */
-async function lockFor({ request, folder, atEnd, stop }: RunContext, testbed: Testbed): Promise<ClusterLock> {
+async function takeClusterLock(
+  { request, folder, atEnd, stop }: RunContext,
+  testbed: Testbed,
+): Promise<ClusterLock> {
   if (needsConsent(testbed.descriptor))
     await requirePowerCommands(request.scenarios, previewRequestOf(request), testbed);
   const lock = await ClusterLock.take(testbed, { what: `run ${folder.id}` });
@@ -202,13 +230,13 @@ async function lockFor({ request, folder, atEnd, stop }: RunContext, testbed: Te
  * Heals the faults that killed runs left behind, so that they do not distort this run's measurements.
  * @returns whether anything had to be healed
  */
-async function healDeadRuns(
+async function healLeftoversOfKilledRuns(
   { phase, caller, signal, note }: RunContext,
   testbed: Testbed,
   lock: ClusterLock,
 ): Promise<boolean> {
   // If the lock could not be taken, a run on another machine may have switched off all hosts that store the lock.
-  if (!lock.isHeld && (await notedRuns(testbed)).length === 0) await requireReachable(testbed);
+  if (!lock.isHeld && (await listRegisteredRuns(testbed)).length === 0) await requireReachable(testbed);
   const healing = await phase('healing leftovers of earlier runs', (progress) =>
     healLeftovers({ testbed, progress, signal }),
   );
@@ -216,9 +244,9 @@ async function healDeadRuns(
   for (const text of done) note(text);
   signal.throwIfAborted();
   if (healing.problems.length === 0)
-    return removeLoadRemains(testbed, caller.note).then(() => done.length > 0);
+    return removeLeftoverLoadNamespaces(testbed, caller.note).then(() => done.length > 0);
   throw (
-    unreachableError(healing) ??
+    unreachableErrorIfAny(healing) ??
     new HoldfastError('the running cluster has unhealed faults of earlier runs', {
       hint: 'run holdfast heal, or use a new cluster with holdfast run --fresh',
     })
@@ -228,24 +256,24 @@ async function healDeadRuns(
 async function performScenarios(
   context: RunContext,
   testbed: Testbed,
-  { performer, recorder, lock }: Owned,
-  measured: RecorderOrder,
+  { performer: scenarioProcess, recorder, lock }: RunProcessesAndLock,
+  measured: RecorderProcessConfig,
 ): Promise<void> {
   const { folder, request, origin: clock } = context;
   const { journal } = folder;
   const { durationMs, seed, safety, limits } = request;
-  const plan = planOf(request);
+  const plan = scenariosWithRepeats(request);
   let endLoad: (() => Promise<void>) | undefined;
   try {
-    endLoad = await loadOf(context, testbed);
+    endLoad = await startLoadIfRequested(context, testbed);
     const beganMs = context.clock.now();
     for (const [index, scenario] of plan.entries()) {
       const iteration = Math.floor(index / request.scenarios.length) + 1;
       const name = scenarioName(scenario);
       const title = request.repeat > 1 ? `${name} (${iteration} of ${request.repeat})` : name;
       for (let attempt = 1; ; attempt += 1) {
-        const fromByte = sizeOf(journal);
-        const order: ScenarioContext = {
+        const fromByte = fileSizeBytes(journal);
+        const order: RunScenarioMessage = {
           scenario,
           next: plan[index + 1],
           iteration,
@@ -261,9 +289,9 @@ async function performScenarios(
           descriptor: testbed.descriptor,
         };
         context.caller.note(`scenario ${title}`);
-        await context.caller.scenario(journal, context.clock, () => performer.perform(order));
+        await context.caller.scenario(journal, context.clock, () => scenarioProcess.perform(order));
         await recorder.settled();
-        const { outcome, result } = await judgeScenario(context, testbed, name, fromByte);
+        const { outcome, result } = await finishAndJudgeScenario(context, testbed, name, fromByte);
         if (outcome === 'stopped') return;
         if (outcome !== 'done' && attempt <= request.retries) {
           context.caller.note(`${name}: ${outcome}; retrying`);
@@ -282,7 +310,7 @@ async function performScenarios(
 }
 
 /** Returns the function that stops the load, or undefined if --load was not given. */
-async function loadOf(
+async function startLoadIfRequested(
   { request: { load }, folder, phase, journal, clock, signal, caller }: RunContext,
   testbed: Testbed,
 ): Promise<(() => Promise<void>) | undefined> {
@@ -297,7 +325,7 @@ async function loadOf(
  * @returns an `outcome` that is the verdict if a retry may change it, "stopped" if the run must not inject more faults, and otherwise
  * "done"
  */
-async function judgeScenario(
+async function finishAndJudgeScenario(
   { caller, signal, folder, journal, clock, reports, interrupt }: RunContext,
   testbed: Testbed,
   scenario: string,
@@ -305,7 +333,7 @@ async function judgeScenario(
 ): Promise<{ readonly outcome: Verdict | 'done' | 'stopped'; readonly result?: ScenarioResult | undefined }> {
   const events = readEvents(folder.journal, fromByte);
   const unhealed = unhealedFaults(events);
-  await healEach(testbed, unhealed, journal, clock);
+  await healRecordedFaults(testbed, unhealed, journal, clock);
   const started = events.find((event) => event.type === 'scenario.started');
   const hasStarted = started !== undefined;
   // An interrupted scenario process is killed if its last measurements take too long, so the run records the end of the scenario instead.
@@ -317,7 +345,7 @@ async function judgeScenario(
   }
   const judged = reports.judge();
   const last = hasStarted ? judged.result.scenarios.at(-1) : undefined;
-  const isFinal = last?.unavailable !== undefined || events.some(isLasting);
+  const isFinal = last?.unavailable !== undefined || events.some(rulesOutRetry);
   const needsLogs = last && (last.verdict !== 'pass' || last.violations) && !isFinal && !signal.aborted;
   if (needsLogs) journal.append(await collectScenarioLogs(testbed, last, clock));
   reports.update(needsLogs ? reports.judge() : judged);
@@ -334,6 +362,6 @@ async function judgeScenario(
 }
 
 /** A retry is pointless after a refused fault, which would be refused again, and after a maintenance step, which cannot be repeated. */
-function isLasting(event: JournalEvent): boolean {
+function rulesOutRetry(event: JournalEvent): boolean {
   return event.type === 'fault.refused' || (event.type === 'fault.prepared' && event.changes !== undefined);
 }

@@ -4,9 +4,9 @@ import { TOPOLOGY } from '../../test/fixtures/runs/good-run-plan.ts';
 import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../test/fixtures/runs/good-run.ts';
 import { recordOf } from '../../test/fixtures/runs/record-of.ts';
 import { fakeLab } from '../../test/support/hosts/fake-lab.ts';
-import { scenarioResult } from '../judge/results/judge.ts';
-import { ownKernel } from '../measure/clock/clock-reader.ts';
-import { clockOriginNow, runClock } from '../util/clock.ts';
+import { judgeScenario } from '../judge/results/judge.ts';
+import { localClockId } from '../measure/clock/clock-reader.ts';
+import { clockOriginNow, createRunClock } from '../util/clock.ts';
 import { collectScenarioLogs } from './scenario-logs.ts';
 
 /** The run began 100 s ago. */
@@ -46,12 +46,12 @@ test('lines of all hosts get the time of the run, and a host without an answer i
       .host(name)
       .when((argv) => argv.join().includes('/var/log/containers'), { stdout: stdout.join('') })
       .when((argv) => argv.join().includes('boot_id'), {
-        stdout: `kernel ${ownKernel() ?? ''} 1\n`,
+        stdout: `kernel ${localClockId() ?? ''} 1\n`,
         hangs: true,
       });
   }
-  const result = scenarioResult(recordOf(goodRun()));
-  const { lines, missing } = await collectScenarioLogs(lab, result, runClock(origin));
+  const result = judgeScenario(recordOf(goodRun()));
+  const { lines, missing } = await collectScenarioLogs(lab, result, createRunClock(origin));
   expect(lines.map(({ host, text }) => [host, text.slice(0, 30)])).toEqual([
     [SUCCESSOR, 'Entering MASTER STATE, passwor'],
     [SUCCESSOR, `error ${'x'.repeat(24)}`],

@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { BALANCED, STACKED } from '../../test/fixtures/runs/found-topology.ts';
 import { loadTopology } from '../config/read-topology.ts';
-import type { Plan } from '../domain/topology/topology.ts';
-import { rolesByDesign } from '../scenario/by-design.ts';
+import type { DescribedTopology } from '../domain/topology/topology.ts';
+import { assumedRolesFromTopology } from '../scenario/assumed-roles.ts';
 import type { DeclaredFaults } from '../scenario/declared-faults.ts';
 import { scenario, type ScenarioDefinition } from '../scenario/definition.ts';
 import { readYamlScenario } from '../scenario/yaml-scenario.ts';
-import { requirePossible, selectPossible } from './possible-scenarios.ts';
-import { renderScenarioPreview, summaryOf } from './preview-text.ts';
-import { previewDefinition, type ScenarioPreview } from './scenario-preview.ts';
+import { requireScenariosCanRun, selectPossibleScenarios } from './possible-scenarios.ts';
+import { renderScenarioPreview, summarizeScenarioPreview } from './preview-text.ts';
+import { previewScenarioDefinition, type ScenarioPreview } from './scenario-preview.ts';
 
 const { topology: reference } = loadTopology();
 
@@ -23,10 +23,10 @@ function previewOf(
   const body = (): Promise<void> => Promise.reject(new Error('a preview does not run the body'));
   const definition = { hypothesis: 'It holds.', faults: {}, checks: [], body, ...given };
   const clusterRecord = { provider: 'containers', topology };
-  return previewDefinition('any', definition, {
+  return previewScenarioDefinition('any', definition, {
     clusterRecord,
     policy: {},
-    who: rolesByDesign(topology),
+    who: assumedRolesFromTopology(topology),
     seed: 1,
     durationMs,
   });
@@ -97,13 +97,15 @@ it('a preview names changes that cannot be undone, which need consent on an atta
   expect(onLab).not.toHaveProperty('refused');
   expect(renderScenarioPreview(onLab)).toContain('cannot be undone: certificates are renewed\n');
   expect(attached.refused).toEqual([{ reason: 'it cannot be undone', flag: '--allow-lasting-changes' }]);
-  expect(summaryOf(attached)).toContain('REFUSED: it cannot be undone; allowed with --allow-lasting-changes');
+  expect(summarizeScenarioPreview(attached)).toContain(
+    'REFUSED: it cannot be undone; allowed with --allow-lasting-changes',
+  );
 });
 
 describe('on an attached cluster, a preview lists the flags', () => {
   const stop = (target: 'master1' | 'master2') =>
     ({ fault: 'stop-process', target, params: { process: 'keepalived' } }) as const;
-  const flags = async (faults: DeclaredFaults, topology: Plan): Promise<unknown> =>
+  const flags = async (faults: DeclaredFaults, topology: DescribedTopology): Promise<unknown> =>
     (await previewOf({ faults }, topology)).faults.map(
       (one) => 'preview' in one && one.preview.refused.map(({ flag }) => flag),
     );
@@ -140,18 +142,18 @@ describe('on an attached cluster, a preview lists the flags', () => {
 
 it('a run is refused if flags can allow some of the faults, although others are impossible', async () => {
   const clusterRecord = { provider: 'containers', topology: STACKED };
-  const request = { clusterRecord, who: rolesByDesign(STACKED), seed: 1 };
-  await expect(requirePossible(['soak'], { ...request, policy: {} })).rejects.toMatchObject({
+  const request = { clusterRecord, who: assumedRolesFromTopology(STACKED), seed: 1 };
+  await expect(requireScenariosCanRun(['soak'], { ...request, policy: {} })).rejects.toMatchObject({
     exitCode: 3,
     message: expect.stringMatching(/soak: .*--allow-hosts 2; .*--allow-quorum-loss$/) as string,
   });
   const policy = { allowHosts: 2, allowQuorumLoss: true } as const;
-  await expect(requirePossible(['soak'], { ...request, policy })).resolves.toBeUndefined();
+  await expect(requireScenariosCanRun(['soak'], { ...request, policy })).resolves.toBeUndefined();
 });
 
 it('behind a load balancer, only scenarios without keepalived are selected, and the others explained', async () => {
   const clusterRecord = { provider: 'inventory', topology: BALANCED };
-  const request = { clusterRecord, who: rolesByDesign(BALANCED), seed: 1, policy: {} };
+  const request = { clusterRecord, who: assumedRolesFromTopology(BALANCED), seed: 1, policy: {} };
   const names = [
     'power-off-vip-holder',
     'kill-apiserver',
@@ -159,7 +161,7 @@ it('behind a load balancer, only scenarios without keepalived are selected, and 
     'reboot-vip-holder',
     'power-off-all-masters',
   ];
-  expect(await selectPossible(names, request)).toEqual({
+  expect(await selectPossibleScenarios(names, request)).toEqual({
     possible: ['kill-apiserver', 'hang-apiserver'],
     notes: [
       '2 of 5 scenarios fit the design of balanced and your flags',

@@ -1,37 +1,42 @@
 // Previews the faults that scenarios declare, for --dry-run and to refuse forbidden faults before a run starts.
 import type { PublicCluster } from '../cluster/cluster.ts';
-import { faultNamed } from '../faults/index.ts';
+import { faultByName } from '../faults/index.ts';
 import type { Testbed } from '../hosts/provider.ts';
-import { checksOf } from '../judge/checks/index.ts';
+import { resolveChecks } from '../judge/checks/index.ts';
 import { missingRequirement } from '../domain/facts.ts';
 import type { ClusterPods } from '../domain/pods.ts';
-import { type ClusterState, ifRead, type Section } from '../domain/snapshot.ts';
+import { type ClusterState, valueIfRead, type SnapshotSection } from '../domain/snapshot.ts';
 import type { VrrpInstance } from '../domain/vrrp.ts';
 import { describeTarget } from '../scenario/declared-faults.ts';
 import type { ScenarioDefinition } from '../scenario/definition.ts';
 import { loadScenario, scenarioName } from '../scenario/files.ts';
-import { mayRepair, POSSIBLE_REPAIR } from '../scenario/flaw-repair.ts';
-import { orderOf } from '../scenario/order.ts';
+import { mayRepairStaleVipState, STALE_VIP_REPAIR_NOTE } from '../scenario/stale-vip-repair.ts';
+import { faultOrderOf } from '../scenario/order.ts';
 import type { UnresolvedFault } from '../scenario/rehearsal/locate.ts';
-import { type Moment, type Rehearsal, rehearse, type Start } from '../scenario/rehearsal/rehearse.ts';
-import { inPairs, withoutHealing } from '../scenario/rehearsal/unordered.ts';
-import { obstaclesOf, poweredOff, powerError } from '../scenario/safeguard.ts';
-import { conflictOf } from '../scenario/safety/conflicts.ts';
-import type { ClusterRecord, SafetyPolicy } from '../scenario/safety/policy.ts';
-import { faultHeadline, type FaultPreview, previewOf } from '../scenario/safety/preview.ts';
 import {
-  lastingRefusal,
+  type SimulatedInjection,
+  type SimulationResult,
+  simulateFaultOrder,
+  type SimulationStart,
+} from '../scenario/rehearsal/rehearse.ts';
+import { simulateFaultPairs, simulateWithoutHealing } from '../scenario/rehearsal/unordered.ts';
+import { maintenanceRefusalsOf, hostsNeedingPowerOn, powerCommandError } from '../scenario/safeguard.ts';
+import { conflictWithActiveFaults } from '../scenario/safety/conflicts.ts';
+import type { ClusterRecord, SafetyPolicy } from '../scenario/safety/policy.ts';
+import { faultHeadline, type FaultPreview, buildFaultPreview } from '../scenario/safety/preview.ts';
+import {
+  irreversibleChangeRefusal,
   type PlannedFault,
-  plannedStep,
-  type Refusal,
-  refusalsOf,
+  planMaintenanceStep,
+  type SafetyRefusal,
+  applySafetyRules,
 } from '../scenario/safety/refusals.ts';
 import { resolveTargets, type RoleLookup, type TargetContext } from '../scenario/targets.ts';
 import { faultLimitMs } from '../scenario/time-limits.ts';
 import { asError, UsageError } from '../util/errors.ts';
-import { groupedBy } from '../util/grouped.ts';
-import { seededRandom, seedFor } from '../util/random.ts';
-import { stoppedBy } from './stopped-workloads.ts';
+import { groupBy } from '../util/grouped.ts';
+import { seededRandom, deriveSeed } from '../util/random.ts';
+import { workloadsStoppedBy } from './stopped-workloads.ts';
 
 export interface PreviewRequest {
   readonly clusterRecord: ClusterRecord;
@@ -44,16 +49,16 @@ export interface PreviewRequest {
   readonly seed: number;
   readonly durationMs?: number | undefined;
   /** The current state of the cluster. Without it, the preview assumes a healthy cluster that matches the topology. */
-  readonly now?: Present | undefined;
+  readonly now?: LiveClusterState | undefined;
   readonly isUnjudged?: boolean;
 }
 
 /** The state that a preview has read from the running cluster. */
-export interface Present {
+export interface LiveClusterState {
   readonly snapshot: ClusterState;
-  readonly pods?: Section<ClusterPods>;
+  readonly pods?: SnapshotSection<ClusterPods>;
   /** Refusals that apply to every scenario, because the cluster is not healthy or another run is using it. */
-  readonly refusals: readonly Refusal[];
+  readonly refusals: readonly SafetyRefusal[];
   /** Undefined if the cluster's API does not answer. */
   readonly cluster?: PublicCluster;
 }
@@ -69,7 +74,7 @@ interface DeclaredFaultPreview {
   /** The other faults that are active when this fault is injected, such as "power-off on cp-1". */
   readonly during?: readonly string[];
   /** Refusals that depend on an election, the timing, the seed, or an order that is not declared. */
-  readonly mayBeRefused?: readonly Refusal[];
+  readonly mayBeRefused?: readonly SafetyRefusal[];
 }
 
 export interface ScenarioPreview {
@@ -82,9 +87,9 @@ export interface ScenarioPreview {
   readonly lastingChanges?: readonly string[];
   readonly losesApi?: true;
   /** The workloads that may be left without a ready pod. Undefined without a running cluster, or if the scenario affects no pods. */
-  readonly stops?: Section<readonly string[]>;
+  readonly stops?: SnapshotSection<readonly string[]>;
   /** The reasons why the scenario as a whole is refused with the given flags. */
-  readonly refused?: readonly Refusal[];
+  readonly refused?: readonly SafetyRefusal[];
   /** The scenario's own outage and availability limits, which apply in addition to the limits of the run. */
   readonly limits?: readonly string[];
   /** Set if --for was given, but the scenario has no fault whose duration --for could set. */
@@ -98,32 +103,32 @@ export interface ScenarioPreview {
 }
 
 /** The explanation that the preview gives for a scenario in the format of holdfast 0.1. */
-const UNDECLARED =
+const UNDECLARED_FAULTS_NOTE =
   'the scenario names its faults only when it injects them; each is checked before it is injected';
 
-const UNORDERED = 'the body decides which faults overlap or repeat; declare "order" to preview that';
-const TOO_MANY_COURSES = 'the targets allow too many combinations of hosts to play them all';
+const UNKNOWN_ORDER_NOTE = 'the body decides which faults overlap or repeat; declare "order" to preview that';
+const TOO_MANY_BRANCHES_NOTE = 'the targets allow too many combinations of hosts to play them all';
 
 /** @throws UsageError for an unknown check, fault, parameter or target */
 export async function previewScenario(name: string, request: PreviewRequest): Promise<ScenarioPreview> {
   try {
-    return await previewDefinition(scenarioName(name), await loadScenario(name), request);
+    return await previewScenarioDefinition(scenarioName(name), await loadScenario(name), request);
   } catch (thrown) {
     if (!(thrown instanceof UsageError)) throw thrown;
     throw new UsageError(`the scenario ${name} is invalid`, { cause: thrown });
   }
 }
 
-export async function previewDefinition(
+export async function previewScenarioDefinition(
   name: string,
   definition: ScenarioDefinition,
   request: PreviewRequest,
 ): Promise<ScenarioPreview> {
-  checksOf(definition.checks ?? []);
+  resolveChecks(definition.checks ?? []);
   const { hypothesis, limits, lastingChanges } = definition;
   const { topology } = request.clusterRecord;
-  const isRepaired = !topology.cluster.isLab && mayRepair(topology, definition, 'after');
-  const otherChanges = [...(definition.otherChanges ?? []), ...(isRepaired ? [POSSIBLE_REPAIR] : [])];
+  const isRepaired = !topology.cluster.isLab && mayRepairStaleVipState(topology, definition, 'after');
+  const otherChanges = [...(definition.otherChanges ?? []), ...(isRepaired ? [STALE_VIP_REPAIR_NOTE] : [])];
   const declaresNoFault = Object.keys(definition.faults).length === 0;
   const isUndeclared = definition.faultless === false && !lastingChanges && declaresNoFault;
   const hasLength = !declaresNoFault || isUndeclared || definition.plannedMs !== undefined;
@@ -131,71 +136,77 @@ export async function previewDefinition(
     ...{ scenario: name, hypothesis, otherChanges, ...(limits && { limits }) },
     ...(lastingChanges && { lastingChanges }),
     ...(definition.losesApi && { losesApi: definition.losesApi }),
-    ...(isUndeclared && { undecided: UNDECLARED }),
+    ...(isUndeclared && { undecided: UNDECLARED_FAULTS_NOTE }),
     ...(request.durationMs !== undefined && !hasLength && { ignoresDuration: true as const }),
   };
   const unavailable = missingRequirement(topology, definition.needs);
   if (unavailable !== undefined) return { ...preview, faults: [], unavailable };
-  const refusal = lastingChanges && lastingRefusal(request.clusterRecord, request.policy);
-  const random = seededRandom(seedFor(request.seed, `${name} 1`));
+  const refusal = lastingChanges && irreversibleChangeRefusal(request.clusterRecord, request.policy);
+  const random = seededRandom(deriveSeed(request.seed, `${name} 1`));
   const { who, now, instances: vrrp = [], durationMs } = request;
   const snapshot = { ...now?.snapshot, design: topology, vrrp };
   const start = { snapshot, who, isLive: now?.cluster !== undefined, random, durationMs };
-  const { moments, isComplete, isOrdered } = await play(definition, start);
-  const ofSteps = await previewSteps(definition, { cluster: request.who, random }, request);
+  const { moments, isComplete, isOrdered } = await simulateScenario(definition, start);
+  const ofSteps = await previewMaintenanceSteps(definition, { cluster: request.who, random }, request);
   const refused = uniqueRefusals([
     ...(request.now?.refusals ?? []),
     ...ofSteps.refusals,
     ...(refusal ? [refusal] : []),
   ]);
-  const faults = [...groupedBy(moments, ({ located }) => located.name).values()].map((own) =>
+  const faults = [...groupBy(moments, ({ located }) => located.name).values()].map((own) =>
     previewFault(own, isOrdered, definition, request),
   );
   const cases = moments.flatMap((moment) =>
-    choicesOf(moment).map((choice) => [...standingOf(moment), choice]),
+    candidateFaultsOf(moment).map((choice) => [...activeFaultsOf(moment), choice]),
   );
-  const stops = stoppedBy([...cases, ...ofSteps.planned.map((step) => [step])], topology, now?.pods);
+  const stops = workloadsStoppedBy([...cases, ...ofSteps.planned.map((step) => [step])], topology, now?.pods);
   return {
     ...preview,
     ...stops,
     ...(refused.length > 0 && { refused }),
-    ...(!isComplete && { unplayed: isOrdered ? TOO_MANY_COURSES : UNORDERED }),
+    ...(!isComplete && { unplayed: isOrdered ? TOO_MANY_BRANCHES_NOTE : UNKNOWN_ORDER_NOTE }),
     faults: await Promise.all(faults),
   };
 }
 
-async function play(
+async function simulateScenario(
   definition: ScenarioDefinition,
-  start: Start,
-): Promise<Rehearsal & { readonly isOrdered: boolean }> {
-  const order = orderOf(definition, start.snapshot.design);
-  if (order) return { ...(await rehearse(definition, order, start)), isOrdered: true };
-  const moments = [...(await inPairs(definition, start)), ...(await withoutHealing(definition, start))];
+  start: SimulationStart,
+): Promise<SimulationResult & { readonly isOrdered: boolean }> {
+  const order = faultOrderOf(definition, start.snapshot.design);
+  if (order) return { ...(await simulateFaultOrder(definition, order, start)), isOrdered: true };
+  const moments = [
+    ...(await simulateFaultPairs(definition, start)),
+    ...(await simulateWithoutHealing(definition, start)),
+  ];
   return { moments, isComplete: false, isOrdered: false };
 }
 
-function choicesOf({ located }: Moment): readonly PlannedFault[] {
+function candidateFaultsOf({ located }: SimulatedInjection): readonly PlannedFault[] {
   return 'unresolved' in located ? [] : located.choices;
 }
 
-function standingOf({ standing }: Moment): readonly PlannedFault[] {
+function activeFaultsOf({ standing }: SimulatedInjection): readonly PlannedFault[] {
   return standing.map(({ fault }) => fault);
 }
 
-async function previewSteps(
+async function previewMaintenanceSteps(
   { steps, losesQuorum: isMeant, lastingChanges }: ScenarioDefinition,
   context: TargetContext,
   { clusterRecord, policy, now }: PreviewRequest,
-): Promise<{ readonly planned: readonly PlannedFault[]; readonly refusals: readonly Refusal[] }> {
-  const [planned, refusals] = [new Array<PlannedFault>(), new Array<Refusal>()];
+): Promise<{ readonly planned: readonly PlannedFault[]; readonly refusals: readonly SafetyRefusal[] }> {
+  const [planned, refusals] = [new Array<PlannedFault>(), new Array<SafetyRefusal>()];
   if (!steps || !now?.cluster) return { planned, refusals };
   const { cluster, snapshot } = now;
   const [losesQuorum, hasLastingChanges] = [isMeant === true, lastingChanges !== undefined];
   const circumstances = { clusterRecord, policy, snapshot, losesQuorum, hasLastingChanges, standing: [] };
   try {
     for (const step of await steps({ cluster, hosts: (target) => resolveTargets(context, target) })) {
-      planned.push(plannedStep(step));
-      refusals.push(...refusalsOf(plannedStep(step), circumstances), ...(await obstaclesOf(step)));
+      planned.push(planMaintenanceStep(step));
+      refusals.push(
+        ...applySafetyRules(planMaintenanceStep(step), circumstances),
+        ...(await maintenanceRefusalsOf(step)),
+      );
     }
   } catch (thrown) {
     refusals.push({ reason: `its steps are unknown: ${asError(thrown).message}` });
@@ -205,42 +216,50 @@ async function previewSteps(
 
 /** @param moments all simulated injections of one declared fault, starting with the first expected injection */
 async function previewFault(
-  moments: readonly Moment[],
+  moments: readonly SimulatedInjection[],
   isOrdered: boolean,
   definition: ScenarioDefinition,
   request: PreviewRequest,
 ): Promise<DeclaredFaultPreview | UnresolvedFault> {
   const { clusterRecord, testbed, durationMs } = request;
-  const [first] = moments as readonly [Moment];
+  const [first] = moments as readonly [SimulatedInjection];
   if ('unresolved' in first.located) return first.located;
   const { name, declared, params } = first.located;
   const expected = moments.filter(({ isExpected }) => isExpected);
-  const choices = expected.flatMap(choicesOf);
-  const fault = faultNamed(declared.fault);
+  const choices = expected.flatMap(candidateFaultsOf);
+  const fault = faultByName(declared.fault);
   const limitMs = faultLimitMs({ definition, durationMs });
   const { topology } = clusterRecord;
   const targets = [...new Set(choices.flatMap((choice) => choice.targets))];
   const call = { topology, targets, params, id: `${fault.name}-00000000`, limitMs };
   const unavailable = testbed && (await fault.unavailable?.({ ...call, testbed }));
-  const bySafety = (moment: Moment): readonly Refusal[] => refusalsAt(moment, definition, request);
-  const refusals = [...expected.flatMap(bySafety), ...(isOrdered ? expected.flatMap(conflictsAt) : [])];
+  const bySafety = (moment: SimulatedInjection): readonly SafetyRefusal[] =>
+    safetyRefusalsFor(moment, definition, request);
+  const refusals = [
+    ...expected.flatMap(bySafety),
+    ...(isOrdered ? expected.flatMap(conflictRefusalsFor) : []),
+  ];
   const mayBeRefused = uniqueRefusals(
-    moments.filter(({ isExpected }) => !isExpected).flatMap((one) => [...bySafety(one), ...conflictsAt(one)]),
+    moments
+      .filter(({ isExpected }) => !isExpected)
+      .flatMap((one) => [...bySafety(one), ...conflictRefusalsFor(one)]),
   ).filter((one) => refusals.every((other) => (other.flag ?? other.reason) !== (one.flag ?? one.reason)));
-  const during = standingOf(first).map((one) => faultHeadline(one.kind, one.targets, {}));
-  const refused: readonly Refusal[] = [
+  const during = activeFaultsOf(first).map((one) => faultHeadline(one.kind, one.targets, {}));
+  const refused: readonly SafetyRefusal[] = [
     ...uniqueRefusals(refusals),
     ...(unavailable === undefined ? [] : [{ reason: unavailable }]),
-    ...(testbed ? await powerMistakes(testbed, choices.flatMap(poweredOff)) : []).map((reason) => ({
-      reason,
-    })),
+    ...(testbed ? await findPowerCommandErrors(testbed, choices.flatMap(hostsNeedingPowerOn)) : []).map(
+      (reason) => ({
+        reason,
+      }),
+    ),
   ];
   const plan = { topology, targets: choices[0]?.targets ?? [], params };
   return {
     name,
     target: describeTarget(declared),
     ...((declared.oneOf !== undefined || targets.length > plan.targets.length) && { choices: targets }),
-    preview: previewOf(fault, { plan, limitMs, refused }),
+    preview: buildFaultPreview(fault, { plan, limitMs, refused }),
     ...(during.length > 0 && { during }),
     // Possible refusals are left out if the fault is already refused for a reason that no flag can override.
     ...(mayBeRefused.length > 0 && refused.every(({ flag }) => flag) && { mayBeRefused }),
@@ -251,15 +270,15 @@ async function previewFault(
  * Applies the safety rules to one simulated injection. The simulated VIP holders replace the current ones, because the run reads the
  * cluster again before each fault.
  */
-function refusalsAt(
-  moment: Moment,
+function safetyRefusalsFor(
+  moment: SimulatedInjection,
   { losesQuorum }: ScenarioDefinition,
   { clusterRecord, policy, now, isUnjudged }: PreviewRequest,
-): readonly Refusal[] {
-  const standing = standingOf(moment);
+): readonly SafetyRefusal[] {
+  const standing = activeFaultsOf(moment);
   const moved = standing.length > 0 || moment.hasHealed ? moment.holders : undefined;
   const holders =
-    moved && ifRead(now?.snapshot.holders)?.map((one) => ({ ...one, holds: moved.includes(one.host) }));
+    moved && valueIfRead(now?.snapshot.holders)?.map((one) => ({ ...one, holds: moved.includes(one.host) }));
   const snapshot = now && { ...now.snapshot, ...(holders && { holders }) };
   const circumstances = {
     clusterRecord,
@@ -269,17 +288,20 @@ function refusalsAt(
     snapshot,
     isUnjudged,
   };
-  return choicesOf(moment).flatMap((choice) => refusalsOf(choice, circumstances));
+  return candidateFaultsOf(moment).flatMap((choice) => applySafetyRules(choice, circumstances));
 }
 
-function conflictsAt(moment: Moment): readonly Refusal[] {
+function conflictRefusalsFor(moment: SimulatedInjection): readonly SafetyRefusal[] {
   if ('unresolved' in moment.located) return [{ reason: moment.located.unresolved }];
-  return choicesOf(moment)
-    .flatMap((choice) => conflictOf(choice, standingOf(moment)) ?? [])
+  return candidateFaultsOf(moment)
+    .flatMap((choice) => conflictWithActiveFaults(choice, activeFaultsOf(moment)) ?? [])
     .map((reason) => ({ reason }));
 }
 
-async function powerMistakes(testbed: Testbed, hosts: readonly string[]): Promise<readonly string[]> {
+async function findPowerCommandErrors(
+  testbed: Testbed,
+  hosts: readonly string[],
+): Promise<readonly string[]> {
   const found = [...new Set(hosts)].map(async (host) => (await testbed.power(host).mistakes?.()) ?? []);
   return (await Promise.all(found)).flat();
 }
@@ -298,17 +320,17 @@ export async function requirePowerCommands(
     .flatMap(({ faults }) => faults.flatMap((fault) => ('preview' in fault ? fault : [])))
     .filter(({ preview }) => !preview.onHosts && preview.effect.hostsDown)
     .flatMap(({ choices, preview }) => choices ?? preview.targets);
-  const mistakes = await powerMistakes(testbed, hosts);
-  if (mistakes.length > 0) throw powerError('the run is refused', mistakes);
+  const mistakes = await findPowerCommandErrors(testbed, hosts);
+  if (mistakes.length > 0) throw powerCommandError('the run is refused', mistakes);
 }
 
 /**
  * Keeps one refusal per flag, with the highest value that the flag needs, because such refusals differ only in their hosts. Also keeps one
  * refusal for each host that would not come back.
  */
-export function uniqueRefusals(refusals: readonly Refusal[]): readonly Refusal[] {
-  const groups = groupedBy(refusals, ({ host, flag, reason }) => host ?? flag?.split(' ')[0] ?? reason);
-  const valueOf = ({ flag }: Refusal): number => Number(flag?.split(' ')[1] ?? 0);
+export function uniqueRefusals(refusals: readonly SafetyRefusal[]): readonly SafetyRefusal[] {
+  const groups = groupBy(refusals, ({ host, flag, reason }) => host ?? flag?.split(' ')[0] ?? reason);
+  const valueOf = ({ flag }: SafetyRefusal): number => Number(flag?.split(' ')[1] ?? 0);
   return [...groups.values()].flatMap((group) =>
     group.toSorted((one, other) => valueOf(one) - valueOf(other)).slice(-1),
   );

@@ -3,19 +3,19 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
-import type { ScenarioContext } from '../scenario/context.ts';
+import type { RunScenarioMessage } from '../scenario/context.ts';
 import { loadScenario } from '../scenario/files.ts';
 import { bodyLimitMs } from '../scenario/time-limits.ts';
-import { isRunning, startOwnProcess } from '../util/processes/own-process.ts';
+import { isChildRunning, forkHoldfastProcess } from '../util/processes/own-process.ts';
 import { MaskedLog } from './masked-log.ts';
 
 /** How long the process may take to exit after SIGTERM, before it gets SIGKILL. */
-const GRACE_MS = 5_000;
+const SIGKILL_GRACE_MS = 5_000;
 /**
  * The process is killed if a scenario takes this much longer than the limit of its body. This is a last resort: every wait in a scenario
  * has a shorter timeout.
  */
-const BESIDE_BODY_MS = 12 * 60_000;
+const MAX_SCENARIO_OVERHEAD_MS = 12 * 60_000;
 
 export class ScenarioProcess {
   readonly #log: MaskedLog;
@@ -29,20 +29,20 @@ export class ScenarioProcess {
   constructor(logFile: string, signal: AbortSignal) {
     this.#log = new MaskedLog(logFile);
     this.#signal = signal;
-    this.#running();
+    this.#ensureRunning();
   }
 
   /** Resolves when the scenario has ended, or when the child process has exited. */
-  async perform(context: ScenarioContext): Promise<void> {
+  async perform(context: RunScenarioMessage): Promise<void> {
     // A load error is ignored here, because the child process loads the scenario too and reports the error.
     const definition = await loadScenario(context.scenario).catch(() => undefined);
     const bodyMs = definition ? bodyLimitMs({ ...context, definition }) : 0;
-    const child = this.#running();
+    const child = this.#ensureRunning();
     const waiting = new AbortController();
     const ended = Promise.race([once(child, 'message', waiting), once(child, 'exit', waiting)]);
-    const end = (): void => endProcess(child);
+    const end = (): void => terminateChildProcess(child);
     this.#signal.addEventListener('abort', end, { once: true });
-    const limit = setTimeout(end, BESIDE_BODY_MS + bodyMs);
+    const limit = setTimeout(end, MAX_SCENARIO_OVERHEAD_MS + bodyMs);
     child.send(context);
     if (this.#signal.aborted) end();
     await ended;
@@ -57,9 +57,9 @@ export class ScenarioProcess {
     this.#log.flush();
   }
 
-  #running(): ChildProcess {
-    if (isRunning(this.#process)) return this.#process;
-    this.#process = startOwnProcess('scenarios', ['ignore', 'pipe', 'pipe', 'ipc']);
+  #ensureRunning(): ChildProcess {
+    if (isChildRunning(this.#process)) return this.#process;
+    this.#process = forkHoldfastProcess('scenarios', ['ignore', 'pipe', 'pipe', 'ipc']);
     // The pipes are unreferenced, because a program that a scenario left running may hold them open and keep holdfast from exiting.
     for (const output of [this.#process.stdout, this.#process.stderr])
       this.#log.follow((output as Socket).unref());
@@ -67,8 +67,8 @@ export class ScenarioProcess {
   }
 }
 
-function endProcess(child: ChildProcess): void {
+function terminateChildProcess(child: ChildProcess): void {
   child.kill('SIGTERM');
-  const last = setTimeout(() => child.kill('SIGKILL'), GRACE_MS);
+  const last = setTimeout(() => child.kill('SIGKILL'), SIGKILL_GRACE_MS);
   child.once('exit', () => clearTimeout(last));
 }

@@ -16,13 +16,13 @@ type Argv = readonly string[];
 /** @throws UsageError if the shell would not find the program either */
 export function requireProgram([file = '']: Argv): void {
   const folders = file.includes('/') ? [''] : (process.env.PATH ?? '').split(delimiter);
-  if (file !== '' && folders.some((folder) => isProgram(join(folder, file)))) return;
+  if (file !== '' && folders.some((folder) => isExecutableFile(join(folder, file)))) return;
   throw new UsageError(`cannot start ${file}: no such program`, {
     hint: "for aliases, functions and pipes, use a shell: -- sh -c '…'",
   });
 }
 
-function isProgram(path: string): boolean {
+function isExecutableFile(path: string): boolean {
   try {
     accessSync(path, access.X_OK);
     return statSync(path).isFile();
@@ -31,7 +31,7 @@ function isProgram(path: string): boolean {
   }
 }
 
-export interface CommandOptions {
+export interface WatchedCommandOptions {
   /** The output directory of the watch. It is passed in the environment, so that the command can call `holdfast note`. */
   readonly reports: string;
   /** Whether the command's stdout is redirected to stderr. */
@@ -43,9 +43,9 @@ export interface CommandOptions {
 }
 
 /** @returns the command's exit code, or 128 plus the signal number if a signal killed the command */
-export async function runCommand(
+export async function runWatchedCommand(
   argv: Argv,
-  { reports, toStderr, signal, journal, clock }: CommandOptions,
+  { reports, toStderr, signal, journal, clock }: WatchedCommandOptions,
 ): Promise<number> {
   // Under nohup, a shell makes the command ignore SIGHUP too, because Node.js resets ignored signals in child processes.
   const [file = '', ...rest] = isUnderNohup() ? ['sh', '-c', 'trap "" HUP; exec "$@"', 'sh', ...argv] : argv;
@@ -54,18 +54,18 @@ export async function runCommand(
     stdio: ['inherit', toStderr ? 2 : 'inherit', 'inherit'],
     env: { ...process.env, HOLDFAST_REPORTS: resolve(reports) },
   });
-  const passOn = (): void => {
+  const forwardSignal = (): void => {
     const name = signal.reason instanceof InterruptedError ? signal.reason.signal : 'SIGTERM';
     // On a terminal, Ctrl-C already reaches the command. It is not forwarded, because many programs exit without cleanup on a second
     // SIGINT.
     const isOnTerminal = [process.stdin, process.stdout, process.stderr].some(({ isTTY }) => isTTY);
     if (name === 'SIGTERM' || !isOnTerminal) child.kill(name);
   };
-  signal.addEventListener('abort', passOn, { once: true });
+  signal.addEventListener('abort', forwardSignal, { once: true });
   try {
     const ended = once(child, 'exit') as Promise<[number | null, NodeJS.Signals | null]>;
     journal.append({ type: 'command', atMs: clock.now(), line });
-    if (signal.aborted) passOn();
+    if (signal.aborted) forwardSignal();
     const [code, killedBy] = await ended.catch((thrown: unknown) => {
       throw new UsageError(`cannot start ${file}: ${asError(thrown).message}`, { cause: thrown });
     });
@@ -73,6 +73,6 @@ export async function runCommand(
     journal.append({ type: 'command', atMs: clock.now(), line, exitCode });
     return exitCode;
   } finally {
-    signal.removeEventListener('abort', passOn);
+    signal.removeEventListener('abort', forwardSignal);
   }
 }

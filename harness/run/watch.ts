@@ -4,67 +4,67 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { recordPods } from '../cluster/pods/read.ts';
 import { pasteableCommand } from '../hosts/host.ts';
-import { parseLimit, requireMeasured } from '../judge/limits.ts';
-import { openAccess } from '../kube/login/access.ts';
-import { WakingClock } from '../measure/clock/waking-clock.ts';
-import { atPace, baselineLines } from '../measure/probes/baseline.ts';
-import { ownProbe } from '../measure/probes/own-probes.ts';
-import { subjectsIn } from '../measure/probes/selection.ts';
-import { findWatchedCluster } from '../measure/recorder/api-series.ts';
-import { InsideCluster } from '../measure/recorder/inside-cluster.ts';
-import { startWatchProbing, type WatchSubject } from '../measure/recorder/through-api.ts';
-import { BYSTANDERS } from '../record/capabilities.ts';
+import { parseLimit, requireMeasuredSubjects } from '../judge/limits.ts';
+import { connectWithKubeconfig } from '../kube/login/access.ts';
+import { SleepAwareClock } from '../measure/clock/sleep-aware-clock.ts';
+import { scaleSeriesToPace, describeProbeLoad } from '../measure/probes/baseline.ts';
+import { defineUserProbe } from '../measure/probes/user-probes.ts';
+import { limitSubjectsOfSeries } from '../measure/probes/selection.ts';
+import { discoverWatchedCluster } from '../measure/recorder/api-series.ts';
+import { InClusterProbes } from '../measure/recorder/inside-cluster.ts';
+import { startWatchProbing, type WatchProbingInputs } from '../measure/recorder/through-api.ts';
+import { BYSTANDERS_LIMIT_SUBJECT } from '../record/capabilities.ts';
 import type { JournalWriter } from '../record/events.ts';
-import { linkLatest, makeJournalFolder, newRunId } from '../record/run-folder.ts';
-import { HARM_SHOWS_MS } from '../scenario/observing.ts';
+import { linkLatestRun, makeJournalFolder, newRunId } from '../record/run-folder.ts';
+import { WORKLOAD_HARM_DELAY_MS } from '../scenario/observing.ts';
 import type { RunClock } from '../util/clock.ts';
 import { UsageError } from '../util/errors.ts';
 import { formatDuration } from '../util/text.ts';
-import { withDefaults, type Caller } from './caller.ts';
-import { experiment, type RunOutcome } from './experiment.ts';
-import { REPORTS, WATCH_OPTIONS, type WatchRequest } from './options/options.ts';
-import { commandFor, requireOptions } from './options/request.ts';
-import { requireProgram, runCommand } from './watch-command.ts';
+import { withDefaultHooks, type CallerHooks } from './caller.ts';
+import { runExperiment, type ExperimentOutcome } from './experiment.ts';
+import { DEFAULT_REPORTS_FOLDER, WATCH_OPTIONS, type WatchRequest } from './options/options.ts';
+import { equivalentCommandLine, requireValidOptions } from './options/request.ts';
+import { requireProgram, runWatchedCommand } from './watch-command.ts';
 
-export interface WatchOutcome extends RunOutcome {
+export interface WatchOutcome extends ExperimentOutcome {
   /** The exit code of the user's command, or 128 plus the signal number if a signal killed it. Undefined if the watch had no command. */
   readonly exitCode?: number | undefined;
 }
 
 /** The watch continues at least this long after the command, because nodes report a change some seconds late. */
-const AFTERWARDS_MS = 3_000;
+const MIN_TIME_AFTER_COMMAND_MS = 3_000;
 /** How much longer the watch continues after the command while a probe is still failing. */
-const RECOVERY_MAX_MS = 60_000;
+const MAX_RECOVERY_WAIT_MS = 60_000;
 
 /**
  * Aborting the signal is the normal way to end a watch, and does not count as an interruption.
  * @throws UsageError or EnvironmentError only before the measurement starts
  */
-export async function watch(request: WatchRequest = {}, hooks: Caller = {}): Promise<WatchOutcome> {
-  requireOptions('watch', WATCH_OPTIONS, request);
+export async function runWatch(request: WatchRequest = {}, hooks: CallerHooks = {}): Promise<WatchOutcome> {
+  requireValidOptions('watch', WATCH_OPTIONS, request);
   if (request.during && request.durationMs !== undefined)
     throw new UsageError('--for cannot be used with a command', {
       hint: 'the watch ends with the command; leave out one of them',
     });
   if (request.during) requireProgram(request.during);
-  const caller = withDefaults(hooks);
-  const ownProbes = (request.probes ?? []).map(ownProbe);
-  const access = await openAccess(request);
+  const caller = withDefaultHooks(hooks);
+  const ownProbes = (request.probes ?? []).map(defineUserProbe);
+  const access = await connectWithKubeconfig(request);
   try {
-    const cluster = await findWatchedCluster(access, request);
-    const inside = await InsideCluster.plan(request, access, cluster.topology);
+    const cluster = await discoverWatchedCluster(access, request);
+    const inside = await InClusterProbes.plan(request, access, cluster.topology);
     const definitions = [
       ...cluster.definitions,
-      ...[...inside.definitions, ...ownProbes].map((one) => atPace(one, cluster.pace)),
+      ...[...inside.definitions, ...ownProbes].map((one) => scaleSeriesToPace(one, cluster.pace)),
     ];
-    requireMeasured(request.limits ?? [], [
-      ...subjectsIn([...definitions, ...inside.inPods]),
-      ...(seesAllPods(cluster) ? [BYSTANDERS] : []),
+    requireMeasuredSubjects(request.limits ?? [], [
+      ...limitSubjectsOfSeries([...definitions, ...inside.inPods]),
+      ...(canWatchAllPods(cluster) ? [BYSTANDERS_LIMIT_SUBJECT] : []),
     ]);
     const subject = { choice: request, access, cluster, inside, definitions };
     try {
       await inside.open();
-      return await record({ request, caller, subject });
+      return await recordWatch({ request, caller, subject });
     } finally {
       // The error is ignored here: once the experiment has started, its own cleanup records a failed removal.
       await inside.remove().catch(() => undefined);
@@ -74,24 +74,24 @@ export async function watch(request: WatchRequest = {}, hooks: Caller = {}): Pro
   }
 }
 
-function seesAllPods({ clusterWatch }: WatchSubject['cluster']): boolean {
+function canWatchAllPods({ clusterWatch }: WatchProbingInputs['cluster']): boolean {
   return clusterWatch !== undefined && clusterWatch.pods === undefined;
 }
 
-interface Context {
+interface WatchRunContext {
   readonly request: WatchRequest;
-  readonly caller: Required<Caller>;
-  readonly subject: WatchSubject;
+  readonly caller: Required<CallerHooks>;
+  readonly subject: WatchProbingInputs;
 }
 
 /** Creates the journal, runs the measurement, and writes the reports. */
-async function record(context: Context): Promise<WatchOutcome> {
+async function recordWatch(context: WatchRunContext): Promise<WatchOutcome> {
   const { request, caller, subject } = context;
-  const { during, reports = REPORTS, command } = request;
+  const { during, reports = DEFAULT_REPORTS_FOLDER, command } = request;
   const { topology } = subject.cluster;
   const folder = makeJournalFolder(reports, newRunId(new Date()));
-  linkLatest(reports, folder.id);
-  const equivalent = commandFor(['watch'], WATCH_OPTIONS, request);
+  linkLatestRun(reports, folder.id);
+  const equivalent = equivalentCommandLine(['watch'], WATCH_OPTIONS, request);
   const details = {
     seed: 0,
     command: command ?? `${equivalent}${during ? ` ${pasteableCommand(['--', ...during])}` : ''}`,
@@ -101,33 +101,37 @@ async function record(context: Context): Promise<WatchOutcome> {
     plan: ['watch'],
   };
   caller.note(`run ${folder.id}, output directory: ${folder.path}`);
-  let ended: Ended = {};
-  const plan = { folder, details, caller, clock: (awake: RunClock) => new WakingClock(awake) };
-  const outcome = await experiment(plan, async ({ journal, clock, atEnd, interrupt }) => {
+  let ended: WatchMeasurementResult = {};
+  const plan = { folder, details, caller, clock: (awake: RunClock) => new SleepAwareClock(awake) };
+  const outcome = await runExperiment(plan, async ({ journal, clock, atEnd, interrupt }) => {
     const {
       inside,
       definitions,
       cluster: { pace },
     } = subject;
     journal.append({ type: 'baseline', atMs: clock.now(), pace });
-    for (const line of baselineLines([...definitions, ...inside.inPods], pace)) caller.note(line);
+    for (const line of describeProbeLoad([...definitions, ...inside.inPods], pace)) caller.note(line);
     const { namespace } = inside;
     if (namespace)
       atEnd({ name: 'removing the namespace', what: 'namespace', namespace, work: () => inside.remove() });
-    ended = await caller.scenario(folder.journal, clock, () => measure(context, journal, clock));
+    ended = await caller.scenario(folder.journal, clock, () => measureDuringWatch(context, journal, clock));
     if (ended.lost !== undefined) interrupt(ended.lost);
   });
   return { ...outcome, exitCode: ended.exitCode };
 }
 
-interface Ended {
+interface WatchMeasurementResult {
   /** The exit code of the user's command, if the watch had one. */
   readonly exitCode?: number;
   /** The reason why the measurement ended early, if it did. */
   readonly lost?: string;
 }
 
-async function measure(context: Context, journal: JournalWriter, clock: WakingClock): Promise<Ended> {
+async function measureDuringWatch(
+  context: WatchRunContext,
+  journal: JournalWriter,
+  clock: SleepAwareClock,
+): Promise<WatchMeasurementResult> {
   const { request, caller, subject } = context;
   const { during, durationMs, limits = [] } = request;
   const { topology, notes } = subject.cluster;
@@ -146,10 +150,10 @@ async function measure(context: Context, journal: JournalWriter, clock: WakingCl
     changedByOthers: true,
   });
   for (const text of notes) journal.append({ type: 'note', atMs: clock.now(), text });
-  if (seesAllPods(subject.cluster)) await recordPods(subject.access.client, journal, clock);
+  if (canWatchAllPods(subject.cluster)) await recordPods(subject.access.client, journal, clock);
   try {
     const probing = await startWatchProbing(subject, journal, clock);
-    const lost = (): Pick<Ended, 'lost'> =>
+    const lost = (): Pick<WatchMeasurementResult, 'lost'> =>
       probing.lost.aborted ? { lost: `the measurement ended early: ${String(probing.lost.reason)}` } : {};
     try {
       caller.note(
@@ -161,10 +165,10 @@ async function measure(context: Context, journal: JournalWriter, clock: WakingCl
         return lost();
       }
       caller.signal.throwIfAborted();
-      const { toStderr = false, reports = REPORTS } = request;
+      const { toStderr = false, reports = DEFAULT_REPORTS_FOLDER } = request;
       const { signal } = caller;
-      const exitCode = await runCommand(during, { reports, toStderr, signal, journal, clock });
-      await recovered(probing.failing, context);
+      const exitCode = await runWatchedCommand(during, { reports, toStderr, signal, journal, clock });
+      await waitForProbesToRecover(probing.failing, context);
       return { exitCode, ...lost() };
     } finally {
       await probing.stop();
@@ -179,18 +183,20 @@ async function untilAborted(signal: AbortSignal): Promise<void> {
 }
 
 /** Keeps measuring after the command until no probe fails, because an upgrade command may exit before the API is back. */
-async function recovered(
+async function waitForProbesToRecover(
   failing: () => readonly string[],
-  { caller: { signal, note }, subject, request: { limits = [] } }: Context,
+  { caller: { signal, note }, subject, request: { limits = [] } }: WatchRunContext,
 ): Promise<void> {
   const { intervalMs, timeoutMs } = subject.cluster.pace;
-  if (limits.some((text) => parseLimit(text).subject === BYSTANDERS))
-    await sleep(HARM_SHOWS_MS, undefined, { signal }).catch(() => undefined);
+  if (limits.some((text) => parseLimit(text).subject === BYSTANDERS_LIMIT_SUBJECT))
+    await sleep(WORKLOAD_HARM_DELAY_MS, undefined, { signal }).catch(() => undefined);
   const pause = (): Promise<unknown> =>
-    sleep(Math.max(AFTERWARDS_MS, 2 * intervalMs + timeoutMs), undefined, { signal }).catch(() => undefined);
+    sleep(Math.max(MIN_TIME_AFTER_COMMAND_MS, 2 * intervalMs + timeoutMs), undefined, { signal }).catch(
+      () => undefined,
+    );
   await pause();
-  const untilMs = performance.now() + RECOVERY_MAX_MS;
+  const untilMs = performance.now() + MAX_RECOVERY_WAIT_MS;
   if (failing().length > 0 && !signal.aborted)
-    note(`still failing: ${failing().join(', ')}; measuring for up to ${RECOVERY_MAX_MS / 1000} s more`);
+    note(`still failing: ${failing().join(', ')}; measuring for up to ${MAX_RECOVERY_WAIT_MS / 1000} s more`);
   while (failing().length > 0 && performance.now() < untilMs && !signal.aborted) await pause();
 }

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { LiveState } from '../record/live-state.ts';
-import { clockOriginNow, runClock } from '../util/clock.ts';
+import { clockOriginNow, createRunClock } from '../util/clock.ts';
 import { AbortMonitor } from './abort-monitor.ts';
 
 beforeEach(() => void vi.useFakeTimers());
@@ -12,7 +12,7 @@ test('the watch runs only between start and close', () => {
   const watch = new AbortMonitor({
     live: new LiveState(),
     recorder,
-    clock: runClock(clockOriginNow()),
+    clock: createRunClock(clockOriginNow()),
     signal: parent.signal,
     conditions: ['vip lost 20s'],
   });

@@ -3,9 +3,14 @@ import type { JournalWriter } from '../record/events.ts';
 import type { LiveState } from '../record/live-state.ts';
 import type { RunClock } from '../util/clock.ts';
 import { HoldfastError } from '../util/errors.ts';
-import { type AbortCondition, metCondition, parseAbortCondition, unmeasured } from './safety/abort-when.ts';
+import {
+  type AbortCondition,
+  firstMetAbortCondition,
+  parseAbortCondition,
+  unmeasuredAbortConditions,
+} from './safety/abort-when.ts';
 
-const INTERVAL_MS = 50;
+const ABORT_CHECK_INTERVAL_MS = 50;
 
 export interface AbortMonitorOptions {
   readonly live: LiveState;
@@ -39,14 +44,14 @@ export class AbortMonitor {
    */
   start(): void {
     const { live, signal } = this.#options;
-    const missing = unmeasured(this.#conditions, live);
+    const missing = unmeasuredAbortConditions(this.#conditions, live);
     if (missing.length > 0) {
       const list = missing.map((text) => `"${text}"`).join(', ');
       throw new HoldfastError(`--abort-when ${list}: no probe of this scenario measures this`);
     }
     if (signal.aborted) this.#followParent();
     signal.addEventListener('abort', this.#followParent);
-    this.#timer = setInterval(() => this.#check(), INTERVAL_MS);
+    this.#timer = setInterval(() => this.#check(), ABORT_CHECK_INTERVAL_MS);
   }
 
   /** Stops the checks. A second call does nothing. */
@@ -60,7 +65,7 @@ export class AbortMonitor {
   #check(): void {
     const { live, recorder, clock } = this.#options;
     const atMs = clock.now();
-    const met = metCondition(this.#conditions, live, atMs);
+    const met = firstMetAbortCondition(this.#conditions, live, atMs);
     if (!met) return;
     this.close();
     recorder.append({ type: 'safety.abort', atMs, ...met });

@@ -2,31 +2,31 @@
 import type { Cluster } from '../cluster/cluster.ts';
 import { requireLock } from '../cluster/lock/cluster-lock.ts';
 import { recordPods } from '../cluster/pods/read.ts';
-import { readState } from '../cluster/snapshot/state.ts';
+import { readControlPlaneState } from '../cluster/snapshot/state.ts';
 import type { Testbed } from '../hosts/provider.ts';
-import { hostsAway } from '../model/damage.ts';
+import { hostsDownOrFrozen } from '../model/damage.ts';
 import { effectOnPods } from '../model/pods/nodes.ts';
-import { type ClusterState, unreadState } from '../domain/snapshot.ts';
+import { type ClusterState, unreadClusterState } from '../domain/snapshot.ts';
 import type { JournalWriter } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError } from '../util/errors.ts';
-import { stretched } from '../util/patience.ts';
-import { letTimePass } from '../util/wait.ts';
+import { scaleTimeout } from '../util/timeout-scale.ts';
+import { sleepFor } from '../util/wait.ts';
 import { requireAllowed } from './safeguard.ts';
 import { needsConsent, requireConsent } from './safety/policy.ts';
-import { type Circumstances, type PlannedFault, refusalsOf } from './safety/refusals.ts';
+import { type SafetyContext, type PlannedFault, applySafetyRules } from './safety/refusals.ts';
 
 /**
  * A refusal caused by the cluster's state is retried for this long, because the cluster may still be electing a leader after the previous
  * fault, or its health checks may lag behind.
  */
-const SETTLING_MS = 15_000;
-const SETTLING_INTERVAL_MS = 1_000;
+const STATE_RETRY_TIMEOUT_MS = 15_000;
+const STATE_RETRY_INTERVAL_MS = 1_000;
 /** If testing the undo takes longer than this, the cluster's state is read and checked again. */
-const FRESH_MS = 2_000;
+const MAX_SNAPSHOT_AGE_MS = 2_000;
 
-export interface Safety extends Pick<
-  Circumstances,
+export interface AdmissionOptions extends Pick<
+  SafetyContext,
   'policy' | 'losesQuorum' | 'hasLastingChanges' | 'isUnjudged'
 > {
   /** The client with which the cluster's state is read. Without it, the state is unknown. */
@@ -35,15 +35,15 @@ export interface Safety extends Pick<
   readonly lock?: string | undefined;
 }
 
-export class Admission {
+export class FaultAdmission {
   readonly #testbed: Testbed;
   readonly #recorder: JournalWriter;
   readonly #clock: RunClock;
-  readonly #safety: Safety;
+  readonly #safety: AdmissionOptions;
   /** The faults that are active or are being injected, by id. */
-  readonly #standing = new Map<string, PlannedFault>();
+  readonly #activeFaults = new Map<string, PlannedFault>();
 
-  constructor(testbed: Testbed, recorder: JournalWriter, clock: RunClock, safety: Safety) {
+  constructor(testbed: Testbed, recorder: JournalWriter, clock: RunClock, safety: AdmissionOptions) {
     this.#testbed = testbed;
     this.#recorder = recorder;
     this.#clock = clock;
@@ -57,7 +57,7 @@ export class Admission {
   async admit(
     id: string,
     intended: PlannedFault,
-    tryWayBack: (standing: readonly PlannedFault[]) => Promise<void>,
+    checkOnHosts: (standing: readonly PlannedFault[]) => Promise<void>,
   ): Promise<void> {
     const { descriptor } = this.#testbed;
     const { policy, lock } = this.#safety;
@@ -65,11 +65,11 @@ export class Admission {
     try {
       requireConsent(descriptor, policy, `${kind} on ${intended.targets.join(', ')}`);
       await this.#recordPods(id, intended);
-      await this.#requireAffordable(id, intended);
+      await this.#requireSafeNow(id, intended);
       const checkedMs = this.#clock.now();
-      await tryWayBack(this.#others(id));
+      await checkOnHosts(this.#otherActiveFaults(id));
       if (!needsConsent(descriptor)) return;
-      if (this.#clock.now() - checkedMs > FRESH_MS) await this.#requireAffordable(id, intended);
+      if (this.#clock.now() - checkedMs > MAX_SNAPSHOT_AGE_MS) await this.#requireSafeNow(id, intended);
       if (lock !== undefined) await requireLock(this.#testbed, lock);
     } catch (thrown) {
       this.end(id);
@@ -80,7 +80,7 @@ export class Admission {
   }
 
   end(id: string): void {
-    this.#standing.delete(id);
+    this.#activeFaults.delete(id);
   }
 
   /**
@@ -89,30 +89,30 @@ export class Admission {
    */
   async #recordPods(id: string, intended: PlannedFault): Promise<void> {
     const { cluster, isUnjudged } = this.#safety;
-    if (cluster && !isUnjudged && effectOnPods(intended) && this.#others(id).length === 0)
+    if (cluster && !isUnjudged && effectOnPods(intended) && this.#otherActiveFaults(id).length === 0)
       await recordPods(cluster.patient, this.#recorder, this.#clock);
   }
 
-  async #requireAffordable(id: string, intended: PlannedFault): Promise<void> {
-    const untilMs = this.#clock.now() + stretched(SETTLING_MS);
+  async #requireSafeNow(id: string, intended: PlannedFault): Promise<void> {
+    const untilMs = this.#clock.now() + scaleTimeout(STATE_RETRY_TIMEOUT_MS);
     for (;;) {
-      const snapshot = await this.#look(id);
+      const snapshot = await this.#readClusterState(id);
       // Nothing is awaited between here and the admission, so that if two faults arrive at once, the second sees the first.
       const circumstances = {
         ...this.#safety,
         clusterRecord: this.#testbed.descriptor,
-        standing: this.#others(id),
+        standing: this.#otherActiveFaults(id),
         snapshot,
       };
-      const refusals = refusalsOf(intended, circumstances);
+      const refusals = applySafetyRules(intended, circumstances);
       const maySettle = refusals.length > 0 && refusals.every(({ isOfState }) => isOfState);
       if (!maySettle || this.#clock.now() >= untilMs || !this.#safety.cluster) {
         if (snapshot) this.#recorder.append({ type: 'snapshot', atMs: this.#clock.now(), snapshot });
         requireAllowed(intended, circumstances);
-        this.#standing.set(id, intended);
+        this.#activeFaults.set(id, intended);
         return;
       }
-      await letTimePass(SETTLING_INTERVAL_MS);
+      await sleepFor(STATE_RETRY_INTERVAL_MS);
     }
   }
 
@@ -120,17 +120,17 @@ export class Admission {
    * In a lab, the state is not read while another fault is active. No safety rule for labs needs it, and reading would wait for hosts that
    * the first fault has cut off.
    */
-  async #look(id: string): Promise<ClusterState | undefined> {
+  async #readClusterState(id: string): Promise<ClusterState | undefined> {
     const { cluster } = this.#safety;
-    const others = this.#others(id);
+    const others = this.#otherActiveFaults(id);
     const isAttached = needsConsent(this.#testbed.descriptor);
-    if (!cluster) return isAttached ? unreadState('holdfast is not connected to the API') : undefined;
+    if (!cluster) return isAttached ? unreadClusterState('holdfast is not connected to the API') : undefined;
     if (!isAttached && others.length > 0) return undefined;
-    const away = others.flatMap(({ effect }) => hostsAway(effect));
-    return readState(cluster, away);
+    const away = others.flatMap(({ effect }) => hostsDownOrFrozen(effect));
+    return readControlPlaneState(cluster, away);
   }
 
-  #others(id: string): readonly PlannedFault[] {
-    return [...this.#standing].flatMap(([other, fault]) => (other === id ? [] : fault));
+  #otherActiveFaults(id: string): readonly PlannedFault[] {
+    return [...this.#activeFaults].flatMap(([other, fault]) => (other === id ? [] : fault));
   }
 }

@@ -1,15 +1,15 @@
 // The inputs for running one scenario, in two forms: the message that the run sends to the scenario process, and the options that the
 // process builds from the message.
 import type { Testbed } from '../hosts/provider.ts';
-import type { Measuring } from '../measure/recorder/cluster-recorder.ts';
-import type { Processes } from '../measure/recorder/cpu.ts';
+import type { ScenarioWindowControl } from '../measure/recorder/cluster-recorder.ts';
+import type { PidsByName } from '../measure/recorder/cpu.ts';
 import type { TestbedDescriptor } from '../domain/description.ts';
 import type { JournalWriter } from '../record/events.ts';
 import type { ClockOrigin, RunClock } from '../util/clock.ts';
 import type { ScenarioDefinition } from './definition.ts';
 import type { SafetyPolicy } from './safety/policy.ts';
 
-interface Settings {
+interface ScenarioRunSettings {
   readonly iteration: number;
   /** The number of the attempt, which is 2 or more for a retry. The default is 1. */
   readonly attempt?: number;
@@ -26,7 +26,7 @@ interface Settings {
 }
 
 /** The IPC message that tells the scenario process to run a scenario. It must be plain JSON. */
-export interface ScenarioContext extends Settings {
+export interface RunScenarioMessage extends ScenarioRunSettings {
   readonly scenario: string;
   /** The name of the next scenario in the run. */
   readonly next?: string | undefined;
@@ -37,16 +37,16 @@ export interface ScenarioContext extends Settings {
   readonly descriptor: TestbedDescriptor;
 }
 
-export interface ExecuteOptions extends Settings {
+export interface ExecuteScenarioOptions extends ScenarioRunSettings {
   readonly name: string;
   readonly definition: ScenarioDefinition;
   /** The next scenario. Undefined if there is none, or if this scenario has a `setting`, whose cleanup changes the cluster. */
   readonly next?: ScenarioDefinition | undefined;
   readonly testbed: Testbed;
   readonly recorder: JournalWriter;
-  readonly measuring: Measuring;
+  readonly measuring: ScenarioWindowControl;
   readonly clock: RunClock;
   readonly signal: AbortSignal;
   /** holdfast's own processes, whose CPU use is measured. */
-  readonly processes: Processes;
+  readonly processes: PidsByName;
 }

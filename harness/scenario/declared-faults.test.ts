@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { loadTopology } from '../config/read-topology.ts';
-import { rolesByDesign } from './by-design.ts';
-import { declaredInjection, type DeclaredFaults, describeFault } from './declared-faults.ts';
+import { assumedRolesFromTopology } from './assumed-roles.ts';
+import { resolveDeclaredFault, type DeclaredFaults, describeFault } from './declared-faults.ts';
 import { scenario } from './definition.ts';
 import { resolveTargets } from './targets.ts';
 
@@ -13,9 +13,9 @@ const FAULTS = {
   isolation: { fault: 'isolate-host', oneOf: 'masters' },
 } satisfies DeclaredFaults;
 
-function injected(name: string, chosen?: string): ReturnType<typeof declaredInjection> {
-  return declaredInjection(FAULTS, { name, chosen }, (target) =>
-    resolveTargets({ cluster: rolesByDesign(topology), random: () => 0 }, target),
+function injected(name: string, chosen?: string): ReturnType<typeof resolveDeclaredFault> {
+  return resolveDeclaredFault(FAULTS, { name, chosen }, (target) =>
+    resolveTargets({ cluster: assumedRolesFromTopology(topology), random: () => 0 }, target),
   );
 }
 

@@ -3,12 +3,12 @@ import type { FaultParams } from '../faults/fault.ts';
 import type { KnownFault } from '../faults/index.ts';
 import { isZoneTarget } from '../domain/zones.ts';
 import { HoldfastError } from '../util/errors.ts';
-import { unknownName } from '../util/suggest.ts';
-import type { Wanted } from './injections.ts';
+import { unknownNameError } from '../util/suggest.ts';
+import type { FaultToInject } from './injections.ts';
 import { faultHeadline } from './safety/preview.ts';
-import { isRole, type Target, type Targets } from './targets.ts';
+import { isRoleTarget, type Target, type Targets } from './targets.ts';
 
-type ParameterName<F> = F extends { readonly parameters?: infer Parameters }
+type ParameterNameOf<F> = F extends { readonly parameters?: infer Parameters }
   ? keyof NonNullable<Parameters>
   : never;
 
@@ -16,9 +16,9 @@ type ParameterName<F> = F extends { readonly parameters?: infer Parameters }
 type FaultWithParams<F extends KnownFault = KnownFault> = F extends KnownFault
   ? {
       readonly fault: F['name'];
-      readonly params?: [ParameterName<F>] extends [never]
+      readonly params?: [ParameterNameOf<F>] extends [never]
         ? never
-        : { readonly [Name in ParameterName<F>]?: FaultParams[string] };
+        : { readonly [Name in ParameterNameOf<F>]?: FaultParams[string] };
     }
   : never;
 
@@ -49,15 +49,15 @@ export function describeFault(declared: DeclaredFault): string {
  * @param hosts returns the hosts that a target currently stands for
  * @throws UsageError for an undeclared fault, or HoldfastError for a host that the declaration does not allow
  */
-export async function declaredInjection(
+export async function resolveDeclaredFault(
   faults: DeclaredFaults,
   { name, chosen }: { readonly name: string; readonly chosen: string | undefined },
   hosts: (target: Targets) => Promise<readonly string[]>,
-): Promise<Omit<Wanted, 'limitMs'>> {
+): Promise<Omit<FaultToInject, 'limitMs'>> {
   const declared = faults[name];
-  if (!declared) throw unknownName('fault of this scenario', name, Object.keys(faults));
+  if (!declared) throw unknownNameError('fault of this scenario', name, Object.keys(faults));
   const { fault: kind, target, oneOf } = declared;
-  const params = await withHosts(declared.params ?? {}, hosts);
+  const params = await resolveHostsInParams(declared.params ?? {}, hosts);
   if (target !== undefined && chosen === undefined) return { kind, params, targets: await hosts(target) };
   if (oneOf !== undefined && chosen !== undefined) {
     const [allowed, targets] = [await hosts(oneOf), await hosts(chosen as Target)];
@@ -71,7 +71,7 @@ export async function declaredInjection(
 }
 
 /** Replaces roles and zones in the parameter `to` with host names, because a fault can resolve only names that follow from the topology. */
-export async function withHosts(
+export async function resolveHostsInParams(
   params: FaultParams,
   hosts: (target: Targets) => Promise<readonly string[]>,
 ): Promise<FaultParams> {
@@ -80,7 +80,7 @@ export async function withHosts(
   const parts = to.split(',').map((part) => part.trim());
   const named = await Promise.all(
     parts.map(async (part) =>
-      isZoneTarget(part) || (isRole(part) && !['masters', 'nodes', 'all'].includes(part))
+      isZoneTarget(part) || (isRoleTarget(part) && !['masters', 'nodes', 'all'].includes(part))
         ? hosts(part)
         : part,
     ),

@@ -2,13 +2,13 @@
 import type { PublicCluster } from '../cluster/cluster.ts';
 import type { FaultParams } from '../faults/fault.ts';
 import type { CheckName } from '../judge/checks/index.ts';
-import type { Operation } from '../maintenance/operation.ts';
+import type { MaintenanceOperation } from '../maintenance/operation.ts';
 import type { ProbeSelection } from '../measure/probes/probe.ts';
 import type { Logapi } from '../measure/workload/logapi.ts';
-import type { Need } from '../domain/facts.ts';
+import type { ClusterRequirement } from '../domain/facts.ts';
 import type { DeclaredFault, DeclaredFaults } from './declared-faults.ts';
 import type { Injection } from './injections.ts';
-import type { Order } from './order.ts';
+import type { FaultOrder } from './order.ts';
 import { faultHeadline } from './safety/preview.ts';
 import type { Target, Targets } from './targets.ts';
 
@@ -22,7 +22,7 @@ export interface ScenarioDefinition<FaultName extends string = string> {
    */
   readonly faults: DeclaredFaults<FaultName>;
   /** The order in which the body injects and heals its faults. --dry-run simulates this order, and never runs the body. */
-  readonly order?: Order<NoInfer<FaultName>>;
+  readonly order?: FaultOrder<NoInfer<FaultName>>;
   /** Whether the scenario expects no failures at all. By default, this is true if the scenario declares no faults. */
   readonly faultless?: boolean;
   /** Checks to run in addition to the checks that apply to every scenario. */
@@ -32,7 +32,7 @@ export interface ScenarioDefinition<FaultName extends string = string> {
   /** Which probes run, and how often. By default, all probes run, each at its own interval. */
   readonly probes?: ProbeSelection;
   /** The features that the cluster must have. On a cluster that lacks one, the scenario is unavailable. */
-  readonly needs?: readonly Need[];
+  readonly needs?: readonly ClusterRequirement[];
   /**
    * Declares that the scenario may break etcd quorum on some topologies. On attached clusters, such faults need both this key and
    * --allow-quorum-loss.
@@ -56,7 +56,7 @@ export interface ScenarioDefinition<FaultName extends string = string> {
    * The maintenance steps that the body will `perform`. They are checked by --dry-run, and before the scenario changes anything. Without
    * this key, each step is checked only just before it runs.
    */
-  readonly steps?: (stage: Pick<Stage, 'cluster' | 'hosts'>) => Promise<readonly Operation[]>;
+  readonly steps?: (stage: Pick<Stage, 'cluster' | 'hosts'>) => Promise<readonly MaintenanceOperation[]>;
   /**
    * Setup and teardown for anything that the scenario needs beyond the topology. Both functions must be idempotent, and are not measured.
    */
@@ -77,19 +77,19 @@ export interface ScenarioDefinition<FaultName extends string = string> {
   body(stage: Stage<FaultName>): Promise<void>;
 }
 
-const RECOVERY: readonly CheckName[] = ['one-holder-afterwards', 'nodes-ready-afterwards'];
+const RECOVERY_CHECKS: readonly CheckName[] = ['one-holder-afterwards', 'nodes-ready-afterwards'];
 
 /**
  * Defines a scenario, which is the default export of a scenario file. It gives editors the types, restricts `inject` to the declared
  * faults, and adds the checks that the cluster has recovered.
  */
-export function scenario(definition: UndeclaredScenario): ScenarioDefinition;
+export function scenario(definition: LegacyScenarioDefinition): ScenarioDefinition;
 export function scenario<FaultName extends string>(
   definition: ScenarioDefinition<FaultName>,
 ): ScenarioDefinition;
-export function scenario(definition: ScenarioDefinition | UndeclaredScenario): ScenarioDefinition {
-  if (definition.faults === undefined) return declaredLater(definition);
-  return { ...definition, checks: [...(definition.checks ?? []), ...RECOVERY] };
+export function scenario(definition: ScenarioDefinition | LegacyScenarioDefinition): ScenarioDefinition {
+  if (definition.faults === undefined) return adaptLegacyScenario(definition);
+  return { ...definition, checks: [...(definition.checks ?? []), ...RECOVERY_CHECKS] };
 }
 
 /** The operations that the body of a scenario can use. They are recorded in the journal. */
@@ -102,7 +102,7 @@ export interface Stage<FaultName extends string = string> {
    */
   readonly inject: (fault: FaultName, host?: string) => Promise<Injection>;
   /** Performs a maintenance step. The step is recorded and judged like a fault, but is not undone. */
-  readonly perform: (operation: Operation) => Promise<void>;
+  readonly perform: (operation: MaintenanceOperation) => Promise<void>;
   /** Returns the hosts that a target currently stands for. */
   readonly hosts: (target: Targets) => Promise<readonly string[]>;
   /** Returns a random number in [0, 1), derived from the run's seed, the scenario and the iteration. */
@@ -141,15 +141,15 @@ export interface Stage<FaultName extends string = string> {
 
 // A scenario in the format of holdfast 0.1. It declares no faults, and names each fault and its target only when it injects the fault.
 
-interface UndeclaredScenario extends Omit<ScenarioDefinition, 'faults' | 'otherChanges' | 'body'> {
+interface LegacyScenarioDefinition extends Omit<ScenarioDefinition, 'faults' | 'otherChanges' | 'body'> {
   readonly faults?: never;
   /** The name that `otherChanges` had in holdfast 0.1. */
   readonly besides?: readonly string[];
   readonly faultless?: true;
-  body(stage: UndeclaredStage): Promise<void>;
+  body(stage: LegacyStage): Promise<void>;
 }
 
-interface UndeclaredStage extends Omit<Stage, 'inject' | 'hosts' | 'vipLeaves'> {
+interface LegacyStage extends Omit<Stage, 'inject' | 'hosts' | 'vipLeaves'> {
   /** The target is a host, a role, or a comma-separated list. */
   readonly inject: (fault: string, target: string, params?: FaultParams) => Promise<Injection>;
   readonly hosts: (target: string) => Promise<readonly string[]>;
@@ -161,12 +161,16 @@ interface UndeclaredStage extends Omit<Stage, 'inject' | 'hosts' | 'vipLeaves'> 
  * Converts a scenario in the format of holdfast 0.1. Each fault is declared only when the body injects it, so --dry-run cannot show the
  * faults.
  */
-function declaredLater({ besides = [], faultless, ...definition }: UndeclaredScenario): ScenarioDefinition {
+function adaptLegacyScenario({
+  besides = [],
+  faultless,
+  ...definition
+}: LegacyScenarioDefinition): ScenarioDefinition {
   const faults: Record<string, DeclaredFault> = {};
   const declare = (fault: string, target: string, params: FaultParams = {}): string => {
     const name = faultHeadline(fault, [target], params);
     // The cast is safe because unknown faults and parameters are reported when the fault is injected.
-    faults[name] = { fault, target: targetsIn(target), params } as DeclaredFault;
+    faults[name] = { fault, target: splitTargetList(target), params } as DeclaredFault;
     return name;
   };
   return {
@@ -176,9 +180,9 @@ function declaredLater({ besides = [], faultless, ...definition }: UndeclaredSce
     otherChanges: besides,
     body: (stage) =>
       definition.body(
-        extended(stage, {
+        createLegacyStage(stage, {
           inject: (fault, target, params) => stage.inject(declare(fault, target, params)),
-          hosts: (target) => stage.hosts(targetsIn(target)),
+          hosts: (target) => stage.hosts(splitTargetList(target)),
           vipHolder: async () => (await stage.hosts('vip-holder')).join(),
           vipLeaves: (holder, timeoutMs) => stage.vipLeaves([holder], timeoutMs),
         }),
@@ -187,14 +191,14 @@ function declaredLater({ besides = [], faultless, ...definition }: UndeclaredSce
 }
 
 /** Copies property descriptors instead of values, because reading the getter `durationMs` would count as the body's own use of --for. */
-function extended(
+function createLegacyStage(
   stage: Stage,
-  own: Pick<UndeclaredStage, 'inject' | 'hosts' | 'vipHolder' | 'vipLeaves'>,
-): UndeclaredStage {
+  own: Pick<LegacyStage, 'inject' | 'hosts' | 'vipHolder' | 'vipLeaves'>,
+): LegacyStage {
   const members = { ...Object.getOwnPropertyDescriptors(stage), ...Object.getOwnPropertyDescriptors(own) };
-  return Object.defineProperties({}, members) as UndeclaredStage;
+  return Object.defineProperties({}, members) as LegacyStage;
 }
 
-function targetsIn(text: string): readonly Target[] {
+function splitTargetList(text: string): readonly Target[] {
   return text.split(',').map((part) => part.trim() as Target);
 }

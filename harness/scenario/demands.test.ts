@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { JournalEvent } from '../record/events.ts';
-import { clockOriginNow, runClock } from '../util/clock.ts';
+import { clockOriginNow, createRunClock } from '../util/clock.ts';
 import { createDemand } from './demands.ts';
 
 const NEVER = new AbortController().signal;
@@ -11,7 +11,7 @@ function recording(signal = NEVER): {
 } {
   const events: JournalEvent[] = [];
   const recorder = { append: (event: JournalEvent): void => void events.push(event) };
-  return { events, demand: createDemand(recorder, runClock(clockOriginNow()), signal) };
+  return { events, demand: createDemand(recorder, createRunClock(clockOriginNow()), signal) };
 }
 
 describe('a demand', () => {

@@ -1,12 +1,12 @@
 // A demand is a state that a scenario expects the cluster to reach. The journal records whether the state was reached.
-import { type Logapi, LOGAPI_AS_DEPLOYED, missingOf } from '../measure/workload/logapi.ts';
+import { type Logapi, LOGAPI_INITIAL_SPEC, describeIncompleteRollout } from '../measure/workload/logapi.ts';
 import type { JournalWriter } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError } from '../util/errors.ts';
-import { type Attempt, waitFor } from '../util/wait.ts';
+import { type PollResult, waitFor } from '../util/wait.ts';
 import type { Stage } from './definition.ts';
 
-const INTERVAL_MS = 250;
+const DEMAND_POLL_INTERVAL_MS = 250;
 
 /** Returns the implementation of `Stage.demand`, which records each result in the journal. */
 export function createDemand(recorder: JournalWriter, clock: RunClock, signal: AbortSignal): Stage['demand'] {
@@ -18,8 +18,8 @@ export function createDemand(recorder: JournalWriter, clock: RunClock, signal: A
       found = answer ?? 'as expected';
       return answer === undefined;
     };
-    const limit = { timeoutMs, intervalMs: INTERVAL_MS, signal };
-    const attempt = async (): Promise<Attempt<boolean>> =>
+    const limit = { timeoutMs, intervalMs: DEMAND_POLL_INTERVAL_MS, signal };
+    const attempt = async (): Promise<PollResult<boolean>> =>
       (await isKept()) ? { done: true } : { missing: found };
     const kept = await (timeoutMs === 0 ? isKept() : waitFor(what, limit, attempt)).catch(() => {
       signal.throwIfAborted();
@@ -32,8 +32,8 @@ export function createDemand(recorder: JournalWriter, clock: RunClock, signal: A
 }
 
 /** One attempt for `waitFor`: restores logapi to its deployed state, and returns what is still missing. */
-export async function attemptWorkloadAsDeployed(logapi: Logapi): Promise<Attempt<undefined>> {
+export async function attemptRestoreLogapi(logapi: Logapi): Promise<PollResult<undefined>> {
   await logapi.restore();
-  const missing = missingOf(await logapi.state(), LOGAPI_AS_DEPLOYED);
+  const missing = describeIncompleteRollout(await logapi.state(), LOGAPI_INITIAL_SPEC);
   return missing === undefined ? { done: undefined } : { missing };
 }

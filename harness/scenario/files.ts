@@ -3,34 +3,34 @@ import { existsSync, readdirSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { SUITES } from '../../scenarios/suites.ts';
 import { pasteableCommand } from '../hosts/host.ts';
-import { currentName } from '../domain/former-names.ts';
+import { resolveFormerName } from '../domain/former-names.ts';
 import { asError, EnvironmentError, UsageError } from '../util/errors.ts';
 import type { ScenarioDefinition } from './definition.ts';
 
-const SCENARIOS = new URL('../../scenarios/', import.meta.url);
-const COMPILER = new URL('../../bin/compile.mjs', import.meta.url).href;
-const EXTENSION = /\.scenario\.(ts|ya?ml)$/;
+const BUILT_IN_SCENARIO_FOLDER = new URL('../../scenarios/', import.meta.url);
+const SCENARIO_COMPILER_URL = new URL('../../bin/compile.mjs', import.meta.url).href;
+const SCENARIO_FILE_SUFFIX = /\.scenario\.(ts|ya?ml)$/;
 
 /** Returns the names of the built-in scenarios. They are read from the folder, so a new scenario needs no registration. */
-export function scenarioNames(): readonly string[] {
-  return readdirSync(SCENARIOS)
-    .filter((file) => EXTENSION.test(file))
+export function builtInScenarioNames(): readonly string[] {
+  return readdirSync(BUILT_IN_SCENARIO_FOLDER)
+    .filter((file) => SCENARIO_FILE_SUFFIX.test(file))
     .map(scenarioName)
     .sort();
 }
 
 /** Returns the scenarios of a suite, or undefined for an unknown suite. Suite names from earlier versions work too. */
-export function scenariosOf(suite: string): readonly string[] | undefined {
-  return SUITES[currentName(suite)];
+export function scenariosOfSuite(suite: string): readonly string[] | undefined {
+  return SUITES[resolveFormerName(suite)];
 }
 
 /**
  * Returns the absolute path if the argument names a file, or undefined if it is a scenario name.
  * @throws UsageError if the file does not exist or has the wrong extension
  */
-export function scenarioFile(given: string): string | undefined {
+export function resolveScenarioFile(given: string): string | undefined {
   if (!/\.(ts|ya?ml)$/.test(given)) return undefined;
-  if (!EXTENSION.test(given)) {
+  if (!SCENARIO_FILE_SUFFIX.test(given)) {
     const wanted = given.replace(/\.(\w+)$/, '.scenario.$1');
     throw new UsageError(`${given}: expected a file name that ends with .scenario.ts or .scenario.yaml`, {
       hint: existsSync(wanted)
@@ -45,18 +45,19 @@ export function scenarioFile(given: string): string | undefined {
 
 /** Returns the name of a scenario, given either that name or the path of its file. */
 export function scenarioName(nameOrPath: string): string {
-  return basename(nameOrPath).replace(EXTENSION, '');
+  return basename(nameOrPath).replace(SCENARIO_FILE_SUFFIX, '');
 }
 
 /** @throws UsageError if the file is not a valid scenario */
 export async function loadScenario(nameOrPath: string): Promise<ScenarioDefinition> {
   if (/\.ya?ml$/.test(nameOrPath)) return (await import('./yaml-scenario.ts')).readYamlScenario(nameOrPath);
   try {
-    const { default: definition } = (await (EXTENSION.test(nameOrPath)
-      ? importFile(nameOrPath)
+    const { default: definition } = (await (SCENARIO_FILE_SUFFIX.test(nameOrPath)
+      ? importUserScenario(nameOrPath)
       : // The path is written out here, so that the bundler can find the built-in scenarios.
         import(`../../scenarios/${nameOrPath}.scenario.ts`))) as { readonly default?: ScenarioDefinition };
-    if (definition?.body) return EXTENSION.test(nameOrPath) ? definition : withBuiltInOrder(definition);
+    if (definition?.body)
+      return SCENARIO_FILE_SUFFIX.test(nameOrPath) ? definition : withBuiltInOrder(definition);
   } catch (thrown) {
     if (thrown instanceof UsageError) throw thrown;
     const { name, message, hint } = asError(thrown) as Error & { readonly hint: string };
@@ -76,9 +77,9 @@ function withBuiltInOrder(definition: ScenarioDefinition): ScenarioDefinition {
   return inject === undefined || second !== undefined ? definition : { order: [{ inject }], ...definition };
 }
 
-async function importFile(path: string): Promise<unknown> {
+async function importUserScenario(path: string): Promise<unknown> {
   await (await import('./typescript-scenario.ts')).checkTypeScriptScenario(path);
-  const { importScenario } = (await import(COMPILER)) as {
+  const { importScenario } = (await import(SCENARIO_COMPILER_URL)) as {
     readonly importScenario: (path: string) => Promise<unknown>;
   };
   return importScenario(path);

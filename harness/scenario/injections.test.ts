@@ -3,18 +3,18 @@ import { fakeLab, type FakeLab } from '../../test/support/hosts/fake-lab.ts';
 import { loadTopology } from '../config/read-topology.ts';
 import type { JournalEvent } from '../record/events.ts';
 import { unhealedFaults } from '../run/healing/recorded-faults.ts';
-import { clockOriginNow, runClock } from '../util/clock.ts';
-import { Injections } from './injections.ts';
+import { clockOriginNow, createRunClock } from '../util/clock.ts';
+import { FaultInjector } from './injections.ts';
 
 const { topology } = loadTopology();
 const NODE = '10-10-103-96.node';
 const POWER_OFF = { kind: 'power-off', targets: [NODE], params: {}, limitMs: 60_000 };
 
-function injecting(lab: FakeLab): { readonly events: JournalEvent[]; readonly injections: Injections } {
+function injecting(lab: FakeLab): { readonly events: JournalEvent[]; readonly injections: FaultInjector } {
   const events: JournalEvent[] = [];
   const recorder = { append: (event: JournalEvent): void => void events.push(event) };
   const safety = { policy: {}, losesQuorum: true };
-  return { events, injections: new Injections(lab, recorder, runClock(clockOriginNow()), safety) };
+  return { events, injections: new FaultInjector(lab, recorder, createRunClock(clockOriginNow()), safety) };
 }
 
 describe('a fault', () => {
@@ -49,10 +49,10 @@ describe('a fault', () => {
     const hosts = topology.hosts.map((host) => ({ ...host, power, roles: [...host.roles, 'etcd' as const] }));
     const lab = fakeLab({ ...topology, hosts });
     const events: JournalEvent[] = [];
-    const injections = new Injections(
+    const injections = new FaultInjector(
       { ...lab, descriptor: { ...lab.descriptor, provider: 'inventory' } },
       { append: (event) => void events.push(event) },
-      runClock(clockOriginNow()),
+      createRunClock(clockOriginNow()),
       { policy: { yesBreak: topology.name }, losesQuorum: false },
     );
     await expect(injections.inject(POWER_OFF)).rejects.toThrow(

@@ -2,21 +2,21 @@
 // it.
 import { randomBytes } from 'node:crypto';
 import type { Fault, FaultCall, FaultParams } from '../faults/fault.ts';
-import { faultNamed } from '../faults/index.ts';
-import { completeParams } from '../faults/parameters.ts';
+import { faultByName } from '../faults/index.ts';
+import { resolveFaultParams } from '../faults/parameters.ts';
 import type { Testbed } from '../hosts/provider.ts';
-import { hostsAway } from '../model/damage.ts';
-import type { Operation } from '../maintenance/operation.ts';
+import { hostsDownOrFrozen } from '../model/damage.ts';
+import type { MaintenanceOperation } from '../maintenance/operation.ts';
 import type { FaultEffect, FaultPrepared, JournalWriter } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError, EnvironmentError, HoldfastError } from '../util/errors.ts';
-import { Scope } from '../util/scope.ts';
-import { letTimePass } from '../util/wait.ts';
-import { Admission, type Safety } from './admission.ts';
-import { lateExitMs } from './lost-lease.ts';
-import { obstaclesOf, refuse, requireUndoable, tryPower } from './safeguard.ts';
-import { conflictOf } from './safety/conflicts.ts';
-import { type PlannedFault, plannedFault, plannedStep } from './safety/refusals.ts';
+import { CleanupStack } from '../util/scope.ts';
+import { sleepFor } from '../util/wait.ts';
+import { FaultAdmission, type AdmissionOptions } from './admission.ts';
+import { delayedApiserverExitMs } from './lost-lease.ts';
+import { maintenanceRefusalsOf, throwIfRefused, requireUndoable, testPowerOnCommands } from './safeguard.ts';
+import { conflictWithActiveFaults } from './safety/conflicts.ts';
+import { type PlannedFault, planFault, planMaintenanceStep } from './safety/refusals.ts';
 
 const HEAL_TIMEOUT_MS = 90_000;
 
@@ -30,7 +30,7 @@ export interface Injection {
   heal(): Promise<void>;
 }
 
-export interface Wanted {
+export interface FaultToInject {
   readonly kind: string;
   /** The names of the target hosts. */
   readonly targets: readonly string[];
@@ -42,7 +42,7 @@ export interface Wanted {
 /** Thrown if the cluster or its machine does not support a fault. Nothing has been changed in that case. */
 export class UnavailableFaultError extends EnvironmentError {}
 
-export interface Injected {
+export interface TrackedInjection {
   readonly fault: Fault;
   readonly call: FaultCall;
   readonly effect: FaultEffect;
@@ -50,25 +50,25 @@ export interface Injected {
   readonly sinceMs: number;
 }
 
-export class Injections {
+export class FaultInjector {
   readonly #testbed: Testbed;
   readonly #recorder: JournalWriter;
   readonly #clock: RunClock;
-  readonly #admission: Admission;
-  readonly #scope = new Scope();
-  readonly #underWay = new Set<Promise<unknown>>();
+  readonly #admission: FaultAdmission;
+  readonly #scope = new CleanupStack();
+  readonly #pendingInjections = new Set<Promise<unknown>>();
   /** All faults in the order of their injection, including those that are healed. */
-  readonly #injected: Injected[] = [];
+  readonly #injected: TrackedInjection[] = [];
   /** The ids of the faults whose healing has begun. */
-  readonly #ended = new Set<string>();
+  readonly #healingStarted = new Set<string>();
   #isClosed = false;
   #settledAtMs = 0;
 
-  constructor(testbed: Testbed, recorder: JournalWriter, clock: RunClock, safety: Safety) {
+  constructor(testbed: Testbed, recorder: JournalWriter, clock: RunClock, safety: AdmissionOptions) {
     this.#testbed = testbed;
     this.#recorder = recorder;
     this.#clock = clock;
-    this.#admission = new Admission(testbed, recorder, clock, safety);
+    this.#admission = new FaultAdmission(testbed, recorder, clock, safety);
   }
 
   /**
@@ -76,25 +76,25 @@ export class Injections {
    * @throws UsageError for an unknown fault or parameter, or a fault that needs a flag; EnvironmentError if the fault is unavailable or
    * unsafe on this cluster
    */
-  async inject(wanted: Wanted): Promise<Injection> {
+  async inject(wanted: FaultToInject): Promise<Injection> {
     const injecting = this.#inject(wanted);
-    this.#underWay.add(injecting);
+    this.#pendingInjections.add(injecting);
     try {
       return await injecting;
     } finally {
-      this.#underWay.delete(injecting);
+      this.#pendingInjections.delete(injecting);
     }
   }
 
-  async #inject({ kind, targets, params: given, limitMs }: Wanted): Promise<Injection> {
+  async #inject({ kind, targets, params: given, limitMs }: FaultToInject): Promise<Injection> {
     const askedMs = this.#clock.now();
-    const fault = faultNamed(kind);
-    const params = completeParams(fault, given);
+    const fault = faultByName(kind);
+    const params = resolveFaultParams(fault, given);
     const id = `${kind}-${randomBytes(4).toString('hex')}`;
     const { topology } = this.#testbed.descriptor;
     const call: FaultCall = { testbed: this.#testbed, topology, id, targets, params, limitMs };
     const target = targets.join(',');
-    const planned = plannedFault(fault, call);
+    const planned = planFault(fault, call);
     await this.#admit(fault, call, planned);
     const prepared = { id, kind, target, params, limitMs };
     this.#recorder.append({
@@ -107,7 +107,7 @@ export class Injections {
     this.#scope.push({ name: `healing ${kind} on ${target}`, timeoutMs: HEAL_TIMEOUT_MS, undo: heal });
 
     const injected = await fault.inject(call);
-    if (this.#isClosed) await this.#undoLate(prepared);
+    if (this.#isClosed) await this.#healLateInjection(prepared);
     const effectMs = this.#clock.fromMonotonicNs(injected.fromNs);
     this.#recorder.append({
       type: 'fault.injected',
@@ -124,8 +124,8 @@ export class Injections {
   }
 
   /** The active faults, in the order of their injection. */
-  get inForce(): readonly Injected[] {
-    return this.#injected.filter(({ call }) => !this.#ended.has(call.id));
+  get inForce(): readonly TrackedInjection[] {
+    return this.#injected.filter(({ call }) => !this.#healingStarted.has(call.id));
   }
 
   /** Whether at least one fault has been injected. */
@@ -134,12 +134,12 @@ export class Injections {
   }
 
   /** Checks that a fault is still active, and records the evidence. Call this just before healing. It never rejects. */
-  async confirm(one: Injected): Promise<void> {
+  async confirm(one: TrackedInjection): Promise<void> {
     const { fault, call } = one;
     // The check is skipped if a later fault switched off or froze one of the hosts. That host cannot answer, or has undone this fault when
     // it booted.
     const later = this.#injected.slice(this.#injected.indexOf(one) + 1);
-    const away = later.flatMap(({ effect }) => hostsAway(effect));
+    const away = later.flatMap(({ effect }) => hostsDownOrFrozen(effect));
     const hosts = fault.scripts?.(call).map(({ host }) => host) ?? call.targets;
     if (!fault.remains || hosts.some((host) => away.includes(host))) return;
     const found = await fault.remains(call).then(
@@ -147,7 +147,7 @@ export class Injections {
       (thrown: unknown) => ({ evidence: [], unread: asError(thrown).message }),
     );
     // If the scenario ended early and healed the fault during the check, the evidence is meaningless and is not recorded.
-    if (this.#ended.has(call.id)) return;
+    if (this.#healingStarted.has(call.id)) return;
     this.#recorder.append({ type: 'fault.remained', atMs: this.#clock.now(), id: call.id, ...found });
   }
 
@@ -155,9 +155,9 @@ export class Injections {
    * Performs a maintenance step. It is recorded like a fault, but is completed instead of healed.
    * @throws the errors of `inject`, or the error of the step itself
    */
-  async perform(step: Operation): Promise<void> {
+  async perform(step: MaintenanceOperation): Promise<void> {
     const { kind, effect, changes, begin, finish } = step;
-    const { targets } = plannedStep(step);
+    const { targets } = planMaintenanceStep(step);
     const id = `${kind}-${randomBytes(4).toString('hex')}`;
     await this.#admitStep(id, step);
     const parts = targets.flatMap((one) => changes.map((aspect) => `${one} ${aspect}`));
@@ -187,7 +187,7 @@ export class Injections {
    * Checks a maintenance step in advance, so that a scenario does not stop halfway.
    * @throws the errors with which `perform` would refuse the step
    */
-  async requirePerformable(step: Operation): Promise<void> {
+  async requirePerformable(step: MaintenanceOperation): Promise<void> {
     await this.#admitStep(step.kind, step);
     this.#admission.end(step.kind);
   }
@@ -197,35 +197,37 @@ export class Injections {
     this.#isClosed = true;
     const errors = await this.#scope.close();
     // Faults whose injection was still in progress are healed by #healLateInjection.
-    await Promise.allSettled(this.#underWay);
+    await Promise.allSettled(this.#pendingInjections);
     return errors;
   }
 
   /** Waits until the healed faults can have no more delayed effects, which the check for steady state would miss. */
   async settle(signal: AbortSignal): Promise<void> {
     const leftMs = this.#settledAtMs - this.#clock.now();
-    if (leftMs > 0) await letTimePass(leftMs, signal).catch(() => signal.throwIfAborted());
+    if (leftMs > 0) await sleepFor(leftMs, signal).catch(() => signal.throwIfAborted());
   }
 
   async #admit(fault: Fault, call: FaultCall, intended: PlannedFault): Promise<void> {
     this.#requireOpen(intended.kind);
     await this.#admission.admit(call.id, intended, async (standing) => {
-      const conflict = conflictOf(intended, standing);
+      const conflict = conflictWithActiveFaults(intended, standing);
       if (conflict !== undefined) throw new HoldfastError(`${fault.name} cannot be injected: ${conflict}`);
       const reason = await fault.unavailable?.(call);
       if (reason !== undefined)
         throw new UnavailableFaultError(`${fault.name} cannot be injected here: ${reason}`);
       await requireUndoable(intended, this.#testbed, standing);
-      for (const text of await tryPower(intended, this.#testbed))
+      for (const text of await testPowerOnCommands(intended, this.#testbed))
         this.#recorder.append({ type: 'note', atMs: this.#clock.now(), text });
     });
     this.#requireOpen(intended.kind);
   }
 
-  async #admitStep(id: string, step: Operation): Promise<void> {
-    const intended = plannedStep(step);
+  async #admitStep(id: string, step: MaintenanceOperation): Promise<void> {
+    const intended = planMaintenanceStep(step);
     this.#requireOpen(step.kind);
-    await this.#admission.admit(id, intended, async () => refuse(intended, await obstaclesOf(step)));
+    await this.#admission.admit(id, intended, async () =>
+      throwIfRefused(intended, await maintenanceRefusalsOf(step)),
+    );
     this.#requireOpen(step.kind);
   }
 
@@ -235,19 +237,19 @@ export class Injections {
   }
 
   /** Heals a fault a second time, because `healAll` ran before its injection had finished. */
-  async #undoLate(fault: Prepared): Promise<void> {
+  async #healLateInjection(fault: RecordedFault): Promise<void> {
     await healFault(this.#testbed, this.#recorder, this.#clock, fault, 'scenario');
     this.#requireOpen(fault.kind);
   }
 
-  #healOnce(fault: Prepared, effect: FaultEffect): () => Promise<void> {
+  #healOnce(fault: RecordedFault, effect: FaultEffect): () => Promise<void> {
     let healed: Promise<void> | undefined;
     const heal = async (): Promise<void> => {
       const fromMs = this.#clock.now();
-      this.#ended.add(fault.id);
+      this.#healingStarted.add(fault.id);
       try {
         await healFault(this.#testbed, this.#recorder, this.#clock, fault, 'scenario');
-        const lateMs = lateExitMs(this.#testbed.descriptor.topology, effect);
+        const lateMs = delayedApiserverExitMs(this.#testbed.descriptor.topology, effect);
         this.#settledAtMs = Math.max(this.#settledAtMs, this.#clock.now() + lateMs);
         this.#admission.end(fault.id);
       } catch (thrown) {
@@ -262,18 +264,18 @@ export class Injections {
   }
 }
 
-type Prepared = Pick<FaultPrepared, 'id' | 'kind' | 'target' | 'params' | 'limitMs'>;
+type RecordedFault = Pick<FaultPrepared, 'id' | 'kind' | 'target' | 'params' | 'limitMs'>;
 
 /** Healing needs only the fault's journal entry, so any process can call this. */
 export async function healFault(
   testbed: Testbed,
   recorder: JournalWriter,
   clock: RunClock,
-  { id, kind, target, params, limitMs = 0 }: Prepared,
+  { id, kind, target, params, limitMs = 0 }: RecordedFault,
   by: 'scenario' | 'harness',
 ): Promise<void> {
   const { topology } = testbed.descriptor;
   const fromMs = clock.now();
-  await faultNamed(kind).heal({ testbed, topology, id, targets: target.split(','), params, limitMs });
+  await faultByName(kind).heal({ testbed, topology, id, targets: target.split(','), params, limitMs });
   recorder.append({ type: 'fault.healed', fromMs, atMs: clock.now(), id, by });
 }

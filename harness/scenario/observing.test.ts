@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import { BALANCED, FOUND, STACKED } from '../../test/fixtures/runs/found-topology.ts';
-import type { Plan } from '../domain/topology/topology.ts';
+import type { DescribedTopology } from '../domain/topology/topology.ts';
 import type { FaultEffect, ProbeDefinition } from '../record/events.ts';
 import { type LiveFault, LiveState } from '../record/live-state.ts';
-import { awaitVipMove, outlastOutage, outlastPendingPods } from './observing.ts';
+import { awaitVipMove, waitForOutageToEnd, waitForNewPodsToRun } from './observing.ts';
 
 const lease = { name: 'plndr-cp-lock', durationS: 0.2, retryPeriodS: 0.01 };
-const KUBE_VIP: Plan = { ...STACKED, cluster: { ...FOUND, vip: { by: 'kube-vip', lease } } };
+const KUBE_VIP: DescribedTopology = { ...STACKED, cluster: { ...FOUND, vip: { by: 'kube-vip', lease } } };
 const { signal } = new AbortController();
 
 test('the VIP may take as long to move as the lease of kube-vip allows', async () => {
-  const wait = (topology: Plan): Promise<string | undefined> => {
+  const wait = (topology: DescribedTopology): Promise<string | undefined> => {
     const startMs = performance.now();
     const live = {
       get vipHolders() {
@@ -39,7 +39,7 @@ describe('a fault stays in force', () => {
         return Math.min(nowMs, failingUntilMs);
       },
     };
-    await outlastOutage({ live, signal, topology: BALANCED }, () => (nowMs += 1_000));
+    await waitForOutageToEnd({ live, signal, topology: BALANCED }, () => (nowMs += 1_000));
     return nowMs;
   }
 
@@ -73,7 +73,7 @@ describe('a scenario that was healed at 10 s goes on', () => {
     const live = new LiveState();
     live.see({ type: 'probes.started', atMs: 0, probes });
     let atMs = 0;
-    await outlastPendingPods({ live, signal, topology: STACKED }, 10_000, () => {
+    await waitForNewPodsToRun({ live, signal, topology: STACKED }, 10_000, () => {
       atMs += pods.intervalMs;
       const ok = ran(atMs);
       if (ok !== undefined)

@@ -1,33 +1,38 @@
 // The waits that decide how long a fault lasts. A fault that is healed before the cluster had time to react would prove nothing.
 import { impact } from '../model/impact.ts';
 import { leaseTakeoverMs } from '../model/lease-election.ts';
-import { etcdElectionMs, leaderTakeoverMs, NODE_MONITOR_MS, schedulingReturnsMs } from '../model/timers.ts';
-import { limitOf } from '../model/worst-case.ts';
+import {
+  maxEtcdElectionMs,
+  leaderTakeoverMs,
+  NODE_MONITOR_PERIOD_MS,
+  schedulingRecoveryMs,
+} from '../model/timers.ts';
+import { allowedOutageMs } from '../model/worst-case.ts';
 import { parseLimit } from '../judge/limits.ts';
-import { noticeMs } from '../judge/scenario-view.ts';
+import { probeDetectionMs } from '../judge/scenario-view.ts';
 import type { Description } from '../domain/description.ts';
-import { holderLease, nodeGraceMs } from '../domain/facts.ts';
-import { BYSTANDERS } from '../record/capabilities.ts';
+import { vipHolderLease, nodeGraceMs } from '../domain/facts.ts';
+import { BYSTANDERS_LIMIT_SUBJECT } from '../record/capabilities.ts';
 import type { LiveState } from '../record/live-state.ts';
 import { asError } from '../util/errors.ts';
-import { letTimePass, waitFor } from '../util/wait.ts';
-import type { ExecuteOptions } from './context.ts';
+import { sleepFor, waitFor } from '../util/wait.ts';
+import type { ExecuteScenarioOptions } from './context.ts';
 
 /** Extra waiting time after a promised limit, because clients with an open connection notice a failover late. */
-const NOTICE_MS = 4_000;
+const CLIENT_NOTICE_MARGIN_MS = 4_000;
 /** Clients count as served again after this long without a failed request. */
-const CALM_MS = 1_000;
+const QUIET_PERIOD_MS = 1_000;
 /**
  * For limits from `fromLimitMs` on, the quiet period is longer, because a proxy or an apiserver may send only a few of its requests to the
  * lost host.
  */
-const SPREADING = { fromLimitMs: 10_000, calmMs: 3_000 };
+const LONG_LIMIT_QUIET_PERIOD = { fromLimitMs: 10_000, calmMs: 3_000 };
 
 /** How long the measurement continues at the end of a scenario while a probe is still failing. */
-const TAIL_MAX_MS = 10_000;
-const LOOK_MS = 50;
+const MAX_FINAL_WAIT_MS = 10_000;
+const POLL_INTERVAL_MS = 50;
 
-export interface Observed<Known extends keyof LiveState> {
+export interface LiveWaitContext<Known extends keyof LiveState> {
   readonly live: Pick<LiveState, Known>;
   readonly topology: Description;
   readonly signal: AbortSignal;
@@ -38,8 +43,8 @@ export interface Observed<Known extends keyof LiveState> {
  * design gives no limit.
  * @param now returns the current time on the run's clock
  */
-export async function outlastOutage(
-  { live, topology, signal }: Observed<'clientFailedMs' | 'faults' | 'instances'>,
+export async function waitForOutageToEnd(
+  { live, topology, signal }: LiveWaitContext<'clientFailedMs' | 'faults' | 'instances'>,
   now: () => number,
 ): Promise<void> {
   const faults = [...live.faults.values()].filter(({ injectedMs }) => injectedMs !== undefined);
@@ -47,14 +52,16 @@ export async function outlastOutage(
   if (injectedMs === undefined) return;
   const effects = faults.flatMap(({ effect }) => effect ?? []);
   const [writes] = impact({ design: topology, vrrp: live.instances, holder }, effects, ['api-write']);
-  const limitMs = (writes && limitOf(writes)) ?? 0;
-  const timeoutMs = injectedMs + injectionMs + limitMs + NOTICE_MS - now();
+  const limitMs = (writes && allowedOutageMs(writes)) ?? 0;
+  const timeoutMs = injectedMs + injectionMs + limitMs + CLIENT_NOTICE_MARGIN_MS - now();
   if (limitMs === 0 || timeoutMs <= 0) return;
-  const calmMs = limitMs >= SPREADING.fromLimitMs ? SPREADING.calmMs : CALM_MS;
-  await waitFor('answers to all clients', { timeoutMs, intervalMs: LOOK_MS, signal }, () => {
+  const quietMs =
+    limitMs >= LONG_LIMIT_QUIET_PERIOD.fromLimitMs ? LONG_LIMIT_QUIET_PERIOD.calmMs : QUIET_PERIOD_MS;
+  await waitFor('answers to all clients', { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal }, () => {
     // The quiet period starts some time after the injection, because a hanging request fails only after its timeout.
-    const isCalm = now() - Math.max(injectedMs + CALM_MS, live.clientFailedMs ?? -Infinity) >= calmMs;
-    return Promise.resolve(isCalm ? { done: undefined } : { missing: 'some fail' });
+    const isQuiet =
+      now() - Math.max(injectedMs + QUIET_PERIOD_MS, live.clientFailedMs ?? -Infinity) >= quietMs;
+    return Promise.resolve(isQuiet ? { done: undefined } : { missing: 'some fail' });
   }).catch(() => signal.throwIfAborted());
 }
 
@@ -63,23 +70,27 @@ export async function outlastOutage(
  * period of each node.
  * @param sinceMs the time at which the fault took effect
  */
-export async function outlastGracePeriod(
-  { live, topology, signal }: Observed<'nodeController'>,
+export async function waitForNodeGracePeriod(
+  { live, topology, signal }: LiveWaitContext<'nodeController'>,
   sinceMs: number,
   now: () => number,
 ): Promise<void> {
-  const neededMs = nodeGraceMs(topology) + NODE_MONITOR_MS;
-  const untilMs = sinceMs + leaderTakeoverMs(topology) + neededMs + NOTICE_MS;
+  const neededMs = nodeGraceMs(topology) + NODE_MONITOR_PERIOD_MS;
+  const untilMs = sinceMs + leaderTakeoverMs(topology) + neededMs + CLIENT_NOTICE_MARGIN_MS;
   while (now() < untilMs) {
     const { leadsSinceMs = sinceMs, renewedMs = now() } = live.nodeController ?? {};
     if (renewedMs - Math.max(sinceMs, leadsSinceMs) > neededMs) return;
-    await letTimePass(LOOK_MS, signal);
+    await sleepFor(POLL_INTERVAL_MS, signal);
   }
 }
 
 /** Waits until every probe succeeds and every pod is Ready again. A timeout does not throw. */
-export async function outlastFailures(live: LiveState, signal: AbortSignal, atLeastMs = 0): Promise<void> {
-  const limit = { timeoutMs: Math.max(TAIL_MAX_MS, atLeastMs), intervalMs: 100, signal };
+export async function waitForProbesToSucceed(
+  live: LiveState,
+  signal: AbortSignal,
+  atLeastMs = 0,
+): Promise<void> {
+  const limit = { timeoutMs: Math.max(MAX_FINAL_WAIT_MS, atLeastMs), intervalMs: 100, signal };
   await waitFor('success of every probe', limit, () => {
     const [failing] = [...live.failingSeries, ...live.hurtPods];
     return Promise.resolve(failing === undefined ? { done: undefined } : { missing: `${failing} fails` });
@@ -90,19 +101,19 @@ export async function outlastFailures(live: LiveState, signal: AbortSignal, atLe
  * Waits until a probe pod that was created after the healing has run, or until the promised time for that has passed. Call this in steady
  * state. `waitForProbesToSucceed` cannot do this, because a pending pod counts as failed only after its timeout.
  */
-export async function outlastPendingPods(
-  { live, topology, signal }: Observed<'newPods' | 'series' | 'healingMs'>,
+export async function waitForNewPodsToRun(
+  { live, topology, signal }: LiveWaitContext<'newPods' | 'series' | 'healingMs'>,
   healedMs: number,
   now: () => number,
 ): Promise<void> {
   const { newPods } = live;
   if (!newPods) return;
   // The healing time is added because the judge adds it to the limit too.
-  const dueMs = now() + live.healingMs + schedulingReturnsMs(topology) + noticeMs(newPods);
+  const dueMs = now() + live.healingMs + schedulingRecoveryMs(topology) + probeDetectionMs(newPods);
   while (now() < dueMs + 2 * newPods.intervalMs) {
     const { newestMs = 0, failingSinceMs } = live.series.get(newPods.name) ?? {};
     if (newestMs >= healedMs && failingSinceMs === undefined) return;
-    await letTimePass(LOOK_MS, signal);
+    await sleepFor(POLL_INTERVAL_MS, signal);
   }
 }
 
@@ -112,11 +123,15 @@ export async function outlastPendingPods(
  * @returns the timeout message, or undefined if the VIP has moved
  */
 export async function awaitVipMove(
-  { live, topology, signal }: Observed<'vipHolders'>,
+  { live, topology, signal }: LiveWaitContext<'vipHolders'>,
   formerHolders: readonly string[],
   timeoutMs: number,
 ): Promise<string | undefined> {
-  const limit = { timeoutMs: Math.max(timeoutMs, leaseMs(topology)), intervalMs: LOOK_MS, signal };
+  const limit = {
+    timeoutMs: Math.max(timeoutMs, vipLeaseTakeoverMs(topology)),
+    intervalMs: POLL_INTERVAL_MS,
+    signal,
+  };
   try {
     await waitFor(`move of the VIP away from ${formerHolders.join(' and ')}`, limit, () => {
       const others = live.vipHolders.filter((name) => !formerHolders.includes(name));
@@ -129,30 +144,30 @@ export async function awaitVipMove(
   }
 }
 
-function leaseMs(topology: Description): number {
-  const lease = holderLease(topology);
+function vipLeaseTakeoverMs(topology: Description): number {
+  const lease = vipHolderLease(topology);
   const isStacked = topology.hosts.some(({ roles }) => roles.includes('master') && roles.includes('etcd'));
-  return lease ? leaseTakeoverMs(lease, isStacked ? etcdElectionMs(topology) : 0) : 0;
+  return lease ? leaseTakeoverMs(lease, isStacked ? maxEtcdElectionMs(topology) : 0) : 0;
 }
 
 /** The longest back-off of kubelet before it restarts a container. */
-const BACK_OFF_MS = 300_000;
+const KUBELET_MAX_BACKOFF_MS = 300_000;
 
 /**
  * Returns how long a scenario waits at its end for affected workloads to recover, or undefined if the scenario does not judge workloads.
  */
-export function patienceWithWorkloads({
+export function workloadRecoveryTimeoutMs({
   definition,
   limits = [],
-}: Pick<ExecuteOptions, 'definition' | 'limits'>): number | undefined {
+}: Pick<ExecuteScenarioOptions, 'definition' | 'limits'>): number | undefined {
   const limit = [...(definition.limits ?? []), ...limits]
     .map(parseLimit)
-    .find(({ subject }) => subject === BYSTANDERS);
-  return definition.losesApi ? Math.max(BACK_OFF_MS, limit?.value ?? 0) : limit?.value;
+    .find(({ subject }) => subject === BYSTANDERS_LIMIT_SUBJECT);
+  return definition.losesApi ? Math.max(KUBELET_MAX_BACKOFF_MS, limit?.value ?? 0) : limit?.value;
 }
 
 /**
  * Harm to workloads may show this late: kubelet retries a failed status report after 10 s, and a lease changes its holder 15 s after the
  * API is back.
  */
-export const HARM_SHOWS_MS = 20_000;
+export const WORKLOAD_HARM_DELAY_MS = 20_000;

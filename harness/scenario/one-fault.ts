@@ -18,7 +18,7 @@ interface OneFaultScenario extends ScenarioDefinition<'fault'> {
   body(stage: Pick<Stage<'fault'>, 'inject' | 'observe'>): Promise<void>;
 }
 
-export function scenarioWith({ fault, targets, params, forMs }: OneFault): OneFaultScenario {
+export function singleFaultScenario({ fault, targets, params, forMs }: OneFault): OneFaultScenario {
   return {
     hypothesis: `${faultHeadline(fault.name, targets, params)} takes effect and can be healed.`,
     faults: { fault: { fault: fault.name, target: targets, params } as DeclaredFault },

@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { loadTopology } from '../config/read-topology.ts';
-import { scenarioNames } from './files.ts';
-import { orderOf } from './order.ts';
+import { builtInScenarioNames } from './files.ts';
+import { faultOrderOf } from './order.ts';
 
 const { topology } = loadTopology();
 
 test('a built-in scenario declares its order, unless it injects one fault once or is random', () => {
-  const unordered = scenarioNames().filter((name) => {
+  const unordered = builtInScenarioNames().filter((name) => {
     const source = readFileSync(`scenarios/${name}.scenario.ts`, 'utf8');
     // The indentation shows whether the call is in a loop or a condition.
     const isOnce =
@@ -23,5 +23,5 @@ test.each([
   [[{ inject: 'one' }, { waitMs: -1 }], 'expected a list'],
 ])('the order %j is refused', (order, message) => {
   const faults = { one: { fault: 'freeze', target: 'master1' } } as const;
-  expect(() => orderOf({ faults, order: order as never }, topology)).toThrow(message);
+  expect(() => faultOrderOf({ faults, order: order as never }, topology)).toThrow(message);
 });

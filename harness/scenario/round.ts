@@ -1,9 +1,9 @@
 // Orders and runs the entries of a YAML scenario. Each entry, called a round, consists of one fault and the faults that overlap it.
 import type { Stage } from './definition.ts';
 import type { Injection } from './injections.ts';
-import type { OrderStep } from './order.ts';
+import type { FaultOrderStep } from './order.ts';
 
-export interface Planned {
+export interface YamlRoundFault {
   /** The name under which the scenario declares the fault. */
   readonly name: string;
   /** The path of the fault's entry in the YAML file, for error messages. */
@@ -15,13 +15,13 @@ export interface Planned {
   readonly toMs: number;
 }
 
-export interface Round {
+export interface YamlRound {
   readonly lengthMs: number;
-  readonly faults: readonly Planned[];
+  readonly faults: readonly YamlRoundFault[];
 }
 
 /** The waits do not account for the time that injecting and healing take, so the faults always run in the planned order. */
-export function orderOfRound({ faults }: Round): readonly OrderStep[] {
+export function faultOrderOfRound({ faults }: YamlRound): readonly FaultOrderStep[] {
   const starts = faults.map(({ name, fromMs }) => ({ name, atMs: fromMs, isStart: true }));
   // If faults end at the same time, the one that is listed last is healed first. It may keep a host switched off on which another fault has
   // to be undone.
@@ -38,8 +38,8 @@ export function orderOfRound({ faults }: Round): readonly OrderStep[] {
     });
 }
 
-export async function play(
-  order: readonly OrderStep[],
+export async function runFaultOrder(
+  order: readonly FaultOrderStep[],
   { inject, observe, steadyAgain }: Stage,
   recoveryMs: number,
 ): Promise<void> {

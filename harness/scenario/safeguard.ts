@@ -1,43 +1,43 @@
 // The safety checks that run before a fault is injected. A refused fault changes nothing.
 import type { Cluster } from '../cluster/cluster.ts';
 import { inspectSteadyState } from '../cluster/state/steady.ts';
-import { pendingUndosOn } from '../faults/undo/on-host.ts';
-import { UNDO_REHEARSAL } from '../faults/undo/own-undo.ts';
+import { activeFaultIdsOn } from '../faults/undo/on-host.ts';
+import { UNDO_SELF_TEST_SCRIPT } from '../faults/undo/undo-script.ts';
 import { ANY_EXIT_CODE, type Host } from '../hosts/host.ts';
 import type { Testbed } from '../hosts/provider.ts';
-import type { Operation } from '../maintenance/operation.ts';
-import { asError, EnvironmentError, briefReason, UsageError } from '../util/errors.ts';
-import { groupedBy } from '../util/grouped.ts';
+import type { MaintenanceOperation } from '../maintenance/operation.ts';
+import { asError, EnvironmentError, briefErrorReason, UsageError } from '../util/errors.ts';
+import { groupBy } from '../util/grouped.ts';
 import { lastLine } from '../util/text.ts';
 import { needsConsent, requireConsent } from './safety/policy.ts';
 import {
   affectedHosts,
-  type Circumstances,
+  type SafetyContext,
   type PlannedFault,
-  type Refusal,
-  refusalsOf,
+  type SafetyRefusal,
+  applySafetyRules,
 } from './safety/refusals.ts';
 
-const TIMER_TIMEOUT_MS = 15_000;
+const UNDO_TEST_TIMEOUT_MS = 15_000;
 
 /**
  * Thrown if a fault is refused only because the cluster needs a repair. Unlike an unsupported fault, this error must not let a run pass.
  */
-export class UnfitClusterError extends EnvironmentError {}
+export class UnhealthyClusterError extends EnvironmentError {}
 
 /**
  * Applies the safety rules. The error lists all reasons for the refusal.
  * @throws UsageError if flags could allow the fault, and otherwise EnvironmentError
  */
-export function requireAllowed(intended: PlannedFault, circumstances: Circumstances): void {
-  requireConsent(circumstances.clusterRecord, circumstances.policy, nameOf(intended));
-  refuse(intended, refusalsOf(intended, circumstances));
+export function requireAllowed(intended: PlannedFault, circumstances: SafetyContext): void {
+  requireConsent(circumstances.clusterRecord, circumstances.policy, describePlannedFault(intended));
+  throwIfRefused(intended, applySafetyRules(intended, circumstances));
 }
 
 /** Throws the errors of `requireAllowed` if there is at least one refusal. */
-export function refuse(intended: PlannedFault, refusals: readonly Refusal[]): void {
+export function throwIfRefused(intended: PlannedFault, refusals: readonly SafetyRefusal[]): void {
   if (refusals.length === 0) return;
-  const text = `${nameOf(intended)} is refused: ${refusals.map(({ reason }) => reason).join('; ')}`;
+  const text = `${describePlannedFault(intended)} is refused: ${refusals.map(({ reason }) => reason).join('; ')}`;
   const flags = refusals.flatMap(({ flag = [] }) => flag);
   const isOfState = refusals.some((one) => one.isOfState);
   if (flags.length === refusals.length) {
@@ -45,10 +45,10 @@ export function refuse(intended: PlannedFault, refusals: readonly Refusal[]): vo
     throw new UsageError(text, { hint });
   }
   if (!isOfState) throw new EnvironmentError(text);
-  throw new UnfitClusterError(text, { hint: 'It was not started. Repair this first, then run it again' });
+  throw new UnhealthyClusterError(text, { hint: 'It was not started. Repair this first, then run it again' });
 }
 
-function nameOf({ kind, targets }: PlannedFault): string {
+function describePlannedFault({ kind, targets }: PlannedFault): string {
   return `${kind} on ${targets.join(', ')}`;
 }
 
@@ -66,22 +66,28 @@ export async function requireUndoable(
   const affected = new Set(standing.flatMap(affectedHosts));
   // The hosts are searched for foreign faults only before this run's first fault. Later, the search would find this run's own faults, and
   // hosts may be unreachable.
-  const others = standing.length > 0 ? [] : await Promise.all(testbed.hosts.map(findFaultsInForce));
+  const others = standing.length > 0 ? [] : await Promise.all(testbed.hosts.map(describeActiveFaultsOn));
   const timers = await Promise.all(
-    [...groupedBy(intended.actions ?? [], ({ host }) => host)].map(([host, actions]) => {
+    [...groupBy(intended.actions ?? [], ({ host }) => host)].map(([host, actions]) => {
       const trials = actions.flatMap(({ trial = [] }) => trial);
-      return checkUndo(testbed.host(host), [...trials, ...(affected.has(host) ? [] : [UNDO_REHEARSAL])]);
+      return testUndoOnHost(testbed.host(host), [
+        ...trials,
+        ...(affected.has(host) ? [] : [UNDO_SELF_TEST_SCRIPT]),
+      ]);
     }),
   );
   const reasons = [...others, ...timers].flat();
   if (reasons.length === 0) return;
-  throw new EnvironmentError(`${nameOf(intended)} is refused: ${reasons.join('; ')}`, {
+  throw new EnvironmentError(`${describePlannedFault(intended)} is refused: ${reasons.join('; ')}`, {
     hint: 'Nothing was changed',
   });
 }
 
 /** Returns the hosts that only a power command can bring back after this fault. */
-export function poweredOff({ effect, actions }: Pick<PlannedFault, 'effect' | 'actions'>): readonly string[] {
+export function hostsNeedingPowerOn({
+  effect,
+  actions,
+}: Pick<PlannedFault, 'effect' | 'actions'>): readonly string[] {
   return actions === undefined ? (effect.hostsDown ?? []) : [];
 }
 
@@ -90,23 +96,30 @@ export function poweredOff({ effect, actions }: Pick<PlannedFault, 'effect' | 'a
  * @returns warnings about commands that failed, perhaps only because the power is already on
  * @throws UsageError if a command cannot work
  */
-export async function tryPower(intended: PlannedFault, testbed: Testbed): Promise<readonly string[]> {
-  const trials = await Promise.all(poweredOff(intended).map(async (host) => testbed.power(host).tryOn?.()));
+export async function testPowerOnCommands(
+  intended: PlannedFault,
+  testbed: Testbed,
+): Promise<readonly string[]> {
+  const trials = await Promise.all(
+    hostsNeedingPowerOn(intended).map(async (host) => testbed.power(host).tryOn?.()),
+  );
   const mistakes = trials.flatMap((trial) => trial?.mistake ?? []);
-  if (mistakes.length > 0) throw powerError(`${nameOf(intended)} is refused`, mistakes);
+  if (mistakes.length > 0) throw powerCommandError(`${describePlannedFault(intended)} is refused`, mistakes);
   return trials.flatMap((trial) => trial?.doubt ?? []);
 }
 
-export function powerError(what: string, mistakes: readonly string[]): UsageError {
+export function powerCommandError(what: string, mistakes: readonly string[]): UsageError {
   return new UsageError(`${what}: ${mistakes.join('; ')}`, {
     hint: 'Correct "power" in the topology, and run holdfast attach again. No host was switched off',
   });
 }
 
 /** Returns a refusal for each problem that would stop a maintenance step halfway. */
-export async function obstaclesOf({ obstacles }: Operation): Promise<readonly Refusal[]> {
+export async function maintenanceRefusalsOf({
+  obstacles,
+}: MaintenanceOperation): Promise<readonly SafetyRefusal[]> {
   const reasons = await obstacles?.().catch((thrown: unknown) => [
-    `holdfast cannot tell whether it could be completed: ${briefReason(thrown)}`,
+    `holdfast cannot tell whether it could be completed: ${briefErrorReason(thrown)}`,
   ]);
   return (reasons ?? []).map((reason) => ({ reason, isOfState: true }));
 }
@@ -131,9 +144,9 @@ export async function requireHealthy(cluster: Cluster): Promise<void> {
   });
 }
 
-async function findFaultsInForce(host: Host): Promise<string[]> {
+async function describeActiveFaultsOn(host: Host): Promise<string[]> {
   try {
-    const ids = await pendingUndosOn(host);
+    const ids = await activeFaultIdsOn(host);
     return ids.length === 0
       ? []
       : [`${ids.join(', ')} is still in force on ${host.name} (end it with "holdfast heal")`];
@@ -142,13 +155,13 @@ async function findFaultsInForce(host: Host): Promise<string[]> {
   }
 }
 
-async function checkUndo(host: Host, scripts: readonly string[]): Promise<string[]> {
+async function testUndoOnHost(host: Host, scripts: readonly string[]): Promise<string[]> {
   if (scripts.length === 0) return [];
   const because = (why: string): string[] => [`${host.name} could not undo the fault by itself: ${why}`];
   try {
     const { exitCode, stdout } = await host.run(['sh', '-eu', '-c', `exec 2>&1\n${scripts.join('\n')}`], {
       acceptExitCodes: ANY_EXIT_CODE,
-      timeoutMs: TIMER_TIMEOUT_MS,
+      timeoutMs: UNDO_TEST_TIMEOUT_MS,
     });
     return exitCode === 0 ? [] : because(lastLine(stdout) || `exit code ${exitCode}`);
   } catch (thrown) {

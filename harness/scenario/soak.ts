@@ -3,7 +3,7 @@ import type { FaultParams } from '../faults/fault.ts';
 import { asError } from '../util/errors.ts';
 import type { Stage } from './definition.ts';
 import type { Injection } from './injections.ts';
-import type { Random } from './targets.ts';
+import type { RandomSource } from './targets.ts';
 
 export interface SoakChoice {
   /** The name under which the scenario declares the fault. */
@@ -14,7 +14,7 @@ export interface SoakChoice {
   readonly on: readonly string[];
 }
 
-export interface PlannedFault {
+export interface SoakFault {
   readonly fault: string;
   readonly params?: FaultParams;
   readonly host: string;
@@ -26,16 +26,16 @@ export interface PlannedFault {
 }
 
 /** Scenarios may also write a schedule themselves, and name the host with either `host` or `target`. */
-type ScheduledFault = Omit<PlannedFault, 'host' | 'target'> &
-  (Pick<PlannedFault, 'host'> | Pick<PlannedFault, 'target'>);
+type ScheduledFault = Omit<SoakFault, 'host' | 'target'> &
+  (Pick<SoakFault, 'host'> | Pick<SoakFault, 'target'>);
 
 /** With more faults at once, it would be hard to tell which fault caused an outage. */
-const MOST_AT_ONCE = 2;
+const MAX_CONCURRENT_FAULTS = 2;
 /** The time between two injections. It is usually shorter than a fault lasts, so that faults overlap. */
-const PAUSE_MS: Range = [4_000, 14_000];
-const STANDS_MS: Range = [8_000, 20_000];
+const INJECTION_INTERVAL_RANGE_MS: DurationRange = [4_000, 14_000];
+const FAULT_DURATION_RANGE_MS: DurationRange = [8_000, 20_000];
 
-type Range = readonly [least: number, most: number];
+type DurationRange = readonly [least: number, most: number];
 
 /**
  * The same random numbers give the same schedule. Two faults never overlap on one host, because undoing one could affect the other. All
@@ -44,20 +44,20 @@ type Range = readonly [least: number, most: number];
  */
 export function soakSchedule(
   choices: readonly SoakChoice[],
-  { durationMs, random }: { readonly durationMs: number; readonly random: Random },
-): readonly PlannedFault[] {
-  const between = ([least, most]: Range): number => Math.round(least + random() * (most - least));
-  const schedule: PlannedFault[] = [];
-  for (let fromMs = 0; ; fromMs += between(PAUSE_MS)) {
-    const untilMs = fromMs + between(STANDS_MS);
+  { durationMs, random }: { readonly durationMs: number; readonly random: RandomSource },
+): readonly SoakFault[] {
+  const between = ([least, most]: DurationRange): number => Math.round(least + random() * (most - least));
+  const schedule: SoakFault[] = [];
+  for (let fromMs = 0; ; fromMs += between(INJECTION_INTERVAL_RANGE_MS)) {
+    const untilMs = fromMs + between(FAULT_DURATION_RANGE_MS);
     if (untilMs > durationMs) break;
-    const standing = schedule.filter((one) => one.untilMs > fromMs);
-    const busy = new Set(standing.map(({ host }) => host));
+    const activeFaults = schedule.filter((one) => one.untilMs > fromMs);
+    const busy = new Set(activeFaults.map(({ host }) => host));
     const possible = choices.flatMap(({ on, ...choice }) =>
       on.filter((host) => !busy.has(host)).map((host) => ({ ...choice, host, target: host })),
     );
     const drawn = possible[Math.floor(random() * possible.length)];
-    if (drawn && standing.length < MOST_AT_ONCE) schedule.push({ ...drawn, fromMs, untilMs });
+    if (drawn && activeFaults.length < MAX_CONCURRENT_FAULTS) schedule.push({ ...drawn, fromMs, untilMs });
   }
   if (schedule.length === 0)
     throw new RangeError(`a duration of ${durationMs} ms is too short for a single fault`);

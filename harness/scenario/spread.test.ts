@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { LogapiPod } from '../measure/workload/logapi.ts';
-import { surplusOf } from './spread.ts';
+import { selectSurplusPods } from './spread.ts';
 
 const podsOn = (nodes: string, deleting = false): LogapiPod[] =>
   nodes.split(' ').map((node, index) => ({
@@ -20,9 +20,9 @@ test.each([
   ['a a a a a a', 'a', 0],
   ['a b', 'a b c', 0],
 ])('of pods on %s, with the workers %s, %i move', (nodes, workers, moved) => {
-  expect(surplusOf(podsOn(nodes), workers.split(' '))).toHaveLength(moved);
+  expect(selectSurplusPods(podsOn(nodes), workers.split(' '))).toHaveLength(moved);
 });
 
 test('a pod that is being deleted does not count for its worker', () => {
-  expect(surplusOf([...podsOn('a a a a'), ...podsOn('b', true)], ['a', 'b'])).toHaveLength(2);
+  expect(selectSurplusPods([...podsOn('a a a a'), ...podsOn('b', true)], ['a', 'b'])).toHaveLength(2);
 });

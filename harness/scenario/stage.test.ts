@@ -4,12 +4,12 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { loadTopology } from '../config/read-topology.ts';
 import type { JournalEvent } from '../record/events.ts';
 import { LiveState } from '../record/live-state.ts';
-import { clockOriginNow, runClock } from '../util/clock.ts';
-import type { ExecuteOptions } from './context.ts';
+import { clockOriginNow, createRunClock } from '../util/clock.ts';
+import type { ExecuteScenarioOptions } from './context.ts';
 import { scenario, type ScenarioDefinition } from './definition.ts';
-import { Injections } from './injections.ts';
-import { Performance } from './stage.ts';
-import type { Survivor } from './survivor.ts';
+import { FaultInjector } from './injections.ts';
+import { ScenarioBodyRunner } from './stage.ts';
+import type { FailoverTester } from './survivor.ts';
 
 const { topology } = loadTopology();
 const MASTER2 = '10-10-102-92.master';
@@ -33,8 +33,8 @@ async function eventsOf(
   lab.observer.when('sh -c', {});
   const events: JournalEvent[] = [];
   const recorder = { append: (event: JournalEvent): void => void events.push(event) };
-  const clock = runClock(clockOriginNow());
-  const injections = new Injections(lab, recorder, clock, { policy: {}, losesQuorum: true });
+  const clock = createRunClock(clockOriginNow());
+  const injections = new FaultInjector(lab, recorder, clock, { policy: {}, losesQuorum: true });
   const options = {
     name: 'mine',
     iteration: 1,
@@ -47,11 +47,11 @@ async function eventsOf(
     measuring: { live: new LiveState() },
   };
   const survivor = { ask: () => Promise.resolve() };
-  await new Performance(
-    options as ExecuteOptions,
+  await new ScenarioBodyRunner(
+    options as ExecuteScenarioOptions,
     { topology } as Cluster,
     injections,
-    survivor as Survivor,
+    survivor as FailoverTester,
   ).run();
   await injections.healAll();
   return events;

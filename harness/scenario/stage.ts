@@ -1,59 +1,69 @@
 // Implements the operations that the body of a scenario can use, and decides when its faults may be healed.
-import { type Cluster, publicCluster } from '../cluster/cluster.ts';
-import { hostsAway } from '../model/damage.ts';
+import { type Cluster, asPublicCluster } from '../cluster/cluster.ts';
+import { hostsDownOrFrozen } from '../model/damage.ts';
 import type { LiveState } from '../record/live-state.ts';
-import { seededRandom, seedFor } from '../util/random.ts';
-import { letTimePass } from '../util/wait.ts';
-import type { ExecuteOptions } from './context.ts';
-import { declaredInjection } from './declared-faults.ts';
+import { seededRandom, deriveSeed } from '../util/random.ts';
+import { sleepFor } from '../util/wait.ts';
+import type { ExecuteScenarioOptions } from './context.ts';
+import { resolveDeclaredFault } from './declared-faults.ts';
 import type { Stage } from './definition.ts';
 import { createDemand } from './demands.ts';
-import type { Injected, Injections } from './injections.ts';
-import { awaitVipMove, type Observed, outlastGracePeriod, outlastOutage } from './observing.ts';
-import { awaitReplacements, awaitSteady, logapiOf } from './state.ts';
-import type { Survivor } from './survivor.ts';
+import type { TrackedInjection, FaultInjector } from './injections.ts';
+import {
+  awaitVipMove,
+  type LiveWaitContext,
+  waitForNodeGracePeriod,
+  waitForOutageToEnd,
+} from './observing.ts';
+import { waitForReplacementPods, waitAndRecordSteadyState, logapiOf } from './state.ts';
+import type { FailoverTester } from './survivor.ts';
 import { resolveTargets, type Targets } from './targets.ts';
 import { faultLimitMs } from './time-limits.ts';
 
-const STEADY_AGAIN_MS = 180_000;
+const STEADY_AGAIN_TIMEOUT_MS = 180_000;
 /** `observe` is never cut shorter than this, because a body may call it in a loop that would otherwise spin. */
-const SHORTEST_OBSERVATION_MS = 100;
+const MIN_OBSERVE_MS = 100;
 
-export class Performance {
-  readonly #options: ExecuteOptions;
+export class ScenarioBodyRunner {
+  readonly #options: ExecuteScenarioOptions;
   readonly #cluster: Cluster;
-  readonly #injections: Injections;
-  readonly #survivor: Survivor;
+  readonly #injections: FaultInjector;
+  readonly #failoverTester: FailoverTester;
   /** Set once the body has read `durationMs`. Such a body decides for itself what --for means. */
   #ownsDuration = false;
 
-  constructor(options: ExecuteOptions, cluster: Cluster, injections: Injections, survivor: Survivor) {
+  constructor(
+    options: ExecuteScenarioOptions,
+    cluster: Cluster,
+    injections: FaultInjector,
+    survivor: FailoverTester,
+  ) {
     this.#options = options;
     this.#cluster = cluster;
     this.#injections = injections;
-    this.#survivor = survivor;
+    this.#failoverTester = survivor;
   }
 
   /** Runs the body, and then waits until the faults that are still active may be healed. */
   async run(): Promise<void> {
     const { definition, durationMs, name } = this.#options;
-    const stage = this.#stage();
+    const stage = this.#createStage();
     for (const step of (await definition.steps?.(stage)) ?? [])
       await this.#injections.requirePerformable(step);
     await definition.body(stage);
     if (durationMs !== undefined && !this.#ownsDuration && !this.#injections.hasInjected)
-      stage.note(withoutEffect(name));
-    await this.#finish(this.#injections.inForce);
+      stage.note(durationIgnoredNote(name));
+    await this.#holdUntilHealable(this.#injections.inForce);
   }
 
   /** The duration of each fault if --for sets it, and otherwise undefined. */
-  get #lengthMs(): number | undefined {
+  get #faultDurationMs(): number | undefined {
     return this.#ownsDuration ? undefined : this.#options.durationMs;
   }
 
   /** Returns how much longer --for keeps the newest of these faults active, or undefined if --for does not apply. */
-  #leftMs(faults: readonly Injected[]): number | undefined {
-    const [newest, lengthMs] = [faults.at(-1), this.#lengthMs];
+  #remainingFaultMs(faults: readonly TrackedInjection[]): number | undefined {
+    const [newest, lengthMs] = [faults.at(-1), this.#faultDurationMs];
     return newest && lengthMs && Math.max(0, newest.sinceMs + lengthMs - this.#options.clock.now());
   }
 
@@ -61,39 +71,39 @@ export class Performance {
    * Keeps the faults active for the duration of --for, and at least until their promise has been tested. Then checks that they are still
    * active.
    */
-  async #finish(faults: readonly Injected[]): Promise<void> {
-    await letTimePass(this.#leftMs(faults) ?? 0, this.#options.signal);
-    await this.#outlastOutage();
-    await this.#survivor.ask();
+  async #holdUntilHealable(faults: readonly TrackedInjection[]): Promise<void> {
+    await sleepFor(this.#remainingFaultMs(faults) ?? 0, this.#options.signal);
+    await this.#waitForOutageToEnd();
+    await this.#failoverTester.ask();
     await Promise.all(faults.map((fault) => this.#injections.confirm(fault)));
   }
 
-  #away(): readonly string[] {
-    return this.#injections.inForce.flatMap(({ effect }) => hostsAway(effect));
+  #offOrFrozenHosts(): readonly string[] {
+    return this.#injections.inForce.flatMap(({ effect }) => hostsDownOrFrozen(effect));
   }
 
-  get #observed(): Observed<keyof LiveState> {
+  get #waitContext(): LiveWaitContext<keyof LiveState> {
     const { measuring, signal } = this.#options;
     return { live: measuring.live, topology: this.#cluster.topology, signal };
   }
 
-  #outlastOutage(): Promise<void> {
-    return outlastOutage(this.#observed, () => this.#options.clock.now());
+  #waitForOutageToEnd(): Promise<void> {
+    return waitForOutageToEnd(this.#waitContext, () => this.#options.clock.now());
   }
 
-  #stage(): Stage {
+  #createStage(): Stage {
     const [options, cluster, injections] = [this.#options, this.#cluster, this.#injections];
     const { name, iteration, seed, signal, recorder, clock } = options;
-    const random = seededRandom(seedFor(seed, `${name} ${iteration}`));
+    const random = seededRandom(deriveSeed(seed, `${name} ${iteration}`));
     const note = (text: string): void => recorder.append({ type: 'note', atMs: clock.now(), text });
     const hosts = (target: Targets): Promise<readonly string[]> =>
-      resolveTargets({ cluster, random, away: this.#away() }, target);
+      resolveTargets({ cluster, random, away: this.#offOrFrozenHosts() }, target);
     const takeDuration = (): number | undefined => {
       this.#ownsDuration = true;
       return options.durationMs;
     };
     return {
-      cluster: publicCluster(cluster),
+      cluster: asPublicCluster(cluster),
       signal,
       random,
       hosts,
@@ -104,20 +114,20 @@ export class Performance {
           ...step,
           // Like a fault, a maintenance step lasts until clients are served again, because an apiserver reports its new version before it
           // is ready.
-          finish: () => finish().then((evidence) => this.#outlastOutage().then(() => evidence)),
+          finish: () => finish().then((evidence) => this.#waitForOutageToEnd().then(() => evidence)),
         }),
       observe: (wantedMs) => {
-        const mostMs = Math.max(this.#leftMs(injections.inForce) ?? Infinity, SHORTEST_OBSERVATION_MS);
-        return letTimePass(Math.min(wantedMs, mostMs), signal);
+        const mostMs = Math.max(this.#remainingFaultMs(injections.inForce) ?? Infinity, MIN_OBSERVE_MS);
+        return sleepFor(Math.min(wantedMs, mostMs), signal);
       },
       vipLeaves: async (formerHolders, timeoutMs) => {
-        const missing = await awaitVipMove(this.#observed, formerHolders, timeoutMs);
+        const missing = await awaitVipMove(this.#waitContext, formerHolders, timeoutMs);
         if (missing !== undefined) note(missing);
       },
       kubernetesReacts: () => this.#awaitKubernetes(note),
-      steadyAgain: async (timeoutMs = STEADY_AGAIN_MS) => {
+      steadyAgain: async (timeoutMs = STEADY_AGAIN_TIMEOUT_MS) => {
         await injections.settle(signal);
-        await awaitSteady(options, cluster, 'between', timeoutMs);
+        await waitAndRecordSteadyState(options, cluster, 'between', timeoutMs);
       },
       demand: createDemand(recorder, clock, signal),
       logapi: logapiOf(cluster),
@@ -134,25 +144,25 @@ export class Performance {
   async #awaitKubernetes(note: Stage['note']): Promise<void> {
     const { signal, clock } = this.#options;
     const sinceMs = this.#injections.inForce.at(-1)?.sinceMs;
-    if (sinceMs === undefined || this.#lengthMs !== undefined) return;
-    await outlastGracePeriod(this.#observed, sinceMs, () => clock.now());
-    const missing = await awaitReplacements(this.#cluster, this.#away(), signal);
+    if (sinceMs === undefined || this.#faultDurationMs !== undefined) return;
+    await waitForNodeGracePeriod(this.#waitContext, sinceMs, () => clock.now());
+    const missing = await waitForReplacementPods(this.#cluster, this.#offOrFrozenHosts(), signal);
     if (missing !== undefined) note(missing);
   }
 
   async #inject(
-    which: Parameters<typeof declaredInjection>[1],
+    which: Parameters<typeof resolveDeclaredFault>[1],
     hosts: Stage['hosts'],
   ): ReturnType<Stage['inject']> {
-    await this.#survivor.ask();
-    const wanted = await declaredInjection(this.#options.definition.faults, which, hosts);
+    await this.#failoverTester.ask();
+    const wanted = await resolveDeclaredFault(this.#options.definition.faults, which, hosts);
     const injection = await this.#injections.inject({ ...wanted, limitMs: faultLimitMs(this.#options) });
-    const own = (): readonly Injected[] =>
+    const own = (): readonly TrackedInjection[] =>
       this.#injections.inForce.filter(({ call }) => call.id === injection.id);
-    return { ...injection, heal: () => this.#finish(own()).then(() => injection.heal()) };
+    return { ...injection, heal: () => this.#holdUntilHealable(own()).then(() => injection.heal()) };
   }
 }
 
-function withoutEffect(scenario: string): string {
+function durationIgnoredNote(scenario: string): string {
   return `--for has no effect on ${scenario}: it injects no fault that lasts`;
 }

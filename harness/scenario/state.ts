@@ -3,50 +3,50 @@ import pRetry from 'p-retry';
 import type { Cluster } from '../cluster/cluster.ts';
 import { takeFingerprint } from '../cluster/state/fingerprint.ts';
 import type { HostStates } from '../cluster/state/host-state.ts';
-import { inspectSteadyState, steadyStateAttempts } from '../cluster/state/steady.ts';
-import { POD_START_MS, POD_TOLERATION_MS } from '../model/timers.ts';
+import { inspectSteadyState, createSteadyStatePoller } from '../cluster/state/steady.ts';
+import { POD_START_MS, LOGAPI_TOLERATION_MS } from '../model/timers.ts';
 import { Logapi } from '../measure/workload/logapi.ts';
 import { hostsWithRole } from '../domain/description.ts';
-import { releaseOf } from '../domain/facts.ts';
-import type { FingerprintTaken, SteadyState } from '../record/events.ts';
+import { releaseFactsOf } from '../domain/facts.ts';
+import type { FingerprintTaken, SteadyStateEvent } from '../record/events.ts';
 import { asError } from '../util/errors.ts';
-import { stretched } from '../util/patience.ts';
-import { type Attempt, letTimePass, waitFor } from '../util/wait.ts';
-import type { ExecuteOptions } from './context.ts';
-import { attemptWorkloadAsDeployed } from './demands.ts';
-import { FlawRepair, mayRepair } from './flaw-repair.ts';
-import { attemptSpread, surplusPods } from './spread.ts';
+import { scaleTimeout } from '../util/timeout-scale.ts';
+import { type PollResult, sleepFor, waitFor } from '../util/wait.ts';
+import type { ExecuteScenarioOptions } from './context.ts';
+import { attemptRestoreLogapi } from './demands.ts';
+import { StaleVipRepair, mayRepairStaleVipState } from './stale-vip-repair.ts';
+import { attemptSpreadLogapi, findSurplusLogapiPods } from './spread.ts';
 
 const STEADY_TIMEOUT_MS = 210_000;
 /** The interval is long because each check takes CPU time that a recovering lab needs for its clients. */
-const STEADY_INTERVAL_MS = 2_000;
+const STEADY_POLL_INTERVAL_MS = 2_000;
 /**
  * The hosts get this long to match their earlier fingerprint, so that a unit that is still starting, or a late pod status, is not reported
  * as a leftover.
  */
-const RESTORED_WITHIN_MS = 45_000;
-const LOGAPI_RESTORED = 'initial state of logapi';
+const FINGERPRINT_MATCH_TIMEOUT_MS = 45_000;
+const LOGAPI_RESTORED_CONDITION = 'initial state of logapi';
 
 /** Waits for steady state and records the result, even after a timeout. An aborted wait records nothing, because it proves nothing. */
-export async function awaitSteady(
-  options: ExecuteOptions,
+export async function waitAndRecordSteadyState(
+  options: ExecuteScenarioOptions,
   cluster: Cluster,
-  when: SteadyState['when'],
+  when: SteadyStateEvent['when'],
   timeoutMs = STEADY_TIMEOUT_MS,
 ): Promise<HostStates | undefined> {
   const { recorder, clock, signal, definition, testbed } = options;
-  const limit = { timeoutMs, intervalMs: STEADY_INTERVAL_MS, signal };
-  const isAllowed = mayRepair(cluster.topology, definition, when);
-  const flawRepair = isAllowed ? new FlawRepair(testbed, recorder, clock) : undefined;
+  const limit = { timeoutMs, intervalMs: STEADY_POLL_INTERVAL_MS, signal };
+  const isAllowed = mayRepairStaleVipState(cluster.topology, definition, when);
+  const staleVipRepair = isAllowed ? new StaleVipRepair(testbed, recorder, clock) : undefined;
   const waitedMs: Record<string, number> = {};
   let sinceMs = clock.now();
-  const mending = async <A extends Attempt<unknown> & { readonly condition?: string }>(
+  const repairWhileWaiting = async <A extends PollResult<unknown> & { readonly condition?: string }>(
     attempt: Promise<A>,
   ): Promise<A> => {
     const found = await attempt;
     if (!('missing' in found)) return found;
-    await flawRepair?.look().catch(() => undefined);
-    const { condition = LOGAPI_RESTORED } = found;
+    await staleVipRepair?.look().catch(() => undefined);
+    const { condition = LOGAPI_RESTORED_CONDITION } = found;
     const nowMs = clock.now();
     waitedMs[condition] = (waitedMs[condition] ?? 0) + nowMs - sinceMs;
     sinceMs = nowMs;
@@ -55,20 +55,22 @@ export async function awaitSteady(
   try {
     if (when !== 'between' && cluster.topology.cluster.hasWorkload) {
       const logapi = logapiOf(cluster);
-      await waitFor(LOGAPI_RESTORED, limit, () => mending(attemptWorkloadAsDeployed(logapi)));
+      await waitFor(LOGAPI_RESTORED_CONDITION, limit, () => repairWhileWaiting(attemptRestoreLogapi(logapi)));
     }
     if (when === 'before' && !(await isLogapiSpread(cluster))) {
       // Steady state must come first, because the scheduler places pods only on healthy workers.
-      const attempt = steadyStateAttempts(cluster);
-      await waitFor('steady state before', limit, () => mending(attempt()));
-      await waitFor('logapi on all workers', limit, () => mending(attemptSpread(cluster, logapiOf(cluster))));
+      const attempt = createSteadyStatePoller(cluster);
+      await waitFor('steady state before', limit, () => repairWhileWaiting(attempt()));
+      await waitFor('logapi on all workers', limit, () =>
+        repairWhileWaiting(attemptSpreadLogapi(cluster, logapiOf(cluster))),
+      );
     }
     // Before a scenario the cluster is usually steady already, so all conditions are first checked in a single pass.
     const look = when === 'before' ? await inspectSteadyState(cluster) : undefined;
-    const attemptSteadyState = steadyStateAttempts(cluster);
+    const attemptSteadyState = createSteadyStatePoller(cluster);
     const { findings, hosts } = look?.ok
       ? look
-      : await waitFor(`steady state ${when}`, limit, () => mending(attemptSteadyState()));
+      : await waitFor(`steady state ${when}`, limit, () => repairWhileWaiting(attemptSteadyState()));
     recorder.append({ type: 'steady', atMs: clock.now(), when, ok: true, findings, waitedMs });
     return hosts;
   } catch (thrown) {
@@ -77,7 +79,7 @@ export async function awaitSteady(
     recorder.append({ type: 'steady', atMs: clock.now(), when, ok: false, findings, waitedMs });
     throw thrown;
   } finally {
-    if (!signal.aborted) await recordNodes(options, cluster);
+    if (!signal.aborted) await recordNodeStates(options, cluster);
   }
 }
 
@@ -86,8 +88,8 @@ export async function awaitSteady(
  * @param hosts the hosts' state when the cluster became steady, or undefined if it did not
  * @param isRestored if given, the hosts get some time until this test passes
  */
-export async function recordHosts(
-  { recorder, clock, signal }: ExecuteOptions,
+export async function recordHostFingerprints(
+  { recorder, clock, signal }: ExecuteScenarioOptions,
   cluster: Cluster,
   when: 'before' | 'after',
   hosts: HostStates | undefined,
@@ -100,9 +102,9 @@ export async function recordHosts(
   ]);
   let { parts, lives } = first;
   // Without `hosts`, the cluster has already used up its time to become steady, so there is no further wait.
-  const untilMs = clock.now() + (hosts ? stretched(RESTORED_WITHIN_MS) : 0);
+  const untilMs = clock.now() + (hosts ? scaleTimeout(FINGERPRINT_MATCH_TIMEOUT_MS) : 0);
   while (!isRestored(parts) && clock.now() < untilMs && !signal.aborted) {
-    await letTimePass(STEADY_INTERVAL_MS);
+    await sleepFor(STEADY_POLL_INTERVAL_MS);
     ({ parts, lives } = await takeFingerprint(cluster));
   }
   recorder.append({ type: 'fingerprint', atMs: clock.now(), when, parts });
@@ -110,13 +112,16 @@ export async function recordHosts(
   recorder.append({ type: 'vrrp.configured', atMs: clock.now(), instances });
 }
 
-export async function recordNodes({ recorder, clock }: ExecuteOptions, cluster: Cluster): Promise<void> {
+export async function recordNodeStates(
+  { recorder, clock }: ExecuteScenarioOptions,
+  cluster: Cluster,
+): Promise<void> {
   const states = await cluster.nodeStates().catch(() => undefined);
   if (states) recorder.append({ type: 'nodes', atMs: clock.now(), ...states });
 }
 
 export function logapiOf(cluster: Cluster): Logapi {
-  return new Logapi(cluster, releaseOf(cluster.topology));
+  return new Logapi(cluster, releaseFactsOf(cluster.topology));
 }
 
 /**
@@ -126,7 +131,7 @@ export function logapiOf(cluster: Cluster): Logapi {
 export async function isLogapiSpread(cluster: Cluster): Promise<boolean> {
   const { isLab, hasWorkload } = cluster.topology.cluster;
   if (!isLab || !hasWorkload) return true;
-  return (await surplusPods(cluster, logapiOf(cluster)).catch(() => undefined))?.length === 0;
+  return (await findSurplusLogapiPods(cluster, logapiOf(cluster)).catch(() => undefined))?.length === 0;
 }
 
 /**
@@ -134,7 +139,7 @@ export async function isLogapiSpread(cluster: Cluster): Promise<boolean> {
  * workers as NotReady.
  * @returns the timeout message, or undefined if the pods were replaced in time
  */
-export async function awaitReplacements(
+export async function waitForReplacementPods(
   cluster: Cluster,
   away: readonly string[],
   signal: AbortSignal,
@@ -144,10 +149,10 @@ export async function awaitReplacements(
   const left = workers.filter((name) => !away.includes(name));
   if (!topology.cluster.hasWorkload || left.length === 0 || left.length === workers.length) return undefined;
   const logapi = logapiOf(cluster);
-  const timeoutMs = Math.max(POD_TOLERATION_MS, releaseOf(topology).podsStayMs) + POD_START_MS;
+  const timeoutMs = Math.max(LOGAPI_TOLERATION_MS, releaseFactsOf(topology).podsStayMs) + POD_START_MS;
   return waitFor(
     'logapi on the remaining workers',
-    { timeoutMs, intervalMs: STEADY_INTERVAL_MS, signal },
+    { timeoutMs, intervalMs: STEADY_POLL_INTERVAL_MS, signal },
     async () => {
       const [{ wanted }, pods] = await Promise.all([logapi.state(), logapi.pods()]);
       const ready = pods.filter((pod) => pod.ready && !pod.deleting && left.includes(pod.node ?? ''));

@@ -2,47 +2,52 @@
 import type { AnyNode, Expression, ObjectExpression, ObjectPattern, Program } from 'acorn';
 
 /** Yields the node and all its descendants. */
-export function* within(node: AnyNode): Generator<AnyNode> {
+export function* walkSyntaxTree(node: AnyNode): Generator<AnyNode> {
   yield node;
   for (const child of Object.values(node).flat() as readonly unknown[]) {
-    if (isNode(child)) yield* within(child);
+    if (isSyntaxNode(child)) yield* walkSyntaxTree(child);
   }
 }
 
-function isNode(value: unknown): value is AnyNode {
+function isSyntaxNode(value: unknown): value is AnyNode {
   return typeof value === 'object' && value !== null && 'type' in value && typeof value.type === 'string';
 }
 
-export interface Entry {
+export interface ObjectLiteralProperty {
   readonly name: string;
   readonly key: AnyNode;
   readonly value: AnyNode;
 }
 
 /** Returns the properties of an object literal or pattern, except spreads and properties with computed keys. */
-export function entriesOf({ properties }: ObjectExpression | ObjectPattern): readonly Entry[] {
+export function staticPropertiesOf({
+  properties,
+}: ObjectExpression | ObjectPattern): readonly ObjectLiteralProperty[] {
   return properties.flatMap((one) => {
-    const name = one.type === 'Property' && !one.computed ? nameOf(one.key) : undefined;
+    const name = one.type === 'Property' && !one.computed ? identifierOrKeyName(one.key) : undefined;
     return one.type === 'Property' && name !== undefined ? [{ name, key: one.key, value: one.value }] : [];
   });
 }
 
 /** Returns the name of an identifier, or the value of a string literal that serves as a key. */
-export function nameOf(node: AnyNode): string | undefined {
-  return node.type === 'Identifier' ? node.name : textOf(node);
+export function identifierOrKeyName(node: AnyNode): string | undefined {
+  return node.type === 'Identifier' ? node.name : stringLiteralValue(node);
 }
 
-export function textOf(node: AnyNode | undefined): string | undefined {
+export function stringLiteralValue(node: AnyNode | undefined): string | undefined {
   return node?.type === 'Literal' && typeof node.value === 'string' ? node.value : undefined;
 }
 
 /** Returns the object literal that the node is, or that the module-level constant with the node's name is initialised with. */
-export function objectOf(program: Program, node: AnyNode | undefined): ObjectExpression | undefined {
-  const value = node?.type === 'Identifier' ? constantOf(program, node.name) : node;
+export function resolveObjectLiteral(
+  program: Program,
+  node: AnyNode | undefined,
+): ObjectExpression | undefined {
+  const value = node?.type === 'Identifier' ? moduleConstantInitializer(program, node.name) : node;
   return value?.type === 'ObjectExpression' ? value : undefined;
 }
 
-function constantOf(program: Program, name: string): Expression | null | undefined {
+function moduleConstantInitializer(program: Program, name: string): Expression | null | undefined {
   return program.body
     .flatMap((one) => (one.type === 'VariableDeclaration' ? one.declarations : []))
     .find(({ id }) => id.type === 'Identifier' && id.name === name)?.init;
@@ -52,13 +57,17 @@ function constantOf(program: Program, name: string): Expression | null | undefin
  * Returns the variables that are used but declared nowhere in the module, and all declared names. Scopes are ignored, so a declaration
  * anywhere counts.
  */
-export function undeclaredIn(program: Program): {
+export function findUndeclaredVariables(program: Program): {
   readonly used: readonly { readonly node: AnyNode; readonly name: string }[];
   readonly declared: readonly string[];
 } {
-  const nodes = [...within(program)];
-  const declared = new Set(nodes.flatMap(declaredBy).flatMap((node) => [...within(node)].flatMap(nameIn)));
-  const others = new Set(nodes.flatMap(noVariablesOf));
+  const nodes = [...walkSyntaxTree(program)];
+  const declared = new Set(
+    nodes
+      .flatMap(bindingsDeclaredBy)
+      .flatMap((node) => [...walkSyntaxTree(node)].flatMap(identifierNameAsList)),
+  );
+  const others = new Set(nodes.flatMap(nonVariableIdentifiersOf));
   const used = nodes.flatMap((node) =>
     node.type !== 'Identifier' || others.has(node) || declared.has(node.name) || node.name in globalThis
       ? []
@@ -67,11 +76,11 @@ export function undeclaredIn(program: Program): {
   return { used, declared: [...declared] };
 }
 
-function nameIn(node: AnyNode): readonly string[] {
+function identifierNameAsList(node: AnyNode): readonly string[] {
   return node.type === 'Identifier' ? [node.name] : [];
 }
 
-function declaredBy(node: AnyNode): readonly AnyNode[] {
+function bindingsDeclaredBy(node: AnyNode): readonly AnyNode[] {
   switch (node.type) {
     case 'VariableDeclarator':
       return [node.id];
@@ -97,7 +106,7 @@ function declaredBy(node: AnyNode): readonly AnyNode[] {
  * Returns the identifiers directly below a node that are not variable references, such as property names and labels. The operand of
  * `typeof` is included, because it may be undeclared.
  */
-function noVariablesOf(node: AnyNode): readonly AnyNode[] {
+function nonVariableIdentifiersOf(node: AnyNode): readonly AnyNode[] {
   switch (node.type) {
     case 'MemberExpression':
       return node.computed ? [] : [node.property];

@@ -4,72 +4,72 @@ import { type Description, type HostRole, hostsWithRole } from '../domain/descri
 import { hasVipHolder, missingRequirement } from '../domain/facts.ts';
 import { toleratedFailures } from '../domain/quorum.ts';
 import { hostAliases } from '../domain/topology/host-names.ts';
-import { isZoneTarget, zoneTargets } from '../domain/zones.ts';
+import { isZoneTarget, hostsByZoneTarget } from '../domain/zones.ts';
 import { EnvironmentError, HoldfastError, UsageError } from '../util/errors.ts';
-import { unknownName } from '../util/suggest.ts';
+import { unknownNameError } from '../util/suggest.ts';
 
 /** Returns the next random number in [0, 1), derived from the seed of the run. */
-export type Random = () => number;
+export type RandomSource = () => number;
 
 /** Finds the hosts that have a role, either in the running cluster or from the topology alone. */
 export type RoleLookup = Pick<Cluster, 'topology' | 'vipHolders' | 'etcdLeader' | 'leaseHolder'>;
 
 export interface TargetContext {
   readonly cluster: RoleLookup;
-  readonly random: Random;
+  readonly random: RandomSource;
   /** The hosts that a fault keeps off or frozen. Targets that choose one of several hosts skip these hosts. */
   readonly away?: readonly string[];
 }
 
-type Selector = (context: TargetContext) => readonly string[] | Promise<readonly string[]>;
+type TargetSelector = (context: TargetContext) => readonly string[] | Promise<readonly string[]>;
 
-const withRole =
+const selectHostsWithRole =
   (role: HostRole) =>
   ({ cluster }: TargetContext): readonly string[] =>
     hostsWithRole(cluster.topology, role).map(({ name }) => name);
-const masters = withRole('master');
-const members = withRole('etcd');
-const allHosts: Selector = ({ cluster }) => cluster.topology.hosts.map(({ name }) => name);
+const selectControlPlaneNodes = selectHostsWithRole('master');
+const selectEtcdMembers = selectHostsWithRole('etcd');
+const selectAllHosts: TargetSelector = ({ cluster }) => cluster.topology.hosts.map(({ name }) => name);
 
-const SELECTORS = {
-  'vip-holder': ['the control-plane node that holds the VIP', vipHolder],
+const TARGET_SELECTORS = {
+  'vip-holder': ['the control-plane node that holds the VIP', selectVipHolder],
   standby: [
     'the next control-plane node in line for the VIP',
-    async (context) => present(context, await standbys(context)).slice(0, 1),
+    async (context) => withoutOffOrFrozenHosts(context, await selectStandbys(context)).slice(0, 1),
   ],
-  standbys: ['all control-plane nodes that do not hold the VIP', standbys],
-  masters: ['all control-plane nodes', masters],
-  nodes: ['all workers', withRole('node')],
-  all: ['all hosts', allHosts],
-  'etcd-leader': ['the host of the etcd leader', etcdLeader],
-  'etcd-follower': ['the host of the first etcd follower', etcdFollower],
-  'etcd-members': ['all etcd members', members],
-  minority: ['as many etcd members as may fail without losing quorum, but at least one', minority],
+  standbys: ['all control-plane nodes that do not hold the VIP', selectStandbys],
+  masters: ['all control-plane nodes', selectControlPlaneNodes],
+  nodes: ['all workers', selectHostsWithRole('node')],
+  all: ['all hosts', selectAllHosts],
+  'etcd-leader': ['the host of the etcd leader', selectEtcdLeader],
+  'etcd-follower': ['the host of the first etcd follower', selectEtcdFollower],
+  'etcd-members': ['all etcd members', selectEtcdMembers],
+  minority: ['as many etcd members as may fail without losing quorum, but at least one', selectEtcdMinority],
   'controller-manager-leader': [
     'the control-plane node of the leading controller-manager',
-    (context) => leaseHolder(context, 'kube-controller-manager'),
+    (context) => selectLeaseHolder(context, 'kube-controller-manager'),
   ],
   'scheduler-leader': [
     'the control-plane node of the leading scheduler',
-    (context) => leaseHolder(context, 'kube-scheduler'),
+    (context) => selectLeaseHolder(context, 'kube-scheduler'),
   ],
-  random: ['a random host, chosen by the seed', (context) => pickRandom(context, allHosts)],
+  random: ['a random host, chosen by the seed', (context) => selectRandomHost(context, selectAllHosts)],
   'random-master': [
     'a random control-plane node, chosen by the seed',
-    (context) => pickRandom(context, masters),
+    (context) => selectRandomHost(context, selectControlPlaneNodes),
   ],
-} satisfies Record<string, readonly [summary: string, select: Selector]>;
+} satisfies Record<string, readonly [summary: string, select: TargetSelector]>;
 
 /** A role such as vip-holder, a position such as master2, or a zone such as zone:a. */
-export type Target = keyof typeof SELECTORS | `master${number}` | `node${number}` | `zone:${string}`;
+export type Target = keyof typeof TARGET_SELECTORS | `master${number}` | `node${number}` | `zone:${string}`;
 export type Targets = Target | readonly Target[];
-const PLACE = /^(master|node)\d+$/;
+const HOST_POSITION_PATTERN = /^(master|node)\d+$/;
 
 /** Thrown if a target names a position that the topology does not have, such as master7. */
 export class MissingHostError extends EnvironmentError {}
 
-export const SELECTOR_SUMMARIES = [
-  ...Object.entries(SELECTORS).map(([name, [summary]]) => ({ name, summary })),
+export const TARGET_SUMMARIES = [
+  ...Object.entries(TARGET_SELECTORS).map(([name, [summary]]) => ({ name, summary })),
   { name: 'zone:<name>', summary: 'all hosts with that zone in the topology' },
 ];
 
@@ -77,11 +77,11 @@ export const SELECTOR_SUMMARIES = [
  * Resolves targets without access to the cluster. Returns undefined if one of the targets is a role.
  * @throws UsageError for an unknown name
  */
-export function namedTargets(topology: Description, text: string): readonly string[] | undefined {
+export function resolveTargetsOffline(topology: Description, text: string): readonly string[] | undefined {
   const aliases = hostAliases(topology);
-  const hosts = partsOf(text).flatMap((part) => {
+  const hosts = splitTargetList(text).flatMap((part) => {
     if (isZoneTarget(part)) return hostsOfZone(topology, part);
-    if (!aliases.has(part) && !isRole(part)) throw unknownTarget(topology, part);
+    if (!aliases.has(part) && !isRoleTarget(part)) throw unknownTargetError(topology, part);
     return aliases.get(part);
   });
   return hosts.every((host) => host !== undefined) ? [...new Set(hosts)] : undefined;
@@ -99,58 +99,61 @@ export async function resolveTargets(
   target: string | readonly string[],
 ): Promise<readonly string[]> {
   const hosts: string[] = [];
-  const parts = typeof target === 'string' ? partsOf(target) : target;
+  const parts = typeof target === 'string' ? splitTargetList(target) : target;
   // "masters, nodes" means all Kubernetes nodes, so it must also work in a cluster without workers.
-  const isCompact = parts.includes('masters') && withRole('node')(context).length === 0;
+  const isCompact = parts.includes('masters') && selectHostsWithRole('node')(context).length === 0;
   for (const part of parts.filter((one) => !(isCompact && one === 'nodes')))
-    hosts.push(...(await resolveOne(context, part)));
+    hosts.push(...(await resolveSingleTarget(context, part)));
   return [...new Set(hosts)];
 }
 
-function partsOf(text: string): readonly string[] {
+function splitTargetList(text: string): readonly string[] {
   return text.split(',').map((part) => part.trim());
 }
 
-export function isRole(text: string): text is keyof typeof SELECTORS {
-  return Object.hasOwn(SELECTORS, text);
+export function isRoleTarget(text: string): text is keyof typeof TARGET_SELECTORS {
+  return Object.hasOwn(TARGET_SELECTORS, text);
 }
 
-const FIXED: readonly Target[] = ['masters', 'nodes', 'all', 'etcd-members', 'minority'];
+const STATIC_ROLE_TARGETS: readonly Target[] = ['masters', 'nodes', 'all', 'etcd-members', 'minority'];
 
 /** Returns whether a comma-separated list of targets may resolve to different hosts the next time. */
-export function isMoving(text: string): boolean {
-  return partsOf(text).some((part) => isRole(part) && !FIXED.includes(part));
+export function canResolveToOtherHosts(text: string): boolean {
+  return splitTargetList(text).some((part) => isRoleTarget(part) && !STATIC_ROLE_TARGETS.includes(part));
 }
 
-function unknownTarget(topology: Description, part: string): Error {
-  return unknownName('target', part, [...hostAliases(topology).keys(), ...Object.keys(SELECTORS)]);
+function unknownTargetError(topology: Description, part: string): Error {
+  return unknownNameError('target', part, [
+    ...hostAliases(topology).keys(),
+    ...Object.keys(TARGET_SELECTORS),
+  ]);
 }
 
 function hostsOfZone(topology: Description, target: `zone:${string}`): readonly string[] {
-  const zones = zoneTargets(topology);
+  const zones = hostsByZoneTarget(topology);
   const hosts = zones.get(target);
   if (hosts) return hosts;
-  if (zones.size > 0) throw unknownName('target', target, [...zones.keys()]);
+  if (zones.size > 0) throw unknownNameError('target', target, [...zones.keys()]);
   throw new UsageError(`${target}: ${topology.name} has no zones`, {
     hint: 'give each host of the topology a zone (docs/topology.md)',
   });
 }
 
-async function resolveOne(context: TargetContext, part: string): Promise<readonly string[]> {
+async function resolveSingleTarget(context: TargetContext, part: string): Promise<readonly string[]> {
   const { topology } = context.cluster;
   const named = hostAliases(topology).get(part);
   if (named !== undefined) return [named];
   if (isZoneTarget(part)) return hostsOfZone(topology, part);
-  if (PLACE.test(part)) throw new MissingHostError(`${topology.name} has no ${part}`);
-  if (!isRole(part)) throw unknownTarget(topology, part);
-  const [summary, select] = SELECTORS[part];
+  if (HOST_POSITION_PATTERN.test(part)) throw new MissingHostError(`${topology.name} has no ${part}`);
+  if (!isRoleTarget(part)) throw unknownTargetError(topology, part);
+  const [summary, select] = TARGET_SELECTORS[part];
   const hosts = await select(context);
   if (hosts.length === 0)
     throw new EnvironmentError(`${topology.name} has no host for the target ${part} (${summary})`);
   return hosts;
 }
 
-async function vipHolder({ cluster }: TargetContext): Promise<readonly string[]> {
+async function selectVipHolder({ cluster }: TargetContext): Promise<readonly string[]> {
   const missing = missingRequirement(cluster.topology, ['vip']);
   if (missing !== undefined) throw new EnvironmentError(missing);
   const holders = await cluster.vipHolders();
@@ -162,37 +165,38 @@ async function vipHolder({ cluster }: TargetContext): Promise<readonly string[]>
  * Returns all control-plane nodes if the API's address belongs to an external load balancer, and no hosts if the VIP holder is not a
  * control-plane node.
  */
-async function standbys(context: TargetContext): Promise<readonly string[]> {
-  const names = masters(context);
+async function selectStandbys(context: TargetContext): Promise<readonly string[]> {
+  const names = selectControlPlaneNodes(context);
   if (!hasVipHolder(context.cluster.topology)) return names;
-  const [holder = ''] = await vipHolder(context);
+  const [holder = ''] = await selectVipHolder(context);
   return names.includes(holder) ? names.filter((name) => name !== holder) : [];
 }
 
-async function etcdLeader(context: TargetContext): Promise<readonly string[]> {
-  if (members(context).length === 0) throw new EnvironmentError('no known host of this cluster runs etcd');
+async function selectEtcdLeader(context: TargetContext): Promise<readonly string[]> {
+  if (selectEtcdMembers(context).length === 0)
+    throw new EnvironmentError('no known host of this cluster runs etcd');
   const leader = await context.cluster.etcdLeader();
   if (leader === undefined) throw new HoldfastError('etcd has no leader at the moment');
   return [leader];
 }
 
-async function etcdFollower(context: TargetContext): Promise<readonly string[]> {
-  const [leader] = await etcdLeader(context);
-  return present(context, members(context))
+async function selectEtcdFollower(context: TargetContext): Promise<readonly string[]> {
+  const [leader] = await selectEtcdLeader(context);
+  return withoutOffOrFrozenHosts(context, selectEtcdMembers(context))
     .filter((name) => name !== leader)
     .slice(0, 1);
 }
 
-function minority(context: TargetContext): readonly string[] {
-  const all = members(context);
+function selectEtcdMinority(context: TargetContext): readonly string[] {
+  const all = selectEtcdMembers(context);
   return all.slice(0, Math.max(1, toleratedFailures(all.length)));
 }
 
-async function leaseHolder(context: TargetContext, lease: string): Promise<readonly string[]> {
+async function selectLeaseHolder(context: TargetContext, lease: string): Promise<readonly string[]> {
   const { cluster } = context;
   const holder = await cluster.leaseHolder(lease);
   if (holder === undefined) throw new HoldfastError(`the lease ${lease} has no holder at the moment`);
-  if (!masters(context).includes(holder)) {
+  if (!selectControlPlaneNodes(context).includes(holder)) {
     throw new HoldfastError(
       `the lease ${lease} is held by ${holder}, which is not the name of a control-plane node`,
     );
@@ -200,12 +204,12 @@ async function leaseHolder(context: TargetContext, lease: string): Promise<reado
   return [holder];
 }
 
-async function pickRandom(context: TargetContext, select: Selector): Promise<readonly string[]> {
-  const hosts = present(context, await select(context));
+async function selectRandomHost(context: TargetContext, select: TargetSelector): Promise<readonly string[]> {
+  const hosts = withoutOffOrFrozenHosts(context, await select(context));
   const index = Math.floor(context.random() * hosts.length);
   return hosts.slice(index, index + 1);
 }
 
-function present({ away = [] }: TargetContext, hosts: readonly string[]): readonly string[] {
+function withoutOffOrFrozenHosts({ away = [] }: TargetContext, hosts: readonly string[]): readonly string[] {
   return hosts.filter((host) => !away.includes(host));
 }

@@ -4,20 +4,28 @@ import { readFileSync } from 'node:fs';
 import { SourceMap } from 'node:module';
 import type { AnyNode, CallExpression, ObjectExpression, Program } from 'acorn';
 import type { TransformFailure } from 'esbuild';
-import { faultNamed, FAULTS } from '../faults/index.ts';
-import { checksOf } from '../judge/checks/index.ts';
+import { faultByName, FAULTS } from '../faults/index.ts';
+import { resolveChecks } from '../judge/checks/index.ts';
 import { parseLimit } from '../judge/limits.ts';
 import { type HoldfastError, UsageError } from '../util/errors.ts';
 import { nearestName } from '../util/suggest.ts';
-import { count } from '../util/text.ts';
+import { pluralize } from '../util/text.ts';
 import type { ScenarioDefinition, Stage } from './definition.ts';
 import type { Injection } from './injections.ts';
-import { entriesOf, type Entry, nameOf, objectOf, textOf, undeclaredIn, within } from './syntax-tree.ts';
+import {
+  staticPropertiesOf,
+  type ObjectLiteralProperty,
+  identifierOrKeyName,
+  resolveObjectLiteral,
+  stringLiteralValue,
+  findUndeclaredVariables,
+  walkSyntaxTree,
+} from './syntax-tree.ts';
 
-type NamesOf<T> = Readonly<Record<keyof T, true>>;
+type KeySetOf<T> = Readonly<Record<keyof T, true>>;
 
 /** The valid keys of a scenario. `besides` comes from holdfast 0.1, as does the stage's `vipHolder` below. */
-const KEYS = {
+const SCENARIO_KEYS = {
   ...{
     hypothesis: true,
     faults: true,
@@ -41,29 +49,29 @@ const KEYS = {
     body: true,
   },
   besides: true,
-} satisfies NamesOf<ScenarioDefinition & { besides: unknown }>;
-const STAGE = {
+} satisfies KeySetOf<ScenarioDefinition & { besides: unknown }>;
+const STAGE_MEMBERS = {
   ...{ cluster: true, signal: true, inject: true, hosts: true, random: true, observe: true, vipLeaves: true },
   ...{ steadyAgain: true, demand: true, logapi: true, durationMs: true, sinceAdvertMs: true, note: true },
   ...{ vipHolder: true, perform: true, kubernetesReacts: true },
-} satisfies NamesOf<Stage & { vipHolder: unknown }>;
-const INJECTION = { id: true, targets: true, leadMs: true, heal: true } satisfies NamesOf<Injection>;
-const FAULT = { fault: true, target: true, oneOf: true, params: true };
+} satisfies KeySetOf<Stage & { vipHolder: unknown }>;
+const INJECTION_MEMBERS = { id: true, targets: true, leadMs: true, heal: true } satisfies KeySetOf<Injection>;
+const DECLARED_FAULT_KEYS = { fault: true, target: true, oneOf: true, params: true };
 
-interface Problem {
+interface ScenarioCodeProblem {
   readonly node: AnyNode;
   readonly text: string;
 }
 
 /** @throws UsageError that lists every problem with its file, line and column */
 export async function checkTypeScriptScenario(path: string): Promise<void> {
-  const { code, map } = await javaScriptOf(path);
+  const { code, map } = await transpileScenario(path);
   const { parse } = await import('acorn');
   const program = parse(code, { ecmaVersion: 'latest', sourceType: 'module', locations: true });
-  const problems = problemsIn(program);
+  const problems = findScenarioProblems(program);
   if (problems.length === 0) return;
   const sources = new SourceMap(JSON.parse(map) as ConstructorParameters<typeof SourceMap>[0]);
-  throw invalid(
+  throw invalidScenarioError(
     path,
     problems
       .toSorted((a, b) => a.node.start - b.node.start)
@@ -77,13 +85,13 @@ export async function checkTypeScriptScenario(path: string): Promise<void> {
   );
 }
 
-async function javaScriptOf(path: string): Promise<{ readonly code: string; readonly map: string }> {
+async function transpileScenario(path: string): Promise<{ readonly code: string; readonly map: string }> {
   const { transform } = await import('esbuild');
   const options = { loader: 'ts', sourcemap: 'external', target: 'node20', logLevel: 'silent' } as const;
   return transform(readFileSync(path, 'utf8'), options).catch((thrown: unknown) => {
     const { errors = [] } = thrown as Partial<TransformFailure>;
     if (errors.length === 0) throw thrown;
-    throw invalid(
+    throw invalidScenarioError(
       path,
       errors.map(({ text, location }) => ({
         line: location?.line ?? 1,
@@ -94,69 +102,89 @@ async function javaScriptOf(path: string): Promise<{ readonly code: string; read
   });
 }
 
-function invalid(
+function invalidScenarioError(
   path: string,
   problems: readonly { readonly line: number; readonly column: number; readonly text: string }[],
 ): UsageError {
   const lines = problems.map(({ line, column, text }) => `${path}:${line}:${column + 1}: ${text}`);
-  return new UsageError(`invalid scenario ${path}, ${count(lines.length, 'problem')}:\n${lines.join('\n')}`, {
-    hint: 'see docs/scenarios.md, or create an example with holdfast init',
-  });
+  return new UsageError(
+    `invalid scenario ${path}, ${pluralize(lines.length, 'problem')}:\n${lines.join('\n')}`,
+    {
+      hint: 'see docs/scenarios.md, or create an example with holdfast init',
+    },
+  );
 }
 
-function problemsIn(program: Program): readonly Problem[] {
-  const { used, declared } = undeclaredIn(program);
-  const unknown = used.map(({ node, name }) => ({ node, text: misspelt('name', name, declared) }));
-  const call = [...within(program)].find(isDefinition);
-  const definition = objectOf(program, call?.arguments[0]);
+function findScenarioProblems(program: Program): readonly ScenarioCodeProblem[] {
+  const { used, declared } = findUndeclaredVariables(program);
+  const unknown = used.map(({ node, name }) => ({ node, text: unknownNameMessage('name', name, declared) }));
+  const call = [...walkSyntaxTree(program)].find(isScenarioCall);
+  const definition = resolveObjectLiteral(program, call?.arguments[0]);
   if (!definition) return unknown;
-  const entries = entriesOf(definition);
+  const entries = staticPropertiesOf(definition);
   const valueOf = (name: string): AnyNode | undefined => entries.find((one) => one.name === name)?.value;
-  const faults = objectOf(program, valueOf('faults'));
-  const keys = unknownKeys('key', entries, KEYS);
+  const faults = resolveObjectLiteral(program, valueOf('faults'));
+  const keys = unknownKeyProblems('key', entries, SCENARIO_KEYS);
   // A scenario without `faults` has the format of holdfast 0.1, unless it spreads another scenario that may declare them.
-  const isFormer = valueOf('faults') === undefined && keys.length === 0 && namesIn(definition) !== undefined;
+  const isLegacyFormat =
+    valueOf('faults') === undefined && keys.length === 0 && literalKeysOf(definition) !== undefined;
   return [
     ...unknown,
     ...keys,
-    ...(faults ? entriesOf(faults) : []).flatMap(({ value }) => problemsOfFault(program, value)),
-    ...textsIn(valueOf('checks')).flatMap((one) => refused(one, (name) => checksOf([name]))),
-    ...textsIn(valueOf('limits')).flatMap((one) => refused(one, parseLimit)),
-    ...problemsOfBody(valueOf('body'), isFormer ? FAULTS.map(({ name }) => name) : namesIn(faults)),
+    ...(faults ? staticPropertiesOf(faults) : []).flatMap(({ value }) =>
+      declaredFaultProblems(program, value),
+    ),
+    ...arrayLiteralElements(valueOf('checks')).flatMap((one) =>
+      stringLiteralProblems(one, (name) => resolveChecks([name])),
+    ),
+    ...arrayLiteralElements(valueOf('limits')).flatMap((one) => stringLiteralProblems(one, parseLimit)),
+    ...scenarioBodyProblems(
+      valueOf('body'),
+      isLegacyFormat ? FAULTS.map(({ name }) => name) : literalKeysOf(faults),
+    ),
   ];
 }
 
 /** Returns the keys of an object literal, or undefined if it has a spread or a computed key. */
-function namesIn(faults: ObjectExpression | undefined): readonly string[] | undefined {
-  const names = faults && entriesOf(faults).map(({ name }) => name);
+function literalKeysOf(faults: ObjectExpression | undefined): readonly string[] | undefined {
+  const names = faults && staticPropertiesOf(faults).map(({ name }) => name);
   return names?.length === faults?.properties.length ? names : undefined;
 }
 
-function isDefinition(node: AnyNode): node is CallExpression {
+function isScenarioCall(node: AnyNode): node is CallExpression {
   return (
     node.type === 'CallExpression' && node.callee.type === 'Identifier' && node.callee.name === 'scenario'
   );
 }
 
 /** Returns a text such as `unknown key "fautls"; did you mean faults?`. */
-function misspelt(kind: string, name: string, known: readonly string[]): string {
+function unknownNameMessage(kind: string, name: string, known: readonly string[]): string {
   const meant = nearestName(name, known);
   return `unknown ${kind} "${name}"${meant === undefined ? '' : `; did you mean ${meant}?`}`;
 }
 
-function unknownKeys(kind: string, entries: readonly Entry[], known: object): readonly Problem[] {
+function unknownKeyProblems(
+  kind: string,
+  entries: readonly ObjectLiteralProperty[],
+  known: object,
+): readonly ScenarioCodeProblem[] {
   return entries.flatMap(({ name, key }) =>
-    Object.hasOwn(known, name) ? [] : [{ node: key, text: misspelt(kind, name, Object.keys(known)) }],
+    Object.hasOwn(known, name)
+      ? []
+      : [{ node: key, text: unknownNameMessage(kind, name, Object.keys(known)) }],
   );
 }
 
-function textsIn(node: AnyNode | undefined): readonly AnyNode[] {
+function arrayLiteralElements(node: AnyNode | undefined): readonly AnyNode[] {
   return node?.type === 'ArrayExpression' ? node.elements.filter((one) => one !== null) : [];
 }
 
 /** If the node is a string literal, runs `check` on its value, and converts an error to a problem at that node. */
-function refused(node: AnyNode, check: (text: string) => unknown): readonly Problem[] {
-  const text = textOf(node);
+function stringLiteralProblems(
+  node: AnyNode,
+  check: (text: string) => unknown,
+): readonly ScenarioCodeProblem[] {
+  const text = stringLiteralValue(node);
   if (text === undefined) return [];
   try {
     check(text);
@@ -169,69 +197,71 @@ function refused(node: AnyNode, check: (text: string) => unknown): readonly Prob
   }
 }
 
-function problemsOfFault(program: Program, value: AnyNode): readonly Problem[] {
-  const definition = objectOf(program, value);
-  const entries = definition ? entriesOf(definition) : [];
+function declaredFaultProblems(program: Program, value: AnyNode): readonly ScenarioCodeProblem[] {
+  const definition = resolveObjectLiteral(program, value);
+  const entries = definition ? staticPropertiesOf(definition) : [];
   const fault = entries.find(({ name }) => name === 'fault')?.value;
-  const params = objectOf(program, entries.find(({ name }) => name === 'params')?.value);
-  const keys = unknownKeys('key', entries, FAULT);
-  const known = FAULTS.find(({ name }) => name === textOf(fault));
-  if (!known) return [...keys, ...(fault ? refused(fault, faultNamed) : [])];
-  const given = params ? entriesOf(params) : [];
-  return [...keys, ...unknownKeys(`parameter of ${known.name}`, given, known.parameters ?? {})];
+  const params = resolveObjectLiteral(program, entries.find(({ name }) => name === 'params')?.value);
+  const keys = unknownKeyProblems('key', entries, DECLARED_FAULT_KEYS);
+  const known = FAULTS.find(({ name }) => name === stringLiteralValue(fault));
+  if (!known) return [...keys, ...(fault ? stringLiteralProblems(fault, faultByName) : [])];
+  const given = params ? staticPropertiesOf(params) : [];
+  return [...keys, ...unknownKeyProblems(`parameter of ${known.name}`, given, known.parameters ?? {})];
 }
 
 /** @param faults the names of the faults that the body may inject, or undefined if they are not known */
-function problemsOfBody(
+function scenarioBodyProblems(
   body: AnyNode | undefined,
   faults: readonly string[] | undefined,
-): readonly Problem[] {
+): readonly ScenarioCodeProblem[] {
   if (body?.type !== 'FunctionExpression' && body?.type !== 'ArrowFunctionExpression') return [];
   const [stage] = body.params;
-  const nodes = [...within(body.body)];
-  const taken = stage?.type === 'ObjectPattern' ? entriesOf(stage) : [];
+  const nodes = [...walkSyntaxTree(body.body)];
+  const taken = stage?.type === 'ObjectPattern' ? staticPropertiesOf(stage) : [];
   const whole = stage?.type === 'Identifier' ? stage.name : undefined;
   const inject = taken.find(({ name }) => name === 'inject')?.value;
   const isInject = (node: AnyNode): boolean =>
     node.type === 'MemberExpression'
-      ? whole !== undefined && nameOf(node.object) === whole && nameOf(node.property) === 'inject'
-      : inject !== undefined && nameOf(node) === nameOf(inject);
+      ? whole !== undefined &&
+        identifierOrKeyName(node.object) === whole &&
+        identifierOrKeyName(node.property) === 'inject'
+      : inject !== undefined && identifierOrKeyName(node) === identifierOrKeyName(inject);
   const calls = nodes
     .filter((node) => node.type === 'CallExpression')
     .filter(({ callee }) => isInject(callee));
   const injections = nodes.flatMap((node) =>
-    node.type === 'VariableDeclarator' && calls.some((call) => call === awaited(node.init))
-      ? [nameOf(node.id)]
+    node.type === 'VariableDeclarator' && calls.some((call) => call === awaitedExpression(node.init))
+      ? [identifierOrKeyName(node.id)]
       : [],
   );
   return [
-    ...unknownKeys('method', taken, STAGE),
-    ...unknownMembers(nodes, [whole], STAGE),
-    ...unknownMembers(nodes, injections, INJECTION),
+    ...unknownKeyProblems('method', taken, STAGE_MEMBERS),
+    ...unknownMemberProblems(nodes, [whole], STAGE_MEMBERS),
+    ...unknownMemberProblems(nodes, injections, INJECTION_MEMBERS),
     ...calls.flatMap(({ arguments: [first] }) => {
-      const name = textOf(first);
+      const name = stringLiteralValue(first);
       if (!first || !faults || name === undefined || faults.includes(name)) return [];
-      return [{ node: first, text: misspelt('fault of this scenario', name, faults) }];
+      return [{ node: first, text: unknownNameMessage('fault of this scenario', name, faults) }];
     }),
   ];
 }
 
-function awaited(node: AnyNode | null | undefined): AnyNode | undefined {
+function awaitedExpression(node: AnyNode | null | undefined): AnyNode | undefined {
   return node?.type === 'AwaitExpression' ? node.argument : undefined;
 }
 
 /** Returns a problem for each access to a member of these variables that is not a key of `known`. */
-function unknownMembers(
+function unknownMemberProblems(
   nodes: readonly AnyNode[],
   variables: readonly (string | undefined)[],
   known: object,
-): readonly Problem[] {
+): readonly ScenarioCodeProblem[] {
   return nodes.flatMap((node) => {
     if (node.type !== 'MemberExpression' || node.computed || node.object.type !== 'Identifier') return [];
     if (!variables.includes(node.object.name)) return [];
-    return unknownKeys(
+    return unknownKeyProblems(
       'method',
-      [{ name: nameOf(node.property) ?? '', key: node.property, value: node }],
+      [{ name: identifierOrKeyName(node.property) ?? '', key: node.property, value: node }],
       known,
     );
   });

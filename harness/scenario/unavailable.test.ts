@@ -8,19 +8,22 @@ import { fakeLab } from '../../test/support/hosts/fake-lab.ts';
 import { judgeRun } from '../judge/results/judge.ts';
 import { ClusterRecorder } from '../measure/recorder/cluster-recorder.ts';
 import type { Description } from '../domain/description.ts';
-import type { Need } from '../domain/facts.ts';
-import type { Plan } from '../domain/topology/topology.ts';
+import type { ClusterRequirement } from '../domain/facts.ts';
+import type { DescribedTopology } from '../domain/topology/topology.ts';
 import type { JournalEvent } from '../record/events.ts';
-import { clockOriginNow, runClock } from '../util/clock.ts';
+import { clockOriginNow, createRunClock } from '../util/clock.ts';
 import { asError, EnvironmentError } from '../util/errors.ts';
-import { rolesByDesign } from './by-design.ts';
-import { executeScenario, whatIsLacking } from './execute.ts';
+import { assumedRolesFromTopology } from './assumed-roles.ts';
+import { executeScenario, unavailableReasonOf } from './execute.ts';
 import { UnavailableFaultError } from './injections.ts';
 import { resolveTargets, type RoleLookup } from './targets.ts';
 
-async function executed(topology: Plan, needs: readonly Need[]): Promise<readonly JournalEvent[]> {
+async function executed(
+  topology: DescribedTopology,
+  needs: readonly ClusterRequirement[],
+): Promise<readonly JournalEvent[]> {
   const events: JournalEvent[] = [];
-  const [lab, clock] = [fakeLab(topology), runClock(clockOriginNow())];
+  const [lab, clock] = [fakeLab(topology), createRunClock(clockOriginNow())];
   const recorder = { append: (event: JournalEvent) => void events.push(event) };
   await executeScenario({
     name: 'some',
@@ -44,7 +47,7 @@ async function executed(topology: Plan, needs: readonly Need[]): Promise<readonl
 }
 
 describe('a scenario with a missing prerequisite', () => {
-  test.each<[Need, Plan, string]>([
+  test.each<[ClusterRequirement, DescribedTopology, string]>([
     ['vrrp', BALANCED, 'keepalived does not manage the VIP'],
     ['master reboots', STACKED, 'no power commands configured for cp-1'],
     ['node reboots', STACKED, 'no power commands configured for worker-1'],
@@ -81,9 +84,12 @@ describe('a scenario with a missing prerequisite', () => {
 
 test('a scenario is unavailable in a lab only if its machine does not support the fault', () => {
   const [fault, other] = [new UnavailableFaultError('no netem'), new EnvironmentError('no credentials')];
-  expect([fault, other].map((one) => whatIsLacking(one, TOPOLOGY))).toEqual(['no netem', undefined]);
-  expect([fault, other].map((one) => whatIsLacking(one, STACKED))).toEqual(['no netem', 'no credentials']);
-  expect(whatIsLacking(new Error('a bug'), STACKED)).toBeUndefined();
+  expect([fault, other].map((one) => unavailableReasonOf(one, TOPOLOGY))).toEqual(['no netem', undefined]);
+  expect([fault, other].map((one) => unavailableReasonOf(one, STACKED))).toEqual([
+    'no netem',
+    'no credentials',
+  ]);
+  expect(unavailableReasonOf(new Error('a bug'), STACKED)).toBeUndefined();
 });
 
 test('without keepalived there is no VIP holder, and every control-plane node is a standby', async () => {
@@ -125,8 +131,10 @@ test('without keepalived, checks of the VIP holder are skipped and listed in the
 
 test('without workers, all nodes are the masters, and a fault for a worker is unavailable', async () => {
   const { topology } = foundWithRoles('master+etcd master+etcd master+etcd');
-  const context = { cluster: rolesByDesign(topology), random: () => 0 };
+  const context = { cluster: assumedRolesFromTopology(topology), random: () => 0 };
   expect(await resolveTargets(context, ['masters', 'nodes'])).toEqual(['cp-1', 'cp-2', 'cp-3']);
   const failure = await resolveTargets(context, ['vip-holder', 'nodes']).catch(asError);
-  expect(whatIsLacking(failure as Error, topology)).toContain('stacked has no host for the target nodes');
+  expect(unavailableReasonOf(failure as Error, topology)).toContain(
+    'stacked has no host for the target nodes',
+  );
 });

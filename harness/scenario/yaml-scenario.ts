@@ -5,27 +5,27 @@ import { z } from 'zod';
 import { LocatedYaml } from '../config/located-yaml.ts';
 import { readUserFile } from '../config/user-file.ts';
 import { FAULTS, type KnownFault } from '../faults/index.ts';
-import { type CheckName, CHECKS } from '../judge/checks/index.ts';
+import { type CheckName, CHECKS_BY_NAME } from '../judge/checks/index.ts';
 import { parseLimit } from '../judge/limits.ts';
-import { durationOf } from '../util/duration.ts';
+import { parseDurationMs } from '../util/duration.ts';
 import { formatDuration } from '../util/text.ts';
 import type { DeclaredFaults } from './declared-faults.ts';
 import { scenario, type ScenarioDefinition } from './definition.ts';
-import { orderOfRound, type Planned, play, type Round } from './round.ts';
+import { faultOrderOfRound, type YamlRoundFault, runFaultOrder, type YamlRound } from './round.ts';
 
 const RECOVERY_TIMEOUT_MS = 210_000;
 const USUAL_RECOVERY_MS = 15_000;
 /** The same maximum as for `holdfast inject --for`. */
-const LONGEST_MS = 3_600_000;
+const MAX_FAULT_DURATION_MS = 3_600_000;
 
 const text = z.string({ error: 'a text' }).min(1, { error: 'a text' });
-const A_DURATION = 'a duration such as 15s or 1m30s, of at most 1h';
-const duration = z
-  .string(A_DURATION)
-  .refine((value) => (durationOf(value) ?? Infinity) <= LONGEST_MS, A_DURATION);
-const scalar = z.union([z.string(), z.number(), z.boolean()]);
-const parameter = z.union(
-  [scalar, z.array(scalar).transform((values) => values.join())],
+const DURATION_ERROR = 'a duration such as 15s or 1m30s, of at most 1h';
+const faultDurationSchema = z
+  .string(DURATION_ERROR)
+  .refine((value) => (parseDurationMs(value) ?? Infinity) <= MAX_FAULT_DURATION_MS, DURATION_ERROR);
+const scalarSchema = z.union([z.string(), z.number(), z.boolean()]);
+const faultParameterSchema = z.union(
+  [scalarSchema, z.array(scalarSchema).transform((values) => values.join())],
   'a text, a number, or a list of these',
 );
 
@@ -36,27 +36,34 @@ const which = {
   target: z.union([text, z.array(text)], {
     error: 'a target that holdfast list shows, such as random-master',
   }),
-  params: z.record(text, parameter).exactOptional(),
+  params: z.record(text, faultParameterSchema).exactOptional(),
 };
-const overlapping = z.strictObject(
-  { ...which, after: duration.exactOptional(), for: duration.exactOptional() },
+const overlappingFaultSchema = z.strictObject(
+  { ...which, after: faultDurationSchema.exactOptional(), for: faultDurationSchema.exactOptional() },
   { error: 'a mapping with fault and target' },
 );
-const entry = z.strictObject(
-  { ...which, for: duration, meanwhile: z.array(overlapping, { error: 'a list of faults' }).exactOptional() },
+const faultEntrySchema = z.strictObject(
+  {
+    ...which,
+    for: faultDurationSchema,
+    meanwhile: z.array(overlappingFaultSchema, { error: 'a list of faults' }).exactOptional(),
+  },
   { error: 'a mapping with fault, target and for' },
 );
 
-const schema = z.strictObject(
+const yamlScenarioSchema = z.strictObject(
   {
     name: text.exactOptional(),
     hypothesis: text,
-    faults: z.array(entry, { error: 'a list of faults' }).min(1, { error: 'at least one fault' }),
+    faults: z.array(faultEntrySchema, { error: 'a list of faults' }).min(1, { error: 'at least one fault' }),
     limits: z
-      .union([z.array(text), z.record(text, scalar)], 'limits such as [api outage 5s] or { api outage: 5s }')
+      .union(
+        [z.array(text), z.record(text, scalarSchema)],
+        'limits such as [api outage 5s] or { api outage: 5s }',
+      )
       .exactOptional(),
     checks: z
-      .array(z.enum([...CHECKS.keys()] as CheckName[], 'a check that holdfast list shows'))
+      .array(z.enum([...CHECKS_BY_NAME.keys()] as CheckName[], 'a check that holdfast list shows'))
       .exactOptional(),
     losesQuorum: z.literal(true, { error: 'true' }).exactOptional(),
   },
@@ -70,17 +77,17 @@ export function readYamlScenario(path: string): ScenarioDefinition {
     what: 'scenario',
     hint: 'see docs/scenarios.md, or create an example with holdfast init',
   });
-  const { name: named, faults, limits: given = [], ...rest } = file.parse(schema);
+  const { name: named, faults, limits: given = [], ...rest } = file.parse(yamlScenarioSchema);
   const limits = Object.entries(given).map(([key, value]) =>
     Array.isArray(given)
       ? { key: Number(key), limit: String(value) }
       : { key, limit: `${key} ${String(value)}` },
   );
-  const rounds = faults.map(roundOf);
+  const rounds = faults.map(roundFromEntry);
   const problems = [
-    ...rounds.flatMap(problemsOf),
+    ...rounds.flatMap(overlapProblemsOf),
     ...limits
-      .filter(({ limit }) => !isLimit(limit))
+      .filter(({ limit }) => !isValidLimit(limit))
       .map(({ key, limit }) => ({
         path: ['limits', key],
         text: `found "${limit}", expected a limit such as "api outage 5s" or "api availability 99.5%"`,
@@ -102,9 +109,9 @@ export function readYamlScenario(path: string): ScenarioDefinition {
       { ...which, at: `${path}:${file.lineOf(keys)}` },
     ]),
   );
-  const totalMs = (besideMs: number, durationMs?: number): number =>
-    rounds.reduce((sum, { lengthMs }) => sum + (durationMs ?? lengthMs) + besideMs, 0);
-  const order = rounds.flatMap((round) => ['steadyAgain' as const, ...orderOfRound(round)]).slice(1);
+  const totalMs = (recoveryMs: number, durationMs?: number): number =>
+    rounds.reduce((sum, { lengthMs }) => sum + (durationMs ?? lengthMs) + recoveryMs, 0);
+  const order = rounds.flatMap((round) => ['steadyAgain' as const, ...faultOrderOfRound(round)]).slice(1);
   return scenario({
     ...rest,
     ...(limits.length > 0 && { limits: limits.map(({ limit }) => limit) }),
@@ -112,25 +119,28 @@ export function readYamlScenario(path: string): ScenarioDefinition {
     order,
     faults: Object.fromEntries(declared) as DeclaredFaults,
     bodyTimeoutMs: totalMs(RECOVERY_TIMEOUT_MS),
-    body: (stage) => play(order, stage, RECOVERY_TIMEOUT_MS),
+    body: (stage) => runFaultOrder(order, stage, RECOVERY_TIMEOUT_MS),
   });
 }
 
-function roundOf({ for: lasts, meanwhile = [], ...first }: z.infer<typeof entry>, index: number): Round {
-  const lengthMs = durationOf(lasts) ?? 0;
+function roundFromEntry(
+  { for: lasts, meanwhile = [], ...first }: z.infer<typeof faultEntrySchema>,
+  index: number,
+): YamlRound {
+  const lengthMs = parseDurationMs(lasts) ?? 0;
   const [name, path] = [`fault ${index + 1}`, ['faults', index]];
   const others = meanwhile.map(({ after = '0s', for: own, ...which }, place) => {
-    const fromMs = durationOf(after) ?? 0;
-    const toMs = own === undefined ? lengthMs : fromMs + (durationOf(own) ?? 0);
+    const fromMs = parseDurationMs(after) ?? 0;
+    const toMs = own === undefined ? lengthMs : fromMs + (parseDurationMs(own) ?? 0);
     return { name: `${name}.${place + 1}`, path: [...path, 'meanwhile', place], which, fromMs, toMs };
   });
   return { lengthMs, faults: [{ name, path, which: first, fromMs: 0, toMs: lengthMs }, ...others] };
 }
 
-function problemsOf({
+function overlapProblemsOf({
   lengthMs,
   faults,
-}: Round): { readonly path: Planned['path']; readonly text: string }[] {
+}: YamlRound): { readonly path: YamlRoundFault['path']; readonly text: string }[] {
   return faults.slice(1).flatMap(({ path, fromMs, toMs }) => {
     if (fromMs < lengthMs && toMs <= lengthMs) return [];
     const found =
@@ -140,7 +150,7 @@ function problemsOf({
   });
 }
 
-function isLimit(given: string): boolean {
+function isValidLimit(given: string): boolean {
   try {
     return parseLimit(given).text !== '';
   } catch {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { backOffMs, retryAfterMs } from './back-off.ts';
+import { backOffDelayMs, retryAfterMs } from './back-off.ts';
 
 const BACK_OFF = { baseMs: 100, maxMs: 1000 };
 
@@ -9,7 +9,7 @@ test('pauses double up to the limit, and vary by half', () => {
     [3, 400],
     [9, 1000],
   ] as const) {
-    const pausesMs = Array.from({ length: 200 }, () => backOffMs(BACK_OFF, failures));
+    const pausesMs = Array.from({ length: 200 }, () => backOffDelayMs(BACK_OFF, failures));
     expect(Math.min(...pausesMs)).toBeGreaterThanOrEqual(longestMs / 2);
     expect(Math.max(...pausesMs)).toBeLessThanOrEqual(longestMs);
     expect(new Set(pausesMs).size).toBeGreaterThan(100);
@@ -17,7 +17,7 @@ test('pauses double up to the limit, and vary by half', () => {
 });
 
 test('a pause is as long as the server asks', () => {
-  expect(backOffMs(BACK_OFF, 1, 5000)).toBe(5000);
+  expect(backOffDelayMs(BACK_OFF, 1, 5000)).toBe(5000);
 });
 
 test.each([

@@ -1,6 +1,6 @@
 // Calculates how long to wait before retrying a request to a busy server.
 
-export interface BackOff {
+export interface BackOffPolicy {
   /** The delay before the first retry. It doubles with each further failure. */
   readonly baseMs: number;
   readonly maxMs: number;
@@ -12,7 +12,7 @@ export interface BackOff {
  * @param failures the number of consecutive failures, at least 1
  * @param askedMs the minimum delay that the server requested
  */
-export function backOffMs({ baseMs, maxMs }: BackOff, failures: number, askedMs = 0): number {
+export function backOffDelayMs({ baseMs, maxMs }: BackOffPolicy, failures: number, askedMs = 0): number {
   const pauseMs = Math.min(maxMs, baseMs * 2 ** (failures - 1));
   return Math.max(askedMs, pauseMs * (0.5 + Math.random() / 2));
 }

@@ -29,13 +29,13 @@ export function clockOriginNow(): ClockOrigin {
 }
 
 /** A point on the time axis of a run. */
-export interface Stamp {
+export interface RunTimestamp {
   readonly atMs: number;
   /** The maximum error of `atMs` in either direction. Absent if the timestamp comes from holdfast's own clock. */
   readonly uncertaintyMs?: number;
 }
 
-export function runClock(origin: ClockOrigin): RunClock {
+export function createRunClock(origin: ClockOrigin): RunClock {
   const startNs = BigInt(origin.monotonicNs);
   const fromMonotonicNs = (ns: bigint): number => Number(ns - startNs) / 1e6;
   return {

@@ -1,13 +1,13 @@
 // Handles references to environment variables, such as ${SHOP_TOKEN}, in texts that users write.
-const REFERENCE = /\$\{([A-Za-z_]\w*)\}/g;
+const ENV_REFERENCE_PATTERN = /\$\{([A-Za-z_]\w*)\}/g;
 
 /** Replaces each ${NAME} with the value of the environment variable, or with an empty string if the variable is not set. */
-export function fromEnvironment(text: string): string {
-  return text.replaceAll(REFERENCE, (_, name: string) => process.env[name] ?? '');
+export function expandEnvVariables(text: string): string {
+  return text.replaceAll(ENV_REFERENCE_PATTERN, (_, name: string) => process.env[name] ?? '');
 }
 
 export function referencedVariables(text: string): readonly string[] {
-  return [...text.matchAll(REFERENCE)].map(([, name = '']) => name);
+  return [...text.matchAll(ENV_REFERENCE_PATTERN)].map(([, name = '']) => name);
 }
 
 /** Returns the names of the environment variables that the text refers to but that are not set. */

@@ -1,5 +1,5 @@
 // Errors with an exit code and an optional hint for the user.
-import { secretMask } from './secrets.ts';
+import { createSecretMasker } from './secrets.ts';
 
 /** The exit codes of the CLI (docs/cli.md). After a signal, the code is 128 plus the number of the signal. */
 export const EXIT_CODES = {
@@ -73,21 +73,21 @@ export class CommandError extends HoldfastError {
   readonly failure: CommandFailure;
 
   constructor(failure: CommandFailure, options: HoldfastErrorOptions = {}) {
-    super(describeFailure(failure), options);
+    super(describeCommandFailure(failure), options);
     this.failure = failure;
   }
 }
 
-function describeFailure(failure: CommandFailure): string {
+function describeCommandFailure(failure: CommandFailure): string {
   const outcome = failure.reason ?? `exit code ${failure.exitCode ?? 'unknown'}`;
-  const output = [failure.stderr, failure.stdout].map(lastLines).filter(Boolean).join('\n');
+  const output = [failure.stderr, failure.stdout].map(tailOfOutput).filter(Boolean).join('\n');
   const head = `${failure.host}: ${outcome} after ${Math.round(failure.durationMs)} ms: ${failure.commandLine}`;
   // Mask secrets in the output, because an interrupted command may just have printed a file such as keepalived.conf, which contains a
   // password.
-  return output === '' ? head : `${head}\n${secretMask()(output)}`;
+  return output === '' ? head : `${head}\n${createSecretMasker()(output)}`;
 }
 
-function lastLines(text: string): string {
+function tailOfOutput(text: string): string {
   return text.trimEnd().split('\n').slice(-15).join('\n').slice(-3000);
 }
 
@@ -117,7 +117,7 @@ export function explainError(thrown: unknown): string {
 }
 
 /** Returns a short reason for a failure. For a failed command, it is the last line of stderr, without the command line. */
-export function briefReason(thrown: unknown): string {
+export function briefErrorReason(thrown: unknown): string {
   if (!(thrown instanceof CommandError)) return asError(thrown).message;
   const { stderr, reason = 'the command failed' } = thrown.failure;
   return stderr.trim().split('\n').at(-1) || reason;

@@ -2,13 +2,13 @@
 import { stripVTControlCharacters } from 'node:util';
 
 /** Removes control characters, which could move the cursor or change colours. Line breaks and tabs are kept. */
-export function printable(text: string): string {
+export function stripControlCharacters(text: string): string {
   return stripVTControlCharacters(text).replaceAll(/[^\P{Cc}\n\t]/gu, '');
 }
 
 /** Joins the lines of a text with "; ", and removes control characters. */
-export function oneLine(text: string): string {
-  return printable(text)
+export function toSingleLine(text: string): string {
+  return stripControlCharacters(text)
     .trim()
     .replaceAll(/\s*\n\s*/g, '; ');
 }
@@ -16,7 +16,7 @@ export function oneLine(text: string): string {
 /** Converts a text to one escaped line of Markdown, which is also safe in a table, heading or list item. */
 export function escapeMarkdown(text: string): string {
   return (
-    oneLine(text)
+    toSingleLine(text)
       // An underscore inside a word is not escaped, because Markdown ignores it and escaping would make most names hard to read.
       .replaceAll(/[\\`*[\]|~]|(?<![\p{L}\p{N}])_|_(?![\p{L}\p{N}])/gu, String.raw`\$&`)
       .replaceAll('&', '&amp;')
@@ -31,5 +31,5 @@ export function escapeMarkdown(text: string): string {
 
 /** Converts a text to one line that is safe anywhere in a Mermaid diagram. Special characters become entity codes such as "#35;". */
 export function escapeMermaid(text: string): string {
-  return oneLine(text).replaceAll(/[!-'*:-@[-`{-~]/g, (character) => `#${character.charCodeAt(0)};`);
+  return toSingleLine(text).replaceAll(/[!-'*:-@[-`{-~]/g, (character) => `#${character.charCodeAt(0)};`);
 }

@@ -1,5 +1,5 @@
 /** A replacement for Map.groupBy, which Node.js 20 does not have. */
-export function groupedBy<Key, Value>(
+export function groupBy<Key, Value>(
   values: readonly Value[],
   keyOf: (value: Value) => Key,
 ): Map<Key, Value[]> {
@@ -13,7 +13,7 @@ export function groupedBy<Key, Value>(
 }
 
 /** Adds up the values of several records, key by key. */
-export function sumsOf(
+export function sumByKey(
   records: readonly Readonly<Record<string, number>>[],
 ): Readonly<Record<string, number>> {
   const sums: Record<string, number> = {};

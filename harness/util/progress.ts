@@ -3,9 +3,9 @@ import { asError } from './errors.ts';
 import { formatDuration } from './text.ts';
 
 /** Each task prints at most one line of its output in this interval, so that builds do not flood the log. */
-const OUTPUT_INTERVAL_MS = 10_000;
+const TASK_OUTPUT_INTERVAL_MS = 10_000;
 
-const NOTICED_MS = 1_000;
+const SLOW_PHASE_THRESHOLD_MS = 1_000;
 
 export interface ProgressListener {
   started(task: string): void;
@@ -16,7 +16,7 @@ export interface ProgressListener {
 }
 
 /** A function that runs `work`, shows its progress under a title, and returns its result. */
-export type Phase = <T>(title: string, work: (listener: ProgressListener) => Promise<T>) => Promise<T>;
+export type PhaseRunner = <T>(title: string, work: (listener: ProgressListener) => Promise<T>) => Promise<T>;
 
 export const silentProgress: ProgressListener = {
   started: () => undefined,
@@ -47,7 +47,7 @@ export async function trackTask<T>(
  * Returns a phase runner that reports each task as plain lines of text.
  * @param isBrief whether to report only failed tasks and slow phases
  */
-export function phaseInLines(note: (text: string) => void, isBrief = false): Phase {
+export function plainTextPhaseRunner(note: (text: string) => void, isBrief = false): PhaseRunner {
   return async (title, work) => {
     const startedAtMs = performance.now();
     const shownAtMs = new Map<string, number>();
@@ -56,23 +56,23 @@ export function phaseInLines(note: (text: string) => void, isBrief = false): Pha
       if (!isBrief) note(`${name}: ${text}`);
     };
     const announce = (): void => note(`${title} …`);
-    const timer = isBrief ? setTimeout(announce, NOTICED_MS) : undefined;
+    const timer = isBrief ? setTimeout(announce, SLOW_PHASE_THRESHOLD_MS) : undefined;
     if (!isBrief) announce();
     try {
       const value = await work({
         started: (name) => show(name, 'started'),
         output: (name, line) => {
-          if (performance.now() - (shownAtMs.get(name) ?? 0) >= OUTPUT_INTERVAL_MS)
+          if (performance.now() - (shownAtMs.get(name) ?? 0) >= TASK_OUTPUT_INTERVAL_MS)
             show(name, line.trimEnd());
         },
         finished: (name, durationMs, detail) =>
           show(name, `done in ${formatDuration(durationMs)}${detail ? ` (${detail})` : ''}`),
-        failed: (name, durationMs, error) => note(`${name}: ${failureText(durationMs, error)}`),
+        failed: (name, durationMs, error) => note(`${name}: ${describeTaskFailure(durationMs, error)}`),
       });
-      if (!isBrief) note(`${title}: done in ${elapsed(startedAtMs)}`);
+      if (!isBrief) note(`${title}: done in ${formatElapsedSince(startedAtMs)}`);
       return value;
     } catch (thrown) {
-      note(`${title}: failed after ${elapsed(startedAtMs)}`);
+      note(`${title}: failed after ${formatElapsedSince(startedAtMs)}`);
       throw thrown;
     } finally {
       clearTimeout(timer);
@@ -81,10 +81,10 @@ export function phaseInLines(note: (text: string) => void, isBrief = false): Pha
 }
 
 /** Describes a failed task with only the first line of its error. The full error is printed when the command ends. */
-export function failureText(durationMs: number, error: Error): string {
+export function describeTaskFailure(durationMs: number, error: Error): string {
   return `failed after ${formatDuration(durationMs)}: ${error.message.split('\n', 1)[0] ?? ''}`;
 }
 
-export function elapsed(sinceMs: number): string {
+export function formatElapsedSince(sinceMs: number): string {
   return formatDuration(performance.now() - sinceMs);
 }

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { ensurePackages } from '../../test/support/debian-packages.ts';
-import { fetchThroughProxy, proxyVariables } from './proxy.ts';
+import { fetchThroughProxy, proxyEnvVariables } from './proxy.ts';
 
 beforeAll(() => ensurePackages(['tinyproxy-bin']), 600_000);
 
@@ -50,7 +50,7 @@ test('requests go through the proxy of their scheme, except to this machine', as
 });
 
 test('other programs get each variable in both spellings', () => {
-  expect(proxyVariables({ HTTP_PROXY: 'a', no_proxy: 'b', HOME: '/' })).toEqual({
+  expect(proxyEnvVariables({ HTTP_PROXY: 'a', no_proxy: 'b', HOME: '/' })).toEqual({
     HTTP_PROXY: 'a',
     http_proxy: 'a',
     NO_PROXY: 'b',

@@ -1,13 +1,13 @@
 // Chooses an HTTP proxy from the environment variables HTTP_PROXY, HTTPS_PROXY and NO_PROXY.
 import { BlockList, isIP } from 'node:net';
-import { hostOf } from './host-of-url.ts';
+import { hostnameOfUrl } from './host-of-url.ts';
 
 /** Returns the proxy that Go programs such as kubectl would use for a server (golang.org/x/net/http/httpproxy). */
-export function proxyFor(server: URL, env: NodeJS.ProcessEnv): string | undefined {
+export function proxyUrlFor(server: URL, env: NodeJS.ProcessEnv): string | undefined {
   const isPlain = server.protocol === 'http:';
   const proxy = isPlain ? env.HTTP_PROXY || env.http_proxy : env.HTTPS_PROXY || env.https_proxy;
   const exceptions = env.NO_PROXY || env.no_proxy || '';
-  const host = hostOf(server);
+  const host = hostnameOfUrl(server);
   const isLocal = host === 'localhost' || host === '::1' || /^127\./.test(host);
   if (
     !proxy ||
@@ -15,7 +15,7 @@ export function proxyFor(server: URL, env: NodeJS.ProcessEnv): string | undefine
     exceptions
       .split(',')
       .some((one) =>
-        isException(
+        matchesNoProxyEntry(
           one.trim().toLowerCase().replace(/^\*\./, '.'),
           host,
           server.port || (isPlain ? '80' : '443'),
@@ -26,7 +26,7 @@ export function proxyFor(server: URL, env: NodeJS.ProcessEnv): string | undefine
   return proxy.includes('://') ? proxy : `http://${proxy}`;
 }
 
-function isException(text: string, host: string, port: string): boolean {
+function matchesNoProxyEntry(text: string, host: string, port: string): boolean {
   const [, name = text, onlyPort] = /^([^:]+):(\d+)$/.exec(text) ?? [];
   if (name === '' || (onlyPort !== undefined && onlyPort !== port)) return false;
   if (name === '*') return true;
@@ -41,7 +41,7 @@ function isException(text: string, host: string, port: string): boolean {
 }
 
 /** Returns the proxy variables for other programs, in both upper and lower case, because apt reads only the lower-case names. */
-export function proxyVariables(env = process.env): Readonly<Record<string, string>> {
+export function proxyEnvVariables(env = process.env): Readonly<Record<string, string>> {
   const pairs = ['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY'].flatMap((name) => {
     const value = env[name] || env[name.toLowerCase()];
     return value ? [name, name.toLowerCase()].map((spelling) => [spelling, value] as const) : [];
@@ -49,7 +49,7 @@ export function proxyVariables(env = process.env): Readonly<Record<string, strin
   return Object.fromEntries(pairs);
 }
 
-type Request = Pick<RequestInit, 'method' | 'signal'> & {
+type ProxiedFetchRequest = Pick<RequestInit, 'method' | 'signal'> & {
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string;
 };
@@ -57,9 +57,9 @@ type Request = Pick<RequestInit, 'method' | 'signal'> & {
 /** Like `fetch`, but honours the proxy environment variables, which the `fetch` of Node.js ignores. */
 export async function fetchThroughProxy(
   url: string,
-  request: Request,
+  request: ProxiedFetchRequest,
 ): Promise<Pick<Response, 'ok' | 'status' | 'statusText' | 'headers' | 'body' | 'text'>> {
-  const proxy = proxyFor(new URL(url), process.env);
+  const proxy = proxyUrlFor(new URL(url), process.env);
   if (proxy === undefined) return fetch(url, request);
   const { fetch: through, ProxyAgent } = (await import('undici')).default;
   // Send plain HTTP requests without a tunnel, because proxies commonly allow tunnels only to port 443.

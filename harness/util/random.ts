@@ -12,7 +12,7 @@ export function seededRandom(seed: number): () => number {
 }
 
 /** Derives a separate seed for one part of a run, so that adding a part does not change the random numbers of the other parts. */
-export function seedFor(seed: number, part: string): number {
+export function deriveSeed(seed: number, part: string): number {
   // The hash function is 32-bit FNV-1a.
   let hash = (0x811c9dc5 ^ seed) >>> 0;
   for (const byte of Buffer.from(part)) hash = Math.imul(hash ^ byte, 0x01000193) >>> 0;

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { secretMask } from './secrets.ts';
+import { createSecretMasker } from './secrets.ts';
 
-const withoutSecrets = secretMask();
+const withoutSecrets = createSecretMasker();
 const KEY = 'MHcCAQEEIIrYSSNQFaA2Hwf1duRSxKtLYX5CB04fSeQ6tF1aY3yPoAoGCCqGSM49';
 
 test.each([
@@ -76,7 +76,7 @@ test('the values of secret variables are masked wherever they are', () => {
     SHOP: 'the-shop',
   };
   for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value);
-  expect(secretMask(['LAB'])(Object.values(variables).join(' '))).toBe('*** *** /keys/lab the-shop');
+  expect(createSecretMasker(['LAB'])(Object.values(variables).join(' '))).toBe('*** *** /keys/lab the-shop');
 });
 
 test.each([

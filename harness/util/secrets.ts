@@ -1,27 +1,27 @@
 // Masks secrets in a text before holdfast records it. A secret is recognised by its format, by the name next to it, or as the value of a
 // secret environment variable.
 
-const MASK = '***';
+const SECRET_PLACEHOLDER = '***';
 
 /**
  * Matches the end of a name that suggests a secret, as in K3S_TOKEN, --certificate-key or "dbPassword". A bare "key" is not matched,
  * because it usually means a path or an etcd key.
  */
-const NAME = String.raw`(?:pass(?:word|wd|phrase)|[-_.]pass|authpass|(?<![a-z])pw|_pwd|token|[-_]secret|credentials?|(?:secret|private|api|access|account|certificate|encryption|master|auth)[-_]?key|key-data)`;
+const SECRET_NAME_PATTERN = String.raw`(?:pass(?:word|wd|phrase)|[-_.]pass|authpass|(?<![a-z])pw|_pwd|token|[-_]secret|credentials?|(?:secret|private|api|access|account|certificate|encryption|master|auth)[-_]?key|key-data)`;
 /**
  * Matches a reference to a secret, such as $TOKEN, ${TOKEN} or $(cat file). A reference does not contain the secret, so it is not masked.
  */
-const REFERENCE = /^\$(?:[({]|[A-Z_][A-Z\d_]*$)/;
+const SECRET_REFERENCE_PATTERN = /^\$(?:[({]|[A-Z_][A-Z\d_]*$)/;
 /** Matches a quoted value. The quotes may be escaped, or belong to a nested command, and they are not masked. */
-const QUOTED = String.raw`(?<open>'\\''|\\?["'])(?:(?!\k<open>)(?:\\.|[^\\\n])){1,4096}(?=\k<open>)`;
-const OPEN_QUOTE = String.raw`(?<unclosed>(?:\\?["'])?)`;
-const WORD = String.raw`[^\s"'\\]+`;
-const VALUE = String.raw`(?:${QUOTED}|${OPEN_QUOTE}${WORD})`;
+const QUOTED_VALUE_PATTERN = String.raw`(?<open>'\\''|\\?["'])(?:(?!\k<open>)(?:\\.|[^\\\n])){1,4096}(?=\k<open>)`;
+const UNCLOSED_QUOTE_PATTERN = String.raw`(?<unclosed>(?:\\?["'])?)`;
+const UNQUOTED_WORD_PATTERN = String.raw`[^\s"'\\]+`;
+const ARGUMENT_VALUE_PATTERN = String.raw`(?:${QUOTED_VALUE_PATTERN}|${UNCLOSED_QUOTE_PATTERN}${UNQUOTED_WORD_PATTERN})`;
 /** Matches a value up to the next JSON field or the next URL parameter. */
-const FIELD = String.raw`(?:${QUOTED}|${OPEN_QUOTE}(?:(?![,;}](?:["\s]|$)|&\w+=)[^\s"'\\])+)`;
+const FIELD_VALUE_PATTERN = String.raw`(?:${QUOTED_VALUE_PATTERN}|${UNCLOSED_QUOTE_PATTERN}(?:(?![,;}](?:["\s]|$)|&\w+=)[^\s"'\\])+)`;
 
 /** For each short option, the programs in which that option takes a password or a user with a password. */
-const SHORT_OPTIONS = {
+const PROGRAMS_BY_PASSWORD_OPTION = {
   P: 'ipmitool|ipmiutil|mosquitto_(?:pub|sub)',
   p: String.raw`sshpass|racadm|ipmipower|ilorest|redfishtool|fence_\w+|mysql\w*|(?:docker|podman|nerdctl|helm|oc|az)(?: registry)? login`,
   a: 'redis-cli',
@@ -31,12 +31,12 @@ const SHORT_OPTIONS = {
 };
 
 /** Builds a pattern for a secret that follows `before`. The text that `before` matches, and an opening quote, are not masked. */
-function after(before: string, secret: string, flags = 'gi'): RegExp {
+function secretAfterPrefix(before: string, secret: string, flags = 'gi'): RegExp {
   return new RegExp(`(?<before>${before})${secret}`, flags);
 }
 
-const SECRETS: readonly RegExp[] = [
-  after('-----BEGIN [A-Z ]*PRIVATE KEY-----', '.*?(?=-----END|$)', 'gm'),
+const SECRET_PATTERNS: readonly RegExp[] = [
+  secretAfterPrefix('-----BEGIN [A-Z ]*PRIVATE KEY-----', '.*?(?=-----END|$)', 'gm'),
   // This pattern matches the tokens of k3s and RKE2.
   /\bK10[\da-f]{64}::[^\s"'\\]+/g,
   // The next two patterns match the base64 lines of a private key, including its shorter last line. Container IDs are equally long, but
@@ -46,56 +46,66 @@ const SECRETS: readonly RegExp[] = [
   // The next two patterns match JSON web tokens, and kubeadm's bootstrap tokens (abcdef.0123456789abcdef).
   /(?<![\w-])eyJ[\w-]+\.[\w-]+\.[\w-]*/g,
   /(?<![\w.-])[a-z\d]{6}\.[a-z\d]{16}\b(?!\.\w)/g,
-  after(String.raw`\b(?:bearer|authorization\W{1,9}(?:basic|token))\s+`, String.raw`[\w.~+/=-]{8,}`),
+  secretAfterPrefix(
+    String.raw`\b(?:bearer|authorization\W{1,9}(?:basic|token))\s+`,
+    String.raw`[\w.~+/=-]{8,}`,
+  ),
   // This pattern matches the password in a URL such as postgres://user:password@host.
-  after(String.raw`://[^\s/:@]*:`, String.raw`[^\s/]+(?=@)`),
-  after(String.raw`[?&](?:key|sig|signature|secret|auth|x-amz-signature)=`, FIELD),
+  secretAfterPrefix(String.raw`://[^\s/:@]*:`, String.raw`[^\s/]+(?=@)`),
+  secretAfterPrefix(String.raw`[?&](?:key|sig|signature|secret|auth|x-amz-signature)=`, FIELD_VALUE_PATTERN),
   // kubelet logs whole container specs, including the values of their environment variables.
-  after(String.raw`EnvVar\{Name:[\w.-]+,Value:`, '(?!,ValueFrom).+?(?=,ValueFrom|$)', 'gm'),
-  after(String.raw`${NAME}\\?",\s?\\?"value\\?":\s?`, QUOTED),
+  secretAfterPrefix(String.raw`EnvVar\{Name:[\w.-]+,Value:`, '(?!,ValueFrom).+?(?=,ValueFrom|$)', 'gm'),
+  secretAfterPrefix(String.raw`${SECRET_NAME_PATTERN}\\?",\s?\\?"value\\?":\s?`, QUOTED_VALUE_PATTERN),
   // In a sentence such as "failed to fetch token: …", the word after "token:" is not a secret and is not masked.
-  after(
-    String.raw`${NAME}(?:\\?["']?[ \t]*=[ \t]*|\\?["']:[ \t]*|:(?!(?<= token:) [a-z]+:? [a-z"])[ \t]*)`,
-    FIELD,
+  secretAfterPrefix(
+    String.raw`${SECRET_NAME_PATTERN}(?:\\?["']?[ \t]*=[ \t]*|\\?["']:[ \t]*|:(?!(?<= token:) [a-z]+:? [a-z"])[ \t]*)`,
+    FIELD_VALUE_PATTERN,
   ),
-  after(String.raw`(?:SECRET|_KEY|PASS)=`, VALUE, 'g'),
-  after(String.raw`(?:\bauth_pass|(?<![\w-])--?[a-z\d-]{0,40}?(?:${NAME}|secret|pass))[ \t]+(?!-)`, VALUE),
+  secretAfterPrefix(String.raw`(?:SECRET|_KEY|PASS)=`, ARGUMENT_VALUE_PATTERN, 'g'),
+  secretAfterPrefix(
+    String.raw`(?:\bauth_pass|(?<![\w-])--?[a-z\d-]{0,40}?(?:${SECRET_NAME_PATTERN}|secret|pass))[ \t]+(?!-)`,
+    ARGUMENT_VALUE_PATTERN,
+  ),
   // This pattern matches user:password for curl and etcdctl. A numeric pair is not masked, because it is the user and group of a container.
-  after(
+  secretAfterPrefix(
     String.raw`(?:(?<![\w-])(?:-[a-z]{0,6}u[ \t]*|--(?:proxy-)?user[ \t=]+)|ETCDCTL_USER=)[\\"']*[a-z_$][\w.@{}\\-]*:`,
-    WORD,
+    UNQUOTED_WORD_PATTERN,
   ),
-  ...Object.entries(SHORT_OPTIONS).map(([option, programs]) =>
-    after(String.raw`\b(?:${programs})[ \t](?:[^\n;|&]{0,300}?[ \t])??-${option}[ \t]*`, VALUE, 'g'),
+  ...Object.entries(PROGRAMS_BY_PASSWORD_OPTION).map(([option, programs]) =>
+    secretAfterPrefix(
+      String.raw`\b(?:${programs})[ \t](?:[^\n;|&]{0,300}?[ \t])??-${option}[ \t]*`,
+      ARGUMENT_VALUE_PATTERN,
+      'g',
+    ),
   ),
 ];
 
-const SECRET_VARIABLE = new RegExp(`(?:${NAME}|secret|_key)$`, 'i');
+const SECRET_ENV_NAME_PATTERN = new RegExp(`(?:${SECRET_NAME_PATTERN}|secret|_key)$`, 'i');
 /** Shorter values of secret variables are not masked, because they also occur in unrelated text. */
-const VALUE_LENGTH_MIN = 8;
+const MIN_SECRET_LENGTH = 8;
 
 /**
  * Returns a function that masks the secrets in a text. The environment is read only once, when the function is created.
  * @param variables the names of additional environment variables that hold secrets
  */
-export function secretMask(variables: readonly string[] = []): (text: string) => string {
+export function createSecretMasker(variables: readonly string[] = []): (text: string) => string {
   const values = Object.entries(process.env)
-    .filter(([name]) => SECRET_VARIABLE.test(name) || variables.includes(name))
+    .filter(([name]) => SECRET_ENV_NAME_PATTERN.test(name) || variables.includes(name))
     .map(([, value = '']) => value)
     // A value such as SSH_KEY=~/.ssh/lab is only the path of a secret, so it is not masked.
-    .filter((value) => value.length >= VALUE_LENGTH_MIN && !/^[~.]?\/[\w./-]+$/.test(value))
+    .filter((value) => value.length >= MIN_SECRET_LENGTH && !/^[~.]?\/[\w./-]+$/.test(value))
     .sort((one, other) => other.length - one.length);
   return (text) =>
-    SECRETS.reduce(
-      (masked, secret) => masked.replace(secret, replacement),
-      values.reduce((masked, value) => masked.replaceAll(value, MASK), text),
+    SECRET_PATTERNS.reduce(
+      (masked, secret) => masked.replace(secret, maskSecretMatch),
+      values.reduce((masked, value) => masked.replaceAll(value, SECRET_PLACEHOLDER), text),
     );
 }
 
-function replacement(match: string, ...rest: readonly unknown[]): string {
+function maskSecretMatch(match: string, ...rest: readonly unknown[]): string {
   const groups = rest.at(-1);
-  if (typeof groups !== 'object') return MASK;
+  if (typeof groups !== 'object') return SECRET_PLACEHOLDER;
   const { before = '', open = '', unclosed = '' } = groups as Readonly<Record<string, string | undefined>>;
   const kept = `${before}${open}${unclosed}`;
-  return REFERENCE.test(match.slice(kept.length)) ? match : `${kept}${MASK}`;
+  return SECRET_REFERENCE_PATTERN.test(match.slice(kept.length)) ? match : `${kept}${SECRET_PLACEHOLDER}`;
 }

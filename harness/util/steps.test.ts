@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { silentProgress } from './progress.ts';
-import { runSteps, type Step, StepError } from './steps.ts';
+import { runSteps, type StepWithDependencies, StepError } from './steps.ts';
 
 type Log = string[];
 
-function step(name: string, needs: readonly string[], durationMs = 5): Step<Log> {
+function step(name: string, needs: readonly string[], durationMs = 5): StepWithDependencies<Log> {
   return {
     name,
     needs,
@@ -18,7 +18,7 @@ function step(name: string, needs: readonly string[], durationMs = 5): Step<Log>
   };
 }
 
-function failing(name: string, needs: readonly string[] = []): Step<Log> {
+function failing(name: string, needs: readonly string[] = []): StepWithDependencies<Log> {
   return { name, needs, timeoutMs: 1000, run: () => Promise.reject(new Error('host a: exit code 1')) };
 }
 
@@ -60,7 +60,7 @@ describe('running steps', () => {
   });
 
   it('aborts a step after its timeout', async () => {
-    const hanging: Step<Log> = {
+    const hanging: StepWithDependencies<Log> = {
       name: 'hanging',
       needs: [],
       timeoutMs: 20,

@@ -1,14 +1,14 @@
 // Runs steps in parallel. Each step starts as soon as the steps that it depends on have finished.
 import { asError, HoldfastError } from './errors.ts';
 import type { ProgressListener } from './progress.ts';
-import { withLimit, withTimeout } from './wait.ts';
+import { withTimeoutSignal, withTimeout } from './wait.ts';
 
-export interface StepTime {
+export interface StepDuration {
   readonly name: string;
   readonly ms: number;
 }
 
-export interface Step<Context> {
+export interface StepWithDependencies<Context> {
   readonly name: string;
   /** Names of the steps that must finish first. */
   readonly needs: readonly string[];
@@ -37,14 +37,14 @@ export class StepError extends HoldfastError {
  * have ended.
  */
 export async function runSteps<Context>(
-  steps: readonly Step<Context>[],
+  steps: readonly StepWithDependencies<Context>[],
   context: Context,
   options: RunStepsOptions,
-): Promise<readonly StepTime[]> {
-  requireKnownNeeds(steps);
+): Promise<readonly StepDuration[]> {
+  requireDependenciesListedFirst(steps);
   const failure = new AbortController();
   const signal = options.signal ? AbortSignal.any([options.signal, failure.signal]) : failure.signal;
-  const times: StepTime[] = [];
+  const times: StepDuration[] = [];
   const started = new Map<string, Promise<void>>();
   let previous: Promise<unknown> = Promise.resolve();
 
@@ -68,7 +68,7 @@ export async function runSteps<Context>(
 }
 
 async function runStep<Context>(
-  step: Step<Context>,
+  step: StepWithDependencies<Context>,
   context: Context,
   signal: AbortSignal,
   progress: ProgressListener,
@@ -77,7 +77,7 @@ async function runStep<Context>(
   progress.started(step.name);
   // The signal aborts the step at its timeout. A step that ignores the signal is abandoned one second later.
   try {
-    await withLimit(step.timeoutMs, signal, (limited) =>
+    await withTimeoutSignal(step.timeoutMs, signal, (limited) =>
       withTimeout(`step "${step.name}"`, step.timeoutMs + 1000, step.run(context, limited)),
     );
   } catch (thrown) {
@@ -93,7 +93,7 @@ async function runStep<Context>(
 }
 
 /** Checks that each step depends only on earlier steps, which keeps the list readable and rules out cycles. */
-function requireKnownNeeds<Context>(steps: readonly Step<Context>[]): void {
+function requireDependenciesListedFirst<Context>(steps: readonly StepWithDependencies<Context>[]): void {
   const known = new Set<string>();
   for (const step of steps) {
     const unknown = step.needs.filter((name) => !known.has(name));

@@ -2,7 +2,7 @@
 import { UsageError } from './errors.ts';
 
 /** Returns an error such as `unknown check "x"; available: a, b`. Its hint suggests the nearest name. */
-export function unknownName(kind: string, name: string, known: readonly string[]): UsageError {
+export function unknownNameError(kind: string, name: string, known: readonly string[]): UsageError {
   const meant = nearestName(name, known);
   return new UsageError(`unknown ${kind} "${name}"; available: ${known.join(', ')}`, {
     ...(meant !== undefined && { hint: `did you mean ${meant}?` }),
@@ -13,9 +13,9 @@ export function unknownName(kind: string, name: string, known: readonly string[]
  * Returns the typed text as one of the known names.
  * @throws UsageError that lists the known names, if the text is not among them
  */
-export function oneOf<T extends string>(known: readonly T[], kind: string, typed: string): T {
+export function requireKnownName<T extends string>(known: readonly T[], kind: string, typed: string): T {
   const found = known.find((one) => one === typed);
-  if (found === undefined) throw unknownName(kind, typed, known);
+  if (found === undefined) throw unknownNameError(kind, typed, known);
   return found;
 }
 

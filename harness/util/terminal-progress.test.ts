@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { Progress } from './terminal-progress.ts';
+import { TerminalProgress } from './terminal-progress.ts';
 
 /** Records what is written, optionally as a terminal. */
 function screen(terminal?: { columns: number }): { stream: NodeJS.WriteStream; text: () => string } {
@@ -20,7 +20,7 @@ describe('progress in a log', () => {
 
   it('has one line for each start and end, with elapsed time and duration', async () => {
     const { stream, text } = screen();
-    const progress = new Progress({ stream });
+    const progress = new TerminalProgress({ stream });
     await progress.phase('images', (listener) => {
       listener.started('host');
       vi.advanceTimersByTime(72_000);
@@ -40,7 +40,7 @@ describe('progress in a log', () => {
 
   it("shows a task's newest output at most once in ten seconds", async () => {
     const { stream, text } = screen();
-    await new Progress({ stream }).phase('images', (listener) => {
+    await new TerminalProgress({ stream }).phase('images', (listener) => {
       listener.started('host');
       for (let second = 1; second <= 25; second += 1) {
         vi.advanceTimersByTime(1000);
@@ -54,7 +54,7 @@ describe('progress in a log', () => {
   it('shows the first line of an error and rethrows the error unchanged', async () => {
     const { stream, text } = screen();
     const error = new Error('etcd01 did not answer\nwith pages of output');
-    const phase = new Progress({ stream }).phase('cluster', (listener) => {
+    const phase = new TerminalProgress({ stream }).phase('cluster', (listener) => {
       listener.failed('etcd', 1200, error);
       return Promise.reject(error);
     });
@@ -72,7 +72,7 @@ describe('progress on a terminal', () => {
 
   it('lists running tasks with their last output, and shows a finished phase as one line', async () => {
     const { stream, text } = screen({ columns: 100 });
-    await new Progress({ stream }).phase('images', async (listener) => {
+    await new TerminalProgress({ stream }).phase('images', async (listener) => {
       listener.started('host');
       await vi.waitFor(() => {
         listener.output('host', 'Step 3/9');
@@ -86,7 +86,7 @@ describe('progress on a terminal', () => {
 
   it('leaves a failed phase on the screen with the task that failed', async () => {
     const { stream, text } = screen({ columns: 100 });
-    const phase = new Progress({ stream }).phase('cluster', (listener) => {
+    const phase = new TerminalProgress({ stream }).phase('cluster', (listener) => {
       listener.started('etcd');
       listener.started('kubeadm init');
       listener.failed('etcd', 1200, new Error('no answer'));
@@ -102,7 +102,7 @@ describe('progress on a terminal', () => {
     ['the terminal does not know its width', { columns: 0 }, {}],
   ])('is plain lines when %s', async (_why, terminal, options) => {
     const { stream, text } = screen(terminal);
-    await new Progress({ stream, ...options }).phase('images', () => Promise.resolve());
+    await new TerminalProgress({ stream, ...options }).phase('images', () => Promise.resolve());
     expect(text()).toContain('] images: done in');
   });
 });
@@ -113,7 +113,7 @@ describe('a display that fails', () => {
     stream.write = () => {
       throw new Error('the terminal is gone');
     };
-    const progress = new Progress({ stream });
+    const progress = new TerminalProgress({ stream });
     progress.note('not displayed');
     const result = progress.phase('images', (listener) => {
       listener.started('host');

@@ -1,10 +1,15 @@
 // Shows progress on stderr, as a live task list on a terminal and as plain lines elsewhere. Display errors never interrupt the work.
 import { createLogUpdate } from 'log-update';
-import { printable } from './escape.ts';
-import { elapsed, failureText, phaseInLines, type ProgressListener } from './progress.ts';
+import { stripControlCharacters } from './escape.ts';
+import {
+  formatElapsedSince,
+  describeTaskFailure,
+  plainTextPhaseRunner,
+  type ProgressListener,
+} from './progress.ts';
 import { formatDuration } from './text.ts';
 
-interface ProgressOptions {
+interface TerminalProgressOptions {
   /** The machine-readable output format, such as "json", if the user chose one. */
   readonly output?: string;
   /** Whether to suppress all progress output. */
@@ -18,20 +23,20 @@ interface ProgressOptions {
 }
 
 /** Returns the current lines of a live display, cut to the given terminal width. */
-type Render = (columns: number) => readonly string[];
+type LiveLinesRenderer = (columns: number) => readonly string[];
 
 /** A narrower terminal gets plain lines, because the live list would be unreadable. A terminal of unknown width reports 0 columns. */
-const NARROWEST_COLUMNS = 40;
-const REDRAW_MS = 250;
+const MIN_LIVE_DISPLAY_COLUMNS = 40;
+const REDRAW_INTERVAL_MS = 250;
 
-export class Progress {
+export class TerminalProgress {
   readonly isBrief: boolean;
   readonly #stream: NodeJS.WriteStream;
   readonly #isQuiet: boolean;
   readonly #startedAtMs = performance.now();
   /** Redraws the live lines. It is undefined if only plain lines are printed. */
   readonly #redraw: ReturnType<typeof createLogUpdate> | undefined;
-  readonly #live = new Set<Render>();
+  readonly #live = new Set<LiveLinesRenderer>();
 
   constructor({
     output,
@@ -39,11 +44,11 @@ export class Progress {
     plain = output !== undefined,
     isBrief = false,
     stream,
-  }: ProgressOptions = {}) {
+  }: TerminalProgressOptions = {}) {
     this.isBrief = isBrief;
     this.#stream = stream ?? process.stderr;
     this.#isQuiet = quiet;
-    const isWide = this.#stream.isTTY && this.#stream.columns >= NARROWEST_COLUMNS;
+    const isWide = this.#stream.isTTY && this.#stream.columns >= MIN_LIVE_DISPLAY_COLUMNS;
     if (isWide && !quiet && !plain && process.env.CI === undefined)
       this.#redraw = createLogUpdate(this.#stream);
   }
@@ -52,17 +57,17 @@ export class Progress {
   note(text: string): void {
     if (this.#isQuiet) return;
     const elapsedS = ((performance.now() - this.#startedAtMs) / 1000).toFixed(1).padStart(6);
-    attempt(() => {
+    ignoreDisplayErrors(() => {
       this.#redraw?.clear();
-      this.#stream.write(`${this.#redraw ? '' : `[${elapsedS}s] `}${printable(text)}\n`);
+      this.#stream.write(`${this.#redraw ? '' : `[${elapsedS}s] `}${stripControlCharacters(text)}\n`);
     });
     this.#draw();
   }
 
   /** Shows live lines below the log while the work runs. Without a terminal, only runs the work. */
-  async withLiveLines<T>(render: Render, work: () => Promise<T>): Promise<T> {
+  async withLiveLines<T>(render: LiveLinesRenderer, work: () => Promise<T>): Promise<T> {
     if (!this.#redraw) return work();
-    const timer = setInterval(() => this.#draw(), REDRAW_MS);
+    const timer = setInterval(() => this.#draw(), REDRAW_INTERVAL_MS);
     this.#live.add(render);
     this.#draw();
     try {
@@ -70,7 +75,7 @@ export class Progress {
     } finally {
       clearInterval(timer);
       this.#live.delete(render);
-      attempt(() => {
+      ignoreDisplayErrors(() => {
         this.#redraw?.clear();
         this.#redraw?.done();
       });
@@ -79,9 +84,9 @@ export class Progress {
   }
 
   #draw(): void {
-    attempt(() => {
+    ignoreDisplayErrors(() => {
       const lines = [...this.#live].flatMap((render) => render(this.#stream.columns - 1));
-      if (lines.length > 0) this.#redraw?.(printable(lines.join('\n')));
+      if (lines.length > 0) this.#redraw?.(stripControlCharacters(lines.join('\n')));
     });
   }
 
@@ -89,7 +94,7 @@ export class Progress {
   phase<T>(title: string, work: (listener: ProgressListener) => Promise<T>): Promise<T> {
     return this.#redraw
       ? this.#livePhase(title, work)
-      : phaseInLines((text) => this.note(text), this.isBrief)(title, work);
+      : plainTextPhaseRunner((text) => this.note(text), this.isBrief)(title, work);
   }
 
   /** Runs a phase with a live task list. A successful phase leaves one line in the log, and a failed phase leaves all its tasks. */
@@ -104,31 +109,31 @@ export class Progress {
       started: (name) => tasks.set(name, { sinceMs: performance.now(), text: '', isRunning: true }),
       output: (name, line) => {
         const task = tasks.get(name);
-        if (task) task.text = printable(line).trim();
+        if (task) task.text = stripControlCharacters(line).trim();
       },
       finished: (name, durationMs, detail) =>
         end(name, `(${[formatDuration(durationMs), detail].filter(Boolean).join(', ')})`),
-      failed: (name, durationMs, error) => end(name, failureText(durationMs, error)),
+      failed: (name, durationMs, error) => end(name, describeTaskFailure(durationMs, error)),
     };
-    const render: Render = (columns) => [
-      `${title} (${elapsed(startedAtMs)})`,
+    const render: LiveLinesRenderer = (columns) => [
+      `${title} (${formatElapsedSince(startedAtMs)})`,
       ...[...tasks].map(([name, { sinceMs, text, isRunning }]) =>
-        `  ${name} ${isRunning ? `(${elapsed(sinceMs)}) ` : ''}${text}`.slice(0, columns),
+        `  ${name} ${isRunning ? `(${formatElapsedSince(sinceMs)}) ` : ''}${text}`.slice(0, columns),
       ),
     ];
     try {
       const value = await this.withLiveLines(render, () => work(listener));
-      this.note(`✔ ${title} (${elapsed(startedAtMs)})`);
+      this.note(`✔ ${title} (${formatElapsedSince(startedAtMs)})`);
       return value;
     } catch (thrown) {
-      this.note(`✖ ${title} (${elapsed(startedAtMs)})`);
+      this.note(`✖ ${title} (${formatElapsedSince(startedAtMs)})`);
       for (const [name, { text, isRunning }] of tasks) this.note(`  ${name} ${isRunning ? 'stopped' : text}`);
       throw thrown;
     }
   }
 }
 
-function attempt(show: () => void): void {
+function ignoreDisplayErrors(show: () => void): void {
   try {
     show();
   } catch {

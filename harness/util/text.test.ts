@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { boundsText, decimalsBeside, readableBounds, readableTime, timeText } from './text.ts';
+import { boundsText, decimalsBeside, formatRoundedTimeRange, formatRoundedTime, timeText } from './text.ts';
 
 test.each([
   [0, '0 ms'],
@@ -12,7 +12,7 @@ test.each([
   [59_960, '1 min 0 s'],
   [80_000, '1 min 20 s'],
 ])('%d ms is "%s"', (timeMs, text) => {
-  expect(readableTime(timeMs)).toBe(text);
+  expect(formatRoundedTime(timeMs)).toBe(text);
 });
 
 test.each([
@@ -26,7 +26,7 @@ test.each([
   [58_000, 61_000, '58.0 s – 1 min 1 s'],
   [80_000, 85_000, '1 min 20 s – 1 min 25 s'],
 ])('bounds of %d and %d ms are "%s"', (lowerMs, upperMs, text) => {
-  expect(readableBounds(lowerMs, upperMs)).toBe(text);
+  expect(formatRoundedTimeRange(lowerMs, upperMs)).toBe(text);
 });
 
 describe('the sentence of a verdict', () => {

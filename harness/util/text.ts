@@ -2,13 +2,13 @@
 import { escapeMarkdown } from './escape.ts';
 
 /** Formats a duration in whole milliseconds, such as "3629 ms". */
-export function ms(durationMs: number): string {
+export function formatMs(durationMs: number): string {
   return `${Math.round(durationMs)} ms`;
 }
 
 /** Formats a duration in a suitable unit, such as "340 ms", "3.63 s", "1 min 5 s" or "2 h 5 min". */
 export function formatDuration(durationMs: number): string {
-  if (durationMs < 999.5) return ms(durationMs);
+  if (durationMs < 999.5) return formatMs(durationMs);
   if (durationMs < 59_950) return `${(durationMs / 1000).toFixed(durationMs < 9_995 ? 2 : 1)} s`;
   const seconds = Math.round(durationMs / 1000);
   const minutes = Math.floor(seconds / 60);
@@ -18,16 +18,16 @@ export function formatDuration(durationMs: number): string {
 }
 
 /** Formats a range of milliseconds, such as "3400–3600 ms", or "≥ 3400 ms" if there is no upper bound. */
-export function bounds(lowerMs: number, upperMs: number | undefined): string {
-  return upperMs === undefined ? `≥ ${ms(lowerMs)}` : `${Math.round(lowerMs)}–${ms(upperMs)}`;
+export function formatMsRange(lowerMs: number, upperMs: number | undefined): string {
+  return upperMs === undefined ? `≥ ${formatMs(lowerMs)}` : `${Math.round(lowerMs)}–${formatMs(upperMs)}`;
 }
 
 /**
  * Formats a rounded duration for reports, such as "450 ms", "3.1 s" or "1 min 20 s". Rounding may make two times equal, but never reverses
  * their order.
  */
-export function readableTime(durationMs: number, decimals = 1): string {
-  if (durationMs < 995) return ms(roundedMs(durationMs));
+export function formatRoundedTime(durationMs: number, decimals = 1): string {
+  if (durationMs < 995) return formatMs(roundedMs(durationMs));
   if (durationMs < 59_950) return `${(durationMs / 1000).toFixed(decimals)} s`;
   return formatDuration(durationMs);
 }
@@ -39,12 +39,12 @@ function roundedMs(durationMs: number): number {
 /**
  * Formats a rounded range for reports, such as "3.1–3.4 s", "450–600 ms" or "up to 200 ms", or "at least 3.1 s" if there is no upper bound.
  */
-export function readableBounds(lowerMs: number, upperMs: number | undefined, decimals = 1): string {
-  if (upperMs === undefined) return `at least ${readableTime(lowerMs, decimals)}`;
-  const upper = readableTime(upperMs, decimals);
+export function formatRoundedTimeRange(lowerMs: number, upperMs: number | undefined, decimals = 1): string {
+  if (upperMs === undefined) return `at least ${formatRoundedTime(lowerMs, decimals)}`;
+  const upper = formatRoundedTime(upperMs, decimals);
   if (lowerMs < 0.5) return upperMs < 0.5 ? upper : `up to ${upper}`;
   if (upperMs >= 59_950) {
-    const lower = readableTime(lowerMs, decimals);
+    const lower = formatRoundedTime(lowerMs, decimals);
     return lower === upper ? upper : `${lower} – ${upper}`;
   }
   // Show the lower bound in the unit of the upper bound.
@@ -57,14 +57,14 @@ export function readableBounds(lowerMs: number, upperMs: number | undefined, dec
 export function timeText(durationMs: number, decimals = 1): string {
   const wholeMs = Math.round(durationMs);
   if (wholeMs < 0) return `-${timeText(-wholeMs, decimals)}`;
-  return wholeMs < 995 ? ms(wholeMs) : readableTime(wholeMs, decimals);
+  return wholeMs < 995 ? formatMs(wholeMs) : formatRoundedTime(wholeMs, decimals);
 }
 
 /** "0–199 ms", "3.1–3.3 s", or "≥ 3.4 s" without an upper bound: like `timeText`. */
 export function boundsText(lowerMs: number, upperMs: number | undefined, decimals = 1): string {
   if (upperMs === undefined) return `≥ ${timeText(lowerMs, decimals)}`;
   const [fromMs, toMs] = [Math.round(lowerMs), Math.round(upperMs)];
-  return toMs < 995 ? bounds(fromMs, toMs) : readableBounds(fromMs, toMs, decimals);
+  return toMs < 995 ? formatMsRange(fromMs, toMs) : formatRoundedTimeRange(fromMs, toMs, decimals);
 }
 
 /** The decimals for a limit and the times that are compared with it: two if a time would otherwise look the same as the limit. */
@@ -76,7 +76,7 @@ export function decimalsBeside(limitMs: number, ...timesMs: readonly (number | u
   return isClose ? 2 : 1;
 }
 
-interface Measured {
+interface MeasuredCheckValue {
   readonly lowerMs?: number | undefined;
   readonly upperMs?: number | undefined;
   readonly value?: number | undefined;
@@ -84,34 +84,34 @@ interface Measured {
 }
 
 /** The singular of each unit, because results store units in the plural. */
-const SINGULAR: Readonly<Record<string, string>> = {
+const SINGULAR_BY_UNIT: Readonly<Record<string, string>> = {
   'acknowledged writes': 'acknowledged write',
   witnesses: 'witness',
   'wrong answers': 'wrong answer',
 };
 
 /** Formats the measured value of a check, or returns "–" if there is none. */
-export function measure(measured: Measured | undefined): string {
+export function formatMeasuredValue(measured: MeasuredCheckValue | undefined): string {
   if (!measured) return '–';
   const { lowerMs, upperMs, value, unit } = measured;
-  if (lowerMs !== undefined) return lowerMs === upperMs ? ms(lowerMs) : bounds(lowerMs, upperMs);
-  return value === undefined ? '–' : `${value} ${value === 1 ? (SINGULAR[unit] ?? unit) : unit}`;
+  if (lowerMs !== undefined) return lowerMs === upperMs ? formatMs(lowerMs) : formatMsRange(lowerMs, upperMs);
+  return value === undefined ? '–' : `${value} ${value === 1 ? (SINGULAR_BY_UNIT[unit] ?? unit) : unit}`;
 }
 
 /** Like `measure`, with times as in the sentences of a verdict. */
-export function readableMeasure(measured: Measured | undefined): string {
+export function readableMeasure(measured: MeasuredCheckValue | undefined): string {
   const { lowerMs, upperMs, value = 0, unit } = measured ?? {};
   if (lowerMs !== undefined) return lowerMs === upperMs ? timeText(lowerMs) : boundsText(lowerMs, upperMs);
-  return unit === 'ms' && value >= 995 ? timeText(value) : measure(measured);
+  return unit === 'ms' && value >= 995 ? timeText(value) : formatMeasuredValue(measured);
 }
 
 /** Formats a share as a percentage, such as "99.47 %". It rounds down, so that 100 % means that nothing failed. */
-export function percent(share: number | undefined): string {
+export function formatPercent(share: number | undefined): string {
   return share === undefined ? '–' : `${(Math.floor(share * 10_000) / 100).toFixed(2)} %`;
 }
 
 /** Joins statements into sentences. Only the first three are written out, and the rest are counted. */
-export function sentences(findings: readonly string[]): string {
+export function joinAsSentences(findings: readonly string[]): string {
   const more = findings.length - 3;
   return [...findings.slice(0, 3), ...(more > 0 ? [`And ${more} more like these`] : [])]
     .map((finding) => `${finding}.`)
@@ -119,7 +119,7 @@ export function sentences(findings: readonly string[]): string {
 }
 
 /** Returns a number with its noun, such as "1 sample" or "2 samples". */
-export function count(number: number, noun: string): string {
+export function pluralize(number: number, noun: string): string {
   return `${number} ${noun}${number === 1 ? '' : 's'}`;
 }
 
@@ -130,17 +130,17 @@ export function markdownTable(head: readonly string[], rows: readonly (readonly 
 }
 
 /** Shortens an ISO timestamp to the minute, such as "2026-12-17 14:43". */
-export function minute(timestamp: string): string {
+export function formatIsoToMinute(timestamp: string): string {
   return timestamp.slice(0, 16).replace('T', ' ');
 }
 
 /** Formats a time such as "2026-12-17 14:43:07 UTC". */
-export function utcTime(epochMs: number): string {
+export function formatUtcTime(epochMs: number): string {
   return `${new Date(epochMs).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 }
 
 /** Shortens a long text by cutting out its middle, because log lines often end with the error. */
-export function shortened(text: string, characters: number): string {
+export function truncateMiddle(text: string, characters: number): string {
   const half = Math.floor(characters / 2);
   return text.length <= characters ? text : `${text.slice(0, half)} … ${text.slice(-half)}`;
 }
@@ -150,19 +150,19 @@ export function lastLine(text: string): string {
   return text.trim().split('\n').at(-1) ?? '';
 }
 
-const MAX_NAMES = 4;
+const MAX_NAMES_IN_LIST = 4;
 
 /** Joins distinct names into a list such as "a, b and c". A long list shows only the first names and counts the rest. */
-export function named(all: readonly string[]): string {
+export function formatNameList(all: readonly string[]): string {
   const names = [...new Set(all)];
   const shown =
-    names.length > MAX_NAMES
-      ? [...names.slice(0, MAX_NAMES - 1), `${names.length - MAX_NAMES + 1} more`]
+    names.length > MAX_NAMES_IN_LIST
+      ? [...names.slice(0, MAX_NAMES_IN_LIST - 1), `${names.length - MAX_NAMES_IN_LIST + 1} more`]
       : names;
   return new Intl.ListFormat('en-GB').format(shown);
 }
 
-export function capitalized(text: string): string {
+export function capitalize(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 

@@ -9,7 +9,9 @@ export interface ImageRegistry {
 }
 
 /** The package.json of holdfast. */
-export const ABOUT = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as {
+export const PACKAGE_JSON = JSON.parse(
+  readFileSync(new URL('../../package.json', import.meta.url), 'utf8'),
+) as {
   readonly version: string;
   readonly description: string;
   /** The optional packages, each with its oldest tested version in the form ">=1.2.3". */

@@ -4,7 +4,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { describe, expect, it } from 'vitest';
 import { WaitTimeoutError } from './errors.ts';
-import { LimitReached, waitFor, withLimit, withTimeout } from './wait.ts';
+import { TimeoutAbortReason, waitFor, withTimeoutSignal, withTimeout } from './wait.ts';
 
 const quick = { timeoutMs: 200, intervalMs: 5 };
 
@@ -50,7 +50,7 @@ describe('waiting for a state', () => {
   });
 });
 
-describe('withLimit', () => {
+describe('withTimeoutSignal', () => {
   it('ends the wait while an attempt hangs', async () => {
     const waiting = waitFor('an answer', quick, () => new Promise<never>(() => undefined));
     await expect(waiting).rejects.toThrow('timed out after 200 ms waiting for an answer: no answer yet');
@@ -67,18 +67,18 @@ describe('withLimit', () => {
 
   it('aborts the signal and leaves no listeners on its parent', async () => {
     const parent = new AbortController();
-    const reason = await withLimit(20, parent.signal, async (signal) => {
+    const reason = await withTimeoutSignal(20, parent.signal, async (signal) => {
       await sleep(5000, undefined, { signal, ref: false }).catch(() => undefined);
       return signal.reason as unknown;
     });
-    expect(reason).toBeInstanceOf(LimitReached);
+    expect(reason).toBeInstanceOf(TimeoutAbortReason);
     expect(getEventListeners(parent.signal, 'abort')).toEqual([]);
   });
 
   it('aborts with its parent, for the same reason', async () => {
     const parent = new AbortController();
     parent.abort(new Error('interrupted'));
-    expect(await withLimit(5000, parent.signal, (signal) => Promise.resolve(signal.reason))).toEqual(
+    expect(await withTimeoutSignal(5000, parent.signal, (signal) => Promise.resolve(signal.reason))).toEqual(
       new Error('interrupted'),
     );
   });

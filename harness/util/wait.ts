@@ -1,7 +1,7 @@
 // Helpers for polling, sleeping and timeouts.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { asError, WaitTimeoutError } from './errors.ts';
-import { stretched } from './patience.ts';
+import { scaleTimeout } from './timeout-scale.ts';
 import { timeText } from './text.ts';
 
 export interface WaitOptions {
@@ -12,7 +12,7 @@ export interface WaitOptions {
 }
 
 /** The result of an attempt: a value, or a description of what is still missing. */
-export type Attempt<T> = { readonly done: T } | { readonly missing: string };
+export type PollResult<T> = { readonly done: T } | { readonly missing: string };
 
 /**
  * Repeats an attempt until it returns `done`. Errors count as `missing`.
@@ -22,7 +22,7 @@ export type Attempt<T> = { readonly done: T } | { readonly missing: string };
 export async function waitFor<T>(
   what: string,
   { timeoutMs, intervalMs = 200, signal: parent }: WaitOptions,
-  attempt: (signal: AbortSignal) => Promise<Attempt<T>>,
+  attempt: (signal: AbortSignal) => Promise<PollResult<T>>,
 ): Promise<T> {
   let last: { readonly text: string; readonly cause?: Error } = { text: 'no answer yet' };
   const repeat = async (signal: AbortSignal): Promise<T> => {
@@ -35,18 +35,18 @@ export async function waitFor<T>(
         const cause = asError(thrown);
         last = { text: cause.message, cause };
       }
-      await sleep(stretched(intervalMs), undefined, { signal });
+      await sleep(scaleTimeout(intervalMs), undefined, { signal });
     }
   };
   // Racing against the signal ends the wait even if an attempt ignores the signal.
-  const result = await withLimit(timeoutMs, parent, (signal) =>
-    untilAborted(signal, repeat(signal)).catch(() => undefined),
+  const result = await withTimeoutSignal(timeoutMs, parent, (signal) =>
+    raceWithAbortSignal(signal, repeat(signal)).catch(() => undefined),
   );
   if (result) return result.value;
   parent?.throwIfAborted();
   const { text, ...cause } = last;
   throw new WaitTimeoutError(
-    `timed out after ${timeText(stretched(timeoutMs))} waiting for ${what}: ${text}`,
+    `timed out after ${timeText(scaleTimeout(timeoutMs))} waiting for ${what}: ${text}`,
     cause,
   );
 }
@@ -55,7 +55,7 @@ export async function waitFor<T>(
  * Runs `work` with a signal that is aborted after the timeout, or when the parent signal is aborted. It avoids AbortSignal.any with
  * AbortSignal.timeout, because that signal can be garbage-collected before it fires (nodejs/node#57736).
  */
-export async function withLimit<T>(
+export async function withTimeoutSignal<T>(
   timeoutMs: number,
   parent: AbortSignal | undefined,
   work: (signal: AbortSignal) => Promise<T>,
@@ -64,7 +64,10 @@ export async function withLimit<T>(
   const abortWithParent = (): void => own.abort(parent?.reason);
   if (parent?.aborted) abortWithParent();
   parent?.addEventListener('abort', abortWithParent);
-  const timer = setTimeout(() => own.abort(new LimitReached(stretched(timeoutMs))), stretched(timeoutMs));
+  const timer = setTimeout(
+    () => own.abort(new TimeoutAbortReason(scaleTimeout(timeoutMs))),
+    scaleTimeout(timeoutMs),
+  );
   try {
     return await work(own.signal);
   } finally {
@@ -74,7 +77,7 @@ export async function withLimit<T>(
 }
 
 /** The reason with which a signal is aborted when its timeout expires. */
-export class LimitReached extends Error {
+export class TimeoutAbortReason extends Error {
   constructor(timeoutMs: number) {
     super(`timed out (limit ${timeoutMs} ms)`);
   }
@@ -84,7 +87,7 @@ export class LimitReached extends Error {
  * Resolves with the value of `work`, or with undefined if the signal is aborted first. It leaves no listener on a signal that outlives the
  * work.
  */
-export async function untilAborted<T>(
+export async function raceWithAbortSignal<T>(
   signal: AbortSignal,
   work: Promise<T>,
 ): Promise<{ value: T } | undefined> {
@@ -104,16 +107,16 @@ export async function untilAborted<T>(
 /**
  * Sleeps for a fixed time, such as an observation period, and rejects if the signal is aborted. To wait for a state, use `waitFor` instead.
  */
-export async function letTimePass(durationMs: number, signal?: AbortSignal): Promise<void> {
+export async function sleepFor(durationMs: number, signal?: AbortSignal): Promise<void> {
   await sleep(durationMs, undefined, signal ? { signal } : {});
 }
 
 /** Rejects with a WaitTimeoutError if `work` does not settle in time. The work itself is not stopped. */
 export async function withTimeout<T>(what: string, timeoutMs: number, work: Promise<T>): Promise<T> {
   const done = new AbortController();
-  const limit = sleep(stretched(timeoutMs), undefined, { signal: done.signal, ref: false }).then(
+  const limit = sleep(scaleTimeout(timeoutMs), undefined, { signal: done.signal, ref: false }).then(
     () => {
-      throw new WaitTimeoutError(`${what} timed out after ${timeText(stretched(timeoutMs))}`);
+      throw new WaitTimeoutError(`${what} timed out after ${timeText(scaleTimeout(timeoutMs))}`);
     },
     () => undefined as never,
   );

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { lint } from '../../harness/advise/lint-files.ts';
 import { predict } from '../../harness/advise/predict.ts';
-import { designsOf } from '../../harness/advise/designs.ts';
+import { loadDesigns } from '../../harness/advise/designs.ts';
 import { ROOT } from '../support/manual.ts';
 
 const folder = (name: string): string => join(ROOT, 'test/fixtures/user-files/folders', name);
@@ -57,7 +57,7 @@ test.each([
   ['one-server', 'kill-apiserver'],
 ])('predict promises %s no recovery from %s, which lint denies', async (name, wanted) => {
   const [{ scenarios = [] } = {}] = await Promise.all(
-    designsOf([folder(name)]).map((design) => predict(design)),
+    loadDesigns([folder(name)]).map((design) => predict(design)),
   );
   expect(scenarios.find(({ scenario }) => scenario === wanted)?.outages['api']).toMatch(
     /until healed|may fail/,
@@ -65,11 +65,11 @@ test.each([
 });
 
 test('predict refuses a balancer without a server that passes its check', () => {
-  expect(() => designsOf([folder('checks-get-401')])).toThrow('have no credentials');
+  expect(() => loadDesigns([folder('checks-get-401')])).toThrow('have no credentials');
 });
 
 test('predict says which hosts it assumes', () => {
   const notes: string[] = [];
-  designsOf([folder('kube-vip-alone')], (text) => notes.push(text));
+  loadDesigns([folder('kube-vip-alone')], (text) => notes.push(text));
   expect(notes).toEqual([expect.stringContaining('etcd on two workers')]);
 });

@@ -3,9 +3,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { loadTopology } from '../../harness/config/read-topology.ts';
-import { lintVersion } from '../../harness/lint/cluster/etcd-versions.ts';
-import { RULES } from '../../harness/lint/index.ts';
-import { betterLease } from '../../harness/model/kube-vip-settings.ts';
+import { lintEtcdVersion } from '../../harness/lint/cluster/etcd-versions.ts';
+import { LINT_RULES } from '../../harness/lint/index.ts';
+import { describeRecommendedLease } from '../../harness/model/kube-vip-settings.ts';
 import { DAEMON_SET, edited, findingsIn, times } from './files.ts';
 import { ROOT } from '../support/manual.ts';
 import { OF_INSTALLERS, OF_NGINX } from './installer-remedies.ts';
@@ -32,11 +32,13 @@ test.each(REMEDIES)('$id: $says', ({ id, says, before, after }) => {
 test.each(REMEDIES)('$id is at most as severe as its rule says', ({ before }) => {
   const order = ['note', 'weakness', 'mistake'];
   for (const { id, severity } of findingsIn(before))
-    expect(order.indexOf(severity), id).toBeLessThanOrEqual(order.indexOf(RULES.get(id)?.severity ?? ''));
+    expect(order.indexOf(severity), id).toBeLessThanOrEqual(
+      order.indexOf(LINT_RULES.get(id)?.severity ?? ''),
+    );
 });
 
 test('every finding in files has such a test, unless its remedy changes no file', () => {
-  const ids = [...RULES.values()].filter(({ needs }) => needs.includes('files')).map(({ id }) => id);
+  const ids = [...LINT_RULES.values()].filter(({ needs }) => needs.includes('files')).map(({ id }) => id);
   expect(new Set(ids.filter((id) => !REMEDIES.some((one) => one.id === id)))).toEqual(
     new Set(['etcd-on-masters', 'not-read']),
   );
@@ -45,16 +47,16 @@ test('every finding in files has such a test, unless its remedy changes no file'
 test.each(['3.4.3', '3.4.23', '3.5.0', '3.5.5', '3.5.16', '3.6.0', '3.6.8'])(
   'the upgrade of etcd %s has no known defect',
   (version) => {
-    const [finding] = lintVersion({ host: 'a', version }, true);
+    const [finding] = lintEtcdVersion({ host: 'a', version }, true);
     const [, next = version] = /upgrade to (\S+)/.exec(finding?.remedy ?? '') ?? [];
     expect(next).not.toBe(version);
-    expect(lintVersion({ host: 'a', version: next }, true)).toEqual([]);
+    expect(lintEtcdVersion({ host: 'a', version: next }, true)).toEqual([]);
   },
 );
 
 test('lint accepts the leases that the manual and the causes recommend', () => {
   const pages = readdirSync(join(ROOT, 'docs')).filter((name) => name.endsWith('.md'));
-  const causes = betterLease(loadTopology('kube-vip').topology)?.settings;
+  const causes = describeRecommendedLease(loadTopology('kube-vip').topology)?.settings;
   const text = [causes, ...pages.map((name) => readFileSync(join(ROOT, 'docs', name), 'utf8'))].join();
   const leases = [
     ...text.matchAll(/vip_leaseduration=(\d+).*?vip_renewdeadline=(\d+).*?vip_retryperiod=(\d+)/gs),

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { recorded, recordedWithLimit } from '../fixtures/runs/recorded/read.ts';
 import { CAUSES as RULES_OF_CAUSES } from '../../harness/judge/causes/index.ts';
-import { scenarioResult } from '../../harness/judge/results/judge.ts';
-import { RULES } from '../../harness/lint/index.ts';
+import { judgeScenario } from '../../harness/judge/results/judge.ts';
+import { LINT_RULES } from '../../harness/lint/index.ts';
 import { CATALOGUE } from '../defects/catalogue.ts';
 import { ROOT } from '../support/manual.ts';
 import { OF_HAPROXY, OF_KEEPALIVED } from './remedies.ts';
@@ -27,7 +27,7 @@ const TRIED = [
 ];
 
 test('the remedy of every finding on a running cluster is followed, or the reason is known', () => {
-  const ids = [...RULES.values()]
+  const ids = [...LINT_RULES.values()]
     .filter(({ needs, summary }) => !needs.includes('files') && !summary.includes('published defect'))
     .map(({ id }) => id);
   expect(new Set(ids.filter((id) => !TRIED.includes(id)))).toEqual(new Set(Object.keys(NOT_HERE)));
@@ -55,5 +55,5 @@ test.each(Object.entries(CAUSE_REMEDIES))(
 function remedyIn(cause: string, run: string, limit?: string): string | undefined {
   const record = limit === undefined ? recorded(run) : recordedWithLimit(run, limit);
   const rule = RULES_OF_CAUSES.find(({ name }) => name === cause);
-  return record.scenarios.flatMap((one) => rule?.prove(one, scenarioResult(one))?.remedy ?? [])[0];
+  return record.scenarios.flatMap((one) => rule?.prove(one, judgeScenario(one))?.remedy ?? [])[0];
 }

@@ -10,10 +10,10 @@ import { BAD_RUNS } from '../fixtures/runs/bad-runs.ts';
 import { goodRun } from '../fixtures/runs/good-run.ts';
 import { reportOf } from '../fixtures/runs/record-of.ts';
 import type { JournalEvent } from '../../harness/record/events.ts';
-import { pageAssets } from '../../harness/report/page-assets.ts';
+import { buildPageAssets } from '../../harness/report/page-assets.ts';
 import type { RunReport } from '../../harness/report/report.ts';
 import { writeReports } from '../../harness/report/reports.ts';
-import { indexPage } from '../../harness/report/trend/index-page.ts';
+import { renderIndexPage } from '../../harness/report/trend/index-page.ts';
 import { launchChromium } from './chromium.ts';
 
 /** Folder for screenshots, for manual review. */
@@ -58,7 +58,7 @@ async function open(
   report: RunReport,
   options: { width?: number; dark?: boolean },
 ): Promise<Opened> {
-  writeReports(folder, report, await pageAssets());
+  writeReports(folder, report, await buildPageAssets());
   const page = await browser.newPage({
     viewport: { width: options.width ?? 1280, height: 800 },
     colorScheme: options.dark ? 'dark' : 'light',
@@ -270,7 +270,7 @@ describe('report.html from disk', () => {
 test('the index of all runs can be filtered by verdict', async ({ browser }) => {
   const page = await browser.newPage();
   const bad = reportOf(badRun('the API never came back'));
-  await page.setContent(indexPage([good.result, bad.result], { style: '', unreadable: [] }));
+  await page.setContent(renderIndexPage([good.result, bad.result], { style: '', unreadable: [] }));
   const runs = page.locator('#runs tbody tr:visible');
   expect(await runs.count()).toBe(2);
   await page.getByLabel('verdict').selectOption('fail');

@@ -3,11 +3,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { UNDO_FOLDER } from '../../harness/faults/undo/own-undo.ts';
+import { UNDO_FOLDER } from '../../harness/faults/undo/undo-script.ts';
 import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
 import { runResultSchema } from '../../harness/judge/result.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
-import { providerKind } from '../../harness/lab/providers/providers.ts';
+import { providerDefinition } from '../../harness/lab/providers/providers.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { testImages } from '../hosts/test-images.ts';
@@ -54,7 +54,7 @@ describe('a cluster that holdfast did not build', () => {
     startHoldfast(join(folder, 'state'), ...words).ended;
 
   beforeAll(async () => {
-    provider = await providerKind('containers').open(await testImages());
+    provider = await providerDefinition('containers').open(await testImages());
     ({ lab, inventory } = await makeForeignCluster({
       provider,
       runId,

@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 import { stringify } from 'yaml';
 import { loadTopology } from '../../harness/config/read-topology.ts';
 import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
-import { type Plan, planIn } from '../../harness/domain/topology/topology.ts';
+import { type DescribedTopology, requireDescribedTopology } from '../../harness/domain/topology/topology.ts';
 import type { ProgressListener } from '../../harness/util/progress.ts';
 import { openToSsh, powerCommands, type SshWay, task, writeSshConfig } from '../hosts/ssh-lab.ts';
 
@@ -64,7 +64,7 @@ interface Reaching {
 /** Common SSH settings are written only once, as users would do it. */
 function topologyOf({ descriptor }: Testbed, { config, sudo, jump }: Reaching): object {
   const { topology, runId } = descriptor;
-  const { network, vip, podNetwork, serviceNetwork, observer } = planIn(topology);
+  const { network, vip, podNetwork, serviceNetwork, observer } = requireDescribedTopology(topology);
   return {
     name: NAME,
     network,
@@ -81,6 +81,6 @@ function topologyOf({ descriptor }: Testbed, { config, sudo, jump }: Reaching): 
   };
 }
 
-function plain({ name, address, roles, priority }: Plan['hosts'][number]): object {
+function plain({ name, address, roles, priority }: DescribedTopology['hosts'][number]): object {
   return { name, address, roles, ...(priority !== undefined && { priority }) };
 }

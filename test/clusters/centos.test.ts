@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { runLocal } from '../../harness/hosts/local.ts';
 import type { Provider } from '../../harness/hosts/provider.ts';
-import { providerKind } from '../../harness/lab/providers/providers.ts';
+import { providerDefinition } from '../../harness/lab/providers/providers.ts';
 import { readEvents } from '../../harness/record/journal.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
@@ -61,7 +61,7 @@ describe('bare hosts like CentOS', () => {
     const images = await testImages();
     const build = ['--network', 'host', '--tag', IMAGE, '--build-arg', `HOST_IMAGE=${images.host}`, CONTEXT];
     await runLocal(['docker', 'build', '--force-rm', ...build], { timeoutMs: 600_000 });
-    provider = await providerKind('containers').open({ ...images, host: IMAGE });
+    provider = await providerDefinition('containers').open({ ...images, host: IMAGE });
     bare = await makeBareHosts({ provider, runId, folder, user: 'root', progress: silentProgress });
     await Promise.all(bare.lab.hosts.map(({ name }) => shell(name, HAND_OVER)));
     await shell('observer', 'userdel tcpdump');

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Provider } from '../../harness/hosts/provider.ts';
-import { providerKind } from '../../harness/lab/providers/providers.ts';
+import { providerDefinition } from '../../harness/lab/providers/providers.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { User } from '../distributions/as-a-user.ts';
@@ -19,7 +19,7 @@ describe('the stand-in for MicroK8s', () => {
   let user: User;
 
   beforeAll(async () => {
-    provider = await providerKind('containers').open(await testImages());
+    provider = await providerDefinition('containers').open(await testImages());
     const where = { provider, runId, folder, progress: silentProgress };
     user = new User(await makeForeignCluster({ ...where, variant: 'MicroK8s', way: 'management' }), folder);
   });

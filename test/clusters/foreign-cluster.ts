@@ -8,7 +8,7 @@ import { stringify } from 'yaml';
 import type { Host } from '../../harness/hosts/host.ts';
 import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
 import { hostsWithRole } from '../../harness/domain/description.ts';
-import { describePlan, type Plan } from '../../harness/domain/topology/topology.ts';
+import { describePlan, type DescribedTopology } from '../../harness/domain/topology/topology.ts';
 import { HoldfastError, UsageError } from '../../harness/util/errors.ts';
 import type { ProgressListener } from '../../harness/util/progress.ts';
 import {
@@ -72,7 +72,7 @@ export const FOREIGN_TOPOLOGY = describePlan({
 });
 
 /** kubeadm names etcd members after their hosts and stores their data here. */
-function master(name: string, address: string, priority: number): Plan['hosts'][number] {
+function master(name: string, address: string, priority: number): DescribedTopology['hosts'][number] {
   return {
     name,
     address,
@@ -148,7 +148,7 @@ export function isStandIn(variant: ForeignVariant): boolean {
 
 /** Creates only the hosts, with an sshd that accepts the lab's key. */
 export async function makeForeignHosts(
-  topology: Plan,
+  topology: DescribedTopology,
   options: Omit<ForeignClusterOptions, 'variant'>,
 ): Promise<ForeignCluster> {
   const { provider, runId, progress, signal } = options;

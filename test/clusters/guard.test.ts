@@ -2,8 +2,8 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { pendingUndosOn } from '../../harness/faults/undo/on-host.ts';
-import { providerKind } from '../../harness/lab/providers/providers.ts';
+import { activeFaultIdsOn } from '../../harness/faults/undo/on-host.ts';
+import { providerDefinition } from '../../harness/lab/providers/providers.ts';
 import type { JournalEvent } from '../../harness/record/events.ts';
 import { readEvents } from '../../harness/record/journal.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
@@ -24,7 +24,7 @@ const SOON = { timeout: 180_000, interval: 2_000 };
 
 const folder = keptFolder('guard');
 const runId = newRunId(new Date());
-const provider = await providerKind('containers').open(await testImages());
+const provider = await providerDefinition('containers').open(await testImages());
 afterAll(() => provider.destroy(runId));
 const { lab, inventory } = await makeForeignCluster({
   provider,
@@ -231,7 +231,7 @@ describe('beside a run', () => {
   const IN_USE = /foreign is in use by (run \d{8}-\d{6}-\w+|inject \S+), started by \S+@\S+ at .* UTC/;
   const pause = (seconds: number) => (): Started =>
     nightly.inject('pause-process', 'worker-1', '--param', 'process=kubelet', '--for', `${seconds}s`);
-  const undos = (): Promise<readonly string[]> => pendingUndosOn(lab.host('worker-1'));
+  const undos = (): Promise<readonly string[]> => activeFaultIdsOn(lab.host('worker-1'));
 
   test('that has switched a host off, another machine is refused but can watch, and the run passes', async () => {
     // The kubeconfig comes from a host that the run may switch off.

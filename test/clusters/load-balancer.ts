@@ -6,8 +6,8 @@ import Docker from 'dockerode';
 import { DockerExecHost } from '../../harness/hosts/docker/docker-exec.ts';
 import { runLocal } from '../../harness/hosts/local.ts';
 import type { Testbed } from '../../harness/hosts/provider.ts';
-import { followEngine, imageExists } from '../../harness/lab/images/engine.ts';
-import { observerContainer } from '../../harness/lab/providers/containers/host-container.ts';
+import { readEngineResponse, imageExists } from '../../harness/lab/images/engine.ts';
+import { observerContainerOptions } from '../../harness/lab/providers/containers/host-container.ts';
 import { startLabContainer } from '../../harness/lab/providers/containers/lab-container.ts';
 import { containerName, imageLabels } from '../../harness/lab/providers/containers/labels.ts';
 import { hostsWithRole } from '../../harness/domain/description.ts';
@@ -37,7 +37,7 @@ export async function startLoadBalancer(
   const { address } = topology.vip;
   const host = new DockerExecHost({ docker, name: NAME, address, container });
   const image = { reference: await proxyImage(docker, topology.observer.name, runId), command: COMMAND };
-  await startLabContainer(observerContainer(descriptor, { name: NAME, address }, image), () =>
+  await startLabContainer(observerContainerOptions(descriptor, { name: NAME, address }, image), () =>
     host.run(['true']),
   );
   const script = '/root/load-balancer.sh';
@@ -84,6 +84,6 @@ async function proxyImage(docker: Docker, observer: string, runId: string): Prom
       forcerm: true,
     },
   );
-  await followEngine(answer, () => undefined);
+  await readEngineResponse(answer, () => undefined);
   return reference;
 }

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { providerKind } from '../../harness/lab/providers/providers.ts';
+import { providerDefinition } from '../../harness/lab/providers/providers.ts';
 import { openToSsh } from '../hosts/ssh-lab.ts';
 import { keptFolder } from '../support/kept-folder.ts';
 import { problemsIn } from '../support/verdicts.ts';
@@ -27,7 +27,7 @@ test('attach, lint, run, inject, watch and down work', async () => {
   };
   onTestFinished(async () => void (await here('down')));
   await expectEnd(here('up'), 0);
-  const provider = await providerKind('containers').open();
+  const provider = await providerDefinition('containers').open();
   const [descriptor] = await provider.list();
   if (!descriptor) throw new Error('no lab');
   const lab = await provider.attach(descriptor);

@@ -15,7 +15,7 @@ import {
 import { openJournal, readRun } from '../../harness/record/journal.ts';
 import type { ScenarioDefinition, Stage } from '../../harness/scenario/definition.ts';
 import { executeScenario } from '../../harness/scenario/execute.ts';
-import { clockOriginNow, runClock } from '../../harness/util/clock.ts';
+import { clockOriginNow, createRunClock } from '../../harness/util/clock.ts';
 import { keptFolder } from '../support/kept-folder.ts';
 
 const SCENARIO_LIMIT_MS = 5 * 60_000;
@@ -45,7 +45,7 @@ export async function perform(
   const journal = openJournal(path);
   try {
     const origin = clockOriginNow();
-    const clock = runClock(origin);
+    const clock = createRunClock(origin);
     const started = {
       type: 'run.started',
       atMs: clock.now(),

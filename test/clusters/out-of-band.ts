@@ -3,7 +3,7 @@
 import type { Host } from '../../harness/hosts/host.ts';
 import type { Testbed } from '../../harness/hosts/provider.ts';
 import { hostsWithRole } from '../../harness/domain/description.ts';
-import { KUBECONFIG } from '../../harness/domain/facts.ts';
+import { FIND_KUBECONFIG_SHELL } from '../../harness/domain/facts.ts';
 
 /**
  * Kubernetes' chains change with its pods, and the engine's DNS resolver uses other ports after each start of the container. The kubelet
@@ -26,7 +26,7 @@ cksum /etc/kubernetes/manifests/* /etc/keepalived/* /etc/systemd/system/*.servic
 `;
 
 const KINDS = 'namespaces,deployments,daemonsets,services,configmaps,clusterroles,clusterrolebindings';
-const IN_API = `export KUBECONFIG=${KUBECONFIG} PATH=$PATH:/opt/stand-in/bin
+const IN_API = `export KUBECONFIG=${FIND_KUBECONFIG_SHELL} PATH=$PATH:/opt/stand-in/bin
 [ ! -e /etc/stand-in/admin.conf ] || KUBECONFIG=/etc/stand-in/admin.conf
 kubectl get ${KINDS} --all-namespaces --no-headers -o custom-columns=K:.kind,S:.metadata.namespace,N:.metadata.name
 kubectl get nodes --no-headers -o custom-columns=N:.metadata.name,U:.spec.unschedulable,T:.spec.taints,L:.metadata.labels

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import type { Provider } from '../../harness/hosts/provider.ts';
-import { providerKind } from '../../harness/lab/providers/providers.ts';
+import { providerDefinition } from '../../harness/lab/providers/providers.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { testImages } from '../hosts/test-images.ts';
@@ -44,7 +44,7 @@ describe('bare hosts over SSH', () => {
     readdirSync(join(folder, 'state/inventory')).map((name) => name.replace(/\.json$/, ''));
 
   beforeAll(async () => {
-    provider = await providerKind('containers').open(await testImages());
+    provider = await providerDefinition('containers').open(await testImages());
     bare = await makeBareHosts({ provider, runId, folder, progress: silentProgress });
     before = await fingerprint();
   });

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { runResultSchema } from '../../harness/judge/result.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
-import { filePath } from '../../harness/lab/images/release/layout.ts';
+import { releaseFilePath } from '../../harness/lab/images/release/layout.ts';
 import { documentedProgram } from '../support/documented-program.ts';
 import { installPackage } from '../support/npm-package.ts';
 import { type Ended } from './holdfast-command.ts';
@@ -28,7 +28,7 @@ export function testRelease({ holdfast, state, reports, mirror }: ReleaseCluster
     const version = await holdfast('exec', 'master1', '--', 'kubectl', 'version', '--output=json');
     expect(JSON.parse(version.stdout)).toMatchObject({ serverVersion: { gitVersion: VERSION } });
     const kubelet = await holdfast('exec', 'master1', '--', 'sha256sum', '/usr/bin/kubelet');
-    const published = readFileSync(join(mirror, `${filePath(VERSION, 'kubelet')}.sha256`), 'utf8');
+    const published = readFileSync(join(mirror, `${releaseFilePath(VERSION, 'kubelet')}.sha256`), 'utf8');
     expect(kubelet.stdout).toBe(`${published}  /usr/bin/kubelet\n`);
   });
 

@@ -6,11 +6,11 @@ import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { buildMirror } from '../fixtures/release-mirror/build-mirror.ts';
 import { Cluster } from '../../harness/cluster/cluster.ts';
-import { steadyStateAttempts } from '../../harness/cluster/state/steady.ts';
+import { createSteadyStatePoller } from '../../harness/cluster/state/steady.ts';
 import type { Testbed } from '../../harness/hosts/provider.ts';
 import { runResultSchema } from '../../harness/judge/result.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
-import { providerKind } from '../../harness/lab/providers/providers.ts';
+import { providerDefinition } from '../../harness/lab/providers/providers.ts';
 import { readRun } from '../../harness/record/journal.ts';
 import { waitFor } from '../../harness/util/wait.ts';
 import { keptFolder } from '../support/kept-folder.ts';
@@ -74,7 +74,7 @@ describe('a cluster that is up', () => {
     await buildMirror(docker, DEFAULT_PROFILE, mirror);
     const up = await holdfast('up', ...RELEASE, '--mirror', mirror);
     expect(up.exitCode, up.stderr).toBe(0);
-    const provider = await providerKind('containers').open();
+    const provider = await providerDefinition('containers').open();
     const [descriptor] = await provider.list();
     if (!descriptor) throw new Error('no lab');
     lab = await provider.attach(descriptor);
@@ -139,7 +139,7 @@ describe('a cluster that is up', () => {
     await power.on();
     // Without any help: containerd, etcd, kubelet, routes and the pod network start with the host.
     const limit = { timeoutMs: 120_000, intervalMs: 1000 };
-    const { findings } = await waitFor('steady state', limit, steadyStateAttempts(cluster));
+    const { findings } = await waitFor('steady state', limit, createSteadyStatePoller(cluster));
     expect(findings).toContain('all etcd members healthy: yes');
     for (const node of ['10.10.103.96', '10.10.103.97']) {
       // The NodePort of each node must reach the pods of both.

@@ -2,17 +2,17 @@
 // is met.
 import { beforeAll, describe, expect, test } from 'vitest';
 import { Cluster } from '../../harness/cluster/cluster.ts';
-import { steadyStateAttempts } from '../../harness/cluster/state/steady.ts';
-import { pendingUndosOn } from '../../harness/faults/undo/on-host.ts';
+import { createSteadyStatePoller } from '../../harness/cluster/state/steady.ts';
+import { activeFaultIdsOn } from '../../harness/faults/undo/on-host.ts';
 import type { Testbed } from '../../harness/hosts/provider.ts';
 import { ClusterRecorder } from '../../harness/measure/recorder/cluster-recorder.ts';
 import type { JournalEvent } from '../../harness/record/events.ts';
 import type { ScenarioDefinition } from '../../harness/scenario/definition.ts';
 import { executeScenario } from '../../harness/scenario/execute.ts';
-import { Injections } from '../../harness/scenario/injections.ts';
+import { FaultInjector } from '../../harness/scenario/injections.ts';
 import { requireHealthy } from '../../harness/scenario/safeguard.ts';
 import type { SafetyPolicy } from '../../harness/scenario/safety/policy.ts';
-import { clockOriginNow, runClock } from '../../harness/util/clock.ts';
+import { clockOriginNow, createRunClock } from '../../harness/util/clock.ts';
 import { EnvironmentError, UsageError } from '../../harness/util/errors.ts';
 import { waitFor } from '../../harness/util/wait.ts';
 
@@ -37,13 +37,13 @@ function asAttached(lab: Testbed): Testbed {
 
 interface Recording {
   readonly events: JournalEvent[];
-  readonly injections: Injections;
+  readonly injections: FaultInjector;
 }
 
 function recording(cluster: Cluster, policy: SafetyPolicy): Recording {
   const events: JournalEvent[] = [];
   const recorder = { append: (event: JournalEvent): void => void events.push(event) };
-  const injections = new Injections(cluster.testbed, recorder, runClock(clockOriginNow()), {
+  const injections = new FaultInjector(cluster.testbed, recorder, createRunClock(clockOriginNow()), {
     policy,
     losesQuorum: true,
     cluster,
@@ -85,14 +85,14 @@ export function testSafety(created: () => Testbed): void {
       expect(await refused({})).toBeInstanceOf(UsageError);
       expect(await refused({ yesBreak: 'sed' })).toBeInstanceOf(UsageError);
       expect((await refused({ yesBreak: 'reference' })).message).toContain('etcd would lose its quorum');
-      expect(await pendingUndosOn(lab.host(NODE))).toEqual([]);
+      expect(await activeFaultIdsOn(lab.host(NODE))).toEqual([]);
     });
 
     test('gets a fault with --yes-break and is healed, and the check of systemd timers leaves nothing behind', async () => {
       const { events, injections } = recording(cluster, CONSENT);
       const wanted = { kind: 'isolate-host', targets: [NODE], params: {}, limitMs: AN_HOUR_MS };
       await injections.inject(wanted);
-      expect(await pendingUndosOn(lab.host(NODE))).toHaveLength(1);
+      expect(await activeFaultIdsOn(lab.host(NODE))).toHaveLength(1);
       expect(await injections.healAll()).toEqual([]);
       expect(events.map(({ type }) => type)).toEqual([
         'snapshot',
@@ -128,7 +128,7 @@ export function testSafety(created: () => Testbed): void {
             /^isolate-host on .* is refused: .* could not undo the fault by itself: /,
           );
           expect(error.message).toMatch(reason);
-          expect(await pendingUndosOn(lab.host(NODE))).toEqual([]);
+          expect(await activeFaultIdsOn(lab.host(NODE))).toEqual([]);
         } finally {
           await shell('for kept in /usr/bin/*.kept; do mv -f $kept ${kept%.kept}; done');
         }
@@ -152,7 +152,7 @@ export function testSafety(created: () => Testbed): void {
     test('rejects "holdfast inject" while it is not healthy', async () => {
       const master = '10-10-102-92.master';
       const steady = (): Promise<unknown> =>
-        waitFor('steady state', { timeoutMs: 120_000, intervalMs: 1_000 }, steadyStateAttempts(cluster));
+        waitFor('steady state', { timeoutMs: 120_000, intervalMs: 1_000 }, createSteadyStatePoller(cluster));
       try {
         await steady();
         await requireHealthy(cluster);
@@ -187,7 +187,7 @@ export function testSafety(created: () => Testbed): void {
         },
       };
       const recorder = { append: (event: JournalEvent) => void events.push(event) };
-      const clock = runClock(clockOriginNow());
+      const clock = createRunClock(clockOriginNow());
       const measuring = new ClusterRecorder({ testbed: attached, journal: recorder, clock });
       await executeScenario({
         name: 'ignores-abort',
@@ -215,7 +215,7 @@ export function testSafety(created: () => Testbed): void {
         .toMatchObject({
           message: 'cannot inject isolate-host: the scenario has already been healed',
         });
-      expect(await pendingUndosOn(lab.host(NODE))).toEqual([]);
+      expect(await activeFaultIdsOn(lab.host(NODE))).toEqual([]);
     }, 300_000);
   });
 }

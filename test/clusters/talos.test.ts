@@ -3,7 +3,7 @@ import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
-import { providerKind } from '../../harness/lab/providers/providers.ts';
+import { providerDefinition } from '../../harness/lab/providers/providers.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { User } from '../distributions/as-a-user.ts';
@@ -46,7 +46,7 @@ describe('the stand-in for Talos', () => {
     (await lab.host(host).run(['sh', '-c', 'ls /var/lib/holdfast/undo; true'])).stdout;
 
   beforeAll(async () => {
-    provider = await providerKind('containers').open(await testImages());
+    provider = await providerDefinition('containers').open(await testImages());
     const where = { provider, runId, folder, progress: silentProgress };
     const cluster = await makeForeignCluster({ ...where, variant: 'Talos', way: 'management' });
     ({ lab, inventory } = cluster);

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { runResultSchema } from '../../harness/judge/result.ts';
-import type { WithoutReport } from '../../harness/lint/without.ts';
+import type { HostRemovalReport } from '../../harness/lint/without.ts';
 import { keptFolder } from '../support/kept-folder.ts';
 import { NO_RETRIES } from './expect-passed.ts';
 import { type Ended, startHoldfast } from './holdfast-command.ts';
@@ -20,12 +20,12 @@ async function kubectl(script: string): Promise<void> {
   expect(exitCode, stderr).toBe(0);
 }
 
-async function without(hosts: string, ...flags: readonly string[]): Promise<WithoutReport & Ended> {
+async function without(hosts: string, ...flags: readonly string[]): Promise<HostRemovalReport & Ended> {
   // A kubeconfig does not show etcd and keepalived, which run outside of pods here.
   const access = hosts.startsWith('cp') ? ['--cluster', 'stacked'] : ['--kubeconfig', lab.kubeconfig];
   const ended = await holdfast('lint', ...access, '--without', hosts, '--json', ...flags);
   expect(ended.stdout, ended.stderr).not.toBe('');
-  return { ...ended, ...(JSON.parse(ended.stdout) as WithoutReport) };
+  return { ...ended, ...(JSON.parse(ended.stdout) as HostRemovalReport) };
 }
 
 function workload(kind: string, app: string, replicas?: number, tolerationSeconds?: number): string {

@@ -4,7 +4,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { identityOf } from '../../harness/hosts/processes.ts';
+import { readProcessIdentity } from '../../harness/hosts/processes.ts';
 import { keptFolder } from '../support/kept-folder.ts';
 import { expectPassed, NO_RETRIES } from './expect-passed.ts';
 import { type Ended, startHoldfast } from './holdfast-command.ts';
@@ -65,8 +65,8 @@ test('the hasty operator replaces it, and does not survive', async () => {
 
 test('down ends the proxy and deletes the kubeconfig', async () => {
   const { pid } = JSON.parse(readFileSync(join(dirname(lab.kubeconfig), 'proxy.json'), 'utf8'));
-  expect(await identityOf(pid)).toBeDefined();
+  expect(await readProcessIdentity(pid)).toBeDefined();
   expect((await holdfast('down', '--cluster', lab.run)).exitCode).toBe(0);
-  expect(await identityOf(pid)).toBeUndefined();
+  expect(await readProcessIdentity(pid)).toBeUndefined();
   expect(existsSync(dirname(lab.kubeconfig))).toBe(false);
 });

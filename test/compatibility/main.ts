@@ -1,8 +1,8 @@
 // The part releases of the night; by itself: npx tsx test/compatibility/main.ts. Runs two scenarios on every minor release that
 // can be had without the download site. Exit code 1 if one fails otherwise than expected of its release.
 import { join } from 'node:path';
-import { PACKAGED_VERSIONS } from '../../harness/lab/images/profiles/packaged.ts';
-import { run } from '../../harness/run/run.ts';
+import { CONDA_FORGE_VERSIONS } from '../../harness/lab/images/profiles/packaged.ts';
+import { runScenarios } from '../../harness/run/run.ts';
 import { EXIT_CODES } from '../../harness/util/errors.ts';
 import { keptFolder } from '../support/kept-folder.ts';
 import { runProgram } from '../support/program.ts';
@@ -29,10 +29,12 @@ await runProgram(async ({ note, signal }) => {
   const reports = keptFolder('releases');
   const verdicts: string[] = [];
   const problems: string[] = [];
-  const newestByMinor = new Map(PACKAGED_VERSIONS.map((version) => [Number(version.split('.')[1]), version]));
+  const newestByMinor = new Map(
+    CONDA_FORGE_VERSIONS.map((version) => [Number(version.split('.')[1]), version]),
+  );
   for (const [minor, version] of newestByMinor) {
     const request = { scenarios: SCENARIOS, kubernetes: version, retries: 0, reports };
-    const { result, folder } = await run(request, { note, signal });
+    const { result, folder } = await runScenarios(request, { note, signal });
     signal.throwIfAborted();
     verdicts.push(`${version} ${result.verdict}`);
     problems.push(...problemsIn(join(folder, 'journal.jsonl'), SCENARIOS, expectedOf(minor)));

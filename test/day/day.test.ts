@@ -4,10 +4,10 @@ import { dirname, join } from 'node:path';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { LintReport } from '../../harness/advise/lint-report.ts';
 import { Cluster } from '../../harness/cluster/cluster.ts';
-import { steadyStateAttempts } from '../../harness/cluster/state/steady.ts';
+import { createSteadyStatePoller } from '../../harness/cluster/state/steady.ts';
 import type { Testbed } from '../../harness/hosts/provider.ts';
 import { type RunResultFile, runResultSchema } from '../../harness/judge/result.ts';
-import { providerKind } from '../../harness/lab/providers/providers.ts';
+import { providerDefinition } from '../../harness/lab/providers/providers.ts';
 import { readRun } from '../../harness/record/journal.ts';
 import { waitFor } from '../../harness/util/wait.ts';
 import { SUITES } from '../../scenarios/suites.ts';
@@ -58,7 +58,7 @@ describe("a user's day", () => {
 
   test('up creates a cluster', async () => {
     await succeed(start('up').ended);
-    const provider = await providerKind('containers').open();
+    const provider = await providerDefinition('containers').open();
     const [descriptor] = await provider.list();
     if (!descriptor) throw new Error('no lab');
     lab = await provider.attach(descriptor);
@@ -120,7 +120,11 @@ describe("a user's day", () => {
       await openToSsh(lab);
       stranger = await settleStranger(lab, await succeed(start('attach', '--print-access').ended));
       const cluster = await Cluster.attach(lab);
-      await waitFor('steady state', { timeoutMs: 210_000, intervalMs: 1_000 }, steadyStateAttempts(cluster));
+      await waitFor(
+        'steady state',
+        { timeoutMs: 210_000, intervalMs: 1_000 },
+        createSteadyStatePoller(cluster),
+      );
       cluster.close();
       unattached = await stateOf(lab);
       const found = await succeed(stranger.holdfast('attach', stranger.inventory, '--json'));

@@ -7,7 +7,7 @@ import { parseArgs } from 'node:util';
 import { format, resolveConfig } from 'prettier';
 import { runLabProgram } from '../fixtures/lab-program.ts';
 import { HoldfastError } from '../../harness/util/errors.ts';
-import { oneOf } from '../../harness/util/suggest.ts';
+import { requireKnownName } from '../../harness/util/suggest.ts';
 import { makeForeignCluster } from '../clusters/foreign-cluster.ts';
 import { User } from '../distributions/as-a-user.ts';
 import { keptFolder } from '../support/kept-folder.ts';
@@ -51,7 +51,7 @@ process.exitCode = await runLabProgram(() => {
     options: { control: { type: 'boolean' }, write: { type: 'boolean' } },
   });
   const names = positionals.map((round) =>
-    round.split(',').map((name) => oneOf(Object.keys(CATALOGUE), 'defect', name)),
+    round.split(',').map((name) => requireKnownName(Object.keys(CATALOGUE), 'defect', name)),
   );
   const rounds = names.length > 0 ? names : ROUNDS;
   return {

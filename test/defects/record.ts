@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { parseArgs, promisify } from 'node:util';
 import { runLabProgram } from '../fixtures/lab-program.ts';
-import { oneOf } from '../../harness/util/suggest.ts';
+import { requireKnownName } from '../../harness/util/suggest.ts';
 import { makeForeignCluster } from '../clusters/foreign-cluster.ts';
 import { User } from '../distributions/as-a-user.ts';
 import { keptFolder } from '../support/kept-folder.ts';
@@ -15,7 +15,9 @@ const RECORD = join(import.meta.dirname, '../snapshots/record.ts');
 
 process.exitCode = await runLabProgram(() => {
   const known = ROUNDS.map(([first = '']) => first);
-  const chosen = parseArgs({ allowPositionals: true }).positionals.map((name) => oneOf(known, 'round', name));
+  const chosen = parseArgs({ allowPositionals: true }).positionals.map((name) =>
+    requireKnownName(known, 'round', name),
+  );
   return {
     title: 'snapshots of hidden defects',
     keep: false,

@@ -6,7 +6,7 @@ import { runLabProgram } from '../fixtures/lab-program.ts';
 import type { LintReport } from '../../harness/advise/lint-report.ts';
 import type { Testbed } from '../../harness/hosts/provider.ts';
 import { HoldfastError } from '../../harness/util/errors.ts';
-import { oneOf } from '../../harness/util/suggest.ts';
+import { requireKnownName } from '../../harness/util/suggest.ts';
 import { makeForeignCluster } from '../clusters/foreign-cluster.ts';
 import { runScript, withKubeconfig } from '../defects/trial.ts';
 import { User } from '../distributions/as-a-user.ts';
@@ -74,7 +74,7 @@ process.exitCode = await runLabProgram(() => {
   const { positionals } = parseArgs({ allowPositionals: true });
   const names =
     positionals.length > 0
-      ? positionals.map((name) => oneOf(Object.keys(STATES), 'state', name))
+      ? positionals.map((name) => requireKnownName(Object.keys(STATES), 'state', name))
       : Object.keys(STATES);
   return {
     title: 'degraded clusters',

@@ -4,7 +4,7 @@
 import { parseArgs } from 'node:util';
 import { runLabProgram } from '../fixtures/lab-program.ts';
 import { EXIT_CODES, HoldfastError } from '../../harness/util/errors.ts';
-import { oneOf } from '../../harness/util/suggest.ts';
+import { requireKnownName } from '../../harness/util/suggest.ts';
 import { makeForeignCluster } from '../clusters/foreign-cluster.ts';
 import { talosAccess } from '../clusters/pod-access.ts';
 import { User } from './as-a-user.ts';
@@ -59,7 +59,7 @@ function tryOn(subject: Subject): Promise<number> {
 }
 
 const names = SUBJECTS.map(({ name }) => name);
-const chosen = values.only?.split(',').map((name) => oneOf(names, 'cluster', name)) ?? names;
+const chosen = values.only?.split(',').map((name) => requireKnownName(names, 'cluster', name)) ?? names;
 for (const subject of SUBJECTS.filter(({ name }) => chosen.includes(name))) {
   const { name, program, needsProgram } = subject;
   if (needsProgram && program && values[program] === undefined) {

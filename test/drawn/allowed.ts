@@ -1,8 +1,8 @@
 // Draws scenarios until the preview on the running cluster allows them.
 import { rmSync } from 'node:fs';
-import { whyImpossible } from '../../harness/run/possible-scenarios.ts';
+import { whyScenarioCannotRun } from '../../harness/run/possible-scenarios.ts';
 import { HoldfastError } from '../../harness/util/errors.ts';
-import { seededRandom, seedFor } from '../../harness/util/random.ts';
+import { seededRandom, deriveSeed } from '../../harness/util/random.ts';
 import { type RunningCluster, topologyOf } from './cluster.ts';
 import type { Design } from './designs.ts';
 import { type Drawn, drawScenario } from './draw.ts';
@@ -36,7 +36,10 @@ export async function drawAllowed(
   const topology = topologyOf(design);
   const allowed: Allowed[] = [];
   // Each scenario has random numbers of its own, so a larger count only adds scenarios.
-  let open = numbers.map((number) => ({ number, random: seededRandom(seedFor(seed, `scenario ${number}`)) }));
+  let open = numbers.map((number) => ({
+    number,
+    random: seededRandom(deriveSeed(seed, `scenario ${number}`)),
+  }));
   for (let draws = 0; open.length > 0; draws += 1) {
     if (draws === DRAWS)
       throw new HoldfastError(`${design.name}: the preview refused ${DRAWS} draws in a row`);
@@ -50,7 +53,7 @@ export async function drawAllowed(
       const preview = previews.find(({ scenario }) => scenario === one.name);
       if (!preview) throw new HoldfastError(`the preview lacks ${one.name}`);
       const located = preview.faults.filter((fault) => 'preview' in fault);
-      const refusal = whyImpossible(preview) ?? whyNoOverlap(located, topology);
+      const refusal = whyScenarioCannotRun(preview) ?? whyNoOverlap(located, topology);
       if (refusal === undefined) allowed.push(one);
       else {
         console.log(`drawing again, because ${describeDrawn(one.drawn)} is refused: ${refusal}`);

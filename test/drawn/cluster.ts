@@ -5,7 +5,7 @@ import type { RunPreview } from '../../harness/advise/preview.ts';
 import { loadTopology } from '../../harness/config/read-topology.ts';
 import { stateDirectory } from '../../harness/hosts/state-directory.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
-import { providerKind } from '../../harness/lab/providers/providers.ts';
+import { providerDefinition } from '../../harness/lab/providers/providers.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
 import type { Description } from '../../harness/domain/description.ts';
 import { describePlan } from '../../harness/domain/topology/topology.ts';
@@ -13,7 +13,7 @@ import { newRunId } from '../../harness/record/run-folder.ts';
 import { prepareImages } from '../../harness/run/labs/prepare-images.ts';
 import { claimTestbed } from '../../harness/run/testbeds/leases.ts';
 import { HoldfastError } from '../../harness/util/errors.ts';
-import { phaseInLines, silentProgress } from '../../harness/util/progress.ts';
+import { plainTextPhaseRunner, silentProgress } from '../../harness/util/progress.ts';
 import { waitFor } from '../../harness/util/wait.ts';
 import { FOREIGN_TOPOLOGY, makeForeignCluster } from '../clusters/foreign-cluster.ts';
 import { type Ended, endOf, startHoldfast } from '../clusters/holdfast-command.ts';
@@ -52,8 +52,8 @@ export class RunningCluster {
   static async create({ topology }: Design, folder: string, signal: AbortSignal): Promise<RunningCluster> {
     if (topology !== undefined)
       return new RunningCluster(await keepLab(topology, signal), stateDirectory(), signal);
-    const images = await prepareImages(DEFAULT_PROFILE, phaseInLines(console.error), signal);
-    const provider = await providerKind('containers').open(images);
+    const images = await prepareImages(DEFAULT_PROFILE, plainTextPhaseRunner(console.error), signal);
+    const provider = await providerDefinition('containers').open(images);
     const runId = newRunId(new Date());
     await claimTestbed(runId);
     const files = join(folder, runId);

@@ -1,12 +1,12 @@
 // Draws scenarios from the registries of faults and targets. The same seed gives the same scenarios.
-import type { Fault, FaultParams, Parameter } from '../../harness/faults/fault.ts';
+import type { Fault, FaultParams, FaultParameter } from '../../harness/faults/fault.ts';
 import { FAULTS } from '../../harness/faults/index.ts';
 import { type Description, type HostRole, hostsWithRole } from '../../harness/domain/description.ts';
 import { nodeGraceMs } from '../../harness/domain/facts.ts';
-import { locateFaults } from '../../harness/scenario/rehearsal/locate.ts';
-import { rolesByDesign } from '../../harness/scenario/by-design.ts';
+import { resolveAllFaultTargets } from '../../harness/scenario/rehearsal/locate.ts';
+import { assumedRolesFromTopology } from '../../harness/scenario/assumed-roles.ts';
 import type { DeclaredFault } from '../../harness/scenario/declared-faults.ts';
-import { type Random, SELECTOR_SUMMARIES } from '../../harness/scenario/targets.ts';
+import { type RandomSource, TARGET_SUMMARIES } from '../../harness/scenario/targets.ts';
 import { UsageError } from '../../harness/util/errors.ts';
 
 export interface DrawnFault {
@@ -43,14 +43,14 @@ const HOSTS_OF: Readonly<Record<string, HostRole>> = {
   'kube-scheduler': 'master',
 };
 
-function pick<T>(items: readonly T[], random: Random): T {
+function pick<T>(items: readonly T[], random: RandomSource): T {
   const item = items[Math.floor(random() * items.length)];
   if (item === undefined) throw new Error('nothing to draw from');
   return item;
 }
 
 /** The hosts may still lack what a fault needs, which only a preview on the running cluster shows. */
-export async function drawScenario(topology: Description, random: Random): Promise<Drawn> {
+export async function drawScenario(topology: Description, random: RandomSource): Promise<Drawn> {
   const first = await drawFault(topology, random);
   const forS = Math.round(between(SHORTEST_S, (2 * nodeGraceMs(topology)) / 1000, random));
   if (random() >= SHARE_WITH_SECOND) return { first, forS };
@@ -59,7 +59,7 @@ export async function drawScenario(topology: Description, random: Random): Promi
 }
 
 /** The fault is drawn first, so that one with few possible targets is as likely as any other. */
-async function drawFault(topology: Description, random: Random): Promise<DrawnFault> {
+async function drawFault(topology: Description, random: RandomSource): Promise<DrawnFault> {
   for (;;) {
     const fault = pick(FAULTS, random);
     for (let tried = 0; tried < TRIES; tried += 1) {
@@ -75,10 +75,10 @@ function targetsOf(topology: Description): readonly string[] {
   const places = (['master', 'node'] as const).flatMap((role) =>
     hostsWithRole(topology, role).map((_, index) => `${role}${index + 1}`),
   );
-  return [...SELECTOR_SUMMARIES.flatMap(({ name }) => (name.startsWith('random') ? [] : name)), ...places];
+  return [...TARGET_SUMMARIES.flatMap(({ name }) => (name.startsWith('random') ? [] : name)), ...places];
 }
 
-function drawParams({ parameters = {} }: Fault, topology: Description, random: Random): FaultParams {
+function drawParams({ parameters = {} }: Fault, topology: Description, random: RandomSource): FaultParams {
   const drawn = Object.entries(parameters).flatMap(([name, parameter]) => {
     if (parameter.default !== undefined && random() < 0.5) return [];
     const texts = TEXTS[name]?.(topology);
@@ -90,8 +90,8 @@ function drawParams({ parameters = {} }: Fault, topology: Description, random: R
 
 /** undefined for a free text. */
 function drawValue(
-  { values, min, max, default: usual }: Parameter,
-  random: Random,
+  { values, min, max, default: usual }: FaultParameter,
+  random: RandomSource,
 ): FaultParams[string] | undefined {
   if (values) return pick(values, random);
   if (typeof usual === 'boolean') return !usual;
@@ -104,15 +104,15 @@ function drawValue(
 }
 
 /** Each doubling is equally likely, so short faults are as common as long ones. */
-function between(least: number, most: number, random: Random): number {
+function between(least: number, most: number, random: RandomSource): number {
   return least * (most / least) ** random();
 }
 
 /** Whether holdfast accepts it as input, and its process runs on the targets. */
 async function fitsDesign(drawn: DrawnFault, topology: Description): Promise<boolean> {
-  const context = { cluster: rolesByDesign(topology), random: () => 0 };
+  const context = { cluster: assumedRolesFromTopology(topology), random: () => 0 };
   try {
-    const [located] = await locateFaults({ faults: { drawn: drawn as DeclaredFault } }, context);
+    const [located] = await resolveAllFaultTargets({ faults: { drawn: drawn as DeclaredFault } }, context);
     if (!located || 'unresolved' in located) return false;
     const role = HOSTS_OF[String(drawn.params['process'])];
     const possible = (role ? hostsWithRole(topology, role) : topology.hosts).map(({ name }) => name);

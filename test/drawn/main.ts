@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { stringify } from 'yaml';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
-import { withEngine } from '../../harness/run/labs/prepare-images.ts';
+import { withDockerEngine } from '../../harness/run/labs/prepare-images.ts';
 import { EXIT_CODES } from '../../harness/util/errors.ts';
-import { count } from '../../harness/util/text.ts';
+import { pluralize } from '../../harness/util/text.ts';
 import { keptFolder } from '../support/kept-folder.ts';
 import { runProgram } from '../support/program.ts';
 import { wholeNumber } from '../support/whole-number.ts';
@@ -77,7 +77,7 @@ async function tryDesign(design: Design, numbers: readonly number[], request: Re
     const cluster = await RunningCluster.create(design, request.temporary, request.signal);
     try {
       open ??= await drawAllowed(numbers, { seed: request.seed, design, cluster, folder });
-      console.log(`running ${count(open.length, 'scenario')}; reports: ${join(folder, 'latest')}`);
+      console.log(`running ${pluralize(open.length, 'scenario')}; reports: ${join(folder, 'latest')}`);
       const settings = join(folder, 'holdfast.yaml');
       writeFileSync(
         settings,
@@ -107,7 +107,7 @@ await runProgram(async ({ signal }) => {
   const [kept, temporary] = [keptFolder(`drawn/${seed}`), mkdtempSync(join(tmpdir(), 'holdfast-drawn-'))];
   const tried: Tried[] = [];
   try {
-    await withEngine(async () => {
+    await withDockerEngine(async () => {
       for (const design of DESIGNS) {
         const own = scenariosOn(design, seed, wanted);
         if (own.length > 0) tried.push(...(await tryDesign(design, own, { seed, kept, temporary, signal })));

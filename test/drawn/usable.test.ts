@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
-import { scenarioResult } from '../../harness/judge/results/judge.ts';
+import { judgeScenario } from '../../harness/judge/results/judge.ts';
 import { parseSettings } from '../../harness/run/options/settings-file.ts';
 import { caseRecord, storedRecord } from '../journals/stored.ts';
 import { worsened } from '../journals/worsen.ts';
@@ -16,7 +16,7 @@ import {
   wrongCauses,
 } from './usable.ts';
 
-const PASSED = scenarioResult(storedRecord('power-off-vip-holder'));
+const PASSED = judgeScenario(storedRecord('power-off-vip-holder'));
 
 test('a clean pass that judged the API is usable', () => {
   expect(whyUnusable(PASSED)).toEqual([]);
@@ -48,7 +48,7 @@ test('a failure is usable only if the design has that weakness under that fault,
       forS: 20,
     } as Drawn);
     const { accept = [] } = parseSettings(JSON.stringify({ accept: entries }), 'holdfast.yaml');
-    return scenarioResult({ ...from, run: { ...from.run, accept } });
+    return judgeScenario({ ...from, run: { ...from.run, accept } });
   };
   expect(whyUnusable(resultUnder('bandwidth'))).toEqual([]);
   expect(wrongCauses(resultUnder('bandwidth'))).toEqual([]);

@@ -1,7 +1,7 @@
 // Whether an engineer could use a verdict, and what it was based on.
 import { runResultSchema, type ScenarioResult } from '../../harness/judge/result.ts';
-import { disruptionsIn } from '../../harness/judge/results/outage-results.ts';
-import { readableBounds, readableTime, shortened } from '../../harness/util/text.ts';
+import { disruptionsOfResult } from '../../harness/judge/results/outage-results.ts';
+import { formatRoundedTimeRange, formatRoundedTime, truncateMiddle } from '../../harness/util/text.ts';
 import { unaccepted } from '../support/verdicts.ts';
 
 const OF_THE_API = ['API', 'API reads', 'API writes'];
@@ -92,7 +92,7 @@ function probesOf({ probes }: ScenarioResult, wanted: string): readonly string[]
 export function predictionOf({ expectations = [] }: ScenarioResult): string {
   const predicted = Object.entries(SHOWN).flatMap(([capability, label]) => {
     const { expected, withinMs } = expectations.find((one) => one.capability === capability) ?? {};
-    const limit = withinMs === undefined ? '' : ` for ${readableTime(withinMs)}`;
+    const limit = withinMs === undefined ? '' : ` for ${formatRoundedTime(withinMs)}`;
     return expected ? `${label} ${expected.replaceAll('-', ' ')}${limit}` : [];
   });
   return predicted.join(', ') || 'nothing';
@@ -103,10 +103,10 @@ export function outcomeOf(result: ScenarioResult): readonly string[] {
   const { verdict, cleanliness, causes = [], checks, unavailable } = result;
   const measured = Object.entries(SHOWN).flatMap(([capability, label]) => {
     const probes = probesOf(result, capability);
-    const [longest] = disruptionsIn(result)
+    const [longest] = disruptionsOfResult(result)
       .filter(({ probe }) => probes.includes(probe))
       .toSorted((one, other) => other.lowerMs - one.lowerMs);
-    if (longest) return `${label} down for ${readableBounds(longest.lowerMs, longest.upperMs)}`;
+    if (longest) return `${label} down for ${formatRoundedTimeRange(longest.lowerMs, longest.upperMs)}`;
     return `${label} ${probes.length > 0 ? 'up' : 'not measured'}`;
   });
   const broken = checks.find((one) => one.verdict === verdict && verdict !== 'pass');
@@ -114,6 +114,6 @@ export function outcomeOf(result: ScenarioResult): readonly string[] {
   return [
     measured.join(', '),
     [verdict, cleanliness, ...causes.map(({ name }) => name)].join(', '),
-    ...(reason === undefined ? [] : [shortened(reason, EXPLANATION_CHARACTERS)]),
+    ...(reason === undefined ? [] : [truncateMiddle(reason, EXPLANATION_CHARACTERS)]),
   ];
 }

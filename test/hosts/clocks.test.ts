@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { DockerExecHost } from '../../harness/hosts/docker/docker-exec.ts';
 import type { HostStream, RunOptions, RunResult, StreamOptions } from '../../harness/hosts/host.ts';
 import { MeasuredClocks } from '../../harness/measure/clock/host-clocks.ts';
-import { CLOCK_WAYS, type ClockWay } from '../../harness/measure/clock/ways.ts';
+import { CLOCK_READ_METHODS, type ClockReadMethod } from '../../harness/measure/clock/read-methods.ts';
 import { startVipMonitor } from '../../harness/measure/monitors/vip.ts';
 import { startProbes } from '../../harness/measure/probes/sampler.ts';
 import type {
@@ -14,16 +14,16 @@ import type {
   JournalEvent,
   ProbeDefinition,
   Sample,
-  VipAddress,
+  VipAddressEvent,
 } from '../../harness/record/events.ts';
-import { clockOriginNow, runClock } from '../../harness/util/clock.ts';
+import { clockOriginNow, createRunClock } from '../../harness/util/clock.ts';
 import { waitFor } from '../../harness/util/wait.ts';
 import { testImages } from './test-images.ts';
 
 const AHEAD_S = 86_400;
 const VIP = '10.10.102.21';
 const docker = new Docker();
-const clock = runClock(clockOriginNow());
+const clock = createRunClock(clockOriginNow());
 
 /** Runs every command in the time namespace of one process of the container. */
 class HostAhead extends DockerExecHost {
@@ -95,7 +95,7 @@ interface Record {
   readonly journal: { append(event: JournalEvent): void };
 }
 
-function recording(ways?: readonly ClockWay[]): Record {
+function recording(ways?: readonly ClockReadMethod[]): Record {
   const events: JournalEvent[] = [];
   const journal = { append: (event: JournalEvent): void => void events.push(event) };
   return { events, journal, clocks: new MeasuredClocks({ journal, clock, ...(ways && { ways }) }) };
@@ -114,7 +114,7 @@ test('a container on this machine is recognized by its shared clock', async () =
 });
 
 /** The methods that the image supports. */
-const installed: readonly ClockWay[] = ['perl', 'node', 'timer_list', 'uptime'];
+const installed: readonly ClockReadMethod[] = ['perl', 'node', 'timer_list', 'uptime'];
 
 describe.each(installed)('a host that is a day ahead, measured with %s', (way) => {
   test('has the correct offset, within the reported uncertainty', async () => {
@@ -136,7 +136,7 @@ test('the first available method is used', async () => {
   const { clocks, events } = recording();
   await clocks.of(under.ahead);
   await clocks.stop();
-  expect(measures(events)[0]?.way).toBe(CLOCK_WAYS[0]);
+  expect(measures(events)[0]?.way).toBe(CLOCK_READ_METHODS[0]);
 });
 
 test('VIP events of such a host get the correct run time', async () => {
@@ -145,7 +145,8 @@ test('VIP events of such a host get the correct run time', async () => {
   const beforeMs = clock.now();
   await under.ahead.run(['ip', 'address', 'add', `${VIP}/32`, 'dev', 'lo']);
   const afterMs = clock.now();
-  const isGain = (event: JournalEvent): event is VipAddress => event.type === 'vip.address' && event.present;
+  const isGain = (event: JournalEvent): event is VipAddressEvent =>
+    event.type === 'vip.address' && event.present;
   const gained = await waitFor('the address', { timeoutMs: 5_000, intervalMs: 20 }, () => {
     const event = events.find(isGain);
     return Promise.resolve(event ? { done: event } : { missing: JSON.stringify(events) });

@@ -1,7 +1,7 @@
 // The sockets that a real kernel keeps when its host gives up the VIP. Only a waiting client may fail a scenario.
 import { expect, onTestFinished, test } from 'vitest';
-import { withDeadConnections } from '../../harness/cluster/state/dead-connections.ts';
-import { providerKind } from '../../harness/lab/providers/providers.ts';
+import { findHostsWithDeadConnections } from '../../harness/cluster/state/dead-connections.ts';
+import { providerDefinition } from '../../harness/lab/providers/providers.ts';
 import { endpointPort } from '../../harness/domain/facts.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
@@ -15,7 +15,7 @@ const SOON = { timeout: 30_000, interval: 200 };
 
 test('a former holder has dead connections only while a client of its own waits', async () => {
   const runId = newRunId(new Date());
-  const provider = await providerKind('containers').open(await testImages());
+  const provider = await providerDefinition('containers').open(await testImages());
   onTestFinished(async () => void (await provider.destroy(runId)));
   const lab = await provider.provision({ topology: TOPOLOGY, runId, progress: silentProgress });
   // Beside other labs, this one gets other addresses than its topology names.
@@ -33,12 +33,12 @@ test('a former holder has dead connections only while a client of its own waits'
   const [own, other] = await Promise.all([holder.stream(client), lab.observer.stream(client)]);
   onTestFinished(() => other.close());
   await expect.poll(sockets, SOON).toBe('ESTAB ESTAB ESTAB LISTEN');
-  expect(await withDeadConnections(lab)).toEqual([]);
+  expect(await findHostsWithDeadConnections(lab)).toEqual([]);
 
   await shell(`ip address del ${vip}/32 dev eth0`);
-  expect(await withDeadConnections(lab)).toEqual([HOLDER]);
+  expect(await findHostsWithDeadConnections(lab)).toEqual([HOLDER]);
 
   await own.close();
   await expect.poll(sockets, SOON).toBe('ESTAB ESTAB FIN-WAIT-1 LISTEN');
-  expect(await withDeadConnections(lab)).toEqual([]);
+  expect(await findHostsWithDeadConnections(lab)).toEqual([]);
 });

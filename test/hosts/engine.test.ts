@@ -10,9 +10,12 @@ import { promisify } from 'node:util';
 import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { takeLease } from '../../harness/hosts/leases.ts';
-import { familyOf } from '../../harness/hosts/processes.ts';
+import { listProcessTree } from '../../harness/hosts/processes.ts';
 import { runLabels } from '../../harness/lab/providers/containers/labels.ts';
-import { cgroupArguments, type EngineMachine } from '../../harness/lab/providers/engine/engine-daemon.ts';
+import {
+  cgroupArguments,
+  type DockerdEnvironment,
+} from '../../harness/lab/providers/engine/engine-daemon.ts';
 import { ensureEngine, hasEngineDied, releaseEngine } from '../../harness/lab/providers/engine/engine.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 
@@ -23,7 +26,7 @@ describe('an engine that holdfast starts itself', () => {
   // `ip netns exec` would mount another /sys, without the cgroups that dockerd needs.
   const inNamespace = ['nsenter', `--net=/run/netns/${namespace}`];
   let folder: string;
-  let machine: EngineMachine;
+  let machine: DockerdEnvironment;
   let daemonPid: number;
 
   const kernel = async (): Promise<string> => {
@@ -103,7 +106,7 @@ describe('an engine that holdfast starts itself', () => {
     'it has the CPU share of a host, unlike its caller',
     async () => {
       const groupOf = (pid: number): string => readFileSync(`/proc/${pid}/autogroup`, 'utf8');
-      for (const pid of await familyOf(daemonPid)) expect(groupOf(pid)).toContain('nice -6');
+      for (const pid of await listProcessTree(daemonPid)) expect(groupOf(pid)).toContain('nice -6');
       expect(groupOf(process.pid)).toContain('nice 0');
     },
   );

@@ -6,8 +6,8 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { byGrpc } from '../../harness/measure/prober/programs/etcd-grpc.ts';
-import { tlsMaterial } from '../../harness/measure/prober/transport/tls-material.ts';
+import { createGrpcEtcdClient } from '../../harness/measure/prober/programs/etcd-grpc.ts';
+import { parseTlsMaterial } from '../../harness/measure/prober/transport/tls-material.ts';
 import { copyEtcd } from './etcd-program.ts';
 
 async function freeUrl(): Promise<string> {
@@ -56,10 +56,10 @@ test('gRPC shows the leader, an alarm, a member that hangs, and one that is gone
     capability: 'etcd',
   } as const;
   const config = { probes: [definition], maxDurationMs: 0 };
-  const { askHealth, askAccount } = byGrpc({
+  const { checkHealth: askHealth, readRaftStatus: askAccount } = createGrpcEtcdClient({
     definition,
     config,
-    tls: tlsMaterial(config),
+    tls: parseTlsMaterial(config),
     say: () => undefined,
   });
   const expectHealth = (failure: string | undefined): Promise<void> =>

@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { readEtcdMembers } from '../../harness/cluster/snapshot/etcd.ts';
-import { hostsOf } from '../../harness/cluster/snapshot/hosts.ts';
+import { createHostScriptRunner } from '../../harness/cluster/snapshot/hosts.ts';
 import { loadTopology } from '../../harness/config/read-topology.ts';
 import { LocalHost } from '../../harness/hosts/local-host.ts';
 import { runLocal } from '../../harness/hosts/local.ts';
-import { isUnread, problemOf } from '../../harness/domain/snapshot.ts';
+import { isUnread, describeHealthProblem } from '../../harness/domain/snapshot.ts';
 import { fakeLab } from '../support/hosts/fake-lab.ts';
 import { copyEtcd } from './etcd-program.ts';
 
@@ -57,12 +57,12 @@ async function membersSeenFrom(...listed: readonly string[]): Promise<readonly s
     ...fakeLab({ ...loadTopology().topology, hosts }),
     host: (name: string) => new LocalHost(name, '127.0.0.1'),
   };
-  const members = await readEtcdMembers(hostsOf(testbed, []));
+  const members = await readEtcdMembers(createHostScriptRunner(testbed, []));
   if (isUnread(members)) return members.unread;
   return members
     .map(({ name, host, isVoter, health }) => {
       const member = `${name}${host ? ` on ${host}` : ''}${isVoter ? '' : ', a learner,'}`;
-      return problemOf(member, health) ?? member;
+      return describeHealthProblem(member, health) ?? member;
     })
     .toSorted();
 }

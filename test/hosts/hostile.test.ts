@@ -1,16 +1,16 @@
 // Undos on hosts that are hostile, but ordinary. holdfast is gone, so the host's timer has to end each fault.
 import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { inspectHosts } from '../../harness/cluster/state/host-state.ts';
+import { readHostStates } from '../../harness/cluster/state/host-state.ts';
 import type { FaultCall, FaultParams } from '../../harness/faults/fault.ts';
-import { faultNamed } from '../../harness/faults/index.ts';
-import { completeParams } from '../../harness/faults/parameters.ts';
-import { undoPath } from '../../harness/faults/undo/own-undo.ts';
+import { faultByName } from '../../harness/faults/index.ts';
+import { resolveFaultParams } from '../../harness/faults/parameters.ts';
+import { undoScriptPath } from '../../harness/faults/undo/undo-script.ts';
 import { runLocal } from '../../harness/hosts/local.ts';
 import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
-import { KUBELET_SETTINGS } from '../../harness/lab/providers/containers/host-container.ts';
+import { KUBELET_SYSCTLS } from '../../harness/lab/providers/containers/host-container.ts';
 import { containerName } from '../../harness/lab/providers/containers/labels.ts';
-import { providerKind } from '../../harness/lab/providers/providers.ts';
+import { providerDefinition } from '../../harness/lab/providers/providers.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { explainError } from '../../harness/util/errors.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
@@ -45,7 +45,7 @@ describe('a hostile host', () => {
   let lab: Testbed;
   const shell = async (script: string): Promise<string> =>
     (await lab.host(TARGET).run(['sh', '-euc', script])).stdout;
-  const state = async (): Promise<unknown> => (await inspectHosts(lab, [TARGET])).get(TARGET)?.parts;
+  const state = async (): Promise<unknown> => (await readHostStates(lab, [TARGET])).get(TARGET)?.parts;
 
   /** The host's image has no nft. */
   async function nft(commands: string): Promise<string> {
@@ -56,7 +56,7 @@ describe('a hostile host', () => {
   }
 
   function callOf(name: string, given: FaultParams = {}): FaultCall {
-    const params = completeParams(faultNamed(name), given);
+    const params = resolveFaultParams(faultByName(name), given);
     return {
       testbed: lab,
       topology: lab.descriptor.topology,
@@ -77,7 +77,7 @@ describe('a hostile host', () => {
 
   beforeAll(async () => {
     await ensurePackages(['nftables']);
-    provider = await providerKind('containers').open(await testImages());
+    provider = await providerDefinition('containers').open(await testImages());
     lab = await provider.provision({ topology: TOPOLOGY, runId, progress: silentProgress });
   });
   afterAll(async () => {
@@ -95,13 +95,15 @@ describe('a hostile host', () => {
     await nft(`flush ruleset\n${NATIVE_RULES}`);
     await expect(shell('iptables -t mangle -S')).rejects.toThrow('incompatible');
     const before = await state();
-    const [fault, call] = [faultNamed(name), callOf(name, params)];
+    const [fault, call] = [faultByName(name), callOf(name, params)];
     expect(await fault.unavailable?.(call)).toBeUndefined();
     await shell(fault.scripts?.(call).find(({ host }) => host === TARGET)?.trial ?? '');
     await fault.inject(call);
     try {
       expect((await fault.evidence(call)).filter(({ holds }) => !holds)).toEqual([]);
-      await lab.host(OTHER).run(['sh', '-c', `[ ! -e ${undoPath(call.id)} ] || sh ${undoPath(call.id)}`]);
+      await lab
+        .host(OTHER)
+        .run(['sh', '-c', `[ ! -e ${undoScriptPath(call.id)} ] || sh ${undoScriptPath(call.id)}`]);
       await shell(FILL_DISKS);
       await expectUndoneByTimer(call);
     } finally {
@@ -116,13 +118,13 @@ describe('a hostile host', () => {
   ])('whose firewall %s during the fault ends it', async (_, reload) => {
     await nft('flush ruleset');
     const call = callOf('isolate-host');
-    await faultNamed('isolate-host').inject(call);
+    await faultByName('isolate-host').inject(call);
     await reload();
     await expectUndoneByTimer(call);
   });
 
   test('whose timers lack a folder of the PATH ends the fault', async () => {
-    const [fault, call] = [faultNamed('isolate-host'), callOf('isolate-host')];
+    const [fault, call] = [faultByName('isolate-host'), callOf('isolate-host')];
     await shell(
       'mv /usr/sbin/tc /usr/local/bin/; systemctl set-environment PATH=/usr/sbin:/usr/bin:/sbin:/bin',
     );
@@ -131,11 +133,11 @@ describe('a hostile host', () => {
   });
 
   test('on which one step fails gets the others, and the user gets the command', async () => {
-    const [fault, call] = [faultNamed('isolate-host'), callOf('isolate-host')];
+    const [fault, call] = [faultByName('isolate-host'), callOf('isolate-host')];
     await fault.inject(call);
     await shell(`printf '#!/bin/sh\\necho broken; exit 4\\n' | install /dev/stdin /usr/local/sbin/iptables`);
     const failure = await fault.heal(call).catch(explainError);
-    expect(failure).toContain(`sh -x ${undoPath(call.id)}`);
+    expect(failure).toContain(`sh -x ${undoScriptPath(call.id)}`);
     expect(await shell('tc qdisc show dev eth0; arptables-save')).not.toMatch(/pfifo|holdfast/);
     await expect(shell(fault.scripts?.(call)[0]?.trial ?? '')).rejects.toThrow('broken');
     await shell('rm /usr/local/sbin/iptables');
@@ -143,7 +145,7 @@ describe('a hostile host', () => {
   });
 
   test('has copies of the kernel settings that kubelet changes', async () => {
-    const files = KUBELET_SETTINGS.map((setting) => `/proc/sys/${setting}`);
+    const files = KUBELET_SYSCTLS.map((setting) => `/proc/sys/${setting}`);
     const kinds = await shell(`stat -f -c %T ${files.join(' ')}`);
     expect(kinds).toBe('tmpfs\n'.repeat(files.length));
   });

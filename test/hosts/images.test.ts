@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import Docker from 'dockerode';
 import { expect, onTestFinished, test } from 'vitest';
 import { ensureImages, ImageBuildError, missingImages } from '../../harness/lab/images/index.ts';
-import { planFrom } from '../../harness/lab/images/plan.ts';
+import { planImagesFromContexts } from '../../harness/lab/images/plan.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
-import { Workshop } from '../../harness/lab/images/workshop.ts';
+import { ImageBuilder } from '../../harness/lab/images/image-builder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { testImages } from './test-images.ts';
 
@@ -23,11 +23,11 @@ async function temporaryFolder(): Promise<string> {
 async function buildWith(command: string, logDir: string, signal?: AbortSignal): Promise<void> {
   const { observer } = await testImages();
   const dockerfile = Buffer.from(`FROM ${observer}\nRUN ${command}\n`);
-  const plan = planFrom(
+  const plan = planImagesFromContexts(
     [{ name: 'broken', recipe: { kind: 'build', context: '', parents: {}, args: {} } }],
     () => [{ path: 'Dockerfile', mode: 0o644, content: dockerfile }],
   );
-  const workshop = new Workshop({
+  const workshop = new ImageBuilder({
     docker,
     plan,
     logDir,

@@ -11,11 +11,11 @@ import {
   ClusterLock,
   type LockRequest,
   requireLock,
-  whoUses,
+  checkClusterInUse,
 } from '../../harness/cluster/lock/cluster-lock.ts';
 import { loadTopology } from '../../harness/config/read-topology.ts';
 import { DockerExecHost } from '../../harness/hosts/docker/docker-exec.ts';
-import { identityOf } from '../../harness/hosts/processes.ts';
+import { readProcessIdentity } from '../../harness/hosts/processes.ts';
 import type { Testbed } from '../../harness/hosts/provider.ts';
 import { fakeLab } from '../support/hosts/fake-lab.ts';
 import { testImages } from './test-images.ts';
@@ -50,7 +50,7 @@ const onAll = (script: string): Promise<readonly string[]> =>
   Promise.all(NAMES.map(async (name) => (await hostOf(name).run(['sh', '-c', script])).stdout.trim()));
 const silentFor = (seconds: number): Promise<unknown> =>
   onAll(`echo $(($(cut -d . -f 1 /proc/uptime) - ${seconds})) > /run/holdfast-lock`);
-const holder = async (): Promise<string | undefined> => (await whoUses(testbedOf()))?.message;
+const holder = async (): Promise<string | undefined> => (await checkClusterInUse(testbedOf()))?.message;
 
 beforeAll(async () => {
   vi.stubEnv('HOLDFAST_STATE_DIR', state);
@@ -124,7 +124,7 @@ test('it expires after a minute of silence, and its run then stops', async () =>
 test('that of a process that was killed on this machine does not count', async () => {
   const first = await take('run 1');
   const child = spawn('sleep', ['600']);
-  const owner = { ...(await identityOf(child.pid ?? 0)), machine: hostname() };
+  const owner = { ...(await readProcessIdentity(child.pid ?? 0)), machine: hostname() };
   writeFileSync(join(state, 'locks', first.id), JSON.stringify(owner));
   expect(await holder()).toContain('run 1');
   child.kill('SIGKILL');

@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { FaultCall, FaultParams } from '../../harness/faults/fault.ts';
-import { faultNamed } from '../../harness/faults/index.ts';
-import { completeParams } from '../../harness/faults/parameters.ts';
+import { faultByName } from '../../harness/faults/index.ts';
+import { resolveFaultParams } from '../../harness/faults/parameters.ts';
 import type { Host } from '../../harness/hosts/host.ts';
 import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
 import { InventoryProvider } from '../../harness/lab/providers/inventory/inventory.ts';
-import { LabNotes } from '../../harness/lab/providers/lab-notes.ts';
-import { providerKind } from '../../harness/lab/providers/providers.ts';
+import { TestbedRecordStore } from '../../harness/lab/providers/lab-notes.ts';
+import { providerDefinition } from '../../harness/lab/providers/providers.ts';
 import type { TestbedDescriptor } from '../../harness/domain/description.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
@@ -27,7 +27,7 @@ true`;
 describe('SSH over the network with the fault', () => {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-own-connection-'));
   const runId = newRunId(new Date());
-  const found = new InventoryProvider(new LabNotes(join(folder, 'notes')));
+  const found = new InventoryProvider(new TestbedRecordStore(join(folder, 'notes')));
   let provider: Provider;
   let outside: Testbed;
   let descriptor: TestbedDescriptor;
@@ -35,7 +35,7 @@ describe('SSH over the network with the fault', () => {
   const overSsh = (): Promise<Testbed> => found.attach(descriptor);
 
   beforeAll(async () => {
-    provider = await providerKind('containers').open(await testImages());
+    provider = await providerDefinition('containers').open(await testImages());
     const topology = { ...FOREIGN_TOPOLOGY, hosts: FOREIGN_TOPOLOGY.hosts.slice(0, 2) };
     const options = { provider, runId, folder, progress: silentProgress, way: 'lab' as const };
     ({ lab: outside } = await makeForeignHosts(topology, options));
@@ -53,7 +53,7 @@ describe('SSH over the network with the fault', () => {
   });
 
   async function callOf(fault: string, given: FaultParams = {}): Promise<FaultCall> {
-    const params = completeParams(faultNamed(fault), given);
+    const params = resolveFaultParams(faultByName(fault), given);
     const { topology } = descriptor;
     return {
       testbed: await overSsh(),
@@ -68,7 +68,7 @@ describe('SSH over the network with the fault', () => {
   /** Injects the fault, checks its evidence, runs `look` and heals the fault. */
   async function under(fault: string, params: FaultParams, look: () => Promise<void>): Promise<void> {
     const call = await callOf(fault, params);
-    const one = faultNamed(fault);
+    const one = faultByName(fault);
     expect(await one.unavailable?.(call)).toBeUndefined();
     try {
       await one.inject(call);
@@ -169,11 +169,11 @@ ip address del ${vip}/32 dev eth0`;
   });
 
   test('prevents the fault interface-down, which would interrupt it', async () => {
-    const refused = await faultNamed('interface-down').unavailable?.(await callOf('interface-down'));
+    const refused = await faultByName('interface-down').unavailable?.(await callOf('interface-down'));
     expect(refused).toBe(
       `${TARGET}: SSH comes by its interface eth0, which would be gone: reach it by an address of another network (host: of its ssh: in the inventory)`,
     );
     const past = { ...(await callOf('interface-down')), testbed: outside };
-    expect(await faultNamed('interface-down').unavailable?.(past)).toBeUndefined();
+    expect(await faultByName('interface-down').unavailable?.(past)).toBeUndefined();
   });
 });

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { Host, Power } from '../../harness/hosts/host.ts';
 import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
 import type { HostPlan } from '../../harness/domain/description.ts';
-import { planIn } from '../../harness/domain/topology/topology.ts';
+import { requireDescribedTopology } from '../../harness/domain/topology/topology.ts';
 import { UsageError } from '../../harness/util/errors.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { waitFor } from '../../harness/util/wait.ts';
@@ -53,7 +53,9 @@ function castOf(under: ProviderUnderTest): Cast {
 
 function declareAddressTests(under: ProviderUnderTest): void {
   test('hosts have the names and addresses of the topology', async () => {
-    const [, prefixLength = ''] = planIn(under.lab().descriptor.topology).network.split('/');
+    const [, prefixLength = ''] = requireDescribedTopology(under.lab().descriptor.topology).network.split(
+      '/',
+    );
     for (const host of castOf(under).everyone) {
       expect(await output(host, 'hostname')).toBe(host.name);
       expect(await addressLine(host)).toContain(` ${host.address}/${prefixLength} `);
@@ -179,7 +181,11 @@ function declareNoteTests(under: ProviderUnderTest): void {
   test('a second lab for the same run is rejected, and the first is unchanged', async () => {
     const { runId, topology } = under.lab().descriptor;
     const provider = await under.freshProvider();
-    const again = provider.provision({ topology: planIn(topology), runId, progress: silentProgress });
+    const again = provider.provision({
+      topology: requireDescribedTopology(topology),
+      runId,
+      progress: silentProgress,
+    });
     await expect(again).rejects.toThrow(`run ${runId} already has a lab`);
     expect(await output(castOf(under).first, 'hostname')).toBe(castOf(under).first.name);
   });

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
-import { resolveTarget } from '../../harness/hosts/ssh/resolve.ts';
+import { resolveSshTarget } from '../../harness/hosts/ssh/resolve.ts';
 import type { SshTarget } from '../../harness/hosts/ssh/target.ts';
 import { waitFor } from '../../harness/util/wait.ts';
 import { openedHosts } from './ssh-hosts.ts';
@@ -40,7 +40,7 @@ describe('an ssh_config', () => {
     );
     const args = ['-F', config, '-o', 'BatchMode=yes', 'one', 'id', '-un'];
     expect((await command('ssh', args, { timeout: 30_000 })).stdout).toBe('root\n');
-    return resolveTarget('one', 'sshd-host', { config });
+    return resolveSshTarget('one', 'sshd-host', { config });
   }
 
   test('can limit the agent to the configured keys, and name several files of known hosts', async () => {

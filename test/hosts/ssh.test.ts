@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { SshConnections } from '../../harness/hosts/ssh/connections.ts';
 import type { SshHost } from '../../harness/hosts/ssh/ssh.ts';
 import { asError, CommandError } from '../../harness/util/errors.ts';
-import { letTimePass, waitFor, withTimeout } from '../../harness/util/wait.ts';
+import { sleepFor, waitFor, withTimeout } from '../../harness/util/wait.ts';
 import { hostContract } from './host-contract.ts';
 import { openedHosts, sshHost } from './ssh-hosts.ts';
 import { type SshdContainer, startSshd } from './sshd-container.ts';
@@ -203,7 +203,7 @@ describe('a host over SSH', () => {
         ({ stdout }) => stdout,
         (thrown: unknown) => asError(thrown).message,
       );
-      await letTimePass(delayMs);
+      await sleepFor(delayMs);
       await sshd.inside.run(['sh', '-c', END_SESSIONS]);
       expect(await withTimeout('end of the command', 10_000, command)).toMatch(/^up\non\n$|connection lost/);
     }

@@ -1,19 +1,19 @@
 // Faults on a host whose network has more than one IPv4 address: afterwards it is as it was.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type HostState, inspectHosts } from '../../harness/cluster/state/host-state.ts';
+import { type HostState, readHostStates } from '../../harness/cluster/state/host-state.ts';
 import type { FaultCall, FaultParams } from '../../harness/faults/fault.ts';
-import { faultNamed } from '../../harness/faults/index.ts';
-import { completeParams } from '../../harness/faults/parameters.ts';
+import { faultByName } from '../../harness/faults/index.ts';
+import { resolveFaultParams } from '../../harness/faults/parameters.ts';
 import {
-  armUndo,
-  begunPath,
-  UNDO_REHEARSAL,
-  undoPath,
+  armUndoScript,
+  injectionMarkerPath,
+  UNDO_SELF_TEST_SCRIPT,
+  undoScriptPath,
   undoScript,
-} from '../../harness/faults/undo/own-undo.ts';
+} from '../../harness/faults/undo/undo-script.ts';
 import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
-import { providerKind } from '../../harness/lab/providers/providers.ts';
-import { planIn } from '../../harness/domain/topology/topology.ts';
+import { providerDefinition } from '../../harness/lab/providers/providers.ts';
+import { requireDescribedTopology } from '../../harness/domain/topology/topology.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { waitFor } from '../../harness/util/wait.ts';
@@ -48,18 +48,20 @@ describe('a host with IPv6, static routes and a queueing discipline of its own',
   let lab: Testbed;
   const shell = async (script: string): Promise<string> =>
     (await lab.host(TARGET).run(['sh', '-euc', script], { timeoutMs: 60_000 })).stdout;
-  const state = async (): Promise<HostState['parts']> => (await inspectHosts(lab)).get(TARGET)?.parts ?? {};
+  const state = async (): Promise<HostState['parts']> => (await readHostStates(lab)).get(TARGET)?.parts ?? {};
 
   function callOf(name: string, given: FaultParams): FaultCall {
-    const params = completeParams(faultNamed(name), given);
+    const params = resolveFaultParams(faultByName(name), given);
     const { topology } = lab.descriptor;
     return { testbed: lab, topology, targets: [TARGET], params, id: `${name}-1`, limitMs: LIMIT_MS };
   }
 
   beforeAll(async () => {
-    provider = await providerKind('containers').open(await testImages());
+    provider = await providerDefinition('containers').open(await testImages());
     lab = await provider.provision({ topology: TOPOLOGY, runId, progress: silentProgress });
-    await shell(networkOf(planIn(lab.descriptor.topology).network.replace(/\.\d+\/.*/, '')));
+    await shell(
+      networkOf(requireDescribedTopology(lab.descriptor.topology).network.replace(/\.\d+\/.*/, '')),
+    );
   });
   afterAll(async () => {
     await provider.destroy(runId);
@@ -81,7 +83,7 @@ describe('a host with IPv6, static routes and a queueing discipline of its own',
     expect(before['addresses']).toContain('fd00:11::11/64');
     expect(before['routes']).toContain('fd00:21::/64');
     expect(before['queueing disciplines']).toContain('pfifo 8001:');
-    const [fault, call] = [faultNamed(name), callOf(name, params)];
+    const [fault, call] = [faultByName(name), callOf(name, params)];
     expect(await fault.unavailable?.(call)).toBeUndefined();
     try {
       await fault.inject(call);
@@ -99,7 +101,7 @@ describe('a host with IPv6, static routes and a queueing discipline of its own',
     ['flap-link', 'queues'],
     ['interface-down', 'network'],
   ])('keeps no file of %s when it was stopped while saving the %s', async (name, saved) => {
-    const [fault, call] = [faultNamed(name), callOf(name, {})];
+    const [fault, call] = [faultByName(name), callOf(name, {})];
     await fault.inject(call);
     await shell(`: > /run/holdfast-${call.id}.${saved}.new`);
     await fault.heal(call);
@@ -110,7 +112,7 @@ describe('a host with IPv6, static routes and a queueing discipline of its own',
     await shell('tc qdisc replace dev eth0 root handle 9: htb default 1');
     const before = await state();
     for (const name of ['isolate-host', 'flap-link', 'bandwidth']) {
-      const reason = await faultNamed(name).unavailable?.(callOf(name, {}));
+      const reason = await faultByName(name).unavailable?.(callOf(name, {}));
       expect(reason).toMatch(
         /eth0 has a queueing discipline that could not be restored exactly: qdisc htb 9:/,
       );
@@ -119,9 +121,9 @@ describe('a host with IPv6, static routes and a queueing discipline of its own',
   });
 
   test('undoes faults at their limit, even if systemd has read its units again', async () => {
-    await lab.host(TARGET).upload(undoPath('trial'), undoScript('trial', 'echo > /root/undone'));
+    await lab.host(TARGET).upload(undoScriptPath('trial'), undoScript('trial', 'echo > /root/undone'));
     await shell(
-      `rm -f /root/undone\n: > ${begunPath('trial')}\n${armUndo('trial', 2_000)}\nsystemctl daemon-reload`,
+      `rm -f /root/undone\n: > ${injectionMarkerPath('trial')}\n${armUndoScript('trial', 2_000)}\nsystemctl daemon-reload`,
     );
     await waitFor('the undo', { timeoutMs: 10_000 }, async () => ({ done: await shell('ls /root/undone') }));
   });
@@ -130,9 +132,13 @@ describe('a host with IPv6, static routes and a queueing discipline of its own',
     ['', 'true'],
     [' and retries what fails at first', '[ -e /root/tried ] || { touch /root/tried; exit 1; }'],
   ])('undoes faults at boot%s', async (_, undo) => {
-    await shell(UNDO_REHEARSAL);
-    await lab.host(TARGET).upload(undoPath('trial'), undoScript('trial', `${undo}\necho > /root/undone`));
-    await shell(`rm -f /root/undone\n${armUndo('trial', 3_600_000)}\n: > ${begunPath('trial')}`);
+    await shell(UNDO_SELF_TEST_SCRIPT);
+    await lab
+      .host(TARGET)
+      .upload(undoScriptPath('trial'), undoScript('trial', `${undo}\necho > /root/undone`));
+    await shell(
+      `rm -f /root/undone\n${armUndoScript('trial', 3_600_000)}\n: > ${injectionMarkerPath('trial')}`,
+    );
     const problems = 'systemd-analyze verify /etc/systemd/system/holdfast-undo.service 2>&1';
     expect(await shell(`${problems} | grep holdfast-undo || true`)).toBe('');
     await lab.power(TARGET).off();

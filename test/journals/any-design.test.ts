@@ -7,7 +7,7 @@ import { recordOf } from '../fixtures/runs/record-of.ts';
 import { rehearseOnDesign } from '../../harness/advise/played-outages.ts';
 import { designOf } from '../../harness/advise/predict.ts';
 import { loadTopology } from '../../harness/config/read-topology.ts';
-import { scenarioResult } from '../../harness/judge/results/judge.ts';
+import { judgeScenario } from '../../harness/judge/results/judge.ts';
 import { hostsWithRole } from '../../harness/domain/description.ts';
 import { missingRequirement } from '../../harness/domain/facts.ts';
 import type { Design } from '../../harness/domain/topology/settings.ts';
@@ -17,7 +17,7 @@ import type {
   ProbeDefinition,
   ScenarioRecord,
 } from '../../harness/record/events.ts';
-import { loadScenario, scenarioNames } from '../../harness/scenario/files.ts';
+import { loadScenario, builtInScenarioNames } from '../../harness/scenario/files.ts';
 import { expectCovered, expectTrueFigures } from './invariants.ts';
 
 const LEASE = { name: 'plndr-cp-lock', durationS: 15, retryPeriodS: 2 };
@@ -103,7 +103,7 @@ const answers = fc
 test.each(DESIGNS)(
   'on $topology.name, every moment has a promise, and every figure is true',
   async (design) => {
-    const definitions = await Promise.all(scenarioNames().map((name) => loadScenario(name)));
+    const definitions = await Promise.all(builtInScenarioNames().map((name) => loadScenario(name)));
     const possible = definitions.filter(
       ({ needs }) => missingRequirement(design.topology, needs) === undefined,
     );
@@ -114,7 +114,7 @@ test.each(DESIGNS)(
     const effects = [...new Map(all.map((effect) => [JSON.stringify(effect), effect])).values()];
     const holds = (faults: Parameters<typeof recordWith>[1], oks: readonly boolean[]): void => {
       const record = recordWith(design, faults, oks);
-      const result = scenarioResult(record);
+      const result = judgeScenario(record);
       expect(result.findings.join()).not.toContain('could not be computed');
       expectCovered(record);
       expectTrueFigures(record, result);

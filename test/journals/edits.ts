@@ -1,6 +1,11 @@
 // Edits that take the API from its clients in a recorded scenario. None of them should pass. An interruption should not fail.
-import { beginningMs, eventsOfType, recordEndMs, seriesOf } from '../../harness/judge/scenario-view.ts';
-import { THROUGH_VIP } from '../../harness/record/capabilities.ts';
+import {
+  baselineEndMs,
+  eventsOfType,
+  recordEndMs,
+  probeSeriesOf,
+} from '../../harness/judge/scenario-view.ts';
+import { CAPABILITIES_THROUGH_VIP } from '../../harness/record/capabilities.ts';
 import type { JournalEvent, Sample, ScenarioRecord } from '../../harness/record/events.ts';
 
 interface Moments {
@@ -25,7 +30,9 @@ export type EditName = keyof typeof EDITS;
 
 export function edited(record: ScenarioRecord, name: EditName): ScenarioRecord {
   const moments = momentsOf(record);
-  const clients = seriesOf(record).filter(({ definition }) => THROUGH_VIP.has(definition.capability));
+  const clients = probeSeriesOf(record).filter(({ definition }) =>
+    CAPABILITIES_THROUGH_VIP.has(definition.capability),
+  );
   const fails: Edit = EDITS[name];
   const failing = new Set<JournalEvent>(
     clients.flatMap(({ samples }) =>
@@ -60,7 +67,7 @@ export function interrupted(record: ScenarioRecord): readonly ScenarioRecord[] {
 
 function momentsOf(record: ScenarioRecord): Moments {
   const { events, started } = record;
-  const faultMs = eventsOfType(events, 'fault.injected')[0]?.toMs ?? beginningMs(record) ?? started.atMs;
+  const faultMs = eventsOfType(events, 'fault.injected')[0]?.toMs ?? baselineEndMs(record) ?? started.atMs;
   const healedMs = eventsOfType(events, 'fault.healed').at(-1)?.atMs ?? (faultMs + recordEndMs(record)) / 2;
   return { faultMs, healedMs };
 }

@@ -5,14 +5,16 @@ import { expect, test } from 'vitest';
 import { NIGHT } from '../fixtures/example/example.ts';
 import { reportOfText } from '../fixtures/runs/record-of.ts';
 import { recordedText } from '../fixtures/runs/recorded/read.ts';
-import { sectionsOf } from '../../harness/report/reporters/sections/run.ts';
+import { getReportSections } from '../../harness/report/reporters/sections/run.ts';
 import { renderTerminal } from '../../harness/report/reporters/terminal.ts';
 import { commandsOn } from '../support/manual.ts';
 import { storedText } from './stored.ts';
 
 const brief = (journal: string): string => renderTerminal(reportOfText(journal), { isBrief: true });
 const picture = (journal: string) =>
-  sectionsOf(reportOfText(journal)).summary.flatMap((block) => (block.kind === 'costs' ? block.rows : []));
+  getReportSections(reportOfText(journal)).summary.flatMap((block) =>
+    block.kind === 'costs' ? block.rows : [],
+  );
 const PASSED = storedText('power-off-vip-holder');
 const WATCHED = recordedText('v1.33.4-watched-upgrade');
 

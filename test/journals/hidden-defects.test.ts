@@ -1,18 +1,18 @@
 // A recorded failover from the first master to the second, with defects and answers added.
 import { expect, test } from 'vitest';
-import { faultNamed } from '../../harness/faults/index.ts';
-import { scenarioResult } from '../../harness/judge/results/judge.ts';
-import { injectedFaults, mastersOf } from '../../harness/judge/scenario-view.ts';
+import { faultByName } from '../../harness/faults/index.ts';
+import { judgeScenario } from '../../harness/judge/results/judge.ts';
+import { injectedFaults, controlPlaneNodesOf } from '../../harness/judge/scenario-view.ts';
 import type { Description } from '../../harness/domain/description.ts';
-import type { Defect, Trigger } from '../../harness/domain/finding.ts';
-import { trialsOf } from '../../harness/report/reporters/trial.ts';
-import { plannedFault, refusalsOf } from '../../harness/scenario/safety/refusals.ts';
+import type { Defect, DefectTrigger } from '../../harness/domain/finding.ts';
+import { splitIntoFaultTrials } from '../../harness/report/reporters/trial.ts';
+import { planFault, applySafetyRules } from '../../harness/scenario/safety/refusals.ts';
 import { storedRecord } from './stored.ts';
 
 const record = storedRecord('kill-apiserver-on-vip-holder');
-const [FIRST = '', SECOND = '', THIRD = ''] = mastersOf(record);
+const [FIRST = '', SECOND = '', THIRD = ''] = controlPlaneNodesOf(record);
 
-function topologyWith(shows: Trigger): Description {
+function topologyWith(shows: DefectTrigger): Description {
   const { topology } = record.run;
   const defect: Defect = {
     id: 'found',
@@ -27,7 +27,7 @@ function topologyWith(shows: Trigger): Description {
   return { ...topology, cluster: { ...topology.cluster, defects: [defect] } };
 }
 
-test.each<[Trigger, boolean]>([
+test.each<[DefectTrigger, boolean]>([
   [{ when: 'takeover', hosts: [SECOND] }, true],
   [{ when: 'takeover', hosts: [THIRD] }, false],
   [{ when: 'takeover', hosts: [FIRST] }, false],
@@ -37,11 +37,11 @@ test.each<[Trigger, boolean]>([
   [{ when: 'boot', hosts: [FIRST] }, false],
 ])('a defect that shows at %j fails the scenario as its cause: %s', (shows, comesTrue) => {
   const changed = { ...record, run: { ...record.run, topology: topologyWith(shows) } };
-  const result = scenarioResult(changed);
+  const result = judgeScenario(changed);
   expect([result.verdict, result.causes?.map(({ name }) => name)]).toEqual(
     comesTrue ? ['fail', ['found']] : ['pass', undefined],
   );
-  expect(trialsOf(changed, result).map(({ outcome }) => outcome)).toEqual([
+  expect(splitIntoFaultTrials(changed, result).map(({ outcome }) => outcome)).toEqual([
     comesTrue ? 'failed' : 'survived',
   ]);
 });
@@ -49,7 +49,7 @@ test.each<[Trigger, boolean]>([
 test('a survivor that rejects tokens fails, also if nothing was found beforehand', () => {
   const atMs = injectedFaults(record)[0]?.healingMs ?? NaN;
   const answers = [{ kind: 'token', about: FIRST, outcome: 'failed' }] as const;
-  const { checks } = scenarioResult({
+  const { checks } = judgeScenario({
     ...record,
     events: [
       ...record.events,
@@ -64,7 +64,7 @@ test('a survivor that rejects tokens fails, also if nothing was found beforehand
 test('only the reboot of the host that would not come back needs consent', () => {
   const topology = topologyWith({ when: 'boot', hosts: [THIRD] });
   const flagsFor = (host: string, allowLastingChanges: boolean): unknown[] =>
-    refusalsOf(plannedFault(faultNamed('reboot'), { topology, targets: [host], params: {} }), {
+    applySafetyRules(planFault(faultByName('reboot'), { topology, targets: [host], params: {} }), {
       ...{ clusterRecord: { provider: 'inventory', topology }, policy: { allowLastingChanges } },
       ...{ standing: [], losesQuorum: false },
     }).map(({ flag }) => flag);

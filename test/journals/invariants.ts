@@ -1,15 +1,15 @@
 // What must hold for every record, whatever happened in it.
 import { expect } from 'vitest';
-import { sumOf } from '../../harness/model/budget.ts';
+import { sumOfTermsMs } from '../../harness/model/time-limit.ts';
 import { judgedPromises } from '../../harness/judge/promises/judged.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
-import { recordEndMs, seriesOf } from '../../harness/judge/scenario-view.ts';
+import { recordEndMs, probeSeriesOf } from '../../harness/judge/scenario-view.ts';
 import type { ScenarioRecord } from '../../harness/record/events.ts';
 
 /** Every moment of every series has finite limits, an expected loss, or a reason why it has neither. */
 export function expectCovered(record: ScenarioRecord): void {
   const all = judgedPromises(record);
-  const problems = seriesOf(record).flatMap(({ definition: { name, capability }, samples }) => {
+  const problems = probeSeriesOf(record).flatMap(({ definition: { name, capability }, samples }) => {
     const own = all.filter(({ part }) => part.definition.name === name);
     if (capability === 'control') return [];
     const edgesMs = own.map(({ part }) => part.phase.untilMs);
@@ -26,9 +26,9 @@ export function expectCovered(record: ScenarioRecord): void {
       if (promised.kind !== 'limits') return false;
       const { deadline, longestMs, totalMs, terms } = promised;
       return (
-        sumOf(terms.longestMs) !== longestMs ||
-        sumOf(terms.totalMs) !== totalMs ||
-        sumOf(deadline?.terms ?? []) !== (deadline?.withinMs ?? 0)
+        sumOfTermsMs(terms.longestMs) !== longestMs ||
+        sumOfTermsMs(terms.totalMs) !== totalMs ||
+        sumOfTermsMs(deadline?.terms ?? []) !== (deadline?.withinMs ?? 0)
       );
     });
     return [
@@ -42,7 +42,7 @@ export function expectCovered(record: ScenarioRecord): void {
 
 /** Every duration in the result is backed by failed samples, and no figure contradicts its verdict. */
 export function expectTrueFigures(record: ScenarioRecord, result: ScenarioResult): void {
-  const series = new Map(seriesOf(record).map((one) => [one.definition.name, one]));
+  const series = new Map(probeSeriesOf(record).map((one) => [one.definition.name, one]));
   /** The time from each failed sample to the next sample, and the numbers of samples. */
   const seen = (
     probe: string,

@@ -1,11 +1,11 @@
 // Judges the recorded journal of every scenario: as it is, and with edits that take the API from its clients.
 import { describe, expect, test } from 'vitest';
 import { SECRET } from '../fixtures/runs/recorded/read.ts';
-import { checkNames } from '../../harness/judge/checks/index.ts';
-import { starvedTimes } from '../../harness/judge/measurement/machine.ts';
+import { resolveCheckNames } from '../../harness/judge/checks/index.ts';
+import { overloadPeriods } from '../../harness/judge/measurement/machine.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
-import { scenarioResult } from '../../harness/judge/results/judge.ts';
-import { loadScenario, scenarioNames } from '../../harness/scenario/files.ts';
+import { judgeScenario } from '../../harness/judge/results/judge.ts';
+import { loadScenario, builtInScenarioNames } from '../../harness/scenario/files.ts';
 import { examine } from '../support/verdicts.ts';
 import { edited, type EditName, EDITS, interrupted } from './edits.ts';
 import { expectCovered, expectTrueFigures } from './invariants.ts';
@@ -15,7 +15,7 @@ import { storedRecord, storedScenarios, storedText } from './stored.ts';
 test('every scenario has a journal, or a reason why it has none', () => {
   const known = [...storedScenarios(), ...Object.keys(NOT_RECORDED)];
   expect(known.toSorted(), 'record one with npm run journals -- <scenario>').toEqual(
-    scenarioNames().toSorted(),
+    builtInScenarioNames().toSorted(),
   );
 });
 
@@ -36,14 +36,14 @@ describe.each(storedScenarios())('the journal of %s', (scenario) => {
     expectCovered(record);
     expectTrueFigures(record, result);
     const { checks = [] } = await loadScenario(scenario);
-    expect(checkNames(record.started.checks), 'the scenario has new checks: record it again').toEqual(
-      expect.arrayContaining([...checkNames(checks)]),
+    expect(resolveCheckNames(record.started.checks), 'the scenario has new checks: record it again').toEqual(
+      expect.arrayContaining([...resolveCheckNames(checks)]),
     );
     expect(storedText(scenario)).not.toMatch(SECRET);
   });
 
   test('does not fail if it is interrupted', () => {
-    const checks = interrupted(storedRecord(scenario)).flatMap((record) => scenarioResult(record).checks);
+    const checks = interrupted(storedRecord(scenario)).flatMap((record) => judgeScenario(record).checks);
     expect(checks.filter(({ verdict }) => verdict === 'fail').map((one) => one.explanation)).toEqual([]);
   });
 
@@ -51,12 +51,12 @@ describe.each(storedScenarios())('the journal of %s', (scenario) => {
     const record = storedRecord(scenario);
     for (const name of Object.keys(EDITS) as EditName[]) {
       const changed = edited(record, name);
-      const result = scenarioResult(changed);
+      const result = judgeScenario(changed);
       expectTrueFigures(changed, result);
       if (name === 'the API is down during the fault' && expectsLoss(result)) continue;
       // A recorded fault does not last longer because of an edit, as it would in a run.
       const isCutShort = result.checks.some(({ explanation }) => explanation.includes('when it was healed'));
-      const mayBeOpen = isCutShort || starvedTimes(record).length > 0;
+      const mayBeOpen = isCutShort || overloadPeriods(record).length > 0;
       expect(mayBeOpen ? ['fail', 'inconclusive'] : ['fail'], name).toContain(result.verdict);
     }
   });

@@ -3,9 +3,9 @@
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { readRun } from '../../harness/record/journal.ts';
-import { scenarioNames } from '../../harness/scenario/files.ts';
+import { builtInScenarioNames } from '../../harness/scenario/files.ts';
 import { EXIT_CODES } from '../../harness/util/errors.ts';
-import { oneOf } from '../../harness/util/suggest.ts';
+import { requireKnownName } from '../../harness/util/suggest.ts';
 import { GROUPS } from '../night/groups.ts';
 import { whyNotWith } from '../night/programs.ts';
 import { runGroup } from '../night/run-group.ts';
@@ -41,8 +41,8 @@ await runProgram(async (watching) => {
     allowPositionals: true,
     options: { from: { type: 'string' } },
   });
-  const named = positionals.map((name) => oneOf(scenarioNames(), 'scenario', name));
-  const wanted = named.length > 0 ? named : scenarioNames();
+  const named = positionals.map((name) => requireKnownName(builtInScenarioNames(), 'scenario', name));
+  const wanted = named.length > 0 ? named : builtInScenarioNames();
   if (values.from !== undefined) return storeFrom(values.from, wanted) ? EXIT_CODES.pass : EXIT_CODES.fail;
   let isComplete = true;
   for (const group of GROUPS) {

@@ -1,7 +1,7 @@
 // Cuts one scenario out of a run's journal, and makes it small. Every check must come to the same verdict as before.
 import { isDeepStrictEqual } from 'node:util';
 import { recordOf } from '../fixtures/runs/record-of.ts';
-import { scenarioResult } from '../../harness/judge/results/judge.ts';
+import { judgeScenario } from '../../harness/judge/results/judge.ts';
 import type { JournalEvent, RunRecord, ScenarioRecord } from '../../harness/record/events.ts';
 import { HoldfastError } from '../../harness/util/errors.ts';
 
@@ -43,7 +43,7 @@ function rounded(event: JournalEvent): JournalEvent {
 }
 
 function verdictsOf(record: ScenarioRecord): readonly string[] {
-  const { cleanliness, checks, causes = [], notJudged = [] } = scenarioResult(record);
+  const { cleanliness, checks, causes = [], notJudged = [] } = judgeScenario(record);
   return [
     cleanliness,
     ...checks.map(({ name, verdict }) => `${name} ${verdict}`),

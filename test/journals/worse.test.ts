@@ -6,9 +6,9 @@ import { crc32, gunzipSync } from 'node:zlib';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseRun } from '../fixtures/runs/record-of.ts';
-import { starvedTimes } from '../../harness/judge/measurement/machine.ts';
+import { overloadPeriods } from '../../harness/judge/measurement/machine.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
-import { scenarioResult } from '../../harness/judge/results/judge.ts';
+import { judgeScenario } from '../../harness/judge/results/judge.ts';
 import { eventsOfType } from '../../harness/judge/scenario-view.ts';
 import { VERDICTS } from '../../harness/judge/verdict.ts';
 import type { ScenarioRecord } from '../../harness/record/events.ts';
@@ -32,7 +32,7 @@ test.each(JOURNALS)('%s gets no better by further harm', (journal) => {
     (index, hasLimit, ...steps) => {
       let record = scenarios[index] as ScenarioRecord;
       if (hasLimit) record = withLimit(record, `api outage ${LIMIT_MS}ms`);
-      let before = scenarioResult(record);
+      let before = judgeScenario(record);
       for (const harm of steps) {
         const worse = worsened(record, harm);
         const report = reportOfRecord(worse.record);
@@ -96,7 +96,7 @@ function expectLimitBroken(harm: Harm, { record, changed }: Worsened, result: Sc
   const lastedMs = (timesMs.at(-1) ?? 0) - (timesMs[0] ?? 0);
   if (harm.kind !== 'failures' || lastedMs < (harm.period > 10 ? 5 : 1.5) * LIMIT_MS) return;
   const { verdict } = result.checks.find(({ name }) => name === 'limits-kept') ?? {};
-  expect(starvedTimes(record).length > 0 ? ['fail', 'inconclusive'] : ['fail']).toContain(verdict);
+  expect(overloadPeriods(record).length > 0 ? ['fail', 'inconclusive'] : ['fail']).toContain(verdict);
 }
 
 /** The headline has the longest outage beyond a limit, give or take the seconds by which probes differ. */

@@ -1,14 +1,19 @@
 // Random ways to make a recorded scenario worse.
 import fc from 'fast-check';
-import { beginningMs, eventsOfType, recordEndMs, seriesOf } from '../../harness/judge/scenario-view.ts';
-import { longestOf } from '../../harness/judge/timelines/series.ts';
-import type { Capability, JournalEvent, Sample, ScenarioRecord } from '../../harness/record/events.ts';
+import {
+  baselineEndMs,
+  eventsOfType,
+  recordEndMs,
+  probeSeriesOf,
+} from '../../harness/judge/scenario-view.ts';
+import { longestOutageOf } from '../../harness/judge/timelines/series.ts';
+import type { ProbedCapability, JournalEvent, Sample, ScenarioRecord } from '../../harness/record/events.ts';
 import { failed } from './edits.ts';
 
 /** Requests fail for some time. Of each `period` requests, the first `burst` do. */
 export interface Failures {
   readonly kind: 'failures';
-  readonly capabilities: readonly Capability[];
+  readonly capabilities: readonly ProbedCapability[];
   /** A share of the time from the fault to the end of the record, or the end of the longest outage so far. */
   readonly from: number | 'end of the outage';
   readonly forMs: number;
@@ -19,7 +24,7 @@ export interface Failures {
 
 export type Harm = Failures | { readonly kind: 'lost writes' | 'stale read' };
 
-const CLIENTS: readonly (readonly Capability[])[] = [
+const CLIENTS: readonly (readonly ProbedCapability[])[] = [
   ['api', 'api-read', 'api-write'],
   ['api'],
   ['api-write'],
@@ -82,14 +87,14 @@ function failingSamples(
   { capabilities, from, forMs, burst, period }: Failures,
 ): Sample[] {
   const faultMs =
-    eventsOfType(record.events, 'fault.injected')[0]?.toMs ?? beginningMs(record) ?? record.started.atMs;
-  return seriesOf(record)
+    eventsOfType(record.events, 'fault.injected')[0]?.toMs ?? baselineEndMs(record) ?? record.started.atMs;
+  return probeSeriesOf(record)
     .filter(({ definition }) => capabilities.includes(definition.capability))
     .flatMap(({ samples, outages }) => {
       const fromMs =
         typeof from === 'number'
           ? faultMs + from * (recordEndMs(record) - faultMs)
-          : Math.max(faultMs, longestOf(outages)?.endMs ?? 0);
+          : Math.max(faultMs, longestOutageOf(outages)?.endMs ?? 0);
       return samples
         .filter(({ atMs }) => atMs >= fromMs && atMs < fromMs + forMs)
         .filter(({ ok }, index) => ok && index % period < burst);

@@ -4,19 +4,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { exitCodeOf } from '../../harness/judge/result.ts';
-import { scenarioResult } from '../../harness/judge/results/judge.ts';
-import { disruptionsIn } from '../../harness/judge/results/outage-results.ts';
-import { longestOf } from '../../harness/judge/timelines/series.ts';
+import { judgeScenario } from '../../harness/judge/results/judge.ts';
+import { disruptionsOfResult } from '../../harness/judge/results/outage-results.ts';
+import { longestOutageOf } from '../../harness/judge/timelines/series.ts';
 import type { ScenarioRecord } from '../../harness/record/events.ts';
-import { badNews } from '../../harness/report/reporters/chat.ts';
+import { notificationProblemLines } from '../../harness/report/reporters/chat.ts';
 import { reportHtml } from '../../harness/report/reporters/html/page.ts';
-import { junitXml } from '../../harness/report/reporters/junit.ts';
-import { reportMd } from '../../harness/report/reporters/markdown.ts';
-import { repeatCommand } from '../../harness/report/reporters/repeat-command.ts';
+import { renderJunitXml } from '../../harness/report/reporters/junit.ts';
+import { renderReportMarkdown } from '../../harness/report/reporters/markdown.ts';
+import { commandToRerunUndecided } from '../../harness/report/reporters/repeat-command.ts';
 import { renderTerminal } from '../../harness/report/reporters/terminal.ts';
-import { reportOfJournal } from '../../harness/report/reports.ts';
-import { nightOf } from '../../harness/report/trend/measures.ts';
-import { loadAcceptances, loadWeaknesses } from '../../harness/run/options/accepted-findings.ts';
+import { buildReportFromJournal } from '../../harness/report/reports.ts';
+import { toTrendRun } from '../../harness/report/trend/measures.ts';
+import { loadAcceptedFindings, loadAcceptedWeaknesses } from '../../harness/run/options/accepted-findings.ts';
 import { parseSettings } from '../../harness/run/options/settings-file.ts';
 import { weakness } from '../support/verdicts.ts';
 import { edited } from './edits.ts';
@@ -48,12 +48,12 @@ test('lost writes come before a known cause in every medium, and that cause does
   expect(screenOf(LOSSY)).toMatch(
     /^FAIL \d+ acknowledged writes lost;[^]*Data was lost[^]*Unexplained: \d+ records[^]*A healthy host/,
   );
-  expect(reportMd(report)).toMatch(/^# FAIL: \d+ acknowledged writes lost/);
+  expect(renderReportMarkdown(report)).toMatch(/^# FAIL: \d+ acknowledged writes lost/);
   expect(reportHtml(report, { script: '', style: '' })).toMatch(
     /FAIL<\/strong> \d+ acknowledged writes lost/,
   );
-  expect(badNews(report)[0]).toContain('acknowledged but missing');
-  const [, first] = junitXml(report).split('<testcase ');
+  expect(notificationProblemLines(report)[0]).toContain('acknowledged but missing');
+  const [, first] = renderJunitXml(report).split('<testcase ');
   expect(first).toMatch(/name="acknowledged-writes-kept"[^]*<failure/);
   expect(first).not.toContain('cause:');
   expect(report.result).toMatchObject({ causes: [{ name: CAUSE }], unexplained: [KNOWN.started.scenario] });
@@ -94,9 +94,9 @@ test('an accepted weakness passes, and stays visible', () => {
   expect(screenOf(record)).toMatch(
     /^PASS .*1 accepted weakness[^]*\nAccepted .*\n.*accepted up to 30\.0 s: ticket 42/,
   );
-  expect(badNews(report)[0]).toMatch(/^Accepted .*ticket 42/);
-  expect(junitXml(report)).toMatch(/failures="0"[^]*<skipped[^]*ticket 42/);
-  expect(nightOf(report.result).scenarios[0]?.failedChecks).toEqual([]);
+  expect(notificationProblemLines(report)[0]).toMatch(/^Accepted .*ticket 42/);
+  expect(renderJunitXml(report)).toMatch(/failures="0"[^]*<skipped[^]*ticket 42/);
+  expect(toTrendRun(report.result).scenarios[0]?.failedChecks).toEqual([]);
 });
 
 test.each([
@@ -111,13 +111,13 @@ test.each([
 
 test('an accepted weakness does not hide a limit that nothing measured', () => {
   const record = withLimit(withLimit(KNOWN, 'api outage 1s'), 'shop outage 1s');
-  expect(scenarioResult(accepting(record, 30)).verdict).toBe('invalid');
+  expect(judgeScenario(accepting(record, 30)).verdict).toBe('invalid');
 });
 
 test('the entry that the report suggests makes the run pass, beside the findings of lint', () => {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-accept-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const [entries = ''] = /^accept:\n( {2}-.*\n)+/m.exec(reportMd(reportOfRecord(KNOWN))) ?? [];
+  const [entries = ''] = /^accept:\n( {2}-.*\n)+/m.exec(renderReportMarkdown(reportOfRecord(KNOWN))) ?? [];
   const file = join(folder, 'holdfast.yaml');
   writeFileSync(
     file,
@@ -125,9 +125,9 @@ test('the entry that the report suggests makes the run pass, beside the findings
   );
   const journal = join(folder, 'journal.jsonl');
   writeFileSync(journal, caseText(NAME));
-  expect(reportOfJournal(journal).result.verdict).toBe('fail');
-  expect(reportOfJournal(journal, loadWeaknesses(file)).result.verdict).toBe('pass');
-  expect(loadAcceptances(file)).toEqual([{ id: 'no-check', where: 'cp-1', reason: 'known' }]);
+  expect(buildReportFromJournal(journal).result.verdict).toBe('fail');
+  expect(buildReportFromJournal(journal, loadAcceptedWeaknesses(file)).result.verdict).toBe('pass');
+  expect(loadAcceptedFindings(file)).toEqual([{ id: 'no-check', where: 'cp-1', reason: 'known' }]);
 });
 
 test.each([
@@ -146,9 +146,15 @@ test('a third of the requests for 52 s is one outage for limits and for the tren
   expect(screenOf(withLimit(record, 'api outage 5s'))).toMatch(
     /^FAIL hang-apiserver; API: 34 % for 52\.1 s, limit 5\.0 s/,
   );
-  expect(nightOf(reportOfRecord(record).result).scenarios[0]?.measures['API outage']).toBeCloseTo(52_100, -2);
-  const older = disruptionsIn({ ...scenarioResult(record), disruptions: undefined });
-  expect(longestOf(older.filter(({ probe }) => probe === 'api-vip-new'))?.lowerMs).toBeCloseTo(52_100, -3);
+  expect(toTrendRun(reportOfRecord(record).result).scenarios[0]?.measures['API outage']).toBeCloseTo(
+    52_100,
+    -2,
+  );
+  const older = disruptionsOfResult({ ...judgeScenario(record), disruptions: undefined });
+  expect(longestOutageOf(older.filter(({ probe }) => probe === 'api-vip-new'))?.lowerMs).toBeCloseTo(
+    52_100,
+    -3,
+  );
 });
 
 test('an outage that the design may not survive is named as not judged', () => {
@@ -157,7 +163,7 @@ test('an outage that the design may not survive is named as not judged', () => {
 });
 
 test('a limit shows its terms', () => {
-  expect(reportMd(reportOfRecord(storedRecord('power-off-vip-holder')))).toMatch(
+  expect(renderReportMarkdown(reportOfRecord(storedRecord('power-off-vip-holder')))).toMatch(
     /4\.079 s = missed adverts .* 3 s \+ skew time .* 0\.629 s \+ takeover allowance 0\.25 s \+ two probe intervals 0\.2 s/,
   );
 });
@@ -173,5 +179,7 @@ test.each([
     { ...one, name: 'b', verdict: 'inconclusive' as const },
   ]);
   const run = { ...result.run, seed: 7, command: `holdfast run ${given}` };
-  expect(repeatCommand({ ...result, run, scenarios }, ['a', 'b'])).toBe(`holdfast run ${repeated} --seed 7`);
+  expect(commandToRerunUndecided({ ...result, run, scenarios }, ['a', 'b'])).toBe(
+    `holdfast run ${repeated} --seed 7`,
+  );
 });

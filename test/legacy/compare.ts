@@ -1,10 +1,10 @@
 // Compares the actions that were run on a host with its planned ones, including their order.
-import { type BundleFolder, matchingFiles } from '../../harness/lab/v1.4.5/install/bundle-folder.ts';
+import { type BundleFolder, matchingBundleFiles } from '../../harness/lab/v1.4.5/install/bundle-folder.ts';
 import {
-  type PlannedAction,
-  type PlannedRow,
-  type SeedPlan,
-  withToken,
+  type PlannedInstallAction,
+  type PlannedInstallStep,
+  type V145InstallPlan,
+  withJoinToken,
 } from '../../harness/lab/v1.4.5/plan/plan.ts';
 import type { Recorded } from './recorder.ts';
 
@@ -28,10 +28,10 @@ interface Expected {
 export function compareWithPlan(
   log: readonly Recorded[],
   host: string,
-  plan: SeedPlan,
+  plan: V145InstallPlan,
   { bundle, token }: { readonly bundle: BundleFolder; readonly token: string },
 ): Comparison {
-  const actionsOn = (rows: readonly PlannedRow[]): readonly Expected[] =>
+  const actionsOn = (rows: readonly PlannedInstallStep[]): readonly Expected[] =>
     rows.flatMap(({ row, hosts }) =>
       hosts
         .filter(({ name }) => name === host)
@@ -87,7 +87,7 @@ function wasDone(log: readonly Recorded[], at: number): boolean {
 
 function expected(
   row: string,
-  action: PlannedAction,
+  action: PlannedInstallAction,
   bundle: BundleFolder,
   token: string,
 ): readonly Expected[] {
@@ -100,7 +100,7 @@ function expected(
       return [
         ...(action.unless === undefined ? [] : [once(`unless ${action.unless}`)]),
         // Commands with known errors run again after a repair.
-        once(withToken(action.command, token), {
+        once(withJoinToken(action.command, token), {
           mayRepeat: action.repeated === true || row === 'init' || row === 'join',
         }),
         ...(action.keepIn === undefined ? [] : [once(`write ${action.keepIn}`)]),
@@ -111,7 +111,7 @@ function expected(
     case 'edit':
       return [once(`write ${action.path}`, { atLeast: 0 })];
     case 'bring':
-      return matchingFiles(bundle, action.files).flatMap((file) => [
+      return matchingBundleFiles(bundle, action.files).flatMap((file) => [
         once(`there? ${action.to}/${file}`),
         once(`bring ${action.to}/${file}`),
       ]);

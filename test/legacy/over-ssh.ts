@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Testbed } from '../../harness/hosts/provider.ts';
 import { containerName } from '../../harness/lab/providers/containers/labels.ts';
 import { InventoryProvider } from '../../harness/lab/providers/inventory/inventory.ts';
-import { LabNotes } from '../../harness/lab/providers/lab-notes.ts';
+import { TestbedRecordStore } from '../../harness/lab/providers/lab-notes.ts';
 
 const KEY = '/run/holdfast-test-key';
 
@@ -35,6 +35,6 @@ export async function overSsh({ hosts, observer, descriptor }: Testbed, folder: 
     })),
     observer: { ...descriptor.topology.observer, local: true as const },
   };
-  const provider = new InventoryProvider(new LabNotes(join(folder, 'notes')));
+  const provider = new InventoryProvider(new TestbedRecordStore(join(folder, 'notes')));
   return provider.attach({ ...descriptor, provider: 'inventory', topology });
 }

@@ -7,15 +7,19 @@ import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { loadTopology } from '../../harness/config/read-topology.ts';
 import type { Testbed } from '../../harness/hosts/provider.ts';
-import { readMarker } from '../../harness/lab/build/marker.ts';
-import { ensureImages, workloadArchives } from '../../harness/lab/images/index.ts';
+import { readCreationMarker } from '../../harness/lab/build/marker.ts';
+import { ensureImages, logapiImageArchives } from '../../harness/lab/images/index.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
 import { ContainersProvider } from '../../harness/lab/providers/containers/containers.ts';
-import { type BundleFolder, openBundle, withImages } from '../../harness/lab/v1.4.5/install/bundle-folder.ts';
-import { createSeedCluster, type SeedCluster } from '../../harness/lab/v1.4.5/install/create.ts';
-import { planFor } from '../../harness/lab/v1.4.5/install/plan.ts';
-import { type SeedPlan, tokenIn } from '../../harness/lab/v1.4.5/plan/plan.ts';
-import { planIn } from '../../harness/domain/topology/topology.ts';
+import {
+  type BundleFolder,
+  openBundle,
+  withAddedImages,
+} from '../../harness/lab/v1.4.5/install/bundle-folder.ts';
+import { installV145OnHosts, type V145InstallResult } from '../../harness/lab/v1.4.5/install/create.ts';
+import { planV145ForBundle } from '../../harness/lab/v1.4.5/install/plan.ts';
+import { type V145InstallPlan, parseJoinToken } from '../../harness/lab/v1.4.5/plan/plan.ts';
+import { requireDescribedTopology } from '../../harness/domain/topology/topology.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { type ProgressListener, silentProgress } from '../../harness/util/progress.ts';
 import { waitFor } from '../../harness/util/wait.ts';
@@ -66,8 +70,8 @@ describe.each(['docker exec', 'ssh'] as const)('over %s', (transport) => {
   let target: Testbed;
   let recorded: { lab: Testbed; hosts: readonly RecordedHost[] };
   let bundle: BundleFolder;
-  let plan: SeedPlan;
-  let cluster: SeedCluster;
+  let plan: V145InstallPlan;
+  let cluster: V145InstallResult;
   const outputLines: string[] = [];
   const progress: ProgressListener = {
     ...silentProgress,
@@ -83,11 +87,11 @@ describe.each(['docker exec', 'ssh'] as const)('over %s', (transport) => {
       runId,
       progress: silentProgress,
     });
-    bundle = withImages(
+    bundle = withAddedImages(
       await openBundle(process.env.HOLDFAST_BUNDLE ?? ''),
-      await workloadArchives(IMAGE_OPTIONS),
+      await logapiImageArchives(IMAGE_OPTIONS),
     );
-    plan = await planFor(planIn(lab.descriptor.topology), {}, bundle);
+    plan = await planV145ForBundle(requireDescribedTopology(lab.descriptor.topology), {}, bundle);
     target = transport === 'ssh' ? await overSsh(lab, folder) : lab;
     await provokeErrors(lab);
     recorded = recordedLab(target, async (host, action) => {
@@ -95,7 +99,7 @@ describe.each(['docker exec', 'ssh'] as const)('over %s', (transport) => {
         await lab.host(host).run(ETCD_CONTAINER.split(' '));
       if (host === MASTER1 && action.includes('systemctl restart rsyslog')) await lendVip(lab);
     });
-    cluster = await createSeedCluster({ lab: recorded.lab, plan, bundle, progress }).catch(
+    cluster = await installV145OnHosts({ lab: recorded.lab, plan, bundle, progress }).catch(
       (thrown: unknown) => {
         process.stderr.write(`${outputLines.slice(-40).join('\n')}\n`);
         throw thrown;
@@ -108,7 +112,7 @@ describe.each(['docker exec', 'ssh'] as const)('over %s', (transport) => {
   });
 
   test('every host runs exactly its planned actions, in order', async () => {
-    const token = tokenIn(await shell(MASTER1, 'cat /root/kubeadm-init.log')) ?? '';
+    const token = parseJoinToken(await shell(MASTER1, 'cat /root/kubeadm-init.log')) ?? '';
     expect(token).toMatch(/^[0-9a-f]{6}\.[0-9a-f]{16}$/);
     for (const { name, log } of recorded.hosts) {
       const { deviations, compared } = compareWithPlan(log, name, plan, { bundle, token });
@@ -191,12 +195,12 @@ describe.each(['docker exec', 'ssh'] as const)('over %s', (transport) => {
       });
       expect(await shell(name, 'systemctl is-enabled keepalived')).toBe('enabled');
     }
-    expect(await readMarker(target)).toBe('v1.4.5');
+    expect(await readCreationMarker(target)).toBe('v1.4.5');
   });
 
   test('a second installation repeats no completed step and repairs nothing', async () => {
     const again = recordedLab(target, () => Promise.resolve());
-    const { repairs } = await createSeedCluster({ lab: again.lab, plan, bundle, progress: silentProgress });
+    const { repairs } = await installV145OnHosts({ lab: again.lab, plan, bundle, progress: silentProgress });
     expect(repairs).toEqual([]);
     const actions = again.hosts.flatMap(({ log }) => log.map(({ action }) => action));
     expect(

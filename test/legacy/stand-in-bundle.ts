@@ -6,23 +6,23 @@ import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { runLocal } from '../../harness/hosts/local.ts';
 import { stateDirectory } from '../../harness/hosts/state-directory.ts';
-import { contentOf } from '../../harness/lab/build/make-cluster.ts';
-import { releaseFolder } from '../../harness/lab/images/index.ts';
+import { digestOfFolders } from '../../harness/lab/build/make-cluster.ts';
+import { releaseStoreFolder } from '../../harness/lab/images/index.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
 import { ensurePackages } from '../../harness/lab/images/release/index.ts';
 import { prepareImages } from '../../harness/run/labs/prepare-images.ts';
-import type { Phase } from '../../harness/util/progress.ts';
+import type { PhaseRunner } from '../../harness/util/progress.ts';
 
 const FIXTURES = fileURLToPath(new URL('../fixtures', import.meta.url));
 const KUBERNETES = 'kubernetes-1.9.8-0.tar.bz2';
 const DIGEST = 'ed3f786049ef5a20fdbb4d544a76a591f3246c92c7a8b474f7823029b739f0ee';
 
 /** Builds it only after changes, because that takes a quarter of a minute, and saved disks belong to one bundle. @returns its folder */
-export async function standInBundle(phase: Phase): Promise<string> {
+export async function standInBundle(phase: PhaseRunner): Promise<string> {
   const { signal } = new AbortController();
   const { host: image } = await prepareImages(DEFAULT_PROFILE, phase, signal, { host: 'rpm-host' });
   const version = createHash('sha256').update(
-    `${image} ${await contentOf('test/fixtures/legacy', 'test/fixtures/seed')}`,
+    `${image} ${await digestOfFolders('test/fixtures/legacy', 'test/fixtures/seed')}`,
   );
   const parent = join(stateDirectory(), 'stand-in-bundle');
   const folder = join(parent, version.digest('hex').slice(0, 16));
@@ -34,10 +34,10 @@ export async function standInBundle(phase: Phase): Promise<string> {
   return folder;
 }
 
-export async function buildStandInBundle(folder: string, phase: Phase): Promise<void> {
+export async function buildStandInBundle(folder: string, phase: PhaseRunner): Promise<void> {
   const { signal } = new AbortController();
   const { host: image } = await prepareImages(DEFAULT_PROFILE, phase, signal, { host: 'rpm-host' });
-  const store = releaseFolder();
+  const store = releaseStoreFolder();
   const packages = { [KUBERNETES]: DIGEST };
   const names = await phase('packages', (progress) =>
     ensurePackages({ packages, folder: store, progress, signal }),

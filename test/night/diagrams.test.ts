@@ -5,14 +5,14 @@ import { basename, delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 import { gunzipSync } from 'node:zlib';
 import { beforeAll, expect, test, vi } from 'vitest';
-import { drawDiagrams, MERMAID_CLI } from '../../harness/run/diagrams.ts';
+import { drawDiagrams, MERMAID_INSTALL_SPEC } from '../../harness/run/diagrams.ts';
 import { ensureChromium } from '../browser/chromium.ts';
 import { startHoldfast } from '../clusters/holdfast-command.ts';
 import { keptFolder } from '../support/kept-folder.ts';
 import { manualPages, ROOT, textOfPage } from '../support/manual.ts';
 
 /** With half a gigabyte, it is only an optional dependency of holdfast. */
-const INSTALLED = join(ROOT, 'node_modules/.cache', basename(MERMAID_CLI));
+const INSTALLED = join(ROOT, 'node_modules/.cache', basename(MERMAID_INSTALL_SPEC));
 const PROGRAMS = join(INSTALLED, 'node_modules/.bin');
 
 beforeAll(async () => {
@@ -20,7 +20,7 @@ beforeAll(async () => {
   vi.stubEnv('PATH', `${PROGRAMS}${delimiter}${process.env['PATH'] ?? ''}`);
   if (existsSync(join(INSTALLED, 'node_modules/.package-lock.json'))) return;
   mkdirSync(INSTALLED, { recursive: true });
-  const words = ['install', '--prefix', INSTALLED, '--no-audit', '--no-fund', MERMAID_CLI];
+  const words = ['install', '--prefix', INSTALLED, '--no-audit', '--no-fund', MERMAID_INSTALL_SPEC];
   await promisify(execFile)('npm', words, { env: { ...process.env, PUPPETEER_SKIP_DOWNLOAD: '1' } });
 });
 

@@ -7,11 +7,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { copyFromImage } from '../fixtures/release-mirror/build-mirror.ts';
 import { imageSpecs } from '../../harness/lab/images/catalogue.ts';
-import { ensureNamed } from '../../harness/lab/images/ensure-images.ts';
+import { ensureImagesByName } from '../../harness/lab/images/ensure-images.ts';
 import { planImages, plannedImage } from '../../harness/lab/images/plan.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
-import { imageLogFolder, prepareImages, withEngine } from '../../harness/run/labs/prepare-images.ts';
-import { phaseInLines, silentProgress } from '../../harness/util/progress.ts';
+import { imageLogFolder, prepareImages, withDockerEngine } from '../../harness/run/labs/prepare-images.ts';
+import { plainTextPhaseRunner, silentProgress } from '../../harness/util/progress.ts';
 import { program, vitest } from '../runner/part.ts';
 import { ensurePackages } from '../support/debian-packages.ts';
 import { runProgram } from '../support/program.ts';
@@ -33,15 +33,15 @@ await runProgram(async ({ signal }) => {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-remedies-'));
   try {
     await ensurePackages(['curl', 'openssl', 'iproute2', 'time']);
-    await withEngine(async () => {
-      await prepareImages(DEFAULT_PROFILE, phaseInLines(console.error), signal);
+    await withDockerEngine(async () => {
+      await prepareImages(DEFAULT_PROFILE, plainTextPhaseRunner(console.error), signal);
       const options = {
         docker: new Docker(),
         profile: DEFAULT_PROFILE,
         logDir: imageLogFolder(),
         progress: silentProgress,
       };
-      await ensureNamed(options, ['kubernetes']);
+      await ensureImagesByName(options, ['kubernetes']);
       const plan = await planImages(imageSpecs(DEFAULT_PROFILE));
       for (const name of ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kubectl'])
         await copyFromImage(options.docker, plannedImage(plan, 'kubernetes').tag, name, join(folder, name));

@@ -2,9 +2,9 @@
 // cluster, or much time. CONTRIBUTING.md explains the flags.
 import { parseArgs } from 'node:util';
 import type { Shard } from '../../harness/record/events.ts';
-import { shareOfShard } from '../../harness/run/shards/shards.ts';
+import { tasksOfShard } from '../../harness/run/shards/shards.ts';
 import { EXIT_CODES, UsageError } from '../../harness/util/errors.ts';
-import { count } from '../../harness/util/text.ts';
+import { pluralize } from '../../harness/util/text.ts';
 import { removeLabsSince } from '../runner/leftovers.ts';
 import { chosen, runStages } from '../runner/stages.ts';
 import { keepLab } from '../support/kept-lab.ts';
@@ -62,10 +62,10 @@ await runProgram(async ({ signal }) => {
   const maySkip = values['may-skip'] ? chosen(all, values['may-skip']) : [];
   const isNight = !values.all && names.length === 0;
   const wanted = isNight ? partsOfNight(all, seed) : chosen(all, names);
-  const parts = shareOfShard(wanted, ({ minutes }) => minutes, shardOf(values.shard));
+  const parts = tasksOfShard(wanted, ({ minutes }) => minutes, shardOf(values.shard));
   const minutes = parts.reduce((sum, part) => sum + part.minutes, 0);
   const night = isNight ? `, night ${turnOf(seed)} of ${NIGHTS}` : '';
-  console.log(`seed ${seed}${night}: ${count(parts.length, 'part')}, about ${minutes} min`);
+  console.log(`seed ${seed}${night}: ${pluralize(parts.length, 'part')}, about ${minutes} min`);
   for (const part of parts) console.log(`${part.name.padEnd(36)} ${String(part.minutes).padStart(2)} min`);
   // Some nights have fewer parts than there are shards.
   return values.list || parts.length === 0 ? EXIT_CODES.pass : runParts(parts, maySkip, signal);

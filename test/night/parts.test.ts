@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { scenarioNames } from '../../harness/scenario/files.ts';
+import { builtInScenarioNames } from '../../harness/scenario/files.ts';
 import { CAUSES } from '../../harness/judge/causes/index.ts';
 import { SUBJECTS } from '../distributions/clusters.ts';
 import { DESIGNS } from '../drawn/designs.ts';
@@ -24,7 +24,7 @@ const namesOf = (parts: readonly NightPart[]): readonly string[] => parts.map(({
 const SEEDS = Array.from({ length: 3 * NIGHTS }, (_, index) => 20_000 + index);
 
 test('every scenario is in one group', () => {
-  expect(GROUPS.flatMap(({ scenarios }) => scenarios).toSorted()).toEqual(scenarioNames().toSorted());
+  expect(GROUPS.flatMap(({ scenarios }) => scenarios).toSorted()).toEqual(builtInScenarioNames().toSorted());
 });
 
 test('every file of tests on clusters is in one part', () => {
@@ -75,7 +75,7 @@ test('the accepted weaknesses name causes and scenarios that exist', () => {
     ...unavailable,
   ]);
   expect(CAUSES.map(({ name }) => name)).toEqual(expect.arrayContaining(causes));
-  expect(scenarioNames()).toEqual(expect.arrayContaining(scenarios));
+  expect(builtInScenarioNames()).toEqual(expect.arrayContaining(scenarios));
 });
 
 interface Workflow {

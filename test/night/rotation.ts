@@ -1,5 +1,5 @@
 // Chooses the parts of one night: the core, and one share of the rest.
-import { shareOfShard } from '../../harness/run/shards/shards.ts';
+import { tasksOfShard } from '../../harness/run/shards/shards.ts';
 import type { NightPart } from './parts.ts';
 
 /** After this many consecutive seeds, every part has had its turn. */
@@ -20,6 +20,6 @@ export function turnOf(seed: number): number {
 /** @returns them in their order */
 export function partsOfNight(parts: readonly NightPart[], seed: number): readonly NightPart[] {
   const rotating = parts.filter(({ when }) => when === undefined);
-  const share = shareOfShard(rotating, ({ minutes }) => minutes, { current: turnOf(seed), total: NIGHTS });
+  const share = tasksOfShard(rotating, ({ minutes }) => minutes, { current: turnOf(seed), total: NIGHTS });
   return parts.filter((part) => part.when === 'every night' || share.includes(part));
 }

@@ -2,20 +2,23 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
-import type { Caller } from '../../harness/run/caller.ts';
-import type { RunOutcome } from '../../harness/run/experiment.ts';
-import { run } from '../../harness/run/run.ts';
+import type { CallerHooks } from '../../harness/run/caller.ts';
+import type { ExperimentOutcome } from '../../harness/run/experiment.ts';
+import { runScenarios } from '../../harness/run/run.ts';
 import { EnvironmentError } from '../../harness/util/errors.ts';
 import { keptFolder } from '../support/kept-folder.ts';
 import type { Group } from './groups.ts';
 import { programPath, whyNotWith } from './programs.ts';
 
 /** @throws EnvironmentError if the group needs a program that is missing */
-export async function runGroup(group: Group, hooks: Caller): Promise<RunOutcome> {
+export async function runGroup(group: Group, hooks: CallerHooks): Promise<ExperimentOutcome> {
   const { name, scenarios, repeat, accept, kubernetes = DEFAULT_PROFILE.kubernetesVersion } = group;
   const reports = keptFolder(name);
   const topology = group.hasKubeVip && topologyWithKubeVip(reports);
-  const outcome = await run({ scenarios, repeat, accept, retries: 0, kubernetes, topology, reports }, hooks);
+  const outcome = await runScenarios(
+    { scenarios, repeat, accept, retries: 0, kubernetes, topology, reports },
+    hooks,
+  );
   hooks.signal?.throwIfAborted();
   return outcome;
 }

@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { readRun } from '../../harness/record/journal.ts';
 import { EXIT_CODES, explainError } from '../../harness/util/errors.ts';
-import { unknownName } from '../../harness/util/suggest.ts';
-import { count } from '../../harness/util/text.ts';
+import { unknownNameError } from '../../harness/util/suggest.ts';
+import { pluralize } from '../../harness/util/text.ts';
 import { runProgram } from '../support/program.ts';
 import { examine, type Examined } from '../support/verdicts.ts';
 import { ALL_GROUPS } from './groups.ts';
@@ -16,7 +16,7 @@ function summaryOf(examined: readonly Examined[]): string {
   const busy = inconclusive.filter(({ problems }) => problems.length === 0);
   const unavailable = examined.length - judged.length;
   return (
-    `${count(judged.length, 'verdict')}: ${wrong.length} wrong, ${inconclusive.length} inconclusive` +
+    `${pluralize(judged.length, 'verdict')}: ${wrong.length} wrong, ${inconclusive.length} inconclusive` +
     (busy.length > 0 ? ` (${busy.length} on a busy machine)` : '') +
     (unavailable > 0 ? `; ${unavailable} unavailable here` : '')
   );
@@ -26,7 +26,7 @@ await runProgram(async (watching) => {
   const name = process.argv[2] ?? '';
   const group = ALL_GROUPS.find((one) => one.name === name);
   if (!group)
-    throw unknownName(
+    throw unknownNameError(
       'group',
       name,
       ALL_GROUPS.map((one) => one.name),

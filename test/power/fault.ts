@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { TOPOLOGY } from '../fixtures/runs/good-run-plan.ts';
 import type { FaultParams } from '../../harness/faults/fault.ts';
-import { type FaultName, faultNamed } from '../../harness/faults/index.ts';
+import { type FaultName, faultByName } from '../../harness/faults/index.ts';
 import { shellQuote } from '../../harness/hosts/host.ts';
 import { fakeLab } from '../support/hosts/fake-lab.ts';
 import { DISK, makeDisk } from './machine.ts';
@@ -35,7 +35,7 @@ export async function commandsOf(
   const target = topology.hosts.find(({ roles }) => roles.includes('etcd'))?.name ?? '';
   const host = lab.host(target).when('', {});
   const call = { testbed: lab, topology, targets: [target], params, id: `${name}-1`, limitMs: 60_000 };
-  await faultNamed(name).inject(call);
+  await faultByName(name).inject(call);
   const uploads = [...host.files].map(
     ([path, { content }]) =>
       `mkdir -p $(dirname ${path})\nprintf %s ${shellQuote([content.toString()])} > ${path}.new\nmv -f ${path}.new ${path}`,

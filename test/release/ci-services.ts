@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect } from 'vitest';
 import type { RunResultFile } from '../../harness/judge/result.ts';
-import { reportOfJournal } from '../../harness/report/reports.ts';
+import { buildReportFromJournal } from '../../harness/report/reports.ts';
 import { WITHOUT_COMPILER } from '../support/npm-package.ts';
 
 export const CHECKOUT = join(import.meta.dirname, '../..');
@@ -62,7 +62,7 @@ function recordedResult(): RunResultFile {
   const journal = join(folder, 'journal.jsonl');
   writeFileSync(journal, gunzipSync(readFileSync(RECORDED)));
   try {
-    return reportOfJournal(journal).result;
+    return buildReportFromJournal(journal).result;
   } finally {
     rmSync(folder, { recursive: true });
   }

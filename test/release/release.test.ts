@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { buildMirror } from '../fixtures/release-mirror/build-mirror.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
 import { ensureRelease } from '../../harness/lab/images/release/index.ts';
-import { filePath } from '../../harness/lab/images/release/layout.ts';
+import { releaseFilePath } from '../../harness/lab/images/release/layout.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { startHoldfast } from '../clusters/holdfast-command.ts';
 import { startMirror } from '../support/images/mirror-server.ts';
@@ -39,7 +39,7 @@ test('interrupted downloads over HTTP give the same files as a folder', async ()
 test('a wrong checksum ends with exit code 3 before an image is built', async () => {
   const wrong = join(root, 'wrong');
   await cp(mirror, wrong, { recursive: true });
-  const kubelet = join(wrong, filePath(VERSION, 'kubelet'));
+  const kubelet = join(wrong, releaseFilePath(VERSION, 'kubelet'));
   const bytes = await readFile(kubelet);
   bytes[bytes.length - 1] = (bytes.at(-1) ?? 0) ^ 1;
   await writeFile(kubelet, bytes);

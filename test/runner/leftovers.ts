@@ -1,7 +1,7 @@
 // Removes the labs that a part of the tests has left, for example because Vitest ends on SIGTERM without its cleanup.
 import { labelFilter, RUN_LABEL } from '../../harness/lab/providers/containers/labels.ts';
 import { findEngine, releaseEngine } from '../../harness/lab/providers/engine/engine.ts';
-import { providerKind } from '../../harness/lab/providers/providers.ts';
+import { providerDefinition } from '../../harness/lab/providers/providers.ts';
 import { isTestbedBusy } from '../../harness/run/testbeds/leases.ts';
 
 /** Keeps older labs, and those that a process is using. @returns the names of what was removed */
@@ -12,7 +12,7 @@ export async function removeLabsSince(start: Date): Promise<readonly string[]> {
   for (const { Created: created, Labels: labels } of networks) {
     const runId = labels?.[RUN_LABEL];
     if (runId === undefined || new Date(created) < start || (await isTestbedBusy(runId))) continue;
-    await (await providerKind('containers').open()).destroy(runId);
+    await (await providerDefinition('containers').open()).destroy(runId);
     removed.push(runId);
   }
   // Single hosts of tests belong to no lab.

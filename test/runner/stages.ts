@@ -1,7 +1,7 @@
 // Runs parts of the tests in stages, and ends with their table.
 import { appendFileSync } from 'node:fs';
 import { EXIT_CODES } from '../../harness/util/errors.ts';
-import { unknownName } from '../../harness/util/suggest.ts';
+import { unknownNameError } from '../../harness/util/suggest.ts';
 import { formatDuration, markdownTable } from '../../harness/util/text.ts';
 import { logOf, type Outcome, type Part, type PartOptions, runPart } from './part.ts';
 
@@ -23,7 +23,7 @@ export function chosen<P extends Part>(parts: readonly P[], names: readonly stri
   const namesOf = ({ name }: Part): readonly string[] => [name, name.replace(/\/.*/, '')];
   const known = [...new Set(parts.flatMap(namesOf))];
   const unknown = names.find((name) => !known.includes(name));
-  if (unknown !== undefined) throw unknownName('part', unknown, known);
+  if (unknown !== undefined) throw unknownNameError('part', unknown, known);
   return parts.filter((part) => names.length === 0 || namesOf(part).some((name) => names.includes(name)));
 }
 

@@ -1,7 +1,7 @@
 // Clusters as people have them, seen with a kubeconfig alone. The snapshots are of real apiservers and controllers, whose nodes have no
 // kubelets. The right answers are model-labelled.
 import { expect, test } from 'vitest';
-import { hasFailed, lintSnapshot, withUnmatched } from '../../harness/advise/lint-report.ts';
+import { hasLintFailed, lintSnapshot, withUnmatchedAcceptances } from '../../harness/advise/lint-report.ts';
 import { storedSnapshot } from './stored.ts';
 
 const reportOf = (name: string, accept: Parameters<typeof lintSnapshot>[1] = []) =>
@@ -32,7 +32,7 @@ test.each([
 ])('%s would lose %s with %s', (name, capability, hosts) => {
   const report = reportOf(name);
   const fatal = report.hosts?.filter(({ survives }) => survives === false) ?? [];
-  expect([report.answer, hasFailed(report)]).toEqual(['would not survive', true]);
+  expect([report.answer, hasLintFailed(report)]).toEqual(['would not survive', true]);
   expect(fatal.map(({ host, loses }) => [host, loses[0]])).toEqual(
     hosts.split(' ').map((host) => [host, capability]),
   );
@@ -90,10 +90,10 @@ test('an accepted finding leaves the answer, and takes the failure', () => {
     { id, where, reason: 'a second replica is ordered' },
     { id: 'dns-down', where: '*', reason: 'repaired since' },
   ];
-  const [report] = withUnmatched([reportOf('webhook-one-replica', accept)], accept);
+  const [report] = withUnmatchedAcceptances([reportOf('webhook-one-replica', accept)], accept);
   expect(report).toMatchObject({ answer: 'would not survive', unmatchedAcceptances: [accept[1]] });
   expect(report?.findings.at(-1)).toMatchObject({ id, accepted: 'a second replica is ordered' });
-  expect(report && hasFailed(report)).toBe(false);
+  expect(report && hasLintFailed(report)).toBe(false);
 });
 
 test('the JSON has the keys of earlier versions', () => {

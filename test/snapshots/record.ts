@@ -1,7 +1,7 @@
 // npx tsx test/snapshots/record.ts <name> --cluster <name> | --kubeconfig <file> [--context <name>]
 // Records what lint reads of a running cluster, as test/fixtures/snapshots/<name>.json.gz.
 import { parseArgs } from 'node:util';
-import { withRunning } from '../../harness/advise/running.ts';
+import { withRunningCluster } from '../../harness/advise/running-cluster.ts';
 import { UsageError } from '../../harness/util/errors.ts';
 import { runProgram } from '../support/program.ts';
 import { storeSnapshot } from './stored.ts';
@@ -14,6 +14,6 @@ await runProgram(async () => {
   });
   const [name] = positionals;
   if (name === undefined) throw new UsageError('expected the name of the snapshot');
-  storeSnapshot(name, await withRunning(values, console.error, (read) => read()));
+  storeSnapshot(name, await withRunningCluster(values, console.error, (read) => read()));
   return 0;
 });

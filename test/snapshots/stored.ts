@@ -3,18 +3,18 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import type { DescribedSnapshot } from '../../harness/domain/snapshot.ts';
+import type { SnapshotWithDesign } from '../../harness/domain/snapshot.ts';
 
 function pathOf(name: string): string {
   return fileURLToPath(new URL(`../fixtures/snapshots/${name}.json.gz`, import.meta.url));
 }
 
-export function storedSnapshot(name: string): DescribedSnapshot {
-  return JSON.parse(gunzipSync(readFileSync(pathOf(name))).toString()) as DescribedSnapshot;
+export function storedSnapshot(name: string): SnapshotWithDesign {
+  return JSON.parse(gunzipSync(readFileSync(pathOf(name))).toString()) as SnapshotWithDesign;
 }
 
 /** Without the access to the hosts, which has paths of the machine that recorded it. */
-export function storeSnapshot(name: string, snapshot: DescribedSnapshot): void {
+export function storeSnapshot(name: string, snapshot: SnapshotWithDesign): void {
   const text = JSON.stringify(snapshot, (key, value: unknown) =>
     key === 'ssh' || key === 'power' ? undefined : value,
   );

@@ -4,7 +4,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Provider } from '../../harness/hosts/provider.ts';
-import { providerKind } from '../../harness/lab/providers/providers.ts';
+import { providerDefinition } from '../../harness/lab/providers/providers.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { SUITES } from '../../scenarios/suites.ts';
@@ -26,7 +26,7 @@ describe('over SSH', () => {
     startHoldfast(join(folder, 'state'), ...words).ended;
 
   beforeAll(async () => {
-    provider = await providerKind('containers').open(await testImages());
+    provider = await providerDefinition('containers').open(await testImages());
     bare = await makeBareHosts({ provider, runId, folder, progress: silentProgress });
   });
   afterAll(async () => {

@@ -1,6 +1,6 @@
 // What the model predicts for a healthy cluster.
 import { impact } from '../../harness/model/impact.ts';
-import type { Prediction } from '../../harness/model/prediction.ts';
+import type { CapabilityPrediction } from '../../harness/model/prediction.ts';
 import type { Description } from '../../harness/domain/description.ts';
 import type { VrrpInstance } from '../../harness/domain/vrrp.ts';
 import type { FaultEffect } from '../../harness/record/events.ts';
@@ -11,6 +11,6 @@ export function expectationsOf(
   effects: readonly FaultEffect[],
   holder?: string,
   etcdLeader?: string,
-): readonly Prediction[] {
+): readonly CapabilityPrediction[] {
   return impact({ design, vrrp, holder, etcdLeader }, effects);
 }

@@ -1,7 +1,7 @@
 // The frame of the programs that test holdfast: progress, signals, one error, and the exit code.
 import { EXIT_CODES, explainError, HoldfastError } from '../../harness/util/errors.ts';
-import { interruptible } from '../../harness/util/processes/interruptible.ts';
-import { Progress } from '../../harness/util/terminal-progress.ts';
+import { runInterruptibly } from '../../harness/util/processes/interruptible.ts';
+import { TerminalProgress } from '../../harness/util/terminal-progress.ts';
 
 export interface ProgramContext {
   readonly note: (text: string) => void;
@@ -10,9 +10,9 @@ export interface ProgramContext {
 
 /** Ends the process. @param work returns the exit code */
 export async function runProgram(work: (context: ProgramContext) => Promise<number>): Promise<never> {
-  const progress = new Progress({ plain: true });
+  const progress = new TerminalProgress({ plain: true });
   const note = (text: string): void => progress.note(text);
-  const exitCode = await interruptible(progress, (signal) => work({ note, signal })).catch(
+  const exitCode = await runInterruptibly(progress, (signal) => work({ note, signal })).catch(
     (thrown: unknown) => {
       note(explainError(thrown));
       if (thrown instanceof HoldfastError) return thrown.exitCode;

@@ -1,11 +1,14 @@
 // What a scenario on a healthy cluster must show. Safety is never excused; an inconclusive verdict is, if the machine was busy.
-import { starvedTimes } from '../../harness/judge/measurement/machine.ts';
-import { noiseDoubts, troubledControls } from '../../harness/judge/measurement/noise-doubts.ts';
-import { type Sampler, samplersOf } from '../../harness/judge/measurement/samplers.ts';
+import { overloadPeriods } from '../../harness/judge/measurement/machine.ts';
+import {
+  samplerNoiseProblems,
+  slowOrFailedControlSamples,
+} from '../../harness/judge/measurement/noise-problems.ts';
+import { type RecordedSampler, samplersOf } from '../../harness/judge/measurement/samplers.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
-import { scenarioResult } from '../../harness/judge/results/judge.ts';
+import { judgeScenario } from '../../harness/judge/results/judge.ts';
 import { recordEndMs } from '../../harness/judge/scenario-view.ts';
-import { overlap } from '../../harness/judge/timelines/span.ts';
+import { spansOverlap } from '../../harness/judge/timelines/span.ts';
 import { isUndecided } from '../../harness/judge/verdict.ts';
 import { isAccepted } from '../../harness/judge/violations/violations.ts';
 import type { AcceptedWeakness } from '../../harness/domain/weakness.ts';
@@ -50,7 +53,7 @@ export interface Examined {
 
 /** @param expected default: every scenario runs and passes */
 export function examine(record: ScenarioRecord, expected: Expected = {}): Examined {
-  const result = scenarioResult({ ...record, run: { ...record.run, accept: expected.accept ?? [] } });
+  const result = judgeScenario({ ...record, run: { ...record.run, accept: expected.accept ?? [] } });
   if (result.unavailable !== undefined) {
     const isListed = expected.unavailable?.includes(result.name) === true;
     return { result, problems: isListed ? [] : [`${result.name} is unavailable: ${result.unavailable}`] };
@@ -73,13 +76,14 @@ export function examine(record: ScenarioRecord, expected: Expected = {}): Examin
 /** Whether other work took the cores, or holdfast's own programs had to wait for one, at the time that the check is about. */
 function wasBusy(record: ScenarioRecord, { name, moment }: ScenarioResult['checks'][number]): boolean {
   const samplers = samplersOf(record);
-  const wasLate = (one: Sampler): boolean => one.noise.length > 0 && noiseDoubts(record, one).length > 0;
+  const wasLate = (one: RecordedSampler): boolean =>
+    one.noise.length > 0 && samplerNoiseProblems(record, one).length > 0;
   if (name === 'enough-samples' && samplers.some(wasLate)) return true;
   const late = samplers
-    .flatMap(({ from }) => troubledControls(record, from))
+    .flatMap(({ from }) => slowOrFailedControlSamples(record, from))
     .map(({ atMs, durationMs }) => ({ fromMs: atMs, toMs: atMs + durationMs }));
   const time = { fromMs: moment?.fromMs ?? record.started.atMs, toMs: moment?.toMs ?? recordEndMs(record) };
-  return [...starvedTimes(record), ...late].some((busy) => overlap(busy, time));
+  return [...overloadPeriods(record), ...late].some((busy) => spansOverlap(busy, time));
 }
 
 /**

@@ -4,7 +4,7 @@ import { readRun } from '../../harness/record/journal.ts';
 import { healLeftovers } from '../../harness/run/healing/leftovers.ts';
 import { asError, EXIT_CODES } from '../../harness/util/errors.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
-import { letTimePass, withTimeout } from '../../harness/util/wait.ts';
+import { sleepFor, withTimeout } from '../../harness/util/wait.ts';
 import { type Injecting, type SeenFault, startInjecting, untilSeen } from './child.ts';
 import { type Column, ENDINGS } from './columns.ts';
 import type { Place } from './place.ts';
@@ -128,11 +128,11 @@ async function endHarness(
     await Promise.all(prepared.target.split(',').map((host) => powerCycle(place.lab, host)));
     const leftMs = Number(dueNs - process.hrtime.bigint()) / 1e6;
     // Hosts that were not rebooted heal only at the limit.
-    if (leftMs > 0) await letTimePass(leftMs, signal);
+    if (leftMs > 0) await sleepFor(leftMs, signal);
     return dueNs > bootedNs ? dueNs : bootedNs;
   }
   const leftMs = Number(dueNs - process.hrtime.bigint()) / 1e6;
-  if (leftMs > 0) await letTimePass(leftMs, signal);
+  if (leftMs > 0) await sleepFor(leftMs, signal);
   return dueNs;
 }
 

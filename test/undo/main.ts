@@ -9,11 +9,11 @@ import { parseArgs } from 'node:util';
 import { FAULTS } from '../../harness/faults/index.ts';
 import { healLeftovers } from '../../harness/run/healing/leftovers.ts';
 import { asError, EXIT_CODES, explainError, HoldfastError, UsageError } from '../../harness/util/errors.ts';
-import { groupedBy } from '../../harness/util/grouped.ts';
-import { interruptible } from '../../harness/util/processes/interruptible.ts';
+import { groupBy } from '../../harness/util/grouped.ts';
+import { runInterruptibly } from '../../harness/util/processes/interruptible.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
-import { oneOf, unknownName } from '../../harness/util/suggest.ts';
-import { Progress } from '../../harness/util/terminal-progress.ts';
+import { requireKnownName, unknownNameError } from '../../harness/util/suggest.ts';
+import { TerminalProgress } from '../../harness/util/terminal-progress.ts';
 import { formatDuration } from '../../harness/util/text.ts';
 import { SSH_WAYS, type SshWay } from '../hosts/ssh-lab.ts';
 import { keptFolder } from '../support/kept-folder.ts';
@@ -68,12 +68,12 @@ function requestFrom(argv: readonly string[]): Request {
   const known = FAULTS.map(({ name }) => name);
   const faults = values.only?.split(',').map((name) => name.trim()) ?? known;
   for (const name of faults) {
-    if (!known.includes(name)) throw unknownName('fault', name, known);
+    if (!known.includes(name)) throw unknownNameError('fault', name, known);
   }
   const labs = wholeNumber('--labs', values.labs, 1);
   if (labs > 1 && values.run !== undefined)
     throw new UsageError('--run selects one lab and cannot be combined with --labs');
-  const over = oneOf(TRANSPORTS, 'transport', values.over);
+  const over = requireKnownName(TRANSPORTS, 'transport', values.over);
   if (over !== 'docker' && values.run !== undefined) {
     throw new UsageError(`--over ${over} creates its own cluster and cannot be combined with --run`);
   }
@@ -84,7 +84,7 @@ function requestFrom(argv: readonly string[]): Request {
     faults,
     labs,
     over,
-    way: oneOf(SSH_WAYS, 'way of SSH', values.way),
+    way: requireKnownName(SSH_WAYS, 'way of SSH', values.way),
     rows,
     columns: columnsOver(over).filter((column) => rows.some(({ columns }) => columns.includes(column))),
     run: values.run,
@@ -130,7 +130,7 @@ async function fill(
   { rows: wanted }: Request,
   rows: Row[],
   places: readonly Place[],
-  progress: Progress,
+  progress: TerminalProgress,
   signal: AbortSignal,
 ): Promise<void> {
   const left = wanted.map((row): OpenRow => ({ ...row, cells: {} }));
@@ -148,7 +148,7 @@ async function fillCell(
   { subject, cells }: OpenRow,
   column: Column,
   place: Place,
-  progress: Progress,
+  progress: TerminalProgress,
   signal: AbortSignal,
 ): Promise<void> {
   signal.throwIfAborted();
@@ -181,7 +181,7 @@ async function tryOn(place: Place, subject: Subject, column: Column, signal: Abo
 }
 
 /** Restores the lab, so that a failure does not affect the next cell. */
-async function restoreLab(place: Place, progress: Progress, signal: AbortSignal): Promise<void> {
+async function restoreLab(place: Place, progress: TerminalProgress, signal: AbortSignal): Promise<void> {
   const { problems } = await healLeftovers({ testbed: place.reached.lab, progress: silentProgress });
   for (const problem of problems) progress.note(`not healed: ${problem}`);
   try {
@@ -210,7 +210,7 @@ function isClean({ rows, withoutRow }: Result): boolean {
 }
 
 async function main(): Promise<number> {
-  const progress = new Progress({ plain: true });
+  const progress = new TerminalProgress({ plain: true });
   try {
     const request = requestFrom(process.argv.slice(2));
     const rows: Row[] = [];
@@ -219,7 +219,7 @@ async function main(): Promise<number> {
     const { over, run } = request;
     const where = { run, way: over === 'docker' ? undefined : request.way, usesPods: over === 'pods' };
     try {
-      await interruptible(progress, (signal) =>
+      await runInterruptibly(progress, (signal) =>
         atPlaces(request.labs, { ...where, progress, signal }, (places) =>
           fill(request, rows, places, progress, signal),
         ),
@@ -228,7 +228,7 @@ async function main(): Promise<number> {
       print(result, request.json);
     }
     const states = rows.flatMap(({ cells }) => Object.values(cells).map(({ state }) => state));
-    const totals = [...groupedBy(states, (state) => state)].map(([state, all]) => `${all.length} ${state}`);
+    const totals = [...groupBy(states, (state) => state)].map(([state, all]) => `${all.length} ${state}`);
     if (!request.json) console.log(totals.join(', '));
     return isClean(result) ? EXIT_CODES.pass : EXIT_CODES.fail;
   } catch (thrown) {

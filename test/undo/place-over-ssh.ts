@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
 import { InventoryProvider } from '../../harness/lab/providers/inventory/inventory.ts';
-import { LabNotes } from '../../harness/lab/providers/lab-notes.ts';
+import { TestbedRecordStore } from '../../harness/lab/providers/lab-notes.ts';
 import { hostsWithRole, type TestbedDescriptor } from '../../harness/domain/description.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { claimTestbed } from '../../harness/run/testbeds/leases.ts';
@@ -72,7 +72,7 @@ async function attachNew(
     const state = join(folder, 'state');
     const access = usesPods ? await shellAccess(lab, folder) : undefined;
     const descriptor = await attach(inventory, state, access?.flags).finally(() => access?.close());
-    const found = new InventoryProvider(new LabNotes(join(state, 'inventory')));
+    const found = new InventoryProvider(new TestbedRecordStore(join(state, 'inventory')));
     return {
       // The discovered topology describes which components such a cluster has, and where.
       lab: { ...lab, descriptor: { ...lab.descriptor, topology: descriptor.topology } },
@@ -109,7 +109,7 @@ async function attach(
 ): Promise<TestbedDescriptor> {
   const env = { ...process.env, HOLDFAST_STATE_DIR: state };
   await promisify(execFile)(process.execPath, [HOLDFAST, 'attach', inventory, '--json', ...flags], { env });
-  const [descriptor] = await new LabNotes(join(state, 'inventory')).list();
+  const [descriptor] = await new TestbedRecordStore(join(state, 'inventory')).list();
   if (!descriptor) throw new HoldfastError(`holdfast attach ${inventory} created no descriptor in ${state}`);
   return descriptor;
 }

@@ -2,16 +2,16 @@
 import { loadTopology } from '../../harness/config/read-topology.ts';
 import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
-import { providerKind } from '../../harness/lab/providers/providers.ts';
+import { providerDefinition } from '../../harness/lab/providers/providers.ts';
 import { hostsWithRole } from '../../harness/domain/description.ts';
-import { create } from '../../harness/run/labs/create.ts';
+import { createPersistentLab } from '../../harness/run/labs/create.ts';
 import { findIdleCluster } from '../../harness/run/labs/idle-cluster.ts';
-import { prepareImages, withEngine } from '../../harness/run/labs/prepare-images.ts';
+import { prepareImages, withDockerEngine } from '../../harness/run/labs/prepare-images.ts';
 import { findTestbeds, pickCluster } from '../../harness/run/testbeds/find.ts';
 import { claimTestbed, isTestbedBusy } from '../../harness/run/testbeds/leases.ts';
 import type { SafetyPolicy } from '../../harness/scenario/safety/policy.ts';
 import { HoldfastError, UsageError } from '../../harness/util/errors.ts';
-import type { Progress } from '../../harness/util/terminal-progress.ts';
+import type { TerminalProgress } from '../../harness/util/terminal-progress.ts';
 import type { SshWay } from '../hosts/ssh-lab.ts';
 import type { Network } from './network-loss.ts';
 import { onAttachedCluster } from './place-over-ssh.ts';
@@ -43,7 +43,7 @@ export interface PlaceOptions {
   readonly usesPods: boolean;
   /** Run id of the lab to use. Default: an idle lab, or a new one. */
   readonly run: string | undefined;
-  readonly progress: Progress;
+  readonly progress: TerminalProgress;
   readonly signal: AbortSignal;
 }
 
@@ -64,10 +64,10 @@ async function atPlace<T>(
   options: PlaceOptions & { readonly fresh: boolean },
   work: (place: Place) => Promise<T>,
 ): Promise<T> {
-  return withEngine(async () => {
-    const phase: Progress['phase'] = (title, inside) => options.progress.phase(title, inside);
+  return withDockerEngine(async () => {
+    const phase: TerminalProgress['phase'] = (title, inside) => options.progress.phase(title, inside);
     const images = await prepareImages(DEFAULT_PROFILE, phase, options.signal);
-    const provider = await providerKind('containers').open(images);
+    const provider = await providerDefinition('containers').open(images);
     const { way } = options;
     if (way !== undefined) return onAttachedCluster(provider, { ...options, way }, work);
     const idle = options.fresh ? undefined : await existingLab(provider, options.run);
@@ -112,9 +112,9 @@ async function onNewLab<T>(
   work: (place: Place) => Promise<T>,
 ): Promise<T> {
   const make = async (): Promise<Testbed> => {
-    const phase: Progress['phase'] = (title, inside) => options.progress.phase(title, inside);
+    const phase: TerminalProgress['phase'] = (title, inside) => options.progress.phase(title, inside);
     const request = { topology: TOPOLOGY, profile: DEFAULT_PROFILE.name, force: true };
-    const created = await create(request, { phase, signal: options.signal });
+    const created = await createPersistentLab(request, { phase, signal: options.signal });
     const lab = await provider.attach(created.lab);
     await onMaster2(lab, 'cordon');
     return lab;

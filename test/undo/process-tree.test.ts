@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { identityOf, isAlive } from '../../harness/hosts/processes.ts';
+import { readProcessIdentity, isProcessAlive } from '../../harness/hosts/processes.ts';
 import { killTree } from './process-tree.ts';
 
 /** Starts a child in the same process group, one in its own session, and a watchdog; prints their PIDs. */
@@ -26,12 +26,14 @@ describe('killing a tree of processes', () => {
       bystander.kill('SIGKILL');
       process.kill(watchdog, 'SIGKILL');
     });
-    const others = await Promise.all([watchdog, bystander.pid ?? 0].map(identityOf));
+    const others = await Promise.all([watchdog, bystander.pid ?? 0].map(readProcessIdentity));
 
     const ended = once(root, 'exit');
     expect([...killTree(root.pid ?? 0)].sort()).toEqual([root.pid, child, scenario].sort());
     expect((await ended)[1]).toBe('SIGKILL');
-    await expect.poll(() => Promise.all([child, scenario].map(identityOf))).toEqual([undefined, undefined]);
-    for (const one of others) expect(one && (await isAlive(one))).toBe(true);
+    await expect
+      .poll(() => Promise.all([child, scenario].map(readProcessIdentity)))
+      .toEqual([undefined, undefined]);
+    for (const one of others) expect(one && (await isProcessAlive(one))).toBe(true);
   });
 });

@@ -2,10 +2,10 @@
 import { TOPOLOGY } from '../fixtures/runs/good-run-plan.ts';
 import { Cluster } from '../../harness/cluster/cluster.ts';
 import { takeFingerprint } from '../../harness/cluster/state/fingerprint.ts';
-import { type SteadyFindings, steadyStateAttempts } from '../../harness/cluster/state/steady.ts';
-import { pidsOf } from '../../harness/faults/process/processes.ts';
+import { type SteadyStateReport, createSteadyStatePoller } from '../../harness/cluster/state/steady.ts';
+import { printPidsCommand } from '../../harness/faults/process/processes.ts';
 import type { Testbed } from '../../harness/hosts/provider.ts';
-import { type Attempt, waitFor } from '../../harness/util/wait.ts';
+import { type PollResult, waitFor } from '../../harness/util/wait.ts';
 import { LOSS_HANDLE } from './network-loss.ts';
 
 const INTERVAL_MS = 1_000;
@@ -23,7 +23,7 @@ tc qdisc show 2> /dev/null | grep -v 'noqueue\\| ${LOSS_HANDLE}:'
 true`;
 
 const NOT_RUNNING = (['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const)
-  .map((process) => `[ -n "$({ ${pidsOf(process, TOPOLOGY)}; })" ] || echo ${process}`)
+  .map((process) => `[ -n "$({ ${printPidsCommand(process, TOPOLOGY)}; })" ] || echo ${process}`)
   .join('\n');
 
 /** "<host> <aspect>" → its text. */
@@ -76,8 +76,8 @@ export async function waitUntilRestored(
 }
 
 /** Steady state with all control-plane processes. kubelet delays the restart of a static pod that has ended several times. */
-function completeStateAttempts(cluster: Cluster): () => Promise<Attempt<SteadyFindings>> {
-  const attemptSteadyState = steadyStateAttempts(cluster);
+function completeStateAttempts(cluster: Cluster): () => Promise<PollResult<SteadyStateReport>> {
+  const attemptSteadyState = createSteadyStatePoller(cluster);
   return async () => {
     const steady = await attemptSteadyState();
     if ('missing' in steady) return steady;

@@ -2,7 +2,7 @@
 // writes a journal like every scenario, and exits with 0 when the exception was recorded.
 import type { FaultParams } from '../../harness/faults/fault.ts';
 import type { FaultName } from '../../harness/faults/index.ts';
-import { providerKind } from '../../harness/lab/providers/providers.ts';
+import { providerDefinition } from '../../harness/lab/providers/providers.ts';
 import { ClusterRecorder } from '../../harness/measure/recorder/cluster-recorder.ts';
 import type { TestbedDescriptor } from '../../harness/domain/description.ts';
 import { readRun } from '../../harness/record/journal.ts';
@@ -45,7 +45,7 @@ async function perform({
     },
   );
   let isUnavailable = false;
-  const provider = await providerKind(descriptor.provider).open();
+  const provider = await providerDefinition(descriptor.provider).open();
   const lab = await provider.attach(descriptor);
   const measuring = new ClusterRecorder({ testbed: lab, journal, clock });
   await executeScenario({

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { reportMd } from '../../harness/report/reporters/markdown.ts';
+import { renderReportMarkdown } from '../../harness/report/reporters/markdown.ts';
 import {
   COMMITTED_EXAMPLE,
   NIGHT,
@@ -14,7 +14,7 @@ import {
 } from '../fixtures/example/example.ts';
 
 test('docs/example is what the reporter writes today', async () => {
-  await expect(reportMd(recordedReport(ONE_SCENARIO))).toMatchFileSnapshot(COMMITTED_EXAMPLE);
+  await expect(renderReportMarkdown(recordedReport(ONE_SCENARIO))).toMatchFileSnapshot(COMMITTED_EXAMPLE);
 });
 
 describe('the reports of a night', () => {

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { RunResultFile } from '../../harness/judge/result.ts';
-import { reportOfJournal } from '../../harness/report/reports.ts';
+import { buildReportFromJournal } from '../../harness/report/reports.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const HOLDFAST = join(ROOT, 'bin/holdfast.mjs');
@@ -28,7 +28,7 @@ beforeAll(() => {
   unpack('v1.36.2-etcd-member-down', FAILED);
   // Without evidence that the fault took effect.
   unpack('power-off-vip-holder-all-series', INVALID, 'fault.evidence');
-  const { result } = reportOfJournal(join(PASSED, 'journal.jsonl'));
+  const { result } = buildReportFromJournal(join(PASSED, 'journal.jsonl'));
   for (let day = 1; day <= 20; day += 1) writeNight(result, day, day === 20 ? 5000 : 0);
 });
 afterAll(() => rmSync(reports, { recursive: true }));

@@ -11,7 +11,7 @@ import ssh2 from 'ssh2';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { STACKED } from '../fixtures/runs/found-topology.ts';
 import * as index from '../../harness/index.ts';
-import { LabNotes } from '../../harness/lab/providers/lab-notes.ts';
+import { TestbedRecordStore } from '../../harness/lab/providers/lab-notes.ts';
 
 const LIBRARY = fileURLToPath(new URL('../../bin/library.mjs', import.meta.url));
 const PASSWORD = 'secret';
@@ -57,7 +57,7 @@ test('a program that healed a cluster over SSH ends', { timeout: 60_000 }, async
   const { port, connections } = await startServer();
   const login = { user: 'root', passwordFrom: 'LAB_PASSWORD', knownHosts: join(folder, 'known_hosts') };
   const ssh = { host: '127.0.0.1', port, ...login };
-  await new LabNotes(join(folder, 'inventory')).write({
+  await new TestbedRecordStore(join(folder, 'inventory')).write({
     provider: 'inventory',
     runId: '20261123-064501-9f3a',
     instance: 0,

@@ -18,9 +18,9 @@ import { describe, expect, test as base } from 'vitest';
 import { parseRun } from '../fixtures/runs/record-of.ts';
 import type { RunResultFile } from '../../harness/judge/result.ts';
 import type { JournalEvent, RunStarted } from '../../harness/record/events.ts';
-import { withDefaults } from '../../harness/run/caller.ts';
-import type { Construction } from '../../harness/run/labs/construction.ts';
-import { runOnLabs } from '../../harness/run/shards/parallel-labs.ts';
+import { withDefaultHooks } from '../../harness/run/caller.ts';
+import type { ClusterBuildMethod } from '../../harness/run/labs/cluster-builder.ts';
+import { runOnParallelLabs } from '../../harness/run/shards/parallel-labs.ts';
 import { scenariosOfShard } from '../../harness/run/shards/shards.ts';
 import { SUITES } from '../../scenarios/suites.ts';
 
@@ -186,15 +186,15 @@ process.once('message', ({ shard, reports, scenarios }) => {
 });`,
   );
   const said: string[] = [];
-  const caller = withDefaults({ note: (text) => void said.push(text) });
+  const caller = withDefaultHooks({ note: (text) => void said.push(text) });
   const request = {
     scenarios: SCENARIOS,
     reports: join(folder, 'merged'),
     command: 'holdfast run nightly --workers 2',
     seed: 7,
-    build: { openProvider: () => Promise.resolve() } as unknown as Construction,
+    build: { openProvider: () => Promise.resolve() } as unknown as ClusterBuildMethod,
   };
-  const { result, failure } = await runOnLabs({}, request, { workers: 2, caller }, () =>
+  const { result, failure } = await runOnParallelLabs({}, request, { workers: 2, caller }, () =>
     fork(part, { stdio: ['ignore', 'ignore', 'pipe', 'ipc'] }),
   );
   expect(failure).toBeUndefined();

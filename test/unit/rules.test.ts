@@ -2,9 +2,9 @@
 import { join } from 'node:path';
 import { format, resolveConfig } from 'prettier';
 import { expect, test } from 'vitest';
-import { applyRules, rightsOfRules, RULES } from '../../harness/lint/index.ts';
-import type { Permission } from '../../harness/lint/sections.ts';
-import { groupedBy } from '../../harness/util/grouped.ts';
+import { applyRules, permissionsNeededByRules, LINT_RULES } from '../../harness/lint/index.ts';
+import type { ClusterRoleRule } from '../../harness/lint/sections.ts';
+import { groupBy } from '../../harness/util/grouped.ts';
 import { ROOT } from '../support/manual.ts';
 
 const PAGE = `# Rules
@@ -49,7 +49,7 @@ const ROLES = `# What holdfast lint and holdfast watch need (docs/defects.md). B
 `;
 
 /** Without --writes and --from-nodes. */
-const OF_WATCH: readonly Permission[] = [
+const OF_WATCH: readonly ClusterRoleRule[] = [
   ...['nodes', 'pods', 'services', 'coordination.k8s.io/leases', 'apps/deployments', 'apps/statefulsets'].map(
     (on) => ({
       verbs: ['list', 'watch'],
@@ -68,7 +68,7 @@ async function expectFile(name: string, text: string): Promise<void> {
 }
 
 test('docs/rules.md has every rule', async () => {
-  const tables = [...groupedBy([...RULES.values()], ({ subject }) => subject)].map(([subject, rules]) => {
+  const tables = [...groupBy([...LINT_RULES.values()], ({ subject }) => subject)].map(([subject, rules]) => {
     const rows = rules.map(
       ({ id, severity, summary, remedy, needs }) =>
         `| \`${id}\` | ${severity} | ${summary} | ${remedy} | ${needs.join(', ')} |`,
@@ -78,8 +78,8 @@ test('docs/rules.md has every rule', async () => {
   await expectFile('docs/rules.md', [PAGE, ...tables].join('\n'));
 });
 
-function roleOf(name: string, permissions: readonly Permission[]): string {
-  const rules = [...groupedBy(permissions, ({ on, names }) => `${on} ${names?.join() ?? ''}`).values()].map(
+function roleOf(name: string, permissions: readonly ClusterRoleRule[]): string {
+  const rules = [...groupBy(permissions, ({ on, names }) => `${on} ${names?.join() ?? ''}`).values()].map(
     (same) => {
       const [{ on = '', names } = {}] = same;
       const verbs = `verbs: [${[...new Set(same.flatMap((one) => one.verbs))].sort().join()}]`;
@@ -92,7 +92,7 @@ function roleOf(name: string, permissions: readonly Permission[]): string {
 }
 
 test('fixtures/access/roles.yaml has what the rules and watch read', async () => {
-  const all = [...rightsOfRules(), ...OF_WATCH];
+  const all = [...permissionsNeededByRules(), ...OF_WATCH];
   const roles = [
     roleOf(
       'holdfast-read',
@@ -108,7 +108,9 @@ test('fixtures/access/roles.yaml has what the rules and watch read', async () =>
 
 test('a rule follows only from rules that exist', () => {
   expect(
-    [...RULES.values()].flatMap(({ followsFrom = [] }) => followsFrom).filter((id) => !RULES.has(id)),
+    [...LINT_RULES.values()]
+      .flatMap(({ followsFrom = [] }) => followsFrom)
+      .filter((id) => !LINT_RULES.has(id)),
   ).toEqual([]);
 });
 

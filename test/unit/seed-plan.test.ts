@@ -5,9 +5,13 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { loadTopology } from '../../harness/config/read-topology.ts';
 import type { Testbed } from '../../harness/hosts/provider.ts';
-import { type BundleFolder, openBundle, withImages } from '../../harness/lab/v1.4.5/install/bundle-folder.ts';
-import { createSeedCluster } from '../../harness/lab/v1.4.5/install/create.ts';
-import { planFor } from '../../harness/lab/v1.4.5/install/plan.ts';
+import {
+  type BundleFolder,
+  openBundle,
+  withAddedImages,
+} from '../../harness/lab/v1.4.5/install/bundle-folder.ts';
+import { installV145OnHosts } from '../../harness/lab/v1.4.5/install/create.ts';
+import { planV145ForBundle } from '../../harness/lab/v1.4.5/install/plan.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { compareWithPlan } from '../legacy/compare.ts';
 import { recordedLab } from '../legacy/recorder.ts';
@@ -66,9 +70,9 @@ async function seedHost(
 }
 
 async function goThrough(isDone: boolean): Promise<{
-  readonly made: Awaited<ReturnType<typeof createSeedCluster>>;
+  readonly made: Awaited<ReturnType<typeof installV145OnHosts>>;
   readonly hosts: ReturnType<typeof recordedLab>['hosts'];
-  readonly plan: Awaited<ReturnType<typeof planFor>>;
+  readonly plan: Awaited<ReturnType<typeof planV145ForBundle>>;
   readonly bundle: BundleFolder;
   readonly fakes: readonly FakeHost[];
 }> {
@@ -82,8 +86,8 @@ async function goThrough(isDone: boolean): Promise<{
     writeFileSync(join(folder, name), name);
   }
   const images = new Map([['holdfast/logapi:v1', Buffer.from('v1')]]);
-  const bundle = withImages(await openBundle(folder), images);
-  const plan = await planFor(topology, {}, bundle);
+  const bundle = withAddedImages(await openBundle(folder), images);
+  const plan = await planV145ForBundle(topology, {}, bundle);
   const fakes = await Promise.all(topology.hosts.map((host) => seedHost(host, isDone)));
   const host = (name: string): FakeHost => fakes.find((one) => one.name === name) ?? new FakeHost(name);
   const observer = new FakeHost('observer').when(() => true, {});
@@ -93,7 +97,7 @@ async function goThrough(isDone: boolean): Promise<{
   );
   return {
     fakes,
-    made: await createSeedCluster({ lab, plan, bundle, progress: silentProgress }),
+    made: await installV145OnHosts({ lab, plan, bundle, progress: silentProgress }),
     hosts,
     plan,
     bundle,

@@ -6,20 +6,25 @@ import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { parseRun } from '../fixtures/runs/record-of.ts';
-import { asExpectation } from '../../harness/model/prediction.ts';
-import { descriptorOf } from '../../harness/lab/providers/containers/labels.ts';
+import { predictionToExpectation } from '../../harness/model/prediction.ts';
+import { descriptorFromLabels } from '../../harness/lab/providers/containers/labels.ts';
 import { InventoryProvider } from '../../harness/lab/providers/inventory/inventory.ts';
-import { type TestbedDescriptor, vipHosts } from '../../harness/domain/description.ts';
+import { type TestbedDescriptor, vipCandidateHosts } from '../../harness/domain/description.ts';
 import * as facts from '../../harness/domain/facts.ts';
-import { planIn } from '../../harness/domain/topology/topology.ts';
+import { requireDescribedTopology } from '../../harness/domain/topology/topology.ts';
 import type { JournalEvent } from '../../harness/record/events.ts';
-import { upgradedTestbed } from '../../harness/record/upgrade.ts';
-import { healEach, unhealedFaults } from '../../harness/run/healing/recorded-faults.ts';
+import { upgradeStoredTestbed } from '../../harness/record/upgrade.ts';
+import { healRecordedFaults, unhealedFaults } from '../../harness/run/healing/recorded-faults.ts';
 import { previewScenario } from '../../harness/run/scenario-preview.ts';
-import { attachedCluster, findTestbeds, isAttached, pickCluster } from '../../harness/run/testbeds/find.ts';
-import { rolesByDesign } from '../../harness/scenario/by-design.ts';
-import { scenarioNames } from '../../harness/scenario/files.ts';
-import { clockOriginNow, runClock } from '../../harness/util/clock.ts';
+import {
+  requireAttachedCluster,
+  findTestbeds,
+  isAttached,
+  pickCluster,
+} from '../../harness/run/testbeds/find.ts';
+import { assumedRolesFromTopology } from '../../harness/scenario/assumed-roles.ts';
+import { builtInScenarioNames } from '../../harness/scenario/files.ts';
+import { clockOriginNow, createRunClock } from '../../harness/util/clock.ts';
 import { expectationsOf } from '../support/expectations.ts';
 import { fakeLab } from '../support/hosts/fake-lab.ts';
 
@@ -44,7 +49,7 @@ const [INSTANCES = []] = SEED.flatMap((event) => (event.type === 'vrrp.configure
 /** As LabNotes opens it. */
 function attachedRecord(): TestbedDescriptor {
   const record = JSON.parse(readFileSync(ATTACHED, 'utf8')) as TestbedDescriptor;
-  return upgradedTestbed(record);
+  return upgradeStoredTestbed(record);
 }
 
 interface Stored {
@@ -99,15 +104,22 @@ const STORED: readonly Stored[] = [
   },
 ];
 
-const NEEDS: readonly facts.Need[] = ['vip', 'vip apiserver', 'vrrp', 'kube-vip', 'workload', 'own build'];
+const NEEDS: readonly facts.ClusterRequirement[] = [
+  'vip',
+  'vip apiserver',
+  'vrrp',
+  'kube-vip',
+  'workload',
+  'own build',
+];
 
 describe.each(STORED)('the record of a $what', ({ record, facts: own, outageMs }) => {
   const { provider, topology } = record;
-  const masters = vipHosts(topology).map(({ name }) => name);
+  const masters = vipCandidateHosts(topology).map(({ name }) => name);
   const [first = ''] = masters;
 
   test('is found on the network of the lab', () => {
-    expect(descriptorOf({ 'holdfast.lab': JSON.stringify(record) })).toEqual(record);
+    expect(descriptorFromLabels({ 'holdfast.lab': JSON.stringify(record) })).toEqual(record);
   });
 
   test('gives the facts', () => {
@@ -116,15 +128,17 @@ describe.each(STORED)('the record of a $what', ({ record, facts: own, outageMs }
       runtime: topology.cluster.runtime,
       unmet: NEEDS.filter((need) => facts.missingRequirement(topology, [need]) !== undefined),
       noticeMs: topology.cluster.balancer?.noticeMs,
-      asksOwnMemberOnly: facts.asksOwnMemberOnly(topology, first),
-      isHealthSecret: facts.isHealthSecret(topology),
+      asksOwnMemberOnly: facts.usesOnlyLocalEtcdMember(topology, first),
+      isHealthSecret: facts.healthNeedsClientCertificate(topology),
     }).toEqual({ ...LAB, ...own });
   });
 
   test('gives expectations', () => {
     const instances = INSTANCES.map((one, index) => ({ ...one, host: masters[index] ?? '' }));
     const known = facts.hasVrrp(topology) ? instances : [];
-    const expected = expectationsOf(topology, known, [{ hostsDown: [first] }], first).map(asExpectation);
+    const expected = expectationsOf(topology, known, [{ hostsDown: [first] }], first).map(
+      predictionToExpectation,
+    );
     expect(expected).toContainEqual(
       expect.objectContaining({ capability: 'api', expected: 'may-fail', withinMs: outageMs }),
     );
@@ -134,8 +148,8 @@ describe.each(STORED)('the record of a $what', ({ record, facts: own, outageMs }
   });
 
   test('is enough to preview all scenarios, with the commands that undo their faults', async () => {
-    const request = { clusterRecord: record, policy: {}, who: rolesByDesign(topology), seed: 1 };
-    const previews = await Promise.all(scenarioNames().map((name) => previewScenario(name, request)));
+    const request = { clusterRecord: record, policy: {}, who: assumedRolesFromTopology(topology), seed: 1 };
+    const previews = await Promise.all(builtInScenarioNames().map((name) => previewScenario(name, request)));
     const faults = previews.flatMap((preview) => preview.faults);
     const shown = faults.flatMap((fault) => ('preview' in fault ? fault.preview.hosts : []));
     expect(shown.length, provider).toBeGreaterThan(30);
@@ -156,7 +170,7 @@ test('an attached cluster is found by its name and its run ID', async () => {
   const labs = await findTestbeds(() => undefined, [new InventoryProvider()]);
   for (const name of ['foreign', '20261224-034805-8981']) {
     expect(await isAttached(name)).toBe(true);
-    expect((await attachedCluster(name, () => undefined)).topology.cluster?.kubernetesVersion).toBe(
+    expect((await requireAttachedCluster(name, () => undefined)).topology.cluster?.kubernetesVersion).toBe(
       'v1.33.4',
     );
     expect(pickCluster(labs, name).descriptor.topology.protect).toEqual(['worker-2']);
@@ -173,13 +187,13 @@ test.each([
   const events = eventsOf(recording);
   const faults = unhealedFaults(events.filter(({ type }) => type !== 'fault.healed'));
   expect(faults).not.toEqual([]);
-  const lab = fakeLab(planIn(recordIn(events).topology));
+  const lab = fakeLab(requireDescribedTopology(recordIn(events).topology));
   for (const host of lab.hosts) {
     host.when('', {});
     lab.powerStates.set(host.name, 'off');
   }
   const recorder = { append: () => undefined };
-  await healEach(lab, faults, recorder, runClock(clockOriginNow()));
+  await healRecordedFaults(lab, faults, recorder, createRunClock(clockOriginNow()));
   for (const { id, kind, target } of faults) {
     const ran = lab.host(target).commands.map(({ argv }) => argv.join(' '));
     // The host has the script from the version that injected the fault.

@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test as base } from 'vitest';
 import { STACKED } from '../fixtures/runs/found-topology.ts';
-import { LabNotes } from '../../harness/lab/providers/lab-notes.ts';
-import type { Plan } from '../../harness/domain/topology/topology.ts';
+import { TestbedRecordStore } from '../../harness/lab/providers/lab-notes.ts';
+import type { DescribedTopology } from '../../harness/domain/topology/topology.ts';
 import { JOURNAL_VERSION, type JournalEvent } from '../../harness/record/events.ts';
 import { clockOriginNow } from '../../harness/util/clock.ts';
 import { type Started, startHoldfast } from '../clusters/holdfast-command.ts';
@@ -20,7 +20,7 @@ const HOSTS = STACKED.hosts.map(({ name }) => name);
 
 interface Unreachable {
   readonly folder: string;
-  readonly topology: Plan;
+  readonly topology: DescribedTopology;
   /** What the power commands wrote: "cp-1 on" and the like. */
   readonly pressed: () => readonly string[];
 }
@@ -30,7 +30,7 @@ const test = base.extend<{ cluster: Unreachable }>({
     const folder = mkdtempSync(join(tmpdir(), 'unreachable-'));
     const pressed = join(folder, 'pressed');
     const ssh = { host: '127.0.0.1', port: await closedPort(), user: 'root', passwordFrom: 'PATH' };
-    const topology: Plan = {
+    const topology: DescribedTopology = {
       ...STACKED,
       protect: ['cp-2'],
       observer: { name: 'here', address: '127.0.0.1', local: true },
@@ -40,7 +40,7 @@ const test = base.extend<{ cluster: Unreachable }>({
         power: { off: `echo ${host.name} off >> ${pressed}`, on: `echo ${host.name} on >> ${pressed}` },
       })),
     };
-    await new LabNotes(join(folder, 'inventory')).write({
+    await new TestbedRecordStore(join(folder, 'inventory')).write({
       provider: 'inventory',
       runId: LAB,
       instance: 0,

@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { batches } from '../../harness/measure/prober/pod-batches.ts';
-import { RECORD_LABEL } from '../../harness/measure/probes/protocol.ts';
+import { createBatchFormatter } from '../../harness/measure/prober/pod-batches.ts';
+import { LEDGER_RECORD_LABEL } from '../../harness/measure/probes/protocol.ts';
 import { renderTerminal } from '../../harness/report/reporters/terminal.ts';
 import type { WatchRequest } from '../../harness/run/options/options.ts';
-import { watch, type WatchOutcome } from '../../harness/run/watch.ts';
+import { runWatch, type WatchOutcome } from '../../harness/run/watch.ts';
 import { waitFor } from '../../harness/util/wait.ts';
 import type { ScriptedApi } from '../support/probes/scripted-api.ts';
 import { makeCertificate } from '../support/probes/scripted-servers.ts';
@@ -36,14 +36,14 @@ async function watchWrites(
   meanwhile: (path: string, records: readonly string[]) => void = () => undefined,
 ): Promise<WatchOutcome> {
   const ending = new AbortController();
-  const outcome = watch({ ...request, writes: true }, { signal: ending.signal });
+  const outcome = runWatch({ ...request, writes: true }, { signal: ending.signal });
   const { path, names } = await waitFor('records', { timeoutMs: 60_000 }, () => {
     const [namespace] = api.objects(NAMESPACES).map(({ metadata }) => metadata.name);
     const place = `${NAMESPACES}/${namespace ?? ''}/configmaps`;
     // The object for the comparison of answers is no record, and the newest records may not be acknowledged yet.
     const records = api
       .objects(place)
-      .filter(({ metadata }) => metadata.labels?.[RECORD_LABEL] !== undefined);
+      .filter(({ metadata }) => metadata.labels?.[LEDGER_RECORD_LABEL] !== undefined);
     const done = { path: place, names: records.map(({ metadata }) => metadata.name) };
     return Promise.resolve(records.length > 2 * RECORDS ? { done } : { missing: 'some' });
   });
@@ -79,7 +79,7 @@ test('a lost write is reported', LIMIT, async () => {
 test('without the right to write, nothing is created or recorded', LIMIT, async () => {
   const { api, request } = await start();
   api.denied.add('create configmaps');
-  await expect(watch({ ...request, writes: true })).rejects.toThrow(
+  await expect(runWatch({ ...request, writes: true })).rejects.toThrow(
     '--writes needs rights that you do not have on this cluster: create configmaps',
   );
   expect(api.objects(NAMESPACES)).toEqual([]);
@@ -93,7 +93,7 @@ async function addPod(api: ScriptedApi, node: string): Promise<{ setFailing(isFa
     const sets = api.objects(`/apis/apps/v1/namespaces/${found ?? ''}/daemonsets`);
     return Promise.resolve(sets.length > 0 ? { done: `${NAMESPACES}/${found ?? ''}` } : { missing: 'it' });
   });
-  const format = batches();
+  const format = createBatchFormatter();
   const log: string[] = [];
   let isFailing = false;
   const writing = setInterval(() => {
@@ -126,7 +126,7 @@ async function addPod(api: ScriptedApi, node: string): Promise<{ setFailing(isFa
 test('pods show what nodes see, and are removed afterwards', LIMIT, async () => {
   const { api, request } = await start();
   const ending = new AbortController();
-  const watching = watch({ ...request, fromNodes: true }, { signal: ending.signal });
+  const watching = runWatch({ ...request, fromNodes: true }, { signal: ending.signal });
   const pod = await addPod(api, 'cp-1');
   await sleep(6_000);
   pod.setFailing(true);
@@ -152,7 +152,7 @@ test('pods show what nodes see, and are removed afterwards', LIMIT, async () => 
 
 test('a cluster that cannot pull the image is one error, and nothing is left', LIMIT, async () => {
   const { api, request } = await start();
-  const watching = watch({ ...request, fromNodes: true, probeImage: 'registry.local/node:22' });
+  const watching = runWatch({ ...request, fromNodes: true, probeImage: 'registry.local/node:22' });
   const failed = expect(watching).rejects.toThrow(
     'no probe pod with the image registry.local/node:22 runs: cp-1: ImagePullBackOff: not found',
   );

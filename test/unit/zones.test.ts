@@ -4,14 +4,14 @@ import { designOf, predict } from '../../harness/advise/predict.ts';
 import { parseTopology } from '../../harness/config/read-topology.ts';
 import { joinConfiguration } from '../../harness/lab/build/kubeadm.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
-import { preferredHolder } from '../../harness/domain/facts.ts';
-import type { Plan } from '../../harness/domain/topology/topology.ts';
-import { labelOf, lossOf } from '../../harness/report/reporters/loss.ts';
-import { rolesByDesign } from '../../harness/scenario/by-design.ts';
-import { namedTargets, resolveTargets } from '../../harness/scenario/targets.ts';
+import { preferredVipHolder } from '../../harness/domain/facts.ts';
+import type { DescribedTopology } from '../../harness/domain/topology/topology.ts';
+import { failureLabel, classifyFault } from '../../harness/report/reporters/failure-label.ts';
+import { assumedRolesFromTopology } from '../../harness/scenario/assumed-roles.ts';
+import { resolveTargetsOffline, resolveTargets } from '../../harness/scenario/targets.ts';
 
 /** @param zones of three control-plane nodes with etcd, and of two workers */
-function inZones(zones: string): Plan {
+function inZones(zones: string): DescribedTopology {
   const hosts = zones.split(' ').map((zone, index) => ({
     name: index < 3 ? `cp-${index + 1}` : `worker-${index - 2}`,
     address: `10.10.102.${91 + index}`,
@@ -42,11 +42,11 @@ test('three zones survive the loss of each, and two not that of the larger one',
 
 test('a zone is a target, and an unknown one is refused with those that exist', async () => {
   const topology = inZones('a b c a b');
-  const context = { cluster: rolesByDesign(topology), random: () => 0 };
+  const context = { cluster: assumedRolesFromTopology(topology), random: () => 0 };
   expect(await resolveTargets(context, 'zone:b, vip-holder')).toEqual(['cp-2', 'worker-2', 'cp-1']);
-  expect(namedTargets(topology, 'zone:a')).toEqual(['cp-1', 'worker-1']);
-  expect(() => namedTargets(topology, 'zone:north')).toThrow(/zone:north.*zone:a, zone:b, zone:c/s);
-  expect(() => namedTargets(parseTopology('', 'plain.yaml').topology, 'zone:a')).toThrow(
+  expect(resolveTargetsOffline(topology, 'zone:a')).toEqual(['cp-1', 'worker-1']);
+  expect(() => resolveTargetsOffline(topology, 'zone:north')).toThrow(/zone:north.*zone:a, zone:b, zone:c/s);
+  expect(() => resolveTargetsOffline(parseTopology('', 'plain.yaml').topology, 'zone:a')).toThrow(
     'plain has no zones',
   );
 });
@@ -54,14 +54,14 @@ test('a zone is a target, and an unknown one is refused with those that exist', 
 test('a node registers with the label of its zone', () => {
   const topology = inZones('a b c a b');
   const secrets = { bootstrapToken: '', certificateKey: '' };
-  expect(joinConfiguration(topology, preferredHolder(topology), DEFAULT_PROFILE, secrets, '')).toMatch(
+  expect(joinConfiguration(topology, preferredVipHolder(topology), DEFAULT_PROFILE, secrets, '')).toMatch(
     /name: node-labels\s+value: topology.kubernetes.io\/zone=a/,
   );
 });
 
 test('the report names the zone that was lost', () => {
   const words = (target: string): string =>
-    labelOf([lossOf({ kind: 'power-off', target, params: {} }, inZones('a b c a b'), [])]);
+    failureLabel([classifyFault({ kind: 'power-off', target, params: {} }, inZones('a b c a b'), [])]);
   expect(words('worker-1,cp-1')).toBe('Zone a: power off');
   expect(words('worker-2,cp-1')).toBe('2 hosts: power off');
 });

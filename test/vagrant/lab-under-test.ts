@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { loadTopology } from '../../harness/config/read-topology.ts';
 import { runLocal } from '../../harness/hosts/local.ts';
 import { hostsWithRole } from '../../harness/domain/description.ts';
-import { describePlan, type Plan } from '../../harness/domain/topology/topology.ts';
+import { describePlan, type DescribedTopology } from '../../harness/domain/topology/topology.ts';
 import type { ProgressListener } from '../../harness/util/progress.ts';
 
 export const RUN_ID = 'machines';
@@ -11,7 +11,7 @@ const LOG_FOLDER = '/var/log/libvirt/qemu';
 const OUTPUT_INTERVAL_MS = 20_000;
 
 /** Two masters, and the observer in the other half of the network: a netmask of 24 bits would part them. */
-export function topologyUnderTest(machines = process.env['VAGRANT_TEST_MACHINES']): Plan {
+export function topologyUnderTest(machines = process.env['VAGRANT_TEST_MACHINES']): DescribedTopology {
   const { topology } = loadTopology('seed');
   if (machines === 'five') return topology;
   const [first, second] = hostsWithRole(topology, 'master');

@@ -2,17 +2,17 @@
 // them a network without a way out.
 import { readdir } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { addressedInterface } from '../../harness/cluster/state/link-addresses.ts';
-import { vipHolders } from '../../harness/cluster/state/vip.ts';
+import { findMainInterface } from '../../harness/cluster/state/link-addresses.ts';
+import { findVipHolders } from '../../harness/cluster/state/vip.ts';
 import type { Host } from '../../harness/hosts/host.ts';
 import { runLocal } from '../../harness/hosts/local.ts';
 import { stateDirectory } from '../../harness/hosts/state-directory.ts';
 import { keepalivedConf } from '../../harness/lab/build/keepalived.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
-import type { MachineLab } from '../../harness/lab/providers/vagrant/machine-lab.ts';
+import type { VirtualMachineLab } from '../../harness/lab/providers/vagrant/machine-lab.ts';
 import { VagrantProvider } from '../../harness/lab/providers/vagrant/vagrant.ts';
 import { hostsWithRole } from '../../harness/domain/description.ts';
-import { preferredHolder } from '../../harness/domain/facts.ts';
+import { preferredVipHolder } from '../../harness/domain/facts.ts';
 import { waitFor } from '../../harness/util/wait.ts';
 import { hostContract } from '../hosts/host-contract.ts';
 import { output, providerContract } from '../hosts/provider-contract.ts';
@@ -44,12 +44,12 @@ async function timed<T>(what: string, work: () => Promise<T>): Promise<T> {
   return result;
 }
 
-const place: { lab?: MachineLab } = {};
-const lab = (): MachineLab => {
+const place: { lab?: VirtualMachineLab } = {};
+const lab = (): VirtualMachineLab => {
   if (!place.lab) throw new Error('the lab was not provisioned');
   return place.lab;
 };
-const first = (): Host => lab().host(preferredHolder(topology).name);
+const first = (): Host => lab().host(preferredVipHolder(topology).name);
 const masters = (): readonly Host[] => hostsWithRole(topology, 'master').map(({ name }) => lab().host(name));
 const others = (): readonly Host[] => masters().filter(({ name }) => name !== first().name);
 
@@ -68,7 +68,7 @@ afterAll(async () => {
 describe('the lab network', () => {
   test('is on the second interface of every machine', async () => {
     for (const host of [...lab().hosts, lab().observer]) {
-      expect(await addressedInterface(host)).toBe('eth1');
+      expect(await findMainInterface(host)).toBe('eth1');
     }
   });
 
@@ -125,7 +125,7 @@ describe('the contract of providers, kept by vagrant', () => {
 async function startKeepalived(host: Host): Promise<void> {
   const plan = topology.hosts.find(({ name }) => name === host.name);
   if (!plan) throw new Error(`${host.name} is not planned`);
-  const conf = keepalivedConf(topology, plan, DEFAULT_PROFILE, await addressedInterface(host));
+  const conf = keepalivedConf(topology, plan, DEFAULT_PROFILE, await findMainInterface(host));
   expect(conf).toContain('interface eth1');
   await host.upload('/etc/keepalived/keepalived.conf', conf.replace(/script ".*"/, 'script "/bin/true"'));
   await host.run(['systemctl', 'enable', '--now', '--quiet', 'keepalived']);
@@ -139,7 +139,7 @@ function heldByOneOf(hosts: readonly Host[]): Promise<string> {
   return waitFor(`VIP on ${names.join(' or ')} alone`, limit, async (signal) => {
     const states = await Promise.all(masters().map(({ name }) => lab().power(name).state()));
     const asked = masters().filter((_, index) => states[index] === 'on');
-    const [holder, another] = await vipHolders(asked, address, signal);
+    const [holder, another] = await findVipHolders(asked, address, signal);
     return holder !== undefined && another === undefined && names.includes(holder)
       ? { done: holder }
       : { missing: `held by ${[holder, another].filter(Boolean).join(', ') || 'nobody'}` };
@@ -165,7 +165,7 @@ describe('a VIP on machines, moved by keepalived', () => {
   };
 
   beforeAll(async () => {
-    wire = await AdvertWatch.on(lab().observer, await addressedInterface(lab().observer));
+    wire = await AdvertWatch.on(lab().observer, await findMainInterface(lab().observer));
     await Promise.all(masters().map(startKeepalived));
     await heldByOneOf([first()]);
     await waitFor('adverts on the wire', { timeoutMs: 60_000 }, () =>
@@ -204,7 +204,7 @@ describe('a VIP on machines, moved by keepalived', () => {
     expect(Math.abs(clock - Date.now() / 1000)).toBeLessThan(isEmulated ? 30 : 5);
     // The watch was on the observer as it was before.
     await wire.close();
-    wire = await AdvertWatch.on(lab().observer, await addressedInterface(lab().observer));
+    wire = await AdvertWatch.on(lab().observer, await findMainInterface(lab().observer));
   });
 
   test('a pulled cable is seen by the host and takes the VIP away, until it is plugged in again', async () => {

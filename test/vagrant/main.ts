@@ -3,7 +3,7 @@
 // observer. Installs what it needs (as root on Debian), and runs all of it in a network without a way out. Exit code 1 when a
 // test fails or anything is left behind; 4 when machines cannot be had here: no test was made then, and none has passed.
 import { parseArgs } from 'node:util';
-import { libvirtDriver } from '../../harness/lab/providers/vagrant/available.ts';
+import { detectLibvirtDriver } from '../../harness/lab/providers/vagrant/choose-hypervisor.ts';
 import { EnvironmentError, EXIT_CODES, explainError, HoldfastError } from '../../harness/util/errors.ts';
 import { ensurePackages } from '../support/debian-packages.ts';
 import { ensureBox } from './box.ts';
@@ -18,7 +18,7 @@ async function main(): Promise<number> {
   if (reason !== undefined) throw new EnvironmentError(reason);
   await ensurePackages(VAGRANT_PACKAGES);
   const box = process.env['HOLDFAST_VAGRANT_BOX'] ?? (await ensureBox(say));
-  const driver = await libvirtDriver();
+  const driver = await detectLibvirtDriver();
   say(
     driver === 'qemu'
       ? 'no hardware virtualisation works here: the machines are emulated, and so are all times below'

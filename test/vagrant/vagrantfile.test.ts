@@ -11,8 +11,8 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { type LocalRunOptions, runLocal } from '../../harness/hosts/local.ts';
 import { chooseBox } from '../../harness/lab/providers/vagrant/boxes.ts';
-import { vagrant } from '../../harness/lab/providers/vagrant/command.ts';
-import { machinePlan } from '../../harness/lab/providers/vagrant/plan.ts';
+import { runVagrant } from '../../harness/lab/providers/vagrant/command.ts';
+import { vagrantfileInput } from '../../harness/lab/providers/vagrant/plan.ts';
 import { vagrantSettings } from '../../harness/lab/providers/vagrant/settings.ts';
 import { topologyUnderTest, virsh } from './lab-under-test.ts';
 
@@ -49,7 +49,10 @@ describe.each([
     const box = { box: 'own', boxUrl: 'http://127.0.0.1/own.box', boxSha256: '0'.repeat(64) };
     const choices = { hypervisor, box, driver, managementAddress: '192.168.200.0/24' } as const;
     await copyFile(VAGRANTFILE, vagrantfile);
-    await writeFile(join(folder, 'plan.json'), JSON.stringify(machinePlan(lab, vagrantSettings(), choices)));
+    await writeFile(
+      join(folder, 'plan.json'),
+      JSON.stringify(vagrantfileInput(lab, vagrantSettings(), choices)),
+    );
   });
 
   test('it is valid', async () => {
@@ -78,10 +81,10 @@ test('Vagrant refuses a box with another checksum, before it creates a machine',
     driver: 'qemu',
     managementAddress: '192.168.200.0/24',
   } as const;
-  const plan = machinePlan({ runId: 'checked', topology: observedFromHere }, vagrantSettings(), choices);
+  const plan = vagrantfileInput({ runId: 'checked', topology: observedFromHere }, vagrantSettings(), choices);
   await copyFile(VAGRANTFILE, join(folder, 'Vagrantfile'));
   await writeFile(join(folder, 'plan.json'), JSON.stringify(plan));
-  const up = vagrant(folder, ['up', '--provider', 'libvirt', '--no-parallel'], { timeoutMs: 120_000 });
+  const up = runVagrant(folder, ['up', '--provider', 'libvirt', '--no-parallel'], { timeoutMs: 120_000 });
   const received = createHash('sha256').update('no box').digest('hex');
   await expect(up).rejects.toMatchObject({
     failure: { stderr: expect.stringContaining(received) as unknown },

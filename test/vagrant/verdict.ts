@@ -1,6 +1,6 @@
 // A part of the night: two scenarios from nothing to a verdict on one virtual machine, in a network without a way out.
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
-import { prepareBox, withEngine } from '../../harness/run/labs/prepare-images.ts';
+import { prepareVmBox, withDockerEngine } from '../../harness/run/labs/prepare-images.ts';
 import { EXIT_CODES } from '../../harness/util/errors.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { ensurePackages } from '../support/debian-packages.ts';
@@ -11,8 +11,8 @@ const RUN = `run kill-apiserver power-off-master --provider vagrant --topology s
 
 await ensurePackages(VAGRANT_PACKAGES);
 // Its packages cannot be downloaded in there.
-const box = await withEngine(() =>
-  prepareBox(DEFAULT_PROFILE, (_, work) => work(silentProgress), new AbortController().signal, undefined),
+const box = await withDockerEngine(() =>
+  prepareVmBox(DEFAULT_PROFILE, (_, work) => work(silentProgress), new AbortController().signal, undefined),
 );
 const isolation = await isolate();
 try {

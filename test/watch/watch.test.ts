@@ -5,9 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { readLeasesAndBudgets } from '../../harness/cluster/inspection/workloads.ts';
 import { lintDisruptionBudgets, lintHeldLeases } from '../../harness/lint/cluster/workloads.ts';
-import { longestOf } from '../../harness/judge/timelines/series.ts';
-import { sendTo } from '../../harness/kube/calls.ts';
-import { openAccess } from '../../harness/kube/login/access.ts';
+import { longestOutageOf } from '../../harness/judge/timelines/series.ts';
+import { requestJson } from '../../harness/kube/calls.ts';
+import { connectWithKubeconfig } from '../../harness/kube/login/access.ts';
 import { type Running, TOKEN } from '../advice/real/programs.ts';
 import {
   finalizeNamespaces,
@@ -97,7 +97,7 @@ test.each([
         running[1]?.child.kill('SIGCONT');
       },
     );
-    const outage = longestOf(outages.filter(({ probe }) => probe === 'api-vip-new'));
+    const outage = longestOutageOf(outages.filter(({ probe }) => probe === 'api-vip-new'));
     expect(outage?.lowerMs).toBeLessThanOrEqual(9_000);
     expect(outage?.upperMs).toBeGreaterThanOrEqual(9_000);
     expect(text).toContain('the API did not answer for');
@@ -150,21 +150,21 @@ test.each<[string, RegExp, Lie]>([
 });
 
 test('lint names a short lease and a budget that blocks a drain', async () => {
-  const access = await openAccess({ kubeconfig: stored(kubeconfigText(DIRECT, ADMIN)) });
+  const access = await connectWithKubeconfig({ kubeconfig: stored(kubeconfigText(DIRECT, ADMIN)) });
   onTestFinished(() => access.close());
   const { client } = access;
   const renewTime = new Date().toISOString().replace('Z', '000Z');
   for (const [name, leaseDurationSeconds] of Object.entries({ hasty: 15, patient: 137 }))
-    await sendTo(client, 'POST', '/apis/coordination.k8s.io/v1/namespaces/team/leases', {
+    await requestJson(client, 'POST', '/apis/coordination.k8s.io/v1/namespaces/team/leases', {
       metadata: { name },
       spec: { holderIdentity: 'a', leaseDurationSeconds, renewTime },
     });
   const budgets = '/apis/policy/v1/namespaces/team/poddisruptionbudgets';
-  const budget = await sendTo<object>(client, 'POST', budgets, {
+  const budget = await requestJson<object>(client, 'POST', budgets, {
     metadata: { name: 'db' },
     spec: { minAvailable: 1 },
   });
-  await sendTo(client, 'PUT', `${budgets}/db/status`, {
+  await requestJson(client, 'PUT', `${budgets}/db/status`, {
     ...budget,
     status: { expectedPods: 1, desiredHealthy: 1, currentHealthy: 1 },
   });
@@ -228,10 +228,10 @@ describe('a kubeconfig means the same as for kubectl', () => {
     writeFileSync(`${FOLDER}/token`, 'member\n');
     const kubeconfig = stored(content);
     const { status } = JSON.parse(kubectl(kubeconfig, 'auth whoami -o json')) as { status: unknown };
-    const access = await openAccess({ kubeconfig });
+    const access = await connectWithKubeconfig({ kubeconfig });
     onTestFinished(() => access.close());
     expect(
-      await sendTo(access.client, 'POST', '/apis/authentication.k8s.io/v1/selfsubjectreviews', {}),
+      await requestJson(access.client, 'POST', '/apis/authentication.k8s.io/v1/selfsubjectreviews', {}),
     ).toHaveProperty('status', status);
   });
 

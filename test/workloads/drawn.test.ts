@@ -4,10 +4,10 @@ import type * as k8s from '@kubernetes/client-node';
 import { expect, test } from 'vitest';
 import { StandInKubelets } from '../fixtures/stand-in-kubelets.ts';
 import { isPodReady } from '../../harness/cluster/state/readiness.ts';
-import { sendTo } from '../../harness/kube/calls.ts';
+import { requestJson } from '../../harness/kube/calls.ts';
 import { lintWithout, type WithoutReport } from '../../harness/library.ts';
-import { groupedBy } from '../../harness/util/grouped.ts';
-import { seedFor } from '../../harness/util/random.ts';
+import { groupBy } from '../../harness/util/grouped.ts';
+import { deriveSeed } from '../../harness/util/random.ts';
 import { HOST } from '../advice/files.ts';
 import { type ControlPlane, GRACE_S, startControlPlane, startWebhook } from './control-plane.ts';
 import { type DrawnSet, drawSet, PRIORITY_CLASS } from './draw.ts';
@@ -35,7 +35,7 @@ class Observer {
       (pod) =>
         isPodReady(pod) && !pod.metadata?.deletionTimestamp && this.#alive.has(pod.spec?.nodeName ?? ''),
     );
-    const byWorkload = groupedBy(
+    const byWorkload = groupBy(
       serving,
       ({ metadata }) => `${metadata?.namespace}/${metadata?.labels?.['app']}`,
     );
@@ -113,13 +113,13 @@ async function play(
   sets: readonly DrawnSet[],
 ): Promise<Judged[]> {
   const observer = new Observer(kubelets.alive);
-  await sendTo(api, 'POST', '/apis/scheduling.k8s.io/v1/priorityclasses', {
+  await requestJson(api, 'POST', '/apis/scheduling.k8s.io/v1/priorityclasses', {
     metadata: { name: PRIORITY_CLASS },
     value: 1000,
   });
   await Promise.all(
     sets.map(async ({ nodes, manifests }) => {
-      for (const [path, object] of manifests) await sendTo(api, 'POST', path, object);
+      for (const [path, object] of manifests) await requestJson(api, 'POST', path, object);
       for (const node of nodes) kubelets.alive.add(node);
     }),
   );
@@ -128,9 +128,9 @@ async function play(
   startControllers();
   await observer.quiet(QUIET_MS);
   for (const { webhook, cordoned } of sets) {
-    if (webhook) await sendTo(api, 'POST', ...webhook);
+    if (webhook) await requestJson(api, 'POST', ...webhook);
     for (const node of cordoned)
-      await sendTo(api, 'PATCH', `/api/v1/nodes/${node}`, { spec: { unschedulable: true } });
+      await requestJson(api, 'PATCH', `/api/v1/nodes/${node}`, { spec: { unschedulable: true } });
   }
   await observer.quiet(5_000);
 
@@ -157,7 +157,7 @@ async function round(number: number): Promise<Judged[]> {
     return await play(
       plane,
       kubelets,
-      names.map((name) => drawSet(name, seedFor(SEED, name), webhook)),
+      names.map((name) => drawSet(name, deriveSeed(SEED, name), webhook)),
     );
   } finally {
     await kubelets.stop().finally(plane.stop).finally(webhook.close);
@@ -168,7 +168,7 @@ test('of 100 drawn sets, 95 are predicted rightly, and no yes is wrong', async (
   const all: Judged[] = [];
   for (let number = 0; number < ROUNDS; number += 1) all.push(...(await round(number)));
   const right = all.filter(({ wrong, unknown }) => wrong.length + unknown.length === 0);
-  const answers = [...groupedBy(all, ({ answer }) => answer)].map(
+  const answers = [...groupBy(all, ({ answer }) => answer)].map(
     ([answer, same]) => `${same.length} ${answer}`,
   );
   const hit = all.reduce((sum, { workloads }) => sum + workloads, 0);

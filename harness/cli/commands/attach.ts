@@ -3,11 +3,11 @@ import { createInterface } from 'node:readline/promises';
 import { existsSync, readFileSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import { stringify } from 'yaml';
-import type { Discovery } from '../../cluster/survey/discover.ts';
+import type { DiscoveredCluster } from '../../cluster/survey/discover.ts';
 import { type Inventory, loadInventory } from '../../cluster/survey/inventory.ts';
-import { limitsOf } from '../../cluster/survey/limits.ts';
-import { isThroughPods } from '../../hosts/pod-access/host-access.ts';
-import type { AccessPlan } from '../../hosts/pod-access/manifest.ts';
+import { describeClusterLimitations } from '../../cluster/survey/limitations.ts';
+import { isAttachedThroughPods } from '../../hosts/pod-access/host-access.ts';
+import type { PodAccessPlan } from '../../hosts/pod-access/manifest.ts';
 import { PROBE_IMAGE } from '../../measure/in-pods/probe-pod-objects.ts';
 import {
   type Description,
@@ -15,25 +15,25 @@ import {
   hostsWithRole,
   type ProcessName,
 } from '../../domain/description.ts';
-import { inUrl, supervisorOf, unitOf } from '../../domain/facts.ts';
+import { bracketIfIpv6, supervisorOf, systemdUnitOf } from '../../domain/facts.ts';
 import type { Defect } from '../../domain/finding.ts';
 import { loadSettings } from '../../run/options/settings-file.ts';
-import { POD_OBSERVER } from '../../run/pods/nodes-as-hosts.ts';
+import { POD_OBSERVER_NAME } from '../../run/pods/nodes-as-hosts.ts';
 import { PodAccess } from '../../run/pods/pod-access.ts';
-import { attach } from '../../run/testbeds/attach.ts';
+import { registerExistingCluster } from '../../run/testbeds/attach.ts';
 import { EXIT_CODES, UsageError } from '../../util/errors.ts';
-import { interruptible } from '../../util/processes/interruptible.ts';
+import { runInterruptibly } from '../../util/processes/interruptible.ts';
 import { type ProgressListener, trackTask } from '../../util/progress.ts';
-import { Progress } from '../../util/terminal-progress.ts';
-import { count } from '../../util/text.ts';
+import { TerminalProgress } from '../../util/terminal-progress.ts';
+import { pluralize } from '../../util/text.ts';
 import { jsonFlag } from '../flags/options.ts';
-import { TO_TERMINAL } from '../in-pod.ts';
-import { attachedJson } from '../terminal/former-keys.ts';
-import { print, type ProgressFlags } from '../terminal/outputs.ts';
-import { defectLines } from '../views/lint.ts';
+import { TERMINAL_WRITERS } from '../in-pod.ts';
+import { descriptionWithLegacyKeys } from '../terminal/former-keys.ts';
+import { printResult, type ProgressFlags } from '../terminal/outputs.ts';
+import { hiddenDefectLines } from '../views/lint.ts';
 
 /** The script that --print-access prints. It gives holdfast's SSH user root access, and creates holdfast's API user. */
-const ACCESS = new URL('../../../fixtures/access/allow-holdfast.sh', import.meta.url);
+const ACCESS_SCRIPT_URL = new URL('../../../fixtures/access/allow-holdfast.sh', import.meta.url);
 
 interface AttachFlags extends ProgressFlags {
   readonly name?: string;
@@ -49,7 +49,7 @@ interface AttachFlags extends ProgressFlags {
   readonly yes?: true;
 }
 
-const HELP = `
+const ATTACH_HELP = `
 The file lists the hosts and their SSH settings: a topology (see docs/attach.md) or an ssh_config. holdfast discovers
 host roles, VIP, keepalived, etcd and versions, and does not change anything on the hosts. It needs root there, directly or
 through sudo without a password.
@@ -96,29 +96,32 @@ export function defineCommand(command: Command): void {
       'print a script that makes the SSH user root on a host (sudo) and creates an API user; with --context, print the pod manifests instead',
     )
     .addOption(jsonFlag('print the discovered topology as JSON'))
-    .addHelpText('after', HELP)
+    .addHelpText('after', ATTACH_HELP)
     .action(async (path: string | undefined, flags: AttachFlags) => {
       // Only flags on the command line select access through pods, because variables such as HOLDFAST_CONTEXT may be meant for other
       // commands.
       const usesPods = ['context', 'kubeconfig'].some((name) => command.getOptionValueSource(name) === 'cli');
-      if (flags.printAccess && !usesPods) return void process.stdout.write(readFileSync(ACCESS));
+      if (flags.printAccess && !usesPods) return void process.stdout.write(readFileSync(ACCESS_SCRIPT_URL));
       if (usesPods) return attachThroughPods(path, flags);
       if (command.getOptionValueSource('fromNode') === 'cli')
         throw new UsageError('--from-node needs access through pods', { hint: 'add --context <name>' });
       const inventory = flags.opened
         ? (JSON.parse(readFileSync(flags.opened, 'utf8')) as Inventory)
-        : path && inventoryAt(path, flags);
+        : path && resolveInventory(path, flags);
       if (!inventory) {
         throw new UsageError('missing argument: inventory', {
           hint: 'see docs/attach.md for an example, or use pods instead of SSH logins: --context <name>',
         });
       }
-      const progress = new Progress(flags);
-      report(await progress.phase('discovering the cluster', () => attach(inventory)), flags);
+      const progress = new TerminalProgress(flags);
+      printAttachResult(
+        await progress.phase('discovering the cluster', () => registerExistingCluster(inventory)),
+        flags,
+      );
     });
 }
 
-function inventoryAt(path: string, { name }: AttachFlags): Inventory {
+function resolveInventory(path: string, { name }: AttachFlags): Inventory {
   const known = existsSync(path) ? undefined : loadSettings().clusters[path];
   const read = known ?? loadInventory(path);
   return name === undefined ? read : { ...read, name };
@@ -126,8 +129,8 @@ function inventoryAt(path: string, { name }: AttachFlags): Inventory {
 
 async function attachThroughPods(path: string | undefined, flags: AttachFlags): Promise<void> {
   const { context, kubeconfig, podImage: image, name, fromNode } = flags;
-  const inventory = path === undefined ? undefined : inventoryAt(path, flags);
-  const progress = new Progress(flags);
+  const inventory = path === undefined ? undefined : resolveInventory(path, flags);
+  const progress = new TerminalProgress(flags);
   const note = (text: string): void => progress.note(text);
   const access = await PodAccess.plan({
     choice: { context, kubeconfig },
@@ -144,8 +147,8 @@ async function attachThroughPods(path: string | undefined, flags: AttachFlags): 
       return;
     }
     await access.requireRights();
-    if (!flags.yes) await confirm(questionAbout(access.plan), '--yes');
-    await openAndAttach(access, flags, progress);
+    if (!flags.yes) await confirm(podAccessQuestion(access.plan), '--yes');
+    await startPodsAndAttach(access, flags, progress);
   } catch (thrown) {
     await access.abandon();
     throw thrown;
@@ -154,62 +157,67 @@ async function attachThroughPods(path: string | undefined, flags: AttachFlags): 
   }
 }
 
-function questionAbout({ opened, staying, fromNode }: AccessPlan): string {
+function podAccessQuestion({ opened, staying, fromNode }: PodAccessPlan): string {
   const nodes = [...opened, ...staying];
   const more = [
     ...(staying.length > 0 ? [', leave your client certificate on the control-plane nodes'] : []),
     ...(fromNode === undefined ? [] : [`, run holdfast on ${fromNode}`]),
   ];
-  return `Start a privileged pod on ${count(nodes.length, 'node')} (${nodes.join(', ')})${more.join('')}${more.length > 0 ? ' and' : ', to'} log in as root until "holdfast down"?`;
+  return `Start a privileged pod on ${pluralize(nodes.length, 'node')} (${nodes.join(', ')})${more.join('')}${more.length > 0 ? ' and' : ', to'} log in as root until "holdfast down"?`;
 }
 
-async function openAndAttach(access: PodAccess, flags: AttachFlags, progress: Progress): Promise<void> {
+async function startPodsAndAttach(
+  access: PodAccess,
+  flags: AttachFlags,
+  progress: TerminalProgress,
+): Promise<void> {
   const open = (listener: ProgressListener): Promise<void> =>
     trackTask(listener, 'access through pods', () =>
-      interruptible(progress, (signal) => access.open(signal), 'removing the pods'),
+      runInterruptibly(progress, (signal) => access.open(signal), 'removing the pods'),
     );
   if (access.plan.fromNode === undefined) {
-    const discover = (listener: ProgressListener) => attach(access.inventory, () => open(listener));
-    report(await progress.phase('discovering the cluster', discover), flags);
+    const discover = (listener: ProgressListener) =>
+      registerExistingCluster(access.inventory, () => open(listener));
+    printAttachResult(await progress.phase('discovering the cluster', discover), flags);
     return;
   }
   await progress.phase('starting the pods', open);
   const words = [...(flags.output ? ['--output', flags.output] : []), ...(flags.quiet ? ['--quiet'] : [])];
-  process.exitCode = await access.attachInPod({ words, ...TO_TERMINAL });
+  process.exitCode = await access.attachInPod({ words, ...TERMINAL_WRITERS });
   if (process.exitCode !== EXIT_CODES.pass) await access.abandon();
 }
 
-function report(
-  { discovery, runId, defects, notChecked }: Awaited<ReturnType<typeof attach>>,
+function printAttachResult(
+  { discovery, runId, defects, notChecked }: Awaited<ReturnType<typeof registerExistingCluster>>,
   { output }: AttachFlags,
 ): void {
-  const limits = [...notChecked, ...limitsOf(discovery)];
-  const value = { run: runId, topology: attachedJson(discovery.topology), limits, defects };
-  print(output, value, describe(discovery, limits, defects).join('\n'));
+  const limits = [...notChecked, ...describeClusterLimitations(discovery)];
+  const value = { run: runId, topology: descriptionWithLegacyKeys(discovery.topology), limits, defects };
+  printResult(output, value, describeAttachedCluster(discovery, limits, defects).join('\n'));
 }
 
 /** The terminal shows at most this many lines of limitations. `--json` lists all limitations. */
-const MOST_LIMITS = 4;
+const MAX_LIMITATION_LINES = 4;
 
-export function describe(
-  { topology, kubernetes, vip }: Discovery,
+export function describeAttachedCluster(
+  { topology, kubernetes, vip }: DiscoveredCluster,
   all: readonly string[],
   defects?: readonly Defect[],
 ): readonly string[] {
   const { name, cluster, observer } = topology;
   const { distribution = 'kubeadm' } = cluster;
-  const shown = all.length > MOST_LIMITS ? MOST_LIMITS - 1 : MOST_LIMITS;
+  const shown = all.length > MAX_LIMITATION_LINES ? MAX_LIMITATION_LINES - 1 : MAX_LIMITATION_LINES;
   const limits = all.slice(0, shown);
   if (all.length > shown) limits.push(`${all.length - shown} more: see "limits" in the output of --json`);
   return [
-    `${name}: Kubernetes ${kubernetes.version}${distribution === 'kubeadm' ? '' : ` (${distribution})`} on ${cluster.runtime}, ${countHosts(topology, 'master')}, ${countHosts(topology, 'node')}`,
-    `  VIP ${inUrl(vip.address)}:${vip.port}, ${describeVip({ topology, vip })}`,
+    `${name}: Kubernetes ${kubernetes.version}${distribution === 'kubeadm' ? '' : ` (${distribution})`} on ${cluster.runtime}, ${describeHostCount(topology, 'master')}, ${describeHostCount(topology, 'node')}`,
+    `  VIP ${bracketIfIpv6(vip.address)}:${vip.port}, ${describeVip({ topology, vip })}`,
     `  control plane: ${hostsWithRole(topology, 'master').map(describeHost).join(', ')}`,
     `  etcd: ${describeEtcd(topology)}`,
-    `  client: ${observer.name === POD_OBSERVER ? 'the pod in which holdfast runs' : observer.local ? 'this machine' : `${observer.name} (${observer.address})`}${topology.protect ? `; protected: ${topology.protect.join(', ')}` : ''}`,
+    `  client: ${observer.name === POD_OBSERVER_NAME ? 'the pod in which holdfast runs' : observer.local ? 'this machine' : `${observer.name} (${observer.address})`}${topology.protect ? `; protected: ${topology.protect.join(', ')}` : ''}`,
     ...(limits.length === 0 ? [] : ['Limitations:', ...limits.map((limit) => `  - ${limit}`)]),
-    ...defectLines(name, defects),
-    isThroughPods(topology)
+    ...hiddenDefectLines(name, defects),
+    isAttachedThroughPods(topology)
       ? `The hosts accept logins with a key of holdfast, until: holdfast down --cluster ${name}`
       : 'No changes were made to the cluster.',
     `→ preview a run: holdfast run --cluster ${name} --dry-run`,
@@ -217,7 +225,7 @@ export function describe(
   ];
 }
 
-function describeVip({ topology, vip }: Pick<Discovery, 'topology' | 'vip'>): string {
+function describeVip({ topology, vip }: Pick<DiscoveredCluster, 'topology' | 'vip'>): string {
   const { bgp } = vip.facts;
   if (bgp) {
     const hold = bgp === 'all' ? topology.cluster.balancer?.noticeMs : undefined;
@@ -250,14 +258,14 @@ function describeEtcd(topology: Description): string {
 /** Returns a text such as "systemd units", "static pods" or "started by k0scontroller". */
 function describeSupervisor(process: ProcessName, topology: Description): string {
   const supervisor = supervisorOf(process, topology);
-  const unit = unitOf(process, topology);
+  const unit = systemdUnitOf(process, topology);
   if (supervisor === 'static-pod') return 'static pods';
   if (supervisor === 'parent') return unit === process ? 'started by another program' : `started by ${unit}`;
   return unit === process ? 'systemd units' : `part of ${unit}`;
 }
 
-function countHosts(topology: Description, role: 'master' | 'node'): string {
-  return count(hostsWithRole(topology, role).length, role === 'master' ? 'control-plane node' : 'worker');
+function describeHostCount(topology: Description, role: 'master' | 'node'): string {
+  return pluralize(hostsWithRole(topology, role).length, role === 'master' ? 'control-plane node' : 'worker');
 }
 
 /**

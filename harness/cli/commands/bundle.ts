@@ -1,16 +1,16 @@
 // holdfast bundle: checks the packages and images that users supply for a Kubernetes v1.4.5 lab.
 import { type Command, Option } from 'commander';
 import { pasteableCommand } from '../../hosts/host.ts';
-import { type BundleFinding, compareWithPlan } from '../../lab/v1.4.5/bundle/compare.ts';
+import { type BundleIssue, findBundleIssues } from '../../lab/v1.4.5/bundle/compare.ts';
 import { type BundleContents, readBundle } from '../../lab/v1.4.5/bundle/contents.ts';
-import { deviationsFromLock, readLock, writeLock } from '../../lab/v1.4.5/bundle/lock.ts';
-import { VERSION } from '../../lab/v1.4.5/plan/names.ts';
+import { deviationsFromLock, readBundleLock, writeBundleLock } from '../../lab/v1.4.5/bundle/lock.ts';
+import { V145_VERSION } from '../../lab/v1.4.5/plan/names.ts';
 import { EXIT_CODES, UsageError } from '../../util/errors.ts';
-import { interruptible } from '../../util/processes/interruptible.ts';
-import { Progress } from '../../util/terminal-progress.ts';
-import { count } from '../../util/text.ts';
+import { runInterruptibly } from '../../util/processes/interruptible.ts';
+import { TerminalProgress } from '../../util/terminal-progress.ts';
+import { pluralize } from '../../util/text.ts';
 import { jsonFlag } from '../flags/options.ts';
-import { print, type ProgressFlags } from '../terminal/outputs.ts';
+import { printResult, type ProgressFlags } from '../terminal/outputs.ts';
 
 interface BundleFlags extends ProgressFlags {
   readonly replace?: true;
@@ -21,12 +21,12 @@ export interface BundleReport {
   readonly profile: string;
   /** Whether the bundle is complete and correct, and matches its lock file if there is one. */
   readonly sound: boolean;
-  readonly findings: readonly BundleFinding[];
+  readonly findings: readonly BundleIssue[];
   readonly lock: 'none' | 'same' | 'differs';
   readonly deviations: readonly string[];
 }
 
-const LAYOUT = `
+const BUNDLE_LAYOUT_HELP = `
 Contents of a bundle directory for v1.4.5:
   k8s-v1.4.5-rpms.tar.gz                           five rpms; or a directory k8s-v1.4.5-rpms
   docker-engine-1.12.4-1.el7.centos.x86_64.rpm
@@ -42,15 +42,15 @@ export function defineCommand(bundle: Command): void {
       .description(description)
       .argument('<dir>', 'bundle directory')
       // Only one profile uses a bundle, so the flag is optional and hidden.
-      .addOption(new Option('--profile <name>').choices([VERSION]).hideHelp())
+      .addOption(new Option('--profile <name>').choices([V145_VERSION]).hideHelp())
       .addHelpText('after', help);
   command(
     'verify',
     'check for missing and wrong files, and compare checksums with bundle.lock.json',
-    `${LAYOUT}\n\nExamples:\n  holdfast bundle verify ~/v1.4.5\n  holdfast bundle verify ~/v1.4.5 --json | jq -r '.findings[] | select(.kind == "missing") | .item'`,
+    `${BUNDLE_LAYOUT_HELP}\n\nExamples:\n  holdfast bundle verify ~/v1.4.5\n  holdfast bundle verify ~/v1.4.5 --json | jq -r '.findings[] | select(.kind == "missing") | .item'`,
   )
     .addOption(jsonFlag('print JSON: {profile, sound, findings, lock, deviations}'))
-    .action(verify);
+    .action(verifyBundle);
   command(
     'lock',
     'write the checksums of a complete bundle to bundle.lock.json',
@@ -58,47 +58,47 @@ export function defineCommand(bundle: Command): void {
   )
     .option('--replace', 'replace a lock file that has different checksums')
     .addOption(jsonFlag('print JSON: {file, files: [{path, sizeBytes, sha256}]}'))
-    .action(lock);
+    .action(lockBundle);
   command(
     'inspect',
     'list the packages, images and manifests in a bundle',
     '\nExamples:\n  holdfast bundle inspect ~/v1.4.5\n  holdfast bundle inspect ~/v1.4.5 --json | jq -r ".images[].archive.images[].names[]"',
   )
     .addOption(jsonFlag('print JSON: {files, rpms, images, manifests, others}'))
-    .action(inspect);
+    .action(inspectBundle);
 }
 
-async function read(folder: string, flags: BundleFlags): Promise<BundleContents> {
-  const progress = new Progress(flags);
-  return interruptible(progress, (signal) =>
+async function readBundleWithProgress(folder: string, flags: BundleFlags): Promise<BundleContents> {
+  const progress = new TerminalProgress(flags);
+  return runInterruptibly(progress, (signal) =>
     progress.phase('reading the bundle', (listener) => readBundle({ folder, progress: listener, signal })),
   );
 }
 
-async function verify(folder: string, flags: BundleFlags): Promise<void> {
-  const lockFile = await readLock(folder);
-  const contents = await read(folder, flags);
-  const findings = compareWithPlan(contents);
+async function verifyBundle(folder: string, flags: BundleFlags): Promise<void> {
+  const lockFile = await readBundleLock(folder);
+  const contents = await readBundleWithProgress(folder, flags);
+  const findings = findBundleIssues(contents);
   const deviations = lockFile ? deviationsFromLock(contents.files, lockFile) : [];
   const isComplete = findings.every(({ kind }) => kind === 'note');
   const report: BundleReport = {
-    profile: VERSION,
+    profile: V145_VERSION,
     sound: isComplete && deviations.length === 0,
     findings,
     lock: lockFile === undefined ? 'none' : deviations.length === 0 ? 'same' : 'differs',
     deviations,
   };
-  print(flags.output, report, renderReport(folder, report));
+  printResult(flags.output, report, renderBundleReport(folder, report));
   if (!report.sound) process.exitCode = EXIT_CODES.usage;
 }
 
-async function lock(folder: string, flags: BundleFlags): Promise<void> {
+async function lockBundle(folder: string, flags: BundleFlags): Promise<void> {
   // With --replace the old lock file is not read, so that an unreadable lock file can be replaced too.
-  const before = flags.replace ? undefined : await readLock(folder);
-  const contents = await read(folder, flags);
-  const unsound = compareWithPlan(contents).filter(({ kind }) => kind !== 'note');
+  const before = flags.replace ? undefined : await readBundleLock(folder);
+  const contents = await readBundleWithProgress(folder, flags);
+  const unsound = findBundleIssues(contents).filter(({ kind }) => kind !== 'note');
   if (unsound.length > 0) {
-    throw new UsageError(`${folder}: not locked: ${count(unsound.length, 'item')} missing or wrong`, {
+    throw new UsageError(`${folder}: not locked: ${pluralize(unsound.length, 'item')} missing or wrong`, {
       hint: `for details, run: ${pasteableCommand(['holdfast', 'bundle', 'verify', folder])}`,
     });
   }
@@ -109,18 +109,22 @@ async function lock(folder: string, flags: BundleFlags): Promise<void> {
       { hint: 'if the changes are intended, add --replace' },
     );
   }
-  const file = await writeLock(folder, contents.files);
-  print(flags.output, { file, files: contents.files }, `${file}: ${count(contents.files.length, 'file')}`);
+  const file = await writeBundleLock(folder, contents.files);
+  printResult(
+    flags.output,
+    { file, files: contents.files },
+    `${file}: ${pluralize(contents.files.length, 'file')}`,
+  );
 }
 
-async function inspect(folder: string, flags: BundleFlags): Promise<void> {
-  const contents = await read(folder, flags);
-  print(flags.output, contents, renderContents(contents));
+async function inspectBundle(folder: string, flags: BundleFlags): Promise<void> {
+  const contents = await readBundleWithProgress(folder, flags);
+  printResult(flags.output, contents, renderBundleContents(contents));
 }
 
-export function renderReport(folder: string, report: BundleReport): string {
+export function renderBundleReport(folder: string, report: BundleReport): string {
   const lines = (['missing', 'wrong', 'note'] as const).flatMap((kind) =>
-    report.findings.filter((finding) => finding.kind === kind).map(findingLine),
+    report.findings.filter((finding) => finding.kind === kind).map(renderBundleProblem),
   );
   const locked = {
     none: `no lock file; to create one, run: ${pasteableCommand(['holdfast', 'bundle', 'lock', folder])}`,
@@ -131,17 +135,17 @@ export function renderReport(folder: string, report: BundleReport): string {
   const verdict = report.sound
     ? 'complete'
     : unsound > 0
-      ? `${count(unsound, 'item')} missing or wrong`
+      ? `${pluralize(unsound, 'item')} missing or wrong`
       : 'changed';
   return [...lines, locked, `bundle for ${report.profile}: ${verdict}`].join('\n');
 }
 
-function findingLine({ kind, item, text, purpose, chapter }: BundleFinding): string {
+function renderBundleProblem({ kind, item, text, purpose, chapter }: BundleIssue): string {
   const why = purpose === undefined ? '' : `\n         for ${purpose} (chapter ${chapter ?? '?'})`;
   return `${kind.padEnd(7)}  ${item} ${text}${why}`;
 }
 
-export function renderContents({ rpms, images, manifests, others }: BundleContents): string {
+export function renderBundleContents({ rpms, images, manifests, others }: BundleContents): string {
   return [
     ...rpms.map(
       ({ where, rpm }) =>
@@ -150,7 +154,7 @@ export function renderContents({ rpms, images, manifests, others }: BundleConten
     ...images.flatMap(({ where, archive }) =>
       archive.images.map(({ names, architecture = 'unknown', layers }) => {
         const name = names.join(', ') || 'unnamed';
-        return `image     ${name} ${architecture}, ${count(layers, 'layer')}, ${archive.format}  (${where})`;
+        return `image     ${name} ${architecture}, ${pluralize(layers, 'layer')}, ${archive.format}  (${where})`;
       }),
     ),
     ...manifests.map(({ where, images: named }) => `manifest  ${where}: ${named.join(', ') || 'no images'}`),

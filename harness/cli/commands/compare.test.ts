@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
 import { reportOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { RunResultFile } from '../../judge/result.ts';
-import { compared, comparisonMd, comparisonText } from './compare.ts';
+import { compareRuns, renderComparisonMarkdown, renderComparisonText } from './compare.ts';
 
 const { result } = reportOf(goodRun());
 const other: RunResultFile = {
@@ -13,7 +13,7 @@ const other: RunResultFile = {
 
 describe('runs side by side', () => {
   test('have their verdicts and measures in one row each', () => {
-    const { rows } = compared([result, other]);
+    const { rows } = compareRuns([result, other]);
     expect(rows).toMatchObject([{ scenario: 'power-off-vip-holder', verdicts: ['pass', 'fail'] }]);
     const outage = rows[0]?.measures.find(({ measure }) => measure === 'API outage');
     expect(outage?.values[0]).toBeGreaterThan(3000);
@@ -21,14 +21,14 @@ describe('runs side by side', () => {
   });
 
   test('show a dash for missing values, and scenarios that were not run', () => {
-    const text = comparisonText(compared([result, { ...other, scenarios: [] }]));
+    const text = renderComparisonText(compareRuns([result, { ...other, scenarios: [] }]));
     expect(text).toMatch(/^power-off-vip-holder +pass +not run$/m);
     expect(text).toMatch(/^ {2}takeover +3\.48 s +–$/m);
     expect(text.split('\n')[0]).toContain('20260201-020000-0001 (three-etcd, ');
   });
 
   test('become a Markdown table with a row per scenario', () => {
-    const [head, , row] = comparisonMd(compared([result, other, other])).split('\n');
+    const [head, , row] = renderComparisonMarkdown(compareRuns([result, other, other])).split('\n');
     expect(head?.match(/v1\.\d+\.\d+, \d{4}-\d\d-\d\d/g)).toHaveLength(3);
     expect(row).toMatch(/^\| power-off-vip-holder \| pass \| 3\.\d+ s \| [^|]+ \| fail \| 0 ms \|/);
   });

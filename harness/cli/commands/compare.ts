@@ -4,16 +4,16 @@ import type { Command } from 'commander';
 import { pasteableCommand } from '../../hosts/host.ts';
 import type { RunResultFile } from '../../judge/result.ts';
 import { readResult } from '../../report/history.ts';
-import { type Measure, MEASURES, type Night, nightOf } from '../../report/trend/measures.ts';
+import { type TrendMeasure, TREND_MEASURES, type TrendRun, toTrendRun } from '../../report/trend/measures.ts';
 import { median } from '../../report/trend/statistics.ts';
 import { UsageError } from '../../util/errors.ts';
 import { formatDuration, markdownTable } from '../../util/text.ts';
 import { jsonFlag } from '../flags/options.ts';
-import { type OutputFormat, aligned, print } from '../terminal/outputs.ts';
-import { comparisonJson } from '../terminal/former-keys.ts';
+import { type OutputFormat, alignColumns, printResult } from '../terminal/outputs.ts';
+import { comparisonWithLegacyKeys } from '../terminal/former-keys.ts';
 import { findRunFolder } from './report.ts';
 
-const HELP = `
+const COMPARE_HELP = `
 This command only lists the values. To find significant differences, use \`holdfast trend\`.
 
 Examples:
@@ -22,19 +22,19 @@ Examples:
   holdfast compare reports/v1.20.2 reports/v1.36.2 --markdown > compatibility.md`;
 
 /** The results of one scenario in the compared runs. `verdicts` and `values` have one element for each run. */
-export interface ComparedRow {
+export interface ScenarioComparisonRow {
   readonly scenario: string;
   /** An element is undefined if that run does not include the scenario. */
   readonly verdicts: readonly (string | undefined)[];
   readonly measures: readonly {
-    readonly measure: Measure;
+    readonly measure: TrendMeasure;
     readonly values: readonly (number | undefined)[];
   }[];
 }
 
-export interface Comparison {
-  readonly runs: readonly Night[];
-  readonly rows: readonly ComparedRow[];
+export interface RunComparison {
+  readonly runs: readonly TrendRun[];
+  readonly rows: readonly ScenarioComparisonRow[];
 }
 
 interface CompareFlags {
@@ -50,18 +50,18 @@ export function defineCommand(command: Command): void {
     .option('--reports <dir>', 'directory with the recorded runs', 'reports')
     .option('--markdown', 'print a Markdown table with one row per scenario')
     .addOption(jsonFlag('print the comparison as JSON'))
-    .addHelpText('after', HELP)
+    .addHelpText('after', COMPARE_HELP)
     .action((run: string, others: readonly string[], { reports, markdown, output }: CompareFlags) => {
-      const comparison = compared([run, ...others].map((one) => resultOf(one, reports)));
-      print(
+      const comparison = compareRuns([run, ...others].map((one) => readRunResult(one, reports)));
+      printResult(
         output,
-        comparisonJson(comparison),
-        markdown ? comparisonMd(comparison) : comparisonText(comparison),
+        comparisonWithLegacyKeys(comparison),
+        markdown ? renderComparisonMarkdown(comparison) : renderComparisonText(comparison),
       );
     });
 }
 
-function resultOf(run: string, reports: string): RunResultFile {
+function readRunResult(run: string, reports: string): RunResultFile {
   const read = readResult(join(findRunFolder(run, reports), 'result.json'));
   if ('missing' in read)
     throw new UsageError(read.missing, {
@@ -70,15 +70,17 @@ function resultOf(run: string, reports: string): RunResultFile {
   return read;
 }
 
-export function compared(results: readonly RunResultFile[]): Comparison {
-  const runs = results.map(nightOf);
+export function compareRuns(results: readonly RunResultFile[]): RunComparison {
+  const runs = results.map(toTrendRun);
   const scenarios = [...new Set(runs.flatMap((run) => run.scenarios.map(({ name }) => name)))];
-  return { runs, rows: scenarios.map((scenario) => rowOf(scenario, runs)) };
+  return { runs, rows: scenarios.map((scenario) => compareScenario(scenario, runs)) };
 }
 
-function rowOf(scenario: string, nights: readonly Night[]): ComparedRow {
-  const runs = nights.map((night) => night.scenarios.filter(({ name }) => name === scenario));
-  const measures = MEASURES.map((measure) => ({
+function compareScenario(scenario: string, comparedRuns: readonly TrendRun[]): ScenarioComparisonRow {
+  const runs = comparedRuns.map((comparedRun) =>
+    comparedRun.scenarios.filter(({ name }) => name === scenario),
+  );
+  const measures = TREND_MEASURES.map((measure) => ({
     measure,
     values: runs.map((own) => {
       const values = own.flatMap((one) => one.measures[measure] ?? []);
@@ -92,25 +94,27 @@ function rowOf(scenario: string, nights: readonly Night[]): ComparedRow {
   };
 }
 
-export function comparisonText({ runs, rows }: Comparison): string {
-  return aligned([
+export function renderComparisonText({ runs, rows }: RunComparison): string {
+  return alignColumns([
     ['', ...runs.map(({ id, topology, profile }) => `${id} (${topology}, ${profile})`)],
     ['verdict', ...runs.map(({ verdict, cleanliness }) => `${verdict}, ${cleanliness}`)],
     ...rows.flatMap(({ scenario, verdicts, measures }) => [
       [scenario, ...verdicts.map((verdict) => verdict ?? 'not run')],
-      ...measures.map(({ measure, values }) => [`  ${measure}`, ...values.map(duration)]),
+      ...measures.map(({ measure, values }) => [`  ${measure}`, ...values.map(formatOptionalDuration)]),
     ]),
   ]).join('\n');
 }
 
 /** Renders a Markdown table with only the verdicts and the longest API outages, which is enough to compare releases or topologies. */
-export function comparisonMd({ runs, rows }: Comparison): string {
-  const shown: readonly Measure[] = ['API outage', 'API write outage'];
-  const cells = ({ scenario, verdicts, measures }: ComparedRow): string[] => [
+export function renderComparisonMarkdown({ runs, rows }: RunComparison): string {
+  const shown: readonly TrendMeasure[] = ['API outage', 'API write outage'];
+  const cells = ({ scenario, verdicts, measures }: ScenarioComparisonRow): string[] => [
     scenario,
     ...verdicts.flatMap((verdict, index) => [
       verdict ?? 'not run',
-      ...shown.map((measure) => duration(measures.find((one) => one.measure === measure)?.values[index])),
+      ...shown.map((measure) =>
+        formatOptionalDuration(measures.find((one) => one.measure === measure)?.values[index]),
+      ),
     ]),
   ];
   const head = [
@@ -120,6 +124,6 @@ export function comparisonMd({ runs, rows }: Comparison): string {
   return markdownTable(head, rows.map(cells));
 }
 
-function duration(value: number | undefined): string {
+function formatOptionalDuration(value: number | undefined): string {
   return value === undefined ? '–' : formatDuration(value);
 }

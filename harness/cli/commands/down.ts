@@ -1,12 +1,12 @@
 // holdfast down: removes labs. Labs are found by their label, so the labs of crashed runs are removed too.
 import type { Command } from 'commander';
-import { destroy } from '../../run/testbeds/destroy.ts';
-import { Progress } from '../../util/terminal-progress.ts';
+import { destroyTestbeds } from '../../run/testbeds/destroy.ts';
+import { TerminalProgress } from '../../util/terminal-progress.ts';
 import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';
-import { print, type ProgressFlags } from '../terminal/outputs.ts';
-import { shownBy } from '../terminal/terminal-view.ts';
+import { printResult, type ProgressFlags } from '../terminal/outputs.ts';
+import { terminalProgressHooks } from '../terminal/terminal-view.ts';
 
-const HELP = `
+const DOWN_HELP = `
 Attached clusters keep running: holdfast heals them and unregisters them.
 
 Examples:
@@ -23,11 +23,14 @@ export function defineCommand(command: Command): void {
     .option(CLUSTER_FLAG, 'remove only the cluster with this name or run ID')
     .option('--force', 'remove the cluster even if another holdfast process is using it')
     .addOption(jsonFlag('print JSON: {"removed": […]}'))
-    .addHelpText('after', HELP)
+    .addHelpText('after', DOWN_HELP)
     .action(async (flags: DownFlags) => {
       const { cluster, force, output } = flags;
-      const removed = await destroy({ cluster, force }, shownBy(new Progress(flags)));
+      const removed = await destroyTestbeds(
+        { cluster, force },
+        terminalProgressHooks(new TerminalProgress(flags)),
+      );
       const nothing = cluster === undefined ? 'nothing to remove' : `no cluster named ${cluster}`;
-      print(output, { removed }, removed.map((name) => `removed ${name}`).join('\n') || nothing);
+      printResult(output, { removed }, removed.map((name) => `removed ${name}`).join('\n') || nothing);
     });
 }

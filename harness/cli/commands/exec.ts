@@ -6,19 +6,19 @@ import { ANY_EXIT_CODE, type Host } from '../../hosts/host.ts';
 import { resolveHostName } from '../../domain/topology/host-names.ts';
 import { findTestbeds, pickCluster } from '../../run/testbeds/find.ts';
 import { HoldfastError, InterruptedError } from '../../util/errors.ts';
-import { CLUSTER_FLAG, CLUSTER_HELP } from '../flags/options.ts';
-import { noteUnless } from '../terminal/outputs.ts';
+import { CLUSTER_FLAG, CLUSTER_FLAG_HELP } from '../flags/options.ts';
+import { createNotePrinter } from '../terminal/outputs.ts';
 
 /** The longest timeout that Node.js supports, so that a command can run for as long as the user wants. */
-const NO_LIMIT_MS = 2 ** 31 - 1;
-const INPUT_NOTE_MS = 3000;
+const UNLIMITED_TIMEOUT_MS = 2 ** 31 - 1;
+const STDIN_HINT_DELAY_MS = 3000;
 
 interface ExecFlags {
   readonly cluster?: string;
   readonly quiet?: boolean;
 }
 
-const HELP = `
+const EXEC_HELP = `
 Piped or redirected input is read to its end before the command starts. The exit code is that of the command.
 
 Examples:
@@ -31,13 +31,13 @@ export function defineCommand(command: Command): void {
   command
     .argument('<host>', 'host name, alias (master1, node2, etcd01), address, or observer')
     .argument('<argv...>', 'command to run, after --')
-    .option(CLUSTER_FLAG, CLUSTER_HELP)
-    .addHelpText('after', HELP)
+    .option(CLUSTER_FLAG, CLUSTER_FLAG_HELP)
+    .addHelpText('after', EXEC_HELP)
     .action(async (typed: string, argv: readonly string[], { cluster, quiet }: ExecFlags) => {
-      const testbed = await pickCluster(await findTestbeds(noteUnless(quiet)), cluster).attach();
+      const testbed = await pickCluster(await findTestbeds(createNotePrinter(quiet)), cluster).attach();
       const host = testbed.host(resolveHostName(testbed.descriptor.topology, typed));
       process.exitCode = isInputPiped()
-        ? await execWithInput(host, argv, await readInput())
+        ? await execWithInput(host, argv, await readStdin())
         : await execStreaming(host, argv);
     });
 }
@@ -52,13 +52,13 @@ function isInputPiped(): boolean {
   }
 }
 
-async function readInput(): Promise<Buffer> {
+async function readStdin(): Promise<Buffer> {
   // Without this note, a pipe that is never closed looks like a hanging command.
   const note = setTimeout(() => {
     process.stderr.write(
       'holdfast: waiting for the end of stdin; add </dev/null if the command needs no input\n',
     );
-  }, INPUT_NOTE_MS);
+  }, STDIN_HINT_DELAY_MS);
   try {
     return await buffer(process.stdin);
   } finally {
@@ -66,7 +66,7 @@ async function readInput(): Promise<Buffer> {
   }
 }
 
-export interface Outputs {
+export interface OutputStreams {
   readonly stdout: NodeJS.WritableStream;
   readonly stderr: NodeJS.WritableStream;
 }
@@ -79,9 +79,9 @@ export async function execWithInput(
   host: Host,
   argv: readonly string[],
   stdin: Buffer,
-  outputs: Outputs = process,
+  outputs: OutputStreams = process,
 ): Promise<number> {
-  const options = { stdin, timeoutMs: NO_LIMIT_MS, acceptExitCodes: ANY_EXIT_CODE };
+  const options = { stdin, timeoutMs: UNLIMITED_TIMEOUT_MS, acceptExitCodes: ANY_EXIT_CODE };
   const { exitCode, stdout, stderr } = await host.run(argv, options);
   outputs.stdout.write(stdout);
   outputs.stderr.write(stderr);
@@ -97,7 +97,7 @@ export async function execWithInput(
 export async function execStreaming(
   host: Host,
   argv: readonly string[],
-  outputs: Outputs = process,
+  outputs: OutputStreams = process,
 ): Promise<number> {
   const stream = await host.stream(argv);
   let interrupted: InterruptedError | undefined;

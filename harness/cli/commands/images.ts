@@ -7,16 +7,21 @@ import {
   removeBoxes,
   type RemovedImages,
   removeImages,
-  repositoryFrom,
+  parseImageRepository,
 } from '../../lab/images/index.ts';
 import { findEngine, noEngineError } from '../../lab/providers/engine/engine.ts';
-import { notesOf, profileFrom } from '../../run/labs/choose-profile.ts';
-import { boxFolder, prepareImages, publishImages, withEngine } from '../../run/labs/prepare-images.ts';
-import { PROFILE_OPTIONS, type ProfileChoice } from '../../run/options/options.ts';
-import { interruptible } from '../../util/processes/interruptible.ts';
-import { Progress } from '../../util/terminal-progress.ts';
+import { profileNotes, profileFromFlags } from '../../run/labs/choose-profile.ts';
+import {
+  vmBoxFolder,
+  prepareImages,
+  publishImages,
+  withDockerEngine,
+} from '../../run/labs/prepare-images.ts';
+import { PROFILE_OPTIONS, type ProfileFlags } from '../../run/options/options.ts';
+import { runInterruptibly } from '../../util/processes/interruptible.ts';
+import { TerminalProgress } from '../../util/terminal-progress.ts';
 import { addFlags, jsonFlag } from '../flags/options.ts';
-import { aligned, type OutputFormat, print, type ProgressFlags } from '../terminal/outputs.ts';
+import { alignColumns, type OutputFormat, printResult, type ProgressFlags } from '../terminal/outputs.ts';
 
 interface OutputFlag {
   readonly output?: OutputFormat;
@@ -31,20 +36,20 @@ export function defineCommand(images: Command): void {
       '\nBuild logs are kept in the folder image-logs of the state directory: HOLDFAST_STATE_DIR if it is set, otherwise /var/lib/holdfast\n' +
         'for root and ~/.local/state/holdfast (or $XDG_STATE_HOME/holdfast) for other users.\n\nExamples:\n  holdfast images build',
     )
-    .action(build);
+    .action(buildImagesAction);
   addFlags(images.command('push <repository>'), PROFILE_OPTIONS)
     .description('push the images to a registry, from which other machines can pull them')
     .addOption(jsonFlag('print JSON: {repository, digests: {tag: digest}}'))
     .addHelpText('after', '\nExamples:\n  holdfast images push registry.example.com/tools/holdfast')
-    .action(push);
+    .action(pushImagesAction);
   images
     .command('list')
     .description('list holdfast images')
     .addOption(jsonFlag('print JSON: {"images": [{name, tag, id, sizeBytes, createdAt}]}'))
     .addHelpText('after', '\nExamples:\n  holdfast images list')
     .action(async ({ output }: OutputFlag) => {
-      const found = await listImages(await runningEngine());
-      print(output, { images: found }, renderListing(found));
+      const found = await listImages(await requireRunningEngine());
+      printResult(output, { images: found }, renderImageList(found));
     });
   images
     .command('remove')
@@ -52,65 +57,73 @@ export function defineCommand(images: Command): void {
     .addOption(jsonFlag('print JSON: {removed, freedBytes, kept: [{image, reason}]}'))
     .addHelpText('after', '\nExamples:\n  holdfast down && holdfast images remove')
     .action(async ({ output }: OutputFlag) => {
-      const images = await removeImages(await runningEngine());
-      const boxes = await removeBoxes(boxFolder());
+      const images = await removeImages(await requireRunningEngine());
+      const boxes = await removeBoxes(vmBoxFolder());
       const removed = [...images.removed, ...boxes.removed];
       const outcome = { ...images, removed, freedBytes: images.freedBytes + boxes.freedBytes };
-      print(output, outcome, renderRemoval(outcome));
+      printResult(output, outcome, renderRemovedImages(outcome));
     });
 }
 
-async function build(flags: ProgressFlags & ProfileChoice): Promise<void> {
+async function buildImagesAction(flags: ProgressFlags & ProfileFlags): Promise<void> {
   const { output, mirror } = flags;
-  const wanted = await profileFrom(flags);
-  const progress = new Progress(flags);
-  for (const note of notesOf(wanted)) progress.note(note);
-  const images = await interruptible(progress, (signal) =>
-    withEngine(() => prepareImages(wanted, (title, work) => progress.phase(title, work), signal, { mirror })),
+  const wanted = await profileFromFlags(flags);
+  const progress = new TerminalProgress(flags);
+  for (const note of profileNotes(wanted)) progress.note(note);
+  const images = await runInterruptibly(progress, (signal) =>
+    withDockerEngine(() =>
+      prepareImages(wanted, (title, work) => progress.phase(title, work), signal, { mirror }),
+    ),
   );
-  print(output, images, `host ${images.host}\nobserver ${images.observer}`);
+  printResult(output, images, `host ${images.host}\nobserver ${images.observer}`);
 }
 
-async function push(repository: string, flags: ProgressFlags & ProfileChoice): Promise<void> {
-  repositoryFrom(repository, 'images push');
+async function pushImagesAction(repository: string, flags: ProgressFlags & ProfileFlags): Promise<void> {
+  parseImageRepository(repository, 'images push');
   const { output, mirror } = flags;
-  const profile = await profileFrom(flags);
-  const progress = new Progress(flags);
-  for (const note of notesOf(profile)) progress.note(note);
-  const pushed = await interruptible(progress, (signal) =>
-    withEngine(() =>
+  const profile = await profileFromFlags(flags);
+  const progress = new TerminalProgress(flags);
+  for (const note of profileNotes(profile)) progress.note(note);
+  const pushed = await runInterruptibly(progress, (signal) =>
+    withDockerEngine(() =>
       publishImages(profile, (title, work) => progress.phase(title, work), signal, { mirror, repository }),
     ),
   );
   const tags = Object.keys(pushed.digests ?? {}).map((tag) => `pushed ${repository}:${tag}`);
-  print(output, pushed, [...tags, `on other machines: HOLDFAST_IMAGE_REGISTRY=${repository}`].join('\n'));
+  printResult(
+    output,
+    pushed,
+    [...tags, `on other machines: HOLDFAST_IMAGE_REGISTRY=${repository}`].join('\n'),
+  );
 }
 
-async function runningEngine(): Promise<Docker> {
+async function requireRunningEngine(): Promise<Docker> {
   const docker = await findEngine();
   if (!docker) throw noEngineError();
   return docker;
 }
 
-function renderListing(images: readonly ImageListing[]): string {
+function renderImageList(images: readonly ImageListing[]): string {
   if (images.length === 0) return 'no images';
-  return aligned(
+  return alignColumns(
     images.map(({ tag, id, sizeBytes, createdAt }) => [
       tag ?? id.slice(0, 19),
-      megabytes(sizeBytes).padStart(9),
+      formatMegabytes(sizeBytes).padStart(9),
       createdAt.toISOString().slice(0, 16),
     ]),
   ).join('\n');
 }
 
-function renderRemoval({ removed, freedBytes, kept }: RemovedImages): string {
+function renderRemovedImages({ removed, freedBytes, kept }: RemovedImages): string {
   const lines = [
     ...removed.map((image) => `removed ${image}`),
     ...kept.map(({ image, reason }) => `kept ${image}: ${reason}`),
   ];
-  return lines.length === 0 ? 'no images to remove' : [...lines, `${megabytes(freedBytes)} freed`].join('\n');
+  return lines.length === 0
+    ? 'no images to remove'
+    : [...lines, `${formatMegabytes(freedBytes)} freed`].join('\n');
 }
 
-function megabytes(bytes: number): string {
+function formatMegabytes(bytes: number): string {
   return `${Math.round(bytes / 1e6)} MB`;
 }

@@ -5,17 +5,17 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Command } from 'commander';
 import { pasteableCommand } from '../../hosts/host.ts';
-import { SETTINGS_FILE, settingsFile } from '../../run/options/settings-file.ts';
+import { SETTINGS_FILE, findSettingsFile } from '../../run/options/settings-file.ts';
 import { UsageError } from '../../util/errors.ts';
 
-const EXAMPLES = fileURLToPath(new URL('../../../fixtures/init/', import.meta.url));
+const EXAMPLES_FOLDER = fileURLToPath(new URL('../../../fixtures/init/', import.meta.url));
 
 export function defineCommand(command: Command): void {
   command
     .argument('[folder]', 'where to create the scenarios', 'chaos')
     .addHelpText('after', '\nExamples:\n  holdfast init\n  holdfast run chaos/*.scenario.yaml --dry-run')
     .action(async (folder: string) => {
-      const examples = (await readdir(EXAMPLES)).sort().filter((name) => name !== SETTINGS_FILE);
+      const examples = (await readdir(EXAMPLES_FOLDER)).sort().filter((name) => name !== SETTINGS_FILE);
       const scenarios = examples.map((name) => join(folder, name));
       const existing = scenarios.find((path) => existsSync(path));
       if (existing !== undefined) {
@@ -24,9 +24,9 @@ export function defineCommand(command: Command): void {
         });
       }
       await mkdir(folder, { recursive: true });
-      const created = settingsFile() !== undefined ? scenarios : [SETTINGS_FILE, ...scenarios];
+      const created = findSettingsFile() !== undefined ? scenarios : [SETTINGS_FILE, ...scenarios];
       for (const path of created) {
-        await copyFile(join(EXAMPLES, path.split('/').at(-1) ?? ''), path, constants.COPYFILE_EXCL);
+        await copyFile(join(EXAMPLES_FOLDER, path.split('/').at(-1) ?? ''), path, constants.COPYFILE_EXCL);
       }
       const lines = created.map((path) => `created ${path}\n`).join('');
       process.stdout.write(`${lines}→ ${pasteableCommand(['holdfast', 'run', ...scenarios, '--dry-run'])}\n`);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { loadTopology } from '../../config/read-topology.ts';
 import { killProcess } from '../../faults/process/kill-process.ts';
-import { previewOf, renderFaultPreview } from '../../scenario/safety/preview.ts';
+import { buildFaultPreview, renderFaultPreview } from '../../scenario/safety/preview.ts';
 import { renderEvidence } from './inject.ts';
 
 const { topology } = loadTopology();
@@ -11,7 +11,7 @@ describe('the output of inject', () => {
     const targets = ['10-10-102-91.master'];
     const params = { process: 'kubelet', stays: true };
     const plan = { topology, targets, params };
-    const preview = previewOf(killProcess, { plan, forMs: 30_000, limitMs: 60_000, refused: [] });
+    const preview = buildFaultPreview(killProcess, { plan, forMs: 30_000, limitMs: 60_000, refused: [] });
     const text = renderFaultPreview(preview);
     expect(text).toMatch(
       /^would inject kill-process \(process=kubelet, stays=true\) on 10-10-102-91\.master; healed after 30\.0 s/,

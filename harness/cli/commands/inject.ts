@@ -2,17 +2,17 @@
 // the hosts.
 import { type Command } from 'commander';
 import type { Evidence } from '../../record/events.ts';
-import { inject, type Injected, previewInjection } from '../../run/inject.ts';
+import { injectSingleFault, type InjectionOutcome, previewInjection } from '../../run/inject.ts';
 import { INJECT_OPTIONS } from '../../run/options/options.ts';
 import { renderFaultPreview } from '../../scenario/safety/preview.ts';
 import { UsageError } from '../../util/errors.ts';
-import { interruptible } from '../../util/processes/interruptible.ts';
-import { Progress } from '../../util/terminal-progress.ts';
+import { runInterruptibly } from '../../util/processes/interruptible.ts';
+import { TerminalProgress } from '../../util/terminal-progress.ts';
 import { formatDuration } from '../../util/text.ts';
-import { addFlags, jsonFlag, requestFrom } from '../flags/options.ts';
-import { faultJson } from '../terminal/former-keys.ts';
-import { print, type ProgressFlags } from '../terminal/outputs.ts';
-import { shownBy } from '../terminal/terminal-view.ts';
+import { addFlags, jsonFlag, requestFromFlags } from '../flags/options.ts';
+import { faultPreviewWithLegacyKeys } from '../terminal/former-keys.ts';
+import { printResult, type ProgressFlags } from '../terminal/outputs.ts';
+import { terminalProgressHooks } from '../terminal/terminal-view.ts';
 
 interface InjectFlags extends ProgressFlags {
   readonly for: number;
@@ -20,7 +20,7 @@ interface InjectFlags extends ProgressFlags {
   readonly topology?: string;
 }
 
-const HELP = `
+const INJECT_HELP = `
 A target is a host name, an alias (master2), a role (vip-holder, standbys, etcd-leader), or a comma-separated list of these.
 
 holdfast heals the fault after --for, or immediately on Ctrl-C. If holdfast is killed, the hosts undo the fault after --limit,
@@ -40,18 +40,18 @@ export function defineCommand(command: Command): void {
     .option('--dry-run', 'show the commands for injecting and healing, without changing anything')
     .option('--topology <name|file>', 'with --dry-run: use this topology instead of a lab')
     .addOption(jsonFlag('print the result as JSON'))
-    .addHelpText('after', HELP)
-    .action(perform);
+    .addHelpText('after', INJECT_HELP)
+    .action(injectAction);
 }
 
-async function perform(fault: string, target: string, flags: InjectFlags): Promise<void> {
+async function injectAction(fault: string, target: string, flags: InjectFlags): Promise<void> {
   const { topology, output } = flags;
-  const request = { ...requestFrom(INJECT_OPTIONS, flags), fault, target, durationMs: flags.for };
-  const progress = new Progress(flags);
+  const request = { ...requestFromFlags(INJECT_OPTIONS, flags), fault, target, durationMs: flags.for };
+  const progress = new TerminalProgress(flags);
   if (flags.dryRun) {
-    const { note, ...preview } = await previewInjection(request, shownBy(progress), topology);
+    const { note, ...preview } = await previewInjection(request, terminalProgressHooks(progress), topology);
     const text = `${note === undefined ? '' : `${note}\n`}${renderFaultPreview(preview)}`;
-    print(output, { ...faultJson(preview), note }, text);
+    printResult(output, { ...faultPreviewWithLegacyKeys(preview), note }, text);
     return;
   }
   if (topology !== undefined) {
@@ -62,10 +62,10 @@ async function perform(fault: string, target: string, flags: InjectFlags): Promi
   const evidence = (shown: readonly Evidence[]): void => {
     if (output === undefined) process.stdout.write(renderEvidence(shown));
   };
-  const { failure, ...injected } = await interruptible(progress, (signal) =>
-    inject(request, { ...shownBy(progress, signal), evidence }),
+  const { failure, ...injected } = await runInterruptibly(progress, (signal) =>
+    injectSingleFault(request, { ...terminalProgressHooks(progress, signal), evidence }),
   );
-  print(output, injected, renderEnd(injected));
+  printResult(output, injected, renderHealingStatus(injected));
   if (failure) throw failure;
 }
 
@@ -76,7 +76,7 @@ export function renderEvidence(evidence: readonly Evidence[]): string {
     .join('');
 }
 
-function renderEnd({ inForceMs, healed }: Pick<Injected, 'inForceMs' | 'healed'>): string {
+function renderHealingStatus({ inForceMs, healed }: Pick<InjectionOutcome, 'inForceMs' | 'healed'>): string {
   if (inForceMs === undefined)
     return healed ? 'no fault is active\n' : 'the fault may still be active; run holdfast heal\n';
   return `healed after ${formatDuration(inForceMs)}\n`;

@@ -3,28 +3,28 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import { exitCodeOf, type RunResultFile } from '../../judge/result.ts';
 import type { AcceptedWeakness } from '../../domain/weakness.ts';
-import { keepFormerResult, numbered } from '../../report/former-result.ts';
+import { backUpResultIfVerdictChanged, numberedScenarioName } from '../../report/former-result.ts';
 import { readResult } from '../../report/history.ts';
-import { pageAssets } from '../../report/page-assets.ts';
+import { buildPageAssets } from '../../report/page-assets.ts';
 import type { RunReport } from '../../report/report.ts';
 import { cleanupFailureLines, verdictText } from '../../report/reporters/digest.ts';
-import { reportOfJournal, writeReports } from '../../report/reports.ts';
-import { loadWeaknesses } from '../../run/options/accepted-findings.ts';
-import { count } from '../../util/text.ts';
+import { buildReportFromJournal, writeReports } from '../../report/reports.ts';
+import { loadAcceptedWeaknesses } from '../../run/options/accepted-findings.ts';
+import { pluralize } from '../../util/text.ts';
 import { jsonFlag } from '../flags/options.ts';
-import { noteUnless, type OutputFormat, print } from '../terminal/outputs.ts';
-import { type Difference, differencesBetween } from '../views/judge-differences.ts';
+import { createNotePrinter, type OutputFormat, printResult } from '../terminal/outputs.ts';
+import { type JudgementDifference, differencesBetween } from '../views/judge-differences.ts';
 import { findRunFolder } from './report.ts';
 
-export interface Rejudged {
+export interface RejudgedRun {
   readonly report: RunReport;
   /** The previous result.json, or the reason why it is missing. */
   readonly before: RunResultFile | { readonly missing: string };
   /** The differences from the previous result. The list is empty if there is no previous result. */
-  readonly changes: readonly Difference[];
+  readonly changes: readonly JudgementDifference[];
 }
 
-interface JudgeOptions {
+interface JudgeFlags {
   readonly reports: string;
   readonly output?: OutputFormat;
   readonly settings?: string;
@@ -53,14 +53,15 @@ Examples:
   holdfast judge latest
   holdfast judge 20261123-064501-9f3a --write`,
     )
-    .action(async (run: string, { reports, output, settings, write }: JudgeOptions) => {
+    .action(async (run: string, { reports, output, settings, write }: JudgeFlags) => {
       const folder = findRunFolder(run, reports);
-      const rejudged = judgeAgain(folder, loadWeaknesses(settings));
-      if (write) keepFormerResult(folder, rejudged.report.result).forEach(noteUnless(false));
+      const rejudged = judgeAgain(folder, loadAcceptedWeaknesses(settings));
+      if (write)
+        backUpResultIfVerdictChanged(folder, rejudged.report.result).forEach(createNotePrinter(false));
       const { paths, errors } = write
-        ? writeReports(folder, rejudged.report, await pageAssets())
+        ? writeReports(folder, rejudged.report, await buildPageAssets())
         : { paths: [], errors: [] };
-      print(output, forScripts(rejudged, paths), renderRejudged(rejudged, paths));
+      printResult(output, rejudgedRunJson(rejudged, paths), renderRejudgedRun(rejudged, paths));
       if (errors.length > 0) throw new AggregateError(errors, 'some reports could not be written');
       process.exitCode = exitCodeOf(rejudged.report.result);
     });
@@ -71,16 +72,16 @@ Examples:
  * @param folder a run directory with a journal
  * @throws UsageError if the journal cannot be read
  */
-export function judgeAgain(folder: string, accept?: readonly AcceptedWeakness[]): Rejudged {
-  const report = reportOfJournal(join(folder, 'journal.jsonl'), accept);
+export function judgeAgain(folder: string, accept?: readonly AcceptedWeakness[]): RejudgedRun {
+  const report = buildReportFromJournal(join(folder, 'journal.jsonl'), accept);
   const before = readResult(join(folder, 'result.json'));
   const changes = 'missing' in before ? [] : differencesBetween(before, report.result);
   return { report, before, changes };
 }
 
 /** Builds the output of --json. If there is no previous result, the output has `uncompared`, with the reason, instead of `before`. */
-export function forScripts(
-  { report: { result, unreadableLines }, before, changes }: Rejudged,
+export function rejudgedRunJson(
+  { report: { result, unreadableLines }, before, changes }: RejudgedRun,
   written: readonly string[],
 ): object {
   return {
@@ -107,39 +108,44 @@ export function forScripts(
   };
 }
 
-export function renderRejudged({ report, before, changes }: Rejudged, written: readonly string[]): string {
+export function renderRejudgedRun(
+  { report, before, changes }: RejudgedRun,
+  written: readonly string[],
+): string {
   const { result, unreadableLines: cut } = report;
   return [
     `verdict: ${result.verdict}`,
     ...cleanupFailureLines(result),
-    ...(cut > 0 ? [`${count(cut, 'line')} of the journal could not be read`] : []),
+    ...(cut > 0 ? [`${pluralize(cut, 'line')} of the journal could not be read`] : []),
     ...('missing' in before
-      ? [`no previous result to compare with: ${before.missing}`, ...verdicts(result)]
-      : comparison(changes)),
+      ? [`no previous result to compare with: ${before.missing}`, ...scenarioVerdictLines(result)]
+      : differenceLines(changes)),
     ...written,
   ].join('\n');
 }
 
-function verdicts({ scenarios }: RunResultFile): string[] {
+function scenarioVerdictLines({ scenarios }: RunResultFile): string[] {
   return scenarios.flatMap((scenario) => [
-    `${numbered(scenario)}: ${verdictText(scenario)}`,
+    `${numberedScenarioName(scenario)}: ${verdictText(scenario)}`,
     ...scenario.checks.map((check) => `  ${check.name}: ${check.verdict}`),
   ]);
 }
 
-function comparison(changes: readonly Difference[]): string[] {
+function differenceLines(changes: readonly JudgementDifference[]): string[] {
   if (changes.length === 0) return ['no changes'];
   const scenarios = [...new Set(changes.map(({ scenario }) => scenario))];
   return [
-    `${count(changes.length, 'change')}:`,
+    `${pluralize(changes.length, 'change')}:`,
     ...scenarios.flatMap((name) => [
       name ?? 'run',
-      ...changes.filter(({ scenario }) => scenario === name).map((change) => `  ${sentence(change)}`),
+      ...changes
+        .filter(({ scenario }) => scenario === name)
+        .map((change) => `  ${describeDifference(change)}`),
     ]),
   ];
 }
 
-function sentence({ what, before, after }: Difference): string {
+function describeDifference({ what, before, after }: JudgementDifference): string {
   if (before === undefined) return `new: ${what}: ${after ?? ''}`;
   if (after === undefined) return `removed: ${what} (was ${before})`;
   return `${what}: ${before} → ${after}`;

@@ -3,17 +3,17 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import { lint } from '../../advise/lint-files.ts';
-import { hasFailed, lintSnapshot, withUnmatched } from '../../advise/lint-report.ts';
+import { hasLintFailed, lintSnapshot, withUnmatchedAcceptances } from '../../advise/lint-report.ts';
 import type { KubeconfigChoice } from '../../kube/login/kubeconfig-choice.ts';
-import type { DescribedSnapshot } from '../../domain/snapshot.ts';
-import { loadAcceptances } from '../../run/options/accepted-findings.ts';
+import type { SnapshotWithDesign } from '../../domain/snapshot.ts';
+import { loadAcceptedFindings } from '../../run/options/accepted-findings.ts';
 import { EXIT_CODES, UsageError } from '../../util/errors.ts';
 import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';
-import { noteUnless, print, type ProgressFlags } from '../terminal/outputs.ts';
-import { lintJunit, renderLint } from '../views/lint.ts';
-import { renderWithout, withoutJunit } from '../views/without.ts';
+import { createNotePrinter, printResult, type ProgressFlags } from '../terminal/outputs.ts';
+import { renderLintJunit, renderLint } from '../views/lint.ts';
+import { renderLintWithoutReport, renderLintWithoutJunit } from '../views/without.ts';
 
-const HELP = `
+const LINT_HELP = `
 Files are recognised by their content, also in a folder. Pass the files of all hosts together to check them against each other. The
 output says what was read, and what was not (docs/lint.md).
 
@@ -65,29 +65,29 @@ export function defineCommand(command: Command): void {
     .option('--settings <file>', 'file with accepted findings (default: holdfast.yaml, if it exists)')
     .addOption(jsonFlag('print JSON: a list of reports, each {subject, findings, checked, notChecked, …}'))
     .option('--junit <file>', 'file for the results as JUnit XML')
-    .addHelpText('after', HELP)
+    .addHelpText('after', LINT_HELP)
     .action((subjects: readonly string[], flags: LintFlags) =>
-      flags.without ? answer(subjects, flags, flags.without) : check(subjects, flags),
+      flags.without ? lintWithoutHostsAction(subjects, flags, flags.without) : lintAction(subjects, flags),
     );
 }
 
-async function check(subjects: readonly string[], flags: LintFlags): Promise<void> {
-  const accept = loadAcceptances(flags.settings);
-  const running = await snapshotOfRunning(subjects, flags);
-  const reports = withUnmatched(
+async function lintAction(subjects: readonly string[], flags: LintFlags): Promise<void> {
+  const accept = loadAcceptedFindings(flags.settings);
+  const running = await readRunningClusterSnapshot(subjects, flags);
+  const reports = withUnmatchedAcceptances(
     running ? [lintSnapshot(running, accept)] : lint(subjects.length > 0 ? subjects : ['reference'], accept),
     accept,
   );
-  print(flags.output, reports, renderLint(reports));
-  if (flags.junit !== undefined) writeJunit(flags.junit, lintJunit(reports));
-  if (reports.some(hasFailed)) {
+  printResult(flags.output, reports, renderLint(reports));
+  if (flags.junit !== undefined) writeJunit(flags.junit, renderLintJunit(reports));
+  if (reports.some(hasLintFailed)) {
     process.exitCode = EXIT_CODES.fail;
   } else if (reports.some(({ notChecked, unrelated }) => (running ? notChecked.length > 0 : unrelated))) {
     process.exitCode = EXIT_CODES.inconclusive;
   }
 }
 
-async function answer(
+async function lintWithoutHostsAction(
   subjects: readonly string[],
   flags: LintFlags,
   without: readonly string[],
@@ -97,9 +97,9 @@ async function answer(
       hint: 'separate hosts by commas, and choose the cluster with --context or --cluster',
     });
   const { lintWithout } = await import('../../advise/without.ts');
-  const report = await lintWithout({ ...flags, without }, { note: noteUnless(flags.quiet) });
-  print(flags.output, report, renderWithout(report));
-  if (flags.junit !== undefined) writeJunit(flags.junit, withoutJunit(report));
+  const report = await lintWithout({ ...flags, without }, { note: createNotePrinter(flags.quiet) });
+  printResult(flags.output, report, renderLintWithoutReport(report));
+  if (flags.junit !== undefined) writeJunit(flags.junit, renderLintWithoutJunit(report));
   const { pass, fail, inconclusive } = EXIT_CODES;
   process.exitCode = { yes: pass, no: fail, 'cannot tell': inconclusive }[report.answer];
 }
@@ -108,14 +108,15 @@ async function answer(
  * Takes a snapshot of the running cluster, if the flags select a cluster. The Kubernetes client is imported on demand, because it is slow
  * to load.
  */
-async function snapshotOfRunning(
+async function readRunningClusterSnapshot(
   subjects: readonly string[],
   flags: LintFlags,
-): Promise<DescribedSnapshot | undefined> {
+): Promise<SnapshotWithDesign | undefined> {
   if ((flags.cluster ?? flags.context ?? flags.kubeconfig) === undefined) return undefined;
-  const { mixedSubjects, withRunning } = await import('../../advise/running.ts');
+  const { mixedLintInputsError: mixedSubjects, withRunningCluster: withRunning } =
+    await import('../../advise/running-cluster.ts');
   if (subjects.length > 0) throw mixedSubjects();
-  return withRunning(flags, noteUnless(flags.quiet), (read) => read());
+  return withRunning(flags, createNotePrinter(flags.quiet), (read) => read());
 }
 
 function writeJunit(path: string, xml: string): void {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { chosenKinds, readCatalogue, renderCatalogue, renderOverview } from './list.ts';
+import { filterCatalogueByKinds, readCatalogue, renderCatalogue, renderCatalogueOverview } from './list.ts';
 
 describe('the catalogue', () => {
   it('has a unique name and a summary for every entry', async () => {
@@ -35,9 +35,11 @@ describe('the catalogue', () => {
 
   it('can be limited to some kinds', () => {
     const catalogue = { scenarios: [1], faults: [2], targets: [3] };
-    expect(chosenKinds(catalogue, ['targets', 'faults'])).toEqual({ faults: [2], targets: [3] });
-    expect(chosenKinds(catalogue, [])).toEqual(catalogue);
-    expect(() => chosenKinds(catalogue, ['fault'])).toThrow('unknown kind "fault"; available: scenarios');
+    expect(filterCatalogueByKinds(catalogue, ['targets', 'faults'])).toEqual({ faults: [2], targets: [3] });
+    expect(filterCatalogueByKinds(catalogue, [])).toEqual(catalogue);
+    expect(() => filterCatalogueByKinds(catalogue, ['fault'])).toThrow(
+      'unknown kind "fault"; available: scenarios',
+    );
   });
 
   it('is shown by kind, with faults and parameters', () => {
@@ -53,7 +55,7 @@ describe('the catalogue', () => {
 
   it('fits a terminal of 80 by 24, and loses no word', async () => {
     const all = await readCatalogue();
-    const [overview, whole] = [renderOverview(all, 80), renderCatalogue(all, 80)];
+    const [overview, whole] = [renderCatalogueOverview(all, 80), renderCatalogue(all, 80)];
     expect(overview.split('\n').length).toBeLessThan(24);
     expect(overview + whole).not.toMatch(/.{81}/);
     expect(whole.replaceAll(/\s/g, '')).toBe(renderCatalogue(all, 9_999).replaceAll(/\s/g, ''));

@@ -4,21 +4,21 @@ import { DEFAULT_SUITE, SUITES } from '../../../scenarios/suites.ts';
 import { listTopologies, loadTopology } from '../../config/read-topology.ts';
 import type { Fault } from '../../faults/fault.ts';
 import { FAULTS } from '../../faults/index.ts';
-import { CHECKS } from '../../judge/checks/index.ts';
-import { type Rule, RULES } from '../../lint/index.ts';
-import { PROFILES, RELEASE } from '../../lab/images/profiles/index.ts';
+import { CHECKS_BY_NAME } from '../../judge/checks/index.ts';
+import { type LintRule, LINT_RULES } from '../../lint/index.ts';
+import { PROFILES, RELEASE_PROFILE_NAME } from '../../lab/images/profiles/index.ts';
 import { PROVIDERS } from '../../lab/providers/providers.ts';
-import { SEED_PROFILE } from '../../lab/v1.4.5/plan/index.ts';
+import { V145_PROFILE } from '../../lab/v1.4.5/plan/index.ts';
 import { probes } from '../../measure/probes/index.ts';
 import { REPORTERS } from '../../report/reporters/index.ts';
 import { describeFault } from '../../scenario/declared-faults.ts';
-import { loadScenario, scenarioNames } from '../../scenario/files.ts';
-import { SELECTOR_SUMMARIES } from '../../scenario/targets.ts';
-import { oneOf } from '../../util/suggest.ts';
+import { loadScenario, builtInScenarioNames } from '../../scenario/files.ts';
+import { TARGET_SUMMARIES } from '../../scenario/targets.ts';
+import { requireKnownName } from '../../util/suggest.ts';
 import { jsonFlag } from '../flags/options.ts';
-import { type OutputFormat, aligned, print } from '../terminal/outputs.ts';
+import { type OutputFormat, alignColumns, printResult } from '../terminal/outputs.ts';
 
-interface Entry extends Partial<Pick<Rule, 'severity' | 'remedy' | 'needs'>> {
+interface CatalogueEntry extends Partial<Pick<LintRule, 'severity' | 'remedy' | 'needs'>> {
   readonly name: string;
   readonly summary: string;
   /** The parameters of a fault. Only faults have this field. */
@@ -27,9 +27,9 @@ interface Entry extends Partial<Pick<Rule, 'severity' | 'remedy' | 'needs'>> {
   readonly faults?: readonly string[];
 }
 
-const COLUMNS = 80;
+const DEFAULT_TERMINAL_COLUMNS = 80;
 
-const HELP = `
+const LIST_HELP = `
 Examples:
   holdfast list
   holdfast list faults
@@ -41,13 +41,16 @@ export function defineCommand(command: Command): void {
   command
     .argument('[kind...]', 'scenarios, suites, faults, targets, rules, … (default: an overview)')
     .addOption(jsonFlag('print JSON: one list of {name, summary} for each kind'))
-    .addHelpText('after', HELP)
+    .addHelpText('after', LIST_HELP)
     .action(async (kinds: readonly string[], { output }: { output?: OutputFormat }) => {
-      const catalogue = chosenKinds(await readCatalogue(), kinds);
-      print(
+      const catalogue = filterCatalogueByKinds(await readCatalogue(), kinds);
+      printResult(
         output,
         catalogue,
-        (kinds.length > 0 ? renderCatalogue : renderOverview)(catalogue, process.stdout.columns || COLUMNS),
+        (kinds.length > 0 ? renderCatalogue : renderCatalogueOverview)(
+          catalogue,
+          process.stdout.columns || DEFAULT_TERMINAL_COLUMNS,
+        ),
       );
     });
 }
@@ -56,18 +59,18 @@ export function defineCommand(command: Command): void {
  * Returns the requested kinds of the catalogue, or all kinds if none is requested.
  * @throws UsageError for an unknown kind
  */
-export function chosenKinds<T>(
+export function filterCatalogueByKinds<T>(
   catalogue: Readonly<Record<string, T>>,
   kinds: readonly string[],
 ): Readonly<Record<string, T>> {
   const known = Object.keys(catalogue);
-  const chosen = kinds.map((kind) => oneOf(known, 'kind', kind));
+  const chosen = kinds.map((kind) => requireKnownName(known, 'kind', kind));
   return Object.fromEntries(
     Object.entries(catalogue).filter(([kind]) => chosen.length === 0 || chosen.includes(kind)),
   );
 }
 
-export async function readCatalogue(): Promise<Readonly<Record<string, readonly Entry[]>>> {
+export async function readCatalogue(): Promise<Readonly<Record<string, readonly CatalogueEntry[]>>> {
   return {
     scenarios: await scenarioEntries(),
     suites: Object.entries(SUITES).map(([name, scenarios]) => ({
@@ -75,13 +78,13 @@ export async function readCatalogue(): Promise<Readonly<Record<string, readonly 
       summary: `${scenarios.join(', ')}${name === DEFAULT_SUITE ? ' (the default)' : ''}`,
     })),
     faults: FAULTS.map(faultEntry),
-    targets: SELECTOR_SUMMARIES,
+    targets: TARGET_SUMMARIES,
     probes: probes.map(({ name, summary }) => ({ name, summary })),
-    checks: [...CHECKS].map(([name, check]) => ({
+    checks: [...CHECKS_BY_NAME].map(([name, check]) => ({
       name,
       summary: name === check.name ? check.question : `former name of ${check.name}`,
     })),
-    rules: [...RULES.values()].map(({ id, severity, summary, remedy, needs }) => ({
+    rules: [...LINT_RULES.values()].map(({ id, severity, summary, remedy, needs }) => ({
       name: id,
       summary,
       severity,
@@ -96,22 +99,22 @@ export async function readCatalogue(): Promise<Readonly<Record<string, readonly 
         summary: `Kubernetes ${kubernetesVersion}, ${summary}`,
       })),
       {
-        name: RELEASE,
+        name: RELEASE_PROFILE_NAME,
         summary: 'the official release that --kubernetes selects',
       },
-      { name: SEED_PROFILE.name, summary: SEED_PROFILE.summary },
+      { name: V145_PROFILE.name, summary: V145_PROFILE.summary },
     ],
     providers: PROVIDERS.map(({ name, summary }) => ({ name, summary })),
   };
 }
 
-function faultEntry({ name, summary, parameters }: Fault): Entry {
+function faultEntry({ name, summary, parameters }: Fault): CatalogueEntry {
   return parameters ? { name, summary, parameters } : { name, summary };
 }
 
-async function scenarioEntries(): Promise<Entry[]> {
+async function scenarioEntries(): Promise<CatalogueEntry[]> {
   return Promise.all(
-    scenarioNames().map(async (name) => {
+    builtInScenarioNames().map(async (name) => {
       const { hypothesis, faults } = await loadScenario(name);
       return { name, summary: hypothesis, faults: Object.values(faults).map(describeFault) };
     }),
@@ -124,16 +127,16 @@ function topologySummary(name: string): string {
   return [`VIP ${topology.vip.address}; ${hosts}`, ...warnings].join('; ');
 }
 
-type Catalogue = Readonly<Record<string, readonly Entry[]>>;
+type Catalogue = Readonly<Record<string, readonly CatalogueEntry[]>>;
 
 /** Renders one line for each kind (scenarios, faults and so on), cut to the width of the terminal. */
-export function renderOverview(catalogue: Catalogue, columns: number): string {
+export function renderCatalogueOverview(catalogue: Catalogue, columns: number): string {
   const rows = Object.entries(catalogue).map(([kind, entries]) => [
     `${kind} (${entries.length})`,
     entries.map(({ name }) => name).join(', '),
   ]);
-  const lines = aligned(rows).map((line) =>
-    line.length <= columns ? line : `${wrapped(line, columns - 2)[0] ?? ''} …`,
+  const lines = alignColumns(rows).map((line) =>
+    line.length <= columns ? line : `${wrapText(line, columns - 2)[0] ?? ''} …`,
   );
   return `${lines.join('\n')}\n\n→ all of one kind, explained: holdfast list scenarios\n`;
 }
@@ -150,7 +153,7 @@ export function renderCatalogue(catalogue: Catalogue, columns: number): string {
           const text =
             [summary, ...ofRule, ...faults.map((fault) => `[${fault}]`)].join(' ') +
             describeParameters(parameters);
-          return [`  ${name}`, ...wrapped(text, columns - indent.length).map((line) => indent + line)];
+          return [`  ${name}`, ...wrapText(text, columns - indent.length).map((line) => indent + line)];
         },
       );
       return `${kind}\n${lines.join('\n')}\n`;
@@ -159,7 +162,7 @@ export function renderCatalogue(catalogue: Catalogue, columns: number): string {
 }
 
 /** Wraps a text at spaces, and at the "|" between the values of a parameter. */
-function wrapped(text: string, columns: number): readonly string[] {
+function wrapText(text: string, columns: number): readonly string[] {
   return text.match(new RegExp(`\\S.{0,${Math.max(20, columns) - 1}}(?=\\s|$|(?<=\\|))|\\S+`, 'g')) ?? [];
 }
 

@@ -1,16 +1,16 @@
 // holdfast merge-reports: merges the shards of a run into one report.
 import type { Command } from 'commander';
 import { exitCodeOf } from '../../judge/result.ts';
-import { changesSinceShard } from '../../report/former-result.ts';
+import { verdictChangesSinceShard } from '../../report/former-result.ts';
 import { loadSettings } from '../../run/options/settings-file.ts';
-import { merge, runFoldersIn } from '../../run/shards/merge.ts';
-import { Progress } from '../../util/terminal-progress.ts';
+import { mergeShards, findRunFolders } from '../../run/shards/merge.ts';
+import { TerminalProgress } from '../../util/terminal-progress.ts';
 import { jsonFlag } from '../flags/options.ts';
 import { sendNotifications } from '../notify.ts';
-import { showOutcome } from '../terminal/outcome.ts';
-import { noteUnless, type ProgressFlags } from '../terminal/outputs.ts';
+import { printRunOutcome } from '../terminal/outcome.ts';
+import { createNotePrinter, type ProgressFlags } from '../terminal/outputs.ts';
 
-const HELP = `
+const MERGE_REPORTS_HELP = `
 Finds the runs of the shards in these folders, at any depth. If a shard is missing or was killed, the merged run is incomplete and
 does not pass.
 
@@ -32,15 +32,16 @@ export function defineCommand(command: Command): void {
     .option('--reports <dir>', 'output directory for the merged run', 'reports')
     .option('--settings <file>', 'settings with notifications (default: holdfast.yaml, if it exists)')
     .addOption(jsonFlag('print result.json to stdout'))
-    .addHelpText('after', HELP)
+    .addHelpText('after', MERGE_REPORTS_HELP)
     .action(async (folders: readonly string[], flags: MergeFlags) => {
       const { notify } = loadSettings(flags.settings);
       // List the shards before merging, because the merged run may be written into one of these folders.
-      const shards = new Set(folders.flatMap(runFoldersIn));
-      const { folder, report, failure } = await merge({ folders, reports: flags.reports });
-      for (const shard of shards) changesSinceShard(shard, report.result).forEach(noteUnless(false));
-      showOutcome(folder, report, flags);
-      const progress = new Progress(flags);
+      const shards = new Set(folders.flatMap(findRunFolders));
+      const { folder, report, failure } = await mergeShards({ folders, reports: flags.reports });
+      for (const shard of shards)
+        verdictChangesSinceShard(shard, report.result).forEach(createNotePrinter(false));
+      printRunOutcome(folder, report, flags);
+      const progress = new TerminalProgress(flags);
       for (const text of await sendNotifications(notify, report)) progress.note(text);
       if (failure) throw failure;
       process.exitCode = exitCodeOf(report.result);

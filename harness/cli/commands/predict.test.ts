@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { foundWithRoles } from '../../../test/fixtures/runs/found-topology.ts';
 import { predict, predictChanges } from '../../advise/predict.ts';
 import { designOfTopology } from '../../advise/designs.ts';
-import { renderChanges, renderPredictions } from './predict.ts';
+import { renderChangePredictions, renderPredictions } from './predict.ts';
 
 it('the prediction shows what a third etcd member improves', async () => {
   const predictions = await Promise.all(
@@ -24,7 +24,7 @@ it('a VIP of kube-vip moves when its lease has expired', async () => {
   expect(text).toMatch(/^power-off-vip-holder +24\.8 s +24\.8 s/m);
   expect(text).toMatch(/^hang-kube-vip-on-vip-holder /m);
   expect(text).not.toMatch(/keepalived|vrrp|join-node-while-vip-moves/);
-  const changes = renderChanges(await predictChanges(design));
+  const changes = renderChangePredictions(await predictChanges(design));
   expect(changes).toContain('--change vip.leaseDuration=18s,vip.renewDeadline=8s,vip.retryPeriod=1s\n');
   expect(changes).toMatch(/^ {2}power-off-vip-holder +24\.8 s, then 23\.4 s$/m);
 });
@@ -37,14 +37,14 @@ it('shows what single changes would improve, under the names that --change takes
     'keepalived.advertInterval=300ms',
     'keepalived.check.interval=1s',
   ]);
-  const text = renderChanges(predictions);
+  const text = renderChangePredictions(predictions);
   expect(text).toMatch(/^--change etcd\.members=3$[^-]*^ {2}etcd-member-down +until healed, then 4\.00 s$/m);
   expect(text).toMatch(
     /^--change keepalived\.advertInterval=300ms\n(?: .*\n)* {2}power-off-vip-holder +3\.88 s, then 1\.\d+ s$/m,
   );
   expect(text.match(/etcd-member-down/g)).toHaveLength(1);
   const [now = { cluster: '', scenarios: [] }] = predictions;
-  expect(renderChanges([now])).toMatch(/^No known change/);
+  expect(renderChangePredictions([now])).toMatch(/^No known change/);
   const changed = await predictChanges(designOfTopology('three-etcd'));
   expect(changed.map(({ cluster }) => cluster)).not.toContain('etcd.members=4');
 });
@@ -62,7 +62,7 @@ it.each([
 });
 
 it('proposes three etcd members instead of one, and none if the present ones are unknown', async () => {
-  const single = renderChanges(await predictChanges(foundWithRoles('master master master etcd')));
+  const single = renderChangePredictions(await predictChanges(foundWithRoles('master master master etcd')));
   expect(single).toMatch(
     /^--change etcd\.members=3\n(?: .*\n)* {2}etcd-leader-down +until healed, then 4\.00 s$/m,
   );

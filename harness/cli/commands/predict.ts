@@ -1,12 +1,12 @@
 // holdfast predict: shows the longest outages that the design of a cluster allows, without breaking anything.
 import type { Command } from 'commander';
-import { type ClusterPrediction, designOfCluster, predict, predictChanges } from '../../advise/predict.ts';
+import { type ClusterPrediction, readClusterDesign, predict, predictChanges } from '../../advise/predict.ts';
 import { UsageError } from '../../util/errors.ts';
 import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';
-import { aligned, noteUnless, print, type ProgressFlags } from '../terminal/outputs.ts';
-import { designsOf } from '../../advise/designs.ts';
+import { alignColumns, createNotePrinter, printResult, type ProgressFlags } from '../terminal/outputs.ts';
+import { loadDesigns } from '../../advise/designs.ts';
 
-const HELP = `
+const PREDICT_HELP = `
 Each value is the longest outage that the design allows when a scenario injects its faults. "may fail" means that the design sets no
 limit, and "until healed" that it does not recover by itself. The values follow from the topology and the configuration of
 keepalived, HAProxy, kube-vip or k0s (see docs/measuring.md). Pass these files after the topology to use them instead of its settings. A run
@@ -23,7 +23,7 @@ Examples:
   holdfast predict --cluster prod --changes see what one change of its configuration would improve`;
 
 /** The column heading of each capability that `holdfast predict` shows. */
-const CAPABILITIES = { api: 'API', vip: 'VIP', scheduling: 'scheduling', service: 'service' } as const;
+const CAPABILITY_HEADINGS = { api: 'API', vip: 'VIP', scheduling: 'scheduling', service: 'service' } as const;
 
 interface PredictFlags extends ProgressFlags {
   readonly cluster?: string;
@@ -39,34 +39,34 @@ export function defineCommand(command: Command): void {
     .option(CLUSTER_FLAG, 'use this running or attached cluster instead')
     .option('--changes', 'also show which single design changes would shorten the outages')
     .addOption(jsonFlag('print JSON: the outages by cluster, scenario and capability'))
-    .addHelpText('after', HELP)
+    .addHelpText('after', PREDICT_HELP)
     .action(async (names: readonly string[], { cluster, changes, output, quiet }: PredictFlags) => {
       if (cluster !== undefined && names.length > 0) {
         throw new UsageError('--cluster cannot be combined with topologies');
       }
       const designs =
         cluster === undefined
-          ? designsOf(names.length > 0 ? names : ['reference'], noteUnless(quiet))
-          : [await designOfCluster(cluster, noteUnless(quiet))];
+          ? loadDesigns(names.length > 0 ? names : ['reference'], createNotePrinter(quiet))
+          : [await readClusterDesign(cluster, createNotePrinter(quiet))];
       if (changes) {
         const predicted = await Promise.all(designs.map(predictChanges));
-        print(output, predicted.flat(), predicted.map(renderChanges).join('\n'));
+        printResult(output, predicted.flat(), predicted.map(renderChangePredictions).join('\n'));
         return;
       }
       const predictions = await Promise.all(designs.map((design) => predict(design)));
-      print(output, predictions, renderPredictions(predictions));
+      printResult(output, predictions, renderPredictions(predictions));
     });
 }
 
 export function renderPredictions(predictions: readonly ClusterPrediction[]): string {
   const [only, another] = predictions;
   if (only && !another) {
-    const head = ['scenario', ...Object.values(CAPABILITIES)];
+    const head = ['scenario', ...Object.values(CAPABILITY_HEADINGS)];
     const rows = only.scenarios.map(({ scenario, outages }) => [
       scenario,
-      ...Object.keys(CAPABILITIES).map((name) => outages[name] ?? '–'),
+      ...Object.keys(CAPABILITY_HEADINGS).map((name) => outages[name] ?? '–'),
     ]);
-    return `Longest outages that the design of ${only.cluster} allows\n\n${aligned([head, ...rows]).join('\n')}\n`;
+    return `Longest outages that the design of ${only.cluster} allows\n\n${alignColumns([head, ...rows]).join('\n')}\n`;
   }
   const names = new Set(predictions.flatMap(({ scenarios }) => scenarios.map(({ scenario }) => scenario)));
   const rows = [...names].map((name) => [
@@ -76,21 +76,21 @@ export function renderPredictions(predictions: readonly ClusterPrediction[]): st
     ),
   ]);
   const head = ['scenario', ...predictions.map(({ cluster }) => cluster)];
-  return `Longest outages of the API that these designs allow\n\n${aligned([head, ...rows]).join('\n')}\n`;
+  return `Longest outages of the API that these designs allow\n\n${alignColumns([head, ...rows]).join('\n')}\n`;
 }
 
 /**
  * Renders the scenarios whose API outage each design change would alter. The first prediction is for the current design, and each further
  * prediction is for one change.
  */
-export function renderChanges([now, ...changed]: readonly ClusterPrediction[]): string {
+export function renderChangePredictions([now, ...changed]: readonly ClusterPrediction[]): string {
   const before = new Map(now?.scenarios.map(({ scenario, outages }) => [scenario, outages['api']]));
   const groups = changed.map(({ cluster: change, scenarios }) => {
     const rows = scenarios.flatMap(({ scenario, outages: { api = '' } }) => {
       const was = before.get(scenario);
       return was === undefined || was === api ? [] : [[`  ${scenario}`, `${was}, then ${api}`]];
     });
-    return rows.length === 0 ? '' : `--change ${change}\n${aligned(rows).join('\n')}\n\n`;
+    return rows.length === 0 ? '' : `--change ${change}\n${alignColumns(rows).join('\n')}\n\n`;
   });
   const design = `the design of ${now?.cluster ?? ''}`;
   const improved = groups.join('');

@@ -14,7 +14,7 @@ import { Command } from 'commander';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
 import type { RunResultFile } from '../../judge/result.ts';
-import { changesSinceShard } from '../../report/former-result.ts';
+import { verdictChangesSinceShard } from '../../report/former-result.ts';
 import { explainError } from '../../util/errors.ts';
 import { defineCommand as defineJudge } from './judge.ts';
 import { defineCommand, findRunFolder } from './report.ts';
@@ -85,7 +85,7 @@ describe.each([
     });
     writeFileSync(join(folder, 'result.json'), stored);
     const ofScenario = 'the verdict of power-off-vip-holder #1 has changed: fail → pass';
-    expect(changesSinceShard(folder, today)[0]).toBe(ofScenario);
+    expect(verdictChangesSinceShard(folder, today)[0]).toBe(ofScenario);
     expect((await perform()).split('\n')).toEqual([
       'the verdict of the run has changed: fail → pass',
       ofScenario,

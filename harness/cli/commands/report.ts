@@ -2,14 +2,14 @@
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Command, Option } from 'commander';
-import { keepFormerResult } from '../../report/former-result.ts';
-import { pageAssets } from '../../report/page-assets.ts';
+import { backUpResultIfVerdictChanged } from '../../report/former-result.ts';
+import { buildPageAssets } from '../../report/page-assets.ts';
 import { cleanupFailureLines } from '../../report/reporters/digest.ts';
-import { reportOfJournal, writeReports } from '../../report/reports.ts';
+import { buildReportFromJournal, writeReports } from '../../report/reports.ts';
 import { drawDiagrams } from '../../run/diagrams.ts';
 import { UsageError } from '../../util/errors.ts';
 import { jsonFlag } from '../flags/options.ts';
-import { noteUnless, type OutputFormat, print } from '../terminal/outputs.ts';
+import { createNotePrinter, type OutputFormat, printResult } from '../terminal/outputs.ts';
 
 interface ReportFlags {
   readonly reports: string;
@@ -35,13 +35,13 @@ export function defineCommand(command: Command): void {
     )
     .action(async (run: string, { reports, draw, output }: ReportFlags) => {
       const folder = findRunFolder(run, reports);
-      const report = reportOfJournal(join(folder, 'journal.jsonl'));
-      keepFormerResult(folder, report.result).forEach(noteUnless(false));
-      const { paths, errors } = writeReports(folder, report, await pageAssets());
+      const report = buildReportFromJournal(join(folder, 'journal.jsonl'));
+      backUpResultIfVerdictChanged(folder, report.result).forEach(createNotePrinter(false));
+      const { paths, errors } = writeReports(folder, report, await buildPageAssets());
       const pictures = draw ? await drawDiagrams(folder, draw) : [];
       const { result } = report;
       const lines = [`verdict: ${result.verdict}`, ...cleanupFailureLines(result), ...paths, ...pictures];
-      print(output, result, lines.join('\n'));
+      printResult(output, result, lines.join('\n'));
       if (errors.length > 0) throw new AggregateError(errors, 'some reports could not be written');
     });
 }

@@ -6,20 +6,20 @@ import { preview } from '../../advise/preview.ts';
 import { tryChange } from '../../advise/try-change.ts';
 import { exitCodeOf } from '../../judge/result.ts';
 import { CHANGE_OPTIONS } from '../../run/options/options.ts';
-import { loadSettings, type Settings } from '../../run/options/settings-file.ts';
-import { run } from '../../run/run.ts';
-import { attach } from '../../run/testbeds/attach.ts';
+import { loadSettings, type ProjectSettings } from '../../run/options/settings-file.ts';
+import { runScenarios } from '../../run/run.ts';
+import { registerExistingCluster } from '../../run/testbeds/attach.ts';
 import { isAttached } from '../../run/testbeds/find.ts';
-import { scenariosOf } from '../../scenario/files.ts';
+import { scenariosOfSuite } from '../../scenario/files.ts';
 import { UsageError } from '../../util/errors.ts';
-import { interruptible } from '../../util/processes/interruptible.ts';
-import { unknownName } from '../../util/suggest.ts';
-import { Progress } from '../../util/terminal-progress.ts';
-import { addFlags, jsonFlag, requestFrom } from '../flags/options.ts';
+import { runInterruptibly } from '../../util/processes/interruptible.ts';
+import { unknownNameError } from '../../util/suggest.ts';
+import { TerminalProgress } from '../../util/terminal-progress.ts';
+import { addFlags, jsonFlag, requestFromFlags } from '../flags/options.ts';
 import { sendNotifications } from '../notify.ts';
-import { showOutcome } from '../terminal/outcome.ts';
-import { print, type ProgressFlags } from '../terminal/outputs.ts';
-import { shownBy } from '../terminal/terminal-view.ts';
+import { printRunOutcome } from '../terminal/outcome.ts';
+import { printResult, type ProgressFlags } from '../terminal/outputs.ts';
+import { terminalProgressHooks } from '../terminal/terminal-view.ts';
 import { renderChangePlan } from '../views/change-plan.ts';
 import { printPreview } from '../views/dry-run.ts';
 
@@ -29,7 +29,7 @@ interface RunFlags extends ProgressFlags {
   readonly dryRun?: true;
 }
 
-const HELP = `
+const RUN_HELP = `
 Without --cluster, it uses the lab of \`holdfast up\`, or builds one and removes it.
 Exit code: 0 pass, 1 fail, 2 inconclusive or invalid, or cleanup failed.
 
@@ -53,21 +53,21 @@ export function defineCommand(command: Command): void {
     .option('--dry-run', 'show what the run would do, without changing anything')
     .option('--verbose', 'print every event and check; with --dry-run, the commands for each host')
     .addOption(jsonFlag('print result.json to stdout'))
-    .addHelpText('after', HELP)
-    .action(runCommand);
+    .addHelpText('after', RUN_HELP)
+    .action(runAction);
 }
 
-async function runCommand(names: readonly string[], flags: RunFlags): Promise<void> {
+async function runAction(names: readonly string[], flags: RunFlags): Promise<void> {
   const settings = loadSettings(flags.settings);
-  const { changes, ...options } = requestFrom(CHANGE_OPTIONS, flags, settings);
+  const { changes, ...options } = requestFromFlags(CHANGE_OPTIONS, flags, settings);
   const { cluster, shard } = options;
-  const scenarios = chosenNames(names, flags.suite);
+  const scenarios = selectedScenarioNames(names, flags.suite);
   const request = { ...options, scenarios, accept: settings.accept };
-  if (cluster !== undefined) await attachNew(cluster, settings);
-  const progress = new Progress({ ...flags, isBrief: !flags.verbose });
+  if (cluster !== undefined) await attachOnFirstUse(cluster, settings);
+  const progress = new TerminalProgress({ ...flags, isBrief: !flags.verbose });
   if (changes && cluster !== undefined) {
     const plan = await planChange({ cluster, changes, scenarios }, (text) => progress.note(text));
-    print(flags.output, plan, renderChangePlan(plan));
+    printResult(flags.output, plan, renderChangePlan(plan));
     return;
   }
   if (changes && flags.dryRun) {
@@ -76,16 +76,16 @@ async function runCommand(names: readonly string[], flags: RunFlags): Promise<vo
     });
   }
   if (flags.dryRun) {
-    const shown = await preview(request, shownBy(progress));
+    const shown = await preview(request, terminalProgressHooks(progress));
     for (const text of shown.selection) progress.note(text);
     printPreview(shown, { ...flags, settings: settings.file });
     return;
   }
-  const outcome = await interruptible(progress, (signal) => {
-    const watching = shownBy(progress, signal);
-    return changes ? tryChange({ ...request, changes }, watching) : run(request, watching);
+  const outcome = await runInterruptibly(progress, (signal) => {
+    const watching = terminalProgressHooks(progress, signal);
+    return changes ? tryChange({ ...request, changes }, watching) : runScenarios(request, watching);
   });
-  showOutcome(outcome.folder, outcome.report, flags);
+  printRunOutcome(outcome.folder, outcome.report, flags);
   // A shard sends no notification, because `holdfast merge-reports` sends one for the whole run.
   const notify = shard ? [] : settings.notify;
   for (const text of await sendNotifications(notify, outcome.report)) progress.note(text);
@@ -94,18 +94,18 @@ async function runCommand(names: readonly string[], flags: RunFlags): Promise<vo
 }
 
 /** Attaches a cluster that holdfast.yaml defines, unless the cluster is already attached. */
-async function attachNew(name: string, { clusters }: Settings): Promise<void> {
+async function attachOnFirstUse(name: string, { clusters }: ProjectSettings): Promise<void> {
   const inventory = clusters[name];
-  if (inventory && !(await isAttached(name))) await attach(inventory);
+  if (inventory && !(await isAttached(name))) await registerExistingCluster(inventory);
 }
 
-function chosenNames(names: readonly string[], suite: string | undefined): readonly string[] {
+function selectedScenarioNames(names: readonly string[], suite: string | undefined): readonly string[] {
   if (suite === undefined) return names;
   if (names.length > 0) {
     throw new UsageError('--suite cannot be combined with scenario names', {
       hint: 'name the suite among the scenarios instead',
     });
   }
-  if (scenariosOf(suite)) return [suite];
-  throw unknownName('suite', suite, Object.keys(SUITES));
+  if (scenariosOfSuite(suite)) return [suite];
+  throw unknownNameError('suite', suite, Object.keys(SUITES));
 }

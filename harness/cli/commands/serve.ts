@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { serveReports } from '../../report/serve.ts';
-import { integerFrom } from '../../run/options/values.ts';
+import { integerValueInRange } from '../../run/options/values.ts';
 import { UsageError } from '../../util/errors.ts';
-import { parserOf } from '../flags/options.ts';
+import { flagParser } from '../flags/options.ts';
 
-const HELP = `
+const SERVE_HELP = `
 The server listens on localhost only. Stop it with Ctrl-C.
 
 Examples:
@@ -17,8 +17,13 @@ Examples:
 export function defineCommand(command: Command): void {
   command
     .option('--reports <dir>', 'directory with the recorded runs', 'reports')
-    .option('--port <n>', 'port to listen on; 0 selects a free port', parserOf(integerFrom(0, 65_535)), 0)
-    .addHelpText('after', HELP)
+    .option(
+      '--port <n>',
+      'port to listen on; 0 selects a free port',
+      flagParser(integerValueInRange(0, 65_535)),
+      0,
+    )
+    .addHelpText('after', SERVE_HELP)
     .action(async ({ reports, port }: { reports: string; port: number }) => {
       if (!existsSync(reports))
         throw new UsageError(`directory not found: ${reports}`, {

@@ -5,7 +5,7 @@ import { loadTopology } from '../../config/read-topology.ts';
 import type { Power, PowerState } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import type { TestbedDescriptor } from '../../domain/description.ts';
-import { statusOf, type TestbedStatus, renderStatus } from './status.ts';
+import { readTestbedStatus, type TestbedStatus, renderStatus } from './status.ts';
 
 const { topology } = loadTopology();
 const descriptor: TestbedDescriptor = {
@@ -40,7 +40,7 @@ function halfDownLab(): Testbed {
 
 describe('the status of a lab', () => {
   it('that is partly down shows the known values, and the reason for the unknown ones', async () => {
-    const status = await statusOf({ descriptor, attach: () => Promise.resolve(halfDownLab()) });
+    const status = await readTestbedStatus({ descriptor, attach: () => Promise.resolve(halfDownLab()) });
     expect(status).toMatchObject({
       run: '20261123-064501-9f3a',
       instance: 0,
@@ -64,7 +64,7 @@ describe('the status of a lab', () => {
   });
 
   it('that is unreachable shows its ID and the reason', async () => {
-    const status = await statusOf({
+    const status = await readTestbedStatus({
       descriptor,
       attach: () => Promise.reject(new Error('observer missing')),
     });

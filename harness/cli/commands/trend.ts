@@ -2,25 +2,30 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Command, Option } from 'commander';
-import { BASELINE_FILE, type Baselines, baselinesYaml, readBaselines } from '../../report/baseline-file.ts';
-import { readHistory } from '../../report/history.ts';
-import { pageAssets } from '../../report/page-assets.ts';
+import {
+  BASELINE_FILE,
+  type Baselines,
+  renderBaselinesYaml,
+  readBaselines,
+} from '../../report/baseline-file.ts';
+import { readRunHistory } from '../../report/history.ts';
+import { buildPageAssets } from '../../report/page-assets.ts';
 import { saveReferenceRuns, withReferenceRuns } from '../../report/reference-runs.ts';
-import { indexPage } from '../../report/trend/index-page.ts';
-import { kindOf, type Night, nightOf } from '../../report/trend/measures.ts';
-import { baselineOf, compareNights } from '../../report/trend/regressions.ts';
-import { trendText } from '../../report/trend/text.ts';
-import { type Trend, trendOf } from '../../report/trend/trend.ts';
-import { integerFrom } from '../../run/options/values.ts';
+import { renderIndexPage } from '../../report/trend/index-page.ts';
+import { comparableRunKey, type TrendRun, toTrendRun } from '../../report/trend/measures.ts';
+import { baselineFromComparison, compareRunHistory } from '../../report/trend/regressions.ts';
+import { renderTrendText } from '../../report/trend/text.ts';
+import { type Trend, computeTrend } from '../../report/trend/trend.ts';
+import { integerValueInRange } from '../../run/options/values.ts';
 import { EXIT_CODES, UsageError } from '../../util/errors.ts';
-import { count } from '../../util/text.ts';
-import { jsonFlag, parserOf } from '../flags/options.ts';
-import { type OutputFormat, print } from '../terminal/outputs.ts';
+import { pluralize } from '../../util/text.ts';
+import { jsonFlag, flagParser } from '../flags/options.ts';
+import { type OutputFormat, printResult } from '../terminal/outputs.ts';
 
 /** This file holds the baseline that --accept would write. A CI job cannot commit, so it can publish this file as an artifact instead. */
-const PROPOSAL_FILE = 'proposed-baseline.yaml';
+const PROPOSED_BASELINE_FILE = 'proposed-baseline.yaml';
 
-const HELP = `
+const TREND_HELP = `
 A run is worse if a scenario newly fails, data is lost, the design promises less, or an outage is clearly longer than in the
 reference run. One earlier run is enough. A worse run never becomes the reference: a regression is reported until a run shows
 that it is gone, or until --accept records it in ${BASELINE_FILE}. Commit that file. Lost data cannot be accepted.
@@ -50,11 +55,16 @@ interface TrendFlags {
 export function defineCommand(command: Command): void {
   command
     .option('--reports <dir>', 'directory with the recorded runs', 'reports')
-    .option('--last <n>', 'maximum number of earlier runs in the tables', parserOf(integerFrom(1)), 30)
+    .option(
+      '--last <n>',
+      'maximum number of earlier runs in the tables',
+      flagParser(integerValueInRange(1)),
+      30,
+    )
     .option(
       '--newest <n>',
       'number of newest runs whose median the table of --all shows',
-      parserOf(integerFrom(1)),
+      flagParser(integerValueInRange(1)),
       1,
     )
     .option('--against <run>', 'compare with this run ID instead of the earlier runs and the baseline')
@@ -64,23 +74,23 @@ export function defineCommand(command: Command): void {
     )
     .option('--all', 'also list the history of every measure')
     .addOption(jsonFlag('print all values as JSON'))
-    .addHelpText('after', HELP)
+    .addHelpText('after', TREND_HELP)
     .action(showTrend);
 }
 
 async function showTrend(flags: TrendFlags): Promise<void> {
   const { reports } = flags;
   let baselines = readBaselines();
-  const { results, unreadable, isNewestDamaged } = readHistory(reports);
-  const nights = withReferenceRuns(reports, results.map(nightOf));
-  const trend = trendIn(nights, baselines, unreadable, flags);
-  const [kind = ''] = trend.fresh.map(kindOf);
-  const alike = nights.filter((night) => kindOf(night) === kind);
+  const { results, unreadable, isNewestDamaged } = readRunHistory(reports);
+  const trendRuns = withReferenceRuns(reports, results.map(toTrendRun));
+  const trend = requireTrend(trendRuns, baselines, unreadable, flags);
+  const [kind = ''] = trend.fresh.map(comparableRunKey);
+  const alike = trendRuns.filter((trendRun) => comparableRunKey(trendRun) === kind);
   const proposed = {
     ...baselines,
-    [kind]: baselineOf(compareNights(alike, baselines[kind]), baselines[kind]),
+    [kind]: baselineFromComparison(compareRunHistory(alike, baselines[kind]), baselines[kind]),
   };
-  const otherKinds = [...new Set([...nights.map(kindOf), ...Object.keys(baselines)])].filter(
+  const otherKinds = [...new Set([...trendRuns.map(comparableRunKey), ...Object.keys(baselines)])].filter(
     (one) => one !== kind,
   );
   const notes = [
@@ -91,15 +101,19 @@ async function showTrend(flags: TrendFlags): Promise<void> {
     ...unreadable
       .slice(-1)
       .map(
-        (last) => `Skipped ${count(unreadable.length, 'run')} without a readable result. The last is ${last}`,
+        (last) =>
+          `Skipped ${pluralize(unreadable.length, 'run')} without a readable result. The last is ${last}`,
       ),
-    ...(flags.against === undefined ? acceptOrPropose(trend, proposed, flags) : []),
+    ...(flags.against === undefined ? writeBaselineOrProposal(trend, proposed, flags) : []),
   ];
   if (flags.accept) baselines = proposed;
-  saveReferenceRuns(reports, nights);
-  const { style } = await pageAssets();
-  writeFileSync(join(reports, 'index.html'), indexPage(results, { style, unreadable, nights, baselines }));
-  print(flags.output, { ...trend, unreadable }, trendText(trend, flags.all === true, notes));
+  saveReferenceRuns(reports, trendRuns);
+  const { style } = await buildPageAssets();
+  writeFileSync(
+    join(reports, 'index.html'),
+    renderIndexPage(results, { style, unreadable, nights: trendRuns, baselines }),
+  );
+  printResult(flags.output, { ...trend, unreadable }, renderTrendText(trend, flags.all === true, notes));
   if (!flags.gate) return;
   if (trend.regressions.length > 0) process.exitCode = EXIT_CODES.fail;
   else if (isNewestDamaged) process.exitCode = EXIT_CODES.inconclusive;
@@ -109,21 +123,25 @@ async function showTrend(flags: TrendFlags): Promise<void> {
  * Writes the baseline file with --accept, and otherwise a proposal for that file.
  * @returns messages that tell the user what to do next
  */
-function acceptOrPropose(trend: Trend, proposed: Baselines, { accept, reports }: TrendFlags): string[] {
+function writeBaselineOrProposal(
+  trend: Trend,
+  proposed: Baselines,
+  { accept, reports }: TrendFlags,
+): string[] {
   const lost = trend.regressions.find(({ kind }) => kind === 'data');
   if (lost && accept) {
     throw new UsageError(`cannot accept run ${lost.run}: ${lost.text}`, {
       hint: 'repair the cluster, and run that scenario again',
     });
   }
-  const proposal = join(reports, PROPOSAL_FILE);
+  const proposal = join(reports, PROPOSED_BASELINE_FILE);
   rmSync(proposal, { force: true });
   if (lost) return ['Lost or wrong data cannot be accepted. Repair the cluster, and run the scenario again.'];
   if (accept) {
-    writeFileSync(BASELINE_FILE, baselinesYaml(proposed));
+    writeFileSync(BASELINE_FILE, renderBaselinesYaml(proposed));
     return [`Accepted this state in ${BASELINE_FILE}. Review the file and commit it.`];
   }
-  writeFileSync(proposal, baselinesYaml(proposed));
+  writeFileSync(proposal, renderBaselinesYaml(proposed));
   const command = `holdfast trend --accept${reports === 'reports' ? '' : ` --reports ${reports}`}`;
   const how = `run "${command}", or copy ${proposal} to ${BASELINE_FILE}. Then commit ${BASELINE_FILE}.`;
   if (trend.regressions.length > 0) return [`Repair the cluster, or accept this state: ${how}`];
@@ -132,19 +150,19 @@ function acceptOrPropose(trend: Trend, proposed: Baselines, { accept, reports }:
     : [];
 }
 
-function trendIn(
-  nights: readonly Night[],
+function requireTrend(
+  trendRuns: readonly TrendRun[],
   baselines: Baselines,
   unreadable: readonly string[],
   { reports, last, newest, against }: TrendFlags,
 ): Trend {
-  const known = nights.map(({ id }) => id);
+  const known = trendRuns.map(({ id }) => id);
   if (against !== undefined && !known.includes(against)) {
     throw new UsageError(`run ${against} not found in ${reports}`, {
       hint: `newest runs: ${known.slice(-5).join(', ') || 'none'}`,
     });
   }
-  const trend = trendOf(nights, { last, newest, against, baselines });
+  const trend = computeTrend(trendRuns, { last, newest, against, baselines });
   if (trend && against !== undefined && trend.past.length === 0) {
     throw new UsageError(
       `run ${against} has another topology, Kubernetes version or provider than the latest run`,

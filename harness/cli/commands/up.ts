@@ -1,17 +1,17 @@
 // holdfast up: creates a cluster and keeps it running.
 import { type Command } from 'commander';
 import { shellQuote } from '../../hosts/host.ts';
-import { SEED_PROFILE } from '../../lab/v1.4.5/plan/index.ts';
-import { create, type Created } from '../../run/labs/create.ts';
+import { V145_PROFILE } from '../../lab/v1.4.5/plan/index.ts';
+import { createPersistentLab, type CreatedLab } from '../../run/labs/create.ts';
 import { CREATE_OPTIONS } from '../../run/options/options.ts';
-import { interruptible } from '../../util/processes/interruptible.ts';
-import { Progress } from '../../util/terminal-progress.ts';
-import { addFlags, jsonFlag, requestFrom } from '../flags/options.ts';
-import { print, type ProgressFlags } from '../terminal/outputs.ts';
-import { shownBy } from '../terminal/terminal-view.ts';
-import { type SeedPlanFlags, showSeedPlan } from '../views/seed-plan.ts';
+import { runInterruptibly } from '../../util/processes/interruptible.ts';
+import { TerminalProgress } from '../../util/terminal-progress.ts';
+import { addFlags, jsonFlag, requestFromFlags } from '../flags/options.ts';
+import { printResult, type ProgressFlags } from '../terminal/outputs.ts';
+import { terminalProgressHooks } from '../terminal/terminal-view.ts';
+import { type InstallPlanFlags, printInstallPlan } from '../views/seed-plan.ts';
 
-const HELP = `
+const UP_HELP = `
 Examples:
   holdfast up                                  create a cluster, and print the path of its kubeconfig
   holdfast up --instance 1                     create a second cluster next to the first
@@ -24,26 +24,28 @@ export function defineCommand(command: Command): void {
   addFlags(command, CREATE_OPTIONS)
     .option(
       '--dry-run',
-      `${SEED_PROFILE.name} only: print the installation plan for each host, without changing anything`,
+      `${V145_PROFILE.name} only: print the installation plan for each host, without changing anything`,
     )
     .option('--verbose', 'print every provisioning step')
     .addOption(jsonFlag('print the lab and the duration of each step as JSON'))
-    .addHelpText('after', HELP)
-    .action(async (flags: SeedPlanFlags & ProgressFlags) => {
-      if (flags.dryRun) return showSeedPlan(flags);
-      const request = requestFrom(CREATE_OPTIONS, flags);
-      const progress = new Progress({ ...flags, isBrief: !flags.verbose });
-      const created = await interruptible(progress, (signal) => create(request, shownBy(progress, signal)));
-      print(flags.output, summaryOf(created), textOf(created));
+    .addHelpText('after', UP_HELP)
+    .action(async (flags: InstallPlanFlags & ProgressFlags) => {
+      if (flags.dryRun) return printInstallPlan(flags);
+      const request = requestFromFlags(CREATE_OPTIONS, flags);
+      const progress = new TerminalProgress({ ...flags, isBrief: !flags.verbose });
+      const created = await runInterruptibly(progress, (signal) =>
+        createPersistentLab(request, terminalProgressHooks(progress, signal)),
+      );
+      printResult(flags.output, createdLabJson(created), renderCreatedLab(created));
     });
 }
 
-function summaryOf({ cluster: run, lab, kubeconfig, totalMs, steps, repairs }: Created): object {
+function createdLabJson({ cluster: run, lab, kubeconfig, totalMs, steps, repairs }: CreatedLab): object {
   const { instance, topology } = lab;
   return { run, instance, vip: topology.vip.address, kubeconfig, provision: { totalMs, steps }, repairs };
 }
 
-function textOf({ cluster, lab, kubeconfig = '', totalMs, repairs = [] }: Created): string {
+function renderCreatedLab({ cluster, lab, kubeconfig = '', totalMs, repairs = [] }: CreatedLab): string {
   const repaired = repairs.map(
     ({ host, said, chapter, commands }) =>
       `${host}: "${said}"; repaired as described in chapter ${chapter}:\n${commands.map((one) => `  ${one}\n`).join('')}`,

@@ -2,23 +2,23 @@
 import type { Command } from 'commander';
 import { parseLimit } from '../../judge/limits.ts';
 import { exitCodeOf } from '../../judge/result.ts';
-import { BYSTANDERS } from '../../record/capabilities.ts';
+import { BYSTANDERS_LIMIT_SUBJECT } from '../../record/capabilities.ts';
 import { WATCH_OPTIONS, type WatchRequest } from '../../run/options/options.ts';
 import { loadSettings } from '../../run/options/settings-file.ts';
-import { watch } from '../../run/watch.ts';
-import { interruptible } from '../../util/processes/interruptible.ts';
-import { Progress } from '../../util/terminal-progress.ts';
-import { addFlags, jsonFlag, requestFrom } from '../flags/options.ts';
+import { runWatch } from '../../run/watch.ts';
+import { runInterruptibly } from '../../util/processes/interruptible.ts';
+import { TerminalProgress } from '../../util/terminal-progress.ts';
+import { addFlags, jsonFlag, requestFromFlags } from '../flags/options.ts';
 import { sendNotifications } from '../notify.ts';
-import { showOutcome } from '../terminal/outcome.ts';
+import { printRunOutcome } from '../terminal/outcome.ts';
 import type { ProgressFlags } from '../terminal/outputs.ts';
-import { shownBy } from '../terminal/terminal-view.ts';
+import { terminalProgressHooks } from '../terminal/terminal-view.ts';
 
 interface WatchFlags extends ProgressFlags {
   readonly settings?: string;
 }
 
-const HELP = `
+const WATCH_HELP = `
 Needs nothing but a kubeconfig that works with kubectl, and changes nothing on the cluster, except with --writes and --from-nodes.
 
 Exit code: that of your command, if it fails. Otherwise 0; 1 if a limit is broken or data was lost; 2 if a limit could not be
@@ -37,29 +37,29 @@ export function defineCommand(command: Command): void {
     .option('--settings <file>', 'probes and limits of your project (default: holdfast.yaml, if it exists)')
     .option('--verbose', 'print every event and check at the end')
     .addOption(jsonFlag('print result.json to stdout, and the output of the command to stderr'))
-    .addHelpText('after', HELP)
+    .addHelpText('after', WATCH_HELP)
     .action(watchCluster);
 }
 
 async function watchCluster(during: readonly string[], flags: WatchFlags): Promise<void> {
   const { output } = flags;
   const settings = loadSettings(flags.settings);
-  const measured = requestFrom(WATCH_OPTIONS, flags, settings);
-  const others = settings.limits.filter((limit) => !canMeasure(limit, measured));
+  const measured = requestFromFlags(WATCH_OPTIONS, flags, settings);
+  const others = settings.limits.filter((limit) => !canWatchMeasureLimit(limit, measured));
   const limits = settings.limits.filter((limit) => !others.includes(limit));
   // Use plain output if a command runs, because the live view would overwrite what the command prints.
-  const progress = new Progress({ ...flags, plain: during.length > 0 || output !== undefined });
+  const progress = new TerminalProgress({ ...flags, plain: during.length > 0 || output !== undefined });
   for (const limit of others) progress.note(`not judged, because this watch does not measure it: ${limit}`);
   const request = {
-    ...requestFrom(WATCH_OPTIONS, flags, { ...settings, limits }),
+    ...requestFromFlags(WATCH_OPTIONS, flags, { ...settings, limits }),
     ...(during.length > 0 && { during, toStderr: output !== undefined }),
   };
-  const outcome = await interruptible(
+  const outcome = await runInterruptibly(
     progress,
-    (signal) => watch(request, shownBy(progress, signal)),
+    (signal) => runWatch(request, terminalProgressHooks(progress, signal)),
     'ending the measurement',
   );
-  showOutcome(outcome.folder, outcome.report, flags);
+  printRunOutcome(outcome.folder, outcome.report, flags);
   for (const text of await sendNotifications(settings.notify, outcome.report)) progress.note(text);
   if (outcome.failure) throw outcome.failure;
   const { exitCode = 0, result } = outcome;
@@ -75,9 +75,13 @@ async function watchCluster(during: readonly string[], flags: WatchFlags): Promi
  * Whether this watch measures what the limit is about. holdfast.yaml can also have limits that need `holdfast run`, or a watch with other
  * flags.
  */
-function canMeasure(limit: string, { probes = [], writes, fromNodes }: WatchRequest): boolean {
+function canWatchMeasureLimit(limit: string, { probes = [], writes, fromNodes }: WatchRequest): boolean {
   const { subject } = parseLimit(limit);
   if (subject === 'api-write') return writes === true;
   if (subject === 'dns' || subject === 'service') return fromNodes === true;
-  return subject.startsWith('api') || subject === BYSTANDERS || probes.some(({ name }) => name === subject);
+  return (
+    subject.startsWith('api') ||
+    subject === BYSTANDERS_LIMIT_SUBJECT ||
+    probes.some(({ name }) => name === subject)
+  );
 }

@@ -1,8 +1,8 @@
 // holdfast doctor: prints whether this machine meets the requirements of holdfast.
 import { jsonFlag } from '../flags/options.ts';
 import type { Command } from 'commander';
-import { type OutputFormat, print } from '../terminal/outputs.ts';
-import { diagnose, doctorExitCode, renderFindings } from './doctor.ts';
+import { type OutputFormat, printResult } from '../terminal/outputs.ts';
+import { diagnose, doctorExitCode, renderRequirementChecks } from './doctor.ts';
 
 export function defineCommand(command: Command): void {
   command
@@ -14,7 +14,7 @@ export function defineCommand(command: Command): void {
     )
     .action(async ({ output }: { output?: OutputFormat }) => {
       const findings = await diagnose();
-      print(output, { findings }, renderFindings(findings));
+      printResult(output, { findings }, renderRequirementChecks(findings));
       process.exitCode = doctorExitCode(findings);
     });
 }

@@ -2,37 +2,37 @@
 import { statfs } from 'node:fs/promises';
 import { freemem } from 'node:os';
 import { findEngine } from '../../lab/providers/engine/engine.ts';
-import type { Finding, FindingState } from '../../lab/providers/engine/finding.ts';
+import type { RequirementStatus, RequirementState } from '../../lab/providers/engine/requirement-status.ts';
 import { compareVersions } from '../../domain/versions.ts';
-import { gib, LAB_MEMORY_BYTES } from '../../run/labs/capacity.ts';
+import { formatGib, LAB_MEMORY_BYTES } from '../../run/labs/capacity.ts';
 
-const NODE_VERSION_MIN = '20.19';
+const MIN_NODEJS_VERSION = '20.19';
 const GIB = 1024 ** 3;
 /** The free disk space that is needed for all images, their build stages, and the data of the hosts. */
-const DISK_BYTES = { enough: 15 * GIB, least: 5 * GIB };
+const REQUIRED_DISK_BYTES = { enough: 15 * GIB, least: 5 * GIB };
 
-export function nodeFinding(version: string): Finding {
+export function checkNodejsVersion(version: string): RequirementStatus {
   const base = { requirement: 'Node.js', required: true } as const;
-  if (compareVersions(version, NODE_VERSION_MIN) >= 0) return { ...base, state: 'ok', detail: version };
+  if (compareVersions(version, MIN_NODEJS_VERSION) >= 0) return { ...base, state: 'ok', detail: version };
   return {
     ...base,
     state: 'missing',
-    detail: `${version}: ${NODE_VERSION_MIN} or newer is required`,
-    fix: `install Node.js ${NODE_VERSION_MIN} or newer`,
+    detail: `${version}: ${MIN_NODEJS_VERSION} or newer is required`,
+    fix: `install Node.js ${MIN_NODEJS_VERSION} or newer`,
   };
 }
 
-export function memoryFinding(): Finding {
-  return amountFinding('memory', 'available', freemem(), LAB_MEMORY_BYTES);
+export function checkFreeMemory(): RequirementStatus {
+  return checkFreeBytes('memory', 'available', freemem(), LAB_MEMORY_BYTES);
 }
 
-export async function diskFinding(): Promise<Finding> {
+export async function checkFreeDiskSpace(): Promise<RequirementStatus> {
   const docker = await findEngine();
   const info = (await docker?.info()) as { readonly DockerRootDir?: string } | undefined;
   const folder = info?.DockerRootDir ?? '/var/lib';
   try {
     const { bavail, bsize } = await statfs(folder);
-    return amountFinding('disk', `free at ${folder}`, bavail * bsize, DISK_BYTES);
+    return checkFreeBytes('disk', `free at ${folder}`, bavail * bsize, REQUIRED_DISK_BYTES);
   } catch {
     return {
       requirement: 'disk',
@@ -43,17 +43,18 @@ export async function diskFinding(): Promise<Finding> {
   }
 }
 
-export function amountFinding(
+export function checkFreeBytes(
   requirement: string,
   where: string,
   bytes: number,
   limits: { readonly enough: number; readonly least: number },
-): Finding {
-  const state: FindingState = bytes >= limits.enough ? 'ok' : bytes >= limits.least ? 'limited' : 'missing';
+): RequirementStatus {
+  const state: RequirementState =
+    bytes >= limits.enough ? 'ok' : bytes >= limits.least ? 'limited' : 'missing';
   const detail = {
-    ok: `${gib(bytes)} ${where}`,
-    limited: `${gib(bytes)} ${where}: ${gib(limits.enough)} is recommended`,
-    missing: `${gib(bytes)} ${where}: a new lab needs ${gib(limits.least)}`,
+    ok: `${formatGib(bytes)} ${where}`,
+    limited: `${formatGib(bytes)} ${where}: ${formatGib(limits.enough)} is recommended`,
+    missing: `${formatGib(bytes)} ${where}: a new lab needs ${formatGib(limits.least)}`,
   }[state];
   // A shortage is not fatal, because an existing lab or existing images already occupy their share.
   return { requirement, required: false, state, detail };

@@ -1,16 +1,21 @@
 import { expect, test } from 'vitest';
-import type { Finding } from '../../lab/providers/engine/finding.ts';
-import { amountFinding, nodeFinding } from './doctor-resources.ts';
-import { diagnose, doctorExitCode, renderFindings } from './doctor.ts';
+import type { RequirementStatus } from '../../lab/providers/engine/requirement-status.ts';
+import { checkFreeBytes, checkNodejsVersion } from './doctor-resources.ts';
+import { diagnose, doctorExitCode, renderRequirementChecks } from './doctor.ts';
 
-const ok: Finding = { requirement: 'memory', state: 'ok', detail: '22.1 GiB available', required: true };
-const noNetem: Finding = {
+const ok: RequirementStatus = {
+  requirement: 'memory',
+  state: 'ok',
+  detail: '22.1 GiB available',
+  required: true,
+};
+const noNetem: RequirementStatus = {
   requirement: 'kernel: netem',
   state: 'missing',
   detail: 'not available in this kernel: latency and jitter cannot be injected',
   required: false,
 };
-const noEngine: Finding = {
+const noEngine: RequirementStatus = {
   requirement: 'Docker Engine',
   state: 'missing',
   detail: 'not running',
@@ -25,13 +30,13 @@ test('only a missing requirement sets exit code 4', () => {
 });
 
 test('findings are aligned, followed by their fixes and the verdict', () => {
-  expect(renderFindings([ok, noEngine])).toBe(`ok       memory         22.1 GiB available
+  expect(renderRequirementChecks([ok, noEngine])).toBe(`ok       memory         22.1 GiB available
 missing  Docker Engine  not running
                         → apt-get install docker.io
 
 This machine cannot run labs until the missing requirements are met.
 `);
-  expect(renderFindings([ok, noNetem])).toContain('This machine can run holdfast.');
+  expect(renderRequirementChecks([ok, noNetem])).toContain('This machine can run holdfast.');
 });
 
 test.each([
@@ -40,14 +45,16 @@ test.each([
   ['20.18.3', 'missing'],
   ['18.20.0', 'missing'],
 ])('Node %s is %s', (version, state) => {
-  expect(nodeFinding(version).state).toBe(state);
+  expect(checkNodejsVersion(version).state).toBe(state);
 });
 
 test('an amount is enough, tight or too little', () => {
   const limits = { enough: 6 * 1024 ** 3, least: 4 * 1024 ** 3 };
-  expect(amountFinding('memory', 'available', limits.enough, limits)).toMatchObject({ state: 'ok' });
-  expect(amountFinding('memory', 'available', limits.enough - 1, limits)).toMatchObject({ state: 'limited' });
-  expect(amountFinding('memory', 'available', limits.least - 1, limits)).toMatchObject({
+  expect(checkFreeBytes('memory', 'available', limits.enough, limits)).toMatchObject({ state: 'ok' });
+  expect(checkFreeBytes('memory', 'available', limits.enough - 1, limits)).toMatchObject({
+    state: 'limited',
+  });
+  expect(checkFreeBytes('memory', 'available', limits.least - 1, limits)).toMatchObject({
     state: 'missing',
     detail: '4.0 GiB available: a new lab needs 4.0 GiB',
   });

@@ -1,40 +1,40 @@
 // Checks whether this machine meets the requirements of holdfast.
 import { hasProgram } from '../../hosts/local.ts';
-import { type Finding, isUnmet } from '../../lab/providers/engine/finding.ts';
-import { labFindings } from '../../lab/providers/engine/requirements.ts';
-import { chooseHypervisor, libvirtDriver } from '../../lab/providers/vagrant/available.ts';
-import { profileFrom } from '../../run/labs/choose-profile.ts';
+import { type RequirementStatus, isUnmetRequirement } from '../../lab/providers/engine/requirement-status.ts';
+import { checkLabRequirements } from '../../lab/providers/engine/requirements.ts';
+import { chooseHypervisor, detectLibvirtDriver } from '../../lab/providers/vagrant/choose-hypervisor.ts';
+import { profileFromFlags } from '../../run/labs/choose-profile.ts';
 import { EXIT_CODES, type ExitCode } from '../../util/errors.ts';
-import { diskFinding, memoryFinding, nodeFinding } from './doctor-resources.ts';
+import { checkFreeDiskSpace, checkFreeMemory, checkNodejsVersion } from './doctor-resources.ts';
 
-export type { Finding } from '../../lab/providers/engine/finding.ts';
+export type { RequirementStatus } from '../../lab/providers/engine/requirement-status.ts';
 
 export interface DiagnoseOptions {
   /** Runs additional checks of the built images. */
-  readonly imageFindings?: () => Promise<readonly Finding[]>;
+  readonly imageFindings?: () => Promise<readonly RequirementStatus[]>;
 }
 
 /** Checks every requirement of holdfast, without changing anything on this machine. */
-export async function diagnose(options: DiagnoseOptions = {}): Promise<readonly Finding[]> {
+export async function diagnose(options: DiagnoseOptions = {}): Promise<readonly RequirementStatus[]> {
   const findings = await Promise.all([
-    Promise.resolve(nodeFinding(process.versions.node)),
-    labFindings(),
-    Promise.resolve(memoryFinding()),
-    diskFinding(),
-    releaseFinding(),
+    Promise.resolve(checkNodejsVersion(process.versions.node)),
+    checkLabRequirements(),
+    Promise.resolve(checkFreeMemory()),
+    checkFreeDiskSpace(),
+    checkKubernetesRelease(),
     Promise.resolve(options.imageFindings?.() ?? []),
-    machinesFinding(),
-    chromiumFinding(),
+    checkVagrant(),
+    checkChromium(),
   ]);
   return findings.flat();
 }
 
 /** Returns 0 if holdfast can run, and 4 if a requirement is missing. */
-export function doctorExitCode(findings: readonly Finding[]): ExitCode {
-  return findings.some(isUnmet) ? EXIT_CODES.environment : EXIT_CODES.pass;
+export function doctorExitCode(findings: readonly RequirementStatus[]): ExitCode {
+  return findings.some(isUnmetRequirement) ? EXIT_CODES.environment : EXIT_CODES.pass;
 }
 
-export function renderFindings(findings: readonly Finding[]): string {
+export function renderRequirementChecks(findings: readonly RequirementStatus[]): string {
   const width = Math.max(...findings.map(({ requirement }) => requirement.length), 0);
   const lines = findings.flatMap(({ requirement, state, detail, fix }) => [
     `${state.padEnd(7)}  ${requirement.padEnd(width)}  ${detail}`,
@@ -47,13 +47,13 @@ export function renderFindings(findings: readonly Finding[]): string {
   return [...lines, '', verdict, ''].join('\n');
 }
 
-async function releaseFinding(): Promise<Finding> {
-  const { kubernetesVersion, reason = 'set by HOLDFAST_KUBERNETES' } = await profileFrom({});
+async function checkKubernetesRelease(): Promise<RequirementStatus> {
+  const { kubernetesVersion, reason = 'set by HOLDFAST_KUBERNETES' } = await profileFromFlags({});
   const detail = `${kubernetesVersion}: ${reason}`;
   return { requirement: 'Kubernetes release', required: false, state: 'ok', detail };
 }
 
-async function chromiumFinding(): Promise<Finding> {
+async function checkChromium(): Promise<RequirementStatus> {
   const requirement = 'chromium';
   for (const program of ['chromium', 'chromium-browser', 'google-chrome']) {
     if (await hasProgram(program)) return { requirement, required: false, state: 'ok', detail: program };
@@ -68,7 +68,7 @@ async function chromiumFinding(): Promise<Finding> {
 }
 
 /** Vagrant is optional, because only the provider `vagrant` needs virtual machines. */
-async function machinesFinding(): Promise<Finding> {
+async function checkVagrant(): Promise<RequirementStatus> {
   const base = { requirement: 'Vagrant', required: false } as const;
   const choice = await chooseHypervisor(undefined);
   if ('reason' in choice) {
@@ -80,7 +80,7 @@ async function machinesFinding(): Promise<Finding> {
     };
   }
   const { name } = choice.hypervisor;
-  if (name === 'libvirt' && (await libvirtDriver()) === 'qemu') {
+  if (name === 'libvirt' && (await detectLibvirtDriver()) === 'qemu') {
     const detail =
       'with libvirt, but without hardware virtualisation: machines are emulated and ten times slower';
     return { ...base, state: 'limited', detail };

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { RUN_OPTIONS } from '../../run/options/options.ts';
-import { CommandWithVariables } from './common-flags.ts';
-import { addFlags, requestFrom } from './options.ts';
+import { CommandWithEnvDefaults } from './common-flags.ts';
+import { addFlags, requestFromFlags } from './options.ts';
 
 test('the command for reports does the same without the variables', () => {
   const variables = { LIMIT: 'api outage 1s', KEEP: '1', FRESH: '0', SEED: '1', REPORTS: 'of-ci' };
@@ -12,12 +12,12 @@ test('the command for reports does the same without the variables', () => {
     vi.unstubAllEnvs();
   });
   process.argv = ['node', 'holdfast', 'run', 'soak', '--seed', '7'];
-  const program = new CommandWithVariables('holdfast');
+  const program = new CommandWithEnvDefaults('holdfast');
   const run = addFlags(program.command('run'), RUN_OPTIONS)
     .argument('[scenario...]')
     .action(() => undefined);
   program.parse(process.argv);
-  expect(requestFrom(RUN_OPTIONS, run.opts()).command).toBe(
+  expect(requestFromFlags(RUN_OPTIONS, run.opts()).command).toBe(
     "holdfast run --keep --limit 'api outage 1s' soak --seed 7",
   );
 });

@@ -2,11 +2,11 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { pasteableCommand } from '../../hosts/host.ts';
 import type { OptionTable, RequestOf } from '../../run/options/request.ts';
-import type { Value } from '../../run/options/values.ts';
+import type { OptionValueType } from '../../run/options/values.ts';
 import { asError, HoldfastError } from '../../util/errors.ts';
 
 export const CLUSTER_FLAG = '--cluster <name>';
-export const CLUSTER_HELP = 'name or run ID of the cluster, if there are several';
+export const CLUSTER_FLAG_HELP = 'name or run ID of the cluster, if there are several';
 
 /** Creates the --json flag, whose help text differs for each command. `addCommonFlags` adds --output and --quiet. */
 export function jsonFlag(summary: string): Option {
@@ -20,16 +20,19 @@ export function addFlags(command: Command, table: OptionTable): Command {
       .default(spec.default)
       .makeOptionMandatory(spec.isRequired === true);
     if (spec.choices) flag.choices(spec.choices);
-    command.addOption('parse' in spec ? flag.argParser(parserOf(spec)) : flag);
+    command.addOption('parse' in spec ? flag.argParser(flagParser(spec)) : flag);
   }
-  return command.hook('preAction', () => void command.setOptionValue('command', commandLine(command, table)));
+  return command.hook(
+    'preAction',
+    () => void command.setOptionValue('command', reproducibleCommandLine(command, table)),
+  );
 }
 
 /**
  * Returns the command line as it was typed, plus the flags that environment variables have set, so that it reproduces the run without those
  * variables.
  */
-function commandLine(command: Command, table: OptionTable): string {
+function reproducibleCommandLine(command: Command, table: OptionTable): string {
   const flags = Object.entries(table).flatMap(([key, { flag }]) => (key === 'reports' ? [] : flag));
   const set = command.options.flatMap((option) => {
     const { long = '', envVar = '' } = option;
@@ -42,7 +45,7 @@ function commandLine(command: Command, table: OptionTable): string {
 }
 
 /** Adapts the parser of an option to commander. Errors become InvalidArgumentError, which commander reports with the name of the flag. */
-export function parserOf<T>(value: Value<T>): (argument: string, before?: T) => T | undefined {
+export function flagParser<T>(value: OptionValueType<T>): (argument: string, before?: T) => T | undefined {
   return (argument, before) => {
     try {
       return value.parse?.(argument, before);
@@ -57,7 +60,7 @@ export function parserOf<T>(value: Value<T>): (argument: string, before?: T) => 
  * Builds a request for the library from the parsed flags.
  * @param settings the content of holdfast.yaml; values from flags are appended to its lists
  */
-export function requestFrom<Table extends OptionTable>(
+export function requestFromFlags<Table extends OptionTable>(
   table: Table,
   flags: object,
   settings: object = {},

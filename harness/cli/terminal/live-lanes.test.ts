@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../../test/fixtures/runs/good-run.ts';
 import { LiveState } from '../../record/live-state.ts';
-import { LiveLanes } from './live-lanes.ts';
+import { TerminalLiveView } from './live-lanes.ts';
 
 /** The lanes after all events written up to this time. */
-function seenUntil(untilMs: number, watched?: true): LiveLanes {
+function seenUntil(untilMs: number, watched?: true): TerminalLiveView {
   const live = new LiveState();
-  const lanes = new LiveLanes(live);
+  const lanes = new TerminalLiveView(live);
   for (const event of goodRun()) {
     const writtenMs = event.type === 'sample' ? event.atMs + event.durationMs : event.atMs;
     if (writtenMs > untilMs) continue;

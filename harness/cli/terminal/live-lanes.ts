@@ -4,24 +4,24 @@ import type { JournalEvent, Sample } from '../../record/events.ts';
 import type { LiveFault, LiveSeries, LiveState } from '../../record/live-state.ts';
 import { formatDuration } from '../../util/text.ts';
 
-const CELL_MS = 1000;
-const NAME_WIDTH = 24;
-const CELLS_MAX = 60;
+const LANE_CELL_DURATION_MS = 1000;
+const LANE_LABEL_WIDTH = 24;
+const MAX_CELLS_PER_LANE = 60;
 
-type Cell = 'good' | 'bad' | 'unknown';
-const SIGNS: Readonly<Record<Cell, string>> = { good: '█', bad: '·', unknown: ' ' };
+type LaneCellState = 'good' | 'bad' | 'unknown';
+const CELL_SYMBOLS: Readonly<Record<LaneCellState, string>> = { good: '█', bad: '·', unknown: ' ' };
 
 /** The state changes of one line of the live view, oldest first. */
-type Changes = { atMs: number; cell: Cell }[];
+type LaneStateChanges = { atMs: number; cell: LaneCellState }[];
 
-export class LiveLanes {
+export class TerminalLiveView {
   readonly #live: LiveState;
-  readonly #holders = new Map<string, Changes>();
-  readonly #api: Changes = [];
+  readonly #holders = new Map<string, LaneStateChanges>();
+  readonly #api: LaneStateChanges = [];
   /**
    * The state changes of each probe series. They are tracked only if someone other than holdfast changes the cluster, as during a watch.
    */
-  #series: Map<string, Changes> | undefined;
+  #series: Map<string, LaneStateChanges> | undefined;
 
   constructor(live: LiveState) {
     this.#live = live;
@@ -33,34 +33,38 @@ export class LiveLanes {
     if (event.type === 'vip.address') {
       const changes = this.#holders.get(event.host) ?? [];
       this.#holders.set(event.host, changes);
-      change(changes, event.atMs, event.present ? 'good' : event.source === 'lost' ? 'unknown' : 'bad');
+      recordStateChange(
+        changes,
+        event.atMs,
+        event.present ? 'good' : event.source === 'lost' ? 'unknown' : 'bad',
+      );
     } else if (event.type === 'sample') {
       const isFailing = this.#live.failingSinceMs() !== undefined;
       const isKnown = isFailing || this.#live.latencyMs() !== undefined;
-      if (isKnown) change(this.#api, event.atMs, isFailing ? 'bad' : 'good');
-      if (this.#series) this.#seeSeries(this.#series, event);
+      if (isKnown) recordStateChange(this.#api, event.atMs, isFailing ? 'bad' : 'good');
+      if (this.#series) this.#recordSample(this.#series, event);
     }
   }
 
-  #seeSeries(all: Map<string, Changes>, { probe, atMs }: Sample): void {
+  #recordSample(all: Map<string, LaneStateChanges>, { probe, atMs }: Sample): void {
     const state = this.#live.series.get(probe);
     if (!state || state.capability === 'control') return;
     const changes = all.get(probe) ?? [];
     all.set(probe, changes);
-    change(changes, atMs, state.failingSinceMs === undefined ? 'good' : 'bad');
+    recordStateChange(changes, atMs, state.failingSinceMs === undefined ? 'good' : 'bad');
   }
 
   /** @param nowMs time since the start of the run @param columns width of the terminal */
   render(nowMs: number, columns: number): string[] {
-    const cells = Math.max(10, Math.min(CELLS_MAX, columns - NAME_WIDTH - 28));
-    const lane = (name: string, changes: Changes, state: string): string =>
-      `${name.slice(0, NAME_WIDTH - 1).padEnd(NAME_WIDTH)}${strip(changes, nowMs, cells)}  ${state}`.slice(
+    const cells = Math.max(10, Math.min(MAX_CELLS_PER_LANE, columns - LANE_LABEL_WIDTH - 28));
+    const lane = (name: string, changes: LaneStateChanges, state: string): string =>
+      `${name.slice(0, LANE_LABEL_WIDTH - 1).padEnd(LANE_LABEL_WIDTH)}${renderLaneCells(changes, nowMs, cells)}  ${state}`.slice(
         0,
         columns,
       );
     if (this.#series) {
       return [...this.#series].map(([name, changes]) =>
-        lane(name, changes, stateOf(nowMs, this.#live.series.get(name))),
+        lane(name, changes, describeSeriesState(nowMs, this.#live.series.get(name))),
       );
     }
     const [failingSinceMs, latencyMs] = [this.#live.failingSinceMs(), this.#live.latencyMs()];
@@ -70,18 +74,18 @@ export class LiveLanes {
         .map(([host, changes]) =>
           lane(`VIP ${host}`, changes, this.#live.vipHolders.includes(host) ? 'holder' : ''),
         ),
-      lane('API through the VIP', this.#api, stateOf(nowMs, { failingSinceMs, latencyMs })),
-      ...[...this.#live.faults.values()].map((fault) => faultLine(fault, nowMs).slice(0, columns)),
+      lane('API through the VIP', this.#api, describeSeriesState(nowMs, { failingSinceMs, latencyMs })),
+      ...[...this.#live.faults.values()].map((fault) => describeActiveFault(fault, nowMs).slice(0, columns)),
     ];
   }
 }
 
-function stateOf(nowMs: number, { failingSinceMs, latencyMs }: Partial<LiveSeries> = {}): string {
+function describeSeriesState(nowMs: number, { failingSinceMs, latencyMs }: Partial<LiveSeries> = {}): string {
   if (failingSinceMs !== undefined) return `DOWN for ${formatDuration(nowMs - failingSinceMs)}`;
   return latencyMs === undefined ? 'no data yet' : `responds in ${latencyMs.toFixed(0)} ms`;
 }
 
-function faultLine({ kind, target, limitMs, injectedMs }: LiveFault, nowMs: number): string {
+function describeActiveFault({ kind, target, limitMs, injectedMs }: LiveFault, nowMs: number): string {
   const what = `fault: ${kind} on ${target}`;
   if (injectedMs === undefined) return `${what}, injecting`;
   const forMs = nowMs - injectedMs;
@@ -89,19 +93,19 @@ function faultLine({ kind, target, limitMs, injectedMs }: LiveFault, nowMs: numb
   return `${what} for ${formatDuration(forMs)}${left}`;
 }
 
-function change(changes: Changes, atMs: number, cell: Cell): void {
+function recordStateChange(changes: LaneStateChanges, atMs: number, cell: LaneCellState): void {
   if (changes.at(-1)?.cell !== cell) changes.push({ atMs, cell });
 }
 
 /** Draws one character for each second up to now. A second with any failure is drawn as bad. */
-function strip(changes: Changes, nowMs: number, cells: number): string {
+function renderLaneCells(changes: LaneStateChanges, nowMs: number, cells: number): string {
   return Array.from({ length: cells }, (_, index) => {
-    const fromMs = nowMs - (cells - index) * CELL_MS;
+    const fromMs = nowMs - (cells - index) * LANE_CELL_DURATION_MS;
     const before = changes.findLast(({ atMs }) => atMs <= fromMs)?.cell ?? 'unknown';
     const within = changes
-      .filter(({ atMs }) => atMs > fromMs && atMs <= fromMs + CELL_MS)
+      .filter(({ atMs }) => atMs > fromMs && atMs <= fromMs + LANE_CELL_DURATION_MS)
       .map(({ cell }) => cell);
     const all = [before, ...within];
-    return SIGNS[all.includes('bad') ? 'bad' : all.includes('good') ? 'good' : 'unknown'];
+    return CELL_SYMBOLS[all.includes('bad') ? 'bad' : all.includes('good') ? 'good' : 'unknown'];
   }).join('');
 }

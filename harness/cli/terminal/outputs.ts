@@ -1,13 +1,13 @@
 import { stringify } from 'yaml';
-import { printable } from '../../util/escape.ts';
+import { stripControlCharacters } from '../../util/escape.ts';
 
-const FORMATS = {
+const OUTPUT_SERIALIZERS = {
   json: (value: unknown) => JSON.stringify(value, null, 2),
   yaml: (value: unknown) => stringify(value, { aliasDuplicateObjects: false }),
 };
 
 /** A machine-readable output format. If no format is chosen, commands print human-readable text. */
-export type OutputFormat = keyof typeof FORMATS;
+export type OutputFormat = keyof typeof OUTPUT_SERIALIZERS;
 
 /** Flags of all commands that report progress. */
 export interface ProgressFlags {
@@ -17,20 +17,20 @@ export interface ProgressFlags {
 }
 
 /** Prints the value to stdout, or the text if no format was given. */
-export function print(format: OutputFormat | undefined, value: unknown, text: string): void {
-  const output = format ? FORMATS[format](value) : text;
+export function printResult(format: OutputFormat | undefined, value: unknown, text: string): void {
+  const output = format ? OUTPUT_SERIALIZERS[format](value) : text;
   process.stdout.write(output.endsWith('\n') ? output : `${output}\n`);
 }
 
 /** Returns a function that writes a note to stderr, unless `quiet` is set. Commands without a progress display use it. */
-export function noteUnless(quiet: boolean | undefined): (text: string) => void {
+export function createNotePrinter(quiet: boolean | undefined): (text: string) => void {
   return (text) => {
-    if (!quiet) process.stderr.write(`${printable(text)}\n`);
+    if (!quiet) process.stderr.write(`${stripControlCharacters(text)}\n`);
   };
 }
 
 /** Aligns the cells of all rows in columns. */
-export function aligned(rows: readonly (readonly string[])[]): string[] {
+export function alignColumns(rows: readonly (readonly string[])[]): string[] {
   const width = (column: number): number => Math.max(...rows.map((cells) => cells[column]?.length ?? 0));
   return rows.map((cells) =>
     cells

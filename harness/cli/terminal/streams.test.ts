@@ -1,6 +1,6 @@
 import { PassThrough, Writable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
-import { flushed, tolerateClosedPipe } from './streams.ts';
+import { waitUntilFlushed, tolerateClosedPipe } from './streams.ts';
 
 function emits(code: string): () => boolean {
   const stream = new PassThrough();
@@ -27,9 +27,9 @@ describe('an output', () => {
     });
     for (const part of ['a', 'b', 'c']) slow.write(part);
     expect(read).toBe('a');
-    await flushed(slow);
+    await waitUntilFlushed(slow);
     expect(read).toBe('abc');
     slow.destroy();
-    await flushed(slow);
+    await waitUntilFlushed(slow);
   });
 });

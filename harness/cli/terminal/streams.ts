@@ -11,6 +11,6 @@ export function tolerateClosedPipe(stream: NodeJS.WritableStream): void {
 }
 
 /** Resolves when the stream is flushed or closed. Unflushed output would be lost when the process exits. */
-export async function flushed(stream: NodeJS.WritableStream): Promise<void> {
+export async function waitUntilFlushed(stream: NodeJS.WritableStream): Promise<void> {
   await new Promise<void>((resolve) => stream.write('', () => resolve()));
 }

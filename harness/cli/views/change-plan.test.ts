@@ -6,7 +6,7 @@ import {
   STACKED_INSTANCES,
 } from '../../../test/fixtures/runs/found-topology.ts';
 import { TOPOLOGY, VRRP_INSTANCES } from '../../../test/fixtures/runs/good-run-plan.ts';
-import { type ChangePlan, changePlan } from '../../advise/change-plan.ts';
+import { type ChangePlan, planChangeOfDesign } from '../../advise/change-plan.ts';
 import { parseChanges } from '../../domain/topology/settings.ts';
 import { designOfTopology } from '../../advise/designs.ts';
 import { renderChangePlan } from './change-plan.ts';
@@ -14,7 +14,7 @@ import { renderChangePlan } from './change-plan.ts';
 const withPassword = STACKED_INSTANCES.map((one) => ({ ...one, authentication: 'PASS 1' }));
 
 function planOf(text: string, scenarios: readonly string[] = []): Promise<ChangePlan> {
-  return changePlan({ topology: STACKED, instances: withPassword }, parseChanges([text]), scenarios);
+  return planChangeOfDesign({ topology: STACKED, instances: withPassword }, parseChanges([text]), scenarios);
 }
 
 test('a fraction of a second needs another version, on all hosts at once', async () => {
@@ -58,7 +58,7 @@ test('etcd has flags in its manifest, or variables of its unit', async () => {
   });
   expect(advice).toEqual([expect.stringContaining('one etcd member after the other') as string]);
   const own = { topology: TOPOLOGY, instances: VRRP_INSTANCES };
-  const { hosts: units } = await changePlan(own, parseChanges(['etcd.electionTimeout=500ms']), []);
+  const { hosts: units } = await planChangeOfDesign(own, parseChanges(['etcd.electionTimeout=500ms']), []);
   expect(units[0]).toMatchObject({
     lines: [{ now: 'ETCD_ELECTION_TIMEOUT=1000', then: 'ETCD_ELECTION_TIMEOUT=500' }],
     apply: 'systemctl restart etcd',
@@ -67,7 +67,9 @@ test('etcd has flags in its manifest, or variables of its unit', async () => {
 
 test('the lease of kube-vip has variables in its manifest', async () => {
   const now = designOfTopology('kube-vip');
-  const plan = await changePlan(now, parseChanges(['vip.leaseDuration=18s']), ['power-off-vip-holder']);
+  const plan = await planChangeOfDesign(now, parseChanges(['vip.leaseDuration=18s']), [
+    'power-off-vip-holder',
+  ]);
   expect(plan.hosts).toHaveLength(3);
   expect(plan.hosts[0]).toMatchObject({
     file: 'static pod manifest of kube-vip',
@@ -87,16 +89,18 @@ test('more etcd members need new hosts', async () => {
 
 test('apiservers of an external etcd have to learn of its new members', async () => {
   const changes = parseChanges(['etcd.members=3']);
-  const plan = await changePlan(foundWithRoles('master master master etcd'), changes, ['etcd-leader-down']);
+  const plan = await planChangeOfDesign(foundWithRoles('master master master etcd'), changes, [
+    'etcd-leader-down',
+  ]);
   expect(plan.hosts.map(({ host }) => host)).toEqual(['a new host', 'a new host', 'cp-1', 'cp-2', 'cp-3']);
   expect(renderChangePlan(plan)).toContain('→ --etcd-servers=…,<URL of etcd01>,<URL of etcd02>');
   expect(plan.predicted[0]).toMatchObject({ before: 'until healed', after: '4.00 s' });
-  const unknown = changePlan(foundWithRoles('master master master node'), changes, []);
+  const unknown = planChangeOfDesign(foundWithRoles('master master master node'), changes, []);
   await expect(unknown).rejects.toThrow('etcd.members=3: no known host of stacked runs etcd');
 });
 
 test('a cluster without keepalived has no use for its settings', async () => {
-  const plan = changePlan(
+  const plan = planChangeOfDesign(
     { topology: BALANCED, instances: [] },
     parseChanges(['keepalived.advertInterval=1s']),
     [],

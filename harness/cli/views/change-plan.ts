@@ -1,6 +1,6 @@
 // holdfast run --change --cluster: shows what to change on each host of an existing cluster, and what it would gain.
 import type { ChangePlan } from '../../advise/change-plan.ts';
-import { aligned } from '../terminal/outputs.ts';
+import { alignColumns } from '../terminal/outputs.ts';
 
 export function renderChangePlan({ cluster, changes, hosts, advice, predicted }: ChangePlan): string {
   const blocks = hosts.map(({ host, file, lines, apply }) => {
@@ -9,7 +9,7 @@ export function renderChangePlan({ cluster, changes, hosts, advice, predicted }:
       `${block === '' ? '  ' : ''}${now}`,
       `→ ${then}`,
     ]);
-    return `${host}: ${file}\n${aligned(rows).join('\n')}\n  then: ${apply}\n`;
+    return `${host}: ${file}\n${alignColumns(rows).join('\n')}\n  then: ${apply}\n`;
   });
   const outages = predicted
     .filter(({ capability }) => capability === 'api')
@@ -23,6 +23,6 @@ export function renderChangePlan({ cluster, changes, hosts, advice, predicted }:
     ...advice.map((text) => `${text}\n`),
     ...(outages.length === 0
       ? []
-      : [`Longest outages of the API that the design allows\n${aligned(outages).join('\n')}\n`]),
+      : [`Longest outages of the API that the design allows\n${alignColumns(outages).join('\n')}\n`]),
   ].join('\n');
 }

@@ -1,20 +1,20 @@
 // holdfast run --dry-run: previews scenarios on the running cluster, or from the topology if there is none.
 import type { RunDuration } from '../../advise/duration.ts';
 import type { RunPreview } from '../../advise/preview.ts';
-import { ifRead, isUnread } from '../../domain/snapshot.ts';
-import { whyImpossible } from '../../run/possible-scenarios.ts';
-import { renderScenarioPreview, summaryOf } from '../../run/preview-text.ts';
+import { valueIfRead, isUnread } from '../../domain/snapshot.ts';
+import { whyScenarioCannotRun } from '../../run/possible-scenarios.ts';
+import { renderScenarioPreview, summarizeScenarioPreview } from '../../run/preview-text.ts';
 import { uniqueRefusals } from '../../run/scenario-preview.ts';
-import type { Refusal } from '../../scenario/safety/refusals.ts';
+import type { SafetyRefusal } from '../../scenario/safety/refusals.ts';
 import { formatDuration } from '../../util/text.ts';
-import { runJson } from '../terminal/former-keys.ts';
-import { aligned, type OutputFormat, print } from '../terminal/outputs.ts';
-import { defectLines } from './lint.ts';
+import { runPreviewWithLegacyKeys } from '../terminal/former-keys.ts';
+import { alignColumns, type OutputFormat, printResult } from '../terminal/outputs.ts';
+import { hiddenDefectLines } from './lint.ts';
 
 /** The summary names at most this many items per line, because longer lists would hide the other facts. */
-const NAMES_MAX = 4;
+const MAX_LISTED_NAMES = 4;
 
-interface Shown {
+interface PreviewDisplayOptions {
   readonly output?: OutputFormat | undefined;
   /** Whether to show the commands for each host. The preview of a single scenario always shows them. */
   readonly verbose?: boolean | undefined;
@@ -22,22 +22,25 @@ interface Shown {
   readonly settings?: string | undefined;
 }
 
-export function printPreview(preview: RunPreview, shown: Shown): void {
-  print(shown.output, runJson(preview), renderPreview(preview, shown));
+export function printPreview(preview: RunPreview, display: PreviewDisplayOptions): void {
+  printResult(display.output, runPreviewWithLegacyKeys(preview), renderPreview(preview, display));
 }
 
-export function renderPreview(preview: RunPreview, { verbose = false, settings }: Shown): string {
+export function renderPreview(
+  preview: RunPreview,
+  { verbose = false, settings }: PreviewDisplayOptions,
+): string {
   const { cluster, scenarios } = preview;
-  const facts = factsOf(preview, settings).filter(([, text]) => text !== '');
+  const facts = previewSummaryRows(preview, settings).filter(([, text]) => text !== '');
   const head = [
     `dry run on ${cluster}: no changes are made`,
-    ...aligned(facts.map(([label, text]) => [`  ${label}`, text])),
-    ...defectLines(cluster, preview.defects),
+    ...alignColumns(facts.map(([label, text]) => [`  ${label}`, text])),
+    ...hiddenDefectLines(cluster, preview.defects),
   ].join('\n');
   if (verbose || scenarios.length <= 1) {
     return `${head}\n\n${scenarios.map(renderScenarioPreview).join('')}`;
   }
-  const list = aligned(scenarios.map((one) => [one.scenario, summaryOf(one)])).join('\n');
+  const list = alignColumns(scenarios.map((one) => [one.scenario, summarizeScenarioPreview(one)])).join('\n');
   return `${head}\n\n${list}\n\n→ --verbose shows the commands for each host\n`;
 }
 
@@ -45,7 +48,7 @@ export function renderPreview(preview: RunPreview, { verbose = false, settings }
  * Returns the labelled facts at the top of a dry run, such as duration, hosts and worst outage. A fact that does not apply has an empty
  * text.
  */
-function factsOf(
+function previewSummaryRows(
   preview: RunPreview,
   settings: string | undefined,
 ): readonly (readonly [label: string, text: string])[] {
@@ -61,21 +64,24 @@ function factsOf(
   const undoer = faults.every(({ preview: { onHosts } }) => onHosts)
     ? 'the hosts'
     : 'the hosts or this machine';
-  const own = unique([...limits, ...scenarios.flatMap((one) => one.limits ?? [])]);
+  const own = uniqueStrings([...limits, ...scenarios.flatMap((one) => one.limits ?? [])]);
   const refused = [
     ...scenarios.flatMap((one) => one.refused ?? []),
     ...faults.flatMap((one) => one.preview.refused),
   ];
-  const needed = flagsOf(refused);
-  const possible = flagsOf([...refused, ...faults.flatMap((one) => one.mayBeRefused ?? [])]);
+  const needed = flagsThatLiftRefusals(refused);
+  const possible = flagsThatLiftRefusals([...refused, ...faults.flatMap((one) => one.mayBeRefused ?? [])]);
   return [
-    ['scenarios', namesOf(preview)],
-    ['duration', durationText(preview.duration)],
-    ['hosts', unique(hosts).join(', ')],
-    ['at worst', worstText(preview)],
-    ['may stop', stopsText(scenarios)],
+    ['scenarios', describePreviewedScenarios(preview)],
+    ['duration', describeRunDuration(preview.duration)],
+    ['hosts', uniqueStrings(hosts).join(', ')],
+    ['at worst', describeWorstCase(preview)],
+    ['may stop', describeStoppedApplications(scenarios)],
     ['undone', longestMs === 0 ? '' : `by the scenario, or by ${undoer} after ${formatDuration(longestMs)}`],
-    ['other changes', changing.length > 0 ? `in ${namesIn(changing.map(({ scenario }) => scenario))}` : ''],
+    [
+      'other changes',
+      changing.length > 0 ? `in ${abbreviateNameList(changing.map(({ scenario }) => scenario))}` : '',
+    ],
     ['not undone', [...new Set(lasting)].join('; ')],
     ['load', load === undefined ? '' : `${load}, in a namespace that is removed afterwards`],
     ['limits', ['what the design promises', ...own].join('; ')],
@@ -87,11 +93,11 @@ function factsOf(
   ];
 }
 
-function flagsOf(refusals: readonly Refusal[]): readonly string[] {
-  return unique(uniqueRefusals(refusals).flatMap(({ flag }) => flag ?? []));
+function flagsThatLiftRefusals(refusals: readonly SafetyRefusal[]): readonly string[] {
+  return uniqueStrings(uniqueRefusals(refusals).flatMap(({ flag }) => flag ?? []));
 }
 
-function durationText({ aboutMs, atMostMs }: RunDuration): string {
+function describeRunDuration({ aboutMs, atMostMs }: RunDuration): string {
   const rounded = (ms: number): string => {
     const minutes = Math.max(1, Math.round(ms / 60_000));
     return minutes < 60 ? `${minutes} min` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
@@ -105,37 +111,39 @@ function durationText({ aboutMs, atMostMs }: RunDuration): string {
  * Describes the worst predicted outage. It also names the scenarios that cannot be predicted, because they have steps other than declared
  * faults or an unknown order of faults.
  */
-function worstText({ worst, scenarios }: RunPreview): string {
+function describeWorstCase({ worst, scenarios }: RunPreview): string {
   const unknown = scenarios.filter((one) => !one.unavailable && (one.lastingChanges ?? one.undecided));
   const unplayed = scenarios.flatMap((one) => (one.unplayed ? one.scenario : []));
   return [
-    ...(worst ? [`${outageText(worst.outage)} (${worst.scenario})`] : []),
-    ...(unknown.length > 0 ? [`unknown in ${namesIn(unknown.map(({ scenario }) => scenario))}`] : []),
-    ...(unplayed.length > 0 ? [`the order of faults is unknown in ${namesIn(unplayed)}`] : []),
+    ...(worst ? [`${describeApiOutage(worst.outage)} (${worst.scenario})`] : []),
+    ...(unknown.length > 0
+      ? [`unknown in ${abbreviateNameList(unknown.map(({ scenario }) => scenario))}`]
+      : []),
+    ...(unplayed.length > 0 ? [`the order of faults is unknown in ${abbreviateNameList(unplayed)}`] : []),
   ].join('; ');
 }
 
-function stopsText(scenarios: RunPreview['scenarios']): string {
+function describeStoppedApplications(scenarios: RunPreview['scenarios']): string {
   const all = scenarios.flatMap(({ stops }) => (stops ? [stops] : []));
   const unread = all.find(isUnread);
   if (unread) return `any application: ${unread.unread}`;
-  const names = unique(all.flatMap((stops) => ifRead(stops) ?? []));
-  return all.length === 0 ? '' : namesIn(names) || 'no application';
+  const names = uniqueStrings(all.flatMap((stops) => valueIfRead(stops) ?? []));
+  return all.length === 0 ? '' : abbreviateNameList(names) || 'no application';
 }
 
-function namesOf({ scenarios }: RunPreview): string {
-  const impossible = scenarios.filter((one) => whyImpossible(one) !== undefined).length;
-  const names = namesIn(scenarios.map(({ scenario }) => scenario));
+function describePreviewedScenarios({ scenarios }: RunPreview): string {
+  const impossible = scenarios.filter((one) => whyScenarioCannotRun(one) !== undefined).length;
+  const names = abbreviateNameList(scenarios.map(({ scenario }) => scenario));
   return `${names}${impossible > 0 ? `; ${impossible} of them cannot run here` : ''}`;
 }
 
-function namesIn(names: readonly string[]): string {
-  const others = names.length - NAMES_MAX;
-  const shown = names.slice(0, NAMES_MAX).join(', ');
-  return others > 0 ? `${shown} and ${others} more` : shown;
+function abbreviateNameList(names: readonly string[]): string {
+  const others = names.length - MAX_LISTED_NAMES;
+  const display = names.slice(0, MAX_LISTED_NAMES).join(', ');
+  return others > 0 ? `${display} and ${others} more` : display;
 }
 
-function outageText(outage: string): string {
+function describeApiOutage(outage: string): string {
   switch (outage) {
     case 'none':
       return 'clients of the API notice nothing';
@@ -148,6 +156,6 @@ function outageText(outage: string): string {
   }
 }
 
-function unique(words: readonly string[]): readonly string[] {
+function uniqueStrings(words: readonly string[]): readonly string[] {
   return [...new Set(words)];
 }

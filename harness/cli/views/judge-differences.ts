@@ -1,11 +1,11 @@
 // Compares two results of the same run. Durations are compared to the millisecond.
-import { CHECKS } from '../../judge/checks/index.ts';
+import { CHECKS_BY_NAME } from '../../judge/checks/index.ts';
 import type { RunResultFile, ScenarioResult } from '../../judge/result.ts';
-import { numbered } from '../../report/former-result.ts';
-import { groupedBy } from '../../util/grouped.ts';
-import { bounds, measure, ms, percent } from '../../util/text.ts';
+import { numberedScenarioName } from '../../report/former-result.ts';
+import { groupBy } from '../../util/grouped.ts';
+import { formatMsRange, formatMeasuredValue, formatMs, formatPercent } from '../../util/text.ts';
 
-export interface Difference {
+export interface JudgementDifference {
   /** The scenario with its number, such as "power-off-vip-holder #1". It is undefined if the difference concerns the whole run. */
   readonly scenario?: string;
   /** The name of the value that changed, such as "verdict", "check enough-samples" or "outages of api-vip-new". */
@@ -16,26 +16,26 @@ export interface Difference {
   readonly after?: string;
 }
 
-interface Value {
+interface ComparableValue {
   readonly what: string;
   readonly text: string;
   /** The key is compared instead of the text, so that a change of wording alone is not a difference. */
   readonly key: string;
 }
 
-function value(what: string, text: string, key = text): Value {
+function comparableValue(what: string, text: string, key = text): ComparableValue {
   return { what, text, key };
 }
 
 /** Lists the differences between two results, in the order of the new result. Removed values come last. */
-export function differencesBetween(before: RunResultFile, after: RunResultFile): Difference[] {
-  const byScenario = ({ scenarios }: RunResultFile): Map<string, Value[]> =>
-    new Map(scenarios.map((one) => [numbered(one), scenarioValues(one)]));
+export function differencesBetween(before: RunResultFile, after: RunResultFile): JudgementDifference[] {
+  const byScenario = ({ scenarios }: RunResultFile): Map<string, ComparableValue[]> =>
+    new Map(scenarios.map((one) => [numberedScenarioName(one), comparableScenarioValues(one)]));
   const [old, now] = [byScenario(before), byScenario(after)];
   return [
-    ...differences(runValues(before), runValues(after)),
+    ...diffValues(comparableRunValues(before), comparableRunValues(after)),
     ...[...new Set([...now.keys(), ...old.keys()])].flatMap((scenario) =>
-      differences(old.get(scenario) ?? [], now.get(scenario) ?? []).map((difference) => ({
+      diffValues(old.get(scenario) ?? [], now.get(scenario) ?? []).map((difference) => ({
         scenario,
         ...difference,
       })),
@@ -43,7 +43,10 @@ export function differencesBetween(before: RunResultFile, after: RunResultFile):
   ];
 }
 
-function differences(before: readonly Value[], after: readonly Value[]): Difference[] {
+function diffValues(
+  before: readonly ComparableValue[],
+  after: readonly ComparableValue[],
+): JudgementDifference[] {
   return [...new Set([...after, ...before].map(({ what }) => what))].flatMap((what) => {
     const was = before.find((one) => one.what === what);
     const is = after.find((one) => one.what === what);
@@ -52,62 +55,92 @@ function differences(before: readonly Value[], after: readonly Value[]): Differe
   });
 }
 
-function runValues({ verdict, cleanliness, run: { interrupted } }: RunResultFile): Value[] {
+function comparableRunValues({
+  verdict,
+  cleanliness,
+  run: { interrupted },
+}: RunResultFile): ComparableValue[] {
   return [
-    value('verdict', verdict),
-    value('cleanliness', cleanliness),
-    ...(interrupted === undefined ? [] : [value('interrupted', interrupted, 'yes')]),
+    comparableValue('verdict', verdict),
+    comparableValue('cleanliness', cleanliness),
+    ...(interrupted === undefined ? [] : [comparableValue('interrupted', interrupted, 'yes')]),
   ];
 }
 
-function scenarioValues(scenario: ScenarioResult): Value[] {
+function comparableScenarioValues(scenario: ScenarioResult): ComparableValue[] {
   const { verdict, cleanliness, checks, vip, outages, probes } = scenario;
-  const moves = vip.moves.map(({ from, to, atMs }) => `${from ?? 'none'} → ${to ?? 'none'} at ${ms(atMs)}`);
+  const moves = vip.moves.map(
+    ({ from, to, atMs }) => `${from ?? 'none'} → ${to ?? 'none'} at ${formatMs(atMs)}`,
+  );
   return [
-    value('verdict', verdict),
-    value('cleanliness', cleanliness),
-    ...checks.map(checkValue),
-    value('VIP moves', moves.join(', ') || 'none'),
-    value('VIP without holder', ms(vip.noHolderMs)),
-    value('VIP with two holders', ms(vip.dualHolderMs)),
-    ...(vip.staleArpMs === undefined ? [] : [value('stale ARP entry', ms(vip.staleArpMs))]),
-    ...[...groupedBy(outages, ({ probe }) => probe)].map(([probe, own]) => {
-      const texts = own.map((one) => `${bounds(one.lowerMs, one.upperMs)} starting at ${ms(one.startMs)}`);
-      return value(`outages of ${probe}`, texts.join(', '));
+    comparableValue('verdict', verdict),
+    comparableValue('cleanliness', cleanliness),
+    ...checks.map(comparableCheckValue),
+    comparableValue('VIP moves', moves.join(', ') || 'none'),
+    comparableValue('VIP without holder', formatMs(vip.noHolderMs)),
+    comparableValue('VIP with two holders', formatMs(vip.dualHolderMs)),
+    ...(vip.staleArpMs === undefined ? [] : [comparableValue('stale ARP entry', formatMs(vip.staleArpMs))]),
+    ...[...groupBy(outages, ({ probe }) => probe)].map(([probe, own]) => {
+      const texts = own.map(
+        (one) => `${formatMsRange(one.lowerMs, one.upperMs)} starting at ${formatMs(one.startMs)}`,
+      );
+      return comparableValue(`outages of ${probe}`, texts.join(', '));
     }),
     ...probes.flatMap(({ name, samples, failures, available }) => [
-      value(`samples of ${name}`, `${failures} of ${samples} failed`),
+      comparableValue(`samples of ${name}`, `${failures} of ${samples} failed`),
       ...(available
-        ? [value(`availability of ${name}`, `${percent(available.lower)} to ${percent(available.upper)}`)]
+        ? [
+            comparableValue(
+              `availability of ${name}`,
+              `${formatPercent(available.lower)} to ${formatPercent(available.upper)}`,
+            ),
+          ]
         : []),
     ]),
-    ...derivedValues(scenario),
+    ...comparableDerivedValues(scenario),
   ];
 }
 
 /** Only the verdict and the measured value count as changes, not the wording or the limit. */
-function checkValue({ name, verdict, measured, limit }: ScenarioResult['checks'][number]): Value {
-  const text = `${verdict}${measured ? `, ${measure(measured)}` : ''} (limit: ${limit})`;
-  return value(
-    `check ${CHECKS.get(name)?.name ?? name}`,
+function comparableCheckValue({
+  name,
+  verdict,
+  measured,
+  limit,
+}: ScenarioResult['checks'][number]): ComparableValue {
+  const text = `${verdict}${measured ? `, ${formatMeasuredValue(measured)}` : ''} (limit: ${limit})`;
+  return comparableValue(
+    `check ${CHECKS_BY_NAME.get(name)?.name ?? name}`,
     text,
-    `${verdict}, ${measure(measured && { ...measured, unit: '' })}`,
+    `${verdict}, ${formatMeasuredValue(measured && { ...measured, unit: '' })}`,
   );
 }
 
 /** Returns the values that the judge derives from the measurements: the failover limit, expectations, and the count of writes. */
-function derivedValues({ budget, decomposition, expectations = [], writes }: ScenarioResult): Value[] {
+function comparableDerivedValues({
+  budget,
+  decomposition,
+  expectations = [],
+  writes,
+}: ScenarioResult): ComparableValue[] {
   const overrun = decomposition?.overrun;
   const term = decomposition?.terms.findIndex(({ name }) => name === overrun);
   const lost = writes ? [...writes.lost, ...writes.duplicated, ...writes.reordered].length : 0;
   return [
-    ...(budget ? [value('failover limit', ms(budget.totalMs))] : []),
+    ...(budget ? [comparableValue('failover limit', formatMs(budget.totalMs))] : []),
     ...(decomposition
-      ? [value('term over its limit', overrun ?? 'none', overrun && `term ${String(term)}`)]
+      ? [comparableValue('term over its limit', overrun ?? 'none', overrun && `term ${String(term)}`)]
       : []),
-    ...expectations.map(({ capability, expected }) => value(`expectation for ${capability}`, expected)),
+    ...expectations.map(({ capability, expected }) =>
+      comparableValue(`expectation for ${capability}`, expected),
+    ),
     ...(writes
-      ? [value('acknowledged writes', `${writes.acknowledged}, ${lost} lost, duplicated or reordered`)]
+      ? [
+          comparableValue(
+            'acknowledged writes',
+            `${writes.acknowledged}, ${lost} lost, duplicated or reordered`,
+          ),
+        ]
       : []),
   ];
 }

@@ -1,13 +1,18 @@
 // Renders the output of `holdfast lint`, as text and as JUnit XML.
-import { isBrokenNow, isOpenLoss, type LintReport, type ReportedFinding } from '../../advise/lint-report.ts';
-import type { HostLoss } from '../../lint/losses.ts';
-import type { Acceptance, Defect } from '../../domain/finding.ts';
-import { type PlainCase, plainJunitXml } from '../../report/reporters/junit.ts';
-import { printable } from '../../util/escape.ts';
-import { groupedBy } from '../../util/grouped.ts';
-import { count, named } from '../../util/text.ts';
+import {
+  isBrokenNow,
+  isUnacceptedHostLoss,
+  type LintReport,
+  type ReportedFinding,
+} from '../../advise/lint-report.ts';
+import type { HostLossAnswer } from '../../lint/losses.ts';
+import type { AcceptedFinding, Defect } from '../../domain/finding.ts';
+import { type SimpleJunitCase, renderSimpleJunitXml } from '../../report/reporters/junit.ts';
+import { stripControlCharacters } from '../../util/escape.ts';
+import { groupBy } from '../../util/grouped.ts';
+import { pluralize, formatNameList } from '../../util/text.ts';
 
-const HEADINGS = {
+const FINDING_GROUP_HEADINGS = {
   broken: 'Broken now',
   mistake: 'Mistakes (do not work as intended)',
   weakness: 'Weaknesses (can cost availability when something fails)',
@@ -15,70 +20,72 @@ const HEADINGS = {
   accepted: 'Accepted',
 } as const;
 /** The maximum number of hosts in a headline, and of defects in the output of `attach` and `run --dry-run`. */
-const MOST_SHOWN = 5;
-const WORST_HOSTS = 3;
+const MAX_LISTED_ITEMS = 5;
+const MAX_HOSTS_WITH_WORKLOAD_LIST = 3;
 
 export function renderLint(reports: readonly LintReport[]): string {
   const unmatched = reports.flatMap(({ unmatchedAcceptances = [] }) => unmatchedAcceptances);
-  const stale = unmatched.map((entry) => `${unmatchedInWords(entry)}\n`).join('');
-  return [...reports.map(renderReport), ...(stale ? [stale] : [])]
+  const stale = unmatched.map((entry) => `${describeUnmatchedAcceptance(entry)}\n`).join('');
+  return [...reports.map(renderLintReport), ...(stale ? [stale] : [])]
     .join('\n')
     .split('\n')
-    .map(printable)
+    .map(stripControlCharacters)
     .join('\n');
 }
 
-function unmatchedInWords({ id, where }: Acceptance): string {
+function describeUnmatchedAcceptance({ id, where }: AcceptedFinding): string {
   return `Accepted, but not found: ${id} (${where}). Remove the entry if it is no longer needed.`;
 }
 
-function groupOf(finding: ReportedFinding): keyof typeof HEADINGS {
+function findingGroup(finding: ReportedFinding): keyof typeof FINDING_GROUP_HEADINGS {
   if (finding.accepted !== undefined) return 'accepted';
   return isBrokenNow(finding) && finding.severity !== 'note' ? 'broken' : finding.severity;
 }
 
-function renderReport(report: LintReport): string {
+function renderLintReport(report: LintReport): string {
   const { findings, checked, notChecked, needsAccess = [], skippedRules = [], hosts } = report;
   const skipped =
     skippedRules.length === 0
       ? []
-      : [`${count(skippedRules.length, 'rule')} skipped for the reasons above; --json lists the ids`];
+      : [`${pluralize(skippedRules.length, 'rule')} skipped for the reasons above; --json lists the ids`];
   const coverage = [
     ...checked.map((text) => `Checked: ${text}\n`),
     ...[...notChecked, ...needsAccess, ...skipped].map((text) => `Not checked: ${text}\n`),
   ].join('');
-  const groups = Object.entries(HEADINGS).map(([group, heading]) => {
-    const own = findings.filter((finding) => groupOf(finding) === group).map(renderFinding);
+  const groups = Object.entries(FINDING_GROUP_HEADINGS).map(([group, heading]) => {
+    const own = findings.filter((finding) => findingGroup(finding) === group).map(renderFinding);
     return own.length === 0 ? '' : `\n${heading}\n${own.join('')}`;
   });
-  if (!hosts) return `${headlineOfFiles(report)}\n${coverage}${groups.join('')}`;
-  const lines = [...linesBelowHeadline(report), ...workloadLines(report)].map((line) => `  ${line}\n`);
-  return `${headlineOf(report)}\n${lines.join('')}${groups.join('')}\n${coverage}`;
+  if (!hosts) return `${fileLintHeadline(report)}\n${coverage}${groups.join('')}`;
+  const lines = [...survivalDetailLines(report), ...stoppedWorkloadLines(report)].map(
+    (line) => `  ${line}\n`,
+  );
+  return `${survivalHeadline(report)}\n${lines.join('')}${groups.join('')}\n${coverage}`;
 }
 
-function headlineOfFiles({ subject, findings, checked }: LintReport): string {
+function fileLintHeadline({ subject, findings, checked }: LintReport): string {
   const accepted = findings.filter((one) => one.accepted !== undefined).length;
   if (findings.length > 0)
-    return `${subject}: ${count(findings.length, 'finding')}${accepted > 0 ? ` (${accepted} accepted)` : ''}`;
+    return `${subject}: ${pluralize(findings.length, 'finding')}${accepted > 0 ? ` (${accepted} accepted)` : ''}`;
   return `${subject}: ${checked.length === 0 ? 'nothing could be checked' : 'no findings'}`;
 }
 
-function either(losses: readonly HostLoss[]): string {
+function joinHostsWithOr(losses: readonly HostLossAnswer[]): string {
   const names = losses.map(({ host }) => host);
   const shown =
-    names.length > MOST_SHOWN + 1
-      ? [...names.slice(0, MOST_SHOWN), `${names.length - MOST_SHOWN} others`]
+    names.length > MAX_LISTED_ITEMS + 1
+      ? [...names.slice(0, MAX_LISTED_ITEMS), `${names.length - MAX_LISTED_ITEMS} others`]
       : names;
   return new Intl.ListFormat('en-GB', { type: 'disjunction' }).format(shown);
 }
 
-function headlineOf({ subject, answer, isManaged, isBroken, hosts = [] }: LintReport): string {
+function survivalHeadline({ subject, answer, isManaged, isBroken, hosts = [] }: LintReport): string {
   const name = isManaged ? `${subject}, whose control plane is managed,` : subject;
   const fatal = hosts.filter(({ survives }) => survives === false);
   const gone = hosts.filter(({ comesBack }) => comesBack === false);
   if (isBroken) return `${name} would not survive the loss of a host: it is broken already`;
-  if (fatal.length > 0) return `${name} would not survive the loss of ${either(fatal)}`;
-  if (gone.length > 0) return `${name} would not survive a reboot of ${either(gone)}`;
+  if (fatal.length > 0) return `${name} would not survive the loss of ${joinHostsWithOr(fatal)}`;
+  if (gone.length > 0) return `${name} would not survive a reboot of ${joinHostsWithOr(gone)}`;
 
   if (answer === 'cannot tell')
     return `holdfast cannot tell whether ${name} would survive the loss of any one host`;
@@ -87,7 +94,7 @@ function headlineOf({ subject, answer, isManaged, isBroken, hosts = [] }: LintRe
     : `The control plane of ${name} would survive the loss of any one host`;
 }
 
-function linesBelowHeadline({
+function survivalDetailLines({
   findings,
   answer,
   hosts = [],
@@ -110,22 +117,24 @@ function linesBelowHeadline({
   const list = (words: readonly string[]): string => new Intl.ListFormat('en-GB').format(words);
   return [
     ...broken.map(({ what, where }) => `Broken now: ${what}${what.includes(where) ? '' : ` (${where})`}.`),
-    ...[...groupedBy(worstFirst, ({ cost }) => cost)].map(
-      ([cost, same]) => `Without ${either(same)}: ${cost}`,
+    ...[...groupBy(worstFirst, ({ cost }) => cost)].map(
+      ([cost, same]) => `Without ${joinHostsWithOr(same)}: ${cost}`,
     ),
     ...(answer === 'cannot tell' ? unknown.map((text) => `Unknown: ${text}`) : []),
     `This answer is about ${list(about)}. It is not about ${list(left)}.`,
   ];
 }
 
-function workloadLines({ workloads = [] }: LintReport): readonly string[] {
+function stoppedWorkloadLines({ workloads = [] }: LintReport): readonly string[] {
   const [worst] = workloads;
   if (!worst) return [];
-  const others = workloads.length - WORST_HOSTS;
+  const others = workloads.length - MAX_HOSTS_WITH_WORKLOAD_LIST;
   return [
     `Workloads that would stop serving (holdfast lint --without ${worst.host} tells for how long):`,
-    ...workloads.slice(0, WORST_HOSTS).map(({ host, stops }) => `  without ${host}: ${named(stops)}`),
-    ...(others > 0 ? [`  and others without ${count(others, 'more host')}`] : []),
+    ...workloads
+      .slice(0, MAX_HOSTS_WITH_WORKLOAD_LIST)
+      .map(({ host, stops }) => `  without ${host}: ${formatNameList(stops)}`),
+    ...(others > 0 ? [`  and others without ${pluralize(others, 'more host')}`] : []),
   ];
 }
 
@@ -145,45 +154,45 @@ function renderFinding({
 }
 
 /** Returns the lines with which other commands mention hidden defects, or no lines if there are no defects. */
-export function defectLines(cluster: string, defects: readonly Defect[] = []): readonly string[] {
+export function hiddenDefectLines(cluster: string, defects: readonly Defect[] = []): readonly string[] {
   if (defects.length === 0) return [];
-  const shown = defects.slice(0, MOST_SHOWN).map(({ what }) => `  - ${printable(what)}`);
+  const shown = defects.slice(0, MAX_LISTED_ITEMS).map(({ what }) => `  - ${stripControlCharacters(what)}`);
   return [
-    `${count(defects.length, 'hidden defect')} (holdfast lint --cluster ${cluster} has all, with remedies):`,
+    `${pluralize(defects.length, 'hidden defect')} (holdfast lint --cluster ${cluster} has all, with remedies):`,
     ...shown,
   ];
 }
 
 /** Renders lint reports as JUnit XML, with a test case for each host, each finding, and each part that was or was not checked. */
-export function lintJunit(reports: readonly LintReport[]): string {
+export function renderLintJunit(reports: readonly LintReport[]): string {
   const suites = reports.map((report) => {
     const { subject, hosts, findings, checked, notChecked, needsAccess = [], unrelated } = report;
     const isIncomplete = hosts !== undefined || unrelated !== undefined || checked.length === 0;
-    const ofParts = (texts: readonly string[], outcome: PlainCase['outcome']): PlainCase[] =>
+    const ofParts = (texts: readonly string[], outcome: SimpleJunitCase['outcome']): SimpleJunitCase[] =>
       texts.map((message) => ({
         name: `${outcome === 'passed' ? '' : 'not '}checked: ${message.split(': ', 1)[0] ?? ''}`,
         outcome,
         message,
       }));
-    const cases: PlainCase[] = [
-      ...(hosts ?? []).map((loss): PlainCase => ({
+    const cases: SimpleJunitCase[] = [
+      ...(hosts ?? []).map((loss): SimpleJunitCase => ({
         name: `loss of ${loss.host}`,
-        outcome: isOpenLoss(loss, report)
+        outcome: isUnacceptedHostLoss(loss, report)
           ? 'failure'
           : loss.survives && loss.comesBack !== false
             ? 'passed'
             : 'skipped',
         message: loss.sentence,
       })),
-      ...findings.map((one): PlainCase => ({
+      ...findings.map((one): SimpleJunitCase => ({
         name: `${one.id} (${one.where})`,
         outcome: one.accepted === undefined ? (one.severity === 'note' ? 'passed' : 'failure') : 'skipped',
         message: renderFinding(one).trim(),
       })),
-      ...(report.unmatchedAcceptances ?? []).map((entry): PlainCase => ({
+      ...(report.unmatchedAcceptances ?? []).map((entry): SimpleJunitCase => ({
         name: `accepted, but not found: ${entry.id} (${entry.where})`,
         outcome: 'skipped',
-        message: unmatchedInWords(entry),
+        message: describeUnmatchedAcceptance(entry),
       })),
       ...ofParts(checked, 'passed'),
       ...ofParts(notChecked, isIncomplete ? 'error' : 'skipped'),
@@ -191,5 +200,5 @@ export function lintJunit(reports: readonly LintReport[]): string {
     ];
     return [subject, cases] as const;
   });
-  return plainJunitXml('holdfast lint', suites);
+  return renderSimpleJunitXml('holdfast lint', suites);
 }

@@ -2,23 +2,23 @@
 import { loadTopology } from '../../config/read-topology.ts';
 import { shellQuote } from '../../hosts/host.ts';
 import { openBundle } from '../../lab/v1.4.5/install/bundle-folder.ts';
-import { planFor } from '../../lab/v1.4.5/install/plan.ts';
-import { planByHost, type ShownAction, type ShownPlan } from '../../lab/v1.4.5/plan/by-host.ts';
-import { SEED_PROFILE } from '../../lab/v1.4.5/plan/index.ts';
-import type { Choices } from '../../lab/v1.4.5/plan/row.ts';
+import { planV145ForBundle } from '../../lab/v1.4.5/install/plan.ts';
+import { groupPlanByHost, type DryRunAction, type DryRunPlan } from '../../lab/v1.4.5/plan/by-host.ts';
+import { V145_PROFILE } from '../../lab/v1.4.5/plan/index.ts';
+import type { InstallChoices } from '../../lab/v1.4.5/plan/row.ts';
 import { refuseReleaseFlags } from '../../run/labs/choose-profile.ts';
-import { choicesOf } from '../../run/labs/construction.ts';
-import type { ProfileChoice } from '../../run/options/options.ts';
+import { bundleInstallChoices } from '../../run/labs/cluster-builder.ts';
+import type { ProfileFlags } from '../../run/options/options.ts';
 import { UsageError } from '../../util/errors.ts';
-import { planJson } from '../terminal/former-keys.ts';
-import { type OutputFormat, print } from '../terminal/outputs.ts';
+import { installPlanWithLegacyKeys } from '../terminal/former-keys.ts';
+import { type OutputFormat, printResult } from '../terminal/outputs.ts';
 
-export interface SeedPlanFlags {
+export interface InstallPlanFlags {
   readonly topology: string;
   readonly dryRun?: true;
   readonly bundle?: string;
-  readonly packages?: Choices['packages'];
-  readonly bindVip?: Choices['vip'];
+  readonly packages?: InstallChoices['packages'];
+  readonly bindVip?: InstallChoices['vip'];
   readonly output?: OutputFormat;
 }
 
@@ -26,26 +26,29 @@ export interface SeedPlanFlags {
  * Prints the installation plan without changing anything.
  * @throws UsageError for any profile other than v1.4.5, because only that profile has an installation plan
  */
-export async function showSeedPlan(flags: SeedPlanFlags & ProfileChoice): Promise<void> {
-  if (flags.profile !== SEED_PROFILE.name)
-    throw new UsageError(`--dry-run requires --profile ${SEED_PROFILE.name}`);
+export async function printInstallPlan(flags: InstallPlanFlags & ProfileFlags): Promise<void> {
+  if (flags.profile !== V145_PROFILE.name)
+    throw new UsageError(`--dry-run requires --profile ${V145_PROFILE.name}`);
   refuseReleaseFlags(flags);
   const { topology } = loadTopology(flags.topology, 'lab');
   const bundle = flags.bundle === undefined ? undefined : await openBundle(flags.bundle);
-  const plan = planByHost(await planFor(topology, choicesOf(flags), bundle), topology);
-  const head = { profile: SEED_PROFILE.name, topology: topology.name, bundle: bundle?.path };
-  print(flags.output, { ...head, ...planJson(plan) }, renderPlan(head, plan));
+  const plan = groupPlanByHost(
+    await planV145ForBundle(topology, bundleInstallChoices(flags), bundle),
+    topology,
+  );
+  const head = { profile: V145_PROFILE.name, topology: topology.name, bundle: bundle?.path };
+  printResult(flags.output, { ...head, ...installPlanWithLegacyKeys(plan) }, renderInstallPlan(head, plan));
 }
 
-interface PlanHead {
+interface InstallPlanHeader {
   readonly profile: string;
   readonly topology: string;
   readonly bundle: string | undefined;
 }
 
-function renderPlan(
-  { profile, topology, bundle }: PlanHead,
-  { hosts, notDone, findings }: ShownPlan,
+function renderInstallPlan(
+  { profile, topology, bundle }: InstallPlanHeader,
+  { hosts, notDone, findings }: DryRunPlan,
 ): string {
   const from = bundle === undefined ? 'without a bundle' : `with the bundle ${bundle}`;
   return [
@@ -54,13 +57,13 @@ columns: chapter of the design document, name of the step, action
 Each step is done on all its hosts before the next one.\n`,
     ...hosts.flatMap(({ name, address, actions, repairs }) => [
       `\n${name} (${address})\n`,
-      ...actions.map(renderStep),
+      ...actions.map(renderInstallStep),
       ...(repairs.length === 0 ? [] : ['  only if the error described in the design document occurs:\n']),
-      ...repairs.map(renderStep),
+      ...repairs.map(renderInstallStep),
     ]),
     '\nnot applied\n',
     ...notDone.map(({ chapter, id, seed, note, finding }) => {
-      const reason = [seed.map(oneLine).join('; '), note ?? finding].filter(Boolean).join(': ');
+      const reason = [seed.map(abbreviateToFirstLine).join('; '), note ?? finding].filter(Boolean).join(': ');
       return `  ${chapter} ${id}: ${reason}\n`;
     }),
     '\nerrors in the design document\n',
@@ -71,15 +74,15 @@ Each step is done on all its hosts before the next one.\n`,
   ].join('');
 }
 
-function renderStep(step: ShownAction): string {
+function renderInstallStep(step: DryRunAction): string {
   const place = `${step.chapter} ${step.row}`;
-  return describe(step)
+  return describeInstallAction(step)
     .split('\n')
     .map((text, index) => `  ${index === 0 ? place.padEnd(34) : ' '.repeat(34)} ${text}\n`)
     .join('');
 }
 
-function describe(step: ShownAction): string {
+function describeInstallAction(step: DryRunAction): string {
   switch (step.kind) {
     case 'command':
       return `${step.unless === undefined ? '' : `unless ${step.unless}:\n`}${step.command}`;
@@ -94,7 +97,7 @@ function describe(step: ShownAction): string {
   }
 }
 
-function oneLine(text: string): string {
+function abbreviateToFirstLine(text: string): string {
   const [first = '', ...rest] = text.split('\n');
   return rest.length === 0 ? first : `${first} …`;
 }

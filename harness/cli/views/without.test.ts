@@ -1,19 +1,19 @@
 // Pods and heartbeats, added to the snapshot of a healthy cluster with three control-plane nodes and three workers.
 import { expect, test } from 'vitest';
 import { storedSnapshot } from '../../../test/snapshots/stored.ts';
-import { renderWithout } from './without.ts';
-import { specOf } from '../../cluster/pods/spec.ts';
+import { renderLintWithoutReport } from './without.ts';
+import { schedulingSpecOf } from '../../cluster/pods/spec.ts';
 import {
   type ClusterPods,
   type PodFacts,
   type PodNode,
   type PodSpec,
-  UNREACHABLE,
+  UNREACHABLE_TAINT_KEY,
   type WorkloadFacts,
 } from '../../domain/pods.ts';
-import type { DescribedSnapshot } from '../../domain/snapshot.ts';
+import type { SnapshotWithDesign } from '../../domain/snapshot.ts';
 import { applyRules } from '../../lint/index.ts';
-import { answerWithout, awaitsHeartbeats, type Question } from '../../lint/without.ts';
+import { assessHostRemoval, awaitsHeartbeats, type HostRemovalQuestion } from '../../lint/without.ts';
 
 const NAMES = ['cp-a', 'cp-b', 'cp-c', 'w-1', 'w-2', 'w-3'];
 const HOST = 'kubernetes.io/hostname';
@@ -32,9 +32,14 @@ interface App extends Partial<PodSpec>, Pick<PodFacts, 'volumes'> {
 }
 
 function podsOf(apps: Readonly<Record<string, App>>, more: Partial<ClusterPods> = {}): ClusterPods {
-  const tolerations = [{ key: UNREACHABLE, operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 300 }];
+  const tolerations = [
+    { key: UNREACHABLE_TAINT_KEY, operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 300 },
+  ];
   const specs = Object.entries(apps).map(([app, own]) => ({
-    ...specOf({ metadata: { namespace: 'shop', labels: { app } }, spec: { containers: [], tolerations } }),
+    ...schedulingSpecOf({
+      metadata: { namespace: 'shop', labels: { app } },
+      spec: { containers: [], tolerations },
+    }),
     ...own,
   }));
   const workloads = Object.entries(apps).map(
@@ -55,9 +60,9 @@ function podsOf(apps: Readonly<Record<string, App>>, more: Partial<ClusterPods> 
 
 function asked(
   hosts: string,
-  more: Partial<DescribedSnapshot>,
+  more: Partial<SnapshotWithDesign>,
   stored = 'control-healthy',
-): readonly [DescribedSnapshot, Question] {
+): readonly [SnapshotWithDesign, HostRemovalQuestion] {
   const snapshot = {
     ...storedSnapshot(`clusters/${stored}`),
     pods: podsOf({}),
@@ -68,7 +73,7 @@ function asked(
 }
 
 const textOf = (...question: Parameters<typeof asked>): string =>
-  renderWithout(answerWithout(...asked(...question))).replaceAll(/\s+/g, ' ');
+  renderLintWithoutReport(assessHostRemoval(...asked(...question))).replaceAll(/\s+/g, ' ');
 const term = (app: string) => ({
   selector: { matchLabels: { app } },
   namespaces: ['shop'],
@@ -101,7 +106,7 @@ test.each<[string, Record<string, App>]>([
   ['down for about 90 s', { a: { on: 'w-3', tolerations: [] } }],
   [
     'it tolerates a dead node for ever',
-    { a: { on: 'w-3', tolerations: [{ key: UNREACHABLE, operator: 'Exists' }] } },
+    { a: { on: 'w-3', tolerations: [{ key: UNREACHABLE_TAINT_KEY, operator: 'Exists' }] } },
   ],
   [
     'down; cannot tell for how long it uses the scheduler volcano',
@@ -138,7 +143,7 @@ test('a lost webhook delays the pods that it admits, and blocks them if it must 
       { hook: { on: 'w-3' }, web: { on: 'w-1 w-3' } },
       { webhooks: [{ ...webhook, selector }] },
     );
-    return answerWithout(...asked('w-3', { pods })).workloads;
+    return assessHostRemoval(...asked('w-3', { pods })).workloads;
   };
   const [hook, web] = lossOf({ matchLabels: { app: 'web' } });
   expect(web?.withinMs).toBeGreaterThan(hook?.withinMs ?? Infinity);
@@ -161,7 +166,7 @@ test('a disruption budget says how many pods a workload needs', () => {
 test('an accepted workload stays in the list, and does not decide', () => {
   const [snapshot, question] = asked('w-3', { pods: podsOf({ a: { on: 'w-3' } }) });
   const accept = [{ id: 'workload-on-one-node', where: 'shop/a', reason: 'a cache' }];
-  expect(answerWithout(snapshot, { ...question, accept })).toMatchObject({
+  expect(assessHostRemoval(snapshot, { ...question, accept })).toMatchObject({
     answer: 'yes',
     workloads: [{ accepted: 'a cache' }],
   });
@@ -176,13 +181,13 @@ test.each([
   const pods = podsOf({ a: { on: 'w-1 w-3' }, unrelated: { on: other } });
   const early = asked(host, { pods, heartbeats: { alive, silent: [], awaited: [other] } });
   const late = asked(host, { pods, heartbeats: { alive, silent: [other], awaited: [] } });
-  expect([answerWithout(...early).answer, answerWithout(...late).answer]).toEqual([first, then]);
+  expect([assessHostRemoval(...early).answer, assessHostRemoval(...late).answer]).toEqual([first, then]);
   expect([awaitsHeartbeats(...early), awaitsHeartbeats(...late)]).toEqual([first !== 'yes', false]);
 });
 
 test('another control-plane node that is cordoned matters for the control plane alone', () => {
   const pods = podsOf({}, { nodes: NAMES.map((name) => ({ ...node(name), isCordoned: name === 'cp-b' })) });
-  expect(['cp-a', 'cp-b', 'w-3'].map((host) => answerWithout(...asked(host, { pods })).answer)).toEqual([
+  expect(['cp-a', 'cp-b', 'w-3'].map((host) => assessHostRemoval(...asked(host, { pods })).answer)).toEqual([
     'cannot tell',
     'yes',
     'yes',
@@ -202,10 +207,10 @@ test.each([
   ['laptop', 'cp-a', 'cannot tell'],
   ['managed', 'w-3', 'yes'],
 ])('%s without %s: %s', (stored, host, answer) => {
-  expect(answerWithout(...asked(host, {}, stored)).answer).toBe(answer);
+  expect(assessHostRemoval(...asked(host, {}, stored)).answer).toBe(answer);
 });
 
-test.each<Partial<DescribedSnapshot>>([
+test.each<Partial<SnapshotWithDesign>>([
   { pods: { unread: 'needs the right to list pods' } },
   { pods: podsOf({ a: { on: 'w-1 w-3' } }, { budgets: { unread: 'needs the right to list budgets' } }) },
   { pods: podsOf({ a: { on: 'w-1 w-3' } }), heartbeats: { unread: 'needs the right to list leases' } },

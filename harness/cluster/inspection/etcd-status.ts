@@ -1,22 +1,22 @@
 // Reads the version, size, quota and alarms of etcd. With host access, each host queries its own member through the JSON gateway; otherwise
 // the data comes from the Kubernetes API.
 import type { Testbed } from '../../hosts/provider.ts';
-import { StatusError } from '../../kube/calls.ts';
-import type { Api } from '../../kube/client.ts';
-import { alarmsOn, askEtcd } from '../../kube/etcd.ts';
+import { ApiStatusError } from '../../kube/calls.ts';
+import type { KubeApi } from '../../kube/client.ts';
+import { readEtcdAlarms, queryEtcdGateway } from '../../kube/etcd.ts';
 import { hostsWithRole } from '../../domain/description.ts';
-import { etcdCurl, NEEDS_CURL } from '../../domain/etcd-shell.ts';
+import { etcdCurlCommand, REQUIRE_CURL_SCRIPT } from '../../domain/etcd-shell.ts';
 import type { EtcdMemberState, EtcdStatus, ProgramFacts } from '../../domain/inspection.ts';
 import { EnvironmentError } from '../../util/errors.ts';
 
-interface Status {
+interface EtcdStatusResponse {
   readonly version: string;
   readonly dbSize: string;
   readonly dbSizeInUse: string;
 }
 
 /** Matches the apiserver's metric for the size of the etcd database. The metric was renamed in v1.26 and again in v1.28. */
-const SIZE =
+const DATABASE_SIZE_METRIC =
   /^(?:etcd_db_total_size_in_bytes|apiserver_storage_db_total_size_in_bytes|apiserver_storage_size_bytes)\{[^}]*\} (\S+)$/gm;
 const DEFAULT_QUOTA_BYTES = 2 * 1024 ** 3;
 
@@ -26,30 +26,34 @@ const DEFAULT_QUOTA_BYTES = 2 * 1024 ** 3;
  */
 export async function readEtcdStatus(testbed: Testbed, away: readonly string[] = []): Promise<EtcdStatus> {
   const hosts = hostsWithRole(testbed.descriptor.topology, 'etcd').filter(({ name }) => !away.includes(name));
-  const answers = await Promise.all(hosts.map(({ name }) => askMember(testbed, name)));
+  const answers = await Promise.all(hosts.map(({ name }) => readMemberStatus(testbed, name)));
   const found = answers.filter((answer) => answer !== undefined);
-  const raised = found[0] && (await alarmsOn(testbed, found[0].state.host));
+  const alarmResponse = found[0] && (await readEtcdAlarms(testbed, found[0].state.host));
   return {
     members: found.map(({ state }) => state),
-    alarms: (raised?.alarms ?? []).map(({ alarm = '', memberID }) => ({
+    alarms: (alarmResponse?.alarms ?? []).map(({ alarm = '', memberID }) => ({
       alarm,
       host: memberID && found.find(({ id }) => id === memberID)?.state.host,
     })),
-    ...(!raised?.header && { unread: [`the alarms of etcd: ${raised?.message ?? 'no member answers'}`] }),
+    ...(!alarmResponse?.header && {
+      unread: [`the alarms of etcd: ${alarmResponse?.message ?? 'no member answers'}`],
+    }),
   };
 }
 
 /** Reads the size of the etcd database from the metrics of an apiserver. */
-export async function readDatabaseSize(api: Api): Promise<{ readonly sizeBytes: number }> {
+export async function readDatabaseSize(api: KubeApi): Promise<{ readonly sizeBytes: number }> {
   const answer = await api.request('GET', '/metrics');
-  if (answer.status !== 200) throw new StatusError('GET', '/metrics', answer);
-  const sizeBytes = Math.max(...[...answer.body.matchAll(SIZE)].map(([, value]) => Number(value)));
+  if (answer.status !== 200) throw new ApiStatusError('GET', '/metrics', answer);
+  const sizeBytes = Math.max(
+    ...[...answer.body.matchAll(DATABASE_SIZE_METRIC)].map(([, value]) => Number(value)),
+  );
   if (!Number.isFinite(sizeBytes)) throw new EnvironmentError("the API's metrics do not contain its size");
   return { sizeBytes };
 }
 
 /** Derives the status of etcd from the image versions and flags of its static pods. */
-export function etcdStatusIn(
+export function etcdStatusFromPods(
   programs: readonly ProgramFacts[],
   size: { readonly sizeBytes: number } | undefined,
 ): EtcdStatus {
@@ -67,13 +71,13 @@ export function etcdStatusIn(
 }
 
 /** Reads the status of the etcd member on a host. Returns undefined if the member does not respond. */
-async function askMember(
+async function readMemberStatus(
   testbed: Testbed,
   host: string,
 ): Promise<{ id: string | undefined; state: EtcdMemberState } | undefined> {
-  const metric = `${NEEDS_CURL}\n${etcdCurl(testbed.descriptor.topology, host, 'metrics')} | awk '/^etcd_server_quota_backend_bytes / { print $2 }'`;
+  const metric = `${REQUIRE_CURL_SCRIPT}\n${etcdCurlCommand(testbed.descriptor.topology, host, 'metrics')} | awk '/^etcd_server_quota_backend_bytes / { print $2 }'`;
   const [{ header, version, dbSize, dbSizeInUse }, quota] = await Promise.all([
-    askEtcd<Status>(testbed, host, 'maintenance/status'),
+    queryEtcdGateway<EtcdStatusResponse>(testbed, host, 'maintenance/status'),
     testbed.host(host).run(['sh', '-c', metric], { timeoutMs: 30_000 }),
   ]);
   if (version === undefined) return undefined;

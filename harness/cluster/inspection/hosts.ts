@@ -1,30 +1,30 @@
 // Reads the programs of a host, the files that they name, and what its next boot would change (host.sh, boot.sh).
 import { readFile } from 'node:fs/promises';
-import { staticPodPids } from '../../config/static-pods.ts';
+import { staticPodPidsScript } from '../../config/static-pods.ts';
 import { parseYaml } from '../../config/yaml-documents.ts';
-import { type Host, shellQuote, YIELD } from '../../hosts/host.ts';
-import { CONTROL_PLANE } from '../../domain/control-plane-pods.ts';
-import { ADMIN_CONF } from '../../domain/distributions.ts';
+import { type Host, shellQuote, LOWER_PRIORITY_COMMAND } from '../../hosts/host.ts';
+import { CONTROL_PLANE_PROGRAMS } from '../../domain/control-plane-pods.ts';
+import { KUBEADM_ADMIN_KUBECONFIG } from '../../domain/distributions.ts';
 import type { FileFacts, HostFact, InspectedHost, ProgramFacts } from '../../domain/inspection.ts';
-import { type Description, type ProcessName, vipHosts } from '../../domain/description.ts';
-import { endpointPort, hasVipHolder, keepalivedConf, rowOf } from '../../domain/facts.ts';
+import { type Description, type ProcessName, vipCandidateHosts } from '../../domain/description.ts';
+import { endpointPort, hasVipHolder, keepalivedConfPath, distributionLayoutOf } from '../../domain/facts.ts';
 import { ETCD_PEER_PORT, ETCD_PORT } from '../../domain/ports.ts';
 import type { VrrpInstance } from '../../domain/vrrp.ts';
 import { EnvironmentError } from '../../util/errors.ts';
-import { groupedBy } from '../../util/grouped.ts';
-import { type HostSurvey, MAIN_PROCESS } from '../survey/host-survey.ts';
-import { flagsOf, onHost, podRunning, type StaticPod } from '../survey/manifests.ts';
-import { programOn } from '../survey/settings.ts';
-import { certificatesIn } from './certificates.ts';
-import { versionIn } from './objects.ts';
+import { groupBy } from '../../util/grouped.ts';
+import { type HostSurvey, MAIN_PID_SHELL_FUNCTION } from '../survey/host-survey.ts';
+import { parseCommandLineFlags, toHostPath, findPodOfProgram, type StaticPod } from '../survey/manifests.ts';
+import { findProgramOnHost } from '../survey/settings.ts';
+import { parsePemCertificates } from './certificates.ts';
+import { versionFromImage } from './objects.ts';
 
-const FUNCTIONS = [new URL('host.sh', import.meta.url), new URL('boot.sh', import.meta.url)];
-const WITH_FLAGS = [...CONTROL_PLANE, 'etcd', 'kube-vip', 'kubelet'] as const;
-const NAMES_FILE = /(file|config|certificate|key|authority)$/;
+const SHELL_LIBRARY_FILES = [new URL('host.sh', import.meta.url), new URL('boot.sh', import.meta.url)];
+const PROGRAMS_WITH_FLAGS = [...CONTROL_PLANE_PROGRAMS, 'etcd', 'kube-vip', 'kubelet'] as const;
+const FILE_FLAG_PATTERN = /(file|config|certificate|key|authority)$/;
 /** Matches flags whose file may be missing, because the program creates the file or starts without it. */
-const OPTIONAL = /bootstrap|log|lock|cloud-config/;
+const OPTIONAL_FILE_FLAG_PATTERN = /bootstrap|log|lock|cloud-config/;
 /** Maps each certificate flag to the flag of the matching private key. */
-const KEY_FLAGS = {
+const KEY_FLAG_BY_CERT_FLAG = {
   'tls-cert-file': 'tls-private-key-file',
   'kubelet-client-certificate': 'kubelet-client-key',
   'proxy-client-cert-file': 'proxy-client-key-file',
@@ -32,37 +32,41 @@ const KEY_FLAGS = {
   'cert-file': 'key-file',
   'peer-cert-file': 'peer-key-file',
 };
-const SYSCTLS = ['net.ipv4.ip_forward', 'net.bridge.bridge-nf-call-iptables', 'net.ipv4.ip_nonlocal_bind'];
+const CHECKED_SYSCTLS = [
+  'net.ipv4.ip_forward',
+  'net.bridge.bridge-nf-call-iptables',
+  'net.ipv4.ip_nonlocal_bind',
+];
 /** The default ports of kubelet, kube-controller-manager and kube-scheduler. */
-const CONTROLLER_PORTS = [10_250, 10_257, 10_259];
-export const HAPROXY = '/etc/haproxy/haproxy.cfg';
-export const NGINX = '/etc/nginx/nginx.conf';
+const COMPONENT_PORTS = [10_250, 10_257, 10_259];
+export const HAPROXY_CONFIG_PATH = '/etc/haproxy/haproxy.cfg';
+export const NGINX_CONFIG_PATH = '/etc/nginx/nginx.conf';
 
-interface Subject {
+interface HostToInspect {
   readonly host: Host;
   readonly survey: HostSurvey;
   readonly topology: Description;
   readonly instance: VrrpInstance | undefined;
 }
 
-export async function inspectHost(subject: Subject): Promise<InspectedHost> {
+export async function inspectHost(subject: HostToInspect): Promise<InspectedHost> {
   const { host, survey } = subject;
-  const found = WITH_FLAGS.flatMap((name) => {
-    const flags = flagsOn(survey, name);
+  const found = PROGRAMS_WITH_FLAGS.flatMap((name) => {
+    const flags = effectiveFlagsOf(survey, name);
     return flags ? { name, flags } : [];
   });
   const calls = [
-    ...found.flatMap(({ name, flags }) => programCalls(subject, name, flags)),
-    ...helperCalls(subject),
-    ...bootCalls(subject, JSON.stringify(found)),
-    shellQuote(['needs', ...toolsFor(subject.topology, found)]),
+    ...found.flatMap(({ name, flags }) => programCheckCommands(subject, name, flags)),
+    ...auxiliaryCheckCommands(subject),
+    ...rebootCheckCommands(subject, JSON.stringify(found)),
+    shellQuote(['needs', ...requiredInspectionTools(subject.topology, found)]),
     'fact end',
   ];
   // The calls form one block with stdin closed, so that no command consumes the rest of the script.
   const stdin = [
-    ...(await Promise.all(FUNCTIONS.map((file) => readFile(file, 'utf8')))),
-    MAIN_PROCESS,
-    YIELD,
+    ...(await Promise.all(SHELL_LIBRARY_FILES.map((file) => readFile(file, 'utf8')))),
+    MAIN_PID_SHELL_FUNCTION,
+    LOWER_PRIORITY_COMMAND,
     '{',
     ...calls,
     '} < /dev/null 2> /dev/null; true',
@@ -72,40 +76,44 @@ export async function inspectHost(subject: Subject): Promise<InspectedHost> {
   if (!facts.some(([kind]) => kind === 'end'))
     throw new EnvironmentError('the script that reads them ended early');
   const programs = found.map(({ name, flags }): ProgramFacts => {
-    const pod = podRunning(survey.pods, name);
-    const files = filesIn(facts.filter(([kind, program]) => kind === 'file' && program === name));
+    const pod = findPodOfProgram(survey.pods, name);
+    const files = parseFileFacts(facts.filter(([kind, program]) => kind === 'file' && program === name));
     return {
       host: host.name,
       name,
       flags,
       files,
-      version: versionIn(pod?.images[0]),
+      version: versionFromImage(pod?.images[0]),
       isRunning: !pod || name in survey.programs,
     };
   });
-  const more = [...doubleManifests(survey), ...(await kubeletFacts(subject, programs, facts))];
+  const more = [...duplicateManifestFacts(survey), ...(await checkKubeletConfig(subject, programs, facts))];
   return { host: host.name, programs, facts: [...facts.filter(([kind]) => kind !== 'file'), ...more] };
 }
 
-function toolsFor(topology: Description, found: readonly Pick<ProgramFacts, 'flags'>[]): readonly string[] {
-  const hasKeys = found.some(({ flags }) => Object.keys(KEY_FLAGS).some((flag) => flag in flags));
+function requiredInspectionTools(
+  topology: Description,
+  found: readonly Pick<ProgramFacts, 'flags'>[],
+): readonly string[] {
+  const hasKeys = found.some(({ flags }) => Object.keys(KEY_FLAG_BY_CERT_FLAG).some((flag) => flag in flags));
   return [
     'curl',
     'ip',
     'pgrep',
     'sha256sum',
     ...(hasKeys ? ['openssl'] : []),
-    ...(rowOf(topology).configuresEachBoot ? [] : ['systemctl']),
+    ...(distributionLayoutOf(topology).configuresEachBoot ? [] : ['systemctl']),
   ];
 }
 
 /** Returns the flags of a program, including settings from environment variables (etcd, kube-vip) and from etcd's configuration file. */
-function flagsOn(survey: HostSurvey, name: ProcessName): ProgramFacts['flags'] | undefined {
-  const program = programOn(survey, name) ?? (name === 'kube-apiserver' ? survey.loggedApiserver : undefined);
+function effectiveFlagsOf(survey: HostSurvey, name: ProcessName): ProgramFacts['flags'] | undefined {
+  const program =
+    findProgramOnHost(survey, name) ?? (name === 'kube-apiserver' ? survey.loggedApiserver : undefined);
   const kubeconfig = name === 'kubelet' ? survey.kubeletAccess?.kubeconfig : undefined;
   if (!program) return kubeconfig === undefined ? undefined : { kubeconfig };
   const { words, env = {}, config = '' } = program;
-  const ofEtcd = [
+  const etcdFlags = [
     ...Object.entries(env).flatMap(([key, value]) =>
       key.startsWith('ETCD_') ? `--${key.slice(5).toLowerCase().replaceAll('_', '-')}=${value}` : [],
     ),
@@ -113,36 +121,44 @@ function flagsOn(survey: HostSurvey, name: ProcessName): ProgramFacts['flags'] |
       ([, key = '', value = '']) => `--${key}=${value}`,
     ),
   ];
-  return { ...(name === 'etcd' && flagsOf(ofEtcd)), ...(name === 'kube-vip' && env), ...flagsOf(words) };
+  return {
+    ...(name === 'etcd' && parseCommandLineFlags(etcdFlags)),
+    ...(name === 'kube-vip' && env),
+    ...parseCommandLineFlags(words),
+  };
 }
 
-function about(name: string): string {
-  return `program ${name} "$(${staticPodPids(name)} | main)"`;
+function selectProgramCommand(name: string): string {
+  return `program ${name} "$(${staticPodPidsScript(name)} | main)"`;
 }
 
-function programCalls({ host, survey }: Subject, name: ProcessName, flags: ProgramFacts['flags']): string[] {
-  const pod = podRunning(survey.pods, name) ?? {};
+function programCheckCommands(
+  { host, survey }: HostToInspect,
+  name: ProcessName,
+  flags: ProgramFacts['flags'],
+): string[] {
+  const pod = findPodOfProgram(survey.pods, name) ?? {};
   const { mounts = {} }: Pick<StaticPod, 'mounts'> = pod;
   const files = Object.entries(flags)
-    .filter(([flag]) => NAMES_FILE.test(flag) && !OPTIONAL.test(flag))
+    .filter(([flag]) => FILE_FLAG_PATTERN.test(flag) && !OPTIONAL_FILE_FLAG_PATTERN.test(flag))
     .flatMap(([flag, value]) => value.split(',').map((path) => ({ flag, path })))
     .filter(({ path }) => /^\/[^:]+$/.test(path));
   return [
-    about(name),
+    selectProgramCommand(name),
     ...files.map(({ flag, path }) => {
       // Mounted files are read on the host, because a container sees the old version of a replaced file until it restarts.
       const isMounted = Object.keys(mounts).some((mount) => path.startsWith(mount));
-      return `${shellQuote(['named_file', flag, onHost(pod, path)])} "${isMounted ? '' : '$root'}" ${shellQuote([host.address])}`;
+      return `${shellQuote(['named_file', flag, toHostPath(pod, path)])} "${isMounted ? '' : '$root'}" ${shellQuote([host.address])}`;
     }),
-    ...Object.entries(KEY_FLAGS)
+    ...Object.entries(KEY_FLAG_BY_CERT_FLAG)
       .map((pair) => pair.flatMap((flag) => flags[flag] ?? []))
       .filter((paths) => paths.length === 2)
       .map((paths) => shellQuote(['key_pair', ...paths])),
-    ...purposeCalls(flags),
+    ...certPurposeCommands(flags),
   ];
 }
 
-function purposeCalls(flags: ProgramFacts['flags']): string[] {
+function certPurposeCommands(flags: ProgramFacts['flags']): string[] {
   const [, peer = ''] = /^https:\/\/([\d.]+):/.exec(flags['initial-advertise-peer-urls'] ?? '') ?? [];
   const isPeerChecked = flags['peer-client-cert-auth'] === 'true';
   const purposes = [
@@ -159,35 +175,36 @@ function purposeCalls(flags: ProgramFacts['flags']): string[] {
 /**
  * Returns the shell calls that inspect keepalived, load balancers, containerd, kube-proxy and other programs whose flags are not analyzed.
  */
-function helperCalls({ topology, instance, survey, host }: Subject): string[] {
+function auxiliaryCheckCommands({ topology, instance, survey, host }: HostToInspect): string[] {
   const scripts = (instance?.trackScripts ?? []).map(
     ({ name, command }) => `${name}=${command.split(' ')[0] ?? ''}`,
   );
-  const mayHoldVip = hasVipHolder(topology) && vipHosts(topology).some(({ name }) => name === host.name);
+  const mayHoldVip =
+    hasVipHolder(topology) && vipCandidateHosts(topology).some(({ name }) => name === host.name);
   return [
-    about('keepalived'),
-    shellQuote(['keepalived_state', keepalivedConf(topology), instance?.interface ?? '', ...scripts]),
+    selectProgramCommand('keepalived'),
+    shellQuote(['keepalived_state', keepalivedConfPath(topology), instance?.interface ?? '', ...scripts]),
     ...(instance?.trackScripts ?? []).map(({ command }) => shellQuote(['check_servers', command])),
-    shellQuote(['vip_device', keepalivedConf(topology), instance?.interface ?? '', topology.vip.address]),
+    shellQuote(['vip_device', keepalivedConfPath(topology), instance?.interface ?? '', topology.vip.address]),
     hasVipHolder(topology) ? shellQuote(['way_to_vip', topology.vip.address]) : '',
     mayHoldVip
       ? shellQuote(['vip_rules', topology.vip.address, String(endpointPort(topology)), host.address])
       : '',
     // The newest process is inspected (pgrep -n), because a reload starts a new process.
-    `program haproxy "$(pgrep -nx haproxy)"; proxy_servers ${HAPROXY}; own_file ${HAPROXY} haproxy -c -f ${HAPROXY}`,
-    `program nginx "$(pgrep -nx nginx)"; proxy_servers ${NGINX}`,
+    `program haproxy "$(pgrep -nx haproxy)"; proxy_servers ${HAPROXY_CONFIG_PATH}; own_file ${HAPROXY_CONFIG_PATH} haproxy -c -f ${HAPROXY_CONFIG_PATH}`,
+    `program nginx "$(pgrep -nx nginx)"; proxy_servers ${NGINX_CONFIG_PATH}`,
     survey.units.includes('containerd')
-      ? `${about('containerd')}; own_file /etc/containerd/config.toml containerd config dump`
+      ? `${selectProgramCommand('containerd')}; own_file /etc/containerd/config.toml containerd config dump`
       : '',
     'forwarders; gateways',
-    about('kube-proxy'),
+    selectProgramCommand('kube-proxy'),
     'own_kubeconfig; other_kubeconfigs',
-    `program kubectl ''; kubeconfig ${ADMIN_CONF} ${ADMIN_CONF}`,
-    ...Object.keys(rowOf(topology).units ?? {})
+    `program kubectl ''; kubeconfig ${KUBEADM_ADMIN_KUBECONFIG} ${KUBEADM_ADMIN_KUBECONFIG}`,
+    ...Object.keys(distributionLayoutOf(topology).units ?? {})
       .filter((unit) => survey.units.includes(unit))
       .map(
         (unit) =>
-          `program ${unit} "$(property ${unit} MainPID)"; for one in ${rowOf(topology).settings ?? ''}; do own_file "$one"; done`,
+          `program ${unit} "$(property ${unit} MainPID)"; for one in ${distributionLayoutOf(topology).settings ?? ''}; do own_file "$one"; done`,
       ),
   ];
 }
@@ -196,8 +213,8 @@ function helperCalls({ topology, instance, survey, host }: Subject): string[] {
  * Returns the shell calls that check what a reboot would change.
  * @param settings the flags of all programs as one text, which is searched for addresses of the host
  */
-function bootCalls({ host, survey, topology }: Subject, settings: string): string[] {
-  if (rowOf(topology).configuresEachBoot) return [];
+function rebootCheckCommands({ host, survey, topology }: HostToInspect, settings: string): string[] {
+  if (distributionLayoutOf(topology).configuresEachBoot) return [];
   const { address: vip } = topology.vip;
   const named = new Set([host.address, ...(settings.match(/\d+(\.\d+){3}/g) ?? [])]);
   const used = survey.addresses
@@ -206,7 +223,7 @@ function bootCalls({ host, survey, topology }: Subject, settings: string): strin
   const { etcdDataDir: data, roles = [] } = topology.hosts.find(({ name }) => name === host.name) ?? {};
   const ports = [
     ...(roles.includes('etcd') ? [topology.cluster.etcd.port ?? ETCD_PORT, ETCD_PEER_PORT] : []),
-    ...(roles.includes('master') ? [topology.cluster.apiPort, ...CONTROLLER_PORTS] : []),
+    ...(roles.includes('master') ? [topology.cluster.apiPort, ...COMPONENT_PORTS] : []),
   ];
   return [
     ...survey.units.map((unit) => ['unit', unit]),
@@ -223,7 +240,7 @@ function bootCalls({ host, survey, topology }: Subject, settings: string): strin
     ...(survey.units.includes('containerd') && topology.cluster.runtime === 'containerd'
       ? [['images', ...survey.pods.flatMap(({ images }) => images)], ['network_plugins']]
       : []),
-    ['sysctls', ...SYSCTLS],
+    ['sysctls', ...CHECKED_SYSCTLS],
     ['modules'],
     ...(ports.length > 0 ? [['ports', ...ports.map(String)]] : []),
     ['addresses', hasVipHolder(topology) ? vip : '', ...used],
@@ -231,7 +248,7 @@ function bootCalls({ host, survey, topology }: Subject, settings: string): strin
   ].map(shellQuote);
 }
 
-function filesIn(facts: readonly HostFact[]): readonly FileFacts[] {
+function parseFileFacts(facts: readonly HostFact[]): readonly FileFacts[] {
   const files = facts.map(([, , flag = '', path = '', state, plain = '', neutral = '', pems = '']) => ({
     ...{
       flag,
@@ -239,7 +256,7 @@ function filesIn(facts: readonly HostFact[]): readonly FileFacts[] {
       state: state as FileFacts['state'],
       fingerprints: [plain, neutral].map((sum) => sum.slice(0, 12)),
     },
-    chain: certificatesIn(pems.replaceAll('|', '\n')),
+    chain: parsePemCertificates(pems.replaceAll('|', '\n')),
   }));
   return files.map(({ chain, ...file }) => {
     const signers = files.filter((other) =>
@@ -250,8 +267,8 @@ function filesIn(facts: readonly HostFact[]): readonly FileFacts[] {
 }
 
 /** Finds static pods with more than one manifest. kubelet also reads backup copies such as kube-apiserver.yaml.bak. */
-function doubleManifests({ pods }: HostSurvey): HostFact[] {
-  return [...groupedBy(pods, ({ name }) => name)]
+function duplicateManifestFacts({ pods }: HostSurvey): HostFact[] {
+  return [...groupBy(pods, ({ name }) => name)]
     .filter(([name, same]) => name !== '' && same.length > 1)
     .map(([name]) => ['manifests', name]);
 }
@@ -260,8 +277,8 @@ function doubleManifests({ pods }: HostSurvey): HostFact[] {
  * Checks whether kubelet would restart correctly with its configuration file. The file is downloaded only if it has changed or a boot would
  * enable swap.
  */
-async function kubeletFacts(
-  { host, survey }: Subject,
+async function checkKubeletConfig(
+  { host, survey }: HostToInspect,
   programs: readonly ProgramFacts[],
   facts: readonly HostFact[],
 ): Promise<HostFact[]> {

@@ -3,38 +3,40 @@
 import { z } from 'zod';
 import { parseYaml } from '../../config/yaml-documents.ts';
 import type { Host } from '../../hosts/host.ts';
-import { call, unless } from '../../kube/calls.ts';
-import type { Api } from '../../kube/client.ts';
+import { callTypedApi, ignoreHttpStatus } from '../../kube/calls.ts';
+import type { KubeApi } from '../../kube/client.ts';
 import type { Description } from '../../domain/description.ts';
 import type { KubeadmSettings, LostFlag } from '../../domain/kubeadm-flags.ts';
 import { EnvironmentError } from '../../util/errors.ts';
-import { flagOf, flagsOf } from '../survey/manifests.ts';
+import { flagValue, parseCommandLineFlags } from '../survey/manifests.ts';
 
 /** A field such as apiServer.extraArgs is a mapping before kubeadm's v1beta4, and a list from v1beta4 on. */
-const extraArgs = z.union([
+const extraArgsSchema = z.union([
   z.array(z.object({ name: z.string(), value: z.coerce.string().default('') })),
   z
     .record(z.string(), z.coerce.string())
     .transform((mapping) => Object.entries(mapping).map(([name, value]) => ({ name, value }))),
 ]);
-const component = z.object({
-  extraArgs: extraArgs.nullish(),
+const kubeadmComponentSchema = z.object({
+  extraArgs: extraArgsSchema.nullish(),
   extraVolumes: z.array(z.object({ mountPath: z.string() })).nullish(),
   certSANs: z.array(z.string()).nullish(),
   dataDir: z.string().optional(),
 });
-const external = z.object({
+const externalEtcdSchema = z.object({
   endpoints: z.array(z.string()),
   caFile: z.string().default(''),
   certFile: z.string().default(''),
   keyFile: z.string().default(''),
 });
-const clusterConfiguration = z.object({
+const clusterConfigurationSchema = z.object({
   kind: z.literal('ClusterConfiguration'),
-  apiServer: component.nullish(),
-  controllerManager: component.nullish(),
-  scheduler: component.nullish(),
-  etcd: z.object({ local: component.nullish(), external: external.nullish() }).nullish(),
+  apiServer: kubeadmComponentSchema.nullish(),
+  controllerManager: kubeadmComponentSchema.nullish(),
+  scheduler: kubeadmComponentSchema.nullish(),
+  etcd: z
+    .object({ local: kubeadmComponentSchema.nullish(), external: externalEtcdSchema.nullish() })
+    .nullish(),
   certificatesDir: z.string().default('/etc/kubernetes/pki'),
   clusterName: z.string().default('kubernetes'),
   controlPlaneEndpoint: z.string().optional(),
@@ -56,7 +58,7 @@ export interface KubeadmConfig extends KubeadmSettings {
 
 /** @throws EnvironmentError if the text is not a valid ClusterConfiguration */
 export function parseKubeadmConfig(text: string): KubeadmConfig {
-  const parsed = clusterConfiguration.safeParse(parseYaml(text, true).documents[0]?.value);
+  const parsed = clusterConfigurationSchema.safeParse(parseYaml(text, true).documents[0]?.value);
   if (!parsed.success) {
     const where = parsed.error.issues[0]?.path.join('.') || 'its top level';
     throw new EnvironmentError(`the ClusterConfiguration in kubeadm-config is invalid at ${where}`);
@@ -68,8 +70,9 @@ export function parseKubeadmConfig(text: string): KubeadmConfig {
     'kube-scheduler': scheduler,
     ...(!etcd?.external && { etcd: etcd?.local }),
   });
-  const byProgram = <T>(read: (settings?: z.infer<typeof component> | null) => T): Record<string, T> =>
-    Object.fromEntries(programs.map(([name, settings]) => [name, read(settings)]));
+  const byProgram = <T>(
+    read: (settings?: z.infer<typeof kubeadmComponentSchema> | null) => T,
+  ): Record<string, T> => Object.fromEntries(programs.map(([name, settings]) => [name, read(settings)]));
   return {
     ...networking,
     podSubnet: networking.podSubnet || undefined,
@@ -77,14 +80,16 @@ export function parseKubeadmConfig(text: string): KubeadmConfig {
     clusterName: rest.clusterName,
     controlPlaneEndpoint: rest.controlPlaneEndpoint || undefined,
     certSANs: apiServer?.certSANs ?? [],
-    extraArgs: byProgram((one) => flagsOf((one?.extraArgs ?? []).map((arg) => `--${arg.name}=${arg.value}`))),
+    extraArgs: byProgram((one) =>
+      parseCommandLineFlags((one?.extraArgs ?? []).map((arg) => `--${arg.name}=${arg.value}`)),
+    ),
     extraMounts: byProgram((one) => (one?.extraVolumes ?? []).map(({ mountPath }) => mountPath)),
     etcdDataDir: etcd?.local?.dataDir ?? '/var/lib/etcd',
     externalEtcd: etcd?.external ? externalEtcdFlags(etcd.external) : undefined,
   };
 }
 
-function externalEtcdFlags(etcd: z.infer<typeof external>): Readonly<Record<string, string>> {
+function externalEtcdFlags(etcd: z.infer<typeof externalEtcdSchema>): Readonly<Record<string, string>> {
   return {
     'etcd-servers': etcd.endpoints.join(),
     'etcd-cafile': etcd.caFile,
@@ -94,22 +99,22 @@ function externalEtcdFlags(etcd: z.infer<typeof external>): Readonly<Record<stri
 }
 
 /** Returns undefined if the cluster has no kubeadm-config ConfigMap, which means that kubeadm did not build it. */
-export async function readKubeadmConfig(api: Api): Promise<KubeadmConfig | undefined> {
-  const found = await call(api, ({ core }) =>
+export async function readKubeadmConfig(api: KubeApi): Promise<KubeadmConfig | undefined> {
+  const found = await callTypedApi(api, ({ core }) =>
     core.readNamespacedConfigMap({ namespace: 'kube-system', name: 'kubeadm-config' }),
-  ).catch(unless(404));
+  ).catch(ignoreHttpStatus(404));
   const text = found?.data?.['ClusterConfiguration'];
   return text === undefined ? undefined : parseKubeadmConfig(text);
 }
 
-export interface Patches {
+export interface KubeadmPatches {
   readonly folder: string | undefined;
   /** Returns the text of all patches for a target (a component or "kubeletconfiguration"), without comments. */
   readonly textFor: (target: string) => string;
 }
 
 /** Splits the topology's `upgrade.flags` into arguments and removes the quotes. */
-export function upgradeWords({ upgrade }: Description): readonly string[] {
+export function kubeadmUpgradeArgs({ upgrade }: Description): readonly string[] {
   const { flags = '' } = upgrade && 'kubeadm' in upgrade ? upgrade : {};
   return flags.replaceAll(/["']/g, '').split(/\s+/);
 }
@@ -118,22 +123,22 @@ export function upgradeWords({ upgrade }: Description): readonly string[] {
  * A script that prints all patch files in a folder. kubeadm applies the .yaml and .json files whose name starts with the name of the
  * target.
  */
-const PRINT_PATCHES = `cd "$1"
+const PRINT_PATCHES_SCRIPT = `cd "$1"
 for file in *.yaml *.json; do [ ! -f "$file" ] || { printf '\\n@@ %s\\n' "$file"; cat "$file"; }; done`;
 
 /**
  * Reads the kubeadm patches from the folder that --patches names, or that the --config file names.
  * @throws HoldfastError if the patches cannot be read
  */
-export async function readPatches(host: Host, topology: Description): Promise<Patches> {
-  const words = upgradeWords(topology);
-  const file = flagOf({ words }, 'config');
+export async function readKubeadmPatches(host: Host, topology: Description): Promise<KubeadmPatches> {
+  const words = kubeadmUpgradeArgs(topology);
+  const file = flagValue({ words }, 'config');
   const configured = file === undefined ? '' : (await host.download(file)).toString();
   const folder =
-    flagOf({ words }, '(?:experimental-)?patches') ??
+    flagValue({ words }, '(?:experimental-)?patches') ??
     /^[^#\n]*\bdirectory: *["']?([^\s"',}]+)/m.exec(configured)?.[1];
   if (folder === undefined) return { folder, textFor: () => '' };
-  const { stdout, exitCode } = await host.run(['sh', '-euc', PRINT_PATCHES, 'sh', folder], {
+  const { stdout, exitCode } = await host.run(['sh', '-euc', PRINT_PATCHES_SCRIPT, 'sh', folder], {
     acceptExitCodes: [0, 1, 2],
   });
   if (exitCode !== 0 || !folder.startsWith('/'))
@@ -145,6 +150,6 @@ export async function readPatches(host: Host, topology: Description): Promise<Pa
 }
 
 /** Returns true if a patch mentions the flag. Such a patch is assumed to set the flag. */
-export function isPatched({ program, flag }: LostFlag, { textFor }: Patches): boolean {
+export function isFlagSetByPatch({ program, flag }: LostFlag, { textFor }: KubeadmPatches): boolean {
   return new RegExp(`--${flag}(?![\\w-])`).test(textFor(program));
 }

@@ -1,48 +1,54 @@
 // Reads API objects to learn about the control plane, and to find clients that have a hard-coded address for the API.
 import type * as k8s from '@kubernetes/client-node';
-import { call, listPods, unless } from '../../kube/calls.ts';
-import type { Api } from '../../kube/client.ts';
-import { CONTROL_PLANE } from '../../domain/control-plane-pods.ts';
-import { inUrl } from '../../domain/facts.ts';
-import type { Apiserver, ApiUser, DnsPod, ProgramFacts } from '../../domain/inspection.ts';
+import { callTypedApi, listPods, ignoreHttpStatus } from '../../kube/calls.ts';
+import type { KubeApi } from '../../kube/client.ts';
+import { CONTROL_PLANE_PROGRAMS } from '../../domain/control-plane-pods.ts';
+import { bracketIfIpv6 } from '../../domain/facts.ts';
+import type { ApiserverAddress, ApiClientConfig, DnsPod, ProgramFacts } from '../../domain/inspection.ts';
 import { EnvironmentError } from '../../util/errors.ts';
-import { count } from '../../util/text.ts';
+import { pluralize } from '../../util/text.ts';
 import { isPodReady } from '../state/readiness.ts';
-import { flagsOf } from '../survey/manifests.ts';
-import { type Coverage, sampleInWords } from './coverage.ts';
-import type { Workload } from './selectors.ts';
-import { endpointsOf } from './webhooks.ts';
+import { parseCommandLineFlags } from '../survey/manifests.ts';
+import { type InspectionCoverage, describeSample } from './coverage.ts';
+import type { InspectedWorkload } from './selectors.ts';
+import { readServiceEndpoints } from './webhooks.ts';
 
-const SYSTEM = 'kube-system';
+const SYSTEM_NAMESPACE = 'kube-system';
 /** At most this many objects of each kind are listed. */
-const MOST = 500;
+const MAX_LISTED_OBJECTS = 500;
 /** At most this many ConfigMaps are read one by one, such as those that workloads refer to outside kube-system. */
-const MOST_REFERRED = 24;
+const MAX_CONFIG_MAP_READS = 24;
 /** These ConfigMaps are read by name, so that they are also checked for users who may not list ConfigMaps. */
-const KNOWN_MAPS = ['kube-public/cluster-info', 'kube-system/kube-proxy', 'kube-system/kubeadm-config'];
+const WELL_KNOWN_CONFIG_MAPS = [
+  'kube-public/cluster-info',
+  'kube-system/kube-proxy',
+  'kube-system/kubeadm-config',
+];
 
 /** Returns the apiservers in the Endpoints of the `kubernetes` Service. */
-export async function listedApiservers(api: Api): Promise<readonly Omit<Apiserver, 'host'>[]> {
-  const found = await call(api, ({ core }) =>
+export async function readApiserverEndpoints(
+  api: KubeApi,
+): Promise<readonly Omit<ApiserverAddress, 'host'>[]> {
+  const found = await callTypedApi(api, ({ core }) =>
     core.readNamespacedEndpoints({ namespace: 'default', name: 'kubernetes' }),
-  ).catch(unless(404));
+  ).catch(ignoreHttpStatus(404));
   return (found?.subsets ?? []).flatMap(({ addresses = [], ports = [] }) =>
     addresses.map(({ ip }) => ({ address: ip, port: ports[0]?.port ?? 443 })),
   );
 }
 
 /** Reads the control-plane components and etcd from their mirror pods. Components that do not run as static pods are not found. */
-export async function mirroredPrograms(api: Api): Promise<readonly ProgramFacts[]> {
-  const lists = [...CONTROL_PLANE, 'etcd'].map(async (name) => {
-    const pods = await listPods(api, { namespace: SYSTEM, labelSelector: `component=${name}` });
+export async function readMirrorPodPrograms(api: KubeApi): Promise<readonly ProgramFacts[]> {
+  const lists = [...CONTROL_PLANE_PROGRAMS, 'etcd'].map(async (name) => {
+    const pods = await listPods(api, { namespace: SYSTEM_NAMESPACE, labelSelector: `component=${name}` });
     return pods.map((pod) => {
       const { command = [], args = [], image = '' } = pod.spec?.containers[0] ?? {};
-      const flags = flagsOf([...command, ...args]);
+      const flags = parseCommandLineFlags([...command, ...args]);
       return {
         host: pod.spec?.nodeName ?? '',
         name,
         isRunning: isPodReady(pod),
-        version: versionIn(image),
+        version: versionFromImage(image),
         flags,
       };
     });
@@ -50,26 +56,26 @@ export async function mirroredPrograms(api: Api): Promise<readonly ProgramFacts[
   return (await Promise.all(lists)).flat();
 }
 
-export function versionIn(image = ''): string | undefined {
+export function versionFromImage(image = ''): string | undefined {
   return /:(v?\d+\.\d+\.\d+)[^/]*$/.exec(image)?.[1];
 }
 
 /** Returns undefined if the cluster has neither DNS pods nor a DNS Service. */
-export async function dnsPods(api: Api): Promise<readonly DnsPod[] | undefined> {
+export async function readDnsPods(api: KubeApi): Promise<readonly DnsPod[] | undefined> {
   const lists = ['kube-dns', 'coredns'].map((name) =>
-    listPods(api, { namespace: SYSTEM, labelSelector: `k8s-app=${name}` }),
+    listPods(api, { namespace: SYSTEM_NAMESPACE, labelSelector: `k8s-app=${name}` }),
   );
-  const pods = (await Promise.all(lists)).flat().filter((pod) => !hasEnded(pod));
+  const pods = (await Promise.all(lists)).flat().filter((pod) => !isPodFinished(pod));
   if (pods.length > 0)
     return pods.map((pod) => ({
       node: pod.spec?.nodeName,
       isReady: isPodReady(pod) && !pod.metadata?.deletionTimestamp,
     }));
-  const service = await call(api, ({ core }) =>
-    core.readNamespacedService({ namespace: SYSTEM, name: 'kube-dns' }),
-  ).catch(unless(404));
+  const service = await callTypedApi(api, ({ core }) =>
+    core.readNamespacedService({ namespace: SYSTEM_NAMESPACE, name: 'kube-dns' }),
+  ).catch(ignoreHttpStatus(404));
   if (!service) return undefined;
-  const endpoints = await endpointsOf(api, { namespace: SYSTEM, name: 'kube-dns' });
+  const endpoints = await readServiceEndpoints(api, { namespace: SYSTEM_NAMESPACE, name: 'kube-dns' });
   if (!endpoints) throw new EnvironmentError('the endpoints of the Service kube-dns could not be read');
   return endpoints.map(({ nodeName = '', conditions }) => ({
     node: nodeName,
@@ -77,66 +83,75 @@ export async function dnsPods(api: Api): Promise<readonly DnsPod[] | undefined> 
   }));
 }
 
-function hasEnded({ status }: k8s.V1Pod): boolean {
+function isPodFinished({ status }: k8s.V1Pod): boolean {
   return status?.phase === 'Succeeded' || status?.phase === 'Failed';
 }
 
-export async function apiUsers(
-  api: Api,
-  workloads: readonly Workload[],
-  coverage: Coverage,
-): Promise<readonly ApiUser[]> {
+export async function findApiUsers(
+  api: KubeApi,
+  workloads: readonly InspectedWorkload[],
+  coverage: InspectionCoverage,
+): Promise<readonly ApiClientConfig[]> {
   const maps = await readConfigMaps(api, workloads, coverage);
   coverage.checked.push(
-    `the address of the API in ${count(workloads.length, 'workload')} and ${count(maps.length, 'ConfigMap')}`,
+    `the address of the API in ${pluralize(workloads.length, 'workload')} and ${pluralize(maps.length, 'ConfigMap')}`,
   );
   return [
-    ...(await handMadeEndpoints(api, coverage)),
+    ...(await readManualEndpoints(api, coverage)),
     ...maps.map(({ metadata, data = {} }) =>
-      userOf(
+      apiUserFromSettings(
         'ConfigMap',
         metadata,
         Object.entries(data).map((pair) => pair.join('=')),
       ),
     ),
     ...workloads.map(({ kind, metadata, pod }) => ({
-      ...userOf(kind, metadata, settingsOf(pod)),
+      ...apiUserFromSettings(kind, metadata, podSettingLines(pod)),
       host: pod?.nodeName,
     })),
   ];
 }
 
 /** Finds manually managed Endpoints, whose addresses no controller would update. */
-async function handMadeEndpoints(api: Api, coverage: Coverage): Promise<readonly ApiUser[]> {
-  const found = await coverage.part(
+async function readManualEndpoints(
+  api: KubeApi,
+  coverage: InspectionCoverage,
+): Promise<readonly ApiClientConfig[]> {
+  const found = await coverage.readOptional(
     'the address of the API in Endpoints',
-    () => call(api, ({ core }) => core.listEndpointsForAllNamespaces({ limit: MOST })).catch(unless(404)),
+    () =>
+      callTypedApi(api, ({ core }) =>
+        core.listEndpointsForAllNamespaces({ limit: MAX_LISTED_OBJECTS }),
+      ).catch(ignoreHttpStatus(404)),
     'list endpoints',
   );
   return (found?.items ?? []).flatMap(({ metadata, subsets = [] }) => {
     const servers = subsets.flatMap(({ addresses = [], ports = [] }) =>
       addresses
         .filter(({ targetRef }) => !targetRef)
-        .flatMap(({ ip }) => ports.map(({ port }) => `${inUrl(ip)}:${port}`)),
+        .flatMap(({ ip }) => ports.map(({ port }) => `${bracketIfIpv6(ip)}:${port}`)),
     );
-    return metadata?.name === 'kubernetes' ? [] : userOf('Endpoints', metadata, servers);
+    return metadata?.name === 'kubernetes' ? [] : apiUserFromSettings('Endpoints', metadata, servers);
   });
 }
 
-export async function readWorkloads(api: Api, coverage: Coverage): Promise<readonly Workload[]> {
-  const page = { limit: MOST };
+export async function readWorkloads(
+  api: KubeApi,
+  coverage: InspectionCoverage,
+): Promise<readonly InspectedWorkload[]> {
+  const page = { limit: MAX_LISTED_OBJECTS };
   const lists = {
-    DaemonSet: () => call(api, ({ apps }) => apps.listDaemonSetForAllNamespaces(page)),
-    Deployment: () => call(api, ({ apps }) => apps.listDeploymentForAllNamespaces(page)),
-    StatefulSet: () => call(api, ({ apps }) => apps.listStatefulSetForAllNamespaces(page)),
+    DaemonSet: () => callTypedApi(api, ({ apps }) => apps.listDaemonSetForAllNamespaces(page)),
+    Deployment: () => callTypedApi(api, ({ apps }) => apps.listDeploymentForAllNamespaces(page)),
+    StatefulSet: () => callTypedApi(api, ({ apps }) => apps.listStatefulSetForAllNamespaces(page)),
   };
   const read = Object.entries(lists).map(async ([kind, list]) => {
-    const found = await coverage.part(
+    const found = await coverage.readOptional(
       `the address of the API in ${kind}s`,
-      async () => list().catch(unless(404)),
+      async () => list().catch(ignoreHttpStatus(404)),
       `list ${kind.toLowerCase()}s`,
     );
-    if (found?.metadata?._continue) coverage.checked.push(`a sample of ${MOST} ${kind}s`);
+    if (found?.metadata?._continue) coverage.checked.push(`a sample of ${MAX_LISTED_OBJECTS} ${kind}s`);
     return (found?.items ?? []).map(({ metadata, spec }) => ({
       kind,
       metadata,
@@ -144,45 +159,52 @@ export async function readWorkloads(api: Api, coverage: Coverage): Promise<reado
       replicas: spec && 'replicas' in spec ? spec.replicas : undefined,
     }));
   });
-  const pods = await call(api, ({ core }) => core.listNamespacedPod({ namespace: SYSTEM, ...page })).catch(
-    unless(403),
-  );
-  const single = (pods?.items ?? []).filter(
+  const pods = await callTypedApi(api, ({ core }) =>
+    core.listNamespacedPod({ namespace: SYSTEM_NAMESPACE, ...page }),
+  ).catch(ignoreHttpStatus(403));
+  const standalonePods = (pods?.items ?? []).filter(
     (pod) =>
-      !hasEnded(pod) &&
+      !isPodFinished(pod) &&
       (pod.metadata?.ownerReferences ?? []).every(({ kind }) => kind === 'Node' || kind === 'Job'),
   );
   return [
     ...(await Promise.all(read)).flat(),
-    ...single.map(({ metadata, spec: pod }) => ({ kind: 'Pod', metadata, pod })),
+    ...standalonePods.map(({ metadata, spec: pod }) => ({ kind: 'Pod', metadata, pod })),
   ];
 }
 
 async function readConfigMaps(
-  api: Api,
-  workloads: readonly Workload[],
-  coverage: Coverage,
+  api: KubeApi,
+  workloads: readonly InspectedWorkload[],
+  coverage: InspectionCoverage,
 ): Promise<readonly k8s.V1ConfigMap[]> {
-  const listed = await coverage.part(
+  const listed = await coverage.readOptional(
     'the address of the API in ConfigMaps of add-ons',
-    () => call(api, ({ core }) => core.listNamespacedConfigMap({ namespace: SYSTEM, limit: MOST })),
-    `list configmaps in ${SYSTEM}`,
+    () =>
+      callTypedApi(api, ({ core }) =>
+        core.listNamespacedConfigMap({ namespace: SYSTEM_NAMESPACE, limit: MAX_LISTED_OBJECTS }),
+      ),
+    `list configmaps in ${SYSTEM_NAMESPACE}`,
   );
   // Pods on the host network come first, because network plugins start before Services work and so need a hard-coded API address.
   const referred = workloads
     .toSorted((one, other) => Number(other.pod?.hostNetwork === true) - Number(one.pod?.hostNetwork === true))
-    .flatMap(({ metadata, pod }) => mapsOf(pod).map((name) => `${metadata?.namespace ?? ''}/${name}`));
-  const wanted = [...new Set([...KNOWN_MAPS, ...referred])].filter(
-    (path) => !listed || !path.startsWith(`${SYSTEM}/`),
-  );
-  if (wanted.length > MOST_REFERRED)
-    coverage.checked.push(`${sampleInWords(MOST_REFERRED, wanted.length, 'ConfigMap')} outside of ${SYSTEM}`);
-  const maps = [...(listed?.items ?? [])];
-  for (const path of wanted.slice(0, MOST_REFERRED)) {
-    const [namespace = '', name = ''] = path.split('/');
-    const found = await call(api, ({ core }) => core.readNamespacedConfigMap({ namespace, name })).catch(
-      unless(403, 404),
+    .flatMap(({ metadata, pod }) =>
+      referencedConfigMaps(pod).map((name) => `${metadata?.namespace ?? ''}/${name}`),
     );
+  const wanted = [...new Set([...WELL_KNOWN_CONFIG_MAPS, ...referred])].filter(
+    (path) => !listed || !path.startsWith(`${SYSTEM_NAMESPACE}/`),
+  );
+  if (wanted.length > MAX_CONFIG_MAP_READS)
+    coverage.checked.push(
+      `${describeSample(MAX_CONFIG_MAP_READS, wanted.length, 'ConfigMap')} outside of ${SYSTEM_NAMESPACE}`,
+    );
+  const maps = [...(listed?.items ?? [])];
+  for (const path of wanted.slice(0, MAX_CONFIG_MAP_READS)) {
+    const [namespace = '', name = ''] = path.split('/');
+    const found = await callTypedApi(api, ({ core }) =>
+      core.readNamespacedConfigMap({ namespace, name }),
+    ).catch(ignoreHttpStatus(403, 404));
     if (found) maps.push(found);
   }
   return maps;
@@ -192,7 +214,7 @@ function containersOf(pod: k8s.V1PodSpec | undefined): readonly k8s.V1Container[
   return [...(pod?.initContainers ?? []), ...(pod?.containers ?? [])];
 }
 
-function mapsOf(pod: k8s.V1PodSpec | undefined): readonly string[] {
+function referencedConfigMaps(pod: k8s.V1PodSpec | undefined): readonly string[] {
   return [
     ...containersOf(pod).flatMap(({ env = [], envFrom = [] }) => [
       ...env.map(({ valueFrom }) => valueFrom?.configMapKeyRef),
@@ -202,7 +224,7 @@ function mapsOf(pod: k8s.V1PodSpec | undefined): readonly string[] {
   ].flatMap((reference) => reference?.name ?? []);
 }
 
-function settingsOf(pod: k8s.V1PodSpec | undefined): readonly string[] {
+function podSettingLines(pod: k8s.V1PodSpec | undefined): readonly string[] {
   return containersOf(pod).flatMap(({ command = [], args = [], env = [] }) => [
     [...command, ...args].join(' '),
     ...(pod?.hostAliases ?? [])
@@ -212,17 +234,21 @@ function settingsOf(pod: k8s.V1PodSpec | undefined): readonly string[] {
   ]);
 }
 
-const WITH_PORT = /(?<![\w.-])(?:[\w.-]{1,253}|\[[\da-f:]+\]):\d{2,5}\b/gi;
-const WITHOUT_PORT =
+const HOST_PORT_PATTERN = /(?<![\w.-])(?:[\w.-]{1,253}|\[[\da-f:]+\]):\d{2,5}\b/gi;
+const API_HOST_SETTING_PATTERN =
   /(?:(?:kubernetes|k8s)[-_]?(?:service|api)|api[-_]?server)[-_]?(?:host|address|ip)["']?[ =:]+["']?([\w.-]+)/gi;
 
 /** Extracts only host names and addresses from an object's settings, because the settings may contain secrets. */
-function userOf(kind: string, metadata: k8s.V1ObjectMeta | undefined, settings: readonly string[]): ApiUser {
+function apiUserFromSettings(
+  kind: string,
+  metadata: k8s.V1ObjectMeta | undefined,
+  settings: readonly string[],
+): ApiClientConfig {
   const { namespace = '', name = '' } = metadata ?? {};
   const text = settings.join('\n').replaceAll(/^[ \t]*#.*/gm, '');
   const servers = [
-    ...(text.match(WITH_PORT) ?? []),
-    ...[...text.matchAll(WITHOUT_PORT)].map(([, host = '']) => host),
+    ...(text.match(HOST_PORT_PATTERN) ?? []),
+    ...[...text.matchAll(API_HOST_SETTING_PATTERN)].map(([, host = '']) => host),
   ];
   return { who: name, where: `${kind} ${namespace}/${name}`, servers };
 }

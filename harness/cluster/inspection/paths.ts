@@ -2,17 +2,17 @@
 import type { Host } from '../../hosts/host.ts';
 import type { NetworkPath } from '../../domain/inspection.ts';
 import { type Description, type HostPlan, hostsWithRole } from '../../domain/description.ts';
-import { etcdMembersOf, etcdUrl, inUrl } from '../../domain/facts.ts';
+import { etcdHostsUsedBy, etcdUrl, bracketIfIpv6 } from '../../domain/facts.ts';
 import { USER_AGENT } from '../../util/user-agent.ts';
 
-type Wanted = Omit<NetworkPath, 'isOpen'>;
+type UntestedPath = Omit<NetworkPath, 'isOpen'>;
 
 /**
  * A script that prints the targets that are blocked. A target "address:port" is blocked if two connection attempts fail. A target "address"
  * is blocked if small pings arrive, but full-size pings are lost without an MTU error from a router. The script does not use TLS, because
  * curl reports no connection after a failed handshake.
  */
-export const CLOSED_PATHS = `command -v curl > /dev/null || { echo 'curl is missing' >&2; exit 127; }
+export const BLOCKED_PATHS_SCRIPT = `command -v curl > /dev/null || { echo 'curl is missing' >&2; exit 127; }
 connects() { $inside curl -gs --noproxy '*' -m 2 -A ${USER_AGENT} -o /dev/null -w '%{time_connect}' "http://$1/version" | grep -q '[1-9]'; }
 carries() {
   ping -c 1 -W 1 "$1" > /dev/null 2>&1 || return 0
@@ -28,14 +28,14 @@ wait`;
  * Runs the same tests from the network namespace of a pod, preferably CoreDNS, which is a client of the API. If the host has no such pod,
  * the script prints "none".
  */
-const FROM_POD = `inside=$(for pid in $(pgrep -x coredns) $(pgrep -x pause); do
+const BLOCKED_POD_PATHS_SCRIPT = `inside=$(for pid in $(pgrep -x coredns) $(pgrep -x pause); do
   [ "$(readlink "/proc/$pid/ns/net")" = "$(readlink /proc/self/ns/net)" ] || { echo "nsenter -t $pid -n" && break; }
 done)
 [ -n "$inside" ] && $inside true || { echo none && exit; }
-${CLOSED_PATHS}`;
+${BLOCKED_PATHS_SCRIPT}`;
 
 /** @param peers the peer "address:port" of each etcd member, by host name */
-export async function tryPaths(
+export async function testNetworkPaths(
   host: Host,
   topology: Description,
   peers: ReadonlyMap<string, string>,
@@ -43,37 +43,42 @@ export async function tryPaths(
   const from = host.name;
   const masters = hostsWithRole(topology, 'master');
   const { roles = [] } = topology.hosts.find(({ name }) => name === from) ?? {};
-  const servers = topology.hosts.filter(({ name }) => etcdMembersOf(topology, from)?.includes(name));
+  const servers = topology.hosts.filter(({ name }) => etcdHostsUsedBy(topology, from)?.includes(name));
   const to = (
     plans: readonly HostPlan[],
-    kind: Wanted['kind'],
+    kind: UntestedPath['kind'],
     target: (address: string) => string,
-  ): Wanted[] => plans.map(({ name, address }) => ({ kind, from, to: name, target: target(address) }));
+  ): UntestedPath[] => plans.map(({ name, address }) => ({ kind, from, to: name, target: target(address) }));
   const apiservers = roles.some((role) => role !== 'etcd') ? masters : [];
   const wanted = [
-    ...to(apiservers, 'apiserver', (address) => `${inUrl(address)}:${topology.cluster.apiPort}`),
+    ...to(apiservers, 'apiserver', (address) => `${bracketIfIpv6(address)}:${topology.cluster.apiPort}`),
     ...to(
       masters.filter(({ address }) => !address.includes(':')),
       'large-packets',
       (address) => address,
     ),
     ...to(servers, 'etcd-client', (address) => new URL(etcdUrl(topology, address)).host),
-    ...[...(peers.has(from) ? peers : [])].map(([name, target]): Wanted => ({
+    ...[...(peers.has(from) ? peers : [])].map(([name, target]): UntestedPath => ({
       kind: 'etcd-peer',
       from,
       to: name,
       target,
     })),
   ].filter((path) => path.to !== from);
-  const tryWith = async (script: string, paths: readonly Wanted[]): Promise<readonly NetworkPath[]> => {
+  const testWith = async (
+    script: string,
+    paths: readonly UntestedPath[],
+  ): Promise<readonly NetworkPath[]> => {
     const argv = ['sh', '-c', script, 'sh', ...paths.map(({ target }) => target)];
     const closed = (await host.run(argv, { timeoutMs: 20_000 })).stdout.split('\n');
     return closed.includes('none')
       ? []
       : paths.map((path) => ({ ...path, isOpen: !closed.includes(path.target) }));
   };
-  const ofPods = wanted
+  const podPaths = wanted
     .filter(({ kind }) => kind === 'apiserver')
-    .map((path): Wanted => ({ ...path, kind: 'apiserver-from-pod' }));
-  return (await Promise.all([tryWith(CLOSED_PATHS, wanted), tryWith(FROM_POD, ofPods)])).flat();
+    .map((path): UntestedPath => ({ ...path, kind: 'apiserver-from-pod' }));
+  return (
+    await Promise.all([testWith(BLOCKED_PATHS_SCRIPT, wanted), testWith(BLOCKED_POD_PATHS_SCRIPT, podPaths)])
+  ).flat();
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { tiedWorkloads } from './selectors.ts';
+import { findSingleNodeWorkloads } from './selectors.ts';
 
 const NODES = [
   { metadata: { name: 'a', labels: { role: 'edge', disk: 'ssd' } } },
@@ -28,5 +28,5 @@ test.each([
   [[], 'shop', 2, anyOf('disk In ssd', 'role DoesNotExist')],
 ])('tied to %j: in %s, %i replicas with %j', (nodes, namespace, replicas, pod) => {
   const workload = { kind: 'Deployment', metadata: { namespace }, replicas, pod: { containers: [], ...pod } };
-  expect(tiedWorkloads([workload], NODES).map(({ node }) => node)).toEqual(nodes);
+  expect(findSingleNodeWorkloads([workload], NODES).map(({ node }) => node)).toEqual(nodes);
 });

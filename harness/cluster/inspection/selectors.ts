@@ -1,32 +1,35 @@
 // Finds the workloads whose selectors tie them to one node.
 import type * as k8s from '@kubernetes/client-node';
-import type { TiedWorkload } from '../../domain/inspection.ts';
-import { accepts } from '../../domain/selectors.ts';
+import type { SingleNodeWorkload } from '../../domain/inspection.ts';
+import { acceptsNode } from '../../domain/selectors.ts';
 
-export interface Workload {
+export interface InspectedWorkload {
   readonly kind: string;
   readonly replicas?: number | undefined;
   readonly metadata?: k8s.V1ObjectMeta | undefined;
   readonly pod: k8s.V1PodSpec | undefined;
 }
 
-function mayRunOn(
+function matchesNodeConstraints(
   { nodeName, nodeSelector, affinity }: k8s.V1PodSpec,
   { metadata = {} }: k8s.V1Node,
 ): boolean {
   const nodeTerms = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
-  return accepts({ nodeName, nodeSelector, nodeTerms }, metadata);
+  return acceptsNode({ nodeName, nodeSelector, nodeTerms }, metadata);
 }
 
 /**
  * Returns the workloads that can run on only one node. Single replicas outside kube-system are ignored, because they are often pinned on
  * purpose, to a disk or a device.
  */
-export function tiedWorkloads(workloads: readonly Workload[], nodes: readonly k8s.V1Node[]): TiedWorkload[] {
+export function findSingleNodeWorkloads(
+  workloads: readonly InspectedWorkload[],
+  nodes: readonly k8s.V1Node[],
+): SingleNodeWorkload[] {
   return workloads.flatMap(({ kind, metadata: { namespace = '', name = '' } = {}, pod, replicas = 0 }) => {
     const isAddOn = namespace === 'kube-system';
     if (!pod || nodes.length < 2 || replicas < (isAddOn ? 1 : 2)) return [];
-    const [only, other] = nodes.filter((node) => mayRunOn(pod, node));
+    const [only, other] = nodes.filter((node) => matchesNodeConstraints(pod, node));
     if (!only || other) return [];
     return { name, where: `${kind} ${namespace}/${name}`, node: only.metadata?.name ?? '', isAddOn };
   });

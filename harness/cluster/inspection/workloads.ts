@@ -1,26 +1,26 @@
 // Reads the leases and PodDisruptionBudgets of a cluster's workloads for lint.
 import type * as k8s from '@kubernetes/client-node';
-import { listAt, unless } from '../../kube/calls.ts';
-import type { Api } from '../../kube/client.ts';
-import { ALL_LEASES, isWorkloadLease, type RenewedObject } from '../../domain/heartbeats.ts';
-import type { PodBudget } from '../../domain/pods.ts';
-import type { Sections, Unread } from '../../domain/snapshot.ts';
+import { listObjectsAtPath, ignoreHttpStatus } from '../../kube/calls.ts';
+import type { KubeApi } from '../../kube/client.ts';
+import { NON_NODE_LEASES_PATH, isWorkloadLease, type LeaseLikeObject } from '../../domain/heartbeats.ts';
+import type { PodDisruptionBudgetFacts } from '../../domain/pods.ts';
+import type { SnapshotSections, UnreadReason } from '../../domain/snapshot.ts';
 
-interface Lease {
+interface LeaseObject {
   readonly metadata: k8s.V1ObjectMeta;
-  readonly spec?: RenewedObject['spec'];
+  readonly spec?: LeaseLikeObject['spec'];
 }
 
-const BUDGETS = '/apis/policy/v1/poddisruptionbudgets';
+const DISRUPTION_BUDGETS_PATH = '/apis/policy/v1/poddisruptionbudgets';
 /** A lease that has not been renewed for this long is treated as abandoned. */
-const RENEWED_MS = 600_000;
+const MAX_LEASE_AGE_MS = 600_000;
 
-function nameOf({ namespace = '', name = '' }: k8s.V1ObjectMeta = {}): string {
+function namespacedName({ namespace = '', name = '' }: k8s.V1ObjectMeta = {}): string {
   return `${namespace}/${name}`;
 }
 
 /** Maps label prefixes to the operators that set them. These operators move their own pods when a node is cordoned. */
-const OPERATORS: Readonly<Record<string, string>> = {
+const OPERATOR_BY_LABEL_PREFIX: Readonly<Record<string, string>> = {
   'longhorn.io/': 'Longhorn',
   'cnpg.io/': 'CloudNativePG',
   'strimzi.io/': 'Strimzi',
@@ -28,36 +28,40 @@ const OPERATORS: Readonly<Record<string, string>> = {
   'spilo-role': 'the Postgres operator',
 };
 
-function operatorOf({ metadata, spec }: k8s.V1PodDisruptionBudget): string | undefined {
+function operatorManagingBudget({ metadata, spec }: k8s.V1PodDisruptionBudget): string | undefined {
   const labels = Object.keys(spec?.selector?.matchLabels ?? {});
   const [, known] =
-    Object.entries(OPERATORS).find(([prefix]) => labels.some((one) => one.startsWith(prefix))) ?? [];
-  const isOfRook = metadata?.name?.startsWith('rook-ceph-osd');
-  return known ?? (isOfRook ? 'Rook' : undefined);
+    Object.entries(OPERATOR_BY_LABEL_PREFIX).find(([prefix]) =>
+      labels.some((one) => one.startsWith(prefix)),
+    ) ?? [];
+  const isRookBudget = metadata?.name?.startsWith('rook-ceph-osd');
+  return known ?? (isRookBudget ? 'Rook' : undefined);
 }
 
-export async function readLeasesAndBudgets(api: Api): Promise<Exclude<Sections['workloads'], Unread>> {
+export async function readLeasesAndBudgets(
+  api: KubeApi,
+): Promise<Exclude<SnapshotSections['workloads'], UnreadReason>> {
   // Old Kubernetes releases have neither leases nor PodDisruptionBudgets, and return HTTP 404.
   const [leases = [], budgets = []] = await Promise.all([
-    listAt<Lease>(api, ALL_LEASES).catch(unless(404)),
-    listAt<k8s.V1PodDisruptionBudget>(api, BUDGETS).catch(unless(404)),
+    listObjectsAtPath<LeaseObject>(api, NON_NODE_LEASES_PATH).catch(ignoreHttpStatus(404)),
+    listObjectsAtPath<k8s.V1PodDisruptionBudget>(api, DISRUPTION_BUDGETS_PATH).catch(ignoreHttpStatus(404)),
   ]);
   const held = leases.flatMap(({ metadata, spec = {} }) => {
     const { holderIdentity, renewTime = '', leaseDurationSeconds: durationS } = spec;
-    const isHeld = holderIdentity && Date.now() - Date.parse(renewTime) < RENEWED_MS;
+    const isHeld = holderIdentity && Date.now() - Date.parse(renewTime) < MAX_LEASE_AGE_MS;
     return isHeld && durationS && isWorkloadLease(metadata.name ?? '')
-      ? { name: nameOf(metadata), durationS }
+      ? { name: namespacedName(metadata), durationS }
       : [];
   });
   const known = budgets.flatMap((budget) => {
     if (!budget.status) return [];
     const { expectedPods, desiredHealthy, currentHealthy } = budget.status;
     return {
-      name: nameOf(budget.metadata),
+      name: namespacedName(budget.metadata),
       expectedPods,
       desiredHealthy,
       currentHealthy,
-      operator: operatorOf(budget),
+      operator: operatorManagingBudget(budget),
     };
   });
   return { leases: held, budgets: known };
@@ -67,11 +71,14 @@ export async function readLeasesAndBudgets(api: Api): Promise<Exclude<Sections['
  * Reads the PodDisruptionBudgets, except those of operators. An operator uses its budget to control drains, so the budget does not show
  * what the workload needs.
  */
-export async function readPodBudgets(api: Api): Promise<readonly PodBudget[]> {
-  const budgets = (await listAt<k8s.V1PodDisruptionBudget>(api, BUDGETS).catch(unless(404))) ?? [];
+export async function readPodBudgets(api: KubeApi): Promise<readonly PodDisruptionBudgetFacts[]> {
+  const budgets =
+    (await listObjectsAtPath<k8s.V1PodDisruptionBudget>(api, DISRUPTION_BUDGETS_PATH).catch(
+      ignoreHttpStatus(404),
+    )) ?? [];
   return budgets.flatMap((budget) => {
     const { metadata: { namespace = '', name = '' } = {}, spec: { selector } = {}, status } = budget;
-    return selector && status && operatorOf(budget) === undefined
+    return selector && status && operatorManagingBudget(budget) === undefined
       ? { namespace, name, selector, desiredHealthy: status.desiredHealthy }
       : [];
   });

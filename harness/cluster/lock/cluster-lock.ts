@@ -5,15 +5,15 @@ import { hostname, userInfo } from 'node:os';
 import type { Host } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import { hostsWithRole } from '../../domain/description.ts';
-import { EnvironmentError, HoldfastError, briefReason, UsageError } from '../../util/errors.ts';
-import { stretched } from '../../util/patience.ts';
-import { letTimePass } from '../../util/wait.ts';
+import { EnvironmentError, HoldfastError, briefErrorReason, UsageError } from '../../util/errors.ts';
+import { scaleTimeout } from '../../util/timeout-scale.ts';
+import { sleepFor } from '../../util/wait.ts';
 import { type LockHolder, type LockRecord, readLock, releaseLock, renewLock, takeLock } from './on-host.ts';
-import { forgetOwner, isOwnerDead, noteOwner } from './owners.ts';
+import { deleteLockOwnerFile, isLockOwnerDead, writeLockOwnerFile } from './owners.ts';
 
-const RENEWAL_MS = 15_000;
+const LOCK_RENEWAL_INTERVAL_MS = 15_000;
 /** The lock expires after this long without a renewal, which tolerates three failed or late renewals in a row. */
-const EXPIRY_S = 60;
+const LOCK_EXPIRY_S = 60;
 
 export interface LockRequest {
   /** What needs the lock, for example "run 20261231-051250-6479" or the command "heal". */
@@ -28,9 +28,9 @@ export class ClusterInUseError extends UsageError {}
 
 export class ClusterLock {
   readonly #testbed: Testbed;
-  readonly #own: LockHolder;
+  readonly #holder: LockHolder;
   /** The hosts that are known to store this process's lock record. */
-  readonly #taken = new Set<Host>();
+  readonly #lockedHosts = new Set<Host>();
   /** For each host on which the lock could not be taken, the reason. */
   readonly #problems = new Map<Host, string>();
   readonly #loss = new AbortController();
@@ -42,7 +42,7 @@ export class ClusterLock {
   private constructor(testbed: Testbed, what: string) {
     this.#testbed = testbed;
     const since = `${new Date().toISOString().slice(0, 19).replace('T', ' ')} UTC`;
-    this.#own = { id: randomUUID(), what, who: `${userName()}@${hostname()}`, since };
+    this.#holder = { id: randomUUID(), what, who: `${userName()}@${hostname()}`, since };
   }
 
   /**
@@ -52,24 +52,24 @@ export class ClusterLock {
    */
   static async take(testbed: Testbed, request: LockRequest): Promise<ClusterLock> {
     const lock = new ClusterLock(testbed, request.what);
-    await noteOwner(lock.id);
+    await writeLockOwnerFile(lock.id);
     try {
       await lock.#take(request);
     } catch (thrown) {
       await lock.release();
       throw thrown;
     }
-    lock.#renewals = lock.#keep(request.renewalMs ?? RENEWAL_MS);
+    lock.#renewals = lock.#renewPeriodically(request.renewalMs ?? LOCK_RENEWAL_INTERVAL_MS);
     return lock;
   }
 
   get id(): string {
-    return this.#own.id;
+    return this.#holder.id;
   }
 
   /** True if at least one host stores this lock. */
   get isHeld(): boolean {
-    return this.#taken.size > 0;
+    return this.#lockedHosts.size > 0;
   }
 
   /** Aborted when another process has taken or removed the lock. */
@@ -83,19 +83,20 @@ export class ClusterLock {
    */
   async renew(): Promise<boolean> {
     if (this.lost.aborted) return false;
-    const found = await onEach(this.#testbed, (host) => renewLock(host, this.#own));
+    const found = await runOnLockHosts(this.#testbed, (host) => renewLock(host, this.#holder));
     const others = found.filter(({ record }) => record?.id !== this.id);
     // An earlier attempt may have taken the lock on a host even though its response was lost.
-    for (const one of found) if (!others.includes(one)) this.#taken.add(one.host);
-    const rival = await liveHolder(others);
+    for (const one of found) if (!others.includes(one)) this.#lockedHosts.add(one.host);
+    const rival = await findLiveLockHolder(others);
     // A single host can lose the record with its disk. If no host has the record any more, another process has taken the lock and released
     // it.
-    const isRemoved = others.length === found.length && others.some(({ host }) => this.#taken.has(host));
+    const isRemoved =
+      others.length === found.length && others.some(({ host }) => this.#lockedHosts.has(host));
     if (rival ?? isRemoved) {
-      this.#loss.abort(lossError(this.#testbed, rival));
+      this.#loss.abort(lockLostError(this.#testbed, rival));
       return false;
     }
-    for (const { host, record } of others) await this.#takeOn(host, record);
+    for (const { host, record } of others) await this.#takeOnHost(host, record);
     return true;
   }
 
@@ -117,20 +118,22 @@ export class ClusterLock {
   async release(): Promise<void> {
     this.#end.abort();
     await this.#renewals;
-    const released = await Promise.allSettled([...this.#taken].map((host) => releaseLock(host, this.#own)));
-    this.#taken.clear();
-    if (released.every(({ status }) => status === 'fulfilled')) await forgetOwner(this.id);
+    const released = await Promise.allSettled(
+      [...this.#lockedHosts].map((host) => releaseLock(host, this.#holder)),
+    );
+    this.#lockedHosts.clear();
+    if (released.every(({ status }) => status === 'fulfilled')) await deleteLockOwnerFile(this.id);
   }
 
   async #take({ force }: LockRequest): Promise<void> {
-    const found = await onEach(this.#testbed, readLock, this.#problems);
-    const holder = await liveHolder(found);
-    if (holder && !force) throw inUse(this.#testbed, holder);
+    const found = await runOnLockHosts(this.#testbed, readLock, this.#problems);
+    const holder = await findLiveLockHolder(found);
+    if (holder && !force) throw clusterInUseError(this.#testbed, holder);
     this.displaced = holder;
     // All processes lock the hosts in the same order, so the first host decides between two processes that start at the same time.
     for (const { host, record } of found) {
-      const rival = await this.#takeOn(host, record);
-      if (rival) throw inUse(this.#testbed, rival);
+      const rival = await this.#takeOnHost(host, record);
+      if (rival) throw clusterInUseError(this.#testbed, rival);
     }
   }
 
@@ -138,29 +141,29 @@ export class ClusterLock {
    * Takes the lock on one host.
    * @returns the record of another process, if that process took the lock first
    */
-  async #takeOn(host: Host, replaced: LockRecord | undefined): Promise<LockRecord | undefined> {
+  async #takeOnHost(host: Host, replaced: LockRecord | undefined): Promise<LockRecord | undefined> {
     try {
-      const record = await takeLock(host, this.#own, replaced?.id);
+      const record = await takeLock(host, this.#holder, replaced?.id);
       if (record?.id !== this.id) return record;
-      this.#taken.add(host);
+      this.#lockedHosts.add(host);
       this.#problems.delete(host);
     } catch (thrown) {
-      this.#problems.set(host, briefReason(thrown));
+      this.#problems.set(host, briefErrorReason(thrown));
     }
     return undefined;
   }
 
-  async #keep(renewalMs: number): Promise<void> {
+  async #renewPeriodically(renewalMs: number): Promise<void> {
     const { signal } = this.#end;
-    do await letTimePass(renewalMs, signal).catch(() => undefined);
+    do await sleepFor(renewalMs, signal).catch(() => undefined);
     while (!signal.aborted && (await this.renew()));
   }
 }
 
 /** Returns the error that a new run would get, or undefined if no other process holds the lock. The lock is only read. */
-export async function whoUses(testbed: Testbed): Promise<ClusterInUseError | undefined> {
-  const holder = await liveHolder(await onEach(testbed, readLock));
-  return holder && inUse(testbed, holder);
+export async function checkClusterInUse(testbed: Testbed): Promise<ClusterInUseError | undefined> {
+  const holder = await findLiveLockHolder(await runOnLockHosts(testbed, readLock));
+  return holder && clusterInUseError(testbed, holder);
 }
 
 /**
@@ -168,7 +171,7 @@ export async function whoUses(testbed: Testbed): Promise<ClusterInUseError | und
  * @throws HoldfastError if the lock was lost
  */
 export async function requireLock(testbed: Testbed, id: string): Promise<void> {
-  const found: Found[] = [];
+  const found: HostLockState[] = [];
   const reads = lockHosts(testbed).map(async (host) => {
     const record = await readLock(host);
     found.push({ host, record });
@@ -179,10 +182,10 @@ export async function requireLock(testbed: Testbed, id: string): Promise<void> {
     () => false,
   );
   // If a fault has made all lock hosts unreachable, the check passes, because no other process can take the lock either.
-  if (!isOwn && found.length > 0) throw lossError(testbed, await liveHolder(found));
+  if (!isOwn && found.length > 0) throw lockLostError(testbed, await findLiveLockHolder(found));
 }
 
-interface Found {
+interface HostLockState {
   readonly host: Host;
   readonly record: LockRecord | undefined;
 }
@@ -202,50 +205,53 @@ function lockHosts(testbed: Testbed): readonly Host[] {
  * Runs an operation on every lock host, and omits the hosts on which it fails.
  * @param problems receives the reason for each failure
  */
-async function onEach(
+async function runOnLockHosts(
   testbed: Testbed,
   operation: (host: Host) => Promise<LockRecord | undefined>,
   problems = new Map<Host, string>(),
-): Promise<readonly Found[]> {
+): Promise<readonly HostLockState[]> {
   const found = lockHosts(testbed).map(async (host) => {
     try {
       return [{ host, record: await operation(host) }];
     } catch (thrown) {
-      problems.set(host, briefReason(thrown));
+      problems.set(host, briefErrorReason(thrown));
       return [];
     }
   });
   return (await Promise.all(found)).flat();
 }
 
-async function liveHolder(found: readonly Found[]): Promise<LockRecord | undefined> {
+async function findLiveLockHolder(found: readonly HostLockState[]): Promise<LockRecord | undefined> {
   const recent = found
-    .flatMap(({ record }) => (record && record.silentS < expiryS() ? record : []))
+    .flatMap(({ record }) => (record && record.silentS < scaledLockExpiryS() ? record : []))
     .toSorted((one, other) => one.silentS - other.silentS);
-  for (const record of recent) if (!(await isOwnerDead(record.id))) return record;
+  for (const record of recent) if (!(await isLockOwnerDead(record.id))) return record;
   return undefined;
 }
 
-function expiryS(): number {
-  return stretched(EXPIRY_S);
+function scaledLockExpiryS(): number {
+  return scaleTimeout(LOCK_EXPIRY_S);
 }
 
-function inUse({ descriptor }: Testbed, { what, who, since, silentS }: LockRecord): ClusterInUseError {
+function clusterInUseError(
+  { descriptor }: Testbed,
+  { what, who, since, silentS }: LockRecord,
+): ClusterInUseError {
   const { name } = descriptor.topology;
   return new ClusterInUseError(`${name} is in use by ${what}, started by ${who} at ${since}`, {
     hint:
-      `wait until it has ended. If it was killed, its lock expires in ${expiryS() - silentS} s. ` +
+      `wait until it has ended. If it was killed, its lock expires in ${scaledLockExpiryS() - silentS} s. ` +
       `In an emergency, holdfast heal --cluster ${name} --force heals its faults and stops it`,
   });
 }
 
-function lossError({ descriptor }: Testbed, rival: LockHolder | undefined): HoldfastError {
+function lockLostError({ descriptor }: Testbed, rival: LockHolder | undefined): HoldfastError {
   const { name } = descriptor.topology;
   const how = rival
     ? `${rival.what} by ${rival.who} has taken it`
     : 'another holdfast process has removed it';
   return new HoldfastError(`stopped, because the lock on ${name} is lost: ${how}`, {
-    hint: `that happens after holdfast heal --force, or if this machine did not reach the hosts for ${expiryS()} s`,
+    hint: `that happens after holdfast heal --force, or if this machine did not reach the hosts for ${scaledLockExpiryS()} s`,
   });
 }
 

@@ -3,9 +3,9 @@
 import { z } from 'zod';
 import type { Host } from '../../hosts/host.ts';
 
-const TIMEOUT_MS = 10_000;
+const LOCK_COMMAND_TIMEOUT_MS = 10_000;
 
-const holder = z.object({
+const lockHolderSchema = z.object({
   /** A random UUID. */
   id: z.string(),
   /** What holds the lock, for example "run 20261231-051250-6479" or the command "heal". */
@@ -15,7 +15,7 @@ const holder = z.object({
   since: z.string(),
 });
 
-export type LockHolder = Readonly<z.infer<typeof holder>>;
+export type LockHolder = Readonly<z.infer<typeof lockHolderSchema>>;
 
 export interface LockRecord extends LockHolder {
   /** Seconds since the last renewal, or since the boot of the host if that is later. */
@@ -27,7 +27,7 @@ export interface LockRecord extends LockHolder {
  * the ID in its first line and the record in its second. The script prints the resulting lock. A container shares the uptime of its
  * machine, so the start of process 1 counts as the boot.
  */
-const SCRIPT = `set -eu
+const LOCK_SCRIPT = `set -eu
 file=/var/lib/holdfast/lock life=/run/holdfast-lock
 exec 9< "\${life%/*}"
 flock 9
@@ -60,33 +60,35 @@ cat "$file"`;
  * CommandError.
  */
 export function readLock(host: Host): Promise<LockRecord | undefined> {
-  return operate(host, ['read', '']);
+  return runLockScript(host, ['read', '']);
 }
 
 /** Does nothing if another process holds the lock. */
 export function renewLock(host: Host, own: LockHolder): Promise<LockRecord | undefined> {
-  return operate(host, ['renew', own.id]);
+  return runLockScript(host, ['renew', own.id]);
 }
 
 /** @param replaced the ID of an existing lock that may be overwritten */
 export function takeLock(host: Host, own: LockHolder, replaced = ''): Promise<LockRecord | undefined> {
-  return operate(host, ['take', own.id, replaced, JSON.stringify(own)]);
+  return runLockScript(host, ['take', own.id, replaced, JSON.stringify(own)]);
 }
 
 export function releaseLock(host: Host, own: LockHolder): Promise<LockRecord | undefined> {
-  return operate(host, ['release', own.id]);
+  return runLockScript(host, ['release', own.id]);
 }
 
-async function operate(host: Host, words: readonly string[]): Promise<LockRecord | undefined> {
-  const { stdout } = await host.run(['sh', '-c', SCRIPT, 'sh', ...words], { timeoutMs: TIMEOUT_MS });
+async function runLockScript(host: Host, words: readonly string[]): Promise<LockRecord | undefined> {
+  const { stdout } = await host.run(['sh', '-c', LOCK_SCRIPT, 'sh', ...words], {
+    timeoutMs: LOCK_COMMAND_TIMEOUT_MS,
+  });
   const [silentS, id = '', record = ''] = stdout.split('\n');
-  return id === '' ? undefined : { ...holderIn(record), id, silentS: Number(silentS) };
+  return id === '' ? undefined : { ...parseLockHolder(record), id, silentS: Number(silentS) };
 }
 
 /** A record that a full disk has truncated still counts as a lock, with an unknown holder. */
-function holderIn(text: string): Omit<LockHolder, 'id'> {
+function parseLockHolder(text: string): Omit<LockHolder, 'id'> {
   try {
-    return holder.parse(JSON.parse(text));
+    return lockHolderSchema.parse(JSON.parse(text));
   } catch {
     return { what: 'a run', who: 'an unknown user', since: 'an unknown time' };
   }

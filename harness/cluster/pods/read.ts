@@ -1,29 +1,29 @@
 // Reads the pods of all namespaces, page by page, and keeps only the fields that the model needs.
 import type * as k8s from '@kubernetes/client-node';
-import { listAt, listNodes, unless } from '../../kube/calls.ts';
-import type { Api } from '../../kube/client.ts';
-import { isApplication, ownerOf, SCALED } from '../../domain/owners.ts';
+import { listObjectsAtPath, listNodes, ignoreHttpStatus } from '../../kube/calls.ts';
+import type { KubeApi } from '../../kube/client.ts';
+import { isApplicationPod, owningWorkloadOf, REPLICATED_WORKLOAD_PATHS } from '../../domain/owners.ts';
 import {
   type ClusterPods,
-  CORDONED,
+  CORDON_TAINT,
   type PodFacts,
   type PodNode,
   type PodSpec,
-  type Volume,
+  type PodVolume,
   type WorkloadFacts,
 } from '../../domain/pods.ts';
-import { isUnread, type Section } from '../../domain/snapshot.ts';
+import { isUnread, type SnapshotSection } from '../../domain/snapshot.ts';
 import type { JournalWriter } from '../../record/events.ts';
 import type { RunClock } from '../../util/clock.ts';
-import { groupedBy } from '../../util/grouped.ts';
-import { Coverage } from '../inspection/coverage.ts';
+import { groupBy } from '../../util/grouped.ts';
+import { InspectionCoverage } from '../inspection/coverage.ts';
 import { readPodWebhooks } from '../inspection/webhooks.ts';
 import { readPodBudgets } from '../inspection/workloads.ts';
-import { isPodReady, isReady } from '../state/readiness.ts';
-import { resourcesOf, specOf } from './spec.ts';
+import { isPodReady, hasReadyCondition } from '../state/readiness.ts';
+import { parseResources, schedulingSpecOf } from './spec.ts';
 import { readVolumes } from './volumes.ts';
 
-const UNFINISHED = '/api/v1/pods?fieldSelector=status.phase!%3DSucceeded,status.phase!%3DFailed';
+const UNFINISHED_PODS_PATH = '/api/v1/pods?fieldSelector=status.phase!%3DSucceeded,status.phase!%3DFailed';
 
 interface ListedPod extends Pick<WorkloadFacts, 'kind' | 'name' | 'isIgnored'> {
   readonly pod: PodFacts;
@@ -36,46 +36,48 @@ interface ListedPod extends Pick<WorkloadFacts, 'kind' | 'name' | 'isIgnored'> {
  * @param known the nodes, if the caller has already listed them
  */
 export async function readPods(
-  api: Api,
-  coverage = new Coverage(),
-  known?: Section<readonly k8s.V1Node[]>,
-): Promise<Section<ClusterPods>> {
+  api: KubeApi,
+  coverage = new InspectionCoverage(),
+  known?: SnapshotSection<readonly k8s.V1Node[]>,
+): Promise<SnapshotSection<ClusterPods>> {
   const nodes = known ?? (await coverage.read('nodes', () => listNodes(api), 'list nodes'));
   if (isUnread(nodes)) return nodes;
-  return coverage.of('pods').read('applications', () => podsOn(api, nodes), 'list pods');
+  return coverage.of('pods').read('applications', () => readClusterPods(api, nodes), 'list pods');
 }
 
 /**
  * Writes the pods to the journal, so that the report can compare predicted and actual workload losses. If the pods cannot be read, the
  * report has no predictions.
  */
-export async function recordPods(api: Api, journal: JournalWriter, clock: RunClock): Promise<void> {
+export async function recordPods(api: KubeApi, journal: JournalWriter, clock: RunClock): Promise<void> {
   const pods = await readPods(api);
   if (!isUnread(pods)) journal.append({ type: 'pods', atMs: clock.now(), pods });
 }
 
-async function podsOn(api: Api, nodes: readonly k8s.V1Node[]): Promise<ClusterPods> {
+async function readClusterPods(api: KubeApi, nodes: readonly k8s.V1Node[]): Promise<ClusterPods> {
   const [specs, indexes] = [new Array<PodSpec>(), new Map<string, number>()];
   const indexOf = (spec: PodSpec): number => {
     const key = JSON.stringify(spec);
     if (!indexes.has(key)) indexes.set(key, specs.push(spec) - 1);
     return indexes.get(key) ?? 0;
   };
-  const parts = new Coverage();
+  const parts = new InspectionCoverage();
   const [pods, templates, volumes, webhooks, budgets] = await Promise.all([
-    listAt(api, UNFINISHED, (pod: k8s.V1Pod) => listed(pod, indexOf(specOf(pod)))),
-    readTemplates(api),
+    listObjectsAtPath(api, UNFINISHED_PODS_PATH, (pod: k8s.V1Pod) =>
+      toListedPod(pod, indexOf(schedulingSpecOf(pod))),
+    ),
+    readPodTemplates(api),
     parts.read('volumes', () => readVolumes(api, nodes), 'list persistentvolumes'),
     parts.read('webhooks', () => readPodWebhooks(api), 'list webhook configurations'),
     parts.read('disruption budgets', () => readPodBudgets(api), 'list poddisruptionbudgets'),
   ]);
   const withVolumes = ({ pod, claims }: ListedPod): PodFacts => {
-    const own = claims.map((claim): Volume =>
+    const own = claims.map((claim): PodVolume =>
       isUnread(volumes) ? volumes : (volumes.get(claim) ?? { unread: `its claim ${claim} has no volume` }),
     );
     return own.length === 0 ? pod : { ...pod, volumes: own };
   };
-  const workloads = [...groupedBy(pods, ({ kind, name }) => `${kind} ${name}`).values()].flatMap((same) =>
+  const workloads = [...groupBy(pods, ({ kind, name }) => `${kind} ${name}`).values()].flatMap((same) =>
     same.slice(0, 1).map(({ kind, name, isIgnored }): WorkloadFacts => ({
       kind,
       name,
@@ -84,36 +86,36 @@ async function podsOn(api: Api, nodes: readonly k8s.V1Node[]): Promise<ClusterPo
       pods: same.map(withVolumes),
     })),
   );
-  return { nodes: nodes.map(podNode), workloads, specs, webhooks, budgets };
+  return { nodes: nodes.map(toPodNode), workloads, specs, webhooks, budgets };
 }
 
-function listed(pod: k8s.V1Pod, spec: number): ListedPod {
+function toListedPod(pod: k8s.V1Pod, spec: number): ListedPod {
   const { metadata = {}, spec: { nodeName: node, volumes = [] } = {} } = pod;
   const { namespace = '', name = '', deletionTimestamp, ownerReferences } = metadata;
   const owned = { metadata, ...(pod.spec && { spec: pod.spec }) };
-  const [kind, owner] = ownerOf(owned);
+  const [kind, owner] = owningWorkloadOf(owned);
   return {
     kind: ownerReferences?.[0]?.kind === 'Node' ? 'Node' : kind,
     name: `${namespace}/${owner}`,
-    ...(!isApplication(owned) && { isIgnored: true }),
+    ...(!isApplicationPod(owned) && { isIgnored: true }),
     pod: { name, node, isReady: isPodReady(pod), ...(deletionTimestamp && { isEnding: true }), spec },
     claims: volumes.flatMap(({ persistentVolumeClaim: one }) => (one ? `${namespace}/${one.claimName}` : [])),
   };
 }
 
-type Template = Pick<WorkloadFacts, 'nodeName' | 'unreadTemplate'>;
+type PodTemplateFacts = Pick<WorkloadFacts, 'nodeName' | 'unreadTemplate'>;
 
 /**
  * Reads the `nodeName` in each workload's pod template, because a pod does not show whether the scheduler or its template chose the node.
  */
-async function readTemplates(api: Api): Promise<(kind: string, name: string) => Template> {
-  const lists = Object.entries(SCALED).map(async ([kind, path]) => {
-    const listing = listAt(api, path, ({ metadata, spec }: k8s.V1Deployment) => {
+async function readPodTemplates(api: KubeApi): Promise<(kind: string, name: string) => PodTemplateFacts> {
+  const lists = Object.entries(REPLICATED_WORKLOAD_PATHS).map(async ([kind, path]) => {
+    const listing = listObjectsAtPath(api, path, ({ metadata, spec }: k8s.V1Deployment) => {
       const { namespace = '', name = '' } = metadata ?? {};
       const key = [namespace, name].join('/');
       return [key, spec?.template.spec?.nodeName] as const;
     });
-    const nodes = await listing.catch(unless(403, 404));
+    const nodes = await listing.catch(ignoreHttpStatus(403, 404));
     return [kind, nodes && new Map(nodes)] as const;
   });
   const byKind = new Map(await Promise.all(lists));
@@ -123,17 +125,17 @@ async function readTemplates(api: Api): Promise<(kind: string, name: string) => 
       : { nodeName: byKind.get(kind)?.get(name) };
 }
 
-function podNode({ metadata, spec, status }: k8s.V1Node): PodNode {
+function toPodNode({ metadata, spec, status }: k8s.V1Node): PodNode {
   const isCordoned = spec?.unschedulable === true;
   const taints = (spec?.taints ?? [])
-    .filter(({ key, effect }) => effect !== 'PreferNoSchedule' && key !== CORDONED.key)
+    .filter(({ key, effect }) => effect !== 'PreferNoSchedule' && key !== CORDON_TAINT.key)
     .map(({ key, value, effect }) => ({ key, value, effect }));
   return {
     name: metadata?.name ?? '',
     labels: metadata?.labels ?? {},
-    taints: isCordoned ? [...taints, CORDONED] : taints,
-    allocatable: resourcesOf(status?.allocatable),
-    isReady: isReady(status),
+    taints: isCordoned ? [...taints, CORDON_TAINT] : taints,
+    allocatable: parseResources(status?.allocatable),
+    isReady: hasReadyCondition(status),
     isCordoned,
   };
 }

@@ -1,32 +1,39 @@
 // Reads the properties of persistent volumes that tie pods to nodes.
 import type * as k8s from '@kubernetes/client-node';
-import { listAt } from '../../kube/calls.ts';
-import type { Api } from '../../kube/client.ts';
-import type { Volume } from '../../domain/pods.ts';
-import type { NodeTerm } from '../../domain/selectors.ts';
+import { listObjectsAtPath } from '../../kube/calls.ts';
+import type { KubeApi } from '../../kube/client.ts';
+import type { PodVolume } from '../../domain/pods.ts';
+import type { NodeSelectorTerm } from '../../domain/selectors.ts';
 import { ZONE_LABEL } from '../../domain/zones.ts';
 
 /** Returns the volumes, keyed by the "<namespace>/<name>" of their claims. */
 export async function readVolumes(
-  api: Api,
+  api: KubeApi,
   nodes: readonly k8s.V1Node[],
-): Promise<ReadonlyMap<string, Volume>> {
+): Promise<ReadonlyMap<string, PodVolume>> {
   const attached = new Set(
     nodes.flatMap(({ status }) => status?.volumesAttached ?? []).map(({ name }) => name),
   );
-  const claimed = await listAt(api, '/api/v1/persistentvolumes', (volume: k8s.V1PersistentVolume) => {
-    const { namespace = '', name = '' } = volume.spec?.claimRef ?? {};
-    const found: Volume = {
-      nodeTerms: termsOf(volume),
-      ...(isExclusive(volume, attached) && { isExclusive: true }),
-    };
-    return volume.status?.phase === 'Released' ? [] : [[`${namespace}/${name}`, found] as const];
-  });
+  const claimed = await listObjectsAtPath(
+    api,
+    '/api/v1/persistentvolumes',
+    (volume: k8s.V1PersistentVolume) => {
+      const { namespace = '', name = '' } = volume.spec?.claimRef ?? {};
+      const found: PodVolume = {
+        nodeTerms: volumeNodeTerms(volume),
+        ...(isSingleNodeVolume(volume, attached) && { isExclusive: true }),
+      };
+      return volume.status?.phase === 'Released' ? [] : [[`${namespace}/${name}`, found] as const];
+    },
+  );
   return new Map(claimed.flat());
 }
 
 /** Older cloud volumes have no node affinity. Their zones are in a label, separated by two underscores. */
-function termsOf({ metadata, spec }: k8s.V1PersistentVolume): readonly NodeTerm[] | undefined {
+function volumeNodeTerms({
+  metadata,
+  spec,
+}: k8s.V1PersistentVolume): readonly NodeSelectorTerm[] | undefined {
   const zones =
     metadata?.labels?.[ZONE_LABEL] ?? metadata?.labels?.['failure-domain.beta.kubernetes.io/zone'];
   const byLabel = zones
@@ -39,7 +46,7 @@ function termsOf({ metadata, spec }: k8s.V1PersistentVolume): readonly NodeTerm[
  * Returns true if only one node at a time can use the volume. Kubernetes detaches such a volume only after its pod has ended, which a dead
  * node never reports.
  */
-function isExclusive({ spec }: k8s.V1PersistentVolume, attached: ReadonlySet<string>): boolean {
+function isSingleNodeVolume({ spec }: k8s.V1PersistentVolume, attached: ReadonlySet<string>): boolean {
   const { accessModes = [], csi, nfs, cephfs, hostPath, local } = spec ?? {};
   if (accessModes.includes('ReadWriteOncePod')) return true;
   if (accessModes.some((mode) => mode.endsWith('Many')) || (nfs ?? cephfs ?? hostPath ?? local)) return false;

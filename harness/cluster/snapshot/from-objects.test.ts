@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { ifRead, isUnread } from '../../domain/snapshot.ts';
-import { type Objects, stateIn } from './from-objects.ts';
+import { valueIfRead, isUnread } from '../../domain/snapshot.ts';
+import { type ControlPlaneObjects, clusterStateFromObjects } from './from-objects.ts';
 
 const HOSTS = ['a', 'b', 'c'];
 const addressOf = (host: string): string => `192.0.2.${HOSTS.indexOf(host) + 1}`;
 
 /** The node c and its pod of etcd are Ready, but its apiserver has dropped out of the Service. */
-function objectsWith(isApiserverPodReady: boolean): Objects {
+function objectsWith(isApiserverPodReady: boolean): ControlPlaneObjects {
   return {
     version: 'v1.34.3',
     listed: ['a', 'b'].map((host) => ({ address: addressOf(host), port: 6443 })),
@@ -33,7 +33,7 @@ function objectsWith(isApiserverPodReady: boolean): Objects {
 test.each([true, false])(
   'the member on a host that may have just died is unknown, whatever its kubelet reported last (%s)',
   (isApiserverPodReady) => {
-    const members = ifRead(stateIn(objectsWith(isApiserverPodReady), []).etcd) ?? [];
+    const members = valueIfRead(clusterStateFromObjects(objectsWith(isApiserverPodReady), []).etcd) ?? [];
     const healths = members.map(({ health }) => (isUnread(health) ? 'unknown' : health));
     expect(healths).toEqual(['healthy', 'healthy', 'unknown']);
   },

@@ -3,67 +3,71 @@ import type * as k8s from '@kubernetes/client-node';
 import type { Description, HostPlan, HostRole } from '../../domain/description.ts';
 import { distributionNamedIn } from '../../domain/distributions.ts';
 import { isLoopbackUrl } from '../../domain/facts.ts';
-import type { Apiserver, AskedApiserver, ProgramFacts } from '../../domain/inspection.ts';
+import type { ApiserverAddress, TestedApiserver, ProgramFacts } from '../../domain/inspection.ts';
 import {
   type ClusterState,
   type EtcdMember,
   type Health,
-  ifRead,
+  valueIfRead,
   isBroken,
   isUnread,
-  type Section,
+  type SnapshotSection,
 } from '../../domain/snapshot.ts';
-import { hostOf } from '../../util/host-of-url.ts';
-import { isReady } from '../state/readiness.ts';
-import type { Basics } from './api-sections.ts';
+import { hostnameOfUrl } from '../../util/host-of-url.ts';
+import { hasReadyCondition } from '../state/readiness.ts';
+import type { NodesAndPrograms } from './api-sections.ts';
 
-const ROLE = 'node-role.kubernetes.io/';
-const CONTROL_PLANE_LABELS = [`${ROLE}control-plane`, `${ROLE}master`, `${ROLE}controlplane`];
+const NODE_ROLE_LABEL_PREFIX = 'node-role.kubernetes.io/';
+const CONTROL_PLANE_LABELS = [
+  `${NODE_ROLE_LABEL_PREFIX}control-plane`,
+  `${NODE_ROLE_LABEL_PREFIX}master`,
+  `${NODE_ROLE_LABEL_PREFIX}controlplane`,
+];
 /**
  * Matches version strings and node labels of managed Kubernetes: EKS, GKE, AKS, DigitalOcean, Linode, Oracle, Scaleway, IBM, Alibaba and
  * Gardener.
  */
-const PROVIDERS =
+const MANAGED_PROVIDER_PATTERN =
   /-(eks|gke|aliyun)[-.]|eks\.amazonaws\.com|cloud\.google\.com\/gke|kubernetes\.azure\.com|doks\.digitalocean\.com|lke\.linode\.com|oke\.oraclecloud\.com|k8s\.scaleway\.com|ibm-cloud\.kubernetes\.io|worker\.gardener\.cloud/;
-export const NO_APISERVERS =
+export const NO_APISERVERS_MESSAGE =
   'each apiserver: needs their addresses, but no node runs one, and the Service kubernetes does not list several. Perhaps the control plane is managed';
-const NO_MEMBERS =
+const NO_ETCD_MEMBERS_MESSAGE =
   "etcd's members: they have no pods in kube-system; needs their hosts (holdfast attach, then holdfast lint --cluster)";
-const MAY_BE_OLD =
+const STALE_NODE_STATUS_MESSAGE =
   'the apiserver on its host does not answer, so the status of that node may be old; holdfast lint --cluster asks the member';
 
-export interface Objects extends Basics {
+export interface ControlPlaneObjects extends NodesAndPrograms {
   readonly version: string;
   /** The apiservers in the Endpoints of the `kubernetes` Service. */
-  readonly listed: Section<readonly Omit<Apiserver, 'host'>[]>;
+  readonly listed: SnapshotSection<readonly Omit<ApiserverAddress, 'host'>[]>;
 }
 
-export function isManaged({ nodes, programs, version }: Objects): boolean {
-  const all = ifRead(nodes) ?? [];
+export function isManagedControlPlane({ nodes, programs, version }: ControlPlaneObjects): boolean {
+  const all = valueIfRead(nodes) ?? [];
   const marks = all.flatMap(({ metadata, status }) => [
     status?.nodeInfo?.kubeletVersion,
     ...Object.keys(metadata?.labels ?? {}),
   ]);
-  const hasOwn = all.some(isControlPlane) || (ifRead(programs) ?? []).length > 0;
-  return !hasOwn && PROVIDERS.test([version, ...new Set(marks)].join(' '));
+  const hasOwn = all.some(isControlPlaneNode) || (valueIfRead(programs) ?? []).length > 0;
+  return !hasOwn && MANAGED_PROVIDER_PATTERN.test([version, ...new Set(marks)].join(' '));
 }
 
-function isControlPlane({ metadata }: k8s.V1Node): boolean {
+function isControlPlaneNode({ metadata }: k8s.V1Node): boolean {
   return CONTROL_PLANE_LABELS.some((label) => label in (metadata?.labels ?? {}));
 }
 
-function addressesOf({ status }: k8s.V1Node): readonly string[] {
+function nodeAddresses({ status }: k8s.V1Node): readonly string[] {
   return status?.addresses?.map(({ address }) => address) ?? [];
 }
 
-function programsNamed({ programs }: Basics, wanted: string): readonly ProgramFacts[] {
-  return (ifRead(programs) ?? []).filter(({ name }) => name === wanted);
+function programsNamed({ programs }: NodesAndPrograms, wanted: string): readonly ProgramFacts[] {
+  return (valueIfRead(programs) ?? []).filter(({ name }) => name === wanted);
 }
 
 /** Returns the name of the node with this address, or undefined if there is none. */
-function hostAt(objects: Basics, address: string): string | undefined {
-  const nodes = ifRead(objects.nodes) ?? [];
-  const node = nodes.find((one) => one.metadata?.name === address || addressesOf(one).includes(address));
+function nodeNameAtAddress(objects: NodesAndPrograms, address: string): string | undefined {
+  const nodes = valueIfRead(objects.nodes) ?? [];
+  const node = nodes.find((one) => one.metadata?.name === address || nodeAddresses(one).includes(address));
   return (
     node?.metadata?.name ??
     programsNamed(objects, 'kube-apiserver').find(({ flags }) => flags['advertise-address'] === address)?.host
@@ -71,14 +75,16 @@ function hostAt(objects: Basics, address: string): string | undefined {
 }
 
 /** Returns the apiservers that the `kubernetes` Service lists, and the apiservers that have dropped out of it. */
-export function apiserversIn(objects: Objects): readonly (Apiserver & { readonly isListed: boolean })[] {
-  const listed = (ifRead(objects.listed) ?? []).map((one) => ({
+export function apiserversFromObjects(
+  objects: ControlPlaneObjects,
+): readonly (ApiserverAddress & { readonly isListed: boolean })[] {
+  const listed = (valueIfRead(objects.listed) ?? []).map((one) => ({
     ...one,
-    host: hostAt(objects, one.address) ?? one.address,
+    host: nodeNameAtAddress(objects, one.address) ?? one.address,
     isListed: true,
   }));
   const pods = programsNamed(objects, 'kube-apiserver');
-  const nodes = (ifRead(objects.nodes) ?? []).filter(isControlPlane);
+  const nodes = (valueIfRead(objects.nodes) ?? []).filter(isControlPlaneNode);
   const expected = new Set([
     ...nodes.map(({ metadata }) => metadata?.name ?? ''),
     ...pods.map(({ host }) => host),
@@ -89,7 +95,7 @@ export function apiserversIn(objects: Objects): readonly (Apiserver & { readonly
   const known = expected.size > 0 ? listed.filter(({ host }) => expected.has(host)) : listed;
   const missing = [...expected].filter((host) => known.every((one) => one.host !== host));
   const others = missing.map((host) => {
-    const [own = host] = nodes.filter(({ metadata }) => metadata?.name === host).flatMap(addressesOf);
+    const [own = host] = nodes.filter(({ metadata }) => metadata?.name === host).flatMap(nodeAddresses);
     const address = pods.find((pod) => pod.host === host)?.flags['advertise-address'] ?? own;
     return { host, address, port: listed[0]?.port ?? 443, isListed: false };
   });
@@ -97,10 +103,17 @@ export function apiserversIn(objects: Objects): readonly (Apiserver & { readonly
 }
 
 /** Returns the hosts of the etcd members that an apiserver uses, or undefined if any member does not run on a node. */
-function serversOf(objects: Basics, { host, flags }: ProgramFacts): readonly string[] | undefined {
+function etcdHostsOfApiserver(
+  objects: NodesAndPrograms,
+  { host, flags }: ProgramFacts,
+): readonly string[] | undefined {
   const urls = (flags['etcd-servers'] ?? '').split(',');
   const hosts = urls.map((url) =>
-    isLoopbackUrl(url) ? host : URL.canParse(url) ? hostAt(objects, hostOf(new URL(url))) : undefined,
+    isLoopbackUrl(url)
+      ? host
+      : URL.canParse(url)
+        ? nodeNameAtAddress(objects, hostnameOfUrl(new URL(url)))
+        : undefined,
   );
   return hosts.every((one) => one !== undefined) ? hosts : undefined;
 }
@@ -108,23 +121,25 @@ function serversOf(objects: Basics, { host, flags }: ProgramFacts): readonly str
 /**
  * Returns the nodes that have an etcd pod or the etcd role label of k3s and RKE2, plus the nodes that apiservers list in --etcd-servers.
  */
-function etcdHostsIn(objects: Basics): readonly string[] {
-  const labelled = (ifRead(objects.nodes) ?? []).filter(
-    ({ metadata }) => `${ROLE}etcd` in (metadata?.labels ?? {}),
+function etcdHostsFromObjects(objects: NodesAndPrograms): readonly string[] {
+  const labelled = (valueIfRead(objects.nodes) ?? []).filter(
+    ({ metadata }) => `${NODE_ROLE_LABEL_PREFIX}etcd` in (metadata?.labels ?? {}),
   );
   const seen = [
     ...programsNamed(objects, 'etcd').map(({ host }) => host),
     ...labelled.map(({ metadata }) => metadata?.name ?? ''),
   ];
-  const used = programsNamed(objects, 'kube-apiserver').flatMap((one) => serversOf(objects, one) ?? []);
+  const used = programsNamed(objects, 'kube-apiserver').flatMap(
+    (one) => etcdHostsOfApiserver(objects, one) ?? [],
+  );
   return seen.length === 0 ? [] : [...new Set([...seen, ...used])].sort();
 }
 
 /** @param known the part of the description that comes from the kubeconfig */
-export function designIn(objects: Objects, known: Description): Description {
-  const apiservers = isManaged(objects) ? [] : apiserversIn(objects);
-  const members = etcdHostsIn(objects);
-  const nodes = ifRead(objects.nodes) ?? [];
+export function descriptionFromObjects(objects: ControlPlaneObjects, known: Description): Description {
+  const apiservers = isManagedControlPlane(objects) ? [] : apiserversFromObjects(objects);
+  const members = etcdHostsFromObjects(objects);
+  const nodes = valueIfRead(objects.nodes) ?? [];
   const names = new Set([
     ...apiservers.map(({ host }) => host),
     ...members,
@@ -143,7 +158,7 @@ export function designIn(objects: Objects, known: Description): Description {
   const servers = apiservers.flatMap(({ host }) => {
     const pod = pods.find((one) => one.host === host);
     const used = pod
-      ? serversOf(objects, pod)
+      ? etcdHostsOfApiserver(objects, pod)
       : pods.length === 0 && members.includes(host)
         ? [host]
         : undefined;
@@ -164,31 +179,34 @@ export function designIn(objects: Objects, known: Description): Description {
 }
 
 /** @param answers the check results of the apiservers that could be reached directly */
-export function stateIn(objects: Objects, answers: readonly AskedApiserver[]): Omit<ClusterState, 'holders'> {
-  const all = apiserversIn(objects);
+export function clusterStateFromObjects(
+  objects: ControlPlaneObjects,
+  answers: readonly TestedApiserver[],
+): Omit<ClusterState, 'holders'> {
+  const all = apiserversFromObjects(objects);
   const apiservers = all.map((one) => ({ host: one.host, health: healthOfApiserver(objects, one, answers) }));
   const { nodes, programs, listed } = objects;
-  const etcd = etcdHostsIn(objects).map((host): EtcdMember => {
-    const health = healthOfMember(objects, host, apiservers.find((one) => one.host === host)?.health);
+  const etcd = etcdHostsFromObjects(objects).map((host): EtcdMember => {
+    const health = healthOfEtcdMember(objects, host, apiservers.find((one) => one.host === host)?.health);
     return { id: host, name: host, host, isVoter: true, health };
   });
   const hidden = [nodes, programs, listed].find(isUnread);
   return {
-    apiservers: all.length > 0 ? apiservers : (hidden ?? { unread: NO_APISERVERS }),
-    etcd: etcd.length > 0 ? etcd : (hidden ?? { unread: NO_MEMBERS }),
+    apiservers: all.length > 0 ? apiservers : (hidden ?? { unread: NO_APISERVERS_MESSAGE }),
+    etcd: etcd.length > 0 ? etcd : (hidden ?? { unread: NO_ETCD_MEMBERS_MESSAGE }),
   };
 }
 
 /** Returns undefined if the node is unknown or the nodes could not be listed. */
-function isNodeReady({ nodes }: Basics, host: string): boolean | undefined {
-  const node = ifRead(nodes)?.find(({ metadata }) => metadata?.name === host);
-  return node && isReady(node.status);
+function isNodeReady({ nodes }: NodesAndPrograms, host: string): boolean | undefined {
+  const node = valueIfRead(nodes)?.find(({ metadata }) => metadata?.name === host);
+  return node && hasReadyCondition(node.status);
 }
 
 function healthOfApiserver(
-  objects: Objects,
-  { host, isListed }: Apiserver & { readonly isListed: boolean },
-  answers: readonly AskedApiserver[],
+  objects: ControlPlaneObjects,
+  { host, isListed }: ApiserverAddress & { readonly isListed: boolean },
+  answers: readonly TestedApiserver[],
 ): Health {
   const readiness = (name: string) =>
     answers.find((one) => one.host === name)?.answers.find(({ kind }) => kind === 'ready')?.outcome;
@@ -197,27 +215,33 @@ function healthOfApiserver(
   const pod = programsNamed(objects, 'kube-apiserver').find((one) => one.host === host);
   // An apiserver renews its entry in the `kubernetes` Service through etcd, and the entry expires 15 s after the apiserver stops.
   if (isListed) {
-    const isOddOne = answers.some((one) => readiness(one.host) === 'ok');
+    const doOthersRespond = answers.some((one) => readiness(one.host) === 'ok');
     if (pod?.isRunning === false && isNodeReady(objects, host) !== false)
       return { broken: 'has no pod that is ready' };
-    return isOddOne ? { unread: 'it does not answer you, although others do' } : 'healthy';
+    return doOthersRespond ? { unread: 'it does not answer you, although others do' } : 'healthy';
   }
-  if (apiserversIn(objects).some((one) => one.isListed))
+  if (apiserversFromObjects(objects).some((one) => one.isListed))
     return { broken: 'has dropped out of the Service kubernetes' };
   if (isNodeReady(objects, host) === false || pod?.isRunning === false)
     return { broken: 'has no pod that is ready' };
   return pod ? 'healthy' : { unread: 'the Service kubernetes does not list the address of its node' };
 }
 
-function healthOfMember(objects: Objects, host: string, ofApiserver: Health | undefined): Health {
+function healthOfEtcdMember(
+  objects: ControlPlaneObjects,
+  host: string,
+  apiserverHealth: Health | undefined,
+): Health {
   const pods = programsNamed(objects, 'etcd');
   const pod = pods.find((one) => one.host === host);
   if (isNodeReady(objects, host) === false) {
-    const isAlive = ofApiserver !== undefined && !isBroken(ofApiserver);
+    const isAlive = apiserverHealth !== undefined && !isBroken(apiserverHealth);
     return isAlive ? { unread: 'its kubelet does not report' } : { broken: 'is on a node that is not Ready' };
   }
   if (pods.length > 0 && !pod?.isRunning) return { broken: pod ? 'has no pod that is ready' : 'has no pod' };
   // The pod's status may be stale: a node and its pods stay Ready for most of a minute after the host dies, or after the apiserver that its
   // kubelet uses dies.
-  return ofApiserver === undefined || ofApiserver === 'healthy' ? 'healthy' : { unread: MAY_BE_OLD };
+  return apiserverHealth === undefined || apiserverHealth === 'healthy'
+    ? 'healthy'
+    : { unread: STALE_NODE_STATUS_MESSAGE };
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { loadTopology } from '../../config/read-topology.ts';
-import type { Holder } from '../../domain/snapshot.ts';
-import { readHolders } from './holders.ts';
+import type { VipHostState } from '../../domain/snapshot.ts';
+import { readVipCandidateStates } from './holders.ts';
 
 const { topology: reference } = loadTopology();
 const balancer = { noticeMs: 3000, port: 8443 };
@@ -36,10 +36,10 @@ const HEALTHY = {
   sockets: '00000000:20FB\n',
 };
 
-async function standbyWith(changes: Partial<typeof HEALTHY>): Promise<Holder | undefined> {
+async function standbyWith(changes: Partial<typeof HEALTHY>): Promise<VipHostState | undefined> {
   const read = (host: string) =>
     Promise.resolve(new Map(Object.entries({ ...HEALTHY, ...(host === STANDBY && changes) })));
-  return (await readHolders({ topology, read })).find(({ host }) => host === STANDBY);
+  return (await readVipCandidateStates({ topology, read })).find(({ host }) => host === STANDBY);
 }
 
 test.each([

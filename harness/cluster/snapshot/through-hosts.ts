@@ -1,36 +1,47 @@
 // Takes a snapshot of a lab or an attached cluster, from its API and its hosts, without changing anything.
-import { apiBackendsIn } from '../../config/haproxy/api-backends.ts';
+import { findApiBackends } from '../../config/haproxy/api-backends.ts';
 import { readHaproxyFile } from '../../config/haproxy/haproxy-file.ts';
 import { readNginxFile } from '../../config/nginx/nginx-file.ts';
-import { clientOn } from '../../kube/client.ts';
+import { createApiserverClient } from '../../kube/client.ts';
 import type { BalancerFile } from '../../domain/balancer.ts';
-import { type Description, type HostPlan, hostsWithRole, vipHosts } from '../../domain/description.ts';
-import { endpointPort, endpointUrl, hasVipHolder, hasVrrp, rowOf } from '../../domain/facts.ts';
+import {
+  type Description,
+  type HostPlan,
+  hostsWithRole,
+  vipCandidateHosts,
+} from '../../domain/description.ts';
+import {
+  endpointPort,
+  endpointUrl,
+  hasVipHolder,
+  hasVrrp,
+  distributionLayoutOf,
+} from '../../domain/facts.ts';
 import type { InspectedHost } from '../../domain/inspection.ts';
 import type { LostFlag } from '../../domain/kubeadm-flags.ts';
 import {
   type ClusterState,
-  type DescribedSnapshot,
-  ifRead,
+  type SnapshotWithDesign,
+  valueIfRead,
   isUnread,
   type Snapshot,
 } from '../../domain/snapshot.ts';
-import { groupedBy } from '../../util/grouped.ts';
-import { count } from '../../util/text.ts';
+import { groupBy } from '../../util/grouped.ts';
+import { pluralize } from '../../util/text.ts';
 import type { Cluster } from '../cluster.ts';
 import type { ApiserverAccess } from '../inspection/apiservers.ts';
-import { type Coverage, sampleInWords, sampleOf } from '../inspection/coverage.ts';
-import { HAPROXY, inspectHost, NGINX } from '../inspection/hosts.ts';
-import { isPatched, readPatches } from '../inspection/kubeadm-config.ts';
-import { tryPaths } from '../inspection/paths.ts';
-import { tryVrrp } from '../inspection/vrrp-paths.ts';
-import { SERVICE_NAME } from '../survey/certified-name.ts';
+import { type InspectionCoverage, describeSample, evenlySpacedSample } from '../inspection/coverage.ts';
+import { HAPROXY_CONFIG_PATH, inspectHost, NGINX_CONFIG_PATH } from '../inspection/hosts.ts';
+import { isFlagSetByPatch, readKubeadmPatches } from '../inspection/kubeadm-config.ts';
+import { testNetworkPaths } from '../inspection/paths.ts';
+import { testVrrpPaths } from '../inspection/vrrp-paths.ts';
+import { KUBERNETES_SERVICE_NAME } from '../survey/certified-name.ts';
 import { type HostSurvey, surveyHost } from '../survey/host-survey.ts';
-import { readKeepalived } from '../survey/keepalived-reader.ts';
-import { readAnswers, readBasics, readObjects } from './api-sections.ts';
-import { readState } from './state.ts';
+import { readKeepalivedFromHosts } from '../survey/keepalived-reader.ts';
+import { readApiserverCheckResults, readNodesAndPrograms, readApiObjectSections } from './api-sections.ts';
+import { readControlPlaneState } from './state.ts';
 
-export interface Extent {
+export interface HostSnapshotOptions {
   /** The maximum number of workers to inspect. By default, all workers are inspected. */
   readonly maxWorkers?: number;
   /** The function that surveys a host. The default is `surveyHost`. */
@@ -40,37 +51,37 @@ export interface Extent {
 /** Takes a full snapshot, including the sections in which lint rules look for hidden defects. */
 export async function snapshotThroughHosts(
   cluster: Cluster,
-  coverage: Coverage,
-  extent: Extent = {},
-): Promise<DescribedSnapshot> {
+  coverage: InspectionCoverage,
+  extent: HostSnapshotOptions = {},
+): Promise<SnapshotWithDesign> {
   const { topology, credentials, testbed } = cluster;
   const { apiPort: port, endpointName = topology.vip.address } = topology.cluster;
   const access: ApiserverAccess = {
     api: cluster.patient,
     apiservers: cluster.masters.map(({ name: host, address }) => ({ host, address, port })),
     endpointNames: [endpointName],
-    clientOf: (server, how) => clientOn(server, credentials, { from: testbed.observer, ...how }),
+    clientOf: (server, how) => createApiserverClient(server, credentials, { from: testbed.observer, ...how }),
   };
-  const state = readState(cluster);
-  const basics = readBasics(access.api, coverage);
+  const state = readControlPlaneState(cluster);
+  const basics = readNodesAndPrograms(access.api, coverage);
   const [objects, answers, onHosts] = await Promise.all([
-    basics.then((read) => readObjects(access.api, read, coverage)),
-    basics.then((read) => readAnswers(access, read, coverage)),
-    readHosts(cluster, state, coverage, extent),
+    basics.then((read) => readApiObjectSections(access.api, read, coverage)),
+    basics.then((read) => readApiserverCheckResults(access, read, coverage)),
+    readHostSections(cluster, state, coverage, extent),
   ]);
   const { lostFlags, ...others } = objects;
-  const hosts = ifRead(onHosts.hosts) ?? [];
-  const mirrored = (ifRead((await basics).programs) ?? []).filter(({ host }) =>
+  const hosts = valueIfRead(onHosts.hosts) ?? [];
+  const mirrored = (valueIfRead((await basics).programs) ?? []).filter(({ host }) =>
     hosts.every((one) => one.host !== host),
   );
-  const isOfKubeadm = (topology.cluster.distribution ?? 'kubeadm') === 'kubeadm';
+  const isPlainKubeadm = (topology.cluster.distribution ?? 'kubeadm') === 'kubeadm';
   return {
     access: 'hosts',
     takenAtMs: Date.now(),
     design: topology,
     endpoint: endpointUrl(topology).replace(
       topology.vip.address,
-      endpointName === SERVICE_NAME ? topology.vip.address : endpointName,
+      endpointName === KUBERNETES_SERVICE_NAME ? topology.vip.address : endpointName,
     ),
     ...(await state),
     ...others,
@@ -79,43 +90,43 @@ export async function snapshotThroughHosts(
     programs: [...hosts.flatMap(({ programs }) => programs), ...mirrored],
     // Lost flags matter only with plain kubeadm. Other distributions, such as kubespray, regenerate kubeadm's configuration each time.
     ...(lostFlags &&
-      isOfKubeadm && {
-        lostFlags: isUnread(lostFlags) ? lostFlags : await withoutPatched(cluster, lostFlags, coverage),
+      isPlainKubeadm && {
+        lostFlags: isUnread(lostFlags) ? lostFlags : await omitPatchedFlags(cluster, lostFlags, coverage),
       }),
   };
 }
 
 /** Omits the flags that the kubeadm patches in `upgrade.flags` set again. */
-async function withoutPatched(
+async function omitPatchedFlags(
   { testbed, topology }: Cluster,
   lost: readonly LostFlag[],
-  coverage: Coverage,
+  coverage: InspectionCoverage,
 ): Promise<readonly LostFlag[]> {
-  const perHost = [...groupedBy(lost, ({ host }) => host)].map(async ([name, flags]) => {
+  const perHost = [...groupBy(lost, ({ host }) => host)].map(async ([name, flags]) => {
     if (!topology.hosts.some((plan) => plan.name === name)) return flags;
     const patches = await coverage
       .of('lostFlags', name)
-      .part(`the patches on ${name}`, () => readPatches(testbed.host(name), topology));
-    return flags.filter((flag) => !patches || !isPatched(flag, patches));
+      .readOptional(`the patches on ${name}`, () => readKubeadmPatches(testbed.host(name), topology));
+    return flags.filter((flag) => !patches || !isFlagSetByPatch(flag, patches));
   });
   return (await Promise.all(perHost)).flat();
 }
 
-async function readHosts(
+async function readHostSections(
   cluster: Cluster,
   state: Promise<ClusterState>,
-  coverage: Coverage,
-  { maxWorkers = Infinity, surveyOf = surveyHost }: Extent,
+  coverage: InspectionCoverage,
+  { maxWorkers = Infinity, surveyOf = surveyHost }: HostSnapshotOptions,
 ): Promise<Pick<Snapshot, 'hosts' | 'paths' | 'unreachable' | 'vrrp' | 'keepalivedFiles' | 'balancers'>> {
   const { testbed, topology } = cluster;
   const workers = topology.hosts.filter(({ roles }) => roles.every((role) => role === 'node'));
   const chosen = [
     ...topology.hosts.filter((plan) => !workers.includes(plan)),
-    ...sampleOf(workers, maxWorkers),
+    ...evenlySpacedSample(workers, maxWorkers),
   ];
   const surveyed = await Promise.all(
     chosen.map(({ name }) =>
-      coverage.of('hosts', name).part(`the files of ${name}`, () => surveyOf(testbed.host(name))),
+      coverage.of('hosts', name).readOptional(`the files of ${name}`, () => surveyOf(testbed.host(name))),
     ),
   );
   const surveys = surveyed.filter((survey) => survey !== undefined);
@@ -124,12 +135,12 @@ async function readHosts(
   const keepalived = hasVrrp(topology)
     ? await coverage
         .of('vrrp')
-        .read('keepalived', () => readKeepalived(cluster.masters.filter(isReached), topology))
+        .read('keepalived', () => readKeepalivedFromHosts(cluster.masters.filter(isReached), topology))
     : undefined;
-  const instances = ifRead(keepalived)?.vrrp ?? [];
-  const peers = state.then(etcdPeersIn);
+  const instances = valueIfRead(keepalived)?.vrrp ?? [];
+  const peers = state.then(etcdPeerAddresses);
   const reading = surveys.map((survey) =>
-    readHost(
+    inspectHostIfRoot(
       cluster,
       survey,
       instances.find(({ host }) => host === survey.name),
@@ -140,18 +151,20 @@ async function readHosts(
     ...surveys.map(({ name }) =>
       coverage
         .of('paths', name)
-        .part(`the paths from ${name}`, async () => tryPaths(testbed.host(name), topology, await peers)),
+        .readOptional(`the paths from ${name}`, async () =>
+          testNetworkPaths(testbed.host(name), topology, await peers),
+        ),
     ),
-    coverage.of('paths').part('the paths of VRRP', () => tryVrrp(testbed, instances)),
+    coverage.of('paths').readOptional('the paths of VRRP', () => testVrrpPaths(testbed, instances)),
   ];
   const hosts = (await Promise.all(reading)).flatMap((one) => one ?? []);
   const paths = (await Promise.all(trying)).flatMap((some) => some ?? []);
   const balancers = await coverage
     .of('balancers')
     .read('the balancers', () => readBalancers(cluster, surveys, hosts));
-  noteCoverage(topology, chosen, hosts, paths.length, coverage);
+  recordHostCoverage(topology, chosen, hosts, paths.length, coverage);
   const configured = new Set(instances.map(({ host }) => host)).size;
-  if (configured > 0) coverage.checked.push(`keepalived.conf of ${count(configured, 'host')}`);
+  if (configured > 0) coverage.checked.push(`keepalived.conf of ${pluralize(configured, 'host')}`);
   return {
     hosts,
     paths,
@@ -162,26 +175,26 @@ async function readHosts(
 }
 
 /** Returns the peer "address:port" of each voting etcd member, by host name. */
-function etcdPeersIn({ etcd }: ClusterState): ReadonlyMap<string, string> {
+function etcdPeerAddresses({ etcd }: ClusterState): ReadonlyMap<string, string> {
   return new Map(
-    (ifRead(etcd) ?? []).flatMap(({ host, peer, isVoter, name }) =>
+    (valueIfRead(etcd) ?? []).flatMap(({ host, peer, isVoter, name }) =>
       host && peer && isVoter && !name.includes('://') ? [[host, peer] as const] : [],
     ),
   );
 }
 
-async function readHost(
+async function inspectHostIfRoot(
   { testbed, topology }: Cluster,
   survey: HostSurvey,
   instance: Parameters<typeof inspectHost>[0]['instance'],
-  coverage: Coverage,
+  coverage: InspectionCoverage,
 ): Promise<InspectedHost | undefined> {
   const { name } = survey;
   if (!survey.isRoot) {
     coverage.needs(`the files of ${name}: needs root; set ssh: { sudo: true } in the inventory`);
     return undefined;
   }
-  const found = await coverage.part(`the files of ${name}`, () =>
+  const found = await coverage.readOptional(`the files of ${name}`, () =>
     inspectHost({ host: testbed.host(name), survey, topology, instance }),
   );
   for (const [, tool] of found?.facts.filter(([kind]) => kind === 'lacks') ?? []) {
@@ -200,36 +213,36 @@ async function readBalancers(
   hosts: readonly InspectedHost[],
 ): Promise<readonly BalancerFile[]> {
   if (!hasVipHolder(topology)) return [];
-  const reading = vipHosts(topology).map(async ({ name }) => {
+  const reading = vipCandidateHosts(topology).map(async ({ name }) => {
     const text = surveys.find((one) => one.name === name)?.haproxyCfg;
-    if (text) return [readHaproxyFile({ file: `${name}:${HAPROXY}`, text })];
+    if (text) return [readHaproxyFile({ file: `${name}:${HAPROXY_CONFIG_PATH}`, text })];
     const facts = hosts.find(({ host }) => host === name)?.facts ?? [];
     if (!facts.some(([kind, program]) => kind === 'proxy' && program === 'nginx')) return [];
     return [
       readNginxFile({
-        file: `${name}:${NGINX}`,
-        text: (await testbed.host(name).download(NGINX)).toString(),
+        file: `${name}:${NGINX_CONFIG_PATH}`,
+        text: (await testbed.host(name).download(NGINX_CONFIG_PATH)).toString(),
       }),
     ];
   });
   const port = topology.cluster.balancer?.port ?? endpointPort(topology);
   return (await Promise.all(reading))
     .flat()
-    .filter((one) => one.ports.includes(port) && apiBackendsIn([one]).length > 0);
+    .filter((one) => one.ports.includes(port) && findApiBackends([one]).length > 0);
 }
 
-function noteCoverage(
+function recordHostCoverage(
   topology: Description,
   chosen: readonly HostPlan[],
   hosts: readonly InspectedHost[],
   paths: number,
-  coverage: Coverage,
+  coverage: InspectionCoverage,
 ): void {
-  const { configuresEachBoot } = rowOf(topology);
+  const { configuresEachBoot } = distributionLayoutOf(topology);
   const read = configuresEachBoot ? 'flags and files' : 'flags, files and the next boot';
-  const which = `${hosts.length < chosen.length ? `${hosts.length} of ` : ''}${sampleInWords(chosen.length, topology.hosts.length, 'host')}`;
+  const which = `${hosts.length < chosen.length ? `${hosts.length} of ` : ''}${describeSample(chosen.length, topology.hosts.length, 'host')}`;
   coverage.checked.push(
-    `${read} of ${which}; ${count(paths, 'path')} between them`,
+    `${read} of ${which}; ${pluralize(paths, 'path')} between them`,
     ...hosts.flatMap(({ host, facts }) =>
       facts.flatMap(([kind, what]) => (kind === 'sampled' ? `${what ?? ''} on ${host}` : [])),
     ),

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Api } from '../../kube/client.ts';
+import type { KubeApi } from '../../kube/client.ts';
 import { unreadyWorkloads } from './application.ts';
 
 const workload = (name: string, spec: object, status: object): object => ({
@@ -23,7 +23,7 @@ test('a workload is ready once its controller has seen it and all its pods are',
     const items = ITEMS[/(\w+)\?labelSelector=holdfast.purpose%3Dapplication/.exec(path)?.[1] ?? ''];
     return Promise.resolve({ status: 200, body: JSON.stringify({ items }) });
   };
-  expect(await unreadyWorkloads({ request } as Api)).toEqual([
+  expect(await unreadyWorkloads({ request } as KubeApi)).toEqual([
     'deployments/shop/changed (1 of 1)',
     'statefulsets/shop/db (0 of 3)',
     'daemonsets/shop/agent (1 of 2)',

@@ -5,29 +5,29 @@ import { hostsWithRole } from '../../domain/description.ts';
 import { endpointPort } from '../../domain/facts.ts';
 import { filterAsync } from '../../util/filter-async.ts';
 
-const TIMEOUT_MS = 10_000;
-const HOLDS_VIP = 'ip -4 -oneline address | grep -qF " $1/"';
+const COMMAND_TIMEOUT_MS = 10_000;
+const HOLDS_VIP_COMMAND = 'ip -4 -oneline address | grep -qF " $1/"';
 
 /**
  * Deletes half-open connections from conntrack, which keeps them and their address translation for 120 s (nf_conntrack, SYN_SENT). A new
  * connection from the same source port would go to the same dead pod, even after the Service has recovered.
  * @param source limits the deletion to connections from this address
  */
-export async function forgetHalfOpenConnections(hosts: readonly Host[], source?: string): Promise<void> {
+export async function flushHalfOpenConnections(hosts: readonly Host[], source?: string): Promise<void> {
   const argv = ['conntrack', '-D', '-p', 'tcp', '--state', 'SYN_SENT', ...(source ? ['-s', source] : [])];
   // conntrack also exits with an error when no entry matches.
   const script = `! command -v conntrack || ${argv.join(' ')} || true`;
-  await Promise.all(hosts.map((host) => host.run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS })));
+  await Promise.all(hosts.map((host) => host.run(['sh', '-c', script], { timeoutMs: COMMAND_TIMEOUT_MS })));
 }
 
 /**
  * Kills connections that a former VIP holder opened with the VIP as their source address, as old kubelets do. Replies can no longer reach
  * these connections.
  */
-export async function endConnectionsFromVip(hosts: readonly Host[], vip: string): Promise<void> {
-  const script = `${HOLDS_VIP} || ss --kill --tcp --numeric src "$1" > /dev/null`;
+export async function killConnectionsFromVip(hosts: readonly Host[], vip: string): Promise<void> {
+  const script = `${HOLDS_VIP_COMMAND} || ss --kill --tcp --numeric src "$1" > /dev/null`;
   await Promise.all(
-    hosts.map((host) => host.run(['sh', '-c', script, 'sh', vip], { timeoutMs: TIMEOUT_MS })),
+    hosts.map((host) => host.run(['sh', '-c', script, 'sh', vip], { timeoutMs: COMMAND_TIMEOUT_MS })),
   );
 }
 
@@ -35,13 +35,13 @@ export async function endConnectionsFromVip(hosts: readonly Host[], vip: string)
  * Returns the control-plane nodes that no longer hold the VIP but still have an established client connection from it. Unreachable hosts
  * are omitted. Other sockets with the VIP are ignored, because every former holder keeps accepted and closed connections for minutes.
  */
-export async function withDeadConnections(testbed: Testbed): Promise<readonly string[]> {
+export async function findHostsWithDeadConnections(testbed: Testbed): Promise<readonly string[]> {
   const { topology } = testbed.descriptor;
-  const script = `${HOLDS_VIP} || ss --no-header --tcp --numeric state established src "$1" dst "$1:$2"`;
+  const script = `${HOLDS_VIP_COMMAND} || ss --no-header --tcp --numeric state established src "$1" dst "$1:$2"`;
   const argv = ['sh', '-c', script, 'sh', topology.vip.address, String(endpointPort(topology))];
   const masters = hostsWithRole(topology, 'master').map(({ name }) => testbed.host(name));
   const found = await filterAsync(masters, (host) =>
-    host.run(argv, { timeoutMs: TIMEOUT_MS }).then(
+    host.run(argv, { timeoutMs: COMMAND_TIMEOUT_MS }).then(
       ({ stdout }) => stdout !== '',
       () => false,
     ),

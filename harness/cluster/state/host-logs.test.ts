@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { FOUND, STACKED } from '../../../test/fixtures/runs/found-topology.ts';
 import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
-import type { Component } from '../../domain/description.ts';
+import type { ClusterComponent } from '../../domain/description.ts';
 import { collectHostLogs } from './host-logs.ts';
 
 const JOURNALCTL = `units=$(printf '%s\\n' "$@" | sed -n 's/^--unit=//p')
@@ -17,7 +17,7 @@ const PODS = [
   'ingress_haproxy-ingress-5d9f_4',
   'shop_checkout-7c2a_5',
 ];
-const COMPONENTS: readonly Component[] = [
+const COMPONENTS: readonly ClusterComponent[] = [
   { host: 'cp-a', program: 'kubelet', supervisor: 'systemd', unit: 'kubelet' },
   { host: 'cp-a', program: 'etcd', supervisor: 'static-pod', pod: 'etcd-cp-a' },
 ];

@@ -4,23 +4,23 @@ import { join } from 'node:path';
 import type { Testbed } from '../../hosts/provider.ts';
 import type { Description } from '../../domain/description.ts';
 import { asError } from '../../util/errors.ts';
-import { secretMask } from '../../util/secrets.ts';
-import { sourcesOn } from './program-logs.ts';
+import { createSecretMasker } from '../../util/secrets.ts';
+import { logSourcesOnHost } from './program-logs.ts';
 
 /** The command reads the journal of all boots, to include the time before a power cut. */
-const JOURNAL = ['journalctl', '--utc', '--no-pager', '--output=short-precise', '--lines=8000'];
-const KEEPALIVED = ['sh', '-c', 'cat /var/log/keepalived.log 2>/dev/null || true'];
+const JOURNALCTL_COMMAND = ['journalctl', '--utc', '--no-pager', '--output=short-precise', '--lines=8000'];
+const KEEPALIVED_LOG_COMMAND = ['sh', '-c', 'cat /var/log/keepalived.log 2>/dev/null || true'];
 /** A script that prints the end of pod logs. Its arguments are globs for the pods' log folders, which are named <namespace>_<pod>_<uid>. */
-const PODS = `cd /var/log/pods 2>/dev/null || exit 0
+const POD_LOGS_SCRIPT = `cd /var/log/pods 2>/dev/null || exit 0
 for pod in $*; do for log in "$pod"/*/*.log; do [ ! -e "$log" ] || { echo "==> $log"; tail -n 200 "$log"; }; done; done; true`;
 
 /** Maps the name of each log file to the command that prints its content. */
-type Logs = Readonly<Record<string, readonly string[]>>;
+type LogCommands = Readonly<Record<string, readonly string[]>>;
 
-const ALL_LOGS: Logs = {
-  'journal.log': JOURNAL,
-  'keepalived.log': KEEPALIVED,
-  'pods.log': ['sh', '-c', PODS, 'sh', '*'],
+const ALL_LOG_COMMANDS: LogCommands = {
+  'journal.log': JOURNALCTL_COMMAND,
+  'keepalived.log': KEEPALIVED_LOG_COMMAND,
+  'pods.log': ['sh', '-c', POD_LOGS_SCRIPT, 'sh', '*'],
 };
 
 /** If a log cannot be collected, its file contains the error. */
@@ -28,7 +28,7 @@ export async function collectHostLogs(
   { hosts, descriptor: { provider, topology } }: Pick<Testbed, 'hosts' | 'descriptor'>,
   folder: string,
 ): Promise<void> {
-  const withoutSecrets = secretMask();
+  const withoutSecrets = createSecretMasker();
   // A lab on the user's own hosts shares the systemd journal with sudo, cron and other programs, so only the cluster's logs are collected
   // there.
   const ownsHosts = topology.cluster.isLab && provider !== 'inventory';
@@ -36,7 +36,9 @@ export async function collectHostLogs(
     hosts.map(async (host) => {
       const hostFolder = join(folder, host.name);
       await mkdir(hostFolder, { recursive: true });
-      for (const [file, argv] of Object.entries(ownsHosts ? ALL_LOGS : clusterLogs(host.name, topology))) {
+      for (const [file, argv] of Object.entries(
+        ownsHosts ? ALL_LOG_COMMANDS : componentLogCommands(host.name, topology),
+      )) {
         const text = await host.run(argv, { timeoutMs: 20_000 }).then(
           ({ stdout }) => stdout,
           (thrown: unknown) => `not collected: ${asError(thrown).message}\n`,
@@ -51,16 +53,18 @@ export async function collectHostLogs(
  * Selects only the logs of the cluster's own components, because no mask can recognise every secret that applications and administrators
  * log.
  */
-function clusterLogs(host: string, topology: Description): Logs {
-  const places = [...new Set(sourcesOn(host, topology).map(({ place }) => place))];
+function componentLogCommands(host: string, topology: Description): LogCommands {
+  const places = [...new Set(logSourcesOnHost(host, topology).map(({ place }) => place))];
   const named = (kind: string): readonly string[] =>
     places.flatMap((place) => (place.startsWith(`${kind}=`) ? place.slice(kind.length + 1) : []));
   const [units, files] = [named('unit'), named('file')];
   return {
     // Without a unit, journalctl would print everything.
-    ...(units.length > 0 && { 'journal.log': [...JOURNAL, ...units.map((unit) => `--unit=${unit}`)] }),
-    'keepalived.log': KEEPALIVED,
+    ...(units.length > 0 && {
+      'journal.log': [...JOURNALCTL_COMMAND, ...units.map((unit) => `--unit=${unit}`)],
+    }),
+    'keepalived.log': KEEPALIVED_LOG_COMMAND,
     ...(files.length > 0 && { 'kubelet.log': ['tail', '-n', '2000', ...files] }),
-    'pods.log': ['sh', '-c', PODS, 'sh', ...named('pod').map((pod) => `*_${pod}_*`)],
+    'pods.log': ['sh', '-c', POD_LOGS_SCRIPT, 'sh', ...named('pod').map((pod) => `*_${pod}_*`)],
   };
 }

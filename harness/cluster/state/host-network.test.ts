@@ -1,8 +1,8 @@
 // Uses the output of ip(8) and tc(8) from hosts with IPv6, a VLAN and a routing table of their own.
 import { expect, test } from 'vitest';
 import { STACKED } from '../../../test/fixtures/runs/found-topology.ts';
-import { sectionsOf } from '../sections.ts';
-import { networkParts } from './host-network.ts';
+import { parseOutputSections } from '../sections.ts';
+import { networkFingerprint } from './host-network.ts';
 
 const OUTPUT = `@@ links
 1: lo: <LOOPBACK,UP,LOWER_UP> mtu 65536
@@ -42,9 +42,9 @@ default via fe80::1 dev eth0 proto ra metric 1024 expires 1700sec pref medium
 `;
 
 test('contains both address families, all tables and VLANs, but nothing that moves or expires', () => {
-  const sections = sectionsOf(OUTPUT);
+  const sections = parseOutputSections(OUTPUT);
   const linesOf = (title: string): string[] => (sections.get(title) ?? '').split('\n').filter(Boolean);
-  expect(networkParts(linesOf, '10.10.102.91', STACKED)).toEqual({
+  expect(networkFingerprint(linesOf, '10.10.102.91', STACKED)).toEqual({
     'firewall rules of holdfast': '',
     'queueing disciplines': 'qdisc fq 8001: dev eth0 root limit 10000p',
     addresses: ['10.10.102.91/23', '192.0.2.5/24', '2001:db8::91/64'].join('\n'),

@@ -8,19 +8,19 @@ echo '@@ routes'; ip -4 -oneline route show table all; ip -6 -oneline route show
 echo '@@ static neighbours'; ip neigh show nud permanent; ip -4 neigh show proxy; ip -6 neigh show proxy
 echo '@@ rules'; { iptables-save; arptables-save; } | grep -i holdfast`;
 
-type Lines = (title: string) => readonly string[];
+type SectionLineLookup = (title: string) => readonly string[];
 
 /** Normalizes the configuration of the host's main interface and its VLANs, omitting everything that changes by itself. */
-export function networkParts(
-  linesOf: Lines,
+export function networkFingerprint(
+  linesOf: SectionLineLookup,
   address: string,
   { vip, cluster }: Description,
 ): Readonly<Record<string, string>> {
-  const devices = devicesOf(linesOf, address);
+  const devices = mainInterfaceAndVlans(linesOf, address);
   const isOnDevice = (line: string): boolean =>
     [...line.matchAll(/ dev (\S+)/g)].some(([, name = '']) => devices.has(name));
   // Virtual addresses are ignored, because they may legitimately end up on another control-plane node.
-  const floating = new Set([vip.address, ...linesOf('keepalived.conf').flatMap(addressesIn)]);
+  const floating = new Set([vip.address, ...linesOf('keepalived.conf').flatMap(findIpv4Addresses)]);
   const isFloating = (own: string): boolean => own !== address && floating.has(own);
   const hasKubeVip = cluster.components.some(({ program }) => program === 'kube-vip');
   const addresses = addressLines(linesOf).flatMap(([, name = '', , own = '', ...flags]) => {
@@ -38,24 +38,24 @@ export function networkParts(
     !line.split(/\s+/).some((word) => word === vip.address || isFloating(word)) &&
     isOnDevice(line);
   return {
-    'firewall rules of holdfast': sorted(linesOf('rules')),
-    'queueing disciplines': sorted(
+    'firewall rules of holdfast': joinSorted(linesOf('rules')),
+    'queueing disciplines': joinSorted(
       linesOf('queues')
         .filter(isOnDevice)
         .map((line) => line.replaceAll(/ (refcnt|direct_packets_stat) \d+/g, '').trimEnd()),
     ),
-    addresses: sorted(addresses),
-    routes: sorted(linesOf('routes').filter(isLasting).map(withoutState)),
-    'static neighbours': sorted(linesOf('static neighbours').filter(isOnDevice)),
+    addresses: joinSorted(addresses),
+    routes: joinSorted(linesOf('routes').filter(isLasting).map(withoutLinkStateFlags)),
+    'static neighbours': joinSorted(linesOf('static neighbours').filter(isOnDevice)),
   };
 }
 
 /** Splits each line of `ip address` into words. Example line: "38: eth0 inet 10.10.102.91/23 brd …". */
-function addressLines(linesOf: Lines): readonly (readonly string[])[] {
+function addressLines(linesOf: SectionLineLookup): readonly (readonly string[])[] {
   return [...linesOf('addresses'), ...linesOf('IPv6 addresses')].map((line) => line.trim().split(/\s+/));
 }
 
-function devicesOf(linesOf: Lines, address: string): ReadonlySet<string> {
+function mainInterfaceAndVlans(linesOf: SectionLineLookup, address: string): ReadonlySet<string> {
   const own = addressLines(linesOf).find(([, , , one]) => one?.startsWith(`${address}/`))?.[1];
   const devices = new Set(own === undefined ? [] : [own]);
   // One pass is enough, because a VLAN is listed after its parent interface. Example line: "40: eth0.5@eth0: <BROADCAST,…>".
@@ -66,12 +66,12 @@ function devicesOf(linesOf: Lines, address: string): ReadonlySet<string> {
   return devices;
 }
 
-function addressesIn(line: string): readonly string[] {
+function findIpv4Addresses(line: string): readonly string[] {
   return line.match(/(\d+\.){3}\d+/g) ?? [];
 }
 
 /** Removes the link-state and offload flags from a route. */
-function withoutState(line: string): string {
+function withoutLinkStateFlags(line: string): string {
   return line
     .replaceAll('\\', ' ')
     .split(/\s+/)
@@ -79,6 +79,6 @@ function withoutState(line: string): string {
     .join(' ');
 }
 
-export function sorted(lines: readonly string[]): string {
+export function joinSorted(lines: readonly string[]): string {
   return [...lines].sort().join('\n');
 }

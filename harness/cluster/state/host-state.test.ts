@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { FOUND, STACKED } from '../../../test/fixtures/runs/found-topology.ts';
 import { TOPOLOGY } from '../../../test/fixtures/runs/good-run-plan.ts';
-import { hostStateScript, readHostState } from './host-state.ts';
+import { hostStateScript, parseHostState } from './host-state.ts';
 
 const MASTER = `@@ neighbour
 10.10.102.21 dev eth0 lladdr 02:42:0A:0a:66:5c STALE
@@ -76,7 +76,7 @@ oom_kill 2
 `;
 
 test('the state of a host contains what lasts, and when processes started', () => {
-  expect(readHostState(MASTER, '10.10.102.91', TOPOLOGY)).toEqual({
+  expect(parseHostState(MASTER, '10.10.102.91', TOPOLOGY)).toEqual({
     parts: {
       'firewall rules of holdfast': '',
       'queueing disciplines': 'qdisc noqueue 0: dev eth0 root',
@@ -108,7 +108,7 @@ test('the state of a host contains what lasts, and when processes started', () =
 });
 
 test('without a kubelet of its own, the host counts', () => {
-  const { kubelet } = readHostState(
+  const { kubelet } = parseHostState(
     MASTER.replace('kubelet.service', 'k3s.service'),
     '10.10.102.91',
     TOPOLOGY,
@@ -117,7 +117,7 @@ test('without a kubelet of its own, the host counts', () => {
 });
 
 test('an attached cluster may move its VIP, and can run more as static pods', () => {
-  const { parts, lives } = readHostState(MASTER, '10.10.102.91', STACKED);
+  const { parts, lives } = parseHostState(MASTER, '10.10.102.91', STACKED);
   expect(parts).toMatchObject({
     addresses: '10.10.102.91/23',
     routes: 'default via 10.10.103.254 dev eth0',
@@ -140,7 +140,7 @@ test('namespaces of CRI-O and snapd, and addresses that kube-vip moves, are no p
     '@@ queues',
     '38: eth0    inet 10.10.102.200/32 scope global eth0\n@@ queues',
   );
-  expect(readHostState(output, '10.10.102.91', topology).parts).toEqual(
-    readHostState(MASTER, '10.10.102.91', topology).parts,
+  expect(parseHostState(output, '10.10.102.91', topology).parts).toEqual(
+    parseHostState(MASTER, '10.10.102.91', topology).parts,
   );
 });

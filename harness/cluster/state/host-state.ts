@@ -1,20 +1,25 @@
 // Reads the state of one host: the configuration that a scenario must leave unchanged, the start times of processes, and the inputs of the
 // steady-state check. A single command prints all of it and holdfast does the parsing, because every process costs CPU time on the cluster
 // under test.
-import { YIELD } from '../../hosts/host.ts';
+import { LOWER_PRIORITY_COMMAND } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
-import { type Description, PROCESSES, type ProcessName } from '../../domain/description.ts';
-import { MANIFEST_FOLDERS, PARENT_UNITS } from '../../domain/distributions.ts';
-import { hasVrrp, keepalivedConf, supervisorOf } from '../../domain/facts.ts';
-import { BOOT, OOM_KILLS, SINCE } from '../../record/lives.ts';
-import { TICKS_PER_SECOND } from '../../util/processes/cpu-time.ts';
-import { sectionsOf } from '../sections.ts';
-import { KEEPALIVED_CONF } from '../survey/keepalived-reader.ts';
-import { ETCD_LINKS, type EtcdLinks, etcdLinksScript, readEtcdLinks } from './etcd-links.ts';
-import { HOST_NETWORK_SCRIPT, networkParts, sorted } from './host-network.ts';
-import { readVipView, type VipView, vipViewScript } from './vip-neighbours.ts';
+import { type Description, CLUSTER_PROCESS_NAMES, type ProcessName } from '../../domain/description.ts';
+import { STATIC_POD_FOLDERS, DISTRIBUTION_UNITS } from '../../domain/distributions.ts';
+import { hasVrrp, keepalivedConfPath, supervisorOf } from '../../domain/facts.ts';
+import { VITALS_BOOT_KEY, VITALS_OOM_KILLS_KEY, VITALS_START_TIME_PREFIX } from '../../record/vitals-keys.ts';
+import { CPU_TICKS_PER_SECOND } from '../../util/processes/cpu-time.ts';
+import { parseOutputSections } from '../sections.ts';
+import { KEEPALIVED_CONF_SHELL_FUNCTION } from '../survey/keepalived-reader.ts';
+import {
+  ETCD_LINKS_SECTION,
+  type EtcdPeerLinkState,
+  etcdLinksScript,
+  parseEtcdLinkState,
+} from './etcd-links.ts';
+import { HOST_NETWORK_SCRIPT, networkFingerprint, joinSorted } from './host-network.ts';
+import { parseVipArpState, type VipArpState, vipArpStateScript } from './vip-neighbours.ts';
 
-const SERVICES = [
+const TRACKED_SERVICES = [
   'containerd.service',
   'docker.service',
   'crio.service',
@@ -25,7 +30,7 @@ const SERVICES = [
   'holdfast-guard.service',
 ];
 /** Restarts of these services are not recorded. */
-const WITHOUT_LIFE: readonly string[] = ['rsyslog.service'];
+const SERVICES_WITH_IGNORED_RESTARTS: readonly string[] = ['rsyslog.service'];
 const UNIT_PROPERTIES = [
   'Id',
   'LoadState',
@@ -38,23 +43,23 @@ const UNIT_PROPERTIES = [
  * Matches mounts that come and go with pods, processes, login sessions and snaps. Some distributions use other paths, such as
  * /run/k3s/containerd.
  */
-const PASSING =
+const TRANSIENT_MOUNT_PATTERN =
   /^\/(proc|sys|snap\/|run\/(user|credentials|snapd|(ipc|uts|pid)ns)|(run|var)\/(.*\/)?(kubelet|containerd|docker|crio|containers|netns))/;
 
 /** The kernel truncates process names to this length. */
-const NAME_LENGTH = 15;
+const MAX_PROCESS_NAME_LENGTH = 15;
 
 /** Returns the POSIX sh script whose output `parseHostState` parses. */
 export function hostStateScript(topology: Description): string {
-  const names = withoutUnit(topology).map((name) => name.slice(0, NAME_LENGTH));
+  const names = processesWithoutUnit(topology).map((name) => name.slice(0, MAX_PROCESS_NAME_LENGTH));
   return `exec 2> /dev/null
-${YIELD}
-${vipViewScript(topology.vip.address)}
-${hasVrrp(topology) ? `${KEEPALIVED_CONF}\necho '@@ keepalived.conf'; keepalived_conf ${keepalivedConf(topology)}; echo` : ''}
+${LOWER_PRIORITY_COMMAND}
+${vipArpStateScript(topology.vip.address)}
+${hasVrrp(topology) ? `${KEEPALIVED_CONF_SHELL_FUNCTION}\necho '@@ keepalived.conf'; keepalived_conf ${keepalivedConfPath(topology)}; echo` : ''}
 ${HOST_NETWORK_SCRIPT}
 ${etcdLinksScript(topology)}
 echo '@@ limits'; grep -H . /sys/fs/cgroup/cpu/cpu.cfs_*_us /sys/fs/cgroup/memory/memory.limit_in_bytes /sys/fs/cgroup/cpu.max /sys/fs/cgroup/memory.max
-echo '@@ services'; systemctl show ${servicesOf(topology).join(' ')} -p ${UNIT_PROPERTIES.join(' -p ')}
+echo '@@ services'; systemctl show ${trackedServicesFor(topology).join(' ')} -p ${UNIT_PROPERTIES.join(' -p ')}
 echo '@@ failed units'; systemctl list-units --failed --no-legend --plain
 echo '@@ mounts'; cat /proc/1/mounts
 echo '@@ files'; printf '%s\\n' /etc/systemd/system/*holdfast*
@@ -67,7 +72,7 @@ group=/sys/fs/cgroup
 if [ ! -e /run/systemd/container ]; then grep '^oom_kill ' /proc/vmstat
 elif [ -e $group/memory.events ]; then grep '^oom_kill ' $group/memory.events
 else find $group/memory -name memory.oom_control -exec grep -h '^oom_kill ' {} +; fi
-echo '@@ manifests'; cksum ${MANIFEST_FOLDERS.map((folder) => `${folder}/*`).join(' ')}
+echo '@@ manifests'; cksum ${STATIC_POD_FOLDERS.map((folder) => `${folder}/*`).join(' ')}
 true`;
 }
 
@@ -85,8 +90,8 @@ export interface HostState {
   readonly lives: Readonly<Record<string, string>>;
   /** IDs of the containers with running processes. */
   readonly containers: readonly string[];
-  readonly vip: VipView;
-  readonly etcdLinks?: EtcdLinks;
+  readonly vip: VipArpState;
+  readonly etcdLinks?: EtcdPeerLinkState;
   readonly kubelet: KubeletAge;
   /** The text of keepalived.conf, or an empty string if the host has no keepalived. */
   readonly keepalivedConf: string;
@@ -106,7 +111,7 @@ export type HostStates = ReadonlyMap<string, HostState>;
  * @param only the names of the hosts to inspect; by default, all hosts
  * @throws CommandError if a host is unreachable
  */
-export async function inspectHosts(
+export async function readHostStates(
   { hosts, descriptor: { topology } }: Testbed,
   only?: readonly string[],
 ): Promise<HostStates> {
@@ -116,7 +121,7 @@ export async function inspectHosts(
   const inspectNext = async (): Promise<void> => {
     for (let host = waiting.shift(); host; host = waiting.shift()) {
       const { stdout } = await host.run(['sh', '-s'], { stdin, timeoutMs: 20_000 });
-      states.set(host.name, readHostState(stdout, host.address, topology));
+      states.set(host.name, parseHostState(stdout, host.address, topology));
     }
   };
   // Only two hosts are inspected at a time. On a machine that runs the whole cluster, inspecting all hosts in parallel would interrupt the
@@ -126,96 +131,103 @@ export async function inspectHosts(
 }
 
 /** @param output the output of `hostStateScript` */
-export function readHostState(output: string, address: string, topology: Description): HostState {
-  const sections = sectionsOf(output);
+export function parseHostState(output: string, address: string, topology: Description): HostState {
+  const sections = parseOutputSections(output);
   const linesOf = (title: string): readonly string[] =>
     (sections.get(title) ?? '').split('\n').filter((line) => line !== '');
-  const services = (sections.get('services') ?? '').split('\n\n').map(propertiesOf);
+  const services = (sections.get('services') ?? '').split('\n\n').map(parseUnitProperties);
   return {
-    parts: { ...networkParts(linesOf, address, topology), ...otherParts(linesOf, services) },
-    lives: livesOf(linesOf, services, topology),
+    parts: { ...networkFingerprint(linesOf, address, topology), ...systemFingerprint(linesOf, services) },
+    lives: parseRestartMarkers(linesOf, services, topology),
     containers: linesOf('containers'),
-    vip: readVipView(sections, address, topology.vip.address),
-    etcdLinks: readEtcdLinks(linesOf(ETCD_LINKS), topology.vip.address),
+    vip: parseVipArpState(sections, address, topology.vip.address),
+    etcdLinks: parseEtcdLinkState(linesOf(ETCD_LINKS_SECTION), topology.vip.address),
     kubelet: kubeletAge(linesOf, services),
     keepalivedConf: sections.get('keepalived.conf') ?? '',
   };
 }
 
-type Lines = (title: string) => readonly string[];
-type Properties = Readonly<Record<string, string>>;
+type LinesOfSection = (title: string) => readonly string[];
+type StringProperties = Readonly<Record<string, string>>;
 
-function otherParts(linesOf: Lines, services: readonly Properties[]): Properties {
+function systemFingerprint(linesOf: LinesOfSection, services: readonly StringProperties[]): StringProperties {
   const mounts = linesOf('mounts').map((line) => line.split(' '));
   return {
-    units: sorted(
+    units: joinSorted(
       services.map(
         ({ Id = '', ActiveState = '', UnitFileState = '' }) => `${Id} ${ActiveState} ${UnitFileState}`,
       ),
     ),
-    'failed units': sorted(linesOf('failed units')),
-    mounts: sorted(
-      mounts.flatMap(([, path = '', type]) => (PASSING.test(path) ? [] : [`${path} ${type ?? ''}`])),
+    'failed units': joinSorted(linesOf('failed units')),
+    mounts: joinSorted(
+      mounts.flatMap(([, path = '', type]) =>
+        TRANSIENT_MOUNT_PATTERN.test(path) ? [] : [`${path} ${type ?? ''}`],
+      ),
     ),
     // If the glob matches no file, the shell prints the glob itself.
-    'files of holdfast': sorted(linesOf('files').filter((path) => !path.includes('*'))),
-    manifests: sorted(linesOf('manifests')),
-    limits: sorted(linesOf('limits')),
+    'files of holdfast': joinSorted(linesOf('files').filter((path) => !path.includes('*'))),
+    manifests: joinSorted(linesOf('manifests')),
+    limits: joinSorted(linesOf('limits')),
   };
 }
 
-function livesOf(linesOf: Lines, services: readonly Properties[], topology: Description): Properties {
+function parseRestartMarkers(
+  linesOf: LinesOfSection,
+  services: readonly StringProperties[],
+  topology: Description,
+): StringProperties {
   const [init = '', bootId = ''] = linesOf('boot');
-  const lives: Record<string, string> = { [BOOT]: `${statOf(init).since} ${bootId}` };
+  const lives: Record<string, string> = { [VITALS_BOOT_KEY]: `${parseProcessStat(init).since} ${bootId}` };
   for (const {
     Id = '',
     LoadState,
     ActiveState = '',
     ExecMainStartTimestampMonotonic: since = '',
   } of services) {
-    if (LoadState !== 'loaded' || WITHOUT_LIFE.includes(Id)) continue;
-    lives[Id] = ActiveState === 'active' ? `active ${SINCE} ${since}` : ActiveState;
+    if (LoadState !== 'loaded' || SERVICES_WITH_IGNORED_RESTARTS.includes(Id)) continue;
+    lives[Id] = ActiveState === 'active' ? `active ${VITALS_START_TIME_PREFIX} ${since}` : ActiveState;
   }
-  const processes = linesOf('processes').map(statOf);
-  for (const process of withoutUnit(topology)) {
-    const own = processes.filter(({ name }) => name === process.slice(0, NAME_LENGTH));
+  const processes = linesOf('processes').map(parseProcessStat);
+  for (const process of processesWithoutUnit(topology)) {
+    const own = processes.filter(({ name }) => name === process.slice(0, MAX_PROCESS_NAME_LENGTH));
     // For programs that fork under their own name, such as keepalived, only the parent process counts.
     const parents = own.filter(({ parent }) => !own.some(({ pid }) => pid === parent));
     const times = parents.map(({ since }) => Number(since)).sort((one, other) => one - other);
-    if (times.length > 0) lives[process] = times.map((since) => `${SINCE} ${since}`).join(', ');
+    if (times.length > 0)
+      lives[process] = times.map((since) => `${VITALS_START_TIME_PREFIX} ${since}`).join(', ');
   }
   const kills = linesOf('OOM kills').map((line) => Number(line.split(' ')[1]));
-  if (kills.length > 0) lives[OOM_KILLS] = String(kills.reduce((sum, one) => sum + one, 0));
+  if (kills.length > 0) lives[VITALS_OOM_KILLS_KEY] = String(kills.reduce((sum, one) => sum + one, 0));
   return lives;
 }
 
-function kubeletAge(linesOf: Lines, services: readonly Properties[]): KubeletAge {
+function kubeletAge(linesOf: LinesOfSection, services: readonly StringProperties[]): KubeletAge {
   const [init = '', , uptime = ''] = linesOf('boot');
   const uptimeS = Number(uptime.split(' ')[0]);
   // btime is the boot time in seconds since 1970; see proc(5).
   const btime = linesOf('clock').find((line) => line.startsWith('btime '));
   const unit = services.find(({ Id }) => Id === 'kubelet.service');
   const child = linesOf('processes')
-    .map(statOf)
+    .map(parseProcessStat)
     .find(({ name }) => name === 'kubelet');
   const startedS =
     unit?.['ActiveState'] === 'active'
       ? Number(unit['ExecMainStartTimestampMonotonic']) / 1e6
-      : Number((child ?? statOf(init)).since) / TICKS_PER_SECOND;
+      : Number((child ?? parseProcessStat(init)).since) / CPU_TICKS_PER_SECOND;
   return { ageS: uptimeS - startedS, nowS: Number(btime?.split(' ')[1]) + uptimeS };
 }
 
-function withoutUnit(topology: Description): readonly ProcessName[] {
-  return PROCESSES.filter((process) => supervisorOf(process, topology) !== 'systemd');
+function processesWithoutUnit(topology: Description): readonly ProcessName[] {
+  return CLUSTER_PROCESS_NAMES.filter((process) => supervisorOf(process, topology) !== 'systemd');
 }
 
 /** Includes the units of distributions that run several components in one service, such as k3s. */
-function servicesOf({ cluster }: Description): readonly string[] {
-  const used = PARENT_UNITS.filter((parent) => cluster.components.some(({ unit }) => unit === parent));
-  return [...SERVICES, ...used.map((unit) => `${unit}.service`)];
+function trackedServicesFor({ cluster }: Description): readonly string[] {
+  const used = DISTRIBUTION_UNITS.filter((parent) => cluster.components.some(({ unit }) => unit === parent));
+  return [...TRACKED_SERVICES, ...used.map((unit) => `${unit}.service`)];
 }
 
-interface Stat {
+interface ProcessStat {
   readonly pid: string;
   readonly name: string;
   readonly parent: string;
@@ -224,14 +236,14 @@ interface Stat {
 }
 
 /** Parses a line of /proc/<pid>/stat, "<pid> (<name>) <state> <parent> …". The start time is field 22; see proc(5). */
-function statOf(line: string): Stat {
+function parseProcessStat(line: string): ProcessStat {
   const [, pid = '', name = '', rest = ''] = /^(\d+) \((.*)\) (.*)$/.exec(line) ?? [];
   const fields = rest.split(' ');
   return { pid, name, parent: fields[1] ?? '', since: fields[19] ?? '' };
 }
 
 /** Parses the properties of a unit from the output of `systemctl show`. */
-function propertiesOf(text: string): Properties {
+function parseUnitProperties(text: string): StringProperties {
   return Object.fromEntries(
     text.split('\n').flatMap((line) => {
       const at = line.indexOf('=');

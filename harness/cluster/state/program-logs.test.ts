@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { FOUND, STACKED } from '../../../test/fixtures/runs/found-topology.ts';
 import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
-import type { Plan } from '../../domain/topology/topology.ts';
+import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import { parseLogLine, readProgramLogs } from './program-logs.ts';
 
 const AT = '2026-12-24T04:09:54.835578472Z';
@@ -93,7 +93,7 @@ function hostWith(logs: Readonly<Record<string, Readonly<Record<string, readonly
   });
 }
 
-const TOPOLOGY: Plan = {
+const TOPOLOGY: DescribedTopology = {
   ...STACKED,
   cluster: {
     ...FOUND,

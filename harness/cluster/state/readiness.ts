@@ -1,7 +1,7 @@
 // Reads readiness and container IDs from the status of nodes and pods.
 import type * as k8s from '@kubernetes/client-node';
 
-export function isReady(status: k8s.V1NodeStatus | k8s.V1PodStatus | undefined): boolean {
+export function hasReadyCondition(status: k8s.V1NodeStatus | k8s.V1PodStatus | undefined): boolean {
   return status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') ?? false;
 }
 
@@ -14,7 +14,7 @@ export function isPodReady({ spec, status }: k8s.V1Pod): boolean {
   const hasProbe = spec?.containers.some(({ readinessProbe }) => readinessProbe !== undefined) ?? true;
   const hasStarted =
     containers.length > 0 && containers.every(({ started, state }) => started && state?.running);
-  return isReady(status) || (!hasProbe && hasStarted);
+  return hasReadyCondition(status) || (!hasProbe && hasStarted);
 }
 
 /** Returns the IDs as the container runtime knows them, without the API's prefix such as "containerd://". */

@@ -3,13 +3,13 @@ import { describe, expect, test } from 'vitest';
 import { BALANCED, STACKED, STACKED_INSTANCES } from '../../../test/fixtures/runs/found-topology.ts';
 import { TOPOLOGY } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { fakeLab } from '../../../test/support/hosts/fake-lab.ts';
-import { controlPlanePods } from '../../domain/control-plane-pods.ts';
+import { controlPlanePodsByReadiness } from '../../domain/control-plane-pods.ts';
 import type { HostPlan } from '../../domain/description.ts';
 import { etcdEndpoints } from '../../domain/etcd-shell.ts';
-import type { Plan } from '../../domain/topology/topology.ts';
+import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import type { VrrpInstance } from '../../domain/vrrp.ts';
 import type { Cluster, PodContainers, Replicas } from '../cluster.ts';
-import { inspectSteadyState, steadyStateAttempts } from './steady.ts';
+import { inspectSteadyState, createSteadyStatePoller } from './steady.ts';
 
 describe('steady state', () => {
   const RUNNING_CONTAINER = 'a'.repeat(64);
@@ -66,10 +66,10 @@ ${links}
     readonly notReady?: readonly string[];
   }
 
-  const clusterWith = (topology: Plan, seen: Seen) => {
+  const clusterWith = (topology: DescribedTopology, seen: Seen) => {
     const { holder = 'cp-1', instances = STACKED_INSTANCES, running = {}, pods = {} } = seen;
     const allPods = Object.fromEntries(
-      controlPlanePods(topology, new Map()).notReady.map((pod) => [pod, true]),
+      controlPlanePodsByReadiness(topology, new Map()).notReady.map((pod) => [pod, true]),
     );
     const lab = fakeLab(topology);
     for (const plan of topology.hosts) {
@@ -88,7 +88,7 @@ ${links}
         Promise.resolve(new Map(names.map((name) => [name, (seen.leaseRenewedS?.[name] ?? 1_099) * 1000]))),
       controlPlanePods: () =>
         Promise.resolve({
-          ...controlPlanePods(topology, new Map(Object.entries({ ...allPods, ...pods }))),
+          ...controlPlanePodsByReadiness(topology, new Map(Object.entries({ ...allPods, ...pods }))),
           containers: seen.containers ?? [],
         }),
       dnsReplicas: () => Promise.resolve(seen.dns),
@@ -101,9 +101,9 @@ ${links}
   };
 
   /** Each call returns the first condition that does not hold, and the hosts that got a command. */
-  const attemptsOn = (topology: Plan, seen: Seen) => {
+  const attemptsOn = (topology: DescribedTopology, seen: Seen) => {
     const { cluster, lab } = clusterWith(topology, seen);
-    const next = steadyStateAttempts(cluster);
+    const next = createSteadyStatePoller(cluster);
     return async (): Promise<{ readonly missing: string; readonly asked: readonly string[] }> => {
       const attempt = await next();
       const asked = [...lab.hosts, lab.observer].filter(({ commands }) => commands.splice(0).length > 0);
@@ -114,7 +114,7 @@ ${links}
     };
   };
 
-  const firstMissing = async (topology: Plan, seen: Seen): Promise<string> =>
+  const firstMissing = async (topology: DescribedTopology, seen: Seen): Promise<string> =>
     (await attemptsOn(topology, seen)()).missing;
 
   test('requires the VIP on the master that the live configuration prefers', async () => {
@@ -212,7 +212,7 @@ ${links}
       'control-plane pods of every master Ready: no, not Ready: ' +
         'kube-system/kube-apiserver-cp-2, kube-system/kube-scheduler-cp-3',
     );
-    expect(controlPlanePods(TOPOLOGY, new Map()).notReady).toHaveLength(9);
+    expect(controlPlanePodsByReadiness(TOPOLOGY, new Map()).notReady).toHaveLength(9);
   });
 
   test('lists control-plane pods that the API still shows as Ready after their containers have ended', async () => {

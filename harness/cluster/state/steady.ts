@@ -1,49 +1,54 @@
 // Steady state: the conditions that must hold before a fault is injected, and again afterwards.
 import {
-  clusterMembers,
+  kubernetesNodeHosts,
   type Description,
   type HostPlan,
   hostsWithRole,
-  vipHosts,
+  vipCandidateHosts,
 } from '../../domain/description.ts';
 import { etcdEndpoints } from '../../domain/etcd-shell.ts';
-import { missingRequirement, type Need, releaseOf, supervisorOf } from '../../domain/facts.ts';
+import {
+  missingRequirement,
+  type ClusterRequirement,
+  releaseFactsOf,
+  supervisorOf,
+} from '../../domain/facts.ts';
 import { ETCD_PEER_PORT } from '../../domain/ports.ts';
-import { effectivePriority, electMaster } from '../../domain/vrrp.ts';
+import { effectivePriority, electVrrpMaster } from '../../domain/vrrp.ts';
 import { asError } from '../../util/errors.ts';
-import type { Attempt } from '../../util/wait.ts';
+import type { PollResult } from '../../util/wait.ts';
 import type { Cluster } from '../cluster.ts';
 import { unreadyWorkloads } from './application.ts';
-import { type EtcdLinks, hasTwoFollowers } from './etcd-links.ts';
-import { type HostStates, inspectHosts } from './host-state.ts';
-import { askForVip, misledBy } from './vip-neighbours.ts';
+import { type EtcdPeerLinkState, hasTwoFollowers } from './etcd-links.ts';
+import { type HostStates, readHostStates } from './host-state.ts';
+import { readVipArpState, staleArpEntriesIn } from './vip-neighbours.ts';
 
 /**
  * The result of checking one condition. undefined means that the condition holds, `because` explains why it was not checked, and anything
  * else describes what is wrong.
  */
-type Finding = string | OnHosts | { readonly because: string } | undefined;
+type ConditionCheckResult = string | FailureOnHosts | { readonly because: string } | undefined;
 
 /** A failed condition, together with the hosts on which it fails. */
-interface OnHosts {
+interface FailureOnHosts {
   readonly instead: string;
   /** A recheck needs to inspect only these hosts to see whether the condition still fails. */
   readonly hosts: readonly string[];
 }
 
-interface Condition {
-  readonly needs?: readonly Need[];
+interface SteadyStateCondition {
+  readonly needs?: readonly ClusterRequirement[];
   /** Limits the condition to certain clusters. By default, it applies to all clusters. */
   readonly appliesTo?: (topology: Description) => boolean;
   /** Set if the check needs only API requests and runs no commands on hosts. */
   readonly asksApi?: true;
-  readonly check: (cluster: Cluster, inspected: () => Promise<HostStates>) => Promise<Finding>;
+  readonly check: (cluster: Cluster, inspected: () => Promise<HostStates>) => Promise<ConditionCheckResult>;
 }
 
 /** Twice the interval of kubelet's heartbeats. */
-const REPORT_IS_FRESH_S = 20;
+const MAX_HEARTBEAT_AGE_S = 20;
 
-const CONDITIONS: Readonly<Record<string, Condition>> = {
+const STEADY_STATE_CONDITIONS: Readonly<Record<string, SteadyStateCondition>> = {
   /**
    * This fails if a kubelet has just started or has not reached the API recently. The API then still shows the node's old state, because a
    * node becomes NotReady only after 40 s or more. After a network failure, kubelet can take that long to notice that its connection is
@@ -51,17 +56,17 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
    */
   'every kubelet reports to the API': {
     check: async (cluster, inspected) => {
-      const { kubeletSettlesS } = releaseOf(cluster.topology);
+      const { kubeletSettlesS } = releaseFactsOf(cluster.topology);
       const [hosts, reportedMs] = await Promise.all([inspected(), cluster.heartbeatsMs()]);
-      const silent = clusterMembers(cluster.topology).filter(({ name }) => {
+      const silent = kubernetesNodeHosts(cluster.topology).filter(({ name }) => {
         const kubelet = hosts.get(name)?.kubelet;
         if (!kubelet) return false;
         if (kubelet.ageS < kubeletSettlesS) return true;
-        const sinceS = kubelet.nowS - Math.min(kubelet.ageS, REPORT_IS_FRESH_S);
+        const sinceS = kubelet.nowS - Math.min(kubelet.ageS, MAX_HEARTBEAT_AGE_S);
         return (reportedMs.get(name) ?? 0) <= sinceS * 1000;
       });
       const [first] = silent;
-      return first && { instead: `waiting for ${namesOf(silent).join(', ')}`, hosts: [first.name] };
+      return first && { instead: `waiting for ${hostNames(silent).join(', ')}`, hosts: [first.name] };
     },
   },
   // After a reboot or a network failure, the API can show the old state of a pod for another 10 s.
@@ -80,8 +85,8 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
     asksApi: true,
     check: async (cluster) => {
       const { ready } = await cluster.nodeStates();
-      const names = namesOf(clusterMembers(cluster.topology));
-      return without(
+      const names = hostNames(kubernetesNodeHosts(cluster.topology));
+      return problemListing(
         'not Ready:',
         names.filter((name) => !ready.includes(name)),
       );
@@ -98,22 +103,22 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
   'the application is ready': {
     asksApi: true,
     appliesTo: ({ application }) => application !== undefined,
-    check: async (cluster) => without('not ready:', await unreadyWorkloads(cluster)),
+    check: async (cluster) => problemListing('not ready:', await unreadyWorkloads(cluster)),
   },
   'logapi answers on every node': {
     needs: ['workload'],
-    check: async (cluster) => without('not on', await cluster.nodesWithoutLogapi()),
+    check: async (cluster) => problemListing('not on', await cluster.nodesWithoutLogapi()),
   },
   'VIP on the preferred master alone': {
     needs: ['vip'],
     check: async (cluster, inspected) => {
       const hosts = await inspected();
       const holders = [...hosts].flatMap(([name, { vip }]) => (vip.holds ? [name] : []));
-      const preferred = await preferredNow(cluster, hosts);
+      const preferred = await findPreferredVipHolder(cluster, hosts);
       const isRight = preferred === undefined || holders[0] === preferred;
       if (holders.length === 1 && isRight) return undefined;
       const instead = `held by ${holders.join(', ') || 'no master'}, expected ${preferred ?? 'exactly one master'}`;
-      return { instead, hosts: namesOf(vipHosts(cluster.topology)) };
+      return { instead, hosts: hostNames(vipCandidateHosts(cluster.topology)) };
     },
   },
   // Even when the VIP is on the right node, clients may still send their packets to the previous holder.
@@ -121,15 +126,17 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
   'every host sends to the holder of the VIP': {
     needs: ['vip'],
     check: async ({ testbed }, inspected) => {
-      const observer = await askForVip(testbed.observer, testbed.descriptor.topology.vip.address);
+      const observer = await readVipArpState(testbed.observer, testbed.descriptor.topology.vip.address);
       const views = [...(await inspected())].map(([name, { vip }]) => [name, vip] as const);
-      const misled = misledBy(new Map([...views, observer]));
-      return misled ? without('outdated ARP entry on', misled.hosts) : 'not exactly one master holds it';
+      const misled = staleArpEntriesIn(new Map([...views, observer]));
+      return misled
+        ? problemListing('outdated ARP entry on', misled.hosts)
+        : 'not exactly one master holds it';
     },
   },
-  'keepalived runs on every master': { needs: ['vrrp'], check: runsOnMasters('keepalived') },
+  'keepalived runs on every master': { needs: ['vrrp'], check: processRunningCheck('keepalived') },
   // kube-vip exits when it loses its lease, and kubelet restarts it with a growing back-off.
-  'kube-vip runs on every master': { needs: ['kube-vip'], check: runsOnMasters('kube-vip') },
+  'kube-vip runs on every master': { needs: ['kube-vip'], check: processRunningCheck('kube-vip') },
   // The live DNS is checked, because a scenario may have deployed a different variant than the topology names.
   'no pod of kube-dns missing': {
     asksApi: true,
@@ -147,14 +154,14 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
     check: async (cluster) => {
       const healthy = await cluster.etcdHealthy();
       const missing = etcdEndpoints(cluster.topology).filter((endpoint) => !healthy.includes(endpoint));
-      return without('not healthy:', missing);
+      return problemListing('not healthy:', missing);
     },
   },
   'etcd members reach each other': {
     appliesTo: hasTwoFollowers,
     check: async ({ topology }, inspected) => {
-      const [hosts, members] = [await inspected(), namesOf(hostsWithRole(topology, 'etcd'))];
-      const where = (links: EtcdLinks): readonly string[] =>
+      const [hosts, members] = [await inspected(), hostNames(hostsWithRole(topology, 'etcd'))];
+      const where = (links: EtcdPeerLinkState): readonly string[] =>
         members.filter((name) => hosts.get(name)?.etcdLinks === links);
       const [stuck, unknown] = [where('stuck'), where('unknown')];
       // Waiting does not fix a path that is known to be blocked. The safety rules refuse the faults that would then break the quorum.
@@ -169,19 +176,19 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
   'every apiserver is ready': {
     asksApi: true,
     appliesTo: ({ cluster }) => !cluster.isLab,
-    check: async (cluster) => without('not on', await cluster.mastersNotReady()),
+    check: async (cluster) => problemListing('not on', await cluster.mastersNotReady()),
   },
   'control-plane pods of every master Ready': {
     asksApi: true,
     check: async (cluster) => {
       const { ready, notReady } = await cluster.controlPlanePods();
-      if (ready.length + notReady.length > 0) return without('not Ready:', notReady);
+      if (ready.length + notReady.length > 0) return problemListing('not Ready:', notReady);
       return { because: 'no master runs its control plane as static pods' };
     },
   },
 };
 
-function runsOnMasters(process: 'keepalived' | 'kube-vip'): Condition['check'] {
+function processRunningCheck(process: 'keepalived' | 'kube-vip'): SteadyStateCondition['check'] {
   return async ({ topology }, inspected) => {
     const hosts = await inspected();
     const isUnit = supervisorOf(process, topology) === 'systemd';
@@ -189,15 +196,15 @@ function runsOnMasters(process: 'keepalived' | 'kube-vip'): Condition['check'] {
       const lives = hosts.get(name)?.lives ?? {};
       return isUnit ? !lives[`${process}.service`]?.startsWith('active') : lives[process] === undefined;
     });
-    return without('not on', namesOf(silent));
+    return problemListing('not on', hostNames(silent));
   };
 }
 
-function namesOf(hosts: readonly HostPlan[]): readonly string[] {
+function hostNames(hosts: readonly HostPlan[]): readonly string[] {
   return hosts.map(({ name }) => name);
 }
 
-function without(what: string, names: readonly string[]): string | undefined {
+function problemListing(what: string, names: readonly string[]): string | undefined {
   return names.length === 0 ? undefined : `${what} ${names.join(', ')}`;
 }
 
@@ -205,44 +212,46 @@ function without(what: string, names: readonly string[]): string | undefined {
  * Returns the node that should hold the VIP while all control-plane nodes are healthy. Returns undefined if any node may hold it, because
  * keepalived does not preempt or several nodes share the highest priority.
  */
-async function preferredNow(cluster: Cluster, hosts: HostStates): Promise<string | undefined> {
+async function findPreferredVipHolder(cluster: Cluster, hosts: HostStates): Promise<string | undefined> {
   const instances = await cluster.vrrpInstances(hosts);
-  const best = electMaster(instances);
+  const best = electVrrpMaster(instances);
   if (!best?.preempt) return undefined;
   const equals = instances.filter((one) => effectivePriority(one) === effectivePriority(best));
   return equals.length === 1 ? best.host : undefined;
 }
 
-function conditionsFor({ topology }: Cluster): readonly (readonly [name: string, Condition])[] {
-  return Object.entries(CONDITIONS).filter(
+function applicableConditions({
+  topology,
+}: Cluster): readonly (readonly [name: string, SteadyStateCondition])[] {
+  return Object.entries(STEADY_STATE_CONDITIONS).filter(
     ([, { needs, appliesTo }]) => !missingRequirement(topology, needs) && (appliesTo?.(topology) ?? true),
   );
 }
 
-export interface SteadyFindings {
+export interface SteadyStateReport {
   readonly ok: boolean;
   /** One line of text per condition, with its result. */
   readonly findings: readonly string[];
   /** Conditions that do not hold. */
-  readonly broken: readonly Inspected[];
+  readonly broken: readonly ConditionStatus[];
   /** The inspected host states, or undefined if a host was unreachable. */
   readonly hosts: HostStates | undefined;
 }
 
 /** Checks every condition once. A condition whose check throws counts as failed. */
-export async function inspectSteadyState(cluster: Cluster): Promise<SteadyFindings> {
-  const inspected = inspectHosts(cluster.testbed);
-  const conditions = conditionsFor(cluster);
-  const inspectWhere = (asksApi: boolean): Promise<readonly Inspected[]> =>
+export async function inspectSteadyState(cluster: Cluster): Promise<SteadyStateReport> {
+  const inspected = readHostStates(cluster.testbed);
+  const conditions = applicableConditions(cluster);
+  const inspectWhere = (asksApi: boolean): Promise<readonly ConditionStatus[]> =>
     Promise.all(
       conditions
         .filter(([, condition]) => (condition.asksApi ?? false) === asksApi)
-        .map((condition) => inspect(cluster, condition, () => inspected)),
+        .map((condition) => evaluateCondition(cluster, condition, () => inspected)),
     );
-  const ofHosts = await inspectWhere(false);
+  const hostResults = await inspectWhere(false);
   // The API is checked after the hosts, because it may show an old state until every kubelet has reported. This also gives a pod that has
   // just started time to appear.
-  const answers = [...ofHosts, ...(await inspectWhere(true))];
+  const answers = [...hostResults, ...(await inspectWhere(true))];
   const broken = answers.filter(({ ok }) => !ok);
   const hosts = await inspected.catch(() => undefined);
   return { ok: broken.length === 0, findings: answers.map(({ line }) => line), broken, hosts };
@@ -253,35 +262,37 @@ export async function inspectSteadyState(cluster: Cluster): Promise<SteadyFindin
  * Commands on hosts slow down a cluster that is recovering on the same machine. They therefore run only once the API shows no problem, and
  * only for the failing condition until it holds.
  */
-export function steadyStateAttempts(cluster: Cluster): () => Promise<SteadyAttempt> {
-  const conditions = conditionsFor(cluster);
-  let awaited: Inspected | undefined;
+export function createSteadyStatePoller(cluster: Cluster): () => Promise<SteadyStatePollResult> {
+  const conditions = applicableConditions(cluster);
+  let awaited: ConditionStatus | undefined;
   return async () => {
     for (const condition of conditions.filter(([, { asksApi }]) => asksApi)) {
-      const found = await inspect(cluster, condition, () => Promise.resolve(new Map()));
-      if (!found.ok) return missing(found);
+      const found = await evaluateCondition(cluster, condition, () => Promise.resolve(new Map()));
+      if (!found.ok) return toFailedAttempt(found);
     }
     const condition = conditions.find(([name]) => name === awaited?.condition);
     if (condition) {
-      const found = await inspect(cluster, condition, () => inspectHosts(cluster.testbed, awaited?.hosts));
-      if (!found.ok) return missing(found);
+      const found = await evaluateCondition(cluster, condition, () =>
+        readHostStates(cluster.testbed, awaited?.hosts),
+      );
+      if (!found.ok) return toFailedAttempt(found);
     }
     const findings = await inspectSteadyState(cluster);
     [awaited] = findings.broken;
-    return awaited ? missing(awaited) : { done: findings };
+    return awaited ? toFailedAttempt(awaited) : { done: findings };
   };
 }
 
-export type SteadyAttempt = Attempt<SteadyFindings> & {
+export type SteadyStatePollResult = PollResult<SteadyStateReport> & {
   /** The name of the condition that does not hold yet. */
   readonly condition?: string;
 };
 
-function missing({ condition, line }: Inspected): SteadyAttempt {
+function toFailedAttempt({ condition, line }: ConditionStatus): SteadyStatePollResult {
   return { missing: line, condition };
 }
 
-interface Inspected {
+interface ConditionStatus {
   readonly condition: string;
   readonly ok: boolean;
   readonly line: string;
@@ -289,11 +300,11 @@ interface Inspected {
   readonly hosts?: readonly string[];
 }
 
-async function inspect(
+async function evaluateCondition(
   cluster: Cluster,
-  [name, { check }]: readonly [name: string, Condition],
+  [name, { check }]: readonly [name: string, SteadyStateCondition],
   inspected: () => Promise<HostStates>,
-): Promise<Inspected> {
+): Promise<ConditionStatus> {
   const found = await check(cluster, inspected).catch((thrown: unknown) => asError(thrown).message);
   if (typeof found === 'string') return { condition: name, ok: false, line: `${name}: no, ${found}` };
   if (found && 'hosts' in found) {

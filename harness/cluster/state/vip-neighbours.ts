@@ -3,12 +3,12 @@
 // whose replies confirm the entry (arp(7)), but drops the packets that follow (kube-proxy's "ctstate INVALID" rule).
 import type { Host } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
-import { sectionsOf } from '../sections.ts';
+import { parseOutputSections } from '../sections.ts';
 
-const TIMEOUT_MS = 10_000;
+const COMMAND_TIMEOUT_MS = 10_000;
 
 /** Whether a host holds the VIP, and which MAC address its ARP entry for the VIP points to. */
-export interface VipView {
+export interface VipArpState {
   readonly holds: boolean;
   /** The MAC address of the host's main interface, in lower case. */
   readonly linkAddress: string | undefined;
@@ -16,7 +16,7 @@ export interface VipView {
   readonly sendsTo: string | undefined;
 }
 
-export interface Misled {
+export interface StaleArpEntries {
   /** The only control-plane node that holds the VIP. */
   readonly holder: string;
   /** The hosts, possibly including the observer, whose ARP entry for the VIP does not point to the holder. */
@@ -24,13 +24,17 @@ export interface Misled {
 }
 
 /** Returns the POSIX sh script whose output `parseVipArpState` parses. */
-export function vipViewScript(vip: string): string {
+export function vipArpStateScript(vip: string): string {
   return `echo '@@ neighbour'; ip -4 -oneline neigh show to ${vip}
 echo '@@ links'; ip -oneline link show
 echo '@@ addresses'; ip -4 -oneline address show`;
 }
 
-export function readVipView(sections: ReadonlyMap<string, string>, address: string, vip: string): VipView {
+export function parseVipArpState(
+  sections: ReadonlyMap<string, string>,
+  address: string,
+  vip: string,
+): VipArpState {
   const linesOf = (title: string): readonly string[] => (sections.get(title) ?? '').split('\n');
   const [neighbour = ''] = linesOf('neighbour');
   const addresses = linesOf('addresses');
@@ -49,7 +53,7 @@ export function readVipView(sections: ReadonlyMap<string, string>, address: stri
  * @param views the ARP state of each host and of the observer
  * @returns undefined unless exactly one host holds the VIP
  */
-export function misledBy(views: ReadonlyMap<string, VipView>): Misled | undefined {
+export function staleArpEntriesIn(views: ReadonlyMap<string, VipArpState>): StaleArpEntries | undefined {
   const [holder, ...others] = [...views].filter(([, { holds }]) => holds);
   if (!holder || others.length > 0) return undefined;
   const [name, { linkAddress }] = holder;
@@ -60,16 +64,23 @@ export function misledBy(views: ReadonlyMap<string, VipView>): Misled | undefine
 }
 
 /** Reads the ARP entry for the VIP on every host and on the observer, and finds the stale entries. */
-export async function findMisled({ hosts, observer, descriptor }: Testbed): Promise<Misled | undefined> {
-  const views = [...hosts, observer].map((host) => askForVip(host, descriptor.topology.vip.address));
-  return misledBy(new Map(await Promise.all(views)));
+export async function findStaleArpEntries({
+  hosts,
+  observer,
+  descriptor,
+}: Testbed): Promise<StaleArpEntries | undefined> {
+  const views = [...hosts, observer].map((host) => readVipArpState(host, descriptor.topology.vip.address));
+  return staleArpEntriesIn(new Map(await Promise.all(views)));
 }
 
-export async function askForVip(host: Host, vip: string): Promise<readonly [host: string, VipView]> {
+export async function readVipArpState(
+  host: Host,
+  vip: string,
+): Promise<readonly [host: string, VipArpState]> {
   // An observer may lack ip(8), as macOS does. Its ARP entry is then unknown.
-  const options = { timeoutMs: TIMEOUT_MS, acceptExitCodes: [0, 127] };
-  const { stdout } = await host.run(['sh', '-c', vipViewScript(vip)], options);
-  return [host.name, readVipView(sectionsOf(stdout), host.address, vip)];
+  const options = { timeoutMs: COMMAND_TIMEOUT_MS, acceptExitCodes: [0, 127] };
+  const { stdout } = await host.run(['sh', '-c', vipArpStateScript(vip)], options);
+  return [host.name, parseVipArpState(parseOutputSections(stdout), host.address, vip)];
 }
 
 /** Deletes the ARP entries for the VIP on the given hosts, so that their next packet triggers a new ARP request. */
@@ -78,6 +89,8 @@ export async function flushVipArpEntries(testbed: Testbed, hosts: readonly strin
   await Promise.all(
     [...testbed.hosts, testbed.observer]
       .filter(({ name }) => hosts.includes(name))
-      .map((host) => host.run(['ip', '-4', 'neigh', 'flush', 'to', address], { timeoutMs: TIMEOUT_MS })),
+      .map((host) =>
+        host.run(['ip', '-4', 'neigh', 'flush', 'to', address], { timeoutMs: COMMAND_TIMEOUT_MS }),
+      ),
   );
 }

@@ -3,7 +3,7 @@ import type { Host } from '../../hosts/host.ts';
 import { filterAsync } from '../../util/filter-async.ts';
 
 /** Returns the names of the hosts that currently have the VIP. Unreachable hosts are omitted. */
-export async function vipHolders(
+export async function findVipHolders(
   masters: readonly Host[],
   vip: string,
   signal?: AbortSignal,

@@ -1,9 +1,9 @@
 // Uses the discovery documents of a v1.20.2 cluster (recorded and shortened), and variations of them.
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import type { Api } from '../../kube/client.ts';
+import type { KubeApi } from '../../kube/client.ts';
 import { releaseFacts } from '../../domain/release-facts.ts';
-import { leaseSecondsOf, requireApi } from './api.ts';
+import { readLeaseDurationsS, requireApiResources } from './api.ts';
 
 type Documents = Record<string, unknown>;
 
@@ -19,7 +19,7 @@ interface Document {
   resources: { name: string; verbs: string[] }[];
 }
 
-function api(change: (documents: Record<string, Document>) => void = () => undefined): Api {
+function api(change: (documents: Record<string, Document>) => void = () => undefined): KubeApi {
   const documents = JSON.parse(RECORDED) as Documents;
   change(documents as Record<string, Document>);
   return {
@@ -34,7 +34,7 @@ function api(change: (documents: Record<string, Document>) => void = () => undef
 
 describe('the API that holdfast needs', () => {
   test('is served by v1.20.2', async () => {
-    await expect(requireApi(api(), CURRENT)).resolves.toBeUndefined();
+    await expect(requireApiResources(api(), CURRENT)).resolves.toBeUndefined();
   });
 
   test('is served where beta versions are gone, as in later releases', async () => {
@@ -43,7 +43,7 @@ describe('the API that holdfast needs', () => {
         group.versions = group.versions.filter(({ version }) => /^v\d+$/.test(version));
       }
     });
-    await expect(requireApi(later, CURRENT)).resolves.toBeUndefined();
+    await expect(requireApiResources(later, CURRENT)).resolves.toBeUndefined();
   });
 
   test('is reported as missing, with the available versions', async () => {
@@ -55,7 +55,7 @@ describe('the API that holdfast needs', () => {
       if (documents['/apis'])
         documents['/apis'].groups = documents['/apis'].groups.filter(({ name }) => name !== 'apps');
     });
-    await expect(requireApi(older, CURRENT)).rejects.toThrow(
+    await expect(requireApiResources(older, CURRENT)).rejects.toThrow(
       'apps/v1 (no other version available); coordination.k8s.io/v1 (available: v1beta1)',
     );
   });
@@ -67,14 +67,14 @@ describe('the API that holdfast needs', () => {
       core.resources = core.resources.filter(({ name }) => name !== 'services');
       for (const one of core.resources) one.verbs = one.verbs.filter((verb) => verb !== 'watch');
     });
-    await expect(requireApi(lame, CURRENT)).rejects.toThrow(
+    await expect(requireApiResources(lame, CURRENT)).rejects.toThrow(
       /configmaps in \/api\/v1 \(missing verbs: watch\).*; services in/,
     );
   });
 
   test('is not reported as missing when the request itself fails', async () => {
-    const denied: Api = { request: () => Promise.resolve({ status: 403, body: 'forbidden' }) };
-    await expect(requireApi(denied, CURRENT)).rejects.toThrow('HTTP 403 forbidden');
+    const denied: KubeApi = { request: () => Promise.resolve({ status: 403, body: 'forbidden' }) };
+    await expect(requireApiResources(denied, CURRENT)).rejects.toThrow('HTTP 403 forbidden');
   });
 });
 
@@ -88,17 +88,17 @@ test('the older API of v1.4 lists no verbs and has no leases', async () => {
     '/apis/extensions/v1beta1': { resources: [{ name: 'deployments' }, { name: 'daemonsets' }] },
     '/api/v1/namespaces/kube-system/endpoints/kube-scheduler': {},
   };
-  const old: Api = {
+  const old: KubeApi = {
     request: (_, path) =>
       Promise.resolve({ status: path in documents ? 200 : 404, body: JSON.stringify(documents[path] ?? '') }),
   };
   const release = releaseFacts('v1.4.5');
-  await expect(requireApi(old, release)).resolves.toBeUndefined();
-  expect(await leaseSecondsOf(old, release)).toEqual({
+  await expect(requireApiResources(old, release)).resolves.toBeUndefined();
+  expect(await readLeaseDurationsS(old, release)).toEqual({
     'kube-controller-manager': undefined,
     'kube-scheduler': 0,
   });
-  await expect(requireApi(old, CURRENT)).rejects.toThrow('apps/v1 (no other version available)');
+  await expect(requireApiResources(old, CURRENT)).rejects.toThrow('apps/v1 (no other version available)');
 });
 
 test('the duration of a lease is the one that its leader has written', async () => {
@@ -107,7 +107,7 @@ test('the duration of a lease is the one that its leader has written', async () 
       spec: { holderIdentity: 'cp-1_9c', leaseDurationSeconds: 137 },
     };
   });
-  expect(await leaseSecondsOf(some, CURRENT)).toEqual({
+  expect(await readLeaseDurationsS(some, CURRENT)).toEqual({
     'kube-controller-manager': undefined,
     'kube-scheduler': 137,
   });

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { hostSurvey } from '../../../test/support/hosts/host-survey.ts';
-import { balancerOf } from './balancer.ts';
-import type { FoundVip } from './vip.ts';
+import { detectBalancer } from './balancer.ts';
+import type { SurveyedVip } from './vip.ts';
 
-const VIP: FoundVip = {
+const VIP: SurveyedVip = {
   address: '10.0.0.10',
   prefixLength: 32,
   port: 6443,
@@ -24,8 +24,8 @@ test.each([
   '-A PREROUTING -d 10.0.0.10/32 -p tcp -m tcp --dport 6443 -m comment --comment LB -j REDIRECT --to-ports 9445',
   '\t\tip daddr 10.0.0.10 tcp dport 6443 counter packets 7 bytes 420 redirect to :9445 comment "LB"',
 ])('HAProxy is found behind the rule %s', (rule) => {
-  const { balancer } = balancerOf([hostSurvey('cp-a', { haproxyCfg, redirects: [rule] })], VIP);
+  const { balancer } = detectBalancer([hostSurvey('cp-a', { haproxyCfg, redirects: [rule] })], VIP);
   expect(balancer).toMatchObject({ port: 9445, noticeMs: expect.any(Number) as number });
   const forAnother = rule.replace('10.0.0.10', '10.0.0.100');
-  expect(balancerOf([hostSurvey('cp-a', { haproxyCfg, redirects: [forAnother] })], VIP)).toEqual({});
+  expect(detectBalancer([hostSurvey('cp-a', { haproxyCfg, redirects: [forAnother] })], VIP)).toEqual({});
 });

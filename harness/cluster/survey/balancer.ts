@@ -1,33 +1,33 @@
 // Finds the load balancer that listens on the API port of a VIP that moves between the control-plane nodes.
-import { balancerTimes } from '../../config/haproxy/balancer.ts';
+import { worstDetectionTimes } from '../../config/haproxy/balancer.ts';
 import { parseHaproxyCfg } from '../../config/haproxy/haproxy-cfg.ts';
 import type { ClusterDescription } from '../../domain/description.ts';
-import { distributionOf, rowOf } from './components.ts';
+import { detectDistributionName, distributionOfSurvey } from './components.ts';
 import type { HostSurvey } from './host-survey.ts';
-import type { FoundVip } from './vip.ts';
+import type { SurveyedVip } from './vip.ts';
 
-export function balancerOf(
+export function detectBalancer(
   surveys: readonly HostSurvey[],
-  vip: FoundVip,
+  vip: SurveyedVip,
 ): Pick<ClusterDescription, 'balancer'> {
   if (vip.routers) return { balancer: vip.routers };
   if (vip.facts.by === 'other') return {};
-  const proxied = surveys.find((survey) => redirectOn(survey, vip) !== undefined);
-  const distribution = proxied && distributionOf(proxied);
-  const proxyNoticeMs = proxied && rowOf(proxied).proxyNoticeMs;
+  const proxied = surveys.find((survey) => vipRedirectPort(survey, vip) !== undefined);
+  const distribution = proxied && detectDistributionName(proxied);
+  const proxyNoticeMs = proxied && distributionOfSurvey(proxied).proxyNoticeMs;
   if (proxyNoticeMs !== undefined)
     return { balancer: { noticeMs: proxyNoticeMs, from: `the source of ${distribution}` } };
-  const port = proxied && redirectOn(proxied, vip);
+  const port = proxied && vipRedirectPort(proxied, vip);
   const used = surveys
     .flatMap(({ haproxyCfg }) => parseHaproxyCfg(haproxyCfg ?? '').backends)
     .filter(({ frontends }) => frontends.some(({ ports }) => ports.includes(port ?? vip.port)));
   return used.length === 0
     ? {}
-    : { balancer: { ...balancerTimes(used), ...(port !== undefined && { port }) } };
+    : { balancer: { ...worstDetectionTimes(used), ...(port !== undefined && { port }) } };
 }
 
 /** Returns the port to which an iptables or nftables rule on the host redirects clients of the VIP. */
-function redirectOn({ redirects }: HostSurvey, { address, port }: FoundVip): number | undefined {
+function vipRedirectPort({ redirects }: HostSurvey, { address, port }: SurveyedVip): number | undefined {
   const matched = `(?: -d|daddr) ${address.replaceAll('.', '\\.')}(?:/32)? .*dport ${port} `;
   const rule = new RegExp(`${matched}.*(?:--to-ports? |redirect to :)(\\d+)`);
   const [target] = redirects.flatMap((one) => rule.exec(one)?.[1] ?? []);

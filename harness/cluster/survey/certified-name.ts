@@ -2,23 +2,23 @@
 import type { KubeClient } from '../../kube/client.ts';
 
 /** Every apiserver's certificate contains this name, because pods use it. */
-export const SERVICE_NAME = 'kubernetes.default.svc';
+export const KUBERNETES_SERVICE_NAME = 'kubernetes.default.svc';
 
 /**
  * @param known the DNS name that clients use for the server
  * @returns undefined if the certificate is valid for the address itself, or if no name works (later requests then report the TLS error)
  */
-export async function certifiedName(
+export async function findTlsServerName(
   clientFor: (serverName?: string) => KubeClient,
   known?: string,
 ): Promise<string | undefined> {
-  for (const serverName of new Set([undefined, known, SERVICE_NAME])) {
-    if (await isValid(clientFor(serverName))) return serverName;
+  for (const serverName of new Set([undefined, known, KUBERNETES_SERVICE_NAME])) {
+    if (await canConnect(clientFor(serverName))) return serverName;
   }
   return undefined;
 }
 
-async function isValid(client: KubeClient): Promise<boolean> {
+async function canConnect(client: KubeClient): Promise<boolean> {
   return client
     .request('GET', '/version')
     .then(

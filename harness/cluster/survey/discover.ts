@@ -4,20 +4,26 @@ import { once } from 'node:events';
 import ipaddr from 'ipaddr.js';
 import type { Host } from '../../hosts/host.ts';
 import type { HostPlan } from '../../domain/description.ts';
-import type { KeepalivedPlan, Plan, Topology } from '../../domain/topology/topology.ts';
+import type { KeepalivedPlan, DescribedTopology, Topology } from '../../domain/topology/topology.ts';
 import { UsageError } from '../../util/errors.ts';
-import { hostOf } from '../../util/host-of-url.ts';
+import { hostnameOfUrl } from '../../util/host-of-url.ts';
 import { hasProgram } from './components.ts';
 import type { HostSurvey } from './host-survey.ts';
 import type { Inventory } from './inventory.ts';
-import type { FoundKubernetes } from './kubernetes.ts';
-import { flagOf, onHost, podRunning } from './manifests.ts';
+import type { KubernetesSurvey } from './kubernetes.ts';
+import { flagValue, toHostPath, findPodOfProgram } from './manifests.ts';
 import { etcdSetting } from './settings.ts';
-import { certificateOf, describeCluster, type Findings, inspectCluster, programIn } from './survey.ts';
-import type { FoundVip } from './vip.ts';
+import {
+  apiserverCertificatePath,
+  descriptionFromSurvey,
+  type ClusterSurvey,
+  surveyHostsAndApi,
+  findProgramOnAnyHost,
+} from './survey.ts';
+import type { SurveyedVip } from './vip.ts';
 
-export interface Discovery extends Findings {
-  readonly topology: Plan;
+export interface DiscoveredCluster extends ClusterSurvey {
+  readonly topology: DescribedTopology;
 }
 
 /** These networks are assumed if --cluster-cidr or --service-cluster-ip-range is not set. */
@@ -28,20 +34,24 @@ const DEFAULT_SERVICE_NETWORK = '10.96.0.0/12';
  * @param hosts the reachable hosts, with their names from the inventory
  * @throws UsageError if no host runs a control plane
  */
-export async function discover(
+export async function discoverCluster(
   inventory: Inventory,
   hosts: readonly Host[],
   observer: Host,
-): Promise<Discovery> {
-  const findings = await inspectCluster({ hosts, observer, endpoint: inventory.endpoint });
-  const address = inventory.observer.local ? await ownAddressTowards(findings.vip) : undefined;
-  const plan = topologyOf(inventory, address ?? inventory.observer.address ?? observer.address, findings);
-  const cluster = { isLab: false, ...(await describeCluster(findings, plan.hosts, hosts)) };
+): Promise<DiscoveredCluster> {
+  const findings = await surveyHostsAndApi({ hosts, observer, endpoint: inventory.endpoint });
+  const address = inventory.observer.local ? await localAddressTowards(findings.vip) : undefined;
+  const plan = topologyFromSurvey(
+    inventory,
+    address ?? inventory.observer.address ?? observer.address,
+    findings,
+  );
+  const cluster = { isLab: false, ...(await descriptionFromSurvey(findings, plan.hosts, hosts)) };
   return { ...findings, topology: { ...plan, cluster } };
 }
 
 /** Returns this machine's source address towards the VIP, which is what the hosts see unless there is NAT in between. No packet is sent. */
-async function ownAddressTowards({ address, port }: FoundVip): Promise<string | undefined> {
+async function localAddressTowards({ address, port }: SurveyedVip): Promise<string | undefined> {
   const socket = createSocket('udp4');
   try {
     socket.connect(port, address);
@@ -54,24 +64,27 @@ async function ownAddressTowards({ address, port }: FoundVip): Promise<string | 
   }
 }
 
-function topologyOf(
+function topologyFromSurvey(
   { name, observer, protect, upgrade, hosts: entries }: Inventory,
   address: string,
-  { kubernetes, surveys, vip }: Findings,
+  { kubernetes, surveys, vip }: ClusterSurvey,
 ): Topology {
   const hosts = surveys.map((survey) => {
     const entry = entries.find((one) => one.name === survey.name);
-    return planOf(survey, entry, kubernetes, vip);
+    return hostPlanFromSurvey(survey, entry, kubernetes, vip);
   });
-  const podNetwork = flagOf(programIn(surveys, 'kube-controller-manager'), 'cluster-cidr');
-  const serviceNetwork = flagOf(programIn(surveys, 'kube-apiserver'), 'service-cluster-ip-range');
+  const podNetwork = flagValue(findProgramOnAnyHost(surveys, 'kube-controller-manager'), 'cluster-cidr');
+  const serviceNetwork = flagValue(
+    findProgramOnAnyHost(surveys, 'kube-apiserver'),
+    'service-cluster-ip-range',
+  );
   return {
     name,
-    network: networkOf(surveys, hosts),
+    network: hostNetworkCidr(surveys, hosts),
     vip: { address: vip.address, prefixLength: vip.prefixLength },
     podNetwork: podNetwork?.split(',')[0] ?? DEFAULT_POD_NETWORK,
     serviceNetwork: serviceNetwork?.split(',')[0] ?? DEFAULT_SERVICE_NETWORK,
-    keepalived: keepalivedOf(vip),
+    keepalived: keepalivedPlanFromVip(vip),
     hosts,
     observer: { ...observer, address },
     ...(upgrade && { upgrade }),
@@ -81,11 +94,11 @@ function topologyOf(
   };
 }
 
-function planOf(
+function hostPlanFromSurvey(
   survey: HostSurvey,
   entry: Inventory['hosts'][number] | undefined,
-  { nodes }: FoundKubernetes,
-  vip: FoundVip,
+  { nodes }: KubernetesSurvey,
+  vip: SurveyedVip,
 ): HostPlan {
   const own = survey.addresses.map((address) => address.split('/')[0] ?? '');
   const node =
@@ -111,37 +124,37 @@ function planOf(
     ...(isMaster && priority !== undefined && { priority }),
     ...(isMaster && !node && { isNode: false as const }),
     ...(isMember && {
-      etcdName: etcdValue(survey, 'name') ?? survey.hostname,
-      etcdDataDir: onHost(
-        podRunning(survey.pods, 'etcd') ?? {},
-        etcdValue(survey, 'data-dir') ?? '/var/lib/etcd',
+      etcdName: etcdSettingValue(survey, 'name') ?? survey.hostname,
+      etcdDataDir: toHostPath(
+        findPodOfProgram(survey.pods, 'etcd') ?? {},
+        etcdSettingValue(survey, 'data-dir') ?? '/var/lib/etcd',
       ),
     }),
-    ...(isMaster && { apiserverCertificate: certificateOf(survey) }),
-    ...(!isMaster && node && ownAccessOf(survey, vip)),
+    ...(isMaster && { apiserverCertificate: apiserverCertificatePath(survey) }),
+    ...(!isMaster && node && customKubeletAccess(survey, vip)),
     // If the node's name differs from the host's name in the ssh_config, the ssh_config name is kept as an alias.
     ssh: { ...entry?.ssh, ...(name !== survey.name && { alias: survey.name }) },
     ...(entry?.power && { power: entry.power }),
   };
 }
 
-function ownAccessOf(
+function customKubeletAccess(
   { kubeletAccess }: HostSurvey,
-  { address, name, port }: FoundVip,
+  { address, name, port }: SurveyedVip,
 ): Pick<HostPlan, 'kubeletAccess'> {
   if (!kubeletAccess || !URL.canParse(kubeletAccess.server)) return {};
   const url = new URL(kubeletAccess.server);
-  const isEndpoint = [address, name].includes(hostOf(url)) && Number(url.port || 443) === port;
+  const isEndpoint = [address, name].includes(hostnameOfUrl(url)) && Number(url.port || 443) === port;
   return isEndpoint ? {} : { kubeletAccess: { ...kubeletAccess, server: url.origin } };
 }
 
-function etcdValue(survey: HostSurvey, flag: string): string | undefined {
+function etcdSettingValue(survey: HostSurvey, flag: string): string | undefined {
   const setting = etcdSetting(survey, flag);
   return 'value' in setting ? setting.value : undefined;
 }
 
 /** Returns the CIDR of the hosts' network, taken from the first interface that has a host's address. */
-function networkOf(surveys: readonly HostSurvey[], hosts: readonly HostPlan[]): string {
+function hostNetworkCidr(surveys: readonly HostSurvey[], hosts: readonly HostPlan[]): string {
   const cidr = surveys
     .flatMap((survey) => survey.addresses)
     .find(
@@ -152,7 +165,7 @@ function networkOf(surveys: readonly HostSurvey[], hosts: readonly HostPlan[]): 
 }
 
 /** The VRRP password is omitted, because the result is stored. */
-function keepalivedOf({ instances }: FoundVip): KeepalivedPlan {
+function keepalivedPlanFromVip({ instances }: SurveyedVip): KeepalivedPlan {
   const [first] = instances;
   const [check] = first?.trackScripts ?? [];
   return {

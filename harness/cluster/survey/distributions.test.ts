@@ -9,14 +9,19 @@ import { TOPOLOGY } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
 import { hostSurvey } from '../../../test/support/hosts/host-survey.ts';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
-import type { ClusterDescription, Component, ProcessName } from '../../domain/description.ts';
-import { etcdCurl, remoteEtcdCurl } from '../../domain/etcd-shell.ts';
-import { endingWith, kubeconfigOf, supervisorOf, unitOf } from '../../domain/facts.ts';
-import { componentsOn, distributionOf, hasProgram } from './components.ts';
-import { etcdClientOf, etcdListenersOf, etcdServersOf } from './etcd.ts';
+import type { ClusterDescription, ClusterComponent, ProcessName } from '../../domain/description.ts';
+import { etcdCurlCommand, remoteEtcdCurlCommand } from '../../domain/etcd-shell.ts';
+import {
+  programsThatExitWith,
+  kubeconfigShellExpression,
+  supervisorOf,
+  systemdUnitOf,
+} from '../../domain/facts.ts';
+import { detectComponents, detectDistributionName, hasProgram } from './components.ts';
+import { detectEtcdClientSettings, detectEtcdListenUrls, mapApiserversToEtcd } from './etcd.ts';
 import { type HostSurvey, surveyHost } from './host-survey.ts';
-import { flagsIn, podsIn, type RunningProgram } from './manifests.ts';
-import { timersOf } from './timers.ts';
+import { parseOpenShiftConfigFlags, parseStaticPodManifest, type RunningProgram } from './manifests.ts';
+import { detectClusterTimers } from './timers.ts';
 
 function running(...names: readonly ProcessName[]): Readonly<Record<string, RunningProgram>> {
   return Object.fromEntries(names.map((name) => [name, { words: [`/usr/bin/${name}`], env: {} }]));
@@ -24,7 +29,7 @@ function running(...names: readonly ProcessName[]): Readonly<Record<string, Runn
 
 function pods(namespace: string, ...names: readonly string[]): HostSurvey['pods'] {
   return names.flatMap((name) =>
-    podsIn(
+    parseStaticPodManifest(
       JSON.stringify({ metadata: { name, namespace }, spec: { containers: [{ image: `x/${name}:1` }] } }),
     ),
   );
@@ -82,9 +87,9 @@ const HOSTS = {
 /** Program → what starts it again. */
 function supervised(survey: HostSurvey): Readonly<Record<string, string>> {
   const runtime = survey.units.includes('crio') ? 'crio' : 'containerd';
-  const text = ({ supervisor, unit, pod, namespace }: Component): string =>
+  const text = ({ supervisor, unit, pod, namespace }: ClusterComponent): string =>
     [supervisor, unit, namespace, pod].filter(Boolean).join(' ');
-  return Object.fromEntries(componentsOn(survey, 'host', runtime).map((one) => [one.program, text(one)]));
+  return Object.fromEntries(detectComponents(survey, 'host', runtime).map((one) => [one.program, text(one)]));
 }
 
 const CHILD = 'parent k0scontroller';
@@ -153,13 +158,13 @@ test.each<[keyof typeof HOSTS, string, Readonly<Record<string, string>>]>([
     },
   ],
 ])('%s is recognised, with what starts its programs again', (name, distribution, expected) => {
-  expect(distributionOf(HOSTS[name])).toBe(distribution);
+  expect(detectDistributionName(HOSTS[name])).toBe(distribution);
   expect(supervised(HOSTS[name])).toEqual(expected);
 });
 
 test('without anything of Kubernetes, a host has no distribution', () => {
-  expect(distributionOf(hostSurvey('db', { units: ['docker'] }))).toBeUndefined();
-  expect(distributionOf(hostSurvey('cp', { units: ['kubelet'], marks: ['/etc/kubernetes'] }))).toBe(
+  expect(detectDistributionName(hostSurvey('db', { units: ['docker'] }))).toBeUndefined();
+  expect(detectDistributionName(hostSurvey('cp', { units: ['kubelet'], marks: ['/etc/kubernetes'] }))).toBe(
     'kubeadm',
   );
 });
@@ -173,10 +178,10 @@ describe('a fault', () => {
   const cluster = {
     distribution: 'k3s',
     components: [
-      ...componentsOn(HOSTS.k3s, 'server', 'containerd'),
-      ...componentsOn(HOSTS['k3s worker'], 'agent', 'containerd'),
-      ...componentsOn(HOSTS.RKE2, 'rke2', 'containerd'),
-      ...componentsOn(HOSTS.k0s, 'k0s', 'containerd'),
+      ...detectComponents(HOSTS.k3s, 'server', 'containerd'),
+      ...detectComponents(HOSTS['k3s worker'], 'agent', 'containerd'),
+      ...detectComponents(HOSTS.RKE2, 'rke2', 'containerd'),
+      ...detectComponents(HOSTS.k0s, 'k0s', 'containerd'),
     ],
   } as unknown as ClusterDescription;
 
@@ -188,17 +193,17 @@ describe('a fault', () => {
     ['kubelet', 'rke2', ['kubelet']],
     ['etcd', 'k0s', ['etcd']],
   ])('on %s of %s takes down all that ends with it', (process, host, expected) => {
-    expect(endingWith(process, { ...TOPOLOGY, cluster }, host)).toEqual(expected);
+    expect(programsThatExitWith(process, { ...TOPOLOGY, cluster }, host)).toEqual(expected);
   });
 
   test('uses the unit of the host it is on', () => {
-    expect(unitOf('kubelet', { ...TOPOLOGY, cluster }, 'agent')).toBe('k3s-agent');
+    expect(systemdUnitOf('kubelet', { ...TOPOLOGY, cluster }, 'agent')).toBe('k3s-agent');
     expect(supervisorOf('kubelet', { ...TOPOLOGY, cluster }, 'rke2')).toBe('parent');
   });
 
   test('finds the kubeconfig of the distribution', () => {
-    expect(kubeconfigOf({ ...TOPOLOGY, cluster })).toContain('/etc/rancher/k3s/k3s.yaml');
-    expect(kubeconfigOf(TOPOLOGY)).toContain('/etc/kubernetes/admin.conf');
+    expect(kubeconfigShellExpression({ ...TOPOLOGY, cluster })).toContain('/etc/rancher/k3s/k3s.yaml');
+    expect(kubeconfigShellExpression(TOPOLOGY)).toContain('/etc/kubernetes/admin.conf');
   });
 });
 
@@ -209,7 +214,7 @@ test('etcd is queried as its apiserver does it', () => {
     '--etcd-keyfile=/var/lib/k0s/pki/client.key',
   ];
   const k0s = { ...HOSTS.k0s, programs: { ...HOSTS.k0s.programs, 'kube-apiserver': { words } } };
-  expect(etcdClientOf([k0s])).toEqual({
+  expect(detectEtcdClientSettings([k0s])).toEqual({
     localUrl: 'https://127.0.0.1:2379',
     tls: {
       ca: '/var/lib/k0s/pki/etcd/ca.crt',
@@ -218,17 +223,19 @@ test('etcd is queried as its apiserver does it', () => {
     },
   });
   // Its apiserver has no command line.
-  expect(etcdClientOf([HOSTS.k3s]).tls?.ca).toBe('/var/lib/rancher/k3s/server/tls/etcd/server-ca.crt');
+  expect(detectEtcdClientSettings([HOSTS.k3s]).tls?.ca).toBe(
+    '/var/lib/rancher/k3s/server/tls/etcd/server-ca.crt',
+  );
 });
 
 test('the apiserver of k3s uses the etcd member in its own process', () => {
-  expect(etcdServersOf([HOSTS.k3s], [])).toEqual({ servers: { k3s: ['k3s'] }, unknown: [] });
+  expect(mapApiserversToEtcd([HOSTS.k3s], [])).toEqual({ servers: { k3s: ['k3s'] }, unknown: [] });
 });
 
 test('etcd can have another port, as with kOps', () => {
   const words = ['kube-apiserver', '--etcd-servers=https://127.0.0.1:4001'];
   const kOps = { ...HOSTS.kOps, programs: { 'kube-apiserver': { words } } };
-  expect(etcdClientOf([kOps]).port).toBe(4001);
+  expect(detectEtcdClientSettings([kOps]).port).toBe(4001);
 });
 
 test('the flags of OpenShift are in a file of YAML, or of JSON in one line', () => {
@@ -237,7 +244,10 @@ test('the flags of OpenShift are in a file of YAML, or of JSON in one line', () 
     kind: 'KubeAPIServerConfig',
     apiServerArguments: { 'etcd-servers': ['https://a:2379', 'https://b:2379'] },
   };
-  expect([JSON.stringify(config), stringify(config)].map((text) => flagsIn(text))).toEqual([flags, flags]);
+  expect([JSON.stringify(config), stringify(config)].map((text) => parseOpenShiftConfigFlags(text))).toEqual([
+    flags,
+    flags,
+  ]);
 });
 
 describe('settings that are in no command line', () => {
@@ -287,7 +297,7 @@ describe('settings that are in no command line', () => {
   test("of k3s's etcd are in its configuration file", async () => {
     const config = 'name: cp-1-abc\nelection-timeout: 5000\n';
     const survey = await surveyWith({ '/var/lib/rancher/k3s/server/db/etcd/config': config });
-    const { timers, unknown } = timersOf([{ ...survey, units: ['k3s'] }], {
+    const { timers, unknown } = detectClusterTimers([{ ...survey, units: ['k3s'] }], {
       version: 'v1.34.3',
       leaseSeconds: {},
     });
@@ -306,12 +316,12 @@ test.each([
     `--listen-client-http-urls=${listener}`,
     '--listen-metrics-urls=http://0.0.0.0:9979',
   ];
-  const listeners = etcdListenersOf([hostSurvey('cp', { programs: { etcd: { words, env: {} } } })]);
+  const listeners = detectEtcdListenUrls([hostSurvey('cp', { programs: { etcd: { words, env: {} } } })]);
   expect(listeners).toEqual({ httpUrl: listener, metricsUrl: 'http://127.0.0.1:9979' });
   const topology = { ...STACKED, cluster: { ...FOUND, etcd: { ...FOUND.etcd, ...listeners } } };
   const host = STACKED.hosts[0]?.name ?? '';
-  expect(etcdCurl(topology, host, 'health').split(' ').at(-1)).toBe(own);
-  expect(remoteEtcdCurl(topology, host, 'health') !== undefined).toBe(isRemote);
+  expect(etcdCurlCommand(topology, host, 'health').split(' ').at(-1)).toBe(own);
+  expect(remoteEtcdCurlCommand(topology, host, 'health') !== undefined).toBe(isRemote);
 });
 
 test('on Talos, etcd ends with containerd', () => {
@@ -322,7 +332,7 @@ test('on Talos, etcd ends with containerd', () => {
   const cluster = {
     ...FOUND,
     distribution: 'Talos',
-    components: componentsOn(survey, 'cp', 'containerd'),
+    components: detectComponents(survey, 'cp', 'containerd'),
   } as const;
-  expect(endingWith('containerd', { ...TOPOLOGY, cluster }, 'cp')).toEqual(['containerd', 'etcd']);
+  expect(programsThatExitWith('containerd', { ...TOPOLOGY, cluster }, 'cp')).toEqual(['containerd', 'etcd']);
 });

@@ -2,36 +2,36 @@
 import type { ClusterDescription, HostPlan } from '../../domain/description.ts';
 import { isLoopbackUrl } from '../../domain/facts.ts';
 import { ETCD_PORT } from '../../domain/ports.ts';
-import { hasProgram, rowOf } from './components.ts';
+import { hasProgram, distributionOfSurvey } from './components.ts';
 import type { HostSurvey } from './host-survey.ts';
-import { flagOf, onHost, podRunning } from './manifests.ts';
-import { etcdSetting, programOn } from './settings.ts';
+import { flagValue, toHostPath, findPodOfProgram } from './manifests.ts';
+import { etcdSetting, findProgramOnHost } from './settings.ts';
 
 /** Returns the etcd client settings (TLS files, port, URL) of the first apiserver, which are assumed to be the same on all hosts. */
-export function etcdClientOf(
+export function detectEtcdClientSettings(
   surveys: readonly HostSurvey[],
 ): Pick<ClusterDescription['etcd'], 'tls' | 'port' | 'localUrl'> {
   const survey = surveys.find((one) => hasProgram(one, 'kube-apiserver'));
   if (!survey) return {};
-  const apiserver = programOn(survey, 'kube-apiserver');
-  const pod = podRunning(survey.pods, 'kube-apiserver') ?? {};
+  const apiserver = findProgramOnHost(survey, 'kube-apiserver');
+  const pod = findPodOfProgram(survey.pods, 'kube-apiserver') ?? {};
   const [ca, cert, key] = ['etcd-cafile', 'etcd-certfile', 'etcd-keyfile'].map((flag) => {
-    const path = flagOf(apiserver, flag);
-    return path === undefined ? undefined : onHost(pod, path);
+    const path = flagValue(apiserver, flag);
+    return path === undefined ? undefined : toHostPath(pod, path);
   });
-  const servers = flagOf(apiserver, 'etcd-servers') ?? '';
-  const tls = apiserver ? ca && cert && key && { ca, cert, key } : rowOf(survey).etcdTls;
+  const servers = flagValue(apiserver, 'etcd-servers') ?? '';
+  const tls = apiserver ? ca && cert && key && { ca, cert, key } : distributionOfSurvey(survey).etcdTls;
   const isTls = servers.startsWith('https:') || !apiserver;
   const port = Number(/^https?:\/\/[^,]*:(\d+)(,|$)/.exec(servers)?.[1] ?? ETCD_PORT);
   return {
     ...(port !== ETCD_PORT && { port }),
     ...(tls && isTls && { tls }),
-    ...(LOCAL_SERVER.test(servers) && { localUrl: servers }),
+    ...(LOOPBACK_URL_PATTERN.test(servers) && { localUrl: servers }),
   };
 }
 
 /** Returns the HTTP and metrics URLs of the first etcd member. The other members are assumed to use the same ports. */
-export function etcdListenersOf(
+export function detectEtcdListenUrls(
   surveys: readonly HostSurvey[],
 ): Pick<ClusterDescription['etcd'], 'httpUrl' | 'metricsUrl'> {
   const member = surveys.find((one) => hasProgram(one, 'etcd'));
@@ -48,29 +48,32 @@ export function etcdListenersOf(
   return { ...(httpUrl && { httpUrl }), ...(metricsUrl && { metricsUrl }) };
 }
 
-const LOCAL_SERVER = /^https?:\/\/(127\.0\.0\.1|localhost|\[::1\]):\d+$/;
+const LOOPBACK_URL_PATTERN = /^https?:\/\/(127\.0\.0\.1|localhost|\[::1\]):\d+$/;
 
-export interface ServersRead {
+export interface EtcdServersByApiserver {
   readonly servers: ClusterDescription['etcd']['servers'];
   /** One message, with the reason, for each apiserver whose etcd members could not be determined. */
   readonly unknown: readonly string[];
 }
 
 /** Returns the etcd URLs of the host's apiserver. An apiserver that shares a process with etcd uses that local member. */
-function serversOf(survey: HostSurvey): readonly string[] {
-  const named = flagOf(programOn(survey, 'kube-apiserver'), 'etcd-servers')?.split(',');
-  const { etcdConfig } = rowOf(survey);
+function etcdUrlsOfApiserver(survey: HostSurvey): readonly string[] {
+  const named = flagValue(findProgramOnHost(survey, 'kube-apiserver'), 'etcd-servers')?.split(',');
+  const { etcdConfig } = distributionOfSurvey(survey);
   return named ?? (etcdConfig !== undefined && hasProgram(survey, 'etcd') ? ['localhost'] : []);
 }
 
 /** @param hosts the plans of the surveyed hosts, in the same order */
-export function etcdServersOf(surveys: readonly HostSurvey[], hosts: readonly HostPlan[]): ServersRead {
+export function mapApiserversToEtcd(
+  surveys: readonly HostSurvey[],
+  hosts: readonly HostPlan[],
+): EtcdServersByApiserver {
   const nameOf = (survey: HostSurvey): string => hosts[surveys.indexOf(survey)]?.name ?? survey.name;
   const members = surveys.filter((survey) => hasProgram(survey, 'etcd'));
   const servers: Record<string, readonly string[]> = {};
   const unknown: string[] = [];
   for (const survey of surveys.filter((one) => hasProgram(one, 'kube-apiserver'))) {
-    const urls = serversOf(survey);
+    const urls = etcdUrlsOfApiserver(survey);
     const used = urls.map((url) => {
       const name = URL.canParse(url) ? new URL(url).hostname : url;
       const isLocal = ['127.0.0.1', 'localhost', '[::1]'].includes(name);

@@ -3,13 +3,19 @@ import { isIPv4 } from 'node:net';
 import { basename, dirname, resolve } from 'node:path';
 import { z } from 'zod';
 import { LocatedYaml } from '../../config/located-yaml.ts';
-import { accessIn } from '../../config/one-file.ts';
-import { completedSsh } from '../../config/read-topology.ts';
+import { extractInventoryKeys } from '../../config/inventory-or-topology.ts';
+import { resolveSshPaths } from '../../config/read-topology.ts';
 import { readUserFile } from '../../config/user-file.ts';
-import { hostsOfConfig } from '../../hosts/ssh/openssh.ts';
+import { listSshConfigHosts } from '../../hosts/ssh/openssh.ts';
 import type { ObserverPlan, PowerCommands, SshSettings, UpgradePlan } from '../../domain/description.ts';
-import { checkProtected, type Problem } from '../../domain/topology/rules.ts';
-import { clusterName, inventoryName, power, ssh, upgrade } from '../../domain/topology/schema.ts';
+import { checkProtectedHosts, type TopologyProblem } from '../../domain/topology/rules.ts';
+import {
+  clusterNameSchema,
+  inventoryNameSchema,
+  powerCommandsSchema,
+  sshSchema,
+  upgradeSchema,
+} from '../../domain/topology/schema.ts';
 import { UsageError } from '../../util/errors.ts';
 
 export interface Inventory {
@@ -29,50 +35,50 @@ export interface Inventory {
   readonly upgrade?: UpgradePlan;
 }
 
-const AN_ADDRESS = 'an IPv4 address or a DNS name, such as 10.0.0.11';
-const address = z
-  .string(AN_ADDRESS)
-  .refine((value) => isIPv4(value) || /^(?![\d.]+$)[a-z\d][\w.-]*$/i.test(value), AN_ADDRESS);
+const EXPECTED_ADDRESS_MESSAGE = 'an IPv4 address or a DNS name, such as 10.0.0.11';
+const hostAddressSchema = z
+  .string(EXPECTED_ADDRESS_MESSAGE)
+  .refine((value) => isIPv4(value) || /^(?![\d.]+$)[a-z\d][\w.-]*$/i.test(value), EXPECTED_ADDRESS_MESSAGE);
 
-const host = z.strictObject(
+const inventoryHostSchema = z.strictObject(
   {
-    name: inventoryName,
-    address: address.exactOptional(),
-    ssh: ssh.exactOptional(),
-    power: power.exactOptional(),
+    name: inventoryNameSchema,
+    address: hostAddressSchema.exactOptional(),
+    ssh: sshSchema.exactOptional(),
+    power: powerCommandsSchema.exactOptional(),
   },
   { error: 'a host, such as { name: cp-a, address: 10.0.0.11 }' },
 );
 
-const observer = z.strictObject(
-  { name: inventoryName, address: address.exactOptional(), ssh: ssh.exactOptional() },
+const inventoryObserverSchema = z.strictObject(
+  { name: inventoryNameSchema, address: hostAddressSchema.exactOptional(), ssh: sshSchema.exactOptional() },
   { error: 'a host, such as { name: jump, address: 10.0.0.5 }, or local' },
 );
 
 export const inventorySchema = z.strictObject(
   {
-    name: clusterName.exactOptional(),
-    ssh: ssh.exactOptional(),
-    hosts: z.array(host, { error: 'a list of hosts' }).min(1, { error: 'at least one host' }),
+    name: clusterNameSchema.exactOptional(),
+    ssh: sshSchema.exactOptional(),
+    hosts: z.array(inventoryHostSchema, { error: 'a list of hosts' }).min(1, { error: 'at least one host' }),
     observer: z
-      .union([z.literal('local'), observer], {
+      .union([z.literal('local'), inventoryObserverSchema], {
         error: 'local, or a host, such as { name: jump, address: 10.0.0.5 }',
       })
       .exactOptional(),
-    protect: z.array(inventoryName, { error: 'a list of host names' }).exactOptional(),
+    protect: z.array(inventoryNameSchema, { error: 'a list of host names' }).exactOptional(),
     endpoint: z
       .string()
       .regex(/^([A-Za-z0-9][\w.-]*|\[[\da-f:]+\])(:\d{1,5})?$/i, {
         error: 'a name or address with an optional port, such as 10.0.0.10:6443',
       })
       .exactOptional(),
-    upgrade: upgrade.exactOptional(),
+    upgrade: upgradeSchema.exactOptional(),
   },
   { error: 'a mapping with the key hosts' },
 );
 
 /** The default observer is this machine. */
-const LOCAL: Inventory['observer'] = { name: 'this-machine', address: '127.0.0.1', local: true };
+const LOCAL_OBSERVER: Inventory['observer'] = { name: 'this-machine', address: '127.0.0.1', local: true };
 
 /**
  * @param path a YAML or JSON inventory, or an ssh_config whose hosts are all used
@@ -89,16 +95,20 @@ export function parseInventory(text: string, fileName: string): Inventory {
     what: 'inventory',
     hint: 'see docs/attach.md for an example; an ssh_config works too',
   });
-  const data = file.parse(inventorySchema, accessIn(file.value, fileName));
+  const data = file.parse(inventorySchema, extractInventoryKeys(file.value, fileName));
   const problems = inventoryProblems(data);
   if (problems.length > 0) throw file.unusable(problems);
-  return inventoryFrom(data, basename(fileName).replace(/\.(ya?ml|json)$/, ''), dirname(resolve(fileName)));
+  return inventoryFromFileData(
+    data,
+    basename(fileName).replace(/\.(ya?ml|json)$/, ''),
+    dirname(resolve(fileName)),
+  );
 }
 
 type InventoryFile = z.infer<typeof inventorySchema>;
 
-export function inventoryProblems(data: InventoryFile): readonly Problem[] {
-  const problems: Problem[] = [];
+export function inventoryProblems(data: InventoryFile): readonly TopologyProblem[] {
+  const problems: TopologyProblem[] = [];
   const names = data.hosts.map(({ name }) => name);
   for (const [index, name] of names.entries()) {
     if (names.indexOf(name) === index) continue;
@@ -107,34 +117,34 @@ export function inventoryProblems(data: InventoryFile): readonly Problem[] {
       text: `found ${name} twice; host names must be unique`,
     });
   }
-  checkProtected(data.protect, data.hosts, (path, text) => problems.push({ path, text }));
+  checkProtectedHosts(data.protect, data.hosts, (path, text) => problems.push({ path, text }));
   return problems;
 }
 
 /** @param folder the folder of the inventory file, against which relative paths are resolved */
-export function inventoryFrom(data: InventoryFile, name: string, folder: string): Inventory {
+export function inventoryFromFileData(data: InventoryFile, name: string, folder: string): Inventory {
   const { ssh: common, observer: observedFrom = 'local', ...rest } = data;
-  const sshOf = (own: SshSettings | undefined): SshSettings => completedSsh({ ...common, ...own }, folder);
+  const sshOf = (own: SshSettings | undefined): SshSettings => resolveSshPaths({ ...common, ...own }, folder);
   return {
     name,
     ...rest,
-    hosts: data.hosts.map((one) => reachedBy({ ...one, ssh: sshOf(one.ssh) })),
+    hosts: data.hosts.map((one) => moveDnsNameToSsh({ ...one, ssh: sshOf(one.ssh) })),
     // The observer needs no root, so the common sudo setting does not apply to it.
     observer:
       observedFrom === 'local'
-        ? LOCAL
-        : reachedBy({ ...observedFrom, ssh: sshOf({ sudo: false, ...observedFrom.ssh }) }),
+        ? LOCAL_OBSERVER
+        : moveDnsNameToSsh({ ...observedFrom, ssh: sshOf({ sudo: false, ...observedFrom.ssh }) }),
   };
 }
 
 /** Moves a DNS name from `address` to the SSH settings. Faults need an IP address, which the survey finds later. */
-function reachedBy(host: Inventory['hosts'][number]): Inventory['hosts'][number] {
+function moveDnsNameToSsh(host: Inventory['hosts'][number]): Inventory['hosts'][number] {
   const { address: name, ...rest } = host;
   return name === undefined || isIPv4(name) ? host : { ...rest, ssh: { host: name, ...host.ssh } };
 }
 
 function inventoryOfSshConfig(path: string): Inventory {
-  const names = hostsOfConfig(resolve(path));
+  const names = listSshConfigHosts(resolve(path));
   if (names.length === 0) {
     throw new UsageError(`no hosts found in ${path}`, {
       hint: 'add lines such as "Host cp-a", or use a .yaml inventory (docs/attach.md)',
@@ -143,6 +153,6 @@ function inventoryOfSshConfig(path: string): Inventory {
   return {
     name: basename(path).replaceAll(/[^a-z0-9.-]/g, '-'),
     hosts: names.map((name) => ({ name, ssh: { config: resolve(path) } })),
-    observer: LOCAL,
+    observer: LOCAL_OBSERVER,
   };
 }

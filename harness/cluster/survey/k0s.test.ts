@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
 import { makeCertificate } from '../../../test/support/probes/scripted-servers.ts';
-import { clusterMembers } from '../../domain/description.ts';
+import { kubernetesNodeHosts } from '../../domain/description.ts';
 import { missingRequirement } from '../../domain/facts.ts';
-import { discover } from './discover.ts';
-import { limitsOf } from './limits.ts';
+import { discoverCluster } from './discover.ts';
+import { describeClusterLimitations } from './limitations.ts';
 
 const VIP = '10.10.110.100';
 const PKI = '/var/lib/k0s/pki';
@@ -139,14 +139,18 @@ test('a cluster of k0s is discovered with its own VIP, and controllers that are 
     ssh: {},
     power: { off: 'a', on: 'b' },
   }));
-  const found = await discover({ name: 'k0s', hosts: entries, observer: { name: 'jump' } }, hosts, observer);
+  const found = await discoverCluster(
+    { name: 'k0s', hosts: entries, observer: { name: 'jump' } },
+    hosts,
+    observer,
+  );
   const { topology } = found;
   expect(topology.vip).toEqual({ address: VIP, prefixLength: 32 });
   expect(topology.hosts[0]).toMatchObject({
     ...{ name: 'cp-a', roles: ['master', 'etcd'], priority: 200, isNode: false, etcdName: 'cp-a' },
     ...{ etcdDataDir: '/var/lib/k0s/etcd', apiserverCertificate: `${PKI}/server.crt` },
   });
-  expect(clusterMembers(topology).map(({ name }) => name)).toEqual(['worker-1', 'worker-2']);
+  expect(kubernetesNodeHosts(topology).map(({ name }) => name)).toEqual(['worker-1', 'worker-2']);
   expect(topology.cluster).toMatchObject({
     distribution: 'k0s',
     health: 'authenticated',
@@ -157,5 +161,5 @@ test('a cluster of k0s is discovered with its own VIP, and controllers that are 
   });
   // Its proxy sends clients of the VIP to any apiserver.
   expect(missingRequirement(topology, ['vip apiserver'])).toContain('a load balancer behind the VIP');
-  expect(limitsOf(found)[0]).toContain('No deployment logapi');
+  expect(describeClusterLimitations(found)[0]).toContain('No deployment logapi');
 });

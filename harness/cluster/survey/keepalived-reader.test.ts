@@ -3,9 +3,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { includesOf } from '../../config/keepalived/keepalived-includes.ts';
-import { expandConf } from '../../config/keepalived/keepalived-lines.ts';
-import { KEEPALIVED_CONF } from './keepalived-reader.ts';
+import { createIncludeReader } from '../../config/keepalived/keepalived-includes.ts';
+import { expandKeepalivedConf } from '../../config/keepalived/keepalived-lines.ts';
+import { KEEPALIVED_CONF_SHELL_FUNCTION } from './keepalived-reader.ts';
 
 const [ID = ''] = hostname().split('.');
 
@@ -34,9 +34,12 @@ test('includes and conditions are read in the same way on a host and on this mac
     writeFileSync(join(folder, name), text.replace('{x,y}', 'x'));
   }
   const main = join(folder, 'keepalived.conf');
-  const onHost = execFileSync('sh', ['-s', main], { input: `${KEEPALIVED_CONF}\nkeepalived_conf "$1"` });
-  const options = { configId: ID, readInclude: includesOf(main) };
-  const read = (text: string): string[] => expandConf(text, main, options).lines.map((line) => line.text);
+  const onHost = execFileSync('sh', ['-s', main], {
+    input: `${KEEPALIVED_CONF_SHELL_FUNCTION}\nkeepalived_conf "$1"`,
+  });
+  const options = { configId: ID, readInclude: createIncludeReader(main) };
+  const read = (text: string): string[] =>
+    expandKeepalivedConf(text, main, options).lines.map((line) => line.text);
   const expected = ['a "b  c" * \\d', 'x', 'y', 'one', 'two', 'e', 'h', 'i'];
   expect(read(onHost.toString())).toEqual(expected);
   expect(
@@ -49,6 +52,8 @@ test('a file that includes itself ends', () => {
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const main = join(folder, 'keepalived.conf');
   writeFileSync(main, 'a\ninclude keepalived.conf\n');
-  const onHost = execFileSync('sh', ['-s', main], { input: `${KEEPALIVED_CONF}\nkeepalived_conf "$1"` });
+  const onHost = execFileSync('sh', ['-s', main], {
+    input: `${KEEPALIVED_CONF_SHELL_FUNCTION}\nkeepalived_conf "$1"`,
+  });
   expect(onHost.toString().match(/a/g)).toHaveLength(9);
 });

@@ -3,16 +3,16 @@
 import { readKeepalivedConf } from '../../config/keepalived/keepalived-conf.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { Description } from '../../domain/description.ts';
-import { keepalivedConf } from '../../domain/facts.ts';
+import { keepalivedConfPath } from '../../domain/facts.ts';
 import { type KeepalivedFile, type VrrpInstance, withoutPasswords } from '../../domain/vrrp.ts';
-import { withScriptContents } from './check-scripts.ts';
+import { loadTrackScriptContents } from './check-scripts.ts';
 
 /**
  * Defines the POSIX sh function `keepalived_conf <file>`, which prints the file with its includes expanded. "@ID" lines are matched against
  * keepalived's option --config-id, which defaults to the short host name (keepalived(8)). Most files use neither feature and are printed
  * unchanged.
  */
-export const KEEPALIVED_CONF = `
+export const KEEPALIVED_CONF_SHELL_FUNCTION = `
 keepalived_id() {
   { for pid in $(pgrep -x keepalived); do tr '\\0' '\\n' < "/proc/$pid/cmdline"; done |
     sed -n -e 's/^--config-id=//p' -e 's/^-i\\(.\\)/\\1/p' -e '/^-i$/{n;p;}' -e '/^--config-id$/{n;p;}'
@@ -40,12 +40,12 @@ keepalived_conf() (
  * Returns the VRRP instances that carry the VIP, without their passwords.
  * @param known returns a host's keepalived.conf if it has already been read
  */
-export async function readKeepalived(
+export async function readKeepalivedFromHosts(
   hosts: readonly Host[],
   topology: Description,
   known: (host: string) => string | undefined = () => undefined,
 ): Promise<{ readonly vrrp: readonly VrrpInstance[]; readonly keepalivedFiles: readonly KeepalivedFile[] }> {
-  const file = keepalivedConf(topology);
+  const file = keepalivedConfPath(topology);
   const reading = hosts.map(async (host) => {
     const text = known(host.name) || (await downloadKeepalivedConf(host, file));
     const { instances, findings } = readKeepalivedConf(text, {
@@ -56,7 +56,7 @@ export async function readKeepalived(
     // The line numbers are dropped, because expanded includes shift them.
     const remarks = findings.map((one) => ({ ...one, where: `${host.name}:${file}` }));
     return {
-      instances: await withScriptContents(host, instances),
+      instances: await loadTrackScriptContents(host, instances),
       file: { host: host.name, places: {}, remarks },
     };
   });
@@ -70,7 +70,7 @@ export async function readKeepalived(
 }
 
 export async function downloadKeepalivedConf(host: Host, file: string): Promise<string> {
-  const stdin = `${KEEPALIVED_CONF}\nkeepalived_conf "$1"`;
+  const stdin = `${KEEPALIVED_CONF_SHELL_FUNCTION}\nkeepalived_conf "$1"`;
   const { stdout } = await host.run(['sh', '-s', file], { stdin, timeoutMs: 10_000 });
   return stdout;
 }

@@ -1,22 +1,25 @@
 // Provides the latest description of a cluster: from a new survey if possible, or else the description that was stored with the testbed.
 import { posix } from 'node:path';
-import { type Testbed, testbedNotes } from '../../hosts/provider.ts';
+import { type Testbed, testbedRecordsLocation } from '../../hosts/provider.ts';
 import type { ClusterDescription } from '../../domain/description.ts';
 import { explainError } from '../../util/errors.ts';
 import type { surveyHost } from './host-survey.ts';
 import { surveyCluster } from './survey.ts';
 
-const FILE = 'survey.json';
+const STORED_SURVEY_FILE = 'survey.json';
 
-export interface KnownCluster {
+export interface LatestClusterDescription {
   readonly cluster: ClusterDescription;
   /** The reason why a new survey failed, if the stored description is used. */
   readonly problem?: string;
 }
 
-export async function knownCluster(testbed: Testbed, surveyOf?: typeof surveyHost): Promise<KnownCluster> {
-  const { host, folder } = testbedNotes(testbed);
-  const path = posix.join(folder, FILE);
+export async function surveyOrLoadDescription(
+  testbed: Testbed,
+  surveyOf?: typeof surveyHost,
+): Promise<LatestClusterDescription> {
+  const { host, folder } = testbedRecordsLocation(testbed);
+  const path = posix.join(folder, STORED_SURVEY_FILE);
   try {
     const cluster = await surveyCluster(testbed, surveyOf);
     await host.upload(path, `${JSON.stringify(cluster)}\n`);

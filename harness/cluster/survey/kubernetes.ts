@@ -1,22 +1,22 @@
 // Reads the version, the nodes and the test workload of an existing cluster from its API.
 import type { V1Deployment, VersionInfo } from '@kubernetes/client-node';
-import { findAt, listNodes } from '../../kube/calls.ts';
+import { getObjectIfExists, listNodes } from '../../kube/calls.ts';
 import type { KubeClient } from '../../kube/client.ts';
 import type { ClusterDescription } from '../../domain/description.ts';
 import type { Distribution } from '../../domain/distributions.ts';
 import { releaseFacts } from '../../domain/release-facts.ts';
-import { leaseSecondsOf, requireApi } from './api.ts';
+import { readLeaseDurationsS, requireApiResources } from './api.ts';
 
-export interface FoundNode {
+export interface SurveyedNode {
   readonly name: string;
   readonly addresses: readonly string[];
   readonly runtime: ClusterDescription['runtime'];
 }
 
-export interface FoundKubernetes {
+export interface KubernetesSurvey {
   /** The Kubernetes version, such as "v1.20.2". */
   readonly version: string;
-  readonly nodes: readonly FoundNode[];
+  readonly nodes: readonly SurveyedNode[];
   /** Whether logapi is deployed, which workload scenarios need. */
   readonly hasWorkload: boolean;
   /** The components whose leader scenarios target, but for which no lease exists. */
@@ -26,14 +26,17 @@ export interface FoundKubernetes {
 }
 
 /** @throws EnvironmentError when the API lacks resources that holdfast needs */
-export async function readKubernetes(client: KubeClient, row?: Distribution): Promise<FoundKubernetes> {
-  const { gitVersion = 'unknown' } = (await findAt<VersionInfo>(client, '/version')) ?? {};
+export async function surveyKubernetesApi(
+  client: KubeClient,
+  distribution?: Distribution,
+): Promise<KubernetesSurvey> {
+  const { gitVersion = 'unknown' } = (await getObjectIfExists<VersionInfo>(client, '/version')) ?? {};
   const release = releaseFacts(gitVersion);
-  await requireApi(client, release);
+  await requireApiResources(client, release);
   const [leases, nodes, logapi] = await Promise.all([
-    leaseSecondsOf(client, release, row),
+    readLeaseDurationsS(client, release, distribution),
     listNodes(client),
-    findAt<V1Deployment>(client, `${release.workloads}/namespaces/default/deployments/logapi`),
+    getObjectIfExists<V1Deployment>(client, `${release.workloads}/namespaces/default/deployments/logapi`),
   ]);
   return {
     version: gitVersion,
@@ -47,13 +50,13 @@ export async function readKubernetes(client: KubeClient, row?: Distribution): Pr
       addresses: (status?.addresses ?? [])
         .filter(({ type }) => type === 'InternalIP')
         .map(({ address }) => address),
-      runtime: runtimeOf(status?.nodeInfo?.containerRuntimeVersion),
+      runtime: parseContainerRuntime(status?.nodeInfo?.containerRuntimeVersion),
     })),
   };
 }
 
 /** Parses a runtime version such as "containerd://1.6.20". */
-function runtimeOf(version = ''): FoundNode['runtime'] {
+function parseContainerRuntime(version = ''): SurveyedNode['runtime'] {
   const [scheme] = version.split('://');
   return scheme === 'docker' || scheme === 'cri-o' ? scheme : 'containerd';
 }

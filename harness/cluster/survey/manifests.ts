@@ -27,7 +27,7 @@ export interface RunningProgram {
 }
 
 /** Parses a manifest in YAML or JSON. Returns an empty list if the file is neither. */
-export function podsIn(manifest: string): readonly StaticPod[] {
+export function parseStaticPodManifest(manifest: string): readonly StaticPod[] {
   const [document] = parseYaml(manifest, true).documents;
   if (!document) return [];
   const pod = document.value as V1Pod;
@@ -56,7 +56,7 @@ export function podsIn(manifest: string): readonly StaticPod[] {
 }
 
 /** Extracts the flags that OpenShift's components read from their configuration file (YAML or JSON) instead of the command line. */
-export function flagsIn(config = ''): readonly string[] {
+export function parseOpenShiftConfigFlags(config = ''): readonly string[] {
   if (!/(^|")(apiServer|extended)Arguments"?:/m.test(config)) return [];
   const { apiServerArguments, extendedArguments } = parse(config) as Readonly<
     Record<string, Readonly<Record<string, readonly string[]>> | undefined>
@@ -66,7 +66,7 @@ export function flagsIn(config = ''): readonly string[] {
 }
 
 /** Finds the pod that runs a program, by pod name, command or image. */
-export function podRunning(pods: readonly StaticPod[], program: string): StaticPod | undefined {
+export function findPodOfProgram(pods: readonly StaticPod[], program: string): StaticPod | undefined {
   const image = new RegExp(`(^|/)[^/]*${program}[^/]*$`);
   return pods.find(
     ({ words, images, name }) =>
@@ -77,7 +77,7 @@ export function podRunning(pods: readonly StaticPod[], program: string): StaticP
 }
 
 /** Translates a path in the pod's containers to the corresponding path on the host. */
-export function onHost({ mounts = {} }: Pick<StaticPod, 'mounts'>, path: string): string {
+export function toHostPath({ mounts = {} }: Pick<StaticPod, 'mounts'>, path: string): string {
   const [mounted] = Object.keys(mounts)
     .filter((one) => path === one || path.startsWith(`${one.replace(/\/$/, '')}/`))
     .toSorted((one, other) => other.length - one.length);
@@ -88,7 +88,7 @@ export function onHost({ mounts = {} }: Pick<StaticPod, 'mounts'>, path: string)
  * Returns the value of "--flag=value" or "--flag value". If the flag is repeated, the last value wins. A single dash is accepted too, as in
  * Go.
  */
-export function flagOf(program: Pick<StaticPod, 'words'> | undefined, flag: string): string | undefined {
+export function flagValue(program: Pick<StaticPod, 'words'> | undefined, flag: string): string | undefined {
   const { words = [] } = program ?? {};
   const named = new RegExp(`^--?${flag}(=|$)`);
   const at = words.findLastIndex((word) => named.test(word));
@@ -97,11 +97,11 @@ export function flagOf(program: Pick<StaticPod, 'words'> | undefined, flag: stri
 }
 
 /** Matches the flags whose values accumulate when the flag is repeated. */
-const LISTS =
+const REPEATABLE_FLAG_PATTERN =
   /^(service-account-(key-file|issuer)|api-audiences|feature-gates|runtime-config|.*admission-plugins)$/;
 
 /** Parses all flags of a command line. The names have no dashes, and passwords are removed from the values. */
-export function flagsOf(words: readonly string[]): Readonly<Record<string, string>> {
+export function parseCommandLineFlags(words: readonly string[]): Readonly<Record<string, string>> {
   const flags: Record<string, string> = {};
   for (const [index, word] of words.entries()) {
     const [, flag, own] = /^--?([\w-]+)(?:=(.*))?$/s.exec(word) ?? [];
@@ -111,7 +111,8 @@ export function flagsOf(words: readonly string[]): Readonly<Record<string, strin
     const value = /(pass|password|secret|token|peers)$/i.test(flag)
       ? 'set'
       : given.replaceAll(/\/\/[^/@]+@/g, '//');
-    flags[flag] = LISTS.test(flag) && flags[flag] !== undefined ? `${flags[flag]},${value}` : value;
+    flags[flag] =
+      REPEATABLE_FLAG_PATTERN.test(flag) && flags[flag] !== undefined ? `${flags[flag]},${value}` : value;
   }
   return flags;
 }

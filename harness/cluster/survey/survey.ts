@@ -1,38 +1,38 @@
 // Surveys the hosts and the API of a running cluster to find out how it is built, without changing anything.
 import type { Host } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
-import { clientOn } from '../../kube/client.ts';
+import { createApiserverClient } from '../../kube/client.ts';
 import type { ClusterDescription, HostPlan, ProcessName } from '../../domain/description.ts';
 import { DISTRIBUTIONS } from '../../domain/distributions.ts';
-import { endpointPort, inUrl, releaseOf, RUNTIME_UNITS } from '../../domain/facts.ts';
+import { endpointPort, bracketIfIpv6, releaseFactsOf, CONTAINER_RUNTIME_UNITS } from '../../domain/facts.ts';
 import { releaseFacts } from '../../domain/release-facts.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { USER_AGENT } from '../../util/user-agent.ts';
 import { readCredentials } from '../host-credentials.ts';
-import { balancerOf } from './balancer.ts';
-import { certifiedName } from './certified-name.ts';
-import { componentsOn, distributionOf, hasProgram, rowOf } from './components.ts';
-import { etcdClientOf, etcdListenersOf, etcdServersOf } from './etcd.ts';
+import { detectBalancer } from './balancer.ts';
+import { findTlsServerName } from './certified-name.ts';
+import { detectComponents, detectDistributionName, hasProgram, distributionOfSurvey } from './components.ts';
+import { detectEtcdClientSettings, detectEtcdListenUrls, mapApiserversToEtcd } from './etcd.ts';
 import { type HostSurvey, surveyHost } from './host-survey.ts';
-import { type FoundKubernetes, readKubernetes } from './kubernetes.ts';
-import { flagOf, onHost, podRunning, type RunningProgram } from './manifests.ts';
-import { programOn } from './settings.ts';
-import { timersOf } from './timers.ts';
-import { findVip, type FoundVip } from './vip.ts';
+import { type KubernetesSurvey, surveyKubernetesApi } from './kubernetes.ts';
+import { flagValue, toHostPath, findPodOfProgram, type RunningProgram } from './manifests.ts';
+import { findProgramOnHost } from './settings.ts';
+import { detectClusterTimers } from './timers.ts';
+import { findVip, type SurveyedVip } from './vip.ts';
 
 /** The raw results of surveying a cluster's hosts and API. */
-export interface Findings {
-  readonly kubernetes: FoundKubernetes;
+export interface ClusterSurvey {
+  readonly kubernetes: KubernetesSurvey;
   /** One survey per host, in the same order as the hosts. */
   readonly surveys: readonly HostSurvey[];
-  readonly vip: FoundVip;
+  readonly vip: SurveyedVip;
   readonly apiPort: number;
   /** Whether the health endpoints respond to clients without credentials. */
   readonly isHealthPublic: boolean;
   readonly names?: Pick<ClusterDescription, 'serverName' | 'endpointName'>;
 }
 
-export interface Subject {
+export interface ClusterSurveyOptions {
   readonly hosts: readonly Host[];
   readonly observer: Host;
   /** The "host" or "host:port" that clients use for the API. The default is the server in the administrator's kubeconfig. */
@@ -49,14 +49,14 @@ const REQUEST_TIMEOUT_MS = 10_000;
 const DEFAULT_API_PORT = 6443;
 
 /** @throws UsageError if no host runs a control plane */
-export async function inspectCluster({
+export async function surveyHostsAndApi({
   hosts,
   observer,
   endpoint = '',
   serverName,
   knownName,
   surveyOf = surveyHost,
-}: Subject): Promise<Findings> {
+}: ClusterSurveyOptions): Promise<ClusterSurvey> {
   const surveys = await Promise.all(hosts.map((host) => surveyOf(host)));
   const survey = surveys.find((one) => hasProgram(one, 'kube-apiserver'));
   const master = hosts.find(({ name }) => name === survey?.name);
@@ -66,8 +66,8 @@ export async function inspectCluster({
       hint: `add the control-plane nodes to the inventory; holdfast finds those of ${distributions}`,
     });
   }
-  const apiserver = programOn(survey, 'kube-apiserver');
-  const { kubeconfig } = rowOf(survey);
+  const apiserver = findProgramOnHost(survey, 'kube-apiserver');
+  const { kubeconfig } = distributionOfSurvey(survey);
   if (survey.server === undefined) {
     throw new UsageError(`${master.name}: cannot read ${kubeconfig}`, {
       hint: survey.isRoot
@@ -75,18 +75,23 @@ export async function inspectCluster({
         : 'set ssh: { sudo: true } in the inventory',
     });
   }
-  const apiPort = Number(flagOf(apiserver, 'secure-port') ?? DEFAULT_API_PORT);
+  const apiPort = Number(flagValue(apiserver, 'secure-port') ?? DEFAULT_API_PORT);
   const credentials = await readCredentials(master);
-  const clientFor = (at: Pick<FoundVip, 'address' | 'port'>) => (name?: string) =>
-    clientOn(at, credentials, { from: observer, serverName: name });
-  const own = clientFor({ address: flagOf(apiserver, 'advertise-address') ?? master.address, port: apiPort });
-  const ownName = serverName ?? (await certifiedName(own));
+  const clientFor = (at: Pick<SurveyedVip, 'address' | 'port'>) => (name?: string) =>
+    createApiserverClient(at, credentials, { from: observer, serverName: name });
+  const own = clientFor({
+    address: flagValue(apiserver, 'advertise-address') ?? master.address,
+    port: apiPort,
+  });
+  const ownName = serverName ?? (await findTlsServerName(own));
   const client = own(ownName);
-  const kubernetes = await readKubernetes(client, rowOf(survey)).finally(() => client.close());
+  const kubernetes = await surveyKubernetesApi(client, distributionOfSurvey(survey)).finally(() =>
+    client.close(),
+  );
   const server = /:\d+$/.test(endpoint) ? endpoint : `${endpoint}:${apiPort}`;
   const vip = await findVip(endpoint === '' ? survey.server : `https://${server}`, surveys, master);
-  const isHealthPublic = await answersAnybody(observer, vip, kubernetes.version);
-  const endpointName = knownName ?? (await certifiedName(clientFor(vip), vip.name));
+  const isHealthPublic = await allowsAnonymousHealthCheck(observer, vip, kubernetes.version);
+  const endpointName = knownName ?? (await findTlsServerName(clientFor(vip), vip.name));
   const names = {
     ...(ownName !== serverName && ownName !== undefined && { serverName: ownName }),
     ...(endpointName !== undefined && { endpointName }),
@@ -95,38 +100,38 @@ export async function inspectCluster({
 }
 
 /** @param plans the plans of the surveyed hosts, in the same order as the surveys */
-export async function describeCluster(
-  { kubernetes, surveys, vip, apiPort, isHealthPublic, names }: Findings,
+export async function descriptionFromSurvey(
+  { kubernetes, surveys, vip, apiPort, isHealthPublic, names }: ClusterSurvey,
   plans: readonly HostPlan[],
   hosts: readonly Host[],
 ): Promise<Omit<ClusterDescription, 'isLab'>> {
-  const { timers, unknown } = timersOf(surveys, kubernetes);
-  const { servers, unknown: unknownServers } = etcdServersOf(surveys, plans);
+  const { timers, unknown } = detectClusterTimers(surveys, kubernetes);
+  const { servers, unknown: unknownServers } = mapApiserversToEtcd(surveys, plans);
   const { lease } = vip.facts;
   const [distribution] = surveys
     .filter((survey) => hasProgram(survey, 'kube-apiserver'))
-    .flatMap((survey) => distributionOf(survey) ?? []);
+    .flatMap((survey) => detectDistributionName(survey) ?? []);
   const runtime = kubernetes.nodes[0]?.runtime ?? 'containerd';
   return {
     ...(distribution && { distribution }),
     kubernetesVersion: kubernetes.version,
     components: surveys.flatMap((survey, index) =>
-      componentsOn(survey, plans[index]?.name ?? survey.name, RUNTIME_UNITS[runtime]),
+      detectComponents(survey, plans[index]?.name ?? survey.name, CONTAINER_RUNTIME_UNITS[runtime]),
     ),
     apiPort,
     ...(vip.port !== apiPort && { endpointPort: vip.port }),
     ...names,
     ...(!isHealthPublic && { health: 'authenticated' as const }),
-    etcd: { servers, ...etcdClientOf(surveys), ...etcdListenersOf(surveys) },
+    etcd: { servers, ...detectEtcdClientSettings(surveys), ...detectEtcdListenUrls(surveys) },
     timers,
     unknown: [
       ...unknown,
       ...unknownServers,
       ...(lease?.isGuess ? [`the times of kube-vip's lease: ${lease.from ?? ''}`] : []),
-      ...(await unreadableCertificates(hosts, surveys)),
+      ...(await findUnreadableCertificates(hosts, surveys)),
     ],
     vip: vip.facts,
-    ...balancerOf(surveys, vip),
+    ...detectBalancer(surveys, vip),
     runtime,
     hasWorkload: kubernetes.hasWorkload,
   };
@@ -139,9 +144,9 @@ export async function surveyCluster(
 ): Promise<ClusterDescription> {
   const { hosts, observer, descriptor } = testbed;
   const { topology } = descriptor;
-  const endpoint = `${inUrl(topology.vip.address)}:${endpointPort(topology)}`;
-  const { serverName } = releaseOf(topology);
-  const findings = await inspectCluster({
+  const endpoint = `${bracketIfIpv6(topology.vip.address)}:${endpointPort(topology)}`;
+  const { serverName } = releaseFactsOf(topology);
+  const findings = await surveyHostsAndApi({
     hosts,
     observer,
     endpoint,
@@ -149,24 +154,27 @@ export async function surveyCluster(
     knownName: topology.cluster.endpointName,
     surveyOf,
   });
-  return { isLab: topology.cluster.isLab, ...(await describeCluster(findings, topology.hosts, hosts)) };
+  return { isLab: topology.cluster.isLab, ...(await descriptionFromSurvey(findings, topology.hosts, hosts)) };
 }
 
 /** Returns the first process or pod that runs the program. Its flags are assumed to be the same on all hosts. */
-export function programIn(surveys: readonly HostSurvey[], program: ProcessName): RunningProgram | undefined {
-  return surveys.flatMap((survey) => programOn(survey, program) ?? [])[0];
+export function findProgramOnAnyHost(
+  surveys: readonly HostSurvey[],
+  program: ProcessName,
+): RunningProgram | undefined {
+  return surveys.flatMap((survey) => findProgramOnHost(survey, program) ?? [])[0];
 }
 
 /**
  * Tests whether the health endpoint responds without credentials, through the address that all clients use.
  * @throws EnvironmentError if the observer cannot reach that address, because it then cannot measure anything
  */
-async function answersAnybody(
+async function allowsAnonymousHealthCheck(
   observer: Host,
-  { address, port }: FoundVip,
+  { address, port }: SurveyedVip,
   kubernetesVersion: string,
 ): Promise<boolean> {
-  const url = `https://${inUrl(address)}:${port}${releaseFacts(kubernetesVersion).readyPath}`;
+  const url = `https://${bracketIfIpv6(address)}:${port}${releaseFacts(kubernetesVersion).readyPath}`;
   const argv = ['curl', '-sSk', '-m', '5', '-o', '/dev/null', '-w', '%{http_code}', '-A', USER_AGENT, url];
   try {
     const { stdout } = await observer.run(argv, { timeoutMs: REQUEST_TIMEOUT_MS });
@@ -183,21 +191,21 @@ async function answersAnybody(
  * Returns the host path of the apiserver's serving certificate. Without --tls-cert-file, the apiserver generates a certificate in
  * --cert-dir.
  */
-export function certificateOf(survey: HostSurvey): string {
-  const program = programOn(survey, 'kube-apiserver');
-  const folder = flagOf(program, 'cert-dir') ?? '/var/run/kubernetes';
-  const path = flagOf(program, 'tls-cert-file') ?? `${folder}/apiserver.crt`;
-  return onHost(podRunning(survey.pods, 'kube-apiserver') ?? {}, path);
+export function apiserverCertificatePath(survey: HostSurvey): string {
+  const program = findProgramOnHost(survey, 'kube-apiserver');
+  const folder = flagValue(program, 'cert-dir') ?? '/var/run/kubernetes';
+  const path = flagValue(program, 'tls-cert-file') ?? `${folder}/apiserver.crt`;
+  return toHostPath(findPodOfProgram(survey.pods, 'kube-apiserver') ?? {}, path);
 }
 
 /** Reports serving certificates that cannot be read. Probes need them to tell which apiserver responded. */
-async function unreadableCertificates(
+async function findUnreadableCertificates(
   hosts: readonly Host[],
   surveys: readonly HostSurvey[],
 ): Promise<readonly string[]> {
-  const masters = surveys.filter((survey) => programOn(survey, 'kube-apiserver'));
+  const masters = surveys.filter((survey) => findProgramOnHost(survey, 'kube-apiserver'));
   const found = masters.map(async (survey) => {
-    const path = certificateOf(survey);
+    const path = apiserverCertificatePath(survey);
     const host = hosts.find(({ name }) => name === survey.name);
     const test = await host?.run(['test', '-r', path], { acceptExitCodes: [0, 1] });
     if (test?.exitCode === 0) return [];

@@ -3,17 +3,17 @@ import { describe, expect, test } from 'vitest';
 import { STACKED } from '../../../test/fixtures/runs/found-topology.ts';
 import { hostSurvey } from '../../../test/support/hosts/host-survey.ts';
 import type { HostPlan } from '../../domain/description.ts';
-import { etcdServersOf } from './etcd.ts';
+import { mapApiserversToEtcd } from './etcd.ts';
 import type { HostSurvey } from './host-survey.ts';
-import { limitsOf } from './limits.ts';
-import { podsIn, type RunningProgram, type StaticPod } from './manifests.ts';
-import { certificateOf, describeCluster } from './survey.ts';
-import { timersOf, type TimersRead } from './timers.ts';
+import { describeClusterLimitations } from './limitations.ts';
+import { parseStaticPodManifest, type RunningProgram, type StaticPod } from './manifests.ts';
+import { apiserverCertificatePath, descriptionFromSurvey } from './survey.ts';
+import { detectClusterTimers, type SurveyedTimers } from './timers.ts';
 
 const API = { version: 'v1.34.3', leaseSeconds: {} };
 
 function pod(name: string, ...flags: readonly string[]): StaticPod {
-  const [found] = podsIn(`apiVersion: v1
+  const [found] = parseStaticPodManifest(`apiVersion: v1
 kind: Pod
 metadata: { name: ${name}, namespace: kube-system }
 spec:
@@ -37,8 +37,8 @@ function etcdUnit(program: Partial<RunningProgram>, name = 'cp-1'): HostSurvey {
   });
 }
 
-function electionOf(program: Partial<RunningProgram>): TimersRead['timers']['etcdElection'] {
-  return timersOf([etcdUnit(program)], API).timers.etcdElection;
+function electionOf(program: Partial<RunningProgram>): SurveyedTimers['timers']['etcdElection'] {
+  return detectClusterTimers([etcdUnit(program)], API).timers.etcdElection;
 }
 
 describe("etcd's election timeout", () => {
@@ -65,7 +65,7 @@ describe("etcd's election timeout", () => {
 
   test('is the default only if nothing sets another', () => {
     const survey = hostSurvey('cp-1', { pods: [pod('etcd', '--data-dir=/var/lib/etcd')] });
-    expect(timersOf([survey], API).timers.etcdElection?.value).toBe(1_000);
+    expect(detectClusterTimers([survey], API).timers.etcdElection?.value).toBe(1_000);
     expect(electionOf({ env: {} })?.value).toBe(1_000);
   });
 
@@ -73,7 +73,7 @@ describe("etcd's election timeout", () => {
     const members = ['1000', '5000', '2000'].map((value, index) =>
       etcdUnit({ env: { ETCD_ELECTION_TIMEOUT: value } }, `cp-${index + 1}`),
     );
-    expect(timersOf(members, API).timers.etcdElection?.value).toBe(5_000);
+    expect(detectClusterTimers(members, API).timers.etcdElection?.value).toBe(5_000);
   });
 
   test.each<[string, HostSurvey, string]>([
@@ -82,7 +82,7 @@ describe("etcd's election timeout", () => {
     ['the process', hostSurvey('cp-1', { units: ['etcd'] }), 'no process of etcd on cp-1 was found'],
     ['the value', etcdUnit({ env: { ETCD_ELECTION_TIMEOUT: 'soon' } }), 'cannot read the time "soon"'],
   ])('is unknown if %s cannot be read', (_, survey, why) => {
-    const { timers, unknown } = timersOf([survey], API);
+    const { timers, unknown } = detectClusterTimers([survey], API);
     expect(timers.etcdElection).toBeUndefined();
     expect(unknown.join()).toContain(why);
   });
@@ -95,7 +95,7 @@ describe('the leases of controller-manager and scheduler', () => {
       programs: { 'kube-scheduler': { words: ['kube-scheduler', '--leader-elect=true'], ...scheduler } },
     });
   const msOf = (survey: HostSurvey, leases = {}): readonly (number | undefined)[] => {
-    const { leaseDuration, leaseRenewDeadline, leaseRetryPeriod } = timersOf([survey], {
+    const { leaseDuration, leaseRenewDeadline, leaseRetryPeriod } = detectClusterTimers([survey], {
       ...API,
       leaseSeconds: leases,
     }).timers;
@@ -117,7 +117,7 @@ describe('the leases of controller-manager and scheduler', () => {
 
   test('have the duration that the leader has written', () => {
     const leases = { 'kube-controller-manager': 60, 'kube-scheduler': 30 };
-    const { leaseDuration } = timersOf([leaders([])], { ...API, leaseSeconds: leases }).timers;
+    const { leaseDuration } = detectClusterTimers([leaders([])], { ...API, leaseSeconds: leases }).timers;
     expect(leaseDuration).toEqual({
       value: 60_000,
       from: 'lease kube-controller-manager (leaseDurationSeconds)',
@@ -135,8 +135,8 @@ describe('the leases of controller-manager and scheduler', () => {
 describe('an apiserver', () => {
   const hosts = ['cp-1', 'cp-2', 'cp-3'];
   const plans = hosts.map((name): HostPlan => ({ name: `${name}.lan`, address: '', roles: [] }));
-  const serversWith = (flag: string): ReturnType<typeof etcdServersOf> =>
-    etcdServersOf(
+  const serversWith = (flag: string): ReturnType<typeof mapApiserversToEtcd> =>
+    mapApiserversToEtcd(
       hosts.map((name, index) =>
         hostSurvey(name, {
           addresses: [`10.0.0.1${index + 1}/24`],
@@ -166,7 +166,7 @@ describe('an apiserver', () => {
 
   test('has its certificate where its flags and mounts say', () => {
     const pathWith = (...flags: readonly string[]): string =>
-      certificateOf(hostSurvey('cp-1', { pods: [pod('kube-apiserver', ...flags)] }));
+      apiserverCertificatePath(hostSurvey('cp-1', { pods: [pod('kube-apiserver', ...flags)] }));
     const kubespray = '/etc/kubernetes/ssl/apiserver.crt';
     expect(pathWith(`--tls-cert-file=${kubespray}`)).toBe(kubespray);
     expect(pathWith('--tls-cert-file=/etc/kubernetes/pki/apiserver.crt')).toBe('/srv/pki/apiserver.crt');
@@ -177,7 +177,7 @@ describe('an apiserver', () => {
 test('a silent node is NotReady after the time of the flag, else after the default of the release', () => {
   const survey = (...flags: string[]): HostSurvey =>
     hostSurvey('cp-1', { pods: [pod('kube-controller-manager', ...flags)] });
-  const graceOf = (...flags: string[]) => timersOf([survey(...flags)], API).timers.nodeGrace;
+  const graceOf = (...flags: string[]) => detectClusterTimers([survey(...flags)], API).timers.nodeGrace;
   expect(graceOf('--node-monitor-grace-period=20s')).toEqual({
     value: 20_000,
     from: 'kube-controller-manager on cp-1 (--node-monitor-grace-period)',
@@ -204,8 +204,8 @@ test('attach lists what is unknown, and where it looked', async () => {
     instances: [],
   } as const;
   const findings = { kubernetes, surveys: [survey], vip, apiPort: 6443, isHealthPublic: true };
-  const cluster = { isLab: false, ...(await describeCluster(findings, STACKED.hosts, [])) };
-  const limits = limitsOf({ ...findings, topology: { ...STACKED, cluster } }).join('\n');
+  const cluster = { isLab: false, ...(await descriptionFromSurvey(findings, STACKED.hosts, [])) };
+  const limits = describeClusterLimitations({ ...findings, topology: { ...STACKED, cluster } }).join('\n');
   expect(limits).toContain("nothing is judged by it: etcd's election timeout: --election-timeout is not set");
   expect(limits).toContain("nothing is judged by it: the times of kube-vip's lease: kube-vip on cp-1");
 });

@@ -5,7 +5,7 @@ import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
 import { hostSurvey as survey } from '../../../test/support/hosts/host-survey.ts';
 import type { HostSurvey } from './host-survey.ts';
 import { parseInventory } from './inventory.ts';
-import { podsIn } from './manifests.ts';
+import { parseStaticPodManifest } from './manifests.ts';
 import { findVip } from './vip.ts';
 
 const CONF = `vrrp_instance API {
@@ -62,7 +62,7 @@ describe('the endpoint', () => {
       new URL('../../../test/fixtures/foreign-cluster/kube-vip-pod.yaml', import.meta.url),
       'utf8',
     );
-    const pods = podsIn(manifest.replace('ADDRESS', '10.0.0.10'));
+    const pods = parseStaticPodManifest(manifest.replace('ADDRESS', '10.0.0.10'));
     const found = await findVip('https://10.0.0.10:6443', [survey('cp-a', { pods })], new FakeHost('cp-a'));
     expect(found.facts).toMatchObject({
       by: 'kube-vip',
@@ -87,7 +87,9 @@ describe('the endpoint', () => {
       { name: 'address', value: '10.0.0.10' },
     ];
     const containers = [{ name: 'kube-vip', image, args: ['manager', ...flags], env }];
-    const pods = podsIn(JSON.stringify({ metadata: { name: 'kube-vip' }, spec: { containers } }));
+    const pods = parseStaticPodManifest(
+      JSON.stringify({ metadata: { name: 'kube-vip' }, spec: { containers } }),
+    );
     const found = await findVip('https://10.0.0.10:6443', [survey('cp-a', { pods })], new FakeHost('cp-a'));
     const { lease } = found.facts;
     const { durationS, retryPeriodS, isGuess } = lease ?? {};
@@ -103,7 +105,9 @@ describe('the endpoint', () => {
       const variables = Object.entries(env).map(([name, value]) => ({ name, value }));
       const spec = { containers: [{ name: 'kube-vip', env: variables }] };
       return [
-        survey('cp-a', { pods: podsIn(JSON.stringify({ metadata: { name: 'kube-vip' }, spec })) }),
+        survey('cp-a', {
+          pods: parseStaticPodManifest(JSON.stringify({ metadata: { name: 'kube-vip' }, spec })),
+        }),
         survey('cp-a', { programs: { 'kube-vip': { words: ['/kube-vip', 'manager'], env } } }),
       ];
     };

@@ -5,12 +5,12 @@ import type { Host } from '../../hosts/host.ts';
 import type { BalancerTimes, ClusterDescription } from '../../domain/description.ts';
 import type { VrrpInstance } from '../../domain/vrrp.ts';
 import { UsageError } from '../../util/errors.ts';
-import { hostOf } from '../../util/host-of-url.ts';
-import { hasProgram, rowOf } from './components.ts';
+import { hostnameOfUrl } from '../../util/host-of-url.ts';
+import { hasProgram, distributionOfSurvey } from './components.ts';
 import type { HostSurvey } from './host-survey.ts';
-import { addressOfKubeVip, kubeVipWith } from './kube-vip.ts';
+import { kubeVipAddress, detectKubeVip } from './kube-vip.ts';
 
-export interface FoundVip {
+export interface SurveyedVip {
   readonly address: string;
   /** The DNS name of the VIP, if clients use a name instead of the address. */
   readonly name?: string;
@@ -32,18 +32,22 @@ export async function findVip(
   server: string,
   surveys: readonly HostSurvey[],
   master: Host,
-): Promise<FoundVip> {
+): Promise<SurveyedVip> {
   const url = new URL(server);
-  const name = hostOf(url);
-  const found = await vipAt(url, surveys, master);
+  const name = hostnameOfUrl(url);
+  const found = await describeVipAtUrl(url, surveys, master);
   return isIP(name) === 0 && name !== 'localhost' ? { ...found, name } : found;
 }
 
-async function vipAt(url: URL, surveys: readonly HostSurvey[], master: Host): Promise<FoundVip> {
-  const named = await addressOf(hostOf(url), master);
+async function describeVipAtUrl(
+  url: URL,
+  surveys: readonly HostSurvey[],
+  master: Host,
+): Promise<SurveyedVip> {
+  const named = await resolveOnHost(hostnameOfUrl(url), master);
   const port = Number(url.port || 443);
   const isLoopback = named.startsWith('127.') || named === '::1';
-  const [vip, ...others] = isLoopback ? vipsOf(surveys) : [];
+  const [vip, ...others] = isLoopback ? configuredVips(surveys) : [];
   if (isLoopback && (vip === undefined || others.length > 0)) {
     throw new UsageError(`${master.name}: its kubeconfig contains the loopback address ${url.origin}`, {
       hint: 'set the address that clients use in the inventory, such as endpoint: 10.0.0.10:6443',
@@ -54,7 +58,7 @@ async function vipAt(url: URL, surveys: readonly HostSurvey[], master: Host): Pr
     return { address, prefixLength: 128, port, facts: { by: 'other' }, instances: [] };
   const carried = surveys.flatMap((survey) => {
     const own = survey.addresses[0]?.split('/')[0] ?? '';
-    return mainFirst(survey.keepalivedConfs).flatMap(([file, text]) =>
+    return sortMainConfFirst(survey.keepalivedConfs).flatMap(([file, text]) =>
       parseKeepalivedConf(text, { host: survey.name, address: own, file }).flatMap((instance) => {
         const vip = instance.virtualAddresses.find((one) => one.split('/')[0] === address);
         return vip === undefined ? [] : [{ survey, file, instance, prefixLength: vip.split('/')[1] }];
@@ -65,8 +69,8 @@ async function vipAt(url: URL, surveys: readonly HostSurvey[], master: Host): Pr
     carried.findIndex((one) => one.survey === survey && one.instance.name === instance.name) === index;
   const [first] = carried;
   if (!first) {
-    const found = kubeVipWith(surveys, address) ?? {
-      facts: { by: isOwnVip(surveys, address) ? 'Talos' : 'other' },
+    const found = detectKubeVip(surveys, address) ?? {
+      facts: { by: isTalosVip(surveys, address) ? 'Talos' : 'other' },
     };
     return { address, prefixLength: 32, port, ...found, instances: [] };
   }
@@ -80,15 +84,17 @@ async function vipAt(url: URL, surveys: readonly HostSurvey[], master: Host): Pr
 }
 
 /** Detects a VIP that Talos manages: Talos adds the VIP as a /32 address next to the host's own address. */
-function isOwnVip(surveys: readonly HostSurvey[], address: string): boolean {
+function isTalosVip(surveys: readonly HostSurvey[], address: string): boolean {
   return surveys.some(
     (survey) =>
-      rowOf(survey).hasOwnVip && survey.addresses.length > 1 && survey.addresses.includes(`${address}/32`),
+      distributionOfSurvey(survey).hasOwnVip &&
+      survey.addresses.length > 1 &&
+      survey.addresses.includes(`${address}/32`),
   );
 }
 
 /** The IPv4 addresses that keepalived and kube-vip move between control-plane hosts. */
-function vipsOf(surveys: readonly HostSurvey[]): readonly string[] {
+function configuredVips(surveys: readonly HostSurvey[]): readonly string[] {
   const masters = surveys.filter((survey) => hasProgram(survey, 'kube-apiserver'));
   const found = masters.flatMap((survey) => [
     ...Object.entries(survey.keepalivedConfs).flatMap(([file, text]) =>
@@ -96,18 +102,18 @@ function vipsOf(surveys: readonly HostSurvey[]): readonly string[] {
         ({ virtualAddresses }) => virtualAddresses,
       ),
     ),
-    addressOfKubeVip(survey) ?? '',
+    kubeVipAddress(survey) ?? '',
   ]);
   return [...new Set(found.map((address) => address.split('/')[0] ?? ''))].filter((one) => isIP(one) === 4);
 }
 
 /** Sorts keepalived.conf before the other files, which it may include. */
-function mainFirst(confs: HostSurvey['keepalivedConfs']): [string, string][] {
+function sortMainConfFirst(confs: HostSurvey['keepalivedConfs']): [string, string][] {
   const isMain = (file: string): boolean => file.endsWith('/keepalived.conf');
   return Object.entries(confs).toSorted(([one], [other]) => Number(isMain(other)) - Number(isMain(one)));
 }
 
-async function addressOf(hostname: string, host: Host): Promise<string> {
+async function resolveOnHost(hostname: string, host: Host): Promise<string> {
   if (isIP(hostname) !== 0) return hostname;
   // IPv4 is preferred: a client may use either address of a name, but holdfast can track only an IPv4 address between hosts.
   const script = 'getent ahostsv4 "$1" || getent ahosts "$1"';

@@ -1,41 +1,41 @@
 // Recognises the backends of an haproxy.cfg that serve the Kubernetes API (docs/measuring.md).
-import type { Backend, BalancerFile } from '../../domain/balancer.ts';
+import type { BalancerBackend, BalancerFile } from '../../domain/balancer.ts';
 import type { DistributionName } from '../../domain/description.ts';
 import { distributionNamedIn } from '../../domain/distributions.ts';
 
 /** The apiserver's port in kubeadm and nearly all distributions (6443), and in MicroK8s (16443). */
-const API_PORTS: ReadonlySet<number> = new Set([6443, 16443]);
+const APISERVER_PORTS: ReadonlySet<number> = new Set([6443, 16443]);
 /**
  * The ports of other services on a control-plane node: HTTP, the insecure port that v1.20 removed, k0s (8132, 9443), RKE2 (9345),
  * OpenShift's machine configuration (22623, 22624), and etcd.
  */
-const OTHER_PORTS: ReadonlySet<number> = new Set([80, 8080, 8132, 9345, 9443, 22623, 22624, 2379, 2380]);
+const NON_API_PORTS: ReadonlySet<number> = new Set([80, 8080, 8132, 9345, 9443, 22623, 22624, 2379, 2380]);
 
 /** Recognises a backend of the Kubernetes API by its ports, by the path of its health check, or by its name. */
-export function servesApi({ name, frontends, servers, check }: Backend): boolean {
+export function isApiBackend({ name, frontends, servers, check }: BalancerBackend): boolean {
   const offered = frontends.flatMap(({ ports }) => ports);
   const ports = servers.flatMap(({ port }) => port ?? offered);
-  if (ports.some((port) => API_PORTS.has(port))) return true;
-  if (ports.some((port) => OTHER_PORTS.has(port))) return false;
-  if (offered.some((port) => API_PORTS.has(port))) return true;
+  if (ports.some((port) => APISERVER_PORTS.has(port))) return true;
+  if (ports.some((port) => NON_API_PORTS.has(port))) return false;
+  if (offered.some((port) => APISERVER_PORTS.has(port))) return true;
   const checksTls = check.connect?.tls ?? servers.some((server) => server.checksTls);
   if (checksTls && /^\/(livez|readyz)\b/.test(check.request?.path ?? '')) return true;
-  return [name, ...frontends.map((frontend) => frontend.name)].some(isApiName);
+  return [name, ...frontends.map((frontend) => frontend.name)].some(looksLikeApiBackendName);
 }
 
 /** Returns each backend of the Kubernetes API, together with its file and its location as "file:line". */
-export function apiBackendsIn(
+export function findApiBackends(
   files: readonly BalancerFile[],
-): readonly { readonly backend: Backend; readonly balancer: BalancerFile; readonly where: string }[] {
+): readonly { readonly backend: BalancerBackend; readonly balancer: BalancerFile; readonly where: string }[] {
   return files.flatMap((balancer) =>
     balancer.backends
-      .filter(servesApi)
+      .filter(isApiBackend)
       .map((backend) => ({ backend, balancer, where: `${balancer.file}:${backend.line}` })),
   );
 }
 
 /** Matches names such as apiserverbackend, k8s-masters and atomic-openshift-api, but not k8s-dashboard-api. */
-function isApiName(name: string): boolean {
+function looksLikeApiBackendName(name: string): boolean {
   if (/ingress|router|dashboard|machine|config|etcd|konnectivity/i.test(name)) return false;
   return (
     /apiserver/i.test(name) ||
@@ -44,11 +44,17 @@ function isApiName(name: string): boolean {
 }
 
 /** Ports that identify a distribution: RKE2's node registration, k0s's konnectivity, and the Talos API. */
-const OWN_PORTS: Readonly<Record<number, DistributionName>> = { 9345: 'RKE2', 8132: 'k0s', 50000: 'Talos' };
+const DISTRIBUTION_BY_PORT: Readonly<Record<number, DistributionName>> = {
+  9345: 'RKE2',
+  8132: 'k0s',
+  50000: 'Talos',
+};
 
 /** Guesses the distribution from the names in the API's backend, or from a distribution-specific port. */
-export function distributionBehind(backends: readonly Backend[]): DistributionName | undefined {
-  const serving = backends.filter(servesApi);
+export function guessDistributionFromBackends(
+  backends: readonly BalancerBackend[],
+): DistributionName | undefined {
+  const serving = backends.filter(isApiBackend);
   // An HAProxy with several API backends may serve clusters of different distributions.
   if (serving.length !== 1) return undefined;
   const names = serving.flatMap((one) => [one, ...one.frontends, ...one.servers]).map(({ name }) => name);
@@ -56,7 +62,7 @@ export function distributionBehind(backends: readonly Backend[]): DistributionNa
     distributionNamedIn(names.join()) ??
     backends
       .flatMap(({ servers }) => servers)
-      .map(({ port = 0 }) => OWN_PORTS[port])
+      .map(({ port = 0 }) => DISTRIBUTION_BY_PORT[port])
       .find(Boolean)
   );
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { apiBalancerIn } from './balancer.ts';
+import { findApiBalancer } from './balancer.ts';
 import { parseHaproxyCfg } from './haproxy-cfg.ts';
 
 const cfg = (checks: string, options = ''): string => `defaults
@@ -17,7 +17,7 @@ test.each<[string, string, string, number | 'never']>([
   ['a TLS hello', 'option ssl-hello-chk', '', 21_000],
   ['a connection', '', '', 'never'],
 ])('a check by %s notices a hung apiserver', (_, checks, options, hungMs) => {
-  expect(apiBalancerIn(parseHaproxyCfg(cfg(checks, options)).backends)).toEqual({
+  expect(findApiBalancer(parseHaproxyCfg(cfg(checks, options)).backends)).toEqual({
     port: 8443,
     noticeMs: 9_000,
     hungMs,
@@ -26,7 +26,7 @@ test.each<[string, string, string, number | 'never']>([
 
 test('a server without a check is never noticed', () => {
   const unchecked = cfg('').replace('check inter', 'inter');
-  expect(apiBalancerIn(parseHaproxyCfg(unchecked).backends)).toMatchObject({
+  expect(findApiBalancer(parseHaproxyCfg(unchecked).backends)).toMatchObject({
     noticeMs: 'never',
     hungMs: 'never',
   });

@@ -1,22 +1,22 @@
 // Parses the parts of an haproxy.cfg that affect clients of the Kubernetes API (HAProxy Configuration Manual, chapters 4 and 5).
-import type { Backend, Frontend, Server } from '../../domain/balancer.ts';
-import { healthCheckOf } from './haproxy-checks.ts';
-import { milliseconds, serversIn } from './haproxy-servers.ts';
-import { type CfgGap, type CfgSection, type CfgStatement, parseSections } from './haproxy-syntax.ts';
+import type { BalancerBackend, BalancerFrontend, BackendServer } from '../../domain/balancer.ts';
+import { parseHealthCheck } from './haproxy-checks.ts';
+import { parseHaproxyDurationMs, parseBackendServers } from './haproxy-servers.ts';
+import { type CfgGap, type CfgSection, type CfgStatement, parseHaproxySections } from './haproxy-syntax.ts';
 
 export interface HaproxyCfg {
   /** The backends that have at least one server. */
-  readonly backends: readonly Backend[];
+  readonly backends: readonly BalancerBackend[];
   /** The ports of all frontends. */
   readonly ports: readonly number[];
-  readonly proxies: readonly Proxy[];
+  readonly proxies: readonly HaproxyProxySection[];
   readonly gaps: readonly CfgGap[];
   /** The global `ssl-server-verify` setting: "none" or "required". */
   readonly verify: string;
 }
 
 /** A frontend, backend or listen section with the settings of its defaults sections. */
-export interface Proxy {
+export interface HaproxyProxySection {
   readonly kind: string;
   readonly name: string;
   /** The addresses in the section header. Before HAProxy 2.3, an address could follow the name, as in "listen api :6443". */
@@ -27,21 +27,21 @@ export interface Proxy {
 }
 
 /** @throws UsageError if the file is too large */
-export function parseHaproxyCfg(text: string, { sections, gaps } = parseSections(text)): HaproxyCfg {
+export function parseHaproxyCfg(text: string, { sections, gaps } = parseHaproxySections(text)): HaproxyCfg {
   const defaults: CfgSection[] = [];
-  const proxies = sections.flatMap((section): Proxy[] => {
+  const proxies = sections.flatMap((section): HaproxyProxySection[] => {
     const [kind = '', name = '', ...addresses] = section.words;
     if (kind === 'defaults') defaults.push(section);
     if (!['frontend', 'backend', 'listen'].includes(kind)) return [];
-    return [{ kind, name, addresses, line: section.line, levels: levelsOf(section, defaults) }];
+    return [{ kind, name, addresses, line: section.line, levels: statementsWithDefaults(section, defaults) }];
   });
   const listening = proxies
     .filter(({ kind }) => kind !== 'backend')
-    .map((proxy) => ({ proxy, uses: new Set(usedBy(proxy)) }));
-  const balancing = proxies.filter((proxy) => proxy.kind !== 'frontend' && !isDisabled(proxy));
+    .map((proxy) => ({ proxy, uses: new Set(backendNamesUsedBy(proxy)) }));
+  const balancing = proxies.filter((proxy) => proxy.kind !== 'frontend' && !isProxyDisabled(proxy));
   const global = sections.flatMap(({ words, statements }) => (words[0] === 'global' ? statements : []));
   const backends = balancing.map((proxy) =>
-    backendOf(
+    parseBackend(
       proxy,
       listening.filter((one) => one.proxy === proxy || one.uses.has(proxy.name)).map((one) => one.proxy),
       Number(global.findLast(({ words }) => words[0] === 'maxconn')?.words[1]) || undefined,
@@ -50,8 +50,8 @@ export function parseHaproxyCfg(text: string, { sections, gaps } = parseSections
   const statements = sections.flatMap((section) => section.statements);
   const verify = statements.findLast(({ words }) => words[0] === 'ssl-server-verify')?.words[1] ?? 'required';
   return {
-    backends: withTracked(backends).filter(({ servers }) => servers.length > 0),
-    ports: listening.flatMap(({ proxy }) => frontendOf(proxy, undefined).ports),
+    backends: resolveTrackedServers(backends).filter(({ servers }) => servers.length > 0),
+    ports: listening.flatMap(({ proxy }) => parseFrontend(proxy, undefined).ports),
     proxies,
     verify,
     gaps,
@@ -59,15 +59,15 @@ export function parseHaproxyCfg(text: string, { sections, gaps } = parseSections
 }
 
 /** A server with the `track` option counts as checked if the server that it tracks is checked. */
-function withTracked(backends: readonly Backend[]): Backend[] {
-  const all = new Map<string, Server>(
+function resolveTrackedServers(backends: readonly BalancerBackend[]): BalancerBackend[] {
+  const all = new Map<string, BackendServer>(
     backends.flatMap(({ name, servers }) =>
       servers.map((server) => [`${name}/${server.name}`, server] as const),
     ),
   );
-  const isChecked = (server: Server, backend: string): boolean => {
-    const seen = new Set<Server>();
-    let [current, place]: [Server | undefined, string] = [server, backend];
+  const isChecked = (server: BackendServer, backend: string): boolean => {
+    const seen = new Set<BackendServer>();
+    let [current, place]: [BackendServer | undefined, string] = [server, backend];
     while (current?.tracks !== undefined && !seen.has(current)) {
       seen.add(current);
       const tracked: string = current.tracks.includes('/') ? current.tracks : `${place}/${current.tracks}`;
@@ -85,7 +85,7 @@ function withTracked(backends: readonly Backend[]): Backend[] {
  * Returns the statements of a section and of the defaults that it inherits. Without "from", a proxy inherits from the last preceding
  * defaults section, and a defaults section inherits nothing.
  */
-function levelsOf(
+function statementsWithDefaults(
   { words, statements }: CfgSection,
   before: readonly CfgSection[],
 ): readonly (readonly CfgStatement[])[] {
@@ -95,49 +95,59 @@ function levelsOf(
     ({ words: [kind, name] }) => kind === 'defaults' && (from === undefined || name === from),
   );
   const defaults = before[index];
-  return defaults ? [...levelsOf(defaults, before.slice(0, index)), statements] : [statements];
+  return defaults ? [...statementsWithDefaults(defaults, before.slice(0, index)), statements] : [statements];
 }
 
 /** @param maxConnections the global `maxconn` of the HAProxy process */
-function backendOf(proxy: Proxy, frontends: readonly Proxy[], maxConnections: number | undefined): Backend {
+function parseBackend(
+  proxy: HaproxyProxySection,
+  frontends: readonly HaproxyProxySection[],
+  maxConnections: number | undefined,
+): BalancerBackend {
   const { name, line, levels } = proxy;
-  const timeouts = { connectMs: timeout(proxy, 'connect'), checkMs: timeout(proxy, 'check') };
-  const mode = setting(proxy, 'mode')?.[1] ?? 'tcp';
-  const tunnelMs = mode === 'tcp' ? timeout(proxy, 'tunnel') : undefined;
-  const clientMs = frontends.map((one) => timeout(one, 'client') ?? Infinity);
+  const timeouts = { connectMs: proxyTimeoutMs(proxy, 'connect'), checkMs: proxyTimeoutMs(proxy, 'check') };
+  const mode = findProxySetting(proxy, 'mode')?.[1] ?? 'tcp';
+  const tunnelMs = mode === 'tcp' ? proxyTimeoutMs(proxy, 'tunnel') : undefined;
+  const clientMs = frontends.map((one) => proxyTimeoutMs(one, 'client') ?? Infinity);
   return {
     name,
     line,
     mode,
-    servers: serversIn(levels.flat(), timeouts).filter((server) => !server.isDisabled),
-    check: healthCheckOf(levels),
-    frontends: frontends.map((one) => frontendOf(one, maxConnections)),
-    idleMs: tunnelMs ?? Math.min(timeout(proxy, 'server') ?? Infinity, ...clientMs),
+    servers: parseBackendServers(levels.flat(), timeouts).filter((server) => !server.isDisabled),
+    check: parseHealthCheck(levels),
+    frontends: frontends.map((one) => parseFrontend(one, maxConnections)),
+    idleMs: tunnelMs ?? Math.min(proxyTimeoutMs(proxy, 'server') ?? Infinity, ...clientMs),
   };
 }
 
 /** Returns the proxy's last statement that starts with these words. */
-export function setting({ levels }: Proxy, ...start: readonly string[]): readonly string[] | undefined {
+export function findProxySetting(
+  { levels }: HaproxyProxySection,
+  ...start: readonly string[]
+): readonly string[] | undefined {
   return levels.flat().findLast(({ words }) => start.every((word, at) => words[at] === word))?.words;
 }
 
 /** Returns undefined if the timeout is not set or is 0, which HAProxy treats as no timeout. */
-function timeout(proxy: Proxy, name: string): number | undefined {
-  return milliseconds(setting(proxy, 'timeout', name)?.[2]) || undefined;
+function proxyTimeoutMs(proxy: HaproxyProxySection, name: string): number | undefined {
+  return parseHaproxyDurationMs(findProxySetting(proxy, 'timeout', name)?.[2]) || undefined;
 }
 
-export function isDisabled(proxy: Proxy): boolean {
+export function isProxyDisabled(proxy: HaproxyProxySection): boolean {
   const last = proxy.levels.flat().findLast(({ words: [word = ''] }) => /^(dis|en)abled$/.test(word));
   return last?.words[0] === 'disabled';
 }
 
-function usedBy({ levels }: Proxy): readonly string[] {
+function backendNamesUsedBy({ levels }: HaproxyProxySection): readonly string[] {
   const uses = levels.flat().filter(({ words: [word = ''] }) => /^(default|use)_backend$/.test(word));
   return uses.map(({ words }) => words[1] ?? '');
 }
 
 /** Reads the statements of the form "bind <address>:<port>[-<port>][, …]". */
-function frontendOf(proxy: Proxy, ofProcess: number | undefined): Frontend {
+function parseFrontend(
+  proxy: HaproxyProxySection,
+  globalMaxConnections: number | undefined,
+): BalancerFrontend {
   const lines = proxy.levels.flat().filter(({ words: [word] }) => word === 'bind');
   const binds = [...proxy.addresses, ...lines.map(({ words }) => words[1] ?? '')]
     .flatMap((one) => one.split(','))
@@ -147,7 +157,10 @@ function frontendOf(proxy: Proxy, ofProcess: number | undefined): Frontend {
         ? []
         : { address: address.replace(/^(\*|0\.0\.0\.0|\[?::\]?)$/, ''), port: Number(port) };
     });
-  const maxConnections = Math.min(Number(setting(proxy, 'maxconn')?.[1]) || Infinity, ofProcess ?? Infinity);
+  const maxConnections = Math.min(
+    Number(findProxySetting(proxy, 'maxconn')?.[1]) || Infinity,
+    globalMaxConnections ?? Infinity,
+  );
   return {
     name: proxy.name,
     ports: binds.map(({ port }) => port),

@@ -1,31 +1,42 @@
 // Parses the health checks of an HAProxy backend (HAProxy Configuration Manual: "option httpchk", "http-check", "tcp-check").
-import { API_STATUSES, type CheckRequest, type HealthCheck } from '../../domain/balancer.ts';
+import {
+  APISERVER_HEALTH_STATUSES,
+  type HealthCheckRequest,
+  type BalancerHealthCheck,
+} from '../../domain/balancer.ts';
 import type { CfgStatement } from './haproxy-syntax.ts';
 
-type Words = readonly string[];
+type RuleWords = readonly string[];
 
-const OPTIONS: ReadonlySet<string> = new Set(
+const HEALTH_CHECK_OPTIONS: ReadonlySet<string> = new Set(
   (
     'httpchk tcp-check ssl-hello-chk external-check smtpchk pgsql-check mysql-check redis-check ldap-check spop-check ' +
     'lb-agent-chk'
   ).split(' '),
 );
-const MATCHES: ReadonlySet<string> = new Set(['status', 'rstatus', 'string', 'rstring', 'hdr', 'fhdr']);
-const isOk = (status: number): boolean => status >= 200 && status < 400;
-const ONLY_OK = API_STATUSES.filter(isOk);
+const EXPECT_MATCH_KEYWORDS: ReadonlySet<string> = new Set([
+  'status',
+  'rstatus',
+  'string',
+  'rstring',
+  'hdr',
+  'fhdr',
+]);
+const isAcceptedByDefault = (status: number): boolean => status >= 200 && status < 400;
+const DEFAULT_ACCEPTED_STATUSES = APISERVER_HEALTH_STATUSES.filter(isAcceptedByDefault);
 
 /**
  * @param levels the statements of the applicable defaults sections, then those of the backend. The rules of a later level replace the rules
  * of earlier levels, and the last check option wins.
  */
-export function healthCheckOf(levels: readonly (readonly CfgStatement[])[]): HealthCheck {
+export function parseHealthCheck(levels: readonly (readonly CfgStatement[])[]): BalancerHealthCheck {
   let option = '';
-  let rules: Words[] = [];
+  let rules: RuleWords[] = [];
   for (const statements of levels) {
-    const own: Readonly<Record<string, Words[]>> = { httpchk: [], 'tcp-check': [] };
+    const own: Readonly<Record<string, RuleWords[]>> = { httpchk: [], 'tcp-check': [] };
     for (const { words } of statements) {
       const [keyword = '', action = ''] = words;
-      if (keyword === 'option' && OPTIONS.has(action)) {
+      if (keyword === 'option' && HEALTH_CHECK_OPTIONS.has(action)) {
         if (action === 'httpchk') own.httpchk?.push(['option', ...words.slice(2)]);
         // Repeating "option tcp-check" keeps the rules of the defaults section.
         if (action !== 'tcp-check' || option !== action) rules = own[action] ?? [];
@@ -38,35 +49,37 @@ export function healthCheckOf(levels: readonly (readonly CfgStatement[])[]): Hea
       if (option === wanted) rules = own[wanted] ?? [];
     }
   }
-  if (option === 'httpchk') return httpCheck(rules);
-  if (option === 'tcp-check') return tcpCheck(rules);
+  if (option === 'httpchk') return parseHttpCheck(rules);
+  if (option === 'tcp-check') return parseTcpCheck(rules);
   const kind = option === '' ? 'connection' : option === 'ssl-hello-chk' ? 'hello' : 'other';
-  return { kind, accepts: ONLY_OK };
+  return { kind, accepts: DEFAULT_ACCEPTED_STATUSES };
 }
 
-function httpCheck(rules: readonly Words[]): HealthCheck {
+function parseHttpCheck(rules: readonly RuleWords[]): BalancerHealthCheck {
   const expected = rules.find(([action]) => action === 'expect');
-  const request = requestOf(rules);
-  const connect = connectOf(rules);
+  const request = buildCheckRequest(rules);
+  const connect = parseConnectRule(rules);
   // Over TLS, HAProxy 2.6 waits for a response even if no rule expects one.
   if (!request && !expected && !connect.connect?.tls)
-    return { kind: 'connection', accepts: ONLY_OK, ...connect };
+    return { kind: 'connection', accepts: DEFAULT_ACCEPTED_STATUSES, ...connect };
   return {
     kind: 'http',
     ...(request && { request: { method: 'OPTIONS', path: '/', version: 'HTTP/1.0', ...request } }),
-    accepts: expected ? API_STATUSES.filter(acceptedBy(expected)) : ONLY_OK,
+    accepts: expected
+      ? APISERVER_HEALTH_STATUSES.filter(parseExpectRule(expected))
+      : DEFAULT_ACCEPTED_STATUSES,
     ...connect,
   };
 }
 
 /** Builds the check's HTTP request from the last "option httpchk", extended by the first "http-check send" rule. */
-function requestOf(rules: readonly Words[]): Part | undefined {
-  let request: Part | undefined;
+function buildCheckRequest(rules: readonly RuleWords[]): PartialCheckRequest | undefined {
+  let request: PartialCheckRequest | undefined;
   let hasRule = false;
   for (const [action, ...words] of rules) {
     const isOption = action === 'option';
     if (!isOption && (action !== 'send' || hasRule)) continue;
-    const { headers, ...own } = isOption ? fromOption(words) : fromSend(words);
+    const { headers, ...own } = isOption ? parseHttpchkOption(words) : parseSendRule(words);
     const before = isOption && !hasRule ? undefined : request;
     request = { ...before, ...own, headers: [...(before?.headers ?? []), ...headers] };
     hasRule ||= !isOption;
@@ -74,10 +87,10 @@ function requestOf(rules: readonly Words[]): Part | undefined {
   return request;
 }
 
-type Part = Partial<CheckRequest> & Pick<CheckRequest, 'headers'>;
+type PartialCheckRequest = Partial<HealthCheckRequest> & Pick<HealthCheckRequest, 'headers'>;
 
 /** Parses "option httpchk [[method] path [version]]". Older configurations append headers to the version. */
-function fromOption([first, second, ...rest]: Words): Part {
+function parseHttpchkOption([first, second, ...rest]: RuleWords): PartialCheckRequest {
   if (first === undefined) return { headers: [] };
   if (second === undefined) return { path: first, headers: [] };
   const version = rest.join(' ');
@@ -85,17 +98,17 @@ function fromOption([first, second, ...rest]: Words): Part {
     method: first,
     path: second,
     ...(version !== '' && { version: version.split('\r\n')[0] }),
-    headers: headersAfter(version),
+    headers: parseHeaderNames(version),
   };
 }
 
 /** Returns the lower-case names of the HTTP headers that follow the first line. */
-function headersAfter(text: string): readonly string[] {
+function parseHeaderNames(text: string): readonly string[] {
   const [, ...lines] = text.split('\r\n');
   return lines.flatMap((line) => /^([^:]+):/.exec(line)?.[1]?.toLowerCase() ?? []);
 }
 
-function fromSend(words: Words): Part {
+function parseSendRule(words: RuleWords): PartialCheckRequest {
   const part: { method?: string; path?: string; version?: string } = {};
   const headers: string[] = [];
   for (let at = 0; at < words.length; at += 2) {
@@ -112,22 +125,22 @@ function fromSend(words: Words): Part {
 }
 
 /** Turns a rule "expect [options] [!] <match> <pattern>" into a test for HTTP status codes. */
-function acceptedBy(words: Words): (status: number) => boolean {
-  const at = words.findIndex((word) => MATCHES.has(word));
+function parseExpectRule(words: RuleWords): (status: number) => boolean {
+  const at = words.findIndex((word) => EXPECT_MATCH_KEYWORDS.has(word));
   const [match, pattern = ''] = words.slice(at);
   const isNegated = words[at - 1] === '!';
   if (match === 'rstatus') {
-    const expression = regularExpression(pattern);
+    const expression = compilePatternLeniently(pattern);
     return (status) => expression.test(String(status)) !== isNegated;
   }
-  if (match !== 'status') return isOk;
+  if (match !== 'status') return isAcceptedByDefault;
   const ranges = pattern.split(',').map((range) => range.split('-').map(Number));
   return (status) =>
     ranges.some(([least = 0, most = least]) => status >= least && status <= most) !== isNegated;
 }
 
 /** HAProxy uses PCRE, which has more features than JavaScript. A pattern that JavaScript rejects matches no status. */
-function regularExpression(pattern: string): RegExp {
+function compilePatternLeniently(pattern: string): RegExp {
   try {
     return new RegExp(pattern);
   } catch {
@@ -135,20 +148,20 @@ function regularExpression(pattern: string): RegExp {
   }
 }
 
-function tcpCheck(rules: readonly Words[]): HealthCheck {
-  const connect = connectOf(rules);
+function parseTcpCheck(rules: readonly RuleWords[]): BalancerHealthCheck {
+  const connect = parseConnectRule(rules);
   const sent = rules.map(([action = '', text = '']) => (/^send(-lf)?$/.test(action) ? text : '')).join('');
   const isAnswerRead = rules.some(([action]) => action === 'expect');
   const [, method, path, version] = /^([A-Z]+) (\S+) (HTTP\/[\d.]+)/.exec(sent) ?? [];
-  if (!isAnswerRead) return { kind: 'connection', accepts: ONLY_OK, ...connect };
+  if (!isAnswerRead) return { kind: 'connection', accepts: DEFAULT_ACCEPTED_STATUSES, ...connect };
   if (method === undefined || path === undefined || version === undefined) {
-    return { kind: 'other', accepts: ONLY_OK, ...connect };
+    return { kind: 'other', accepts: DEFAULT_ACCEPTED_STATUSES, ...connect };
   }
-  const request = { method, path, version, headers: headersAfter(sent) };
-  return { kind: 'http', request, accepts: ONLY_OK, ...connect };
+  const request = { method, path, version, headers: parseHeaderNames(sent) };
+  return { kind: 'http', request, accepts: DEFAULT_ACCEPTED_STATUSES, ...connect };
 }
 
-function connectOf(rules: readonly Words[]): Pick<HealthCheck, 'connect'> {
+function parseConnectRule(rules: readonly RuleWords[]): Pick<BalancerHealthCheck, 'connect'> {
   const rule = rules.find(([action]) => action === 'connect');
   if (!rule || rule.includes('default')) return {};
   const port = rule.includes('port') ? rule[rule.indexOf('port') + 1] : undefined;

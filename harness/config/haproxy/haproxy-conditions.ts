@@ -1,21 +1,21 @@
 // Evaluates the conditions of .if blocks in haproxy.cfg (HAProxy Configuration Manual, section 2.4).
 
-export type Environment = Map<string, string>;
+export type HaproxyVariables = Map<string, string>;
 
-export interface Condition {
+export interface IfConditionResult {
   readonly holds: boolean;
   /** A variable or predicate that affects the result but cannot be determined from the file. */
   readonly unclear?: string;
 }
 
-const TOKEN = /&&|\|\||[!()]|[^\s!&|()]+(?:\([^()]*\))?/g;
+const CONDITION_TOKEN_PATTERN = /&&|\|\||[!()]|[^\s!&|()]+(?:\([^()]*\))?/g;
 
 /**
  * Assumes a current HAProxy release with all features. Variables that the file does not set count as unset, as they do for `haproxy -c` in
  * an empty environment.
  */
-export function evaluateCondition(text: string, environment: Environment): Condition {
-  const tokens = text.match(TOKEN) ?? [];
+export function evaluateIfCondition(text: string, environment: HaproxyVariables): IfConditionResult {
+  const tokens = text.match(CONDITION_TOKEN_PATTERN) ?? [];
   const unclear: string[] = [];
   const or = (): boolean => {
     let holds = and();
@@ -36,7 +36,7 @@ export function evaluateCondition(text: string, environment: Environment): Condi
   const term = (): boolean => {
     const token = tokens.shift() ?? '0';
     if (token === '!') return !term();
-    if (token !== '(') return predicate(token, environment, unclear);
+    if (token !== '(') return evaluatePredicate(token, environment, unclear);
     const holds = or();
     tokens.shift();
     return holds;
@@ -45,7 +45,7 @@ export function evaluateCondition(text: string, environment: Environment): Condi
   return { holds, ...(unclear[0] !== undefined && { unclear: unclear[0] }) };
 }
 
-function predicate(token: string, environment: Environment, unclear: string[]): boolean {
+function evaluatePredicate(token: string, environment: HaproxyVariables, unclear: string[]): boolean {
   const [, name = '', list = ''] = /^(\w+)\((.*)\)$/.exec(token) ?? [];
   const [one = '', other = ''] = list.split(',').map((argument) => argument.trim());
   switch (name) {

@@ -1,9 +1,9 @@
 // Parses and validates an haproxy.cfg for the `balancers` section of a snapshot.
 import type { BalancerFile } from '../../domain/balancer.ts';
-import { controlLineIn } from '../placeholders.ts';
+import { findTemplateControlLine } from '../placeholders.ts';
 import { parseHaproxyCfg } from './haproxy-cfg.ts';
-import { reviewHaproxyCfg } from './haproxy-refusals.ts';
-import { parseSections } from './haproxy-syntax.ts';
+import { validateHaproxyCfg } from './haproxy-refusals.ts';
+import { parseHaproxySections } from './haproxy-syntax.ts';
 
 /** @throws UsageError if the file is too large */
 export function readHaproxyFile({
@@ -13,10 +13,10 @@ export function readHaproxyFile({
   readonly file: string;
   readonly text: string;
 }): BalancerFile {
-  const parsed = parseSections(text, file);
+  const parsed = parseHaproxySections(text, file);
   const { proxies, ...cfg } = parseHaproxyCfg(text, parsed);
-  const templateLine = controlLineIn(text);
-  const { refusals, unjudged } = reviewHaproxyCfg(parsed, proxies, templateLine !== undefined);
+  const templateLine = findTemplateControlLine(text);
+  const { refusals, unjudged } = validateHaproxyCfg(parsed, proxies, templateLine !== undefined);
   const unfinished = {
     line: text.split('\n').length,
     what: 'the last line has no line break',

@@ -1,11 +1,11 @@
 // The keywords and values that HAProxy 1.8 to 3.2 accepts in frontends and backends (HAProxy Configuration Manual, sections 4.1 and 5.2).
-import { WITH_VALUE } from './haproxy-servers.ts';
+import { SERVER_OPTIONS_WITH_VALUE } from './haproxy-servers.ts';
 
-function wordsIn(text: string): readonly string[] {
+function splitOnSpaces(text: string): readonly string[] {
   return text.split(' ');
 }
 
-export const KEYWORDS = wordsIn(
+export const PROXY_KEYWORDS = splitOnSpaces(
   'acl backlog balance bind bind-process capture clitcpka-cnt clitcpka-idle clitcpka-intvl compression cookie crt ' +
     'declare default-server default_backend description disabled dispatch email-alert enabled error-log-format ' +
     'errorfile errorfiles errorloc errorloc302 errorloc303 external-check filter force-persist fullconn grace guid ' +
@@ -19,12 +19,12 @@ export const KEYWORDS = wordsIn(
 );
 
 /** Keywords that HAProxy removed in version 2.6 or earlier. */
-export const FORMER_KEYWORDS = wordsIn(
+export const REMOVED_KEYWORDS = splitOnSpaces(
   'block clitimeout contimeout srvtimeout redispatch reqadd reqallow reqdel reqdeny reqiallow reqidel reqideny ' +
     'reqipass reqirep reqitarpit reqpass reqrep reqtarpit rspadd rspdel rspdeny rspidel rspideny rspirep rsprep',
 );
 
-export const OPTIONS = wordsIn(
+export const PROXY_OPTIONS = splitOnSpaces(
   'abortonclose accept-invalid-http-request accept-invalid-http-response accept-unsafe-violations-in-http-request ' +
     'accept-unsafe-violations-in-http-response allbackups checkcache clitcpka contstats disable-h2-upgrade ' +
     'dontlog-normal dontlognull external-check forceclose forwarded forwardfor h1-case-adjust-bogus-client ' +
@@ -37,19 +37,19 @@ export const OPTIONS = wordsIn(
     'tcp-smart-connect tcpka tcplog transparent',
 );
 
-export const TIMEOUTS = wordsIn(
+export const TIMEOUT_NAMES = splitOnSpaces(
   'check client client-fin client-hs connect http-keep-alive http-request queue server server-fin tarpit tunnel',
 );
 
-export const MODES = wordsIn('tcp http health log spop');
+export const PROXY_MODES = splitOnSpaces('tcp http health log spop');
 
-export const ALGORITHMS = wordsIn(
+export const BALANCE_ALGORITHMS = splitOnSpaces(
   'roundrobin static-rr leastconn first hash source uri url_param hdr random rdp-cookie log-hash sticky',
 );
 
 export const SERVER_OPTIONS = [
-  ...WITH_VALUE,
-  ...wordsIn(
+  ...SERVER_OPTIONS_WITH_VALUE,
+  ...splitOnSpaces(
     'agent-check allow-0rtt backup check check-reuse-pool check-send-proxy check-ssl check-via-socks4 disabled ' +
       'enabled force-sslv3 force-tlsv10 force-tlsv11 force-tlsv12 force-tlsv13 non-stick renegotiate send-proxy ' +
       'send-proxy-v2 send-proxy-v2-ssl send-proxy-v2-ssl-cn ssl ssl-reuse sslv3 stick strict-maxconn tfo ' +

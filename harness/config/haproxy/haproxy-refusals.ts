@@ -1,45 +1,53 @@
 // Finds the lines of an haproxy.cfg that HAProxy would reject. An unknown word may come from a newer HAProxy, so it is listed as not
 // checked, unless it looks like a typo.
-import type { BalancerFile, Refusal } from '../../domain/balancer.ts';
+import type { BalancerFile, RejectedConfigLine } from '../../domain/balancer.ts';
 import { nearestName } from '../../util/suggest.ts';
-import { isDisabled, type Proxy, setting } from './haproxy-cfg.ts';
+import { isProxyDisabled, type HaproxyProxySection, findProxySetting } from './haproxy-cfg.ts';
 import {
-  ALGORITHMS,
-  FORMER_KEYWORDS,
-  KEYWORDS,
-  MODES,
-  OPTIONS,
+  BALANCE_ALGORITHMS,
+  REMOVED_KEYWORDS,
+  PROXY_KEYWORDS,
+  PROXY_MODES,
+  PROXY_OPTIONS,
   SERVER_OPTIONS,
-  TIMEOUTS,
+  TIMEOUT_NAMES,
 } from './haproxy-keywords.ts';
-import { WITH_VALUE } from './haproxy-servers.ts';
-import type { CfgStatement, CfgText } from './haproxy-syntax.ts';
+import { SERVER_OPTIONS_WITH_VALUE } from './haproxy-servers.ts';
+import type { CfgStatement, ParsedHaproxySections } from './haproxy-syntax.ts';
 
 /** A problem with one line. A problem without a remedy is reported as "not checked" instead of as an error. */
-type Remark = Omit<Refusal, 'line' | 'remedy'> & { readonly remedy?: string };
+type CfgLineProblem = Omit<RejectedConfigLine, 'line' | 'remedy'> & { readonly remedy?: string };
 
-const PLACEHOLDER = /[{}$«<%]/;
-const TIME = /^\d+(us|ms|s|m|h|d)?$/;
-const SECTIONS = ['global', 'defaults', 'frontend', 'backend', 'listen'];
-const VALUES = new Set([...MODES, ...TIMEOUTS, ...OPTIONS, ...ALGORITHMS, ...SERVER_OPTIONS]);
+const PLACEHOLDER_PATTERN = /[{}$«<%]/;
+const DURATION_PATTERN = /^\d+(us|ms|s|m|h|d)?$/;
+const VALIDATED_SECTIONS = ['global', 'defaults', 'frontend', 'backend', 'listen'];
+const KNOWN_ARGUMENT_WORDS = new Set([
+  ...PROXY_MODES,
+  ...TIMEOUT_NAMES,
+  ...PROXY_OPTIONS,
+  ...BALANCE_ALGORITHMS,
+  ...SERVER_OPTIONS,
+]);
 /** The number of problems is capped, because one mistake, such as a misspelt section, can make every later line wrong. */
-const MAX_REMARKS = 50;
+const MAX_REPORTED_PROBLEMS = 50;
 
 /** @param isTemplate whether the file has template conditions or loops, which may add or remove sections */
-export function reviewHaproxyCfg(
-  { sections, gaps }: CfgText,
-  proxies: readonly Proxy[],
+export function validateHaproxyCfg(
+  { sections, gaps }: ParsedHaproxySections,
+  proxies: readonly HaproxyProxySection[],
   isTemplate: boolean,
 ): Pick<BalancerFile, 'refusals' | 'unjudged'> {
-  const remarks: (Remark & { readonly line: number })[] = [];
+  const remarks: (CfgLineProblem & { readonly line: number })[] = [];
   for (const { words, line, statements } of sections) {
-    remarks.push(...ofHeading(words).map((one) => ({ ...one, line })));
+    remarks.push(...checkSectionHeader(words).map((one) => ({ ...one, line })));
     for (const statement of statements) {
-      if (remarks.length >= MAX_REMARKS) break;
-      remarks.push(...ofStatement(words, statement.words).map((one) => ({ ...one, line: statement.line })));
+      if (remarks.length >= MAX_REPORTED_PROBLEMS) break;
+      remarks.push(
+        ...checkStatement(words, statement.words).map((one) => ({ ...one, line: statement.line })),
+      );
     }
   }
-  if (!isTemplate && gaps.length === 0) remarks.push(...ofProxies(proxies));
+  if (!isTemplate && gaps.length === 0) remarks.push(...checkProxyReferences(proxies));
   const unique = remarks.filter((one, at) => remarks.findIndex(({ what }) => what === one.what) === at);
   return {
     refusals: unique.flatMap(({ remedy, ...rest }) => (remedy === undefined ? [] : { ...rest, remedy })),
@@ -47,7 +55,7 @@ export function reviewHaproxyCfg(
   };
 }
 
-function ofHeading([kind = '', name, address = '']: readonly string[]): Remark[] {
+function checkSectionHeader([kind = '', name, address = '']: readonly string[]): CfgLineProblem[] {
   if (!/^(listen|frontend|backend)$/.test(kind)) return [];
   if (name === undefined) return [{ what: `a ${kind} has no name`, remedy: `write a name behind ${kind}` }];
   if (kind === 'backend' || !address.includes(':')) return [];
@@ -60,10 +68,13 @@ function ofHeading([kind = '', name, address = '']: readonly string[]): Remark[]
   ];
 }
 
-function ofStatement([kind = '', name = '']: readonly string[], words: readonly string[]): Remark[] {
+function checkStatement(
+  [kind = '', name = '']: readonly string[],
+  words: readonly string[],
+): CfgLineProblem[] {
   const [keyword = ''] = words;
-  if (PLACEHOLDER.test(keyword) || !SECTIONS.includes(kind)) return [];
-  if (keyword === 'nbproc' || FORMER_KEYWORDS.includes(keyword))
+  if (PLACEHOLDER_PATTERN.test(keyword) || !VALIDATED_SECTIONS.includes(kind)) return [];
+  if (keyword === 'nbproc' || REMOVED_KEYWORDS.includes(keyword))
     return [
       {
         what: `the file has ${keyword}`,
@@ -71,13 +82,19 @@ function ofStatement([kind = '', name = '']: readonly string[], words: readonly 
         kind: 'outdated',
       },
     ];
-  const section = KEYWORDS.includes(keyword) ? undefined : nearestName(keyword, SECTIONS);
+  const section = PROXY_KEYWORDS.includes(keyword) ? undefined : nearestName(keyword, VALIDATED_SECTIONS);
   if (section !== undefined) return [{ what: `${keyword} is no section`, remedy: `write ${section}` }];
   if (kind === 'global') {
-    const isOfProxy = ['mode', 'timeout', 'option', 'bind', 'server', 'balance', 'default_backend'].includes(
-      keyword,
-    );
-    return isOfProxy
+    const isProxyKeyword = [
+      'mode',
+      'timeout',
+      'option',
+      'bind',
+      'server',
+      'balance',
+      'default_backend',
+    ].includes(keyword);
+    return isProxyKeyword
       ? [
           {
             what: `the section global has ${keyword}`,
@@ -97,34 +114,44 @@ function ofStatement([kind = '', name = '']: readonly string[], words: readonly 
     return [{ what: 'the section defaults has bind', remedy: 'move it to a frontend or listen' }];
   return lacksKeyword(words)
     ? [{ what: `a line begins with ${keyword}, which is no keyword`, remedy: 'complete or remove the line' }]
-    : ofArguments(words);
+    : checkArguments(words);
 }
 
 /** Returns true if the line begins with a value that is valid only after a keyword. */
 function lacksKeyword([first = '', second = '']: readonly string[]): boolean {
-  if (KEYWORDS.includes(first)) return false;
-  return VALUES.has(first) || (/^[\d.]+:\d+$/.test(second) && nearestName(first, KEYWORDS) === undefined);
+  if (PROXY_KEYWORDS.includes(first)) return false;
+  return (
+    KNOWN_ARGUMENT_WORDS.has(first) ||
+    (/^[\d.]+:\d+$/.test(second) && nearestName(first, PROXY_KEYWORDS) === undefined)
+  );
 }
 
-function ofArguments(words: readonly string[]): Remark[] {
+function checkArguments(words: readonly string[]): CfgLineProblem[] {
   const [keyword = '', first, second] = words;
   switch (keyword) {
     case 'option':
-      return ofWord('option', first, OPTIONS);
+      return checkKnownWord('option', first, PROXY_OPTIONS);
     case 'mode':
-      return ofWord('mode', first, MODES, true);
+      return checkKnownWord('mode', first, PROXY_MODES, true);
     case 'balance':
-      return first === undefined ? [] : ofWord('algorithm', first.replace(/\(.*/, ''), ALGORITHMS);
+      return first === undefined
+        ? []
+        : checkKnownWord('algorithm', first.replace(/\(.*/, ''), BALANCE_ALGORITHMS);
     case 'timeout':
       return [
-        ...ofWord('timeout', first, TIMEOUTS),
-        ...ofValue(`timeout ${first ?? ''}`, second, TIME, 'a time such as 5s'),
+        ...checkKnownWord('timeout', first, TIMEOUT_NAMES),
+        ...checkValueFormat(`timeout ${first ?? ''}`, second, DURATION_PATTERN, 'a time such as 5s'),
       ];
     case 'retries':
     case 'maxconn':
-      return ofValue(keyword, first, /./, 'a number');
+      return checkValueFormat(keyword, first, /./, 'a number');
     case 'bind':
-      return ofValue('bind', first, /:\d+(-\d+)?(,|$)|^\/|@/, 'an address and a port, such as :8443');
+      return checkValueFormat(
+        'bind',
+        first,
+        /:\d+(-\d+)?(,|$)|^\/|@/,
+        'an address and a port, such as :8443',
+      );
     case 'server':
       return second === undefined
         ? [
@@ -134,18 +161,18 @@ function ofArguments(words: readonly string[]): Remark[] {
             },
           ]
         : [
-            ...ofValue(
+            ...checkValueFormat(
               `the server ${first ?? ''}`,
               second,
               /^(?!.*:(\d{6,}|[7-9]\d{4}|6[6-9]\d{3}|\d*[a-z]\w*)$)|::|\]$/i,
               'a port from 1 to 65535',
             ),
-            ...ofServerOptions(words.slice(3)),
+            ...checkServerOptions(words.slice(3)),
           ];
     case 'default-server':
-      return ofServerOptions(words.slice(1));
+      return checkServerOptions(words.slice(1));
     default:
-      return ofWord('keyword', keyword, KEYWORDS);
+      return checkKnownWord('keyword', keyword, PROXY_KEYWORDS);
   }
 }
 
@@ -153,15 +180,15 @@ function ofArguments(words: readonly string[]): Remark[] {
  * Checks that a word is in a list of known words.
  * @param isComplete true if no HAProxy version accepts any other word
  */
-function ofWord(
+function checkKnownWord(
   kind: string,
   word: string | undefined,
   known: readonly string[],
   isComplete = false,
-): Remark[] {
+): CfgLineProblem[] {
   if (word === undefined)
     return [{ what: `a line with ${kind} has no value`, remedy: 'complete or remove the line' }];
-  if (known.includes(word) || PLACEHOLDER.test(word)) return [];
+  if (known.includes(word) || PLACEHOLDER_PATTERN.test(word)) return [];
   const meant = nearestName(word, known);
   if (meant === undefined && !isComplete && /^[a-z][\w.-]*$/.test(word))
     return [{ what: `the ${kind} ${word}, which holdfast does not know; haproxy -c checks it` }];
@@ -176,8 +203,13 @@ function ofWord(
   ];
 }
 
-function ofValue(name: string, value: string | undefined, valid: RegExp, expected: string): Remark[] {
-  if (value !== undefined && (valid.test(value) || PLACEHOLDER.test(value))) return [];
+function checkValueFormat(
+  name: string,
+  value: string | undefined,
+  valid: RegExp,
+  expected: string,
+): CfgLineProblem[] {
+  if (value !== undefined && (valid.test(value) || PLACEHOLDER_PATTERN.test(value))) return [];
   return [
     {
       what: `${name} has ${value === undefined ? 'no value' : `the value ${value}`}`,
@@ -186,15 +218,15 @@ function ofValue(name: string, value: string | undefined, valid: RegExp, expecte
   ];
 }
 
-function ofServerOptions(words: readonly string[]): Remark[] {
-  if (words.some((word) => PLACEHOLDER.test(word))) return [];
+function checkServerOptions(words: readonly string[]): CfgLineProblem[] {
+  if (words.some((word) => PLACEHOLDER_PATTERN.test(word))) return [];
   for (let at = 0; at < words.length; at += 1) {
     const option = words[at] ?? '';
-    const remarks = ofWord('server option', option.replace(/^no-/, ''), SERVER_OPTIONS);
-    if (WITH_VALUE.has(option)) {
+    const remarks = checkKnownWord('server option', option.replace(/^no-/, ''), SERVER_OPTIONS);
+    if (SERVER_OPTIONS_WITH_VALUE.has(option)) {
       at += 1;
       const [valid, expected] = /^(fast|down)?inter$/.test(option)
-        ? [TIME, 'a time such as 2s']
+        ? [DURATION_PATTERN, 'a time such as 2s']
         : option === 'verify'
           ? [/^(none|required)$/, 'none or required']
           : option === 'on-marked-down'
@@ -202,7 +234,7 @@ function ofServerOptions(words: readonly string[]): Remark[] {
             : /^(rise|fall)$/.test(option)
               ? [/^[1-9]/, 'a number above 0']
               : [/./, 'its value'];
-      remarks.push(...ofValue(option, words[at], valid, expected));
+      remarks.push(...checkValueFormat(option, words[at], valid, expected));
     }
     // Checking stops at the first problem, because the word after an unknown option may be its value.
     if (remarks.length > 0) return remarks;
@@ -211,13 +243,13 @@ function ofServerOptions(words: readonly string[]): Remark[] {
 }
 
 /** Checks for duplicate section names, references to missing backends, and HTTP frontends with TCP backends. */
-function ofProxies(all: readonly Proxy[]): Refusal[] {
-  const proxies = all.filter((proxy) => !isDisabled(proxy));
+function checkProxyReferences(all: readonly HaproxyProxySection[]): RejectedConfigLine[] {
+  const proxies = all.filter((proxy) => !isProxyDisabled(proxy));
   const backends = new Map(all.filter(({ kind }) => kind !== 'frontend').map((proxy) => [proxy.name, proxy]));
-  const modeOf = (proxy: Proxy): string => setting(proxy, 'mode')?.[1] ?? 'tcp';
+  const modeOf = (proxy: HaproxyProxySection): string => findProxySetting(proxy, 'mode')?.[1] ?? 'tcp';
   const seen = new Set<string>();
   return proxies
-    .flatMap((proxy): Refusal[] => {
+    .flatMap((proxy): RejectedConfigLine[] => {
       const { kind, name, line } = proxy;
       const roles = kind === 'listen' ? ['frontend', 'backend'] : [kind];
       const isTaken = roles.some((role) => seen.has(`${role} ${name}`));
@@ -226,34 +258,36 @@ function ofProxies(all: readonly Proxy[]): Refusal[] {
         return [{ line, what: `several sections are named ${name}`, remedy: 'give each its own name' }];
       return kind === 'backend'
         ? []
-        : usesOf(proxy).flatMap(({ words: [, used = ''], line: at }): Refusal[] => {
-            const backend = backends.get(used);
-            if (PLACEHOLDER.test(used)) return [];
-            if (!backend) {
-              const meant = nearestName(used, [...backends.keys()].slice(0, 1_000));
+        : backendSelectionStatements(proxy).flatMap(
+            ({ words: [, used = ''], line: at }): RejectedConfigLine[] => {
+              const backend = backends.get(used);
+              if (PLACEHOLDER_PATTERN.test(used)) return [];
+              if (!backend) {
+                const meant = nearestName(used, [...backends.keys()].slice(0, 1_000));
+                return [
+                  {
+                    line: at,
+                    what: `${name} uses the backend ${used}, which does not exist`,
+                    remedy: meant ? `write ${meant}` : 'add that backend, or correct its name',
+                  },
+                ];
+              }
+              if (modeOf(proxy) !== 'http' || modeOf(backend) !== 'tcp') return [];
               return [
                 {
                   line: at,
-                  what: `${name} uses the backend ${used}, which does not exist`,
-                  remedy: meant ? `write ${meant}` : 'add that backend, or correct its name',
+                  what: `${name} has mode http, but its backend ${used} has mode tcp`,
+                  remedy: `set mode tcp in ${name}`,
                 },
               ];
-            }
-            if (modeOf(proxy) !== 'http' || modeOf(backend) !== 'tcp') return [];
-            return [
-              {
-                line: at,
-                what: `${name} has mode http, but its backend ${used} has mode tcp`,
-                remedy: `set mode tcp in ${name}`,
-              },
-            ];
-          });
+            },
+          );
     })
-    .slice(0, MAX_REMARKS);
+    .slice(0, MAX_REPORTED_PROBLEMS);
 }
 
 /** Returns the statements that select a backend. If default_backend is repeated, only the last line counts. */
-function usesOf({ levels }: Proxy): readonly CfgStatement[] {
+function backendSelectionStatements({ levels }: HaproxyProxySection): readonly CfgStatement[] {
   const named = (keyword: string): CfgStatement[] =>
     levels.flat().filter(({ words }) => words[0] === keyword);
   return [...named('use_backend'), ...named('default_backend').slice(-1)];

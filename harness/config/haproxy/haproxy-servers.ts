@@ -1,11 +1,11 @@
 // Parses the servers of an HAProxy backend (HAProxy Configuration Manual, section 5.2).
-import type { Server } from '../../domain/balancer.ts';
+import type { BackendServer } from '../../domain/balancer.ts';
 import type { CfgStatement } from './haproxy-syntax.ts';
 
-type Options = Map<string, string>;
+type ServerOptionMap = Map<string, string>;
 
 /** The server options that take a value. They are needed so that the value in "cookie check" is not mistaken for an option. */
-export const WITH_VALUE: ReadonlySet<string> = new Set(
+export const SERVER_OPTIONS_WITH_VALUE: ReadonlySet<string> = new Set(
   (
     'addr agent-addr agent-inter agent-port agent-send alpn ca-file check-alpn check-proto check-sni check-pool-conn-name ciphers ' +
     'ciphersuites client-sigalgs cookie crl-file crt curves downinter error-limit fall fastinter guid hash-key id idle-ping ' +
@@ -15,7 +15,7 @@ export const WITH_VALUE: ReadonlySet<string> = new Set(
     'tcp-ut track usesrc verify verifyhost weight ws'
   ).split(' '),
 );
-const UNITS_MS: Readonly<Record<string, number>> = {
+const MS_PER_TIME_UNIT: Readonly<Record<string, number>> = {
   us: 0.001,
   ms: 1,
   s: 1_000,
@@ -25,9 +25,9 @@ const UNITS_MS: Readonly<Record<string, number>> = {
 };
 
 /** Converts an HAProxy duration to milliseconds. A number without a unit is already in milliseconds. */
-export function milliseconds(text: string | undefined): number | undefined {
+export function parseHaproxyDurationMs(text: string | undefined): number | undefined {
   const [, number, unit = 'ms'] = /^(\d+)(us|ms|s|m|h|d)?/.exec(text ?? '') ?? [];
-  return number === undefined ? undefined : Number(number) * (UNITS_MS[unit] ?? 1);
+  return number === undefined ? undefined : Number(number) * (MS_PER_TIME_UNIT[unit] ?? 1);
 }
 
 export interface CheckTimeouts {
@@ -39,15 +39,18 @@ export interface CheckTimeouts {
  * @param statements the statements of the applicable defaults sections, then those of the backend. A default-server line applies to the
  * servers after it.
  */
-export function serversIn(statements: readonly CfgStatement[], timeouts: CheckTimeouts): Server[] {
-  const defaults: Options = new Map();
-  const servers: Server[] = [];
+export function parseBackendServers(
+  statements: readonly CfgStatement[],
+  timeouts: CheckTimeouts,
+): BackendServer[] {
+  const defaults: ServerOptionMap = new Map();
+  const servers: BackendServer[] = [];
   for (const { words, line } of statements) {
     const [keyword, name = '', ...rest] = words;
-    if (keyword === 'default-server') addOptions(defaults, words.slice(1));
+    if (keyword === 'default-server') applyServerOptions(defaults, words.slice(1));
     if (keyword !== 'server' && keyword !== 'server-template') continue;
     const [address = '', ...options] = keyword === 'server' ? rest : rest.slice(1);
-    const own = addOptions(new Map(defaults), options);
+    const own = applyServerOptions(new Map(defaults), options);
     const port = /:(\d+)$/.exec(address)?.[1];
     const checkPort = own.get('port') ?? port;
     const tracks = own.get('track');
@@ -58,7 +61,7 @@ export function serversIn(statements: readonly CfgStatement[], timeouts: CheckTi
       ...(Number(own.get('maxconn')) > 0 && { maxConnections: Number(own.get('maxconn')) }),
       ...(port !== undefined && { port: Number(port) }),
       ...(tracks !== undefined && { tracks }),
-      ...checkOf(own, timeouts),
+      ...serverCheckTiming(own, timeouts),
       isCheckedElsewhere: own.has('addr') || checkPort !== port,
       isDisabled: own.has('disabled'),
       usesTls: own.has('ssl'),
@@ -73,25 +76,25 @@ export function serversIn(statements: readonly CfgStatement[], timeouts: CheckTi
 }
 
 /** If both an option and its opposite are given, such as check and no-check, the last one wins. */
-function addOptions(options: Options, words: readonly string[]): Options {
+function applyServerOptions(options: ServerOptionMap, words: readonly string[]): ServerOptionMap {
   for (let at = 0; at < words.length; at += 1) {
     const option = words[at] ?? '';
     options.delete(option.startsWith('no-') ? option.slice(3) : `no-${option}`);
     if (option === 'enabled') options.delete('disabled');
-    const hasValue = WITH_VALUE.has(option);
+    const hasValue = SERVER_OPTIONS_WITH_VALUE.has(option);
     options.set(option, hasValue ? (words[at + 1] ?? '') : '');
     if (hasValue) at += 1;
   }
   return options;
 }
 
-function checkOf(
-  options: Options,
+function serverCheckTiming(
+  options: ServerOptionMap,
   { connectMs, checkMs }: CheckTimeouts,
-): Pick<Server, 'isChecked' | 'checksTls' | 'silentMs' | 'hungMs'> {
+): Pick<BackendServer, 'isChecked' | 'checksTls' | 'silentMs' | 'hungMs'> {
   const inheritsTls = !['no-check-ssl', 'port', 'addr'].some((option) => options.has(option));
-  const intervalMs = milliseconds(options.get('inter')) ?? 2_000;
-  const fastMs = milliseconds(options.get('fastinter')) ?? intervalMs;
+  const intervalMs = parseHaproxyDurationMs(options.get('inter')) ?? 2_000;
+  const fastMs = parseHaproxyDurationMs(options.get('fastinter')) ?? intervalMs;
   const fall = Number(options.get('fall') ?? 3) || 3;
   // HAProxy starts the next check one interval after the previous check has ended.
   const noticeMs = (timeoutMs: number): number => intervalMs + fall * timeoutMs + (fall - 1) * fastMs;

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { parseSections, splitWords } from './haproxy-syntax.ts';
+import { parseHaproxySections, tokenizeHaproxyLine } from './haproxy-syntax.ts';
 
-describe('splitWords', () => {
+describe('tokenizeHaproxyLine', () => {
   // The equivalent lines of the HAProxy Configuration Manual, section 2.2.
   test.each([
     String.raw`log-format %{+Q}o\ %t\ %s\ %{-Q}r`,
@@ -11,17 +11,17 @@ describe('splitWords', () => {
     `log-format "%{+Q}o %t"' %s %{-Q}r'`,
     String.raw`log-format "%{+Q}o %t"' %s'\ %{-Q}r # a comment`,
   ])('%s', (line) => {
-    expect(splitWords(line).words).toEqual(['log-format', '%{+Q}o %t %s %{-Q}r']);
+    expect(tokenizeHaproxyLine(line).words).toEqual(['log-format', '%{+Q}o %t %s %{-Q}r']);
   });
 
   test('expands variables between double quotes only', () => {
     const environment = new Map([['LIST', '1 2 3']]);
-    expect(splitWords('"$LIST" "${LIST[*]}" "${NONE-a b}" $LIST \'$LIST\'', environment)).toEqual({
+    expect(tokenizeHaproxyLine('"$LIST" "${LIST[*]}" "${NONE-a b}" $LIST \'$LIST\'', environment)).toEqual({
       words: ['1 2 3', '1', '2', '3', 'a b', '$LIST', '$LIST'],
       unknown: [],
       isOpen: false,
     });
-    expect(splitWords('server a "${HOST}:6443"')).toMatchObject({
+    expect(tokenizeHaproxyLine('server a "${HOST}:6443"')).toMatchObject({
       words: ['server', 'a', '${HOST}:6443'],
       unknown: ['HOST'],
     });
@@ -40,7 +40,7 @@ describe('splitWords', () => {
     fc.assert(
       fc.property(fc.array(word), fc.constantFrom(' ', '\t', '   '), (words, space) => {
         const line = words.map(({ text, style }) => style(text)).join(space);
-        expect(splitWords(line)).toEqual({
+        expect(tokenizeHaproxyLine(line)).toEqual({
           words: words.map(({ text }) => text),
           unknown: [],
           isOpen: false,
@@ -55,9 +55,9 @@ function escaped(character: string): string {
   return character === '$' ? character : `\\${character}`;
 }
 
-describe('parseSections', () => {
+describe('parseHaproxySections', () => {
   const keywordsIn = (text: string): readonly string[] =>
-    parseSections(`backend b\n${text}\n`).sections.flatMap(({ statements }) =>
+    parseHaproxySections(`backend b\n${text}\n`).sections.flatMap(({ statements }) =>
       statements.map(({ words }) => words.join(' ')),
     );
 
@@ -74,7 +74,7 @@ describe('parseSections', () => {
     ['defined(MODE)', true],
     ['defined(OTHER)', false],
   ])('.if %s: %s', (condition, holds) => {
-    const { sections } = parseSections(`global
+    const { sections } = parseHaproxySections(`global
   setenv MODE tcp
 .if ${condition}
 frontend yes
@@ -93,7 +93,7 @@ frontend no
 
   test('names what the file does not answer', () => {
     const text = 'backend b\n.if streq("$A",1)\n.endif\n server a "$B"\n server "c\n';
-    expect(parseSections(text).gaps).toEqual([
+    expect(parseHaproxySections(text).gaps).toEqual([
       { line: 2, what: 'the condition depends on A, which is unknown' },
       { line: 4, what: 'the value of the variable B is unknown' },
       { line: 5, what: 'a quote is not closed' },
@@ -123,7 +123,7 @@ frontend no
     );
     fc.assert(
       fc.property(fc.array(fc.oneof(piece, fc.string())), (pieces) => {
-        expect(parseSections(pieces.join('')).sections).toBeInstanceOf(Array);
+        expect(parseHaproxySections(pieces.join('')).sections).toBeInstanceOf(Array);
       }),
     );
   });

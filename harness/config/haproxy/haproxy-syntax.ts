@@ -1,6 +1,6 @@
 // Parses the syntax of haproxy.cfg: sections of statements, quotes, variables and conditions (HAProxy Configuration Manual, chapter 2).
-import { tooLarge } from '../user-file.ts';
-import { type Environment, evaluateCondition } from './haproxy-conditions.ts';
+import { inputTooLargeError } from '../user-file.ts';
+import { type HaproxyVariables, evaluateIfCondition } from './haproxy-conditions.ts';
 
 export interface CfgStatement {
   /** The keyword and its arguments, unquoted. */
@@ -19,13 +19,13 @@ export interface CfgGap {
   readonly what: string;
 }
 
-export interface CfgText {
+export interface ParsedHaproxySections {
   readonly sections: readonly CfgSection[];
   readonly gaps: readonly CfgGap[];
 }
 
 /** Keywords that start a section, up to HAProxy 3.4. */
-const SECTIONS: ReadonlySet<string> = new Set(
+const SECTION_KEYWORDS: ReadonlySet<string> = new Set(
   (
     'global defaults frontend backend listen userlist peers resolvers mailers program http-errors ring log-forward ' +
     'log-profile cache fcgi-app namespace_list traces crt-store acme healthcheck'
@@ -33,47 +33,50 @@ const SECTIONS: ReadonlySet<string> = new Set(
 );
 
 /** HAProxy has the same limit on nested .if blocks. */
-const DEEPEST = 100;
-const MOST_STATEMENTS = 200_000;
-const MOST_SECTIONS = 20_000;
+const MAX_IF_NESTING = 100;
+const MAX_STATEMENTS = 200_000;
+const MAX_SECTIONS = 20_000;
 /** Statements in defaults sections have a lower limit, because every proxy inherits them. */
-const MOST_DEFAULTS = 1_000;
+const MAX_DEFAULTS_STATEMENTS = 1_000;
 /** The maximum length of a line after its variables are expanded. HAProxy itself accepts only 64 words per line. */
-const MOST_CHARACTERS = 65_536;
-const MOST_IN_CONDITION = 1_000;
+const MAX_LINE_LENGTH = 65_536;
+const MAX_CONDITION_LENGTH = 1_000;
 
 export function isSectionKeyword(word: string): boolean {
-  return SECTIONS.has(word);
+  return SECTION_KEYWORDS.has(word);
 }
 
 /**
  * Splits the file into sections. Conditions are evaluated as if only the variables that the file itself sets exist.
  * @throws UsageError if the file exceeds a size limit
  */
-export function parseSections(text: string, file = 'haproxy.cfg'): CfgText {
+export function parseHaproxySections(text: string, file = 'haproxy.cfg'): ParsedHaproxySections {
   const sections: (CfgStatement & { readonly statements: CfgStatement[] })[] = [];
   const gaps: CfgGap[] = [];
   const environment = new Map<string, string>();
-  const blocks = new Conditions(environment);
+  const blocks = new IfBlockStack(environment);
   let [statements, defaults] = [0, 0];
   for (const [index, content] of text.split(/\r\n?|\n/).entries()) {
     const line = index + 1;
-    const { words, unknown, isOpen } = splitWords(content, environment);
+    const { words, unknown, isOpen } = tokenizeHaproxyLine(content, environment);
     const [keyword = ''] = words;
     if (keyword === '') continue;
     statements += 1;
     if (sections.at(-1)?.words[0] === 'defaults') defaults += 1;
     const isCondition = /^\.(el)?if$/.test(keyword);
-    const lengthMax = isCondition ? MOST_IN_CONDITION : MOST_CHARACTERS;
+    const lengthMax = isCondition ? MAX_CONDITION_LENGTH : MAX_LINE_LENGTH;
     const excess = [
       words.reduce((sum, word) => sum + word.length + 1, 0) > lengthMax &&
         `a ${isCondition ? 'condition' : 'line'} of more than ${lengthMax} characters`,
-      keyword === '.if' && blocks.depth >= DEEPEST && `conditions nested more than ${DEEPEST} levels deep`,
-      statements > MOST_STATEMENTS && `more than ${MOST_STATEMENTS} statements`,
-      sections.length > MOST_SECTIONS && `more than ${MOST_SECTIONS} sections`,
-      defaults > MOST_DEFAULTS && `more than ${MOST_DEFAULTS} statements in defaults sections`,
+      keyword === '.if' &&
+        blocks.depth >= MAX_IF_NESTING &&
+        `conditions nested more than ${MAX_IF_NESTING} levels deep`,
+      statements > MAX_STATEMENTS && `more than ${MAX_STATEMENTS} statements`,
+      sections.length > MAX_SECTIONS && `more than ${MAX_SECTIONS} sections`,
+      defaults > MAX_DEFAULTS_STATEMENTS &&
+        `more than ${MAX_DEFAULTS_STATEMENTS} statements in defaults sections`,
     ].find(Boolean);
-    if (excess) throw tooLarge(`${file}:${line}`, excess);
+    if (excess) throw inputTooLargeError(`${file}:${line}`, excess);
     if (keyword.startsWith('.')) {
       const unclear = blocks.follow(keyword, words.slice(1).join(' '), unknown);
       if (unclear !== undefined) gaps.push({ line, what: unclear });
@@ -81,28 +84,31 @@ export function parseSections(text: string, file = 'haproxy.cfg'): CfgText {
     }
     if (!blocks.isActive()) continue;
     if (isOpen) gaps.push({ line, what: 'a quote is not closed' });
-    if (SECTIONS.has(keyword)) sections.push({ words, line, statements: [] });
+    if (SECTION_KEYWORDS.has(keyword)) sections.push({ words, line, statements: [] });
     else sections.at(-1)?.statements.push({ words, line });
-    if (sections.at(-1)?.words[0] === 'global') setVariable(words, environment);
+    if (sections.at(-1)?.words[0] === 'global') applyEnvStatement(words, environment);
     else
       for (const name of unknown) gaps.push({ line, what: `the value of the variable ${name} is unknown` });
   }
   return { sections, gaps };
 }
 
-function setVariable([keyword, name = '', value = '']: readonly string[], environment: Environment): void {
+function applyEnvStatement(
+  [keyword, name = '', value = '']: readonly string[],
+  environment: HaproxyVariables,
+): void {
   if (keyword === 'setenv' || (keyword === 'presetenv' && !environment.has(name)))
     environment.set(name, value);
   if (keyword === 'unsetenv') environment.delete(name);
 }
 
 /** Tracks the nested .if blocks around the current line. */
-class Conditions {
-  readonly #environment: Environment;
+class IfBlockStack {
+  readonly #environment: HaproxyVariables;
   /** `taken` is true once any branch of the block has been selected. */
   readonly #blocks: { isActive: boolean; taken: boolean }[] = [];
 
-  constructor(environment: Environment) {
+  constructor(environment: HaproxyVariables) {
     this.#environment = environment;
   }
 
@@ -123,7 +129,7 @@ class Conditions {
     if (directive === '.endif') this.#blocks.pop();
     if (directive === '.else' && block) block.isActive = !block.taken;
     if (directive !== '.if' && directive !== '.elif') return undefined;
-    const { holds, unclear = unknown[0] } = evaluateCondition(condition, this.#environment);
+    const { holds, unclear = unknown[0] } = evaluateIfCondition(condition, this.#environment);
     if (directive === '.if') this.#blocks.push({ isActive: holds, taken: holds });
     else if (block) {
       block.isActive = holds && !block.taken;
@@ -133,7 +139,7 @@ class Conditions {
   }
 }
 
-interface Words {
+interface TokenizedLine {
   readonly words: readonly string[];
   /** The variables that have no value. Their references are left in the words. */
   readonly unknown: readonly string[];
@@ -141,18 +147,18 @@ interface Words {
 }
 
 /** Matches the next token of a line: an escape, a variable, a quote, a comment sign, whitespace, or a run of other characters. */
-const TOKEN =
+const LINE_TOKEN_PATTERN =
   /^(?:\\(?:x[\da-f]{2}|.?)|\$(?:\{(?<braced>\.?\w+)(?<list>\[\*\])?(?:-(?<fallback>[^}]*))?\}|(?<plain>\.?[a-z_]\w*))|["'#$]|\s+|[^\\$"'#\s]+)/i;
 /** No character has a special meaning between single quotes. */
-const STRONG = /^(?:'|[^']+)/;
-const ESCAPES = new Map([
+const SINGLE_QUOTED_TOKEN_PATTERN = /^(?:'|[^']+)/;
+const ESCAPE_SEQUENCES = new Map([
   ['n', '\n'],
   ['r', '\r'],
   ['t', '\t'],
 ]);
 
 /** Splits a line into words, and stops once the line is too long to be valid. Variables are expanded only between double quotes. */
-export function splitWords(line: string, environment: Environment = new Map()): Words {
+export function tokenizeHaproxyLine(line: string, environment: HaproxyVariables = new Map()): TokenizedLine {
   const words: string[] = [];
   const unknown: string[] = [];
   let word: string | undefined;
@@ -163,8 +169,8 @@ export function splitWords(line: string, environment: Environment = new Map()): 
     words.push(complete);
     length += complete.length + 1;
   };
-  while (rest !== '' && length + (word?.length ?? 0) <= MOST_CHARACTERS) {
-    const found = (quote === "'" ? STRONG : TOKEN).exec(rest);
+  while (rest !== '' && length + (word?.length ?? 0) <= MAX_LINE_LENGTH) {
+    const found = (quote === "'" ? SINGLE_QUOTED_TOKEN_PATTERN : LINE_TOKEN_PATTERN).exec(rest);
     const [token, groups = {}] = [found?.[0] ?? rest, found?.groups];
     rest = rest.slice(token.length);
     if (token === quote) quote = '';
@@ -176,7 +182,7 @@ export function splitWords(line: string, environment: Environment = new Map()): 
       if (word !== undefined) add(word);
       word = undefined;
     } else if (quote === '"' && (groups.braced ?? groups.plain) !== undefined) {
-      const { value, name } = valueOf(groups, environment);
+      const { value, name } = resolveVariable(groups, environment);
       if (value === undefined) unknown.push(name);
       // An unknown variable becomes empty in a condition. Elsewhere its reference is kept, which makes reports clearer.
       const shown = value ?? (words[0]?.startsWith('.') ? '' : token);
@@ -186,25 +192,25 @@ export function splitWords(line: string, environment: Environment = new Map()): 
         add(word);
         word = other;
       }
-    } else word = (word ?? '') + (quote === "'" ? token : unescaped(token, quote));
+    } else word = (word ?? '') + (quote === "'" ? token : unescapeToken(token, quote));
   }
   if (word !== undefined) words.push(word);
   return { words, unknown, isOpen: quote !== '' };
 }
 
-function valueOf(
+function resolveVariable(
   { braced, plain = '', fallback }: Readonly<Record<string, string | undefined>>,
-  environment: Environment,
+  environment: HaproxyVariables,
 ): { readonly name: string; readonly value: string | undefined } {
   const name = braced ?? plain;
   // HAProxy itself sets the names that start with a dot: .FILE, .LINE and .SECTION.
   return { name, value: environment.get(name) ?? fallback ?? (name.startsWith('.') ? name : undefined) };
 }
 
-function unescaped(token: string, quote: string): string {
+function unescapeToken(token: string, quote: string): string {
   if (!token.startsWith('\\')) return token;
   const character = token.slice(1);
   if (character.length > 1) return String.fromCodePoint(Number.parseInt(character.slice(1), 16));
   const isSpecial = [' ', '\\', '#', "'", '"'].includes(character) || (character === '$' && quote === '"');
-  return ESCAPES.get(character) ?? (isSpecial ? character : token);
+  return ESCAPE_SEQUENCES.get(character) ?? (isSpecial ? character : token);
 }

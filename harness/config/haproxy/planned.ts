@@ -3,7 +3,7 @@ import type { HostPlan } from '../../domain/description.ts';
 import { API_PORT } from '../../domain/ports.ts';
 import type { HaproxyPlan } from '../../domain/topology/topology.ts';
 
-export function plannedHaproxyCfg(
+export function renderHaproxyCfg(
   { port, intervalS, fall }: HaproxyPlan,
   masters: readonly Pick<HostPlan, 'name' | 'address'>[],
 ): string {

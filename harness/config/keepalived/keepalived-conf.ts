@@ -1,24 +1,37 @@
 // Reads the VRRP instances of a keepalived.conf, with their checks and defaults, the way keepalived 2.2 does (keepalived.conf(5);
 // vrrp_complete_instance in keepalived's vrrp.c).
 import type { LintFinding } from '../../domain/finding.ts';
-import { PRIORITY_OF_OWNER, type VrrpInstance } from '../../domain/vrrp.ts';
-import { readChecks } from './keepalived-checks.ts';
-import { remarkOnKeywords } from './keepalived-keywords.ts';
-import type { ReadInclude } from './keepalived-lines.ts';
-import { markedLine, WHOLE_LINES, withoutPlaceholders } from './keepalived-placeholders.ts';
-import { fail, type Remark, Settings, valueOf } from './keepalived-settings.ts';
-import { withSyncGroups } from './keepalived-sync-groups.ts';
-import { type ConfBlocks, type ConfNode, parseBlocks } from './keepalived-syntax.ts';
+import { ADDRESS_OWNER_PRIORITY, type VrrpInstance } from '../../domain/vrrp.ts';
+import { readTrackedChecks } from './keepalived-checks.ts';
+import { reportUnknownKeywords } from './keepalived-keywords.ts';
+import type { IncludeReader } from './keepalived-lines.ts';
 import {
-  readAddresses,
+  markPlaceholdersInLine,
+  WHOLE_LINE_PLACEHOLDER_KEY,
+  substitutePlaceholders,
+} from './keepalived-placeholders.ts';
+import {
+  throwConfError,
+  type ReportConfFinding,
+  KeepalivedBlockSettings,
+  requireFirstArgument,
+} from './keepalived-settings.ts';
+import { applySyncGroups } from './keepalived-sync-groups.ts';
+import {
+  type ParsedKeepalivedBlocks,
+  type KeepalivedConfNode,
+  parseKeepalivedBlocks,
+} from './keepalived-syntax.ts';
+import {
+  readVirtualAddresses,
   readAuthentication,
-  readPeers,
-  readState,
-  remarkOnMissing,
+  readUnicastPeers,
+  readInitialVrrpState,
+  reportMissingSettings,
 } from './keepalived-values.ts';
-import { balances, remarkOnRealServers } from './keepalived-virtual-servers.ts';
+import { hasCheckedVirtualServer, reportVirtualServerProblems } from './keepalived-virtual-servers.ts';
 
-export interface ConfSource {
+export interface KeepalivedConfSource {
   /** The host that the file belongs to. */
   readonly host: string;
   /** The host's IP address, which VRRP uses to break ties between equal priorities. */
@@ -30,7 +43,7 @@ export interface ConfSource {
   /** If set, placeholders stand for unknown values. Otherwise, as in a file on a host, they are errors. */
   readonly mayBeTemplate?: true;
   /** Reads included files. If it is absent, includes are not followed. */
-  readonly readInclude?: ReadInclude;
+  readonly readInclude?: IncludeReader;
   /** Returns the content of the script file that a check's command runs. */
   readonly readScript?: (command: string) => string | undefined;
 }
@@ -47,51 +60,55 @@ export interface KeepalivedConf {
  * Returns every vrrp_instance of a keepalived.conf, with the checks that it tracks.
  * @throws UsageError "<file>:<line>: expected …, found …" if keepalived would not start with this file
  */
-export function parseKeepalivedConf(text: string, source: ConfSource): VrrpInstance[] {
+export function parseKeepalivedConf(text: string, source: KeepalivedConfSource): VrrpInstance[] {
   return [...readKeepalivedConf(text, source).instances];
 }
 
 /** @throws UsageError if keepalived would not start with this file */
-export function readKeepalivedConf(text: string, source: ConfSource): KeepalivedConf {
+export function readKeepalivedConf(text: string, source: KeepalivedConfSource): KeepalivedConf {
   const [shortName = ''] = source.host.split('.');
-  const blocks = parseBlocks(
+  const blocks = parseKeepalivedBlocks(
     text,
     source.file,
     { configId: shortName, ...source },
-    source.mayBeTemplate && markedLine,
+    source.mayBeTemplate && markPlaceholdersInLine,
   );
   const open = new Set<string>();
-  const nodes = source.mayBeTemplate ? withoutPlaceholders(blocks.nodes, open) : blocks.nodes;
-  for (const node of nodes) if (node.keyword === 'vrrp_script') valueOf(node);
+  const nodes = source.mayBeTemplate ? substitutePlaceholders(blocks.nodes, open) : blocks.nodes;
+  for (const node of nodes) if (node.keyword === 'vrrp_script') requireFirstArgument(node);
   const [first] = nodes;
-  if (first && !nodes.some(({ keyword }) => BLOCKS.test(keyword))) {
-    fail(first, `expected a setting of keepalived, such as vrrp_instance, found ${first.keyword}`);
+  if (first && !nodes.some(({ keyword }) => TOP_LEVEL_KEYWORD_PATTERN.test(keyword))) {
+    throwConfError(first, `expected a setting of keepalived, such as vrrp_instance, found ${first.keyword}`);
   }
   const findings: LintFinding[] = [];
-  const remark: Remark = ({ file: at, line }, finding) => {
+  const remark: ReportConfFinding = ({ file: at, line }, finding) => {
     findings.push({ ...finding, where: `${at}:${line}` });
   };
-  remarkOnBlocks(blocks, remark);
-  if (blocks.strayBraces.length === 0 && !open.has(WHOLE_LINES)) remarkOnKeywords(nodes, remark);
-  remarkOnScriptUser(nodes, remark);
-  remarkOnRealServers(nodes, remark);
-  const isIncomplete = blocks.unread.length > 0 || open.has(WHOLE_LINES);
-  const instances = unique(nodes, 'vrrp_instance', remark).map((node) =>
-    readInstance(node, nodes, { ...source, isIncomplete, open }, remark),
+  reportBraceAndIncludeProblems(blocks, remark);
+  if (blocks.strayBraces.length === 0 && !open.has(WHOLE_LINE_PLACEHOLDER_KEY))
+    reportUnknownKeywords(nodes, remark);
+  reportMissingScriptUser(nodes, remark);
+  reportVirtualServerProblems(nodes, remark);
+  const isIncomplete = blocks.unread.length > 0 || open.has(WHOLE_LINE_PLACEHOLDER_KEY);
+  const instances = uniqueBlocksOfKind(nodes, 'vrrp_instance', remark).map((node) =>
+    readVrrpInstance(node, nodes, { ...source, isIncomplete, open }, remark),
   );
   const places = nodes.map(
     ({ keyword, words: [name = ''], file: at, line }) => [`${keyword} ${name}`, `${at}:${line}`] as const,
   );
   return {
-    instances: withSyncGroups(instances, unique(nodes, 'vrrp_sync_group', remark), nodes, remark).map((one) =>
-      withScripts(open.size > 0 ? { ...one, placeholders: [...open] } : one, source),
-    ),
+    instances: applySyncGroups(
+      instances,
+      uniqueBlocksOfKind(nodes, 'vrrp_sync_group', remark),
+      nodes,
+      remark,
+    ).map((one) => addScriptContents(open.size > 0 ? { ...one, placeholders: [...open] } : one, source)),
     findings,
     places: new Map(places.toReversed()),
   };
 }
 
-function withScripts(instance: VrrpInstance, { readScript }: ConfSource): VrrpInstance {
+function addScriptContents(instance: VrrpInstance, { readScript }: KeepalivedConfSource): VrrpInstance {
   const trackScripts = instance.trackScripts.map((script) => {
     const content = readScript?.(script.command);
     return content === undefined ? script : { ...script, content };
@@ -100,23 +117,31 @@ function withScripts(instance: VrrpInstance, { readScript }: ConfSource): VrrpIn
 }
 
 /** Matches the keywords that keepalived accepts at the top level. */
-const BLOCKS =
+const TOP_LEVEL_KEYWORD_PATTERN =
   /^(global_defs|vrrp_(instance|script|sync_group|track_\w+)|virtual_server(_group)?|static_(ipaddress|routes|rules)|track_(file|group)|bfd_instance|garp_group|net_namespace(_ipvs)?|instance|SSL|linkbeat_\w+|interface_up_down_delays|use_pid_dir|child_wait_time|namespace_with_ipsets)$/;
 
 /** Returns the blocks of one kind. If several blocks have the same name, only the first is kept, as in keepalived. */
-function unique(nodes: readonly ConfNode[], kind: string, remark: Remark): readonly ConfNode[] {
+function uniqueBlocksOfKind(
+  nodes: readonly KeepalivedConfNode[],
+  kind: string,
+  remark: ReportConfFinding,
+): readonly KeepalivedConfNode[] {
   const names = new Set<string>();
   return nodes.filter((node) => {
     if (node.keyword !== kind) return false;
-    const name = valueOf(node);
-    if (names.has(name)) new Settings([], remark).ignored(node, 'an earlier block has the same name');
+    const name = requireFirstArgument(node);
+    if (names.has(name))
+      new KeepalivedBlockSettings([], remark).ignored(node, 'an earlier block has the same name');
     const isNew = !names.has(name);
     names.add(name);
     return isNew;
   });
 }
 
-function remarkOnBlocks({ strayBraces, unread }: ConfBlocks, remark: Remark): void {
+function reportBraceAndIncludeProblems(
+  { strayBraces, unread }: ParsedKeepalivedBlocks,
+  remark: ReportConfFinding,
+): void {
   for (const place of strayBraces) {
     remark(place, {
       id: 'stray-brace',
@@ -141,7 +166,7 @@ function remarkOnBlocks({ strayBraces, unread }: ConfBlocks, remark: Remark): vo
  * The user that runs check scripts must exist (keepalived.conf(5), "script_user"). Few distributions create the default user,
  * keepalived_script.
  */
-function remarkOnScriptUser(nodes: readonly ConfNode[], remark: Remark): void {
+function reportMissingScriptUser(nodes: readonly KeepalivedConfNode[], remark: ReportConfFinding): void {
   const globals = nodes
     .filter(({ keyword }) => keyword === 'global_defs')
     .flatMap(({ children }) => children);
@@ -158,38 +183,38 @@ function remarkOnScriptUser(nodes: readonly ConfNode[], remark: Remark): void {
   });
 }
 
-function readInstance(
-  node: ConfNode,
-  nodes: readonly ConfNode[],
+function readVrrpInstance(
+  node: KeepalivedConfNode,
+  nodes: readonly KeepalivedConfNode[],
   {
     host,
     address,
     isIncomplete,
     open,
-  }: ConfSource & { readonly isIncomplete: boolean; readonly open: ReadonlySet<string> },
-  remark: Remark,
+  }: KeepalivedConfSource & { readonly isIncomplete: boolean; readonly open: ReadonlySet<string> },
+  remark: ReportConfFinding,
 ): VrrpInstance {
-  const own = new Settings(node.children, remark);
-  const globals = new Settings(nodes, remark).in('global_defs');
-  if (!isIncomplete) remarkOnMissing(node, own, open);
+  const own = new KeepalivedBlockSettings(node.children, remark);
+  const globals = new KeepalivedBlockSettings(nodes, remark).in('global_defs');
+  if (!isIncomplete) reportMissingSettings(node, own, open);
   const at = nodes.indexOf(node);
-  const { otherChecks, ignoredChecks, trackScripts } = readChecks(own, nodes, at, remark);
-  const virtualAddresses = readAddresses(own.in('virtual_ipaddress'));
+  const { otherChecks, ignoredChecks, trackScripts } = readTrackedChecks(own, nodes, at, remark);
+  const virtualAddresses = readVirtualAddresses(own.in('virtual_ipaddress'));
   const isIpv6 = virtualAddresses[0]?.includes(':') ?? false;
   const globalVersion = globals.integer('vrrp_version', 2, 3) ?? 2;
   const version = own.integer('version', 2, 3) ?? (isIpv6 ? 3 : globalVersion);
   const advertS = own.seconds('advert_int') ?? 1;
-  const state = readState(own);
+  const state = readInitialVrrpState(own);
   const priority =
     own.integer('priority', 1, 255) ?? (state === 'MASTER' && !own.has('priority') ? 255 : 100);
   const instance: VrrpInstance = {
     host,
     address,
-    name: valueOf(node),
-    state: state ?? (priority === PRIORITY_OF_OWNER ? 'MASTER' : 'BACKUP'),
+    name: requireFirstArgument(node),
+    state: state ?? (priority === ADDRESS_OWNER_PRIORITY ? 'MASTER' : 'BACKUP'),
     virtualRouterId:
       own.integer('virtual_router_id', 1, 255) ??
-      (isIncomplete ? 0 : fail(node, 'expected a virtual_router_id, found none')),
+      (isIncomplete ? 0 : throwConfError(node, 'expected a virtual_router_id, found none')),
     priority,
     // VRRP version 2 supports only whole seconds.
     advertIntervalS: version === 2 ? Math.max(1, Math.round(advertS)) : advertS,
@@ -201,14 +226,18 @@ function readInstance(
     version: version === 2 ? 2 : 3,
     ...(otherChecks.length > 0 && { otherChecks }),
     ...(ignoredChecks.length > 0 && { ignoredChecks }),
-    ...(balances(virtualAddresses, nodes) && { balances: true }),
+    ...(hasCheckedVirtualServer(virtualAddresses, nodes) && { balances: true }),
     ...(isIncomplete && { incomplete: true }),
   };
-  return { ...instance, ...readOptions(instance, own, globals) };
+  return { ...instance, ...readInstanceOptions(instance, own, globals) };
 }
 
 /** Reads the optional fields of an instance. */
-function readOptions(instance: VrrpInstance, own: Settings, globals: Settings): Partial<VrrpInstance> {
+function readInstanceOptions(
+  instance: VrrpInstance,
+  own: KeepalivedBlockSettings,
+  globals: KeepalivedBlockSettings,
+): Partial<VrrpInstance> {
   const { priority, version, preempt, state } = instance;
   const isStrict = own.flag('strict_mode') ?? globals.flag('vrrp_strict') ?? false;
   const accepts = own.prefers('accept', 'no_accept') ?? !isStrict;
@@ -220,13 +249,13 @@ function readOptions(instance: VrrpInstance, own: Settings, globals: Settings): 
   const hasDelay = delayS > 0 && preempt && !isStrict && state === 'BACKUP';
   const authentication =
     version === 2 && !isStrict ? readAuthentication(own.in('authentication')) : undefined;
-  const unicastPeers = readPeers(own.in('unicast_peer'));
+  const unicastPeers = readUnicastPeers(own.in('unicast_peer'));
   const device = own.word('interface');
   const source = own.word('unicast_src_ip') ?? own.word('mcast_src_ip');
   return {
     ...(device !== undefined && { interface: device }),
     ...(source !== undefined && { sourceAddress: source }),
-    ...(dropsPackets && priority !== PRIORITY_OF_OWNER && { dropsPackets }),
+    ...(dropsPackets && priority !== ADDRESS_OWNER_PRIORITY && { dropsPackets }),
     ...(hasDelay && { preemptDelayS: delayS }),
     ...(authentication !== undefined && { authentication }),
     ...(unicastPeers.length > 0 && { unicastPeers }),

@@ -1,18 +1,18 @@
 // Reads the keepalived.conf files of several hosts into the sections of a snapshot.
 import type { Snapshot } from '../../domain/snapshot.ts';
 import type { VrrpInstance } from '../../domain/vrrp.ts';
-import { type ConfSource, readKeepalivedConf } from './keepalived-conf.ts';
+import { type KeepalivedConfSource, readKeepalivedConf } from './keepalived-conf.ts';
 
-export interface ConfFile extends ConfSource {
+export interface KeepalivedConfFile extends KeepalivedConfSource {
   readonly text: string;
 }
 
 /** @throws UsageError "<file>:<line>: …" for a file that cannot be parsed */
-export function readConfFiles(
-  files: readonly ConfFile[],
+export function readKeepalivedConfFiles(
+  files: readonly KeepalivedConfFile[],
 ): Required<Pick<Snapshot, 'keepalivedFiles'>> & { readonly vrrp: readonly VrrpInstance[] } {
   const confs = files
-    .flatMap((file) => confsByHost(file, files.length === 1))
+    .flatMap((file) => splitConfByHost(file, files.length === 1))
     .map(({ text, ...source }) => ({ host: source.host, ...readKeepalivedConf(text, source) }));
   return {
     vrrp: confs.flatMap(({ instances }) => instances),
@@ -27,7 +27,7 @@ export function readConfFiles(
 /**
  * Splits a file with "@ID" lines into one configuration per host. If the file's path names one of these hosts, only that host is returned.
  */
-export function confsByHost(file: ConfFile, isOnly: boolean): readonly ConfFile[] {
+export function splitConfByHost(file: KeepalivedConfFile, isOnly: boolean): readonly KeepalivedConfFile[] {
   const named = [...file.text.matchAll(/^\s*@\^?(\S+)\s/gm)].map(([, id = '']) => id);
   const ids = [...new Set(named)];
   const own = file.configId ?? ids.find((id) => file.host.split(/[/.]/).includes(id));

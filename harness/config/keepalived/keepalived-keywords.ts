@@ -1,14 +1,14 @@
 // Reports keywords that keepalived does not accept in their block. keepalived logs them and continues, but `keepalived -t` fails
 // (keepalived.conf(5)).
 import { nearestName } from '../../util/suggest.ts';
-import { type Remark, Settings } from './keepalived-settings.ts';
-import type { ConfNode } from './keepalived-syntax.ts';
+import { type ReportConfFinding, KeepalivedBlockSettings } from './keepalived-settings.ts';
+import type { KeepalivedConfNode } from './keepalived-syntax.ts';
 
 /**
  * The valid keywords of each block; the empty name stands for the top level. global_defs has many more keywords, so its content is not
  * checked.
  */
-const TEXTS = {
+const KEYWORD_LISTS_BY_BLOCK = {
   '':
     'global_defs vrrp_instance vrrp_script vrrp_sync_group vrrp_track_process vrrp_track_file virtual_server ' +
     'virtual_server_group static_ipaddress static_routes static_rules track_file track_group bfd_instance garp_group ' +
@@ -30,40 +30,48 @@ const TEXTS = {
   global_defs:
     'enable_script_security router_id script_user vrrp_garp_master_refresh vrrp_strict vrrp_version',
 };
-const KEYWORDS = new Map(Object.entries(TEXTS).map(([block, text]) => [block, text.split(' ')]));
+const KEYWORDS_BY_BLOCK = new Map(
+  Object.entries(KEYWORD_LISTS_BY_BLOCK).map(([block, text]) => [block, text.split(' ')]),
+);
 /** Matches template placeholders, including upper-case markers for sed such as MORE_SETTINGS. */
-const PLACEHOLDER = /[$«<%]|\{\{|^[A-Z\d]*_[A-Z\d_]*$/;
+const PLACEHOLDER_PATTERN = /[$«<%]|\{\{|^[A-Z\d]*_[A-Z\d_]*$/;
 /** The number of problems is capped, because one missing brace makes every later line wrong. */
-const MAX_REMARKS = 20;
+const MAX_REPORTED_KEYWORDS = 20;
 
-export function remarkOnKeywords(nodes: readonly ConfNode[], remark: Remark): void {
-  const strange = (block: string, among: readonly ConfNode[]): (readonly [string, ConfNode])[] =>
+export function reportUnknownKeywords(nodes: readonly KeepalivedConfNode[], remark: ReportConfFinding): void {
+  const findUnknown = (
+    block: string,
+    among: readonly KeepalivedConfNode[],
+  ): (readonly [string, KeepalivedConfNode])[] =>
     among.flatMap((node) => {
-      if (!KEYWORDS.get(block)?.includes(node.keyword)) return [[block, node] as const];
-      return KEYWORDS.has(node.keyword) && node.keyword !== 'global_defs'
-        ? strange(node.keyword, node.children)
+      if (!KEYWORDS_BY_BLOCK.get(block)?.includes(node.keyword)) return [[block, node] as const];
+      return KEYWORDS_BY_BLOCK.has(node.keyword) && node.keyword !== 'global_defs'
+        ? findUnknown(node.keyword, node.children)
         : [];
     });
-  const ignored = strange('', nodes).map(([block, node]) => {
-    const reason = reasonFor(block, node);
+  const ignored = findUnknown('', nodes).map(([block, node]) => {
+    const reason = explainUnknownKeyword(block, node);
     // An unknown word in an authentication block may be the password, so it is masked.
     const isSecret = block === 'authentication' && !/^\w*_(type|pass)$/.test(node.keyword);
     return { node: isSecret ? { ...node, keyword: '…' } : node, ...reason };
   });
-  for (const { node, because, severity } of ignored.slice(0, MAX_REMARKS)) {
+  for (const { node, because, severity } of ignored.slice(0, MAX_REPORTED_KEYWORDS)) {
     // The arguments are left out of the report, because they may contain a password.
-    new Settings([], remark).ignored({ ...node, words: [] }, because, severity);
+    new KeepalivedBlockSettings([], remark).ignored({ ...node, words: [] }, because, severity);
   }
 }
 
-interface Reason {
+interface UnknownKeywordReason {
   readonly because: string;
   readonly severity: 'mistake' | 'note';
 }
 
-function reasonFor(block: string, { keyword, children }: ConfNode): Reason {
-  const meant = nearestName(keyword, KEYWORDS.get(block) ?? []);
-  const [home] = [...KEYWORDS].find(([, keywords]) => keywords.includes(keyword)) ?? [];
+function explainUnknownKeyword(
+  block: string,
+  { keyword, children }: KeepalivedConfNode,
+): UnknownKeywordReason {
+  const meant = nearestName(keyword, KEYWORDS_BY_BLOCK.get(block) ?? []);
+  const [home] = [...KEYWORDS_BY_BLOCK].find(([, keywords]) => keywords.includes(keyword)) ?? [];
   if (home !== undefined)
     return {
       because: `it belongs ${home === '' ? 'outside of all blocks' : `in ${home}`}`,
@@ -73,7 +81,7 @@ function reasonFor(block: string, { keyword, children }: ConfNode): Reason {
     return { because: `it has no such keyword; did you mean ${meant}?`, severity: 'mistake' };
   const isValue = block === 'authentication' || !/^[a-z][a-z\d_]*$/.test(keyword);
   const isInstance = children.some((one) => one.keyword === 'virtual_router_id');
-  if ((isValue || isInstance) && !PLACEHOLDER.test(keyword))
+  if ((isValue || isInstance) && !PLACEHOLDER_PATTERN.test(keyword))
     return { because: 'the line does not begin with a keyword', severity: 'mistake' };
   return {
     because: 'keepalived 2.2 has no such keyword here; keepalived -t checks it for your version',

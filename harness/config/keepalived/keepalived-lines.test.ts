@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { UsageError } from '../../util/errors.ts';
 import { readKeepalivedConf } from './keepalived-conf.ts';
-import { expandConf } from './keepalived-lines.ts';
+import { expandKeepalivedConf } from './keepalived-lines.ts';
 
 const FILES: Readonly<Record<string, string>> = {
   'conf.d/*.conf': 'from a file',
@@ -16,7 +16,9 @@ function readInclude(pattern: string): { file: string; text: string }[] {
 
 /** The lines that keepalived reads on host cp1. */
 function linesOf(text: string): string[] {
-  return expandConf(text, 'etc/k.conf', { configId: 'cp1', readInclude }).lines.map((line) => line.text);
+  return expandKeepalivedConf(text, 'etc/k.conf', { configId: 'cp1', readInclude }).lines.map(
+    (line) => line.text,
+  );
 }
 
 describe('the lines of a keepalived.conf', () => {
@@ -49,7 +51,7 @@ describe('the lines of a keepalived.conf', () => {
   });
 
   test('name the file and line that they come from', () => {
-    const { lines, unread } = expandConf('\na\ninclude conf.d/*.conf\ninclude other', 'k.conf', {
+    const { lines, unread } = expandKeepalivedConf('\na\ninclude conf.d/*.conf\ninclude other', 'k.conf', {
       configId: '',
       readInclude,
     });

@@ -1,15 +1,15 @@
 // Preprocesses a keepalived.conf into the lines that keepalived parses. It removes comments, inserts included files, selects one host's
 // "@ID" lines, and expands variables and repetitions (keepalived.conf(5), from "Conditional configuration" on).
 import { UsageError } from '../../util/errors.ts';
-import { tooLarge } from '../user-file.ts';
+import { inputTooLargeError } from '../user-file.ts';
 
-export interface ConfPlace {
+export interface ConfLocation {
   readonly file: string;
   /** The line number, starting at 1. */
   readonly line: number;
 }
 
-export interface ConfLine extends ConfPlace {
+export interface ConfLine extends ConfLocation {
   readonly text: string;
 }
 
@@ -17,7 +17,7 @@ export interface ConfLine extends ConfPlace {
  * Returns the files that an include pattern matches, in order, or nothing if none can be read.
  * @param line the line number of the include, for error messages
  */
-export type ReadInclude = (
+export type IncludeReader = (
   pattern: string,
   from: string,
   line: number,
@@ -26,7 +26,7 @@ export type ReadInclude = (
 export interface ExpandOptions {
   /** The ID against which "@ID" lines are matched. This is keepalived's option --config-id, which defaults to the short host name. */
   readonly configId: string;
-  readonly readInclude?: ReadInclude;
+  readonly readInclude?: IncludeReader;
 }
 
 export interface ExpandedConf {
@@ -36,24 +36,24 @@ export interface ExpandedConf {
 }
 
 /** @throws UsageError for an unclosed quote, and for variables or includes that expand endlessly */
-export function expandConf(text: string, file: string, options: ExpandOptions): ExpandedConf {
-  const expansion = new Expansion(options);
+export function expandKeepalivedConf(text: string, file: string, options: ExpandOptions): ExpandedConf {
+  const expansion = new KeepalivedConfExpander(options);
   expansion.read(text, file, 0);
   return expansion;
 }
 
-const MOST_LINES = 20_000;
-const MOST_CHARACTERS = 10_000;
-const DEEPEST = 200;
+const MAX_EXPANDED_LINES = 20_000;
+const MAX_LINE_LENGTH = 10_000;
+const MAX_EXPANSION_DEPTH = 200;
 /** The limit on the total text of all files and repetitions, including comments. */
-const MOST_TEXT = 4 * 2 ** 20;
+const MAX_TOTAL_CHARACTERS = 4 * 2 ** 20;
 
 /**
  * Matches a variable reference: "$NAME" before a space, comma, parenthesis or the end of the line, or "${NAME}", which may have parameters.
  */
-const REFERENCE = /\$(?:([A-Za-z_]\w*)(?=[ \t,)]|$)|\{([A-Za-z_]\w*)[ \d]*\})/g;
+const VARIABLE_REFERENCE_PATTERN = /\$(?:([A-Za-z_]\w*)(?=[ \t,)]|$)|\{([A-Za-z_]\w*)[ \d]*\})/g;
 
-class Expansion implements ExpandedConf {
+class KeepalivedConfExpander implements ExpandedConf {
   readonly lines: ConfLine[] = [];
   readonly unread: ConfLine[] = [];
   readonly #options: ExpandOptions;
@@ -81,7 +81,7 @@ class Expansion implements ExpandedConf {
     for (const [index, raw] of text.split(/\r?\n/).entries()) {
       this.#variables.set('_PWD', [folder]);
       const place = { file, line: index + 1 };
-      this.#spend(raw, place);
+      this.#countCharacters(raw, place);
       const line = withoutComment(raw, place);
       if (raw === '') this.#definition = undefined;
       if (line === '') continue;
@@ -91,25 +91,27 @@ class Expansion implements ExpandedConf {
     this.#reading.pop();
   }
 
-  #spend(text: string, { file, line }: ConfPlace): void {
+  #countCharacters(text: string, { file, line }: ConfLocation): void {
     this.#characters += text.length + 1;
-    if (this.#characters > MOST_TEXT)
-      throw tooLarge(
+    if (this.#characters > MAX_TOTAL_CHARACTERS)
+      throw inputTooLargeError(
         `${file}:${line}`,
-        `more than ${MOST_TEXT / 2 ** 20} MiB of text, with includes and repetitions`,
+        `more than ${MAX_TOTAL_CHARACTERS / 2 ** 20} MiB of text, with includes and repetitions`,
       );
   }
 
-  #expand(line: string, place: ConfPlace, depth: number): void {
+  #expand(line: string, place: ConfLocation, depth: number): void {
     // Only generated lines are counted here, because `read` has already counted the file's own lines.
-    if (depth >= this.#reading.length) this.#spend(line, place);
+    if (depth >= this.#reading.length) this.#countCharacters(line, place);
     this.#count += 1;
     const excess = [
-      depth > DEEPEST && `variables nested more than ${DEEPEST} levels deep; one may contain itself`,
-      this.#count > MOST_LINES && `more than ${MOST_LINES} lines, with includes and repetitions`,
-      line.length > MOST_CHARACTERS && `a line of more than ${MOST_CHARACTERS} characters`,
+      depth > MAX_EXPANSION_DEPTH &&
+        `variables nested more than ${MAX_EXPANSION_DEPTH} levels deep; one may contain itself`,
+      this.#count > MAX_EXPANDED_LINES &&
+        `more than ${MAX_EXPANDED_LINES} lines, with includes and repetitions`,
+      line.length > MAX_LINE_LENGTH && `a line of more than ${MAX_LINE_LENGTH} characters`,
     ].find(Boolean);
-    if (excess) throw tooLarge(`${place.file}:${place.line}`, excess);
+    if (excess) throw inputTooLargeError(`${place.file}:${place.line}`, excess);
     if (line.startsWith('@')) {
       const [, not = '', id, rest] = /^@(\^?)(\S*)\s+(.+)$/.exec(line) ?? [];
       const applies = (id === this.#options.configId) === (not === '');
@@ -134,8 +136,8 @@ class Expansion implements ExpandedConf {
   }
 
   /** @returns false if the line contains no known variable */
-  #substitute(line: string, place: ConfPlace, depth: number): boolean {
-    for (const match of line.matchAll(REFERENCE)) {
+  #substitute(line: string, place: ConfLocation, depth: number): boolean {
+    for (const match of line.matchAll(VARIABLE_REFERENCE_PATTERN)) {
       const [reference, plain, braced = ''] = match;
       const [before, after] = [line.slice(0, match.index), line.slice(match.index + reference.length)];
       const lines = this.#variables.get(plain ?? braced);
@@ -152,9 +154,9 @@ class Expansion implements ExpandedConf {
   }
 
   /** Expands the repetitions "~SEQ(name, first, step, last) text" and "~LST({names}, {values}, {values}) text". */
-  #repeat(line: string, place: ConfPlace, depth: number): void {
+  #repeat(line: string, place: ConfLocation, depth: number): void {
     const [, kind = '', hex, list = '', text = ''] = /^~(SEQ|LST)(x?)\s*\(([^)]*)\)\s*(.*)$/.exec(line) ?? [];
-    const sets = kind === 'SEQ' ? this.#sequence(list, hex === 'x') : valuesOf(list);
+    const sets = kind === 'SEQ' ? this.#sequence(list, hex === 'x') : parseListArguments(list);
     const [names = [], ...values] = sets;
     if (text === '') this.#count += values.length;
     for (const set of values) {
@@ -173,13 +175,13 @@ class Expansion implements ExpandedConf {
     if (!(count > 0)) return [];
     return [
       [name],
-      ...Array.from({ length: Math.min(count, MOST_LINES) }, (_, index) => [
+      ...Array.from({ length: Math.min(count, MAX_EXPANDED_LINES) }, (_, index) => [
         (first + index * step).toString(isHex ? 16 : 10),
       ]),
     ];
   }
 
-  #add(text: string, place: ConfPlace, depth: number): void {
+  #add(text: string, place: ConfLocation, depth: number): void {
     const [, pattern] = /^include[rmwba]?\s+(.+)$/.exec(text) ?? [];
     if (pattern === undefined) {
       this.lines.push({ text, ...place });
@@ -202,14 +204,14 @@ class Expansion implements ExpandedConf {
 }
 
 /** Parses the arguments of ~LST: "{a, b}, {1, 2}" becomes [[a, b], [1, 2]], and "a, 1, 2" becomes [[a], [1], [2]]. */
-function valuesOf(list: string): readonly (readonly string[])[] {
+function parseListArguments(list: string): readonly (readonly string[])[] {
   return [...list.matchAll(/\{([^}]*)\}|[^\s,{}]+/g)].map(([whole, several]) =>
     (several ?? whole).split(',').map((value) => value.trim()),
   );
 }
 
 /** Comments start with ! or # outside quotes, unless a backslash precedes them. */
-function withoutComment(raw: string, { file, line }: ConfPlace): string {
+function withoutComment(raw: string, { file, line }: ConfLocation): string {
   let text = '';
   let isQuoted = false;
   for (const [part] of raw.matchAll(/\\.|[^\\"!#]+|./gs)) {

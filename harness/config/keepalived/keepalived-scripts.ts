@@ -2,23 +2,23 @@
 import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, extname, join } from 'node:path';
 import { readUserFile } from '../user-file.ts';
-import type { ConfSource } from './keepalived-conf.ts';
-import { includesOf } from './keepalived-includes.ts';
+import type { KeepalivedConfSource } from './keepalived-conf.ts';
+import { createIncludeReader } from './keepalived-includes.ts';
 
 /** A larger file is assumed to be a binary program and not a script. */
-export const MOST_SCRIPT_BYTES = 20_000;
+export const MAX_SCRIPT_BYTES = 20_000;
 
-const TEMPLATE_ENDINGS = ['j2', 'tpl', 'tmpl', 'template', 'erb'];
+const TEMPLATE_EXTENSIONS = ['j2', 'tpl', 'tmpl', 'template', 'erb'];
 
-export function withoutTemplateEnding(name: string): string {
-  return TEMPLATE_ENDINGS.includes(extname(name).slice(1)) ? name.slice(0, -extname(name).length) : name;
+export function stripTemplateExtension(name: string): string {
+  return TEMPLATE_EXTENSIONS.includes(extname(name).slice(1)) ? name.slice(0, -extname(name).length) : name;
 }
 
 /**
  * Returns the program that a command runs, skipping sudo, timeout and shells. For "/usr/bin/timeout 1.9 bash /etc/keepalived/check.sh
  * 6443", this is /etc/keepalived/check.sh.
  */
-export function programOf(command: string): string {
+export function programOfCommand(command: string): string {
   const [path = ''] = command
     .replace(/^["']?(\S*\bsudo +)?(\S*\btimeout +[\d.]+s? +)?((\S*\/)?(ba|da)?sh +(?=[^-]))?/, '')
     .split(/[\s"']/);
@@ -26,10 +26,10 @@ export function programOf(command: string): string {
 }
 
 /** Returns true if the command runs a standard tool such as curl, so that the command line itself shows what is checked. */
-export function isPlainCommand(command: string): boolean {
+export function isStandardToolCommand(command: string): boolean {
   return (
     /^(curl|wget|nc|ncat|killall|pidof|pgrep|pkill|lsof|ss|netstat|echo|true|systemctl|(ba|da)?sh)$/.test(
-      basename(programOf(command)),
+      basename(programOfCommand(command)),
     ) || command.includes('/dev/tcp/')
   );
 }
@@ -38,30 +38,34 @@ export function isPlainCommand(command: string): boolean {
  * Finds the local copy of the script that a command runs: next to keepalived.conf, in the same subfolder as on the host, or among the given
  * files.
  */
-export function scriptFileOf(command: string, conf: string, given: readonly string[]): string | undefined {
-  const program = programOf(command);
+export function findLocalCheckScript(
+  command: string,
+  conf: string,
+  given: readonly string[],
+): string | undefined {
+  const program = programOfCommand(command);
   const beside = [program.replace(/^.*\/keepalived\//, ''), basename(program)].map((path) =>
     join(dirname(conf), path),
   );
-  const templates = beside.flatMap((path) => TEMPLATE_ENDINGS.map((ending) => `${path}.${ending}`));
-  const named = given.filter((file) => withoutTemplateEnding(basename(file)) === basename(program));
+  const templates = beside.flatMap((path) => TEMPLATE_EXTENSIONS.map((ending) => `${path}.${ending}`));
+  const named = given.filter((file) => stripTemplateExtension(basename(file)) === basename(program));
   return [...beside, ...templates, ...named].find(
-    (path) => existsSync(path) && statSync(path).isFile() && statSync(path).size < MOST_SCRIPT_BYTES,
+    (path) => existsSync(path) && statSync(path).isFile() && statSync(path).size < MAX_SCRIPT_BYTES,
   );
 }
 
 /** Returns the functions that read the includes and check scripts of a keepalived.conf on this machine. */
-export function filesAround(
+export function createLocalFileReaders(
   conf: string,
   scripts: readonly { readonly file: string }[],
-): Required<Pick<ConfSource, 'readInclude' | 'readScript'>> {
+): Required<Pick<KeepalivedConfSource, 'readInclude' | 'readScript'>> {
   const readScript = (command: string): string | undefined => {
-    const path = scriptFileOf(
+    const path = findLocalCheckScript(
       command,
       conf,
       scripts.map(({ file }) => file),
     );
     return path && readUserFile(path);
   };
-  return { readInclude: includesOf(conf), readScript };
+  return { readInclude: createIncludeReader(conf), readScript };
 }

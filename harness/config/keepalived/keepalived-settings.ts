@@ -2,25 +2,25 @@
 // too.
 import type { LintFinding, Severity } from '../../domain/finding.ts';
 import { UsageError } from '../../util/errors.ts';
-import type { ConfPlace } from './keepalived-lines.ts';
-import type { ConfNode } from './keepalived-syntax.ts';
+import type { ConfLocation } from './keepalived-lines.ts';
+import type { KeepalivedConfNode } from './keepalived-syntax.ts';
 
 /** A callback that reports a lint finding about one line. */
-export type Remark = (place: ConfPlace, finding: Omit<LintFinding, 'where'>) => void;
+export type ReportConfFinding = (place: ConfLocation, finding: Omit<LintFinding, 'where'>) => void;
 
 /** The settings of one block, or of all blocks with the same name. */
-export class Settings {
-  readonly nodes: readonly ConfNode[];
-  readonly remark: Remark;
+export class KeepalivedBlockSettings {
+  readonly nodes: readonly KeepalivedConfNode[];
+  readonly remark: ReportConfFinding;
 
-  constructor(nodes: readonly ConfNode[], remark: Remark) {
+  constructor(nodes: readonly KeepalivedConfNode[], remark: ReportConfFinding) {
     this.nodes = nodes;
     this.remark = remark;
   }
 
-  in(block: string): Settings {
+  in(block: string): KeepalivedBlockSettings {
     const children = this.#all(block).flatMap((node) => node.children);
-    return new Settings(children, this.remark);
+    return new KeepalivedBlockSettings(children, this.remark);
   }
 
   has(keyword: string): boolean {
@@ -42,7 +42,7 @@ export class Settings {
   /** @throws UsageError if the keyword has no value, because keepalived exits in that case */
   word(keyword: string): string | undefined {
     const setting = this.#last(keyword);
-    return setting && valueOf(setting);
+    return setting && requireFirstArgument(setting);
   }
 
   /** Returns all words after the keyword, joined by spaces. */
@@ -68,20 +68,20 @@ export class Settings {
     isValid: (value: number, text: string) => boolean,
   ): number | undefined {
     const valid = this.#all(keyword).filter((setting) => {
-      const text = valueOf(setting);
+      const text = requireFirstArgument(setting);
       if (isValid(Number(text), text)) return true;
       this.ignored(setting, `${keyword} takes ${expected}`);
       return false;
     });
     const setting = valid.at(-1);
-    return setting && Number(valueOf(setting));
+    return setting && Number(requireFirstArgument(setting));
   }
 
   /**
    * Reports a setting that keepalived ignores.
    * @param because what keepalived expects instead
    */
-  ignored(setting: ConfNode, because: string, severity: Severity = 'mistake'): void {
+  ignored(setting: KeepalivedConfNode, because: string, severity: Severity = 'mistake'): void {
     this.remark(setting, {
       id: 'setting-ignored',
       severity,
@@ -91,21 +91,23 @@ export class Settings {
     });
   }
 
-  #all(keyword: string): readonly ConfNode[] {
+  #all(keyword: string): readonly KeepalivedConfNode[] {
     return this.nodes.filter((node) => node.keyword === keyword);
   }
 
   /** In keepalived the last setting wins. */
-  #last(keyword: string): ConfNode | undefined {
+  #last(keyword: string): KeepalivedConfNode | undefined {
     return this.#all(keyword).at(-1);
   }
 }
 
 /** Returns the first word after the keyword, or throws a UsageError if there is none. */
-export function valueOf(node: ConfNode): string {
-  return node.words[0] ?? fail(node, `expected a value after ${node.keyword}, found the end of the line`);
+export function requireFirstArgument(node: KeepalivedConfNode): string {
+  return (
+    node.words[0] ?? throwConfError(node, `expected a value after ${node.keyword}, found the end of the line`)
+  );
 }
 
-export function fail({ file, line }: ConfPlace, problem: string): never {
+export function throwConfError({ file, line }: ConfLocation, problem: string): never {
   throw new UsageError(`${file}:${line}: ${problem}`);
 }

@@ -1,69 +1,77 @@
 // Parses the syntax of keepalived.conf: lines with a keyword and arguments, and blocks in braces.
 import { UsageError } from '../../util/errors.ts';
-import { RENDER_IT } from '../placeholders.ts';
-import { tooLarge } from '../user-file.ts';
-import { type ConfLine, type ConfPlace, type ExpandOptions, expandConf } from './keepalived-lines.ts';
+import { RENDER_TEMPLATE_HINT } from '../placeholders.ts';
+import { inputTooLargeError } from '../user-file.ts';
+import {
+  type ConfLine,
+  type ConfLocation,
+  type ExpandOptions,
+  expandKeepalivedConf,
+} from './keepalived-lines.ts';
 
-export interface ConfNode extends ConfPlace {
+export interface KeepalivedConfNode extends ConfLocation {
   readonly keyword: string;
   /** The arguments after the keyword, without quotes. */
   readonly words: readonly string[];
   /** The settings inside the node's braces, if it has any. */
-  readonly children: readonly ConfNode[];
+  readonly children: readonly KeepalivedConfNode[];
 }
 
-interface OpenNode extends ConfNode {
+interface MutableConfNode extends KeepalivedConfNode {
   readonly words: string[];
-  readonly children: OpenNode[];
+  readonly children: MutableConfNode[];
 }
 
-export interface ConfBlocks {
-  readonly nodes: readonly ConfNode[];
+export interface ParsedKeepalivedBlocks {
+  readonly nodes: readonly KeepalivedConfNode[];
   /** Braces without a counterpart, which keepalived ignores. */
-  readonly strayBraces: readonly ConfPlace[];
+  readonly strayBraces: readonly ConfLocation[];
   /** The includes that matched no file. */
   readonly unread: readonly ConfLine[];
 }
 
 /** A generous limit: keepalived's own blocks nest at most five levels deep. */
-const DEEPEST = 100;
-const MOST_TOKENS = 200_000;
+const MAX_BLOCK_NESTING = 100;
+const MAX_TOKENS = 200_000;
 
 /** Matches the next token: a quoted string, an unclosed quote, a template placeholder, a brace or a word. */
-const TOKEN = /"([^"]*)"|(")|(\$\{\w*\}|\{\{.*?\}\}|\{%.*?%\})|[{}]|(?:[^\s"{}$]|\$(?!\{))+|\$/g;
+const CONF_TOKEN_PATTERN = /"([^"]*)"|(")|(\$\{\w*\}|\{\{.*?\}\}|\{%.*?%\})|[{}]|(?:[^\s"{}$]|\$(?!\{))+|\$/g;
 
 /** @throws UsageError "<file>:<line>: …" for an unclosed quote or a template placeholder */
-export function parseBlocks(
+export function parseKeepalivedBlocks(
   text: string,
   file: string,
   options: ExpandOptions,
   prepare = (line: string) => line,
-): ConfBlocks {
-  const { lines, unread } = expandConf(text, file, options);
-  const roots: OpenNode[] = [];
-  const open: OpenNode[] = [];
-  const strayBraces: ConfPlace[] = [];
+): ParsedKeepalivedBlocks {
+  const { lines, unread } = expandKeepalivedConf(text, file, options);
+  const roots: MutableConfNode[] = [];
+  const open: MutableConfNode[] = [];
+  const strayBraces: ConfLocation[] = [];
   let tokens = 0;
   for (const line of lines) {
     const place = { file: line.file, line: line.line };
     const fail = (problem: string, more = {}): UsageError =>
       new UsageError(`${line.file}:${line.line}: ${problem}`, more);
-    let node: OpenNode | undefined;
-    for (const [token, string, openQuote, placeholder] of prepare(line.text).matchAll(TOKEN)) {
+    let node: MutableConfNode | undefined;
+    for (const [token, string, openQuote, placeholder] of prepare(line.text).matchAll(CONF_TOKEN_PATTERN)) {
       tokens += 1;
-      if (tokens > MOST_TOKENS)
-        throw tooLarge(`${line.file}:${line.line}`, `more than ${MOST_TOKENS} words and braces`);
+      if (tokens > MAX_TOKENS)
+        throw inputTooLargeError(`${line.file}:${line.line}`, `more than ${MAX_TOKENS} words and braces`);
       if (openQuote !== undefined) throw fail('expected a closing quote');
       if (placeholder !== undefined)
-        throw fail(`expected a value, found the placeholder ${placeholder}`, { hint: RENDER_IT });
+        throw fail(`expected a value, found the placeholder ${placeholder}`, { hint: RENDER_TEMPLATE_HINT });
       const siblings = open.at(-1)?.children ?? roots;
       if (token === '{') {
         // The brace may be on the line after its keyword.
         const owner = node ?? siblings.at(-1);
         if (owner) open.push(owner);
         else strayBraces.push(place);
-        if (open.length > DEEPEST)
-          throw tooLarge(`${line.file}:${line.line}`, `blocks nested more than ${DEEPEST} levels deep`);
+        if (open.length > MAX_BLOCK_NESTING)
+          throw inputTooLargeError(
+            `${line.file}:${line.line}`,
+            `blocks nested more than ${MAX_BLOCK_NESTING} levels deep`,
+          );
         node = undefined;
       } else if (token === '}') {
         if (!open.pop()) strayBraces.push(place);

@@ -1,11 +1,11 @@
 // Reads the settings of a vrrp_instance that need more parsing than a single word or number.
 import ipaddr from 'ipaddr.js';
 import type { VrrpInstance } from '../../domain/vrrp.ts';
-import type { Settings } from './keepalived-settings.ts';
-import type { ConfNode } from './keepalived-syntax.ts';
+import type { KeepalivedBlockSettings } from './keepalived-settings.ts';
+import type { KeepalivedConfNode } from './keepalived-syntax.ts';
 
 /** Returns undefined if `state` is not set. If it is set several times, MASTER wins over BACKUP. */
-export function readState(settings: Settings): VrrpInstance['state'] | undefined {
+export function readInitialVrrpState(settings: KeepalivedBlockSettings): VrrpInstance['state'] | undefined {
   const states = settings.nodes.filter(({ keyword }) => keyword === 'state');
   for (const state of states) {
     // keepalived treats other words, such as SLAVE, as BACKUP.
@@ -17,7 +17,7 @@ export function readState(settings: Settings): VrrpInstance['state'] | undefined
 }
 
 /** The addresses of a virtual_ipaddress block, with their prefix length if the file has one. */
-export function readAddresses(block: Settings): readonly string[] {
+export function readVirtualAddresses(block: KeepalivedBlockSettings): readonly string[] {
   const valid = block.nodes.filter((node) => {
     const isValid = ipaddr.isValid(node.keyword.split('/')[0] ?? '');
     if (!isValid) block.ignored(node, 'virtual_ipaddress takes IP addresses');
@@ -31,7 +31,7 @@ export function readAddresses(block: Settings): readonly string[] {
   });
 }
 
-export function readPeers({ nodes, remark }: Settings): readonly string[] {
+export function readUnicastPeers({ nodes, remark }: KeepalivedBlockSettings): readonly string[] {
   for (const node of nodes.filter(({ words: [next = ''] }) => /[.:]/.test(next) && ipaddr.isValid(next))) {
     remark(node, {
       id: 'peers-on-one-line',
@@ -48,7 +48,11 @@ export function readPeers({ nodes, remark }: Settings): readonly string[] {
  * Reports missing settings, without which `keepalived -t` fails.
  * @param open the keywords whose values are placeholders
  */
-export function remarkOnMissing(instance: ConfNode, own: Settings, open: ReadonlySet<string>): void {
+export function reportMissingSettings(
+  instance: KeepalivedConfNode,
+  own: KeepalivedBlockSettings,
+  open: ReadonlySet<string>,
+): void {
   const login = own.in('authentication');
   const hasPassword = login.nodes.some(({ keyword, words }) => keyword === 'auth_pass' && words.length > 0);
   const missing = [
@@ -73,7 +77,7 @@ export function remarkOnMissing(instance: ConfNode, own: Settings, open: Readonl
 const AUTH_PASS_BYTES = 8;
 
 /** Returns "<type> <password>", or undefined if either is missing or the type is invalid. */
-export function readAuthentication(block: Settings): string | undefined {
+export function readAuthentication(block: KeepalivedBlockSettings): string | undefined {
   const setting = block.nodes.findLast(({ keyword }) => keyword === 'auth_pass');
   const type = block.nodes.findLast(({ keyword }) => keyword === 'auth_type');
   const password = setting?.words[0] ?? '';

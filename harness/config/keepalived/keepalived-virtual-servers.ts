@@ -1,14 +1,17 @@
 // Checks keepalived's IPVS load balancer: the virtual_server blocks and the health checks of their real servers.
 import { API_PORT } from '../../domain/ports.ts';
-import { isOfK0s } from '../../domain/vrrp.ts';
-import { type Remark, Settings } from './keepalived-settings.ts';
-import type { ConfNode } from './keepalived-syntax.ts';
+import { isK0sVrrpInstance } from '../../domain/vrrp.ts';
+import { type ReportConfFinding, KeepalivedBlockSettings } from './keepalived-settings.ts';
+import type { KeepalivedConfNode } from './keepalived-syntax.ts';
 
 /**
  * Returns true if a virtual_server with health checks serves one of the addresses. A virtual_server that uses a firewall mark or a group is
  * assumed to do so.
  */
-export function balances(virtualAddresses: readonly string[], nodes: readonly ConfNode[]): boolean {
+export function hasCheckedVirtualServer(
+  virtualAddresses: readonly string[],
+  nodes: readonly KeepalivedConfNode[],
+): boolean {
   const addresses = virtualAddresses.map((address) => address.split('/')[0]);
   return nodes.some(
     ({ keyword, words: [target = ''], children }) =>
@@ -18,14 +21,17 @@ export function balances(virtualAddresses: readonly string[], nodes: readonly Co
   );
 }
 
-function isHealthCheck({ keyword }: ConfNode): boolean {
+function isHealthCheck({ keyword }: KeepalivedConfNode): boolean {
   return /_(CHECK|GET)$/.test(keyword);
 }
 
-export function remarkOnRealServers(nodes: readonly ConfNode[], remark: Remark): void {
-  if (nodes.some(({ words: [name = ''] }) => isOfK0s(name))) return;
+export function reportVirtualServerProblems(
+  nodes: readonly KeepalivedConfNode[],
+  remark: ReportConfFinding,
+): void {
+  if (nodes.some(({ words: [name = ''] }) => isK0sVrrpInstance(name))) return;
   for (const node of nodes.filter(({ keyword }) => keyword === 'virtual_server')) {
-    remarkOnForwarding(node, nodes, remark);
+    reportForwardingProblems(node, nodes, remark);
     const checks = node.children
       .filter(({ keyword, words: [, port] }) => keyword === 'real_server' && Number(port) === API_PORT)
       .flatMap(({ children }) => children.filter(isHealthCheck));
@@ -42,7 +48,7 @@ export function remarkOnRealServers(nodes: readonly ConfNode[], remark: Remark):
 }
 
 /** The IPVS scheduling algorithms that keepalived accepts. */
-const SCHEDULERS = [
+const IPVS_SCHEDULERS = [
   'rr',
   'wrr',
   'lc',
@@ -59,11 +65,15 @@ const SCHEDULERS = [
   'twos',
 ];
 
-function remarkOnForwarding(server: ConfNode, nodes: readonly ConfNode[], remark: Remark): void {
-  const settings = new Settings(server.children, remark);
+function reportForwardingProblems(
+  server: KeepalivedConfNode,
+  nodes: readonly KeepalivedConfNode[],
+  remark: ReportConfFinding,
+): void {
+  const settings = new KeepalivedBlockSettings(server.children, remark);
   for (const setting of server.children.filter(({ keyword }) => /^(lb_algo|lvs_sched)$/.test(keyword))) {
-    if (!SCHEDULERS.includes(setting.words[0] ?? ''))
-      settings.ignored(setting, `the schedulers are ${SCHEDULERS.join(', ')}`);
+    if (!IPVS_SCHEDULERS.includes(setting.words[0] ?? ''))
+      settings.ignored(setting, `the schedulers are ${IPVS_SCHEDULERS.join(', ')}`);
   }
   const instances = nodes
     .filter(({ keyword }) => keyword === 'vrrp_instance')

@@ -1,18 +1,26 @@
 // Finds kube-vip's configuration in pods, pod templates, lists, Helm values, and files that are embedded in other files, as in Cluster API.
 import { posix } from 'node:path';
-import { ADMIN_CONF } from '../../domain/distributions.ts';
+import { KUBEADM_ADMIN_KUBECONFIG } from '../../domain/distributions.ts';
 import type { KubeVipManifest } from '../../domain/kube-vip.ts';
-import { type LocatedYaml, valueAt } from '../located-yaml.ts';
-import { unknownValue } from '../placeholders.ts';
+import { type LocatedYaml, valueAtPath } from '../located-yaml.ts';
+import { placeholderMarker } from '../placeholders.ts';
 import { isMapping } from '../yaml-documents.ts';
-import { type Found, fromBase64, type Mapping, mappingsIn, mappingsOf, textOf, textsOf } from './mappings.ts';
-import { type KubeVipSettings, kubeVipSettings } from './settings.ts';
+import {
+  type LocatedMapping,
+  fromBase64,
+  type YamlMapping,
+  collectMappings,
+  asMappingList,
+  scalarToString,
+  asStringRecord,
+} from './mappings.ts';
+import { type KubeVipSettings, parseKubeVipSettings } from './settings.ts';
 
 /** A marker for a value that resolves to the address or name of the pod's own host. */
-export const OWN_HOST = '(its host)';
+export const OWN_HOST_MARKER = '(its host)';
 
 /** The defaults in the values.yaml of kube-vip's Helm chart. */
-const CHART_DEFAULTS = { vip_arp: 'true', cp_enable: 'false', svc_enable: 'true', vip_subnet: '32' };
+const HELM_CHART_DEFAULTS = { vip_arp: 'true', cp_enable: 'false', svc_enable: 'true', vip_subnet: '32' };
 
 export interface YamlFile {
   readonly file: string;
@@ -21,88 +29,103 @@ export interface YamlFile {
 }
 
 /** @returns the manifests, and in `used` the files whose ConfigMaps or Secrets they refer to */
-export function kubeVipManifestsIn(files: readonly YamlFile[]): {
+export function findKubeVipManifests(files: readonly YamlFile[]): {
   readonly manifests: readonly KubeVipManifest[];
   readonly used: ReadonlySet<string>;
 } {
   const all = files.flatMap(({ file, documents }) =>
-    documents.flatMap((one) => mappingsIn(one, file, 0)).map((found) => ({ file, found })),
+    documents.flatMap((one) => collectMappings(one, file, 0)).map((found) => ({ file, found })),
   );
   const used = new Set<string>();
-  const dataOf: DataOf = (kind, name) => {
+  const lookUpData: ConfigDataLookup = (kind, name) => {
     const source = all.find(
-      ({ found: { value } }) => value['kind'] === kind && valueAt(value, ['metadata', 'name']) === name,
+      ({ found: { value } }) => value['kind'] === kind && valueAtPath(value, ['metadata', 'name']) === name,
     );
     if (!source) return undefined;
     used.add(source.file);
     const { data, stringData, sops } = source.found.value;
-    const entries = Object.entries(textsOf(data)).map(
+    const entries = Object.entries(asStringRecord(data)).map(
       ([key, text]) => [key, kind === 'Secret' ? fromBase64(text) : text] as const,
     );
-    return sops ? undefined : { ...Object.fromEntries(entries), ...textsOf(stringData) };
+    return sops ? undefined : { ...Object.fromEntries(entries), ...asStringRecord(stringData) };
   };
   const manifests = all.flatMap(({ file, found }) =>
-    [...ofPod(found, dataOf), ...ofValues(found, dataOf), ...ofCommands(found)].map((one) => ({
+    [
+      ...manifestsFromPodSpec(found, lookUpData),
+      ...manifestsFromHelmValues(found, lookUpData),
+      ...manifestsFromCommands(found),
+    ].map((one) => ({
       file,
       line: found.line(),
-      ...afterCommands(one, files.find((given) => given.file === file)?.text),
+      ...applyShellCommandEffects(one, files.find((given) => given.file === file)?.text),
     })),
   );
   return { manifests, used };
 }
 
-type DataOf = (kind: 'ConfigMap' | 'Secret', name: unknown) => KubeVipSettings | undefined;
-type Described = Omit<KubeVipManifest, 'file' | 'line'>;
+type ConfigDataLookup = (kind: 'ConfigMap' | 'Secret', name: unknown) => KubeVipSettings | undefined;
+type UnlocatedKubeVipManifest = Omit<KubeVipManifest, 'file' | 'line'>;
 
 /** Does not match kube-vip-cloud-provider, which is a different program. */
-function isKubeVip(image: string, name?: unknown): boolean {
+function isKubeVipContainer(image: string, name?: unknown): boolean {
   return (
     /(^|[/-])kube-?vip(-iptables)?([:@]|$)/.test(image) || (name === 'kube-vip' && !image.includes('cloud'))
   );
 }
 
-function ofPod({ value: pod, object }: Found, dataOf: DataOf): readonly Described[] {
-  const containers = mappingsOf(pod['containers']).filter(({ image, name }) =>
-    isKubeVip(textOf(image), name),
+function manifestsFromPodSpec(
+  { value: pod, object }: LocatedMapping,
+  lookUpData: ConfigDataLookup,
+): readonly UnlocatedKubeVipManifest[] {
+  const containers = asMappingList(pod['containers']).filter(({ image, name }) =>
+    isKubeVipContainer(scalarToString(image), name),
   );
   return containers.map((container) => {
-    const one = described(pod, container, dataOf);
+    const one = manifestFromContainer(pod, container, lookUpData);
     const isPatch = container['image'] === undefined;
-    const unquoted = mappingsOf(container['env']).filter(({ value }) =>
+    const unquoted = asMappingList(container['env']).filter(({ value }) =>
       ['number', 'boolean'].includes(typeof value),
     );
     return {
       ...one,
       ...(isPatch && { unread: ['the manifest that this file patches'], mounts: undefined }),
       misplaced: ['hostNetwork', 'hostAliases', 'volumes'].filter((key) => key in container),
-      unquoted: unquoted.map(({ name }) => textOf(name)),
+      unquoted: unquoted.map(({ name }) => scalarToString(name)),
       isStatic: object?.['kind'] === 'Pod' && pod['serviceAccountName'] === undefined,
     };
   });
 }
 
 /** Reads Helm values, either for kube-vip's own chart or for a generic chart with kube-vip's image. */
-function ofValues({ value, path, object }: Found, dataOf: DataOf): readonly Described[] {
+function manifestsFromHelmValues(
+  { value, path, object }: LocatedMapping,
+  lookUpData: ConfigDataLookup,
+): readonly UnlocatedKubeVipManifest[] {
   const { env, envValueFrom, extraArgs } = value;
   const [repository = '', tag = ''] = ['repository', 'tag'].map((key) =>
-    textOf(valueAt(value, ['image', key])),
+    scalarToString(valueAtPath(value, ['image', key])),
   );
-  const isSet = Object.keys(textsOf(env)).some((name) => /^(vip_\w+|(cp|svc|bgp)_enable)$/.test(name));
-  if (!isSet && !isKubeVip(repository)) return [];
+  const isSet = Object.keys(asStringRecord(env)).some((name) => /^(vip_\w+|(cp|svc|bgp)_enable)$/.test(name));
+  if (!isSet && !isKubeVipContainer(repository)) return [];
   const chart =
-    valueAt(object, ['spec', 'chart', 'spec', 'chart']) ?? valueAt(object, ['spec', 'chartRef', 'name']);
-  const isGeneral = path.includes('containers') || !textOf(chart ?? 'kube-vip').includes('kube-vip');
+    valueAtPath(object, ['spec', 'chart', 'spec', 'chart']) ??
+    valueAtPath(object, ['spec', 'chartRef', 'name']);
+  const isGeneral = path.includes('containers') || !scalarToString(chart ?? 'kube-vip').includes('kube-vip');
   const hasMore = ['valuesFrom', 'valuesSecrets', 'set'].some(
-    (key) => valueAt(object, ['spec', key]) !== undefined,
+    (key) => valueAtPath(object, ['spec', key]) !== undefined,
   );
-  const address = { vip_address: textOf(valueAt(value, ['config', 'address'])) };
-  const fixed = { ...(!isGeneral && !hasMore && CHART_DEFAULTS), ...address, ...(isMapping(env) && env) };
+  const address = { vip_address: scalarToString(valueAtPath(value, ['config', 'address'])) };
+  const fixed = {
+    ...(!isGeneral && !hasMore && HELM_CHART_DEFAULTS),
+    ...address,
+    ...(isMapping(env) && env),
+  };
   const container = {
     ...value,
     image: `${repository || 'kube-vip'}${tag && `:${tag}`}`,
     args:
       value['args'] ??
-      Object.entries(textsOf(extraArgs)).map(([flag, text]) => `--${flag}${text && `=${text}`}`),
+      Object.entries(asStringRecord(extraArgs)).map(([flag, text]) => `--${flag}${text && `=${text}`}`),
     env: [
       ...Object.entries<unknown>(fixed).map(([name, one]) =>
         isMapping(one) ? { name, valueFrom: one['valueFrom'] ?? one } : { name, value: one },
@@ -111,24 +134,24 @@ function ofValues({ value, path, object }: Found, dataOf: DataOf): readonly Desc
         name,
         valueFrom,
       })),
-      ...mappingsOf(env),
+      ...asMappingList(env),
     ],
   };
-  const one = described(value, container, dataOf);
+  const one = manifestFromContainer(value, container, lookUpData);
   const unread = [...one.unread, ...(hasMore ? ['further values of the release'] : [])];
   return [{ ...one, unread, ...((isGeneral || hasMore) && { mounts: undefined }) }];
 }
 
 /** Derives the manifest that a "kube-vip manifest" command would print. cloud-init and Cluster API files run this command. */
-function ofCommands({ value }: Found): readonly Described[] {
+function manifestsFromCommands({ value }: LocatedMapping): readonly UnlocatedKubeVipManifest[] {
   const script = Object.values(value)
     .flat()
-    .map(textOf)
+    .map(scalarToString)
     .join('\n')
-    .replaceAll(/\\\n|\$\([^()\n]*\)/g, (one) => (one === '\\\n' ? ' ' : unknownValue('command')));
+    .replaceAll(/\\\n|\$\([^()\n]*\)/g, (one) => (one === '\\\n' ? ' ' : placeholderMarker('command')));
   const [, kind, flags] = /^[^#\n]*kube-vip\S* manifest (pod|daemonset) ([^|>;&\n]*)/m.exec(script) ?? [];
   if (flags === undefined) return [];
-  const { k8s_config_file: conf = ADMIN_CONF, ...settings } = kubeVipSettings(
+  const { k8s_config_file: conf = KUBEADM_ADMIN_KUBECONFIG, ...settings } = parseKubeVipSettings(
     flags.replaceAll(/["']/g, '').split(/\s+/),
     {},
   );
@@ -136,7 +159,7 @@ function ofCommands({ value }: Found): readonly Described[] {
     {
       ...{ image: /kube-vip:[\w.-]+/.exec(script)?.[0] ?? 'kube-vip', settings, unread: [], unquoted: [] },
       ...{
-        mounts: flags.includes('--inCluster') ? {} : { [ADMIN_CONF]: conf },
+        mounts: flags.includes('--inCluster') ? {} : { [KUBEADM_ADMIN_KUBECONFIG]: conf },
         aliases: { kubernetes: '127.0.0.1' },
         isStatic: kind === 'pod',
         isOnEveryNode: kind !== 'pod' && !flags.includes('--taint'),
@@ -149,12 +172,12 @@ function ofCommands({ value }: Found): readonly Described[] {
  * Accounts for shell commands in the same file. They may fill in values with sed, or add entries to /etc/hosts, which pods on the host
  * network inherit.
  */
-function afterCommands(one: Described, text = ''): Described {
+function applyShellCommandEffects(one: UnlocatedKubeVipManifest, text = ''): UnlocatedKubeVipManifest {
   const replaced = new Set(
     [...text.matchAll(/\bsed\b[^\n]{0,40}?\bs[/#|](\w{4,})[/#|]/g)].map(([, word]) => word),
   );
   const settings = Object.entries(one.settings).map(
-    ([name, value]) => [name, replaced.has(value) ? unknownValue(value) : value] as const,
+    ([name, value]) => [name, replaced.has(value) ? placeholderMarker(value) : value] as const,
   );
   const hasAlias = /127\.0\.0\.1[\w \t.]* kubernetes(?![\w.-])/.test(text) && text.includes('/etc/hosts');
   return {
@@ -164,22 +187,31 @@ function afterCommands(one: Described, text = ''): Described {
   };
 }
 
-function described(pod: Mapping, container: Mapping, dataOf: DataOf): Described {
-  const { env, unread } = environmentOf(container, dataOf);
-  const words = [container['command'], container['args']].flat().map((word) => expanded(textOf(word), env));
-  const settings = kubeVipSettings(words, env);
-  const mounts = mappingsOf(container['volumeMounts']).map(({ name, mountPath, subPath }) => {
-    const volume = mappingsOf(pod['volumes']).find((one) => one['name'] === name);
-    const path = textOf(valueAt(volume, ['hostPath', 'path']));
-    return [textOf(mountPath).replace(/\/$/, ''), path && posix.join(path, textOf(subPath))] as const;
+function manifestFromContainer(
+  pod: YamlMapping,
+  container: YamlMapping,
+  lookUpData: ConfigDataLookup,
+): UnlocatedKubeVipManifest {
+  const { env, unread } = containerEnvironment(container, lookUpData);
+  const words = [container['command'], container['args']]
+    .flat()
+    .map((word) => expandEnvReferences(scalarToString(word), env));
+  const settings = parseKubeVipSettings(words, env);
+  const mounts = asMappingList(container['volumeMounts']).map(({ name, mountPath, subPath }) => {
+    const volume = asMappingList(pod['volumes']).find((one) => one['name'] === name);
+    const path = scalarToString(valueAtPath(volume, ['hostPath', 'path']));
+    return [
+      scalarToString(mountPath).replace(/\/$/, ''),
+      path && posix.join(path, scalarToString(subPath)),
+    ] as const;
   });
-  const aliases = mappingsOf(pod['hostAliases']).flatMap(({ ip, hostnames }) =>
-    [hostnames].flat().map((name) => [textOf(name), textOf(ip)] as const),
+  const aliases = asMappingList(pod['hostAliases']).flatMap(({ ip, hostnames }) =>
+    [hostnames].flat().map((name) => [scalarToString(name), scalarToString(ip)] as const),
   );
   const configuration =
     settings['config_file'] ?? (words.includes('start') ? 'the configuration of "kube-vip start"' : []);
   return {
-    ...{ image: textOf(container['image']), settings, unquoted: [], isStatic: false },
+    ...{ image: scalarToString(container['image']), settings, unquoted: [], isStatic: false },
     alwaysPulls: container['imagePullPolicy'] === 'Always',
     isOnEveryNode: ['nodeSelector', 'affinity', 'nodeName'].every(
       (key) => Object.keys(pod[key] ?? {}).length === 0,
@@ -191,34 +223,40 @@ function described(pod: Mapping, container: Mapping, dataOf: DataOf): Described 
 }
 
 /** Builds the container's environment as kubelet does: envFrom first, then env, whose values may refer to earlier variables. */
-function environmentOf(
-  container: Mapping,
-  dataOf: DataOf,
+function containerEnvironment(
+  container: YamlMapping,
+  lookUpData: ConfigDataLookup,
 ): { readonly env: KubeVipSettings; readonly unread: readonly string[] } {
   const env: Record<string, string> = {};
   const unread: string[] = [];
-  for (const { configMapRef, secretRef, prefix } of mappingsOf(container['envFrom'])) {
+  for (const { configMapRef, secretRef, prefix } of asMappingList(container['envFrom'])) {
     const [kind, name] = [
       secretRef ? 'Secret' : 'ConfigMap',
-      valueAt(secretRef ?? configMapRef, ['name']),
+      valueAtPath(secretRef ?? configMapRef, ['name']),
     ] as const;
-    const data = dataOf(kind, name);
-    if (!data) unread.push(`${kind} ${textOf(name)}`);
-    for (const [key, text] of Object.entries(data ?? {})) env[`${textOf(prefix)}${key}`] = text;
+    const data = lookUpData(kind, name);
+    if (!data) unread.push(`${kind} ${scalarToString(name)}`);
+    for (const [key, text] of Object.entries(data ?? {})) env[`${scalarToString(prefix)}${key}`] = text;
   }
-  for (const { name, value, valueFrom } of mappingsOf(container['env']))
-    env[textOf(name)] = isMapping(valueFrom) ? referenced(valueFrom, dataOf) : expanded(textOf(value), env);
+  for (const { name, value, valueFrom } of asMappingList(container['env']))
+    env[scalarToString(name)] = isMapping(valueFrom)
+      ? resolveValueFrom(valueFrom, lookUpData)
+      : expandEnvReferences(scalarToString(value), env);
   return { env, unread };
 }
 
-function referenced({ fieldRef, configMapKeyRef, secretKeyRef }: Mapping, dataOf: DataOf): string {
-  const field = textOf(valueAt(fieldRef, ['fieldPath']));
-  if (fieldRef) return /^(status\.(host|pod)IP|spec\.nodeName)$/.test(field) ? OWN_HOST : unknownValue(field);
+function resolveValueFrom(
+  { fieldRef, configMapKeyRef, secretKeyRef }: YamlMapping,
+  lookUpData: ConfigDataLookup,
+): string {
+  const field = scalarToString(valueAtPath(fieldRef, ['fieldPath']));
+  if (fieldRef)
+    return /^(status\.(host|pod)IP|spec\.nodeName)$/.test(field) ? OWN_HOST_MARKER : placeholderMarker(field);
   const kind = secretKeyRef ? 'Secret' : 'ConfigMap';
-  const { name = '', key = '' } = textsOf(secretKeyRef ?? configMapKeyRef);
-  return dataOf(kind, name)?.[key] ?? unknownValue(`${kind} ${name}`);
+  const { name = '', key = '' } = asStringRecord(secretKeyRef ?? configMapKeyRef);
+  return lookUpData(kind, name)?.[key] ?? placeholderMarker(`${kind} ${name}`);
 }
 
-function expanded(text: string, env: KubeVipSettings): string {
-  return text.replaceAll(/\$\((\w+)\)/g, (_, name: string) => env[name] ?? unknownValue(name));
+function expandEnvReferences(text: string, env: KubeVipSettings): string {
+  return text.replaceAll(/\$\((\w+)\)/g, (_, name: string) => env[name] ?? placeholderMarker(name));
 }

@@ -1,12 +1,17 @@
 // Reads the part of an nginx.conf that proxies TCP connections (ngx_stream_proxy_module and ngx_stream_upstream_module).
-import type { Backend, BalancerFile, Frontend, Server } from '../../domain/balancer.ts';
-import { controlLineIn, withMarkedPlaceholders } from '../placeholders.ts';
-import { reviewNginx } from './nginx-refusals.ts';
-import { type Directive, named, parse } from './nginx-syntax.ts';
+import type {
+  BalancerBackend,
+  BalancerFile,
+  BalancerFrontend,
+  BackendServer,
+} from '../../domain/balancer.ts';
+import { findTemplateControlLine, markPlaceholders } from '../placeholders.ts';
+import { validateNginxConf } from './nginx-refusals.ts';
+import { type NginxDirective, directivesNamed, parseNginxDirectives } from './nginx-syntax.ts';
 
-const DEFAULT_CONNECT_MS = 60_000;
-const DEFAULT_IDLE_MS = 600_000;
-const UNITS_MS: Readonly<Record<string, number>> = {
+const DEFAULT_CONNECT_TIMEOUT_MS = 60_000;
+const DEFAULT_PROXY_TIMEOUT_MS = 600_000;
+const MS_PER_TIME_UNIT: Readonly<Record<string, number>> = {
   ms: 1,
   s: 1_000,
   m: 60_000,
@@ -28,45 +33,55 @@ export function readNginxFile({
   readonly file: string;
   readonly text: string;
 }): BalancerFile {
-  const templateLine = controlLineIn(text);
-  const { directives, refusals } = parse(
-    withMarkedPlaceholders(text).replaceAll(/^\s*?(\{%|\{\{).*$/gm, ''),
+  const templateLine = findTemplateControlLine(text);
+  const { directives, refusals } = parseNginxDirectives(
+    markPlaceholders(text).replaceAll(/^\s*?(\{%|\{\{).*$/gm, ''),
     file,
   );
   // A file without a top-level stream, http or events block is assumed to be included by a main nginx.conf.
-  const isFragment = ['stream', 'http', 'events'].every((name) => named(directives, name).length === 0);
-  const stream = isFragment ? directives : named(directives, 'stream').flatMap(({ inside }) => inside);
-  const review = reviewNginx(directives, isFragment);
-  const upstreams = named(stream, 'upstream');
-  const servers = named(stream, 'server').filter(({ inside }) => named(inside, 'proxy_pass').length > 0);
-  const valueIn = ({ inside }: Directive, name: string): string | undefined =>
-    (named(inside, name).at(-1) ?? named(stream, name).at(-1))?.words[1];
-  const backends = servers.flatMap((server): Backend[] => {
+  const isFragment = ['stream', 'http', 'events'].every(
+    (name) => directivesNamed(directives, name).length === 0,
+  );
+  const stream = isFragment
+    ? directives
+    : directivesNamed(directives, 'stream').flatMap(({ inside }) => inside);
+  const review = validateNginxConf(directives, isFragment);
+  const upstreams = directivesNamed(stream, 'upstream');
+  const servers = directivesNamed(stream, 'server').filter(
+    ({ inside }) => directivesNamed(inside, 'proxy_pass').length > 0,
+  );
+  const valueIn = ({ inside }: NginxDirective, name: string): string | undefined =>
+    (directivesNamed(inside, name).at(-1) ?? directivesNamed(stream, name).at(-1))?.words[1];
+  const backends = servers.flatMap((server): BalancerBackend[] => {
     const target = valueIn(server, 'proxy_pass') ?? '';
     const upstream = upstreams.find(({ words }) => words[1] === target);
-    if (!upstream && !/[:$«]/.test(target) && named(stream, 'include').length === 0 && !isFragment)
+    if (!upstream && !/[:$«]/.test(target) && directivesNamed(stream, 'include').length === 0 && !isFragment)
       refusals.push({
         line: server.line,
         what: `proxy_pass names the upstream ${target}, which does not exist`,
         remedy: 'add that upstream, or correct its name',
       });
     const lines = upstream
-      ? named(upstream.inside, 'server')
+      ? directivesNamed(upstream.inside, 'server')
       : target.includes(':')
         ? [{ ...server, words: ['server', target] }]
         : [];
-    const connectMs = milliseconds(valueIn(server, 'proxy_connect_timeout')) ?? DEFAULT_CONNECT_MS;
+    const connectMs =
+      parseNginxDurationMs(valueIn(server, 'proxy_connect_timeout')) ?? DEFAULT_CONNECT_TIMEOUT_MS;
     const sendsProxyHeader = valueIn(server, 'proxy_protocol') === 'on';
-    const backend: Backend = {
+    const backend: BalancerBackend = {
       name: target,
       line: (upstream ?? server).line,
       mode: 'tcp',
       servers: lines
         .filter(({ words }) => !words.includes('down'))
-        .map((one) => ({ ...serverIn(one, connectMs, templateLine !== undefined), sendsProxyHeader })),
+        .map((one) => ({
+          ...parseUpstreamServer(one, connectMs, templateLine !== undefined),
+          sendsProxyHeader,
+        })),
       check: { kind: 'passive', accepts: [] },
-      frontends: [frontendOf(target, named(server.inside, 'listen'))],
-      idleMs: milliseconds(valueIn(server, 'proxy_timeout')) ?? DEFAULT_IDLE_MS,
+      frontends: [frontendFromListens(target, directivesNamed(server.inside, 'listen'))],
+      idleMs: parseNginxDurationMs(valueIn(server, 'proxy_timeout')) ?? DEFAULT_PROXY_TIMEOUT_MS,
     };
     return backend.servers.length > 0 ? [backend] : [];
   });
@@ -77,33 +92,36 @@ export function readNginxFile({
     ports: backends.flatMap(({ frontends }) => frontends.flatMap(({ ports }) => ports)),
     verify: 'none',
     gaps: [],
-    unjudged: [...unjudgedIn(directives, stream), ...(templateLine === undefined ? review.unjudged : [])],
+    unjudged: [
+      ...listUncheckedDirectives(directives, stream),
+      ...(templateLine === undefined ? review.unjudged : []),
+    ],
     ...(templateLine !== undefined && { templateLine }),
     refusals: templateLine !== undefined ? [] : refusals.length > 0 ? refusals : review.refusals,
   };
 }
 
-function unjudgedIn(
-  directives: readonly Directive[],
-  stream: readonly Directive[],
+function listUncheckedDirectives(
+  directives: readonly NginxDirective[],
+  stream: readonly NginxDirective[],
 ): BalancerFile['unjudged'] {
   return [
-    ...named(stream, 'include').map(({ line, words }) => ({
+    ...directivesNamed(stream, 'include').map(({ line, words }) => ({
       line,
       what: `the files of "${words.join(' ')}"; pass them too`,
     })),
-    ...named(directives, 'http').map(({ line }) => ({
+    ...directivesNamed(directives, 'http').map(({ line }) => ({
       line,
       what: 'the block http; holdfast judges the block stream',
     })),
   ];
 }
 
-function serverIn(
-  { words: [, target = '', ...options], line }: Pick<Directive, 'words' | 'line'>,
+function parseUpstreamServer(
+  { words: [, target = '', ...options], line }: Pick<NginxDirective, 'words' | 'line'>,
   connectMs: number,
   isTemplate: boolean,
-): Omit<Server, 'sendsProxyHeader'> {
+): Omit<BackendServer, 'sendsProxyHeader'> {
   const [, address = target, port] = /^(.*):(\d+)$/.exec(target) ?? [];
   const maxConnections = Number(
     options.find((one) => one.startsWith('max_conns='))?.slice('max_conns='.length),
@@ -127,7 +145,7 @@ function serverIn(
   };
 }
 
-function frontendOf(name: string, listens: readonly Directive[]): Frontend {
+function frontendFromListens(name: string, listens: readonly NginxDirective[]): BalancerFrontend {
   const binds = listens.flatMap(({ words: [, text = ''] }) => {
     const [, address = '', port] = /^(?:(.*):)?(\d+)$/.exec(text) ?? [];
     return port === undefined
@@ -138,10 +156,13 @@ function frontendOf(name: string, listens: readonly Directive[]): Frontend {
 }
 
 /** Converts an nginx duration to milliseconds. A number without a unit means seconds, and units may be combined, as in 1h30m. */
-function milliseconds(text: string | undefined): number | undefined {
+function parseNginxDurationMs(text: string | undefined): number | undefined {
   const parts = /^(\d+(ms|s|m|h|d)?)+$/.test(text?.slice(0, 20) ?? '')
     ? [...(text ?? '').matchAll(/(\d+)(ms|s|m|h|d)?/g)]
     : [];
   if (parts.length === 0) return undefined;
-  return parts.reduce((sum, [, number, unit = 's']) => sum + Number(number) * (UNITS_MS[unit] ?? 1), 0);
+  return parts.reduce(
+    (sum, [, number, unit = 's']) => sum + Number(number) * (MS_PER_TIME_UNIT[unit] ?? 1),
+    0,
+  );
 }

@@ -1,29 +1,29 @@
 // Splits an nginx.conf into its directives.
-import type { Refusal } from '../../domain/balancer.ts';
-import { tooLarge } from '../user-file.ts';
+import type { RejectedConfigLine } from '../../domain/balancer.ts';
+import { inputTooLargeError } from '../user-file.ts';
 
-export interface Directive {
+export interface NginxDirective {
   readonly words: readonly string[];
   readonly line: number;
-  readonly inside: Directive[];
+  readonly inside: NginxDirective[];
 }
 
-const TOKEN = /#.*|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[{};\n]|[^\s{};]+/g;
-const DEEPEST = 100;
+const NGINX_TOKEN_PATTERN = /#.*|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[{};\n]|[^\s{};]+/g;
+const MAX_BLOCK_NESTING = 100;
 const MAX_TOKENS = 200_000;
 
-export function named(among: readonly Directive[], name: string): Directive[] {
+export function directivesNamed(among: readonly NginxDirective[], name: string): NginxDirective[] {
   return among.filter(({ words }) => words[0] === name);
 }
 
 /** @throws UsageError if the file is too large */
-export function parse(
+export function parseNginxDirectives(
   text: string,
   file: string,
-): { readonly directives: readonly Directive[]; readonly refusals: Refusal[] } {
-  const open: Directive[] = [{ words: [], line: 1, inside: [] }];
+): { readonly directives: readonly NginxDirective[]; readonly refusals: RejectedConfigLine[] } {
+  const open: NginxDirective[] = [{ words: [], line: 1, inside: [] }];
   const [root] = open;
-  const refusals: Refusal[] = [];
+  const refusals: RejectedConfigLine[] = [];
   let [line, tokens] = [1, 0];
   let pending: { words: string[]; line: number } | undefined;
   const unfinished = (at: number): number =>
@@ -32,15 +32,18 @@ export function parse(
       what: 'a directive does not end with a semicolon',
       remedy: 'add the semicolon',
     });
-  for (const [token] of text.matchAll(TOKEN)) {
+  for (const [token] of text.matchAll(NGINX_TOKEN_PATTERN)) {
     if ((tokens += 1) > MAX_TOKENS)
-      throw tooLarge(`${file}:${line}`, `more than ${MAX_TOKENS} words and lines`);
+      throw inputTooLargeError(`${file}:${line}`, `more than ${MAX_TOKENS} words and lines`);
     if (token === '\n') line += 1;
     else if (token === ';' || token === '{') {
       const directive = { words: [], line, ...pending, inside: [] };
       open.at(-1)?.inside.push(directive);
-      if (token === '{' && open.push(directive) > DEEPEST)
-        throw tooLarge(`${file}:${line}`, `blocks nested more than ${DEEPEST} levels deep`);
+      if (token === '{' && open.push(directive) > MAX_BLOCK_NESTING)
+        throw inputTooLargeError(
+          `${file}:${line}`,
+          `blocks nested more than ${MAX_BLOCK_NESTING} levels deep`,
+        );
       pending = undefined;
     } else if (token === '}') {
       if (pending) unfinished(pending.line);

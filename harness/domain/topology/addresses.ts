@@ -6,7 +6,7 @@ import type { Topology } from './topology.ts';
 const PREFIX_LENGTHS = [24, 23, 22, 21, 20, 19, 18, 17, 16];
 
 /** Whether the network contains the address, or the first address of another network. */
-export function contains(network: string, other: string): boolean {
+export function networkContains(network: string, other: string): boolean {
   const [address = ''] = other.split('/');
   return ipaddr.IPv4.parse(address).match(ipaddr.IPv4.parseCIDR(network));
 }
@@ -17,17 +17,17 @@ export function hostsInNetworkOfVip({ vip, hosts }: Pick<Topology, 'vip' | 'host
   return hosts
     .filter(
       ({ address }) =>
-        ipaddr.IPv4.isValid(address) && contains(`${vip.address}/${vip.prefixLength}`, address),
+        ipaddr.IPv4.isValid(address) && networkContains(`${vip.address}/${vip.prefixLength}`, address),
     )
     .map(({ name }) => name);
 }
 
 /** The last usable address of an IPv4 network, which no host of the reference design uses. */
 export function gatewayOf(network: string): string {
-  return belowBroadcast(network, 1);
+  return addressBelowBroadcast(network, 1);
 }
 
-function belowBroadcast(network: string, distance: number): string {
+function addressBelowBroadcast(network: string, distance: number): string {
   const { octets } = ipaddr.IPv4.broadcastAddressFromCIDR(network);
   return octets.with(3, (octets[3] ?? 0) - distance).join('.');
 }
@@ -37,12 +37,13 @@ function belowBroadcast(network: string, distance: number): string {
  * @param others further addresses that a new network must contain
  */
 export function withNetworkOfHosts(topology: Topology, others: readonly string[]): Topology {
-  const ofHosts = topology.hosts.map(({ address }) => address);
-  if (ofHosts.every((address) => contains(topology.network, address))) return topology;
-  const addresses = [...ofHosts, ...others];
+  const hostAddresses = topology.hosts.map(({ address }) => address);
+  if (hostAddresses.every((address) => networkContains(topology.network, address))) return topology;
+  const addresses = [...hostAddresses, ...others];
   const network = PREFIX_LENGTHS.map(
-    (length) => `${ipaddr.IPv4.networkAddressFromCIDR(`${ofHosts[0] ?? ''}/${length}`).toString()}/${length}`,
-  ).find((one) => addresses.every((address) => contains(one, address) && address !== gatewayOf(one)));
+    (length) =>
+      `${ipaddr.IPv4.networkAddressFromCIDR(`${hostAddresses[0] ?? ''}/${length}`).toString()}/${length}`,
+  ).find((one) => addresses.every((address) => networkContains(one, address) && address !== gatewayOf(one)));
   return { ...topology, network: network ?? topology.network };
 }
 
@@ -50,12 +51,12 @@ export function withNetworkOfHosts(topology: Topology, others: readonly string[]
  * Keeps the observer's address if it is unused and in the network. Otherwise the observer gets the highest unused address below the
  * gateway.
  */
-export function withFreeObserver(topology: Topology): Topology {
+export function withUnusedObserverAddress(topology: Topology): Topology {
   const { network, observer, hosts, vip } = topology;
   const taken = [vip, ...hosts].map(({ address }) => address);
-  const highest = taken.map((_, index) => belowBroadcast(network, 2 + index));
-  const address = [observer.address, ...highest, belowBroadcast(network, 2 + taken.length)].find(
-    (one) => ipaddr.IPv4.isValid(one) && contains(network, one) && !taken.includes(one),
+  const highest = taken.map((_, index) => addressBelowBroadcast(network, 2 + index));
+  const address = [observer.address, ...highest, addressBelowBroadcast(network, 2 + taken.length)].find(
+    (one) => ipaddr.IPv4.isValid(one) && networkContains(network, one) && !taken.includes(one),
   );
   return { ...topology, observer: { ...observer, address: address ?? observer.address } };
 }

@@ -2,13 +2,13 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { loadTopology } from '../../config/read-topology.ts';
 import { leaderTakeoverMs, nodeGraceMs } from '../../index.ts';
-import { upgradedTestbed } from '../../record/upgrade.ts';
+import { upgradeStoredTestbed } from '../../record/upgrade.ts';
 import type { Description, TestbedDescriptor } from '../description.ts';
 import { publicTopology } from './public-topology.ts';
 
 const LAB: Description = loadTopology('reference').topology;
 const STORED = new URL('../../../test/fixtures/stored/attached-cluster.json', import.meta.url);
-const ATTACHED = upgradedTestbed(JSON.parse(readFileSync(STORED, 'utf8')) as TestbedDescriptor).topology;
+const ATTACHED = upgradeStoredTestbed(JSON.parse(readFileSync(STORED, 'utf8')) as TestbedDescriptor).topology;
 
 // A scenario gets these records as they are.
 test.each([LAB, ATTACHED])('the record of $name has what the type promises', (topology) => {

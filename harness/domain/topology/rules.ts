@@ -1,20 +1,20 @@
 // Validates what the schema cannot: that a topology meets the requirements of the reference design, kubeadm, etcd and keepalived.
 import ipaddr from 'ipaddr.js';
-import { type HostPlan, type HostRole, hostsWithRole, vipHosts } from '../description.ts';
+import { type HostPlan, type HostRole, hostsWithRole, vipCandidateHosts } from '../description.ts';
 import { DEFAULT_ETCD_TIMES } from '../facts.ts';
-import { wrongTimeOf } from '../kube-vip.ts';
+import { findInvalidLeaseTime } from '../kube-vip.ts';
 import { API_PORT, ETCD_PEER_PORT, ETCD_PORT } from '../ports.ts';
-import { contains } from './addresses.ts';
+import { networkContains } from './addresses.ts';
 import type { Topology } from './topology.ts';
 
-export interface Problem {
+export interface TopologyProblem {
   /** The position in the file as keys and list indexes, such as ["hosts", 2, "address"]. */
   readonly path: readonly (string | number)[];
   /** The error message, which says what was found, what was expected and what to do. */
   readonly text: string;
 }
 
-type Report = (path: Problem['path'], text: string) => void;
+type ReportTopologyProblem = (path: TopologyProblem['path'], text: string) => void;
 
 /**
  * What a topology is used for, which determines how strictly it is validated:
@@ -22,25 +22,28 @@ type Report = (path: Problem['path'], text: string) => void;
  * - existing hosts: holdfast only builds the cluster
  * - analysis: holdfast only analyses the design, which may describe any cluster
  */
-export type Purpose = 'lab' | 'existing hosts' | 'analysis';
+export type TopologyPurpose = 'lab' | 'existing hosts' | 'analysis';
 
-export function problemsOf(topology: Topology, purpose: Purpose): readonly Problem[] {
-  const problems: Problem[] = [];
-  const report: Report = (path, text) => problems.push({ path, text });
+export function findTopologyProblems(
+  topology: Topology,
+  purpose: TopologyPurpose,
+): readonly TopologyProblem[] {
+  const problems: TopologyProblem[] = [];
+  const report: ReportTopologyProblem = (path, text) => problems.push({ path, text });
   checkRoles(topology, report);
   checkDuplicates(topology, report);
   checkEtcdTimes(topology, report);
   for (const [index, host] of topology.hosts.entries()) checkHost(topology, host, index, report);
   checkEtcdServers(topology, report);
   checkKubeVip(topology, report);
-  checkProtected(topology.protect, topology.hosts, report);
+  checkProtectedHosts(topology.protect, topology.hosts, report);
   checkVip(topology, purpose, report);
-  if (purpose !== 'analysis') checkLab(topology, report);
+  if (purpose !== 'analysis') checkLabRequirements(topology, report);
   return problems;
 }
 
 /** Checks the rules that apply only if holdfast builds the cluster. */
-function checkLab(topology: Topology, report: Report): void {
+function checkLabRequirements(topology: Topology, report: ReportTopologyProblem): void {
   checkAddresses(topology, report);
   checkNetworks(topology, report);
   for (const [index, host] of topology.hosts.entries()) checkLabHost(host, index, report);
@@ -48,7 +51,7 @@ function checkLab(topology: Topology, report: Report): void {
 }
 
 /** In a lab, HAProxy runs on the control-plane nodes, so its port must not collide with the cluster's ports. */
-function checkBalancer({ balancer, kubeVip, hosts }: Topology, report: Report): void {
+function checkBalancer({ balancer, kubeVip, hosts }: Topology, report: ReportTopologyProblem): void {
   if (!balancer || hosts.some(({ roles }) => roles.includes('balancer'))) return;
   if (kubeVip) report(['balancer'], 'found a balancer beside kube-vip, expected one of them in a lab');
   if ([API_PORT, ETCD_PORT, ETCD_PEER_PORT].includes(balancer.port)) {
@@ -59,7 +62,7 @@ function checkBalancer({ balancer, kubeVip, hosts }: Topology, report: Report): 
   }
 }
 
-function checkRoles(topology: Topology, report: Report): void {
+function checkRoles(topology: Topology, report: ReportTopologyProblem): void {
   const needed: Partial<Record<HostRole, string>> = {
     master: 'it runs the control plane',
     etcd: 'it stores the state of the cluster',
@@ -70,10 +73,10 @@ function checkRoles(topology: Topology, report: Report): void {
   }
 }
 
-function checkDuplicates(topology: Topology, report: Report): void {
+function checkDuplicates(topology: Topology, report: ReportTopologyProblem): void {
   const requireUnique = (key: 'name' | 'address' | 'etcdName'): void => {
-    const first = new Map<unknown, Problem['path']>();
-    for (const { path, machine } of machinesOf(topology)) {
+    const first = new Map<unknown, TopologyProblem['path']>();
+    for (const { path, machine } of hostsAndObserver(topology)) {
       const value = (machine as Partial<HostPlan>)[key];
       const earlier = first.get(value);
       if (value === undefined) continue;
@@ -81,7 +84,7 @@ function checkDuplicates(topology: Topology, report: Report): void {
       else
         report(
           [...path, key],
-          `found ${value}, already used by ${formatPath(earlier)}; expected a unique value`,
+          `found ${value}, already used by ${formatKeyPath(earlier)}; expected a unique value`,
         );
     }
   };
@@ -90,16 +93,16 @@ function checkDuplicates(topology: Topology, report: Report): void {
   requireUnique('etcdName');
 }
 
-function checkAddresses(topology: Topology, report: Report): void {
+function checkAddresses(topology: Topology, report: ReportTopologyProblem): void {
   const { network } = topology;
   const reserved = [
     ipaddr.IPv4.networkAddressFromCIDR(network).toString(),
     ipaddr.IPv4.broadcastAddressFromCIDR(network).toString(),
   ];
-  for (const { path, machine } of machinesOf(topology)) {
+  for (const { path, machine } of hostsAndObserver(topology)) {
     const { address } = machine;
     const at = [...path, 'address'];
-    if (!contains(network, address)) {
+    if (!networkContains(network, address)) {
       report(
         at,
         `found ${address}, expected an address in network ${network}; change the address or the network`,
@@ -110,12 +113,12 @@ function checkAddresses(topology: Topology, report: Report): void {
   }
 }
 
-function checkVip(topology: Topology, purpose: Purpose, report: Report): void {
+function checkVip(topology: Topology, purpose: TopologyPurpose, report: ReportTopologyProblem): void {
   const { address: vip, prefixLength } = topology.vip;
-  const holder = machinesOf(topology).find(({ machine }) => machine.address === vip);
+  const holder = hostsAndObserver(topology).find(({ machine }) => machine.address === vip);
   const outside = hostsWithRole(topology, 'master')
     .map((master) => master.address)
-    .filter((address) => !contains(`${vip}/${prefixLength}`, address));
+    .filter((address) => !networkContains(`${vip}/${prefixLength}`, address));
   if (holder) {
     report(
       ['vip'],
@@ -123,7 +126,7 @@ function checkVip(topology: Topology, purpose: Purpose, report: Report): void {
     );
   } else if (purpose === 'analysis') {
     return;
-  } else if (!contains(topology.network, vip)) {
+  } else if (!networkContains(topology.network, vip)) {
     report(['vip'], `found ${vip}, expected an address in network ${topology.network}`);
   } else if (outside.length > 0 && prefixLength !== 32) {
     report(
@@ -134,7 +137,7 @@ function checkVip(topology: Topology, purpose: Purpose, report: Report): void {
   }
 }
 
-function checkNetworks(topology: Topology, report: Report): void {
+function checkNetworks(topology: Topology, report: ReportTopologyProblem): void {
   const pairs = [
     ['podNetwork', 'network'],
     ['serviceNetwork', 'network'],
@@ -142,16 +145,16 @@ function checkNetworks(topology: Topology, report: Report): void {
   ] as const;
   for (const [one, other] of pairs) {
     const [network, second] = [topology[one], topology[other]];
-    if (!contains(network, second) && !contains(second, network)) continue;
+    if (!networkContains(network, second) && !networkContains(second, network)) continue;
     report([one], `found ${network}, which overlaps ${other} ${second}; expected separate networks`);
   }
 }
 
-function checkHost(topology: Topology, host: HostPlan, index: number, report: Report): void {
+function checkHost(topology: Topology, host: HostPlan, index: number, report: ReportTopologyProblem): void {
   const { roles, priority } = host;
   const at = (key: keyof HostPlan, text: string): void => report(['hosts', index, key], text);
   if (new Set(roles).size < roles.length) at('roles', `found ${roles.join(', ')}, expected each role once`);
-  const canHoldVip = roles.includes('master') || vipHosts(topology).includes(host);
+  const canHoldVip = roles.includes('master') || vipCandidateHosts(topology).includes(host);
   if (!canHoldVip && priority !== undefined) {
     at('priority', `found ${priority} on a host without the role master; remove it`);
   }
@@ -162,7 +165,7 @@ function checkHost(topology: Topology, host: HostPlan, index: number, report: Re
   }
 }
 
-function checkLabHost({ roles }: HostPlan, index: number, report: Report): void {
+function checkLabHost({ roles }: HostPlan, index: number, report: ReportTopologyProblem): void {
   const refuse = (text: string): void => report(['hosts', index, 'roles'], text);
   if (roles.includes('master') && roles.includes('node')) {
     refuse('found master and node, expected only one of them: a host joins the cluster once');
@@ -174,16 +177,16 @@ function checkLabHost({ roles }: HostPlan, index: number, report: Report): void 
   }
 }
 
-function checkEtcdServers(topology: Topology, report: Report): void {
+function checkEtcdServers(topology: Topology, report: ReportTopologyProblem): void {
   const others = hostsWithRole(topology, 'master').filter(({ roles }) => !roles.includes('etcd'));
   if (topology.etcdServers !== 'local' || others.length === 0) return;
   const names = others.map(({ name }) => name).join(', ');
   report(['etcdServers'], `found local, expected all: there is no etcd member on ${names}`);
 }
 
-function checkKubeVip({ kubeVip, guard, hosts }: Topology, report: Report): void {
+function checkKubeVip({ kubeVip, guard, hosts }: Topology, report: ReportTopologyProblem): void {
   if (!kubeVip) return;
-  const wrong = wrongTimeOf(kubeVip);
+  const wrong = findInvalidLeaseTime(kubeVip);
   const key = wrong?.time === 'durationS' ? 'leaseDurationS' : wrong?.time;
   if (wrong && key) report(['vip', key], wrong.text);
   if (guard === 'on') report(['guard'], 'found on, expected off: the guard stops keepalived, not kube-vip');
@@ -196,7 +199,7 @@ function checkKubeVip({ kubeVip, guard, hosts }: Topology, report: Report): void
 }
 
 /** etcd refuses to start with an election timeout of less than five heartbeat intervals (etcd, server/embed/config.go: Validate). */
-function checkEtcdTimes({ etcd }: Topology, report: Report): void {
+function checkEtcdTimes({ etcd }: Topology, report: ReportTopologyProblem): void {
   const { electionTimeoutMs, heartbeatIntervalMs } = { ...DEFAULT_ETCD_TIMES, ...etcd };
   if (electionTimeoutMs >= 5 * heartbeatIntervalMs) return;
   report(
@@ -207,10 +210,10 @@ function checkEtcdTimes({ etcd }: Topology, report: Report): void {
 }
 
 /** Reports unknown names in `protect`, because a misspelled name would leave a host unprotected. */
-export function checkProtected(
+export function checkProtectedHosts(
   protect: readonly string[] = [],
   hosts: readonly { readonly name: string }[],
-  report: Report,
+  report: ReportTopologyProblem,
 ): void {
   const names = hosts.map(({ name }) => name);
   for (const [index, name] of protect.entries()) {
@@ -220,8 +223,8 @@ export function checkProtected(
 }
 
 /** Returns the hosts and the observer, each with its position in the topology file. */
-function machinesOf({ hosts, observer }: Topology): {
-  readonly path: Problem['path'];
+function hostsAndObserver({ hosts, observer }: Topology): {
+  readonly path: TopologyProblem['path'];
   readonly machine: HostPlan | Topology['observer'];
 }[] {
   return [
@@ -231,7 +234,7 @@ function machinesOf({ hosts, observer }: Topology): {
 }
 
 /** Formats a path such as ["hosts", 2, "address"] as "hosts[2].address". */
-export function formatPath(path: Problem['path']): string {
+export function formatKeyPath(path: TopologyProblem['path']): string {
   return path.reduce<string>((text, part) => {
     if (typeof part === 'number') return `${text}[${part}]`;
     return text === '' ? part : `${text}.${part}`;

@@ -4,15 +4,15 @@ import { z } from 'zod';
 
 const HOST_ROLES = ['master', 'node', 'etcd', 'balancer'] as const;
 
-function string(isValid: (value: string) => boolean, expected: string): z.ZodString {
+function validatedString(isValid: (value: string) => boolean, expected: string): z.ZodString {
   return z.string(expected).refine(isValid, expected);
 }
 
-function matching(pattern: RegExp, expected: string): z.ZodString {
+function stringMatching(pattern: RegExp, expected: string): z.ZodString {
   return z.string(expected).regex(pattern, expected);
 }
 
-function integer(from: number, to: number, what: string): z.ZodInt {
+function integerInRange(from: number, to: number, what: string): z.ZodInt {
   const error = `a whole number from ${from} to ${to} ${what}`;
   return z.int({ error }).min(from, { error }).max(to, { error });
 }
@@ -22,52 +22,52 @@ function isCidr(value: string): boolean {
   return ipaddr.IPv4.isValidCIDR(value) && ipaddr.IPv4.isValidFourPartDecimal(address);
 }
 
-export const address = string(
+export const addressSchema = validatedString(
   (value) => ipaddr.IPv4.isValidFourPartDecimal(value),
   'an IPv4 address such as 10.10.102.91',
 );
 
-const network = string(
+const networkSchema = validatedString(
   (value) => isCidr(value) && ipaddr.IPv4.networkAddressFromCIDR(value).toString() === value.split('/')[0],
   'an IPv4 network in CIDR notation without host bits, such as 10.10.102.0/23',
 );
 
 // The host name becomes the node name, which must be a lower-case RFC 1123 subdomain; Linux allows 63 characters.
-const hostName = matching(
+const hostNameSchema = stringMatching(
   /^(?=.{1,63}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/,
   'a DNS name of at most 63 lower-case letters, digits, "-" and ".", such as 10-10-102-91.master',
 );
 
-const text = matching(/./s, 'a non-empty string');
+const nonEmptyString = stringMatching(/./s, 'a non-empty string');
 
-export const ssh = z.strictObject(
+export const sshSchema = z.strictObject(
   {
     /** The path of an ssh_config file. Default: the user's own ssh_config. */
-    config: text.exactOptional(),
-    host: text.exactOptional(),
-    port: integer(1, 65_535, '(a TCP port), such as 22').exactOptional(),
-    user: text.exactOptional(),
-    identityFile: text.exactOptional(),
-    passwordFrom: matching(
+    config: nonEmptyString.exactOptional(),
+    host: nonEmptyString.exactOptional(),
+    port: integerInRange(1, 65_535, '(a TCP port), such as 22').exactOptional(),
+    user: nonEmptyString.exactOptional(),
+    identityFile: nonEmptyString.exactOptional(),
+    passwordFrom: stringMatching(
       /^[A-Za-z_]\w*$/,
       'the name of an environment variable that holds the password, such as LAB_PASSWORD',
     ).exactOptional(),
     /** Whether to run commands with `sudo -n`. */
     sudo: z.boolean({ error: 'true or false' }).exactOptional(),
     /** The jump host, as "[user@]host[:port]" or as a host name from the ssh_config. */
-    jump: text.exactOptional(),
-    proxyCommand: text.exactOptional(),
+    jump: nonEmptyString.exactOptional(),
+    proxyCommand: nonEmptyString.exactOptional(),
     /** Path of a known_hosts file. */
-    knownHosts: text.exactOptional(),
+    knownHosts: nonEmptyString.exactOptional(),
   },
   { error: 'a mapping, such as { user: admin, identityFile: ~/.ssh/lab, sudo: true }' },
 );
 
-const A_RELEASE = 'a release, such as v1.34.3';
+const EXPECTED_RELEASE_TEXT = 'a release, such as v1.34.3';
 
 /** The `off` command must cut the power rather than shut the host down. */
-export const power = z.strictObject(
-  { off: text, on: text },
+export const powerCommandsSchema = z.strictObject(
+  { off: nonEmptyString, on: nonEmptyString },
   {
     error:
       'a mapping of commands, such as { off: ipmitool -H bmc1 chassis power off, on: ipmitool -H bmc1 chassis power on }',
@@ -75,12 +75,12 @@ export const power = z.strictObject(
 );
 
 /** The commands that install a newer release on the control-plane nodes of an attached cluster. */
-export const upgrade = z.strictObject(
+export const upgradeSchema = z.strictObject(
   {
-    to: z.string({ error: A_RELEASE }).regex(/^v1\.\d+\.\d+$/, { error: A_RELEASE }),
-    kubeadm: text,
-    kubelet: text,
-    flags: text.exactOptional(),
+    to: z.string({ error: EXPECTED_RELEASE_TEXT }).regex(/^v1\.\d+\.\d+$/, { error: EXPECTED_RELEASE_TEXT }),
+    kubeadm: nonEmptyString,
+    kubelet: nonEmptyString,
+    flags: nonEmptyString.exactOptional(),
   },
   {
     error:
@@ -88,36 +88,36 @@ export const upgrade = z.strictObject(
   },
 );
 
-const host = z.strictObject(
+const hostSchema = z.strictObject(
   {
-    name: hostName,
-    address,
+    name: hostNameSchema,
+    address: addressSchema,
     roles: z
       .array(z.enum(HOST_ROLES, { error: `one of the roles ${HOST_ROLES.join(', ')}` }), {
         error: 'a list of roles, such as [node, etcd]',
       })
       .min(1, { error: 'at least one role, such as [master]' }),
-    priority: integer(1, 254, '(a VRRP priority), such as 100').exactOptional(),
-    zone: matching(
+    priority: integerInRange(1, 254, '(a VRRP priority), such as 100').exactOptional(),
+    zone: stringMatching(
       /^(?=.{1,63}$)[A-Za-z0-9]([-\w.]*[A-Za-z0-9])?$/,
       'a name of at most 63 letters, digits, "-", "_" and ".", such as eu-west-1a; quoted if it consists of digits',
     ).exactOptional(),
-    etcdName: matching(
+    etcdName: stringMatching(
       /^[a-z0-9][-a-z0-9]*$/,
       'a name of lower-case letters, digits and "-", such as etcd01',
     ).exactOptional(),
-    etcdDataDir: matching(
+    etcdDataDir: stringMatching(
       /^(\/[\w.-]+)+$/,
       'an absolute path of letters, digits, "_", "." and "-", such as /var/lib/etcd/etcd01',
     ).exactOptional(),
-    ssh: ssh.exactOptional(),
-    power: power.exactOptional(),
+    ssh: sshSchema.exactOptional(),
+    power: powerCommandsSchema.exactOptional(),
   },
   { error: 'a host, such as { name: 10-10-102-91.master, address: 10.10.102.91, roles: [master] }' },
 );
 
 /** VRRP version 2 allows only whole seconds. Version 3 has 12 bits for hundredths of a second (RFC 5798, section 5.2.7). */
-const advertIntervalS = z.number('seconds, such as 1 or 0.5').refine(
+const advertIntervalSchema = z.number('seconds, such as 1 or 0.5').refine(
   (value) => {
     const isWhole = Number.isInteger(value) && value >= 1 && value <= 255;
     const hundredths = Number((100 * value).toFixed(6));
@@ -126,21 +126,21 @@ const advertIntervalS = z.number('seconds, such as 1 or 0.5').refine(
   { error: 'whole seconds from 1 to 255, or hundredths of a second from 0.01 to 40.95, such as 1 or 0.5' },
 );
 
-export const keepalived = z.strictObject(
+export const keepalivedSchema = z.strictObject(
   {
-    virtualRouterId: integer(1, 255, '(VRID), such as 51'),
-    advertIntervalS,
-    authPass: matching(
+    virtualRouterId: integerInRange(1, 255, '(VRID), such as 51'),
+    advertIntervalS: advertIntervalSchema,
+    authPass: stringMatching(
       /^[!-~]{1,8}$/,
       'a string of 1 to 8 characters, quoted if it consists of digits, such as "1111"',
     ),
-    garpMasterRefreshS: integer(0, 3600, '(seconds; 0 disables it), such as 10'),
+    garpMasterRefreshS: integerInRange(0, 3600, '(seconds; 0 disables it), such as 10'),
     check: z.strictObject(
       {
-        intervalS: integer(1, 3600, '(seconds), such as 2'),
-        weight: integer(-253, 253, '(added to the priority), such as -20'),
-        fall: integer(1, 100, '(failures until the check fails), such as 3').exactOptional(),
-        rise: integer(1, 100, '(successes until the check succeeds again), such as 2').exactOptional(),
+        intervalS: integerInRange(1, 3600, '(seconds), such as 2'),
+        weight: integerInRange(-253, 253, '(added to the priority), such as -20'),
+        fall: integerInRange(1, 100, '(failures until the check fails), such as 3').exactOptional(),
+        rise: integerInRange(1, 100, '(successes until the check succeeds again), such as 2').exactOptional(),
       },
       { error: 'a mapping, such as { intervalS: 2, weight: -20, fall: 3 }' },
     ),
@@ -148,94 +148,98 @@ export const keepalived = z.strictObject(
   { error: 'a mapping with virtualRouterId, advertIntervalS, authPass, garpMasterRefreshS and check' },
 );
 
-const seconds = (example: number): z.ZodInt => integer(1, 3600, `(seconds), such as ${example}`);
+const secondsSchema = (example: number): z.ZodInt => integerInRange(1, 3600, `(seconds), such as ${example}`);
 
 /** The schema of `vip` if kube-vip manages the VIP. */
-export const kubeVip = z.strictObject({
+export const kubeVipSchema = z.strictObject({
   by: z.literal('kube-vip', { error: 'kube-vip; without by, keepalived has the address' }),
-  address,
-  leaseDurationS: seconds(15),
-  renewDeadlineS: seconds(10),
-  retryPeriodS: seconds(2),
-  image: matching(
+  address: addressSchema,
+  leaseDurationS: secondsSchema(15),
+  renewDeadlineS: secondsSchema(10),
+  retryPeriodS: secondsSchema(2),
+  image: stringMatching(
     /^[a-z0-9][\w.-]*(:\d+)?(\/[a-z0-9._-]+)*(:[\w.-]+)?(@sha256:[0-9a-f]{64})?$/,
     'the name of an image, such as ghcr.io/kube-vip/kube-vip:v1.2.3',
   ),
   /** The path of a kube-vip binary on this machine, from which holdfast builds the image. */
-  program: text.exactOptional(),
+  program: nonEmptyString.exactOptional(),
 });
 
 /** etcd rejects an election timeout of more than 50 s (etcd, server/embed/config.go: maxElectionMs). */
-export const etcd = z.strictObject(
+export const etcdTimesSchema = z.strictObject(
   {
-    electionTimeoutMs: integer(1, 50_000, '(milliseconds), such as 1000').exactOptional(),
-    heartbeatIntervalMs: integer(1, 10_000, '(milliseconds), such as 100').exactOptional(),
+    electionTimeoutMs: integerInRange(1, 50_000, '(milliseconds), such as 1000').exactOptional(),
+    heartbeatIntervalMs: integerInRange(1, 10_000, '(milliseconds), such as 100').exactOptional(),
   },
   { error: 'a mapping, such as { electionTimeoutMs: 1000, heartbeatIntervalMs: 100 }' },
 );
 
 /** The settings of the HAProxy behind the VIP. */
-const balancer = z.strictObject(
+const balancerSchema = z.strictObject(
   {
-    port: integer(1, 65_535, '(a TCP port), such as 8443').exactOptional(),
-    intervalS: integer(1, 3600, '(seconds between health checks), such as 2').exactOptional(),
-    fall: integer(1, 100, '(failures until a server is down), such as 3').exactOptional(),
+    port: integerInRange(1, 65_535, '(a TCP port), such as 8443').exactOptional(),
+    intervalS: integerInRange(1, 3600, '(seconds between health checks), such as 2').exactOptional(),
+    fall: integerInRange(1, 100, '(failures until a server is down), such as 3').exactOptional(),
   },
   { error: 'a mapping, such as { port: 8443, intervalS: 2, fall: 3 }' },
 );
 
 /** The manifests and images of the user's own application, which holdfast deploys in a lab. */
-const application = z.strictObject(
+const applicationSchema = z.strictObject(
   {
-    manifests: z.array(text, { error: 'a list of files and folders, such as [deploy/]' }).exactOptional(),
+    manifests: z
+      .array(nonEmptyString, { error: 'a list of files and folders, such as [deploy/]' })
+      .exactOptional(),
     images: z
-      .array(text, { error: 'a list of images and archives, such as [shop/operator:dev, build/agent.tar]' })
+      .array(nonEmptyString, {
+        error: 'a list of images and archives, such as [shop/operator:dev, build/agent.tar]',
+      })
       .exactOptional(),
   },
   { error: 'a mapping, such as { manifests: [deploy/], images: [shop/operator:dev] }' },
 );
 
-export const clusterName = matching(
+export const clusterNameSchema = stringMatching(
   /^[a-z0-9][-a-z0-9.]*$/,
   'a name of lower-case letters, digits, "-" and ".", such as seed',
 );
 
 /** The name of an existing host, as it appears in an ssh_config. */
-export const inventoryName = matching(
+export const inventoryNameSchema = stringMatching(
   /^[A-Za-z0-9][\w.-]*$/,
   'a name of letters, digits, "_", "-" and ".", such as cp-a',
 );
 
 export const topologySchema = z.strictObject(
   {
-    name: clusterName,
-    network,
-    vip: string(
+    name: clusterNameSchema,
+    network: networkSchema,
+    vip: validatedString(
       (value) => isCidr(value) || ipaddr.IPv4.isValidFourPartDecimal(value),
       'an IPv4 address with a prefix length, such as 10.10.102.21/24, or { by: kube-vip }',
     ),
-    podNetwork: network,
-    serviceNetwork: network,
-    keepalived,
-    etcd: etcd.exactOptional(),
-    balancer: balancer.exactOptional(),
+    podNetwork: networkSchema,
+    serviceNetwork: networkSchema,
+    keepalived: keepalivedSchema,
+    etcd: etcdTimesSchema.exactOptional(),
+    balancer: balancerSchema.exactOptional(),
     etcdServers: z.enum(['local', 'all'], { error: 'local or all' }).exactOptional(),
     guard: z.enum(['on', 'off'], { error: 'on or off' }),
     dns: z.enum(['none', 'deployment', 'daemonset'], { error: 'one of none, deployment, daemonset' }),
-    application: application.exactOptional(),
-    ssh: ssh.exactOptional(),
+    application: applicationSchema.exactOptional(),
+    ssh: sshSchema.exactOptional(),
     upgrade: z
-      .strictObject({ to: upgrade.shape.to }, { error: 'a release, such as { to: v1.34.0 }' })
+      .strictObject({ to: upgradeSchema.shape.to }, { error: 'a release, such as { to: v1.34.0 }' })
       .exactOptional(),
-    hosts: z.array(host, { error: 'a list of hosts' }),
+    hosts: z.array(hostSchema, { error: 'a list of hosts' }),
     protect: z
-      .array(hostName, { error: 'a list of host names, such as [10-10-103-96.node]' })
+      .array(hostNameSchema, { error: 'a list of host names, such as [10-10-103-96.node]' })
       .exactOptional(),
     observer: z.strictObject(
       {
-        name: hostName,
-        address,
-        ssh: ssh.exactOptional(),
+        name: hostNameSchema,
+        address: addressSchema,
+        ssh: sshSchema.exactOptional(),
         local: z.literal(true, { error: 'true' }).exactOptional(),
       },
       { error: 'a mapping, such as { name: observer, address: 10.10.103.200 }' },
@@ -245,4 +249,4 @@ export const topologySchema = z.strictObject(
 );
 
 /** The schema of a topology whose `vip` is a mapping for kube-vip instead of an address. */
-export const kubeVipTopologySchema = topologySchema.extend({ vip: kubeVip });
+export const kubeVipTopologySchema = topologySchema.extend({ vip: kubeVipSchema });

@@ -3,24 +3,24 @@ import { STACKED, STACKED_INSTANCES } from '../../../test/fixtures/runs/found-to
 import { designOf } from '../../advise/predict.ts';
 import { loadTopology } from '../../config/read-topology.ts';
 import { explainError, UsageError } from '../../util/errors.ts';
-import { problemsOf } from './rules.ts';
+import { findTopologyProblems } from './rules.ts';
 import {
   type Design,
   parseChanges,
-  presentValues,
-  reducedTo,
-  requireUsable,
+  presentSettingValues,
+  changesThatLowerTo,
+  requireApplicableChanges,
   SETTING_NAMES,
-  valueText,
-  withChanges,
+  formatSettingValue,
+  applySettingChanges,
 } from './settings.ts';
-import { planIn } from './topology.ts';
+import { requireDescribedTopology } from './topology.ts';
 
 const reference = designOf(loadTopology().topology);
 const kubeVip = designOf(loadTopology('kube-vip').topology);
 
 function changed(text: string, design = reference): Design {
-  return withChanges(design, parseChanges([text]));
+  return applySettingChanges(design, parseChanges([text]));
 }
 
 const CHANGES = [
@@ -45,23 +45,23 @@ describe.each(CHANGES)('%s', (text, value) => {
 
   test('has its value in the changed design, which holdfast can build', () => {
     expect(change).toMatchObject({ value, text });
-    if (change) expect(presentValues(design, change.name)).toEqual([value]);
-    if (change) expect(presentValues(before, change.name)).not.toEqual([value]);
-    expect(problemsOf(planIn(design.topology), 'lab')).toEqual([]);
+    if (change) expect(presentSettingValues(design, change.name)).toEqual([value]);
+    if (change) expect(presentSettingValues(before, change.name)).not.toEqual([value]);
+    expect(findTopologyProblems(requireDescribedTopology(design.topology), 'lab')).toEqual([]);
   });
 
   test('is the same in the topology and in the keepalived.conf files of a lab', () => {
     // Only version 2 has authentication.
     const plain = ({ instances }: Design): unknown =>
       instances.map((one) => ({ ...one, authentication: '' }));
-    expect(plain(design)).toEqual(plain(designOf(planIn(design.topology))));
+    expect(plain(design)).toEqual(plain(designOf(requireDescribedTopology(design.topology))));
   });
 });
 
 test('every setting is tested, and named like in a change', () => {
   expect(CHANGES.map(([text]) => text.split('=')[0])).toEqual(SETTING_NAMES);
-  expect(valueText('keepalived.advertInterval', 0.3)).toBe('300ms');
-  expect(valueText('etcd.electionTimeout', 500)).toBe('500ms');
+  expect(formatSettingValue('keepalived.advertInterval', 0.3)).toBe('300ms');
+  expect(formatSettingValue('etcd.electionTimeout', 500)).toBe('500ms');
 });
 
 test.each([
@@ -94,11 +94,14 @@ test.each([
 });
 
 test('etcd refuses an election timeout of less than five heartbeats', () => {
-  const [problem, ...others] = problemsOf(planIn(changed('etcd.electionTimeout=300ms').topology), 'lab');
+  const [problem, ...others] = findTopologyProblems(
+    requireDescribedTopology(changed('etcd.electionTimeout=300ms').topology),
+    'lab',
+  );
   expect(problem?.text).toContain('found 300, expected at least 5 heartbeat intervals of 100 ms');
   expect(others).toEqual([]);
   const both = changed('etcd.electionTimeout=300ms,etcd.heartbeatInterval=60ms');
-  expect(problemsOf(planIn(both.topology), 'lab')).toEqual([]);
+  expect(findTopologyProblems(requireDescribedTopology(both.topology), 'lab')).toEqual([]);
 });
 
 test('a third etcd member has a host like that of the topology three-etcd', () => {
@@ -111,7 +114,7 @@ test('an attached cluster has the changed election timeout instead of that of it
   const attached = { topology: STACKED, instances: STACKED_INSTANCES };
   const { topology } = changed('etcd.electionTimeout=500ms', attached);
   expect(topology.cluster?.timers.etcdElection?.value).toBe(500);
-  expect(presentValues(attached, 'etcd.heartbeatInterval')).toEqual([]);
+  expect(presentSettingValues(attached, 'etcd.heartbeatInterval')).toEqual([]);
 });
 
 test.each([
@@ -128,7 +131,7 @@ test.each([
     'vip.renewDeadline: found 10, expected more than 1.2 times the retry period',
   ],
 ])('%s is refused for a cluster that cannot use it', (text, design, message) => {
-  expect(() => requireUsable(design, parseChanges([text]))).toThrow(message);
+  expect(() => requireApplicableChanges(design, parseChanges([text]))).toThrow(message);
 });
 
 test('an attached cluster has the changed lease instead of that of its survey', () => {
@@ -141,10 +144,12 @@ test('an attached cluster has the changed lease instead of that of its survey', 
     retryPeriodS: 1,
   });
   // Older records do not have it.
-  expect(presentValues(attached, 'vip.renewDeadline')).toEqual([]);
+  expect(presentSettingValues(attached, 'vip.renewDeadline')).toEqual([]);
 });
 
 test('only larger values are reduced', () => {
   const wanted = { 'keepalived.advertInterval': 1, 'keepalived.check.interval': 1 } as const;
-  expect(reducedTo(wanted, reference).map(({ text }) => text)).toEqual(['keepalived.check.interval=1s']);
+  expect(changesThatLowerTo(wanted, reference).map(({ text }) => text)).toEqual([
+    'keepalived.check.interval=1s',
+  ]);
 });

@@ -1,16 +1,22 @@
 // The design settings that `--change` and `predict --changes` can try, and how each change is applied to a design.
 import type { z } from 'zod';
-import { durationOf } from '../../util/duration.ts';
+import { parseDurationMs } from '../../util/duration.ts';
 import { UsageError } from '../../util/errors.ts';
-import { oneOf } from '../../util/suggest.ts';
+import { requireKnownName } from '../../util/suggest.ts';
 import { type ClusterDescription, type Description, hostsWithRole } from '../description.ts';
-import { etcdMembers, withEtcdMembers, withPredictedMembers } from '../etcd-members.ts';
-import { hasVrrp, timerOf } from '../facts.ts';
-import { type KubeVipTimes, wrongTimeOf } from '../kube-vip.ts';
+import { etcdMemberCountSchema, withEtcdMembers, withPredictedEtcdMembers } from '../etcd-members.ts';
+import { hasVrrp, clusterTimerOf } from '../facts.ts';
+import { type KubeVipTimes, findInvalidLeaseTime } from '../kube-vip.ts';
 import type { ClusterState } from '../snapshot.ts';
-import { needsVersion3, type TrackScript, type VrrpInstance } from '../vrrp.ts';
-import { etcd, keepalived, kubeVip } from './schema.ts';
-import { describePlan, type EtcdPlan, type KeepalivedPlan, planIn, type Topology } from './topology.ts';
+import { needsVrrpVersion3, type TrackScript, type VrrpInstance } from '../vrrp.ts';
+import { etcdTimesSchema, keepalivedSchema, kubeVipSchema } from './schema.ts';
+import {
+  describePlan,
+  type EtcdPlan,
+  type KeepalivedPlan,
+  requireDescribedTopology,
+  type Topology,
+} from './topology.ts';
 
 /** The settings and the state that determine a cluster's outages. */
 export interface Design {
@@ -21,7 +27,7 @@ export interface Design {
   readonly state?: ClusterState | undefined;
 }
 
-interface Setting {
+interface DesignSetting {
   /** The unit in which the design stores the value. Absent for plain numbers. */
   readonly unit?: 's' | 'ms';
   readonly example: string;
@@ -36,61 +42,85 @@ interface Setting {
   readonly change: (design: Design, value: number) => Partial<Design>;
 }
 
-const { advertIntervalS, garpMasterRefreshS, check } = keepalived.shape;
-const { electionTimeoutMs, heartbeatIntervalMs } = etcd.shape;
-const ofKubeVip = kubeVip.shape;
+const { advertIntervalS, garpMasterRefreshS, check } = keepalivedSchema.shape;
+const { electionTimeoutMs, heartbeatIntervalMs } = etcdTimesSchema.shape;
+const kubeVipFieldSchemas = kubeVipSchema.shape;
 
-const SETTINGS = {
-  'keepalived.advertInterval': ofInstance('advertIntervalS', { example: '500ms', schema: advertIntervalS }),
-  'keepalived.garpMasterRefresh': ofInstance('garpMasterRefreshS', {
+const DESIGN_SETTINGS = {
+  'keepalived.advertInterval': vrrpInstanceSetting('advertIntervalS', {
+    example: '500ms',
+    schema: advertIntervalS,
+  }),
+  'keepalived.garpMasterRefresh': vrrpInstanceSetting('garpMasterRefreshS', {
     example: '10s',
     schema: garpMasterRefreshS,
   }),
-  'keepalived.check.interval': ofCheck('intervalS', {
+  'keepalived.check.interval': trackScriptSetting('intervalS', {
     unit: 's',
     example: '1s',
     schema: check.shape.intervalS,
   }),
-  'keepalived.check.fall': ofCheck('fall', { example: '2', schema: check.shape.fall }),
-  'keepalived.check.rise': ofCheck('rise', { example: '2', schema: check.shape.rise }),
-  'keepalived.check.weight': ofCheck('weight', { example: '-20', schema: check.shape.weight }),
-  'vip.leaseDuration': ofLease('durationS', { example: '18s', schema: ofKubeVip.leaseDurationS }),
-  'vip.renewDeadline': ofLease('renewDeadlineS', { example: '8s', schema: ofKubeVip.renewDeadlineS }),
-  'vip.retryPeriod': ofLease('retryPeriodS', { example: '1s', schema: ofKubeVip.retryPeriodS }),
-  'etcd.electionTimeout': ofEtcd('electionTimeoutMs', { example: '500ms', schema: electionTimeoutMs }),
-  'etcd.heartbeatInterval': ofEtcd('heartbeatIntervalMs', { example: '50ms', schema: heartbeatIntervalMs }),
+  'keepalived.check.fall': trackScriptSetting('fall', { example: '2', schema: check.shape.fall }),
+  'keepalived.check.rise': trackScriptSetting('rise', { example: '2', schema: check.shape.rise }),
+  'keepalived.check.weight': trackScriptSetting('weight', { example: '-20', schema: check.shape.weight }),
+  'vip.leaseDuration': kubeVipLeaseSetting('durationS', {
+    example: '18s',
+    schema: kubeVipFieldSchemas.leaseDurationS,
+  }),
+  'vip.renewDeadline': kubeVipLeaseSetting('renewDeadlineS', {
+    example: '8s',
+    schema: kubeVipFieldSchemas.renewDeadlineS,
+  }),
+  'vip.retryPeriod': kubeVipLeaseSetting('retryPeriodS', {
+    example: '1s',
+    schema: kubeVipFieldSchemas.retryPeriodS,
+  }),
+  'etcd.electionTimeout': etcdTimerSetting('electionTimeoutMs', {
+    example: '500ms',
+    schema: electionTimeoutMs,
+  }),
+  'etcd.heartbeatInterval': etcdTimerSetting('heartbeatIntervalMs', {
+    example: '50ms',
+    schema: heartbeatIntervalMs,
+  }),
   'etcd.members': {
     example: '3',
-    schema: etcdMembers,
+    schema: etcdMemberCountSchema,
     of: ({ topology }) => [hostsWithRole(topology, 'etcd').length],
     plan: (topology, value) => withEtcdMembers(topology, value),
-    change: ({ topology }, value) => ({ topology: withPredictedMembers(topology, value) }),
+    change: ({ topology }, value) => ({ topology: withPredictedEtcdMembers(topology, value) }),
   },
-} satisfies Readonly<Record<string, Setting>>;
+} satisfies Readonly<Record<string, DesignSetting>>;
 
-export type SettingName = keyof typeof SETTINGS;
+export type SettingName = keyof typeof DESIGN_SETTINGS;
 
-export const SETTING_NAMES = Object.keys(SETTINGS) as readonly SettingName[];
+export const SETTING_NAMES = Object.keys(DESIGN_SETTINGS) as readonly SettingName[];
 
-type Kind = Pick<Setting, 'unit' | 'example' | 'schema'>;
+type SettingFormat = Pick<DesignSetting, 'unit' | 'example' | 'schema'>;
 
-function ofInstance(key: 'advertIntervalS' | 'garpMasterRefreshS', kind: Omit<Kind, 'unit'>): Setting {
+function vrrpInstanceSetting(
+  key: 'advertIntervalS' | 'garpMasterRefreshS',
+  kind: Omit<SettingFormat, 'unit'>,
+): DesignSetting {
   return {
     ...kind,
     unit: 's',
     of: ({ instances }) => instances.map((instance) => instance[key] ?? 0),
-    plan: (topology, value) => withKeepalived(topology, { [key]: value }),
+    plan: (topology, value) => withKeepalivedSettings(topology, { [key]: value }),
     change: ({ instances }, value) => ({
       instances: instances.map((instance) => ({
         ...instance,
         ...{ [key]: value },
-        ...(key === 'advertIntervalS' && needsVersion3(value) && { version: 3 }),
+        ...(key === 'advertIntervalS' && needsVrrpVersion3(value) && { version: 3 }),
       })),
     }),
   };
 }
 
-function ofCheck(key: 'intervalS' | 'fall' | 'rise' | 'weight', kind: Kind): Setting {
+function trackScriptSetting(
+  key: 'intervalS' | 'fall' | 'rise' | 'weight',
+  kind: SettingFormat,
+): DesignSetting {
   const changed = (script: TrackScript, value: number): TrackScript => {
     // A script without its own timeout uses its interval as the timeout.
     const hasOwnTimeout = key !== 'intervalS' || script.timeoutS !== script.intervalS;
@@ -100,7 +130,7 @@ function ofCheck(key: 'intervalS' | 'fall' | 'rise' | 'weight', kind: Kind): Set
     ...kind,
     of: ({ instances }) => instances.flatMap(({ trackScripts }) => trackScripts.map((script) => script[key])),
     plan: (topology, value) =>
-      withKeepalived(topology, { check: { ...topology.keepalived.check, [key]: value } }),
+      withKeepalivedSettings(topology, { check: { ...topology.keepalived.check, [key]: value } }),
     change: ({ instances }, value) => ({
       instances: instances.map((instance) => ({
         ...instance,
@@ -110,11 +140,11 @@ function ofCheck(key: 'intervalS' | 'fall' | 'rise' | 'weight', kind: Kind): Set
   };
 }
 
-function withKeepalived(topology: Topology, changed: Partial<KeepalivedPlan>): Topology {
+function withKeepalivedSettings(topology: Topology, changed: Partial<KeepalivedPlan>): Topology {
   return { ...topology, keepalived: { ...topology.keepalived, ...changed } };
 }
 
-function ofLease(key: keyof KubeVipTimes, kind: Omit<Kind, 'unit'>): Setting {
+function kubeVipLeaseSetting(key: keyof KubeVipTimes, kind: Omit<SettingFormat, 'unit'>): DesignSetting {
   return {
     ...kind,
     unit: 's',
@@ -130,31 +160,31 @@ function ofLease(key: keyof KubeVipTimes, kind: Omit<Kind, 'unit'>): Setting {
     change: ({ topology }, value) => {
       const { vip } = topology.cluster;
       return vip.lease
-        ? withCluster(topology, { vip: { ...vip, lease: { ...vip.lease, [key]: value } } })
+        ? withClusterFields(topology, { vip: { ...vip, lease: { ...vip.lease, [key]: value } } })
         : {};
     },
   };
 }
 
-function ofEtcd(key: keyof EtcdPlan, kind: Omit<Kind, 'unit'>): Setting {
+function etcdTimerSetting(key: keyof EtcdPlan, kind: Omit<SettingFormat, 'unit'>): DesignSetting {
   const name = key === 'electionTimeoutMs' ? 'etcdElection' : 'etcdHeartbeat';
   return {
     ...kind,
     unit: 'ms',
-    of: ({ topology }) => [timerOf(topology, name)?.value ?? []].flat(),
+    of: ({ topology }) => [clusterTimerOf(topology, name)?.value ?? []].flat(),
     plan: (topology, value) => ({ ...topology, etcd: { ...topology.etcd, [key]: value } }),
     change: ({ topology }, value) =>
-      withCluster(topology, {
+      withClusterFields(topology, {
         timers: { ...topology.cluster.timers, [name]: { value, from: 'the change' } },
       }),
   };
 }
 
-function withCluster(topology: Description, changed: Partial<ClusterDescription>): Partial<Design> {
+function withClusterFields(topology: Description, changed: Partial<ClusterDescription>): Partial<Design> {
   return { topology: { ...topology, cluster: { ...topology.cluster, ...changed } } };
 }
 
-export interface Change {
+export interface SettingChange {
   readonly name: SettingName;
   /** The new value, in the unit in which the design stores it. */
   readonly value: number;
@@ -166,7 +196,7 @@ export interface Change {
  * @param texts texts that each contain one or more changes, separated by commas
  * @throws UsageError for an unknown setting, an invalid value, or two values for one setting
  */
-export function parseChanges(texts: readonly string[]): readonly Change[] {
+export function parseChanges(texts: readonly string[]): readonly SettingChange[] {
   const changes = texts.flatMap((text) => text.split(',')).map((text) => parseChange(text.trim()));
   const twice = changes.find(({ name }, index) => changes.findIndex((one) => one.name === name) < index);
   if (twice) throw new UsageError(`${twice.name} has two values; expected one`);
@@ -174,11 +204,11 @@ export function parseChanges(texts: readonly string[]): readonly Change[] {
   throw new UsageError('no change given', { hint: 'example: keepalived.advertInterval=500ms' });
 }
 
-function parseChange(text: string): Change {
+function parseChange(text: string): SettingChange {
   const [typed = '', value = ''] = text.split('=', 2);
-  const name = oneOf(SETTING_NAMES, 'setting', typed);
-  const { unit, example, schema }: Setting = SETTINGS[name];
-  const number = numberIn(value, unit);
+  const name = requireKnownName(SETTING_NAMES, 'setting', typed);
+  const { unit, example, schema }: DesignSetting = DESIGN_SETTINGS[name];
+  const number = parseSettingValue(value, unit);
   const checked = schema.safeParse(number);
   if (number !== undefined && checked.success) return { name, value: number, text };
   const kind = unit ? 'a duration' : 'a whole number';
@@ -188,22 +218,23 @@ function parseChange(text: string): Change {
   });
 }
 
-function numberIn(text: string, unit: Setting['unit']): number | undefined {
+function parseSettingValue(text: string, unit: DesignSetting['unit']): number | undefined {
   if (!unit) return /^[-+]?\d+$/.test(text) ? Number(text) : undefined;
-  const durationMs = durationOf(text);
+  const durationMs = parseDurationMs(text);
   return durationMs !== undefined && unit === 's' ? durationMs / 1000 : durationMs;
 }
 
 /** @throws UsageError if a change does not apply to this cluster, or if kube-vip would not start with the new values */
-export function requireUsable(design: Design, changes: readonly Change[]): void {
+export function requireApplicableChanges(design: Design, changes: readonly SettingChange[]): void {
   const { topology } = design;
-  const keeperOf = ({ name }: Change): string | undefined => {
+  const missingVipManagerFor = ({ name }: SettingChange): string | undefined => {
     if (name.startsWith('keepalived.') && !hasVrrp(topology)) return 'keepalived';
     return name.startsWith('vip.') && !topology.cluster.vip.lease ? 'kube-vip' : undefined;
   };
   for (const change of changes) {
-    const keeper = keeperOf(change);
-    if (keeper) throw new UsageError(`${change.text}: ${keeper} does not manage the VIP of ${topology.name}`);
+    const vipManager = missingVipManagerFor(change);
+    if (vipManager)
+      throw new UsageError(`${change.text}: ${vipManager} does not manage the VIP of ${topology.name}`);
   }
   const members = changes.find(({ name }) => name === 'etcd.members');
   if (members && hostsWithRole(topology, 'etcd').length === 0) {
@@ -212,9 +243,9 @@ export function requireUsable(design: Design, changes: readonly Change[]): void 
     });
   }
   const { durationS, renewDeadlineS, retryPeriodS } =
-    withChanges(design, changes).topology.cluster.vip.lease ?? {};
+    applySettingChanges(design, changes).topology.cluster.vip.lease ?? {};
   if (durationS === undefined || renewDeadlineS === undefined || retryPeriodS === undefined) return;
-  const wrong = wrongTimeOf({ durationS, renewDeadlineS, retryPeriodS });
+  const wrong = findInvalidLeaseTime({ durationS, renewDeadlineS, retryPeriodS });
   if (!wrong) return;
   const name = wrong.time === 'durationS' ? 'vip.leaseDuration' : 'vip.renewDeadline';
   throw new UsageError(`${name}: ${wrong.text}`, {
@@ -223,39 +254,40 @@ export function requireUsable(design: Design, changes: readonly Change[]): void 
 }
 
 /** Applies the changes to a design. If the cluster is only planned, its description is derived again from the changed topology. */
-export function withChanges(design: Design, changes: readonly Change[]): Design {
+export function applySettingChanges(design: Design, changes: readonly SettingChange[]): Design {
   const changed = changes.reduce(
-    (one, { name, value }) => ({ ...one, ...SETTINGS[name].change(one, value) }),
+    (one, { name, value }) => ({ ...one, ...DESIGN_SETTINGS[name].change(one, value) }),
     design,
   );
   if (!design.topology.cluster.isPlanned) return changed;
   const planned = changes.reduce<Topology>(
-    (one, { name, value }) => SETTINGS[name].plan(one, value),
-    planIn(design.topology),
+    (one, { name, value }) => DESIGN_SETTINGS[name].plan(one, value),
+    requireDescribedTopology(design.topology),
   );
   return { ...changed, topology: describePlan(planned) };
 }
 
 /** Returns the distinct present values of a setting. Empty if the value is unknown or the design does not use the setting. */
-export function presentValues(design: Design, name: SettingName): readonly number[] {
-  return [...new Set(SETTINGS[name].of(design))];
+export function presentSettingValues(design: Design, name: SettingName): readonly number[] {
+  return [...new Set(DESIGN_SETTINGS[name].of(design))];
 }
 
 /** Returns the changes that lower the design's settings to these values. Settings that are already low enough are left out. */
-export function reducedTo(
+export function changesThatLowerTo(
   values: Readonly<Partial<Record<SettingName, number>>>,
   design: Design,
-): readonly Change[] {
+): readonly SettingChange[] {
   return SETTING_NAMES.flatMap((name) => {
     const value = values[name];
-    if (value === undefined || !presentValues(design, name).some((present) => present > value)) return [];
-    return [{ name, value, text: `${name}=${valueText(name, value)}` }];
+    if (value === undefined || !presentSettingValues(design, name).some((present) => present > value))
+      return [];
+    return [{ name, value, text: `${name}=${formatSettingValue(name, value)}` }];
   });
 }
 
 /** Formats a value as it is written in a change, such as "500ms", "2s" or "3". */
-export function valueText(name: SettingName, value: number): string {
-  const { unit }: Setting = SETTINGS[name];
+export function formatSettingValue(name: SettingName, value: number): string {
+  const { unit }: DesignSetting = DESIGN_SETTINGS[name];
   if (unit === undefined) return String(value);
   return unit === 's' && (value >= 1 || value === 0)
     ? `${value}s`

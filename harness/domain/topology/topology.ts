@@ -9,9 +9,9 @@ import {
   type KubeVipLease,
 } from '../description.ts';
 import { DEFAULT_ETCD_TIMES, DEFAULT_TIMERS_MS } from '../facts.ts';
-import { KUBE_VIP_LEASE, type KubeVipTimes } from '../kube-vip.ts';
+import { KUBE_VIP_LEASE_NAME, type KubeVipTimes } from '../kube-vip.ts';
 import { API_PORT } from '../ports.ts';
-import { DEFAULT_VERSION, releaseFacts } from '../release-facts.ts';
+import { DEFAULT_KUBERNETES_VERSION, releaseFacts } from '../release-facts.ts';
 
 /** kube-vip's image and lease times, for a lab in which kube-vip manages the VIP. */
 export interface KubeVipPlan extends KubeVipTimes {
@@ -75,13 +75,13 @@ export interface Topology extends Omit<Description, 'cluster'> {
 }
 
 /** A topology together with the description of the cluster that it produces. */
-export interface Plan extends Topology {
+export interface DescribedTopology extends Topology {
   readonly cluster: ClusterDescription;
 }
 
 /** Describes the cluster that holdfast would build from a topology. Call this function again after each change to the topology. */
-export function describePlan(topology: Topology): Plan {
-  const { balancer, kubeVip, etcdServers, kubernetesVersion = DEFAULT_VERSION } = topology;
+export function describePlan(topology: Topology): DescribedTopology {
+  const { balancer, kubeVip, etcdServers, kubernetesVersion = DEFAULT_KUBERNETES_VERSION } = topology;
   const { isHealthPublic, runtime } = releaseFacts(kubernetesVersion);
   const [masters = [], members = []] = (['master', 'etcd'] as const).map((role) =>
     hostsWithRole(topology, role).map(({ name }) => name),
@@ -102,18 +102,18 @@ export function describePlan(topology: Topology): Plan {
     ...(balancer && { balancer, endpointPort: balancer.port }),
     ...(!isHealthPublic && { health: 'authenticated' }),
     etcd: { servers: Object.fromEntries(servers) },
-    timers: plannedTimers(kubernetesVersion, topology.etcd),
-    vip: kubeVip ? { by: 'kube-vip', lease: leaseOf(kubeVip) } : { by: 'keepalived' },
+    timers: plannedClusterTimers(kubernetesVersion, topology.etcd),
+    vip: kubeVip ? { by: 'kube-vip', lease: plannedKubeVipLease(kubeVip) } : { by: 'keepalived' },
     hasWorkload: hostsWithRole(topology, 'node').length > 0,
   };
   return { ...topology, cluster };
 }
 
-function leaseOf({ durationS, renewDeadlineS, retryPeriodS }: KubeVipPlan): KubeVipLease {
-  return { name: KUBE_VIP_LEASE, durationS, renewDeadlineS, retryPeriodS, from: 'topology' };
+function plannedKubeVipLease({ durationS, renewDeadlineS, retryPeriodS }: KubeVipPlan): KubeVipLease {
+  return { name: KUBE_VIP_LEASE_NAME, durationS, renewDeadlineS, retryPeriodS, from: 'topology' };
 }
 
-function plannedTimers(
+function plannedClusterTimers(
   version: string,
   { electionTimeoutMs, heartbeatIntervalMs }: EtcdPlan = {},
 ): ClusterTimers {
@@ -135,7 +135,7 @@ function plannedTimers(
  * Returns the description with its topology keys, which labs and surveyed clusters have. Throws if the cluster is known only through its
  * API.
  */
-export function planIn(description: Description): Plan {
-  if ('podNetwork' in description) return description as Plan;
+export function requireDescribedTopology(description: Description): DescribedTopology {
+  if ('podNetwork' in description) return description as DescribedTopology;
   throw new HoldfastError(`${description.name}: only its API is known`);
 }

@@ -6,9 +6,9 @@ import { describe, expect, test } from 'vitest';
 import { STACKED } from '../../../test/fixtures/runs/found-topology.ts';
 import { fakeLab } from '../../../test/support/hosts/fake-lab.ts';
 import { type Workbench, workbench } from '../../../test/support/hosts/stubbed-programs.ts';
-import type { Fault, FaultParams, FaultPlan, HostAction } from '../fault.ts';
-import { completeParams } from '../parameters.ts';
-import { apiFlood, priorityInWords } from './api-flood.ts';
+import type { Fault, FaultParams, FaultPlan, HostFaultScripts } from '../fault.ts';
+import { resolveFaultParams } from '../parameters.ts';
+import { apiFlood, describePriorityLevel } from './api-flood.ts';
 import { webhookSilent } from './webhook-silent.ts';
 
 /** For a busy machine. */
@@ -16,10 +16,10 @@ const LIMIT = { timeout: 90_000 };
 const MASTERS = ['cp-1', 'cp-2', 'cp-3'];
 
 function planOf(fault: Fault, given: FaultParams = {}, target = 'cp-1'): FaultPlan & { readonly id: string } {
-  return { topology: STACKED, targets: [target], params: completeParams(fault, given), id: 'fault-1' };
+  return { topology: STACKED, targets: [target], params: resolveFaultParams(fault, given), id: 'fault-1' };
 }
 
-function actionOf(fault: Fault, given: FaultParams = {}): HostAction {
+function actionOf(fault: Fault, given: FaultParams = {}): HostFaultScripts {
   const [action] = fault.scripts?.(planOf(fault, given)) ?? [];
   if (!action) throw new Error(`${fault.name} has no action`);
   return action;
@@ -122,9 +122,9 @@ test('the report names the priority level of the client', () => {
   const table = `PriorityLevelName,  ActiveQueues,  WaitingRequests,  ExecutingRequests,  RejectedRequests
 exempt,             <none>,        <none>,           <none>,             <none>
 workload-low,       2,             4,                7,                  31`;
-  expect(priorityInWords(`workload-low\n${table}\n`)).toBe(
+  expect(describePriorityLevel(`workload-low\n${table}\n`)).toBe(
     'the client has the priority level workload-low: requests 7 under way, 4 waiting, 31 rejected so far',
   );
-  expect(priorityInWords('workload-low\n')).toBe('the client has the priority level workload-low');
-  expect(priorityInWords('')).toBe('the API does not report a priority level');
+  expect(describePriorityLevel('workload-low\n')).toBe('the client has the priority level workload-low');
+  expect(describePriorityLevel('')).toBe('the API does not report a priority level');
 });

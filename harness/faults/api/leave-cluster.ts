@@ -1,15 +1,19 @@
 // This fault makes a host leave the Kubernetes cluster: it stops kubelet and moves kubelet's credentials away. The undo puts the
 // credentials back, unless the host has joined the cluster again.
 import { hostsWithRole } from '../../domain/description.ts';
-import { firstReason, onEachTarget } from '../fault.ts';
-import { startUnit } from '../process/processes.ts';
-import { onHosts } from '../undo/on-host.ts';
-import { independently } from '../undo/own-undo.ts';
+import { firstUnavailableReason, checkEachTarget } from '../fault.ts';
+import { startUnitScript } from '../process/processes.ts';
+import { defineHostFault } from '../undo/on-host.ts';
+import { independentSteps } from '../undo/undo-script.ts';
 
-const IDENTITY = ['/etc/kubernetes/kubelet.conf', '/etc/kubernetes/pki/ca.crt', '/var/lib/kubelet/pki'];
+const KUBELET_CREDENTIAL_PATHS = [
+  '/etc/kubernetes/kubelet.conf',
+  '/etc/kubernetes/pki/ca.crt',
+  '/var/lib/kubelet/pki',
+];
 const KUBELET_CONF = '/etc/kubernetes/kubelet.conf';
 
-export const leaveCluster = onHosts({
+export const leaveCluster = defineHostFault({
   name: 'leave-cluster',
   summary: 'Stops kubelet and removes its credentials, so that the host has to join the cluster again.',
   effect: ({ targets }) => ({
@@ -18,30 +22,30 @@ export const leaveCluster = onHosts({
     // (test/fixtures/runs/cases/pods-restart-at-a-join.jsonl.gz).
     podsRestart: targets,
   }),
-  unavailable: firstReason(async ({ topology, testbed }, target) => {
+  unavailable: firstUnavailableReason(async ({ topology, testbed }, target) => {
     if (hostsWithRole(topology, 'master').some(({ name }) => name === target))
       return `${target} is a control-plane node; only workers can leave the cluster and join again`;
     // Some installers keep kubelet's credentials in other paths, where this fault cannot move them.
-    const script = `for path in ${IDENTITY.join(' ')}; do [ -e $path ] || echo $path; done`;
+    const script = `for path in ${KUBELET_CREDENTIAL_PATHS.join(' ')}; do [ -e $path ] || echo $path; done`;
     const { stdout } = await testbed.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
     return stdout === '' ? undefined : `${target} has no ${stdout.trim().replaceAll('\n', ', ')}`;
   }),
   scripts: ({ targets, id }) => {
     // The backup stays in the same folder, because a move to another file system would need free disk space.
-    const kept = `$path.holdfast-${id}`;
+    const backupPath = `$path.holdfast-${id}`;
     // kubelet.conf is restored last, because its presence marks the host as a member of the cluster.
     const restore = `if [ ! -e ${KUBELET_CONF} ]; then
   systemctl stop --no-block kubelet || true
-  for path in ${IDENTITY.toReversed().join(' ')}; do [ ! -e ${kept} ] || { rm -rf $path; mv ${kept} $path; }; done
+  for path in ${KUBELET_CREDENTIAL_PATHS.toReversed().join(' ')}; do [ ! -e ${backupPath} ] || { rm -rf $path; mv ${backupPath} $path; }; done
 fi
-for path in ${IDENTITY.join(' ')}; do rm -rf ${kept}; done`;
+for path in ${KUBELET_CREDENTIAL_PATHS.join(' ')}; do rm -rf ${backupPath}; done`;
     return targets.map((host) => ({
       host,
-      inject: `systemctl stop kubelet\nfor path in ${IDENTITY.join(' ')}; do mv $path ${kept}; done`,
-      undo: independently(restore, startUnit('kubelet')),
+      inject: `systemctl stop kubelet\nfor path in ${KUBELET_CREDENTIAL_PATHS.join(' ')}; do mv $path ${backupPath}; done`,
+      undo: independentSteps(restore, startUnitScript('kubelet')),
     }));
   },
-  evidence: onEachTarget(async ({ testbed }, target) => {
+  evidence: checkEachTarget(async ({ testbed }, target) => {
     const script = `systemctl is-active kubelet; [ -e ${KUBELET_CONF} ] && echo kept || echo gone`;
     const { stdout } = await testbed.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
     const [state = '', identity = ''] = stdout.trim().split('\n');

@@ -15,120 +15,124 @@ import { missingRequirement } from '../../domain/facts.ts';
 import { ETCD_PEER_PORT } from '../../domain/ports.ts';
 import { toleratedFailures } from '../../domain/quorum.ts';
 import type { Evidence } from '../../record/events.ts';
-import { type FaultCall, type FaultPlan, type HostAction, onEachTarget } from '../fault.ts';
-import { pidsOf, startUnit } from '../process/processes.ts';
-import { onHosts } from '../undo/on-host.ts';
-import { UNDO_FOLDER, writeDurably } from '../undo/own-undo.ts';
+import { type FaultCall, type FaultPlan, type HostFaultScripts, checkEachTarget } from '../fault.ts';
+import { printPidsCommand, startUnitScript } from '../process/processes.ts';
+import { defineHostFault } from '../undo/on-host.ts';
+import { UNDO_FOLDER, durableWriteCommand } from '../undo/undo-script.ts';
 
-const CLIENT_PORT = 2379;
-const DROP_INS = '/etc/systemd/system/etcd.service.d';
+const MEMBER_CLIENT_PORT = 2379;
+const ETCD_DROP_IN_FOLDER = '/etc/systemd/system/etcd.service.d';
 /** How long one attempt of the undo waits for etcd to have quorum. A timer retries a failed undo. */
-const QUORUM_WITHIN_S = 15;
+const QUORUM_TIMEOUT_S = 15;
 
-export const etcdDataLost = onHosts({
+export const etcdDataLost = defineHostFault({
   name: 'etcd-data-lost',
   summary:
     'Kills an etcd member and deletes its data. Healing replaces it without touching the other members.',
   effect: ({ targets }) => ({
     processesDown: targets.map((host) => ({ host, process: 'etcd', how: 'killed' })),
   }),
-  unavailable: ({ topology, targets }) => Promise.resolve(whyIrreplaceable(topology, targets)),
-  scripts: (plan) => plan.targets.map((target) => scriptsFor(plan, target)),
-  evidence: onEachTarget(checkNothingLeft, checkNoAnswer),
+  unavailable: ({ topology, targets }) => Promise.resolve(whyMemberIsIrreplaceable(topology, targets)),
+  scripts: (plan) => plan.targets.map((target) => dataLossScripts(plan, target)),
+  evidence: checkEachTarget(checkNoEtcdProcessOrData, checkEtcdUnreachable),
 
-  remains: onEachTarget(checkNothingLeft),
+  remains: checkEachTarget(checkNoEtcdProcessOrData),
 });
 
-function whyIrreplaceable(topology: Description, targets: readonly string[]): string | undefined {
+function whyMemberIsIrreplaceable(topology: Description, targets: readonly string[]): string | undefined {
   // Replacing a member works only with the etcd unit that holdfast writes, which is configured by environment variables and has no TLS.
-  const foreign = missingRequirement(topology, ['own build']);
-  if (foreign !== undefined) return `${foreign}; an etcd member without its data could not be replaced`;
+  const unmetRequirement = missingRequirement(topology, ['own build']);
+  if (unmetRequirement !== undefined)
+    return `${unmetRequirement}; an etcd member without its data could not be replaced`;
   const members = hostsWithRole(topology, 'etcd');
-  const stranger = targets.find((target) => !members.some(({ name }) => name === target));
-  if (stranger !== undefined) return `${stranger} does not run etcd`;
+  const nonMember = targets.find((target) => !members.some(({ name }) => name === target));
+  if (nonMember !== undefined) return `${nonMember} does not run etcd`;
   if (members.length < 2) return 'etcd has only one member; without its data the cluster would be lost';
   return targets.length > 1
     ? `only one etcd member can lose its data at a time; losing ${targets.length} could destroy committed entries for good`
     : undefined;
 }
 
-function scriptsFor({ topology, id }: FaultPlan & { readonly id: string }, target: string): HostAction {
-  const plan = memberPlan(topology, target);
-  const { member, lost, dropIn, environment } = pathsOf(plan, id);
+function dataLossScripts(
+  { topology, id }: FaultPlan & { readonly id: string },
+  target: string,
+): HostFaultScripts {
+  const plan = etcdHostPlan(topology, target);
+  const { member, lost, dropIn, environment } = dataLossPaths(plan, id);
   return {
     host: target,
     // A systemd condition keeps etcd down, even across a reboot, because etcd would found a new cluster if it started without data. The
     // files for rejoining are written now, because the disk may be full when the undo runs.
     inject: `[ -d ${member} ] || { echo "no data of etcd in ${member}" >&2; exit 1; }
-mkdir -p ${DROP_INS}
-printf 'ETCD_INITIAL_CLUSTER_STATE="existing"\\n' | ${writeDurably(environment)}
-printf '[Service]\\nEnvironmentFile=-${environment}\\nExecStartPost=-+/bin/sh -c "rm -f ${dropIn} ${environment}; systemctl daemon-reload"\\n' | ${writeDurably(`${dropIn}.next`)}
-printf '[Unit]\\nConditionPathExists=!${lost}\\n' | ${writeDurably(dropIn)}
+mkdir -p ${ETCD_DROP_IN_FOLDER}
+printf 'ETCD_INITIAL_CLUSTER_STATE="existing"\\n' | ${durableWriteCommand(environment)}
+printf '[Service]\\nEnvironmentFile=-${environment}\\nExecStartPost=-+/bin/sh -c "rm -f ${dropIn} ${environment}; systemctl daemon-reload"\\n' | ${durableWriteCommand(`${dropIn}.next`)}
+printf '[Unit]\\nConditionPathExists=!${lost}\\n' | ${durableWriteCommand(dropIn)}
 systemctl daemon-reload
-${writeDurably(lost)} < /dev/null
+${durableWriteCommand(lost)} < /dev/null
 systemctl kill --kill-who=all --signal=KILL etcd
-for tenth in $(seq 100); do { ${pidsOf('etcd', topology)}; } 2> /dev/null | grep -q . || break; sleep 0.1; done
+for tenth in $(seq 100); do { ${printPidsCommand('etcd', topology)}; } 2> /dev/null | grep -q . || break; sleep 0.1; done
 mv ${member} ${member}.${id}
 rm -rf ${member}.${id}`,
     undo: `rm -rf ${member}.${id} || true
 if [ -e ${lost} ] && [ ! -e ${member} ]; then
-${rejoin(topology, plan, id)}
+${rejoinMemberScript(topology, plan, id)}
 else
   if [ -e ${dropIn}.next ] || [ -e ${member} ]; then rm -f ${lost} ${dropIn} ${dropIn}.next ${environment}; fi
   systemctl daemon-reload || true
-  ${startUnit('etcd').replaceAll('\n', '\n  ')}
+  ${startUnitScript('etcd').replaceAll('\n', '\n  ')}
 fi`,
   };
 }
 
 /** Returns an idempotent shell script that makes a host without etcd data a member again. */
-function rejoin(topology: Description, plan: HostPlan, id: string): string {
-  const { lost, dropIn } = pathsOf(plan, id);
-  const hasOthers = toleratedFailures(hostsWithRole(topology, 'etcd').length) > 0;
-  return `${hasOthers ? replaceMember(topology, plan) : ''}
+function rejoinMemberScript(topology: Description, plan: HostPlan, id: string): string {
+  const { lost, dropIn } = dataLossPaths(plan, id);
+  const othersHaveQuorum = toleratedFailures(hostsWithRole(topology, 'etcd').length) > 0;
+  return `${othersHaveQuorum ? replaceMemberScript(topology, plan) : ''}
 [ ! -e ${dropIn}.next ] || mv ${dropIn}.next ${dropIn}
 systemctl daemon-reload
 rm -f ${lost}
-${startUnit('etcd')}`;
+${startUnitScript('etcd')}`;
 }
 
 /**
  * Returns a shell script that removes the etcd member and adds it again. A retry does not remove the new member, because only members
  * listed as "started" are removed.
  */
-function replaceMember(topology: Description, { name, address, etcdName }: HostPlan): string {
+function replaceMemberScript(topology: Description, { name, address, etcdName }: HostPlan): string {
   const others = hostsWithRole(topology, 'etcd').filter((other) => other.name !== name);
-  const endpoints = others.map((other) => `http://${other.address}:${CLIENT_PORT}`).join(',');
+  const endpoints = others.map((other) => `http://${other.address}:${MEMBER_CLIENT_PORT}`).join(',');
   const etcdctl = `env ETCDCTL_API=3 etcdctl --endpoints=${endpoints} --dial-timeout=2s --command-timeout=3s`;
   const peer = `http://${address}:${ETCD_PEER_PORT}`;
-  return `for second in $(seq ${QUORUM_WITHIN_S}); do ${etcdctl} get holdfast > /dev/null 2>&1 && break || sleep 1; done
+  return `for second in $(seq ${QUORUM_TIMEOUT_S}); do ${etcdctl} get holdfast > /dev/null 2>&1 && break || sleep 1; done
 members=$(${etcdctl} member list) || exit 1
 old=$(echo "$members" | awk -F', ' '$2 == "started" && $4 == "${peer}" { print $1 }')
 [ -z "$old" ] || ${etcdctl} member remove $old
 ${etcdctl} member list | grep -q ' ${peer},' || ${etcdctl} member add ${etcdName ?? name} --peer-urls=${peer}`;
 }
 
-function memberPlan(topology: Description, target: string): HostPlan {
+function etcdHostPlan(topology: Description, target: string): HostPlan {
   const plan = topology.hosts.find(({ name }) => name === target);
   if (plan?.etcdDataDir === undefined) throw new Error(`${target} does not run etcd`);
   return plan;
 }
 
-function pathsOf(
+function dataLossPaths(
   { etcdDataDir = '' }: HostPlan,
   id: string,
 ): Readonly<Record<'member' | 'lost' | 'dropIn' | 'environment', string>> {
   return {
     member: `${etcdDataDir}/member`,
     lost: `${UNDO_FOLDER}/${id}.lost`,
-    dropIn: `${DROP_INS}/holdfast-${id}.conf`,
+    dropIn: `${ETCD_DROP_IN_FOLDER}/holdfast-${id}.conf`,
     environment: `${UNDO_FOLDER}/${id}.environment`,
   };
 }
 
-async function checkNothingLeft({ testbed, topology }: FaultCall, target: string): Promise<Evidence> {
-  const { etcdDataDir = '' } = memberPlan(topology, target);
-  const script = `{ ${pidsOf('etcd', topology)}; } 2> /dev/null | wc -l; ls -A ${etcdDataDir} | wc -l`;
+async function checkNoEtcdProcessOrData({ testbed, topology }: FaultCall, target: string): Promise<Evidence> {
+  const { etcdDataDir = '' } = etcdHostPlan(topology, target);
+  const script = `{ ${printPidsCommand('etcd', topology)}; } 2> /dev/null | wc -l; ls -A ${etcdDataDir} | wc -l`;
   const { stdout } = await testbed.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
   const [processes = NaN, files = NaN] = stdout.trim().split('\n').map(Number);
   return {
@@ -138,8 +142,8 @@ async function checkNothingLeft({ testbed, topology }: FaultCall, target: string
   };
 }
 
-async function checkNoAnswer({ testbed, topology }: FaultCall, target: string): Promise<Evidence> {
-  const url = `http://${memberPlan(topology, target).address}:${CLIENT_PORT}/health`;
+async function checkEtcdUnreachable({ testbed, topology }: FaultCall, target: string): Promise<Evidence> {
+  const url = `http://${etcdHostPlan(topology, target).address}:${MEMBER_CLIENT_PORT}/health`;
   const { exitCode } = await testbed.observer.run(['curl', '-s', '-m', '2', url], {
     acceptExitCodes: [0, 7, 28, 52, 56],
     timeoutMs: 5_000,

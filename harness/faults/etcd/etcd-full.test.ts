@@ -5,7 +5,7 @@ import { STACKED } from '../../../test/fixtures/runs/found-topology.ts';
 import { fakeLab } from '../../../test/support/hosts/fake-lab.ts';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
 import { readEtcdStatus } from '../../cluster/inspection/etcd-status.ts';
-import { UNDO_FOLDER } from '../undo/own-undo.ts';
+import { UNDO_FOLDER } from '../undo/undo-script.ts';
 import { etcdFull } from './etcd-full.ts';
 
 const HEADER = '"header":{"cluster_id":"1", "member_id":"7"}';

@@ -1,31 +1,31 @@
 // This fault starts busy loops that compete with all other processes on a host for its CPU.
 import type { Evidence } from '../../record/events.ts';
-import { type FaultCall, firstReason, impaired, onEachTarget } from '../fault.ts';
-import { onHosts } from '../undo/on-host.ts';
-import { independently } from '../undo/own-undo.ts';
+import { type FaultCall, firstUnavailableReason, impairedEffect, checkEachTarget } from '../fault.ts';
+import { defineHostFault } from '../undo/on-host.ts';
+import { independentSteps } from '../undo/undo-script.ts';
 import {
-  cannotLimit,
-  checkHog,
+  whyCannotSetCgroupLimit,
+  checkHogIsRunning,
   CPU_QUOTA,
-  fileOf,
-  hogPids,
+  cgroupSettingPath,
+  printHogPidsCommand,
   IN_CONTAINER,
-  liftLimit,
-  limitItself,
-  reviveUnits,
-  startHog,
-  stopHog,
+  restoreCgroupLimitScript,
+  setCgroupLimitScript,
+  restartFailedUnitsScript,
+  startHogScript,
+  stopHogScript,
 } from './resources.ts';
 
-const PERIOD_US = 100_000;
-const CPU_STATISTICS = { v1: 'cpu/cpu.stat', v2: 'cpu.stat' };
-const MEASURED_S = 2;
+const CFS_PERIOD_US = 100_000;
+const CPU_STAT_FILE = { v1: 'cpu/cpu.stat', v2: 'cpu.stat' };
+const CPU_MEASUREMENT_S = 2;
 /**
  * The evidence requires the loops to use this share of the available CPU time. They never get all of it, because other processes run too.
  */
-const LEAST_SHARE = 0.2;
+const MIN_CPU_SHARE = 0.2;
 
-export const cpuHog = onHosts({
+export const cpuHog = defineHostFault({
   name: 'cpu-hog',
   summary:
     'Loads the CPU of a host with busy loops. Hosts that are containers are also limited to a few cores.',
@@ -39,32 +39,41 @@ export const cpuHog = onHosts({
     },
   },
   effect: ({ targets, params }) =>
-    impaired(targets, `${String(params['loops'])} busy loops compete for its CPU`),
-  unavailable: firstReason(({ testbed }, target) => cannotLimit(testbed.host(target), CPU_QUOTA)),
+    impairedEffect(targets, `${String(params['loops'])} busy loops compete for its CPU`),
+  unavailable: firstUnavailableReason(({ testbed }, target) =>
+    whyCannotSetCgroupLimit(testbed.host(target), CPU_QUOTA),
+  ),
   scripts: ({ targets, params, id }) => {
-    const quotaUs = Math.round(Number(params['cores']) * PERIOD_US);
+    const quotaUs = Math.round(Number(params['cores']) * CFS_PERIOD_US);
     const loops = `for loop in $(seq ${String(params['loops'])}); do while :; do :; done & done; wait`;
     return targets.map((host) => ({
       host,
       inject: `if ${IN_CONTAINER}; then
-  ${limitItself(CPU_QUOTA, String(quotaUs), id).replaceAll('\n', '\n  ')}
+  ${setCgroupLimitScript(CPU_QUOTA, String(quotaUs), id).replaceAll('\n', '\n  ')}
 fi
-${startHog(id, loops)}`,
-      undo: independently(liftLimit(CPU_QUOTA, id), stopHog(id), reviveUnits(id)),
+${startHogScript(id, loops)}`,
+      undo: independentSteps(
+        restoreCgroupLimitScript(CPU_QUOTA, id),
+        stopHogScript(id),
+        restartFailedUnitsScript(id),
+      ),
     }));
   },
-  evidence: onEachTarget(checkLoops),
+  evidence: checkEachTarget(checkBusyLoopCpuUsage),
 
-  remains: checkHog,
+  remains: checkHogIsRunning,
 });
 
 /** Reads from /proc how much CPU time the busy loops use. */
-async function checkLoops({ testbed, id, params, targets }: FaultCall, target: string): Promise<Evidence> {
+async function checkBusyLoopCpuUsage(
+  { testbed, id, params, targets }: FaultCall,
+  target: string,
+): Promise<Evidence> {
   // Fields 14 and 15 of /proc/<pid>/stat are the user and system time in clock ticks (proc(5)).
-  const ticks = `for pid in $({ ${hogPids(id)}; }); do cat /proc/$pid/stat 2> /dev/null || true; done | awk '{ sum += $14 + $15 } END { print sum + 0 }'`;
-  const throttled = `cat ${fileOf(CPU_STATISTICS)} 2> /dev/null | awk '/^nr_throttled/ { periods = $2 } END { print periods + 0 }'`;
+  const ticks = `for pid in $({ ${printHogPidsCommand(id)}; }); do cat /proc/$pid/stat 2> /dev/null || true; done | awk '{ sum += $14 + $15 } END { print sum + 0 }'`;
+  const throttled = `cat ${cgroupSettingPath(CPU_STAT_FILE)} 2> /dev/null | awk '/^nr_throttled/ { periods = $2 } END { print periods + 0 }'`;
   const reading = `echo $(${ticks}) $(date +%s.%N) $(${throttled})`;
-  const script = `${reading}; sleep ${MEASURED_S}; ${reading}
+  const script = `${reading}; sleep ${CPU_MEASUREMENT_S}; ${reading}
 echo $(getconf CLK_TCK) $(nproc); ${IN_CONTAINER} && echo limited || echo whole`;
   const { stdout } = await testbed.host(target).run(['sh', '-c', script], { timeoutMs: 30_000 });
   const [first = [], last = [], [perSecond = NaN, cores = NaN] = []] = stdout
@@ -75,13 +84,13 @@ echo $(getconf CLK_TCK) $(nproc); ${IN_CONTAINER} && echo limited || echo whole`
   const loops = Number(params['loops']);
   // Target containers share the cores of one machine with each other and with the rest of the cluster.
   const shared = Math.min(cores / (targets.length + 1), Number(params['cores']));
-  const atMost = Math.min(loops, stdout.includes('limited') ? shared : cores);
+  const availableCores = Math.min(loops, stdout.includes('limited') ? shared : cores);
   // Under a low CPU limit, the host's own programs can leave the loops little time. The fault still counts if the host is throttled half of
   // the time.
-  const isExhausted = used > 0 && periods * PERIOD_US >= (seconds * 1e6) / 2;
+  const isExhausted = used > 0 && periods * CFS_PERIOD_US >= (seconds * 1e6) / 2;
   return {
     witness: `kernel of ${target}`,
-    holds: used >= LEAST_SHARE * atMost || isExhausted,
-    detail: `the busy loops use ${used.toFixed(2)} of ${Number(atMost.toFixed(2))} cores${isExhausted ? ', and the host is at its limit' : ''}`,
+    holds: used >= MIN_CPU_SHARE * availableCores || isExhausted,
+    detail: `the busy loops use ${used.toFixed(2)} of ${Number(availableCores.toFixed(2))} cores${isExhausted ? ', and the host is at its limit' : ''}`,
   };
 }

@@ -1,58 +1,58 @@
 // This fault fills a disk. Every write that needs a new block fails, and programs that cannot handle the error exit.
 import type { Host } from '../../hosts/host.ts';
 import type { Evidence } from '../../record/events.ts';
-import { type FaultCall, firstReason, impaired, onEachTarget } from '../fault.ts';
-import { onHosts } from '../undo/on-host.ts';
-import { independently } from '../undo/own-undo.ts';
-import { IN_CONTAINER, reviveUnits } from './resources.ts';
+import { type FaultCall, firstUnavailableReason, impairedEffect, checkEachTarget } from '../fault.ts';
+import { defineHostFault } from '../undo/on-host.ts';
+import { independentSteps } from '../undo/undo-script.ts';
+import { IN_CONTAINER, restartFailedUnitsScript } from './resources.ts';
 
-const PATH = '/var';
+const FILLED_MOUNT_POINT = '/var';
 /** The major device number of loop devices in Linux. */
-const LOOP_MAJOR = '7';
+const LOOP_DEVICE_MAJOR = '7';
 /** The filler is in /var/lib/holdfast. That folder already exists, because the undo script is written below it before the injection. */
-const filler = (id: string): string => `${PATH}/lib/holdfast/filler-${id}`;
+const fillerFile = (id: string): string => `${FILLED_MOUNT_POINT}/lib/holdfast/filler-${id}`;
 
-export const diskFull = onHosts({
+export const diskFull = defineHostFault({
   name: 'disk-full',
   summary: 'Fills the /var file system completely, including the blocks reserved for root.',
-  effect: ({ targets }) => impaired(targets, '/var is full'),
-  unavailable: firstReason(({ testbed }, target) => whyShared(testbed.host(target))),
+  effect: ({ targets }) => impairedEffect(targets, '/var is full'),
+  unavailable: firstUnavailableReason(({ testbed }, target) => whyDiskMustNotBeFilled(testbed.host(target))),
   scripts: ({ targets, id }) =>
     targets.map((host) => ({
       host,
       // fallocate reserves blocks without writing them. Whenever an allocation no longer fits, the script halves the size.
-      inject: `step=$(( $(stat -f -c '%f * %S' ${PATH}) ))
+      inject: `step=$(( $(stat -f -c '%f * %S' ${FILLED_MOUNT_POINT}) ))
 offset=0
 while [ $step -ge 4096 ]; do
-  if fallocate -o $offset -l $step ${filler(id)} 2> /dev/null; then offset=$(( offset + step )); else step=$(( step / 2 )); fi
+  if fallocate -o $offset -l $step ${fillerFile(id)} 2> /dev/null; then offset=$(( offset + step )); else step=$(( step / 2 )); fi
 done`,
-      undo: independently(`rm -f ${filler(id)}`, reviveUnits(id)),
+      undo: independentSteps(`rm -f ${fillerFile(id)}`, restartFailedUnitsScript(id)),
     })),
-  evidence: onEachTarget(checkFreeSpace, checkWriteFails),
+  evidence: checkEachTarget(checkNoFreeSpace, checkWriteFails),
 });
 
 /** Returns a refusal if /var is on a file system that other hosts share, because those hosts would run out of space too. */
-async function whyShared(host: Host): Promise<string | undefined> {
-  const script = `${IN_CONTAINER} && awk '$5 == "${PATH}" { device = $3 } END { print device }' /proc/self/mountinfo || echo own`;
+async function whyDiskMustNotBeFilled(host: Host): Promise<string | undefined> {
+  const script = `${IN_CONTAINER} && awk '$5 == "${FILLED_MOUNT_POINT}" { device = $3 } END { print device }' /proc/self/mountinfo || echo own`;
   const { stdout } = await host.run(['sh', '-c', script], { timeoutMs: 10_000 });
   const device = stdout.trim();
-  if (device === 'own' || device.startsWith(`${LOOP_MAJOR}:`)) return undefined;
-  return `${PATH} of ${host.name} is on the machine's own disk, which would be full for all other hosts too`;
+  if (device === 'own' || device.startsWith(`${LOOP_DEVICE_MAJOR}:`)) return undefined;
+  return `${FILLED_MOUNT_POINT} of ${host.name} is on the machine's own disk, which would be full for all other hosts too`;
 }
 
-async function checkFreeSpace({ testbed }: FaultCall, target: string): Promise<Evidence> {
-  const argv = ['df', '-k', '--output=size,avail', PATH];
+async function checkNoFreeSpace({ testbed }: FaultCall, target: string): Promise<Evidence> {
+  const argv = ['df', '-k', '--output=size,avail', FILLED_MOUNT_POINT];
   const { stdout } = await testbed.host(target).run(argv, { timeoutMs: 10_000 });
   const [sizeKiB = NaN, freeKiB = NaN] = (stdout.trim().split('\n')[1] ?? '').trim().split(/\s+/).map(Number);
   return {
     witness: `df on ${target}`,
     holds: freeKiB <= 64,
-    detail: `${freeKiB} of ${sizeKiB} KiB are free on ${PATH}`,
+    detail: `${freeKiB} of ${sizeKiB} KiB are free on ${FILLED_MOUNT_POINT}`,
   };
 }
 
 async function checkWriteFails({ testbed, id }: FaultCall, target: string): Promise<Evidence> {
-  const file = `${PATH}/tmp/holdfast-${id}`;
+  const file = `${FILLED_MOUNT_POINT}/tmp/holdfast-${id}`;
   const script = `dd if=/dev/zero of=${file} bs=64k count=16 conv=fsync; code=$?; rm -f ${file}; exit $code`;
   const { exitCode, stderr } = await testbed.host(target).run(['sh', '-c', script], {
     acceptExitCodes: [0, 1],

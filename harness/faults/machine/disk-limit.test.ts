@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
-import { limitDisk, unlimitDisk } from './disk-limit.ts';
+import { throttleDiskScript, unthrottleDiskScript } from './disk-limit.ts';
 
 const POD = 'kubepods.slice/pod1/etcd';
 const PID = 7;
@@ -56,11 +56,11 @@ test.each([
   const read = (): string => readFileSync(join(group, groups.file), 'utf8');
 
   const limit = { id: 'fault-1', pids: `echo ${PID}`, device: DEVICE, writesPerS: 10 };
-  expect(shell(here(limitDisk(limit))).status).toBe(0);
+  expect(shell(here(throttleDiskScript(limit))).status).toBe(0);
   expect(read()).toBe(groups.limited);
   // Twice, because an undo may be repeated.
   for (let round = 0; round < 2; round += 1) {
-    expect(shell(here(unlimitDisk('fault-1'))).status).toBe(0);
+    expect(shell(here(unthrottleDiskScript('fault-1'))).status).toBe(0);
     expect(read()).toBe(groups.after);
   }
 });

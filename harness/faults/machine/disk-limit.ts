@@ -1,21 +1,21 @@
 // Scripts that throttle the disk writes of a process in its current cgroup, with cgroup v1 or v2. A static pod always has its own cgroup
 // for disk I/O, and in v2 a systemd unit has one too.
-import { independently, UNDO_FOLDER } from '../undo/own-undo.ts';
-import { HAS_CGROUP_V2, startHog, stopHog } from './resources.ts';
+import { independentSteps, UNDO_FOLDER } from '../undo/undo-script.ts';
+import { HAS_CGROUP_V2, startHogScript, stopHogScript } from './resources.ts';
 
-const ROOT = '/sys/fs/cgroup';
-const EVERY_S = 1;
+const CGROUP_ROOT = '/sys/fs/cgroup';
+const REAPPLY_INTERVAL_S = 1;
 
 /**
  * Defines the shell function `io_group <pid>`, which prints the folder of the cgroup that controls the disk I/O of a process
  * (proc_pid_cgroup(5)).
  */
-export const IO_GROUP = `io_group() {
-  if ${HAS_CGROUP_V2}; then sed -n 's|^0::|${ROOT}|p' "/proc/$1/cgroup"
-  else awk -F : '$2 ~ /(^|,)blkio(,|$)/ { print "${ROOT}/blkio" $3 }' "/proc/$1/cgroup"; fi
+export const IO_GROUP_SHELL_FUNCTION = `io_group() {
+  if ${HAS_CGROUP_V2}; then sed -n 's|^0::|${CGROUP_ROOT}|p' "/proc/$1/cgroup"
+  else awk -F : '$2 ~ /(^|,)blkio(,|$)/ { print "${CGROUP_ROOT}/blkio" $3 }' "/proc/$1/cgroup"; fi
 }`;
 
-function paths(id: string): Readonly<Record<'worker' | 'limited' | 'enabled', string>> {
+function diskLimitFiles(id: string): Readonly<Record<'worker' | 'limited' | 'enabled', string>> {
   return {
     worker: `${UNDO_FOLDER}/${id}.limit`,
     /** Each line of this file is "<cgroup> <device> <previous limit>". */
@@ -38,14 +38,14 @@ export interface DiskLimit {
  * Returns a shell script that sets the limit in a background loop, because a restarted pod gets a new cgroup. In cgroup v2, the script also
  * enables the io controller in all parent cgroups (Linux, Documentation/admin-guide/cgroup-v2.rst, "Enabling and Disabling").
  */
-export function limitDisk({ id, pids, device, writesPerS }: DiskLimit): string {
-  const { worker, limited, enabled } = paths(id);
+export function throttleDiskScript({ id, pids, device, writesPerS }: DiskLimit): string {
+  const { worker, limited, enabled } = diskLimitFiles(id);
   return `cat > ${worker} <<'WORKER'
 dev=$1
-${IO_GROUP}
+${IO_GROUP_SHELL_FUNCTION}
 enable() {
   above=$(dirname "$1")
-  case $above in ${ROOT} | ${ROOT}/*) ;; *) return 0 ;; esac
+  case $above in ${CGROUP_ROOT} | ${CGROUP_ROOT}/*) ;; *) return 0 ;; esac
   enable "$above"
   above=$(dirname "$1")
   grep -qw io "$above/cgroup.subtree_control" && return 0
@@ -67,10 +67,10 @@ limit() {
 touch ${limited}
 while :; do
   for pid in $({ ${pids}; }); do limit "$(io_group "$pid")"; done
-  sleep ${EVERY_S}
+  sleep ${REAPPLY_INTERVAL_S}
 done
 WORKER
-${startHog(id, `exec sh ${worker} ${device}`)}
+${startHogScript(id, `exec sh ${worker} ${device}`)}
 for tenth in $(seq 50); do [ -s ${limited} ] && break || sleep 0.1; done
 [ -s ${limited} ] || { echo "cannot limit the disk of its control group" >&2; exit 1; }`;
 }
@@ -78,8 +78,8 @@ for tenth in $(seq 50); do [ -s ${limited} ] && break || sleep 0.1; done
 /**
  * Returns an idempotent shell script that restores the previous limits. It skips cgroups that no longer exist because their pod has ended.
  */
-export function unlimitDisk(id: string): string {
-  const { worker, limited, enabled } = paths(id);
+export function unthrottleDiskScript(id: string): string {
+  const { worker, limited, enabled } = diskLimitFiles(id);
   const lift = `lifted=true
 if [ -e ${limited} ]; then
   while read -r group dev before; do
@@ -93,5 +93,5 @@ if [ -e ${enabled} ]; then
 fi
 $lifted
 rm -f ${worker} ${limited} ${enabled}`;
-  return independently(stopHog(id), lift);
+  return independentSteps(stopHogScript(id), lift);
 }

@@ -1,86 +1,98 @@
 // This fault slows down the disk for etcd only. etcd must write every log entry to disk before it continues (etcd.io, "What does the etcd
 // warning 'failed to send out heartbeat on time' mean?").
-import { etcdCurl } from '../../domain/etcd-shell.ts';
+import { etcdCurlCommand } from '../../domain/etcd-shell.ts';
 import { supervisorOf } from '../../domain/facts.ts';
 import type { Evidence } from '../../record/events.ts';
 import {
   type FaultCall,
   type FaultPlan,
-  firstReason,
-  type HostAction,
-  impaired,
-  onEachTarget,
+  firstUnavailableReason,
+  type HostFaultScripts,
+  impairedEffect,
+  checkEachTarget,
 } from '../fault.ts';
-import { pidsOf } from '../process/processes.ts';
-import { onHosts } from '../undo/on-host.ts';
-import { independently, UNDO_FOLDER } from '../undo/own-undo.ts';
-import { type DiskLimit, IO_GROUP, limitDisk, unlimitDisk } from './disk-limit.ts';
-import { HAS_CGROUP_V2, ownGroup, removeGroup, reviveUnits, startHog, stopHog } from './resources.ts';
+import { printPidsCommand } from '../process/processes.ts';
+import { defineHostFault } from '../undo/on-host.ts';
+import { independentSteps, UNDO_FOLDER } from '../undo/undo-script.ts';
+import {
+  type DiskLimit,
+  IO_GROUP_SHELL_FUNCTION,
+  throttleDiskScript,
+  unthrottleDiskScript,
+} from './disk-limit.ts';
+import {
+  HAS_CGROUP_V2,
+  faultCgroupPath,
+  removeFaultCgroupScript,
+  restartFailedUnitsScript,
+  startHogScript,
+  stopHogScript,
+} from './resources.ts';
 
-const TRIAL_WRITES = 4;
-const METRICS_S = 4;
-const MOVE_EVERY_S = 1;
+const TEST_WRITE_COUNT = 4;
+const FSYNC_MEASUREMENT_S = 4;
+const CGROUP_MOVE_INTERVAL_S = 1;
 
-export const diskSlow = onHosts({
+export const diskSlow = defineHostFault({
   name: 'disk-slow',
   summary: "Limits etcd to a few disk writes per second with the kernel's block I/O throttle.",
   parameters: {
     writesPerS: { summary: 'writes per second', default: 10, min: 1, max: 1000 },
   },
   effect: ({ targets, params }) =>
-    impaired(targets, `etcd is limited to ${String(params['writesPerS'])} disk writes per second`),
-  unavailable: firstReason(cannotThrottle),
-  scripts: (plan) => plan.targets.map((host) => ({ host, ...scriptsFor(plan, host) })),
-  evidence: onEachTarget(checkWriteTime, checkFsyncMetric),
+    impairedEffect(targets, `etcd is limited to ${String(params['writesPerS'])} disk writes per second`),
+  unavailable: firstUnavailableReason(whyCannotThrottle),
+  scripts: (plan) => plan.targets.map((host) => ({ host, ...diskSlowScripts(plan, host) })),
+  evidence: checkEachTarget(checkWriteTime, checkFsyncMetric),
 });
 
 /**
  * In cgroup v1, all systemd units share one blkio cgroup, so an etcd unit is moved to a new cgroup. In all other cases, the limit is set in
  * etcd's current cgroup.
  */
-function scriptsFor(
+function diskSlowScripts(
   plan: FaultPlan & { readonly id: string },
   host: string,
-): Pick<HostAction, 'inject' | 'undo'> {
+): Pick<HostFaultScripts, 'inject' | 'undo'> {
   const { id, topology } = plan;
   const writesPerS = Number(plan.params['writesPerS']);
-  const pids = pidsOf('etcd', topology);
-  const device = `$(${deviceOf(dataDirOf(plan, host))})`;
+  const pids = printPidsCommand('etcd', topology);
+  const device = `$(${printDiskDeviceCommand(etcdDataDirOf(plan, host))})`;
   const limit = { id, pids, device, writesPerS };
   const isRunning = `[ -n "$({ ${pids}; } | head -n 1)" ] || { echo "no etcd runs here" >&2; exit 1; }`;
-  const inPlace = { inject: limitDisk(limit), undo: unlimitDisk(id) };
+  const inPlace = { inject: throttleDiskScript(limit), undo: unthrottleDiskScript(id) };
   const isPod = supervisorOf('etcd', topology) === 'static-pod';
   const choose = (moved: string, limited: string): string =>
     isPod ? limited : `if ${HAS_CGROUP_V2}; then\n${limited}\nelse\n${moved}\nfi`;
-  const moveBack = `${stopHog(id)}
-${removeGroup('blkio', id, `$(cat ${groupBefore(id)} 2> /dev/null || true)`)}
-rm -f ${groupBefore(id)}`;
+  const moveBack = `${stopHogScript(id)}
+${removeFaultCgroupScript('blkio', id, `$(cat ${previousCgroupFile(id)} 2> /dev/null || true)`)}
+rm -f ${previousCgroupFile(id)}`;
   return {
-    inject: `${isRunning}\n${choose(moveToOwnGroup(limit), inPlace.inject)}`,
-    undo: independently(choose(moveBack, inPlace.undo), reviveUnits(id)),
+    inject: `${isRunning}\n${choose(moveToThrottledCgroup(limit), inPlace.inject)}`,
+    undo: independentSteps(choose(moveBack, inPlace.undo), restartFailedUnitsScript(id)),
   };
 }
 
 /**
  * Returns a shell script that moves etcd to a throttled cgroup. The move is repeated in a loop, so that a restarted etcd is throttled too.
  */
-function moveToOwnGroup({ id, pids, device, writesPerS }: DiskLimit): string {
-  const group = ownGroup('blkio', id);
-  const move = `while :; do for pid in $({ ${pids}; }); do echo $pid > ${group}/cgroup.procs; done; sleep ${MOVE_EVERY_S}; done`;
+function moveToThrottledCgroup({ id, pids, device, writesPerS }: DiskLimit): string {
+  const group = faultCgroupPath('blkio', id);
+  const move = `while :; do for pid in $({ ${pids}; }); do echo $pid > ${group}/cgroup.procs; done; sleep ${CGROUP_MOVE_INTERVAL_S}; done`;
   return `etcd=$({ ${pids}; } | head -n 1)
-awk -F : '$2 ~ /(^|,)blkio(,|$)/ { print $3 }' /proc/$etcd/cgroup > ${groupBefore(id)}
+awk -F : '$2 ~ /(^|,)blkio(,|$)/ { print $3 }' /proc/$etcd/cgroup > ${previousCgroupFile(id)}
 mkdir -p ${group}
 echo "${device} ${writesPerS}" > ${group}/blkio.throttle.write_iops_device
-${startHog(id, move)}
+${startHogScript(id, move)}
 for tenth in $(seq 50); do [ -s ${group}/cgroup.procs ] && break || sleep 0.1; done`;
 }
 
 /** Returns the path of the file that records which cgroup etcd was in before the fault. */
-function groupBefore(id: string): string {
+function previousCgroupFile(id: string): string {
   return `${UNDO_FOLDER}/${id}.blkio`;
 }
 
-function dataDirOf({ topology }: FaultPlan, host: string): string {
+function etcdDataDirOf({ topology }: FaultPlan, host: string): string {
   return topology.hosts.find(({ name }) => name === host)?.etcdDataDir ?? '/var/lib/etcd';
 }
 
@@ -88,11 +100,11 @@ function dataDirOf({ topology }: FaultPlan, host: string): string {
  * Returns a shell command that prints the "major:minor" number of the disk that holds a folder. The kernel throttles only whole disks, not
  * partitions.
  */
-function deviceOf(folder: string): string {
+function printDiskDeviceCommand(folder: string): string {
   return `dev=$(findmnt -n -o MAJ:MIN -T ${folder} | tail -n 1 | tr -d " "); [ ! -e /sys/dev/block/$dev/partition ] || dev=$(cat /sys/dev/block/$dev/../dev); echo $dev`;
 }
 
-async function cannotThrottle(call: FaultCall, target: string): Promise<string | undefined> {
+async function whyCannotThrottle(call: FaultCall, target: string): Promise<string | undefined> {
   const folder = call.topology.hosts.find(({ name }) => name === target)?.etcdDataDir;
   if (folder === undefined) return `${target} does not run etcd`;
   const script = `if ${HAS_CGROUP_V2}; then
@@ -104,7 +116,7 @@ else
   rmdir /sys/fs/cgroup/blkio/holdfast-look
 fi
 [ -d ${folder} ] || echo "it has no ${folder}, where etcd keeps its data"
-dev=$(${deviceOf(folder)})
+dev=$(${printDiskDeviceCommand(folder)})
 [ -n "$dev" ] && [ -e /sys/dev/block/$dev ] || echo "${folder} is on no block device ($dev)"`;
   const { stdout } = await call.testbed.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
   const reason = stdout.trim().split('\n')[0] ?? '';
@@ -113,28 +125,28 @@ dev=$(${deviceOf(folder)})
 
 /** Times a few writes from inside etcd's cgroup, so that the throttle applies to them too. */
 async function checkWriteTime(call: FaultCall, target: string): Promise<Evidence> {
-  const file = `${dataDirOf(call, target)}/holdfast-${call.id}`;
-  const script = `${IO_GROUP}
-echo $$ > "$(io_group "$({ ${pidsOf('etcd', call.topology)}; } | head -n 1)")/cgroup.procs"
-date +%s%N; dd if=/dev/zero of=${file} bs=4k count=${TRIAL_WRITES} oflag=dsync 2> /dev/null; date +%s%N; rm -f ${file}`;
+  const file = `${etcdDataDirOf(call, target)}/holdfast-${call.id}`;
+  const script = `${IO_GROUP_SHELL_FUNCTION}
+echo $$ > "$(io_group "$({ ${printPidsCommand('etcd', call.topology)}; } | head -n 1)")/cgroup.procs"
+date +%s%N; dd if=/dev/zero of=${file} bs=4k count=${TEST_WRITE_COUNT} oflag=dsync 2> /dev/null; date +%s%N; rm -f ${file}`;
   const { stdout } = await call.testbed.host(target).run(['sh', '-c', script], { timeoutMs: 60_000 });
   const [fromNs = NaN, toNs = NaN] = stdout.trim().split('\n').map(Number);
-  const writeMs = (toNs - fromNs) / 1e6 / TRIAL_WRITES;
+  const writeMs = (toNs - fromNs) / 1e6 / TEST_WRITE_COUNT;
   return {
     witness: `writes on ${target}`,
-    holds: writeMs >= 0.5 * leastMs(call),
+    holds: writeMs >= 0.5 * throttledWriteIntervalMs(call),
     detail: `one write takes ${Math.round(writeMs)} ms`,
   };
 }
 
-function leastMs({ params }: FaultCall): number {
+function throttledWriteIntervalMs({ params }: FaultCall): number {
   return 1000 / Number(params['writesPerS']);
 }
 
 /** Reads etcd's own metric for the fsync duration of its write-ahead log. */
 async function checkFsyncMetric(call: FaultCall, target: string): Promise<Evidence> {
-  const metrics = `${etcdCurl(call.topology, target, 'metrics')} | awk '/^etcd_disk_wal_fsync_duration_seconds_(sum|count)/ { print $2 }'`;
-  const script = `${metrics}; sleep ${METRICS_S}; ${metrics}`;
+  const metrics = `${etcdCurlCommand(call.topology, target, 'metrics')} | awk '/^etcd_disk_wal_fsync_duration_seconds_(sum|count)/ { print $2 }'`;
+  const script = `${metrics}; sleep ${FSYNC_MEASUREMENT_S}; ${metrics}`;
   const { stdout } = await call.testbed.host(target).run(['sh', '-c', script], { timeoutMs: 30_000 });
   const [sum0 = NaN, count0 = NaN, sum1 = NaN, count1 = NaN] = stdout.trim().split('\n').map(Number);
   const syncs = count1 - count0;
@@ -142,8 +154,10 @@ async function checkFsyncMetric(call: FaultCall, target: string): Promise<Eviden
   return {
     witness: `etcd on ${target}`,
     // If no fsync finished during the measurement, that also counts as proof of a slow disk.
-    holds: syncs === 0 || meanMs >= 0.5 * leastMs(call),
+    holds: syncs === 0 || meanMs >= 0.5 * throttledWriteIntervalMs(call),
     detail:
-      syncs === 0 ? `no write finished in ${METRICS_S} s` : `fsync of its log takes ${Math.round(meanMs)} ms`,
+      syncs === 0
+        ? `no write finished in ${FSYNC_MEASUREMENT_S} s`
+        : `fsync of its log takes ${Math.round(meanMs)} ms`,
   };
 }

@@ -1,13 +1,13 @@
 // This fault cuts the power of a host: all its processes end at once, without a clean shutdown.
 import type { Evidence } from '../../record/events.ts';
-import { type Fault, type FaultCall, onEachTarget } from '../fault.ts';
-import { checkNoAnswers } from '../network/network-evidence.ts';
+import { type Fault, type FaultCall, checkEachTarget } from '../fault.ts';
+import { checkNoPingReplies } from '../network/network-evidence.ts';
 import {
   checkPowerState,
   describeOutOfBand,
   healOutOfBand,
   injectOutOfBand,
-  unsupportedByPower,
+  requirePowerAction,
 } from '../undo/out-of-band.ts';
 
 export const powerOff = {
@@ -16,7 +16,7 @@ export const powerOff = {
 
   effect: ({ targets }) => ({ hostsDown: targets }),
 
-  unavailable: async (call) => (await unsupportedByPower('off')(call)) ?? lacksPing(call),
+  unavailable: async (call) => (await requirePowerAction('off')(call)) ?? whyObserverCannotPing(call),
 
   outside: (plan) =>
     describeOutOfBand(plan, ({ off, on }) => ({
@@ -26,15 +26,15 @@ export const powerOff = {
 
   inject: (call) => injectOutOfBand(call, (power) => power.off()),
 
-  evidence: onEachTarget(checkPowerState('off'), checkPing),
+  evidence: checkEachTarget(checkPowerState('off'), checkPingUnanswered),
 
-  remains: onEachTarget(checkPowerState('off')),
+  remains: checkEachTarget(checkPowerState('off')),
 
   heal: (call) => healOutOfBand(call, (power) => power.on()),
 } as const satisfies Fault;
 
-async function checkPing(call: FaultCall, target: string): Promise<Evidence> {
-  const { holds } = await checkNoAnswers(call, call.testbed.observer.name, [target]);
+async function checkPingUnanswered(call: FaultCall, target: string): Promise<Evidence> {
+  const { holds } = await checkNoPingReplies(call, call.testbed.observer.name, [target]);
   return {
     witness: 'ping from the observer',
     holds,
@@ -42,7 +42,7 @@ async function checkPing(call: FaultCall, target: string): Promise<Evidence> {
   };
 }
 
-async function lacksPing({ testbed }: FaultCall): Promise<string | undefined> {
+async function whyObserverCannotPing({ testbed }: FaultCall): Promise<string | undefined> {
   const { stdout } = await testbed.observer.run(['sh', '-c', 'command -v ping > /dev/null || echo missing']);
   return stdout.trim() === 'missing'
     ? 'the observer has no ping, which confirms that a host is off: install it'

@@ -1,21 +1,21 @@
 // This fault reboots a host. The fault is healed once the host has booted.
-import { rowOf } from '../../domain/facts.ts';
+import { distributionLayoutOf } from '../../domain/facts.ts';
 import type { Evidence } from '../../record/events.ts';
 import { asError } from '../../util/errors.ts';
 import { waitFor } from '../../util/wait.ts';
-import { type Fault, type FaultCall, onEachTarget } from '../fault.ts';
+import { type Fault, type FaultCall, checkEachTarget } from '../fault.ts';
 import {
   describeOutOfBand,
   healOutOfBand,
   injectOutOfBand,
-  unsupportedByPower,
+  requirePowerAction,
 } from '../undo/out-of-band.ts';
 
-const ORDERLY = 'orderly';
+const ORDERLY_SHUTDOWN = 'orderly';
 /**
  * The evidence check waits at least this long for the boot. For machines that boot slowly, the fault's time limit applies if it is longer.
  */
-const BOOTED_TIMEOUT_MS = 30_000;
+const MIN_BOOT_TIMEOUT_MS = 30_000;
 
 export const reboot = {
   name: 'reboot',
@@ -23,8 +23,8 @@ export const reboot = {
   parameters: {
     how: {
       summary: 'with a clean shutdown (orderly) or a short power cut (reset)',
-      default: ORDERLY,
-      values: [ORDERLY, 'reset'],
+      default: ORDERLY_SHUTDOWN,
+      values: [ORDERLY_SHUTDOWN, 'reset'],
     },
   },
 
@@ -32,7 +32,7 @@ export const reboot = {
     hostsDown: targets,
     hostsComeBack: targets,
     // In a clean shutdown keepalived releases the VIP, so the standby does not have to wait for missed VRRP adverts.
-    ...(params['how'] === ORDERLY && {
+    ...(params['how'] === ORDERLY_SHUTDOWN && {
       processesDown: targets.map((host) => ({
         host,
         process: 'keepalived' as const,
@@ -43,22 +43,22 @@ export const reboot = {
   }),
 
   unavailable(call) {
-    const { shutsDownOnlyBy } = rowOf(call.topology);
-    return call.params['how'] === ORDERLY && shutsDownOnlyBy
+    const { shutsDownOnlyBy } = distributionLayoutOf(call.topology);
+    return call.params['how'] === ORDERLY_SHUTDOWN && shutsDownOnlyBy
       ? Promise.resolve(`only ${shutsDownOnlyBy} shuts a host down cleanly; how=reset cuts its power instead`)
-      : unsupportedByPower('reboot')(call);
+      : requirePowerAction('reboot')(call);
   },
 
   outside: (plan) =>
     describeOutOfBand(plan, ({ off, on }) => ({
-      inject: plan.params['how'] === ORDERLY ? 'clean shutdown' : `short power cut: ${off}`,
+      inject: plan.params['how'] === ORDERLY_SHUTDOWN ? 'clean shutdown' : `short power cut: ${off}`,
       undo: `power on, immediately: ${on}; healing waits for its init system`,
     })),
 
   async inject(call) {
-    await Promise.all(call.targets.map((target) => leaveMarker(call, target)));
+    await Promise.all(call.targets.map((target) => writeBootMarker(call, target)));
     const injected = await injectOutOfBand(call, (power) =>
-      call.params['how'] === ORDERLY ? power.shutDown() : power.off(),
+      call.params['how'] === ORDERLY_SHUTDOWN ? power.shutDown() : power.off(),
     );
     // The power-on is not awaited, so that the scenario continues while the hosts boot. Healing switches the hosts on again and reports any
     // error.
@@ -71,33 +71,33 @@ export const reboot = {
     return injected;
   },
 
-  evidence: onEachTarget(checkRebooted),
+  evidence: checkEachTarget(checkRebooted),
 
   async heal(call) {
     await healOutOfBand(call, (power) => power.on());
     // The boot marker is still there if holdfast ended before the host rebooted.
     await Promise.all(
       call.targets.map((target) =>
-        call.testbed.host(target).run(['rm', '-f', markerOf(call)], { timeoutMs: 10_000 }),
+        call.testbed.host(target).run(['rm', '-f', bootMarkerPath(call)], { timeoutMs: 10_000 }),
       ),
     );
   },
 } as const satisfies Fault;
 
 /** Writes a marker file to /run. A reboot empties /run, so a missing marker proves the reboot. */
-async function leaveMarker(call: FaultCall, target: string): Promise<void> {
-  await call.testbed.host(target).upload(markerOf(call), 'of the boot before\n');
+async function writeBootMarker(call: FaultCall, target: string): Promise<void> {
+  await call.testbed.host(target).upload(bootMarkerPath(call), 'of the boot before\n');
 }
 
-function markerOf({ id }: FaultCall): string {
+function bootMarkerPath({ id }: FaultCall): string {
   return `/run/holdfast-${id}.boot`;
 }
 
 async function checkRebooted(call: FaultCall, target: string): Promise<Evidence> {
   const witness = `init of ${target}`;
-  const script = `[ -e ${markerOf(call)} ] && echo old || echo new; ps -o etimes= -p 1`;
+  const script = `[ -e ${bootMarkerPath(call)} ] && echo old || echo new; ps -o etimes= -p 1`;
   try {
-    const limit = { timeoutMs: Math.max(BOOTED_TIMEOUT_MS, call.limitMs), intervalMs: 100 };
+    const limit = { timeoutMs: Math.max(MIN_BOOT_TIMEOUT_MS, call.limitMs), intervalMs: 100 };
     return await waitFor(`reboot of ${target}`, limit, async () => {
       const { stdout } = await call.testbed.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
       const [boot = '', ageS = ''] = stdout.split('\n').map((line) => line.trim());

@@ -6,12 +6,12 @@ import { describe, expect, test } from 'vitest';
 import { TOPOLOGY } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
-import type { Plan } from '../../domain/topology/topology.ts';
+import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import { etcdDataLost } from '../etcd/etcd-data-lost.ts';
 import { etcdDefragment } from '../etcd/etcd-defragment.ts';
 import { etcdFull } from '../etcd/etcd-full.ts';
 import type { Fault, FaultCall, FaultParams } from '../fault.ts';
-import { completeParams } from '../parameters.ts';
+import { resolveFaultParams } from '../parameters.ts';
 import { clockStep } from './clock-step.ts';
 import { cpuHog } from './cpu-hog.ts';
 import { diskFull } from './disk-full.ts';
@@ -22,7 +22,7 @@ import { memoryPressure } from './memory-pressure.ts';
 const LIMIT = { timeout: 90_000 };
 const MEMBER = '10-10-103-96.node';
 const THIRD = '10-10-103-98.etcd';
-const THREE_ETCD: Plan = {
+const THREE_ETCD: DescribedTopology = {
   ...TOPOLOGY,
   hosts: [
     ...TOPOLOGY.hosts,
@@ -37,7 +37,7 @@ const THREE_ETCD: Plan = {
 };
 
 const TLS = { ca: '/pki/ca.crt', cert: '/pki/client.crt', key: '/pki/client.key' };
-const STATIC_PODS: Plan = {
+const STATIC_PODS: DescribedTopology = {
   ...TOPOLOGY,
   cluster: {
     ...{ isLab: false, kubernetesVersion: 'v1.34.3', apiPort: 6443, timers: {}, unknown: [] },
@@ -48,14 +48,14 @@ const STATIC_PODS: Plan = {
 };
 
 function scriptsOf(fault: Fault, given: FaultParams = {}, topology = TOPOLOGY): readonly [string, string] {
-  const params = completeParams(fault, given);
+  const params = resolveFaultParams(fault, given);
   const [only] = fault.scripts?.({ topology, targets: [MEMBER], params, id: 'fault-1' }) ?? [];
   if (!only) throw new Error(`${fault.name} has no action`);
   return [only.inject, only.undo];
 }
 
 describe('inject and undo scripts have valid syntax', () => {
-  test.each<[string, Fault, FaultParams, Plan]>([
+  test.each<[string, Fault, FaultParams, DescribedTopology]>([
     ['cpu-hog', cpuHog, { loops: 2 }, TOPOLOGY],
     ['memory-pressure', memoryPressure, {}, TOPOLOGY],
     ['memory-pressure that kills', memoryPressure, { kills: 'anybody' }, TOPOLOGY],
@@ -91,7 +91,7 @@ describe('a member that lost its data', () => {
     expect(inject).toContain('ETCD_INITIAL_CLUSTER_STATE="existing"');
   });
 
-  test.each<[string, readonly string[], Plan]>([
+  test.each<[string, readonly string[], DescribedTopology]>([
     ['does not run etcd', ['10-10-102-91.master'], TOPOLOGY],
     ['only one etcd member can lose its data at a time', [MEMBER, '10-10-103-97.node'], THREE_ETCD],
     ['etcd has only one member', [MEMBER], withoutMember('10-10-103-97.node')],
@@ -201,6 +201,6 @@ test('clock-step refuses to set the clock in a container', () => {
   expect(first).toContain('exit 1');
 });
 
-function withoutMember(name: string): Plan {
+function withoutMember(name: string): DescribedTopology {
   return { ...TOPOLOGY, hosts: TOPOLOGY.hosts.filter((host) => host.name !== name) };
 }

@@ -4,41 +4,41 @@
 // A host that is a container sees the cores and memory of the whole machine. Using them up would disturb all other hosts and the
 // measurements. Such a host therefore first limits its own root cgroup, and then uses up only what that limit allows.
 import type { Host } from '../../hosts/host.ts';
-import { setOwnLimit } from '../../hosts/own-limits.ts';
-import { IN_STAYING_POD } from '../../hosts/pod-access/host-access.ts';
-import { onEachTarget } from '../fault.ts';
-import { checkLoop } from '../process/process-evidence.ts';
-import { begunPath, CLUSTER_UNITS, stopUnit, UNDO_FOLDER } from '../undo/own-undo.ts';
+import { setCgroupLimitCommand } from '../../hosts/cgroup-limits.ts';
+import { IN_PERSISTENT_POD_TEST } from '../../hosts/pod-access/host-access.ts';
+import { checkEachTarget } from '../fault.ts';
+import { checkLoopUnitIsActive } from '../process/process-evidence.ts';
+import { injectionMarkerPath, CLUSTER_UNITS, stopUnitScript, UNDO_FOLDER } from '../undo/undo-script.ts';
 
 /** A shell condition that is true if the host is a container (systemd, "Container Interface"). */
 export const IN_CONTAINER = '[ -e /run/systemd/container ]';
 
-const GROUPS = '/sys/fs/cgroup';
+const CGROUP_ROOT = '/sys/fs/cgroup';
 
 /** A shell condition that is true if the host uses cgroup v2. */
-export const HAS_CGROUP_V2 = `[ -e ${GROUPS}/cgroup.controllers ]`;
+export const HAS_CGROUP_V2 = `[ -e ${CGROUP_ROOT}/cgroup.controllers ]`;
 
 /** The file of one cgroup setting in cgroup v1 and in v2, relative to /sys/fs/cgroup. */
-export interface Limit {
+export interface CgroupSetting {
   readonly v1: string;
   readonly v2: string;
 }
 
 /** The CPU quota is in microseconds per CFS period. The faults keep the default period of 100 ms. */
-export const CPU_QUOTA: Limit = { v1: 'cpu/cpu.cfs_quota_us', v2: 'cpu.max' };
-export const MEMORY_LIMIT: Limit = { v1: 'memory/memory.limit_in_bytes', v2: 'memory.max' };
+export const CPU_QUOTA: CgroupSetting = { v1: 'cpu/cpu.cfs_quota_us', v2: 'cpu.max' };
+export const MEMORY_LIMIT: CgroupSetting = { v1: 'memory/memory.limit_in_bytes', v2: 'memory.max' };
 
 /** Returns a shell word that expands to the path of the setting in the host's cgroup version. */
-export function fileOf({ v1, v2 }: Limit): string {
-  return `${GROUPS}/$(${HAS_CGROUP_V2} && echo ${v2} || echo ${v1})`;
+export function cgroupSettingPath({ v1, v2 }: CgroupSetting): string {
+  return `${CGROUP_ROOT}/$(${HAS_CGROUP_V2} && echo ${v2} || echo ${v1})`;
 }
 
 /** Returns the reason why a container host cannot change its own limit, or undefined if it can. The test writes the current value back. */
-export async function cannotLimit(host: Host, limit: Limit): Promise<string | undefined> {
-  const script = `file=${fileOf(limit)}
-if ${IN_STAYING_POD}; then echo "its commands run in a pod, which is kept apart from the other programs"
+export async function whyCannotSetCgroupLimit(host: Host, limit: CgroupSetting): Promise<string | undefined> {
+  const script = `file=${cgroupSettingPath(limit)}
+if ${IN_PERSISTENT_POD_TEST}; then echo "its commands run in a pod, which is kept apart from the other programs"
 elif ${IN_CONTAINER}; then
-  { now=$(cat "$file") && { ${setOwnLimit('"$file"', '"$now"')}; }; } 2> /dev/null ||
+  { now=$(cat "$file") && { ${setCgroupLimitCommand('"$file"', '"$now"')}; }; } 2> /dev/null ||
     echo "it cannot change $file, so the other hosts on the same machine would be affected too"
 fi`;
   const { stdout } = await host.run(['sh', '-c', script], { timeoutMs: 10_000 });
@@ -50,71 +50,73 @@ fi`;
  * Returns a shell script that saves the current limit and sets a new limit.
  * @param value a shell word that expands to the new limit
  */
-export function limitItself(limit: Limit, value: string, id: string): string {
-  return `file=${fileOf(limit)} value=${value}
-cat "$file" > ${keptLimit(id)}
-${setOwnLimit('"$file"', '"$value"')}`;
+export function setCgroupLimitScript(limit: CgroupSetting, value: string, id: string): string {
+  return `file=${cgroupSettingPath(limit)} value=${value}
+cat "$file" > ${savedLimitFile(id)}
+${setCgroupLimitCommand('"$file"', '"$value"')}`;
 }
 
 /** Returns an idempotent shell script that restores the limit that `setCgroupLimitScript` saved. */
-export function liftLimit(limit: Limit, id: string): string {
-  return `if [ -s ${keptLimit(id)} ]; then
-  file=${fileOf(limit)} value=$(cat ${keptLimit(id)})
-  ${setOwnLimit('"$file"', '"$value"')}
+export function restoreCgroupLimitScript(limit: CgroupSetting, id: string): string {
+  return `if [ -s ${savedLimitFile(id)} ]; then
+  file=${cgroupSettingPath(limit)} value=$(cat ${savedLimitFile(id)})
+  ${setCgroupLimitCommand('"$file"', '"$value"')}
 fi
-rm -f ${keptLimit(id)}`;
+rm -f ${savedLimitFile(id)}`;
 }
 
-function keptLimit(id: string): string {
+function savedLimitFile(id: string): string {
   return `${UNDO_FOLDER}/${id}.former-limit`;
 }
 
 /** Returns the path of the cgroup that the fault creates below the host's root cgroup (cgroup v1). */
-export function ownGroup(controller: string, id: string): string {
-  return `${GROUPS}/${controller}/holdfast-${id}`;
+export function faultCgroupPath(controller: string, id: string): string {
+  return `${CGROUP_ROOT}/${controller}/holdfast-${id}`;
 }
 
 /**
  * Returns an idempotent shell script that moves the remaining processes out of the fault's cgroup, and removes the cgroup.
  * @param to a shell word for the cgroup that receives the processes; the default is the root cgroup
  */
-export function removeGroup(controller: string, id: string, to = ''): string {
-  const group = ownGroup(controller, id);
+export function removeFaultCgroupScript(controller: string, id: string, to = ''): string {
+  const group = faultCgroupPath(controller, id);
   return `if [ -d ${group} ]; then
-  to=${GROUPS}/${controller}${to}
-  [ -d "$to" ] || to=${GROUPS}/${controller}
+  to=${CGROUP_ROOT}/${controller}${to}
+  [ -d "$to" ] || to=${CGROUP_ROOT}/${controller}
   for pid in $(cat ${group}/cgroup.procs); do echo $pid > "$to/cgroup.procs" || true; done
   for try in 1 2 3 4 5; do rmdir ${group} 2> /dev/null && break || sleep 0.2; done
 fi`;
 }
 
 /** Returns a shell command that runs `script` in a transient systemd unit. The script must not contain single quotes. */
-export function startHog(id: string, script: string): string {
+export function startHogScript(id: string, script: string): string {
   // Dollar signs are doubled, because systemd would expand them as variables (systemd.service(5), "Command lines").
   const shell = script.replaceAll('$', () => '$$');
-  return `systemd-run --quiet --unit=${hogUnit(id)} sh -c '${shell}'`;
+  return `systemd-run --quiet --unit=${hogUnitName(id)} sh -c '${shell}'`;
 }
 
 /** Returns an idempotent shell script that stops the hog's unit, and waits until all its processes have ended. */
-export function stopHog(id: string): string {
-  return `${stopUnit(hogUnit(id))}
-systemctl reset-failed ${hogUnit(id)} 2> /dev/null || true`;
+export function stopHogScript(id: string): string {
+  return `${stopUnitScript(hogUnitName(id))}
+systemctl reset-failed ${hogUnitName(id)} 2> /dev/null || true`;
 }
 
 /** A `Fault.remains` method that checks that the hog's unit is still active on each target. */
-export const checkHog = onEachTarget((call, target) => checkLoop(call, target, hogUnit(call.id)));
+export const checkHogIsRunning = checkEachTarget((call, target) =>
+  checkLoopUnitIsActive(call, target, hogUnitName(call.id)),
+);
 
 /** Returns a shell command that prints the process ids of the hog, one per line. */
-export function hogPids(id: string): string {
-  const group = `${hogGroup(id)}/cgroup.procs`;
-  return `cat ${GROUPS}/systemd/${group} 2> /dev/null || cat ${GROUPS}/${group}`;
+export function printHogPidsCommand(id: string): string {
+  const group = `${hogCgroup(id)}/cgroup.procs`;
+  return `cat ${CGROUP_ROOT}/systemd/${group} 2> /dev/null || cat ${CGROUP_ROOT}/${group}`;
 }
 
-export function hogGroup(id: string): string {
-  return `system.slice/${hogUnit(id)}.service`;
+export function hogCgroup(id: string): string {
+  return `system.slice/${hogUnitName(id)}.service`;
 }
 
-function hogUnit(id: string): string {
+function hogUnitName(id: string): string {
   return `holdfast-hog-${id}`;
 }
 
@@ -122,10 +124,10 @@ function hogUnit(id: string): string {
  * Returns an idempotent shell script that restarts the cluster's units that failed too often for systemd to retry (systemd.unit(5),
  * StartLimitBurst). Units that had already failed before the fault are left alone.
  */
-export function reviveUnits(id: string): string {
+export function restartFailedUnitsScript(id: string): string {
   return `revived=true
 for unit in ${CLUSTER_UNITS.join(' ')}; do
-  if systemctl is-failed --quiet $unit && ! grep -qx $unit.service ${begunPath(id)}; then
+  if systemctl is-failed --quiet $unit && ! grep -qx $unit.service ${injectionMarkerPath(id)}; then
     systemctl reset-failed $unit || true
     systemctl start --no-block $unit || revived=false
   fi

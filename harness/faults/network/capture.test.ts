@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
 import { LocalHost } from '../../hosts/local-host.ts';
-import { letTimePass } from '../../util/wait.ts';
-import { captureWhile } from './capture.ts';
+import { sleepFor } from '../../util/wait.ts';
+import { capturePacketsWhile } from './capture.ts';
 
 const WANTED = { address: '127.0.0.1', filter: 'icmp' };
 
@@ -23,23 +23,23 @@ const slowToStart = (wire: string): string =>
 
 test('packets are sent when a capture that is slow to start listens', async () => {
   const { host, wire } = hostWith(slowToStart);
-  const lines = await captureWhile(host, WANTED, async () => {
+  const lines = await capturePacketsWhile(host, WANTED, async () => {
     appendFileSync(wire, 'proto ICMP\n');
-    await letTimePass(1_000);
+    await sleepFor(1_000);
   });
   expect(lines).toContain('proto ICMP');
 });
 
 test('a sender that fails ends the capture with its error', async () => {
   const { host } = hostWith(slowToStart);
-  await expect(captureWhile(host, WANTED, () => Promise.reject(new Error('no socat')))).rejects.toThrow(
-    'no socat',
-  );
+  await expect(
+    capturePacketsWhile(host, WANTED, () => Promise.reject(new Error('no socat'))),
+  ).rejects.toThrow('no socat');
 });
 
 test('a capture that does not start is an error, not one without packets', async () => {
   const { host } = hostWith(() => 'echo "lo: Operation not permitted" >&2\nexit 1');
-  await expect(captureWhile(host, WANTED, () => Promise.resolve())).rejects.toThrow(
+  await expect(capturePacketsWhile(host, WANTED, () => Promise.resolve())).rejects.toThrow(
     'tcpdump did not start on here: lo: Operation not permitted',
   );
 });

@@ -1,10 +1,10 @@
 // Packet captures with tcpdump, which show as evidence which packets reach a host.
 import type { Host } from '../../hosts/host.ts';
 import { asError } from '../../util/errors.ts';
-import { findDevice } from './network-rules.ts';
+import { requireDeviceScript } from './network-rules.ts';
 
 /** tcpdump stops after this time, even if holdfast is no longer running. */
-const MOST_S = 15;
+const MAX_CAPTURE_S = 15;
 
 /**
  * Captures packets on a host while `send` runs.
@@ -12,13 +12,13 @@ const MOST_S = 15;
  * @param send called once tcpdump is listening, which takes a while on a busy host; the capture ends when `send` finishes
  * @returns the output lines of `tcpdump -v`
  */
-export async function captureWhile(
+export async function capturePacketsWhile(
   host: Host,
   { address, filter }: { readonly address: string; readonly filter: string },
   send: () => Promise<unknown>,
 ): Promise<readonly string[]> {
-  const script = `${findDevice(address)}
-exec timeout ${MOST_S} tcpdump -Z root -n -v -l --immediate-mode -i "$device" '${filter}' 2>&1 < /dev/null`;
+  const script = `${requireDeviceScript(address)}
+exec timeout ${MAX_CAPTURE_S} tcpdump -Z root -n -v -l --immediate-mode -i "$device" '${filter}' 2>&1 < /dev/null`;
   const stream = await host.stream(['sh', '-c', script]);
   const lines: string[] = [];
   let sent: Promise<Error | undefined> | undefined;

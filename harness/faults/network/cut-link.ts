@@ -1,18 +1,24 @@
 // This fault cuts the links between two groups of hosts, or only some TCP ports on those links. For example, it cuts control-plane nodes
 // off from etcd.
-import { inUrl } from '../../domain/facts.ts';
-import { hostsMeant } from '../../domain/topology/hosts-meant.ts';
+import { bracketIfIpv6 } from '../../domain/facts.ts';
+import { resolveHostList } from '../../domain/topology/host-lists.ts';
 import type { Evidence } from '../../record/events.ts';
 import { UsageError } from '../../util/errors.ts';
-import { type FaultCall, type FaultPlan, impaired } from '../fault.ts';
-import { type Cut, cutFault, cutsBetween, cutsInEffect, DIRECTION_PARAMETER } from './network-cuts.ts';
+import { type FaultCall, type FaultPlan, impairedEffect } from '../fault.ts';
+import {
+  type LinkCut,
+  defineCutFault,
+  cutsBetween,
+  effectOfCuts,
+  DIRECTION_PARAMETER,
+} from './network-cuts.ts';
 import { runningHosts } from './network-evidence.ts';
-import { addressOf, ownTargets } from './network-hosts.ts';
+import { hostAddress, networkFaultTargets } from './network-hosts.ts';
 
-const NEEDS_CURL =
+const REQUIRE_CURL_SCRIPT =
   'command -v curl > /dev/null || { echo "it has no curl to try the ports with" >&2; exit 127; }';
 
-export const cutLink = cutFault({
+export const cutLink = defineCutFault({
   name: 'cut-link',
   summary: 'Cuts the links between the targets and other hosts, or only some TCP ports on these links.',
   parameters: {
@@ -25,32 +31,32 @@ export const cutLink = cutFault({
       default: '',
     },
   },
-  cuts: cutsOf,
+  cuts: linkCutsOf,
   only: (plan) =>
-    portsOf(plan).length === 0 ? undefined : `-p tcp -m multiport --ports ${portsOf(plan).join(',')}`,
+    portsToCut(plan).length === 0 ? undefined : `-p tcp -m multiport --ports ${portsToCut(plan).join(',')}`,
   effect: (plan) => {
-    const ports = portsOf(plan);
-    if (ports.length === 0) return cutsInEffect(cutsOf(plan));
+    const ports = portsToCut(plan);
+    if (ports.length === 0) return effectOfCuts(linkCutsOf(plan));
     // The model understands cuts of etcd's ports only, so the targets count as impaired.
-    const by = `TCP traffic with ${othersOf(plan).join(', ')} is lost on port ${ports.join(', ')}`;
-    const portCuts = plan.targets.flatMap((from) => othersOf(plan).map((to) => ({ from, to, ports })));
-    return { ...impaired(ownTargets(plan), by), portCuts };
+    const by = `TCP traffic with ${peerHostsOf(plan).join(', ')} is lost on port ${ports.join(', ')}`;
+    const portCuts = plan.targets.flatMap((from) => peerHostsOf(plan).map((to) => ({ from, to, ports })));
+    return { ...impairedEffect(networkFaultTargets(plan), by), portCuts };
   },
-  witnesses: (call) => (portsOf(call).length === 0 ? undefined : checkConnections(call)),
+  witnesses: (call) => (portsToCut(call).length === 0 ? undefined : checkConnectionsFail(call)),
 });
 
-function cutsOf(plan: FaultPlan): readonly Cut[] {
-  const cuts = cutsBetween(ownTargets(plan), othersOf(plan), plan.params['direction']);
+function linkCutsOf(plan: FaultPlan): readonly LinkCut[] {
+  const cuts = cutsBetween(networkFaultTargets(plan), peerHostsOf(plan), plan.params['direction']);
   if (cuts.length > 0) return cuts;
   throw new UsageError('cut-link has no link to cut: "to" names only the targets themselves');
 }
 
-function othersOf({ topology, params }: FaultPlan): readonly string[] {
-  return hostsMeant(topology, String(params['to']));
+function peerHostsOf({ topology, params }: FaultPlan): readonly string[] {
+  return resolveHostList(topology, String(params['to']));
 }
 
 /** @throws UsageError for an invalid port */
-function portsOf({ params }: FaultPlan): readonly number[] {
+function portsToCut({ params }: FaultPlan): readonly number[] {
   const text = String(params['ports']);
   if (text === '') return [];
   return text.split(',').map((part) => {
@@ -63,20 +69,20 @@ function portsOf({ params }: FaultPlan): readonly number[] {
 }
 
 /** Tries to connect from the sending end of every cut. A TCP connection fails no matter which direction is cut. */
-async function checkConnections(call: FaultCall): Promise<readonly Evidence[]> {
-  const senders = await runningHosts(call, [...new Set(cutsOf(call).map(({ from }) => from))]);
-  return Promise.all(senders.map((host) => checkConnectionsFrom(call, host)));
+async function checkConnectionsFail(call: FaultCall): Promise<readonly Evidence[]> {
+  const senders = await runningHosts(call, [...new Set(linkCutsOf(call).map(({ from }) => from))]);
+  return Promise.all(senders.map((host) => checkConnectionsFailFrom(call, host)));
 }
 
-async function checkConnectionsFrom(call: FaultCall, host: string): Promise<Evidence> {
+async function checkConnectionsFailFrom(call: FaultCall, host: string): Promise<Evidence> {
   const { testbed, topology } = call;
-  const others = [...new Set(cutsOf(call).flatMap(({ from, to }) => (from === host ? [to] : [])))];
-  const ends = others.flatMap((other) => portsOf(call).map((port) => ({ other, port })));
+  const others = [...new Set(linkCutsOf(call).flatMap(({ from, to }) => (from === host ? [to] : [])))];
+  const ends = others.flatMap((other) => portsToCut(call).map((port) => ({ other, port })));
   const tries = ends.map(({ other, port }) => {
-    const url = `http://${inUrl(addressOf(topology, other))}:${port}`;
+    const url = `http://${bracketIfIpv6(hostAddress(topology, other))}:${port}`;
     return `echo "${other}:${port} $(curl -s --noproxy '*' -m 1 -o /dev/null -w '%{time_connect}' ${url})" &`;
   });
-  const argv = ['sh', '-c', [NEEDS_CURL, ...tries, 'wait'].join('\n')];
+  const argv = ['sh', '-c', [REQUIRE_CURL_SCRIPT, ...tries, 'wait'].join('\n')];
   const { stdout } = await testbed.host(host).run(argv, { timeoutMs: 10_000 });
   // curl reports a connect time of zero if it could not connect.
   const connected = [...stdout.matchAll(/^(\S+) (.*)$/gm)].flatMap(([, end = '', time = '']) =>

@@ -1,19 +1,19 @@
 // This fault takes a host's link down and up repeatedly, with a loop that runs on the host.
 import type { Evidence } from '../../record/events.ts';
-import { type FaultCall, type FaultPlan, impaired, onEachTarget } from '../fault.ts';
-import { checkLoop } from '../process/process-evidence.ts';
-import { onHosts } from '../undo/on-host.ts';
-import { independently, stopUnit } from '../undo/own-undo.ts';
-import { checkPingsMissed, PING_INTERVAL_MS, refusalOf } from './network-evidence.ts';
-import { addressOf, ownTargets } from './network-hosts.ts';
-import { findInterface, isolation, isolationRehearsal } from './network-isolation.ts';
-import { tryClearing, type Way } from './network-rules.ts';
-import { OWN_CONNECTION_AS_FOUND } from './own-connection.ts';
+import { type FaultCall, type FaultPlan, impairedEffect, checkEachTarget } from '../fault.ts';
+import { checkLoopUnitIsActive } from '../process/process-evidence.ts';
+import { defineHostFault } from '../undo/on-host.ts';
+import { independentSteps, stopUnitScript } from '../undo/undo-script.ts';
+import { checkSomePingsLost, PING_INTERVAL_MS, whyNetworkFaultUnsupported } from './network-evidence.ts';
+import { hostAddress, networkFaultTargets } from './network-hosts.ts';
+import { findInterfaceScript, isolationScripts, isolationSupportTest } from './network-isolation.ts';
+import { testChainRemovalScript, type PacketDirection } from './network-rules.ts';
+import { SSH_VARIABLE_ASSIGNMENTS } from './ssh-connection.ts';
 
-const PINGS_MOST = 10;
-const BOTH_WAYS: readonly Way[] = ['in', 'out'];
+const MAX_PING_COUNT = 10;
+const BOTH_DIRECTIONS: readonly PacketDirection[] = ['in', 'out'];
 
-export const flapLink = onHosts({
+export const flapLink = defineHostFault({
   name: 'flap-link',
   summary: "Takes a host's network link down and up repeatedly.",
   parameters: {
@@ -26,19 +26,20 @@ export const flapLink = onHosts({
     onS: { summary: 'seconds that the link is up in each cycle', default: 5, min: 0.5, max: 60 },
   },
   effect: (plan) => {
-    const by = `its link is down for ${secondsOf(plan).offS} s out of every ${secondsOf(plan).offS + secondsOf(plan).onS} s`;
-    return impaired(ownTargets(plan), by);
+    const by = `its link is down for ${flapDurationsOf(plan).offS} s out of every ${flapDurationsOf(plan).offS + flapDurationsOf(plan).onS} s`;
+    return impairedEffect(networkFaultTargets(plan), by);
   },
   replacesQueue: () => true,
-  unavailable: (call) => refusalOf(call, call.targets, isolationRehearsal(call, BOTH_WAYS)),
+  unavailable: (call) =>
+    whyNetworkFaultUnsupported(call, call.targets, isolationSupportTest(call, BOTH_DIRECTIONS)),
   scripts: (plan) => {
-    const { lay, clear } = isolation(plan.id, BOTH_WAYS);
-    const { onS, offS } = secondsOf(plan);
+    const { lay, clear } = isolationScripts(plan.id, BOTH_DIRECTIONS);
+    const { onS, offS } = flapDurationsOf(plan);
     return plan.targets.map((host) => ({
       host,
-      inject: `${findInterface(plan, host)}
+      inject: `${findInterfaceScript(plan, host)}
 { cat <<FOUND
-device='$device' ${OWN_CONNECTION_AS_FOUND}
+device='$device' ${SSH_VARIABLE_ASSIGNMENTS}
 FOUND
 cat <<'LOOP'
 while :; do
@@ -48,39 +49,42 @@ ${clear}
 sleep ${onS}
 done
 LOOP
-} > ${loopFile(plan.id)}
-systemd-run --quiet --unit=${loopUnit(plan.id)} sh -eu ${loopFile(plan.id)}`,
+} > ${flapScriptPath(plan.id)}
+systemd-run --quiet --unit=${flapUnitName(plan.id)} sh -eu ${flapScriptPath(plan.id)}`,
       // The undo stops the loop first, because the loop would add the drop rules again.
-      undo: independently(
-        `${stopUnit(loopUnit(plan.id))}
-systemctl reset-failed ${loopUnit(plan.id)} 2> /dev/null || true
-rm -f ${loopFile(plan.id)}`,
+      undo: independentSteps(
+        `${stopUnitScript(flapUnitName(plan.id))}
+systemctl reset-failed ${flapUnitName(plan.id)} 2> /dev/null || true
+rm -f ${flapScriptPath(plan.id)}`,
         clear,
       ),
-      trial: tryClearing(plan.id),
+      trial: testChainRemovalScript(plan.id),
     }));
   },
-  evidence: onEachTarget((call, target) => checkLoop(call, target, loopUnit(call.id)), checkInterrupted),
+  evidence: checkEachTarget(
+    (call, target) => checkLoopUnitIsActive(call, target, flapUnitName(call.id)),
+    checkLinkInterrupted,
+  ),
 
-  remains: onEachTarget((call, target) => checkLoop(call, target, loopUnit(call.id))),
+  remains: checkEachTarget((call, target) => checkLoopUnitIsActive(call, target, flapUnitName(call.id))),
 });
 
-function secondsOf({ params }: FaultPlan): { readonly onS: number; readonly offS: number } {
+function flapDurationsOf({ params }: FaultPlan): { readonly onS: number; readonly offS: number } {
   return { onS: Number(params['onS']), offS: Number(params['offS']) };
 }
 
-function loopUnit(id: string): string {
+function flapUnitName(id: string): string {
   return `holdfast-flap-${id}`;
 }
 
-function loopFile(id: string): string {
+function flapScriptPath(id: string): string {
   return `/run/holdfast-${id}.loop`;
 }
 
 /** Pings the host for up to two seconds, starting just after the link went down, and expects at least one lost ping. */
-function checkInterrupted(call: FaultCall, host: string): Promise<Evidence> {
-  const { offS, onS } = secondsOf(call);
-  const count = Math.min(PINGS_MOST, Math.ceil(((offS + onS) * 1000) / PING_INTERVAL_MS));
-  const target = { name: host, address: addressOf(call.topology, host) };
-  return checkPingsMissed(call.testbed.observer, target, count);
+function checkLinkInterrupted(call: FaultCall, host: string): Promise<Evidence> {
+  const { offS, onS } = flapDurationsOf(call);
+  const count = Math.min(MAX_PING_COUNT, Math.ceil(((offS + onS) * 1000) / PING_INTERVAL_MS));
+  const target = { name: host, address: hostAddress(call.topology, host) };
+  return checkSomePingsLost(call.testbed.observer, target, count);
 }

@@ -8,7 +8,7 @@
  * The list omits what other programs restore: dynamic addresses and routes from router advertisements, and addresses that keepalived or
  * kube-vip may have moved to another host. Those two programs add IPv6 addresses with `nodad` or as /128.
  */
-const LIST_NETWORK = `list_network() {
+const LIST_NETWORK_SHELL_FUNCTION = `list_network() {
   floating=no
   for manager in keepalived kube-vip; do ! pgrep -x $manager > /dev/null || floating=yes; done
   for one in $devices; do
@@ -38,14 +38,14 @@ const LIST_NETWORK = `list_network() {
 }`;
 
 /** The file is in /run, because a reboot configures the interface anyway. */
-function keptNetwork(id: string): string {
+function savedNetworkConfigFile(id: string): string {
   return `/run/holdfast-${id}.network`;
 }
 
 /** Returns a shell script that saves the network configuration of $device. The file is renamed into place, so it is never incomplete. */
-export function keepNetwork(id: string): string {
-  const file = keptNetwork(id);
-  return `${LIST_NETWORK}
+export function saveNetworkConfigScript(id: string): string {
+  const file = savedNetworkConfigFile(id);
+  return `${LIST_NETWORK_SHELL_FUNCTION}
 vlans=$(ip -d -o link show type vlan | awk -v device="$device" 'BEGIN { on[device] = 1 }
   { split($2, names, /[@:]/); if (names[2] in on) { on[names[1]] = 1; print names[1], $3 } }')
 devices="$device $(echo "$vlans" | awk '{ print $1 }' | tr '\\n' ' ')"
@@ -62,10 +62,10 @@ mv ${file}.new ${file}`;
  * Returns an idempotent shell script that brings the interface up and restores its configuration. The script retries, because a route with
  * a source address can be added only after duplicate address detection. It skips routes whose source address has moved to another host.
  */
-export function restoreNetwork(id: string): string {
-  const file = keptNetwork(id);
+export function restoreNetworkConfigScript(id: string): string {
+  const file = savedNetworkConfigFile(id);
   return `if [ -e ${file} ]; then
-  ${LIST_NETWORK}
+  ${LIST_NETWORK_SHELL_FUNCTION}
   devices=$(sed -n 's/^devices //p' ${file})
   ip link set dev "$(sed -n 's/^device //p' ${file})" up
   for vlan in $(sed -n 's/^down //p' ${file}); do ip link set dev "$vlan" down || true; done

@@ -1,44 +1,51 @@
 // This fault drops all packets of a host, in one direction or both. The interface stays up, so the host does not notice that it is cut off.
-import { type FaultPlan, onEachTarget } from '../fault.ts';
-import { onHosts } from '../undo/on-host.ts';
+import { type FaultPlan, checkEachTarget } from '../fault.ts';
+import { defineHostFault } from '../undo/on-host.ts';
 import {
-  type Cut,
+  type LinkCut,
   cutsBetween,
-  cutsInEffect,
+  effectOfCuts,
   DIRECTION_PARAMETER,
-  pingsAlong,
-  waysOf,
+  checkPingsAcrossCuts,
+  directionsOf,
 } from './network-cuts.ts';
-import { checkDropCounters, refusalOf } from './network-evidence.ts';
-import { machinesOf, ownTargets } from './network-hosts.ts';
-import { findInterface, isolation, isolationRehearsal } from './network-isolation.ts';
-import { tryClearing } from './network-rules.ts';
+import { checkDropCounters, whyNetworkFaultUnsupported } from './network-evidence.ts';
+import { hostAndObserverNames, networkFaultTargets } from './network-hosts.ts';
+import { findInterfaceScript, isolationScripts, isolationSupportTest } from './network-isolation.ts';
+import { testChainRemovalScript } from './network-rules.ts';
 
-export const isolateHost = onHosts({
+export const isolateHost = defineHostFault({
   name: 'isolate-host',
   summary: 'Cuts a running host off from all other hosts and from the observer.',
   parameters: { direction: DIRECTION_PARAMETER },
-  effect: (plan) => cutsInEffect(cutsOf(plan)),
-  replacesQueue: (plan) => waysOf(plan).includes('out'),
-  unavailable: (call) => refusalOf(call, call.targets, isolationRehearsal(call, waysOf(call))),
+  effect: (plan) => effectOfCuts(isolationCutsOf(plan)),
+  replacesQueue: (plan) => directionsOf(plan).includes('out'),
+  unavailable: (call) =>
+    whyNetworkFaultUnsupported(call, call.targets, isolationSupportTest(call, directionsOf(call))),
   scripts: (plan) => {
-    const { lay, clear } = isolation(plan.id, waysOf(plan));
+    const { lay, clear } = isolationScripts(plan.id, directionsOf(plan));
     return plan.targets.map((host) => ({
       host,
-      inject: `${findInterface(plan, host)}\n${lay}`,
+      inject: `${findInterfaceScript(plan, host)}\n${lay}`,
       undo: clear,
-      trial: tryClearing(plan.id),
+      trial: testChainRemovalScript(plan.id),
     }));
   },
   evidence: async (call) => {
-    const pings = await pingsAlong(call, cutsOf(call));
-    const rules = await Promise.all(call.targets.map((host) => checkDropCounters(call, host, waysOf(call))));
+    const pings = await checkPingsAcrossCuts(call, isolationCutsOf(call));
+    const rules = await Promise.all(
+      call.targets.map((host) => checkDropCounters(call, host, directionsOf(call))),
+    );
     return [...rules, ...pings];
   },
 
-  remains: onEachTarget((call, host) => checkDropCounters(call, host, waysOf(call))),
+  remains: checkEachTarget((call, host) => checkDropCounters(call, host, directionsOf(call))),
 });
 
-function cutsOf(plan: FaultPlan): readonly Cut[] {
-  return cutsBetween(ownTargets(plan), machinesOf(plan.topology), plan.params['direction']);
+function isolationCutsOf(plan: FaultPlan): readonly LinkCut[] {
+  return cutsBetween(
+    networkFaultTargets(plan),
+    hostAndObserverNames(plan.topology),
+    plan.params['direction'],
+  );
 }

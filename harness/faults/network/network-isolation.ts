@@ -1,33 +1,33 @@
 // Scripts that drop all traffic on a host's interface, in one direction or both, without the host noticing.
 import { hasVipHolder } from '../../domain/facts.ts';
 import type { FaultPlan } from '../fault.ts';
-import { independently } from '../undo/own-undo.ts';
-import type { Rehearsal } from './network-evidence.ts';
-import { addressOf } from './network-hosts.ts';
-import { clearQueue, layQueue, queueRehearsal } from './network-queues.ts';
+import { independentSteps } from '../undo/undo-script.ts';
+import type { NetworkSupportTest } from './network-evidence.ts';
+import { hostAddress } from './network-hosts.ts';
+import { removeQdiscScript, addQdiscScript, qdiscSupportTest } from './network-queues.ts';
 import {
-  clearArpDrops,
-  clearDrops,
-  type Drop,
-  findDevice,
-  layArpDrops,
-  layDrops,
+  removeArpDropRulesScript,
+  removeDropRulesScript,
+  type DropRule,
+  requireDeviceScript,
+  addArpDropRulesScript,
+  addDropRulesScript,
   REQUIRE_ARP_TABLES,
-  type Way,
+  type PacketDirection,
 } from './network-rules.ts';
-import { FIND_OWN_CONNECTION } from './own-connection.ts';
+import { FIND_SSH_CONNECTION } from './ssh-connection.ts';
 
 /**
  * Returns a shell script that finds the host's interface, and the SSH connection that the fault must let through. Drop rules and qdiscs
  * need both.
  */
-export function findInterface({ topology }: FaultPlan, host: string): string {
-  return `${findDevice(addressOf(topology, host))}\n${FIND_OWN_CONNECTION}`;
+export function findInterfaceScript({ topology }: FaultPlan, host: string): string {
+  return `${requireDeviceScript(hostAddress(topology, host))}\n${FIND_SSH_CONNECTION}`;
 }
 
 /** Returns rules that drop the packets that pass the host's interface. `match` restricts the rules to some packets. */
-export function dropsOnInterface(ways: readonly Way[], match = ''): readonly Drop[] {
-  return ways.map((way) => ({ way, match: `${way === 'in' ? '-i' : '-o'} $device${match}` }));
+export function interfaceDropRules(directions: readonly PacketDirection[], match = ''): readonly DropRule[] {
+  return directions.map((way) => ({ way, match: `${way === 'in' ? '-i' : '-o'} $device${match}` }));
 }
 
 /**
@@ -37,26 +37,29 @@ export function dropsOnInterface(ways: readonly Way[], match = ''): readonly Dro
  * Outgoing traffic is also dropped by a qdisc, because keepalived sends gratuitous ARP through a packet socket, which bypasses all ARP and
  * IP rules. Without the qdisc, an isolated standby would keep attracting the clients of the VIP.
  */
-export function isolation(
+export function isolationScripts(
   id: string,
-  ways: readonly Way[],
+  directions: readonly PacketDirection[],
 ): { readonly lay: string; readonly clear: string } {
-  const drops = dropsOnInterface(ways);
+  const drops = interfaceDropRules(directions);
   return {
     lay: [
-      ...(ways.includes('out') ? [layQueue(id, DROPS_ALL)] : []),
-      layArpDrops(id, drops),
-      layDrops(id, drops),
+      ...(directions.includes('out') ? [addQdiscScript(id, DROP_ALL_QDISC)] : []),
+      addArpDropRulesScript(id, drops),
+      addDropRulesScript(id, drops),
     ].join('\n'),
-    clear: independently(clearQueue(id), clearDrops(id), clearArpDrops(id)),
+    clear: independentSteps(removeQdiscScript(id), removeDropRulesScript(id), removeArpDropRulesScript(id)),
   };
 }
 
-const DROPS_ALL = 'pfifo limit 0';
+const DROP_ALL_QDISC = 'pfifo limit 0';
 
 /** ARP tables are required only if no outgoing traffic is dropped, because otherwise the qdisc stops outgoing ARP. */
-export function isolationRehearsal({ topology }: FaultPlan, ways: readonly Way[]): Rehearsal {
-  const queue = ways.includes('out') ? queueRehearsal(DROPS_ALL) : undefined;
+export function isolationSupportTest(
+  { topology }: FaultPlan,
+  directions: readonly PacketDirection[],
+): NetworkSupportTest {
+  const queue = directions.includes('out') ? qdiscSupportTest(DROP_ALL_QDISC) : undefined;
   return {
     look: queue?.look ?? '',
     attempt: `iptables -t mangle -A INPUT -i lo -j DROP

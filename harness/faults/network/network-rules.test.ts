@@ -1,16 +1,22 @@
 // test/hosts/hostile.test.ts adds, counts and removes real rules.
 import { describe, expect, test } from 'vitest';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
-import { chainOf, clearDrops, findDevice, layDrops, RULE_FUNCTIONS } from './network-rules.ts';
+import {
+  faultChainName,
+  removeDropRulesScript,
+  requireDeviceScript,
+  addDropRulesScript,
+  MAC_MATCH_SHELL_FUNCTIONS,
+} from './network-rules.ts';
 
 const ID = 'isolate-host-0a1b2c3d';
-const IN = chainOf(ID, 'in');
-const OUT = chainOf(ID, 'out');
+const IN = faultChainName(ID, 'in');
+const OUT = faultChainName(ID, 'out');
 
 describe('the chains of a fault', () => {
   test('have valid, unique names', () => {
     const names = [ID, 'soak-of-a-very-long-name-with-many-words-1', 'isolate-host-0a1b2c3e'].flatMap(
-      (id) => [chainOf(id, 'in'), chainOf(id, 'out')],
+      (id) => [faultChainName(id, 'in'), faultChainName(id, 'out')],
     );
     expect(names.every((name) => name.length <= 28)).toBe(true);
     expect(new Set(names).size).toBe(6);
@@ -19,7 +25,7 @@ describe('the chains of a fault', () => {
   test('are added atomically, without touching other chains', () => {
     const { folder, program, shell } = workbench();
     program('iptables-restore', `cat >> ${folder}/asked`);
-    const { status, asked } = shell(layDrops(ID, [{ way: 'out', match: '-p 112' }]));
+    const { status, asked } = shell(addDropRulesScript(ID, [{ way: 'out', match: '-p 112' }]));
     expect(status).toBe(0);
     expect(asked).toEqual([
       'iptables-restore -w --noflush',
@@ -42,7 +48,7 @@ describe('the chains of a fault', () => {
     const drops = ['10.10.102.92', '10.10.102.93'].map(
       (address) => ({ way: 'in', match: `$(from_link ${address})` }) as const,
     );
-    const { asked } = shell(`${RULE_FUNCTIONS}\n${layDrops(ID, drops)}`);
+    const { asked } = shell(`${MAC_MATCH_SHELL_FUNCTIONS}\n${addDropRulesScript(ID, drops)}`);
     expect(asked).toContain(`-A ${IN} -m mac --mac-source 02:42:0a:0a:66:5c -j DROP`);
     expect(asked).toContain(`-A ${IN} -s 10.10.102.93 -j DROP`);
   });
@@ -50,7 +56,7 @@ describe('the chains of a fault', () => {
   test('make the undo fail if they cannot be removed, after it has tried everything', () => {
     const { program, shell } = workbench();
     program('iptables', 'echo "Permission denied"; exit 4');
-    const { status, asked } = shell(clearDrops(ID));
+    const { status, asked } = shell(removeDropRulesScript(ID));
     expect(status).not.toBe(0);
     expect(asked).toEqual(
       expect.arrayContaining(
@@ -63,5 +69,5 @@ describe('the chains of a fault', () => {
 test('findDevice fails if no interface has the address', () => {
   const { program, shell } = workbench();
   program('ip', '');
-  expect(shell(findDevice('10.10.102.91')).status).toBe(1);
+  expect(shell(requireDeviceScript('10.10.102.91')).status).toBe(1);
 });

@@ -6,8 +6,8 @@ import { TOPOLOGY } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
 import { UsageError } from '../../util/errors.ts';
-import type { Fault, FaultCall, FaultParams, FaultPlan, HostAction } from '../fault.ts';
-import { completeParams } from '../parameters.ts';
+import type { Fault, FaultCall, FaultParams, FaultPlan, HostFaultScripts } from '../fault.ts';
+import { resolveFaultParams } from '../parameters.ts';
 import { bandwidth } from './bandwidth.ts';
 import { cutLink } from './cut-link.ts';
 import { delay } from './delay.ts';
@@ -28,10 +28,14 @@ function planOf(
   targets: readonly string[],
   given: FaultParams,
 ): FaultPlan & { readonly id: string } {
-  return { topology: TOPOLOGY, targets, params: completeParams(fault, given), id: 'fault-1' };
+  return { topology: TOPOLOGY, targets, params: resolveFaultParams(fault, given), id: 'fault-1' };
 }
 
-function actionsOf(fault: Fault, targets: readonly string[], given: FaultParams = {}): readonly HostAction[] {
+function actionsOf(
+  fault: Fault,
+  targets: readonly string[],
+  given: FaultParams = {},
+): readonly HostFaultScripts[] {
   return fault.scripts?.(planOf(fault, targets, given)) ?? [];
 }
 

@@ -4,7 +4,7 @@ import { TOPOLOGY } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { hostsWithRole } from '../../domain/description.ts';
 import { UsageError } from '../../util/errors.ts';
 import type { FaultParams } from '../fault.ts';
-import { completeParams } from '../parameters.ts';
+import { resolveFaultParams } from '../parameters.ts';
 import { partition } from './partition.ts';
 
 const ALL = TOPOLOGY.hosts.map(({ name }) => name);
@@ -15,7 +15,7 @@ function openLinks(targets: readonly string[], params: FaultParams): string[] {
   const { cuts = [] } = partition.effect({
     topology: TOPOLOGY,
     targets,
-    params: completeParams(partition, params),
+    params: resolveFaultParams(partition, params),
   });
   return targets.flatMap((from, one) =>
     targets.flatMap((to, other) =>
@@ -60,7 +60,7 @@ describe('a partition', () => {
         const plan = {
           topology: { ...TOPOLOGY, hosts },
           targets,
-          params: completeParams(partition, { shape: 'ring' }),
+          params: resolveFaultParams(partition, { shape: 'ring' }),
         };
         const { cuts = [] } = partition.effect(plan);
         const groups = targets.map((to) =>

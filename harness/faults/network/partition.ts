@@ -1,12 +1,12 @@
 // This fault splits hosts into sides that cannot reach each other. A host that is on no side still reaches all other hosts.
-import { hostsMeant } from '../../domain/topology/hosts-meant.ts';
+import { resolveHostList } from '../../domain/topology/host-lists.ts';
 import { UsageError } from '../../util/errors.ts';
 import type { FaultPlan } from '../fault.ts';
-import { type Cut, cutFault, cutsBetween, DIRECTION_PARAMETER } from './network-cuts.ts';
+import { type LinkCut, defineCutFault, cutsBetween, DIRECTION_PARAMETER } from './network-cuts.ts';
 
-type Hosts = readonly string[];
+type PartitionHosts = readonly string[];
 
-export const partition = cutFault({
+export const partition = defineCutFault({
   name: 'partition',
   summary: 'Splits the targets into sides that cannot reach each other.',
   parameters: {
@@ -32,9 +32,10 @@ export const partition = cutFault({
     const { shape, direction, sides: text } = plan.params;
     if (shape === 'ring' && text === '') {
       if (direction !== 'both') throw new UsageError('partition: shape=ring does not support a direction');
-      return ringCuts(requireHosts(plan.targets, 3));
+      return ringCuts(requireMinHostCount(plan.targets, 3));
     }
-    const sides = typeof text === 'string' && text !== '' ? explicitSides(plan, text) : sidesOf(plan);
+    const sides =
+      typeof text === 'string' && text !== '' ? parseExplicitSides(plan, text) : sidesForShape(plan);
     if (direction !== 'both' && sides.length !== 2) {
       throw new UsageError(`partition: a direction requires exactly two sides, not ${sides.length}`);
     }
@@ -48,10 +49,10 @@ export const partition = cutFault({
  * Parses the `sides` parameter. A host that is named twice belongs to the first side, so "master1|masters" separates master1 from the other
  * control-plane nodes.
  */
-function explicitSides({ topology, targets }: FaultPlan, text: string): readonly Hosts[] {
+function parseExplicitSides({ topology, targets }: FaultPlan, text: string): readonly PartitionHosts[] {
   const placed = new Set<string>();
   const sides = text.split('|').map((side) => {
-    const hosts = hostsMeant(topology, side).filter((host) => !placed.has(host));
+    const hosts = resolveHostList(topology, side).filter((host) => !placed.has(host));
     for (const host of hosts) placed.add(host);
     return hosts;
   });
@@ -60,9 +61,9 @@ function explicitSides({ topology, targets }: FaultPlan, text: string): readonly
       hint: 'Use isolate-host to cut hosts off from the observer',
     });
   }
-  const strangers = [...placed].filter((host) => !targets.includes(host));
-  if (strangers.length > 0) {
-    throw new UsageError(`partition: sides includes ${strangers.join(', ')}, which is not a target`);
+  const nonTargets = [...placed].filter((host) => !targets.includes(host));
+  if (nonTargets.length > 0) {
+    throw new UsageError(`partition: sides includes ${nonTargets.join(', ')}, which is not a target`);
   }
   if (sides.length < 2 || sides.some((side) => side.length === 0)) {
     throw new UsageError(
@@ -72,15 +73,15 @@ function explicitSides({ topology, targets }: FaultPlan, text: string): readonly
   return sides;
 }
 
-function sidesOf({ targets, params }: FaultPlan): readonly Hosts[] {
+function sidesForShape({ targets, params }: FaultPlan): readonly PartitionHosts[] {
   const middle = Math.floor(targets.length / 2);
   if (params['shape'] === 'bridge') {
-    const hosts = requireHosts(targets, 3);
+    const hosts = requireMinHostCount(targets, 3);
     return [hosts.slice(0, middle), hosts.slice(middle + 1)];
   }
-  const spared = Math.max(1, Math.ceil(targets.length / 2) - 1);
-  const first = params['shape'] === 'minority' ? spared : middle;
-  const hosts = requireHosts(targets, 2);
+  const minoritySize = Math.max(1, Math.ceil(targets.length / 2) - 1);
+  const first = params['shape'] === 'minority' ? minoritySize : middle;
+  const hosts = requireMinHostCount(targets, 2);
   return [hosts.slice(0, first), hosts.slice(first)];
 }
 
@@ -88,7 +89,7 @@ function sidesOf({ targets, params }: FaultPlan): readonly Hosts[] {
  * Returns cuts that let each host receive only from its nearest neighbours in a ring. Together with the host, those neighbours form a
  * majority.
  */
-function ringCuts(hosts: Hosts): readonly Cut[] {
+function ringCuts(hosts: PartitionHosts): readonly LinkCut[] {
   const majority = Math.floor(hosts.length / 2) + 1;
   return hosts.flatMap((to, place) =>
     hosts.flatMap((from, other) => {
@@ -98,7 +99,7 @@ function ringCuts(hosts: Hosts): readonly Cut[] {
   );
 }
 
-function requireHosts(targets: Hosts, least: number): Hosts {
+function requireMinHostCount(targets: PartitionHosts, least: number): PartitionHosts {
   if (targets.length >= least) return targets;
   throw new UsageError(
     `partition: this shape needs at least ${least} hosts, but the only targets are ${targets.join(', ')}`,

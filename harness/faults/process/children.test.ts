@@ -5,15 +5,20 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { FOUND, STACKED } from '../../../test/fixtures/runs/found-topology.ts';
 import { fakeLab } from '../../../test/support/hosts/fake-lab.ts';
 import { type Workbench, workbench } from '../../../test/support/hosts/stubbed-programs.ts';
-import { type Component, PROCESSES, type Supervisor } from '../../domain/description.ts';
-import type { Plan } from '../../domain/topology/topology.ts';
-import { letTimePass } from '../../util/wait.ts';
+import { type ClusterComponent, CLUSTER_PROCESS_NAMES, type Supervisor } from '../../domain/description.ts';
+import type { DescribedTopology } from '../../domain/topology/topology.ts';
+import { sleepFor } from '../../util/wait.ts';
 import type { Fault, FaultPlan } from '../fault.ts';
 import { killProcess } from './kill-process.ts';
 import { stopProcess } from './stop-process.ts';
 
-function clusterOf(supervisor: Supervisor, unit: string): Plan {
-  const components = PROCESSES.map((program): Component => ({ host: 'cp-1', program, supervisor, unit }));
+function clusterOf(supervisor: Supervisor, unit: string): DescribedTopology {
+  const components = CLUSTER_PROCESS_NAMES.map((program): ClusterComponent => ({
+    host: 'cp-1',
+    program,
+    supervisor,
+    unit,
+  }));
   const [first, ...others] = STACKED.hosts;
   if (!first) throw new Error('no host');
   const hosts = [{ ...first, isNode: false as const }, ...others];
@@ -22,7 +27,10 @@ function clusterOf(supervisor: Supervisor, unit: string): Plan {
 const K0S = clusterOf('parent', 'k0scontroller');
 const K3S = clusterOf('systemd', 'k3s');
 
-function planOf(topology: Plan, params: FaultPlan['params']): FaultPlan & { readonly id: string } {
+function planOf(
+  topology: DescribedTopology,
+  params: FaultPlan['params'],
+): FaultPlan & { readonly id: string } {
   return { topology, targets: ['cp-1'], params, id: 'fault-1' };
 }
 
@@ -52,17 +60,17 @@ describe('a child that its parent starts again', () => {
     const { pid } = parentIn(bench);
     const children = (): string =>
       spawnSync('sh', ['-c', `pgrep -P ${pid}`], { encoding: 'utf8' }).stdout.trim();
-    while (children() === '') await letTimePass(20);
+    while (children() === '') await sleepFor(20);
     const first = children();
     const [action] = fault.scripts?.(planOf(K0S, params)) ?? [];
     const here = (script = ''): string => script.replaceAll('/run/', `${bench.folder}/`);
     expect(bench.shell(here(action?.inject)).status).toBe(0);
-    await letTimePass(1_000);
+    await sleepFor(1_000);
     expect(children()).not.toBe(first);
     expect(bench.shell(here(action?.undo)).status).toBe(0);
-    await letTimePass(500);
+    await sleepFor(500);
     const survivor = children();
-    await letTimePass(500);
+    await sleepFor(500);
     expect(survivor).not.toBe('');
     expect(children()).toBe(survivor);
     // Only the first one gets the time for a shutdown.
@@ -73,7 +81,7 @@ describe('a child that its parent starts again', () => {
 test('a part of one process takes the others with it', () => {
   const plan = planOf(K3S, { process: 'kube-apiserver', stays: true });
   const down = killProcess.effect(plan).processesDown?.map(({ process }) => process);
-  expect(down).toEqual(PROCESSES);
+  expect(down).toEqual(CLUSTER_PROCESS_NAMES);
   const [action] = killProcess.scripts?.(plan) ?? [];
   // The control group also contains the pods.
   expect(action?.inject).toContain('systemctl show -p MainPID k3s');

@@ -1,12 +1,21 @@
 // This fault kills a process repeatedly, so that its supervisor waits longer and longer before each restart.
-import { onEachTarget } from '../fault.ts';
-import { independently } from '../undo/own-undo.ts';
-import { checkLoop, checkProcessStates } from './process-evidence.ts';
-import { endLoop, loopUnit, PROCESS_PARAMETER, processFault, startLoop, startUnit } from './processes.ts';
+import { checkEachTarget } from '../fault.ts';
+import { independentSteps } from '../undo/undo-script.ts';
+import { checkLoopUnitIsActive, checkProcessStates } from './process-evidence.ts';
+import {
+  stopLoopScript,
+  loopUnitName,
+  PROCESS_PARAMETER,
+  defineProcessFault,
+  startLoopScript,
+  startUnitScript,
+} from './processes.ts';
 
-const checkLoops = onEachTarget((call, target) => checkLoop(call, target, loopUnit(call.id)));
+const checkKillLoopIsRunning = checkEachTarget((call, target) =>
+  checkLoopUnitIsActive(call, target, loopUnitName(call.id)),
+);
 
-export const crashLoop = processFault({
+export const crashLoop = defineProcessFault({
   name: 'crash-loop',
   summary: 'Kills a process with SIGKILL every few seconds.',
   parameters: {
@@ -14,17 +23,20 @@ export const crashLoop = processFault({
     everyS: { summary: 'seconds between kills', default: 5, min: 1, max: 60 },
   },
   down: () => ({ how: 'killed', comesBack: true }),
-  scripts: ({ unit, pids, remember, forget }, { params, id }) => {
+  scripts: ({ unit, pids, recordPids: remember, deletePidFile: forget }, { params, id }) => {
     const kill = `kill -KILL $({ ${pids}; }) 2> /dev/null || true`;
     const loop = `while :; do ${kill}; sleep ${String(params['everyS'])}; done`;
     return {
       inject: `${remember}
-${startLoop(id, loop)}
+${startLoopScript(id, loop)}
 sleep 0.2`,
-      undo: independently(endLoop(id), unit ? startUnit(unit) : '', forget),
+      undo: independentSteps(stopLoopScript(id), unit ? startUnitScript(unit) : '', forget),
     };
   },
-  evidence: async (call) => [...(await checkProcessStates(call, 'killed')), ...(await checkLoops(call))],
+  evidence: async (call) => [
+    ...(await checkProcessStates(call, 'killed')),
+    ...(await checkKillLoopIsRunning(call)),
+  ],
 
-  remains: checkLoops,
+  remains: checkKillLoopIsRunning,
 });

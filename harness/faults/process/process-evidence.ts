@@ -1,29 +1,33 @@
 // Evidence for faults on processes, taken from /proc, from the supervisor and from the process table.
 import type { Host } from '../../hosts/host.ts';
 import type { Evidence } from '../../record/events.ts';
-import { letTimePass } from '../../util/wait.ts';
-import { type FaultCall, onEachTarget } from '../fault.ts';
-import { loopUnit, processShell } from './processes.ts';
+import { sleepFor } from '../../util/wait.ts';
+import { type FaultCall, checkEachTarget } from '../fault.ts';
+import { loopUnitName, buildProcessScripts } from './processes.ts';
 
 /** The checks retry every 100 ms, because signals take effect with a delay, and a killed process first has to release its memory. */
-const DONE_WITHIN_TENTHS = 30;
+const MAX_STATE_POLLS = 30;
 
 /** Readable names for the state letters in field 3 of /proc/<pid>/stat (proc(5)). */
-const STATES: Readonly<Record<string, string>> = { T: 'stopped', Z: 'defunct' };
-const WANTED = { killed: ['Z', 'gone'], stopped: ['T'], 'stopped or killed': ['T', 'Z', 'gone'] };
+const PROCESS_STATE_NAMES: Readonly<Record<string, string>> = { T: 'stopped', Z: 'defunct' };
+const ACCEPTED_PROCESS_STATES = {
+  killed: ['Z', 'gone'],
+  stopped: ['T'],
+  'stopped or killed': ['T', 'Z', 'gone'],
+};
 
 /** Checks on each target that the processes that were recorded before the fault are now in the expected state. */
 export async function checkProcessStates(
   call: FaultCall,
-  wanted: keyof typeof WANTED,
+  wanted: keyof typeof ACCEPTED_PROCESS_STATES,
 ): Promise<readonly Evidence[]> {
   return Promise.all(
     call.targets.map(async (target) => {
       const host = call.testbed.host(target);
-      const { states } = processShell(call, target);
+      const { states } = buildProcessScripts(call, target);
       let evidence = await ask(host, states);
-      for (let tenth = 0; tenth < DONE_WITHIN_TENTHS && !evidence.holds; tenth += 1) {
-        await letTimePass(100);
+      for (let tenth = 0; tenth < MAX_STATE_POLLS && !evidence.holds; tenth += 1) {
+        await sleepFor(100);
         evidence = await ask(host, states);
       }
       return evidence;
@@ -36,8 +40,11 @@ export async function checkProcessStates(
       .trim()
       .split('\n')
       .map((line) => line.split(' '));
-    const isAsWanted = ([, state = '']: readonly string[]): boolean => WANTED[wanted].includes(state);
-    const found = processes.map(([pid = '', state = '']) => `process ${pid} is ${STATES[state] ?? state}`);
+    const isAsWanted = ([, state = '']: readonly string[]): boolean =>
+      ACCEPTED_PROCESS_STATES[wanted].includes(state);
+    const found = processes.map(
+      ([pid = '', state = '']) => `process ${pid} is ${PROCESS_STATE_NAMES[state] ?? state}`,
+    );
     return {
       witness: `kernel of ${host.name}`,
       // Child processes may have ended by themselves, so it is enough if one process is in the expected state and the others are gone.
@@ -48,13 +55,13 @@ export async function checkProcessStates(
 }
 
 /** Checks that the process does not run on any target, and that its supervisor will not start it. */
-export async function checkKeptDown(call: FaultCall): Promise<readonly Evidence[]> {
-  return (await Promise.all([checkNoneRunning(call), checkSupervisor(call)])).flat();
+export async function checkProcessStaysDown(call: FaultCall): Promise<readonly Evidence[]> {
+  return (await Promise.all([checkProcessNotRunning(call), checkSupervisorWontRestart(call)])).flat();
 }
 
-const checkSupervisor = onEachTarget(async (call, target) => {
-  const { process, unit, isChild, hasManifest } = processShell(call, target);
-  if (isChild) return checkLoop(call, target, loopUnit(call.id));
+const checkSupervisorWontRestart = checkEachTarget(async (call, target) => {
+  const { process, unit, isChild, hasManifest } = buildProcessScripts(call, target);
+  if (isChild) return checkLoopUnitIsActive(call, target, loopUnitName(call.id));
   const ask = unit
     ? `systemctl show -p ActiveState ${unit} | sed 's/^ActiveState=//'`
     : `${hasManifest} && echo wanted || echo withdrawn`;
@@ -67,9 +74,9 @@ const checkSupervisor = onEachTarget(async (call, target) => {
   };
 });
 
-const checkNoneRunning = onEachTarget(async (call, target) => {
-  const { process, pids: running } = processShell(call, target);
-  const ask = `for tenth in $(seq ${DONE_WITHIN_TENTHS}); do
+const checkProcessNotRunning = checkEachTarget(async (call, target) => {
+  const { process, pids: running } = buildProcessScripts(call, target);
+  const ask = `for tenth in $(seq ${MAX_STATE_POLLS}); do
   left=$({ ${running}; })
   [ -n "$left" ] || break
   sleep 0.1
@@ -86,7 +93,11 @@ echo "$left"`;
 });
 
 /** Checks that the transient systemd unit in which a fault runs its loop is still active. */
-export async function checkLoop({ testbed }: FaultCall, target: string, unit: string): Promise<Evidence> {
+export async function checkLoopUnitIsActive(
+  { testbed }: FaultCall,
+  target: string,
+  unit: string,
+): Promise<Evidence> {
   const argv = ['systemctl', 'is-active', unit];
   const { stdout } = await testbed.host(target).run(argv, { acceptExitCodes: [0, 3], timeoutMs: 10_000 });
   return {

@@ -1,36 +1,51 @@
 // Helpers for faults that affect one process on each target, with the shell scripts that find, stop and start the process.
-import { manifestOf, staticPodPids } from '../../config/static-pods.ts';
-import { type Description, PROCESSES, type ProcessName } from '../../domain/description.ts';
-import { endingWith, missingRequirement, type Need, supervisorOf, unitOf } from '../../domain/facts.ts';
+import { findManifestScript, staticPodPidsScript } from '../../config/static-pods.ts';
+import { type Description, CLUSTER_PROCESS_NAMES, type ProcessName } from '../../domain/description.ts';
+import {
+  programsThatExitWith,
+  missingRequirement,
+  type ClusterRequirement,
+  supervisorOf,
+  systemdUnitOf,
+} from '../../domain/facts.ts';
 import type { FaultEffect } from '../../record/events.ts';
-import { type Fault, type FaultPlan, type HostAction, impaired, type Parameter } from '../fault.ts';
-import { onHosts } from '../undo/on-host.ts';
-import { stopUnit, UNDO_FOLDER, writeDurably } from '../undo/own-undo.ts';
+import {
+  type Fault,
+  type FaultPlan,
+  type HostFaultScripts,
+  impairedEffect,
+  type FaultParameter,
+} from '../fault.ts';
+import { defineHostFault } from '../undo/on-host.ts';
+import { stopUnitScript, UNDO_FOLDER, durableWriteCommand } from '../undo/undo-script.ts';
 
-type ProcessDown = NonNullable<FaultEffect['processesDown']>[number];
+type ProcessDownEffect = NonNullable<FaultEffect['processesDown']>[number];
 
-const NEEDS: Readonly<Record<string, Need>> = { keepalived: 'vrrp', 'kube-vip': 'kube-vip' };
+const REQUIREMENT_BY_PROCESS: Readonly<Record<string, ClusterRequirement>> = {
+  keepalived: 'vrrp',
+  'kube-vip': 'kube-vip',
+};
 
-export const PROCESS_PARAMETER: Parameter = {
+export const PROCESS_PARAMETER: FaultParameter = {
   summary: 'name of the process',
-  values: PROCESSES,
+  values: CLUSTER_PROCESS_NAMES,
 };
 
 /** A fault polls for its process every 100 ms, for up to 45 s. kubelet waits 20 s before it restarts a static pod that has exited twice. */
-const AWAITED_TENTHS = 450;
+const MAX_PROCESS_START_POLLS = 450;
 
-export function processFault<Name extends string, ParameterName extends string>({
+export function defineProcessFault<Name extends string, ParameterName extends string>({
   down,
   scripts,
   ...fault
 }: Pick<Fault<Name, ParameterName>, 'name' | 'summary' | 'parameters' | 'evidence' | 'remains'> & {
-  readonly down: (plan: FaultPlan) => Pick<ProcessDown, 'how' | 'comesBack'>;
+  readonly down: (plan: FaultPlan) => Pick<ProcessDownEffect, 'how' | 'comesBack'>;
   readonly scripts: (
-    shell: ProcessShell,
+    shell: ProcessScripts,
     plan: FaultPlan & { readonly id: string },
-  ) => Omit<HostAction, 'host'>;
+  ) => Omit<HostFaultScripts, 'host'>;
 }): Fault<Name, ParameterName> {
-  return onHosts({
+  return defineHostFault({
     ...fault,
     effect: (plan) => {
       const { targets, params, topology } = plan;
@@ -38,33 +53,35 @@ export function processFault<Name extends string, ParameterName extends string>(
       const isDocker = process === 'containerd' && topology.cluster.runtime === 'docker';
       return {
         processesDown: targets.flatMap((host) =>
-          endingWith(process, topology, host).map((one) => ({ host, process: one, ...down(plan) })),
+          programsThatExitWith(process, topology, host).map((one) => ({ host, process: one, ...down(plan) })),
         ),
         // By default, dockerd stops its containers when it exits (Docker's manual, "Live restore").
-        ...(isDocker && impaired(targets, 'docker may stop its containers')),
+        ...(isDocker && impairedEffect(targets, 'docker may stop its containers')),
       };
     },
     unavailable: ({ params, topology, targets }) => {
       const process = String(params['process']);
-      const need = NEEDS[process];
-      const stranger = topology.hosts.find(({ name, isNode }) => isNode === false && targets.includes(name));
-      const isOfNodes = process === 'kubelet' || process === 'containerd';
+      const need = REQUIREMENT_BY_PROCESS[process];
+      const nonNodeTarget = topology.hosts.find(
+        ({ name, isNode }) => isNode === false && targets.includes(name),
+      );
+      const runsOnlyOnNodes = process === 'kubelet' || process === 'containerd';
       return Promise.resolve(
-        stranger && isOfNodes
-          ? `${stranger.name} is not a node of the cluster, so it runs no ${process}`
+        nonNodeTarget && runsOnlyOnNodes
+          ? `${nonNodeTarget.name} is not a node of the cluster, so it runs no ${process}`
           : need && missingRequirement(topology, [need]),
       );
     },
     scripts: (plan) =>
       plan.targets.map((host) => {
-        const shell = processShell(plan, host);
+        const shell = buildProcessScripts(plan, host);
         return { host, ready: shell.ready, ...scripts(shell, plan) };
       }),
   });
 }
 
 /** The shell snippets with which a fault finds, records, stops and restores its target process. */
-export interface ProcessShell {
+export interface ProcessScripts {
   readonly process: ProcessName;
   /** The systemd unit of the process, or undefined if systemd does not supervise the process. */
   readonly unit: string | undefined;
@@ -78,8 +95,8 @@ export interface ProcessShell {
   /** A script that waits until the process runs. It fails immediately if the supervisor is not going to start the process. */
   readonly ready: string;
   /** A script that records the process ids before the fault, for the evidence checks. */
-  readonly remember: string;
-  readonly forget: string;
+  readonly recordPids: string;
+  readonly deletePidFile: string;
   /** The path of the file with the recorded process ids. */
   readonly file: string;
   /** A shell expression that expands to the recorded process ids, as arguments for `kill`. */
@@ -92,24 +109,24 @@ export interface ProcessShell {
    * A script that renames the manifest to a name that kubelet ignores, so that kubelet stops the pod. The file stays in its folder, because
    * a copy would need free disk space.
    */
-  readonly withdrawManifest: string;
+  readonly hideManifest: string;
   /** An idempotent script that gives the manifest its original name back. */
   readonly restoreManifest: string;
 }
 
-export function processShell(
+export function buildProcessScripts(
   { params, topology, id }: FaultPlan & { readonly id: string },
   host: string,
-): ProcessShell {
+): ProcessScripts {
   const process = params['process'] as ProcessName;
   const supervisor = supervisorOf(process, topology, host);
-  const unit = supervisor === 'systemd' ? unitOf(process, topology, host) : undefined;
+  const unit = supervisor === 'systemd' ? systemdUnitOf(process, topology, host) : undefined;
   const isChild = supervisor === 'parent';
-  const pids = pidsOf(process, topology, host);
+  const pids = printPidsCommand(process, topology, host);
   const file = `/run/holdfast-${id}.pids`;
   const from = `${UNDO_FOLDER}/${id}.${process}.manifest`;
   const hidden = `"\${manifest%/*}/.holdfast-${id}"`;
-  const hasManifest = `[ -n "$(${manifestOf(process)})" ]`;
+  const hasManifest = `[ -n "$(${findManifestScript(process)})" ]`;
   const isWanted = unit
     ? `systemctl show -p ActiveState ${unit} | grep -Eqx 'ActiveState=(active|activating|reloading)'`
     : isChild
@@ -120,23 +137,23 @@ export function processShell(
     unit,
     isChild,
     pids,
-    ready: `for tenth in $(seq ${AWAITED_TENTHS}); do
+    ready: `for tenth in $(seq ${MAX_PROCESS_START_POLLS}); do
   [ -z "$({ ${pids}; } || true)" ] || exit 0
   ${isWanted} || break
   sleep 0.1
 done
 echo "no ${process} runs here" >&2
 exit 1`,
-    remember: `{ ${pids}; } > ${file}
+    recordPids: `{ ${pids}; } > ${file}
 [ -s ${file} ] || { echo "no ${process} runs here" >&2; exit 1; }`,
-    forget: `rm -f ${file}`,
+    deletePidFile: `rm -f ${file}`,
     file,
     recorded: `$(cat ${file})`,
     states: `while read -r pid; do echo "$pid $(awk '{ print $3 }' /proc/$pid/stat 2> /dev/null || echo gone)"; done < ${file}`,
     hasManifest,
-    withdrawManifest: `manifest=$(${manifestOf(process)})
+    hideManifest: `manifest=$(${findManifestScript(process)})
 [ -n "$manifest" ] || { echo "no manifest of ${process} here" >&2; exit 1; }
-echo "$manifest" | ${writeDurably(from)}
+echo "$manifest" | ${durableWriteCommand(from)}
 mv "$manifest" ${hidden}`,
     restoreManifest: `if [ -s ${from} ]; then
   read -r manifest < ${from}
@@ -147,46 +164,46 @@ rm -f ${from}`,
 }
 
 /** Returns a shell command that prints the ids of the process and its children, one per line. */
-export function pidsOf(process: ProcessName, facts: Description, host = ''): string {
-  if (supervisorOf(process, facts, host) !== 'systemd') return staticPodPids(process);
-  const unit = unitOf(process, facts, host);
+export function printPidsCommand(process: ProcessName, facts: Description, host = ''): string {
+  if (supervisorOf(process, facts, host) !== 'systemd') return staticPodPidsScript(process);
+  const unit = systemdUnitOf(process, facts, host);
   // For the container runtime, only the main process is listed. Its cgroup also contains the shims, which belong to the containers and
   // outlive the runtime.
-  if (process === 'containerd' || endingWith(process, facts, host).includes('containerd'))
+  if (process === 'containerd' || programsThatExitWith(process, facts, host).includes('containerd'))
     return `systemctl show -p MainPID ${unit} | sed 's/^MainPID=//' | grep -vx 0`;
   const group = `system.slice/${unit}.service/cgroup.procs`;
   return `cat /sys/fs/cgroup/systemd/${group} 2> /dev/null || cat /sys/fs/cgroup/${group} 2> /dev/null`;
 }
 
 /** Returns a shell command that sends a signal to all recorded processes at once. Processes that have already exited are ignored. */
-export function signal(name: 'KILL' | 'STOP' | 'TERM', { recorded }: ProcessShell): string {
+export function sendSignalCommand(name: 'KILL' | 'STOP' | 'TERM', { recorded }: ProcessScripts): string {
   return `kill -${name} ${recorded} 2> /dev/null || for pid in ${recorded}; do [ ! -e /proc/$pid ] || kill -${name} $pid; done`;
 }
 
 /**
  * Returns a shell command that runs a loop in a transient systemd unit, so that the loop continues after the injection script has ended.
  */
-export function startLoop(id: string, commands: string): string {
-  return `systemd-run --quiet --unit=${loopUnit(id)} sh -c '${commands.replaceAll("'", `'\\''`)}'`;
+export function startLoopScript(id: string, commands: string): string {
+  return `systemd-run --quiet --unit=${loopUnitName(id)} sh -c '${commands.replaceAll("'", `'\\''`)}'`;
 }
 
 /**
  * Returns a shell command that kills each replacement of the recorded processes as soon as it starts, until `stopLoopScript` runs. It uses
  * SIGKILL, because after SIGTERM a process still serves requests while it shuts down.
  */
-export function keepEnding({ pids, file }: ProcessShell, id: string): string {
-  return startLoop(
+export function killRestartsScript({ pids, file }: ProcessScripts, id: string): string {
+  return startLoopScript(
     id,
     `while :; do kill -KILL $({ ${pids}; } | grep -vxFf ${file}) 2> /dev/null; sleep 0.1; done`,
   );
 }
 
 /** Returns an idempotent shell command that stops the loop of `startLoopScript`. */
-export function endLoop(id: string): string {
-  return stopUnit(loopUnit(id));
+export function stopLoopScript(id: string): string {
+  return stopUnitScript(loopUnitName(id));
 }
 
-export function loopUnit(id: string): string {
+export function loopUnitName(id: string): string {
   return `holdfast-loop-${id}`;
 }
 
@@ -194,7 +211,7 @@ export function loopUnit(id: string): string {
  * Returns an idempotent shell script that starts a systemd unit. It does not wait for the unit, because that could deadlock when the undo
  * runs at boot.
  */
-export function startUnit(unit: string): string {
+export function startUnitScript(unit: string): string {
   return `systemctl reset-failed ${unit} 2> /dev/null || true
 systemctl start --no-block ${unit}`;
 }

@@ -2,12 +2,12 @@
 import { expect, test } from 'vitest';
 import { fakeLab } from '../../../test/support/hosts/fake-lab.ts';
 import { loadTopology } from '../../config/read-topology.ts';
-import { onHosts } from './on-host.ts';
-import { undoPath } from './own-undo.ts';
+import { defineHostFault } from './on-host.ts';
+import { undoScriptPath } from './undo-script.ts';
 
 const { topology } = loadTopology();
 const ID = 'trial-1';
-const fault = onHosts({
+const fault = defineHostFault({
   name: 'trial',
   summary: 'Leaves a file.',
   parameters: {},
@@ -27,7 +27,7 @@ test("each host has the undo, and a timer with the fault's limit, before the fau
   const { hosts, call } = onTwoHosts();
   await fault.inject(call);
   for (const { files, commands } of hosts) {
-    expect(String(files.get(undoPath(ID))?.content)).toContain('rm /broken');
+    expect(String(files.get(undoScriptPath(ID))?.content)).toContain('rm /broken');
     expect(commands.map(({ argv, stdin }) => `${argv.join(' ')}${stdin}`)).toEqual([
       expect.stringContaining('--on-active=25.0 '),
       expect.stringContaining('touch /broken'),
@@ -47,5 +47,7 @@ test('healing runs the undo on every host, also if it fails on one', async () =>
   hosts[0]?.when('sh -c', { exitCode: 1 });
   await expect(fault.heal(call)).rejects.toThrow(`cannot undo ${ID} on ${hosts[0]?.name}`);
   for (const { commands } of hosts)
-    expect(commands.map(({ argv }) => argv.at(-1))).toEqual([expect.stringContaining(`sh ${undoPath(ID)}`)]);
+    expect(commands.map(({ argv }) => argv.at(-1))).toEqual([
+      expect.stringContaining(`sh ${undoScriptPath(ID)}`),
+    ]);
 });

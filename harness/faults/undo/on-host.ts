@@ -3,22 +3,28 @@
 // - holdfast, over a connection that no fault cuts;
 // - a systemd timer, at the fault's time limit;
 // - a systemd unit at boot, before any part of the cluster starts.
-import { type Host, YIELD } from '../../hosts/host.ts';
+import { type Host, LOWER_PRIORITY_COMMAND } from '../../hosts/host.ts';
 import type { Evidence } from '../../record/events.ts';
 import { asError, CommandError, HoldfastError } from '../../util/errors.ts';
 import { waitFor } from '../../util/wait.ts';
-import type { Fault, FaultCall, HostAction, InjectionTime } from '../fault.ts';
-import { armUndo, beginInjection, UNDO_FOLDER, undoPath, undoScript } from './own-undo.ts';
+import type { Fault, FaultCall, HostFaultScripts, InjectionTimeRange } from '../fault.ts';
+import {
+  armUndoScript,
+  beginInjectionScript,
+  UNDO_FOLDER,
+  undoScriptPath,
+  undoScript,
+} from './undo-script.ts';
 
-const TIMEOUT_MS = 30_000;
+const SCRIPT_TIMEOUT_MS = 30_000;
 const READY_TIMEOUT_MS = 60_000;
 /** How long healing retries an unreachable host. This must be less than the 90 s that callers wait for healing. */
-const REACH_TIMEOUT_MS = 60_000;
+const RECONNECT_TIMEOUT_MS = 60_000;
 /** How long a host may need to run the undo script after its timer has fired. */
-const OWN_UNDO_MS = 10_000;
-const REACH_INTERVAL_MS = 1_000;
+const TIMER_UNDO_DURATION_MS = 10_000;
+const RECONNECT_INTERVAL_MS = 1_000;
 
-export function onHosts<Name extends string, ParameterName extends string = never>(
+export function defineHostFault<Name extends string, ParameterName extends string = never>(
   fault: Omit<Fault<Name, ParameterName>, 'inject' | 'heal'> & Required<Pick<Fault, 'scripts'>>,
 ): Fault<Name, ParameterName> {
   return {
@@ -38,13 +44,16 @@ export function onHosts<Name extends string, ParameterName extends string = neve
 
 /** Checks that the undo script has not run yet. The host's timer, a reboot or `holdfast heal` may have run it. */
 async function checkNotUndone({ testbed, id }: FaultCall, host: string): Promise<Evidence> {
-  const holds = (await pendingUndosOn(testbed.host(host))).includes(id);
+  const holds = (await activeFaultIdsOn(testbed.host(host))).includes(id);
   return { witness: `undo script on ${host}`, holds, detail: holds ? 'has not run' : 'has run already' };
 }
 
 /** Arms the undo on every host first, and then injects the fault on all hosts at once. */
-async function injectOnHosts(call: FaultCall, scripts: readonly HostAction[]): Promise<InjectionTime> {
-  await Promise.all(scripts.map((one) => arm(call, one)));
+async function injectOnHosts(
+  call: FaultCall,
+  scripts: readonly HostFaultScripts[],
+): Promise<InjectionTimeRange> {
+  await Promise.all(scripts.map((one) => installUndoOnHost(call, one)));
   await Promise.all(
     scripts.map(async ({ host, ready }) => {
       if (ready === undefined) return;
@@ -53,8 +62,8 @@ async function injectOnHosts(call: FaultCall, scripts: readonly HostAction[]): P
   );
   const fromNs = process.hrtime.bigint();
   await Promise.all(
-    scripts.map(({ host, inject, timeoutMs = TIMEOUT_MS }) => {
-      const argv = ['sh', '-eu', '-c', `${beginInjection(call.id)}\n${inject}`];
+    scripts.map(({ host, inject, timeoutMs = SCRIPT_TIMEOUT_MS }) => {
+      const argv = ['sh', '-eu', '-c', `${beginInjectionScript(call.id)}\n${inject}`];
       return call.testbed.host(host).run(argv, { timeoutMs });
     }),
   );
@@ -67,12 +76,12 @@ async function injectOnHosts(call: FaultCall, scripts: readonly HostAction[]): P
  */
 async function undoOnHosts(
   { testbed, id, limitMs }: FaultCall,
-  scripts: readonly HostAction[],
+  scripts: readonly HostFaultScripts[],
 ): Promise<void> {
-  const path = undoPath(id);
+  const path = undoScriptPath(id);
   const limit = {
-    timeoutMs: Math.min(REACH_TIMEOUT_MS, limitMs + OWN_UNDO_MS),
-    intervalMs: REACH_INTERVAL_MS,
+    timeoutMs: Math.min(RECONNECT_TIMEOUT_MS, limitMs + TIMER_UNDO_DURATION_MS),
+    intervalMs: RECONNECT_INTERVAL_MS,
   };
   await Promise.all(
     [...new Set(scripts.map(({ host }) => host))].map(async (host) => {
@@ -80,7 +89,7 @@ async function undoOnHosts(
         try {
           // The host's timer may run and delete the script at the same moment, so a failure counts only if the script is still there.
           const argv = ['sh', '-c', `[ ! -e ${path} ] || sh ${path} || [ ! -e ${path} ]`];
-          await testbed.host(host).run(argv, { timeoutMs: TIMEOUT_MS });
+          await testbed.host(host).run(argv, { timeoutMs: SCRIPT_TIMEOUT_MS });
           return { done: undefined };
         } catch (thrown) {
           if (thrown instanceof CommandError && thrown.failure.exitCode === undefined) throw thrown;
@@ -88,20 +97,23 @@ async function undoOnHosts(
         }
       }).catch(asError);
       if (failure)
-        throw new HoldfastError(`cannot undo ${id} on ${host}: ${failure.message}`, byHand(host, [id]));
+        throw new HoldfastError(
+          `cannot undo ${id} on ${host}: ${failure.message}`,
+          manualUndoHint(host, [id]),
+        );
     }),
   );
 }
 
-function byHand(host: string, ids: readonly string[]): { readonly hint: string } {
-  const commands = ids.map((id) => `sh -x ${undoPath(id)}`).join('; ');
+function manualUndoHint(host: string, ids: readonly string[]): { readonly hint: string } {
+  const commands = ids.map((id) => `sh -x ${undoScriptPath(id)}`).join('; ');
   return { hint: `the host keeps trying; to see where it stops, run there as root (${host}): ${commands}` };
 }
 
 /** Returns the ids of all faults that are active on a host, whichever run injected them. */
-export async function pendingUndosOn(host: Host): Promise<readonly string[]> {
+export async function activeFaultIdsOn(host: Host): Promise<readonly string[]> {
   const script = `for undo in ${UNDO_FOLDER}/*.sh; do [ ! -e "$undo" ] || basename "$undo" .sh; done`;
-  const { stdout } = await host.run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS });
+  const { stdout } = await host.run(['sh', '-c', script], { timeoutMs: SCRIPT_TIMEOUT_MS });
   return stdout.split('\n').filter((line) => line !== '');
 }
 
@@ -109,12 +121,12 @@ export async function pendingUndosOn(host: Host): Promise<readonly string[]> {
  * Undoes all faults that any run has left on a host, newest first, and returns their ids.
  * @throws HoldfastError after all faults were tried, if some could not be undone
  */
-export async function undoAllOn(host: Host): Promise<readonly string[]> {
+export async function undoAllFaultsOn(host: Host): Promise<readonly string[]> {
   const script = `for undo in $(ls -t ${UNDO_FOLDER}/*.sh 2> /dev/null); do
   name=$(basename "$undo" .sh)
   if sh "$undo" >&2; then echo "undone $name"; else echo "failed $name"; fi
 done`;
-  const { stdout, stderr } = await host.run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS });
+  const { stdout, stderr } = await host.run(['sh', '-c', script], { timeoutMs: SCRIPT_TIMEOUT_MS });
   const ids = (outcome: string): string[] =>
     stdout
       .split('\n')
@@ -122,13 +134,19 @@ done`;
   const failed = ids('failed');
   if (failed.length > 0) {
     const text = `${host.name}: cannot undo ${failed.join(', ')}: ${stderr.trim()}`;
-    throw new HoldfastError(text, byHand(host.name, failed));
+    throw new HoldfastError(text, manualUndoHint(host.name, failed));
   }
   return ids('undone');
 }
 
-async function arm({ testbed, id, limitMs }: FaultCall, { host: name, undo }: HostAction): Promise<void> {
+async function installUndoOnHost(
+  { testbed, id, limitMs }: FaultCall,
+  { host: name, undo }: HostFaultScripts,
+): Promise<void> {
   const host = testbed.host(name);
-  await host.upload(undoPath(id), undoScript(id, undo), { mode: 0o700 });
-  await host.run(['sh', '-eu', '-s'], { stdin: `${YIELD}${armUndo(id, limitMs)}`, timeoutMs: TIMEOUT_MS });
+  await host.upload(undoScriptPath(id), undoScript(id, undo), { mode: 0o700 });
+  await host.run(['sh', '-eu', '-s'], {
+    stdin: `${LOWER_PRIORITY_COMMAND}${armUndoScript(id, limitMs)}`,
+    timeoutMs: SCRIPT_TIMEOUT_MS,
+  });
 }

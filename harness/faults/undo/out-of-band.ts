@@ -2,10 +2,10 @@
 // power.
 import type { Power, PowerState } from '../../hosts/host.ts';
 import type { Evidence } from '../../record/events.ts';
-import type { FaultCall, FaultPlan, HostAction, InjectionTime } from '../fault.ts';
+import type { FaultCall, FaultPlan, HostFaultScripts, InjectionTimeRange } from '../fault.ts';
 
 /** Builds a `Fault.unavailable` method that returns the reason why the power control of a target does not support the action. */
-export function unsupportedByPower(action: 'off' | 'freeze' | 'reboot') {
+export function requirePowerAction(action: 'off' | 'freeze' | 'reboot') {
   return ({ testbed, targets }: FaultCall): Promise<string | undefined> =>
     Promise.resolve(
       targets.map((target) => testbed.power(target).cannot?.(action)).find((reason) => reason !== undefined),
@@ -16,7 +16,7 @@ export function unsupportedByPower(action: 'off' | 'freeze' | 'reboot') {
 export async function injectOutOfBand(
   { testbed, id, targets, limitMs }: FaultCall,
   action: (power: Power) => Promise<void>,
-): Promise<InjectionTime> {
+): Promise<InjectionTimeRange> {
   await testbed.watchdog.arm(id, targets, limitMs);
   const fromNs = process.hrtime.bigint();
   await Promise.all(targets.map((target) => action(testbed.power(target))));
@@ -30,7 +30,7 @@ export async function injectOutOfBand(
 export function describeOutOfBand(
   { topology, targets }: FaultPlan,
   describe: (commands: { readonly off: string; readonly on: string }) => { inject: string; undo: string },
-): readonly HostAction[] {
+): readonly HostFaultScripts[] {
   return targets.map((host) => {
     const power = topology.hosts.find(({ name }) => name === host)?.power;
     const { off, on } = power ?? { off: 'by the provider', on: 'by the provider' };

@@ -2,11 +2,11 @@
 import { type Duplex, PassThrough } from 'node:stream';
 import type Docker from 'dockerode';
 import { asError } from '../../util/errors.ts';
-import { httpStatusOf } from '../../util/http-status.ts';
-import { letTimePass, waitFor, withLimit } from '../../util/wait.ts';
+import { httpStatusOfError } from '../../util/http-status.ts';
+import { sleepFor, waitFor, withTimeoutSignal } from '../../util/wait.ts';
 import { shellQuote } from '../host.ts';
 import { SessionHost } from '../session-host.ts';
-import type { Session, SessionEnd, SessionRequest } from '../session.ts';
+import type { CommandSession, SessionEnd, SessionRequest } from '../session.ts';
 import { Tunnel, TUNNEL_ARGV } from './tunnel.ts';
 
 export interface DockerExecHostOptions {
@@ -16,11 +16,11 @@ export interface DockerExecHostOptions {
   readonly container: string;
 }
 
-const OPEN_LIMIT_MS = 15_000;
+const TUNNEL_OPEN_TIMEOUT_MS = 15_000;
 
 /** Exit codes that may mean that the container was stopped: the command got SIGKILL (137), or never started (126 or no code). */
 const EXIT_CODES_AFTER_STOP: readonly (number | null)[] = [null, 126, 137];
-const STOP_CHECKS = 10;
+const CONTAINER_STOP_CHECKS = 10;
 const STOP_CHECK_INTERVAL_MS = 50;
 
 export class DockerExecHost extends SessionHost {
@@ -40,7 +40,7 @@ export class DockerExecHost extends SessionHost {
       const tunnel = await (this.#tunnel ??= this.#openTunnel());
       return await tunnel.dial(address, port);
     } catch (thrown) {
-      const reason = `connection to ${address}:${port} failed: ${stateIn(asError(thrown)) ?? asError(thrown).message}`;
+      const reason = `connection to ${address}:${port} failed: ${hostStateFromEngineError(asError(thrown)) ?? asError(thrown).message}`;
       // The error shows a socat command, with which the user can try the same connection.
       throw this.failure(['socat', '-', `TCP:${address}:${port}`], startedAt, { reason });
     }
@@ -50,14 +50,14 @@ export class DockerExecHost extends SessionHost {
     const forget = (): void => {
       if (this.#tunnel === opened) this.#tunnel = undefined;
     };
-    const opened = withLimit(OPEN_LIMIT_MS, undefined, (signal) =>
+    const opened = withTimeoutSignal(TUNNEL_OPEN_TIMEOUT_MS, undefined, (signal) =>
       this.openSession({ argv: TUNNEL_ARGV, stdin: true, signal }),
     ).then((session) => new Tunnel(session, forget));
     opened.catch(forget);
     return opened;
   }
 
-  protected override async openSession(request: SessionRequest): Promise<Session> {
+  protected override async openSession(request: SessionRequest): Promise<CommandSession> {
     const container = this.#docker.getContainer(this.#container);
     const abort = request.signal && { abortSignal: request.signal };
     const openedAtMs = Date.now();
@@ -73,10 +73,10 @@ export class DockerExecHost extends SessionHost {
     const stdout = new PassThrough();
     const stderr = new PassThrough();
     this.#docker.modem.demuxStream(connection, stdout, stderr);
-    const ended = endOf(connection).then(async (lost) => {
+    const ended = waitForConnectionEnd(connection).then(async (connectionError) => {
       stdout.end();
       stderr.end();
-      return endOfExec(container, exec, openedAtMs, lost);
+      return readExecResult(container, exec, openedAtMs, connectionError);
     });
     return {
       stdin: connection,
@@ -92,13 +92,13 @@ export class DockerExecHost extends SessionHost {
   }
 
   protected override describeOpenError(error: Error): string {
-    return stateIn(error) ?? `not started: ${error.message}`;
+    return hostStateFromEngineError(error) ?? `not started: ${error.message}`;
   }
 }
 
 /** Describes the state of the host if that state made the Docker Engine refuse a command. Returns undefined for other errors. */
-function stateIn(error: Error): string | undefined {
-  const status = httpStatusOf(error);
+function hostStateFromEngineError(error: Error): string | undefined {
+  const status = httpStatusOfError(error);
   if (status === 404) return 'host does not exist';
   if (status !== 409) return undefined;
   const { message } = error;
@@ -107,7 +107,7 @@ function stateIn(error: Error): string | undefined {
     : 'host powered off';
 }
 
-function endOf(connection: Duplex): Promise<Error | undefined> {
+function waitForConnectionEnd(connection: Duplex): Promise<Error | undefined> {
   return new Promise((resolve) => {
     connection.once('end', () => resolve(undefined));
     connection.once('close', () => resolve(undefined));
@@ -116,13 +116,13 @@ function endOf(connection: Duplex): Promise<Error | undefined> {
   });
 }
 
-async function endOfExec(
+async function readExecResult(
   container: Docker.Container,
   exec: Docker.Exec,
   openedAtMs: number,
-  lost: Error | undefined,
+  connectionError: Error | undefined,
 ): Promise<SessionEnd> {
-  const cause = lost && { cause: lost };
+  const cause = connectionError && { cause: connectionError };
   try {
     // The Docker Engine closes the stream shortly before it records the exit code.
     const exitCode = await waitFor('exit code', { timeoutMs: 3000, intervalMs: 20 }, async () => {
@@ -130,12 +130,14 @@ async function endOfExec(
       return info.Running ? { missing: 'the command still runs' } : { done: info.ExitCode };
     });
     if (EXIT_CODES_AFTER_STOP.includes(exitCode)) {
-      const stopped = await stopReason(container, openedAtMs);
+      const stopped = await containerStopReason(container, openedAtMs);
       if (stopped !== undefined) return { reason: stopped, ...cause };
     }
     return exitCode === null ? { reason: 'ended without an exit code', ...cause } : { exitCode };
   } catch (thrown) {
-    const stopped = await stopReason(container, openedAtMs).catch((again: unknown) => asError(again).message);
+    const stopped = await containerStopReason(container, openedAtMs).catch(
+      (again: unknown) => asError(again).message,
+    );
     return { reason: stopped ?? 'connection lost; the command may still be running', cause: asError(thrown) };
   }
 }
@@ -144,12 +146,15 @@ async function endOfExec(
  * Returns "host powered off" if the container has stopped or restarted since the command began, and undefined if it kept running. Polls,
  * because the Docker Engine records the end of a container some milliseconds after the end of its commands.
  */
-async function stopReason(container: Docker.Container, openedAtMs: number): Promise<string | undefined> {
-  for (let check = 1; check <= STOP_CHECKS; check += 1) {
+async function containerStopReason(
+  container: Docker.Container,
+  openedAtMs: number,
+): Promise<string | undefined> {
+  for (let check = 1; check <= CONTAINER_STOP_CHECKS; check += 1) {
     const { State: state } = await container.inspect();
     // A start time later than the start of the command means that the container has restarted.
     if (!state.Running || Date.parse(state.StartedAt) > openedAtMs) return 'host powered off';
-    if (check < STOP_CHECKS) await letTimePass(STOP_CHECK_INTERVAL_MS);
+    if (check < CONTAINER_STOP_CHECKS) await sleepFor(STOP_CHECK_INTERVAL_MS);
   }
   return undefined;
 }

@@ -5,12 +5,12 @@ import { type ClientHttp2Session, connect } from 'node:http2';
 import { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { withTimeout } from '../../util/wait.ts';
-import type { Session } from '../session.ts';
+import type { CommandSession } from '../session.ts';
 
 const CONNECT_TIMEOUT_MS = 5_000;
 /** This timeout includes the time to start the tunnel process. */
-const DIAL_LIMIT_MS = 15_000;
-const IDLE_MS = 60_000;
+const DIAL_TIMEOUT_MS = 15_000;
+const TUNNEL_IDLE_TIMEOUT_MS = 60_000;
 
 /** The command line of the tunnel process. The process exits when its stdin closes, so it also exits if holdfast is killed. */
 export const TUNNEL_ARGV = [
@@ -39,7 +39,7 @@ server.emit('connection', require('stream').Duplex.from({ readable: process.stdi
  * wait for a confirmation that never comes: connections would stay open, and the next write would crash holdfast. HTTP/2 flow control
  * limits how much data is buffered.
  */
-function endlessStreamOf({ stdin, stdout }: Session): Duplex {
+function neverEndingDuplex({ stdin, stdout }: CommandSession): Duplex {
   const stream = new Duplex({
     read: () => undefined,
     write(chunk: Buffer, _, done) {
@@ -52,7 +52,7 @@ function endlessStreamOf({ stdin, stdout }: Session): Duplex {
 }
 
 export class Tunnel {
-  readonly #session: Session;
+  readonly #session: CommandSession;
   readonly #client: ClientHttp2Session;
   #connections = 0;
 
@@ -60,10 +60,10 @@ export class Tunnel {
    * @param session a running command that was started with TUNNEL_ARGV
    * @param onEnd called when the tunnel no longer accepts connections
    */
-  constructor(session: Session, onEnd: () => void) {
+  constructor(session: CommandSession, onEnd: () => void) {
     this.#session = session;
     session.stderr.resume();
-    this.#client = connect('http://tunnel', { createConnection: () => endlessStreamOf(session) });
+    this.#client = connect('http://tunnel', { createConnection: () => neverEndingDuplex(session) });
     const end = (): void => {
       onEnd();
       this.#client.destroy();
@@ -71,31 +71,31 @@ export class Tunnel {
     };
     session.stdout.on('end', end);
     this.#client.on('error', end).on('close', end);
-    this.#client.on('timeout', () => this.#connections === 0 && end()).setTimeout(IDLE_MS);
+    this.#client.on('timeout', () => this.#connections === 0 && end()).setTimeout(TUNNEL_IDLE_TIMEOUT_MS);
   }
 
   dial(address: string, port: number): Promise<Duplex> {
     const stream = this.#client.request({ ':method': 'CONNECT', ':authority': 'tunnel', address, port });
     stream.allowHalfOpen = false;
-    this.#count(1);
+    this.#adjustConnectionCount(1);
     const opened = new Promise<Duplex>((resolve, reject) => {
       stream.on('response', ({ ':status': status, message }) => {
         if (status === 200) resolve(stream);
         else reject(new Error(String(message)));
       });
       stream.on('error', reject).on('close', () => {
-        this.#count(-1);
+        this.#adjustConnectionCount(-1);
         reject(new Error('the process that opens it has ended'));
       });
     });
-    return withTimeout('opening it', DIAL_LIMIT_MS, opened).catch((thrown: unknown) => {
+    return withTimeout('opening it', DIAL_TIMEOUT_MS, opened).catch((thrown: unknown) => {
       stream.destroy();
       throw thrown;
     });
   }
 
   /** Updates the number of open connections. A tunnel without connections does not keep holdfast from exiting. */
-  #count(change: number): void {
+  #adjustConnectionCount(change: number): void {
     this.#connections += change;
     const { stdin } = this.#session;
     if (stdin instanceof Socket) stdin[this.#connections > 0 ? 'ref' : 'unref']();

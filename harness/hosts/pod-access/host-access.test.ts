@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { SshSettings } from '../../domain/description.ts';
-import { requireSameAccess } from './host-access.ts';
+import { requireNoPodAccessConflict } from './host-access.ts';
 
 interface Attached {
   readonly name: string;
@@ -20,7 +20,8 @@ function attached(name: string, hosts: readonly string[], fromPod = true): Attac
 
 test('no host that was attached through pods is forgotten, or taken from another cluster', () => {
   const prod = attached('prod', ['cp-a', 'cp-b']);
-  const attempt = (next: Attached) => (): void => requireSameAccess([attached('test', ['t-a']), prod], next);
+  const attempt = (next: Attached) => (): void =>
+    requireNoPodAccessConflict([attached('test', ['t-a']), prod], next);
   attempt(prod)();
   attempt(attached('prod', ['cp-a', 'cp-b', 'cp-c']))();
   attempt(attached('other', ['cp-b'], false))();

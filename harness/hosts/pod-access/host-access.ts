@@ -10,16 +10,16 @@ import type { Host } from '../host.ts';
 
 /** This port is below the NodePort range, which starts at 30000, and below the ephemeral ports of outgoing connections. */
 export const ACCESS_PORT = 20022;
-const UNIT = 'holdfast-access';
-const FOLDER = '/var/lib/holdfast/access';
-const TIMEOUT_MS = 20_000;
-export const REMOVAL = ['sh', `${FOLDER}/remove.sh`];
+const ACCESS_UNIT = 'holdfast-access';
+const ACCESS_FOLDER = '/var/lib/holdfast/access';
+const COMMAND_TIMEOUT_MS = 20_000;
+export const REMOVE_ACCESS_ARGV = ['sh', `${ACCESS_FOLDER}/remove.sh`];
 /** A shell condition that is true if the host's commands run in a persistent access pod (stay.sh). */
-export const IN_STAYING_POD = '[ -d /run/holdfast-units ]';
+export const IN_PERSISTENT_POD_TEST = '[ -d /run/holdfast-units ]';
 /** The name of a copy of the user's kubeconfig. The copy is stored beside holdfast's SSH key until it is uploaded to the hosts. */
-export const LENT_KUBECONFIG = 'kubeconfig';
+export const KUBECONFIG_COPY_FILE = 'kubeconfig';
 
-interface Reached {
+interface ClusterSshAccess {
   readonly name: string;
   readonly hosts: readonly {
     readonly name: string;
@@ -28,41 +28,46 @@ interface Reached {
   }[];
 }
 
-export function isThroughPods({ hosts }: Reached): boolean {
+export function isAttachedThroughPods({ hosts }: ClusterSshAccess): boolean {
   return hosts.some(({ ssh }) => ssh?.fromPod);
 }
 
-function keyOf({ hosts }: Reached): string | undefined {
+function podAccessKeyFile({ hosts }: ClusterSshAccess): string | undefined {
   return hosts.find(({ ssh }) => ssh?.fromPod)?.ssh?.identityFile;
 }
 
 /** Copies the user's kubeconfig to the control-plane nodes of Talos, which have no admin kubeconfig. The copy is part of the SSH access. */
-export async function lendKubeconfig(cluster: Reached, hosts: readonly Host[]): Promise<void> {
-  const key = keyOf(cluster);
-  const file = key && join(dirname(key), LENT_KUBECONFIG);
+export async function copyKubeconfigToTalosHosts(
+  cluster: ClusterSshAccess,
+  hosts: readonly Host[],
+): Promise<void> {
+  const key = podAccessKeyFile(cluster);
+  const file = key && join(dirname(key), KUBECONFIG_COPY_FILE);
   if (!file || !existsSync(file)) return;
   const stdin = await readFile(file);
   await rm(file);
   const script = `umask 077; [ ! -d /system/secrets/kubernetes ] || dd of=${DISTRIBUTIONS.Talos.kubeconfig} conv=fsync`;
-  await Promise.all(hosts.map((host) => host.run(['sh', '-c', script], { stdin, timeoutMs: TIMEOUT_MS })));
+  await Promise.all(
+    hosts.map((host) => host.run(['sh', '-c', script], { stdin, timeoutMs: COMMAND_TIMEOUT_MS })),
+  );
 }
 
 /** Makes the SSH access permanent. Without this call, each host removes the access after five minutes. */
-export async function keepAccess(hosts: readonly Host[]): Promise<void> {
-  const script = `systemctl enable --quiet ${UNIT}.service; systemctl stop ${UNIT}-expiry.timer 2> /dev/null || true`;
-  await Promise.all(hosts.map((host) => host.run(['sh', '-euc', script], { timeoutMs: TIMEOUT_MS })));
+export async function makePodAccessPermanent(hosts: readonly Host[]): Promise<void> {
+  const script = `systemctl enable --quiet ${ACCESS_UNIT}.service; systemctl stop ${ACCESS_UNIT}-expiry.timer 2> /dev/null || true`;
+  await Promise.all(hosts.map((host) => host.run(['sh', '-euc', script], { timeoutMs: COMMAND_TIMEOUT_MS })));
 }
 
 /**
  * Removes the SSH access from hosts that holdfast reaches through pods, and deletes holdfast's key. Does nothing for other clusters.
  * @throws HoldfastError that names the hosts on which the access remains
  */
-export async function removeAccess(cluster: Reached, hosts: readonly Host[]): Promise<void> {
-  const key = keyOf(cluster);
+export async function removePodAccess(cluster: ClusterSshAccess, hosts: readonly Host[]): Promise<void> {
+  const key = podAccessKeyFile(cluster);
   if (key === undefined) return;
   // The command can stop the SSH server, because open sessions survive the server.
   const removals = hosts.map((host) =>
-    host.run(REMOVAL, { timeoutMs: TIMEOUT_MS }).then(
+    host.run(REMOVE_ACCESS_ARGV, { timeoutMs: COMMAND_TIMEOUT_MS }).then(
       () => [],
       (thrown: unknown) => [`${host.name}: ${asError(thrown).message}`],
     ),
@@ -72,7 +77,7 @@ export async function removeAccess(cluster: Reached, hosts: readonly Host[]): Pr
   if (problems.length === 0) return;
   const text = `these hosts of ${cluster.name} keep an SSH server on port ${ACCESS_PORT}, whose key was deleted:`;
   throw new HoldfastError([text, ...problems].join('\n'), {
-    hint: `remove it as root on each of them: ${REMOVAL.join(' ')}`,
+    hint: `remove it as root on each of them: ${REMOVE_ACCESS_ARGV.join(' ')}`,
   });
 }
 
@@ -82,13 +87,17 @@ export async function removeAccess(cluster: Reached, hosts: readonly Host[]): Pr
  * @param records the stored records of attached clusters
  * @throws UsageError
  */
-export function requireSameAccess(records: readonly Reached[], cluster: Reached): void {
-  const placeOf = ({ ssh }: Reached['hosts'][number]): string | undefined => ssh?.fromPod && ssh.knownHosts;
-  const places = cluster.hosts.map(placeOf);
-  const addresses = cluster.hosts.filter(placeOf).map(({ address }) => address);
+export function requireNoPodAccessConflict(
+  records: readonly ClusterSshAccess[],
+  cluster: ClusterSshAccess,
+): void {
+  const knownHostsFileOf = ({ ssh }: ClusterSshAccess['hosts'][number]): string | undefined =>
+    ssh?.fromPod && ssh.knownHosts;
+  const places = cluster.hosts.map(knownHostsFileOf);
+  const addresses = cluster.hosts.filter(knownHostsFileOf).map(({ address }) => address);
   for (const { name, hosts } of records) {
     const lost = hosts.filter((host) => {
-      const place = placeOf(host);
+      const place = knownHostsFileOf(host);
       return (
         place !== undefined &&
         (name === cluster.name ? !places.includes(place) : addresses.includes(host.address))
@@ -104,7 +113,7 @@ export function requireSameAccess(records: readonly Reached[], cluster: Reached)
   }
 }
 
-export function unreachableNodes(thrown: unknown): EnvironmentError {
+export function unreachableNodesError(thrown: unknown): EnvironmentError {
   const text = `this machine cannot log in to the nodes: ${asError(thrown).message}`;
   return new EnvironmentError(text, {
     cause: asError(thrown).cause,

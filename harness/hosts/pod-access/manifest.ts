@@ -1,32 +1,32 @@
 // The Kubernetes objects that `holdfast attach --context` creates in a cluster.
 import { readFile } from 'node:fs/promises';
-import { onlyOn } from '../../domain/node-affinity.ts';
+import { affinityForNodes } from '../../domain/node-affinity.ts';
 import { shellQuote } from '../host.ts';
 import { ACCESS_PORT } from './host-access.ts';
 
-export const NAMESPACE = 'holdfast-access';
+export const ACCESS_NAMESPACE = 'holdfast-access';
 /** The label that marks a namespace whose pods keep running until `holdfast down`. */
-export const STAYS = 'holdfast.stays';
+export const PERSISTENT_PODS_LABEL = 'holdfast.stays';
 /** The name of the pod in which holdfast runs. Its container has the same name. */
 export const COMMAND_POD = 'holdfast-command';
 /** holdfast's state folder inside the command pod. */
-export const STATE_IN_POD = '/var/lib/holdfast';
-const ACCOUNT = 'holdfast-access';
+export const POD_STATE_FOLDER = '/var/lib/holdfast';
+const SERVICE_ACCOUNT = 'holdfast-access';
 /** The deadline of a pod that starts an SSH server. It is longer than an image pull should take. */
-const DEADLINE_S = 300;
+const SETUP_POD_DEADLINE_S = 300;
 
 /**
  * Runs the script in $0 in the namespaces of the host. The output becomes the pod's termination message, so reading it needs no further
  * RBAC permissions.
  */
-const ENTER_HOST = `exec > /dev/termination-log 2>&1
+const ENTER_HOST_SCRIPT = `exec > /dev/termination-log 2>&1
 [ -d /proc/1/root/run/systemd/system ] || { echo 'the host does not run systemd, which heals faults when holdfast cannot'; exit 1; }
 exec nsenter -t 1 -m -u -i -n -p sh -c "$0"`;
 
-const ON_HOST = {
+const HOST_NETWORK_POD_SPEC = {
   tolerations: [{ operator: 'Exists' }],
   hostNetwork: true,
-  serviceAccountName: ACCOUNT,
+  serviceAccountName: SERVICE_ACCOUNT,
   automountServiceAccountToken: false,
 };
 
@@ -41,7 +41,7 @@ export interface KubeObject {
   readonly [part: string]: unknown;
 }
 
-export interface AccessPlan {
+export interface PodAccessPlan {
   /** The nodes on which a pod starts an SSH server on the host and then exits. */
   readonly opened: readonly string[];
   /** The nodes on which the SSH server runs in a persistent pod. */
@@ -53,12 +53,15 @@ export interface AccessPlan {
   readonly publicKey: string;
 }
 
-export function podsStay({ staying, fromNode }: Pick<AccessPlan, 'staying' | 'fromNode'>): boolean {
+export function hasPersistentPods({
+  staying,
+  fromNode,
+}: Pick<PodAccessPlan, 'staying' | 'fromNode'>): boolean {
   return staying.length > 0 || fromNode !== undefined;
 }
 
 /** Returns the objects in the order in which they must be created. */
-export async function accessObjects(plan: AccessPlan): Promise<readonly KubeObject[]> {
+export async function podAccessManifests(plan: PodAccessPlan): Promise<readonly KubeObject[]> {
   const { opened, staying, fromNode, image, publicKey } = plan;
   const read = (name: string): Promise<string> => readFile(new URL(name, import.meta.url), 'utf8');
   const settings = `port=${ACCESS_PORT}\nkey=${shellQuote([publicKey])}\n`;
@@ -66,57 +69,57 @@ export async function accessObjects(plan: AccessPlan): Promise<readonly KubeObje
   const stay = `${settings}units=$(cat << 'UNITS'\n${await read('units.sh')}UNITS\n)\n${await read('stay.sh')}`;
   const labels = {
     'pod-security.kubernetes.io/enforce': 'privileged',
-    ...(podsStay(plan) && { [STAYS]: 'true' }),
+    ...(hasPersistentPods(plan) && { [PERSISTENT_PODS_LABEL]: 'true' }),
   };
   return [
-    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE, labels } },
+    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: ACCESS_NAMESPACE, labels } },
     // The "default" service account appears some time after its namespace, and pods that use it are rejected until then.
     {
       apiVersion: 'v1',
       kind: 'ServiceAccount',
-      metadata: { name: ACCOUNT, namespace: NAMESPACE },
+      metadata: { name: SERVICE_ACCOUNT, namespace: ACCESS_NAMESPACE },
       automountServiceAccountToken: false,
     },
-    ...opened.map((node) => openingPod(node, image, open)),
-    ...(staying.length > 0 ? [stayingPods(staying, image, stay)] : []),
+    ...opened.map((node) => sshdSetupPod(node, image, open)),
+    ...(staying.length > 0 ? [sshdDaemonSet(staying, image, stay)] : []),
     ...(fromNode === undefined ? [] : [commandPod(fromNode, image)]),
   ];
 }
 
-function privileged(image: string, command: readonly string[]): object {
+function privilegedContainer(image: string, command: readonly string[]): object {
   const securityContext = { privileged: true };
   return { name: 'access', image, imagePullPolicy: 'IfNotPresent', command, securityContext };
 }
 
-function openingPod(node: string, image: string, script: string): KubeObject {
+function sshdSetupPod(node: string, image: string, script: string): KubeObject {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { name: node, namespace: NAMESPACE },
+    metadata: { name: node, namespace: ACCESS_NAMESPACE },
     spec: {
       // Setting nodeName bypasses the scheduler, so the pod also runs on a cordoned node.
       nodeName: node,
-      ...ON_HOST,
+      ...HOST_NETWORK_POD_SPEC,
       hostPID: true,
       restartPolicy: 'Never',
-      activeDeadlineSeconds: DEADLINE_S,
+      activeDeadlineSeconds: SETUP_POD_DEADLINE_S,
       terminationGracePeriodSeconds: 0,
-      containers: [privileged(image, ['sh', '-c', ENTER_HOST, script])],
+      containers: [privilegedContainer(image, ['sh', '-c', ENTER_HOST_SCRIPT, script])],
     },
   };
 }
 
 /** Uses a DaemonSet, because its pods stay on drained nodes and return after a node has been shut down. */
-function stayingPods(nodes: readonly string[], image: string, script: string): KubeObject {
-  const labels = { app: NAMESPACE };
+function sshdDaemonSet(nodes: readonly string[], image: string, script: string): KubeObject {
+  const labels = { app: ACCESS_NAMESPACE };
   const container = {
-    ...privileged(image, ['sh', '-c', script]),
+    ...privilegedContainer(image, ['sh', '-c', script]),
     terminationMessagePolicy: 'FallbackToLogsOnError',
     volumeMounts: [{ name: 'host', mountPath: '/host', mountPropagation: 'HostToContainer' }],
   };
   const spec = {
-    affinity: onlyOn(nodes),
-    ...ON_HOST,
+    affinity: affinityForNodes(nodes),
+    ...HOST_NETWORK_POD_SPEC,
     // The kubelet does not evict pods with this priority class.
     priorityClassName: 'system-node-critical',
     hostPID: true,
@@ -126,7 +129,7 @@ function stayingPods(nodes: readonly string[], image: string, script: string): K
   return {
     apiVersion: 'apps/v1',
     kind: 'DaemonSet',
-    metadata: { name: NAMESPACE, namespace: NAMESPACE },
+    metadata: { name: ACCESS_NAMESPACE, namespace: ACCESS_NAMESPACE },
     spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
   };
 }
@@ -145,15 +148,15 @@ function commandPod(node: string, image: string): KubeObject {
     resources: { requests: { cpu: '500m' } },
     // tcpdump needs this capability.
     securityContext: { capabilities: { add: ['NET_RAW'] } },
-    volumeMounts: [{ name: 'state', mountPath: STATE_IN_POD }],
+    volumeMounts: [{ name: 'state', mountPath: POD_STATE_FOLDER }],
   };
   return {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { name: COMMAND_POD, namespace: NAMESPACE },
+    metadata: { name: COMMAND_POD, namespace: ACCESS_NAMESPACE },
     spec: {
       nodeName: node,
-      ...ON_HOST,
+      ...HOST_NETWORK_POD_SPEC,
       containers: [container],
       volumes: [{ name: 'state', emptyDir: {} }],
     },

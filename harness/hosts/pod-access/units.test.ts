@@ -2,9 +2,15 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
-import { startHog } from '../../faults/machine/resources.ts';
-import { endLoop, loopUnit, startLoop } from '../../faults/process/processes.ts';
-import { armUndo, beginInjection, UNDO_REHEARSAL, undoPath, undoScript } from '../../faults/undo/own-undo.ts';
+import { startHogScript } from '../../faults/machine/resources.ts';
+import { stopLoopScript, loopUnitName, startLoopScript } from '../../faults/process/processes.ts';
+import {
+  armUndoScript,
+  beginInjectionScript,
+  UNDO_SELF_TEST_SCRIPT,
+  undoScriptPath,
+  undoScript,
+} from '../../faults/undo/undo-script.ts';
 
 const UNITS = readFileSync(new URL('units.sh', import.meta.url), 'utf8');
 
@@ -21,7 +27,7 @@ function inPod(): { folder: string; own: (text: string) => string; run: (script:
 }
 
 test('the rehearsal of an undo succeeds', () => {
-  expect(inPod().run(UNDO_REHEARSAL)).toBe(0);
+  expect(inPod().run(UNDO_SELF_TEST_SCRIPT)).toBe(0);
 });
 
 test('a host whose pod answers has booted', () => {
@@ -32,32 +38,32 @@ test('the timer undoes a fault, again and again until that succeeds', async () =
   const { folder, own, run } = inPod();
   const [tried, undone] = [join(folder, 'tried'), join(folder, 'undone')];
   const undo = `[ -e ${tried} ] || { touch ${tried}; exit 1; }; touch ${undone}`;
-  writeFileSync(own(undoPath('a')), own(undoScript('a', undo)));
-  expect(run(`${armUndo('a', 1_000)}\n${beginInjection('a')}`)).toBe(0);
-  await expect.poll(() => existsSync(own(undoPath('a'))), { timeout: 15_000 }).toBe(false);
+  writeFileSync(own(undoScriptPath('a')), own(undoScript('a', undo)));
+  expect(run(`${armUndoScript('a', 1_000)}\n${beginInjectionScript('a')}`)).toBe(0);
+  await expect.poll(() => existsSync(own(undoScriptPath('a'))), { timeout: 15_000 }).toBe(false);
   expect(existsSync(undone)).toBe(true);
 });
 
 test('an undo ends its timer', () => {
   const { own, run } = inPod();
-  writeFileSync(own(undoPath('a')), own(undoScript('a', ':')));
+  writeFileSync(own(undoScriptPath('a')), own(undoScript('a', ':')));
   const isArmed = 'systemctl is-active --quiet holdfast-undo-a.timer';
-  expect(run(`${armUndo('a', 15_000)}\n${isArmed}`)).toBe(0);
-  expect(run(`sh ${undoPath('a')}\n${isArmed}`)).toBe(3);
+  expect(run(`${armUndoScript('a', 15_000)}\n${isArmed}`)).toBe(0);
+  expect(run(`sh ${undoScriptPath('a')}\n${isArmed}`)).toBe(3);
 });
 
 test('a loop runs once, and ends with its children', async () => {
   const { folder, run } = inPod();
   const child = join(folder, 'child');
-  const start = startLoop('a', `sleep 15 & echo $! > ${child}; wait`);
+  const start = startLoopScript('a', `sleep 15 & echo $! > ${child}; wait`);
   expect([run(start), run(start)]).toEqual([0, 1]);
   await expect.poll(() => run(`[ -s ${child} ]`)).toBe(0);
-  expect(run(`${endLoop('a')}\nsystemctl is-active ${loopUnit('a')}`)).toBe(3);
+  expect(run(`${stopLoopScript('a')}\nsystemctl is-active ${loopUnitName('a')}`)).toBe(3);
   expect(run(`ps -o state= $(cat ${child}) | grep -v Z`)).toBe(1);
 });
 
 test('dollar signs reach a hog as they were written', async () => {
   const { folder, run } = inPod();
-  run(startHog('a', `word=kept; echo $word > ${folder}/said`));
+  run(startHogScript('a', `word=kept; echo $word > ${folder}/said`));
   await expect.poll(() => run(`grep -qx kept ${folder}/said`)).toBe(0);
 });

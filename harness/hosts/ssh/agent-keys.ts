@@ -3,17 +3,20 @@
 import { readFileSync } from 'node:fs';
 import ssh2, { type BaseAgent, type IdentityCallback, type ParsedKey } from 'ssh2';
 
-interface Choice {
+interface AgentKeySelection {
   /** The public keys to offer first, in SSH wire format. */
-  readonly first: readonly Buffer[];
+  readonly preferredKeys: readonly Buffer[];
   /** If true, only the preferred keys are offered. */
   readonly only: boolean;
   /** Keys that were already offered to the server from files. */
-  readonly tried: readonly Buffer[];
+  readonly alreadyTried: readonly Buffer[];
 }
 
 /** Returns an SSH agent that offers only the selected keys, because servers allow few login attempts. */
-export function selectedKeys(socket: string, { first, only, tried }: Choice): BaseAgent {
+export function agentWithSelectedKeys(
+  socket: string,
+  { preferredKeys: first, only, alreadyTried: tried }: AgentKeySelection,
+): BaseAgent {
   class SelectedKeys extends ssh2.OpenSSHAgent {
     override getIdentities(callback: IdentityCallback<ParsedKey>): void {
       super.getIdentities((error, keys = []) => {
@@ -33,34 +36,34 @@ export function selectedKeys(socket: string, { first, only, tried }: Choice): Ba
 }
 
 /** Returns the public key of an IdentityFile, in SSH wire format. Like ssh(1), it also tries the ".pub" file beside it. */
-export function publicPart(path: string): Buffer | undefined {
-  return publicKeyIn(path) ?? publicKeyIn(`${path}.pub`);
+export function publicKeyOfIdentityFile(path: string): Buffer | undefined {
+  return readPublicKey(path) ?? readPublicKey(`${path}.pub`);
 }
 
-function publicKeyIn(path: string): Buffer | undefined {
+function readPublicKey(path: string): Buffer | undefined {
   try {
     const content = readFileSync(path);
     const parsed = ssh2.utils.parseKey(content);
     const [key] = parsed instanceof Error ? [] : [parsed].flat();
-    return key?.getPublicSSH() ?? unencryptedPart(content.toString('latin1'));
+    return key?.getPublicSSH() ?? publicKeyOfEncryptedKey(content.toString('latin1'));
   } catch {
     // An unreadable file is reported later by `authMethods`, if there are no other credentials.
     return undefined;
   }
 }
 
-const MAGIC = 'openssh-key-v1\0';
+const OPENSSH_KEY_MAGIC = 'openssh-key-v1\0';
 
 /**
  * Extracts the public key from a private key file. OpenSSH's format leaves the public key unencrypted even if the private key has a
  * passphrase (PROTOCOL.key).
  */
-function unencryptedPart(text: string): Buffer | undefined {
+function publicKeyOfEncryptedKey(text: string): Buffer | undefined {
   const [, base64 = ''] = /BEGIN OPENSSH PRIVATE KEY-----([^-]+)-----END/.exec(text) ?? [];
   const data = Buffer.from(base64, 'base64');
-  if (!data.toString('latin1').startsWith(MAGIC)) return undefined;
-  const after = (at: number): number => at + 4 + data.readUInt32BE(at);
+  if (!data.toString('latin1').startsWith(OPENSSH_KEY_MAGIC)) return undefined;
+  const skipField = (at: number): number => at + 4 + data.readUInt32BE(at);
   // Skip the cipher name, the key derivation function, its options, and the number of keys.
-  const start = after(after(after(MAGIC.length))) + 4;
-  return data.subarray(start + 4, after(start));
+  const start = skipField(skipField(skipField(OPENSSH_KEY_MAGIC.length))) + 4;
+  return data.subarray(start + 4, skipField(start));
 }

@@ -2,16 +2,22 @@
 import type { Duplex } from 'node:stream';
 import { Client, type ClientChannel } from 'ssh2';
 import { asError } from '../../util/errors.ts';
-import { stretched } from '../../util/patience.ts';
+import { scaleTimeout } from '../../util/timeout-scale.ts';
 import { authMethods } from './credentials.ts';
-import { connectError, hostKeyError, type HostKeyError } from './errors.ts';
-import { keyType, type KnownKey, knownKeysOf, rememberKey, standingAt } from './known-hosts.ts';
+import { sshConnectError, hostKeyError, type HostKeyError } from './errors.ts';
+import {
+  keyType,
+  type KnownHostKey,
+  knownKeysOfTarget,
+  addToKnownHosts,
+  hostKeyStatusForTarget,
+} from './known-hosts.ts';
 import type { SshTarget } from './target.ts';
 
 const READY_TIMEOUT_MS = 15_000;
 /** A silent host is detected at the fourth keep-alive, after 8 s. */
 const KEEPALIVE_INTERVAL_MS = 2_000;
-const KEEPALIVES_MAX = 3;
+const MAX_MISSED_KEEPALIVES = 3;
 
 export interface SshConnection {
   /** Runs a command line in the user's shell. Rejects if the server refuses the channel or the connection is lost. */
@@ -22,7 +28,7 @@ export interface SshConnection {
 }
 
 /** Whether the connection was already closed, so that nothing was sent. */
-export function wasNotConnected(thrown: unknown): boolean {
+export function isNotConnectedError(thrown: unknown): boolean {
   return asError(thrown).message === 'Not connected';
 }
 
@@ -37,7 +43,7 @@ export async function connect(
   const client = new Client();
   const authHandler = authMethods(target, process.env);
   const { unchecked, newKeys } = target.hostKeys;
-  const known = unchecked ? [] : knownKeysOf(target);
+  const known = unchecked ? [] : knownKeysOfTarget(target);
   let refusal: HostKeyError | undefined;
   let lost: Error | undefined;
   const transport = await openTransport();
@@ -48,7 +54,7 @@ export async function connect(
       if (error.level === 'agent') return;
       lost ??= error;
       client.destroy();
-      reject(refusal ?? connectError(target, error));
+      reject(refusal ?? sshConnectError(target, error));
     };
     client.on('error', fail);
     client.once('close', () => fail(new Error('the server closed the connection')));
@@ -59,33 +65,33 @@ export async function connect(
       username: target.user,
       ...(transport && { sock: transport }),
       authHandler,
-      readyTimeout: stretched(READY_TIMEOUT_MS),
-      keepaliveInterval: stretched(KEEPALIVE_INTERVAL_MS),
-      keepaliveCountMax: KEEPALIVES_MAX,
-      algorithms: { serverHostKey: keyAlgorithms(known) },
+      readyTimeout: scaleTimeout(READY_TIMEOUT_MS),
+      keepaliveInterval: scaleTimeout(KEEPALIVE_INTERVAL_MS),
+      keepaliveCountMax: MAX_MISSED_KEEPALIVES,
+      algorithms: { serverHostKey: preferredHostKeyAlgorithms(known) },
       hostVerifier: (key: Buffer) => {
         if (unchecked) return true;
-        const standing = standingAt(target, key);
-        if (standing.kind === 'known') return true;
-        if (standing.kind === 'unknown' && newKeys) {
-          rememberKey(target, key);
+        const keyStatus = hostKeyStatusForTarget(target, key);
+        if (keyStatus.kind === 'known') return true;
+        if (keyStatus.kind === 'unknown' && newKeys) {
+          addToKnownHosts(target, key);
           return true;
         }
-        refusal = hostKeyError(target, key, standing);
+        refusal = hostKeyError(target, key, keyStatus);
         return false;
       },
     });
     // Nagle's algorithm would delay small commands.
     client.setNoDelay(true);
   });
-  return connectionOf(client, closed, () => lost);
+  return wrapSshClient(client, closed, () => lost);
 }
 
-function connectionOf(client: Client, closed: Promise<void>, lost: () => Error | undefined): SshConnection {
+function wrapSshClient(client: Client, closed: Promise<void>, lost: () => Error | undefined): SshConnection {
   type Callback<T> = (error: Error | undefined, value: T) => void;
-  const ask = <T>(question: (callback: Callback<T>) => void): Promise<T> =>
+  const callClient = <T>(operation: (callback: Callback<T>) => void): Promise<T> =>
     new Promise((resolve, reject) =>
-      question((error, value) => {
+      operation((error, value) => {
         const why = lost();
         if (!error) resolve(value);
         else reject(why ? new Error(`connection lost: ${why.message}`, { cause: error }) : error);
@@ -94,9 +100,9 @@ function connectionOf(client: Client, closed: Promise<void>, lost: () => Error |
   return {
     closed,
     close: () => void client.destroy(),
-    exec: (line) => ask((callback) => client.exec(line, callback)),
+    exec: (line) => callClient((callback) => client.exec(line, callback)),
     forwardOut: (address, port) =>
-      ask((callback) => client.forwardOut('127.0.0.1', 0, address, port, callback)),
+      callClient((callback) => client.forwardOut('127.0.0.1', 0, address, port, callback)),
   };
 }
 
@@ -115,7 +121,7 @@ type KeyAlgorithm = (typeof KEY_ALGORITHMS)[number];
 /**
  * Puts the algorithms of known host keys first, so that the server presents a known key. An RSA key works with three algorithms (RFC 8332).
  */
-export function keyAlgorithms(known: readonly KnownKey[]): KeyAlgorithm[] {
+export function preferredHostKeyAlgorithms(known: readonly KnownHostKey[]): KeyAlgorithm[] {
   const usable = known.filter(({ marker }) => marker === undefined);
   const types = new Set(usable.map(({ base64 }) => keyType(Buffer.from(base64, 'base64'))));
   const isKnown = (algorithm: KeyAlgorithm): boolean =>

@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs';
 // The default import is needed: Node does not detect `utils` as a named export of this CommonJS module.
 import ssh2, { type AnyAuthMethod } from 'ssh2';
 import { asError, UsageError } from '../../util/errors.ts';
-import { publicPart, selectedKeys } from './agent-keys.ts';
+import { publicKeyOfIdentityFile, agentWithSelectedKeys } from './agent-keys.ts';
 import type { SshTarget } from './target.ts';
 
 /** The result of reading one IdentityFile. */
-interface Identity {
+interface SshIdentityFile {
   readonly path: string;
   /** The private key, if it has no passphrase. */
   readonly key?: Buffer;
@@ -23,7 +23,7 @@ interface Identity {
  */
 export function authMethods(target: SshTarget, environment: NodeJS.ProcessEnv): AnyAuthMethod[] {
   const { name, user: username, agent, identitiesOnly = false, identityFiles, passwordFrom } = target;
-  const identities = identityFiles.map(readIdentity);
+  const identities = identityFiles.map(readIdentityFile);
   const usable = identities.flatMap(({ key }) =>
     key ? [{ type: 'publickey', username, key } as const] : [],
   );
@@ -37,7 +37,11 @@ export function authMethods(target: SshTarget, environment: NodeJS.ProcessEnv): 
           {
             type: 'agent',
             username,
-            agent: selectedKeys(agent, { first: inAgent, only: identitiesOnly, tried }),
+            agent: agentWithSelectedKeys(agent, {
+              preferredKeys: inAgent,
+              only: identitiesOnly,
+              alreadyTried: tried,
+            }),
           } as const,
         ]
       : []),
@@ -52,7 +56,7 @@ export function authMethods(target: SshTarget, environment: NodeJS.ProcessEnv): 
   if (missing.length > 0) problems.push(`${missing.join(', ')} not found`);
   const password = passwordFrom === undefined ? 'no password' : `${passwordFrom} is not set`;
   const hint =
-    hintForLocked(target) ??
+    passphraseHint(target) ??
     'set identityFile, start an SSH agent (SSH_AUTH_SOCK), or set passwordFrom to the name of the variable that holds the password';
   throw new UsageError(`no SSH credentials for ${name}: ${[...problems, 'no agent', password].join(', ')}`, {
     hint: passwordFrom === undefined ? hint : `set ${passwordFrom}`,
@@ -60,13 +64,13 @@ export function authMethods(target: SshTarget, environment: NodeJS.ProcessEnv): 
 }
 
 /** Returns a hint to run ssh-add if one of the keys has a passphrase, and undefined otherwise. */
-export function hintForLocked({ identityFiles }: SshTarget): string | undefined {
-  const locked = identityFiles.map(readIdentity).find(({ isLocked }) => isLocked);
+export function passphraseHint({ identityFiles }: SshTarget): string | undefined {
+  const locked = identityFiles.map(readIdentityFile).find(({ isLocked }) => isLocked);
   return locked && `run ssh-add ${locked.path}: holdfast does not ask for passphrases`;
 }
 
-function readIdentity(path: string): Identity {
-  const publicKey = publicPart(path);
+function readIdentityFile(path: string): SshIdentityFile {
+  const publicKey = publicKeyOfIdentityFile(path);
   try {
     const content = readFileSync(path);
     const parsed = ssh2.utils.parseKey(content);

@@ -6,11 +6,11 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import {
   fingerprintOf,
   keyType,
-  knownName,
+  knownHostsName,
   parseKnownHosts,
-  rememberKey,
-  standingAt,
-  standingOf,
+  addToKnownHosts,
+  hostKeyStatusForTarget,
+  classifyHostKey,
 } from './known-hosts.ts';
 
 /** A key in wire format, of which only the type matters. */
@@ -58,40 +58,43 @@ describe('known_hosts', () => {
     const salt = Buffer.from('salt of twenty bytes');
     const hash = createHmac('sha1', salt).update('[master1]:2222').digest('base64');
     const text = line(`|1|${salt.toString('base64')}|${hash}`);
-    expect(known(text, knownName('master1', 2222))).toHaveLength(1);
-    expect(known(text, knownName('master1', 22))).toEqual([]);
+    expect(known(text, knownHostsName('master1', 2222))).toHaveLength(1);
+    expect(known(text, knownHostsName('master1', 22))).toEqual([]);
   });
 
   test('distinguishes known, unknown, changed and revoked keys', () => {
     const keys = known(`# mine\n${line('master1')}`);
-    expect(standingOf(KEY, keys)).toEqual({ kind: 'known' });
-    expect(standingOf(OTHER, keys)).toMatchObject({ kind: 'changed', known: { where: 'file:2' } });
-    expect(standingOf(RSA, keys)).toEqual({ kind: 'unknown' });
-    expect(standingOf(KEY, [])).toEqual({ kind: 'unknown' });
+    expect(classifyHostKey(KEY, keys)).toEqual({ kind: 'known' });
+    expect(classifyHostKey(OTHER, keys)).toMatchObject({ kind: 'changed', known: { where: 'file:2' } });
+    expect(classifyHostKey(RSA, keys)).toEqual({ kind: 'unknown' });
+    expect(classifyHostKey(KEY, [])).toEqual({ kind: 'unknown' });
     const revoked = known(`${line('master1')}\n${line('@revoked master1')}`);
-    expect(standingOf(KEY, revoked)).toMatchObject({ kind: 'revoked', known: { where: 'file:2' } });
+    expect(classifyHostKey(KEY, revoked)).toMatchObject({ kind: 'revoked', known: { where: 'file:2' } });
   });
 
   test('names the certificate authority of an unknown key', () => {
     const authority = known(line('@cert-authority *'));
-    expect(standingOf(KEY, authority)).toMatchObject({ kind: 'unknown', authority: { where: 'file:1' } });
+    expect(classifyHostKey(KEY, authority)).toMatchObject({
+      kind: 'unknown',
+      authority: { where: 'file:1' },
+    });
   });
 
   test('accepts on another port a key that is known without one', () => {
     const files = [fileWith(line('master1'))];
     const at = { host: 'master1', port: 2222, hostKeys: { files, unchecked: false } };
-    expect(standingAt(at, KEY).kind).toBe('known');
-    expect(standingAt(at, OTHER).kind).toBe('unknown');
-    expect(standingAt({ ...at, port: 22 }, OTHER).kind).toBe('changed');
+    expect(hostKeyStatusForTarget(at, KEY).kind).toBe('known');
+    expect(hostKeyStatusForTarget(at, OTHER).kind).toBe('unknown');
+    expect(hostKeyStatusForTarget({ ...at, port: 22 }, OTHER).kind).toBe('changed');
   });
 
   test.each([true, false])('finds a key that it added (hashed: %s)', (hashed) => {
     const file = fileWith('');
     const hostKeys = { files: [file], unchecked: false, newKeys: { file, hashed } };
     const at = { host: 'master1', port: 2222, hostKeys };
-    rememberKey(at, KEY);
-    expect(standingAt(at, KEY).kind).toBe('known');
-    expect(standingAt(at, OTHER).kind).toBe('changed');
+    addToKnownHosts(at, KEY);
+    expect(hostKeyStatusForTarget(at, KEY).kind).toBe('known');
+    expect(hostKeyStatusForTarget(at, OTHER).kind).toBe('changed');
     expect(readFileSync(file, 'utf8').includes('master1')).toBe(!hashed);
   });
 

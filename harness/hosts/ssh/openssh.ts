@@ -6,9 +6,9 @@ import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { shellQuote } from '../host.ts';
 
 /** The timeout is long because "Match exec" in an ssh_config can run slow commands. */
-const LIMIT_MS = 30_000;
+const SSH_CONFIG_TIMEOUT_MS = 30_000;
 
-export interface SshQuestion {
+export interface SshConfigQuery {
   /** The host name as the user would type it in `ssh <name>`. */
   readonly name: string;
   /** The path of an ssh_config. By default, ssh reads the user's and the system's files. */
@@ -18,19 +18,19 @@ export interface SshQuestion {
 }
 
 /** Looks up a setting by its lower-case keyword. Returns one value for each line that `ssh -G` prints with that keyword. */
-export type SshAnswers = (keyword: string) => readonly string[];
+export type SshConfigLookup = (keyword: string) => readonly string[];
 
 /** @throws UsageError with OpenSSH's message if it rejects a setting; EnvironmentError if OpenSSH is not installed */
-export function askOpenSsh(question: SshQuestion): SshAnswers {
-  const lines = run(question, []).stdout.split('\n');
+export function queryOpenSshConfig(question: SshConfigQuery): SshConfigLookup {
+  const lines = runSshConfigDump(question, []).stdout.split('\n');
   return (keyword) =>
     lines.filter((line) => line.startsWith(`${keyword} `)).map((line) => line.slice(keyword.length + 1));
 }
 
 /** Names of all hosts in an ssh_config and the files that it includes, without patterns such as "*". */
-export function hostsOfConfig(config: string): readonly string[] {
+export function listSshConfigHosts(config: string): readonly string[] {
   // With -v, OpenSSH lists the files that it reads.
-  const { stderr } = run({ name: 'localhost', config }, ['-v']);
+  const { stderr } = runSshConfigDump({ name: 'localhost', config }, ['-v']);
   const read = [...stderr.matchAll(/^debug1: Reading configuration data (.+?)\r?$/gm)].map(
     ([, path = '']) => path,
   );
@@ -43,8 +43,8 @@ export function hostsOfConfig(config: string): readonly string[] {
   return [...new Set(names)].filter((name) => /^[A-Za-z0-9][\w.-]*$/.test(name));
 }
 
-function run(
-  { name, config, options = {} }: SshQuestion,
+function runSshConfigDump(
+  { name, config, options = {} }: SshConfigQuery,
   flags: readonly string[],
 ): { readonly stdout: string; readonly stderr: string } {
   const settings = Object.entries(options).flatMap(([keyword, value]) =>
@@ -55,7 +55,7 @@ function run(
   const { status, stdout, stderr, error } = spawnSync('ssh', args, {
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 'pipe'],
-    timeout: LIMIT_MS,
+    timeout: SSH_CONFIG_TIMEOUT_MS,
     // Relative paths in an explicitly given ssh_config, such as Vagrant's, are resolved against the folder of that file.
     ...(config !== undefined && existsSync(dirname(config)) && { cwd: dirname(config) }),
   });
@@ -67,10 +67,13 @@ function run(
   }
   const command = shellQuote(['ssh', ...args]);
   if (status === null) {
-    throw new UsageError(`${name}: OpenSSH did not print its settings within ${LIMIT_MS / 1000} s`, {
-      cause: error,
-      hint: `check the commands of "Match exec" in your ssh_config, then try: ${command}`,
-    });
+    throw new UsageError(
+      `${name}: OpenSSH did not print its settings within ${SSH_CONFIG_TIMEOUT_MS / 1000} s`,
+      {
+        cause: error,
+        hint: `check the commands of "Match exec" in your ssh_config, then try: ${command}`,
+      },
+    );
   }
   throw new UsageError(
     `${name}: OpenSSH rejects the SSH settings:\n${stderr.replaceAll(/^(debug\d:|OpenSSH_).*\s*/gm, '').trim()}`,

@@ -1,13 +1,13 @@
 // An SSH transport through a local command (ProxyCommand in ssh_config(5)).
 import { spawn } from 'node:child_process';
 import { Duplex } from 'node:stream';
-import { type SshTarget, withTokens } from './target.ts';
+import { type SshTarget, expandSshTokens } from './target.ts';
 
-const WORDS_MAX = 2000;
+const MAX_STDERR_LENGTH = 2000;
 
 /** When the command fails, the stream fails with its exit code and standard error. */
 export function runProxyCommand(target: SshTarget, command: string): Duplex {
-  const child = spawn('/bin/sh', ['-c', `exec ${withTokens(command, target)}`], { stdio: 'pipe' });
+  const child = spawn('/bin/sh', ['-c', `exec ${expandSshTokens(command, target)}`], { stdio: 'pipe' });
   const stream = new Duplex({
     allowHalfOpen: false,
     read: () => void child.stdout.resume(),
@@ -19,9 +19,12 @@ export function runProxyCommand(target: SshTarget, command: string): Duplex {
       done(error);
     },
   });
-  let words = '';
+  let stderrTail = '';
   child.stdin.on('error', () => undefined);
-  child.stderr.on('data', (chunk: Buffer) => (words = (words + chunk.toString('utf8')).slice(-WORDS_MAX)));
+  child.stderr.on(
+    'data',
+    (chunk: Buffer) => (stderrTail = (stderrTail + chunk.toString('utf8')).slice(-MAX_STDERR_LENGTH)),
+  );
   child.stdout.on('data', (chunk: Buffer) => {
     if (!stream.push(chunk)) child.stdout.pause();
   });
@@ -33,7 +36,7 @@ export function runProxyCommand(target: SshTarget, command: string): Duplex {
       stream.push(null);
     } else
       stream.destroy(
-        new Error(`ProxyCommand ended with ${code ?? signal ?? 'no exit code'}: ${words.trim()}`),
+        new Error(`ProxyCommand ended with ${code ?? signal ?? 'no exit code'}: ${stderrTail.trim()}`),
       );
   });
   return stream;

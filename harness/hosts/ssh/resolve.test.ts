@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest';
 import type { SshSettings } from '../../domain/description.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
-import { hostsOfConfig } from './openssh.ts';
-import { resolveTarget } from './resolve.ts';
+import { listSshConfigHosts } from './openssh.ts';
+import { resolveSshTarget } from './resolve.ts';
 import type { SshTarget } from './target.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-ssh-config-'));
@@ -26,7 +26,7 @@ function configOf(text: string): string {
 }
 
 function resolved(text: string, settings: SshSettings = {}, name = 'cp-a'): SshTarget {
-  return resolveTarget(name, '10.0.0.1', { ...settings, config: configOf(text) });
+  return resolveSshTarget(name, '10.0.0.1', { ...settings, config: configOf(text) });
 }
 
 describe('SSH settings of a host', () => {
@@ -161,7 +161,9 @@ HashKnownHosts yes
     expect(rejected).toThrow(
       `cp-a: OpenSSH rejects the SSH settings:\n${folder}/config: line 2: Bad configuration option`,
     );
-    expect(() => resolveTarget('cp-a', '10.0.0.1', { config: join(folder, 'none') })).toThrow('No such file');
+    expect(() => resolveSshTarget('cp-a', '10.0.0.1', { config: join(folder, 'none') })).toThrow(
+      'No such file',
+    );
   });
 
   test('need the OpenSSH client', () => {
@@ -176,5 +178,5 @@ test('the hosts of an ssh_config include those of its included files, but no pat
   const config = configOf(
     `Host cp-a cp-b\n  User x\nhost="cp-b"\nMatch all\n  Include ${folder}/more/*.conf\n`,
   );
-  expect(hostsOfConfig(config)).toEqual(['cp-a', 'cp-b', 'cp-c']);
+  expect(listSshConfigHosts(config)).toEqual(['cp-a', 'cp-b', 'cp-c']);
 });

@@ -3,22 +3,22 @@ import { userInfo } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import type { SshSettings } from '../../domain/description.ts';
 import { UsageError } from '../../util/errors.ts';
-import { askOpenSsh, type SshAnswers } from './openssh.ts';
-import { expandedPath, type HostKeyPolicy, type SshTarget, withTokens } from './target.ts';
+import { queryOpenSshConfig, type SshConfigLookup } from './openssh.ts';
+import { expandSshPath, type HostKeyPolicy, type SshTarget, expandSshTokens } from './target.ts';
 
-const JUMPS_MAX = 8;
+const MAX_JUMP_HOSTS = 8;
 
 /**
  * @param address used when neither the topology nor the ssh_config sets one
  * @throws UsageError when OpenSSH rejects the configuration; EnvironmentError when it is not installed
  */
-export function resolveTarget(name: string, address: string, settings: SshSettings = {}): SshTarget {
+export function resolveSshTarget(name: string, address: string, settings: SshSettings = {}): SshTarget {
   const { config } = settings;
-  const named = config === undefined ? settings : { ...settings, config: resolve(expandedPath(config)) };
-  return targetOf({ name, address, settings: named, depth: 0 });
+  const named = config === undefined ? settings : { ...settings, config: resolve(expandSshPath(config)) };
+  return buildSshTarget({ name, address, settings: named, depth: 0 });
 }
 
-interface Request {
+interface SshTargetRequest {
   readonly name: string;
   readonly address: string;
   readonly settings: SshSettings;
@@ -26,19 +26,20 @@ interface Request {
   readonly depth: number;
 }
 
-function targetOf({ name, address, settings, depth }: Request): SshTarget {
-  if (depth > JUMPS_MAX) throw new UsageError(`the jump hosts of ${name} form a loop`);
+function buildSshTarget({ name, address, settings, depth }: SshTargetRequest): SshTarget {
+  if (depth > MAX_JUMP_HOSTS) throw new UsageError(`the jump hosts of ${name} form a loop`);
   const { config, alias: known = name, passwordFrom, sudo = false } = settings;
-  const answers = answersFor(known, address, settings);
-  const one = (keyword: string): string | undefined => answers(keyword).find((value) => value !== 'none');
-  const [host = address, user = userInfo().username] = [one('hostname'), one('user')];
-  const port = Number(one('port') ?? 22);
+  const answers = readEffectiveSshConfig(known, address, settings);
+  const firstValue = (keyword: string): string | undefined =>
+    answers(keyword).find((value) => value !== 'none');
+  const [host = address, user = userInfo().username] = [firstValue('hostname'), firstValue('user')];
+  const port = Number(firstValue('port') ?? 22);
   const folder = config === undefined ? '.' : dirname(config);
   const path = (text: string): string =>
-    resolve(folder, expandedPath(withTokens(text, { name: known, host, port, user })));
-  const jump = jumpOf(one('proxyjump'), settings, depth);
-  const proxyCommand = one('proxycommand');
-  const agent = agentOf(answers('identityagent')[0]);
+    resolve(folder, expandSshPath(expandSshTokens(text, { name: known, host, port, user })));
+  const jump = resolveJumpHost(firstValue('proxyjump'), settings, depth);
+  const proxyCommand = firstValue('proxycommand');
+  const agent = agentSocketPath(answers('identityagent')[0]);
   const identities = settings.identityFile === undefined ? answers('identityfile') : [settings.identityFile];
   return {
     name,
@@ -47,11 +48,11 @@ function targetOf({ name, address, settings, depth }: Request): SshTarget {
     user,
     identityFiles: identities.filter((text) => text !== 'none').map(path),
     ...(agent !== undefined && { agent: path(agent) }),
-    ...(one('identitiesonly') === 'yes' && { identitiesOnly: true }),
-    ...(one('certificatefile') !== undefined && { hasCertificate: true }),
+    ...(firstValue('identitiesonly') === 'yes' && { identitiesOnly: true }),
+    ...(firstValue('certificatefile') !== undefined && { hasCertificate: true }),
     ...(passwordFrom !== undefined && { passwordFrom }),
     sudo,
-    hostKeys: hostKeysOf(answers, path),
+    hostKeys: hostKeyPolicyOf(answers, path),
     ...(jump && { jump }),
     ...(!jump && proxyCommand !== undefined && { proxyCommand }),
   };
@@ -61,10 +62,10 @@ function targetOf({ name, address, settings, depth }: Request): SshTarget {
  * Reads the SSH settings of a host. If the ssh_config has no HostName for the host, it runs `ssh -G` again with the address from the
  * topology, because other settings may depend on the address.
  */
-function answersFor(name: string, address: string, settings: SshSettings): SshAnswers {
+function readEffectiveSshConfig(name: string, address: string, settings: SshSettings): SshConfigLookup {
   const { config, host, port, user, jump, proxyCommand, knownHosts } = settings;
-  const ask = (HostName: string | undefined): SshAnswers =>
-    askOpenSsh({
+  const ask = (HostName: string | undefined): SshConfigLookup =>
+    queryOpenSshConfig({
       name,
       config,
       options: {
@@ -85,7 +86,11 @@ function answersFor(name: string, address: string, settings: SshSettings): SshAn
  * Resolves a ProxyJump value such as "user@bastion:2222,[10.0.0.9]" to its last hop, which connects to the host. Each hop may be a Host of
  * the ssh_config.
  */
-function jumpOf(text: string | undefined, { config }: SshSettings, depth: number): SshTarget | undefined {
+function resolveJumpHost(
+  text: string | undefined,
+  { config }: SshSettings,
+  depth: number,
+): SshTarget | undefined {
   if (text === undefined) return undefined;
   const hops = text.split(',');
   const [, user, bracketed, plain, port] =
@@ -99,10 +104,10 @@ function jumpOf(text: string | undefined, { config }: SshSettings, depth: number
     ...(port !== undefined && { port: Number(port) }),
     ...(before !== '' && { jump: before }),
   };
-  return targetOf({ name: host, address: host, settings, depth: depth + 1 });
+  return buildSshTarget({ name: host, address: host, settings, depth: depth + 1 });
 }
 
-function hostKeysOf(answers: SshAnswers, path: (text: string) => string): HostKeyPolicy {
+function hostKeyPolicyOf(answers: SshConfigLookup, path: (text: string) => string): HostKeyPolicy {
   // OpenSSH prints the paths of a list without quotes, although they may contain spaces.
   const listed = (keyword: string): readonly string[] =>
     answers(keyword)
@@ -124,7 +129,7 @@ function hostKeysOf(answers: SshAnswers, path: (text: string) => string): HostKe
 }
 
 /** @param configured a path, "SSH_AUTH_SOCK", "none", or the name of a variable, such as "$WORK_AGENT" */
-function agentOf(configured = 'SSH_AUTH_SOCK'): string | undefined {
+function agentSocketPath(configured = 'SSH_AUTH_SOCK'): string | undefined {
   if (configured === 'none') return undefined;
   const variable = configured === 'SSH_AUTH_SOCK' ? configured : /^\$(\w+)$/.exec(configured)?.[1];
   const socket = variable === undefined ? configured : process.env[variable];

@@ -3,17 +3,17 @@ import { type Duplex, PassThrough, type Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import type { ClientChannel } from 'ssh2';
 import { asError, HoldfastError } from '../../util/errors.ts';
-import { LimitReached, untilAborted, withLimit } from '../../util/wait.ts';
+import { TimeoutAbortReason, raceWithAbortSignal, withTimeoutSignal } from '../../util/wait.ts';
 import { shellQuote } from '../host.ts';
 import { SessionHost } from '../session-host.ts';
-import { exitCodeOf, type Session, type SessionEnd, type SessionRequest } from '../session.ts';
+import { shellExitCode, type CommandSession, type SessionEnd, type SessionRequest } from '../session.ts';
 import type { SshConnections } from './connections.ts';
 import { isSudoRefusal, sudoError } from './errors.ts';
 import { sshCommand } from './target.ts';
 
-const DIAL_LIMIT_MS = 15_000;
+const DIAL_TIMEOUT_MS = 15_000;
 /** This command prefix extends PATH. Under sudo, PATH lacks /usr/local/bin on Red Hat systems, and after a login it may lack /usr/sbin. */
-const WITH_USUAL_PATH = [
+const EXTEND_PATH_ARGV = [
   'sh',
   '-c',
   'PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/opt/bin; exec "$@"',
@@ -41,7 +41,7 @@ export class SshHost extends SessionHost {
    */
   async connect(): Promise<void> {
     if (this.#connections.target.sudo) return this.#requireSudo();
-    drop(await this.#connections.exec('true'));
+    discardChannel(await this.#connections.exec('true'));
   }
 
   /** Closes all connections. The next command reconnects. */
@@ -51,7 +51,7 @@ export class SshHost extends SessionHost {
 
   async dial(address: string, port: number): Promise<Duplex> {
     try {
-      return await withLimit(DIAL_LIMIT_MS, undefined, (signal) =>
+      return await withTimeoutSignal(DIAL_TIMEOUT_MS, undefined, (signal) =>
         unlessAborted(signal, this.#connections.forwardOut(address, port), (late) => void late.destroy()),
       );
     } catch (thrown) {
@@ -66,11 +66,16 @@ export class SshHost extends SessionHost {
     }
   }
 
-  protected override async openSession({ argv, stdin, tag, signal }: SessionRequest): Promise<Session> {
+  protected override async openSession({
+    argv,
+    stdin,
+    tag,
+    signal,
+  }: SessionRequest): Promise<CommandSession> {
     // The tag is set with env(1), because sshd drops variables that are not in AcceptEnv, and sudo drops all variables.
-    const opening = this.#exec(['env', ...(tag === undefined ? [] : [tag]), ...WITH_USUAL_PATH, ...argv]);
+    const opening = this.#exec(['env', ...(tag === undefined ? [] : [tag]), ...EXTEND_PATH_ARGV, ...argv]);
     const channel = await unlessAborted(signal, opening, (late) => {
-      drop(late);
+      discardChannel(late);
       if (tag !== undefined) this.signalTagged(tag, 'KILL').catch(() => undefined);
     });
     // Write errors are ignored: the exit code reports how the command ended.
@@ -78,9 +83,9 @@ export class SshHost extends SessionHost {
     if (!stdin) channel.end();
     return {
       stdin: channel,
-      stdout: buffered(channel),
-      stderr: buffered(channel.stderr),
-      ended: endOf(channel),
+      stdout: bufferedStream(channel),
+      stderr: bufferedStream(channel.stderr),
+      ended: waitForChannelClose(channel),
       disconnect: () => channel.close(),
     };
   }
@@ -94,21 +99,21 @@ export class SshHost extends SessionHost {
   };
 
   protected override pasteable(argv: readonly string[]): string {
-    return shellQuote([...sshCommand(this.#connections.target), '--', this.#line(argv)]);
+    return shellQuote([...sshCommand(this.#connections.target), '--', this.#commandLine(argv)]);
   }
 
   protected override describeOpenError(error: Error): string {
-    return error instanceof LimitReached ? error.message : `not started: ${error.message}`;
+    return error instanceof TimeoutAbortReason ? error.message : `not started: ${error.message}`;
   }
 
   /** The command line for the user's login shell. */
-  #line(argv: readonly string[]): string {
+  #commandLine(argv: readonly string[]): string {
     return shellQuote([...(this.#connections.target.sudo ? ['sudo', '-n', '--'] : []), ...argv]);
   }
 
   async #exec(argv: readonly string[]): Promise<ClientChannel> {
     if (this.#connections.target.sudo) await this.#requireSudo();
-    return this.#connections.exec(this.#line(argv));
+    return this.#connections.exec(this.#commandLine(argv));
   }
 
   /** Checks sudo once per host, so that a refusal by sudo is not reported as a failure of the command. */
@@ -121,11 +126,11 @@ export class SshHost extends SessionHost {
   }
 
   async #checkSudo(): Promise<void> {
-    const channel = await this.#connections.exec(this.#line(['env', 'true']));
-    const words = text(buffered(channel.stderr));
+    const channel = await this.#connections.exec(this.#commandLine(['env', 'true']));
+    const words = text(bufferedStream(channel.stderr));
     channel.resume();
     channel.end();
-    const end = await endOf(channel);
+    const end = await waitForChannelClose(channel);
     if (!('exitCode' in end)) throw new Error(end.reason);
     if (end.exitCode !== 0) throw sudoError(this.#connections.target, await words);
   }
@@ -145,16 +150,16 @@ export class SshHost extends SessionHost {
 async function unlessAborted<T>(
   signal: AbortSignal | undefined,
   work: Promise<T>,
-  tooLate: (value: T) => void,
+  disposeLateResult: (value: T) => void,
 ): Promise<T> {
   if (!signal) return work;
-  const first = await untilAborted(signal, work);
+  const first = await raceWithAbortSignal(signal, work);
   if (first) return first.value;
-  work.then(tooLate).catch(() => undefined);
+  work.then(disposeLateResult).catch(() => undefined);
   throw asError(signal.reason);
 }
 
-function drop(channel: ClientChannel): void {
+function discardChannel(channel: ClientChannel): void {
   channel.resume();
   channel.close();
 }
@@ -162,7 +167,7 @@ function drop(channel: ClientChannel): void {
 /**
  * Buffers all output. An unread channel is never closed, and a full one also blocks the other stream of its command.
  */
-function buffered(stream: Readable): Readable {
+function bufferedStream(stream: Readable): Readable {
   const kept = new PassThrough();
   stream.on('data', (chunk: Buffer) => void kept.write(chunk));
   stream.once('end', () => void kept.end());
@@ -170,14 +175,14 @@ function buffered(stream: Readable): Readable {
 }
 
 /** Resolves when the channel is closed, after all output was read. */
-function endOf(channel: ClientChannel): Promise<SessionEnd> {
+function waitForChannelClose(channel: ClientChannel): Promise<SessionEnd> {
   return new Promise((resolve) => {
     // Listen for "close", because the "exit" event may fire before this listener is attached.
     channel.once('close', (code: number | null | undefined, signal?: string) =>
       resolve(
         code === undefined
           ? { reason: 'connection lost; the command may still be running' }
-          : { exitCode: exitCodeOf(code, signal) },
+          : { exitCode: shellExitCode(code, signal) },
       ),
     );
   });

@@ -1,6 +1,6 @@
 // The resolved SSH settings of one host, after configuration files and defaults were applied.
 import { hostname, userInfo } from 'node:os';
-import { fromEnvironment } from '../../util/environment.ts';
+import { expandEnvVariables } from '../../util/environment.ts';
 
 export interface SshTarget {
   /** The host's name in the topology and in messages. */
@@ -37,7 +37,10 @@ export interface HostKeyPolicy {
 }
 
 /** Replaces the %-tokens of ssh_config(5). `name` is the host as given to ssh. */
-export function withTokens(text: string, target: Pick<SshTarget, 'name' | 'host' | 'port' | 'user'>): string {
+export function expandSshTokens(
+  text: string,
+  target: Pick<SshTarget, 'name' | 'host' | 'port' | 'user'>,
+): string {
   const { username, homedir, uid } = userInfo();
   const tokens: Readonly<Record<string, string>> = {
     '%%': '%',
@@ -55,14 +58,14 @@ export function withTokens(text: string, target: Pick<SshTarget, 'name' | 'host'
 }
 
 /** Replaces "~" and references such as ${HOME}, as OpenSSH does in paths. */
-export function expandedPath(path: string): string {
-  return fromEnvironment(path.replace(/^~(?=\/|$)/, userInfo().homedir));
+export function expandSshPath(path: string): string {
+  return expandEnvVariables(path.replace(/^~(?=\/|$)/, userInfo().homedir));
 }
 
 /** Returns a text such as "admin@10.10.102.91:2222 through gate@bastion". */
-export function describeTarget(target: SshTarget): string {
-  const through = target.jump ? ` through ${describeTarget(target.jump)}` : '';
-  return `${whereOf(target)}${through}`;
+export function describeSshTarget(target: SshTarget): string {
+  const through = target.jump ? ` through ${describeSshTarget(target.jump)}` : '';
+  return `${formatUserAtHost(target)}${through}`;
 }
 
 /** Returns the equivalent ssh command, such as "ssh -p 2222 -J gate@bastion admin@10.10.102.91". */
@@ -71,17 +74,17 @@ export function sshCommand(target: SshTarget): readonly string[] {
   return [
     'ssh',
     ...(port === 22 ? [] : ['-p', String(port)]),
-    ...(jump ? ['-J', jumpsOf(jump).map(whereOf).join(',')] : []),
+    ...(jump ? ['-J', jumpChain(jump).map(formatUserAtHost).join(',')] : []),
     ...(proxyCommand === undefined ? [] : ['-o', `ProxyCommand=${proxyCommand}`]),
     `${user}@${host}`,
   ];
 }
 
 /** Returns the chain of hops that ends at `target`, with the first hop first, as `ssh -J` expects. */
-function jumpsOf(target: SshTarget): readonly SshTarget[] {
-  return [...(target.jump ? jumpsOf(target.jump) : []), target];
+function jumpChain(target: SshTarget): readonly SshTarget[] {
+  return [...(target.jump ? jumpChain(target.jump) : []), target];
 }
 
-function whereOf({ user, host, port }: SshTarget): string {
+function formatUserAtHost({ user, host, port }: SshTarget): string {
   return `${user}@${host}${port === 22 ? '' : `:${port}`}`;
 }

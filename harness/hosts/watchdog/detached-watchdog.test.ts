@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test as base, vi } from 'vitest';
 import { waitFor } from '../../util/wait.ts';
-import { DetachedWatchdog, disarmAll, type PowerSwitches } from './detached-watchdog.ts';
+import { DetachedWatchdog, disarmAllWatchdogs, type PowerSwitches } from './detached-watchdog.ts';
 
 const RUN = '20261123-064501-9f3a';
 
@@ -76,7 +76,7 @@ const test = base.extend<{ setup: Setup }>({
     };
     const ended = (): Promise<unknown> => until('every watchdog ended', () => pids().length === 0);
     await use({ folder, engine, watchdog, pids, ended });
-    await disarmAll(undefined, folder);
+    await disarmAllWatchdogs(undefined, folder);
     await ended();
     engine.close();
     rmSync(folder, { recursive: true });
@@ -152,7 +152,7 @@ describe('a watchdog', () => {
 
   test('ends when its lab is removed', async ({ setup: { folder, watchdog, ended } }) => {
     await watchdog.arm('power-off-1', ['m1'], 60_000);
-    await disarmAll(RUN, folder);
+    await disarmAllWatchdogs(RUN, folder);
     await ended();
     expect(existsSync(join(folder, 'watchdogs', RUN))).toBe(false);
   });

@@ -10,10 +10,10 @@ import type { Watchdog } from '../provider.ts';
 import { stateDirectory } from '../state-directory.ts';
 
 /** The watchdog program is bundled into one file, so that it does not depend on this checkout. */
-const WATCHDOG = new URL('./main.ts', import.meta.url);
+const WATCHDOG_PROGRAM_URL = new URL('./main.ts', import.meta.url);
 const START_TIMEOUT_MS = 15_000;
 /** Fault ids are used as file names, so they may contain only these characters. */
-const ID = /^[a-z0-9-]+$/;
+const FAULT_ID_PATTERN = /^[a-z0-9-]+$/;
 
 /** The content of the JSON file that tells a watchdog what to restore and when. The watchdog exits when the file is deleted. */
 export interface WatchdogOrder {
@@ -42,18 +42,18 @@ export class DetachedWatchdog implements Watchdog {
 
   constructor({ runId, switchesOf, folder = stateDirectory() }: DetachedWatchdogOptions) {
     this.#switchesOf = switchesOf;
-    this.#folder = ordersOf(folder, runId);
+    this.#folder = watchdogFolder(folder, runId);
   }
 
   async arm(id: string, hosts: readonly string[], limitMs: number): Promise<void> {
-    if (!ID.test(id)) throw new Error(`invalid fault id "${id}"`);
+    if (!FAULT_ID_PATTERN.test(id)) throw new Error(`invalid fault id "${id}"`);
     const order: WatchdogOrder = {
       switches: this.#switchesOf(hosts),
       dueNs: String(process.hrtime.bigint() + BigInt(Math.round(limitMs)) * 1_000_000n),
     };
     await mkdir(this.#folder, { recursive: true });
     const [orderPath, programPath] = [this.#path(id, 'json'), this.#path(id, 'mjs')];
-    await writeFile(programPath, await bundleProgram(WATCHDOG));
+    await writeFile(programPath, await bundleProgram(WATCHDOG_PROGRAM_URL));
     // Only the owner may read the file, because power commands may contain passwords.
     await writeFile(orderPath, JSON.stringify(order), { mode: 0o600 });
     try {
@@ -80,11 +80,11 @@ export class DetachedWatchdog implements Watchdog {
 }
 
 /** Stops all watchdogs of a run, or of all runs. Idempotent. */
-export async function disarmAll(runId?: string, folder = stateDirectory()): Promise<void> {
-  await rm(ordersOf(folder, runId), { recursive: true, force: true });
+export async function disarmAllWatchdogs(runId?: string, folder = stateDirectory()): Promise<void> {
+  await rm(watchdogFolder(folder, runId), { recursive: true, force: true });
 }
 
-function ordersOf(folder: string, runId?: string): string {
+function watchdogFolder(folder: string, runId?: string): string {
   return join(folder, 'watchdogs', ...(runId === undefined ? [] : [runId]));
 }
 

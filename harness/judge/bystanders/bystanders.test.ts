@@ -2,19 +2,19 @@
 import { expect, test } from 'vitest';
 import { goodRun, HOLDER } from '../../../test/fixtures/runs/good-run.ts';
 import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
-import type { JournalEvent, PodState, ScenarioRecord } from '../../record/events.ts';
+import type { JournalEvent, PodStateEvent, ScenarioRecord } from '../../record/events.ts';
 import { limitsKept } from '../checks/limits-kept.ts';
 import { injectedFaults } from '../scenario-view.ts';
 import { apiOutages } from './applications.ts';
 import { bystandersOf, bystanderText, workloadLossesOf } from './bystanders.ts';
-import { lossText } from './losses.ts';
+import { workloadLossText } from './losses.ts';
 
 const GOOD = recordOf(goodRun());
 /** Seconds after the return of the API. */
 const at = (seconds: number): number => (apiOutages(GOOD)[0]?.endMs ?? NaN) + 1000 * seconds;
 const START = -60;
 
-const pod = (seconds: number, more: Partial<PodState> = {}): JournalEvent => ({
+const pod = (seconds: number, more: Partial<PodStateEvent> = {}): JournalEvent => ({
   ...{
     type: 'pod',
     atMs: at(seconds),
@@ -33,7 +33,7 @@ const lease = (seconds: number, holder?: string): JournalEvent => ({
   holder,
   durationS: 15,
 });
-const crash = (more: Partial<PodState> = {}): JournalEvent[] => [
+const crash = (more: Partial<PodStateEvent> = {}): JournalEvent[] => [
   pod(START, more),
   pod(1, { ready: false, ended: 'exit code 1', ...more }),
   pod(4, { restarts: 1, ended: 'exit code 1', ...more }),
@@ -99,7 +99,7 @@ const replicas = (seconds: number, wanted: number, generation = 1): JournalEvent
   wanted,
   generation,
 });
-const second = (seconds: number, more: Partial<PodState> = {}): JournalEvent =>
+const second = (seconds: number, more: Partial<PodStateEvent> = {}): JournalEvent =>
   pod(seconds, { pod: 'ops/db-1', ...more });
 const TWO = [replicas(START, 2), pod(START), second(START)];
 const ONE_ROLLED = [second(1, { deleted: 'gone' }), second(3, { revision: 'new' })];
@@ -133,7 +133,7 @@ test.each<[RegExp, JournalEvent[]]>([
   ],
   [/db had no ready pod for .*, until the end$/, DRAINED],
 ])('reports that %s', (text, events) => {
-  expect(workloadLossesOf(recordWith(events)).map(lossText)).toEqual([expect.stringMatching(text)]);
+  expect(workloadLossesOf(recordWith(events)).map(workloadLossText)).toEqual([expect.stringMatching(text)]);
 });
 
 test('a rollout that no change of the workload explains is a harm', () => {

@@ -1,43 +1,48 @@
 // Finds bystanders: workloads that were harmed although no fault or drain was aimed at them.
 import type { ScenarioRecord } from '../../record/events.ts';
-import { groupedBy } from '../../util/grouped.ts';
-import { readableTime } from '../../util/text.ts';
-import { eventsOfType, faultCourses, injectedFaults, recordEndMs } from '../scenario-view.ts';
+import { groupBy } from '../../util/grouped.ts';
+import { formatRoundedTime } from '../../util/text.ts';
+import { eventsOfType, faultLifecycles, injectedFaults, recordEndMs } from '../scenario-view.ts';
 import { apiOutages } from './applications.ts';
-import { DELETED, type Harm, harmsIn, NEW_REVISION } from './harms.ts';
-import { shortagesOf } from './losses.ts';
-import { withPredictions } from './predicted.ts';
-import { type Bystander, HARMS, type MeasuredLoss } from './schema.ts';
+import { REASON_POD_DELETED, type WorkloadHarm, findWorkloadHarms, REASON_NEW_REVISION } from './harms.ts';
+import { worstPodShortages } from './losses.ts';
+import { withPredictedLosses } from './predicted.ts';
+import { type Bystander, WORKLOAD_HARM_KINDS, type MeasuredWorkloadLoss } from './schema.ts';
 
 /** Kubernetes can take this long to mark a node as lost, and kubelet to report what happened to its pods. */
-const REPORTED_MS = 60_000;
+const MAX_REPORT_DELAY_MS = 60_000;
 /** A change of a node and the resulting changes of its pods are recorded at most this far apart. */
-const SETTLED_MS = 5_000;
+const NODE_TO_POD_DELAY_MS = 5_000;
 /** Scenarios roll out, scale and delete these workloads on purpose. */
-const OWN = /^(Deployment default\/logapi|\w+ kube-system\/kube-dns)$/;
+const LAB_WORKLOAD_PATTERN = /^(Deployment default\/logapi|\w+ kube-system\/kube-dns)$/;
 
 /** Returns the harms since the first fault. Leaves out pods that were already restarting, and pods that scenarios replace on purpose. */
-function harmsOf(record: ScenarioRecord): readonly Harm[] {
+function harmsSinceFirstFault(record: ScenarioRecord): readonly WorkloadHarm[] {
   const { events, run } = record;
-  const all = harmsIn(events);
+  const all = findWorkloadHarms(events);
   const beganMs = firstFaultMs(record);
   const restarting = new Set(
     all.flatMap(({ what, atMs, pod }) => (pod && what === 'restarted' && atMs < beganMs ? pod : [])),
   );
-  const wasRestarting = ({ pod }: Harm): boolean =>
+  const wasRestarting = ({ pod }: WorkloadHarm): boolean =>
     pod !== undefined && (restarting.has(pod) || Date.parse(pod.loopedAt ?? '') < Date.parse(run.startedAt));
-  const isMeant = ({ workload, why }: Harm): boolean =>
-    run.topology.cluster.hasWorkload && OWN.test(workload) && (why === DELETED || why === NEW_REVISION);
-  return all.filter((harm) => harm.atMs >= beganMs && !wasRestarting(harm) && !isMeant(harm));
+  const isIntended = ({ workload, why }: WorkloadHarm): boolean =>
+    run.topology.cluster.hasWorkload &&
+    LAB_WORKLOAD_PATTERN.test(workload) &&
+    (why === REASON_POD_DELETED || why === REASON_NEW_REVISION);
+  return all.filter((harm) => harm.atMs >= beganMs && !wasRestarting(harm) && !isIntended(harm));
 }
 
 function firstFaultMs(record: ScenarioRecord): number {
-  return faultCourses(record)[0]?.beganMs ?? -Infinity;
+  return faultLifecycles(record)[0]?.beganMs ?? -Infinity;
 }
 
 /** Returns the worst shortage of ready pods of each workload, worst first. Pods on hosts with a fault count too. */
-export function workloadLossesOf(record: ScenarioRecord): readonly MeasuredLoss[] {
-  return withPredictions(record, shortagesOf(record, harmsOf(record), firstFaultMs(record)));
+export function workloadLossesOf(record: ScenarioRecord): readonly MeasuredWorkloadLoss[] {
+  return withPredictedLosses(
+    record,
+    worstPodShortages(record, harmsSinceFirstFault(record), firstFaultMs(record)),
+  );
 }
 
 /** Returns the bystanders, worst first, or undefined if no workload was monitored. */
@@ -48,16 +53,16 @@ export function bystandersOf(record: ScenarioRecord): readonly Bystander[] | und
     eventsOfType(events, 'lease.held').length === 0
   )
     return undefined;
-  const all = harmsOf(record);
-  const broken = brokenNodes(record);
+  const all = harmsSinceFirstFault(record);
+  const broken = brokenNodePeriods(record);
   // The user's drain should keep every workload serving, so a workload that it stops is a bystander. In a run, a drain is a fault that is
   // aimed at the pods.
   const stopped = started.changedByOthers
-    ? shortagesOf(record, all, -Infinity).flatMap(({ workload, fewestReady }) =>
+    ? worstPodShortages(record, all, -Infinity).flatMap(({ workload, fewestReady }) =>
         fewestReady === 0 ? workload : [],
       )
     : [];
-  const isAimedAt = ({ workload, node, atMs }: Harm): boolean =>
+  const isAimedAt = ({ workload, node, atMs }: WorkloadHarm): boolean =>
     broken.some(
       (one) =>
         one.node === node &&
@@ -65,42 +70,43 @@ export function bystandersOf(record: ScenarioRecord): readonly Bystander[] | und
         atMs <= one.toMs &&
         !(one.isDrain && stopped.includes(workload)),
     );
-  const harms = all.filter((harm) => !isAimedAt(harm) && !followsTarget(harm, record));
-  return [...groupedBy(harms, ({ workload }) => workload)]
+  const harms = all.filter((harm) => !isAimedAt(harm) && !isUnreadyWithTargetNode(harm, record));
+  return [...groupBy(harms, ({ workload }) => workload)]
     .flatMap(([workload, own]) =>
       own
-        .map((harm) => outageOf(harm, record))
-        .sort(worstFirst)
+        .map((harm) => outageOfHarm(harm, record))
+        .sort(byWorstBystander)
         .slice(0, 1)
         .map((worst) => ({
           workload,
-          harms: HARMS.filter((one) => own.some(({ what }) => what === one)),
+          harms: WORKLOAD_HARM_KINDS.filter((one) => own.some(({ what }) => what === one)),
           pods: new Set(own.flatMap(({ pod }) => pod ?? [])).size,
           reasons: [...new Set(own.flatMap(({ why }) => why ?? []))],
           ...worst,
         })),
     )
-    .sort(worstFirst);
+    .sort(byWorstBystander);
 }
 
 /**
  * Whether a pod left its Service only because its node, a fault's target, stopped reporting. That happens if kubelet uses the apiserver of
  * its own host (test/fixtures/runs/scenarios/upgrade-control-plane.jsonl.gz).
  */
-function followsTarget({ what, node = '', atMs }: Harm, record: ScenarioRecord): boolean {
+function isUnreadyWithTargetNode({ what, node = '', atMs }: WorkloadHarm, record: ScenarioRecord): boolean {
   const isTarget = injectedFaults(record).some(
     ({ prepared, beganMs }) => beganMs <= atMs && prepared.target.split(',').includes(node),
   );
   if (what !== 'left its Service' || !isTarget) return false;
   return (
-    eventsOfType(record.events, 'node').findLast((one) => one.node === node && one.atMs <= atMs + SETTLED_MS)
-      ?.ready === 'Unknown'
+    eventsOfType(record.events, 'node').findLast(
+      (one) => one.node === node && one.atMs <= atMs + NODE_TO_POD_DELAY_MS,
+    )?.ready === 'Unknown'
   );
 }
 
-type Cost = Pick<Bystander, 'seenAtMs' | 'outageMs' | 'isAfterApi' | 'isBack'>;
+type BystanderOutage = Pick<Bystander, 'seenAtMs' | 'outageMs' | 'isAfterApi' | 'isBack'>;
 
-export function worstFirst(one: Cost, other: Cost): number {
+export function byWorstBystander(one: BystanderOutage, other: BystanderOutage): number {
   return Number(one.isBack) - Number(other.isBack) || other.outageMs - one.outageMs;
 }
 
@@ -108,12 +114,12 @@ export function worstFirst(one: Cost, other: Cost): number {
  * Computes how long a harm lasted. A restart or a lost lease during an API outage shows only afterwards, so it counts from the end of that
  * outage. A deletion needs the API, so its time is known.
  */
-function outageOf({ what, atMs, backMs }: Harm, record: ScenarioRecord): Cost {
+function outageOfHarm({ what, atMs, backMs }: WorkloadHarm, record: ScenarioRecord): BystanderOutage {
   const untilMs = backMs ?? recordEndMs(record);
   const isShownLate = what === 'restarted' || what === 'lost its lease';
   const apiBackMs = isShownLate
     ? apiOutages(record).findLast(
-        ({ startMs, endMs = Infinity }) => startMs <= atMs && atMs <= endMs + REPORTED_MS,
+        ({ startMs, endMs = Infinity }) => startMs <= atMs && atMs <= endMs + MAX_REPORT_DELAY_MS,
       )?.endMs
     : undefined;
   return {
@@ -124,7 +130,7 @@ function outageOf({ what, atMs, backMs }: Harm, record: ScenarioRecord): Cost {
   };
 }
 
-interface Broken {
+interface BrokenNodePeriod {
   readonly node: string;
   readonly fromMs: number;
   readonly toMs: number;
@@ -135,7 +141,7 @@ interface Broken {
  * Returns the periods in which harm to the pods of a node is expected. Losing a control-plane program or restarting kubelet does not count,
  * because neither should harm the pods of that host.
  */
-function brokenNodes(record: ScenarioRecord): readonly Broken[] {
+function brokenNodePeriods(record: ScenarioRecord): readonly BrokenNodePeriod[] {
   const faults = injectedFaults(record);
   const byFaults = faults.flatMap(({ prepared, effect = {}, beganMs, healed }) => {
     const { hostsDown = [], hostsFrozen = [], impaired = [], processesDown = [], cuts = [] } = effect;
@@ -152,9 +158,13 @@ function brokenNodes(record: ScenarioRecord): readonly Broken[] {
     const steady = eventsOfType(record.events, 'steady').find(
       ({ atMs }) => atMs >= (healed?.atMs ?? Infinity),
     );
-    return nodes.map((node) => ({ node, fromMs: beganMs, toMs: (steady?.atMs ?? Infinity) + REPORTED_MS }));
+    return nodes.map((node) => ({
+      node,
+      fromMs: beganMs,
+      toMs: (steady?.atMs ?? Infinity) + MAX_REPORT_DELAY_MS,
+    }));
   });
-  const byStates = [...groupedBy(eventsOfType(record.events, 'node'), ({ node }) => node)].flatMap(
+  const byStates = [...groupBy(eventsOfType(record.events, 'node'), ({ node }) => node)].flatMap(
     ([node, states]) =>
       states.flatMap(({ atMs, ready, cordoned, boot, deleted }, index) => {
         const untilMs = states[index + 1]?.atMs ?? Infinity;
@@ -162,9 +172,15 @@ function brokenNodes(record: ScenarioRecord): readonly Broken[] {
         // In a scenario with faults, a NotReady node is a consequence of a fault, so its pods can be bystanders.
         const isLost = deleted ?? (faults.length === 0 && ready !== 'True');
         return [
-          ...(cordoned ? [{ node, fromMs: atMs, toMs: untilMs + SETTLED_MS, isDrain: true }] : []),
+          ...(cordoned ? [{ node, fromMs: atMs, toMs: untilMs + NODE_TO_POD_DELAY_MS, isDrain: true }] : []),
           ...(isLost || hasBooted
-            ? [{ node, fromMs: atMs - REPORTED_MS, toMs: (isLost ? untilMs : atMs) + REPORTED_MS }]
+            ? [
+                {
+                  node,
+                  fromMs: atMs - MAX_REPORT_DELAY_MS,
+                  toMs: (isLost ? untilMs : atMs) + MAX_REPORT_DELAY_MS,
+                },
+              ]
             : []),
         ];
       }),
@@ -186,7 +202,7 @@ export function bystanderText({
     harms.map((one) => (one === 'replaced' ? 'was replaced' : one)),
   );
   const details = [...(pods > 1 ? [`${pods} pods`] : []), ...reasons].join('; ');
-  const when = `${readableTime(outageMs)} ${isAfterApi ? 'after the API' : 'later'}`;
+  const when = `${formatRoundedTime(outageMs)} ${isAfterApi ? 'after the API' : 'later'}`;
   const end = isBack ? (outageMs > 0 ? `; back ${when}` : '') : `; not back ${when}`;
   return `${workload} ${what}${details && ` (${details})`}${end}`;
 }

@@ -1,68 +1,79 @@
 // Adds the model's prediction to each workload that lost pods. The prediction uses the pods that were recorded before the loss.
-import { type ClusterPods, CORDONED, type PodNode, type WorkloadFacts } from '../../domain/pods.ts';
-import type { FaultEffect, PodState, ScenarioRecord } from '../../record/events.ts';
-import { groupedBy } from '../../util/grouped.ts';
+import { type ClusterPods, CORDON_TAINT, type PodNode, type WorkloadFacts } from '../../domain/pods.ts';
+import type { FaultEffect, PodStateEvent, ScenarioRecord } from '../../record/events.ts';
+import { groupBy } from '../../util/grouped.ts';
 import { impactOnWorkloads } from '../../model/impact.ts';
-import { mayCostPods } from '../../model/pods/nodes.ts';
-import { costInWords } from '../../model/pods/words.ts';
+import { mayDisruptPods } from '../../model/pods/nodes.ts';
+import { describeWorkloadOutage } from '../../model/pods/loss-texts.ts';
 import type { WorkloadLoss } from '../../model/pods/workloads.ts';
 import { eventsOfType, injectedFaults } from '../scenario-view.ts';
 import { workloadName } from './harms.ts';
-import type { Shortage } from './losses.ts';
-import type { MeasuredLoss } from './schema.ts';
-import { REORDERED_MS } from './wanted.ts';
+import type { PodShortage } from './losses.ts';
+import type { MeasuredWorkloadLoss } from './schema.ts';
+import { MAX_WATCH_SKEW_MS } from './desired-replicas.ts';
 
 /** Predictions are capped, because each takes up to a second on a large cluster. */
-const MAX_CAUSES = 20;
+const MAX_PREDICTED_TRIGGERS = 20;
 
-interface Cause {
+interface ShortageTrigger {
   readonly atMs: number;
   readonly effects: readonly FaultEffect[];
   readonly isDrain: boolean;
 }
 
-export function withPredictions(
+export function withPredictedLosses(
   record: ScenarioRecord,
-  shortages: readonly Shortage[],
-): readonly MeasuredLoss[] {
+  shortages: readonly PodShortage[],
+): readonly MeasuredWorkloadLoss[] {
   const known = new Map<string, readonly WorkloadLoss[]>();
   return shortages.map(({ node, ...measured }) => {
-    const cause = causeOf(record, node, measured.startedAtMs);
+    const cause = findShortageTrigger(record, node, measured.startedAtMs);
     const key = JSON.stringify(cause);
-    if (cause && !known.has(key) && known.size < MAX_CAUSES) known.set(key, lossesBy(record, cause));
+    if (cause && !known.has(key) && known.size < MAX_PREDICTED_TRIGGERS)
+      known.set(key, predictWorkloadLosses(record, cause));
     const loss = known.get(key)?.find(({ kind, name }) => `${kind} ${name}` === measured.workload);
-    return loss && cause ? { ...measured, predicted: predictionOf(loss, cause) } : measured;
+    return loss && cause ? { ...measured, predicted: summarizePredictedLoss(loss, cause) } : measured;
   });
 }
 
-function predictionOf(loss: WorkloadLoss, { isDrain }: Cause): MeasuredLoss['predicted'] {
+function summarizePredictedLoss(
+  loss: WorkloadLoss,
+  { isDrain }: ShortageTrigger,
+): MeasuredWorkloadLoss['predicted'] {
   const { ready, left } = loss;
   const { returns, withinMs } = isDrain ? loss.drained : loss;
   const time = withinMs !== undefined && { withinMs };
-  return { text: costInWords({ ready, left, returns, ...time }, 'the node is back'), ...time };
+  return { text: describeWorkloadOutage({ ready, left, returns, ...time }, 'the node is back'), ...time };
 }
 
 /** Returns the faults that were active when a shortage began. Without such faults, returns the drain or loss of the node. */
-function causeOf(record: ScenarioRecord, node: string, startedMs: number): Cause | undefined {
+function findShortageTrigger(
+  record: ScenarioRecord,
+  node: string,
+  startedMs: number,
+): ShortageTrigger | undefined {
   const faults = injectedFaults(record).filter(
     ({ effect, beganMs, healed }) =>
-      effect && mayCostPods(effect) && beganMs <= startedMs && startedMs <= (healed?.atMs ?? Infinity),
+      effect && mayDisruptPods(effect) && beganMs <= startedMs && startedMs <= (healed?.atMs ?? Infinity),
   );
   const [first] = faults;
   if (first)
     return { atMs: first.beganMs, effects: faults.flatMap(({ effect }) => effect ?? []), isDrain: false };
   const states = eventsOfType(record.events, 'node').filter(
-    (one) => one.node === node && one.atMs <= startedMs + REORDERED_MS,
+    (one) => one.node === node && one.atMs <= startedMs + MAX_WATCH_SKEW_MS,
   );
   const change = states[states.findLastIndex(({ ready, cordoned }) => ready === 'True' && !cordoned) + 1];
   const isDrain = states.at(-1)?.ready === 'True';
   return change && { atMs: Math.min(change.atMs, startedMs), effects: [{ hostsDown: [node] }], isDrain };
 }
 
-function lossesBy(record: ScenarioRecord, { atMs, effects }: Cause): readonly WorkloadLoss[] {
+function predictWorkloadLosses(
+  record: ScenarioRecord,
+  { atMs, effects }: ShortageTrigger,
+): readonly WorkloadLoss[] {
   const read = eventsOfType(record.events, 'pods').findLast((one) => one.atMs <= atMs);
   if (!read) return [];
-  const pods = movedOn(read.pods, record, atMs - REORDERED_MS, read.atMs);
+  const pods = applyEventsToPods(read.pods, record, atMs - MAX_WATCH_SKEW_MS, read.atMs);
   return impactOnWorkloads({ design: record.run.topology, pods }, effects) ?? [];
 }
 
@@ -70,7 +81,12 @@ function lossesBy(record: ScenarioRecord, { atMs, effects }: Cause): readonly Wo
  * Updates a snapshot of the pods with later events, because `holdfast watch` takes only one snapshot. A new pod is assumed to have the same
  * spec as the other pods of its workload.
  */
-function movedOn(pods: ClusterPods, { events }: ScenarioRecord, toMs: number, fromMs: number): ClusterPods {
+function applyEventsToPods(
+  pods: ClusterPods,
+  { events }: ScenarioRecord,
+  toMs: number,
+  fromMs: number,
+): ClusterPods {
   const isBetween = ({ atMs }: { readonly atMs: number }): boolean => fromMs < atMs && atMs < toMs;
   const nodes = new Map(
     eventsOfType(events, 'node')
@@ -82,23 +98,25 @@ function movedOn(pods: ClusterPods, { events }: ScenarioRecord, toMs: number, fr
       .filter(isBetween)
       .map((one) => [one.pod, one]),
   );
-  const byWorkload = groupedBy([...latest.values()], workloadName);
+  const byWorkload = groupBy([...latest.values()], workloadName);
   return {
     ...pods,
     nodes: pods.nodes.map((node) => {
       const state = nodes.get(node.name);
-      return state ? withState(node, state.ready === 'True', state.cordoned === true) : node;
+      return state ? withNodeState(node, state.ready === 'True', state.cordoned === true) : node;
     }),
-    workloads: pods.workloads.map((one) => withPods(one, byWorkload.get(`${one.kind} ${one.name}`) ?? [])),
+    workloads: pods.workloads.map((one) =>
+      withPodStates(one, byWorkload.get(`${one.kind} ${one.name}`) ?? []),
+    ),
   };
 }
 
-function withState(node: PodNode, isReady: boolean, isCordoned: boolean): PodNode {
+function withNodeState(node: PodNode, isReady: boolean, isCordoned: boolean): PodNode {
   const own = node.taints.filter(({ key }) => !key.startsWith('node.kubernetes.io/'));
-  return { ...node, isReady, isCordoned, taints: isCordoned ? [...own, CORDONED] : own };
+  return { ...node, isReady, isCordoned, taints: isCordoned ? [...own, CORDON_TAINT] : own };
 }
 
-function withPods(workload: WorkloadFacts, states: readonly PodState[]): WorkloadFacts {
+function withPodStates(workload: WorkloadFacts, states: readonly PodStateEvent[]): WorkloadFacts {
   const pods = new Map(workload.pods.map((pod) => [pod.name, pod]));
   for (const { pod, node, ready: isReady, deleted } of states) {
     const name = pod.slice(pod.indexOf('/') + 1);

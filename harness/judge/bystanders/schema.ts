@@ -1,12 +1,15 @@
 // The part of result.json about workloads and applications.
 import { z } from 'zod';
 
-export const HARMS = ['restarted', 'replaced', 'lost its lease', 'left its Service'] as const;
+export const WORKLOAD_HARM_KINDS = ['restarted', 'replaced', 'lost its lease', 'left its Service'] as const;
 
-const bystander = z
+const bystanderSchema = z
   .object({
     workload: z.string().describe('kind, namespace and name, such as "Deployment shop/checkout"'),
-    harms: z.array(z.enum(HARMS)).readonly().describe('what happened to the pods of the workload'),
+    harms: z
+      .array(z.enum(WORKLOAD_HARM_KINDS))
+      .readonly()
+      .describe('what happened to the pods of the workload'),
     pods: z.int().nonnegative().describe('number of affected pods'),
     reasons: z
       .array(z.string())
@@ -24,7 +27,7 @@ const bystander = z
   })
   .readonly();
 
-const application = z
+const applicationResultSchema = z
   .object({
     probe: z.string().describe('name of your probe'),
     apiOutageMs: z.number().describe('duration of the longest API outage'),
@@ -43,7 +46,7 @@ const application = z
   })
   .readonly();
 
-const measuredLoss = z
+const measuredLossSchema = z
   .object({
     workload: z.string().describe('kind, namespace and name, such as "StatefulSet shop/db"'),
     startedAtMs: z.number().describe('when the shortage of pods began'),
@@ -72,28 +75,28 @@ const measuredLoss = z
   })
   .readonly();
 
-export const workloadResults = {
+export const workloadResultFields = {
   workloads: z
-    .array(measuredLoss)
+    .array(measuredLossSchema)
     .readonly()
     .optional()
     .describe(
       'the worst shortage of ready pods of each workload, including pods on hosts with a fault, worst first; absent if there was none',
     ),
   bystanders: z
-    .array(bystander)
+    .array(bystanderSchema)
     .readonly()
     .optional()
     .describe(
       'workloads that were harmed as a side effect, worst first; absent if no workloads were monitored',
     ),
   applications: z
-    .array(application)
+    .array(applicationResultSchema)
     .readonly()
     .optional()
     .describe('how long each of your own probes kept working during an API outage'),
 };
 
-export type Bystander = z.infer<typeof bystander>;
-export type Application = z.infer<typeof application>;
-export type MeasuredLoss = z.infer<typeof measuredLoss>;
+export type Bystander = z.infer<typeof bystanderSchema>;
+export type ApplicationResult = z.infer<typeof applicationResultSchema>;
+export type MeasuredWorkloadLoss = z.infer<typeof measuredLossSchema>;

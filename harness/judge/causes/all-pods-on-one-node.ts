@@ -1,12 +1,20 @@
 // All pods of a Service run on one node, so the Service has no endpoint once Kubernetes marks that node as lost.
-import type { Capability } from '../../record/events.ts';
+import type { ProbedCapability } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
 import { placementAt } from '../expectations/placement.ts';
 import { injectedFaults } from '../scenario-view.ts';
-import { overlap } from '../timelines/span.ts';
-import { type Cause, forbiddenOutages, injection, notReadyMs, POD_USERS, spanOf, timeOf } from './cause.ts';
+import { spansOverlap } from '../timelines/span.ts';
+import {
+  type Cause,
+  outagesOverUserLimit,
+  injectionStep,
+  markedNotReadyAtMs,
+  POD_DEPENDENT_SUBJECTS,
+  outageSpan,
+  faultActiveSpan,
+} from './cause.ts';
 
-const SERVICE: ReadonlySet<Capability> = new Set(['service']);
+const SERVICE_CAPABILITIES: ReadonlySet<ProbedCapability> = new Set(['service']);
 
 export const allPodsOnOneNode: Cause = {
   name: 'all-pods-on-one-node',
@@ -14,16 +22,16 @@ export const allPodsOnOneNode: Cause = {
   explanation:
     'The scheduler only prefers to spread pods, and never moves one. After a drain or an eviction, one node can have all of them. If that node is lost, or only stops reporting, the Service is down until new pods run elsewhere.',
   consequences: ['pods-of-a-dead-node'],
-  explains: POD_USERS,
+  explains: POD_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const [proof] = injectedFaults(record).flatMap((fault) => {
       const [node, second] = placementAt(record, fault.beganMs).logapi ?? [];
       if (node === undefined || second !== undefined) return [];
-      const lostMs = notReadyMs(record, fault, node);
-      const [outage] = forbiddenOutages(result, SERVICE)
+      const lostMs = markedNotReadyAtMs(record, fault, node);
+      const [outage] = outagesOverUserLimit(result, SERVICE_CAPABILITIES)
         .filter(
           (one) =>
-            overlap(spanOf(one), timeOf(fault)) &&
+            spansOverlap(outageSpan(one), faultActiveSpan(fault)) &&
             result.probes.find(({ name }) => name === one.probe)?.host !== node,
         )
         .toSorted((one, other) => other.lowerMs - one.lowerMs);
@@ -31,7 +39,7 @@ export const allPodsOnOneNode: Cause = {
       if (!isHit || !outage) return [];
       return {
         steps: [
-          injection(fault, `all pods of logapi run on ${node}`),
+          injectionStep(fault, `all pods of logapi run on ${node}`),
           ...(lostMs === undefined
             ? []
             : [{ atMs: lostMs, text: `Kubernetes marks ${node} and its pods as not ready` }]),

@@ -6,10 +6,10 @@ import { runOf } from '../../../test/fixtures/runs/record-of.ts';
 import { recorded, recordedWithLimit } from '../../../test/fixtures/runs/recorded/read.ts';
 import type { JournalEvent, RunRecord } from '../../record/events.ts';
 import type { RunResultFile } from '../result.ts';
-import { judgeRun, scenarioResult } from '../results/judge.ts';
-import type { Proof } from './cause.ts';
+import { judgeRun, judgeScenario } from '../results/judge.ts';
+import type { CauseProof } from './cause.ts';
 import { ownApiserverWithoutEtcd } from './etcd/own-apiserver-without-etcd.ts';
-import { explained } from './index.ts';
+import { withProvenCauses } from './index.ts';
 import type { RunCause } from './schema.ts';
 
 /** The causes of a recorded run after a change of its events. */
@@ -82,9 +82,9 @@ describe('nine failures with kube-vip', () => {
       const processesDown = [{ host: event.target, process: 'kube-vip', how: 'paused' }] as const;
       return { ...event, effect: { ...event.effect, processesDown } };
     });
-    const failed = { ...scenarioResult(record), causes: undefined };
-    expect(explained(record, failed).causes).toHaveLength(1);
-    expect(explained({ ...record, events: stopped }, failed).causes).toBeUndefined();
+    const failed = { ...judgeScenario(record), causes: undefined };
+    expect(withProvenCauses(record, failed).causes).toHaveLength(1);
+    expect(withProvenCauses({ ...record, events: stopped }, failed).causes).toBeUndefined();
   });
 });
 
@@ -195,8 +195,8 @@ describe('etcd', () => {
 
   test('starts late, because kubelet needs it to delete the copy of its pod', () => {
     const name = 'v1.34.3-stacked-etcd';
-    const causeOf = ({ scenarios: [record] }: RunRecord): Proof | undefined =>
-      record && ownApiserverWithoutEtcd.prove(record, scenarioResult(record));
+    const causeOf = ({ scenarios: [record] }: RunRecord): CauseProof | undefined =>
+      record && ownApiserverWithoutEtcd.prove(record, judgeScenario(record));
     // The outage that broke the limit came before.
     expect(namesIn(judgeRun(recorded(name)))).not.toContain(ownApiserverWithoutEtcd.name);
     const cause = causeOf(recorded(name));

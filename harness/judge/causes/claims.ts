@@ -1,18 +1,18 @@
 // Decides which violations a proven cause explains: the cause must be able to harm the violation's subject, and their times must match.
 import type { ScenarioRecord } from '../../record/events.ts';
-import { schedulingReturnsMs } from '../../model/timers.ts';
+import { schedulingRecoveryMs } from '../../model/timers.ts';
 import type { ScenarioResult } from '../result.ts';
 import { injectedFaults, recordEndMs } from '../scenario-view.ts';
-import { overlap, type Span } from '../timelines/span.ts';
+import { spansOverlap, type Span } from '../timelines/span.ts';
 import type { Violation } from '../violations/schema.ts';
-import { type Cause, type Proof, timeOfProof } from './cause.ts';
+import { type Cause, type CauseProof, proofSpan } from './cause.ts';
 
-interface Proven {
+interface ProvenCause {
   readonly cause: Cause;
-  readonly proof: Proof;
+  readonly proof: CauseProof;
 }
 
-export interface Claim extends Proven {
+export interface CauseWithViolations extends ProvenCause {
   readonly violations: readonly Violation[];
 }
 
@@ -20,26 +20,26 @@ export interface Claim extends Proven {
  * Tolerance for matching a proof with a violation. Probes notice the same event at different times, and a request can fail that began
  * before the event.
  */
-const NEARBY_MS = 3_000;
+const MATCH_TOLERANCE_MS = 3_000;
 /** Before and after the events of a proof, clients can wait this long for an election, the move of the VIP and a new connection. */
-const FAILOVER_MS = 15_000;
+const FAILOVER_TOLERANCE_MS = 15_000;
 
 /**
  * Matches the proven causes with the violations. Leaves out causes that explain no violation, and causes that follow from another cause,
  * which then takes over their violations.
  */
-export function claimsOf(
+export function matchCausesToViolations(
   causes: readonly Cause[],
   record: ScenarioRecord,
   result: ScenarioResult,
-): readonly Claim[] {
+): readonly CauseWithViolations[] {
   const proven = causes.flatMap((cause) => {
     const proof = cause.prove(record, result);
     return proof ? { cause, proof } : [];
   });
   const explained = (result.violations ?? []).map((violation) => ({
     violation,
-    by: explainersOf(violation, proven, record),
+    by: causesExplaining(violation, proven, record),
   }));
   const claims = proven
     .map((one) => ({
@@ -49,7 +49,7 @@ export function claimsOf(
     .filter(({ violations }) => violations.length > 0);
   // If several causes claim all others as their consequences, the first in the list wins.
   const root = claims.find(({ cause }) => cause.consequences === 'all');
-  const follows = (one: Claim, other: Claim): boolean =>
+  const follows = (one: CauseWithViolations, other: CauseWithViolations): boolean =>
     one !== other &&
     !one.cause.wasThereBefore &&
     (root ? other === root : other.cause.consequences?.includes(one.cause.name) === true);
@@ -65,34 +65,34 @@ export function claimsOf(
  * Returns the causes that explain a violation. An outage that lasts much longer than all its known causes must have a further cause, so it
  * stays unexplained.
  */
-function explainersOf(
+function causesExplaining(
   violation: Violation,
-  proven: readonly Proven[],
+  proven: readonly ProvenCause[],
   record: ScenarioRecord,
-): readonly Proven[] {
+): readonly ProvenCause[] {
   const { moment, subject, harm, disruption, measured } = violation;
-  const able = proven.filter(({ cause }) => cause.explains.some((one) => one === subject));
-  if (!moment) return able;
+  const candidates = proven.filter(({ cause }) => cause.explains.some((one) => one === subject));
+  if (!moment) return candidates;
   const { fromMs, toMs: endMs = recordEndMs(record) } = moment;
   // The part of an outage that lasted beyond its phase is judged in the next phase.
   const isCut = harm === 'outage' && measured !== undefined && measured.upperMs === undefined;
   const time = { fromMs, toMs: isCut ? Math.min(endMs, fromMs + measured.lowerMs) : endMs };
-  const lateMs = harm === 'outage' ? lateEffectsMs(violation, time, record) : 0;
-  const afterMs = harm === 'recovery' ? NEARBY_MS : FAILOVER_MS + lateMs;
-  const isCoveredBy = (some: readonly Proven[]): boolean => {
-    const times = some.map(({ proof }) => timeOfProof(proof));
+  const lateMs = harm === 'outage' ? delayedEffectsMs(violation, time, record) : 0;
+  const afterMs = harm === 'recovery' ? MATCH_TOLERANCE_MS : FAILOVER_TOLERANCE_MS + lateMs;
+  const isCoveredBy = (some: readonly ProvenCause[]): boolean => {
+    const times = some.map(({ proof }) => proofSpan(proof));
     if (!disruption) return times.length > 0;
     return (
-      times.some((one) => one.fromMs <= fromMs + FAILOVER_MS) &&
+      times.some((one) => one.fromMs <= fromMs + FAILOVER_TOLERANCE_MS) &&
       times.some((one) => one.toMs >= time.toMs - afterMs)
     );
   };
   // Causes that only touch the end of the violation, or are near it, count only if the overlapping causes do not cover it.
-  const core = { fromMs, toMs: Math.max(fromMs, time.toMs - NEARBY_MS) };
-  const nearby = { fromMs: fromMs - NEARBY_MS - lateMs, toMs: time.toMs + NEARBY_MS };
+  const core = { fromMs, toMs: Math.max(fromMs, time.toMs - MATCH_TOLERANCE_MS) };
+  const nearby = { fromMs: fromMs - MATCH_TOLERANCE_MS - lateMs, toMs: time.toMs + MATCH_TOLERANCE_MS };
   return (
     [core, nearby]
-      .map((span) => able.filter(({ proof }) => overlap(timeOfProof(proof), span)))
+      .map((span) => candidates.filter(({ proof }) => spansOverlap(proofSpan(proof), span)))
       .find(isCoveredBy) ?? []
   );
 }
@@ -101,7 +101,7 @@ function explainersOf(
  * Returns how long an outage can outlast its cause. Kubelets and controllers are slow to notice that the API is down or back, and programs
  * need time to start after a healing.
  */
-function lateEffectsMs(
+function delayedEffectsMs(
   { subject, check }: Violation,
   { fromMs, toMs }: Span,
   record: ScenarioRecord,
@@ -109,5 +109,5 @@ function lateEffectsMs(
   const includesRecovery =
     check === 'limits-kept' &&
     injectedFaults(record).some(({ healingMs = Infinity }) => fromMs < healingMs && healingMs < toMs);
-  return subject === 'api' && !includesRecovery ? 0 : schedulingReturnsMs(record.run.topology);
+  return subject === 'api' && !includesRecovery ? 0 : schedulingRecoveryMs(record.run.topology);
 }

@@ -1,12 +1,12 @@
 // The list of all known causes. To add a cause, write its file and add it to `CAUSES`.
 import type { ScenarioRecord } from '../../record/events.ts';
-import { groupedBy } from '../../util/grouped.ts';
-import { counts, type RunResultFile, type ScenarioResult } from '../result.ts';
-import { unexplainedIn } from '../violations/violations.ts';
+import { groupBy } from '../../util/grouped.ts';
+import { countsTowardsVerdict, type RunResultFile, type ScenarioResult } from '../result.ts';
+import { unexplainedViolations } from '../violations/violations.ts';
 import { allPodsOnOneNode } from './all-pods-on-one-node.ts';
 import { busyMachine } from './busy-machine.ts';
 import type { Cause } from './cause.ts';
-import { claimsOf } from './claims.ts';
+import { matchCausesToViolations } from './claims.ts';
 import { etcdConnectsFromTheVip } from './etcd/etcd-connects-from-the-vip.ts';
 import { etcdElectsNoLeader } from './etcd/etcd-elects-no-leader.ts';
 import { etcdWithoutQuorum } from './etcd/etcd-without-quorum.ts';
@@ -16,9 +16,9 @@ import { memberReturnsWithoutLeader } from './etcd/member-returns-without-leader
 import { ownApiserverWithoutEtcd } from './etcd/own-apiserver-without-etcd.ts';
 import { readyWithoutEtcd } from './etcd/ready-without-etcd.ts';
 import { slowEtcdLeader } from './etcd/slow-etcd-leader.ts';
-import { hiddenDefects } from './hidden-defects.ts';
+import { hiddenDefectCauses } from './hidden-defects.ts';
 import { leaderLeaseNotExpired } from './leader-lease-not-expired.ts';
-import { missedChanges } from './missed-changes.ts';
+import { missedEndpointChanges } from './missed-changes.ts';
 import { noOtherMaster } from './no-other-master.ts';
 import { nodeKeepsLostServer } from './node-keeps-lost-server.ts';
 import { podsOfADeadNode } from './pods-of-a-dead-node.ts';
@@ -73,7 +73,7 @@ export const CAUSES: readonly Cause[] = [
   connectionsFromTheVip,
   connectionOutlastsCheck,
   balancerKeepsLostServer,
-  missedChanges,
+  missedEndpointChanges,
   allPodsOnOneNode,
   podsOfADeadNode,
   unreachablePodsStayReady,
@@ -88,11 +88,11 @@ export const CAUSES: readonly Cause[] = [
 export const CAUSE_NAMES: readonly string[] = [...CAUSES, busyMachine].map(({ name }) => name);
 
 /** Adds the proven causes to the result, and their names to each violation that they explain. */
-export function explained(record: ScenarioRecord, result: ScenarioResult): ScenarioResult {
+export function withProvenCauses(record: ScenarioRecord, result: ScenarioResult): ScenarioResult {
   if (!result.violations || record.started.changedByOthers) return result;
-  const proven = claimsOf([...hiddenDefects(record), ...CAUSES], record, result);
+  const proven = matchCausesToViolations([...hiddenDefectCauses(record), ...CAUSES], record, result);
   // A busy machine explains a failure only if nothing else does.
-  const claims = proven.length > 0 ? proven : claimsOf([busyMachine], record, result);
+  const claims = proven.length > 0 ? proven : matchCausesToViolations([busyMachine], record, result);
   if (claims.length === 0) return result;
   return {
     ...result,
@@ -117,29 +117,33 @@ export function explained(record: ScenarioRecord, result: ScenarioResult): Scena
  * Groups the failures of a run by cause, the largest effect first, and lists the scenarios with unexplained violations. An empty list is
  * returned as undefined.
  */
-export function explainedFailures(
+export function groupFailuresByCause(
   scenarios: readonly ScenarioResult[],
 ): Pick<RunResultFile, 'causes' | 'unexplained'> {
-  const counted = scenarios.filter(counts);
+  const counted = scenarios.filter(countsTowardsVerdict);
   const proven = counted.flatMap(({ name: scenario, causes = [] }) =>
     causes.map((cause) => ({ scenario, cause })),
   );
-  const causes = [...groupedBy(proven, ({ cause }) => cause.name).values()]
+  const causes = [...groupBy(proven, ({ cause }) => cause.name).values()]
     .flatMap((group): RunCause[] => {
       const ordered = group.toSorted((one, other) => other.cause.effectMs - one.cause.effectMs);
       const [worst] = ordered;
       if (!worst) return [];
       const effectMs = group.reduce((sum, { cause }) => sum + cause.effectMs, 0);
-      return [{ ...worst.cause, effectMs, scenarios: namesOf(ordered.map(({ scenario }) => scenario)) }];
+      return [
+        { ...worst.cause, effectMs, scenarios: uniqueScenarioNames(ordered.map(({ scenario }) => scenario)) },
+      ];
     })
     .toSorted((one, other) => other.effectMs - one.effectMs);
-  const unexplained = namesOf(counted.filter((one) => unexplainedIn(one).length > 0).map(({ name }) => name));
+  const unexplained = uniqueScenarioNames(
+    counted.filter((one) => unexplainedViolations(one).length > 0).map(({ name }) => name),
+  );
   return {
     causes: causes.length === 0 ? undefined : causes,
     unexplained: unexplained.length === 0 ? undefined : unexplained,
   };
 }
 
-function namesOf(scenarios: readonly string[]): readonly string[] {
+function uniqueScenarioNames(scenarios: readonly string[]): readonly string[] {
   return [...new Set(scenarios)];
 }

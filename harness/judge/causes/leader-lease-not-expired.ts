@@ -3,15 +3,15 @@
 // Another candidate may take a lease only when it has not seen a renewal for the lease's duration (client-go, tools/leaderelection;
 // kube-controller-manager --leader-elect-lease-duration).
 import type { ClusterTimers, Description } from '../../domain/description.ts';
-import { timerOf } from '../../domain/facts.ts';
-import type { DemandMade, LeaseSeen, ScenarioRecord } from '../../record/events.ts';
-import { groupedBy } from '../../util/grouped.ts';
+import { clusterTimerOf } from '../../domain/facts.ts';
+import type { RequiredStateEvent, LeaderLeaseEvent, ScenarioRecord } from '../../record/events.ts';
+import { groupBy } from '../../util/grouped.ts';
 import { formatDuration } from '../../util/text.ts';
 import { leaderTakeoverMs } from '../../model/timers.ts';
 import type { ScenarioResult } from '../result.ts';
 import { eventsOfType, type InjectedFault, injectedFaults } from '../scenario-view.ts';
-import { inOrder } from '../timelines/series.ts';
-import { type Cause, hasFailed, hits, injection } from './cause.ts';
+import { sortedByTime } from '../timelines/series.ts';
+import { type Cause, hasCheckFailed, targetsHost, injectionStep } from './cause.ts';
 
 export const leaderLeaseNotExpired: Cause = {
   name: 'leader-lease-not-expired',
@@ -20,13 +20,15 @@ export const leaderLeaseNotExpired: Cause = {
     'Only the controller-manager and the scheduler that hold the leader leases create, place or replace pods. When a leader fails, the standbys wait until its lease expires.',
   explains: ['demand', 'scheduling'],
   prove(record, result) {
-    const [wait] = takeovers(record).flatMap((takeover) => demandDuring(record, result, takeover));
-    const remedy = wait && remedyFor(record.run.topology);
+    const [wait] = expiredLeaseTakeovers(record).flatMap((takeover) =>
+      unmetDemandDuring(record, result, takeover),
+    );
+    const remedy = wait && leaseTimersRemedy(record.run.topology);
     if (!remedy) return undefined;
     const { fault, former, next, demand } = wait;
     return {
       steps: [
-        injection(
+        injectionStep(
           fault,
           `${former.holder} no longer renews the lease ${former.lease} of ${former.durationS} s`,
         ),
@@ -39,17 +41,17 @@ export const leaderLeaseNotExpired: Cause = {
   },
 };
 
-interface Takeover {
+interface LeaseTakeover {
   readonly fault: InjectedFault;
   /** The last renewal by the lost lease holder. */
-  readonly former: LeaseSeen;
-  readonly next: LeaseSeen;
+  readonly former: LeaderLeaseEvent;
+  readonly next: LeaderLeaseEvent;
 }
 
-function takeovers(record: ScenarioRecord): Takeover[] {
-  const leases = groupedBy(inOrder(eventsOfType(record.events, 'lease')), ({ lease }) => lease);
+function expiredLeaseTakeovers(record: ScenarioRecord): LeaseTakeover[] {
+  const leases = groupBy(sortedByTime(eventsOfType(record.events, 'lease')), ({ lease }) => lease);
   return [...leases.values()].flatMap((seen) =>
-    seen.slice(1).flatMap((next, index): Takeover[] => {
+    seen.slice(1).flatMap((next, index): LeaseTakeover[] => {
       const former = seen[index];
       if (former?.holder === undefined || next.holder === undefined || next.holder === former.holder)
         return [];
@@ -57,7 +59,7 @@ function takeovers(record: ScenarioRecord): Takeover[] {
       // A quicker takeover means that the former holder released the lease. Both timestamps show when the watch reported a renewal.
       if (next.atMs - former.atMs < 1000 * (durationS - 1)) return [];
       const fault = injectedFaults(record).findLast(
-        (one) => one.injected.fromMs < next.atMs && hits(one, holder),
+        (one) => one.injected.fromMs < next.atMs && targetsHost(one, holder),
       );
       return fault ? [{ fault, former, next }] : [];
     }),
@@ -65,13 +67,13 @@ function takeovers(record: ScenarioRecord): Takeover[] {
 }
 
 /** Finds a demand of the scenario that was not met, and that spent most of its time waiting for the lease to expire. */
-function demandDuring(
+function unmetDemandDuring(
   record: ScenarioRecord,
   result: ScenarioResult,
-  takeover: Takeover,
-): (Takeover & { readonly demand: DemandMade })[] {
+  takeover: LeaseTakeover,
+): (LeaseTakeover & { readonly demand: RequiredStateEvent })[] {
   const { fault, next } = takeover;
-  if (!hasFailed(result, 'demands-kept')) return [];
+  if (!hasCheckFailed(result, 'demands-kept')) return [];
   const demand = eventsOfType(record.events, 'demand').find(({ kept, fromMs, atMs }) => {
     const waitedMs = Math.min(atMs, next.atMs) - Math.max(fromMs, fault.injected.fromMs);
     return !kept && waitedMs > (atMs - fromMs) / 2;
@@ -80,15 +82,17 @@ function demandDuring(
 }
 
 /** The leader election settings that the remedy recommends: the Kubernetes defaults, with more frequent renewals. */
-const BETTER = [
+const RECOMMENDED_LEASE_TIMERS = [
   { timer: 'leaseDuration', flag: '--leader-elect-lease-duration', ms: 15_000 },
   { timer: 'leaseRenewDeadline', flag: '--leader-elect-renew-deadline', ms: 10_000 },
   { timer: 'leaseRetryPeriod', flag: '--leader-elect-retry-period', ms: 1_000 },
 ] as const;
 
-function remedyFor(topology: Description): string | undefined {
+function leaseTimersRemedy(topology: Description): string | undefined {
   const { cluster } = topology;
-  const longer = BETTER.filter(({ timer, ms }) => (timerOf(topology, timer)?.value ?? 0) > ms);
+  const longer = RECOMMENDED_LEASE_TIMERS.filter(
+    ({ timer, ms }) => (clusterTimerOf(topology, timer)?.value ?? 0) > ms,
+  );
   if (longer.length === 0) return undefined;
   const timers: ClusterTimers = {
     ...cluster.timers,
@@ -97,7 +101,8 @@ function remedyFor(topology: Description): string | undefined {
   const beforeMs = leaderTakeoverMs(topology);
   const afterMs = leaderTakeoverMs({ ...topology, cluster: { ...cluster, timers } });
   const settings = longer.map(
-    ({ timer, flag, ms }) => `${flag}=${ms / 1000}s (now ${(timerOf(topology, timer)?.value ?? 0) / 1000}s)`,
+    ({ timer, flag, ms }) =>
+      `${flag}=${ms / 1000}s (now ${(clusterTimerOf(topology, timer)?.value ?? 0) / 1000}s)`,
   );
   return `Set ${settings.join(', ')} for kube-controller-manager and kube-scheduler: another one takes over within ${formatDuration(afterMs)} instead of ${formatDuration(beforeMs)}. In return, they restart whenever the API is away for longer than the renew deadline.`;
 }

@@ -3,12 +3,12 @@ import { hostsWithRole } from '../../domain/description.ts';
 import { injectedFaults } from '../scenario-view.ts';
 import {
   type Cause,
-  clientOutages,
-  forbiddenOutages,
-  hasFailed,
-  hits,
-  injection,
-  VIP_USERS,
+  apiClientOutages,
+  outagesOverUserLimit,
+  hasCheckFailed,
+  targetsHost,
+  injectionStep,
+  VIP_DEPENDENT_SUBJECTS,
 } from './cause.ts';
 
 export const noOtherMaster: Cause = {
@@ -16,21 +16,24 @@ export const noOtherMaster: Cause = {
   title: 'There is only one control-plane node',
   explanation: 'No other host runs an apiserver, so clients wait until this one works again.',
   consequences: ['vip-does-not-move'],
-  explains: VIP_USERS,
+  explains: VIP_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const [only, another] = hostsWithRole(record.run.topology, 'master');
     if (!only || another) return undefined;
     // The design predicts this outage, so it is a failure only if the scenario demands a failover or the user has set a limit.
-    const demandsFailover = hasFailed(result, 'vip-moved-within-budget');
-    const outages = demandsFailover ? clientOutages(result) : forbiddenOutages(result);
-    for (const fault of injectedFaults(record).filter((one) => hits(one, only.name))) {
+    const demandsFailover = hasCheckFailed(result, 'vip-moved-within-budget');
+    const outages = demandsFailover ? apiClientOutages(result) : outagesOverUserLimit(result);
+    for (const fault of injectedFaults(record).filter((one) => targetsHost(one, only.name))) {
       const outage = outages.find(
         ({ startMs, endMs = Infinity }) =>
           startMs < (fault.healed?.atMs ?? Infinity) && endMs > fault.injected.fromMs,
       );
       if (!outage) continue;
       return {
-        steps: [injection(fault), { atMs: outage.startMs, text: 'requests fail, and no host can take over' }],
+        steps: [
+          injectionStep(fault),
+          { atMs: outage.startMs, text: 'requests fail, and no host can take over' },
+        ],
         remedy: 'Add two control-plane nodes, on hosts that fail independently.',
         effectMs: outage.lowerMs,
       };

@@ -6,46 +6,46 @@ import { type Description, hostsWithRole } from '../../domain/description.ts';
 import { endpointUrl } from '../../domain/facts.ts';
 import { compareVersions } from '../../domain/versions.ts';
 import { formatDuration } from '../../util/text.ts';
-import { otherNodesLost } from '../expectations/other-nodes.ts';
+import { unaffectedNodesNotReady } from '../expectations/other-nodes.ts';
 import { injectedFaults, recordEndMs } from '../scenario-view.ts';
-import { type Cause, hasFailed, hits, injection, POD_USERS } from './cause.ts';
-import { silentFormerHolders } from './vip/connections-from-the-vip.ts';
+import { type Cause, hasCheckFailed, targetsHost, injectionStep, POD_DEPENDENT_SUBJECTS } from './cause.ts';
+import { formerHoldersWithoutApi } from './vip/connections-from-the-vip.ts';
 
 export const nodeKeepsLostServer: Cause = {
   name: 'node-keeps-lost-server',
   title: 'A node kept using a control-plane host that was gone',
   explanation:
     'Kubelet reaches the API through a load balancer on its node, or through a fixed host. While that address leads to a failed host, kubelet cannot report its status, and Kubernetes marks this node as not Ready too.',
-  explains: ['nodes', 'node-api', 'scheduling', ...POD_USERS],
+  explains: ['nodes', 'node-api', 'scheduling', ...POD_DEPENDENT_SUBJECTS],
   prove(record, result) {
-    if (!hasFailed(result, 'other-nodes-ready')) return undefined;
+    if (!hasCheckFailed(result, 'other-nodes-ready')) return undefined;
     const { topology } = record.run;
-    const formerHolders = silentFormerHolders(record).map(({ node }) => node);
-    const lost = otherNodesLost(record)
+    const formerHolders = formerHoldersWithoutApi(record).map(({ node }) => node);
+    const lost = unaffectedNodesNotReady(record)
       .filter(({ node, ready, isAlone }) => ready === 'Unknown' && isAlone && !formerHolders.includes(node))
       .toSorted((one, other) => one.atMs - other.atMs);
     const [first] = lost;
     const fault = injectedFaults(record).findLast(
       (one) =>
         one.injected.fromMs < (first?.atMs ?? 0) &&
-        hostsWithRole(topology, 'master').some(({ name }) => hits(one, name)),
+        hostsWithRole(topology, 'master').some(({ name }) => targetsHost(one, name)),
     );
     if (!first || !fault) return undefined;
     const { node, atMs, silentFromMs, readyAgainMs } = first;
     const silent = `Kubernetes has not heard from ${node} for ${formatDuration(atMs - silentFromMs)}, although other clients reached the API`;
     return {
       steps: [
-        injection(fault),
+        injectionStep(fault),
         { atMs, text: silent },
         ...(readyAgainMs === undefined ? [] : [{ atMs: readyAgainMs, text: `${node} is Ready again` }]),
       ],
-      remedy: remedyFor(topology, lost.map((one) => one.node).join(' and ')),
+      remedy: nodeBalancerRemedy(topology, lost.map((one) => one.node).join(' and ')),
       effectMs: (readyAgainMs ?? recordEndMs(record)) - atMs,
     };
   },
 };
 
-function remedyFor(topology: Description, nodes: string): string {
+function nodeBalancerRemedy(topology: Description, nodes: string): string {
   const { distribution, kubernetesVersion } = topology.cluster;
   if (distribution !== 'RKE2')
     return `Let kubelet on ${nodes} use ${endpointUrl(topology)} like other clients (server in its kubeconfig), or a load balancer that checks /readyz of each apiserver and closes connections to one that fails.`;

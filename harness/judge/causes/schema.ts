@@ -1,7 +1,7 @@
 // The schema of the causes in result.json.
 import { z } from 'zod';
 
-const step = z
+const proofStepSchema = z
   .object({
     atMs: z.number().describe('milliseconds since the start of the run'),
     text: z.string().describe('the event or log line'),
@@ -13,21 +13,24 @@ const step = z
   })
   .readonly();
 
-const cause = {
+const causeFields = {
   name: z.string().describe('id of the cause; stable across versions'),
   title: z.string().describe('the cause in one line'),
   explanation: z.string().describe('how this cause leads to a failure'),
-  steps: z.array(step).readonly().describe('what happened, from events and log lines in the journal'),
+  steps: z
+    .array(proofStepSchema)
+    .readonly()
+    .describe('what happened, from events and log lines in the journal'),
   remedy: z.string().describe('what to change, and what that improves'),
   effectMs: z.number().nonnegative().describe('how long this cause disturbed the cluster, in milliseconds'),
 };
 
-const scenarioCause = z.object(cause).readonly();
+const scenarioCauseSchema = z.object(causeFields).readonly();
 
-const runCause = z
+const runCauseSchema = z
   .object({
-    ...cause,
-    effectMs: cause.effectMs.describe(
+    ...causeFields,
+    effectMs: causeFields.effectMs.describe(
       'how long this cause disturbed the cluster, summed over all scenarios that it explains',
     ),
     scenarios: z
@@ -39,14 +42,14 @@ const runCause = z
   })
   .readonly();
 
-export const scenarioCauses = z
-  .array(scenarioCause)
+export const scenarioCausesSchema = z
+  .array(scenarioCauseSchema)
   .readonly()
   .describe('causes that the journal proves, each for at least one violation; absent without any');
 
-export const failureCauses = {
+export const runCauseFields = {
   causes: z
-    .array(runCause)
+    .array(runCauseSchema)
     .readonly()
     .optional()
     .describe('why scenarios failed, the cause with the largest effect first'),
@@ -57,5 +60,5 @@ export const failureCauses = {
     .describe('names of scenarios with a violation that no known cause explains'),
 };
 
-export type ScenarioCause = z.infer<typeof scenarioCause>;
-export type RunCause = z.infer<typeof runCause>;
+export type ScenarioCause = z.infer<typeof scenarioCauseSchema>;
+export type RunCause = z.infer<typeof runCauseSchema>;

@@ -3,9 +3,9 @@
 import { expect, test } from 'vitest';
 import { RECORDED, recorded } from '../../../test/fixtures/runs/recorded/read.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { scenarioResult } from '../results/judge.ts';
-import { SUBJECTS, type Violation, type ViolationSubject } from '../violations/schema.ts';
-import { explained } from './index.ts';
+import { judgeScenario } from '../results/judge.ts';
+import { HARM_BY_SUBJECT, type Violation, type ViolationSubject } from '../violations/schema.ts';
+import { withProvenCauses } from './index.ts';
 
 const RELEASED_LATE = ['kube-vip-releases-late', 'vip-waits-for-lease'];
 const RENEWAL_MISSED = ['kube-vip-misses-renewal'];
@@ -65,19 +65,19 @@ function mechanismsIn(record: ScenarioRecord): readonly string[] {
     (subject) => `${subject} outage 1ms`,
   );
   const strict = { ...record, started: { ...started, checks: [...started.checks, 'limits-kept'], limits } };
-  const result = scenarioResult(strict);
+  const result = judgeScenario(strict);
   const checks = result.checks.map((check) => {
     return { ...check, verdict: 'fail' as const, moment: { fromMs: started.atMs } };
   });
-  const always = (Object.keys(SUBJECTS) as ViolationSubject[]).map((subject): Violation => ({
+  const always = (Object.keys(HARM_BY_SUBJECT) as ViolationSubject[]).map((subject): Violation => ({
     check: '',
-    harm: SUBJECTS[subject],
+    harm: HARM_BY_SUBJECT[subject],
     subject,
     explanation: '',
     moment: { fromMs: started.atMs },
   }));
   const violations = [...always, ...(result.violations ?? [])];
-  const { causes = [] } = explained(strict, {
+  const { causes = [] } = withProvenCauses(strict, {
     ...result,
     verdict: 'fail',
     checks,

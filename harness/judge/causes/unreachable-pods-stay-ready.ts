@@ -1,42 +1,50 @@
 // A node that other nodes cannot reach still reports to the API, so its pods stay in their Services.
-import type { Capability, ScenarioRecord } from '../../record/events.ts';
+import type { ProbedCapability, ScenarioRecord } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
-import { damageBy } from '../../model/damage.ts';
+import { damageFromFaults } from '../../model/damage.ts';
 import { placementAt } from '../expectations/placement.ts';
 import type { ProbeResult } from '../result.ts';
 import { type InjectedFault, injectedFaults } from '../scenario-view.ts';
-import { overlap } from '../timelines/span.ts';
-import { type Cause, forbiddenOutages, injection, notReadyMs, POD_USERS, spanOf, timeOf } from './cause.ts';
+import { spansOverlap } from '../timelines/span.ts';
+import {
+  type Cause,
+  outagesOverUserLimit,
+  injectionStep,
+  markedNotReadyAtMs,
+  POD_DEPENDENT_SUBJECTS,
+  outageSpan,
+  faultActiveSpan,
+} from './cause.ts';
 
-const SERVICES: ReadonlySet<Capability | undefined> = new Set(['service', 'dns']);
+const SERVICE_AND_DNS_CAPABILITIES: ReadonlySet<ProbedCapability | undefined> = new Set(['service', 'dns']);
 
 export const unreachablePodsStayReady: Cause = {
   name: 'unreachable-pods-stay-ready',
   title: 'A Service keeps pods that other nodes cannot reach',
   explanation:
     'Kubernetes only checks that kubelet reaches the API and the pods on its own node. If the path between two nodes fails, both stay Ready, and each keeps sending requests to the pods on the other.',
-  explains: POD_USERS,
+  explains: POD_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const broken = [
       ...(result.promises ?? []).filter(({ verdict }) => verdict === 'fail'),
-      ...forbiddenOutages(result, SERVICES),
+      ...outagesOverUserLimit(result, SERVICE_AND_DNS_CAPABILITIES),
     ].map(({ probe }) => probe);
     const probes = result.probes.filter(
-      ({ name, capability }) => SERVICES.has(capability) && broken.includes(name),
+      ({ name, capability }) => SERVICE_AND_DNS_CAPABILITIES.has(capability) && broken.includes(name),
     );
     const [proof] = injectedFaults(record).flatMap((fault) =>
       probes.flatMap((probe) => {
         const own = result.outages.filter(
-          (one) => one.probe === probe.name && overlap(spanOf(one), timeOf(fault)),
+          (one) => one.probe === probe.name && spansOverlap(outageSpan(one), faultActiveSpan(fault)),
         );
-        const [first, last, far] = [own[0], own.at(-1), unreachedBy(record, fault, probe)];
-        if (!first || !last || far === undefined) return [];
-        const lastedMs = Math.min(spanOf(last).toMs, timeOf(fault).toMs) - first.startMs;
+        const [first, last, podNode] = [own[0], own.at(-1), findUnreachableReadyNode(record, fault, probe)];
+        if (!first || !last || podNode === undefined) return [];
+        const lastedMs = Math.min(outageSpan(last).toMs, faultActiveSpan(fault).toMs) - first.startMs;
         return {
           steps: [
-            injection(
+            injectionStep(
               fault,
-              `${probe.host ?? ''} does not reach the pods on ${far} reliably, but ${far} stays Ready`,
+              `${probe.host ?? ''} does not reach the pods on ${podNode} reliably, but ${podNode} stays Ready`,
             ),
             { atMs: first.startMs, text: `${probe.name} fails, for ${formatDuration(lastedMs)}` },
           ],
@@ -51,19 +59,19 @@ export const unreachablePodsStayReady: Cause = {
 };
 
 /** Finds a node with pods that the fault cut off from the probe's node or impaired, but that stayed Ready all the time. */
-function unreachedBy(
+function findUnreachableReadyNode(
   record: ScenarioRecord,
   fault: InjectedFault,
   { host, capability }: ProbeResult,
 ): string | undefined {
-  const damage = damageBy(fault);
+  const damage = damageFromFaults(fault);
   const { logapi = [], dns = [] } = placementAt(record, fault.beganMs);
   return (capability === 'dns' ? dns : logapi).find(
-    (far) =>
+    (podNode) =>
       host !== undefined &&
-      far !== host &&
-      damage.runs(far) &&
-      notReadyMs(record, fault, far) === undefined &&
-      (!damage.linked(host, far) || damage.impairment(far) !== undefined),
+      podNode !== host &&
+      damage.runs(podNode) &&
+      markedNotReadyAtMs(record, fault, podNode) === undefined &&
+      (!damage.linked(host, podNode) || damage.impairment(podNode) !== undefined),
   );
 }

@@ -4,22 +4,30 @@
 // (kubernetes.io, "Admission Webhook Good Practices"). Clients that give up earlier see only a timeout.
 import type { ScenarioRecord } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
-import { injectedFaults, seriesOf } from '../scenario-view.ts';
-import { API_USERS, type Cause, hasFailedDuring, injection, logged, type Proof, spanOf } from './cause.ts';
+import { injectedFaults, probeSeriesOf } from '../scenario-view.ts';
+import {
+  API_DEPENDENT_SUBJECTS,
+  type Cause,
+  hasViolationDuring,
+  injectionStep,
+  logLineStep,
+  type CauseProof,
+  outageSpan,
+} from './cause.ts';
 
 export const unreachableWebhook: Cause = {
   name: 'unreachable-webhook',
   title: 'Writes fail, because an admission webhook does not answer',
   explanation:
     'The apiserver calls the webhook before each write that matches its rules, and rejects the write if the webhook does not answer. This happens even if etcd and the apiservers are healthy.',
-  explains: [...API_USERS, 'survivor'],
+  explains: [...API_DEPENDENT_SUBJECTS, 'survivor'],
   prove(record, result) {
-    const calls = failedCalls(record);
+    const calls = failedWebhookCalls(record);
     const writes = result.probes
       .filter(({ capability }) => capability === 'api-write')
       .map(({ name }) => name);
     const [failure] = result.outages
-      .filter((outage) => writes.includes(outage.probe) && hasFailedDuring(result, spanOf(outage)))
+      .filter((outage) => writes.includes(outage.probe) && hasViolationDuring(result, outageSpan(outage)))
       .flatMap((outage) => {
         const { startMs, endMs = Infinity } = outage;
         const call = calls.find(({ step }) => step.atMs >= startMs && step.atMs <= endMs);
@@ -33,7 +41,7 @@ export const unreachableWebhook: Cause = {
       steps: [
         ...injectedFaults(record)
           .filter(({ injected }) => injected.fromMs < endMs)
-          .map((fault) => injection(fault)),
+          .map((fault) => injectionStep(fault)),
         { atMs: startMs, text: 'writes fail' },
         call.step,
         { atMs: endMs, text: 'writes succeed again' },
@@ -44,25 +52,26 @@ export const unreachableWebhook: Cause = {
   },
 };
 
-interface FailedCall {
+interface FailedWebhookCall {
   readonly webhook: string;
-  readonly step: Proof['steps'][number];
+  readonly step: CauseProof['steps'][number];
 }
 
-const FAILED_CALL = /failed calling (?:admission )?webhook(?:, failing closed | \\?")([\w.-]+)/i;
+const FAILED_WEBHOOK_CALL_PATTERN =
+  /failed calling (?:admission )?webhook(?:, failing closed | \\?")([\w.-]+)/i;
 
 /** Returns the failed webhook calls that an apiserver logged or reported to a client. */
-function failedCalls(record: ScenarioRecord): FailedCall[] {
+function failedWebhookCalls(record: ScenarioRecord): FailedWebhookCall[] {
   const lines = record.logs?.lines.filter(({ program }) => program === 'kube-apiserver') ?? [];
-  const writes = seriesOf(record).filter(({ definition }) => definition.capability === 'api-write');
+  const writes = probeSeriesOf(record).filter(({ definition }) => definition.capability === 'api-write');
   const steps = [
-    ...lines.map(logged),
+    ...lines.map(logLineStep),
     ...writes.flatMap(({ samples }) =>
       samples.flatMap(({ atMs, detail }) => (detail === undefined ? [] : [{ atMs, text: detail }])),
     ),
   ];
   return steps.flatMap((step) => {
-    const webhook = FAILED_CALL.exec(step.text)?.[1];
+    const webhook = FAILED_WEBHOOK_CALL_PATTERN.exec(step.text)?.[1];
     return webhook === undefined ? [] : [{ webhook, step }];
   });
 }

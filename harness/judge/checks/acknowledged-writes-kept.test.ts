@@ -3,7 +3,7 @@ import { goodRun, MOMENTS } from '../../../test/fixtures/runs/good-run.ts';
 import { LEDGER_RUNS } from '../../../test/fixtures/runs/ledger-runs.ts';
 import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent } from '../../record/events.ts';
-import { appendsOf, writesOf } from '../ledger.ts';
+import { ledgerWritesOf, summarizeWrites } from '../ledger.ts';
 import { acknowledgedWritesKept } from './acknowledged-writes-kept.ts';
 
 /** etcd is restored from a snapshot in the place of the fault. `gone` are the numbers of the records that are missing afterwards. */
@@ -21,7 +21,7 @@ describe('acknowledged writes', () => {
     const judged = acknowledgedWritesKept.judge(record);
     expect(judged.verdict).toBe('pass');
     expect(judged.measured).toMatchObject({ value: 0 });
-    const writes = writesOf(record);
+    const writes = summarizeWrites(record);
     expect(writes).toMatchObject({ lost: [], duplicated: [], reordered: [] });
     expect(writes?.indeterminateKept).toBe(1);
     expect(judged.explanation).toContain(`${writes?.acknowledged} acknowledged records read back from`);
@@ -31,7 +31,7 @@ describe('acknowledged writes', () => {
     const lost = LEDGER_RUNS.find(({ wrong }) => wrong.includes('restored to an earlier state'));
     const record = recordOf(lost?.events() ?? []);
     const { explanation, measured } = acknowledgedWritesKept.judge(record);
-    const names = writesOf(record)?.lost ?? [];
+    const names = summarizeWrites(record)?.lost ?? [];
     expect(names.slice(0, 2)).toEqual(['record 30 (k2)', 'record 31 (k3)']);
     expect(explanation).toContain(
       `${names.length} records acknowledged but missing: record 30 (k2); record 31 (k3); record 32 (k0) and ${names.length - 3} more.`,
@@ -40,11 +40,11 @@ describe('acknowledged writes', () => {
   });
 
   test('are missing from the result when the ledger was not read back', () => {
-    expect(writesOf(recordOf(goodRun().filter(({ type }) => type !== 'ledger.read')))).toBeUndefined();
+    expect(summarizeWrites(recordOf(goodRun().filter(({ type }) => type !== 'ledger.read')))).toBeUndefined();
   });
 
   describe('after etcd was restored from a snapshot', () => {
-    const appends = appendsOf(recordOf(goodRun()));
+    const appends = ledgerWritesOf(recordOf(goodRun()));
     const last = appends.findLast(({ endedMs }) => endedMs < MOMENTS.faultFromMs)?.record ?? 0;
     const snapshot = appends.find(({ record }) => record === 10)?.revision ?? 0;
 
@@ -53,7 +53,7 @@ describe('acknowledged writes', () => {
       const { verdict, explanation, measured } = acknowledgedWritesKept.judge(record);
       expect([verdict, measured?.value]).toEqual(['pass', last - 10]);
       expect(explanation).toContain(`only the ${last - 10} written after the snapshot of etcd missing`);
-      expect(writesOf(record)?.lost).toHaveLength(last - 10);
+      expect(summarizeWrites(record)?.lost).toHaveLength(last - 10);
     });
 
     test.each([

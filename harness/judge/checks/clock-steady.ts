@@ -1,9 +1,9 @@
 // Detects clock jumps. Hosts timestamp address, wire and ARP events by their wall clock, so a jump misplaces these events
 // relative to samples and faults, which use monotonic clocks. On hosts with clocks of their own, repeated offset measurements
 // must agree within normal drift.
-import { contradictionMs } from '../../record/clock-offset.ts';
+import { offsetContradictionMs } from '../../record/clock-offset.ts';
 import type { ClockMeasured, ProberNoise, ScenarioRecord } from '../../record/events.ts';
-import { groupedBy } from '../../util/grouped.ts';
+import { groupBy } from '../../util/grouped.ts';
 import { timeText } from '../../util/text.ts';
 import { type Check, inconclusive, pass } from '../check.ts';
 import { eventsOfType } from '../scenario-view.ts';
@@ -13,19 +13,19 @@ import type { Span } from '../timelines/span.ts';
  * The largest clock jump that is tolerated. It is half the interval between two samples, too little to affect other checks. Virtual
  * machines were seen to correct their clock by 26 ms in 5 s.
  */
-const MOST_STEP_MS = 50;
+const MAX_CLOCK_JUMP_MS = 50;
 
 export const clockSteady = {
   name: 'clock-steady',
   question: 'Did all clocks run steadily during the scenario?',
-  limit: `clock jumps ≤ ${MOST_STEP_MS} ms`,
+  limit: `clock jumps ≤ ${MAX_CLOCK_JUMP_MS} ms`,
   judge(record) {
     const windows = eventsOfType(record.events, 'noise');
-    const worst = windows.toSorted((one, other) => stepMs(other) - stepMs(one))[0];
+    const worst = windows.toSorted((one, other) => wallClockJumpMs(other) - wallClockJumpMs(one))[0];
     const jump = [
-      ...(worst ? [stepOf(worst)] : []),
-      ...clocksMoved(record).toSorted((one, other) => other.byMs - one.byMs),
-    ].find(({ byMs }) => Math.abs(byMs) > MOST_STEP_MS);
+      ...(worst ? [wallClockJumpIn(worst)] : []),
+      ...hostClockJumps(record).toSorted((one, other) => other.byMs - one.byMs),
+    ].find(({ byMs }) => Math.abs(byMs) > MAX_CLOCK_JUMP_MS);
     if (jump) {
       const { clock, byMs, fromMs, toMs } = jump;
       return inconclusive(
@@ -33,54 +33,58 @@ export const clockSteady = {
         { value: Math.abs(byMs), unit: 'ms' },
       );
     }
-    const missing = whyUnmeasured(
+    const missing = whyDriftWasNotMeasured(
       record,
       windows.filter(({ from }) => from === undefined),
     );
     if (missing !== undefined) return inconclusive(missing);
     return pass(
-      `The wall clock moved by at most ${timeText(stepMs(worst))} against the monotonic clock in any of ${windows.length} windows.`,
-      worst && { value: stepMs(worst), unit: 'ms' },
+      `The wall clock moved by at most ${timeText(wallClockJumpMs(worst))} against the monotonic clock in any of ${windows.length} windows.`,
+      worst && { value: wallClockJumpMs(worst), unit: 'ms' },
     );
   },
 } as const satisfies Check;
 
-interface Jump extends Span {
+interface ClockJump extends Span {
   readonly clock: string;
   readonly byMs: number;
 }
 
-function stepOf({ wallClockStepMs = 0, atMs, windowMs }: ProberNoise): Jump {
+function wallClockJumpIn({ wallClockStepMs = 0, atMs, windowMs }: ProberNoise): ClockJump {
   return { clock: 'wall clock', byMs: wallClockStepMs, fromMs: atMs - windowMs, toMs: atMs };
 }
 
 /** Returns how far each host's clocks jumped between two offset measurements of the same boot, beyond what normal drift explains. */
-function clocksMoved({ events }: ScenarioRecord): Jump[] {
-  const boots = groupedBy(eventsOfType(events, 'clock.measured'), ({ host, boot }) => `${host} ${boot}`);
+function hostClockJumps({ events }: ScenarioRecord): ClockJump[] {
+  const boots = groupBy(eventsOfType(events, 'clock.measured'), ({ host, boot }) => `${host} ${boot}`);
   return [...boots.values()].flatMap((measures) =>
     measures.slice(1).flatMap((next, index) => {
       const last = measures[index] ?? next;
       const between = { fromMs: last.atMs, toMs: next.atMs };
-      const monotonicMs = contradictionMs(offsetOf(last), offsetOf(next));
+      const monotonicMs = offsetContradictionMs(toClockOffset(last), toClockOffset(next));
       return [
         { ...between, clock: `monotonic clock of ${next.host}`, byMs: monotonicMs },
-        { ...between, clock: `wall clock of ${next.host}`, byMs: wallMovedMs(last, next) },
+        { ...between, clock: `wall clock of ${next.host}`, byMs: wallClockShiftMs(last, next) },
       ];
     }),
   );
 }
 
-function offsetOf({ atMs, offsetNs, uncertaintyMs }: ClockMeasured): Parameters<typeof contradictionMs>[0] {
+function toClockOffset({
+  atMs,
+  offsetNs,
+  uncertaintyMs,
+}: ClockMeasured): Parameters<typeof offsetContradictionMs>[0] {
   return { atMs, offsetMs: Number(offsetNs) / 1e6, uncertaintyMs };
 }
 
-function wallMovedMs(one: ClockMeasured, other: ClockMeasured): number {
+function wallClockShiftMs(one: ClockMeasured, other: ClockMeasured): number {
   if (one.wallAheadNs === undefined || other.wallAheadNs === undefined) return 0;
   const movedMs = Math.abs(Number(BigInt(other.wallAheadNs) - BigInt(one.wallAheadNs)) / 1e6);
   return Math.max(0, movedMs - (one.wallUncertaintyMs ?? 0) - (other.wallUncertaintyMs ?? 0));
 }
 
-function stepMs(window: ProberNoise | undefined): number {
+function wallClockJumpMs(window: ProberNoise | undefined): number {
   return Math.abs(window?.wallClockStepMs ?? 0);
 }
 
@@ -88,7 +92,10 @@ function stepMs(window: ProberNoise | undefined): number {
  * Explains why a clock jump may have been missed, or returns undefined if the whole scenario was covered.
  * @param windows the noise reports of the observer's sampler, which runs during the whole scenario
  */
-function whyUnmeasured({ events }: ScenarioRecord, windows: readonly ProberNoise[]): string | undefined {
+function whyDriftWasNotMeasured(
+  { events }: ScenarioRecord,
+  windows: readonly ProberNoise[],
+): string | undefined {
   const startedMs = eventsOfType(events, 'probes.started')[0]?.atMs;
   const stoppedMs = eventsOfType(events, 'probes.stopped').at(-1)?.atMs;
   const compared = windows.filter(({ wallClockStepMs }) => wallClockStepMs !== undefined);

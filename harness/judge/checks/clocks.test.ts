@@ -6,10 +6,10 @@ import { clockMeasured, heldTwiceFor, withUncertainty } from '../../../test/fixt
 import { goodRun, HOLDER, MOMENTS } from '../../../test/fixtures/runs/good-run.ts';
 import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent, ScenarioRecord } from '../../record/events.ts';
-import { decompositionOf } from '../failover/decomposition.ts';
+import { decomposeFailover } from '../failover/decomposition.ts';
 import { certainVipTimelineOf, possibleVipTimelineOf, vipTimelineOf } from '../timelines/vip-view.ts';
 import { clockSteady } from './clock-steady.ts';
-import { scenarioResult } from '../results/judge.ts';
+import { judgeScenario } from '../results/judge.ts';
 import { vipHeldOnce } from './vip-held-once.ts';
 import { vipMovedWithinBudget } from './vip-moved-within-budget.ts';
 
@@ -18,8 +18,8 @@ const uncertain = recordOf(withUncertainty(goodRun(), 20));
 
 describe('a clock uncertainty of 20 ms', () => {
   test('does not change the verdicts of the good run', () => {
-    expect(scenarioResult(uncertain).checks.map(({ name, verdict }) => `${name} ${verdict}`)).toEqual(
-      scenarioResult(good).checks.map(({ name, verdict }) => `${name} ${verdict}`),
+    expect(judgeScenario(uncertain).checks.map(({ name, verdict }) => `${name} ${verdict}`)).toEqual(
+      judgeScenario(good).checks.map(({ name, verdict }) => `${name} ${verdict}`),
     );
   });
 
@@ -38,13 +38,13 @@ describe('a clock uncertainty of 20 ms', () => {
   });
 
   test('does not widen outages, which are measured with one clock', () => {
-    expect(scenarioResult(uncertain).outages).toEqual(scenarioResult(good).outages);
-    expect(scenarioResult(uncertain).probes).toEqual(scenarioResult(good).probes);
+    expect(judgeScenario(uncertain).outages).toEqual(judgeScenario(good).outages);
+    expect(judgeScenario(uncertain).probes).toEqual(judgeScenario(good).probes);
   });
 
   test('reduces the VIP times to what is certain', () => {
-    const { vip: exact } = scenarioResult(good);
-    const { vip } = scenarioResult(uncertain);
+    const { vip: exact } = judgeScenario(good);
+    const { vip } = judgeScenario(uncertain);
     // The injection is timestamped by holdfast's clock, so only the end of this time is uncertain.
     expect(exact.noHolderMs - vip.noHolderMs).toBe(20);
     expect(exact.dualHolderMs).toBe(6);
@@ -54,7 +54,7 @@ describe('a clock uncertainty of 20 ms', () => {
 
   test('does not widen failover terms between two events of the same clock', () => {
     const sincePreviousByName = (record: ScenarioRecord): Map<string, unknown> =>
-      new Map(decompositionOf(record)?.terms.map(({ name, sincePrevious }) => [name, sincePrevious]));
+      new Map(decomposeFailover(record)?.terms.map(({ name, sincePrevious }) => [name, sincePrevious]));
     const [exact, widened] = [sincePreviousByName(good), sincePreviousByName(uncertain)];
     const names = [...exact.keys()];
     const [arp, entry] = [
@@ -63,7 +63,7 @@ describe('a clock uncertainty of 20 ms', () => {
     ];
     expect(widened.get(entry ?? '')).toEqual(exact.get(entry ?? ''));
     expect(widened.get(arp ?? '')).not.toEqual(exact.get(arp ?? ''));
-    expect(decompositionOf(uncertain)?.overrun).toBe(decompositionOf(good)?.overrun);
+    expect(decomposeFailover(uncertain)?.overrun).toBe(decomposeFailover(good)?.overrun);
   });
 });
 
@@ -71,7 +71,7 @@ test('a record without clock measurements is judged as if all hosts shared one c
   expect(certainVipTimelineOf(good)).toEqual(vipTimelineOf(good));
   expect(possibleVipTimelineOf(good)).toEqual(vipTimelineOf(good));
   const shared = inserted(clockMeasured(60_000, { way: 'same kernel', offsetNs: '0', uncertaintyMs: 0 }));
-  expect(scenarioResult(recordOf(shared))).toEqual(scenarioResult(good));
+  expect(judgeScenario(recordOf(shared))).toEqual(judgeScenario(good));
 });
 
 describe('the clock of a host', () => {

@@ -1,9 +1,9 @@
 // Checks that the cluster reached, in time, every state that the scenario demanded.
-import { count, sentences, timeText } from '../../util/text.ts';
-import { type Breach, type Check, invalid, pass, withDetails } from '../check.ts';
+import { pluralize, joinAsSentences, timeText } from '../../util/text.ts';
+import { type RequirementVerdict, type Check, invalid, pass, withDetails } from '../check.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import { worstVerdict } from '../verdict.ts';
-import { starvedRemark, starvedTimes, unlessStarved } from '../measurement/machine.ts';
+import { overloadRemark, overloadPeriods, inconclusiveIfOverloaded } from '../measurement/machine.ts';
 
 export const demandsKept = {
   name: 'demands-kept',
@@ -13,14 +13,17 @@ export const demandsKept = {
     const demands = eventsOfType(record.events, 'demand');
     if (demands.length === 0) return invalid('The scenario made no demands, or ended before the first.');
     const broken = demands.filter(({ kept }) => !kept);
-    const measured = { value: demands.length - broken.length, unit: `of ${count(demands.length, 'demand')}` };
+    const measured = {
+      value: demands.length - broken.length,
+      unit: `of ${pluralize(demands.length, 'demand')}`,
+    };
     const [first] = broken;
     if (first) {
-      const starved = starvedTimes(record);
-      const breaches = broken.map(({ what, found, fromMs, atMs: toMs, limitMs }): Breach => ({
-        verdict: limitMs === undefined ? 'fail' : unlessStarved('fail', starved, { fromMs, toMs }),
+      const starved = overloadPeriods(record);
+      const breaches = broken.map(({ what, found, fromMs, atMs: toMs, limitMs }): RequirementVerdict => ({
+        verdict: limitMs === undefined ? 'fail' : inconclusiveIfOverloaded('fail', starved, { fromMs, toMs }),
         subject: 'demand',
-        explanation: sentences([
+        explanation: joinAsSentences([
           `${what}: not met${limitMs === undefined ? '' : ` within ${timeText(limitMs)}`}, ${found}`,
         ]),
         moment: { fromMs, toMs },
@@ -31,7 +34,7 @@ export const demandsKept = {
         verdict: worstVerdict(breaches.map(({ verdict }) => verdict)),
         breaches,
         measured,
-        ...withDetails(main, ...others, starvedRemark(starved, moment)),
+        ...withDetails(main, ...others, overloadRemark(starved, moment)),
         moment,
       };
     }

@@ -1,10 +1,10 @@
 // Judges the cluster DNS as a resolver sees it: a resolver retries single lost queries, so only longer outages count.
-import { boundsText, percent, timeText } from '../../util/text.ts';
-import { type Breach, type Check, invalid, judgedBy, pass } from '../check.ts';
-import { seriesOf } from '../scenario-view.ts';
-import { stretchesOf } from '../timelines/series.ts';
-import { judgeAtMost } from '../verdict.ts';
-import { starvedTimes, unlessStarved } from '../measurement/machine.ts';
+import { boundsText, formatPercent, timeText } from '../../util/text.ts';
+import { type RequirementVerdict, type Check, invalid, judgementOfWorst, pass } from '../check.ts';
+import { probeSeriesOf } from '../scenario-view.ts';
+import { outageClustersOf } from '../timelines/series.ts';
+import { judgeAgainstLimit } from '../verdict.ts';
+import { overloadPeriods, inconclusiveIfOverloaded } from '../measurement/machine.ts';
 
 /** The time after which a resolver retries a query (resolv.conf(5)). */
 const RESOLVER_TIMEOUT_MS = 5_000;
@@ -16,28 +16,35 @@ export const dnsAnswered = {
   judge(record) {
     // Probes that reuse their source port are left out, because their retries go to the same pod. They are judged only by a topology with
     // `dns`, or by a limit.
-    const asked = seriesOf(record).filter(
+    const asked = probeSeriesOf(record).filter(
       ({ definition }) => definition.capability === 'dns' && definition.connection === 'new',
     );
     const samples = asked.flatMap((series) => series.samples);
     if (samples.length === 0) return invalid('No probe queried the cluster DNS.');
     const failures = samples.filter(({ ok }) => !ok).length;
-    const overall = `${percent(1 - failures / samples.length)} of ${samples.length} DNS queries were answered.`;
+    const overall = `${formatPercent(1 - failures / samples.length)} of ${samples.length} DNS queries were answered.`;
     // The merge gap is 0, because a resolver needs only a single answer.
     const outages = asked.flatMap(({ definition: { name: probe }, samples: own }) =>
-      stretchesOf(own, 0).map(({ lowerMs, upperMs, startMs, endMs, lastFailedMs }): Breach => {
-        const verdict = judgeAtMost({ lowerMs, upperMs }, RESOLVER_TIMEOUT_MS);
-        const time = { fromMs: startMs, toMs: endMs ?? lastFailedMs };
-        return {
-          verdict: unlessStarved(verdict, starvedTimes(record), time, lowerMs - RESOLVER_TIMEOUT_MS),
-          subject: 'dns',
-          probe,
-          measured: { of: 'length', lowerMs, upperMs, limitMs: RESOLVER_TIMEOUT_MS },
-          explanation: `${probe} had no answer for ${boundsText(lowerMs, upperMs)}; ${overall}`,
-          moment: { fromMs: startMs, toMs: endMs },
-        };
-      }),
+      outageClustersOf(own, 0).map(
+        ({ lowerMs, upperMs, startMs, endMs, lastFailedMs }): RequirementVerdict => {
+          const verdict = judgeAgainstLimit({ lowerMs, upperMs }, RESOLVER_TIMEOUT_MS);
+          const time = { fromMs: startMs, toMs: endMs ?? lastFailedMs };
+          return {
+            verdict: inconclusiveIfOverloaded(
+              verdict,
+              overloadPeriods(record),
+              time,
+              lowerMs - RESOLVER_TIMEOUT_MS,
+            ),
+            subject: 'dns',
+            probe,
+            measured: { of: 'length', lowerMs, upperMs, limitMs: RESOLVER_TIMEOUT_MS },
+            explanation: `${probe} had no answer for ${boundsText(lowerMs, upperMs)}; ${overall}`,
+            moment: { fromMs: startMs, toMs: endMs },
+          };
+        },
+      ),
     );
-    return judgedBy(outages) ?? pass(overall, { lowerMs: 0, upperMs: 0, unit: 'ms' });
+    return judgementOfWorst(outages) ?? pass(overall, { lowerMs: 0, upperMs: 0, unit: 'ms' });
   },
 } as const satisfies Check;

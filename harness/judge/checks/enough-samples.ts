@@ -1,20 +1,20 @@
 // Judges the measurement itself: missing samples, gaps or a noisy sampler make the scenario inconclusive.
 import type { ScenarioRecord } from '../../record/events.ts';
-import { HOLE_INTERVALS, weightOf } from '../../record/folding.ts';
-import { formatDuration, timeText, utcTime } from '../../util/text.ts';
-import { type Check, inconclusive, invalid, type Judgement, listing, pass } from '../check.ts';
-import { type Series, unmeasuredTimesOf } from '../scenario-view.ts';
-import { lengthMs, type Span, totalMs } from '../timelines/span.ts';
-import { UNMEASURED } from '../timelines/unmeasured.ts';
-import { noiseDoubts } from '../measurement/noise-doubts.ts';
-import { isExcused, type Sampler, samplerName, samplersOf } from '../measurement/samplers.ts';
+import { MAX_SAMPLE_GAP_INTERVALS, representedSampleCount } from '../../record/folding.ts';
+import { formatDuration, timeText, formatUtcTime } from '../../util/text.ts';
+import { type Check, inconclusive, invalid, type CheckJudgement, listing, pass } from '../check.ts';
+import { type ProbeSeries, unmeasuredPeriodsOf } from '../scenario-view.ts';
+import { spanLengthMs, type Span, totalSpanMs } from '../timelines/span.ts';
+import { UNMEASURED_REASON_TEXTS } from '../timelines/unmeasured.ts';
+import { samplerNoiseProblems } from '../measurement/noise-problems.ts';
+import { isGapExplained, type RecordedSampler, samplerName, samplersOf } from '../measurement/samplers.ts';
 
-const LEAST_SHARE = 0.9;
+const MIN_SAMPLE_SHARE = 0.9;
 
 export const enoughSamples = {
   name: 'enough-samples',
   question: 'Did every probe collect enough samples, on time and without gaps?',
-  limit: `≥ ${LEAST_SHARE * 100} % of the expected samples, no gap over ${HOLE_INTERVALS} intervals, sampler on time`,
+  limit: `≥ ${MIN_SAMPLE_SHARE * 100} % of the expected samples, no gap over ${MAX_SAMPLE_GAP_INTERVALS} intervals, sampler on time`,
   judge(record) {
     const samplers = samplersOf(record);
     if (samplers.length === 0) return invalid('No probes were started, so nothing was measured.');
@@ -30,21 +30,21 @@ export const enoughSamples = {
   },
 } as const satisfies Check;
 
-function judgeSamplers(record: ScenarioRecord, samplers: readonly Sampler[]): Judgement {
+function judgeSamplers(record: ScenarioRecord, samplers: readonly RecordedSampler[]): CheckJudgement {
   const covered = samplers.flatMap((sampler) =>
     sampler.series.map((series) => ({
       sampler,
       series,
-      coverage: coverageOf(series, sampler, record.started.changedByOthers),
+      coverage: sampleCoverageOf(series, sampler, record.started.changedByOthers),
     })),
   );
   const least = Math.min(1, ...covered.map(({ coverage }) => coverage.got / coverage.due));
   const measured = { value: Math.floor(1000 * least) / 10, unit: '% of the expected samples' };
   const doubts = [
-    ...doubtsAboutAbsence(record),
-    ...samplers.flatMap(doubtsAboutEnd),
-    ...covered.flatMap(({ series, coverage }) => doubtsAboutSeries(series, coverage)),
-    ...samplers.flatMap((sampler) => noiseDoubts(record, sampler)),
+    ...unmeasuredTimeProblems(record),
+    ...samplers.flatMap(earlyExitProblems),
+    ...covered.flatMap(({ series, coverage }) => sampleCoverageProblems(series, coverage)),
+    ...samplers.flatMap((sampler) => samplerNoiseProblems(record, sampler)),
   ];
   if (doubts.length > 0) return inconclusive(listing(doubts), measured);
   const total = covered.reduce((sum, { coverage }) => sum + coverage.got, 0);
@@ -54,33 +54,37 @@ function judgeSamplers(record: ScenarioRecord, samplers: readonly Sampler[]): Ju
 }
 
 /** A shorter pause in the measurement cannot hide an outage that matters. */
-const ABSENCE_MS = 1_000;
+const MAX_UNMEASURED_MS = 1_000;
 
-function doubtsAboutAbsence(record: ScenarioRecord): string[] {
+function unmeasuredTimeProblems(record: ScenarioRecord): string[] {
   const { run } = record;
-  return unmeasuredTimesOf(record)
-    .filter((span) => lengthMs(span) > ABSENCE_MS)
+  return unmeasuredPeriodsOf(record)
+    .filter((span) => spanLengthMs(span) > MAX_UNMEASURED_MS)
     .map((span) => {
-      const at = utcTime(Date.parse(run.startedAt) + span.fromMs - run.atMs);
-      return `Nothing was measured for ${formatDuration(lengthMs(span))} from ${at}: ${UNMEASURED[span.why]}`;
+      const at = formatUtcTime(Date.parse(run.startedAt) + span.fromMs - run.atMs);
+      return `Nothing was measured for ${formatDuration(spanLengthMs(span))} from ${at}: ${UNMEASURED_REASON_TEXTS[span.why]}`;
     });
 }
 
 /** A prober that exits early leaves the rest of the scenario unobserved. */
-function doubtsAboutEnd(sampler: Sampler): string[] {
+function earlyExitProblems(sampler: RecordedSampler): string[] {
   const { stopped } = sampler;
-  if (!stopped || stopped.ordered || isExcused(sampler, stopped.atMs)) return [];
+  if (!stopped || stopped.ordered || isGapExplained(sampler, stopped.atMs)) return [];
   return [`The probes of ${samplerName(sampler)} ended early: ${stopped.reason}`];
 }
 
-interface Coverage {
+interface SampleCoverage {
   readonly got: number;
   readonly due: number;
   /** The longest gap between samples that no fault on the sampler's host explains. */
   readonly widestHoleMs: number;
 }
 
-function coverageOf({ definition, samples }: Series, sampler: Sampler, mayBeginLate = false): Coverage {
+function sampleCoverageOf(
+  { definition, samples }: ProbeSeries,
+  sampler: RecordedSampler,
+  mayBeginLate = false,
+): SampleCoverage {
   const { intervalMs } = definition;
   // The control series starts and stops together with the API series, so the timeout of the API series applies to it too.
   const paced = sampler.series.find((one) => one.definition.usualMs !== undefined)?.definition;
@@ -97,20 +101,23 @@ function coverageOf({ definition, samples }: Series, sampler: Sampler, mayBeginL
     return { fromMs: atMs, toMs: next?.folded?.fromMs ?? next?.atMs ?? endMs };
   });
   const isAway = (gap: Span): boolean =>
-    lengthMs(gap) > HOLE_INTERVALS * intervalMs && isExcused(sampler, gap.toMs);
+    spanLengthMs(gap) > MAX_SAMPLE_GAP_INTERVALS * intervalMs && isGapExplained(sampler, gap.toMs);
   const holes = gaps.filter((gap) => !isAway(gap));
   return {
-    got: samples.reduce((sum, sample) => sum + weightOf(sample), 0),
-    due: Math.max(1, Math.floor((endMs - startMs - totalMs(gaps.filter(isAway))) / intervalMs)),
-    widestHoleMs: holes.reduce((widest, gap) => Math.max(widest, lengthMs(gap)), 0),
+    got: samples.reduce((sum, sample) => sum + representedSampleCount(sample), 0),
+    due: Math.max(1, Math.floor((endMs - startMs - totalSpanMs(gaps.filter(isAway))) / intervalMs)),
+    widestHoleMs: holes.reduce((widest, gap) => Math.max(widest, spanLengthMs(gap)), 0),
   };
 }
 
-function doubtsAboutSeries({ definition }: Series, { got, due, widestHoleMs }: Coverage): string[] {
+function sampleCoverageProblems(
+  { definition }: ProbeSeries,
+  { got, due, widestHoleMs }: SampleCoverage,
+): string[] {
   const { name, intervalMs } = definition;
   const doubts: string[] = [];
-  if (got < LEAST_SHARE * due) doubts.push(`${name} has ${got} of ${due} expected samples`);
-  if (widestHoleMs > HOLE_INTERVALS * intervalMs) {
+  if (got < MIN_SAMPLE_SHARE * due) doubts.push(`${name} has ${got} of ${due} expected samples`);
+  if (widestHoleMs > MAX_SAMPLE_GAP_INTERVALS * intervalMs) {
     doubts.push(`${name} has a gap of ${timeText(widestHoleMs)} that could hide an outage`);
   }
   return doubts;

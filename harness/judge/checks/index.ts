@@ -1,5 +1,5 @@
 // The list of all checks. To add a check, write its file and add it to one of the lists here.
-import { unknownName } from '../../util/suggest.ts';
+import { unknownNameError } from '../../util/suggest.ts';
 import type { Check } from '../check.ts';
 import { acknowledgedWritesKept } from './acknowledged-writes-kept.ts';
 import { answersRight } from './answers-right.ts';
@@ -22,7 +22,7 @@ import { survivorDidItsJob } from './survivor-did-its-job.ts';
 import { vipHeldOnce } from './vip-held-once.ts';
 import { vipMovedWithinBudget } from './vip-moved-within-budget.ts';
 
-const always = [
+const MANDATORY_CHECKS = [
   scenarioCompleted,
   faultTookEffect,
   steadyBefore,
@@ -37,7 +37,7 @@ const always = [
   otherNodesReady,
   survivorDidItsJob,
 ];
-const onRequest = [
+const OPTIONAL_CHECKS = [
   vipMovedWithinBudget,
   oneHolderAfterwards,
   nodesReadyAfterwards,
@@ -47,40 +47,40 @@ const onRequest = [
   limitsKept,
 ];
 
-const checks = [...always, ...onRequest];
+const ALL_CHECKS = [...MANDATORY_CHECKS, ...OPTIONAL_CHECKS];
 
 /** Names that checks had in earlier versions, and that scenario files and journals still use. */
-const former = {
+const CHECKS_BY_FORMER_NAME = {
   'api-outage-within-budget': outcomeAsExpected,
   'every-failover-within-budget': vipMovedWithinBudget,
 };
 
-export type CheckName = (typeof checks)[number]['name'] | keyof typeof former;
+export type CheckName = (typeof ALL_CHECKS)[number]['name'] | keyof typeof CHECKS_BY_FORMER_NAME;
 /** All checks by their current names, followed by entries for their former names. */
-export const CHECKS: ReadonlyMap<string, Check> = new Map([
-  ...checks.map((check): [string, Check] => [check.name, check]),
-  ...Object.entries<Check>(former),
+export const CHECKS_BY_NAME: ReadonlyMap<string, Check> = new Map([
+  ...ALL_CHECKS.map((check): [string, Check] => [check.name, check]),
+  ...Object.entries<Check>(CHECKS_BY_FORMER_NAME),
 ]);
 
 /** The names of the checks that detect lost or wrong data. */
-export const DATA_CHECKS: readonly string[] = [...CHECKS.values()].flatMap(({ name, subject }) =>
-  subject === 'data' ? name : [],
+export const DATA_CHECK_NAMES: readonly string[] = [...CHECKS_BY_NAME.values()].flatMap(
+  ({ name, subject }) => (subject === 'data' ? name : []),
 );
 
 /** Returns the names of the checks that every scenario gets, followed by the requested checks under their current names. */
-export function checkNames(named: readonly string[]): readonly string[] {
-  const present = named.map((name) => CHECKS.get(name)?.name ?? name);
-  return [...new Set([...always.map(({ name }) => name), ...present])];
+export function resolveCheckNames(requested: readonly string[]): readonly string[] {
+  const present = requested.map((name) => CHECKS_BY_NAME.get(name)?.name ?? name);
+  return [...new Set([...MANDATORY_CHECKS.map(({ name }) => name), ...present])];
 }
 
 /**
  * Returns the checks that every scenario gets, followed by the requested checks.
  * @throws UsageError for an unknown name
  */
-export function checksOf(named: readonly string[]): readonly Check[] {
-  return checkNames(named).map((name) => {
-    const check = CHECKS.get(name);
+export function resolveChecks(requested: readonly string[]): readonly Check[] {
+  return resolveCheckNames(requested).map((name) => {
+    const check = CHECKS_BY_NAME.get(name);
     if (check) return check;
-    throw unknownName('check', name, [...CHECKS.keys()]);
+    throw unknownNameError('check', name, [...CHECKS_BY_NAME.keys()]);
   });
 }

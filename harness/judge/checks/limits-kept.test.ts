@@ -3,14 +3,14 @@ import { changed, failed, isBetween } from '../../../test/fixtures/runs/altered.
 import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { parseLimit } from '../limits.ts';
-import { injectedFaults, seriesOf } from '../scenario-view.ts';
+import { injectedFaults, probeSeriesOf } from '../scenario-view.ts';
 import { limitsKept } from './limits-kept.ts';
 
 const withLimits = (...limits: readonly string[]) =>
   recordOf(changed('scenario.started', (event) => ({ ...event, limits })));
 
 test('limits are judged by the bounds of the longest outage', () => {
-  const [longest] = seriesOf(withLimits())
+  const [longest] = probeSeriesOf(withLimits())
     .filter(({ definition }) => definition.capability === 'api')
     .flatMap(({ outages }) => outages)
     .toSorted((one, other) => other.lowerMs - one.lowerMs);
@@ -40,7 +40,8 @@ test.each([
   ['api availability 80%', 'fail'],
 ])('if every other request fails for 14 s, "%s" is judged %s', (limit, verdict) => {
   const record = withLimits(limit);
-  const samples = seriesOf(record).find(({ definition }) => definition.name === 'api-vip-new')?.samples ?? [];
+  const samples =
+    probeSeriesOf(record).find(({ definition }) => definition.name === 'api-vip-new')?.samples ?? [];
   const failing = samples.filter((sample, index) => isBetween(sample, 76_000, 90_000) && index % 2 === 0);
   const events = record.events.map((one) =>
     one.type === 'sample' && failing.includes(one) ? failed(one) : one,
@@ -54,7 +55,7 @@ test('a series of a Service does not count if the fault hits its worker, unless 
   // The first series has the outage of the failover, and the second has none.
   const names = [
     'api-vip-new',
-    seriesOf(record).find(({ outages }) => outages.length === 0)?.definition.name,
+    probeSeriesOf(record).find(({ outages }) => outages.length === 0)?.definition.name,
   ];
   const verdictFrom = (...workers: readonly string[]): string => {
     const asService = (probe: ProbeDefinition): ProbeDefinition => {

@@ -1,19 +1,25 @@
 // Compares the measured outages and availability with the limits that the user has set.
-import { FULL_PACE } from '../../domain/pace.ts';
-import { BYSTANDERS } from '../../record/capabilities.ts';
+import { FULL_PROBE_PACE } from '../../domain/pace.ts';
+import { BYSTANDERS_LIMIT_SUBJECT } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { WATCH_STOPPED } from '../../record/workloads.ts';
-import { boundsText, count, decimalsBeside, percent, timeText } from '../../util/text.ts';
+import { WATCH_STOPPED_DETAIL } from '../../record/workloads.ts';
+import { boundsText, pluralize, decimalsBeside, formatPercent, timeText } from '../../util/text.ts';
 import { bystandersOf, bystanderText } from '../bystanders/bystanders.ts';
-import { type Breach, type Check, invalid, judgedBy, withDetails } from '../check.ts';
-import { isAbout, type Limit, parseLimit } from '../limits.ts';
-import { eventsOfType, injectedFaults, type Series, seriesOf, unmeasuredTimesOf } from '../scenario-view.ts';
-import { type Disruption, partialShare } from '../timelines/disruptions.ts';
-import { failedMs, availabilityBounds } from '../timelines/series.ts';
-import { totalMs } from '../timelines/span.ts';
-import { byVerdict, judgeAtMost } from '../verdict.ts';
-import { starvedTimes, unlessStarved } from '../measurement/machine.ts';
-import { SUBJECT_OF_PROBE } from '../violations/violations.ts';
+import { type RequirementVerdict, type Check, invalid, judgementOfWorst, withDetails } from '../check.ts';
+import { limitAppliesTo, type UserLimit, parseLimit } from '../limits.ts';
+import {
+  eventsOfType,
+  injectedFaults,
+  type ProbeSeries,
+  probeSeriesOf,
+  unmeasuredPeriodsOf,
+} from '../scenario-view.ts';
+import { type Disruption, partialFailureShare } from '../timelines/disruptions.ts';
+import { failedRequestTimeMs, availabilityBounds } from '../timelines/series.ts';
+import { totalSpanMs } from '../timelines/span.ts';
+import { byWorstVerdict, judgeAgainstLimit } from '../verdict.ts';
+import { overloadPeriods, inconclusiveIfOverloaded } from '../measurement/machine.ts';
+import { SUBJECT_BY_CAPABILITY } from '../violations/violations.ts';
 
 export const limitsKept = {
   name: 'limits-kept',
@@ -21,7 +27,9 @@ export const limitsKept = {
   limit: 'the limits that you set',
   judge(record) {
     const limits = (record.started.limits ?? []).map(parseLimit);
-    const judged = limits.flatMap((limit) => judgedBy(judgeLimit(limit, record)) ?? []).toSorted(byVerdict);
+    const judged = limits
+      .flatMap((limit) => judgementOfWorst(judgeLimit(limit, record)) ?? [])
+      .toSorted(byWorstVerdict);
     const [worst, ...others] = judged;
     if (!worst) return invalid('No limits were set.');
     const limit = limits.map(({ text }) => text).join('; ');
@@ -35,13 +43,13 @@ export const limitsKept = {
   },
 } as const satisfies Check;
 
-type Judged = Omit<Breach, 'subject'>;
+type LimitVerdict = Omit<RequirementVerdict, 'subject'>;
 
-function judgeLimit(limit: Limit, record: ScenarioRecord): readonly Breach[] {
+function judgeLimit(limit: UserLimit, record: ScenarioRecord): readonly RequirementVerdict[] {
   const { subject, kind, value } = limit;
-  if (subject === BYSTANDERS) return [{ ...judgeBystanders(value, record), subject }];
-  const all = seriesOf(record).filter(
-    ({ definition, samples }) => isAbout(subject, definition) && samples.length > 0,
+  if (subject === BYSTANDERS_LIMIT_SUBJECT) return [{ ...judgeBystanders(value, record), subject }];
+  const all = probeSeriesOf(record).filter(
+    ({ definition, samples }) => limitAppliesTo(subject, definition) && samples.length > 0,
   );
   // A probe that runs on a fault's target is left out, because its failures do not show whether the application works.
   const hit = injectedFaults(record).flatMap(({ prepared }) => prepared.target.split(','));
@@ -57,18 +65,18 @@ function judgeLimit(limit: Limit, record: ScenarioRecord): readonly Breach[] {
     const { name: probe, capability } = series.definition;
     const judged =
       kind === 'outage' ? judgeOutages(series, value, record) : [judgeAvailability(series, value, record)];
-    return judged.map((one) => ({ ...one, probe, subject: SUBJECT_OF_PROBE[capability] }));
+    return judged.map((one) => ({ ...one, probe, subject: SUBJECT_BY_CAPABILITY[capability] }));
   });
 }
 
 /** Judges the bystanders by an outage limit. A limit of 0 allows no bystander at all, however quickly it recovers. */
-function judgeBystanders(limitMs: number, record: ScenarioRecord): Judged {
+function judgeBystanders(limitMs: number, record: ScenarioRecord): LimitVerdict {
   const all = bystandersOf(record) ?? [];
   const over = all.filter(({ outageMs }) => limitMs === 0 || outageMs > limitMs);
   const worst = over[0] ?? all[0];
   if (
     over.length === 0 &&
-    eventsOfType(record.events, 'cluster.watch').findLast(({ detail }) => detail !== WATCH_STOPPED)
+    eventsOfType(record.events, 'cluster.watch').findLast(({ detail }) => detail !== WATCH_STOPPED_DETAIL)
       ?.change !== 'opened'
   )
     return {
@@ -81,15 +89,15 @@ function judgeBystanders(limitMs: number, record: ScenarioRecord): Judged {
     verdict: over.length > 0 ? 'fail' : isBack ? 'pass' : 'inconclusive',
     measured: { of: 'length', lowerMs: outageMs, ...(isBack && { upperMs: outageMs }), limitMs },
     ...withDetails(
-      `${count(Math.max(over.length, 1), 'bystander')} ${over.length > 0 ? 'broke' : 'came closest to'} the limit of ${timeText(limitMs)}.`,
+      `${pluralize(Math.max(over.length, 1), 'bystander')} ${over.length > 0 ? 'broke' : 'came closest to'} the limit of ${timeText(limitMs)}.`,
       `${bystanderText(worst)}.`,
     ),
     moment: { fromMs: seenAtMs, toMs: seenAtMs },
   };
 }
 
-function judgeOutages(series: Series, limitMs: number, record: ScenarioRecord): readonly Judged[] {
-  const doubt = blindSpot(series, limitMs);
+function judgeOutages(series: ProbeSeries, limitMs: number, record: ScenarioRecord): readonly LimitVerdict[] {
+  const doubt = whyOutageMayBeMissed(series, limitMs);
   return [
     ...series.disruptions.map((one) => judgeDisruption(series, one, limitMs, record)),
     doubt === undefined
@@ -102,16 +110,16 @@ function judgeOutages(series: Series, limitMs: number, record: ScenarioRecord): 
  * Explains why a series could have missed an outage above the limit: its samples are too far apart, or a successful request waited too
  * long. Returns undefined otherwise.
  */
-function blindSpot({ definition, samples }: Series, limitMs: number): string | undefined {
+function whyOutageMayBeMissed({ definition, samples }: ProbeSeries, limitMs: number): string | undefined {
   const { name, intervalMs, usualMs } = definition;
   if (usualMs === undefined) return undefined;
   // Waits below the request timeout do not count as outages even at the fastest sampling rate, so they are ignored here too.
-  const seenMs = Math.max(limitMs, FULL_PACE.timeoutMs);
+  const seenMs = Math.max(limitMs, FULL_PROBE_PACE.timeoutMs);
   const waitedMs = samples.reduce(
     (most, { ok, durationMs }) => Math.max(most, ok ? durationMs - usualMs : 0),
     0,
   );
-  if (intervalMs > Math.max(limitMs, 5 * FULL_PACE.intervalMs))
+  if (intervalMs > Math.max(limitMs, 5 * FULL_PROBE_PACE.intervalMs))
     return `${name} has a sample every ${timeText(intervalMs)}, too few for a limit of ${timeText(limitMs)}; lower --interval.`;
   const decimals = decimalsBeside(limitMs, waitedMs);
   if (waitedMs > seenMs)
@@ -120,23 +128,26 @@ function blindSpot({ definition, samples }: Series, limitMs: number): string | u
 }
 
 function judgeDisruption(
-  { definition, disruptions }: Series,
+  { definition, disruptions }: ProbeSeries,
   disruption: Disruption,
   limitMs: number,
   record: ScenarioRecord,
-): Judged {
+): LimitVerdict {
   const { startMs, endMs, lastFailedMs, lowerMs, upperMs, failures, samples } = disruption;
   const span = { fromMs: startMs, toMs: endMs ?? lastFailedMs };
-  const verdict = unlessStarved(
-    judgeAtMost({ lowerMs, upperMs }, limitMs),
-    starvedTimes(record),
+  const verdict = inconclusiveIfOverloaded(
+    judgeAgainstLimit({ lowerMs, upperMs }, limitMs),
+    overloadPeriods(record),
     span,
     lowerMs - limitMs,
   );
-  const isOpen = verdict === 'pass' && isCutShort(record, disruption, limitMs, definition.timeoutMs);
+  const isOpen =
+    verdict === 'pass' && wasHealedBeforeLimit(record, disruption, limitMs, definition.timeoutMs);
   const which = disruptions.some((one) => one.lowerMs > lowerMs) ? 'An' : 'The longest';
   const share =
-    partialShare(disruption) === undefined ? '' : `, in which ${failures} of ${samples} requests failed`;
+    partialFailureShare(disruption) === undefined
+      ? ''
+      : `, in which ${failures} of ${samples} requests failed`;
   const decimals = decimalsBeside(limitMs, lowerMs, upperMs);
   const explanation = `${which} outage of ${definition.name} was ${boundsText(lowerMs, upperMs, decimals)}${share}; the limit is ${timeText(limitMs, decimals)}.`;
   return {
@@ -153,7 +164,7 @@ function judgeDisruption(
 /**
  * Whether a fault was healed during the outage, before the outage had reached the limit. Its length without the healing is then unknown.
  */
-function isCutShort(
+function wasHealedBeforeLimit(
   record: ScenarioRecord,
   { startMs, endMs = Infinity }: Disruption,
   limitMs: number,
@@ -168,23 +179,23 @@ function isCutShort(
 }
 
 function judgeAvailability(
-  { definition: { name, intervalMs }, samples, disruptions }: Series,
-  least: number,
+  { definition: { name, intervalMs }, samples, disruptions }: ProbeSeries,
+  minAvailability: number,
   record: ScenarioRecord,
-): Judged {
-  const unmeasuredMs = totalMs(unmeasuredTimesOf(record));
+): LimitVerdict {
+  const unmeasuredMs = totalSpanMs(unmeasuredPeriodsOf(record));
   const available = availabilityBounds(samples, unmeasuredMs);
   if (!available) return { verdict: 'invalid', explanation: `${name} has too few samples.` };
   const { lower } = available;
   // The upper bound assumes that isolated failures lasted no time at all. That is too optimistic for many failures close together, so
   // disruptions lower the bound.
   const watchedMs = (samples.at(-1)?.atMs ?? 0) - (samples[0]?.atMs ?? 0) - unmeasuredMs;
-  const downMs = disruptions.reduce((sum, one) => sum + failedMs(one, intervalMs), 0);
+  const downMs = disruptions.reduce((sum, one) => sum + failedRequestTimeMs(one, intervalMs), 0);
   const upper = Math.max(lower, Math.min(available.upper, 1 - downMs / watchedMs));
-  const decided = lower >= least ? 'pass' : 'inconclusive';
+  const decided = lower >= minAvailability ? 'pass' : 'inconclusive';
   return {
-    verdict: upper < least ? 'fail' : decided,
-    explanation: `${name} was available for ${percent(lower)} to ${percent(upper)} of the time; the limit is ${percent(least)}.`,
+    verdict: upper < minAvailability ? 'fail' : decided,
+    explanation: `${name} was available for ${formatPercent(lower)} to ${formatPercent(upper)} of the time; the limit is ${formatPercent(minAvailability)}.`,
     moment: disruptions[0] && { fromMs: disruptions[0].startMs, toMs: disruptions.at(-1)?.endMs },
   };
 }

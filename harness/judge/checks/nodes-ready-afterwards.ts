@@ -1,10 +1,18 @@
 // Judges whether the cluster recovers after the fault is healed.
-import { clusterMembers } from '../../domain/description.ts';
+import { kubernetesNodeHosts } from '../../domain/description.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { count, timeText } from '../../util/text.ts';
-import { type Breach, type Check, fail, inconclusive, type Judgement, pass, withDetails } from '../check.ts';
-import { repairsIn } from '../results/repairs.ts';
-import { eventsOfType, faultCourses } from '../scenario-view.ts';
+import { pluralize, timeText } from '../../util/text.ts';
+import {
+  type RequirementVerdict,
+  type Check,
+  fail,
+  inconclusive,
+  type CheckJudgement,
+  pass,
+  withDetails,
+} from '../check.ts';
+import { describeRepairs } from '../results/repairs.ts';
+import { eventsOfType, faultLifecycles } from '../scenario-view.ts';
 
 export const nodesReadyAfterwards = {
   name: 'nodes-ready-afterwards',
@@ -12,25 +20,28 @@ export const nodesReadyAfterwards = {
   limit: 'all nodes Ready, steady state afterwards',
   subject: 'steady state',
   judge(record) {
-    const nodes = clusterMembers(record.run.topology).map(({ name }) => name);
-    const fromMs = healedAtMs(record);
+    const nodes = kubernetesNodeHosts(record.run.topology).map(({ name }) => name);
+    const fromMs = lastHealedAtMs(record);
     return {
       summary: 'the cluster did not recover',
-      ...judgeNodes(record, nodes),
+      ...judgeNodeRecovery(record, nodes),
       moment: fromMs === undefined ? undefined : { fromMs },
       limit: `all ${nodes.length} nodes Ready, steady state afterwards`,
     };
   },
 } as const satisfies Check;
 
-function judgeNodes(record: ScenarioRecord, expected: readonly string[]): Judgement {
-  const healedMs = healedAtMs(record);
+function judgeNodeRecovery(record: ScenarioRecord, expected: readonly string[]): CheckJudgement {
+  const healedMs = lastHealedAtMs(record);
   if (healedMs === undefined) return inconclusive('The fault was not healed before the record ends.');
   const seen = eventsOfType(record.events, 'nodes').filter(({ atMs }) => atMs >= healedMs);
   const last = seen.at(-1);
   if (!last) return inconclusive('The state of the nodes was not recorded after healing.');
   const missing = expected.filter((node) => !last.ready.includes(node));
-  const measured = { value: expected.length - missing.length, unit: `of ${count(expected.length, 'node')}` };
+  const measured = {
+    value: expected.length - missing.length,
+    unit: `of ${pluralize(expected.length, 'node')}`,
+  };
   if (missing.length > 0) {
     const judged = record.finished ? fail : inconclusive;
     return judged(
@@ -45,10 +56,10 @@ function judgeNodes(record: ScenarioRecord, expected: readonly string[]): Judgem
   const found = steady.findings.join('; ');
   if (!steady.ok) return fail(`All nodes are Ready, but the cluster is not steady: ${found}.`, measured);
   const before = eventsOfType(record.events, 'steady').find(({ when }) => when === 'before');
-  const repairs = repairsIn(record, before?.atMs);
+  const repairs = describeRepairs(record, before?.atMs);
   if (repairs.length > 0) {
     const summary = 'the cluster did not recover by itself';
-    const breaches = repairs.map((repair): Breach => ({
+    const breaches = repairs.map((repair): RequirementVerdict => ({
       verdict: 'fail',
       subject: 'repair',
       summary,
@@ -63,8 +74,8 @@ function judgeNodes(record: ScenarioRecord, expected: readonly string[]): Judgem
 }
 
 /** Returns when the last fault was healed, or undefined while a fault is still active. */
-function healedAtMs(record: ScenarioRecord): number | undefined {
-  const courses = faultCourses(record);
+function lastHealedAtMs(record: ScenarioRecord): number | undefined {
+  const courses = faultLifecycles(record);
   const healed = courses.flatMap((course) => course.healed ?? []);
   if (courses.length === 0 && record.started.faultless === true) return record.started.atMs;
   if (courses.length === 0 || healed.length < courses.length) return undefined;

@@ -2,10 +2,10 @@
 import { hasVrrp } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { timeText } from '../../util/text.ts';
-import { type Check, fail, inconclusive, type Judgement, pass, withDetails } from '../check.ts';
+import { type Check, fail, inconclusive, type CheckJudgement, pass, withDetails } from '../check.ts';
 import { advertTimelineOf } from '../results/vip-results.ts';
 import { eventsOfType } from '../scenario-view.ts';
-import type { VipStretch } from '../timelines/vip-timeline.ts';
+import type { VipHolderPeriod } from '../timelines/vip-timeline.ts';
 import { vipTimelineOf } from '../timelines/vip-view.ts';
 
 export const oneHolderAfterwards = {
@@ -21,7 +21,7 @@ export const oneHolderAfterwards = {
     const { holders } = last;
     const measured = { value: holders.length, unit: holders.length === 1 ? 'holder' : 'holders' };
     const meanwhile = `During the scenario two hosts held it for ${timeText(timeline.dualHolderMs)}, none for ${timeText(timeline.noHolderMs)}.`;
-    const { verdict, explanation } = judgeEnd(record, last);
+    const { verdict, explanation } = judgeFinalVipHolders(record, last);
     return {
       verdict,
       measured,
@@ -32,7 +32,10 @@ export const oneHolderAfterwards = {
   },
 } as const satisfies Check;
 
-function judgeEnd(record: ScenarioRecord, { fromMs, holders, unmonitored }: VipStretch): Judgement {
+function judgeFinalVipHolders(
+  record: ScenarioRecord,
+  { fromMs, holders, unmonitored }: VipHolderPeriod,
+): CheckJudgement {
   if (!record.finished) return inconclusive('The record ends before the scenario does.');
   const isAwaited = eventsOfType(record.events, 'steady').some(({ when }) => when === 'after');
   if (record.finished.error !== undefined && !isAwaited)
@@ -43,14 +46,18 @@ function judgeEnd(record: ScenarioRecord, { fromMs, holders, unmonitored }: VipS
   }
   const [holder] = holders;
   if (holder === undefined) return fail('No host holds the VIP at the end.');
-  return contradictionOnWire(record, holder, fromMs) ?? pass(`${holder} holds the VIP at the end.`);
+  return crossCheckWithAdverts(record, holder, fromMs) ?? pass(`${holder} holds the VIP at the end.`);
 }
 
 /**
  * Cross-checks the VIP holder with the captured VRRP adverts. Returns undefined if they agree, or if no adverts were captured.
  * @param sinceMs when the host became the only holder
  */
-function contradictionOnWire(record: ScenarioRecord, holder: string, sinceMs: number): Judgement | undefined {
+function crossCheckWithAdverts(
+  record: ScenarioRecord,
+  holder: string,
+  sinceMs: number,
+): CheckJudgement | undefined {
   if (!hasVrrp(record.run.topology)) return undefined;
   const wire = advertTimelineOf(record);
   // A capture that starts after the last capture has ended belongs to the next scenario, so its adverts are ignored.
@@ -65,13 +72,15 @@ function contradictionOnWire(record: ScenarioRecord, holder: string, sinceMs: nu
   // The observer cannot capture adverts that are sent with unicast_peer, or in another network. Both are possible outside a lab.
   if (!record.run.topology.cluster.isLab && !wire.advertisers.some(isOurs)) return undefined;
 
-  const offMs = eventsOfType(record.events, 'vrrp.advert').at(-1)?.uncertaintyMs ?? 0;
+  const clockUncertaintyMs = eventsOfType(record.events, 'vrrp.advert').at(-1)?.uncertaintyMs ?? 0;
 
   // Two active VRRP masters both advertise within the last advert interval. A second interval allows for a late advert.
   const recentMs = Math.max(sinceMs, endMs - 2 * intervalMs);
-  const rivals = wire.dual.filter(isOurs).findLast(({ toMs }) => toMs - offMs >= recentMs);
+  const rivals = wire.dual.filter(isOurs).findLast(({ toMs }) => toMs - clockUncertaintyMs >= recentMs);
   if (rivals) return fail(`${rivals.senders.join(' and ')} still send VRRP adverts as master.`);
-  const heard = wire.advertisers.filter((one) => isOurs(one) && one.lastMs + offMs >= endMs - 3 * intervalMs);
+  const heard = wire.advertisers.filter(
+    (one) => isOurs(one) && one.lastMs + clockUncertaintyMs >= endMs - 3 * intervalMs,
+  );
   if (heard.some(({ sender }) => sender === holder)) return undefined;
   const others = heard.map(({ sender }) => sender).join(' and ');
   const instead =

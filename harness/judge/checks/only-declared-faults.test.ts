@@ -6,7 +6,7 @@ import { goodRun, HOLDER, NODES, SUCCESSOR, THIRD } from '../../../test/fixtures
 import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import { withFinalVitals } from '../../../test/fixtures/runs/vitals-runs.ts';
 import type { FaultEffect, JournalEvent, ScenarioRecord } from '../../record/events.ts';
-import type { Judgement } from '../check.ts';
+import type { CheckJudgement } from '../check.ts';
 import { clockSteady } from './clock-steady.ts';
 import { onlyDeclaredFaults } from './only-declared-faults.ts';
 
@@ -185,7 +185,7 @@ describe('a restart', () => {
   });
 });
 
-function judgedWith(effect: FaultEffect, host: string, what: string): Judgement {
+function judgedWith(effect: FaultEffect, host: string, what: string): CheckJudgement {
   return onlyDeclaredFaults.judge(recordWith(effect, host, what));
 }
 

@@ -1,20 +1,20 @@
 // Detects hosts and processes that restarted or exited during the scenario without a fault that explains it.
-import type { VitalsTaken } from '../../record/events.ts';
-import { BOOT, OOM_KILLS, SINCE } from '../../record/lives.ts';
-import { count } from '../../util/text.ts';
+import type { HostVitalsEvent } from '../../record/events.ts';
+import { VITALS_BOOT_KEY, VITALS_OOM_KILLS_KEY, VITALS_START_TIME_PREFIX } from '../../record/vitals-keys.ts';
+import { pluralize } from '../../util/text.ts';
 import { type Check, inconclusive, invalid, listing, pass } from '../check.ts';
 import { eventsOfType } from '../scenario-view.ts';
-import { explainedBy } from '../expectations/explained-restarts.ts';
+import { restartExplanationTest } from '../expectations/explained-restarts.ts';
 
 /**
  * These programs exit when they lose their lease, and kubelet restarts them with a back-off of up to five minutes. If such a program first
  * appears during a scenario, it had exited before that scenario.
  */
-const BACKED_OFF: ReadonlySet<string> = new Set(['kube-controller-manager', 'kube-scheduler']);
+const PROGRAMS_WITH_BACK_OFF: ReadonlySet<string> = new Set(['kube-controller-manager', 'kube-scheduler']);
 
-type Lives = VitalsTaken['lives'][string];
+type HostStartTimes = HostVitalsEvent['lives'][string];
 
-interface Change {
+interface VitalsChange {
   readonly host: string;
   /** The name in the vitals event of what changed: a unit, a process, the host's boot or its count of OOM kills. */
   readonly what: string;
@@ -35,15 +35,15 @@ export const onlyDeclaredFaults = {
       );
     }
     const hosts = record.run.topology.hosts.map(({ name }) => name);
-    const changes = hosts.flatMap((host) => changesOn(host, before[host], after[host]));
-    const isExplained = explainedBy(record);
+    const changes = hosts.flatMap((host) => vitalsChangesOn(host, before[host], after[host]));
+    const isExplained = restartExplanationTest(record);
     const unexplained = changes.filter(({ host, what }) => !isExplained(host, what));
     const measured = { value: unexplained.length, unit: 'unexplained' };
     if (unexplained.length > 0) {
       const [first = '', ...others] = unexplained.map(({ inWords }) => inWords);
       return invalid(listing([`Not explained by the faults: ${first}`, ...others]), measured);
     }
-    const unknown = hosts.filter((host) => !isWhole(before[host]) || !isWhole(after[host]));
+    const unknown = hosts.filter((host) => !hasBootEntry(before[host]) || !hasBootEntry(after[host]));
     if (unknown.length > 0) {
       return inconclusive(
         `Start times of ${unknown.join(' and ')} are missing, so unexpected restarts there cannot be detected.`,
@@ -52,41 +52,58 @@ export const onlyDeclaredFaults = {
     }
     const lives = Object.values(before).reduce((sum, of) => sum + Object.keys(of).length, 0);
     const found =
-      changes.length === 0 ? 'no changes' : `${count(changes.length, 'change')}, explained by the faults`;
-    return pass(`Compared ${lives} start times on ${count(hosts.length, 'host')}: ${found}.`, measured);
+      changes.length === 0 ? 'no changes' : `${pluralize(changes.length, 'change')}, explained by the faults`;
+    return pass(`Compared ${lives} start times on ${pluralize(hosts.length, 'host')}: ${found}.`, measured);
   },
 } as const satisfies Check;
 
-function isWhole(lives: Lives | undefined): boolean {
-  return lives?.[BOOT] !== undefined;
+function hasBootEntry(lives: HostStartTimes | undefined): boolean {
+  return lives?.[VITALS_BOOT_KEY] !== undefined;
 }
 
 /** Compares the vitals of a host before and after a scenario. A reboot counts as one change, not as a restart of every process. */
-function changesOn(host: string, before: Lives | undefined, after: Lives | undefined): Change[] {
+function vitalsChangesOn(
+  host: string,
+  before: HostStartTimes | undefined,
+  after: HostStartTimes | undefined,
+): VitalsChange[] {
   if (!before || !after) return [];
-  const hasBooted = before[BOOT] !== after[BOOT] && isWhole(before) && isWhole(after);
-  const killed = Number(after[OOM_KILLS] ?? 0) - (hasBooted ? 0 : Number(before[OOM_KILLS] ?? 0));
-  const oomKills: Change[] =
-    killed > 0 ? [{ host, what: OOM_KILLS, inWords: `${host} had ${count(killed, 'OOM kill')}` }] : [];
-  if (hasBooted) return [{ host, what: BOOT, inWords: `${host} rebooted` }, ...oomKills];
+  const hasBooted =
+    before[VITALS_BOOT_KEY] !== after[VITALS_BOOT_KEY] && hasBootEntry(before) && hasBootEntry(after);
+  const killed =
+    Number(after[VITALS_OOM_KILLS_KEY] ?? 0) - (hasBooted ? 0 : Number(before[VITALS_OOM_KILLS_KEY] ?? 0));
+  const oomKills: VitalsChange[] =
+    killed > 0
+      ? [{ host, what: VITALS_OOM_KILLS_KEY, inWords: `${host} had ${pluralize(killed, 'OOM kill')}` }]
+      : [];
+  if (hasBooted) return [{ host, what: VITALS_BOOT_KEY, inWords: `${host} rebooted` }, ...oomKills];
   const names = [...new Set([...Object.keys(before), ...Object.keys(after)])];
   const changed = names.filter(
     (what) =>
-      what !== OOM_KILLS &&
-      what !== BOOT &&
+      what !== VITALS_OOM_KILLS_KEY &&
+      what !== VITALS_BOOT_KEY &&
       before[what] !== after[what] &&
-      !(before[what] === undefined && BACKED_OFF.has(what)),
+      !(before[what] === undefined && PROGRAMS_WITH_BACK_OFF.has(what)),
   );
   return [
-    ...changed.map((what) => ({ host, what, inWords: inWords(host, what, before[what], after[what]) })),
+    ...changed.map((what) => ({
+      host,
+      what,
+      inWords: describeVitalsChange(host, what, before[what], after[what]),
+    })),
     ...oomKills,
   ];
 }
 
-function inWords(host: string, what: string, was: string | undefined, is: string | undefined): string {
+function describeVitalsChange(
+  host: string,
+  what: string,
+  was: string | undefined,
+  is: string | undefined,
+): string {
   if (was === undefined) return `${what} appeared on ${host}`;
   if (is === undefined) return `${what} on ${host} is gone`;
-  const isAlive = (life: string): boolean => life.includes(SINCE);
+  const isAlive = (life: string): boolean => life.includes(VITALS_START_TIME_PREFIX);
   if (isAlive(was) && isAlive(is)) return `${what} on ${host} restarted`;
   return `${what} on ${host} changed from ${was.split(' ')[0]} to ${is.split(' ')[0]}`;
 }

@@ -1,20 +1,31 @@
 // Compares every measured capability with what the design promises, from the baseline to the end of the record.
 import { missingRequirement } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { count, sentences } from '../../util/text.ts';
-import { type Breach, type Check, inconclusive, invalid, listing, withDetails } from '../check.ts';
-import { endedEarly } from '../ended-early.ts';
-import { compareScheduling, compareVip, type Comparison } from '../expectations/comparison-of-states.ts';
+import { pluralize, joinAsSentences } from '../../util/text.ts';
+import {
+  type RequirementVerdict,
+  type Check,
+  inconclusive,
+  invalid,
+  listing,
+  withDetails,
+} from '../check.ts';
+import { describeFaultsEndedEarly } from '../ended-early.ts';
+import {
+  compareScheduling,
+  compareVipHolders,
+  type ExpectationResult,
+} from '../expectations/comparison-of-states.ts';
 import { possibleDamages } from '../../model/damage.ts';
 import { type FaultSpan, faultSpans } from '../expectations/fault-spans.ts';
-import { capabilityOf } from '../../model/prediction.ts';
-import { type FailoverPremise, failoversOf } from '../failover/premise.ts';
-import { starvedRemark, starvedTimes } from '../measurement/machine.ts';
+import { capabilityMeasuredBy } from '../../model/prediction.ts';
+import { type ExpectedFailover, expectedFailovers } from '../failover/premise.ts';
+import { overloadRemark, overloadPeriods } from '../measurement/machine.ts';
 import { type JudgedPromise, judgedPromises } from '../promises/judged.ts';
-import { isOfOneHost } from '../promises/promise.ts';
+import { probesSingleHost } from '../promises/promise.ts';
 import { type Verdict, worstVerdict } from '../verdict.ts';
 import type { ViolationSubject } from '../violations/schema.ts';
-import { SUBJECT_OF_PROBE } from '../violations/violations.ts';
+import { SUBJECT_BY_CAPABILITY } from '../violations/violations.ts';
 
 export const outcomeAsExpected = {
   name: 'outcome-as-expected',
@@ -25,12 +36,15 @@ export const outcomeAsExpected = {
     if ('unknown' in spans) {
       return inconclusive(`${spans.unknown}, so there are no expectations to compare with.`);
     }
-    if (endedEarly(record).length > 0)
+    if (describeFaultsEndedEarly(record).length > 0)
       return invalid('A fault ended before it was healed, so the promises for it do not apply.');
     const promises = judgedPromises(record);
-    const ofClients = promises.filter(({ part }) => !isOfOneHost(part.definition));
-    const others = [...missedFailovers(record, promises), ...spans.flatMap((span) => statesIn(record, span))];
-    const tested = [...ofClients, ...others].filter(isTested);
+    const ofClients = promises.filter(({ part }) => !probesSingleHost(part.definition));
+    const others = [
+      ...failoversWithoutOutage(record, promises),
+      ...spans.flatMap((span) => compareStatesInSpan(record, span)),
+    ];
+    const tested = [...ofClients, ...others].filter(hasVerdict);
     const measured = { value: tested.length, unit: tested.length === 1 ? 'comparison' : 'comparisons' };
     const verdict = worstVerdict(tested.map((one) => one.verdict));
     const isProven = promises.some(
@@ -40,8 +54,9 @@ export const outcomeAsExpected = {
     if (!isProven && (verdict === 'pass' || tested.length === 0)) {
       return inconclusive('No expectation could be compared with a measurement during the fault.', measured);
     }
-    if (verdict === 'pass') return { verdict, measured, explanation: asExpected(tested.length, promises) };
-    const worst = tested.filter((one) => one.verdict === verdict).toSorted(byStart);
+    if (verdict === 'pass')
+      return { verdict, measured, explanation: describeMetExpectations(tested.length, promises) };
+    const worst = tested.filter((one) => one.verdict === verdict).toSorted(byStartTime);
     const moment = worst[0]?.moment;
     // Times are rounded, so different outages can have the same text.
     const distinct = new Map(worst.map((one) => [`${one.text} ${String(one.moment?.fromMs)}`, one.text]));
@@ -50,20 +65,20 @@ export const outcomeAsExpected = {
     return {
       verdict,
       measured,
-      ...withDetails({ ...all, reason }, starvedRemarkFor(record, verdict, moment)),
+      ...withDetails({ ...all, reason }, overloadRemarkIfInconclusive(record, verdict, moment)),
       moment,
-      breaches: [...ofClients.flatMap(partsOfPromise), ...others]
-        .filter(isTested)
-        .map(({ text, ...one }) => ({ ...one, explanation: sentences([text]) })),
+      breaches: [...ofClients.flatMap(resultsOfPromise), ...others]
+        .filter(hasVerdict)
+        .map(({ text, ...one }) => ({ ...one, explanation: joinAsSentences([text]) })),
     };
   },
 } as const satisfies Check;
 
-type Compared = Comparison & Pick<Breach, 'subject' | 'probe'>;
+type ResultWithSubject = ExpectationResult & Pick<RequirementVerdict, 'subject' | 'probe'>;
 
-function partsOfPromise(judged: JudgedPromise): readonly Compared[] {
+function resultsOfPromise(judged: JudgedPromise): readonly ResultWithSubject[] {
   const { name: probe, capability } = judged.part.definition;
-  const subject = judged.promised.kind === 'loss' ? 'unexpected success' : SUBJECT_OF_PROBE[capability];
+  const subject = judged.promised.kind === 'loss' ? 'unexpected success' : SUBJECT_BY_CAPABILITY[capability];
   const parts = judged.verdict === 'fail' ? (judged.broken ?? [judged]) : [judged];
   return parts.map(({ verdict, text, reason, moment, measured }) => ({
     verdict,
@@ -77,29 +92,33 @@ function partsOfPromise(judged: JudgedPromise): readonly Compared[] {
 }
 
 /** Sorts results by their start. Results within two seconds of each other keep the order of their series, which begins with API clients. */
-function byStart(one: Comparison, other: Comparison): number {
+function byStartTime(one: ExpectationResult, other: ExpectationResult): number {
   const apartMs = (one.moment?.fromMs ?? Infinity) - (other.moment?.fromMs ?? Infinity);
   return Math.abs(apartMs) > 2_000 ? apartMs : 0;
 }
 
-function starvedRemarkFor(record: ScenarioRecord, verdict: Verdict, moment: Comparison['moment']): string {
+function overloadRemarkIfInconclusive(
+  record: ScenarioRecord,
+  verdict: Verdict,
+  moment: ExpectationResult['moment'],
+): string {
   if (verdict !== 'inconclusive' || !moment) return '';
   const { fromMs, toMs = fromMs } = moment;
-  return starvedRemark(starvedTimes(record), { fromMs, toMs });
+  return overloadRemark(overloadPeriods(record), { fromMs, toMs });
 }
 
 /** The violation subjects of the capabilities that no series measures. */
-const STATES: Readonly<Record<string, ViolationSubject>> = {
+const SUBJECT_BY_STATE_CAPABILITY: Readonly<Record<string, ViolationSubject>> = {
   vip: 'takeover',
   'vip-unique': 'two holders',
   scheduling: 'scheduling',
 };
 
-function statesIn(record: ScenarioRecord, span: FaultSpan): Compared[] {
+function compareStatesInSpan(record: ScenarioRecord, span: FaultSpan): ResultWithSubject[] {
   return span.predictions.flatMap((prediction) => {
-    const subject = STATES[prediction.capability];
+    const subject = SUBJECT_BY_STATE_CAPABILITY[prediction.capability];
     if (!subject) return [];
-    const compare = subject === 'scheduling' ? compareScheduling : compareVip;
+    const compare = subject === 'scheduling' ? compareScheduling : compareVipHolders;
     return {
       ...compare(record, prediction, span),
       subject: prediction.works === false ? 'unexpected success' : subject,
@@ -111,8 +130,11 @@ function statesIn(record: ScenarioRecord, span: FaultSpan): Compared[] {
  * Detects API probes that saw no outage although the VIP holder was lost. No request through the VIP can succeed until the VIP has moved,
  * so such a measurement is invalid.
  */
-function missedFailovers(record: ScenarioRecord, promises: readonly JudgedPromise[]): Compared[] {
-  const failovers = failoversOf(record);
+function failoversWithoutOutage(
+  record: ScenarioRecord,
+  promises: readonly JudgedPromise[],
+): ResultWithSubject[] {
+  const failovers = expectedFailovers(record);
   if ('missing' in failovers || missingRequirement(record.run.topology, ['vip', 'vip limit'])) return [];
   return promises.flatMap(({ part: { definition, phase, samples, outages } }) => {
     const failover =
@@ -124,7 +146,7 @@ function missedFailovers(record: ScenarioRecord, promises: readonly JudgedPromis
   });
 }
 
-function isHolderLost({ run: { topology } }: ScenarioRecord, { fault, holder }: FailoverPremise): boolean {
+function isHolderLost({ run: { topology } }: ScenarioRecord, { fault, holder }: ExpectedFailover): boolean {
   const isBalanced = missingRequirement(topology, ['vip apiserver']) !== undefined;
   return possibleDamages([fault.effect ?? {}]).every(
     (damage) =>
@@ -134,17 +156,17 @@ function isHolderLost({ run: { topology } }: ScenarioRecord, { fault, holder }: 
   );
 }
 
-function isTested<One extends Comparison>(
+function hasVerdict<One extends ExpectationResult>(
   comparison: One,
 ): comparison is One & { readonly verdict: Verdict } {
   return comparison.verdict !== undefined;
 }
 
-function asExpected(comparisons: number, promises: readonly JudgedPromise[]): string {
+function describeMetExpectations(comparisons: number, promises: readonly JudgedPromise[]): string {
   const lost = promises
     .filter(({ promised, verdict }) => promised.kind === 'loss' && verdict === 'pass')
     .map(({ part }) => part.definition);
   const must =
-    lost.length > 0 ? ` Failed as expected: ${[...new Set(lost.map(capabilityOf))].join(', ')}.` : '';
-  return `${count(comparisons, 'comparison')} as expected.${must}`;
+    lost.length > 0 ? ` Failed as expected: ${[...new Set(lost.map(capabilityMeasuredBy))].join(', ')}.` : '';
+  return `${pluralize(comparisons, 'comparison')} as expected.${must}`;
 }

@@ -1,11 +1,11 @@
 // Requires every request to the workload to succeed, as a rolling update promises.
 import type { Sample } from '../../record/events.ts';
-import { count } from '../../util/text.ts';
+import { pluralize } from '../../util/text.ts';
 import { type Check, invalid, listing, pass } from '../check.ts';
-import { type Series, seriesOf } from '../scenario-view.ts';
-import { overlap, type Span } from '../timelines/span.ts';
-import { starvedTimes } from '../measurement/machine.ts';
-import { troubledControls } from '../measurement/noise-doubts.ts';
+import { type ProbeSeries, probeSeriesOf } from '../scenario-view.ts';
+import { spansOverlap, type Span } from '../timelines/span.ts';
+import { overloadPeriods } from '../measurement/machine.ts';
+import { slowOrFailedControlSamples } from '../measurement/noise-problems.ts';
 
 export const serviceUninterrupted = {
   name: 'service-uninterrupted',
@@ -14,42 +14,47 @@ export const serviceUninterrupted = {
   needs: ['workload'],
   subject: 'service',
   judge(record) {
-    const asked = seriesOf(record).filter(({ definition }) => definition.capability === 'service');
+    const asked = probeSeriesOf(record).filter(({ definition }) => definition.capability === 'service');
     const samples = asked.reduce((sum, series) => sum + series.samples.length, 0);
     if (samples === 0) return invalid('No probe sent requests to the workload.');
-    const failing = asked.filter((series) => failuresOf(series).length > 0);
-    const failures = failing.flatMap(failuresOf);
-    const measured = { value: failures.length, unit: `failed of ${count(samples, 'request')}` };
+    const failing = asked.filter((series) => failedSamplesOf(series).length > 0);
+    const failures = failing.flatMap(failedSamplesOf);
+    const measured = { value: failures.length, unit: `failed of ${pluralize(samples, 'request')}` };
     if (failures.length === 0) {
       return pass(`All ${samples} requests in ${asked.length} series were answered.`, measured);
     }
-    const starved = starvedTimes(record);
+    const starved = overloadPeriods(record);
     const isDoubtful = failing.every((series) => {
-      const noisy = [...troubledControls(record, series.definition.from).map(spanOf), ...starved];
-      return failuresOf(series).every((failure) => noisy.some((span) => overlap(span, spanOf(failure))));
+      const noisy = [
+        ...slowOrFailedControlSamples(record, series.definition.from).map(sampleSpan),
+        ...starved,
+      ];
+      return failedSamplesOf(series).every((failure) =>
+        noisy.some((span) => spansOverlap(span, sampleSpan(failure))),
+      );
     });
     const doubt = isDoubtful ? ['The machine was overloaded at the same time, which may be the cause'] : [];
     const timesMs = failures.map(({ atMs }) => atMs);
     return {
       verdict: isDoubtful ? 'inconclusive' : 'fail',
       measured,
-      ...listing([...doubt, ...failing.map(inWords)]),
+      ...listing([...doubt, ...failing.map(describeFailedSamples)]),
       moment: { fromMs: Math.min(...timesMs), toMs: Math.max(...timesMs) },
     };
   },
 } as const satisfies Check;
 
-function failuresOf({ samples }: Series): readonly Sample[] {
+function failedSamplesOf({ samples }: ProbeSeries): readonly Sample[] {
   return samples.filter(({ ok }) => !ok);
 }
 
-function inWords(series: Series): string {
-  const failures = failuresOf(series);
+function describeFailedSamples(series: ProbeSeries): string {
+  const failures = failedSamplesOf(series);
   const [first] = failures;
   const why = first?.detail ?? first?.failure ?? 'no reason given';
-  return `${series.definition.name} failed ${count(failures.length, 'time')}, first with: ${why}`;
+  return `${series.definition.name} failed ${pluralize(failures.length, 'time')}, first with: ${why}`;
 }
 
-function spanOf({ atMs, durationMs }: Sample): Span {
+function sampleSpan({ atMs, durationMs }: Sample): Span {
   return { fromMs: atMs, toMs: atMs + durationMs };
 }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { changed, failed } from '../../../test/fixtures/runs/altered.ts';
 import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { FailureKind } from '../../record/events.ts';
-import { beginningMs } from '../scenario-view.ts';
+import { baselineEndMs } from '../scenario-view.ts';
 import { steadyBefore } from './steady-before.ts';
 
 /** The good run with failures that end shortly before the fault. */
@@ -14,7 +14,7 @@ function judgedWith(
   const events = changed('machine', (event) =>
     isBusy ? { ...event, busyCores: 1.98, labCores: 0.9 } : event,
   );
-  const faultMs = beginningMs(recordOf(events)) ?? 0;
+  const faultMs = baselineEndMs(recordOf(events)) ?? 0;
   const last = events
     .filter((one) => one.type === 'sample' && one.probe === 'api-vip-new' && one.atMs < faultMs - 1_500)
     .slice(-failures);

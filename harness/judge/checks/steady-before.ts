@@ -1,10 +1,10 @@
 // Requires a healthy cluster before the fault. Otherwise, later failures cannot be attributed to the fault.
 import type { ProbeDefinition, Sample, ScenarioRecord } from '../../record/events.ts';
-import { count } from '../../util/text.ts';
+import { pluralize } from '../../util/text.ts';
 import { type Check, inconclusive, invalid, listing, pass, withDetails } from '../check.ts';
-import { type Starved, starvedRemark, starvedTimes } from '../measurement/machine.ts';
-import { besideStalls } from '../promises/stalls-of-lab.ts';
-import { beginningMs, eventsOfType, type Series, seriesOf } from '../scenario-view.ts';
+import { type BusyCpuPeriod, overloadRemark, overloadPeriods } from '../measurement/machine.ts';
+import { samplesWithoutLabStalls } from '../promises/stalls-of-lab.ts';
+import { baselineEndMs, eventsOfType, type ProbeSeries, probeSeriesOf } from '../scenario-view.ts';
 
 export const steadyBefore = {
   name: 'steady-before',
@@ -15,45 +15,51 @@ export const steadyBefore = {
     if (!steady) return invalid('The steady state was not checked before the fault.');
     const found = steady.findings.join('; ');
     if (!steady.ok) return invalid(`The cluster was not steady before the fault: ${found}.`);
-    const faultMs = beginningMs(record) ?? Infinity;
-    const doubts = seriesOf(record)
+    const faultMs = baselineEndMs(record) ?? Infinity;
+    const doubts = probeSeriesOf(record)
       .filter(({ definition }) => definition.capability === 'api')
-      .flatMap((series) => doubtAboutBaseline(record, series, faultMs));
+      .flatMap((series) => baselineProblems(record, series, faultMs));
     if (doubts.length === 0) return pass(`Steady state before the fault: ${found}.`);
     const text = listing(doubts.map((doubt) => doubt.text));
     // On an overloaded machine even a healthy apiserver times out, which makes the scenario inconclusive instead of invalid.
-    const starved = starvedTimes(record);
+    const starved = overloadPeriods(record);
     const remarks = doubts.flatMap(({ failed }) =>
-      failed.length === 0 ? '' : failed.map((one) => remarkOn(one, starved)),
+      failed.length === 0 ? '' : failed.map((one) => overloadRemarkForTimeout(one, starved)),
     );
     return remarks.includes('') ? invalid(text) : inconclusive(withDetails(text, remarks[0] ?? ''));
   },
 } as const satisfies Check;
 
-function remarkOn({ failure, atMs, durationMs }: Sample, starved: readonly Starved[]): string {
-  return failure === 'timeout' ? starvedRemark(starved, { fromMs: atMs, toMs: atMs + durationMs }) : '';
+function overloadRemarkForTimeout(
+  { failure, atMs, durationMs }: Sample,
+  starved: readonly BusyCpuPeriod[],
+): string {
+  return failure === 'timeout' ? overloadRemark(starved, { fromMs: atMs, toMs: atMs + durationMs }) : '';
 }
 
-interface Doubt {
+interface BaselineProblem {
   readonly text: string;
   readonly failed: readonly Sample[];
 }
 
-function doubtAboutBaseline(record: ScenarioRecord, series: Series, faultMs: number): Doubt[] {
+function baselineProblems(record: ScenarioRecord, series: ProbeSeries, faultMs: number): BaselineProblem[] {
   const { definition, samples } = series;
   const { name } = definition;
   const baseline = samples.filter(({ atMs, durationMs }) => atMs + durationMs < faultMs);
-  const failed = besideStalls(record, definition, baseline).filter(({ ok }) => !ok);
+  const failed = samplesWithoutLabStalls(record, definition, baseline).filter(({ ok }) => !ok);
   if (baseline.length === 0) return [{ text: `${name} has no sample from before the fault`, failed }];
-  if (areTolerated(failed, definition)) return [];
+  if (areFailuresTolerated(failed, definition)) return [];
   const kinds = [
     ...new Set(failed.map(({ failure, status }) => (failure === 'status' ? status : failure))),
   ].join(', ');
-  const share = `${failed.length} of ${count(baseline.length, 'sample')}`;
+  const share = `${failed.length} of ${pluralize(baseline.length, 'sample')}`;
   return [{ text: `${name} failed in ${share} before the fault (${kinds})`, failed }];
 }
 
 /** A few requests may time out before the fault, as at any other time (test/fixtures/runs/cases/one-timeout-before-the-fault.jsonl.gz). */
-function areTolerated(failed: readonly Sample[], { intervalMs, timeoutMs }: ProbeDefinition): boolean {
+function areFailuresTolerated(
+  failed: readonly Sample[],
+  { intervalMs, timeoutMs }: ProbeDefinition,
+): boolean {
   return failed.every(({ failure }) => failure === 'timeout') && failed.length * intervalMs <= timeoutMs;
 }

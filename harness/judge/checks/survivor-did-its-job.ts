@@ -1,10 +1,10 @@
 // Checks that the host that takes over in a failover can do everything that the lost host did.
-import { groupedBy } from '../../util/grouped.ts';
-import { count, named, sentences } from '../../util/text.ts';
+import { groupBy } from '../../util/grouped.ts';
+import { pluralize, formatNameList, joinAsSentences } from '../../util/text.ts';
 import { type Check, pass } from '../check.ts';
-import { MEANINGS } from '../../lint/defects/questions.ts';
+import { FAILED_TEST_TEXTS } from '../../lint/defects/failed-test-texts.ts';
 import { triggeredDefects } from '../triggered-defects.ts';
-import { starvedTimes, unlessStarved } from '../measurement/machine.ts';
+import { overloadPeriods, inconclusiveIfOverloaded } from '../measurement/machine.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import { worstVerdict } from '../verdict.ts';
 
@@ -18,16 +18,16 @@ export const survivorDidItsJob = {
     const failures = [
       ...asked.flatMap(({ hosts, answers, fromMs, atMs }) => {
         const moment = { fromMs, toMs: atMs };
-        const failed = groupedBy(
+        const failed = groupBy(
           answers.filter(({ outcome }) => outcome !== 'ok'),
           ({ kind }) => kind,
         );
         return [...failed].map(([kind, same]) => ({
           moment,
           verdict: same.every(({ outcome }) => outcome === 'silent')
-            ? unlessStarved('fail', starvedTimes(record), moment)
+            ? inconclusiveIfOverloaded('fail', overloadPeriods(record), moment)
             : 'fail',
-          what: `${hosts.join(' or ')} took over, and ${MEANINGS[kind].what(named(same.map(({ about }) => about)))}`,
+          what: `${hosts.join(' or ')} took over, and ${FAILED_TEST_TEXTS[kind].what(formatNameList(same.map(({ about }) => about)))}`,
           detail: same[0]?.detail ?? '',
         }));
       }),
@@ -41,7 +41,7 @@ export const survivorDidItsJob = {
     ].map(({ what, detail, ...one }) => ({ ...one, text: `${what}. ${detail}`, reason: `${what}.` }));
     const [first] = failures;
     if (first) {
-      const explanation = sentences([...new Set(failures.map(({ text }) => text))]);
+      const explanation = joinAsSentences([...new Set(failures.map(({ text }) => text))]);
       return {
         verdict: worstVerdict(failures.map(({ verdict }) => verdict)),
         explanation,
@@ -50,7 +50,7 @@ export const survivorDidItsJob = {
         breaches: failures.map(({ verdict, moment, text, reason }) => ({
           verdict,
           subject: 'survivor',
-          explanation: sentences([text]),
+          explanation: joinAsSentences([text]),
           reason,
           moment,
         })),
@@ -58,9 +58,9 @@ export const survivorDidItsJob = {
     }
     const answers = asked.flatMap((one) => one.answers);
     if (answers.length === 0) return undefined;
-    const subjects = [...new Set(answers.map(({ kind }) => MEANINGS[kind].subject))].join(', ');
+    const subjects = [...new Set(answers.map(({ kind }) => FAILED_TEST_TEXTS[kind].subject))].join(', ');
     return pass(
-      `${named(asked.flatMap(({ hosts }) => hosts))} answered ${count(answers.length, 'question')}: ${subjects}.`,
+      `${formatNameList(asked.flatMap(({ hosts }) => hosts))} answered ${pluralize(answers.length, 'question')}: ${subjects}.`,
     );
   },
 } as const satisfies Check;

@@ -11,11 +11,11 @@ import {
 } from '../../../test/fixtures/runs/good-run.ts';
 import { parseRun } from '../../../test/fixtures/runs/record-of.ts';
 import type { FaultEffect, JournalEvent } from '../../record/events.ts';
-import type { Judgement } from '../check.ts';
+import type { CheckJudgement } from '../check.ts';
 import { vipHeldOnce } from './vip-held-once.ts';
 
 /** The holder keeps the address during the fault and for the given time after healing. */
-function heldTwice(effect: FaultEffect, afterHealingMs: number): Judgement {
+function heldTwice(effect: FaultEffect, afterHealingMs: number): CheckJudgement {
   return heldTwiceUntil(effect, MOMENTS.healedMs + afterHealingMs);
 }
 
@@ -24,7 +24,7 @@ function heldTwiceUntil(
   untilMs: number,
   guard: 'on' | 'off' = 'off',
   more: readonly JournalEvent[] = [],
-): Judgement {
+): CheckJudgement {
   const events = inserted(vipAddress(untilMs, HOLDER, false, 'event'), ...more).flatMap(
     (event): JournalEvent[] => {
       if (event.type === 'run.started') return [{ ...event, topology: { ...event.topology, guard } }];
@@ -70,14 +70,14 @@ function anotherFault(effect = withoutKubelet, healedMs = MOMENTS.faultToMs + 6_
 
 describe('two VIP holders', () => {
   test('are allowed until the fault that separates them is healed, even if another is healed before', () => {
-    const judgedAfter = (afterHealingMs: number): Judgement =>
+    const judgedAfter = (afterHealingMs: number): CheckJudgement =>
       heldTwiceUntil(isolated, MOMENTS.healedMs + afterHealingMs, 'off', anotherFault());
     expect(judgedAfter(900).verdict).toBe('pass');
     expect(judgedAfter(9_000).verdict).toBe('fail');
   });
 
   test('are allowed if a second fault still separates them after the first is healed', () => {
-    const judgedAfter = (afterHealingMs: number): Judgement => {
+    const judgedAfter = (afterHealingMs: number): CheckJudgement => {
       const second = anotherFault(isolated, MOMENTS.healedMs + 6_000);
       return heldTwiceUntil(isolated, MOMENTS.healedMs + afterHealingMs, 'off', second);
     };

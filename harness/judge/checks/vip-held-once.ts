@@ -1,17 +1,17 @@
 // Detects a split brain: two hosts that hold the VIP for longer than VRRP needs to resolve the conflict. With kube-vip, two hosts should
 // never hold the VIP.
-import { holderLease } from '../../domain/facts.ts';
+import { vipHolderLease } from '../../domain/facts.ts';
 import { TAKEOVER_ALLOWANCE_MS } from '../../domain/vrrp.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { boundsText, timeText } from '../../util/text.ts';
-import { type Breach, type Check, inconclusive, pass } from '../check.ts';
-import { budgetOf, exactSeconds, term } from '../../model/budget.ts';
+import { type RequirementVerdict, type Check, inconclusive, pass } from '../check.ts';
+import { timeLimitFromTerms, formatExactSeconds, limitTerm } from '../../model/time-limit.ts';
 import { faultSpans } from '../expectations/fault-spans.ts';
 import { recordEndMs, vrrpInstancesAt } from '../scenario-view.ts';
-import { lengthMs, type Span } from '../timelines/span.ts';
-import type { VipStretch } from '../timelines/vip-timeline.ts';
+import { spanLengthMs, type Span } from '../timelines/span.ts';
+import type { VipHolderPeriod } from '../timelines/vip-timeline.ts';
 import { certainVipTimelineOf, possibleVipTimelineOf } from '../timelines/vip-view.ts';
-import { byVerdict, judgeAtMost, type Verdict } from '../verdict.ts';
+import { byWorstVerdict, judgeAgainstLimit, type Verdict } from '../verdict.ts';
 
 export const vipHeldOnce = {
   name: 'vip-held-once',
@@ -25,23 +25,23 @@ export const vipHeldOnce = {
       return inconclusive('The keepalived configuration was not read, so the limit is unknown.');
     // When two hosts are VRRP master, the host with the lower priority steps down at the first advert that it receives from the other.
     const intervalsMs = instances.map(({ advertIntervalS }) => 1000 * advertIntervalS);
-    const { terms, totalMs: limitMs } = budgetOf([
-      ...term('advert interval', Math.max(0, ...intervalsMs)),
-      ...term('takeover allowance', TAKEOVER_ALLOWANCE_MS),
+    const { terms, totalMs: limitMs } = timeLimitFromTerms([
+      ...limitTerm('advert interval', Math.max(0, ...intervalsMs)),
+      ...limitTerm('takeover allowance', TAKEOVER_ALLOWANCE_MS),
     ]);
-    const limit = `≤ ${exactSeconds(limitMs)} at a time`;
+    const limit = `≤ ${formatExactSeconds(limitMs)} at a time`;
     const { stretches } = possibleVipTimelineOf(record);
     if (stretches.length === 0) {
       return { ...inconclusive('The VIP was not watched on any control-plane node.'), limit };
     }
-    const allowed = joined(timesApart(record, limitMs));
-    const certain = sharedSpells(certainVipTimelineOf(record).stretches);
+    const allowed = mergeOverlappingSpans(expectedSplitPeriods(record, limitMs));
+    const certain = vipSplitPeriods(certainVipTimelineOf(record).stretches);
     // Sort by worst verdict, then put unexpected splits before allowed splits, then sort by length.
-    const spells = sharedSpells(stretches)
-      .map((spell) => judgeSpell(spell, certain, allowed, limitMs))
+    const spells = vipSplitPeriods(stretches)
+      .map((spell) => judgeVipSplit(spell, certain, allowed, limitMs))
       .toSorted(
         (one, other) =>
-          byVerdict(one, other) ||
+          byWorstVerdict(one, other) ||
           Number(one.isAllowed) - Number(other.isAllowed) ||
           other.upperMs - one.upperMs,
       );
@@ -59,11 +59,11 @@ export const vipHeldOnce = {
       measured: { lowerMs, upperMs: isExact ? undefined : upperMs, unit: 'ms' },
       limit:
         isAllowed && upperMs > limitMs ? 'no limit while the fault keeps the hosts from resolving it' : limit,
-      explanation: inWords(worst),
-      breaches: spells.map((spell): Breach => ({
+      explanation: describeVipSplit(worst),
+      breaches: spells.map((spell): RequirementVerdict => ({
         verdict: spell.verdict,
         subject: 'two holders',
-        explanation: inWords(spell),
+        explanation: describeVipSplit(spell),
         moment: spell.moment,
         measured: { of: 'length', lowerMs: spell.lowerMs, upperMs: spell.upperMs, limitMs, terms },
       })),
@@ -72,14 +72,14 @@ export const vipHeldOnce = {
   },
 } as const satisfies Check;
 
-function inWords({ holders, lowerMs, upperMs, verdict }: JudgedSpell): string {
+function describeVipSplit({ holders, lowerMs, upperMs, verdict }: JudgedVipSplit): string {
   const duration = lowerMs === upperMs ? timeText(lowerMs) : boundsText(lowerMs, upperMs);
   const why =
     verdict === 'inconclusive' ? ': the clock offsets between hosts are too uncertain to decide' : '';
   return `${holders.join(' and ')} held the VIP at the same time for ${duration}${why}.`;
 }
 
-interface JudgedSpell {
+interface JudgedVipSplit {
   readonly moment: Span;
   /** The bounds of the split's duration, which allow for the clock uncertainty of the hosts. */
   readonly lowerMs: number;
@@ -94,30 +94,30 @@ interface JudgedSpell {
  * @param spell the split, with its longest possible duration
  * @param certain all splits with their shortest possible durations; a split that may not have happened is missing
  */
-function judgeSpell(
-  spell: VipStretch,
-  certain: readonly VipStretch[],
+function judgeVipSplit(
+  spell: VipHolderPeriod,
+  certain: readonly VipHolderPeriod[],
   allowed: readonly Span[],
   limitMs: number,
-): JudgedSpell {
+): JudgedVipSplit {
   const isWithin = (inner: Span, outer: Span): boolean =>
     outer.fromMs <= inner.fromMs && inner.toMs <= outer.toMs;
   const own = certain
     .filter((one) => isWithin(one, spell))
-    .toSorted((one, other) => lengthMs(other) - lengthMs(one))[0];
+    .toSorted((one, other) => spanLengthMs(other) - spanLengthMs(one))[0];
   const isAllowed = allowed.some((time) => isWithin(spell, time));
   const { fromMs, toMs, holders } = spell;
   const moment = { fromMs, toMs };
-  const measured = { lowerMs: own ? lengthMs(own) : 0, upperMs: lengthMs(spell), holders, moment };
-  const verdict = isAllowed ? 'pass' : judgeAtMost(measured, limitMs);
+  const measured = { lowerMs: own ? spanLengthMs(own) : 0, upperMs: spanLengthMs(spell), holders, moment };
+  const verdict = isAllowed ? 'pass' : judgeAgainstLimit(measured, limitMs);
   // Given the clock uncertainty, the split may have been entirely within the allowed time.
   const isOpen = verdict === 'fail' && own !== undefined && allowed.some((time) => isWithin(own, time));
   return { ...measured, isAllowed, verdict: isOpen ? 'inconclusive' : verdict };
 }
 
 /** Returns the periods with at least two VIP holders, and merges adjacent periods. */
-function sharedSpells(stretches: readonly VipStretch[]): VipStretch[] {
-  const spells: VipStretch[] = [];
+function vipSplitPeriods(stretches: readonly VipHolderPeriod[]): VipHolderPeriod[] {
+  const spells: VipHolderPeriod[] = [];
   for (const stretch of stretches.filter(({ holders }) => holders.length >= 2)) {
     const last = spells.at(-1);
     if (last?.toMs !== stretch.fromMs) {
@@ -131,7 +131,7 @@ function sharedSpells(stretches: readonly VipStretch[]): VipStretch[] {
 }
 
 /** Merges overlapping spans, because one fault may continue the split that another fault began. */
-function joined(times: readonly Span[]): readonly Span[] {
+function mergeOverlappingSpans(times: readonly Span[]): readonly Span[] {
   const all: Span[] = [];
   for (const time of times.toSorted((one, other) => one.fromMs - other.fromMs)) {
     const last = all.at(-1);
@@ -142,28 +142,28 @@ function joined(times: readonly Span[]): readonly Span[] {
 }
 
 /** The time that a resumed or restarted keepalived needs to receive its first advert. */
-const RESUME_MS = 3_000;
+const KEEPALIVED_RESUME_MS = 3_000;
 
 /**
  * Returns how long a resumed holder may keep the VIP. kube-vip first tries to renew or release its lease, and removes the address only
  * afterwards. Both attempts end at the renew deadline, which client-go requires to be shorter than the lease.
  */
-function givesUpWithinMs({ run: { topology } }: ScenarioRecord): number {
-  const lease = holderLease(topology);
-  return lease ? 1000 * lease.durationS : RESUME_MS;
+function resumedHolderReleaseMs({ run: { topology } }: ScenarioRecord): number {
+  const lease = vipHolderLease(topology);
+  return lease ? 1000 * lease.durationS : KEEPALIVED_RESUME_MS;
 }
 
 /**
  * Returns the periods in which two holders are expected: until the hosts can hear each other again, or until the guard stops keepalived on
  * one host.
  */
-function timesApart(record: ScenarioRecord, hearingMs: number): readonly Span[] {
+function expectedSplitPeriods(record: ScenarioRecord, advertWaitMs: number): readonly Span[] {
   const spans = faultSpans(record);
   if ('unknown' in spans) return [];
   return spans.flatMap(({ fromMs, toMs, predictions, apartUntilMs }) => {
     const unique = predictions.find(({ capability }) => capability === 'vip-unique');
     if (!unique || unique.expected === 'must-not-fail') return [];
-    if (unique.works === true) return [{ fromMs, toMs: toMs + unique.transitionMs + hearingMs }];
-    return [{ fromMs, toMs: apartUntilMs + hearingMs + givesUpWithinMs(record) }];
+    if (unique.works === true) return [{ fromMs, toMs: toMs + unique.transitionMs + advertWaitMs }];
+    return [{ fromMs, toMs: apartUntilMs + advertWaitMs + resumedHolderReleaseMs(record) }];
   });
 }

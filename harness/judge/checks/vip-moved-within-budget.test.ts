@@ -4,8 +4,8 @@ import { inserted } from '../../../test/fixtures/runs/altered.ts';
 import { HOLDER, SUCCESSOR, THIRD, vipAddress } from '../../../test/fixtures/runs/good-run.ts';
 import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent, ScenarioRecord } from '../../record/events.ts';
-import type { Judgement } from '../check.ts';
-import { CHECKS } from './index.ts';
+import type { CheckJudgement } from '../check.ts';
+import { CHECKS_BY_NAME } from './index.ts';
 
 const SECOND_MS = 92_100;
 
@@ -31,8 +31,8 @@ function withSecondFault(target: string, ...more: readonly JournalEvent[]): Scen
 }
 
 /** By its former name, as in the journals of worst-phase. */
-function judged(record: ScenarioRecord): Judgement | undefined {
-  return CHECKS.get('every-failover-within-budget')?.judge(record);
+function judged(record: ScenarioRecord): CheckJudgement | undefined {
+  return CHECKS_BY_NAME.get('every-failover-within-budget')?.judge(record);
 }
 
 function takenOverAfter(delayMs: number, host: string = SUCCESSOR): JournalEvent {

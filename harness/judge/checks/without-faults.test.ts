@@ -3,9 +3,9 @@ import { describe, expect, test } from 'vitest';
 import { failed, isBetween, succeeded } from '../../../test/fixtures/runs/altered.ts';
 import { goodRun, MOMENTS, NODES } from '../../../test/fixtures/runs/good-run.ts';
 import { parseRun } from '../../../test/fixtures/runs/record-of.ts';
-import type { JournalEvent, Sample, VitalsTaken } from '../../record/events.ts';
+import type { JournalEvent, Sample, HostVitalsEvent } from '../../record/events.ts';
 import type { ScenarioResult } from '../result.ts';
-import { scenarioResult } from '../results/judge.ts';
+import { judgeScenario } from '../results/judge.ts';
 
 const CHECKS = ['one-holder-afterwards', 'nodes-ready-afterwards', 'demands-kept', 'service-uninterrupted'];
 
@@ -13,7 +13,7 @@ const CHECKS = ['one-holder-afterwards', 'nodes-ready-afterwards', 'demands-kept
 function quietRun(change: (sample: Sample) => Sample = withoutFailure): JournalEvent[] {
   const events = goodRun();
   const before = events.find(
-    (event): event is VitalsTaken => event.type === 'vitals' && event.when === 'before',
+    (event): event is HostVitalsEvent => event.type === 'vitals' && event.when === 'before',
   );
   return events
     .filter(
@@ -46,7 +46,7 @@ function judged(events: readonly JournalEvent[]): ScenarioResult {
   const text = events.map((event) => JSON.stringify(event)).join('\n');
   const [scenario] = parseRun(text).scenarios;
   if (!scenario) throw new Error('no scenario');
-  return scenarioResult(scenario);
+  return judgeScenario(scenario);
 }
 
 function verdictOf(result: ScenarioResult, check: string): string | undefined {

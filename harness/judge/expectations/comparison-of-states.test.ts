@@ -5,9 +5,9 @@ import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
 import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { ClusterTimers } from '../../domain/description.ts';
 import { eventsOfType } from '../scenario-view.ts';
-import { compareScheduling, compareVip, type Comparison } from './comparison-of-states.ts';
+import { compareScheduling, compareVipHolders, type ExpectationResult } from './comparison-of-states.ts';
 import type { FaultSpan } from './fault-spans.ts';
-import type { Prediction } from '../../model/prediction.ts';
+import type { CapabilityPrediction } from '../../model/prediction.ts';
 
 const SPAN: FaultSpan = {
   fromMs: 64_310,
@@ -49,7 +49,7 @@ describe('leases', () => {
     const every26s = goodRun().filter(
       (event) => event.type !== 'lease' || event.atMs < 65_000 || isBetween(event, 80_000, 84_000),
     );
-    const verdictWith = (timers?: ClusterTimers): Comparison['verdict'] => {
+    const verdictWith = (timers?: ClusterTimers): ExpectationResult['verdict'] => {
       const run = recordOf(every26s);
       const topology = { ...run.run.topology, cluster: { ...FOUND, ...(timers && { timers }) } };
       const span = { ...SPAN, untilMs: 99_000 };
@@ -97,18 +97,18 @@ describe('the VIP', () => {
 
   test('fails with exactly one holder if two or none are expected', () => {
     const two = { ...predictionOf({ works: false, transitionMs }), capability: 'vip-unique' };
-    expect(compareVip(record, two, works)).toMatchObject({
+    expect(compareVipHolders(record, two, works)).toMatchObject({
       verdict: 'fail',
       text: expect.stringContaining('Two hosts held the VIP for only 0 ms of 5.8 s') as string,
     });
     const none = { ...predictionOf({ works: false, transitionMs }), capability: 'vip' };
-    expect(compareVip(record, none, works).verdict).toBe('fail');
+    expect(compareVipHolders(record, none, works).verdict).toBe('fail');
     const one = { ...predictionOf({ works: true, transitionMs }), capability: 'vip' };
-    expect(compareVip(record, one, works).verdict).toBe('pass');
+    expect(compareVipHolders(record, one, works).verdict).toBe('pass');
   });
 });
 
-function predictionOf(change: Partial<Prediction>): Prediction {
+function predictionOf(change: Partial<CapabilityPrediction>): CapabilityPrediction {
   return {
     capability: 'any',
     expected: 'may-fail',

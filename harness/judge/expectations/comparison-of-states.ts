@@ -2,19 +2,19 @@
 import { TAKEOVER_ALLOWANCE_MS } from '../../domain/vrrp.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { boundsText, timeText } from '../../util/text.ts';
-import { leaseTimes } from '../../model/timers.ts';
-import { unlessStarved } from '../measurement/machine.ts';
-import type { Moment } from '../result.ts';
+import { leaderElectionTimes } from '../../model/timers.ts';
+import { inconclusiveIfOverloaded } from '../measurement/machine.ts';
+import type { TimeBounds } from '../result.ts';
 import { eventsOfType } from '../scenario-view.ts';
-import { clipped, lengthMs, totalMs } from '../timelines/span.ts';
-import type { VipStretch } from '../timelines/vip-timeline.ts';
+import { clipSpans, spanLengthMs, totalSpanMs } from '../timelines/span.ts';
+import type { VipHolderPeriod } from '../timelines/vip-timeline.ts';
 import { certainVipTimelineOf, possibleVipTimelineOf } from '../timelines/vip-view.ts';
 import type { Verdict } from '../verdict.ts';
-import type { Reading } from '../violations/schema.ts';
+import type { JudgedDuration } from '../violations/schema.ts';
 import type { FaultSpan } from './fault-spans.ts';
-import type { Prediction } from '../../model/prediction.ts';
+import type { CapabilityPrediction } from '../../model/prediction.ts';
 
-export interface Comparison {
+export interface ExpectationResult {
   /** Undefined if the expectation was not tested. */
   readonly verdict: Verdict | undefined;
   /** The result as a sentence without a full stop. If the expectation was not tested, the reason as a clause. */
@@ -22,9 +22,9 @@ export interface Comparison {
   /** The first sentence of a text that has several, with its full stop. */
   readonly reason?: string | undefined;
   /** When the capability did not behave as expected. */
-  readonly moment?: Moment | undefined;
+  readonly moment?: TimeBounds | undefined;
   /** The duration that was compared with the limit. */
-  readonly measured?: Reading | undefined;
+  readonly measured?: JudgedDuration | undefined;
 }
 
 /** A finding, followed by details and by what the design promises. @param finding without a full stop, like the details */
@@ -32,35 +32,41 @@ export function unexpected(
   finding: string,
   expected: string,
   details: readonly string[] = [],
-): Pick<Comparison, 'text' | 'reason'> {
+): Pick<ExpectationResult, 'text' | 'reason'> {
   return { text: [finding, ...details, `Expected: ${expected}`].join('. '), reason: `${finding}.` };
 }
 
 /** Compares the number of VIP holders with the prediction: at least one holder for `vip`, at most one for `vip-unique`. */
-export function compareVip(record: ScenarioRecord, prediction: Prediction, span: FaultSpan): Comparison {
+export function compareVipHolders(
+  record: ScenarioRecord,
+  prediction: CapabilityPrediction,
+  span: FaultSpan,
+): ExpectationResult {
   const { capability, works, because, transitionMs } = prediction;
   if (works === undefined)
     return { verdict: undefined, text: `${capability} may fail until the fault is healed` };
   const time = { fromMs: span.toMs + transitionMs, toMs: span.untilMs };
-  const certain = clipped(certainVipTimelineOf(record).stretches, time);
-  const possible = clipped(possibleVipTimelineOf(record).stretches, time);
+  const certain = clipSpans(certainVipTimelineOf(record).stretches, time);
+  const possible = clipSpans(possibleVipTimelineOf(record).stretches, time);
   // Judge the timeline in which the failure is certain. The `possible` timeline has the least time without a holder, and the `certain`
   // timeline the least time with two.
   const [stretches, atMost] = capability === 'vip' ? [possible, certain] : [certain, possible];
-  const wholeMs = totalMs(stretches);
+  const wholeMs = totalSpanMs(stretches);
   if (wholeMs === 0) {
     return { verdict: undefined, text: `the fault was healed before ${capability} was due to settle` };
   }
-  const broken = ({ holders, unmonitored }: VipStretch): boolean =>
+  const broken = ({ holders, unmonitored }: VipHolderPeriod): boolean =>
     capability === 'vip' ? holders.length === 0 && unmonitored.length === 0 : holders.length > 1;
-  const brokenMs = totalMs(stretches.filter(broken));
-  const longest = stretches.filter(broken).toSorted((one, other) => lengthMs(other) - lengthMs(one))[0];
-  const perhapsBrokenMs = Math.max(brokenMs, totalMs(atMost.filter(broken)));
-  const blindMs = totalMs(stretches.filter(({ unmonitored }) => unmonitored.length > 0));
+  const brokenMs = totalSpanMs(stretches.filter(broken));
+  const longest = stretches
+    .filter(broken)
+    .toSorted((one, other) => spanLengthMs(other) - spanLengthMs(one))[0];
+  const perhapsBrokenMs = Math.max(brokenMs, totalSpanMs(atMost.filter(broken)));
+  const unmonitoredMs = totalSpanMs(stretches.filter(({ unmonitored }) => unmonitored.length > 0));
   const state = capability === 'vip' ? 'No host held the VIP' : 'Two hosts held the VIP';
   if (works && brokenMs > TAKEOVER_ALLOWANCE_MS) {
     const moment = longest && { fromMs: longest.fromMs, toMs: longest.toMs };
-    const verdict = moment ? unlessStarved('fail', span.starved, moment) : 'fail';
+    const verdict = moment ? inconclusiveIfOverloaded('fail', span.starved, moment) : 'fail';
     const measured = {
       of: 'length',
       lowerMs: brokenMs,
@@ -75,19 +81,19 @@ export function compareVip(record: ScenarioRecord, prediction: Prediction, span:
     };
   }
   // An expected failure must last the whole time, except for a short moment at the start.
-  if (!works && wholeMs - perhapsBrokenMs - blindMs > TAKEOVER_ALLOWANCE_MS) {
+  if (!works && wholeMs - perhapsBrokenMs - unmonitoredMs > TAKEOVER_ALLOWANCE_MS) {
     const text = `${state} for only ${timeText(brokenMs)} of ${timeText(wholeMs)}, although ${because}`;
     return { verdict: 'fail', text };
   }
-  const isStraddled = works
+  const isUndecidable = works
     ? perhapsBrokenMs > TAKEOVER_ALLOWANCE_MS
-    : wholeMs - brokenMs - blindMs > TAKEOVER_ALLOWANCE_MS;
-  if (isStraddled) {
+    : wholeMs - brokenMs - unmonitoredMs > TAKEOVER_ALLOWANCE_MS;
+  if (isUndecidable) {
     const text = `${state} for ${boundsText(brokenMs, perhapsBrokenMs)} of ${timeText(wholeMs)}: the clock offsets between hosts are too uncertain to decide`;
     return { verdict: 'inconclusive', text };
   }
-  if (blindMs > TAKEOVER_ALLOWANCE_MS) {
-    const text = `The VIP was not watched on every control-plane node for ${timeText(blindMs)} during the fault`;
+  if (unmonitoredMs > TAKEOVER_ALLOWANCE_MS) {
+    const text = `The VIP was not watched on every control-plane node for ${timeText(unmonitoredMs)} during the fault`;
     return { verdict: 'inconclusive', text };
   }
   return { verdict: 'pass', text: works ? `${state} for ${timeText(brokenMs)}` : state };
@@ -96,13 +102,13 @@ export function compareVip(record: ScenarioRecord, prediction: Prediction, span:
 /** Compares the lease renewals of the scheduler and the controller-manager with the prediction. */
 export function compareScheduling(
   record: ScenarioRecord,
-  prediction: Prediction,
+  prediction: CapabilityPrediction,
   span: FaultSpan,
-): Comparison {
+): ExpectationResult {
   const { works, because, transitionMs } = prediction;
   const leases = eventsOfType(record.events, 'lease');
   const names = [...new Set(leases.map(({ lease }) => lease))];
-  const untested = (text: string): Comparison => ({ verdict: undefined, text });
+  const untested = (text: string): ExpectationResult => ({ verdict: undefined, text });
   if (works === undefined) return untested('scheduling may fail until the fault is healed');
   if (names.length === 0) return untested('the leases of scheduler and controller-manager were not watched');
   const fromMs = span.toMs + transitionMs;
@@ -125,7 +131,7 @@ export function compareScheduling(
           text: `The lease ${renewed.join(' and ')} was renewed but should not have been: ${because}`,
         };
   }
-  const { renewDeadlineMs } = leaseTimes(record.run.topology);
+  const { renewDeadlineMs } = leaderElectionTimes(record.run.topology);
   if (renewDeadlineMs === Infinity) return untested('it is unknown how often leases must be renewed');
   const lastMs = span.untilMs - renewDeadlineMs;
   if (lastMs < fromMs) return untested('the fault was healed before a lease renewal was due');

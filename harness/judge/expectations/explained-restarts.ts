@@ -1,48 +1,55 @@
 // Decides which restarts a fault explains: restarts of its targets, and known consequences on other hosts and processes.
 import { type Description, hostsWithRole, type ProcessName } from '../../domain/description.ts';
-import { rowOf, supervisorOf, unitOf } from '../../domain/facts.ts';
+import { distributionLayoutOf, supervisorOf, systemdUnitOf } from '../../domain/facts.ts';
 import type { FaultEffect, ScenarioRecord } from '../../record/events.ts';
-import { BOOT } from '../../record/lives.ts';
-import { damageOf } from '../../model/damage.ts';
-import { guardStops } from '../../model/guard.ts';
-import { faultCourses } from '../scenario-view.ts';
+import { VITALS_BOOT_KEY } from '../../record/vitals-keys.ts';
+import { damageFromEffects } from '../../model/damage.ts';
+import { whyGuardStopsKeepalived } from '../../model/guard.ts';
+import { faultLifecycles } from '../scenario-view.ts';
 
 /**
  * These programs renew a lease through the API, and exit when that fails for too long (client-go, leaderelection, RenewDeadline;
  * cmd/kube-controller-manager: "leaderelection lost"). They can exit on any host, because their connection may lead to a host that became
  * unreachable, and because kube-vip may have to hand over a lease that it has just taken.
  */
-const LEASE_HOLDERS: readonly string[] = ['kube-controller-manager', 'kube-scheduler', 'kube-vip'];
+const LEASE_HOLDING_PROGRAMS: readonly string[] = ['kube-controller-manager', 'kube-scheduler', 'kube-vip'];
 /** The processes that a lease holder depends on to renew its lease. */
-const API_PATH: readonly ProcessName[] = ['kube-apiserver', 'keepalived', 'kube-vip', 'etcd', 'containerd'];
+const LEASE_RENEWAL_DEPENDENCIES: readonly ProcessName[] = [
+  'kube-apiserver',
+  'keepalived',
+  'kube-vip',
+  'etcd',
+  'containerd',
+];
 
 /**
  * Returns a function that tests whether the recorded faults explain a restart or exit on a host. `unit` is a name from the vitals event. A
  * fault without a recorded effect explains everything on its target.
  */
-export function explainedBy(record: ScenarioRecord): (host: string, unit: string) => boolean {
+export function restartExplanationTest(record: ScenarioRecord): (host: string, unit: string) => boolean {
   const { topology } = record.run;
-  const faults = faultCourses(record).map(({ prepared }) => prepared);
+  const faults = faultLifecycles(record).map(({ prepared }) => prepared);
   const effects = faults.flatMap(({ effect }) => effect ?? []);
   // Consider the damage of each fault alone and of all faults together, because the faults may have overlapped.
-  const damages = [effects, ...effects.map((effect) => [effect])].map((some) => damageOf(some));
+  const damages = [effects, ...effects.map((effect) => [effect])].map((some) => damageFromEffects(some));
   return (host, unit) => {
     // The vitals event names the container runtime by its systemd unit, but fault effects always call it containerd.
     const name = unit.replace(/\.service$/, '');
-    const what = unit === `${unitOf('containerd', topology)}.service` ? 'containerd' : name;
+    const what = unit === `${systemdUnitOf('containerd', topology)}.service` ? 'containerd' : name;
     // A unit also exits with any program that it contains. For example, all of k3s exits when its controller-manager loses the lease.
     const contained = topology.cluster.components
       .filter((one) => one.host === host && one.supervisor === 'systemd' && one.unit === name)
       .map(({ program }) => program);
-    const parent = rowOf(topology).units?.[unitOfProgram(topology, host, what) ?? name];
+    const parent = distributionLayoutOf(topology).units?.[unitOfProgram(topology, host, what) ?? name];
     const leaseBy = parent?.holdsLease ? ['kube-apiserver'] : [];
     return (
       faults.some(({ effect, target }) =>
         effect
-          ? [what, ...contained, ...leaseBy].some((one) => explains(effect, topology, host, one))
+          ? [what, ...contained, ...leaseBy].some((one) => effectExplainsRestart(effect, topology, host, one))
           : host === target,
       ) ||
-      (what === 'keepalived' && damages.some((damage) => guardStops(topology, damage, host) !== undefined))
+      (what === 'keepalived' &&
+        damages.some((damage) => whyGuardStopsKeepalived(topology, damage, host) !== undefined))
     );
   };
 }
@@ -51,16 +58,22 @@ function unitOfProgram({ cluster }: Description, host: string, program: string):
   return cluster.components.find((one) => one.host === host && one.program === program)?.unit;
 }
 
-function explains(effect: FaultEffect, topology: Description, host: string, what: string): boolean {
+function effectExplainsRestart(
+  effect: FaultEffect,
+  topology: Description,
+  host: string,
+  what: string,
+): boolean {
   const { hostsDown = [], hostsFrozen = [], processesDown = [], cuts = [] } = effect;
   const disturbed = [...hostsFrozen, ...(effect.impaired ?? []).map((poor) => poor.host)];
   // A frozen or impaired host explains process restarts, but not a reboot.
-  if (hostsDown.includes(host) || (disturbed.includes(host) && what !== BOOT)) return true;
+  if (hostsDown.includes(host) || (disturbed.includes(host) && what !== VITALS_BOOT_KEY)) return true;
   const down = processesDown.filter((one) => one.host === host).map(({ process }) => process);
   // One unit can contain several programs, such as all of k3s.
   const units = down.filter((process) => supervisorOf(process, topology, host) === 'systemd');
-  const lost: string[] = [...down, ...units.map((process) => unitOf(process, topology, host))];
-  if (lost.includes(what) || (lost.includes('containerd') && needsRuntime(what, topology))) return true;
+  const lost: string[] = [...down, ...units.map((process) => systemdUnitOf(process, topology, host))];
+  if (lost.includes(what) || (lost.includes('containerd') && needsContainerRuntime(what, topology)))
+    return true;
 
   const hit = [...hostsDown, ...disturbed, ...cuts.flatMap(({ from, to }) => [from, to])];
   const hits = (role: 'master' | 'etcd'): boolean =>
@@ -78,11 +91,11 @@ function explains(effect: FaultEffect, topology: Description, host: string, what
   const hitsApi =
     hitsEtcd ||
     hits('master') ||
-    processesDown.some((one) => API_PATH.includes(one.process) && isMaster(one.host));
-  return hitsApi && LEASE_HOLDERS.includes(what);
+    processesDown.some((one) => LEASE_RENEWAL_DEPENDENCIES.includes(one.process) && isMaster(one.host));
+  return hitsApi && LEASE_HOLDING_PROGRAMS.includes(what);
 }
 
-function needsRuntime(what: string, topology: Description): boolean {
+function needsContainerRuntime(what: string, topology: Description): boolean {
   if (what === 'etcd' || what === 'keepalived') return supervisorOf(what, topology) === 'static-pod';
-  return ['kubelet', 'kube-apiserver', ...LEASE_HOLDERS].includes(what);
+  return ['kubelet', 'kube-apiserver', ...LEASE_HOLDING_PROGRAMS].includes(what);
 }

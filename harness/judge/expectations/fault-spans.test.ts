@@ -5,7 +5,7 @@ import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { ProcessName } from '../../domain/description.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import { expectationsFor, type FaultSpan, faultSpans } from './fault-spans.ts';
-import type { Prediction } from '../../model/prediction.ts';
+import type { CapabilityPrediction } from '../../model/prediction.ts';
 
 describe('the span of a fault', () => {
   test('ends when healing starts, which is estimated for older records', () => {
@@ -85,7 +85,7 @@ describe('a second fault after the first was healed', () => {
   function apiInSecondSpan(
     more: readonly JournalEvent[],
     down: { readonly host: string; readonly process: ProcessName } = { host: SUCCESSOR, process: 'kubelet' },
-  ): Prediction | undefined {
+  ): CapabilityPrediction | undefined {
     const later = { id: 'fault-2', target: SUCCESSOR };
     const events = goodRun().flatMap((event): JournalEvent[] => {
       if (event.type === 'fault.prepared') {

@@ -1,28 +1,28 @@
 // Divides a scenario into spans in which the same faults are active, each with its predictions.
-import { electMaster, type VrrpInstance } from '../../domain/vrrp.ts';
+import { electVrrpMaster, type VrrpInstance } from '../../domain/vrrp.ts';
 import type { Expectation } from '../../model/schema.ts';
 import type { FaultEffect, ScenarioRecord } from '../../record/events.ts';
-import { memoize } from '../../util/remembered.ts';
-import { type Starved, starvedTimes } from '../measurement/machine.ts';
+import { memoize } from '../../util/memoize.ts';
+import { type BusyCpuPeriod, overloadPeriods } from '../measurement/machine.ts';
 import {
-  beginningMs,
+  baselineEndMs,
   eventsOfType,
-  faultCourses,
+  faultLifecycles,
   type InjectedFault,
   injectedFaults,
   recordEndMs,
-  seriesOf,
+  probeSeriesOf,
   vrrpInstancesAt,
 } from '../scenario-view.ts';
 import type { Span } from '../timelines/span.ts';
-import { holdersAt } from '../timelines/vip-view.ts';
-import { slowest, sumOf } from '../../model/budget.ts';
+import { vipHoldersAt } from '../timelines/vip-view.ts';
+import { slowestTerms, sumOfTermsMs } from '../../model/time-limit.ts';
 import { impact } from '../../model/impact.ts';
 import { etcdLeaderAt, placementAt } from './placement.ts';
-import { asExpectation, type Prediction } from '../../model/prediction.ts';
+import { predictionToExpectation, type CapabilityPrediction } from '../../model/prediction.ts';
 import { recordedCluster } from './recorded-cluster.ts';
-import { NEW_POD } from '../../model/workload.ts';
-import { limitOf, worstOfLosses } from '../../model/worst-case.ts';
+import { NEW_POD_CAPABILITY } from '../../model/workload.ts';
+import { allowedOutageMs, worstLimitOfHostLosses } from '../../model/worst-case.ts';
 
 /**
  * The time from the injection of one fault until the next injection, or until the healing of an active fault starts (`untilMs`). The fault
@@ -31,11 +31,11 @@ import { limitOf, worstOfLosses } from '../../model/worst-case.ts';
 export interface FaultSpan extends Span {
   readonly untilMs: number;
   readonly effects: readonly FaultEffect[];
-  readonly predictions: readonly Prediction[];
+  readonly predictions: readonly CapabilityPrediction[];
   /** When the faults that keep VRRP peers from hearing each other were healed. Infinity if no healing was recorded. */
   readonly apartUntilMs: number;
   /** The periods of the whole record in which other work overloaded the machine. */
-  readonly starved: readonly Starved[];
+  readonly starved: readonly BusyCpuPeriod[];
 }
 
 /**
@@ -45,7 +45,7 @@ export interface FaultSpan extends Span {
 export function faultsInOrder(record: ScenarioRecord): readonly InjectedFault[] {
   const certain = injectedFaults(record);
   if (certain.length === 0) return [];
-  const possible = faultCourses(record)
+  const possible = faultLifecycles(record)
     .filter(({ injected }) => injected === undefined)
     .map((course): InjectedFault => {
       const { id, atMs: fromMs } = course.prepared;
@@ -60,29 +60,34 @@ export function faultsInOrder(record: ScenarioRecord): readonly InjectedFault[] 
 }
 
 /** Returns the spans in order, or the reason why nothing can be predicted. */
-export const faultSpans = memoize(spansOf, ({ events }) => events.length);
+export const faultSpans = memoize(computeFaultSpans, ({ events }) => events.length);
 
-function spansOf(record: ScenarioRecord): readonly FaultSpan[] | { readonly unknown: string } {
+function computeFaultSpans(record: ScenarioRecord): readonly FaultSpan[] | { readonly unknown: string } {
   if (record.started.changedByOthers) return { unknown: 'Others changed the cluster' };
   const courses = faultsInOrder(record);
   const [first] = courses;
   if (!first) {
-    return record.started.faultless === true ? withoutFault(record) : { unknown: 'No fault was injected' };
+    return record.started.faultless === true
+      ? spansOfFaultlessScenario(record)
+      : { unknown: 'No fault was injected' };
   }
-  const strange = courses.find(({ effect }) => effect === undefined);
-  if (strange) return { unknown: `The effect of the fault ${strange.prepared.kind} is unknown` };
+  const faultWithoutEffect = courses.find(({ effect }) => effect === undefined);
+  if (faultWithoutEffect)
+    return { unknown: `The effect of the fault ${faultWithoutEffect.prepared.kind} is unknown` };
   const instances = vrrpInstancesAt(record, first.injected.fromMs);
   if (!instances) return { unknown: 'The keepalived configuration was not read before the fault' };
 
-  const starved = starvedTimes(record);
+  const starved = overloadPeriods(record);
   return courses.map((course, index) => {
     const { fromMs, toMs } = course.injected;
-    const inForce = courses.slice(0, index + 1).filter((one) => healedFromMs(one) > fromMs);
+    const inForce = courses.slice(0, index + 1).filter((one) => healingStartMs(one) > fromMs);
     const nextFaultMs = courses[index + 1]?.injected.fromMs ?? Infinity;
-    const endsMs = [...inForce.map(healedFromMs), nextFaultMs];
-    const effects = effectsOf(inForce);
-    const recovering = effectsOf(courses.slice(0, index).filter((one) => isRecovering(record, one, fromMs)));
-    const expecting = predictorAt(record, instances, course.beganMs);
+    const endsMs = [...inForce.map(healingStartMs), nextFaultMs];
+    const effects = effectsOfFaults(inForce);
+    const recovering = effectsOfFaults(
+      courses.slice(0, index).filter((one) => isRecoveringFromFault(record, one, fromMs)),
+    );
+    const predict = impactPredictorAt(record, instances, course.beganMs);
     return {
       fromMs,
       toMs,
@@ -90,14 +95,14 @@ function spansOf(record: ScenarioRecord): readonly FaultSpan[] | { readonly unkn
       effects,
       predictions:
         recovering.length === 0
-          ? expecting(effects)
-          : whileRecovering(
-              expecting(effects),
-              expecting([...effects, ...recovering]),
+          ? predict(effects)
+          : mergeRecoveryPredictions(
+              predict(effects),
+              predict([...effects, ...recovering]),
               // The VIP may be moving back to its preferred host, which has not yet noticed this fault.
-              expecting(effects, electMaster(instances)?.host),
+              predict(effects, electVrrpMaster(instances)?.host),
             ),
-      apartUntilMs: apartUntilMs(inForce, (some) => expecting(effectsOf(some))),
+      apartUntilMs: vrrpPeersRejoinAtMs(inForce, (some) => predict(effectsOfFaults(some))),
       starved,
     };
   });
@@ -107,30 +112,30 @@ function spansOf(record: ScenarioRecord): readonly FaultSpan[] | { readonly unkn
  * Returns a function that predicts the impact of faults, with the VIP holder and the etcd leader of that time. New pods are predicted only
  * if the record measures them, which older records do not.
  */
-export function predictorAt(
+export function impactPredictorAt(
   record: ScenarioRecord,
   instances: readonly VrrpInstance[],
   atMs: number,
-): (effects: readonly FaultEffect[], holder?: string) => readonly Prediction[] {
-  const [holder, rival] = holdersAt(record, atMs);
+): (effects: readonly FaultEffect[], holder?: string) => readonly CapabilityPrediction[] {
+  const [holder, rival] = vipHoldersAt(record, atMs);
   const leader = etcdLeaderAt(record, atMs);
   const recorded = { ...recordedCluster(record), placement: placementAt(record, atMs) };
-  const startsPods = seriesOf(record).some(({ definition }) => definition.task === NEW_POD);
+  const startsPods = probeSeriesOf(record).some(({ definition }) => definition.task === NEW_POD_CAPABILITY);
   return (effects, vipOn = rival === undefined ? holder : undefined) => {
     const all = impact({ ...recorded, vrrp: instances, holder: vipOn, etcdLeader: leader }, effects);
-    return startsPods ? all : all.filter(({ capability }) => capability !== NEW_POD);
+    return startsPods ? all : all.filter(({ capability }) => capability !== NEW_POD_CAPABILITY);
   };
 }
 
 /**
  * Returns when the VRRP peers can hear each other again. Healing a fault that does not separate the peers has no influence on that time.
  */
-function apartUntilMs(
+function vrrpPeersRejoinAtMs(
   inForce: readonly InjectedFault[],
-  expecting: (some: readonly InjectedFault[]) => readonly Prediction[],
+  predict: (some: readonly InjectedFault[]) => readonly CapabilityPrediction[],
 ): number {
   const areApart = (some: readonly InjectedFault[]): boolean =>
-    expecting(some).some(
+    predict(some).some(
       ({ capability, expected }) => capability === 'vip-unique' && expected !== 'must-not-fail',
     );
   const healedMs = inForce.map(({ healed }) => healed?.atMs ?? Infinity);
@@ -138,14 +143,14 @@ function apartUntilMs(
   return needed.length > 0 ? Math.min(...needed) : Math.max(...healedMs);
 }
 
-export function effectsOf(faults: readonly InjectedFault[]): FaultEffect[] {
+export function effectsOfFaults(faults: readonly InjectedFault[]): FaultEffect[] {
   return faults.flatMap(({ effect }) => effect ?? []);
 }
 
 /** Whether a fault was healed by `atMs`, but the cluster has not been seen in a steady state since. */
-export function isRecovering(record: ScenarioRecord, course: InjectedFault, atMs: number): boolean {
+export function isRecoveringFromFault(record: ScenarioRecord, course: InjectedFault, atMs: number): boolean {
   const { healed } = course;
-  if (!healed || healedFromMs(course) > atMs) return false;
+  if (!healed || healingStartMs(course) > atMs) return false;
   // A paused process does not have to restart, so its recovery affects only the next fault.
   const wasPaused = course.effect?.processesDown?.every(({ how }) => how === 'paused') === true;
   const since = injectedFaults(record).filter(
@@ -158,20 +163,20 @@ export function isRecovering(record: ScenarioRecord, course: InjectedFault, atMs
 }
 
 /** Merges alternative predictions into predictions that hold in every state that the recovery from an earlier fault may have left. */
-function whileRecovering(
-  without: readonly Prediction[],
-  ...others: readonly (readonly Prediction[])[]
-): readonly Prediction[] {
+function mergeRecoveryPredictions(
+  without: readonly CapabilityPrediction[],
+  ...others: readonly (readonly CapabilityPrediction[])[]
+): readonly CapabilityPrediction[] {
   return without.map((one) => {
     const all = [one, ...others.flat().filter(({ capability }) => capability === one.capability)];
-    const terms = slowest(...all.map((each) => each.terms));
-    const transitionMs = sumOf(terms);
+    const terms = slowestTerms(...all.map((each) => each.terms));
+    const transitionMs = sumOfTermsMs(terms);
     const isSettled = all.every(({ works }) => works === one.works);
     const isSure = isSettled && (one.works === false || (one.works === true && transitionMs === 0));
     if (isSure) return { ...one, transitionMs, terms };
     const because = `an earlier fault may still have an effect; ${one.because}`;
     const { capability } = one;
-    const atWorst = worstOfLosses(all);
+    const atWorst = worstLimitOfHostLosses(all);
     const mayBeLost = one.works === false && !one.isAvoidable ? one.because : one.mayBeLost;
     return {
       capability,
@@ -186,10 +191,12 @@ function whileRecovering(
   });
 }
 
-function withoutFault(record: ScenarioRecord): readonly FaultSpan[] | { readonly unknown: string } {
+function spansOfFaultlessScenario(
+  record: ScenarioRecord,
+): readonly FaultSpan[] | { readonly unknown: string } {
   const instances = vrrpInstancesAt(record, recordEndMs(record));
   if (!instances) return { unknown: 'The keepalived configuration was not read' };
-  const fromMs = beginningMs(record) ?? record.started.atMs;
+  const fromMs = baselineEndMs(record) ?? record.started.atMs;
   const stopped = eventsOfType(record.events, 'probes.stopped').map(({ atMs }) => atMs);
   return [
     {
@@ -197,37 +204,38 @@ function withoutFault(record: ScenarioRecord): readonly FaultSpan[] | { readonly
       toMs: fromMs,
       untilMs: Math.min(recordEndMs(record), ...stopped),
       effects: [],
-      predictions: predictorAt(record, instances, fromMs)([]),
+      predictions: impactPredictorAt(record, instances, fromMs)([]),
       apartUntilMs: fromMs,
-      starved: starvedTimes(record),
+      starved: overloadPeriods(record),
     },
   ];
 }
 
 /** Returns the worst expected outcome of each capability over the whole scenario, or undefined if nothing can be predicted. */
 export function expectationsFor(record: ScenarioRecord): readonly Expectation[] | undefined {
-  return worstPredictions(record)?.map(asExpectation);
+  return worstPredictions(record)?.map(predictionToExpectation);
 }
 
 /** The predictions behind `expectationsFor`. */
-export function worstPredictions(record: ScenarioRecord): readonly Prediction[] | undefined {
+export function worstPredictions(record: ScenarioRecord): readonly CapabilityPrediction[] | undefined {
   const spans = faultSpans(record);
   if ('unknown' in spans) return undefined;
   const predictions = spans.flatMap((span) => span.predictions);
-  const worst = new Map<string, Prediction>();
+  const worst = new Map<string, CapabilityPrediction>();
   for (const one of predictions) {
     const before = worst.get(one.capability);
-    if (!before || costOf(one) > costOf(before)) worst.set(one.capability, one);
+    if (!before || worstPredictedOutageMs(one) > worstPredictedOutageMs(before))
+      worst.set(one.capability, one);
   }
   return [...worst.values()];
 }
 
 /** Returns a sort key: the longest outage that a prediction allows, in milliseconds. */
-function costOf(prediction: Prediction): number {
-  return prediction.expected === 'must-fail' ? Infinity : (limitOf(prediction) ?? Number.MAX_VALUE);
+function worstPredictedOutageMs(prediction: CapabilityPrediction): number {
+  return prediction.expected === 'must-fail' ? Infinity : (allowedOutageMs(prediction) ?? Number.MAX_VALUE);
 }
 
 /** Returns the earliest time at which the fault may have lost its effect, or Infinity if its healing never began. */
-export function healedFromMs({ healingMs = Infinity }: InjectedFault): number {
+export function healingStartMs({ healingMs = Infinity }: InjectedFault): number {
   return healingMs;
 }

@@ -1,20 +1,26 @@
 // Finds the nodes that no fault affects, and whether they stay Ready. Their kubelets may reach the API by another route than holdfast's
 // probes, such as a load balancer on each node.
-import { clusterMembers } from '../../domain/description.ts';
-import { timerOf } from '../../domain/facts.ts';
-import type { NodeCondition, ScenarioRecord } from '../../record/events.ts';
-import { eventsOfType, type InjectedFault, injectedFaults, mastersOf, seriesOf } from '../scenario-view.ts';
-import { inOrder } from '../timelines/series.ts';
+import { kubernetesNodeHosts } from '../../domain/description.ts';
+import { clusterTimerOf } from '../../domain/facts.ts';
+import type { NodeStateEvent, ScenarioRecord } from '../../record/events.ts';
+import {
+  eventsOfType,
+  type InjectedFault,
+  injectedFaults,
+  controlPlaneNodesOf,
+  probeSeriesOf,
+} from '../scenario-view.ts';
+import { sortedByTime } from '../timelines/series.ts';
 import type { Span } from '../timelines/span.ts';
-import { damageBy } from '../../model/damage.ts';
-import { NODE_MONITOR_MS } from '../../model/timers.ts';
+import { damageFromFaults } from '../../model/damage.ts';
+import { NODE_MONITOR_PERIOD_MS } from '../../model/timers.ts';
 
 /** kubelet renews its lease every 10 s, and waits for up to 10 s for the answer (k8s.io/kubernetes, pkg/kubelet/kubelet.go). */
-export const RENEWAL_MS = 10_000 + 10_000;
+export const KUBELET_LEASE_RENEWAL_MS = 10_000 + 10_000;
 
-export interface LostNode {
+export interface NotReadyNode {
   readonly node: string;
-  readonly ready: NodeCondition['ready'];
+  readonly ready: NodeStateEvent['ready'];
   readonly reason: string | undefined;
   /** When Kubernetes marked the node as NotReady. */
   readonly atMs: number;
@@ -29,27 +35,27 @@ export interface LostNode {
  * Returns the nodes that are no fault's target and can reach every working control-plane node. Empty if the control-plane nodes cannot
  * reach each other, because a node may then depend on an apiserver without a quorum.
  */
-export function otherNodes(record: ScenarioRecord): readonly string[] {
+export function unaffectedNodes(record: ScenarioRecord): readonly string[] {
   const faults = injectedFaults(record);
-  const damage = damageBy(...faults);
+  const damage = damageFromFaults(...faults);
   const hosts = record.run.topology.hosts.map(({ name }) => name);
-  const working = mastersOf(record).filter(
+  const working = controlPlaneNodesOf(record).filter(
     (master) => damage.runs(master) && hosts.some((host) => host !== master && damage.linked(master, host)),
   );
   const reachesAll = (host: string): boolean => working.every((master) => damage.linked(host, master));
   if (!working.every(reachesAll)) return [];
   const targets = new Set(faults.flatMap(({ prepared }) => prepared.target.split(',')));
-  return clusterMembers(record.run.topology)
+  return kubernetesNodeHosts(record.run.topology)
     .map(({ name }) => name)
     .filter((name) => !targets.has(name) && reachesAll(name));
 }
 
 /** Returns, for each unaffected node, the first time that it became NotReady after a fault. */
-export function otherNodesLost(record: ScenarioRecord): readonly LostNode[] {
+export function unaffectedNodesNotReady(record: ScenarioRecord): readonly NotReadyNode[] {
   const [first] = injectedFaults(record);
   if (!first) return [];
-  const states = inOrder(eventsOfType(record.events, 'node'));
-  return otherNodes(record).flatMap((node) => {
+  const states = sortedByTime(eventsOfType(record.events, 'node'));
+  return unaffectedNodes(record).flatMap((node) => {
     const own = states.filter((state) => state.node === node && !state.deleted);
     const index = own.findIndex(
       ({ atMs, ready }, at) =>
@@ -57,8 +63,9 @@ export function otherNodesLost(record: ScenarioRecord): readonly LostNode[] {
     );
     const lost = own[index];
     if (!lost) return [];
-    const silentFromMs = lost.atMs - (graceMs(record) ?? 0);
-    const isAlone = servedMs(record, { fromMs: silentFromMs, toMs: lost.atMs }) >= RENEWAL_MS;
+    const silentFromMs = lost.atMs - (nodeMonitorGraceMs(record) ?? 0);
+    const isAlone =
+      writesSucceededForMs(record, { fromMs: silentFromMs, toMs: lost.atMs }) >= KUBELET_LEASE_RENEWAL_MS;
     const readyAgainMs = own.slice(index).find(({ ready }) => ready === 'True')?.atMs;
     const { ready, reason, atMs } = lost;
     return [{ node, ready, reason, atMs, silentFromMs, readyAgainMs, isAlone }];
@@ -66,30 +73,32 @@ export function otherNodesLost(record: ScenarioRecord): readonly LostNode[] {
 }
 
 /** Returns for how long other clients wrote successfully through the API, as kubelet must to renew its lease. */
-function servedMs(record: ScenarioRecord, { fromMs, toMs }: Span): number {
-  const clients = seriesOf(record).find(({ definition }) => definition.capability === 'api-write');
+function writesSucceededForMs(record: ScenarioRecord, { fromMs, toMs }: Span): number {
+  const clients = probeSeriesOf(record).find(({ definition }) => definition.capability === 'api-write');
   if (!clients) return 0;
   const good = clients.samples.filter(({ ok, atMs }) => ok && atMs >= fromMs && atMs < toMs);
   return good.length * clients.definition.intervalMs;
 }
 
 /** Whether a fault lasted long enough for Kubernetes to mark a node as NotReady if its kubelet had lost the API. */
-export function isSeenLongEnough(record: ScenarioRecord): boolean {
-  return injectedFaults(record).some((fault) => watchedMs(record, fault) > silenceShowsMs(record));
+export function lastedPastNodeGrace(record: ScenarioRecord): boolean {
+  return injectedFaults(record).some(
+    (fault) => stableControllerTimeMs(record, fault) > notReadyDetectionMs(record),
+  );
 }
 
 /** Returns how long Kubernetes needs to mark a silent node as NotReady, or Infinity if the grace period is unknown. */
-export function silenceShowsMs(record: ScenarioRecord): number {
-  return (graceMs(record) ?? Infinity) + NODE_MONITOR_MS;
+export function notReadyDetectionMs(record: ScenarioRecord): number {
+  return (nodeMonitorGraceMs(record) ?? Infinity) + NODE_MONITOR_PERIOD_MS;
 }
 
 /**
  * Returns for how long holdfast saw the same controller-manager renew its lease during a fault. A new leader restarts the grace period of
  * every node.
  */
-function watchedMs({ events }: ScenarioRecord, { injected, healingMs }: InjectedFault): number {
+function stableControllerTimeMs({ events }: ScenarioRecord, { injected, healingMs }: InjectedFault): number {
   const untilMs = healingMs ?? Infinity;
-  const renewals = inOrder(eventsOfType(events, 'lease')).filter(
+  const renewals = sortedByTime(eventsOfType(events, 'lease')).filter(
     ({ lease, atMs }) => lease === 'kube-controller-manager' && atMs < untilMs,
   );
   const last = renewals.at(-1);
@@ -100,6 +109,6 @@ function watchedMs({ events }: ScenarioRecord, { injected, healingMs }: Injected
   return last.atMs - Math.max(injected.toMs, since?.atMs ?? Infinity);
 }
 
-function graceMs({ run }: ScenarioRecord): number | undefined {
-  return timerOf(run.topology, 'nodeGrace')?.value;
+function nodeMonitorGraceMs({ run }: ScenarioRecord): number | undefined {
+  return clusterTimerOf(run.topology, 'nodeGrace')?.value;
 }

@@ -3,7 +3,7 @@ import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { parseRun } from '../../../test/fixtures/runs/record-of.ts';
 import { quorumLostBy } from '../causes/etcd/etcd-without-quorum.ts';
-import { failoverPremise } from '../failover/premise.ts';
+import { expectedFailoverAfter } from '../failover/premise.ts';
 import { injectedFaults } from '../scenario-view.ts';
 import { impact } from '../../model/impact.ts';
 import { recordedCluster } from './recorded-cluster.ts';
@@ -31,6 +31,8 @@ test.each([true, false])(
     expect(quorumLostBy(record, fault)).toEqual(
       isVoter ? undefined : { members: 2, lost: ['cp-1'], needed: 3 },
     );
-    expect(failoverPremise(record)).toMatchObject(isVoter ? { takers: ['cp-2'] } : { hasNoQuorum: true });
+    expect(expectedFailoverAfter(record)).toMatchObject(
+      isVoter ? { takers: ['cp-2'] } : { hasNoQuorum: true },
+    );
   },
 );

@@ -1,10 +1,10 @@
 // Builds the model's input from the record of a scenario.
 import { hostsWithRole } from '../../domain/description.ts';
-import { type DescribedSnapshot, type EtcdMember, ifRead, isBroken } from '../../domain/snapshot.ts';
+import { type SnapshotWithDesign, type EtcdMember, valueIfRead, isBroken } from '../../domain/snapshot.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { eventsOfType, type InjectedFault } from '../scenario-view.ts';
-import { planeUnder } from '../../model/impact.ts';
-import type { Quorum } from '../../model/quorum.ts';
+import { controlPlaneUnderEffects } from '../../model/impact.ts';
+import type { EtcdQuorumState } from '../../model/quorum.ts';
 
 /**
  * Returns the cluster with etcd's members as they were before the first fault. Members in the description count as healthy, because the
@@ -13,9 +13,9 @@ import type { Quorum } from '../../model/quorum.ts';
 export function recordedCluster({
   run: { topology: design },
   events,
-}: Pick<ScenarioRecord, 'run' | 'events'>): DescribedSnapshot {
+}: Pick<ScenarioRecord, 'run' | 'events'>): SnapshotWithDesign {
   const hosts = hostsWithRole(design, 'etcd').map(({ name }) => name);
-  const members = ifRead(eventsOfType(events, 'snapshot')[0]?.snapshot.etcd) ?? [];
+  const members = valueIfRead(eventsOfType(events, 'snapshot')[0]?.snapshot.etcd) ?? [];
   const own = hosts.map((host) => {
     const here = members.filter((member) => member.host === host);
     return here.find(({ health }) => health === 'healthy') ?? here[0];
@@ -29,8 +29,8 @@ export function recordedCluster({
 }
 
 /** Returns the state of etcd's quorum while the given faults are active. */
-export function recordedQuorum(record: ScenarioRecord, faults: readonly InjectedFault[]): Quorum {
-  return planeUnder(
+export function recordedQuorum(record: ScenarioRecord, faults: readonly InjectedFault[]): EtcdQuorumState {
+  return controlPlaneUnderEffects(
     recordedCluster(record),
     faults.flatMap(({ effect }) => effect ?? []),
   ).quorum;

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { decomposed, withFaultEffect } from '../../../test/fixtures/runs/failover-runs.ts';
 import { goodRun, MOMENTS, NODES } from '../../../test/fixtures/runs/good-run.ts';
-import type { JournalEvent, PodState } from '../../record/events.ts';
-import type { Decomposition } from '../result.ts';
+import type { JournalEvent, PodStateEvent } from '../../record/events.ts';
+import type { FailoverDecomposition } from '../result.ts';
 
 const [LOST, OTHER] = NODES;
 const { faultToMs } = MOMENTS;
@@ -75,7 +75,10 @@ describe('a failed node with workload', () => {
   });
 });
 
-function termNamed(terms: Decomposition['terms'], name: string): Decomposition['terms'][number] | undefined {
+function termNamed(
+  terms: FailoverDecomposition['terms'],
+  name: string,
+): FailoverDecomposition['terms'][number] | undefined {
   return terms.find((term) => term.name === name);
 }
 
@@ -103,7 +106,7 @@ function nodeLost({ notReadyS, movedS, endS }: NodeFailure): JournalEvent[] {
 
 /** Deletes each pod of the lost node and creates it on the other one. The last one is ready at `atMs`. */
 function rescheduled(events: readonly JournalEvent[], atMs: number): JournalEvent[] {
-  const pods = events.filter((event): event is PodState => event.type === 'pod' && event.node === LOST);
+  const pods = events.filter((event): event is PodStateEvent => event.type === 'pod' && event.node === LOST);
   return pods.flatMap((pod, index): JournalEvent[] => {
     const readyMs = atMs - 1000 * (pods.length - 1 - index);
     return [

@@ -1,12 +1,18 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { chain, exactly, notSeen, span, type Term } from './decomposition-term.ts';
-import type { Moment } from '../result.ts';
+import {
+  measureFailoverSteps,
+  exactMoment,
+  unobservedStep,
+  durationBetween,
+  type FailoverStep,
+} from './decomposition-term.ts';
+import type { TimeBounds } from '../result.ts';
 
 const injection = { fromMs: 1000, toMs: 1040 };
 
-function term(name: string, fromMs: number, toMs: number | undefined, allowedMs?: number): Term {
-  const moment: Moment = toMs === undefined ? { fromMs } : { fromMs, toMs };
+function term(name: string, fromMs: number, toMs: number | undefined, allowedMs?: number): FailoverStep {
+  const moment: TimeBounds = toMs === undefined ? { fromMs } : { fromMs, toMs };
   return { name, moment, detail: '', allowedMs };
 }
 
@@ -21,7 +27,7 @@ describe('the span between two moments', () => {
   test('contains the true duration, for any true times within their bounds', () => {
     fc.assert(
       fc.property(anyMoment, anyMoment, (one, other) => {
-        const { lowerMs, upperMs = NaN } = span(one.moment, other.moment);
+        const { lowerMs, upperMs = NaN } = durationBetween(one.moment, other.moment);
         const truthMs = Math.max(0, other.truthMs - one.truthMs);
         expect(lowerMs).toBeLessThanOrEqual(truthMs);
         expect(upperMs).toBeGreaterThanOrEqual(truthMs);
@@ -30,14 +36,17 @@ describe('the span between two moments', () => {
   });
 
   test('has no upper bound if the second never happened, and lower bound 0 if the first did not', () => {
-    expect(span(exactly(100), { fromMs: 900 })).toEqual({ lowerMs: 800 });
-    expect(span({ fromMs: 100 }, exactly(900))).toEqual({ lowerMs: 0, upperMs: 800 });
+    expect(durationBetween(exactMoment(100), { fromMs: 900 })).toEqual({ lowerMs: 800 });
+    expect(durationBetween({ fromMs: 100 }, exactMoment(900))).toEqual({ lowerMs: 0, upperMs: 800 });
   });
 });
 
 describe('a chain of terms', () => {
   test('measures each term from the previous one and from the fault', () => {
-    const { terms, overrun } = chain([term('a', 1200, 1210), term('b', 1300, 1350)], injection);
+    const { terms, overrun } = measureFailoverSteps(
+      [term('a', 1200, 1210), term('b', 1300, 1350)],
+      injection,
+    );
     expect(terms).toMatchObject([
       { name: 'a', sinceFault: { lowerMs: 160, upperMs: 210 }, overran: false },
       { name: 'b', sincePrevious: { lowerMs: 90, upperMs: 150 }, sinceFault: { lowerMs: 260, upperMs: 350 } },
@@ -47,7 +56,7 @@ describe('a chain of terms', () => {
   });
 
   test('has an overrun only if a lower bound exceeds the limit, and names the worst', () => {
-    const { terms, overrun } = chain(
+    const { terms, overrun } = measureFailoverSteps(
       [
         term('straddles', 1290, 1500, 300),
         term('much', 2900, 2910, 300),
@@ -61,17 +70,23 @@ describe('a chain of terms', () => {
   });
 
   test('adds the limit of an unobserved term to the next one', () => {
-    const terms = [term('a', 1100, 1100, 200), notSeen('b', 'no capture', 300), term('c', 1550, 1550, 200)];
-    expect(chain(terms, injection).terms.at(-1)).toMatchObject({
+    const terms = [
+      term('a', 1100, 1100, 200),
+      unobservedStep('b', 'no capture', 300),
+      term('c', 1550, 1550, 200),
+    ];
+    expect(measureFailoverSteps(terms, injection).terms.at(-1)).toMatchObject({
       sincePrevious: { lowerMs: 450, upperMs: 450 },
       allowedMs: 500,
       overran: false,
     });
-    expect(chain(terms.with(1, notSeen('b', 'no capture')), injection).overrun).toBe('c');
+    expect(measureFailoverSteps(terms.with(1, unobservedStep('b', 'no capture')), injection).overrun).toBe(
+      'c',
+    );
   });
 
   test('does not judge terms after one that never happened', () => {
-    const { terms, overrun } = chain(
+    const { terms, overrun } = measureFailoverSteps(
       [term('a', 1100, 1100, 200), term('never', 9000, undefined, 200), term('waits', 9900, undefined, 200)],
       injection,
     );
@@ -81,16 +96,24 @@ describe('a chain of terms', () => {
   });
 
   test('judges a term with a due time independently of the previous term', () => {
-    const due = (atMs: number): Term => ({ ...term('due', atMs, atMs), dueMs: 5000 });
+    const due = (atMs: number): FailoverStep => ({ ...term('due', atMs, atMs), dueMs: 5000 });
     const late = term('late', 4000, 4000, 200);
-    expect(chain([late, due(4900)], injection).terms[1]).toMatchObject({ allowedMs: 1000, overran: false });
-    expect(chain([late, due(5100)], injection).terms[1]).toMatchObject({ allowedMs: 1000, overran: true });
+    expect(measureFailoverSteps([late, due(4900)], injection).terms[1]).toMatchObject({
+      allowedMs: 1000,
+      overran: false,
+    });
+    expect(measureFailoverSteps([late, due(5100)], injection).terms[1]).toMatchObject({
+      allowedMs: 1000,
+      overran: true,
+    });
   });
 
   test('limits how long before the fault the first term may happen', () => {
-    const lead = (atMs: number): Term => ({ ...term('lead', atMs, atMs), leadMs: 500 });
-    expect(chain([lead(600)], injection)).toMatchObject({ terms: [{ allowedMs: 500, overran: false }] });
-    expect(chain([lead(400)], injection).overrun).toBe('lead');
+    const lead = (atMs: number): FailoverStep => ({ ...term('lead', atMs, atMs), leadMs: 500 });
+    expect(measureFailoverSteps([lead(600)], injection)).toMatchObject({
+      terms: [{ allowedMs: 500, overran: false }],
+    });
+    expect(measureFailoverSteps([lead(400)], injection).overrun).toBe('lead');
   });
 
   test('has an overrun exactly if a lower bound exceeds the limit, for any terms', () => {
@@ -101,7 +124,7 @@ describe('a chain of terms', () => {
       );
     fc.assert(
       fc.property(fc.array(anyTerm, { maxLength: 8 }), (terms) => {
-        const decomposed = chain(terms, injection);
+        const decomposed = measureFailoverSteps(terms, injection);
         expect(decomposed.terms).toHaveLength(terms.length);
         for (const { overran, allowedMs, sincePrevious, sinceFault } of decomposed.terms) {
           const lowerMs = (sincePrevious ?? sinceFault)?.lowerMs ?? NaN;

@@ -1,93 +1,113 @@
 // Computes the failover steps of the VIP, from the holder's last advert to the update of the observer's ARP entry.
 import { effectivePriority, TAKEOVER_ALLOWANCE_MS } from '../../domain/vrrp.ts';
 import type { VrrpAdvert } from '../../record/events.ts';
-import type { Stamp } from '../../util/clock.ts';
+import type { RunTimestamp } from '../../util/clock.ts';
 import { boundsText, timeText } from '../../util/text.ts';
-import { type Departure, latestTimerMs, firstInLine } from '../../model/departure.ts';
-import type { Moment } from '../result.ts';
-import { eventsOfType, mastersOf } from '../scenario-view.ts';
-import { inOrder } from '../timelines/series.ts';
-import { vipTimeline } from '../timelines/vip-timeline.ts';
-import { exactly, notSeen, seenAt, span, stampedBy, type Term, widened } from './decomposition-term.ts';
-import { captureUntil, type FailureView } from './decomposition-view.ts';
+import { type VrrpFailover, maxTakeoverTimerMs, firstHostsToTakeOver } from '../../model/vrrp-failover.ts';
+import type { TimeBounds } from '../result.ts';
+import { eventsOfType, controlPlaneNodesOf } from '../scenario-view.ts';
+import { sortedByTime } from '../timelines/series.ts';
+import { buildVipTimeline } from '../timelines/vip-timeline.ts';
+import {
+  exactMoment,
+  unobservedStep,
+  observedStep,
+  durationBetween,
+  sourceClockOf,
+  type FailoverStep,
+  widenByUncertainty,
+} from './decomposition-term.ts';
+import { packetCaptureEnd, type FailoverContext } from './decomposition-view.ts';
 
 /** Linux does not replace an ARP entry that is younger than this (arp(7), locktime). */
 const ARP_LOCK_MS = 1_000;
 
 /** Hosts and the packet capture take their timestamps differently, so differences below this are ignored. */
-const STAMPS_DIFFER_MS = 20;
+const TIMESTAMP_TOLERANCE_MS = 20;
 
 /** Empty if the fault does not move the VIP. */
-export function vipTerms(view: FailureView): Term[] {
+export function vipFailoverSteps(view: FailoverContext): FailoverStep[] {
   const { departure } = view;
   if (!departure) return [];
-  const taker = takerIn(view, departure);
-  const word = lastAdvert(view, departure, firstSign(view, taker));
-  const lastAdvertMoment = word.moment
-    ? widened(word.moment, word.stamped?.uncertaintyMs)
+  const taker = findVipSuccessor(view, departure);
+  const advertStep = lastAdvertStep(view, departure, firstActivityAsMaster(view, taker));
+  const lastAdvertMoment = advertStep.moment
+    ? widenByUncertainty(advertStep.moment, advertStep.stamped?.uncertaintyMs)
     : estimatedLastAdvert(view, departure);
-  const timer = timerTerm(view, departure, taker, lastAdvertMoment);
+  const timer = vrrpTimerStep(view, departure, taker, lastAdvertMoment);
   const dueMs =
-    (lastAdvertMoment.toMs ?? lastAdvertMoment.fromMs) + latestTimerMs(departure) + TAKEOVER_ALLOWANCE_MS;
+    (lastAdvertMoment.toMs ?? lastAdvertMoment.fromMs) +
+    maxTakeoverTimerMs(departure) +
+    TAKEOVER_ALLOWANCE_MS;
   return [
-    word,
+    advertStep,
     timer,
-    addressTerm(view, departure, taker, dueMs),
-    gratuitousArpTerm(view, taker),
-    arpEntryTerm(view, taker),
+    addressAddedStep(view, departure, taker, dueMs),
+    gratuitousArpStep(view, taker),
+    arpEntryStep(view, taker),
   ];
 }
 
 /** Returns the host that took over the VIP, or the expected successor if no host did. */
-function takerIn({ record, injection, untilMs }: FailureView, { holder, taker }: Departure): string {
-  const masters = mastersOf(record);
-  const taken = inOrder(eventsOfType(record.events, 'vip.address')).find(
+function findVipSuccessor(
+  { record, injection, untilMs }: FailoverContext,
+  { holder, taker }: VrrpFailover,
+): string {
+  const masters = controlPlaneNodesOf(record);
+  const taken = sortedByTime(eventsOfType(record.events, 'vip.address')).find(
     ({ host, present, atMs }) =>
       present && host !== holder && masters.includes(host) && atMs >= injection.fromMs && atMs <= untilMs,
   );
   return taken?.host ?? taker.host;
 }
 
-function advertsOf({ record }: FailureView, host: string): VrrpAdvert[] {
-  return inOrder(eventsOfType(record.events, 'vrrp.advert')).filter((advert) => advert.host === host);
+function advertsOf({ record }: FailoverContext, host: string): VrrpAdvert[] {
+  return sortedByTime(eventsOfType(record.events, 'vrrp.advert')).filter((advert) => advert.host === host);
 }
 
 /**
  * Returns the step of the old holder's last advert: the advert that last restarted the successor's timer, or the priority-0 advert that
  * shortened that timer.
  */
-function lastAdvert(view: FailureView, departure: Departure, takeover: Stamp | undefined): Term {
+function lastAdvertStep(
+  view: FailoverContext,
+  departure: VrrpFailover,
+  takeover: RunTimestamp | undefined,
+): FailoverStep {
   const { kind, holder, taker, announced, noticeMs } = departure;
   const name = announced ? `priority-0 advert of ${holder} seen` : `last advert of ${holder} seen`;
   const { injection } = view;
-  const capture = captureUntil(view);
-  if (typeof capture !== 'number') return notSeen(name, capture.missing);
+  const capture = packetCaptureEnd(view);
+  if (typeof capture !== 'number') return unobservedStep(name, capture.missing);
   const adverts = advertsOf(view, holder).filter(({ atMs }) => atMs <= capture);
   if (announced) {
     const finalAdvert = adverts.find(
       ({ priority, atMs, uncertaintyMs = 0 }) => priority === 0 && atMs + uncertaintyMs >= injection.fromMs,
     );
-    if (!finalAdvert) return notSeen(name, 'no advert with priority 0 was captured');
+    if (!finalAdvert) return unobservedStep(name, 'no advert with priority 0 was captured');
     const offMs = finalAdvert.uncertaintyMs ?? 0;
-    const sinceMs = span(injection, widened(exactly(finalAdvert.atMs), offMs)).lowerMs;
+    const sinceMs = durationBetween(
+      injection,
+      widenByUncertainty(exactMoment(finalAdvert.atMs), offMs),
+    ).lowerMs;
     const detail = `priority 0, ${boundsText(sinceMs, finalAdvert.atMs + offMs - injection.fromMs)} after the fault`;
     const dueMs = injection.toMs + noticeMs + TAKEOVER_ALLOWANCE_MS;
-    return seenAt(name, finalAdvert, view.observer, { detail, dueMs });
+    return observedStep(name, finalAdvert, view.observer, { detail, dueMs });
   }
   const isFull = ({ priority }: VrrpAdvert): boolean => priority >= effectivePriority(taker);
   const before = (limitMs: number): VrrpAdvert | undefined =>
     adverts.findLast((advert) => isFull(advert) && advert.atMs <= limitMs);
   // A holder that recovers during the fault advertises again after the takeover.
   const last = before(kind === 'priority-drop' ? (takeover?.atMs ?? capture) : injection.toMs);
-  if (!last) return notSeen(name, `no earlier advert of ${holder} was captured`);
+  if (!last) return unobservedStep(name, `no earlier advert of ${holder} was captured`);
   // An isolated holder keeps advertising; adverts sent during the injection may or may not have arrived.
   const first = kind === 'isolated' ? (before(injection.fromMs) ?? last) : last;
   const intervalMs = 1000 * last.advertIntervalS;
   return {
     name,
     moment: { fromMs: first.atMs, toMs: last.atMs },
-    stamped: stampedBy(view.observer, last),
-    detail: `priority ${last.priority}, ${relative(last.atMs, injection)}`,
+    stamped: sourceClockOf(view.observer, last),
+    detail: `priority ${last.priority}, ${describeTimeFromFault(last.atMs, injection)}`,
     // A healthy holder advertises every advert_int, so a longer silence means that it failed before the fault. A holder whose health check
     // fails must lower its priority in time.
     ...(kind === 'priority-drop'
@@ -96,7 +116,7 @@ function lastAdvert(view: FailureView, departure: Departure, takeover: Stamp | u
   };
 }
 
-function relative(atMs: number, injection: FailureView['injection']): string {
+function describeTimeFromFault(atMs: number, injection: FailoverContext['injection']): string {
   if (atMs <= injection.fromMs)
     return `${boundsText(injection.fromMs - atMs, injection.toMs - atMs)} before the fault`;
   if (atMs <= injection.toMs) return 'while the fault was injected';
@@ -105,9 +125,9 @@ function relative(atMs: number, injection: FailureView['injection']): string {
 
 /** Estimates when the last advert was sent, if it was not captured. */
 function estimatedLastAdvert(
-  { injection }: FailureView,
-  { announced, noticeMs, intervalMs }: Departure,
-): Moment {
+  { injection }: FailoverContext,
+  { announced, noticeMs, intervalMs }: VrrpFailover,
+): TimeBounds {
   const phaseMs = announced ? 0 : intervalMs;
   return { fromMs: injection.fromMs - phaseMs, toMs: injection.toMs + noticeMs };
 }
@@ -116,34 +136,43 @@ function estimatedLastAdvert(
  * Returns the step in which the successor's VRRP timer expires. The timer cannot be observed, so its expiry is computed from the last
  * advert, and capped at the successor's first activity. A late timer shows in the next step.
  */
-function timerTerm(view: FailureView, departure: Departure, taker: string, lastAdvertMoment: Moment): Term {
+function vrrpTimerStep(
+  view: FailoverContext,
+  departure: VrrpFailover,
+  taker: string,
+  lastAdvertMoment: TimeBounds,
+): FailoverStep {
   const { announced, timerMs } = departure;
   const name = `${announced ? 'skew' : 'master-down'} timer of ${taker} expired`;
-  const sign = firstSign(view, taker);
-  const latestMs = latestTimerMs(departure);
-  if (!sign) return notSeen(name, `no activity of ${taker} after the fault`, latestMs);
-  if (!firstInLine(departure).includes(taker)) {
-    return notSeen(name, `by priority ${firstInLine(departure).join(' or ')} should take over`, latestMs);
+  const firstActivity = firstActivityAsMaster(view, taker);
+  const latestMs = maxTakeoverTimerMs(departure);
+  if (!firstActivity) return unobservedStep(name, `no activity of ${taker} after the fault`, latestMs);
+  if (!firstHostsToTakeOver(departure).includes(taker)) {
+    return unobservedStep(
+      name,
+      `by priority ${firstHostsToTakeOver(departure).join(' or ')} should take over`,
+      latestMs,
+    );
   }
   const fromMs = lastAdvertMoment.fromMs + timerMs;
   const toMs = (lastAdvertMoment.toMs ?? lastAdvertMoment.fromMs) + timerMs;
-  const signed = widened(exactly(sign.atMs), sign.uncertaintyMs);
-  const signMs = signed.toMs ?? sign.atMs;
-  if (signMs < fromMs - STAMPS_DIFFER_MS) {
-    const detail = `expired ${timeText(fromMs - signMs)} earlier than the configured ${timeText(timerMs)}`;
-    return { name, moment: signed, detail, allowedMs: timerMs };
+  const activityMoment = widenByUncertainty(exactMoment(firstActivity.atMs), firstActivity.uncertaintyMs);
+  const activityMs = activityMoment.toMs ?? firstActivity.atMs;
+  if (activityMs < fromMs - TIMESTAMP_TOLERANCE_MS) {
+    const detail = `expired ${timeText(fromMs - activityMs)} earlier than the configured ${timeText(timerMs)}`;
+    return { name, moment: activityMoment, detail, allowedMs: timerMs };
   }
   const detail = `computed: ${timeText(timerMs)} after the ${announced ? 'priority-0 advert' : 'last advert'}`;
   return {
     name,
-    moment: { fromMs: Math.min(fromMs, signMs), toMs: Math.min(toMs, signMs) },
+    moment: { fromMs: Math.min(fromMs, activityMs), toMs: Math.min(toMs, activityMs) },
     detail,
     allowedMs: timerMs,
   };
 }
 
 /** Returns the successor's first activity as VRRP master: an advert, the added address or a gratuitous ARP. */
-function firstSign(view: FailureView, taker: string): Stamp | undefined {
+function firstActivityAsMaster(view: FailoverContext, taker: string): RunTimestamp | undefined {
   const { record, injection, untilMs } = view;
   const isAfter = ({ atMs }: { readonly atMs: number }): boolean =>
     atMs > injection.fromMs && atMs <= untilMs;
@@ -152,17 +181,24 @@ function firstSign(view: FailureView, taker: string): Stamp | undefined {
     ...eventsOfType(record.events, 'vip.address').filter(({ host, present }) => host === taker && present),
     ...eventsOfType(record.events, 'arp.gratuitous').filter(({ host }) => host === taker),
   ].filter(isAfter);
-  return inOrder(signs)[0];
+  return sortedByTime(signs)[0];
 }
 
-function addressTerm(view: FailureView, departure: Departure, taker: string, dueMs: number): Term {
+function addressAddedStep(
+  view: FailoverContext,
+  departure: VrrpFailover,
+  taker: string,
+  dueMs: number,
+): FailoverStep {
   const name = `address added on ${taker}`;
   const { record, injection, untilMs } = view;
-  const events = inOrder(eventsOfType(record.events, 'vip.address')).filter(({ host }) => host === taker);
+  const events = sortedByTime(eventsOfType(record.events, 'vip.address')).filter(
+    ({ host }) => host === taker,
+  );
   const added = events.find(({ present, atMs }) => present && atMs >= injection.fromMs && atMs <= untilMs);
   if (added?.source === 'event') {
     const rank = taker === departure.taker.host ? '' : `, although ${departure.taker.host} should take over`;
-    return seenAt(name, added, taker, { detail: `the kernel told${rank}`, dueMs });
+    return observedStep(name, added, taker, { detail: `the kernel told${rank}`, dueMs });
   }
   if (added) {
     const lastAbsent = events.findLast(({ present, atMs }) => !present && atMs < added.atMs);
@@ -170,47 +206,47 @@ function addressTerm(view: FailureView, departure: Departure, taker: string, due
     const toMs = added.atMs + (added.uncertaintyMs ?? 0);
     return { name, moment: { fromMs, toMs }, detail: 'found when the watch restarted', dueMs };
   }
-  const monitoredMs = monitoredWithoutMs(view, taker);
-  if (monitoredMs === undefined) return notSeen(name, `${taker} was not watched`);
+  const monitoredMs = monitoredUntilMs(view, taker);
+  if (monitoredMs === undefined) return unobservedStep(name, `${taker} was not watched`);
   return { name, moment: { fromMs: monitoredMs }, detail: 'not during the fault', dueMs };
 }
 
 /**
  * Returns until when the addresses of a host were monitored during the fault, or undefined if they were not monitored after the injection.
  */
-function monitoredWithoutMs({ record, injection, untilMs }: FailureView, host: string): number | undefined {
+function monitoredUntilMs({ record, injection, untilMs }: FailoverContext, host: string): number | undefined {
   const events = [...eventsOfType(record.events, 'vip.address'), ...eventsOfType(record.events, 'power')];
-  const { stretches } = vipTimeline(events, mastersOf(record), untilMs);
+  const { stretches } = buildVipTimeline(events, controlPlaneNodesOf(record), untilMs);
   const last = stretches.findLast(({ unmonitored }) => !unmonitored.includes(host));
   return last && last.toMs > injection.toMs ? last.toMs : undefined;
 }
 
-function gratuitousArpTerm(view: FailureView, taker: string): Term {
+function gratuitousArpStep(view: FailoverContext, taker: string): FailoverStep {
   const name = 'gratuitous ARP on the wire';
   const allowedMs = TAKEOVER_ALLOWANCE_MS;
-  const capture = captureUntil(view);
-  if (typeof capture !== 'number') return notSeen(name, capture.missing, allowedMs);
-  if (!firstSign(view, taker)) return notSeen(name, `${taker} did not take over`);
+  const capture = packetCaptureEnd(view);
+  if (typeof capture !== 'number') return unobservedStep(name, capture.missing, allowedMs);
+  if (!firstActivityAsMaster(view, taker)) return unobservedStep(name, `${taker} did not take over`);
   const { record, injection } = view;
-  const announced = inOrder(eventsOfType(record.events, 'arp.gratuitous')).find(
+  const announced = sortedByTime(eventsOfType(record.events, 'arp.gratuitous')).find(
     ({ host, atMs }) => host === taker && atMs >= injection.fromMs && atMs <= capture,
   );
   if (!announced) return { name, moment: { fromMs: capture }, detail: 'none captured', allowedMs };
-  return seenAt(name, announced, view.observer, { detail: `from ${announced.linkAddress}`, allowedMs });
+  return observedStep(name, announced, view.observer, { detail: `from ${announced.linkAddress}`, allowedMs });
 }
 
-function arpEntryTerm(view: FailureView, taker: string): Term {
+function arpEntryStep(view: FailoverContext, taker: string): FailoverStep {
   const name = `observer's ARP entry points to ${taker}`;
   const { record, injection, untilMs } = view;
-  const entries = inOrder(eventsOfType(record.events, 'arp.entry'));
-  if (entries.length === 0) return notSeen(name, 'the ARP entry was not watched', ARP_LOCK_MS);
-  if (!firstSign(view, taker)) return notSeen(name, `${taker} did not take over`);
+  const entries = sortedByTime(eventsOfType(record.events, 'arp.entry'));
+  if (entries.length === 0) return unobservedStep(name, 'the ARP entry was not watched', ARP_LOCK_MS);
+  if (!firstActivityAsMaster(view, taker)) return unobservedStep(name, `${taker} did not take over`);
   const pointing = entries.find(
     ({ host, atMs }) => host === taker && atMs >= injection.fromMs && atMs <= untilMs,
   );
   if (pointing) {
     const detail = `state ${pointing.state ?? 'unknown'}`;
-    return seenAt(name, pointing, view.observer, { detail, allowedMs: ARP_LOCK_MS });
+    return observedStep(name, pointing, view.observer, { detail, allowedMs: ARP_LOCK_MS });
   }
   const last = entries.findLast(({ atMs }) => atMs <= untilMs);
   const detail = `it pointed to ${last?.host ?? 'no host'} during the fault`;

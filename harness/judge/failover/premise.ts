@@ -1,30 +1,39 @@
 // Predicts for each fault which host loses the VIP, which hosts may take over, and the time limit that the live configuration sets.
-import { vipHosts } from '../../domain/description.ts';
-import { holderLease } from '../../domain/facts.ts';
-import type { Budget } from '../../model/schema.ts';
+import { vipCandidateHosts } from '../../domain/description.ts';
+import { vipHolderLease } from '../../domain/facts.ts';
+import type { TimeLimit } from '../../model/schema.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { balancerMs, type ControlPlane, electionWithin } from '../../model/control-plane.ts';
-import { type Departure, departureBudget, departureOf, firstInLine } from '../../model/departure.ts';
-import { planeUnder } from '../../model/impact.ts';
-import { leaseBudget, leaseTakers } from '../../model/lease-election.ts';
+import {
+  balancerDetectionMs,
+  type ControlPlaneState,
+  maxDatastoreElectionMs,
+} from '../../model/control-plane.ts';
+import {
+  type VrrpFailover,
+  vrrpFailoverLimit,
+  predictVrrpFailover,
+  firstHostsToTakeOver,
+} from '../../model/vrrp-failover.ts';
+import { controlPlaneUnderEffects } from '../../model/impact.ts';
+import { leaseTakeoverLimit, possibleLeaseSuccessors } from '../../model/lease-election.ts';
 import { recordedCluster } from '../expectations/recorded-cluster.ts';
 import { type InjectedFault, injectedFaults, vrrpInstancesAt } from '../scenario-view.ts';
-import { holdersAt } from '../timelines/vip-view.ts';
+import { vipHoldersAt } from '../timelines/vip-view.ts';
 
-export interface FailoverPremise {
+export interface ExpectedFailover {
   readonly fault: InjectedFault;
   /** The host that loses the VIP. */
   readonly holder: string;
   /** The hosts that may take over the VIP. With keepalived, these are only the hosts with the highest priority. */
   readonly takers: readonly string[];
-  readonly budget: Budget;
+  readonly budget: TimeLimit;
   /** The longest expected API outage, including the time that an HAProxy behind the VIP needs to notice the fault. */
   readonly apiMs: number;
   /** How the VIP leaves its holder. Set only with keepalived. */
-  readonly departure?: Departure;
+  readonly departure?: VrrpFailover;
 }
 
-export interface NoFailover {
+export interface NoFailoverReason {
   readonly missing: string;
   /** Set if the design predicts that the fault does not move the VIP. If not set, the record is incomplete. */
   readonly isByDesign?: true;
@@ -37,36 +46,36 @@ export interface NoFailover {
  * Returns the expected failovers of a scenario, or the reason why there are none. A fault that is injected while an earlier fault is active
  * belongs to the earlier fault's failover.
  */
-export function failoversOf(record: ScenarioRecord): readonly FailoverPremise[] | NoFailover {
+export function expectedFailovers(record: ScenarioRecord): readonly ExpectedFailover[] | NoFailoverReason {
   const faults = injectedFaults(record);
   const healedMs = ({ healed }: InjectedFault): number => healed?.atMs ?? Infinity;
   const separate = faults.filter(({ injected }, index) =>
     faults.slice(0, index).every((earlier) => healedMs(earlier) <= injected.fromMs),
   );
-  const found = separate.map((fault) => failoverPremise(record, fault));
-  const failovers = found.filter((one): one is FailoverPremise => !('missing' in one));
-  const reasons = found.filter((one): one is NoFailover => 'missing' in one);
+  const found = separate.map((fault) => expectedFailoverAfter(record, fault));
+  const failovers = found.filter((one): one is ExpectedFailover => !('missing' in one));
+  const reasons = found.filter((one): one is NoFailoverReason => 'missing' in one);
   const unknown = reasons.find(({ isByDesign }) => !isByDesign);
   if (unknown) return unknown;
   return failovers.length > 0 ? failovers : (reasons[0] ?? NOTHING_INJECTED);
 }
 
-const NOTHING_INJECTED: NoFailover = { missing: 'No fault was injected.' };
+const NOTHING_INJECTED: NoFailoverReason = { missing: 'No fault was injected.' };
 
 /**
  * Returns the failover that a fault should cause, or the reason why there is none.
  * @param fault defaults to the first injected fault
  */
-export function failoverPremise(
+export function expectedFailoverAfter(
   record: ScenarioRecord,
   fault = injectedFaults(record)[0],
-): FailoverPremise | NoFailover {
+): ExpectedFailover | NoFailoverReason {
   if (!fault) return NOTHING_INJECTED;
   const { effect, prepared, injected } = fault;
   const { kind, target } = prepared;
   if (!effect) return { missing: `The effect of the fault ${kind} is unknown.` };
 
-  const holders = holdersAt(record, fault.beganMs);
+  const holders = vipHoldersAt(record, fault.beganMs);
   const [holder] = holders;
   if (holder === undefined || holders.length > 1) {
     const held = holder === undefined ? 'No host is known to have held' : `${holders.join(' and ')} held`;
@@ -75,10 +84,11 @@ export function failoverPremise(
   const instances = vrrpInstancesAt(record, injected.fromMs);
   if (!instances) return { missing: 'The keepalived configuration was not read before the fault.' };
 
-  const plane = planeUnder({ ...recordedCluster(record), vrrp: instances, holder }, [effect]);
-  const move = moveOf(plane, holder);
-  if (move) return { fault, holder, ...move, apiMs: Math.max(move.budget.totalMs, balancerMs(plane)) };
-  const hasSettings = !holderLease(plane.topology) && vipHosts(plane.topology).length > 1;
+  const plane = controlPlaneUnderEffects({ ...recordedCluster(record), vrrp: instances, holder }, [effect]);
+  const move = predictVipMove(plane, holder);
+  if (move)
+    return { fault, holder, ...move, apiMs: Math.max(move.budget.totalMs, balancerDetectionMs(plane)) };
+  const hasSettings = !vipHolderLease(plane.topology) && vipCandidateHosts(plane.topology).length > 1;
   const settings = hasSettings ? 'With this keepalived configuration, ' : '';
   return {
     missing: `${settings}${kind} on ${target} does not move the VIP from ${holder} to another host.`,
@@ -88,15 +98,19 @@ export function failoverPremise(
   };
 }
 
-function moveOf(
-  plane: ControlPlane,
+function predictVipMove(
+  plane: ControlPlaneState,
   holder: string,
-): Pick<FailoverPremise, 'takers' | 'budget' | 'departure'> | undefined {
-  const lease = holderLease(plane.topology);
+): Pick<ExpectedFailover, 'takers' | 'budget' | 'departure'> | undefined {
+  const lease = vipHolderLease(plane.topology);
   if (lease) {
-    const takers = leaseTakers(plane.vip, holder);
-    return takers.length === 0 ? undefined : { takers, budget: leaseBudget(lease, electionWithin(plane)) };
+    const takers = possibleLeaseSuccessors(plane.vip, holder);
+    return takers.length === 0
+      ? undefined
+      : { takers, budget: leaseTakeoverLimit(lease, maxDatastoreElectionMs(plane)) };
   }
-  const departure = departureOf(plane);
-  return departure && { takers: firstInLine(departure), budget: departureBudget(departure), departure };
+  const departure = predictVrrpFailover(plane);
+  return (
+    departure && { takers: firstHostsToTakeOver(departure), budget: vrrpFailoverLimit(departure), departure }
+  );
 }

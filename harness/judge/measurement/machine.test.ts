@@ -5,8 +5,8 @@ import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
 import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent, MachineLoad } from '../../record/events.ts';
 import type { CheckResult } from '../result.ts';
-import { scenarioResult } from '../results/judge.ts';
-import { starvedTimes } from './machine.ts';
+import { judgeScenario } from '../results/judge.ts';
+import { overloadPeriods } from './machine.ts';
 
 /** Changes the machine's load in all windows that end within the given time. */
 function withLoad(
@@ -24,12 +24,12 @@ function withLoad(
 const BUSY = { busyCores: 1.98, labCores: 0.9 };
 
 function judged(events: readonly JournalEvent[], check: string): CheckResult | undefined {
-  return scenarioResult(recordOf(events)).checks.find(({ name }) => name === check);
+  return judgeScenario(recordOf(events)).checks.find(({ name }) => name === check);
 }
 
 describe('a machine is starved', () => {
   const starved = (load: Partial<MachineLoad>): number =>
-    starvedTimes(recordOf(withLoad(goodRun(), load, [0, Infinity]))).length;
+    overloadPeriods(recordOf(withLoad(goodRun(), load, [0, Infinity]))).length;
 
   test('when all cores are busy and other work uses a fifth of them', () => {
     expect(starved(BUSY)).toBeGreaterThan(5);
@@ -93,6 +93,6 @@ describe('an exceeded time limit', () => {
 });
 
 test('a starved machine does not change a pass', () => {
-  const result = scenarioResult(recordOf(withLoad(goodRun(), BUSY, [0, Infinity])));
+  const result = judgeScenario(recordOf(withLoad(goodRun(), BUSY, [0, Infinity])));
   expect(result.verdict).toBe('pass');
 });

@@ -1,26 +1,26 @@
 // Lists the samplers of a scenario, each with its series and noise reports. One sampler runs on the observer, and others run on nodes.
 import type { FaultEffect, ProberNoise, ProbesStopped, ScenarioRecord } from '../../record/events.ts';
-import { damageBy } from '../../model/damage.ts';
+import { damageFromFaults } from '../../model/damage.ts';
 import {
   eventsOfType,
   injectedFaults,
   recordEndMs,
-  type Series,
-  seriesOf,
-  unmeasuredTimesOf,
+  type ProbeSeries,
+  probeSeriesOf,
+  unmeasuredPeriodsOf,
 } from '../scenario-view.ts';
-import { overlap, type Span } from '../timelines/span.ts';
+import { spansOverlap, type Span } from '../timelines/span.ts';
 
 /** The time allowed after a healing for the host to boot and the sampler's pod to start. */
-const RETURN_MS = 60_000;
+const SAMPLER_RESTART_MS = 60_000;
 
 /** The time allowed for each series to succeed again after a period in which nothing could be measured. */
-const BACK_MS = 5_000;
+const SERIES_RESUME_MS = 5_000;
 
-export interface Sampler {
+export interface RecordedSampler {
   /** The host on which the sampler ran. Undefined for the observer. */
   readonly from: string | undefined;
-  readonly series: readonly Series[];
+  readonly series: readonly ProbeSeries[];
   readonly startedMs: number;
   /** Undefined if the record ends while the sampler was still running. */
   readonly stopped: ProbesStopped | undefined;
@@ -34,18 +34,23 @@ export interface Sampler {
   readonly absences: readonly Span[];
 }
 
-export function samplersOf(record: ScenarioRecord): Sampler[] {
-  const series = seriesOf(record);
+export function samplersOf(record: ScenarioRecord): RecordedSampler[] {
+  const series = probeSeriesOf(record);
   const stops = eventsOfType(record.events, 'probes.stopped');
   const lastMs = Math.max(record.started.atMs, ...stops.map(({ atMs }) => atMs));
-  const away = unmeasuredTimesOf(record).map(({ fromMs, toMs }) => ({ fromMs, toMs: toMs + BACK_MS }));
+  const away = unmeasuredPeriodsOf(record).map(({ fromMs, toMs }) => ({
+    fromMs,
+    toMs: toMs + SERIES_RESUME_MS,
+  }));
   const places = [...new Set(series.map(({ definition }) => definition.from))];
   return places.map((from) => {
     const stopped = stops.findLast((event) => event.from === from);
     const noise = eventsOfType(record.events, 'noise').filter((event) => event.from === from);
-    const absences = from === undefined ? away : absencesOf(record, from);
+    const absences = from === undefined ? away : samplerDowntimes(record, from);
     const excused = [...away, ...absences];
-    const undisturbed = noise.filter((event) => !excused.some((span) => overlap(span, windowOf(event))));
+    const undisturbed = noise.filter(
+      (event) => !excused.some((span) => spansOverlap(span, noiseReportSpan(event))),
+    );
     const starts = eventsOfType(record.events, 'probes.started').filter(({ probes }) =>
       probes.some((definition) => definition.from === from),
     );
@@ -62,27 +67,27 @@ export function samplersOf(record: ScenarioRecord): Sampler[] {
 }
 
 /** Returns "the sampler" for the observer, or else a name such as "the sampler on 10-10-103-96.node". */
-export function samplerName({ from }: Sampler): string {
+export function samplerName({ from }: RecordedSampler): string {
   return from === undefined ? 'the sampler' : `the sampler on ${from}`;
 }
 
-function windowOf({ atMs, windowMs }: ProberNoise): Span {
+function noiseReportSpan({ atMs, windowMs }: ProberNoise): Span {
   return { fromMs: atMs - windowMs, toMs: atMs };
 }
 
-function absencesOf(record: ScenarioRecord, host: string): Span[] {
-  if (record.started.changedByOthers) return restartsOf(record, host);
+function samplerDowntimes(record: ScenarioRecord, host: string): Span[] {
+  if (record.started.changedByOthers) return samplerDowntimesInWatch(record, host);
   return injectedFaults(record)
     .filter(({ effect }) => mayStopPrograms(effect, host))
     .map(({ injected, healed }) => ({
       fromMs: injected.fromMs,
-      toMs: (healed?.atMs ?? recordEndMs(record)) + RETURN_MS,
+      toMs: (healed?.atMs ?? recordEndMs(record)) + SAMPLER_RESTART_MS,
     }));
 }
 
 /** A sampler on a node runs in a pod, which needs the runtime, CPU time and memory of its host. */
 function mayStopPrograms(effect: FaultEffect | undefined, host: string): boolean {
-  const damage = damageBy({ effect });
+  const damage = damageFromFaults({ effect });
   return (
     !damage.runsProcess(host, 'containerd') ||
     damage.impairment(host) !== undefined ||
@@ -91,7 +96,7 @@ function mayStopPrograms(effect: FaultEffect | undefined, host: string): boolean
 }
 
 /** Returns the periods in which the sampler on a node was down. During `holdfast watch`, the user may restart or remove nodes. */
-function restartsOf(record: ScenarioRecord, host: string): Span[] {
+function samplerDowntimesInWatch(record: ScenarioRecord, host: string): Span[] {
   const starts = eventsOfType(record.events, 'probes.started').filter(
     ({ probes }) => probes[0]?.from === host,
   );
@@ -99,11 +104,11 @@ function restartsOf(record: ScenarioRecord, host: string): Span[] {
     .filter(({ from, ordered }) => from === host && !ordered)
     .map(({ atMs: fromMs }) => {
       const next = starts.find(({ atMs }) => atMs > fromMs);
-      return { fromMs, toMs: (next?.atMs ?? recordEndMs(record)) + RETURN_MS };
+      return { fromMs, toMs: (next?.atMs ?? recordEndMs(record)) + SAMPLER_RESTART_MS };
     });
 }
 
 /** Whether a gap in the samples that ended at `endMs` falls into a period in which the sampler could not run. */
-export function isExcused({ absences }: Sampler, endMs: number): boolean {
+export function isGapExplained({ absences }: RecordedSampler, endMs: number): boolean {
   return absences.some(({ fromMs, toMs }) => fromMs <= endMs && endMs <= toMs);
 }

@@ -1,14 +1,14 @@
 // The part of result.json about the quality of the measurement.
 import { z } from 'zod';
-import { durationMs } from '../../util/schema.ts';
+import { durationMsSchema } from '../../util/schema.ts';
 
 export const noiseSummarySchema = z
   .object({
-    latenessMsP99: durationMs
+    latenessMsP99: durationMsSchema
       .optional()
       .describe('99th percentile of how late samples were sent, in the worst time window'),
-    latenessMsMax: durationMs.optional().describe('longest delay with which a sample was sent'),
-    eventLoopStallMsMax: durationMs
+    latenessMsMax: durationMsSchema.optional().describe('longest delay with which a sample was sent'),
+    eventLoopStallMsMax: durationMsSchema
       .optional()
       .describe('longest stall of the event loop of a measuring process'),
     lostSamples: z.int().nonnegative(),

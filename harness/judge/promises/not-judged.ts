@@ -1,18 +1,18 @@
 // Lists what the verdict of a scenario does not cover.
-import type { Capability, ScenarioRecord } from '../../record/events.ts';
+import type { ProbedCapability, ScenarioRecord } from '../../record/events.ts';
 import { timeText } from '../../util/text.ts';
 import { compareScheduling } from '../expectations/comparison-of-states.ts';
 import { faultSpans } from '../expectations/fault-spans.ts';
-import { otherNodes, silenceShowsMs } from '../expectations/other-nodes.ts';
-import { capabilityOf } from '../../model/prediction.ts';
-import { isAbout, parseLimit } from '../limits.ts';
+import { unaffectedNodes, notReadyDetectionMs } from '../expectations/other-nodes.ts';
+import { capabilityMeasuredBy } from '../../model/prediction.ts';
+import { limitAppliesTo, parseLimit } from '../limits.ts';
 import type { CheckResult } from '../result.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import { type JudgedPromise, judgedPromises } from './judged.ts';
-import type { NotJudged } from './schema.ts';
+import type { UnjudgedSubject } from './schema.ts';
 
 /** Display names of the capabilities that clients use. The other series only help to explain outages. */
-const NOT_JUDGED_SUBJECTS: Readonly<Partial<Record<Capability, string>>> = {
+const CLIENT_CAPABILITY_LABELS: Readonly<Partial<Record<ProbedCapability, string>>> = {
   api: 'API',
   'api-read': 'API reads',
   'api-write': 'API writes',
@@ -24,22 +24,25 @@ const NOT_JUDGED_SUBJECTS: Readonly<Partial<Record<Capability, string>>> = {
   dns: 'DNS',
 };
 
-const PARTS_OF_API: readonly (Capability | undefined)[] = ['api-read', 'api-write', 'api-watch'];
+const PARTS_OF_API: readonly (ProbedCapability | undefined)[] = ['api-read', 'api-write', 'api-watch'];
 
 /** Returns what the verdict does not cover, with one entry for each subject. */
-export function notJudgedIn(record: ScenarioRecord, checks: readonly CheckResult[]): readonly NotJudged[] {
+export function listUnjudgedSubjects(
+  record: ScenarioRecord,
+  checks: readonly CheckResult[],
+): readonly UnjudgedSubject[] {
   const limited = (record.started.limits ?? []).map((text) => parseLimit(text).subject);
   const promises = judgedPromises(record);
   const ofClients = promises
-    .filter(({ part }) => !limited.some((subject) => isAbout(subject, part.definition)))
+    .filter(({ part }) => !limited.some((subject) => limitAppliesTo(subject, part.definition)))
     .toSorted((one, other) => (other.figure?.lowerMs ?? 0) - (one.figure?.lowerMs ?? 0))
-    .flatMap(openPromise);
+    .flatMap(unjudgedPromise);
   const all = [
     ...ofClients,
-    ...leases(record, promises),
-    ...nodes(record, checks),
-    ...survivor(record),
-    ...slowAnswers(promises),
+    ...unjudgedScheduling(record, promises),
+    ...unjudgedNodes(record, checks),
+    ...unjudgedSurvivorRequests(record),
+    ...unjudgedSlowAnswers(promises),
   ];
   const hasApi = all.some(({ capability }) => capability === 'api');
   return all
@@ -51,16 +54,16 @@ export function notJudgedIn(record: ScenarioRecord, checks: readonly CheckResult
  * Reports a promise that was not judged, or had only a fallback limit. It is reported only if clients saw failures, because otherwise any
  * limit would have been met.
  */
-function openPromise({ part, promised, verdict, text }: JudgedPromise): NotJudged[] {
+function unjudgedPromise({ part, promised, verdict, text }: JudgedPromise): UnjudgedSubject[] {
   const { definition, phase, samples } = part;
   const { capability, cached, intervalMs, timeoutMs } = definition;
   const name = definition.partOf ?? definition.name;
-  const what = capability === 'own' ? name : NOT_JUDGED_SUBJECTS[capability];
+  const what = capability === 'own' ? name : CLIENT_CAPABILITY_LABELS[capability];
   const failedMs = samples.filter(({ ok }) => !ok).length * intervalMs;
   if (what === undefined || cached || promised.kind === 'loss') return [];
   const limit = `${capability === 'own' ? name : capability} outage 10s`;
   if (verdict === undefined) {
-    const open: NotJudged = {
+    const open: UnjudgedSubject = {
       what,
       ...(capability !== 'own' && { capability }),
       ...(capability === 'dns' && { check: 'dns-answered' }),
@@ -75,9 +78,11 @@ function openPromise({ part, promised, verdict, text }: JudgedPromise): NotJudge
     const isNoticed = failedMs > timeoutMs || (capability === 'scheduling' && part.open !== undefined);
     return isNoticed && !isIdle ? [open] : [];
   }
-  const atWorst = phase.predictions.find((one) => one.capability === capabilityOf(definition))?.atWorst;
-  const isGenerous = atWorst?.kind === 'unknown' && capability === 'api' && failedMs > timeoutMs;
-  return isGenerous && verdict === 'pass'
+  const atWorst = phase.predictions.find(
+    (one) => one.capability === capabilityMeasuredBy(definition),
+  )?.atWorst;
+  const hadFallbackLimit = atWorst?.kind === 'unknown' && capability === 'api' && failedMs > timeoutMs;
+  return hadFallbackLimit && verdict === 'pass'
     ? [{ what: 'speed of the failover', why: `${atWorst.because}, so it had ${timeText(atWorst.ms)}`, limit }]
     : [];
 }
@@ -86,7 +91,7 @@ function openPromise({ part, promised, verdict, text }: JudgedPromise): NotJudge
  * Reports scheduling as not judged if its leases could not be compared. Leases stand in for scheduling in records that do not measure new
  * pods.
  */
-function leases(record: ScenarioRecord, promises: readonly JudgedPromise[]): NotJudged[] {
+function unjudgedScheduling(record: ScenarioRecord, promises: readonly JudgedPromise[]): UnjudgedSubject[] {
   const spans = faultSpans(record);
   if ('unknown' in spans || promises.some(({ part }) => part.definition.capability === 'scheduling'))
     return [];
@@ -105,15 +110,15 @@ function leases(record: ScenarioRecord, promises: readonly JudgedPromise[]): Not
  * Reports the unaffected nodes as not judged if the fault was too short. This matters only after the loss of an apiserver, which can cut
  * off a node while other clients are served.
  */
-function nodes(record: ScenarioRecord, checks: readonly CheckResult[]): NotJudged[] {
+function unjudgedNodes(record: ScenarioRecord, checks: readonly CheckResult[]): UnjudgedSubject[] {
   const spans = faultSpans(record);
   if ('unknown' in spans || checks.some(({ name }) => name === 'other-nodes-ready')) return [];
   const isAtRisk = spans.some(({ predictions }) => {
     const lost = predictions.filter(({ works }) => works === false).map(({ capability }) => capability);
     return lost.some((name) => name.startsWith('apiserver ')) && !lost.includes('api-write');
   });
-  if (!isAtRisk || otherNodes(record).length === 0) return [];
-  const neededMs = silenceShowsMs(record);
+  if (!isAtRisk || unaffectedNodes(record).length === 0) return [];
+  const neededMs = notReadyDetectionMs(record);
   const needed = neededMs < Infinity ? `takes a fault of ${timeText(neededMs)}` : 'takes an unknown time';
   return [
     {
@@ -124,7 +129,7 @@ function nodes(record: ScenarioRecord, checks: readonly CheckResult[]): NotJudge
   ];
 }
 
-function survivor({ events }: ScenarioRecord): NotJudged[] {
+function unjudgedSurvivorRequests({ events }: ScenarioRecord): UnjudgedSubject[] {
   const asked = eventsOfType(events, 'survivor.asked');
   if (asked.length === 0 || asked.some(({ answers }) => answers.length > 0)) return [];
   return [
@@ -136,7 +141,7 @@ function survivor({ events }: ScenarioRecord): NotJudged[] {
   ];
 }
 
-function slowAnswers(promises: readonly JudgedPromise[]): NotJudged[] {
+function unjudgedSlowAnswers(promises: readonly JudgedPromise[]): UnjudgedSubject[] {
   const lengthsMs = promises.flatMap(({ stalls = [], part: { definition } }) =>
     stalls.map(({ lowerMs }) => lowerMs + definition.timeoutMs),
   );

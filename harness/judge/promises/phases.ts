@@ -2,24 +2,24 @@
 import type { VrrpInstance } from '../../domain/vrrp.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import {
-  effectsOf,
+  effectsOfFaults,
   faultsInOrder,
   faultSpans,
-  healedFromMs,
-  isRecovering,
-  predictorAt,
+  healingStartMs,
+  isRecoveringFromFault,
+  impactPredictorAt,
 } from '../expectations/fault-spans.ts';
-import type { Prediction } from '../../model/prediction.ts';
+import type { CapabilityPrediction } from '../../model/prediction.ts';
 import {
   eventsOfType,
   type InjectedFault,
   recordEndMs,
-  seriesOf,
+  probeSeriesOf,
   vrrpInstancesAt,
 } from '../scenario-view.ts';
 import type { Span } from '../timelines/span.ts';
 
-export interface Phase {
+export interface ScenarioPhase {
   /**
    * `baseline`: the cluster is steady, and a fault follows.
    * `fault`: starts with an injection, or with the first action of a scenario without faults.
@@ -28,7 +28,7 @@ export interface Phase {
   readonly kind: 'baseline' | 'fault' | 'return';
   readonly fromMs: number;
   readonly untilMs: number;
-  readonly endsWith: Phase['kind'] | 'record';
+  readonly endsWith: ScenarioPhase['kind'] | 'record';
   /** In a fault phase, the span in which the fault took effect. In other phases, the start of the phase. */
   readonly since: Span;
   /** The fault whose injection or healing starts this phase. */
@@ -37,36 +37,42 @@ export interface Phase {
   /** The faults that are healed, but after which the cluster has not yet been steady. */
   readonly recovering: readonly InjectedFault[];
   /** The model's predictions for the active faults. */
-  readonly predictions: readonly Prediction[];
+  readonly predictions: readonly CapabilityPrediction[];
   readonly instances: readonly VrrpInstance[];
 }
 
-type Start = Pick<Phase, 'kind' | 'fromMs' | 'fault'> & Partial<Pick<Phase, 'since' | 'predictions'>>;
+type PhaseStart = Pick<ScenarioPhase, 'kind' | 'fromMs' | 'fault'> &
+  Partial<Pick<ScenarioPhase, 'since' | 'predictions'>>;
 
 /** Returns the phases in order of time. Empty if nothing can be predicted. */
-export function phasesOf(record: ScenarioRecord): readonly Phase[] {
+export function scenarioPhases(record: ScenarioRecord): readonly ScenarioPhase[] {
   const spans = faultSpans(record);
   if ('unknown' in spans) return [];
   const faults = faultsInOrder(record);
   const instances = vrrpInstancesAt(record, faults[0]?.injected.fromMs ?? recordEndMs(record)) ?? [];
-  const injections = spans.map(({ fromMs, toMs, predictions }, index): Start => {
+  const injections = spans.map(({ fromMs, toMs, predictions }, index): PhaseStart => {
     const fault = faults[index];
     return { kind: 'fault', fromMs: fault?.beganMs ?? fromMs, since: { fromMs, toMs }, fault, predictions };
   });
   const healings = faults
-    .map((fault): Start => ({ kind: 'return', fromMs: Math.max(fault.beganMs, healedFromMs(fault)), fault }))
+    .map((fault): PhaseStart => ({
+      kind: 'return',
+      fromMs: Math.max(fault.beganMs, healingStartMs(fault)),
+      fault,
+    }))
     .filter(({ fromMs }) => fromMs < Infinity);
-  const firstsMs = seriesOf(record).flatMap(({ samples }) => samples[0]?.atMs ?? []);
-  const baselines = [Math.min(record.started.atMs, ...firstsMs), ...steadyBetween(record, faults)].map(
-    (fromMs): Start => ({ kind: 'baseline', fromMs }),
-  );
+  const firstsMs = probeSeriesOf(record).flatMap(({ samples }) => samples[0]?.atMs ?? []);
+  const baselines = [
+    Math.min(record.started.atMs, ...firstsMs),
+    ...steadyTimesBetweenFaults(record, faults),
+  ].map((fromMs): PhaseStart => ({ kind: 'baseline', fromMs }));
   const starts = [...baselines, ...injections, ...healings].toSorted(
     (one, other) => one.fromMs - other.fromMs,
   );
   return starts.map((start, index) => {
     const { fromMs } = start;
     const next = starts[index + 1];
-    const begun = (kind: Phase['kind']): readonly InjectedFault[] =>
+    const begun = (kind: ScenarioPhase['kind']): readonly InjectedFault[] =>
       starts.slice(0, index + 1).flatMap((one) => (one.kind === kind && one.fault) || []);
     const inForce = begun('fault').filter((fault) => !begun('return').includes(fault));
     return {
@@ -76,19 +82,23 @@ export function phasesOf(record: ScenarioRecord): readonly Phase[] {
       since: start.since ?? { fromMs, toMs: fromMs },
       inForce,
       recovering: begun('return').filter(
-        (fault) => fault === start.fault || isRecovering(record, fault, fromMs),
+        (fault) => fault === start.fault || isRecoveringFromFault(record, fault, fromMs),
       ),
-      predictions: start.predictions ?? predictorAt(record, instances, fromMs)(effectsOf(inForce)),
+      predictions:
+        start.predictions ?? impactPredictorAt(record, instances, fromMs)(effectsOfFaults(inForce)),
       instances,
     };
   });
 }
 
 /** Returns the times at which the cluster was steady between two faults. */
-function steadyBetween({ events }: ScenarioRecord, faults: readonly InjectedFault[]): readonly number[] {
+function steadyTimesBetweenFaults(
+  { events }: ScenarioRecord,
+  faults: readonly InjectedFault[],
+): readonly number[] {
   return eventsOfType(events, 'steady')
     .filter(({ when, ok }) => when === 'between' && ok)
     .map(({ atMs }) => atMs)
     .filter((atMs) => faults.some(({ beganMs }) => beganMs > atMs))
-    .filter((atMs) => faults.every((fault) => fault.beganMs > atMs || healedFromMs(fault) <= atMs));
+    .filter((atMs) => faults.every((fault) => fault.beganMs > atMs || healingStartMs(fault) <= atMs));
 }

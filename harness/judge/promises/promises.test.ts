@@ -5,9 +5,9 @@ import { goodRun, HOLDER, MOMENTS, THIRD } from '../../../test/fixtures/runs/goo
 import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import { recorded } from '../../../test/fixtures/runs/recorded/read.ts';
 import type { FaultEffect, JournalEvent, ScenarioRecord } from '../../record/events.ts';
-import { scenarioResult } from '../results/judge.ts';
+import { judgeScenario } from '../results/judge.ts';
 import { type JudgedPromise, judgedPromises } from './judged.ts';
-import type { Phase } from './phases.ts';
+import type { ScenarioPhase } from './phases.ts';
 
 const API = 'api-vip-new';
 const { faultToMs: FAULT_MS } = MOMENTS;
@@ -30,7 +30,7 @@ function withEffect(effect: FaultEffect): JournalEvent[] {
 
 function promiseIn(
   events: readonly JournalEvent[] | ScenarioRecord,
-  kind: Phase['kind'],
+  kind: ScenarioPhase['kind'],
   probe = API,
 ): JudgedPromise {
   const record = 'started' in events ? events : recordOf(events);
@@ -181,7 +181,7 @@ describe('behind a balancer whose timers are unknown', () => {
   });
 
   test('the result names the limit that would judge the speed', () => {
-    expect(scenarioResult(behindBalancer(44_000, 50_000)).notJudged).toContainEqual(
+    expect(judgeScenario(behindBalancer(44_000, 50_000)).notJudged).toContainEqual(
       expect.objectContaining({ what: 'speed of the failover', limit: 'api outage 10s' }),
     );
   });

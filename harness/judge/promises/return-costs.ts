@@ -1,33 +1,43 @@
 // Computes the outages that are allowed when a host comes back and takes the VIP or serves again. An outage is allowed only if the record
 // shows the event that causes it.
-import { hasVrrp, isServedByHolder } from '../../domain/facts.ts';
-import { THROUGH_VIP } from '../../record/capabilities.ts';
-import type { ScenarioRecord, VipAddress } from '../../record/events.ts';
-import { memoize } from '../../util/remembered.ts';
-import { sumOf, term } from '../../model/budget.ts';
-import { predictorAt } from '../expectations/fault-spans.ts';
-import { handoverTerms, limitOf } from '../../model/worst-case.ts';
+import { hasVrrp, isApiServedByVipHolder } from '../../domain/facts.ts';
+import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
+import type { ScenarioRecord, VipAddressEvent } from '../../record/events.ts';
+import { memoize } from '../../util/memoize.ts';
+import { sumOfTermsMs, limitTerm } from '../../model/time-limit.ts';
+import { impactPredictorAt } from '../expectations/fault-spans.ts';
+import { vipHandoverTerms, allowedOutageMs } from '../../model/worst-case.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, vrrpInstancesAt } from '../scenario-view.ts';
-import { lengthMs, type Span } from '../timelines/span.ts';
-import { arpTimelineOf, holdersAt } from '../timelines/vip-view.ts';
-import { healingOf, readyTimes, RECONNECTION, reconnectMs } from './coming-back.ts';
-import type { Allowance, Subject } from './promise.ts';
+import { spanLengthMs, type Span } from '../timelines/span.ts';
+import { arpTimelineOf, vipHoldersAt } from '../timelines/vip-view.ts';
+import {
+  healingSpan,
+  readyTimesByHost,
+  ETCD_RECONNECTION_TERM_NAME,
+  etcdReconnectMs,
+} from './recovery-deadline.ts';
+import type { OutageAllowance, PromiseContext } from './promise.ts';
 
 /** Events this close to a phase count for it, because an outage and its cause can fall on different sides of a phase boundary. */
-const NEARBY_MS = 1_500;
+const PHASE_MARGIN_MS = 1_500;
 /** kube-vip repeats its gratuitous ARP at this interval (kube-vip, pkg/vip: arpBroadcastRate). */
-const KUBE_VIP_ARP_MS = 3_000;
+const KUBE_VIP_GARP_INTERVAL_MS = 3_000;
 
-export function allowancesOfReturn(subject: Subject): readonly Allowance[] {
-  if (!THROUGH_VIP.has(subject.series.definition.capability)) return [];
-  return [vipReturn, endsOfSplits, reconnection, rejoiningApiserver].flatMap((of) => of(subject) ?? []);
+export function allowancesForHostReturn(subject: PromiseContext): readonly OutageAllowance[] {
+  if (!CAPABILITIES_THROUGH_VIP.has(subject.series.definition.capability)) return [];
+  return [
+    vipFailbackAllowance,
+    endOfSplitAllowances,
+    etcdReconnectionAllowance,
+    apiserverRejoinAllowance,
+  ].flatMap((of) => of(subject) ?? []);
 }
 
-function around({ phase }: Subject): Span {
-  return { fromMs: phase.fromMs - NEARBY_MS, toMs: phase.untilMs + NEARBY_MS };
+function phaseSpanWithMargin({ phase }: PromiseContext): Span {
+  return { fromMs: phase.fromMs - PHASE_MARGIN_MS, toMs: phase.untilMs + PHASE_MARGIN_MS };
 }
 
-function isWithin(atMs: number, { fromMs, toMs }: Span): boolean {
+function isWithinSpan(atMs: number, { fromMs, toMs }: Span): boolean {
   return atMs >= fromMs && atMs <= toMs;
 }
 
@@ -35,14 +45,14 @@ function isWithin(atMs: number, { fromMs, toMs }: Span): boolean {
  * Counts how often the VIP moved to the target of an earlier fault.
  * @param hosts if given, only moves to these hosts count
  */
-export function returnsOfVip(subject: Subject, hosts?: readonly string[]): number {
+export function countVipFailbacks(subject: PromiseContext, hosts?: readonly string[]): number {
   const { record } = subject;
   return eventsOfType(record.events, 'vip.address').filter(
     ({ host, present, source, atMs }) =>
       present &&
       source === 'event' &&
       (hosts?.includes(host) ?? true) &&
-      isWithin(atMs, around(subject)) &&
+      isWithinSpan(atMs, phaseSpanWithMargin(subject)) &&
       injectedFaults(record).some(
         ({ prepared, injected }) => injected.toMs < atMs && prepared.target.split(',').includes(host),
       ),
@@ -50,7 +60,7 @@ export function returnsOfVip(subject: Subject, hosts?: readonly string[]): numbe
 }
 
 /** Returns the times at which the target of a healed fault took the VIP, or another host gave it up. */
-function changesOfHolder({ record, phase }: Subject): readonly number[] {
+function vipFailbackTimesMs({ record, phase }: PromiseContext): readonly number[] {
   return eventsOfType(record.events, 'vip.address')
     .filter(({ source, atMs }) => source === 'event' && atMs >= phase.fromMs && atMs <= phase.untilMs)
     .filter(
@@ -63,34 +73,36 @@ function changesOfHolder({ record, phase }: Subject): readonly number[] {
  * Counts how often clients were sent to another VIP holder.
  * @param isSplit whether two hosts keep announcing the VIP
  */
-export function handovers(subject: Subject, isSplit: boolean): number {
-  const time = around(subject);
+export function countVipHandovers(subject: PromiseContext, isSplit: boolean): number {
+  const time = phaseSpanWithMargin(subject);
   const taken = eventsOfType(subject.record.events, 'vip.address').filter(
-    ({ present, source, atMs }) => present && source === 'event' && isWithin(atMs, time),
+    ({ present, source, atMs }) => present && source === 'event' && isWithinSpan(atMs, time),
   );
   const entries = eventsOfType(subject.record.events, 'arp.entry').filter(({ host }) => host !== undefined);
   if (entries.length === 0) {
-    return taken.length + (isSplit ? Math.ceil((2 * (time.toMs - time.fromMs)) / announcedMs(subject)) : 0);
+    return (
+      taken.length + (isSplit ? Math.ceil((2 * (time.toMs - time.fromMs)) / garpIntervalMs(subject)) : 0)
+    );
   }
   const changes = entries.filter(
-    ({ host, atMs }, index) => index > 0 && host !== entries[index - 1]?.host && isWithin(atMs, time),
+    ({ host, atMs }, index) => index > 0 && host !== entries[index - 1]?.host && isWithinSpan(atMs, time),
   );
-  return Math.max(changes.length, isSplit ? taken.length : returnsOfVip(subject));
+  return Math.max(changes.length, isSplit ? taken.length : countVipFailbacks(subject));
 }
 
 /** Returns the longest time between two gratuitous ARPs of a holder, or Infinity if the holder does not repeat them. */
-function announcedMs({ record, phase }: Subject): number {
-  if (!hasVrrp(record.run.topology)) return KUBE_VIP_ARP_MS;
+function garpIntervalMs({ record, phase }: PromiseContext): number {
+  if (!hasVrrp(record.run.topology)) return KUBE_VIP_GARP_INTERVAL_MS;
   return (
     1000 * Math.max(...phase.instances.map(({ garpMasterRefreshS = 0 }) => garpMasterRefreshS)) || Infinity
   );
 }
 
 /** Returns the faults under which two hosts may have held the VIP. */
-const splitsOf = memoize(
+const faultsThatMaySplitVip = memoize(
   (record: ScenarioRecord): readonly InjectedFault[] =>
     injectedFaults(record).filter(({ effect, beganMs }) => {
-      const expecting = predictorAt(record, vrrpInstancesAt(record, beganMs) ?? [], beganMs);
+      const expecting = impactPredictorAt(record, vrrpInstancesAt(record, beganMs) ?? [], beganMs);
       return expecting(effect ? [effect] : []).some(
         ({ capability, expected }) => capability === 'vip-unique' && expected !== 'must-not-fail',
       );
@@ -98,24 +110,26 @@ const splitsOf = memoize(
   ({ events }) => events.length,
 );
 
-function wasSplit({ record, phase }: Subject): boolean {
-  return splitsOf(record).some((fault) => phase.recovering.includes(fault));
+function isRecoveringFromVipSplit({ record, phase }: PromiseContext): boolean {
+  return faultsThatMaySplitVip(record).some((fault) => phase.recovering.includes(fault));
 }
 
-function vipReturn(subject: Subject): Allowance | undefined {
+function vipFailbackAllowance(subject: PromiseContext): OutageAllowance | undefined {
   const { record, phase, prediction } = subject;
   const because = 'connections break when the VIP returns';
-  if (phase.recovering.length > 0 && (hasVrrp(record.run.topology) || wasSplit(subject))) {
-    const times = handovers(subject, false) || Number(wasSplit(subject) && !arpTimelineOf(record));
-    return { terms: handoverTerms(phase.instances), times, because, isHandover: true };
+  if (phase.recovering.length > 0 && (hasVrrp(record.run.topology) || isRecoveringFromVipSplit(subject))) {
+    const times =
+      countVipHandovers(subject, false) ||
+      Number(isRecoveringFromVipSplit(subject) && !arpTimelineOf(record));
+    return { terms: vipHandoverTerms(phase.instances), times, because, isHandover: true };
   }
   if (!hasVrrp(record.run.topology)) return undefined;
   // During a maintenance step, kubeadm may still be working on the host that gets the VIP back
   // (test/fixtures/runs/recorded/v1.33.4-upgrade-control-plane.jsonl.gz).
   const step = phase.fault?.prepared.changes ? prediction.terms : [];
-  const times = returnsOfVip(subject);
-  const terms = handoverTerms(phase.instances);
-  return sumOf(step) > sumOf(terms)
+  const times = countVipFailbacks(subject);
+  const terms = vipHandoverTerms(phase.instances);
+  return sumOfTermsMs(step) > sumOfTermsMs(terms)
     ? { terms: step, times, because }
     : { terms, times, because, isHandover: true };
 }
@@ -126,19 +140,20 @@ function vipReturn(subject: Subject): Allowance | undefined {
  * (announces-and-gives-way.jsonl.gz). If the fault drops that ARP, clients wait until the holder is replaced
  * (split-ends-during-the-fault.jsonl.gz).
  */
-function endsOfSplits(subject: Subject): readonly Allowance[] {
+function endOfSplitAllowances(subject: PromiseContext): readonly OutageAllowance[] {
   const { record, phase, prediction } = subject;
-  const longestMs = announcedMs(subject) + (prediction.atWorst?.ms ?? 0);
-  const isHealed = wasSplit(subject);
+  const longestMs = garpIntervalMs(subject) + (prediction.atWorst?.ms ?? 0);
+  const isHealed = isRecoveringFromVipSplit(subject);
   const isSplit =
-    hasVrrp(record.run.topology) && splitsOf(record).some((fault) => phase.inForce.includes(fault));
+    hasVrrp(record.run.topology) &&
+    faultsThatMaySplitVip(record).some((fault) => phase.inForce.includes(fault));
   if (longestMs === Infinity || !(isHealed || isSplit)) return [];
-  const handover = handoverTerms(phase.instances);
+  const handover = vipHandoverTerms(phase.instances);
   const stretches = arpTimelineOf(record)?.stretches ?? [];
   const because = 'clients learn the remaining holder of the VIP from its next gratuitous ARP';
   const waits = eventsOfType(record.events, 'vip.address')
     .filter(({ present, source, atMs }) => !present && source === 'event' && atMs <= phase.untilMs)
-    .filter((release) => isHealed || isUnannounced(subject, release))
+    .filter((release) => isHealed || isReleaseUnannounced(subject, release))
     .map(({ host, atMs }): Span => {
       const learned = stretches.find(
         (one) => one.toMs > atMs && (one.state === 'fresh' || (!isHealed && one.host !== host)),
@@ -149,11 +164,20 @@ function endsOfSplits(subject: Subject): readonly Allowance[] {
       };
     });
   return waits
-    .filter((wait, index) => lengthMs(wait) > sumOf(handover) && wait.toMs !== waits[index - 1]?.toMs)
+    .filter(
+      (wait, index) => spanLengthMs(wait) > sumOfTermsMs(handover) && wait.toMs !== waits[index - 1]?.toMs,
+    )
     .map((wait) => {
-      const untilAnnounced = term('wait for the next gratuitous ARP', Math.min(lengthMs(wait), longestMs));
-      const bothMs = isHealed ? Math.min(wait.fromMs - phase.fromMs, sumOf(handover)) : 0;
-      return { terms: [...term('both hosts have the VIP', bothMs), ...untilAnnounced], times: 1, because };
+      const untilAnnounced = limitTerm(
+        'wait for the next gratuitous ARP',
+        Math.min(spanLengthMs(wait), longestMs),
+      );
+      const bothMs = isHealed ? Math.min(wait.fromMs - phase.fromMs, sumOfTermsMs(handover)) : 0;
+      return {
+        terms: [...limitTerm('both hosts have the VIP', bothMs), ...untilAnnounced],
+        times: 1,
+        because,
+      };
     });
 }
 
@@ -161,48 +185,52 @@ function endsOfSplits(subject: Subject): readonly Allowance[] {
  * Whether one of two holders gave up the VIP, and the other holder sent no gratuitous ARP. If it did send one and clients still went to the
  * wrong host, the cause brief-takeover applies instead.
  */
-function isUnannounced({ record, phase }: Subject, { host, atMs }: VipAddress): boolean {
-  const nearMs = sumOf(handoverTerms(phase.instances));
+function isReleaseUnannounced({ record, phase }: PromiseContext, { host, atMs }: VipAddressEvent): boolean {
+  const nearMs = sumOfTermsMs(vipHandoverTerms(phase.instances));
   const sent = eventsOfType(record.events, 'arp.gratuitous').filter((one) => one.atMs <= atMs + nearMs);
   return (
-    holdersAt(record, atMs - 1).length > 1 &&
+    vipHoldersAt(record, atMs - 1).length > 1 &&
     sent.at(-1)?.host === host &&
     sent.every((one) => one.host === host || one.atMs < atMs - nearMs)
   );
 }
 
 /** Allows for the time that an apiserver that was cut off needs to reconnect to etcd, once clients use that apiserver again. */
-function reconnection(subject: Subject): Allowance | undefined {
+function etcdReconnectionAllowance(subject: PromiseContext): OutageAllowance | undefined {
   const { record, phase, series } = subject;
-  const isDirect = isServedByHolder(record.run.topology);
+  const isDirect = isApiServedByVipHolder(record.run.topology);
   if (series.definition.capability === 'api') return undefined;
-  const backMs = isDirect ? changesOfHolder(subject)[0] : phase.fromMs;
+  const backMs = isDirect ? vipFailbackTimesMs(subject)[0] : phase.fromMs;
   const cutOff = phase.recovering.filter(({ effect }) => effect?.cuts !== undefined);
   const ms = Math.max(
     0,
-    ...cutOff.map((one) => healingOf(one).toMs + reconnectMs(one) - (backMs ?? Infinity)),
+    ...cutOff.map((one) => healingSpan(one).toMs + etcdReconnectMs(one) - (backMs ?? Infinity)),
   );
   const because = 'an apiserver that was cut off may need as long again to reach etcd';
-  return ms > 0 ? { terms: term(RECONNECTION, ms), times: 1, because } : undefined;
+  return ms > 0 ? { terms: limitTerm(ETCD_RECONNECTION_TERM_NAME, ms), times: 1, because } : undefined;
 }
 
 /**
  * A load balancer may use a returning apiserver as soon as it listens. Until that apiserver is ready, clients may fail for as long as they
  * did when it was lost.
  */
-function rejoiningApiserver({ record, phase, predictionUnder }: Subject): Allowance | undefined {
+function apiserverRejoinAllowance({
+  record,
+  phase,
+  predictionUnder,
+}: PromiseContext): OutageAllowance | undefined {
   const { topology } = record.run;
-  if (isServedByHolder(topology)) return undefined;
+  if (isApiServedByVipHolder(topology)) return undefined;
   const costsMs = phase.recovering.map((fault) => {
-    const readyMs = [...readyTimes(record, 'apiserver', healingOf(fault)).values()];
+    const readyMs = [...readyTimesByHost(record, 'apiserver', healingSpan(fault)).values()];
     const startingMs = readyMs.length === 0 ? Infinity : Math.max(...readyMs) - phase.fromMs;
     const lost = predictionUnder(fault);
-    return Math.min(startingMs, (lost && limitOf(lost)) ?? 0);
+    return Math.min(startingMs, (lost && allowedOutageMs(lost)) ?? 0);
   });
   const ms = Math.max(0, ...costsMs);
   return ms > 0
     ? {
-        terms: term('start of the apiserver', ms),
+        terms: limitTerm('start of the apiserver', ms),
         times: 1,
         because: 'a balancer may use an apiserver that is not ready yet',
       }

@@ -1,25 +1,25 @@
 // The schema of the promises in result.json.
 import { z } from 'zod';
 import { CAPABILITIES } from '../../record/capabilities.ts';
-import { atMs, durationMs } from '../../util/schema.ts';
+import { runTimestampSchema, durationMsSchema } from '../../util/schema.ts';
 import { VERDICTS } from '../verdict.ts';
 
-export const termsSchema = z
-  .array(z.object({ name: z.string().describe('what takes this time'), ms: durationMs }).readonly())
+export const limitTermsSchema = z
+  .array(z.object({ name: z.string().describe('what takes this time'), ms: durationMsSchema }).readonly())
   .readonly();
 
-const figure = z
+const judgedOutageSchema = z
   .object({
-    lowerMs: durationMs.describe('lower bound of the outage'),
-    upperMs: durationMs
+    lowerMs: durationMsSchema.describe('lower bound of the outage'),
+    upperMs: durationMsSchema
       .optional()
       .describe('upper bound of the outage; absent if it lasted beyond the phase'),
-    limitMs: durationMs.optional().describe('the limit that the outage was compared with'),
+    limitMs: durationMsSchema.optional().describe('the limit that the outage was compared with'),
     isSum: z.literal(true).optional().describe('set for the sum of several outages'),
   })
   .readonly();
 
-const promise = z
+const promiseResultSchema = z
   .object({
     probe: z.string().describe('name of the probe'),
     phase: z
@@ -28,25 +28,25 @@ const promise = z
         'baseline: before the first fault; fault: from an injection; return: from the start of a healing',
       ),
     fault: z.int().nonnegative().optional().describe('index of the fault that was injected or healed'),
-    fromMs: atMs,
-    untilMs: atMs,
+    fromMs: runTimestampSchema,
+    untilMs: runTimestampSchema,
     kind: z
       .enum(['limits', 'loss', 'not judged'])
       .describe(
         'limits: outages must stay within the limits; loss: no request can succeed; not judged: no limit applies',
       ),
-    withinMs: durationMs.optional().describe('time allowed to recover after the fault or its healing'),
-    longestMs: durationMs.optional().describe('limit for each outage after the recovery'),
-    totalMs: durationMs
+    withinMs: durationMsSchema.optional().describe('time allowed to recover after the fault or its healing'),
+    longestMs: durationMsSchema.optional().describe('limit for each outage after the recovery'),
+    totalMs: durationMsSchema
       .optional()
       .describe(
         'limit for the sum of the outages after the recovery, counted as failed requests × probe interval',
       ),
     terms: z
       .object({
-        withinMs: termsSchema.optional().describe('the parts of withinMs'),
-        longestMs: termsSchema.describe('the parts of longestMs'),
-        totalMs: termsSchema.describe('the parts of totalMs'),
+        withinMs: limitTermsSchema.optional().describe('the parts of withinMs'),
+        longestMs: limitTermsSchema.describe('the parts of longestMs'),
+        totalMs: limitTermsSchema.describe('the parts of totalMs'),
       })
       .readonly()
       .optional()
@@ -64,13 +64,13 @@ const promise = z
       .enum(VERDICTS)
       .optional()
       .describe('whether the promise was kept; absent if it was not tested'),
-    outage: figure
+    outage: judgedOutageSchema
       .optional()
       .describe('the outage that decided the verdict, or else the longest outage; absent if there was none'),
   })
   .readonly();
 
-const notJudged = z
+const unjudgedSubjectSchema = z
   .object({
     what: z.string().describe('what was not judged'),
     capability: z
@@ -83,16 +83,16 @@ const notJudged = z
   })
   .readonly();
 
-export const promiseKeys = {
+export const promiseResultFields = {
   promises: z
-    .array(promise)
+    .array(promiseResultSchema)
     .readonly()
     .optional()
     .describe(
       'what the design promises for each client probe in each phase of the scenario, and whether it was kept',
     ),
   notJudged: z
-    .array(notJudged)
+    .array(unjudgedSubjectSchema)
     .readonly()
     .optional()
     .describe('what the verdict does not cover; absent if nothing'),
@@ -105,6 +105,6 @@ export const promiseKeys = {
     ),
 };
 
-export type Figure = z.infer<typeof figure>;
-export type PromiseResult = z.infer<typeof promise>;
-export type NotJudged = z.infer<typeof notJudged>;
+export type JudgedOutage = z.infer<typeof judgedOutageSchema>;
+export type PromiseResult = z.infer<typeof promiseResultSchema>;
+export type UnjudgedSubject = z.infer<typeof unjudgedSubjectSchema>;

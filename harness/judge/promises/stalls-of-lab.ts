@@ -1,64 +1,64 @@
 // Excuses slow answers that the lab itself causes (stalls). Lab hosts share the cores of one machine, so a program that starts on one host
 // delays the apiserver on another, which does not happen on real hosts (test/fixtures/runs/cases/lab-without-free-cores.jsonl.gz).
-import { THROUGH_VIP } from '../../record/capabilities.ts';
+import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ProbeDefinition, Sample, ScenarioRecord } from '../../record/events.ts';
-import { capabilityOf } from '../../model/prediction.ts';
-import { limitOf } from '../../model/worst-case.ts';
-import { saturatedTimes, type Starved } from '../measurement/machine.ts';
-import { eventsOfType, seriesOf } from '../scenario-view.ts';
-import { hasElected } from '../timelines/elections.ts';
+import { capabilityMeasuredBy } from '../../model/prediction.ts';
+import { allowedOutageMs } from '../../model/worst-case.ts';
+import { cpuSaturatedPeriods, type BusyCpuPeriod } from '../measurement/machine.ts';
+import { eventsOfType, probeSeriesOf } from '../scenario-view.ts';
+import { didEtcdElectLeader } from '../timelines/elections.ts';
 import { type Outage, outagesOf } from '../timelines/series.ts';
-import { lengthMs, overlap, type Span } from '../timelines/span.ts';
-import { judgePromise, type Kept } from './keeping.ts';
-import type { Part } from './parts.ts';
-import type { Promised } from './promise.ts';
+import { spanLengthMs, spansOverlap, type Span } from '../timelines/span.ts';
+import { judgePromise, type PromiseVerdict } from './promise-verdict.ts';
+import type { SeriesInPhase } from './series-in-phase.ts';
+import type { DesignPromise } from './promise.ts';
 
 /** This is below etcd's request timeout of 7 s, so that waiting for a lost member is not mistaken for waiting for a CPU. */
-const SLOWEST_MS = 5_000;
+const MAX_STALL_MS = 5_000;
 /** If stalls remove more than this share of a phase's samples, too few samples are left to judge. */
-const MOST_SHARE = 0.25;
+const MAX_STALLED_SAMPLE_SHARE = 0.25;
 /** An election, a move of the VIP or a lack of CPU time can cause failures within this time. */
-const NEARBY_MS = 3_000;
+const CAUSE_TO_FAILURE_MS = 3_000;
 
-export interface WithStalls extends Kept {
+export interface PromiseVerdictWithStalls extends PromiseVerdict {
   /** The outages that were excused as stalls of the lab. */
   readonly stalls?: readonly Outage[];
 }
 
 /** Judges a promise. If it does not pass, judges it again without the stalls that the lab caused. */
-export function judgeBesideStalls(
+export function judgeIgnoringLabStalls(
   record: ScenarioRecord,
-  part: Part,
-  promised: Promised,
-  starved: readonly Starved[],
-): WithStalls {
-  const kept = judgePromise(part, promised, starved);
-  if ((kept.verdict ?? 'pass') === 'pass' || !isUnimpaired(part)) return kept;
-  const stalls = stallsAmong(record, part.definition, part.outages);
-  if (stalls.length === 0) return kept;
+  part: SeriesInPhase,
+  promised: DesignPromise,
+  starved: readonly BusyCpuPeriod[],
+): PromiseVerdictWithStalls {
+  const withStalls = judgePromise(part, promised, starved);
+  if ((withStalls.verdict ?? 'pass') === 'pass' || !canExcuseStalls(part)) return withStalls;
+  const stalls = findLabStalls(record, part.definition, part.outages);
+  if (stalls.length === 0) return withStalls;
   const samples = withoutFailuresIn(stalls, part.samples);
   const outages = part.outages.filter((outage) => !stalls.includes(outage));
   const open = outages.find((outage) => outage === part.open);
   const without = judgePromise({ ...part, samples, outages, open }, promised, starved);
-  if (without.verdict !== 'pass') return kept;
-  if (areEnough(samples, part.samples)) return { ...without, stalls };
+  if (without.verdict !== 'pass') return withStalls;
+  if (areEnoughSamplesLeft(samples, part.samples)) return { ...without, stalls };
   return {
-    ...kept,
+    ...withStalls,
     verdict: 'inconclusive',
-    text: `${kept.text}. The lab kept all cores of its machine busy`,
+    text: `${withStalls.text}. The lab kept all cores of its machine busy`,
   };
 }
 
 /**
  * Removes the failures that are stalls of the lab, unless too few samples would remain. Use this only for times without an active fault.
  */
-export function besideStalls(
+export function samplesWithoutLabStalls(
   record: ScenarioRecord,
   definition: ProbeDefinition,
   all: readonly Sample[],
 ): readonly Sample[] {
-  const samples = withoutFailuresIn(stallsAmong(record, definition, outagesOf(all)), all);
-  return areEnough(samples, all) ? samples : all;
+  const samples = withoutFailuresIn(findLabStalls(record, definition, outagesOf(all)), all);
+  return areEnoughSamplesLeft(samples, all) ? samples : all;
 }
 
 function withoutFailuresIn(stalls: readonly Outage[], samples: readonly Sample[]): readonly Sample[] {
@@ -68,8 +68,8 @@ function withoutFailuresIn(stalls: readonly Outage[], samples: readonly Sample[]
   );
 }
 
-function areEnough(left: readonly Sample[], all: readonly Sample[]): boolean {
-  return left.length >= (1 - MOST_SHARE) * all.length;
+function areEnoughSamplesLeft(left: readonly Sample[], all: readonly Sample[]): boolean {
+  return left.length >= (1 - MAX_STALLED_SAMPLE_SHARE) * all.length;
 }
 
 /**
@@ -77,30 +77,35 @@ function areEnough(left: readonly Sample[], all: readonly Sample[]): boolean {
  * answers are then what the scenario measures. Clients do not need a host whose loss would cause no outage
  * (test/fixtures/runs/cases/stall-beside-impaired-standby.jsonl.gz).
  */
-function isUnimpaired({ definition, phase }: Part): boolean {
-  const prediction = phase.predictions.find(({ capability }) => capability === capabilityOf(definition));
-  const canTellStalls = THROUGH_VIP.has(definition.capability) || definition.capability === 'dns';
+function canExcuseStalls({ definition, phase }: SeriesInPhase): boolean {
+  const prediction = phase.predictions.find(
+    ({ capability }) => capability === capabilityMeasuredBy(definition),
+  );
+  const canTellStalls =
+    CAPABILITIES_THROUGH_VIP.has(definition.capability) || definition.capability === 'dns';
   return (
-    canTellStalls && prediction !== undefined && (prediction.works === true || limitOf(prediction) === 0)
+    canTellStalls &&
+    prediction !== undefined &&
+    (prediction.works === true || allowedOutageMs(prediction) === 0)
   );
 }
 
 /** Returns the outages that are stalls of the lab: only timeouts, while all cores were busy and answers were merely slow. */
-function stallsAmong(
+function findLabStalls(
   record: ScenarioRecord,
   { name, timeoutMs, capability }: ProbeDefinition,
   outages: readonly Outage[],
 ): readonly Outage[] {
-  const saturated = saturatedTimes(record);
-  const { disruptions = [] } = seriesOf(record).find(({ definition }) => definition.name === name) ?? {};
+  const saturated = cpuSaturatedPeriods(record);
+  const { disruptions = [] } = probeSeriesOf(record).find(({ definition }) => definition.name === name) ?? {};
   return outages.filter((outage) => {
     const whole = disruptions.findLast(({ startMs }) => startMs <= outage.startMs) ?? outage;
     const time = { fromMs: outage.startMs, toMs: outage.lastFailedMs + timeoutMs };
     const hasOnlyTimeouts = [...outage.failureKinds.keys()].every((kind) => kind === 'timeout');
     return (
       hasOnlyTimeouts &&
-      isThroughout(saturated, time) &&
-      (wasOnlySlow(record, whole, time, timeoutMs) ||
+      isEvidenceThroughout(saturated, time) &&
+      (wasApiOnlySlow(record, whole, time, timeoutMs) ||
         (capability === 'dns' && wasDnsLate(record, time, timeoutMs)))
     );
   });
@@ -110,20 +115,27 @@ function stallsAmong(
  * Whether the API was only slow: the VIP and the etcd leader stayed in place, and the probe with the long timeout got every answer.
  * @param disruption the disruption that contains `time`
  */
-function wasOnlySlow(record: ScenarioRecord, disruption: Outage, time: Span, timeoutMs: number): boolean {
-  const patient = seriesOf(record).find(({ definition }) => definition.capability === 'api-latency');
-  if (!patient || changesHands(record, { ...time, fromMs: time.fromMs - NEARBY_MS })) return false;
-  const meanwhile = patient.samples.filter(({ atMs, durationMs }) =>
-    overlap({ fromMs: atMs, toMs: atMs + durationMs }, time),
+function wasApiOnlySlow(record: ScenarioRecord, disruption: Outage, time: Span, timeoutMs: number): boolean {
+  const latencySeries = probeSeriesOf(record).find(
+    ({ definition }) => definition.capability === 'api-latency',
   );
-  if (meanwhile.some(({ ok, durationMs }) => !ok || durationMs > SLOWEST_MS)) return false;
+  if (
+    !latencySeries ||
+    didVipOrEtcdLeaderMove(record, { ...time, fromMs: time.fromMs - CAUSE_TO_FAILURE_MS })
+  )
+    return false;
+  const meanwhile = latencySeries.samples.filter(({ atMs, durationMs }) =>
+    spansOverlap({ fromMs: atMs, toMs: atMs + durationMs }, time),
+  );
+  if (meanwhile.some(({ ok, durationMs }) => !ok || durationMs > MAX_STALL_MS)) return false;
   // A short stall can fall between two requests of the latency probe. A longer stall must show as late answers, or else requests were lost.
   const isShort =
-    lengthMs(time) - timeoutMs < patient.definition.intervalMs && disruption.lowerMs <= SLOWEST_MS;
-  return isShort || isThroughout(lateAnswers(patient.samples, timeoutMs), time);
+    spanLengthMs(time) - timeoutMs < latencySeries.definition.intervalMs &&
+    disruption.lowerMs <= MAX_STALL_MS;
+  return isShort || isEvidenceThroughout(lateAnswerSpans(latencySeries.samples, timeoutMs), time);
 }
 
-function lateAnswers(samples: readonly Sample[], timeoutMs: number): Span[] {
+function lateAnswerSpans(samples: readonly Sample[], timeoutMs: number): Span[] {
   return samples.flatMap(({ ok, atMs, durationMs }) =>
     ok && durationMs > timeoutMs / 2 ? { fromMs: atMs, toMs: atMs + durationMs } : [],
   );
@@ -133,10 +145,11 @@ function lateAnswers(samples: readonly Sample[], timeoutMs: number): Span[] {
  * Whether there is evidence near every moment of the span. If one moment were enough, a long outage would be excused more easily than a
  * short outage.
  */
-function isThroughout(evidence: readonly Span[], { fromMs, toMs }: Span): boolean {
+function isEvidenceThroughout(evidence: readonly Span[], { fromMs, toMs }: Span): boolean {
   let coveredMs = fromMs;
   for (const one of evidence.toSorted((first, second) => first.fromMs - second.fromMs)) {
-    if (one.fromMs - NEARBY_MS <= coveredMs) coveredMs = Math.max(coveredMs, one.toMs + NEARBY_MS);
+    if (one.fromMs - CAUSE_TO_FAILURE_MS <= coveredMs)
+      coveredMs = Math.max(coveredMs, one.toMs + CAUSE_TO_FAILURE_MS);
   }
   return coveredMs >= toMs;
 }
@@ -146,16 +159,17 @@ function isThroughout(evidence: readonly Span[], { fromMs, toMs }: Span): boolea
  * (test/fixtures/runs/cases/dns-without-free-cores.jsonl.gz).
  */
 function wasDnsLate(record: ScenarioRecord, time: Span, timeoutMs: number): boolean {
-  if (time.toMs - time.fromMs > SLOWEST_MS) return false;
-  const queries = seriesOf(record).flatMap(({ definition, samples }) =>
+  if (time.toMs - time.fromMs > MAX_STALL_MS) return false;
+  const queries = probeSeriesOf(record).flatMap(({ definition, samples }) =>
     definition.capability === 'dns' ? samples : [],
   );
-  return isThroughout(lateAnswers(queries, timeoutMs), time);
+  return isEvidenceThroughout(lateAnswerSpans(queries, timeoutMs), time);
 }
 
-function changesHands(record: ScenarioRecord, time: Span): boolean {
+function didVipOrEtcdLeaderMove(record: ScenarioRecord, time: Span): boolean {
   const moves = eventsOfType(record.events, 'vip.address').filter(({ source }) => source === 'event');
   return (
-    hasElected(record, time) === true || moves.some(({ atMs }) => atMs >= time.fromMs && atMs <= time.toMs)
+    didEtcdElectLeader(record, time) === true ||
+    moves.some(({ atMs }) => atMs >= time.fromMs && atMs <= time.toMs)
   );
 }

@@ -3,13 +3,13 @@ import { expect, test } from 'vitest';
 import { recorded } from '../../../test/fixtures/runs/recorded/read.ts';
 import { runOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { betterOrders } from './better-order.ts';
+import { adviseMaintenanceOrder } from './better-order.ts';
 
 const { events, scenarios } = recorded('v1.33.4-upgrade-control-plane');
 const HOLDER = '10-10-102-91.master';
 
 test('a step on the VIP holder costs a failover, which a planned move avoids', () => {
-  const [order, ...others] = scenarios.flatMap(betterOrders);
+  const [order, ...others] = scenarios.flatMap(adviseMaintenanceOrder);
   expect(others).toEqual([]);
   expect(order).toMatchObject({ host: HOLDER });
   expect(order?.movedMs).toBeLessThan(1_000);
@@ -23,5 +23,5 @@ test('nothing is better if the VIP is elsewhere', () => {
   const elsewhere = runOf(moved).scenarios.map(({ events: all, ...rest }): ScenarioRecord => {
     return { ...rest, events: all.filter((event) => !('target' in event) || !event.target.includes('-93.')) };
   });
-  expect(elsewhere.flatMap(betterOrders)).toEqual([]);
+  expect(elsewhere.flatMap(adviseMaintenanceOrder)).toEqual([]);
 });

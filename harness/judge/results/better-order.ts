@@ -2,27 +2,27 @@
 // instead.
 import { missingRequirement } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { groupedBy } from '../../util/grouped.ts';
-import { type FailoverPremise, failoverPremise } from '../failover/premise.ts';
-import type { BetterOrder } from '../order-schema.ts';
+import { groupBy } from '../../util/grouped.ts';
+import { type ExpectedFailover, expectedFailoverAfter } from '../failover/premise.ts';
+import type { MaintenanceOrderAdvice } from '../order-schema.ts';
 import { injectedFaults } from '../scenario-view.ts';
 
 /** Compares the longest API outages that the cluster's timers allow, not measured outages. */
-export function betterOrders(record: ScenarioRecord): readonly BetterOrder[] {
+export function adviseMaintenanceOrder(record: ScenarioRecord): readonly MaintenanceOrderAdvice[] {
   if (missingRequirement(record.run.topology, ['vrrp']) !== undefined) return [];
   const steps = injectedFaults(record).filter(({ prepared }) => prepared.changes !== undefined);
   const costly = steps.flatMap((step) => {
     const { target: host } = step.prepared;
-    const failover = failoverPremise(record, step);
+    const failover = expectedFailoverAfter(record, step);
     if ('missing' in failover || failover.holder !== host) return [];
     const processesDown = [{ host, process: 'keepalived', how: 'stopped' }] as const;
-    const move = failoverPremise(record, { ...step, effect: { processesDown } });
+    const move = expectedFailoverAfter(record, { ...step, effect: { processesDown } });
     return 'missing' in move ? [] : [{ host, failover, move }];
   });
-  return [...groupedBy(costly, ({ host }) => host)].flatMap(([host, some]) => {
+  return [...groupBy(costly, ({ host }) => host)].flatMap(([host, some]) => {
     const sumMs = some.reduce((sum, { failover }) => sum + failover.apiMs, 0);
     // The VIP stays away during all steps on the host, so it has to move only once.
-    const movedMs = Math.max(...some.map(({ move }: { readonly move: FailoverPremise }) => move.apiMs));
+    const movedMs = Math.max(...some.map(({ move }: { readonly move: ExpectedFailover }) => move.apiMs));
     return movedMs < sumMs ? [{ host, failovers: some.length, nowMs: sumMs, movedMs }] : [];
   });
 }

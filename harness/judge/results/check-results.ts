@@ -2,11 +2,11 @@
 import { missingRequirement } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { asError } from '../../util/errors.ts';
-import { type Breach, invalid, type Judgement } from '../check.ts';
-import { checkNames, CHECKS, DATA_CHECKS } from '../checks/index.ts';
+import { type RequirementVerdict, invalid, type CheckJudgement } from '../check.ts';
+import { resolveCheckNames, CHECKS_BY_NAME, DATA_CHECK_NAMES } from '../checks/index.ts';
 import type { CheckResult } from '../result.ts';
 import type { Violation } from '../violations/schema.ts';
-import { byGravity, violationOf } from '../violations/violations.ts';
+import { byViolationSeverity, toViolation } from '../violations/violations.ts';
 
 export interface JudgedChecks {
   readonly checks: readonly CheckResult[];
@@ -16,34 +16,36 @@ export interface JudgedChecks {
   /** Limits that may have been broken, where the measurement is not precise enough to decide. */
   readonly undecided: readonly Violation[];
   /** The requirements whose verdict is inconclusive or invalid. */
-  readonly doubts: readonly Breach[];
+  readonly doubts: readonly RequirementVerdict[];
 }
 
 interface JudgedCheck {
   readonly result: CheckResult;
-  readonly breaches: readonly Breach[];
+  readonly breaches: readonly RequirementVerdict[];
 }
 
 export function judgeChecks(record: ScenarioRecord): JudgedChecks {
   const { started, run } = record;
   const judged: JudgedCheck[] = [];
   const skipped: string[] = [];
-  for (const name of started.changedByOthers ? started.checks : checkNames(started.checks)) {
-    const missing = missingRequirement(run.topology, CHECKS.get(name)?.needs);
+  for (const name of started.changedByOthers ? started.checks : resolveCheckNames(started.checks)) {
+    const missing = missingRequirement(run.topology, CHECKS_BY_NAME.get(name)?.needs);
     if (missing === undefined) judged.push(...judgeCheck(name, record));
     else skipped.push(`Not judged: ${name}, because ${missing}.`);
   }
   // `holdfast watch` without limits gives no verdict, but lost or wrong data always fails it.
-  const unasked = started.changedByOthers ? DATA_CHECKS.filter((name) => !started.checks.includes(name)) : [];
+  const unasked = started.changedByOthers
+    ? DATA_CHECK_NAMES.filter((name) => !started.checks.includes(name))
+    : [];
   judged.push(
     ...unasked.flatMap((name) => judgeCheck(name, record)).filter(({ result }) => result.verdict === 'fail'),
   );
-  const listed = (isIncluded: (breach: Breach) => boolean): Violation[] =>
+  const listed = (isIncluded: (breach: RequirementVerdict) => boolean): Violation[] =>
     judged
       .flatMap(({ result, breaches }) =>
-        breaches.filter(isIncluded).map((one) => violationOf(record, result.name, one)),
+        breaches.filter(isIncluded).map((one) => toViolation(record, result.name, one)),
       )
-      .toSorted(byGravity);
+      .toSorted(byViolationSeverity);
   return {
     checks: judged.map(({ result }) => result),
     skipped,
@@ -55,9 +57,9 @@ export function judgeChecks(record: ScenarioRecord): JudgedChecks {
 
 /** Runs one check. Empty if the record cannot answer the check's question. */
 export function judgeCheck(name: string, record: ScenarioRecord): readonly JudgedCheck[] {
-  const judgement = judgementOf(name, record);
+  const judgement = runCheckSafely(name, record);
   if (!judgement) return [];
-  const { subject = 'other', limit: usualLimit = 'unknown' } = CHECKS.get(name) ?? {};
+  const { subject = 'other', limit: usualLimit = 'unknown' } = CHECKS_BY_NAME.get(name) ?? {};
   const { verdict, measured, limit = usualLimit, explanation, summary } = judgement;
   const reason = verdict === 'pass' ? undefined : judgement.reason;
   const moment = verdict === 'pass' ? undefined : judgement.moment;
@@ -67,8 +69,8 @@ export function judgeCheck(name: string, record: ScenarioRecord): readonly Judge
 }
 
 /** A check that throws, or that this version of holdfast does not have, gets the verdict `invalid`. */
-function judgementOf(name: string, record: ScenarioRecord): Judgement | undefined {
-  const check = CHECKS.get(name);
+function runCheckSafely(name: string, record: ScenarioRecord): CheckJudgement | undefined {
+  const check = CHECKS_BY_NAME.get(name);
   if (!check) return invalid('This version of holdfast does not have this check.');
   try {
     return check.judge(record);

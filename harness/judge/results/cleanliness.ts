@@ -1,10 +1,10 @@
 // Decides whether the cluster was restored, by comparing the fingerprints from before and after a scenario part by part.
-import { CONTROL_PLANE_PODS } from '../../domain/control-plane-pods.ts';
+import { CONTROL_PLANE_PODS_KEY } from '../../domain/control-plane-pods.ts';
 import type { FingerprintTaken, ScenarioRecord } from '../../record/events.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import type { Cleanliness } from '../verdict.ts';
 
-type Parts = FingerprintTaken['parts'];
+type FingerprintParts = FingerprintTaken['parts'];
 
 export interface FingerprintComparison {
   readonly cleanliness: Cleanliness;
@@ -23,19 +23,24 @@ export function compareFingerprints(record: ScenarioRecord): FingerprintComparis
   if (!before || !after) {
     const missing = before ? 'after' : 'before';
     return {
-      cleanliness: unsteady(record).length > 0 ? 'dirty' : 'unknown',
-      dirtyReason: unsteady(record, 1)[0],
+      cleanliness: describeUnsteadyState(record).length > 0 ? 'dirty' : 'unknown',
+      dirtyReason: describeUnsteadyState(record, 1)[0],
       differences: [
-        ...unsteady(record),
+        ...describeUnsteadyState(record),
         `No fingerprint was taken ${missing} the scenario, so leftovers cannot be detected.`,
       ],
     };
   }
-  const meant = eventsOfType(record.events, 'fault.prepared').flatMap(({ changes = [] }) => changes);
-  const differences = [...unsteady(record), ...leftovers(before.parts, after.parts, meant)];
+  const intendedChanges = eventsOfType(record.events, 'fault.prepared').flatMap(
+    ({ changes = [] }) => changes,
+  );
+  const differences = [
+    ...describeUnsteadyState(record),
+    ...describeLeftovers(before.parts, after.parts, intendedChanges),
+  ];
   const [dirtyReason] = [
-    ...unsteady(record, 1),
-    ...changedParts(before.parts, after.parts, meant).map(leftBehind),
+    ...describeUnsteadyState(record, 1),
+    ...changedParts(before.parts, after.parts, intendedChanges).map(leftBehind),
   ];
   return { cleanliness: differences.length === 0 ? 'clean' : 'dirty', differences, dirtyReason };
 }
@@ -44,29 +49,37 @@ export function compareFingerprints(record: ScenarioRecord): FingerprintComparis
  * Returns one line for each part of the fingerprint that differs.
  * @param intendedChanges the parts that maintenance steps change permanently
  */
-export function leftovers(was: Parts, is: Parts, meant: readonly string[]): readonly string[] {
-  return changedParts(was, is, meant).map((part) => differenceIn(part, was, is));
+export function describeLeftovers(
+  was: FingerprintParts,
+  is: FingerprintParts,
+  intendedChanges: readonly string[],
+): readonly string[] {
+  return changedParts(was, is, intendedChanges).map((part) => describePartDifference(part, was, is));
 }
 
-function changedParts(was: Parts, is: Parts, meant: readonly string[]): readonly string[] {
+function changedParts(
+  was: FingerprintParts,
+  is: FingerprintParts,
+  intendedChanges: readonly string[],
+): readonly string[] {
   return (
     Object.keys({ ...was, ...is })
-      .filter((part) => !meant.includes(part) && was[part] !== is[part])
+      .filter((part) => !intendedChanges.includes(part) && was[part] !== is[part])
       // List the control-plane pods first, because pods that are not Ready matter most.
-      .sort((one, other) => Number(other === CONTROL_PLANE_PODS) - Number(one === CONTROL_PLANE_PODS))
+      .sort((one, other) => Number(other === CONTROL_PLANE_PODS_KEY) - Number(one === CONTROL_PLANE_PODS_KEY))
   );
 }
 
 /** A cluster that does not work as before is not restored, even if its configuration is. @param most how many unmet conditions to name */
-function unsteady({ events }: ScenarioRecord, most = Infinity): string[] {
+function describeUnsteadyState({ events }: ScenarioRecord, most = Infinity): string[] {
   const last = eventsOfType(events, 'steady').findLast(({ when }) => when !== 'before');
   if (!last || last.ok) return [];
   const unmet = last.findings.filter((finding) => !finding.endsWith(': yes'));
   return [`Not restored: the cluster did not become steady again (${unmet.slice(0, most).join('; ')}).`];
 }
 
-function differenceIn(part: string, before: Parts, after: Parts): string {
-  const [was, is] = [linesOf(before[part]), linesOf(after[part])];
+function describePartDifference(part: string, before: FingerprintParts, after: FingerprintParts): string {
+  const [was, is] = [fingerprintLines(before[part]), fingerprintLines(after[part])];
   const appeared = is.filter((line) => !was.includes(line)).map((line) => `+ ${line}`);
   const gone = was.filter((line) => !is.includes(line)).map((line) => `- ${line}`);
   const changes = [...gone, ...appeared];
@@ -77,6 +90,6 @@ function leftBehind(part: string): string {
   return `Left behind: ${part} differs`;
 }
 
-function linesOf(text: string | undefined): string[] {
+function fingerprintLines(text: string | undefined): string[] {
   return text === undefined ? ['(not taken)'] : text.split('\n');
 }

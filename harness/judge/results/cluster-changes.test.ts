@@ -4,7 +4,7 @@ import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
 import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import { sampleAt } from '../../../test/fixtures/runs/sample-at.ts';
 import type { JournalEvent, ProbeDefinition } from '../../record/events.ts';
-import { changesOf, circumstancesOf } from './cluster-changes.ts';
+import { datedClusterChanges, findChangesNearOutage } from './cluster-changes.ts';
 
 const PROBE: ProbeDefinition = {
   ...{ name: 'apiserver-cp-a', kind: 'https', url: 'https://10.0.0.11:6443/readyz', connection: 'reused' },
@@ -41,9 +41,12 @@ describe('an upgrade', () => {
     ['begins when the apiserver stopped answering', [PROBE], 22_000],
     ['may have begun a minute before it was reported, if nothing measured the apiserver', [], 8_080],
   ])('%s', (_, probes, fromMs) => {
-    const changes = changesOf(recordOf(upgrade(probes)));
+    const changes = datedClusterChanges(recordOf(upgrade(probes)));
     expect(changes).toMatchObject([{ what: 'version', host: 'cp-a', fromMs, atMs: 68_080 }]);
-    expect(circumstancesOf({ startMs: 22_200, endMs: 31_300 }, changes)).toEqual({ when: 'while', changes });
+    expect(findChangesNearOutage({ startMs: 22_200, endMs: 31_300 }, changes)).toEqual({
+      when: 'while',
+      changes,
+    });
   });
 
   test('does not include an earlier restart', () => {
@@ -53,7 +56,7 @@ describe('an upgrade', () => {
       ...{ type: 'pod', atMs: 40_000, pod: 'kube-system/kube-apiserver-cp-a', node: 'cp-a' },
       ...{ phase: 'Running', ready: true, version: 'v1.33.5' },
     });
-    const times = changesOf(recordOf(twice)).map(({ fromMs, atMs }) => [fromMs, atMs]);
+    const times = datedClusterChanges(recordOf(twice)).map(({ fromMs, atMs }) => [fromMs, atMs]);
     expect(times).toEqual([
       [22_000, 40_000],
       [68_080, 68_080],
@@ -66,7 +69,7 @@ describe('an upgrade', () => {
     ['when the host returns', 75_000, 'shortly after'],
     ['long after it', 85_000, undefined],
   ])('explains an outage %s: at %i ms', (_, startMs, when) => {
-    const changes = changesOf(recordOf(upgrade([PROBE])));
-    expect(circumstancesOf({ startMs, endMs: startMs + 500 }, changes)?.when).toBe(when);
+    const changes = datedClusterChanges(recordOf(upgrade([PROBE])));
+    expect(findChangesNearOutage({ startMs, endMs: startMs + 500 }, changes)?.when).toBe(when);
   });
 });

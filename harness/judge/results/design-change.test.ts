@@ -5,7 +5,7 @@ import { isBetween, succeeded } from '../../../test/fixtures/runs/altered.ts';
 import { goodRun, MOMENTS } from '../../../test/fixtures/runs/good-run.ts';
 import { parseRun, reportOf, runOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent } from '../../record/events.ts';
-import { reportMd } from '../../report/reporters/markdown.ts';
+import { renderReportMarkdown } from '../../report/reporters/markdown.ts';
 import { renderTerminal } from '../../report/reporters/terminal.ts';
 import type { ScenarioResult } from '../result.ts';
 import { outageRanges } from './design-change.ts';
@@ -60,7 +60,7 @@ test('every report says what a change gained, beside what was predicted', () => 
   const api = report.result.change?.outages.find(({ capability }) => capability === 'api');
   expect(api?.after?.upperMs).toBeLessThan(api?.before?.lowerMs ?? 0);
   const row = /power-off-vip-holder[ |]+API[ |]+3\.4–3\.6 s[ |]+1\.\d–1\.\d s[ |]+3\.88 s, then 2\.06 s/;
-  for (const text of [renderTerminal(report), reportMd(report)]) {
+  for (const text of [renderTerminal(report), renderReportMarkdown(report)]) {
     expect(text).toContain('Effect of keepalived.advertInterval=500ms');
     expect(text).toMatch(row);
     // They did not change.
@@ -69,5 +69,5 @@ test('every report says what a change gained, beside what was predicted', () => 
   // The terminal has nothing else to say about a run that passed.
   const changed = { ...report, result: { ...report.result, verdict: 'pass' as const } };
   expect(renderTerminal(changed).split('\n').length).toBeLessThan(12);
-  expect(reportMd(reportOf(goodRun()))).not.toContain('Effect of');
+  expect(renderReportMarkdown(reportOf(goodRun()))).not.toContain('Effect of');
 });

@@ -1,22 +1,27 @@
 // Compares the outages of a run with the outages of the run before a design change.
 import type { DesignChange, OutageRange } from '../../record/design-change.ts';
-import { API_CLIENTS } from '../../record/live-state.ts';
-import { groupedBy } from '../../util/grouped.ts';
-import type { ChangedOutage, DesignChangeResult } from '../design-change-schema.ts';
-import { counts, type ScenarioResult } from '../result.ts';
-import { disruptionsIn } from './outage-results.ts';
+import { API_CLIENT_SERIES_FILTERS } from '../../record/live-state.ts';
+import { groupBy } from '../../util/grouped.ts';
+import type { OutageBeforeAndAfter, DesignChangeResult } from '../design-change-schema.ts';
+import { countsTowardsVerdict, type ScenarioResult } from '../result.ts';
+import { disruptionsOfResult } from './outage-results.ts';
 
-type Capability = ChangedOutage['capability'];
+type ComparedCapability = OutageBeforeAndAfter['capability'];
 
-export const COMPARED = ['api', 'api-read', 'api-write', 'vip'] as const satisfies readonly Capability[];
+export const COMPARED_CAPABILITIES = [
+  'api',
+  'api-read',
+  'api-write',
+  'vip',
+] as const satisfies readonly ComparedCapability[];
 
 /** Returns, for each scenario and capability, the range of the longest outage over all repetitions. */
 export function outageRanges(
   scenarios: readonly ScenarioResult[],
-): readonly (OutageRange & { readonly capability: Capability })[] {
-  const measured = scenarios.filter((one) => counts(one) && one.verdict !== 'invalid');
-  return [...groupedBy(measured, ({ name }) => name)].flatMap(([scenario, repetitions]) =>
-    COMPARED.flatMap((capability) => {
+): readonly (OutageRange & { readonly capability: ComparedCapability })[] {
+  const measured = scenarios.filter((one) => countsTowardsVerdict(one) && one.verdict !== 'invalid');
+  return [...groupBy(measured, ({ name }) => name)].flatMap(([scenario, repetitions]) =>
+    COMPARED_CAPABILITIES.flatMap((capability) => {
       const longest = repetitions.flatMap((one) => longestOutage(one, capability) ?? []);
       if (longest.length === 0) return [];
       const lowerMs = Math.min(...longest.map((one) => one.lowerMs));
@@ -26,25 +31,28 @@ export function outageRanges(
   );
 }
 
-type Length = Pick<OutageRange, 'lowerMs' | 'upperMs'>;
+type OutageLengthBounds = Pick<OutageRange, 'lowerMs' | 'upperMs'>;
 
 /** Returns the longest outage of a capability since the first fault, or undefined if the capability was not measured. */
-function longestOutage(result: ScenarioResult, capability: Capability): Length | undefined {
+function longestOutage(
+  result: ScenarioResult,
+  capability: ComparedCapability,
+): OutageLengthBounds | undefined {
   const { vip, probes, faults } = result;
   // No probe measures the VIP, so its outage is the time without a holder.
   if (capability === 'vip') return { lowerMs: vip.noHolderMs, upperMs: vip.noHolderMs };
   const names = probes
-    .filter((probe) => probe.samples > 0 && API_CLIENTS[capability](probe))
+    .filter((probe) => probe.samples > 0 && API_CLIENT_SERIES_FILTERS[capability](probe))
     .map(({ name }) => name);
   if (names.length === 0) return undefined;
   const faultMs = faults.find(({ injectedAtMs }) => injectedAtMs !== undefined)?.injectedAtMs ?? 0;
-  const [longest] = disruptionsIn(result)
+  const [longest] = disruptionsOfResult(result)
     .filter(({ probe, endMs = Infinity }) => names.includes(probe) && endMs > faultMs)
     .toSorted((one, other) => other.lowerMs - one.lowerMs);
   return longest ?? { lowerMs: 0, upperMs: 0 };
 }
 
-export function designChangeResult(
+export function compareDesignChange(
   { settings, before, outages, predicted }: DesignChange,
   scenarios: readonly ScenarioResult[],
 ): DesignChangeResult {
@@ -53,8 +61,8 @@ export function designChangeResult(
   const rangeIn = (
     ranges: readonly OutageRange[],
     scenario: string,
-    capability: Capability,
-  ): Length | undefined => {
+    capability: ComparedCapability,
+  ): OutageLengthBounds | undefined => {
     const range = ranges.find((one) => one.scenario === scenario && one.capability === capability);
     return range && { lowerMs: range.lowerMs, upperMs: range.upperMs };
   };
@@ -62,7 +70,7 @@ export function designChangeResult(
     settings,
     before,
     outages: names.flatMap((scenario) =>
-      COMPARED.flatMap((capability) => {
+      COMPARED_CAPABILITIES.flatMap((capability) => {
         const [was, is] = [rangeIn(outages, scenario, capability), rangeIn(after, scenario, capability)];
         const promise = predicted.find((one) => one.scenario === scenario && one.capability === capability);
         if (!was && !is) return [];

@@ -3,11 +3,11 @@ import { changed, failed, inserted, isBetween } from '../../../test/fixtures/run
 import { goodRun, HOLDER, NODES, SUCCESSOR, vipAddress } from '../../../test/fixtures/runs/good-run.ts';
 import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { FaultEffect, JournalEvent } from '../../record/events.ts';
-import { findingsOf } from './findings.ts';
+import { describeDesignWeaknesses } from './findings.ts';
 
 describe('the findings of a run', () => {
   test('are only design weaknesses if the fault revealed nothing else', () => {
-    expect(findingsOf(recordOf(goodRun()))).toEqual([
+    expect(describeDesignWeaknesses(recordOf(goodRun()))).toEqual([
       'Design weakness: etcd with 2 members (quorum 2) tolerates no failure, the same as with 1 member: ' +
         'if any member fails, the API serves no writes and no consistent reads. ' +
         'Remedy: run 3 members, on hosts that fail independently.',
@@ -22,7 +22,7 @@ describe('the findings of a run', () => {
     const events = changed('sample', (sample) =>
       sample.probe === 'api-write' && isBetween(sample, 64_350, 87_000) ? failed(sample) : sample,
     );
-    const findings = findingsOf(recordOf(withEffect(events, { hostsDown: [NODES[0]] })));
+    const findings = describeDesignWeaknesses(recordOf(withEffect(events, { hostsDown: [NODES[0]] })));
     expect(findings.find((one) => one.startsWith('Writes'))).toMatch(
       /^Writes failed for 22\.\d–22\.\d s, because 2 etcd members need 2 for quorum; 10-10-103-96.node is down, 1 is left\.$/,
     );
@@ -35,7 +35,7 @@ describe('the findings of a run', () => {
         sample.probe === 'api-write' ? 64_350 : sample.probe.startsWith('apiserver-') ? 68_000 : Infinity;
       return isBetween(sample, fromMs, 87_000) ? failed(sample) : sample;
     });
-    const findings = findingsOf(recordOf(withEffect(events, { hostsDown: [NODES[0]] })));
+    const findings = describeDesignWeaknesses(recordOf(withEffect(events, { hostsDown: [NODES[0]] })));
     expect(findings).toContainEqual(
       expect.stringMatching(
         /^While no write succeeded, apiservers still reported that they were healthy: \/readyz for 3\.\d+ s/,
@@ -52,7 +52,7 @@ describe('the findings of a run', () => {
     const run = withEffect(events, effect).map((event) =>
       event.type === 'fault.prepared' ? { ...event, kind: 'drop-vrrp' } : event,
     );
-    expect(findingsOf(recordOf(run))).toContain(
+    expect(describeDesignWeaknesses(recordOf(run))).toContain(
       `Two hosts held the VIP at the same time for 4.5 s: ${HOLDER} and ${SUCCESSOR} do not receive each other's adverts, so each becomes master.`,
     );
   });
@@ -68,7 +68,7 @@ describe('the findings of a run', () => {
         ? { ...event, instances: event.instances.map((one, index) => ({ ...one, ...changes[index] })) }
         : event,
     );
-    const findings = findingsOf(recordOf(run)).join('\n');
+    const findings = describeDesignWeaknesses(recordOf(run)).join('\n');
     expect(findings).toContain('Design mistake: with vrrp_strict, the host that holds the VIP');
     expect(findings).toContain('Design mistake: the hosts of virtual router 51 have different passwords');
     expect(findings).toContain('Design weakness: vrrp_instance VI_1 has a preempt_delay of 30 s');
@@ -76,7 +76,7 @@ describe('the findings of a run', () => {
 
   test('are only topology weaknesses without a fault and without a keepalived configuration', () => {
     const bare = goodRun().filter(({ type }) => !type.startsWith('fault.') && type !== 'vrrp.configured');
-    expect(findingsOf(recordOf(bare))).toHaveLength(3);
+    expect(describeDesignWeaknesses(recordOf(bare))).toHaveLength(3);
   });
 });
 

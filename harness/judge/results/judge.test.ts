@@ -6,8 +6,8 @@ import { runOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent, RunRecord } from '../../record/events.ts';
 import { type RunResultFile, runResultSchema } from '../result.ts';
 import { type Verdict, worstVerdict } from '../verdict.ts';
-import { CHECKS, checksOf } from '../checks/index.ts';
-import { judgeRun, scenarioResult } from './judge.ts';
+import { CHECKS_BY_NAME, resolveChecks } from '../checks/index.ts';
+import { judgeRun, judgeScenario } from './judge.ts';
 
 /** The verdict on a run without any event of this type. */
 const DECISIVE: Partial<Record<JournalEvent['type'], Verdict>> = {
@@ -41,7 +41,7 @@ describe('the good run', () => {
 
   test('passes every check and is clean', () => {
     expect(scenario.checks.filter(({ verdict }) => verdict !== 'pass')).toEqual([]);
-    const names = new Set([...CHECKS.values()].map(({ name }) => name));
+    const names = new Set([...CHECKS_BY_NAME.values()].map(({ name }) => name));
     names.delete('limits-kept');
     // Its record has no questions.
     names.delete('survivor-did-its-job');
@@ -98,7 +98,7 @@ describe.each([...BAD_RUNS])('a run in which $wrong', ({ check, verdict, events 
 
 test('every check has a bad run that it detects', () => {
   expect(new Set(BAD_RUNS.map(({ check }) => check))).toEqual(
-    new Set([...CHECKS.values()].map(({ name }) => name)),
+    new Set([...CHECKS_BY_NAME.values()].map(({ name }) => name)),
   );
 });
 
@@ -219,7 +219,7 @@ describe('a scenario', () => {
 
   test('is judged by the default checks if it names none', () => {
     const scenario = record(changed('scenario.started', (event) => ({ ...event, checks: [] }))).scenarios[0];
-    expect(scenario && scenarioResult(scenario).checks.map(({ name }) => name)).toEqual([
+    expect(scenario && judgeScenario(scenario).checks.map(({ name }) => name)).toEqual([
       'scenario-completed',
       'fault-took-effect',
       'steady-before',
@@ -236,12 +236,12 @@ describe('a scenario', () => {
 
 test('scenarios can name checks of earlier versions', () => {
   const former = ['every-failover-within-budget', 'api-outage-within-budget'];
-  const names = checksOf(former).map(({ name }) => name);
-  expect(names).toEqual([...checksOf([]).map(({ name }) => name), 'vip-moved-within-budget']);
+  const names = resolveChecks(former).map(({ name }) => name);
+  expect(names).toEqual([...resolveChecks([]).map(({ name }) => name), 'vip-moved-within-budget']);
 });
 
 test('the error for an unknown check lists all checks and suggests the most similar one', () => {
-  expect(() => checksOf(['one-holder-afterward'])).toThrow(
+  expect(() => resolveChecks(['one-holder-afterward'])).toThrow(
     expect.objectContaining({
       message: expect.stringContaining('nodes-ready-afterwards') as string,
       hint: 'did you mean one-holder-afterwards?',

@@ -1,62 +1,62 @@
 // Computes every number and verdict of result.json from the record alone, so a run can be judged again at any time.
-import type { RunFrame, RunRecord, ScenarioRecord } from '../../record/events.ts';
+import type { RunLevelRecord, RunRecord, ScenarioRecord } from '../../record/events.ts';
 import { asError } from '../../util/errors.ts';
-import { sumsOf } from '../../util/grouped.ts';
-import { applicationsOf } from '../bystanders/applications.ts';
+import { sumByKey } from '../../util/grouped.ts';
+import { applicationResults } from '../bystanders/applications.ts';
 import { bystandersOf, workloadLossesOf } from '../bystanders/bystanders.ts';
-import { explained, explainedFailures } from '../causes/index.ts';
+import { withProvenCauses, groupFailuresByCause } from '../causes/index.ts';
 import { enoughSamples } from '../checks/enough-samples.ts';
 import { expectationsFor } from '../expectations/fault-spans.ts';
 import { recordedCluster } from '../expectations/recorded-cluster.ts';
-import { decompositionOf } from '../failover/decomposition.ts';
-import { failoverPremise } from '../failover/premise.ts';
-import { writesOf } from '../ledger.ts';
-import { mispredictions, promiseResults } from '../promises/judged.ts';
-import { notJudgedIn } from '../promises/not-judged.ts';
+import { decomposeFailover } from '../failover/decomposition.ts';
+import { expectedFailoverAfter } from '../failover/premise.ts';
+import { summarizeWrites } from '../ledger.ts';
+import { describeMispredictions, promiseResults } from '../promises/judged.ts';
+import { listUnjudgedSubjects } from '../promises/not-judged.ts';
 import {
   type CheckResult,
-  counts,
+  countsTowardsVerdict,
   type FaultResult,
   RESULT_SCHEMA_VERSION,
   type RunResultFile,
   type ScenarioResult,
 } from '../result.ts';
-import { runTimers } from '../run-timers.ts';
-import { eventsOfType, faultCourses, latestInstances } from '../scenario-view.ts';
+import { listClusterTimers } from '../run-timers.ts';
+import { eventsOfType, faultLifecycles, latestVrrpInstances } from '../scenario-view.ts';
 import { worstCleanliness, worstVerdict } from '../verdict.ts';
-import { withAcceptance } from '../violations/acceptance.ts';
-import { betterOrders } from './better-order.ts';
+import { applyAcceptedWeaknesses } from '../violations/acceptance.ts';
+import { adviseMaintenanceOrder } from './better-order.ts';
 import { judgeCheck, judgeChecks, type JudgedChecks } from './check-results.ts';
 import { compareFingerprints } from './cleanliness.ts';
-import { changesOf } from './cluster-changes.ts';
-import { conditionsOf } from './conditions.ts';
-import { designChangeResult } from './design-change.ts';
-import { designResult } from '../../model/single-losses.ts';
-import { findingsOf } from './findings.ts';
-import { loadResult } from './load.ts';
-import { disruptionResults, outageResults, stretchResults } from './outage-results.ts';
+import { datedClusterChanges } from './cluster-changes.ts';
+import { findApiDegradations } from './conditions.ts';
+import { compareDesignChange } from './design-change.ts';
+import { predictSingleLosses } from '../../model/single-losses.ts';
+import { describeDesignWeaknesses } from './findings.ts';
+import { summarizeBackgroundLoad } from './load.ts';
+import { disruptionResults, outageResults, outageClusterResults } from './outage-results.ts';
 import { probeResults } from './probe-results.ts';
-import { overheadMsOf, summarizeNoise, summarizeProvision } from './run-summary.ts';
+import { medianScenarioOverheadMs, summarizeNoise, summarizeProvision } from './run-summary.ts';
 import { vipResult } from './vip-results.ts';
 
-export function scenarioResult(record: ScenarioRecord): ScenarioResult {
+export function judgeScenario(record: ScenarioRecord): ScenarioResult {
   const judged = judgeChecks(record);
-  const result = judgedScenario(record, judged);
+  const result = scenarioResultWithoutCauses(record, judged);
   try {
-    return withAcceptance(explained(record, result), record.run.accept ?? [], judged.doubts);
+    return applyAcceptedWeaknesses(withProvenCauses(record, result), record.run.accept ?? [], judged.doubts);
   } catch (thrown) {
     const error = `The causes could not be computed: ${asError(thrown).message}`;
     return { ...result, findings: [...result.findings, error] };
   }
 }
 
-function judgedScenario(
+function scenarioResultWithoutCauses(
   record: ScenarioRecord,
   { checks, skipped, violations, undecided }: JudgedChecks,
 ): ScenarioResult {
   const { started, finished, run } = record;
   const { differences, ...restored } = compareFingerprints(record);
-  const failover = failoverPremise(record);
+  const failover = expectedFailoverAfter(record);
   // Optional parts of the result must not prevent a verdict, so their errors are listed in `findings`.
   const errors: string[] = [];
   const derive = <T>(what: string, compute: () => T): T | undefined => {
@@ -67,13 +67,13 @@ function judgedScenario(
       return undefined;
     }
   };
-  const decomposition = derive('The failover breakdown', () => decompositionOf(record));
+  const decomposition = derive('The failover breakdown', () => decomposeFailover(record));
   const expectations = derive('The expectations', () => expectationsFor(record));
   const verdict = worstVerdict(checks.map((check) => check.verdict));
-  const promised = derive('The promises', () => promisedIn(record, checks, verdict));
-  const betterOrder = derive('The better order', () => betterOrders(record)) ?? [];
-  const writes = derive('The summary of writes', () => writesOf(record));
-  const findings = derive('The design findings', () => findingsOf(record)) ?? [];
+  const promised = derive('The promises', () => promiseFieldsOf(record, checks, verdict));
+  const betterOrder = derive('The better order', () => adviseMaintenanceOrder(record)) ?? [];
+  const writes = derive('The summary of writes', () => summarizeWrites(record));
+  const findings = derive('The design findings', () => describeDesignWeaknesses(record)) ?? [];
 
   return {
     name: started.scenario,
@@ -81,14 +81,14 @@ function judgedScenario(
     attempt: started.attempt,
     unavailable: finished?.unavailable,
     watched: started.changedByOthers,
-    command: commandOf(record),
-    changes: started.changedByOthers && changesOf(record),
+    command: watchedCommandOf(record),
+    changes: started.changedByOthers && datedClusterChanges(record),
     hypothesis: started.hypothesis,
     limits: started.limits?.length ? started.limits : undefined,
     verdict,
     ...restored,
-    startedAt: timestamp(run, started.atMs),
-    finishedAt: finished && timestamp(run, finished.atMs),
+    startedAt: toIsoTimestamp(run, started.atMs),
+    finishedAt: finished && toIsoTimestamp(run, finished.atMs),
     startedAtMs: started.atMs,
     finishedAtMs: finished?.atMs,
     recoveredAtMs: eventsOfType(record.events, 'steady').findLast(({ when, ok }) => ok && when !== 'before')
@@ -96,9 +96,9 @@ function judgedScenario(
     recoveryWaitsMs: recoveryWaitsOf(record),
     faults: faultResults(record),
     checks,
-    load: loadResult(record),
+    load: summarizeBackgroundLoad(record),
     probes: probeResults(record),
-    ...outagesIn(record),
+    ...outageFieldsOf(record),
     vip: vipResult(record),
     budget: 'missing' in failover ? undefined : failover.budget,
     decomposition,
@@ -108,15 +108,15 @@ function judgedScenario(
     writes,
     ...(violations.length > 0 && { violations }),
     ...(undecided.length > 0 && { undecided }),
-    ...derive('The bystanders', () => workloadsIn(record)),
-    findings: [...differences, ...findings, ...doubtsAbout(record), ...skipped, ...errors],
+    ...derive('The bystanders', () => workloadFieldsOf(record)),
+    findings: [...differences, ...findings, ...watchMeasurementWarnings(record), ...skipped, ...errors],
   };
 }
 
-function outagesIn(
+function outageFieldsOf(
   record: ScenarioRecord,
 ): Pick<ScenarioResult, 'outages' | 'disruptions' | 'stretches' | 'conditions'> {
-  const [stretches, conditions] = [stretchResults(record), conditionsOf(record)];
+  const [stretches, conditions] = [outageClusterResults(record), findApiDegradations(record)];
   return {
     outages: outageResults(record),
     disruptions: disruptionResults(record),
@@ -125,14 +125,14 @@ function outagesIn(
   };
 }
 
-function promisedIn(
+function promiseFieldsOf(
   record: ScenarioRecord,
   checks: readonly CheckResult[],
   verdict: ScenarioResult['verdict'],
 ): Pick<ScenarioResult, 'promises' | 'notJudged' | 'mispredicted'> {
-  const [promises, notJudged] = [promiseResults(record), notJudgedIn(record, checks)];
+  const [promises, notJudged] = [promiseResults(record), listUnjudgedSubjects(record, checks)];
   // The predictions do not apply after a failure, or after a fault that did not work as declared.
-  const mispredicted = verdict === 'pass' ? mispredictions(record) : [];
+  const mispredicted = verdict === 'pass' ? describeMispredictions(record) : [];
   return {
     ...(promises.length > 0 && { promises }),
     ...(notJudged.length > 0 && { notJudged }),
@@ -140,10 +140,10 @@ function promisedIn(
   };
 }
 
-function workloadsIn(
+function workloadFieldsOf(
   record: ScenarioRecord,
 ): Pick<ScenarioResult, 'bystanders' | 'applications' | 'workloads'> {
-  const [bystanders, applications] = [bystandersOf(record), applicationsOf(record)];
+  const [bystanders, applications] = [bystandersOf(record), applicationResults(record)];
   const workloads = workloadLossesOf(record);
   return {
     ...(bystanders && { bystanders }),
@@ -152,22 +152,22 @@ function workloadsIn(
   };
 }
 
-function timestamp(run: ScenarioRecord['run'], atMs: number): string {
+function toIsoTimestamp(run: ScenarioRecord['run'], atMs: number): string {
   return new Date(Date.parse(run.startedAt) + atMs - run.atMs).toISOString();
 }
 
 function recoveryWaitsOf({ events }: ScenarioRecord): ScenarioResult['recoveryWaitsMs'] {
   const afterwards = eventsOfType(events, 'steady').filter(({ when }) => when !== 'before');
-  return sumsOf(afterwards.map(({ waitedMs = {} }) => waitedMs));
+  return sumByKey(afterwards.map(({ waitedMs = {} }) => waitedMs));
 }
 
-function commandOf({ events }: ScenarioRecord): ScenarioResult['command'] {
+function watchedCommandOf({ events }: ScenarioRecord): ScenarioResult['command'] {
   const last = eventsOfType(events, 'command').at(-1);
   return last && { line: last.line, exitCode: last.exitCode };
 }
 
 /** In a watch without limits, an unreliable measurement changes no verdict, so it is reported as a warning. */
-function doubtsAbout(record: ScenarioRecord): string[] {
+function watchMeasurementWarnings(record: ScenarioRecord): string[] {
   const { changedByOthers, checks } = record.started;
   if (!changedByOthers || checks.includes(enoughSamples.name)) return [];
   return judgeCheck(enoughSamples.name, record)
@@ -176,11 +176,11 @@ function doubtsAbout(record: ScenarioRecord): string[] {
 }
 
 export function judgeRun(record: RunRecord): RunResultFile {
-  return runResult(record, record.scenarios.map(scenarioResult));
+  return buildRunResult(record, record.scenarios.map(judgeScenario));
 }
 
 /** @param judged the results of all scenarios that were started, in journal order */
-export function runResult(frame: RunFrame, judged: readonly ScenarioResult[]): RunResultFile {
+export function buildRunResult(frame: RunLevelRecord, judged: readonly ScenarioResult[]): RunResultFile {
   const { run, events } = frame;
   const scenarios = markSuperseded(judged);
   const interrupted = whyEndedEarly(frame, judged);
@@ -203,30 +203,30 @@ export function runResult(frame: RunFrame, judged: readonly ScenarioResult[]): R
       interrupted,
       shard: run.shard && { current: run.shard.current, total: run.shard.total },
     },
-    ...outcomeOf(scenarios, interrupted, cleanupFailures),
+    ...summarizeRunOutcome(scenarios, interrupted, cleanupFailures),
     provision: summarizeProvision(events),
     pace: eventsOfType(events, 'baseline').at(-1)?.pace,
-    overheadMs: overheadMsOf(events, scenarios),
+    overheadMs: medianScenarioOverheadMs(events, scenarios),
     ...(!run.topology.cluster.isPlanned && {
-      timers: runTimers(run.topology, latestInstances(events)),
+      timers: listClusterTimers(run.topology, latestVrrpInstances(events)),
       unknown: run.topology.cluster.unknown,
     }),
     design: eventsOfType(events, 'scenario.started').some(({ changedByOthers }) => changedByOthers)
       ? undefined
-      : designResult(recordedCluster(frame), latestInstances(events)),
-    ...(run.change && { change: designChangeResult(run.change, scenarios) }),
+      : predictSingleLosses(recordedCluster(frame), latestVrrpInstances(events)),
+    ...(run.change && { change: compareDesignChange(run.change, scenarios) }),
     scenarios,
     noise: summarizeNoise(events),
   };
 }
 
 /** Computes the verdict, cleanliness and causes of a run from its scenarios and from how it ended. */
-export function outcomeOf(
+export function summarizeRunOutcome(
   scenarios: readonly ScenarioResult[],
   interrupted: string | undefined,
   cleanupFailures: NonNullable<RunResultFile['cleanupFailures']>,
 ): Pick<RunResultFile, 'verdict' | 'cleanliness' | 'cleanupFailures' | 'causes' | 'unexplained'> {
-  const verdicts = scenarios.filter(counts).map(({ verdict }) => verdict);
+  const verdicts = scenarios.filter(countsTowardsVerdict).map(({ verdict }) => verdict);
   return {
     // A run that skipped planned scenarios cannot pass.
     verdict: worstVerdict(
@@ -240,7 +240,7 @@ export function outcomeOf(
       ...cleanupFailures.map(() => 'dirty' as const),
     ]),
     cleanupFailures: cleanupFailures.length === 0 ? undefined : cleanupFailures,
-    ...explainedFailures(scenarios),
+    ...groupFailuresByCause(scenarios),
   };
 }
 
@@ -258,7 +258,7 @@ function markSuperseded(scenarios: readonly ScenarioResult[]): ScenarioResult[] 
 }
 
 function faultResults(record: ScenarioRecord): FaultResult[] {
-  return faultCourses(record).map(
+  return faultLifecycles(record).map(
     ({ prepared, injected, injectionMs, evidence, remained, healed, healedAfterwards }) => ({
       kind: prepared.kind,
       target: prepared.target,
@@ -272,7 +272,10 @@ function faultResults(record: ScenarioRecord): FaultResult[] {
 }
 
 /** Explains why planned scenarios are missing, or returns undefined if the run is complete. */
-function whyEndedEarly({ run, events }: RunFrame, scenarios: readonly ScenarioResult[]): string | undefined {
+function whyEndedEarly(
+  { run, events }: RunLevelRecord,
+  scenarios: readonly ScenarioResult[],
+): string | undefined {
   const interrupted = eventsOfType(events, 'run.interrupted').at(-1);
   if (interrupted) return interrupted.reason;
   if (!events.some(({ type }) => type === 'run.finished')) {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
 import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent } from '../../record/events.ts';
-import { loadResult } from './load.ts';
+import { summarizeBackgroundLoad } from './load.ts';
 
 test('the load of a scenario is summed up', () => {
   const events = goodRun();
@@ -15,11 +15,13 @@ test('the load of a scenario is summed up', () => {
     { ...report, atMs: events[at]?.atMs ?? 0 },
     { ...report, atMs: events[at]?.atMs ?? 0, requests: 20, latenciesMs: { 5: 19 }, allowedPerS: 35 },
   ];
-  expect(loadResult(recordOf(events))).toBeUndefined();
-  expect(loadResult(recordOf([...events.slice(0, at), ...during, ...events.slice(at)]))).toEqual({
-    ...{ level: 'busy', wantedPerS: 50, perS: 30, requests: 60, failures: 2, cores: 0.05 },
-    ...{ latencyMs: { p50: 5, p95: 5, p99: 200, max: 200 }, heldBackToPerS: 35, objects: 1_000 },
-  });
+  expect(summarizeBackgroundLoad(recordOf(events))).toBeUndefined();
+  expect(summarizeBackgroundLoad(recordOf([...events.slice(0, at), ...during, ...events.slice(at)]))).toEqual(
+    {
+      ...{ level: 'busy', wantedPerS: 50, perS: 30, requests: 60, failures: 2, cores: 0.05 },
+      ...{ latencyMs: { p50: 5, p95: 5, p99: 200, max: 200 }, heldBackToPerS: 35, objects: 1_000 },
+    },
+  );
 });
 
 test.each([
@@ -51,5 +53,5 @@ test.each([
     ...({ type: 'load', atMs: 1_000 * index, level: 'light', perS: 10, windowMs: 1_000 } as const),
     ...{ requests, failures, latenciesMs: {}, cpuMs: 5, objects: 100, allowedPerS: 10 },
   }));
-  expect(loadResult({ ...record, events })?.longestOutageMs).toBe(expected);
+  expect(summarizeBackgroundLoad({ ...record, events })?.longestOutageMs).toBe(expected);
 });

@@ -3,10 +3,10 @@ import type { ScenarioRecord } from '../../record/events.ts';
 import type { LoadMeasured } from '../../record/observations.ts';
 import type { ScenarioResult } from '../result.ts';
 import { eventsOfType } from '../scenario-view.ts';
-import { latencyOf } from './probe-results.ts';
+import { latencyPercentiles } from './probe-results.ts';
 
 /** Returns undefined if the scenario ran without background load. */
-export function loadResult({ events }: ScenarioRecord): ScenarioResult['load'] {
+export function summarizeBackgroundLoad({ events }: ScenarioRecord): ScenarioResult['load'] {
   const reports = eventsOfType(events, 'load');
   const [first] = reports;
   if (!first) return undefined;
@@ -23,14 +23,14 @@ export function loadResult({ events }: ScenarioRecord): ScenarioResult['load'] {
     failures: sum(({ failures }) => failures),
     longestOutageMs: longestOutageMs(reports),
     // `latencyPercentiles` takes samples, so each latency becomes one sample, into which the other requests with that latency are folded.
-    latencyMs: latencyOf(
+    latencyMs: latencyPercentiles(
       latencies.map(([ms, count]) => {
         const more = { count: count - 1, latenciesMs: count > 1 ? { [ms]: count - 1 } : {} };
         return { durationMs: Number(ms), folded: { fromMs: 0, ...more } };
       }),
     ),
     cores: Math.round(sum(({ cpuMs }) => cpuMs) / (10 * seconds)) / 100,
-    heldBackToPerS: heldBack(
+    heldBackToPerS: lowestThrottledRate(
       first.perS,
       reports.map(({ allowedPerS }) => allowedPerS),
     ),
@@ -55,7 +55,7 @@ function longestOutageMs(reports: readonly LoadMeasured[]): number | undefined {
 }
 
 /** Returns the lowest rate to which the load was throttled, or undefined if the machine carried the full load. */
-function heldBack(wantedPerS: number, allowedPerS: readonly number[]): number | undefined {
+function lowestThrottledRate(wantedPerS: number, allowedPerS: readonly number[]): number | undefined {
   const least = Math.min(...allowedPerS);
   return least < wantedPerS ? least : undefined;
 }

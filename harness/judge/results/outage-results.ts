@@ -1,31 +1,31 @@
 // Computes the outages, disruptions and clusters of outages (`stretches`) for result.json.
-import { FULL_PACE } from '../../domain/pace.ts';
+import { FULL_PROBE_PACE } from '../../domain/pace.ts';
 import type { FailureKind, ScenarioRecord } from '../../record/events.ts';
-import { failureInWords } from '../../record/failures.ts';
-import { weightOf } from '../../record/folding.ts';
-import { groupedBy } from '../../util/grouped.ts';
+import { describeSampleFailure } from '../../record/failures.ts';
+import { representedSampleCount } from '../../record/folding.ts';
+import { groupBy } from '../../util/grouped.ts';
 import type { DisruptionResult } from '../outage-schema.ts';
-import type { OutageResult, ScenarioResult, StretchResult } from '../result.ts';
-import { type Series, seriesOf } from '../scenario-view.ts';
-import { groupedFailures } from '../timelines/disruptions.ts';
+import type { OutageResult, ScenarioResult, OutageClusterResult } from '../result.ts';
+import { type ProbeSeries, probeSeriesOf } from '../scenario-view.ts';
+import { groupIntoDisruptions } from '../timelines/disruptions.ts';
 import type { Outage } from '../timelines/series.ts';
 
 export function outageResults(record: ScenarioRecord): OutageResult[] {
-  return seriesOf(record).flatMap((series) => series.outages.map(describerOf(series)));
+  return probeSeriesOf(record).flatMap((series) => series.outages.map(outageResultConverter(series)));
 }
 
 export function disruptionResults(record: ScenarioRecord): DisruptionResult[] {
-  return seriesOf(record).flatMap((series) => {
-    const describe = describerOf(series);
+  return probeSeriesOf(record).flatMap((series) => {
+    const describe = outageResultConverter(series);
     return series.disruptions.map((one) => ({ ...describe(one), samples: one.samples }));
   });
 }
 
-function describerOf({ definition, samples }: Series): (outage: Outage) => OutageResult {
+function outageResultConverter({ definition, samples }: ProbeSeries): (outage: Outage) => OutageResult {
   const failed = samples.filter(({ ok }) => !ok);
   return ({ startMs, lastFailedMs, endMs, lowerMs, upperMs, failures, failureKinds }) => {
     const own = failed.filter(({ atMs }) => startMs <= atMs && atMs <= lastFailedMs);
-    const reasons = [...groupedBy(own, (one) => failureInWords(one, definition.timeoutMs))];
+    const reasons = [...groupBy(own, (one) => describeSampleFailure(one, definition.timeoutMs))];
     const [reason, same] = reasons.toSorted(([, one], [, other]) => other.length - one.length)[0] ?? [];
     return {
       probe: definition.name,
@@ -34,7 +34,7 @@ function describerOf({ definition, samples }: Series): (outage: Outage) => Outag
       lowerMs,
       upperMs,
       failures,
-      cause: causeOf(failureKinds),
+      cause: summarizeFailureKinds(failureKinds),
       reason,
       failureKind: same?.[0]?.failure,
       status: same?.[0]?.status,
@@ -44,27 +44,27 @@ function describerOf({ definition, samples }: Series): (outage: Outage) => Outag
 }
 
 /** Returns a text such as "timeout (31), refused (2)", with the most frequent kind first. */
-function causeOf(kinds: ReadonlyMap<FailureKind, number>): string {
+function summarizeFailureKinds(kinds: ReadonlyMap<FailureKind, number>): string {
   return [...kinds]
     .toSorted(([, one], [, other]) => other - one)
     .map(([kind, failures]) => `${kind} (${failures})`)
     .join(', ');
 }
 
-export function stretchResults(record: ScenarioRecord): StretchResult[] {
-  return seriesOf(record).flatMap((series) =>
+export function outageClusterResults(record: ScenarioRecord): OutageClusterResult[] {
+  return probeSeriesOf(record).flatMap((series) =>
     series.stretches
       .filter(
         ({ startMs, endMs }) => !series.outages.some((one) => one.startMs === startMs && one.endMs === endMs),
       )
-      .map((stretch) => stretchResult(series, stretch)),
+      .map((stretch) => toOutageClusterResult(series, stretch)),
   );
 }
 
-export function stretchResult(
-  { definition, samples }: Series,
+export function toOutageClusterResult(
+  { definition, samples }: ProbeSeries,
   { startMs, lastFailedMs, endMs, lowerMs, failures }: Outage,
-): StretchResult {
+): OutageClusterResult {
   return {
     probe: definition.name,
     startMs,
@@ -72,7 +72,7 @@ export function stretchResult(
     lengthMs: lowerMs,
     samples: samples
       .filter(({ atMs }) => atMs >= startMs && atMs <= lastFailedMs)
-      .reduce((sum, sample) => sum + weightOf(sample), 0),
+      .reduce((sum, sample) => sum + representedSampleCount(sample), 0),
     failures,
   };
 }
@@ -81,7 +81,7 @@ export function stretchResult(
  * Returns the disruptions of a result. Older results have none, so they are estimated from the outages; otherwise an update of holdfast
  * would look like a regression.
  */
-export function disruptionsIn({
+export function disruptionsOfResult({
   disruptions,
   outages,
   faults,
@@ -90,13 +90,13 @@ export function disruptionsIn({
   const actionsMs = faults.flatMap(({ injectedAtMs, healedAtMs }) =>
     [injectedAtMs ?? [], healedAtMs ?? []].flat(),
   );
-  return [...groupedBy(outages, ({ probe }) => probe).values()].flatMap((own) => {
+  return [...groupBy(outages, ({ probe }) => probe).values()].flatMap((own) => {
     // The bounds of an outage are two probe intervals apart, which reveals the interval.
     const intervalsMs = own
       .flatMap(({ lowerMs, upperMs = lowerMs }) => (upperMs - lowerMs) / 2 || [])
       .toSorted((one, other) => one - other);
-    const intervalMs = intervalsMs[Math.floor(intervalsMs.length / 2)] ?? FULL_PACE.intervalMs;
-    return groupedFailures(own, { ...FULL_PACE, intervalMs }, actionsMs).map((group) => {
+    const intervalMs = intervalsMs[Math.floor(intervalsMs.length / 2)] ?? FULL_PROBE_PACE.intervalMs;
+    return groupIntoDisruptions(own, { ...FULL_PROBE_PACE, intervalMs }, actionsMs).map((group) => {
       const whole = group.reduce((one, next) => ({
         ...one,
         endMs: next.endMs,

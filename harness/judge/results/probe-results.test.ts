@@ -4,11 +4,16 @@ import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../../test/fixtures/runs
 import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import { sampleAt } from '../../../test/fixtures/runs/sample-at.ts';
 import { storedRecord } from '../../../test/journals/stored.ts';
-import { moreFacts } from '../../report/reporters/sections/more-facts.ts';
+import { additionalScenarioFacts } from '../../report/reporters/sections/more-facts.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import type { ProbeResult } from '../result.ts';
-import { scenarioResult } from './judge.ts';
-import { latencyOf, probeResults, summarizeSamples, windowsOf } from './probe-results.ts';
+import { judgeScenario } from './judge.ts';
+import {
+  latencyPercentiles,
+  probeResults,
+  summarizeSamples,
+  summarizeFaultWindows,
+} from './probe-results.ts';
 
 describe('the result of a series', () => {
   test('splits the samples at injection and healing, and has bounds for the availability', () => {
@@ -105,22 +110,28 @@ describe('the windows of a series', () => {
   const samples = [sampleAt(0), sampleAt(100), sampleAt(200, false), sampleAt(300, true, 50), sampleAt(400)];
 
   test('contain samples by their start, not by their response', () => {
-    const windows = windowsOf([sampleAt(99, false, 1000), ...samples], { fromMs: 100, toMs: 400 });
+    const windows = summarizeFaultWindows([sampleAt(99, false, 1000), ...samples], {
+      fromMs: 100,
+      toMs: 400,
+    });
     expect(windows.before).toMatchObject({ samples: 2, failures: 1 });
     expect(windows.during).toMatchObject({ samples: 3, failures: 1, latencyMs: { max: 50 } });
     expect(windows.after).toMatchObject({ samples: 1, failures: 0, availability: 1 });
   });
 
   test('consist only of "before" without a fault', () => {
-    expect(windowsOf(samples, undefined)).toEqual({ before: summarizeSamples(samples) });
+    expect(summarizeFaultWindows(samples, undefined)).toEqual({ before: summarizeSamples(samples) });
   });
 
   test('do not include "after" if the fault was not healed', () => {
-    expect(Object.keys(windowsOf(samples, { fromMs: 100, toMs: undefined }))).toEqual(['before', 'during']);
+    expect(Object.keys(summarizeFaultWindows(samples, { fromMs: 100, toMs: undefined }))).toEqual([
+      'before',
+      'during',
+    ]);
   });
 
   test('include those without samples', () => {
-    const { during } = windowsOf([sampleAt(0), sampleAt(900)], { fromMs: 100, toMs: 800 });
+    const { during } = summarizeFaultWindows([sampleAt(0), sampleAt(900)], { fromMs: 100, toMs: 800 });
     expect(during).toEqual({ samples: 0, failures: 0, availability: undefined, latencyMs: undefined });
   });
 
@@ -137,7 +148,7 @@ describe('the windows of a series', () => {
     );
     fc.assert(
       fc.property(anySamples, anyFault, (series, fault) => {
-        const windows = windowsOf(
+        const windows = summarizeFaultWindows(
           series,
           fault && { ...fault, toMs: fault.forMs === undefined ? undefined : fault.fromMs + fault.forMs },
         );
@@ -173,7 +184,7 @@ describe('a latency summary', () => {
   test('has the exact percentiles', () => {
     fc.assert(
       fc.property(durationsMs, (values) => {
-        const { p50, p95, p99 } = latencyOf(taking(values)) ?? {};
+        const { p50, p95, p99 } = latencyPercentiles(taking(values)) ?? {};
         expect([p50, p95, p99]).toEqual([0.5, 0.95, 0.99].map((share) => nearestRank(values, share)));
       }),
     );
@@ -182,7 +193,7 @@ describe('a latency summary', () => {
   test('has increasing percentiles and the exact maximum', () => {
     fc.assert(
       fc.property(durationsMs, (values) => {
-        const { p50 = NaN, p95 = NaN, p99 = NaN, max = NaN } = latencyOf(taking(values)) ?? {};
+        const { p50 = NaN, p95 = NaN, p99 = NaN, max = NaN } = latencyPercentiles(taking(values)) ?? {};
         expect(p50).toBeLessThanOrEqual(p95);
         expect(p95).toBeLessThanOrEqual(p99);
         expect(p99).toBeLessThanOrEqual(max);
@@ -193,9 +204,9 @@ describe('a latency summary', () => {
 
   test('has the right percentiles, and is undefined without durations', () => {
     const hundred = Array.from({ length: 100 }, (_, index) => index + 1);
-    const { p50 = NaN, p95 = NaN, p99 = NaN, max = NaN } = latencyOf(taking(hundred)) ?? {};
+    const { p50 = NaN, p95 = NaN, p99 = NaN, max = NaN } = latencyPercentiles(taking(hundred)) ?? {};
     expect([p50, p95, p99, max].map(Math.round)).toEqual([50, 95, 99, 100]);
-    expect(latencyOf([])).toBeUndefined();
+    expect(latencyPercentiles([])).toBeUndefined();
   });
 });
 
@@ -225,6 +236,8 @@ test('a pod that was pending at the end is no sample, and the report gives its a
   const podsIn = (events: readonly JournalEvent[]): ProbeResult | undefined =>
     probeResults({ ...record, events }).find(({ name }) => name === 'new-pod');
   expect(podsIn([...others, pending])).toEqual({ ...podsIn(others), pendingMs: [4_200] });
-  const result = scenarioResult({ ...record, events: [...others, pending] });
-  expect(JSON.stringify(moreFacts(result))).toContain('1 more still pending at the end, for up to 4.2 s');
+  const result = judgeScenario({ ...record, events: [...others, pending] });
+  expect(JSON.stringify(additionalScenarioFacts(result))).toContain(
+    '1 more still pending at the end, for up to 4.2 s',
+  );
 });

@@ -1,36 +1,36 @@
 // Computes the result of each probe series for result.json.
 import type { ProbeDefinition, Sample, ScenarioRecord } from '../../record/events.ts';
-import { weightOf } from '../../record/folding.ts';
+import { representedSampleCount } from '../../record/folding.ts';
 import type { LatencySummary } from '../load-schema.ts';
-import type { Moment, ProbeResult, ProbeWindow } from '../result.ts';
-import { eventsOfType, injectedFaults, seriesOf, unmeasuredTimesOf } from '../scenario-view.ts';
-import { perSecond } from '../timelines/per-second.ts';
+import type { TimeBounds, ProbeResult, ProbeWindow } from '../result.ts';
+import { eventsOfType, injectedFaults, probeSeriesOf, unmeasuredPeriodsOf } from '../scenario-view.ts';
+import { countOpenShiftDisruptions } from '../timelines/per-second.ts';
 import { availabilityBounds } from '../timelines/series.ts';
-import { totalMs } from '../timelines/span.ts';
+import { totalSpanMs } from '../timelines/span.ts';
 
 /** Series without any samples are included too. */
 export function probeResults(record: ScenarioRecord): ProbeResult[] {
-  const faultTime = faultTimeOf(record);
-  const unmeasuredMs = totalMs(unmeasuredTimesOf(record));
-  return seriesOf(record).map(({ definition, samples }) => ({
-    ...subjectOf(definition),
+  const faultTime = overallFaultTime(record);
+  const unmeasuredMs = totalSpanMs(unmeasuredPeriodsOf(record));
+  return probeSeriesOf(record).map(({ definition, samples }) => ({
+    ...probeIdentityFields(definition),
     ...summarizeSamples(samples),
-    ...pendingOf(record, definition.name),
+    ...pendingSampleAges(record, definition.name),
     available: availabilityBounds(samples, unmeasuredMs),
-    windows: windowsOf(samples, faultTime),
-    answeredBy: answeredBy(samples),
-    perSecond: perSecond(samples),
+    windows: summarizeFaultWindows(samples, faultTime),
+    answeredBy: countAnswersByHost(samples),
+    perSecond: countOpenShiftDisruptions(samples),
   }));
 }
 
 /** Returns the fields of a probe's definition that identify its series in result.json. */
-function subjectOf(definition: ProbeDefinition): Omit<ProbeResult, 'samples' | 'failures'> {
+function probeIdentityFields(definition: ProbeDefinition): Omit<ProbeResult, 'samples' | 'failures'> {
   const { name, capability, host, from, connection, httpVersion, cached } = definition;
   return { name, capability, host, from, connection, httpVersion, cached };
 }
 
 /** Returns the time from the first injection to the last healing, or undefined without faults. */
-function faultTimeOf(record: ScenarioRecord): Moment | undefined {
+function overallFaultTime(record: ScenarioRecord): TimeBounds | undefined {
   const faults = injectedFaults(record);
   if (faults.length === 0) return undefined;
   const toMs = Math.max(...faults.map(({ healed }) => healed?.atMs ?? Infinity));
@@ -42,12 +42,14 @@ function faultTimeOf(record: ScenarioRecord): Moment | undefined {
 
 export function summarizeSamples(samples: readonly Sample[]): ProbeWindow {
   const good = samples.filter(({ ok }) => ok);
-  const [all, answered] = [samples, good].map((some) => some.reduce((sum, one) => sum + weightOf(one), 0));
+  const [all, answered] = [samples, good].map((some) =>
+    some.reduce((sum, one) => sum + representedSampleCount(one), 0),
+  );
   return {
     samples: all ?? 0,
     failures: (all ?? 0) - (answered ?? 0),
     availability: all ? (answered ?? 0) / all : undefined,
-    latencyMs: latencyOf(good),
+    latencyMs: latencyPercentiles(good),
   };
 }
 
@@ -55,9 +57,9 @@ export function summarizeSamples(samples: readonly Sample[]): ProbeWindow {
  * Summarizes the samples that started before, during and after the faults. Empty windows are included with 0 samples.
  * @param faultTime undefined if there was no fault, so that all samples count as "before"
  */
-export function windowsOf(
+export function summarizeFaultWindows(
   samples: readonly Sample[],
-  faultTime: Moment | undefined,
+  faultTime: TimeBounds | undefined,
 ): NonNullable<ProbeResult['windows']> {
   if (!faultTime) return { before: summarizeSamples(samples) };
   const { fromMs, toMs } = faultTime;
@@ -71,11 +73,11 @@ export function windowsOf(
 }
 
 /** Counts the successful samples of each responding host. Returns undefined if responses do not identify their host. */
-function answeredBy(samples: readonly Sample[]): ProbeResult['answeredBy'] {
+function countAnswersByHost(samples: readonly Sample[]): ProbeResult['answeredBy'] {
   const counts = new Map<string, number>();
   for (const sample of samples) {
     const { ok, answeredBy: host } = sample;
-    if (ok && host !== undefined) counts.set(host, (counts.get(host) ?? 0) + weightOf(sample));
+    if (ok && host !== undefined) counts.set(host, (counts.get(host) ?? 0) + representedSampleCount(sample));
   }
   return counts.size === 0 ? undefined : Object.fromEntries(counts);
 }
@@ -84,7 +86,7 @@ function answeredBy(samples: readonly Sample[]): ProbeResult['answeredBy'] {
  * Computes percentiles by nearest rank, so each percentile is a measured value. The latencies of folded samples are rounded to two digits.
  * @returns undefined if there are no samples
  */
-export function latencyOf(
+export function latencyPercentiles(
   samples: readonly Pick<Sample, 'durationMs' | 'folded'>[],
 ): LatencySummary | undefined {
   const counts = new Map<number, number>();
@@ -108,7 +110,7 @@ export function latencyOf(
   return { p50: percentile(0.5), p95: percentile(0.95), p99: percentile(0.99), max };
 }
 
-function pendingOf({ events }: ScenarioRecord, name: string): Pick<ProbeResult, 'pendingMs'> {
+function pendingSampleAges({ events }: ScenarioRecord, name: string): Pick<ProbeResult, 'pendingMs'> {
   const pending = eventsOfType(events, 'sample.pending').filter(({ probe }) => probe === name);
   return pending.length === 0 ? {} : { pendingMs: pending.map(({ waitedMs }) => waitedMs) };
 }

@@ -1,7 +1,7 @@
 // Describes the repairs that holdfast made because the cluster did not recover by itself.
 import type { ScenarioRecord } from '../../record/events.ts';
 import { timeText } from '../../util/text.ts';
-import { eventsOfType, latestInstances } from '../scenario-view.ts';
+import { eventsOfType, latestVrrpInstances } from '../scenario-view.ts';
 import type { Span } from '../timelines/span.ts';
 import { type Explanation, withDetails } from '../check.ts';
 
@@ -9,12 +9,12 @@ import { type Explanation, withDetails } from '../check.ts';
  * Returns a description and the time of each repair.
  * @param sinceMs repairs before this time are left out
  */
-export function repairsIn(
+export function describeRepairs(
   record: ScenarioRecord,
   sinceMs = -Infinity,
 ): readonly (Explanation & { readonly moment: Span })[] {
   const misled = eventsOfType(record.events, 'vip.misled').map(({ atMs, hosts, holder, forMs }) => {
-    const [why, ...advice] = whyMisled(record);
+    const [why, ...advice] = explainStaleArpEntry(record);
     const text =
       `For at least ${timeText(forMs)} ${hosts.join(', ')} kept sending to a host that no longer held the VIP, although only ${holder} did, ` +
       `until holdfast cleared the ARP entries: ${why}`;
@@ -33,12 +33,12 @@ export function repairsIn(
 }
 
 /** A clause with its full stop, and sentences of advice. */
-export function whyMisled({
+export function explainStaleArpEntry({
   run: { topology },
   events,
 }: ScenarioRecord): readonly [why: string, ...advice: string[]] {
   if (topology.cluster.vip.by === 'kube-vip') return ['the gratuitous ARP of kube-vip did not reach it.'];
-  const instances = latestInstances(events);
+  const instances = latestVrrpInstances(events);
   const refreshS = Math.max(0, ...instances.map(({ garpMasterRefreshS = 0 }) => garpMasterRefreshS));
   return refreshS === 0
     ? [

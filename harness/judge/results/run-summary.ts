@@ -2,14 +2,14 @@
 import type { JournalEvent, ProberNoise, StepEvent } from '../../record/events.ts';
 import type { NoiseSummary, RunResultFile, ScenarioResult } from '../result.ts';
 import { eventsOfType } from '../scenario-view.ts';
-import { otherCores } from '../measurement/machine.ts';
+import { coresUsedByOtherWork } from '../measurement/machine.ts';
 
 /** Lists the steps before the first scenario. The total is the elapsed time and not a sum, because steps overlap. */
 export function summarizeProvision(events: readonly JournalEvent[]): RunResultFile['provision'] {
   const firstScenario = events.findIndex(({ type }) => type === 'scenario.started');
   const before = events
     .slice(0, firstScenario === -1 ? events.length : firstScenario)
-    .flatMap((event) => (isStep(event) && event.phase !== 'teardown' ? [event] : []));
+    .flatMap((event) => (isStepEvent(event) && event.phase !== 'teardown' ? [event] : []));
   const times = before.map(({ atMs }) => atMs);
   return {
     totalMs: times.length === 0 ? 0 : Math.max(...times) - Math.min(...times),
@@ -21,12 +21,12 @@ export function summarizeProvision(events: readonly JournalEvent[]): RunResultFi
   };
 }
 
-function isStep(event: JournalEvent): event is StepEvent {
+function isStepEvent(event: JournalEvent): event is StepEvent {
   return event.type === 'step.started' || event.type === 'step.finished' || event.type === 'step.failed';
 }
 
 /** Returns the median time that a scenario took apart from its fault and recovery, including the time since the previous scenario. */
-export function overheadMsOf(
+export function medianScenarioOverheadMs(
   events: readonly JournalEvent[],
   scenarios: readonly ScenarioResult[],
 ): number | undefined {
@@ -59,14 +59,14 @@ export function summarizeNoise(events: readonly JournalEvent[]): NoiseSummary {
       ...(probedMs > 0 && {
         prober: sum(({ proberCpuShare, windowMs }) => proberCpuShare * windowMs) / probedMs,
       }),
-      ...meanShares(eventsOfType(events, 'cpu').map(({ shares }) => shares)),
+      ...meanCpuShares(eventsOfType(events, 'cpu').map(({ shares }) => shares)),
     },
-    ...(loads.length > 0 && { otherWorkCoresMax: Math.max(...loads.map(otherCores)) }),
+    ...(loads.length > 0 && { otherWorkCoresMax: Math.max(...loads.map(coresUsedByOtherWork)) }),
   };
 }
 
 /** Returns the mean CPU share of each process, over the scenarios in which that process was measured. */
-function meanShares(measured: readonly Readonly<Record<string, number>>[]): Record<string, number> {
+function meanCpuShares(measured: readonly Readonly<Record<string, number>>[]): Record<string, number> {
   const processes = [...new Set(measured.flatMap((shares) => Object.keys(shares)))];
   return Object.fromEntries(
     processes.map((process) => {

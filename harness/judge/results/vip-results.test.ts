@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../../test/fixtures/runs/good-run.ts';
 import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent } from '../../record/events.ts';
-import { totalMs } from '../timelines/span.ts';
+import { totalSpanMs } from '../timelines/span.ts';
 import { arpTimelineOf } from '../timelines/vip-view.ts';
 import { oneHolderAfterwards } from '../checks/one-holder-afterwards.ts';
 import { advertTimelineOf, vipResult } from './vip-results.ts';
@@ -16,7 +16,7 @@ describe('the VIP of the good run', () => {
     const { staleMs = NaN, stretches = [] } = arpTimelineOf(record) ?? {};
     // The watch on the holder was lost shortly before the latest possible injection time.
     expect(staleMs).toBe(updatedMs - (MOMENTS.faultToMs - 12));
-    const unsureMs = totalMs(stretches.filter(({ state }) => state === 'unsure'));
+    const unsureMs = totalSpanMs(stretches.filter(({ state }) => state === 'unsure'));
     expect(staleMs + unsureMs).toBe(updatedMs - MOMENTS.faultFromMs);
     expect(vipResult(record).staleArpMs).toBe(staleMs);
   });

@@ -3,7 +3,7 @@ import { hasVipHolder } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import type { ScenarioResult } from '../result.ts';
 import { eventsOfType, recordEndMs } from '../scenario-view.ts';
-import { advertisers, type AdvertTimeline } from '../timelines/vip-timeline-wire.ts';
+import { buildAdvertTimeline, type AdvertTimeline } from '../timelines/vip-timeline-wire.ts';
 import {
   arpTimelineOf,
   certainVipTimelineOf,
@@ -30,5 +30,5 @@ export function vipResult(record: ScenarioRecord): ScenarioResult['vip'] {
 /** @returns undefined if no packets were captured */
 export function advertTimelineOf(record: ScenarioRecord): AdvertTimeline | undefined {
   const adverts = eventsOfType(record.events, 'vrrp.advert');
-  return advertisers([...eventsOfType(record.events, 'capture'), ...adverts], recordEndMs(record));
+  return buildAdvertTimeline([...eventsOfType(record.events, 'capture'), ...adverts], recordEndMs(record));
 }

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { ArpEntry, PowerChanged, VipAddress } from '../../record/events.ts';
-import { arpTimeline, type ArpTimeline, type Doubt } from './arp-timeline.ts';
-import { totalMs } from './span.ts';
-import { vipTimeline, type VipTimeline } from './vip-timeline.ts';
+import type { ArpEntry, PowerChanged, VipAddressEvent } from '../../record/events.ts';
+import { buildArpTimeline, type ArpTimeline, type UncertainHolderPeriod } from './arp-timeline.ts';
+import { totalSpanMs } from './span.ts';
+import { buildVipTimeline, type VipTimeline } from './vip-timeline.ts';
 
 const HOSTS = ['one', 'two'];
 const END_MS = 1000;
@@ -18,7 +18,7 @@ const moved = holders(
 
 describe('the ARP entry', () => {
   test('is fresh while it points to the holder, and stale between a VIP move and its update', () => {
-    const timeline = arpTimeline([entry(0, 'one'), entry(450, 'two')], moved, END_MS);
+    const timeline = buildArpTimeline([entry(0, 'one'), entry(450, 'two')], moved, END_MS);
     expect(summed(timeline)).toMatchObject({
       watchedMs: 1000,
       freshMs: 300 + 550,
@@ -29,13 +29,13 @@ describe('the ARP entry', () => {
   });
 
   test('misleads clients only while another host holds the VIP', () => {
-    const { misledMs } = arpTimeline([entry(0, 'one'), entry(450, 'two')], moved, END_MS);
+    const { misledMs } = buildArpTimeline([entry(0, 'one'), entry(450, 'two')], moved, END_MS);
     expect(misledMs).toBe(50);
   });
 
   test('is unresolved, not stale, while it has no link address', () => {
     const entries = [entry(0, 'one'), { ...entry(300), state: 'FAILED' }, entry(410, 'two')];
-    expect(summed(arpTimeline(entries, moved, END_MS))).toMatchObject({
+    expect(summed(buildArpTimeline(entries, moved, END_MS))).toMatchObject({
       unresolvedMs: 110,
       staleMs: { lowerMs: 0, upperMs: 0 },
     });
@@ -49,7 +49,7 @@ describe('the ARP entry', () => {
       address(500, 'one', false),
       address(500, 'two', true),
     );
-    const timeline = arpTimeline([entry(0, 'one'), entry(600, 'two')], lost, END_MS);
+    const timeline = buildArpTimeline([entry(0, 'one'), entry(600, 'two')], lost, END_MS);
     expect(summed(timeline).staleMs).toEqual({ lowerMs: 100, upperMs: 400 });
     expect(timeline.misledMs).toBe(100);
   });
@@ -62,7 +62,7 @@ describe('the ARP entry', () => {
       address(400, 'two', true),
     );
     const injection = { host: 'one', fromMs: 260, toMs: 300 };
-    const timeline = arpTimeline([entry(0, 'one'), entry(450, 'two')], cut, END_MS, [injection]);
+    const timeline = buildArpTimeline([entry(0, 'one'), entry(450, 'two')], cut, END_MS, [injection]);
     expect(summed(timeline)).toMatchObject({
       staleMs: { lowerMs: 150, upperMs: 190 },
       freshMs: 260 + 550,
@@ -71,7 +71,7 @@ describe('the ARP entry', () => {
 
   test('may be stale if its link address is unknown', () => {
     const unknownHost: ArpEntry = { ...entry(0), linkAddress: '00:00:5e:00:01:33', state: 'REACHABLE' };
-    expect(summed(arpTimeline([unknownHost], moved, END_MS))).toMatchObject({
+    expect(summed(buildArpTimeline([unknownHost], moved, END_MS))).toMatchObject({
       freshMs: 0,
       staleMs: { lowerMs: 0, upperMs: 1000 },
     });
@@ -79,14 +79,14 @@ describe('the ARP entry', () => {
 
   test('is unknown before its first event and while its watch is lost', () => {
     const entries = [entry(100, 'one'), { ...entry(200), source: 'lost' as const }, entry(700, 'two')];
-    expect(summed(arpTimeline(entries, moved, END_MS))).toMatchObject({ watchedMs: 400, freshMs: 400 });
-    expect(arpTimeline([], moved, END_MS).stretches).toEqual([]);
+    expect(summed(buildArpTimeline(entries, moved, END_MS))).toMatchObject({ watchedMs: 400, freshMs: 400 });
+    expect(buildArpTimeline([], moved, END_MS).stretches).toEqual([]);
   });
 
   test('is not judged while the VIP holders are not watched', () => {
-    expect(arpTimeline([entry(0, 'one')], holders(), END_MS).stretches).toEqual([]);
+    expect(buildArpTimeline([entry(0, 'one')], holders(), END_MS).stretches).toEqual([]);
     const late = holders(address(200, 'one', true), address(200, 'two', false));
-    expect(summed(arpTimeline([entry(0, 'one')], late, END_MS))).toMatchObject({
+    expect(summed(buildArpTimeline([entry(0, 'one')], late, END_MS))).toMatchObject({
       watchedMs: 800,
       freshMs: 800,
       staleMs: { lowerMs: 0, upperMs: 0 },
@@ -107,7 +107,7 @@ describe('for any entries and any holders', () => {
     fc.tuple(atMs, host, fc.boolean()).map(([at, name, present]) => address(at, name, present)),
     fc.tuple(atMs, host).map(([at, name]) => ({ ...address(at, name, false), source: 'lost' as const })),
   );
-  const anyDoubt = fc.tuple(atMs, atMs, host).map(([one, other, name]): Doubt => ({
+  const anyDoubt = fc.tuple(atMs, atMs, host).map(([one, other, name]): UncertainHolderPeriod => ({
     host: name,
     fromMs: Math.min(one, other),
     toMs: Math.max(one, other),
@@ -121,7 +121,7 @@ describe('for any entries and any holders', () => {
   test('every watched time has exactly one state', () => {
     fc.assert(
       fc.property(...anyInput, (entries, events, doubts) => {
-        const timeline = arpTimeline(entries, holders(...events), END_MS, doubts);
+        const timeline = buildArpTimeline(entries, holders(...events), END_MS, doubts);
         const { watchedMs, freshMs, unresolvedMs, staleMs } = summed(timeline);
         const { misledMs, stretches } = timeline;
         expect(freshMs + unresolvedMs + staleMs.upperMs).toBe(watchedMs);
@@ -138,8 +138,8 @@ describe('for any entries and any holders', () => {
   test('uncertainty about the holder never narrows the bounds', () => {
     fc.assert(
       fc.property(...anyInput, (entries, events, doubts) => {
-        const certain = summed(arpTimeline(entries, holders(...events), END_MS)).staleMs;
-        const uncertain = summed(arpTimeline(entries, holders(...events), END_MS, doubts)).staleMs;
+        const certain = summed(buildArpTimeline(entries, holders(...events), END_MS)).staleMs;
+        const uncertain = summed(buildArpTimeline(entries, holders(...events), END_MS, doubts)).staleMs;
         expect(uncertain.lowerMs).toBeLessThanOrEqual(certain.lowerMs);
         expect(uncertain.upperMs).toBeGreaterThanOrEqual(certain.upperMs);
       }),
@@ -151,7 +151,9 @@ describe('for any entries and any holders', () => {
     fc.assert(
       fc.property(distinct, fc.array(anyHolding, { maxLength: 12 }), (entries, events) => {
         const vip = holders(...events);
-        expect(arpTimeline(entries.toReversed(), vip, END_MS)).toEqual(arpTimeline(entries, vip, END_MS));
+        expect(buildArpTimeline(entries.toReversed(), vip, END_MS)).toEqual(
+          buildArpTimeline(entries, vip, END_MS),
+        );
       }),
     );
   });
@@ -172,7 +174,7 @@ describe('for any entries and any holders', () => {
             address(405, 'two', true),
           );
           const entries = [entry(0, 'one'), entry(updatedMs, 'two')];
-          const { staleMs } = summed(arpTimeline(entries, seen, END_MS, [injection]));
+          const { staleMs } = summed(buildArpTimeline(entries, seen, END_MS, [injection]));
           expect(staleMs.lowerMs).toBeLessThanOrEqual(updatedMs - lostMs);
           expect(staleMs.upperMs).toBeGreaterThanOrEqual(updatedMs - lostMs);
           expect(staleMs.upperMs - staleMs.lowerMs).toBe(earlier + later);
@@ -189,9 +191,9 @@ function summed({ stretches, staleMs }: ArpTimeline): {
   readonly unresolvedMs: number;
   readonly staleMs: { readonly lowerMs: number; readonly upperMs: number };
 } {
-  const inState = (wanted: string): number => totalMs(stretches.filter(({ state }) => state === wanted));
+  const inState = (wanted: string): number => totalSpanMs(stretches.filter(({ state }) => state === wanted));
   return {
-    watchedMs: totalMs(stretches),
+    watchedMs: totalSpanMs(stretches),
     freshMs: inState('fresh'),
     unresolvedMs: inState('unresolved'),
     staleMs: { lowerMs: staleMs, upperMs: staleMs + inState('unsure') },
@@ -203,10 +205,10 @@ function entry(atMs: number, host?: string): ArpEntry {
   return { type: 'arp.entry', atMs, source: 'event', ...resolved };
 }
 
-function address(atMs: number, host: string, present: boolean): VipAddress {
+function address(atMs: number, host: string, present: boolean): VipAddressEvent {
   return { type: 'vip.address', atMs, host, present, source: 'event' };
 }
 
-function holders(...events: readonly (VipAddress | PowerChanged)[]): VipTimeline {
-  return vipTimeline(events, HOSTS, END_MS);
+function holders(...events: readonly (VipAddressEvent | PowerChanged)[]): VipTimeline {
+  return buildVipTimeline(events, HOSTS, END_MS);
 }

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Sample } from '../../record/events.ts';
-import { withoutThrottling } from './as-clients.ts';
+import { excuseBriefThrottling } from './as-clients.ts';
 import { outagesOf } from './series.ts';
-import { wronglyRejected } from './unmeasured.ts';
+import { wrongRejectionTimesMs } from './unmeasured.ts';
 
 const STATUS: Readonly<Record<string, number>> = { t: 429, u: 401, x: 500 };
 
@@ -27,7 +27,7 @@ test.each([
   [`.${'t'.repeat(21)}.`, [2_000]],
   ['.txt.', [200]],
 ])('throttling is an outage only if a retry would fail too: %s', (pattern, lengthsMs) => {
-  expect(outagesOf(withoutThrottling(samples(pattern))).map(({ lowerMs }) => lowerMs)).toEqual(lengthsMs);
+  expect(outagesOf(excuseBriefThrottling(samples(pattern))).map(({ lowerMs }) => lowerMs)).toEqual(lengthsMs);
 });
 
 test.each([
@@ -36,5 +36,5 @@ test.each([
   ['that is replaced', '..uuu..........', [350], []],
   ['whose replacement is rejected at first', '..uuuuuuu...', [250], [800]],
 ])('the wrong rejections of a login %s', (_, pattern, renewalsMs, wrongMs) => {
-  expect(wronglyRejected(samples(pattern), renewalsMs)).toEqual(wrongMs);
+  expect(wrongRejectionTimesMs(samples(pattern), renewalsMs)).toEqual(wrongMs);
 });

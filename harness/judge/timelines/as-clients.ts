@@ -1,33 +1,33 @@
 // Adjusts the samples and outages of a series to what a real client would experience.
-import { isDraining } from '../../record/failures.ts';
+import { isApiserverDraining } from '../../record/failures.ts';
 import type { ProbeDefinition, Sample } from '../../record/observations.ts';
 import type { Outage } from './series.ts';
 
 /** Clients retry a throttled request after this time, which is the apiserver's shortest Retry-After. */
-const RETRY_MS = 1_000;
+const THROTTLED_RETRY_MS = 1_000;
 
 /**
  * Counts the answers of a draining apiserver as successes, because it still serves its clients (see the journal watch-graceful-restart).
  */
-export function withoutDraining(
+export function countDrainingAsSuccess(
   { capability }: ProbeDefinition,
   samples: readonly Sample[],
 ): readonly Sample[] {
-  if (capability === 'apiserver' || !samples.some(isDraining)) return samples;
-  return samples.map((sample) => (isDraining(sample) ? { ...sample, ok: true } : sample));
+  if (capability === 'apiserver' || !samples.some(isApiserverDraining)) return samples;
+  return samples.map((sample) => (isApiserverDraining(sample) ? { ...sample, ok: true } : sample));
 }
 
 /**
  * Counts throttled requests (HTTP 429) as successes, unless a retry would have been throttled too.
  * @param samples samples in order of time
  */
-export function withoutThrottling(samples: readonly Sample[]): readonly Sample[] {
+export function excuseBriefThrottling(samples: readonly Sample[]): readonly Sample[] {
   const served = new Set<Sample>();
   let failed: Sample[] = [];
   for (const sample of [...samples, undefined]) {
     if (sample && !sample.ok) failed.push(sample);
     else if (failed.length > 0) {
-      const isShort = (failed.at(-1)?.atMs ?? 0) - (failed[0]?.atMs ?? 0) < RETRY_MS;
+      const isShort = (failed.at(-1)?.atMs ?? 0) - (failed[0]?.atMs ?? 0) < THROTTLED_RETRY_MS;
       if (isShort && failed.every(({ status }) => status === 429)) failed.forEach((one) => served.add(one));
       failed = [];
     }
@@ -41,7 +41,7 @@ export function withoutThrottling(samples: readonly Sample[]): readonly Sample[]
  * Widens the bounds of outages by the duration of requests, because a sample has the timestamp of its start. The first failed sample may
  * have started before the outage, and the first good sample may have waited for the outage to end.
  */
-export function withTravel<One extends Outage>(
+export function widenByRequestDuration<One extends Outage>(
   { usualMs }: ProbeDefinition,
   samples: readonly Sample[],
   outages: readonly One[],

@@ -5,8 +5,8 @@
 // therefore causes the same disruption as a balancer that fails in bursts, and a stray failure does not lengthen an outage. Additional
 // failures can only merge and lengthen disruptions.
 import type { ProbeDefinition, Sample } from '../../record/events.ts';
-import { weightOf } from '../../record/folding.ts';
-import { joined, type Outage, stretchesOf } from './series.ts';
+import { representedSampleCount } from '../../record/folding.ts';
+import { mergeOutages, type Outage, outageClustersOf } from './series.ts';
 
 export interface Disruption extends Outage {
   /** The number of requests from the first failure to the last. */
@@ -14,7 +14,7 @@ export interface Disruption extends Outage {
 }
 
 /** Clients retry after about a second, so a shorter pause between failures does not help them. */
-const USELESS_PAUSE_MS = 1_000;
+const ALWAYS_MERGED_PAUSE_MS = 1_000;
 /** With one of five servers lost, four requests succeed for each that fails. */
 const SUCCESSES_PER_FAILURE = 4;
 /** A longer pause between failures always ends a disruption, however long the disruption has lasted. */
@@ -22,10 +22,10 @@ const MAX_PAUSE_MS = 8_000;
 /** If a fault is injected or healed during a longer pause, the failures after that pause are a new disruption. */
 const MAX_PAUSE_AT_ACTION_MS = 2_000;
 /** With fewer failures than this, separate outages are not merged, because their share of the requests would mean nothing. */
-const MIN_FAILURES = 4;
+const MIN_FAILURES_TO_MERGE = 4;
 
-type Pace = Pick<ProbeDefinition, 'intervalMs' | 'timeoutMs'>;
-type Failures = Pick<Outage, 'startMs' | 'endMs' | 'failures'>;
+type ProbeTiming = Pick<ProbeDefinition, 'intervalMs' | 'timeoutMs'>;
+type FailureGroup = Pick<Outage, 'startMs' | 'endMs' | 'failures'>;
 
 /**
  * @param samples the samples of one series, in order of time
@@ -33,15 +33,15 @@ type Failures = Pick<Outage, 'startMs' | 'endMs' | 'failures'>;
  */
 export function disruptionsOf(
   samples: readonly Sample[],
-  pace: Pace,
+  pace: ProbeTiming,
   actionsMs: readonly number[] = [],
 ): Disruption[] {
   let next = 0;
-  return groupedFailures(stretchesOf(samples, 0), pace, actionsMs).map((group) => {
-    const whole = group.reduce(joined);
+  return groupIntoDisruptions(outageClustersOf(samples, 0), pace, actionsMs).map((group) => {
+    const whole = group.reduce(mergeOutages);
     let count = 0;
     for (let sample = samples[next]; sample && sample.atMs <= whole.lastFailedMs; sample = samples[++next]) {
-      if (sample.atMs >= whole.startMs) count += weightOf(sample);
+      if (sample.atMs >= whole.startMs) count += representedSampleCount(sample);
     }
     return { ...whole, samples: count };
   });
@@ -51,18 +51,18 @@ export function disruptionsOf(
  * Groups the outages of one series into disruptions.
  * @param outages outages in order of time
  */
-export function groupedFailures<One extends Failures>(
+export function groupIntoDisruptions<One extends FailureGroup>(
   outages: readonly One[],
-  pace: Pace,
+  pace: ProbeTiming,
   actionsMs: readonly number[],
 ): (readonly One[])[] {
-  const groups: (Failures & { readonly first: number })[] = [];
+  const groups: (FailureGroup & { readonly first: number })[] = [];
   for (const [first, { startMs, endMs, failures }] of outages.entries()) {
     let group = { first, startMs, endMs, failures };
     for (let index = groups.length - 1; index >= 0; index -= 1) {
       const earlier = groups[index];
-      if (!earlier || pauseMs(earlier, group, pace) > MAX_PAUSE_MS) break;
-      if (!belongTogether(earlier, group, pace, actionsMs)) continue;
+      if (!earlier || pauseBetweenFailuresMs(earlier, group, pace) > MAX_PAUSE_MS) break;
+      if (!belongToSameDisruption(earlier, group, pace, actionsMs)) continue;
       const inAll = groups.splice(index).reduce((sum, one) => sum + one.failures, group.failures);
       group = { ...earlier, endMs, failures: inAll };
     }
@@ -70,19 +70,23 @@ export function groupedFailures<One extends Failures>(
   }
   return groups.flatMap(({ first, failures }, index) => {
     const own = outages.slice(first, groups[index + 1]?.first);
-    return failures >= MIN_FAILURES ? [own] : own.map((one) => [one]);
+    return failures >= MIN_FAILURES_TO_MERGE ? [own] : own.map((one) => [one]);
   });
 }
 
 /** Returns the pause between two outages, rounded to whole probe intervals so that a slightly late request does not change the result. */
-function pauseMs({ endMs = Infinity }: Failures, { startMs }: Failures, { intervalMs }: Pace): number {
+function pauseBetweenFailuresMs(
+  { endMs = Infinity }: FailureGroup,
+  { startMs }: FailureGroup,
+  { intervalMs }: ProbeTiming,
+): number {
   return Math.round((startMs - endMs) / intervalMs) * intervalMs;
 }
 
-function belongTogether(
-  earlier: Failures,
-  later: Failures,
-  pace: Pace,
+function belongToSameDisruption(
+  earlier: FailureGroup,
+  later: FailureGroup,
+  pace: ProbeTiming,
   actionsMs: readonly number[],
 ): boolean {
   const failedMs = Math.min(earlier.failures, later.failures) * pace.intervalMs;
@@ -92,19 +96,20 @@ function belongTogether(
   );
   const maxMs = hasAction ? MAX_PAUSE_AT_ACTION_MS : MAX_PAUSE_MS;
   return (
-    pauseMs(earlier, later, pace) <= Math.min(maxMs, USELESS_PAUSE_MS + SUCCESSES_PER_FAILURE * failedMs)
+    pauseBetweenFailuresMs(earlier, later, pace) <=
+    Math.min(maxMs, ALWAYS_MERGED_PAUSE_MS + SUCCESSES_PER_FAILURE * failedMs)
   );
 }
 
 /** From this share of failed requests, a disruption counts as a complete outage with a few successes at its edges. */
-const NEARLY_ALL = 0.9;
+const COMPLETE_OUTAGE_SHARE = 0.9;
 
 /** Returns the share of the requests that failed, or undefined if nearly all failed. */
-export function partialShare({
+export function partialFailureShare({
   failures,
   samples,
 }: Pick<Disruption, 'failures' | 'samples'>): number | undefined {
-  return failures < NEARLY_ALL * samples ? failures / samples : undefined;
+  return failures < COMPLETE_OUTAGE_SHARE * samples ? failures / samples : undefined;
 }
 
 /**
@@ -121,6 +126,6 @@ export function disruptionBetween(
   if (first === -1 || last < first) return undefined;
   const own = samples.slice(first, last + 1);
   const edges = [samples[first - 1], samples[last + 1]].flatMap((one) => (one ? { ...one, ok: true } : []));
-  const [whole] = stretchesOf([...own, ...edges], Infinity);
-  return whole && { ...whole, samples: own.reduce((sum, one) => sum + weightOf(one), 0) };
+  const [whole] = outageClustersOf([...own, ...edges], Infinity);
+  return whole && { ...whole, samples: own.reduce((sum, one) => sum + representedSampleCount(one), 0) };
 }

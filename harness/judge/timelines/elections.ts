@@ -4,7 +4,7 @@ import { eventsOfType } from '../scenario-view.ts';
 import type { Span } from './span.ts';
 
 /** Whether etcd held an election during the span. Returns undefined if no member reported its Raft term. */
-export function hasElected({ events }: ScenarioRecord, { fromMs, toMs }: Span): boolean | undefined {
+export function didEtcdElectLeader({ events }: ScenarioRecord, { fromMs, toMs }: Span): boolean | undefined {
   const reports = eventsOfType(events, 'etcd.member');
   const [first] = reports;
   if (!first) return undefined;

@@ -5,33 +5,37 @@ import type {
   FaultPrepared,
   ProbeDefinition,
   Sample,
-  VipAddress,
+  VipAddressEvent,
 } from '../../record/events.ts';
 
-interface Seen {
+interface InjectionMeasurements {
   readonly observer: string;
   readonly series: readonly { readonly definition: ProbeDefinition; readonly samples: readonly Sample[] }[];
-  readonly addresses: readonly VipAddress[];
+  readonly addresses: readonly VipAddressEvent[];
 }
 
 /** keepalived sends its last advert up to this long before it removes the address. */
-const RELEASE_MS = 50;
+const ADVERT_TO_RELEASE_MS = 50;
 
 /** An injection that is this quick needs no narrowing, because samples are not more precise. */
-const EXACT_MS = 100;
+const PRECISE_INJECTION_MS = 100;
 
 /** Narrows the time of an injection by the measurements. The result always lies within the run time of the injecting command. */
-export function timedByEvidence(command: FaultInjected, prepared: FaultPrepared, seen: Seen): FaultInjected {
-  if (command.toMs - command.fromMs <= EXACT_MS) return command;
-  const [earliestMs = -Infinity, latestMs = Infinity] = spanByEvidence(command, prepared, seen);
+export function narrowInjectionTime(
+  command: FaultInjected,
+  prepared: FaultPrepared,
+  seen: InjectionMeasurements,
+): FaultInjected {
+  if (command.toMs - command.fromMs <= PRECISE_INJECTION_MS) return command;
+  const [earliestMs = -Infinity, latestMs = Infinity] = measuredInjectionBounds(command, prepared, seen);
   const fromMs = Math.min(command.toMs, Math.max(command.fromMs, earliestMs));
   return { ...command, fromMs, toMs: Math.max(fromMs, Math.min(command.toMs, latestMs)) };
 }
 
-function spanByEvidence(
+function measuredInjectionBounds(
   { fromMs, toMs }: FaultInjected,
   { target: host, effect = {} }: FaultPrepared,
-  { observer, series, addresses }: Seen,
+  { observer, series, addresses }: InjectionMeasurements,
 ): readonly [earliestMs?: number | undefined, latestMs?: number | undefined] {
   const { hostsDown = [], hostsComeBack = [], processesDown = [], cuts = [] } = effect;
   // A clean shutdown takes effect gradually, so it has no single moment to find.
@@ -45,7 +49,7 @@ function spanByEvidence(
     );
     if (!release) return [];
     const { atMs, uncertaintyMs = 0 } = release;
-    return [atMs - uncertaintyMs - RELEASE_MS, atMs + uncertaintyMs];
+    return [atMs - uncertaintyMs - ADVERT_TO_RELEASE_MS, atMs + uncertaintyMs];
   }
   const isOff = hostsDown.includes(host);
   const isCutOff = cuts.some(

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { sampleAt } from '../../../test/fixtures/runs/sample-at.ts';
 import type { Sample } from '../../record/events.ts';
-import { perSecond } from './per-second.ts';
+import { countOpenShiftDisruptions } from './per-second.ts';
 
 /** One character per second: "+" is a success, "-" a failure, " " no sample. */
 function seconds(picture: string, startMs = 340): Sample[] {
@@ -23,11 +23,11 @@ describe('the per-second view', () => {
     ['+-  -+', { disruptions: 1, disruptedS: 4 }],
     ['+-  +', { disruptions: 1, disruptedS: 3 }],
   ])('of "%s" is %j', (picture, expected) => {
-    expect(perSecond(seconds(picture))).toEqual(expected);
+    expect(countOpenShiftDisruptions(seconds(picture))).toEqual(expected);
   });
 
   test('is undefined without samples', () => {
-    expect(perSecond([])).toBeUndefined();
+    expect(countOpenShiftDisruptions([])).toBeUndefined();
   });
 
   test('uses only the first sample of each second', () => {
@@ -35,7 +35,7 @@ describe('the per-second view', () => {
       { ...sample, atMs: sample.atMs + 500, ok: false },
       sample,
     ]);
-    expect(perSecond(fine)).toEqual({ disruptions: 0, disruptedS: 0 });
+    expect(countOpenShiftDisruptions(fine)).toEqual({ disruptions: 0, disruptedS: 0 });
   });
 
   test('has the true length of an outage, to within one probe interval and one second', () => {
@@ -52,7 +52,7 @@ describe('the per-second view', () => {
             const atMs = (index + phase) * intervalMs + (late.next().value as number);
             return sampleAt(atMs, atMs < downMs || atMs >= downMs + lengthMs);
           });
-          const { disruptions = NaN, disruptedS = NaN } = perSecond(samples) ?? {};
+          const { disruptions = NaN, disruptedS = NaN } = countOpenShiftDisruptions(samples) ?? {};
           // The first sample of a second may come one interval and its lateness after the second starts.
           const slackMs = intervalMs + 3;
           expect(Number.isInteger(disruptedS)).toBe(true);
@@ -69,7 +69,7 @@ describe('the per-second view', () => {
     const marks = fc.array(fc.constantFrom('+', '-', ' '), { minLength: 1, maxLength: 60 });
     fc.assert(
       fc.property(marks, (picture) => {
-        const seen = perSecond(seconds(picture.join('')));
+        const seen = countOpenShiftDisruptions(seconds(picture.join('')));
         const { disruptions = 0, disruptedS = 0 } = seen ?? {};
         expect(disruptedS).toBeGreaterThanOrEqual(disruptions);
         expect(disruptedS).toBeLessThanOrEqual(picture.length);

@@ -16,8 +16,8 @@ const SECOND_MS = 1000;
  * sample of each second counts. A second without samples does not end a disruption.
  * @returns undefined if there are no samples
  */
-export function perSecond(samples: readonly Sample[]): ProbeResult['perSecond'] {
-  const seconds = onePerSecond(samples);
+export function countOpenShiftDisruptions(samples: readonly Sample[]): ProbeResult['perSecond'] {
+  const seconds = firstSampleOfEachSecond(samples);
   let disruptions = 0;
   let disruptedS = 0;
   for (const [index, { second, ok }] of seconds.entries()) {
@@ -29,7 +29,9 @@ export function perSecond(samples: readonly Sample[]): ProbeResult['perSecond'] 
 }
 
 /** Returns the first sample of each second, in order of time. `second` counts from the first sample. */
-function onePerSecond(samples: readonly Sample[]): { readonly second: number; readonly ok: boolean }[] {
+function firstSampleOfEachSecond(
+  samples: readonly Sample[],
+): { readonly second: number; readonly ok: boolean }[] {
   const firstMs = samples.reduce((least, { atMs }) => Math.min(least, atMs), Infinity);
   const firstOf = new Map<number, Sample>();
   for (const sample of samples) {

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { sampleAt } from '../../../test/fixtures/runs/sample-at.ts';
 import type { Sample } from '../../record/events.ts';
-import { outagesOf, stretchesOf } from './series.ts';
+import { outagesOf, outageClustersOf } from './series.ts';
 
 /** One character per 100 ms: "+" is a success, "-" a failure, " " no sample. */
 function series(picture: string): Sample[] {
@@ -39,12 +39,12 @@ describe('outages', () => {
     ['answers that are not rare', '+-+-+-+-+-+', 5],
   ])('end with %s, but stay one bad stretch', (_, picture, outages) => {
     expect(outagesOf(series(picture))).toHaveLength(outages);
-    expect(stretchesOf(series(picture))).toHaveLength(1);
+    expect(outageClustersOf(series(picture))).toHaveLength(1);
   });
 
   test('are no bad stretch with one second of service between them', () => {
-    expect(stretchesOf(series(`+--${'+'.repeat(9)}--+`))).toHaveLength(1);
-    expect(stretchesOf(series(`+--${'+'.repeat(10)}--+`))).toHaveLength(2);
+    expect(outageClustersOf(series(`+--${'+'.repeat(9)}--+`))).toHaveLength(1);
+    expect(outageClustersOf(series(`+--${'+'.repeat(10)}--+`))).toHaveLength(2);
   });
 
   test('count failures by kind, also in a bad stretch', () => {
@@ -55,7 +55,7 @@ describe('outages', () => {
       sampleAt(300, false),
       { atMs: 400, ok: false, durationMs: 5 },
     ];
-    const [outage] = stretchesOf(samples);
+    const [outage] = outageClustersOf(samples);
     expect(outage?.failureKinds).toEqual(
       new Map([
         ['refused', 1],

@@ -3,7 +3,7 @@
 // An outage is a period in which new requests fail. Samples show its start and end only to within the time between two samples, so its
 // duration has a lower and an upper bound.
 import type { FailureKind, Sample } from '../../record/events.ts';
-import { weightOf } from '../../record/folding.ts';
+import { representedSampleCount } from '../../record/folding.ts';
 import type { OutageResult } from '../result.ts';
 
 /** The fields that outages are computed from. The samples of other tools have these fields too (bench/peers-clients.ts). */
@@ -27,25 +27,25 @@ export interface Outage extends Omit<
 }
 
 /** Outages that are less than this far apart form one cluster of outages. */
-export const MERGE_GAP_MS = 1000;
+export const OUTAGE_MERGE_GAP_MS = 1000;
 /** An isolated success does not end an outage if at least this many requests of the outage failed for each such success. */
-const FAILURES_PER_LUCKY_ANSWER = 4;
+const FAILURES_PER_ISOLATED_SUCCESS = 4;
 
 /** Returns the outages of one series, in order of time. Isolated successes within an outage do not count towards its length. */
 export function outagesOf(samples: readonly SampleResult[]): Outage[] {
   const outages: { readonly outage: Outage; readonly lucky: number; readonly servedMs: number }[] = [];
   // A folded sample stands for many answers, so it is never an isolated success.
   const folded = new Set<number | undefined>(samples.flatMap((one) => (one.folded ? one.atMs : [])));
-  for (const next of gapsOf(samples)) {
+  for (const next of consecutiveFailureRuns(samples)) {
     const last = outages.at(-1);
     const isLucky =
       last !== undefined &&
       last.outage.endMs === next.lastGoodMs &&
       !folded.has(next.lastGoodMs) &&
-      last.outage.failures + next.failures >= FAILURES_PER_LUCKY_ANSWER * (last.lucky + 1);
+      last.outage.failures + next.failures >= FAILURES_PER_ISOLATED_SUCCESS * (last.lucky + 1);
     if (isLucky) {
       outages[outages.length - 1] = {
-        outage: joined(last.outage, next),
+        outage: mergeOutages(last.outage, next),
         lucky: last.lucky + 1,
         servedMs: last.servedMs + (next.startMs - last.outage.lastFailedMs) / 2,
       };
@@ -62,27 +62,30 @@ export function outagesOf(samples: readonly SampleResult[]): Outage[] {
  * Merges outages that are less than `mergeGapMs` apart, measured from the first good sample to the next failed sample. The resulting bounds
  * include the successes in between, so they are longer than the real downtime.
  */
-export function stretchesOf(samples: readonly SampleResult[], mergeGapMs = MERGE_GAP_MS): Outage[] {
+export function outageClustersOf(
+  samples: readonly SampleResult[],
+  mergeGapMs = OUTAGE_MERGE_GAP_MS,
+): Outage[] {
   const stretches: Outage[] = [];
-  for (const next of gapsOf(samples)) {
+  for (const next of consecutiveFailureRuns(samples)) {
     const previous = stretches.at(-1);
     const gapMs = previous?.endMs === undefined ? Infinity : next.startMs - previous.endMs;
-    if (previous && gapMs < mergeGapMs) stretches[stretches.length - 1] = joined(previous, next);
+    if (previous && gapMs < mergeGapMs) stretches[stretches.length - 1] = mergeOutages(previous, next);
     else stretches.push(next);
   }
   return stretches;
 }
 
 /** Returns each run of consecutive failed samples as an outage. */
-function gapsOf(samples: readonly SampleResult[]): Outage[] {
+function consecutiveFailureRuns(samples: readonly SampleResult[]): Outage[] {
   const gaps: Outage[] = [];
   let lastGood: SampleResult | undefined;
   let failed: SampleResult[] = [];
   const close = (end: SampleResult | undefined): void => {
-    if (failed.length > 0) gaps.push(outageFrom(failed, lastGood, end));
+    if (failed.length > 0) gaps.push(outageFromFailedSamples(failed, lastGood, end));
     failed = [];
   };
-  for (const sample of inOrder(samples)) {
+  for (const sample of sortedByTime(samples)) {
     if (sample.ok) {
       close(sample);
       lastGood = sample;
@@ -92,7 +95,7 @@ function gapsOf(samples: readonly SampleResult[]): Outage[] {
   return gaps;
 }
 
-function outageFrom(
+function outageFromFailedSamples(
   failed: readonly SampleResult[],
   lastGood: SampleResult | undefined,
   end: SampleResult | undefined,
@@ -100,31 +103,40 @@ function outageFrom(
   const failureKinds = new Map<FailureKind, number>();
   for (const sample of failed) {
     const { failure = 'other' } = sample;
-    failureKinds.set(failure, (failureKinds.get(failure) ?? 0) + weightOf(sample));
+    failureKinds.set(failure, (failureKinds.get(failure) ?? 0) + representedSampleCount(sample));
   }
-  const failures = failed.reduce((sum, sample) => sum + weightOf(sample), 0);
+  const failures = failed.reduce((sum, sample) => sum + representedSampleCount(sample), 0);
   const startMs = failed[0]?.atMs ?? NaN;
   const lastFailedMs = failed.at(-1)?.atMs ?? NaN;
   const [lastGoodMs, endMs] = [lastGood?.atMs, end?.atMs];
   const seen = { startMs, lastFailedMs, lastGoodMs, endMs, failures, failureKinds };
-  return withBounds({ ...seen, ...clockDoubt([lastGood, ...failed, end]) });
+  return withDurationBounds({ ...seen, ...maxClockUncertainty([lastGood, ...failed, end]) });
 }
 
-function clockDoubt(stamps: readonly (SampleResult | Outage | undefined)[]): Pick<Outage, 'uncertaintyMs'> {
+function maxClockUncertainty(
+  stamps: readonly (SampleResult | Outage | undefined)[],
+): Pick<Outage, 'uncertaintyMs'> {
   const uncertaintyMs = stamps.reduce((most, stamp) => Math.max(most, stamp?.uncertaintyMs ?? 0), 0);
   return uncertaintyMs > 0 ? { uncertaintyMs } : {};
 }
 
-export function joined(one: Outage, next: Outage): Outage {
+export function mergeOutages(one: Outage, next: Outage): Outage {
   const failureKinds = new Map(one.failureKinds);
   for (const [kind, count] of next.failureKinds)
     failureKinds.set(kind, (failureKinds.get(kind) ?? 0) + count);
   const { lastFailedMs, endMs } = next;
   const failures = one.failures + next.failures;
-  return withBounds({ ...one, lastFailedMs, endMs, failures, failureKinds, ...clockDoubt([one, next]) });
+  return withDurationBounds({
+    ...one,
+    lastFailedMs,
+    endMs,
+    failures,
+    failureKinds,
+    ...maxClockUncertainty([one, next]),
+  });
 }
 
-function withBounds(seen: Omit<Outage, 'lowerMs' | 'upperMs'>): Outage {
+function withDurationBounds(seen: Omit<Outage, 'lowerMs' | 'upperMs'>): Outage {
   const { startMs, lastFailedMs, lastGoodMs, endMs } = seen;
   return {
     ...seen,
@@ -134,7 +146,7 @@ function withBounds(seen: Omit<Outage, 'lowerMs' | 'upperMs'>): Outage {
 }
 
 /** Sorts samples or events by time. The journal is not in that order, because a request that times out is recorded late. */
-export function inOrder<T extends { readonly atMs: number }>(samples: readonly T[]): readonly T[] {
+export function sortedByTime<T extends { readonly atMs: number }>(samples: readonly T[]): readonly T[] {
   // Most lists are already in order, and checking that is ten times faster than sorting.
   if (samples.every(({ atMs }, index) => index === 0 || atMs >= (samples[index - 1]?.atMs ?? atMs)))
     return samples;
@@ -156,7 +168,7 @@ export function availabilityBounds(
   const lastMs = times.reduce((most, atMs) => Math.max(most, atMs), -Infinity);
   const measuredMs = lastMs - firstMs - unmeasuredMs;
   if (!(measuredMs > 0)) return undefined;
-  const gaps = gapsOf(samples);
+  const gaps = consecutiveFailureRuns(samples);
   const certainlyDownMs = gaps.reduce((sum, { lowerMs }) => sum + lowerMs, 0);
   const possiblyDownMs = gaps.reduce(
     (sum, { lastGoodMs = firstMs, endMs = lastMs }) => sum + endMs - lastGoodMs,
@@ -166,11 +178,13 @@ export function availabilityBounds(
 }
 
 /** Returns the outage with the highest lower bound. */
-export function longestOf<One extends Pick<Outage, 'lowerMs'>>(outages: readonly One[]): One | undefined {
+export function longestOutageOf<One extends Pick<Outage, 'lowerMs'>>(
+  outages: readonly One[],
+): One | undefined {
   return outages.toSorted((one, other) => other.lowerMs - one.lowerMs)[0];
 }
 
 /** Returns how long the failed requests of an outage would have lasted at least, if they had been consecutive. */
-export function failedMs({ failures }: Pick<Outage, 'failures'>, intervalMs: number): number {
+export function failedRequestTimeMs({ failures }: Pick<Outage, 'failures'>, intervalMs: number): number {
   return (failures - 1) * intervalMs;
 }

@@ -3,16 +3,16 @@ export interface Span {
   readonly toMs: number;
 }
 
-export function lengthMs({ fromMs, toMs }: Span): number {
+export function spanLengthMs({ fromMs, toMs }: Span): number {
   return toMs - fromMs;
 }
 
-export function overlap(one: Span, other: Span): boolean {
+export function spansOverlap(one: Span, other: Span): boolean {
   return one.fromMs <= other.toMs && one.toMs >= other.fromMs;
 }
 
-export function totalMs(spans: readonly Span[]): number {
-  return spans.reduce((sum, span) => sum + lengthMs(span), 0);
+export function totalSpanMs(spans: readonly Span[]): number {
+  return spans.reduce((sum, span) => sum + spanLengthMs(span), 0);
 }
 
 /** Returns the spans between consecutive times, in order. */
@@ -22,7 +22,7 @@ export function spansBetween(timesMs: readonly number[]): Span[] {
 }
 
 /** Returns the parts of the spans that lie within the given time. */
-export function clipped<One extends Span>(spans: readonly One[], { fromMs, toMs }: Span): One[] {
+export function clipSpans<One extends Span>(spans: readonly One[], { fromMs, toMs }: Span): One[] {
   return spans
     .map((span) => ({ ...span, fromMs: Math.max(span.fromMs, fromMs), toMs: Math.min(span.toMs, toMs) }))
     .filter((span) => span.toMs > span.fromMs);

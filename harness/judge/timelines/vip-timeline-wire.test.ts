@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { CaptureChanged, VrrpAdvert } from '../../record/events.ts';
-import { totalMs } from './span.ts';
-import { advertisers, type AdvertTimeline } from './vip-timeline-wire.ts';
+import type { PacketCaptureEvent, VrrpAdvert } from '../../record/events.ts';
+import { totalSpanMs } from './span.ts';
+import { buildAdvertTimeline, type AdvertTimeline } from './vip-timeline-wire.ts';
 
 const END_MS = 20_000;
 const CAPTURED = [capture(0, 'started'), capture(END_MS, 'stopped')];
@@ -78,7 +78,7 @@ describe('the VRRP advertisers', () => {
   });
 
   test('are undefined without a capture', () => {
-    expect(advertisers(every(1000, 1_500, 4_500, 'one'), END_MS)).toBeUndefined();
+    expect(buildAdvertTimeline(every(1000, 1_500, 4_500, 'one'), END_MS)).toBeUndefined();
   });
 });
 
@@ -97,8 +97,8 @@ describe('for any two masters that send regular adverts', () => {
           ...every(eachMs, two.fromMs, two.toMs, 'two'),
         );
         const trueMs = Math.max(0, Math.min(one.toMs, two.toMs) - Math.max(one.fromMs, two.fromMs));
-        expect(totalMs(dual)).toBeLessThanOrEqual(trueMs);
-        expect(totalMs(dual)).toBeGreaterThanOrEqual(trueMs - eachMs);
+        expect(totalSpanMs(dual)).toBeLessThanOrEqual(trueMs);
+        expect(totalSpanMs(dual)).toBeGreaterThanOrEqual(trueMs - eachMs);
       }),
     );
   });
@@ -112,20 +112,20 @@ describe('for any two masters that send regular adverts', () => {
           ...every(eachMs, two.fromMs, two.toMs, 'two'),
         ];
         const forward = timeline(...events);
-        expect(totalMs(timeline(...events.toReversed()).dual)).toBe(totalMs(forward.dual));
-        expect(totalMs(forward.dual)).toBeLessThanOrEqual(END_MS);
+        expect(totalSpanMs(timeline(...events.toReversed()).dual)).toBe(totalSpanMs(forward.dual));
+        expect(totalSpanMs(forward.dual)).toBeLessThanOrEqual(END_MS);
       }),
     );
   });
 });
 
-function timeline(...events: readonly (VrrpAdvert | CaptureChanged)[]): AdvertTimeline {
-  const seen = advertisers(events, END_MS);
+function timeline(...events: readonly (VrrpAdvert | PacketCaptureEvent)[]): AdvertTimeline {
+  const seen = buildAdvertTimeline(events, END_MS);
   if (!seen) throw new Error('nothing was captured');
   return seen;
 }
 
-function capture(atMs: number, state: 'started' | 'stopped'): CaptureChanged {
+function capture(atMs: number, state: 'started' | 'stopped'): PacketCaptureEvent {
   return { type: 'capture', atMs, state };
 }
 

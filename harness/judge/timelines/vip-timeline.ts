@@ -1,11 +1,11 @@
 // Derives which hosts held the VIP over time from address events and power changes.
-import type { PowerChanged, VipAddress } from '../../record/events.ts';
+import type { PowerChanged, VipAddressEvent } from '../../record/events.ts';
 import type { VipMove } from '../result.ts';
-import { inOrder } from './series.ts';
-import { type Span, totalMs } from './span.ts';
+import { sortedByTime } from './series.ts';
+import { type Span, totalSpanMs } from './span.ts';
 
 /** A period in which the VIP holders did not change. */
-export interface VipStretch extends Span {
+export interface VipHolderPeriod extends Span {
   /** Hosts known to hold the VIP. */
   readonly holders: readonly string[];
   /**
@@ -16,7 +16,7 @@ export interface VipStretch extends Span {
 }
 
 export interface VipTimeline {
-  readonly stretches: readonly VipStretch[];
+  readonly stretches: readonly VipHolderPeriod[];
   /** The moves of the VIP. The first holder of the record does not count as a move. `to` is undefined if no other host took over. */
   readonly moves: readonly VipMove[];
   /** The time in which certainly no host held the VIP. Times with unmonitored hosts do not count. */
@@ -29,14 +29,14 @@ export interface VipTimeline {
  * @param hosts all hosts that could hold the VIP
  * @param endMs the end of the last period
  */
-export function vipTimeline(
-  events: readonly (VipAddress | PowerChanged)[],
+export function buildVipTimeline(
+  events: readonly (VipAddressEvent | PowerChanged)[],
   hosts: readonly string[],
   endMs: number,
 ): VipTimeline {
-  const ordered = inOrder(events.filter((event) => hosts.includes(event.host) && event.atMs <= endMs));
-  const stretches: VipStretch[] = [];
-  const moves = new MoveLog();
+  const ordered = sortedByTime(events.filter((event) => hosts.includes(event.host) && event.atMs <= endMs));
+  const stretches: VipHolderPeriod[] = [];
+  const moves = new VipMoveLog();
   const holders = new Set<string>();
   const unmonitored = new Set(hosts);
   const off = new Set<string>();
@@ -59,8 +59,10 @@ export function vipTimeline(
   return {
     stretches,
     moves: moves.moves,
-    noHolderMs: totalMs(stretches.filter((one) => one.holders.length === 0 && one.unmonitored.length === 0)),
-    dualHolderMs: totalMs(stretches.filter((one) => one.holders.length >= 2)),
+    noHolderMs: totalSpanMs(
+      stretches.filter((one) => one.holders.length === 0 && one.unmonitored.length === 0),
+    ),
+    dualHolderMs: totalSpanMs(stretches.filter((one) => one.holders.length >= 2)),
   };
 }
 
@@ -69,13 +71,13 @@ export function vipTimeline(
  * are unchanged.
  * @param moreMs the uncertainty of another clock that the events will be compared with
  */
-export function withHoldings(
-  events: readonly (VipAddress | PowerChanged)[],
+export function shiftByClockUncertainty(
+  events: readonly (VipAddressEvent | PowerChanged)[],
   held: 'shortest' | 'longest',
   moreMs = 0,
-): readonly (VipAddress | PowerChanged)[] {
+): readonly (VipAddressEvent | PowerChanged)[] {
   const lastMs = new Map<string, number>();
-  return inOrder(events).map((event) => {
+  return sortedByTime(events).map((event) => {
     const shiftMs = moreMs + (event.type === 'power' ? 0 : (event.uncertaintyMs ?? 0));
     const isGain = event.type === 'vip.address' && event.present;
     const isLater = isGain === (held === 'shortest');
@@ -87,16 +89,20 @@ export function withHoldings(
 }
 
 /** Returns the period of the timeline that contains the given time, or undefined if the time is outside the record. */
-export function vipAt(timeline: VipTimeline, atMs: number): VipStretch | undefined {
+export function vipHolderPeriodAt(timeline: VipTimeline, atMs: number): VipHolderPeriod | undefined {
   return timeline.stretches.findLast((stretch) => stretch.fromMs <= atMs && atMs <= stretch.toMs);
 }
 
 /** Turns changes of the VIP holders into moves. With several holders, the host that took the VIP last counts as the holder. */
-class MoveLog {
+class VipMoveLog {
   readonly moves: VipMove[] = [];
   #holder: string | undefined;
 
-  note(event: VipAddress | PowerChanged, before: ReadonlySet<string>, holders: ReadonlySet<string>): void {
+  note(
+    event: VipAddressEvent | PowerChanged,
+    before: ReadonlySet<string>,
+    holders: ReadonlySet<string>,
+  ): void {
     if (holders.has(event.host) && !before.has(event.host)) {
       const isFirst = this.#holder === undefined && 'source' in event && event.source === 'snapshot';
       if (isFirst) this.#holder = event.host;

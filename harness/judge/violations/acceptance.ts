@@ -1,29 +1,29 @@
 // Applies the known weaknesses that the user has accepted. Their violations stay in the result, but no longer fail the scenario.
 import type { AcceptedWeakness } from '../../domain/weakness.ts';
 import { matchesWildcard } from '../../util/text.ts';
-import type { Breach } from '../check.ts';
+import type { RequirementVerdict } from '../check.ts';
 import type { ScenarioResult } from '../result.ts';
-import { overlap } from '../timelines/span.ts';
+import { spansOverlap } from '../timelines/span.ts';
 import { worstVerdict } from '../verdict.ts';
 import type { Violation } from './schema.ts';
-import { byGravity, isAccepted, timeOfViolation } from './violations.ts';
+import { byViolationSeverity, isAccepted, violationTimeSpan } from './violations.ts';
 
 /**
  * @param doubts the requirements that the checks could not decide. They are passed separately, because the verdict of a failed check hides
  * them.
  */
-export function withAcceptance(
+export function applyAcceptedWeaknesses(
   result: ScenarioResult,
   accept: readonly AcceptedWeakness[],
-  doubts: readonly Breach[],
+  doubts: readonly RequirementVerdict[],
 ): ScenarioResult {
   const entries = accept
     .filter(({ scenario }) => matchesWildcard(result.name, scenario))
     .toSorted((one, other) => other.upToMs - one.upToMs);
   if (entries.length === 0 || !result.violations) return result;
   const violations = result.violations
-    .map((one) => ({ ...one, acceptance: acceptanceOf(one, result, entries) }))
-    .toSorted(byGravity);
+    .map((one) => ({ ...one, acceptance: findAcceptance(one, result, entries) }))
+    .toSorted(byViolationSeverity);
   const checks = result.checks.map((check) => {
     const own = violations.filter((one) => one.check === check.name);
     return own.length > 0 && own.every(isAccepted) ? { ...check, accepted: true as const } : check;
@@ -39,12 +39,12 @@ export function withAcceptance(
  * Whether an inconclusive requirement is about the same outage as an accepted violation. One outage can break one limit, and be just at the
  * limit of another probe or check.
  */
-function isSameOutage(doubt: Breach, violation: Violation): boolean {
+function isSameOutage(doubt: RequirementVerdict, violation: Violation): boolean {
   return (
     doubt.verdict === 'inconclusive' &&
     doubt.subject === violation.subject &&
     (doubt.measured?.upperMs ?? Infinity) <= (violation.acceptance?.upToMs ?? 0) &&
-    overlap(timeOfViolation(doubt), timeOfViolation(violation))
+    spansOverlap(violationTimeSpan(doubt), violationTimeSpan(violation))
   );
 }
 
@@ -52,7 +52,7 @@ function isSameOutage(doubt: Breach, violation: Violation): boolean {
  * Finds the acceptance of a violation. Every cause of the violation needs an accepted weakness.
  * @param entries the accepted weaknesses, the longest accepted outage first
  */
-function acceptanceOf(
+function findAcceptance(
   violation: Violation,
   result: ScenarioResult,
   entries: readonly AcceptedWeakness[],

@@ -1,13 +1,13 @@
 // The schema of the violations in result.json. A violation is one failed check or broken limit.
 import { z } from 'zod';
-import { atMs, durationMs } from '../../util/schema.ts';
-import { termsSchema } from '../promises/schema.ts';
+import { runTimestampSchema, durationMsSchema } from '../../util/schema.ts';
+import { limitTermsSchema } from '../promises/schema.ts';
 
 /** The kinds of harm that a violation can do, the most severe first. */
-export const HARMS = ['data', 'recovery', 'outage', 'other'] as const;
+export const HARMS_BY_SEVERITY = ['data', 'recovery', 'outage', 'other'] as const;
 
 /** Maps each subject that a violation can have to its kind of harm. */
-export const SUBJECTS = {
+export const HARM_BY_SUBJECT = {
   data: 'data',
   'steady state': 'recovery',
   /** holdfast had to repair the cluster. */
@@ -30,21 +30,21 @@ export const SUBJECTS = {
   /** Something worked although the design rules that out. */
   'unexpected success': 'other',
   other: 'other',
-} as const satisfies Record<string, (typeof HARMS)[number]>;
+} as const satisfies Record<string, (typeof HARMS_BY_SEVERITY)[number]>;
 
-export type ViolationSubject = keyof typeof SUBJECTS;
+export type ViolationSubject = keyof typeof HARM_BY_SUBJECT;
 
-export const readingSchema = z
+export const judgedDurationSchema = z
   .object({
     of: z
       .enum(['length', 'sum', 'fault', 'healing'])
       .describe(
         'length: how long it lasted; sum: failed requests × probe interval; fault, healing: the time from then until it ended',
       ),
-    lowerMs: durationMs.describe('lower bound, in milliseconds'),
-    upperMs: durationMs.optional().describe('upper bound; absent if the end is unknown'),
-    limitMs: durationMs.describe('the limit that it was compared with'),
-    terms: termsSchema.optional().describe('the parts of that limit; absent if it has only one'),
+    lowerMs: durationMsSchema.describe('lower bound, in milliseconds'),
+    upperMs: durationMsSchema.optional().describe('upper bound; absent if the end is unknown'),
+    limitMs: durationMsSchema.describe('the limit that it was compared with'),
+    terms: limitTermsSchema.optional().describe('the parts of that limit; absent if it has only one'),
   })
   .readonly();
 
@@ -55,15 +55,15 @@ export const reasonSchema = z
     'the main sentence of the explanation, for tables and notifications; absent: the whole explanation',
   );
 
-const violation = z
+const violationSchema = z
   .object({
     check: z.string().describe('name of the check that found it'),
     harm: z
-      .enum(HARMS)
+      .enum(HARMS_BY_SEVERITY)
       .describe(
         'data: lost or wrong data; recovery: something did not recover by itself; outage: clients waited too long',
       ),
-    subject: z.enum(Object.keys(SUBJECTS) as ViolationSubject[]).describe('what it is about'),
+    subject: z.enum(Object.keys(HARM_BY_SUBJECT) as ViolationSubject[]).describe('what it is about'),
     probe: z.string().optional().describe('the probe that measured it'),
     summary: z
       .string()
@@ -72,16 +72,16 @@ const violation = z
     explanation: z.string().describe('what happened, and what was required'),
     reason: reasonSchema,
     moment: z
-      .object({ fromMs: atMs, toMs: atMs.optional() })
+      .object({ fromMs: runTimestampSchema, toMs: runTimestampSchema.optional() })
       .readonly()
       .optional()
       .describe('when it happened; absent if that is unknown'),
-    measured: readingSchema.optional().describe('the time that was judged, with its limit'),
+    measured: judgedDurationSchema.optional().describe('the time that was judged, with its limit'),
     disruption: z
       .object({
-        startMs: atMs,
-        lowerMs: durationMs.describe('lower bound of its length'),
-        upperMs: durationMs.optional().describe('upper bound of its length; absent if it did not end'),
+        startMs: runTimestampSchema,
+        lowerMs: durationMsSchema.describe('lower bound of its length'),
+        upperMs: durationMsSchema.optional().describe('upper bound of its length; absent if it did not end'),
         failedShare: z
           .number()
           .optional()
@@ -98,8 +98,8 @@ const violation = z
     acceptance: z
       .object({
         isAccepted: z.boolean().describe('false if it lasted longer than upToMs'),
-        lengthMs: durationMs.describe('how long it lasted at most'),
-        upToMs: durationMs.describe('the length that holdfast.yaml accepts'),
+        lengthMs: durationMsSchema.describe('how long it lasted at most'),
+        upToMs: durationMsSchema.describe('the length that holdfast.yaml accepts'),
         reason: z.string().describe('the reason that holdfast.yaml gives'),
       })
       .readonly()
@@ -108,18 +108,18 @@ const violation = z
   })
   .readonly();
 
-export const violationKeys = {
+export const violationResultFields = {
   violations: z
-    .array(violation)
+    .array(violationSchema)
     .readonly()
     .optional()
     .describe('each failed check and broken limit, the gravest first; absent without any'),
   undecided: z
-    .array(violation)
+    .array(violationSchema)
     .readonly()
     .optional()
     .describe('limits that may have been broken, but the measurement cannot tell; absent without any'),
 };
 
-export type Violation = z.infer<typeof violation>;
-export type Reading = z.infer<typeof readingSchema>;
+export type Violation = z.infer<typeof violationSchema>;
+export type JudgedDuration = z.infer<typeof judgedDurationSchema>;

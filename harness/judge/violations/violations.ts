@@ -1,13 +1,13 @@
 // Turns the failed requirements of checks into violations, and orders them by severity.
-import type { Capability, ScenarioRecord } from '../../record/events.ts';
-import type { Breach } from '../check.ts';
+import type { ProbedCapability, ScenarioRecord } from '../../record/events.ts';
+import type { RequirementVerdict } from '../check.ts';
 import type { ScenarioResult } from '../result.ts';
-import { seriesOf } from '../scenario-view.ts';
-import { type Disruption, disruptionBetween, partialShare } from '../timelines/disruptions.ts';
+import { probeSeriesOf } from '../scenario-view.ts';
+import { type Disruption, disruptionBetween, partialFailureShare } from '../timelines/disruptions.ts';
 import type { Span } from '../timelines/span.ts';
-import { HARMS, SUBJECTS, type Violation, type ViolationSubject } from './schema.ts';
+import { HARMS_BY_SEVERITY, HARM_BY_SUBJECT, type Violation, type ViolationSubject } from './schema.ts';
 
-export const SUBJECT_OF_PROBE: Readonly<Record<Capability, ViolationSubject>> = {
+export const SUBJECT_BY_CAPABILITY: Readonly<Record<ProbedCapability, ViolationSubject>> = {
   api: 'api',
   'api-read': 'api',
   'api-write': 'api',
@@ -24,17 +24,17 @@ export const SUBJECT_OF_PROBE: Readonly<Record<Capability, ViolationSubject>> = 
   control: 'other',
 };
 
-export function violationOf(record: ScenarioRecord, check: string, breach: Breach): Violation {
+export function toViolation(record: ScenarioRecord, check: string, breach: RequirementVerdict): Violation {
   const { subject, probe, summary, explanation, reason, moment, measured } = breach;
-  const harm = SUBJECTS[subject];
+  const harm = HARM_BY_SUBJECT[subject];
   const found = { check, harm, subject, probe, summary, explanation, reason, moment, measured };
-  const lost = harm === 'outage' ? disruptionAround(record, found) : undefined;
+  const lost = harm === 'outage' ? disruptionOfViolation(record, found) : undefined;
   if (!lost) return found;
   const disruption = {
     startMs: lost.startMs,
     lowerMs: lost.lowerMs,
     upperMs: lost.upperMs,
-    failedShare: partialShare(lost),
+    failedShare: partialFailureShare(lost),
   };
   // An interrupted scenario did not wait for the recovery, so its open outage does not count as a failure to recover.
   const isComplete = record.finished !== undefined && record.finished.error === undefined;
@@ -46,9 +46,9 @@ export function violationOf(record: ScenarioRecord, check: string, breach: Breac
 /**
  * Returns the disruption at the time of a violation. Several disruptions are merged, because together they can break a limit for the total.
  */
-function disruptionAround(record: ScenarioRecord, violation: Violation): Disruption | undefined {
-  const series = seriesOf(record).find(({ definition }) => definition.name === violation.probe);
-  const { fromMs, toMs } = timeOfViolation(violation);
+function disruptionOfViolation(record: ScenarioRecord, violation: Violation): Disruption | undefined {
+  const series = probeSeriesOf(record).find(({ definition }) => definition.name === violation.probe);
+  const { fromMs, toMs } = violationTimeSpan(violation);
   const [first, ...later] =
     series?.disruptions.filter(({ startMs, lastFailedMs }) => startMs <= toMs && lastFailedMs >= fromMs) ??
     [];
@@ -59,12 +59,14 @@ function disruptionAround(record: ScenarioRecord, violation: Violation): Disrupt
 }
 
 /** Returns the time span of a violation. An unknown start or end is unbounded. */
-export function timeOfViolation({ moment }: Pick<Violation, 'moment'>): Span {
+export function violationTimeSpan({ moment }: Pick<Violation, 'moment'>): Span {
   return { fromMs: moment?.fromMs ?? -Infinity, toMs: moment?.toMs ?? Infinity };
 }
 
 /** Returns the violations without a known cause, the most severe first. */
-export function unexplainedIn({ violations = [] }: Pick<ScenarioResult, 'violations'>): readonly Violation[] {
+export function unexplainedViolations({
+  violations = [],
+}: Pick<ScenarioResult, 'violations'>): readonly Violation[] {
   return violations.filter(({ causes }) => !causes);
 }
 
@@ -76,9 +78,11 @@ export function isAccepted({ acceptance }: Violation): boolean {
  * Sorts violations in this order: lost or wrong data, failures to recover, outages by their length, other violations, and accepted
  * violations.
  */
-export function byGravity(one: Violation | undefined, other: Violation | undefined): number {
+export function byViolationSeverity(one: Violation | undefined, other: Violation | undefined): number {
   const rank = (violation: Violation | undefined): number =>
-    violation ? HARMS.indexOf(violation.harm) + (isAccepted(violation) ? HARMS.length : 0) : 2 * HARMS.length;
+    violation
+      ? HARMS_BY_SEVERITY.indexOf(violation.harm) + (isAccepted(violation) ? HARMS_BY_SEVERITY.length : 0)
+      : 2 * HARMS_BY_SEVERITY.length;
   const lengthMs = (violation: Violation | undefined): number =>
     (violation?.disruption ?? violation?.measured)?.lowerMs ?? 0;
   return rank(one) - rank(other) || lengthMs(other) - lengthMs(one);

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { Renewal } from './access.ts';
+import { CredentialRenewer } from './access.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-renewal-'));
 const kubeconfig = join(folder, 'config');
@@ -26,7 +26,7 @@ test('after an expired login, new credentials are used within a minute', async (
   const problems: string[] = [];
   const headers = { Authorization: 'Bearer one' };
   logIn('one');
-  const renewal = new Renewal({
+  const renewal = new CredentialRenewer({
     choice: { kubeconfig },
     first: { headers, certPem: undefined, keyPem: undefined, expiresMs: Infinity },
     onRenewed: ({ headers: now }) => seen.push(String(now?.Authorization)),

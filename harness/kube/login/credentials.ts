@@ -3,12 +3,12 @@ import { X509Certificate } from 'node:crypto';
 import type { RequestOptions } from 'node:https';
 import type { KubeConfig } from '@kubernetes/client-node';
 import { asError, EnvironmentError, HoldfastError } from '../../util/errors.ts';
-import { type ExecPlugin, runPlugin } from './exec-plugin.ts';
+import { type ExecPlugin, runCredentialPlugin } from './exec-plugin.ts';
 import type { KubeconfigChoice } from './kubeconfig-choice.ts';
 import { type Impersonation, readKubeconfig } from './kubeconfig.ts';
 import { type OidcProvider, renewIdToken, tokenExpiryMs } from './oidc.ts';
 
-export interface Credentials {
+export interface KubeconfigCredentials {
   readonly certPem?: string | undefined;
   readonly keyPem?: string | undefined;
   /** The headers to send with each request, such as Authorization. */
@@ -21,14 +21,14 @@ export interface Credentials {
  * @param mayPrompt whether a credential plugin may prompt the user to log in
  * @throws UsageError or EnvironmentError
  */
-export async function currentCredentials(
+export async function loadCurrentCredentials(
   choice: KubeconfigChoice,
-  mayAsk: boolean,
+  mayPrompt: boolean,
   signal?: AbortSignal,
-): Promise<Credentials> {
+): Promise<KubeconfigCredentials> {
   const config = readKubeconfig(choice);
   try {
-    return await credentialsOf(config, mayAsk, signal);
+    return await resolveCredentials(config, mayPrompt, signal);
   } catch (thrown) {
     if (thrown instanceof HoldfastError) throw thrown;
     const text = `context ${config.currentContext}: no credentials: ${asError(thrown).message}`;
@@ -36,17 +36,17 @@ export async function currentCredentials(
   }
 }
 
-async function credentialsOf(
+async function resolveCredentials(
   config: KubeConfig,
-  mayAsk: boolean,
+  mayPrompt: boolean,
   signal?: AbortSignal,
-): Promise<Credentials> {
+): Promise<KubeconfigCredentials> {
   const [user, cluster] = [config.getCurrentUser(), config.getCurrentCluster()];
   if (!user || !cluster) return { headers: {}, expiresMs: Infinity };
   const { exec, authProvider } = user as { exec?: ExecPlugin; authProvider?: OidcProvider };
   // As in client-go, the exec plugin is used only if the user has no other credentials.
   const hasOthers = [user.token, user.username, user.certData, user.certFile, authProvider].some(Boolean);
-  const issued = exec && !hasOthers ? await runPlugin(exec, cluster, mayAsk, signal) : undefined;
+  const issued = exec && !hasOthers ? await runCredentialPlugin(exec, cluster, mayPrompt, signal) : undefined;
   if (authProvider?.name === 'oidc') await renewIdToken(user.name, authProvider);
   const options: RequestOptions = {};
   // `exec` is removed, because client-node would otherwise run the plugin a second time.
@@ -57,10 +57,10 @@ async function credentialsOf(
     ...(options.headers as Readonly<Record<string, string>>),
     ...(issued?.token && { Authorization: `Bearer ${issued.token}` }),
   });
-  const certPem = issued?.clientCertificateData ?? textOf(options.cert);
+  const certPem = issued?.clientCertificateData ?? pemToString(options.cert);
   return {
     certPem,
-    keyPem: issued?.clientKeyData ?? textOf(options.key),
+    keyPem: issued?.clientKeyData ?? pemToString(options.key),
     // The values are trimmed, because token files often end with a line break.
     headers: {
       ...Object.fromEntries(headers.map(([name, value]) => [name, value.trim()])),
@@ -75,6 +75,6 @@ async function credentialsOf(
 }
 
 /** client-node returns a Buffer for PEM data from files and base64 fields. */
-function textOf(pem: RequestOptions['cert'] | RequestOptions['key']): string | undefined {
+function pemToString(pem: RequestOptions['cert'] | RequestOptions['key']): string | undefined {
   return (pem as string | Buffer | undefined)?.toString();
 }

@@ -19,7 +19,7 @@ export interface ExecPlugin {
   provideClusterInfo?: boolean;
 }
 
-interface PluginStatus {
+interface ExecCredentialStatus {
   readonly token?: string;
   /** The client certificate, in PEM format. */
   readonly clientCertificateData?: string;
@@ -28,21 +28,21 @@ interface PluginStatus {
 }
 
 /** The timeout is long because some plugins wait for a login in the browser. */
-const TIMEOUT_MS = 5 * 60_000;
+const PLUGIN_TIMEOUT_MS = 5 * 60_000;
 
 /**
  * Runs a credential plugin. Its stderr is passed through, because it may contain login instructions.
  * @param mayPrompt whether the plugin may read from the terminal
  * @throws EnvironmentError if the plugin fails or returns no credentials
  */
-export async function runPlugin(
+export async function runCredentialPlugin(
   { apiVersion = 'client.authentication.k8s.io/v1', command, args, env, installHint, ...plugin }: ExecPlugin,
   cluster: Cluster,
-  mayAsk: boolean,
+  mayPrompt: boolean,
   signal?: AbortSignal,
-): Promise<PluginStatus> {
-  const interactive = mayAsk && process.stdin.isTTY && plugin.interactiveMode !== 'Never';
-  const spec = { interactive, ...(plugin.provideClusterInfo && { cluster: clusterInfo(cluster) }) };
+): Promise<ExecCredentialStatus> {
+  const interactive = mayPrompt && process.stdin.isTTY && plugin.interactiveMode !== 'Never';
+  const spec = { interactive, ...(plugin.provideClusterInfo && { cluster: clusterInfoForPlugin(cluster) }) };
   const child = spawn(command, args ?? [], {
     env: {
       ...process.env,
@@ -55,9 +55,9 @@ export async function runPlugin(
   const what = `the credential plugin ${command}`;
   try {
     const ended = Promise.all([text(child.stdout), once(child, 'close') as Promise<unknown[]>]);
-    const [output, [exitCode]] = await withTimeout(what, TIMEOUT_MS, ended);
+    const [output, [exitCode]] = await withTimeout(what, PLUGIN_TIMEOUT_MS, ended);
     if (exitCode !== 0) throw new Error(`exit code ${String(exitCode)}`);
-    const { status } = JSON.parse(output) as { readonly status?: PluginStatus };
+    const { status } = JSON.parse(output) as { readonly status?: ExecCredentialStatus };
     if (!status?.token && !status?.clientCertificateData) throw new Error('it returned no credentials');
     return status;
   } catch (thrown) {
@@ -72,7 +72,7 @@ export async function runPlugin(
   }
 }
 
-function clusterInfo({
+function clusterInfoForPlugin({
   server,
   tlsServerName,
   skipTLSVerify,

@@ -10,8 +10,8 @@ import { afterAll, afterEach, beforeEach, describe, expect, onTestFinished, test
 import { parse, stringify } from 'yaml';
 import { makeCertificate } from '../../../test/support/probes/scripted-servers.ts';
 import { UsageError } from '../../util/errors.ts';
-import { currentCredentials } from './credentials.ts';
-import { apiServerOf, readKubeconfig } from './kubeconfig.ts';
+import { loadCurrentCredentials } from './credentials.ts';
+import { serverOfCurrentContext, readKubeconfig } from './kubeconfig.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-kubeconfig-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -47,8 +47,8 @@ describe('several files', () => {
     ];
     vi.stubEnv('KUBECONFIG', files.join(':'));
     expect(readKubeconfig({}).currentContext).toBe('one');
-    expect((await currentCredentials({}, false)).headers).toEqual({ Authorization: 'Bearer first' });
-    const other = await currentCredentials({ context: 'two' }, false);
+    expect((await loadCurrentCredentials({}, false)).headers).toEqual({ Authorization: 'Bearer first' });
+    const other = await loadCurrentCredentials({ context: 'two' }, false);
     expect(other.headers).toEqual({ Authorization: 'Bearer third' });
   });
 
@@ -59,7 +59,7 @@ describe('several files', () => {
     ];
     vi.stubEnv('KUBECONFIG', files.join(':'));
     writeFileSync(join(folder, 'b/token'), 'from a file\n');
-    const { headers } = await currentCredentials({ context: 'two' }, false);
+    const { headers } = await loadCurrentCredentials({ context: 'two' }, false);
     expect(headers).toEqual({ Authorization: 'Bearer from a file' });
   });
 });
@@ -73,7 +73,7 @@ test('without a kubeconfig, a pod uses its service account', () => {
   vi.stubEnv('KUBERNETES_SERVICE_HOST', '127.0.0.1');
   vi.stubEnv('KUBERNETES_SERVICE_PORT', '6443');
   const config = readKubeconfig({}, folder);
-  expect(apiServerOf(config)).toMatchObject({
+  expect(serverOfCurrentContext(config)).toMatchObject({
     context: 'in-cluster',
     url: 'https://127.0.0.1:6443',
     caPem: 'ca.crt',
@@ -108,7 +108,9 @@ describe('bad input is one error', () => {
 
   test('a server without TLS', () => {
     write('config', 'prod', {}, { server: 'http://127.0.0.1:1' });
-    expect(() => apiServerOf(readKubeconfig({}))).toThrow(/must be an https URL, not http:\/\/127/);
+    expect(() => serverOfCurrentContext(readKubeconfig({}))).toThrow(
+      /must be an https URL, not http:\/\/127/,
+    );
   });
 });
 
@@ -125,7 +127,7 @@ test('the server has its path, name, certificates and proxy', () => {
     {},
     { ...more, server: 'https://127.0.0.1:1/k8s/', 'certificate-authority-data': data },
   );
-  expect(apiServerOf(readKubeconfig({}))).toEqual({
+  expect(serverOfCurrentContext(readKubeconfig({}))).toEqual({
     context: 'prod',
     url: 'https://127.0.0.1:1/k8s',
     serverName: 'kubernetes',
@@ -151,7 +153,7 @@ describe('a credential plugin', () => {
 echo '{"status": {"token": "'$ACCOUNT-$1'", "expirationTimestamp": "2030-01-01T00:00:00Z"}}'`,
       { apiVersion: 'client.authentication.k8s.io/v1beta1', provideClusterInfo: true },
     );
-    const { headers, expiresMs } = await currentCredentials({}, false);
+    const { headers, expiresMs } = await loadCurrentCredentials({}, false);
     expect(headers).toEqual({ Authorization: 'Bearer me-token' });
     expect(expiresMs).toBe(Date.UTC(2030, 0));
     expect(JSON.parse(readFileSync(join(folder, 'info'), 'utf8'))).toMatchObject({
@@ -166,14 +168,14 @@ echo '{"status": {"token": "'$ACCOUNT-$1'", "expirationTimestamp": "2030-01-01T0
     ['echo "{}"', /returned no credentials/],
   ])('that does %j is named in the error', async (script, message) => {
     plugin(script);
-    await expect(currentCredentials({}, false)).rejects.toThrow(message);
+    await expect(loadCurrentCredentials({}, false)).rejects.toThrow(message);
   });
 });
 
 test('a client certificate expires', async () => {
   const { cert, key } = await makeCertificate(folder, 'client');
   write('config', 'prod', { 'client-certificate': 'client.pem', 'client-key': 'client.key' });
-  const { expiresMs, ...credentials } = await currentCredentials({}, false);
+  const { expiresMs, ...credentials } = await loadCurrentCredentials({}, false);
   expect(credentials).toEqual({ certPem: cert, keyPem: key, headers: {} });
   expect(expiresMs - Date.now()).toBeLessThan(2 * 24 * 3_600_000);
 });
@@ -204,19 +206,19 @@ describe('an expired OIDC token', () => {
       'refresh-token': 'once',
     };
     const file = write('config', 'prod', { 'auth-provider': { name: 'oidc', config } });
-    const { headers, expiresMs } = await currentCredentials({}, false);
+    const { headers, expiresMs } = await loadCurrentCredentials({}, false);
     expect(headers).toEqual({ Authorization: `Bearer ${renewed}` });
     expect(expiresMs).toBe(2_000_000_000_000);
     expect(forms).toEqual(['grant_type=refresh_token&refresh_token=once&client_id=kubernetes']);
     expect(parse(readFileSync(file, 'utf8'))).toMatchObject({
       users: [{ user: { 'auth-provider': { config: { 'id-token': renewed, 'refresh-token': 'next' } } } }],
     });
-    await currentCredentials({}, false);
+    await loadCurrentCredentials({}, false);
     expect(forms).toHaveLength(1);
   });
 
   test('without a refresh token requires a login', async () => {
     write('config', 'prod', { 'auth-provider': { name: 'oidc', config: { 'id-token': old } } });
-    await expect(currentCredentials({}, false)).rejects.toThrow(/login of user prod has expired/);
+    await expect(loadCurrentCredentials({}, false)).rejects.toThrow(/login of user prod has expired/);
   });
 });

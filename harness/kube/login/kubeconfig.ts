@@ -6,13 +6,13 @@ import { KubeConfig } from '@kubernetes/client-node';
 import { readUserFile } from '../../config/user-file.ts';
 import { parseYaml } from '../../config/yaml-documents.ts';
 import { asError, UsageError } from '../../util/errors.ts';
-import { proxyFor } from '../../util/proxy.ts';
-import { unknownName } from '../../util/suggest.ts';
+import { proxyUrlFor } from '../../util/proxy.ts';
+import { unknownNameError } from '../../util/suggest.ts';
 import type { ExecPlugin } from './exec-plugin.ts';
 import type { KubeconfigChoice } from './kubeconfig-choice.ts';
 
 /** The API server as the kubeconfig describes it, without credentials. */
-export interface ApiServer {
+export interface KubeconfigServer {
   /** The name of the kubeconfig context. */
   readonly context: string;
   /** The default namespace of the context. */
@@ -30,12 +30,13 @@ export interface ApiServer {
 }
 
 /** The fields of a kubeconfig that client-node handles differently from kubectl. */
-interface Content {
-  readonly clusters?: readonly { readonly name?: string; readonly cluster?: ClusterContent | null }[] | null;
-  readonly users?: readonly { readonly name?: string; readonly user?: UserContent | null }[] | null;
+interface RawKubeconfig {
+  readonly clusters?:
+    readonly { readonly name?: string; readonly cluster?: RawKubeconfigCluster | null }[] | null;
+  readonly users?: readonly { readonly name?: string; readonly user?: RawKubeconfigUser | null }[] | null;
 }
 
-interface ClusterContent {
+interface RawKubeconfigCluster {
   extensions?: readonly { readonly name: string; readonly extension: unknown }[] | null;
 }
 
@@ -44,7 +45,7 @@ export interface Impersonation {
   readonly impersonation?: Readonly<Record<string, string[]>>;
 }
 
-interface UserContent {
+interface RawKubeconfigUser {
   'as-uid'?: string;
   'as-groups'?: string[] | null;
   'as-user-extra'?: Record<string, string[]> | null;
@@ -61,10 +62,12 @@ interface UserContent {
  * @throws UsageError that names the file or lists the available contexts
  */
 export function readKubeconfig({ kubeconfig, context }: KubeconfigChoice, root = ''): KubeConfig {
-  const files = kubeconfig === undefined ? defaultFiles() : [kubeconfig];
+  const files = kubeconfig === undefined ? defaultKubeconfigPaths() : [kubeconfig];
   const found = files.filter((file) => existsSync(file));
   const config =
-    found.length > 0 ? merged(found.map(readFile)) : kubeconfig === undefined && serviceAccount(root);
+    found.length > 0
+      ? mergeKubeconfigs(found.map(readKubeconfigFile))
+      : kubeconfig === undefined && inClusterKubeconfig(root);
   if (!config) {
     throw new UsageError(`no kubeconfig found: ${files.join(', ')} does not exist`, {
       hint: 'set KUBECONFIG, or name a file with --kubeconfig',
@@ -75,12 +78,12 @@ export function readKubeconfig({ kubeconfig, context }: KubeconfigChoice, root =
   return config;
 }
 
-function defaultFiles(): readonly string[] {
+function defaultKubeconfigPaths(): readonly string[] {
   const named = (process.env.KUBECONFIG ?? '').split(delimiter).filter((file) => file !== '');
   return named.length > 0 ? named : [join(homedir(), '.kube', 'config')];
 }
 
-function merged(configs: readonly KubeConfig[]): KubeConfig {
+function mergeKubeconfigs(configs: readonly KubeConfig[]): KubeConfig {
   const all = new KubeConfig();
   for (const one of configs) {
     for (const cluster of one.clusters) if (!all.getCluster(cluster.name)) all.addCluster(cluster);
@@ -92,7 +95,7 @@ function merged(configs: readonly KubeConfig[]): KubeConfig {
 }
 
 /** Returns undefined if holdfast does not run in a pod. */
-function serviceAccount(root: string): KubeConfig | undefined {
+function inClusterKubeconfig(root: string): KubeConfig | undefined {
   const { KUBERNETES_SERVICE_HOST: host } = process.env;
   if (!host || !existsSync(`${root}/var/run/secrets/kubernetes.io/serviceaccount/token`)) return undefined;
   const config = new KubeConfig();
@@ -103,7 +106,7 @@ function serviceAccount(root: string): KubeConfig | undefined {
   return config;
 }
 
-function readFile(file: string): KubeConfig {
+function readKubeconfigFile(file: string): KubeConfig {
   try {
     const config = parseKubeconfig(readUserFile(file), file);
     config.makePathsAbsolute(dirname(resolve(file)));
@@ -117,13 +120,13 @@ function readFile(file: string): KubeConfig {
 export function parseKubeconfig(text: string, file: string): KubeConfig {
   const { documents, mistakes } = parseYaml(text, true);
   if (mistakes.length > 0) throw new UsageError(`${file}:${mistakes[0] ?? ''}`);
-  const content = (documents[0]?.value ?? {}) as Content;
-  for (const { user } of content.users ?? []) if (user) adapt(user, file);
+  const content = (documents[0]?.value ?? {}) as RawKubeconfig;
+  for (const { user } of content.users ?? []) if (user) adaptUserForClientNode(user, file);
   const config = new KubeConfig();
   // Invalid entries are dropped and not reported, because kubectl validates only the entries that it uses.
   config.loadFromString(JSON.stringify(content), { onInvalidEntry: 'filter' });
   for (const { name = '', user } of content.users ?? [])
-    Object.assign(config.getUser(name) ?? {}, user && impersonationOf(user));
+    Object.assign(config.getUser(name) ?? {}, user && impersonationHeaders(user));
   for (const { name = '', cluster } of content.clusters ?? []) {
     const forPlugin = cluster?.extensions?.find(
       (one) => one.name === 'client.authentication.k8s.io/exec',
@@ -133,11 +136,11 @@ export function parseKubeconfig(text: string, file: string): KubeConfig {
   return config;
 }
 
-function impersonationOf({
+function impersonationHeaders({
   'as-uid': uid,
   'as-groups': groups,
   'as-user-extra': extra,
-}: UserContent): Impersonation {
+}: RawKubeconfigUser): Impersonation {
   const extras = Object.entries(extra ?? {}).map(
     ([key, values]) => [`Impersonate-Extra-${encodeURIComponent(key)}`, values] as const,
   );
@@ -151,7 +154,7 @@ function impersonationOf({
 }
 
 /** Rewrites the fields that client-node does not support: `tokenFile`, and plugin paths that are relative to the kubeconfig. */
-function adapt(user: UserContent, file: string): void {
+function adaptUserForClientNode(user: RawKubeconfigUser, file: string): void {
   const folder = dirname(resolve(file));
   const { tokenFile, exec, 'auth-provider': provider } = user;
   // The file's path is recorded so that a renewed token can be written back to it.
@@ -173,7 +176,7 @@ function requireContext(config: KubeConfig, files: string): void {
     });
   }
   const context = config.getContextObject(chosen);
-  if (!context) throw unknownName('context', chosen, names);
+  if (!context) throw unknownNameError('context', chosen, names);
   const { cluster, user } = context;
   const missing = config.getCluster(cluster)
     ? user && !config.getUser(user) && `user ${user}`
@@ -185,7 +188,7 @@ function requireContext(config: KubeConfig, files: string): void {
 }
 
 /** @throws UsageError if the server is not an https URL, or if the CA file cannot be read */
-export function apiServerOf(config: KubeConfig): ApiServer {
+export function serverOfCurrentContext(config: KubeConfig): KubeconfigServer {
   const { currentContext: context } = config;
   const cluster = config.getCurrentCluster();
   const server = cluster?.server ?? '';
@@ -199,13 +202,13 @@ export function apiServerOf(config: KubeConfig): ApiServer {
     namespace: config.getContextObject(context)?.namespace || 'default',
     url: server.replace(/\/+$/, ''),
     serverName: tlsServerName || undefined,
-    caPem: caData ? Buffer.from(caData, 'base64').toString() : caFile && readCertificates(context, caFile),
+    caPem: caData ? Buffer.from(caData, 'base64').toString() : caFile && readCaFile(context, caFile),
     isInsecure: skipTLSVerify,
-    proxy: proxyUrl || proxyFor(url, process.env),
+    proxy: proxyUrl || proxyUrlFor(url, process.env),
   };
 }
 
-function readCertificates(context: string, file: string): string {
+function readCaFile(context: string, file: string): string {
   try {
     return readFileSync(file, 'utf8');
   } catch (thrown) {

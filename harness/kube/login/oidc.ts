@@ -17,9 +17,9 @@ export interface OidcProvider {
   readonly file: string;
 }
 
-const TIMEOUT_MS = 10_000;
+const OIDC_TIMEOUT_MS = 10_000;
 /** A token is renewed this long before it expires, so that it outlives the request. */
-const MARGIN_MS = 10_000;
+const TOKEN_EXPIRY_MARGIN_MS = 10_000;
 
 /** Returns the expiry time of a JSON Web Token, with or without a "Bearer " prefix. Returns Infinity for any other text. */
 export function tokenExpiryMs(token: string): number {
@@ -37,11 +37,12 @@ export function tokenExpiryMs(token: string): number {
  * @throws EnvironmentError if the token cannot be renewed
  */
 export async function renewIdToken(user: string, { config, file }: OidcProvider): Promise<void> {
-  if (tokenExpiryMs(config['id-token'] ?? '') > Date.now() + MARGIN_MS && config['id-token']) return;
+  if (tokenExpiryMs(config['id-token'] ?? '') > Date.now() + TOKEN_EXPIRY_MARGIN_MS && config['id-token'])
+    return;
   try {
-    const renewed = await refresh(config);
+    const renewed = await refreshOidcTokens(config);
     Object.assign(config, renewed);
-    await save(file, user, renewed);
+    await saveTokensToKubeconfig(file, user, renewed);
   } catch (thrown) {
     throw new EnvironmentError(`the login of user ${user} has expired: ${asError(thrown).message}`, {
       cause: thrown,
@@ -50,15 +51,15 @@ export async function renewIdToken(user: string, { config, file }: OidcProvider)
   }
 }
 
-type Tokens = Readonly<Record<string, string>>;
+type OidcTokens = Readonly<Record<string, string>>;
 
-async function refresh(config: OidcProvider['config']): Promise<Tokens> {
+async function refreshOidcTokens(config: OidcProvider['config']): Promise<OidcTokens> {
   const { 'idp-issuer-url': issuer, 'refresh-token': token, 'client-id': id } = config;
   if (!issuer || !token || !id) throw new Error('the kubeconfig has no refresh token');
   const { 'client-secret': secret = '', 'idp-certificate-authority-data': data } = config;
   const file = config['idp-certificate-authority'];
   const ca = data ? Buffer.from(data, 'base64') : file ? readFileSync(file) : undefined;
-  const found = await ask(`${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`, ca);
+  const found = await fetchProviderJson(`${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`, ca);
   const { token_endpoint: endpoint, token_endpoint_auth_methods_supported: methods } = found as {
     readonly token_endpoint?: string;
     readonly token_endpoint_auth_methods_supported?: readonly string[];
@@ -69,7 +70,7 @@ async function refresh(config: OidcProvider['config']): Promise<Tokens> {
   const isInForm = secret === '' || methods?.includes('client_secret_post');
   if (isInForm && secret !== '') form.set('client_secret', secret);
   const auth = isInForm ? undefined : `${encodeURIComponent(id)}:${encodeURIComponent(secret)}`;
-  const answer = (await ask(endpoint, ca, { form, auth })) as {
+  const answer = (await fetchProviderJson(endpoint, ca, { form, auth })) as {
     readonly id_token?: string;
     readonly refresh_token?: string;
   };
@@ -77,13 +78,13 @@ async function refresh(config: OidcProvider['config']): Promise<Tokens> {
   return { 'id-token': answer.id_token, 'refresh-token': answer.refresh_token ?? token };
 }
 
-async function ask(
+async function fetchProviderJson(
   url: string,
   ca: Buffer | undefined,
   post?: { readonly form: URLSearchParams; readonly auth: string | undefined },
 ): Promise<unknown> {
   const headers = post ? { 'content-type': 'application/x-www-form-urlencoded' } : {};
-  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  const signal = AbortSignal.timeout(OIDC_TIMEOUT_MS);
   const auth = post?.auth === undefined ? {} : { auth: post.auth };
   const outgoing = request(url, { ca, headers, signal, method: post ? 'POST' : 'GET', ...auth });
   outgoing.end(post?.form.toString());
@@ -94,9 +95,9 @@ async function ask(
 }
 
 /** Takes kubectl's lock file, because kubectl may write the kubeconfig at the same time. */
-async function save(file: string, user: string, tokens: Tokens): Promise<void> {
+async function saveTokensToKubeconfig(file: string, user: string, tokens: OidcTokens): Promise<void> {
   const lock = `${file}.lock`;
-  await waitFor(`the lock ${lock}`, { timeoutMs: TIMEOUT_MS }, () => {
+  await waitFor(`the lock ${lock}`, { timeoutMs: OIDC_TIMEOUT_MS }, () => {
     writeFileSync(lock, '', { flag: 'wx' });
     return Promise.resolve({ done: true });
   });

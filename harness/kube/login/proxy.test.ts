@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { createServer as createProxy, type IncomingMessage } from 'node:http';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { proxyFor } from '../../util/proxy.ts';
-import { openTunnel } from './proxy.ts';
+import { proxyUrlFor } from '../../util/proxy.ts';
+import { openApiProxyTunnel } from './proxy.ts';
 
 test.each([
   ['api.example.com', '', true],
@@ -20,7 +20,7 @@ test.each([
   ['127.0.0.1', '', false],
 ])('%s with NO_PROXY=%s uses the proxy: %s', (host, exceptions, isUsed) => {
   const env = { HTTPS_PROXY: 'proxy:3128', NO_PROXY: exceptions };
-  expect(proxyFor(new URL(`https://${host}:6443`), env)).toBe(isUsed ? 'http://proxy:3128' : undefined);
+  expect(proxyUrlFor(new URL(`https://${host}:6443`), env)).toBe(isUsed ? 'http://proxy:3128' : undefined);
 });
 
 async function listening(server: Server): Promise<number> {
@@ -56,7 +56,7 @@ test('an HTTP proxy with a password', async () => {
       join(client, upstream);
     });
   });
-  const tunnel = await openTunnel(
+  const tunnel = await openApiProxyTunnel(
     `http://me:secret@127.0.0.1:${await listening(proxy)}`,
     new URL(`https://127.0.0.1:${port}`),
   );
@@ -71,9 +71,9 @@ test('a proxy that refuses is named', async () => {
     client.end('HTTP/1.1 403 Forbidden\r\n\r\n'),
   );
   const port = await listening(proxy);
-  await expect(openTunnel(`http://127.0.0.1:${port}`, new URL('https://127.0.0.1:1'))).rejects.toThrow(
-    `the proxy 127.0.0.1:${port} does not connect to 127.0.0.1:1: HTTP status 403`,
-  );
+  await expect(
+    openApiProxyTunnel(`http://127.0.0.1:${port}`, new URL('https://127.0.0.1:1')),
+  ).rejects.toThrow(`the proxy 127.0.0.1:${port} does not connect to 127.0.0.1:1: HTTP status 403`);
 });
 
 test('a SOCKS proxy', async () => {
@@ -92,7 +92,7 @@ test('a SOCKS proxy', async () => {
         });
       });
   });
-  const tunnel = await openTunnel(
+  const tunnel = await openApiProxyTunnel(
     `socks5://127.0.0.1:${await listening(proxy)}`,
     new URL(`https://127.0.0.1:${port}`),
   );

@@ -10,19 +10,19 @@ import { type Duplex, pipeline } from 'node:stream';
 import { KubeConfig } from '@kubernetes/client-node';
 import { asError, EnvironmentError } from '../../util/errors.ts';
 import { withTimeout } from '../../util/wait.ts';
-import { hostOf } from '../../util/host-of-url.ts';
+import { hostnameOfUrl } from '../../util/host-of-url.ts';
 
-const TIMEOUT_MS = 10_000;
+const PROXY_CONNECT_TIMEOUT_MS = 10_000;
 
-export interface Tunnel {
+export interface ApiProxyTunnel {
   /** The path of a Unix socket. Each connection to the socket is forwarded to the API. */
   readonly path: string;
   close(): void;
 }
 
 /** @throws EnvironmentError if the proxy cannot connect to the server */
-export async function openTunnel(proxy: string, server: URL): Promise<Tunnel> {
-  const dial = await dialerFor(proxy, server);
+export async function openApiProxyTunnel(proxy: string, server: URL): Promise<ApiProxyTunnel> {
+  const dial = await createProxyDialer(proxy, server);
   try {
     (await dial()).destroy();
   } catch (thrown) {
@@ -52,10 +52,11 @@ export async function openTunnel(proxy: string, server: URL): Promise<Tunnel> {
   };
 }
 
-async function dialerFor(proxy: string, server: URL): Promise<() => Promise<Duplex>> {
+async function createProxyDialer(proxy: string, server: URL): Promise<() => Promise<Duplex>> {
   const port = Number(server.port || 443);
-  const host = hostOf(server);
-  if (!proxy.startsWith('socks')) return () => throughHttp(new URL(proxy), `${server.hostname}:${port}`);
+  const host = hostnameOfUrl(server);
+  if (!proxy.startsWith('socks'))
+    return () => connectThroughHttpProxy(new URL(proxy), `${server.hostname}:${port}`);
   const config = new KubeConfig();
   // socks5h makes the proxy resolve host names, as Go's client does.
   const cluster = { name: '', server: server.href, proxyUrl: proxy.replace(/^socks5:/, 'socks5h:') };
@@ -68,13 +69,13 @@ async function dialerFor(proxy: string, server: URL): Promise<() => Promise<Dupl
   return () => agent.connect({}, { host, port, secureEndpoint: false });
 }
 
-async function throughHttp(proxy: URL, to: string): Promise<Duplex> {
+async function connectThroughHttpProxy(proxy: URL, to: string): Promise<Duplex> {
   const { protocol, port, username, password } = proxy;
   const login = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
   const isSecure = protocol === 'https:';
   const request = (isSecure ? https : http).request({
     method: 'CONNECT',
-    host: hostOf(proxy),
+    host: hostnameOfUrl(proxy),
     port: port || (isSecure ? 443 : 80),
     path: to,
     headers: {
@@ -84,7 +85,7 @@ async function throughHttp(proxy: URL, to: string): Promise<Duplex> {
     agent: false,
   });
   request.end();
-  const connected = withTimeout('an answer', TIMEOUT_MS, once(request, 'connect'));
+  const connected = withTimeout('an answer', PROXY_CONNECT_TIMEOUT_MS, once(request, 'connect'));
   connected.catch(() => request.destroy());
   const [response, socket, head] = (await connected) as [IncomingMessage, Duplex, Buffer];
   if (response.statusCode !== 200) {

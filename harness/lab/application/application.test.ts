@@ -7,7 +7,7 @@ import { loadTopology } from '../../config/read-topology.ts';
 import { UsageError } from '../../util/errors.ts';
 import { kubeVipArchive } from '../images/index.ts';
 import { type Application, readApplication } from './application.ts';
-import { fullName } from './images.ts';
+import { fullImageName } from './images.ts';
 
 const engine = {
   getImage: (name: string) => ({
@@ -107,5 +107,5 @@ test.each([
   ['localhost:5000/a', 'localhost:5000/a:latest'],
   ['ghcr.io/shop/a:1', 'ghcr.io/shop/a:1'],
 ])('%s is %s', (name, full) => {
-  expect(fullName(name)).toBe(full);
+  expect(fullImageName(name)).toBe(full);
 });

@@ -1,11 +1,11 @@
 // The manifests and images of the user's application. They are read and validated before the lab is created.
 import type Docker from 'dockerode';
-import { type Manifest, readManifests } from '../../config/manifests.ts';
+import { type ApplicationManifest, readManifests } from '../../config/manifests.ts';
 import type { ApplicationPlan } from '../../domain/description.ts';
-import { findImages, type ImageSource } from './images.ts';
+import { findImageSources, type ImageSource } from './images.ts';
 
 export interface Application {
-  readonly manifests: readonly Manifest[];
+  readonly manifests: readonly ApplicationManifest[];
   readonly images: readonly ImageSource[];
 }
 
@@ -17,5 +17,5 @@ export async function readApplication(
   const manifests = readManifests(plan.manifests ?? []);
   const listed = (plan.images ?? []).map((name, index) => ({ name, at: `application.images[${index}]` }));
   const used = manifests.flatMap(({ images }) => images);
-  return { manifests, images: await findImages([...listed, ...used], openEngine) };
+  return { manifests, images: await findImageSources([...listed, ...used], openEngine) };
 }

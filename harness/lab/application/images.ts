@@ -3,10 +3,10 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import type Docker from 'dockerode';
-import { isArchive } from '../../domain/application.ts';
+import { isImageArchive } from '../../domain/application.ts';
 import { asError, UsageError } from '../../util/errors.ts';
-import { httpStatusOf } from '../../util/http-status.ts';
-import { unpacked } from '../images/archive/decompress.ts';
+import { httpStatusOfError } from '../../util/http-status.ts';
+import { decompressIfGzip } from '../images/archive/decompress.ts';
 import { readImageArchive } from '../images/archive/image-archive.ts';
 import { LOGAPI_IMAGES } from '../images/index.ts';
 
@@ -19,7 +19,7 @@ export interface ImageSource {
   readonly open: () => Promise<Readable>;
 }
 
-export interface WantedImage {
+export interface RequestedImage {
   readonly name: string;
   /** The place where the user named the image, for error messages. For example: "application.images[0]". */
   readonly at: string;
@@ -30,37 +30,37 @@ export interface WantedImage {
  * @param openEngine is called only if an image is in none of the archives
  * @throws UsageError if an image is missing or an archive is damaged
  */
-export async function findImages(
-  wanted: readonly WantedImage[],
+export async function findImageSources(
+  wanted: readonly RequestedImage[],
   openEngine: () => Promise<Docker>,
 ): Promise<readonly ImageSource[]> {
   const sources: ImageSource[] = [];
-  const found = new Set(Object.values(LOGAPI_IMAGES).map(fullName));
-  for (const archive of wanted.filter(({ name }) => isArchive(name))) {
-    const { source, names } = await fromArchive(archive);
+  const found = new Set(Object.values(LOGAPI_IMAGES).map(fullImageName));
+  for (const archive of wanted.filter(({ name }) => isImageArchive(name))) {
+    const { source, names } = await imageSourceFromArchive(archive);
     sources.push(source);
-    for (const name of names) found.add(fullName(name));
+    for (const name of names) found.add(fullImageName(name));
   }
   for (const image of wanted) {
-    if (isArchive(image.name) || found.has(fullName(image.name))) continue;
-    sources.push(await fromEngine(image, openEngine));
-    found.add(fullName(image.name));
+    if (isImageArchive(image.name) || found.has(fullImageName(image.name))) continue;
+    sources.push(await imageSourceFromEngine(image, openEngine));
+    found.add(fullImageName(image.name));
   }
   return sources;
 }
 
 /** Adds the default registry and tag to an image name. For example, "nginx" becomes "docker.io/library/nginx:latest". */
-export function fullName(image: string): string {
+export function fullImageName(image: string): string {
   const [first = '', second] = image.split('/');
   const hasRegistry = second !== undefined && /[.:]|^localhost$/.test(first);
   const name = (hasRegistry ? image : `docker.io/${image}`).replace(/^docker\.io\/(?=[^/]+$)/, '$&library/');
   return /:[^/]+$/.test(name) ? name : `${name}:latest`;
 }
 
-async function fromArchive({
+async function imageSourceFromArchive({
   name,
   at,
-}: WantedImage): Promise<{ source: ImageSource; names: readonly string[] }> {
+}: RequestedImage): Promise<{ source: ImageSource; names: readonly string[] }> {
   const file = await stat(name).catch(() => undefined);
   if (!file?.isFile()) {
     throw new UsageError(`${at}: found no archive ${name}`, {
@@ -69,13 +69,13 @@ async function fromArchive({
   }
   const { images } = await readImageArchive(createReadStream(name), name);
   const open = (): Promise<Readable> =>
-    Promise.resolve(Readable.from(unpacked(createReadStream(name), name)));
+    Promise.resolve(Readable.from(decompressIfGzip(createReadStream(name), name)));
   const source = { name, version: `${file.size} ${file.mtimeMs}`, open };
   return { source, names: images.flatMap(({ names }) => names) };
 }
 
-async function fromEngine(
-  { name, at }: WantedImage,
+async function imageSourceFromEngine(
+  { name, at }: RequestedImage,
   openEngine: () => Promise<Docker>,
 ): Promise<ImageSource> {
   if (name.includes('@')) {
@@ -84,9 +84,9 @@ async function fromEngine(
     });
   }
   // Without a tag, Docker would save all tags of the repository.
-  const image = (await openEngine()).getImage(fullName(name));
+  const image = (await openEngine()).getImage(fullImageName(name));
   const { Id: version } = await image.inspect().catch((thrown: unknown) => {
-    if (![400, 404].includes(httpStatusOf(thrown) ?? 0)) throw asError(thrown);
+    if (![400, 404].includes(httpStatusOfError(thrown) ?? 0)) throw asError(thrown);
     throw new UsageError(`${at}: the image ${name} is not in the Docker Engine`, {
       hint: 'build or pull it, or add its archive to application.images in the topology',
     });

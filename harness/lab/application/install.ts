@@ -3,35 +3,35 @@ import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { unreadyWorkloads } from '../../cluster/state/application.ts';
-import type { Reference } from '../../config/manifests.ts';
+import type { ManifestObjectReference } from '../../config/manifests.ts';
 import { ANY_EXIT_CODE } from '../../hosts/host.ts';
-import { testbedNotes } from '../../hosts/provider.ts';
-import { clusterMembers } from '../../domain/description.ts';
-import { planIn } from '../../domain/topology/topology.ts';
+import { testbedRecordsLocation } from '../../hosts/provider.ts';
+import { kubernetesNodeHosts } from '../../domain/description.ts';
+import { requireDescribedTopology } from '../../domain/topology/topology.ts';
 import { HoldfastError, UsageError } from '../../util/errors.ts';
 import { type ProgressListener, trackTask } from '../../util/progress.ts';
 import { waitFor } from '../../util/wait.ts';
-import { importImage, kubectl, onEach, type Place } from '../build/context.ts';
+import { importImage, kubectl, runOnEachHost, type LabStepContext } from '../build/context.ts';
 import type { Application } from './application.ts';
 
 const READY_TIMEOUT_MS = 180_000;
 /** Objects of these kinds are applied first, because other objects depend on them. */
-const FIRST_KINDS = ['Namespace', 'CustomResourceDefinition'];
+const KINDS_APPLIED_FIRST = ['Namespace', 'CustomResourceDefinition'];
 /** These namespaces are never deleted with the application, even if a manifest declares them, because the lab needs them. */
 const LAB_NAMESPACES = ['default', 'kube-system', 'kube-public', 'kube-node-lease', 'holdfast'];
 /** Matches errors of kubectl apply that are worth a retry, for example because the application's own webhook is not ready yet. */
-const TOO_EARLY =
+const RETRYABLE_APPLY_ERROR =
   /failed calling webhook|connection refused|i\/o timeout|\(Timeout\)|timed out|unable to handle the request/i;
 /**
  * Matches the output of kubectl delete for a kind that the cluster does not have. The error is harmless, because no such objects can exist.
  */
-const UNKNOWN_KIND = /no matches for kind|^ensure CRDs are installed|^Warning: |^$/;
+const UNKNOWN_KIND_OUTPUT = /no matches for kind|^ensure CRDs are installed|^Warning: |^$/;
 
 /** The content of application.json, the file in the lab that records which application is installed. */
-interface Installed {
+interface InstalledApplication {
   /** A hash of the manifests and image versions. It is undefined until the installation is complete. */
   readonly version?: string;
-  readonly objects: readonly Reference[];
+  readonly objects: readonly ManifestObjectReference[];
 }
 
 /** @throws UsageError if the API rejects a manifest */
@@ -41,60 +41,63 @@ export async function installApplication(
   { progress, signal }: { readonly progress: ProgressListener; readonly signal: AbortSignal },
 ): Promise<void> {
   const { testbed: lab } = cluster;
-  const place = { lab, topology: planIn(cluster.topology), signal };
-  const { host, folder } = testbedNotes(lab);
+  const place = { lab, topology: requireDescribedTopology(cluster.topology), signal };
+  const { host, folder } = testbedRecordsLocation(lab);
   const path = posix.join(folder, 'application.json');
   const objectsOf = (isFirst: boolean): readonly object[] =>
     manifests
-      .filter(({ reference }) => FIRST_KINDS.includes(reference.kind) === isFirst)
+      .filter(({ reference }) => KINDS_APPLIED_FIRST.includes(reference.kind) === isFirst)
       .map(({ object }) => object);
   const content = [objectsOf(true), objectsOf(false), images.map(({ name, version }) => [name, version])];
   const version = createHash('sha256').update(JSON.stringify(content)).digest('hex');
   const { stdout } = await host.run(['sh', '-c', '[ ! -e "$1" ] || cat "$1"', 'sh', path], { signal });
-  const former = JSON.parse(stdout || '{"objects": []}') as Installed;
+  const former = JSON.parse(stdout || '{"objects": []}') as InstalledApplication;
   if (former.version === version) return;
-  const note = (installed: Installed): Promise<void> => host.upload(path, JSON.stringify(installed));
+  const recordInstalled = (installed: InstalledApplication): Promise<void> =>
+    host.upload(path, JSON.stringify(installed));
   if (former.objects.length > 0) {
-    await note({ objects: former.objects });
-    await trackTask(progress, 'former version removed', () => remove(place, former.objects));
+    await recordInstalled({ objects: former.objects });
+    await trackTask(progress, 'former version removed', () => deleteObjects(place, former.objects));
   }
   const objects = manifests.flatMap(({ reference }) =>
     reference.kind === 'Namespace' && LAB_NAMESPACES.includes(reference.metadata.name) ? [] : reference,
   );
-  await note({ objects });
+  await recordInstalled({ objects });
   for (const { name, open } of images) {
     await trackTask(progress, `image ${name}`, () =>
-      onEach(place, clusterMembers(place.topology), async (node) => importImage(node, await open(), signal)),
+      runOnEachHost(place, kubernetesNodeHosts(place.topology), async (node) =>
+        importImage(node, await open(), signal),
+      ),
     );
   }
   await trackTask(progress, 'manifests applied', async () => {
-    await apply(place, objectsOf(true));
+    await applyObjects(place, objectsOf(true));
     const definitions = manifests.filter(({ reference }) => reference.kind === 'CustomResourceDefinition');
-    const stdin = listOf(definitions.map(({ reference }) => reference));
+    const stdin = toListManifest(definitions.map(({ reference }) => reference));
     if (definitions.length > 0)
       await kubectl(place, ['wait', '--for=condition=Established', '-f', '-'], { stdin });
-    await apply(place, objectsOf(false));
+    await applyObjects(place, objectsOf(false));
   });
-  await trackTask(progress, 'pods ready', () => awaitReady(cluster, place));
-  await note({ version, objects });
+  await trackTask(progress, 'pods ready', () => awaitApplicationReady(cluster, place));
+  await recordInstalled({ version, objects });
 }
 
-function listOf(items: readonly object[]): string {
+function toListManifest(items: readonly object[]): string {
   return JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
 }
 
-async function apply(place: Place, objects: readonly object[]): Promise<void> {
+async function applyObjects(place: LabStepContext, objects: readonly object[]): Promise<void> {
   if (objects.length === 0) return;
   const limit = { timeoutMs: READY_TIMEOUT_MS, intervalMs: 2_000, signal: place.signal };
   // Server-side apply is needed because large CRDs do not fit into the last-applied-configuration annotation.
-  const words = ['apply', '--server-side', '--force-conflicts', '--filename', '-'];
+  const args = ['apply', '--server-side', '--force-conflicts', '--filename', '-'];
   const refusal = await waitFor('the manifests of the application', limit, async () => {
-    const { exitCode, stderr } = await kubectl(place, words, {
-      stdin: listOf(objects),
+    const { exitCode, stderr } = await kubectl(place, args, {
+      stdin: toListManifest(objects),
       acceptExitCodes: ANY_EXIT_CODE,
     });
     if (exitCode === 0) return { done: undefined };
-    return TOO_EARLY.test(stderr) ? { missing: stderr } : { done: stderr.trim() };
+    return RETRYABLE_APPLY_ERROR.test(stderr) ? { missing: stderr } : { done: stderr.trim() };
   });
   if (refusal === undefined) return;
   throw new UsageError(`the cluster refuses a manifest of the application:\n${refusal}`, {
@@ -103,14 +106,21 @@ async function apply(place: Place, objects: readonly object[]): Promise<void> {
 }
 
 /** Deletes custom resources before built-in objects, so that the operator is still running to remove their finalizers. */
-async function remove(place: Place, objects: readonly Reference[]): Promise<void> {
-  const isBuiltIn = ({ apiVersion }: Reference): boolean => /^(\w+\/)?v\d\w*$|\.k8s\.io\//.test(apiVersion);
-  const words = ['delete', '--ignore-not-found', '--cascade=foreground', '--timeout=100s', '--filename', '-'];
-  for (const some of [objects.filter((one) => !isBuiltIn(one)), objects.filter(isBuiltIn)]) {
-    if (some.length === 0) continue;
-    const options = { stdin: listOf(some), acceptExitCodes: ANY_EXIT_CODE };
-    const { exitCode, stderr } = await kubectl(place, words, options);
-    if (exitCode === 0 || (stderr !== '' && stderr.split('\n').every((line) => UNKNOWN_KIND.test(line))))
+async function deleteObjects(
+  place: LabStepContext,
+  objects: readonly ManifestObjectReference[],
+): Promise<void> {
+  const isBuiltIn = ({ apiVersion }: ManifestObjectReference): boolean =>
+    /^(\w+\/)?v\d\w*$|\.k8s\.io\//.test(apiVersion);
+  const args = ['delete', '--ignore-not-found', '--cascade=foreground', '--timeout=100s', '--filename', '-'];
+  for (const batch of [objects.filter((one) => !isBuiltIn(one)), objects.filter(isBuiltIn)]) {
+    if (batch.length === 0) continue;
+    const options = { stdin: toListManifest(batch), acceptExitCodes: ANY_EXIT_CODE };
+    const { exitCode, stderr } = await kubectl(place, args, options);
+    if (
+      exitCode === 0 ||
+      (stderr !== '' && stderr.split('\n').every((line) => UNKNOWN_KIND_OUTPUT.test(line)))
+    )
       continue;
     throw new HoldfastError(`cannot remove the former version of the application:\n${stderr.trim()}`, {
       hint: 'remove the lab with holdfast down, and create a new one',
@@ -118,7 +128,7 @@ async function remove(place: Place, objects: readonly Reference[]): Promise<void
   }
 }
 
-async function awaitReady(cluster: Cluster, place: Place): Promise<void> {
+async function awaitApplicationReady(cluster: Cluster, place: LabStepContext): Promise<void> {
   const limit = { timeoutMs: READY_TIMEOUT_MS, intervalMs: 1_000, signal: place.signal };
   try {
     await waitFor('the pods of the application', limit, async () => {

@@ -4,24 +4,24 @@ import { describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { parseKeepalivedConf } from '../../config/keepalived/keepalived-conf.ts';
 import { loadTopology } from '../../config/read-topology.ts';
-import { CONTROL_PLANE } from '../../domain/control-plane-pods.ts';
+import { CONTROL_PLANE_PROGRAMS } from '../../domain/control-plane-pods.ts';
 import { type HostPlan, hostsWithRole } from '../../domain/description.ts';
 import { etcdEndpoints } from '../../domain/etcd-shell.ts';
-import { preferredHolder } from '../../domain/facts.ts';
-import type { Plan } from '../../domain/topology/topology.ts';
+import { preferredVipHolder } from '../../domain/facts.ts';
+import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import { releaseProfile } from '../images/profiles/index.ts';
-import { etcdDefaults } from './etcd.ts';
+import { etcdEnvironmentFile } from './etcd.ts';
 import { keepalivedConf } from './keepalived.ts';
 import { initConfiguration, joinConfiguration, podPatches } from './kubeadm.ts';
 import { cniConfiguration, podRoutesUnit, podSubnet } from './pod-network.ts';
 import { dnsAddress } from './steps/dns.ts';
-import { guardDefaults } from './steps/guard.ts';
+import { guardEnvironmentFile } from './steps/guard.ts';
 
 const { topology } = loadTopology();
 const profile = releaseProfile('v1.20.2');
 const secrets = { bootstrapToken: 'abcdef.0123456789abcdef', certificateKey: 'f'.repeat(64) };
 
-function host(plan: Plan, name: string): HostPlan {
+function host(plan: DescribedTopology, name: string): HostPlan {
   const found = plan.hosts.find((one) => one.name === name);
   if (!found) throw new Error(`no host ${name}`);
   return found;
@@ -29,7 +29,7 @@ function host(plan: Plan, name: string): HostPlan {
 
 describe("etcd's configuration", () => {
   it('is identical to that in chapter 3.2 of the design document', () => {
-    expect(etcdDefaults(topology, host(topology, '10-10-103-96.node'))).toBe(`ETCD_NAME="etcd01"
+    expect(etcdEnvironmentFile(topology, host(topology, '10-10-103-96.node'))).toBe(`ETCD_NAME="etcd01"
 ETCD_DATA_DIR="/var/lib/etcd/etcd01"
 ETCD_LISTEN_PEER_URLS="http://10.10.103.96:2380"
 ETCD_LISTEN_CLIENT_URLS="http://10.10.103.96:2379,http://127.0.0.1:2379"
@@ -43,12 +43,12 @@ ETCD_INITIAL_CLUSTER="etcd01=http://10.10.103.96:2380,etcd02=http://10.10.103.97
 
   it('has the times of the topology', () => {
     const etcd = { electionTimeoutMs: 500, heartbeatIntervalMs: 50 };
-    const text = etcdDefaults({ ...topology, etcd }, host(topology, '10-10-103-96.node'));
+    const text = etcdEnvironmentFile({ ...topology, etcd }, host(topology, '10-10-103-96.node'));
     expect(text).toContain('\nETCD_ELECTION_TIMEOUT="500"\nETCD_HEARTBEAT_INTERVAL="50"\n');
   });
 
   it('is only generated for etcd hosts', () => {
-    expect(() => etcdDefaults(topology, host(topology, '10-10-102-91.master'))).toThrow(
+    expect(() => etcdEnvironmentFile(topology, host(topology, '10-10-102-91.master'))).toThrow(
       'it is not an etcd host',
     );
   });
@@ -77,7 +77,7 @@ describe("keepalived's configuration", () => {
 
   it('has VRRP version 3 without authentication for an advert interval with a fraction', () => {
     const plan = { ...topology, keepalived: { ...topology.keepalived, advertIntervalS: 0.5 } };
-    const text = keepalivedConf(plan, preferredHolder(plan), profile, 'eth0');
+    const text = keepalivedConf(plan, preferredVipHolder(plan), profile, 'eth0');
     expect(text).toMatch(/^ {4}vrrp_version 3$/m);
     expect(text).not.toContain('auth');
     const source = { host: 'm1', address: '10.10.102.91', file: 'keepalived.conf' };
@@ -85,14 +85,14 @@ describe("keepalived's configuration", () => {
   });
 
   it('contains the name of the host’s interface', () => {
-    const conf = keepalivedConf(topology, preferredHolder(topology), profile, 'enp1s0');
+    const conf = keepalivedConf(topology, preferredVipHolder(topology), profile, 'enp1s0');
     expect(conf).toContain('    interface enp1s0\n');
   });
 
   it('enables repeated gratuitous ARP if the topology sets it', () => {
     const asked = { ...topology, keepalived: { ...topology.keepalived, garpMasterRefreshS: 0 } };
-    const refreshOf = (plan: Plan): number | undefined =>
-      parseKeepalivedConf(keepalivedConf(plan, preferredHolder(plan), profile, 'eth0'), {
+    const refreshOf = (plan: DescribedTopology): number | undefined =>
+      parseKeepalivedConf(keepalivedConf(plan, preferredVipHolder(plan), profile, 'eth0'), {
         host: 'm1',
         address: '10.10.102.91',
         file: 'keepalived.conf',
@@ -101,13 +101,13 @@ describe("keepalived's configuration", () => {
   });
 
   it('prefers the master with the highest priority', () => {
-    expect(preferredHolder(topology).name).toBe('10-10-102-91.master');
+    expect(preferredVipHolder(topology).name).toBe('10-10-102-91.master');
   });
 });
 
 describe("the guard's configuration", () => {
   it('lists the other masters and all other hosts', () => {
-    expect(guardDefaults(topology, host(topology, '10-10-102-92.master')))
+    expect(guardEnvironmentFile(topology, host(topology, '10-10-102-92.master')))
       .toBe(`GUARD_MASTERS="10.10.102.91 10.10.102.93"
 GUARD_OTHERS="10.10.103.96 10.10.103.97"
 GUARD_API_PORT=6443
@@ -193,7 +193,7 @@ describe("kubeadm's configuration of newer versions", () => {
     const patches = [...podPatches(newer)];
     const folders = new Set(patches.map(([path]) => dirname(path)));
     const directory = [...folders].join();
-    expect(patches.map(([path]) => basename(path, '+strategic.yaml'))).toEqual(CONTROL_PLANE);
+    expect(patches.map(([path]) => basename(path, '+strategic.yaml'))).toEqual(CONTROL_PLANE_PROGRAMS);
     expect(patches[0]?.[1]).toContain('periodSeconds: 1\n');
     expect(firstOf(initConfiguration(topology, master, newer, secrets))).toMatchObject({
       patches: { directory },

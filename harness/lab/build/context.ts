@@ -3,42 +3,42 @@ import type { Readable } from 'node:stream';
 import type { Host, RunOptions, RunResult } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import { type HostPlan, hostsWithRole } from '../../domain/description.ts';
-import { ADMIN_CONF } from '../../domain/distributions.ts';
-import { preferredHolder } from '../../domain/facts.ts';
-import type { Plan } from '../../domain/topology/topology.ts';
-import type { Profile } from '../images/profiles/profile.ts';
+import { KUBEADM_ADMIN_KUBECONFIG } from '../../domain/distributions.ts';
+import { preferredVipHolder } from '../../domain/facts.ts';
+import type { DescribedTopology } from '../../domain/topology/topology.ts';
+import type { KubernetesProfile } from '../images/profiles/profile.ts';
 import type { JoinSecrets } from './kubeadm.ts';
 
 /** The part of the creation context that a step also needs when it runs on an existing cluster. */
-export interface Place {
+export interface LabStepContext {
   readonly lab: Testbed;
-  readonly topology: Plan;
+  readonly topology: DescribedTopology;
   /** This signal is aborted when the step times out, or when another step fails. */
   readonly signal: AbortSignal;
   /** If true, steps work on one host at a time. This exists to compare the duration with that of parallel work. */
   readonly sequential?: boolean;
 }
 
-export interface ClusterContext extends Place {
-  readonly profile: Profile;
+export interface ClusterCreationContext extends LabStepContext {
+  readonly profile: KubernetesProfile;
   readonly secrets: JoinSecrets;
   /** The image archive of kube-vip or HAProxy, if the control-plane nodes run either program. */
   readonly endpointImage?: Buffer | undefined;
 }
 
 /** Returns the control-plane node on which kubeadm init runs. It is the preferred VIP holder. */
-export function initMaster({ lab }: Pick<Place, 'lab'>): Host {
-  return lab.host(preferredHolder(lab.descriptor.topology).name);
+export function firstMaster({ lab }: Pick<LabStepContext, 'lab'>): Host {
+  return lab.host(preferredVipHolder(lab.descriptor.topology).name);
 }
 
 /** Returns the control-plane nodes that join after kubeadm init. */
-export function otherMasters({ topology }: Place): readonly HostPlan[] {
-  return hostsWithRole(topology, 'master').filter((plan) => plan !== preferredHolder(topology));
+export function otherMasters({ topology }: LabStepContext): readonly HostPlan[] {
+  return hostsWithRole(topology, 'master').filter((plan) => plan !== preferredVipHolder(topology));
 }
 
 /** Runs the same work on several hosts, in parallel unless `sequential` is set. */
-export async function onEach(
-  { lab, sequential }: Place,
+export async function runOnEachHost(
+  { lab, sequential }: LabStepContext,
   plans: readonly HostPlan[],
   work: (host: Host, plan: HostPlan) => Promise<unknown>,
 ): Promise<void> {
@@ -48,12 +48,12 @@ export async function onEach(
 
 /** Runs kubectl as administrator on the first control-plane node. Creation steps use this function while the cluster is incomplete. */
 export async function kubectl(
-  context: Place,
-  words: readonly string[],
+  context: LabStepContext,
+  args: readonly string[],
   options: RunOptions = {},
 ): Promise<RunResult> {
-  const argv = ['kubectl', '--kubeconfig', ADMIN_CONF, ...words];
-  return initMaster(context).run(argv, { timeoutMs: 120_000, signal: context.signal, ...options });
+  const argv = ['kubectl', '--kubeconfig', KUBEADM_ADMIN_KUBECONFIG, ...args];
+  return firstMaster(context).run(argv, { timeoutMs: 120_000, signal: context.signal, ...options });
 }
 
 /**

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
-import { unlessCrashing } from './crash-monitor.ts';
+import { runWithCrashMonitor } from './crash-monitor.ts';
 
 const { signal } = new AbortController();
 type Match = (argv: readonly string[]) => boolean;
@@ -31,7 +31,7 @@ describe('kubeadm', () => {
     let wasAborted = false;
     const work = (own: AbortSignal): Promise<never> =>
       new Promise(() => own.addEventListener('abort', () => (wasAborted = true)));
-    const ended = expect(unlessCrashing(hostWith(program, ...restarts), signal, work)).rejects.toThrow(
+    const ended = expect(runWithCrashMonitor(hostWith(program, ...restarts), signal, work)).rejects.toThrow(
       `m1: ${name} cannot start: E1222 no cgroup v1`,
     );
     await vi.advanceTimersByTimeAsync(30_000);
@@ -41,7 +41,7 @@ describe('kubeadm', () => {
 
   test('goes on if kubelet restarts once or twice, or has no credentials yet', async () => {
     const host = hostWith(KUBELET, '', '', '7', '8', '9', '9');
-    const done = unlessCrashing(
+    const done = runWithCrashMonitor(
       host,
       signal,
       () => new Promise((resolve) => void setTimeout(resolve, 60_000, 'joined')),

@@ -2,52 +2,52 @@
 // reason.
 import type { Host } from '../../hosts/host.ts';
 import { asError, CommandError, HoldfastError } from '../../util/errors.ts';
-import { stretched } from '../../util/patience.ts';
+import { scaleTimeout } from '../../util/timeout-scale.ts';
 
-const INTERVAL_MS = 4_000;
+const CRASH_POLL_INTERVAL_MS = 4_000;
 /**
  * A program must keep failing for this long to count as crashing. A single failure is normal: kubeadm restarts kubelet while configuring
  * it, and an apiserver may start before etcd.
  */
-const CRASHES_FOR_MS = 8_000;
+const MIN_CRASH_LOOP_MS = 8_000;
 /**
  * This pipeline prints the last error in the log of a Go program, such as "E1222 08:41:39.123456 …", "error: …" or "panic: …". The pattern
  * is not anchored, because container logs have a prefix on each line.
  */
-const LAST_ERROR = `grep -oiE '(^|[ "])([EF][0-9]{4} |error:|panic:).*' | tail -n 1`;
+const LAST_ERROR_FILTER = `grep -oiE '(^|[ "])([EF][0-9]{4} |error:|panic:).*' | tail -n 1`;
 const APISERVER_LOGS = '/var/log/containers/*_kube-apiserver-*.log';
 /**
  * This pipeline prints kubelet's errors about the container runtime failing to create the apiserver's pod. It matches the wording up to
  * v1.5 and the current wording.
  */
-const POD_REFUSED = `journalctl --unit kubelet --lines 300 --output short-unix --no-pager |
+const GREP_POD_SANDBOX_ERRORS = `journalctl --unit kubelet --lines 300 --output short-unix --no-pager |
 grep -E '(pod infra container|CreatePodSandbox).*kube-apiserver-'`;
 
-interface Program {
+interface MonitoredProgram {
   readonly name: string;
   /** A shell command that prints a number that grows with each failure of the program. It may print nothing. */
   readonly failures: string;
   readonly lastError: string;
 }
 
-const PROGRAMS: readonly Program[] = [
+const MONITORED_PROGRAMS: readonly MonitoredProgram[] = [
   {
     name: 'kubelet',
     // Restarts are ignored until kubelet has a kubeconfig, because kubelet always fails without credentials.
     failures: `! ls /etc/kubernetes/*kubelet.conf > /dev/null 2>&1 || systemctl show kubelet --property NRestarts | cut -d = -f 2`,
-    lastError: `journalctl --unit kubelet --lines 100 --output cat --no-pager | ${LAST_ERROR}`,
+    lastError: `journalctl --unit kubelet --lines 100 --output cat --no-pager | ${LAST_ERROR_FILTER}`,
   },
   {
     name: 'kube-apiserver',
     // Each restart creates a new log file, so the time of the newest log grows with each crash.
     failures: `stat --format %Y ${APISERVER_LOGS} 2> /dev/null | sort -n | tail -n 1`,
-    lastError: `tail -n 200 "$(ls -t ${APISERVER_LOGS} | head -n 1)" | ${LAST_ERROR}`,
+    lastError: `tail -n 200 "$(ls -t ${APISERVER_LOGS} | head -n 1)" | ${LAST_ERROR_FILTER}`,
   },
   {
     name: 'kube-apiserver',
     // If the pod cannot be created, the apiserver has no log, and only kubelet reports the error.
-    failures: `${POD_REFUSED} | tail -n 1 | cut -d . -f 1`,
-    lastError: `${POD_REFUSED} | ${LAST_ERROR}`,
+    failures: `${GREP_POD_SANDBOX_ERRORS} | tail -n 1 | cut -d . -f 1`,
+    lastError: `${GREP_POD_SANDBOX_ERRORS} | ${LAST_ERROR_FILTER}`,
   },
 ];
 
@@ -55,24 +55,27 @@ const PROGRAMS: readonly Program[] = [
  * Runs `work`, and aborts its signal when kubelet or the apiserver keeps crashing.
  * @throws HoldfastError with the last error of the crashing program
  */
-export async function unlessCrashing<T>(
+export async function runWithCrashMonitor<T>(
   host: Host,
   signal: AbortSignal,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const ended = new AbortController();
-  const either = AbortSignal.any([signal, ended.signal]);
-  const looks = PROGRAMS.map((program) => crashMonitor(program, host, either));
+  const workSignal = AbortSignal.any([signal, ended.signal]);
+  const checks = MONITORED_PROGRAMS.map((program) => createCrashCheck(program, host, workSignal));
   let timer: NodeJS.Timeout | undefined;
   const crashing = new Promise<never>((_, reject) => {
     // Failed checks are ignored: if the host is unreachable, the kubeadm command reports that itself.
     const report = (thrown: unknown): void => {
       if (!(thrown instanceof CommandError)) reject(asError(thrown));
     };
-    timer = setInterval(() => looks.forEach((look) => void look().catch(report)), stretched(INTERVAL_MS));
+    timer = setInterval(
+      () => checks.forEach((check) => void check().catch(report)),
+      scaleTimeout(CRASH_POLL_INTERVAL_MS),
+    );
   });
   try {
-    return await Promise.race([work(either), crashing]);
+    return await Promise.race([work(workSignal), crashing]);
   } finally {
     clearInterval(timer);
     ended.abort();
@@ -80,19 +83,19 @@ export async function unlessCrashing<T>(
 }
 
 /** @returns a function that checks the program once, and throws if the program has been crashing for too long */
-function crashMonitor(program: Program, host: Host, signal: AbortSignal): () => Promise<void> {
+function createCrashCheck(program: MonitoredProgram, host: Host, signal: AbortSignal): () => Promise<void> {
   const print = async (script: string): Promise<string> =>
     (await host.run(['sh', '-c', script], { signal, timeoutMs: 10_000 })).stdout.trim();
   let failures = Infinity;
-  let firstMs: number | undefined;
+  let firstFailureMs: number | undefined;
   return async () => {
     const found = await print(program.failures);
     if (found === '') return;
     const hasFailed = Number(found) > failures;
     failures = Number(found);
     if (!hasFailed) return;
-    firstMs ??= performance.now();
-    if (performance.now() - firstMs < CRASHES_FOR_MS) return;
+    firstFailureMs ??= performance.now();
+    if (performance.now() - firstFailureMs < MIN_CRASH_LOOP_MS) return;
     const reason = (await print(program.lastError)) || 'it gives no reason';
     throw new HoldfastError(`${host.name}: ${program.name} cannot start: ${reason}`);
   };

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { loadTopology } from '../../config/read-topology.ts';
-import { stepsFor } from './create.ts';
+import { clusterCreationSteps } from './create.ts';
 
 test('without workers, no step needs one of theirs', () => {
   const { topology } = loadTopology('single', 'lab');
-  const steps = stepsFor({ ...topology, guard: 'on', dns: 'deployment' });
+  const steps = clusterCreationSteps({ ...topology, guard: 'on', dns: 'deployment' });
   const names = steps.map(({ name }) => name);
   expect(names).toContain('all hosts Ready');
   expect(names.filter((name) => /node|workload/.test(name))).toEqual([]);
@@ -12,7 +12,7 @@ test('without workers, no step needs one of theirs', () => {
 });
 
 test('kube-vip has the VIP before anything but kubeadm init uses it', () => {
-  const steps = stepsFor(loadTopology('kube-vip', 'lab').topology);
+  const steps = clusterCreationSteps(loadTopology('kube-vip', 'lab').topology);
   const names = steps.map(({ name }) => name);
   expect(names.filter((name) => name.includes('keepalived'))).toEqual([]);
   expect(names.filter((name) => name.includes('kube-vip'))).toHaveLength(2);
@@ -26,7 +26,7 @@ test('kube-vip has the VIP before anything but kubeadm init uses it', () => {
 test('keepalived whose check has no weight starts when the first apiserver answers, and before anything else uses the VIP', () => {
   const { topology } = loadTopology('reference', 'lab');
   const keepalived = { ...topology.keepalived, check: { ...topology.keepalived.check, weight: 0 } };
-  const steps = stepsFor({ ...topology, keepalived });
+  const steps = clusterCreationSteps({ ...topology, keepalived });
   const names = steps.map(({ name }) => name);
   for (const [index, { needs }] of steps.entries()) {
     expect(names.slice(0, index)).toEqual(expect.arrayContaining([...needs]));

@@ -2,15 +2,15 @@
 import { type HostPlan, hostsWithRole } from '../../domain/description.ts';
 import { etcdEndpoints } from '../../domain/etcd-shell.ts';
 import { ETCD_PEER_PORT, ETCD_PORT } from '../../domain/ports.ts';
-import type { Plan } from '../../domain/topology/topology.ts';
+import type { DescribedTopology } from '../../domain/topology/topology.ts';
 
 /** The URLs that every apiserver uses (--etcd-servers). */
-export function etcdServers(topology: Plan): readonly string[] {
+export function etcdServers(topology: DescribedTopology): readonly string[] {
   return topology.etcdServers === 'local' ? [`http://127.0.0.1:${ETCD_PORT}`] : etcdEndpoints(topology);
 }
 
 /** Returns the content of Debian's /etc/default/etcd, with the variables that the design document sets in /etc/etcd/etcd.conf. */
-export function etcdDefaults(topology: Plan, host: HostPlan): string {
+export function etcdEnvironmentFile(topology: DescribedTopology, host: HostPlan): string {
   const members = hostsWithRole(topology, 'etcd')
     .map((member) => `${etcdMemberName(member)}=http://${member.address}:${ETCD_PEER_PORT}`)
     .join(',');

@@ -1,15 +1,15 @@
 // Runs HAProxy as a static pod on each control-plane node, as in kubeadm's guide. HAProxy on the VIP holder forwards clients to any
 // apiserver that is ready.
 import { stringify } from 'yaml';
-import { plannedHaproxyCfg } from '../../config/haproxy/planned.ts';
+import { renderHaproxyCfg } from '../../config/haproxy/planned.ts';
 import { hostsWithRole } from '../../domain/description.ts';
-import type { Plan } from '../../domain/topology/topology.ts';
+import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import { HAPROXY_IMAGE } from '../images/index.ts';
 
-const CONFIGURATION = '/etc/haproxy/haproxy.cfg';
+const HAPROXY_CONFIG_PATH = '/etc/haproxy/haproxy.cfg';
 
 /** Returns HAProxy's configuration and pod manifest, keyed by path. The result is empty if the topology has no HAProxy. */
-export function haproxyFiles(topology: Plan): Readonly<Record<string, string>> {
+export function haproxyFiles(topology: DescribedTopology): Readonly<Record<string, string>> {
   if (!topology.haproxy) return {};
   const container = {
     name: 'haproxy',
@@ -17,10 +17,10 @@ export function haproxyFiles(topology: Plan): Readonly<Record<string, string>> {
     imagePullPolicy: 'Never',
     // HAProxy requests as much CPU as kubeadm requests for an apiserver. Without a request, clients would wait whenever the host is busy.
     resources: { requests: { cpu: '250m' } },
-    volumeMounts: [{ name: 'configuration', mountPath: CONFIGURATION, readOnly: true }],
+    volumeMounts: [{ name: 'configuration', mountPath: HAPROXY_CONFIG_PATH, readOnly: true }],
   };
   return {
-    [CONFIGURATION]: plannedHaproxyCfg(topology.haproxy, hostsWithRole(topology, 'master')),
+    [HAPROXY_CONFIG_PATH]: renderHaproxyCfg(topology.haproxy, hostsWithRole(topology, 'master')),
     '/etc/kubernetes/manifests/haproxy.yaml': stringify({
       apiVersion: 'v1',
       kind: 'Pod',
@@ -30,7 +30,7 @@ export function haproxyFiles(topology: Plan): Readonly<Record<string, string>> {
         priorityClassName: 'system-node-critical',
         terminationGracePeriodSeconds: 1,
         containers: [container],
-        volumes: [{ name: 'configuration', hostPath: { path: CONFIGURATION, type: 'File' } }],
+        volumes: [{ name: 'configuration', hostPath: { path: HAPROXY_CONFIG_PATH, type: 'File' } }],
       },
     }),
   };

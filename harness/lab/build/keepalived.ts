@@ -1,20 +1,25 @@
 // Generates keepalived.conf as in the design document (chapter 3.3.10). One host is MASTER, the others are BACKUP, and a failing health
 // check lowers the priority.
-import type { ConfSource } from '../../config/keepalived/keepalived-conf.ts';
-import { type HostPlan, vipHosts } from '../../domain/description.ts';
-import { endpointPort, preferredHolder } from '../../domain/facts.ts';
-import type { KeepalivedPlan, Plan } from '../../domain/topology/topology.ts';
-import { needsVersion3 } from '../../domain/vrrp.ts';
-import type { Profile } from '../images/profiles/profile.ts';
+import type { KeepalivedConfSource } from '../../config/keepalived/keepalived-conf.ts';
+import { type HostPlan, vipCandidateHosts } from '../../domain/description.ts';
+import { endpointPort, preferredVipHolder } from '../../domain/facts.ts';
+import type { KeepalivedPlan, DescribedTopology } from '../../domain/topology/topology.ts';
+import { needsVrrpVersion3 } from '../../domain/vrrp.ts';
+import type { KubernetesProfile } from '../images/profiles/profile.ts';
 
 /** @param device the interface that carries the host's own address */
-export function keepalivedConf(topology: Plan, host: HostPlan, profile: Profile, device: string): string {
+export function keepalivedConf(
+  topology: DescribedTopology,
+  host: HostPlan,
+  profile: KubernetesProfile,
+  device: string,
+): string {
   const { keepalived, vip } = topology;
   const { check } = keepalived;
   const setting = (name: string, value?: number): string =>
     value === undefined ? '' : `\n    ${name} ${value}`;
-  const state = host === preferredHolder(topology) ? 'MASTER' : 'BACKUP';
-  const isVersion3 = needsVersion3(keepalived.advertIntervalS);
+  const state = host === preferredVipHolder(topology) ? 'MASTER' : 'BACKUP';
+  const isVersion3 = needsVrrpVersion3(keepalived.advertIntervalS);
   return `! Configuration File for keepalived
 global_defs {
     router_id LVS_K8S${isVersion3 ? '\n    vrrp_version 3' : ''}
@@ -33,7 +38,7 @@ vrrp_instance VI_1 {
     interface ${device}
     virtual_router_id ${keepalived.virtualRouterId}
     priority ${host.priority ?? ''}
-    advert_int ${keepalived.advertIntervalS}${garpMasterRefresh(keepalived)}${isVersion3 ? '' : authentication(keepalived)}
+    advert_int ${keepalived.advertIntervalS}${garpMasterRefreshLine(keepalived)}${isVersion3 ? '' : authenticationBlock(keepalived)}
     track_script {
         check_k8s_master
     }
@@ -45,11 +50,11 @@ vrrp_instance VI_1 {
 }
 
 /** Returns the keepalived.conf that `holdfast up` would write to each host. The list is empty if kube-vip manages the VIP. */
-export function plannedConfs(
-  topology: Plan,
-  profile: Profile,
-): readonly (ConfSource & { readonly text: string })[] {
-  const hosts = topology.kubeVip ? [] : vipHosts(topology);
+export function plannedKeepalivedConfs(
+  topology: DescribedTopology,
+  profile: KubernetesProfile,
+): readonly (KeepalivedConfSource & { readonly text: string })[] {
+  const hosts = topology.kubeVip ? [] : vipCandidateHosts(topology);
   return hosts.map((host) => ({
     text: keepalivedConf(topology, host, profile, 'eth0'),
     host: host.name,
@@ -58,7 +63,7 @@ export function plannedConfs(
   }));
 }
 
-function authentication({ authPass }: KeepalivedPlan): string {
+function authenticationBlock({ authPass }: KeepalivedPlan): string {
   return `
     authentication {
         auth_type PASS
@@ -66,7 +71,7 @@ function authentication({ authPass }: KeepalivedPlan): string {
     }`;
 }
 
-function garpMasterRefresh({ garpMasterRefreshS = 0 }: KeepalivedPlan): string {
+function garpMasterRefreshLine({ garpMasterRefreshS = 0 }: KeepalivedPlan): string {
   return garpMasterRefreshS === 0 ? '' : `\n    garp_master_refresh ${garpMasterRefreshS}`;
 }
 
@@ -74,11 +79,11 @@ function garpMasterRefresh({ garpMasterRefreshS = 0 }: KeepalivedPlan): string {
  * Corrects the design document's `curl -k http://127.0.0.1:8080/healthz`: v1.20 has no insecure port, without -f an
  * HTTP 500 counts as healthy, and without -m a hanging apiserver blocks the check.
  */
-function healthCheckCommand(topology: Plan, { apiServer }: Profile): string {
+function healthCheckCommand(topology: DescribedTopology, { apiServer }: KubernetesProfile): string {
   return `/usr/bin/curl -fsk -m ${2 * (topology.slowness ?? 1)} -o /dev/null https://127.0.0.1:${endpointPort(topology)}${apiServer.healthPath}`;
 }
 
 /** As in the design document, keepalived logs to the syslog facility local0, which rsyslog writes to a separate file. */
 export const KEEPALIVED_OPTIONS = '-D -d -S 0';
-export const KEEPALIVED_DEFAULTS = `DAEMON_ARGS="${KEEPALIVED_OPTIONS}"\n`;
-export const KEEPALIVED_SYSLOG = 'local0.* /var/log/keepalived.log\n& stop\n';
+export const KEEPALIVED_ENVIRONMENT_FILE = `DAEMON_ARGS="${KEEPALIVED_OPTIONS}"\n`;
+export const KEEPALIVED_RSYSLOG_RULE = 'local0.* /var/log/keepalived.log\n& stop\n';

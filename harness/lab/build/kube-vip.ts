@@ -1,14 +1,14 @@
 // Runs kube-vip in ARP mode as a static pod on the control-plane nodes. The node that holds kube-vip's lease has the VIP.
 import { stringify } from 'yaml';
-import { KUBE_VIP_LEASE } from '../../domain/kube-vip.ts';
+import { KUBE_VIP_LEASE_NAME } from '../../domain/kube-vip.ts';
 import { API_PORT } from '../../domain/ports.ts';
-import type { KubeVipPlan, Plan } from '../../domain/topology/topology.ts';
+import type { KubeVipPlan, DescribedTopology } from '../../domain/topology/topology.ts';
 
-export const KUBE_VIP_MANIFEST = '/etc/kubernetes/manifests/kube-vip.yaml';
-const CREDENTIALS = '/etc/kubernetes/admin.conf';
+export const KUBE_VIP_MANIFEST_PATH = '/etc/kubernetes/manifests/kube-vip.yaml';
+const ADMIN_KUBECONFIG_PATH = '/etc/kubernetes/admin.conf';
 
 /** @param device the interface that carries the host's own address */
-export function kubeVipManifest({ vip }: Plan, plan: KubeVipPlan, device: string): string {
+export function kubeVipManifest({ vip }: DescribedTopology, plan: KubeVipPlan, device: string): string {
   const settings = {
     address: vip.address,
     port: API_PORT,
@@ -18,7 +18,7 @@ export function kubeVipManifest({ vip }: Plan, plan: KubeVipPlan, device: string
     cp_enable: true,
     cp_namespace: 'kube-system',
     vip_leaderelection: true,
-    vip_leasename: KUBE_VIP_LEASE,
+    vip_leasename: KUBE_VIP_LEASE_NAME,
     vip_leaseduration: plan.durationS,
     vip_renewdeadline: plan.renewDeadlineS,
     vip_retryperiod: plan.retryPeriodS,
@@ -43,10 +43,10 @@ export function kubeVipManifest({ vip }: Plan, plan: KubeVipPlan, device: string
             ownName,
           ],
           securityContext: { capabilities: { add: ['NET_ADMIN', 'NET_RAW'], drop: ['ALL'] } },
-          volumeMounts: [{ name: 'credentials', mountPath: CREDENTIALS }],
+          volumeMounts: [{ name: 'credentials', mountPath: ADMIN_KUBECONFIG_PATH }],
         },
       ],
-      volumes: [{ name: 'credentials', hostPath: { path: CREDENTIALS } }],
+      volumes: [{ name: 'credentials', hostPath: { path: ADMIN_KUBECONFIG_PATH } }],
     },
   });
 }

@@ -1,13 +1,13 @@
 // Generates kubeadm's configuration, with an external etcd and with the VIP as the control-plane endpoint.
 import { randomBytes } from 'node:crypto';
 import { stringify } from 'yaml';
-import { CONTROL_PLANE } from '../../domain/control-plane-pods.ts';
+import { CONTROL_PLANE_PROGRAMS } from '../../domain/control-plane-pods.ts';
 import { type HostPlan, hostsWithRole } from '../../domain/description.ts';
 import { endpointPort } from '../../domain/facts.ts';
 import { API_PORT } from '../../domain/ports.ts';
-import type { Plan } from '../../domain/topology/topology.ts';
+import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import { ZONE_LABEL } from '../../domain/zones.ts';
-import type { Profile } from '../images/profiles/profile.ts';
+import type { KubernetesProfile } from '../images/profiles/profile.ts';
 import { etcdServers } from './etcd.ts';
 
 /** The secrets with which hosts join a cluster. They are created for one cluster, and never written to a record. */
@@ -21,42 +21,42 @@ export interface JoinSecrets {
 }
 
 /** The folder on each host from which kubeadm reads patches for static pods, if its version supports patches. */
-export const PATCHES = '/run/kubeadm-patches';
+export const KUBEADM_PATCH_FOLDER = '/run/kubeadm-patches';
 
 /**
  * Returns kubeadm's patches for the control-plane pods, keyed by path. By default, kubelet runs the startup probe only every 10 s, so a pod
  * becomes Ready up to 20 s after its process works. That delay does not affect clients, but it slows every wait for the steady state. The
  * patches probe more often, and keep the total startup timeout.
  */
-export function podPatches({ kubeadm }: Profile, slowness = 1): ReadonlyMap<string, string> {
+export function podPatches({ kubeadm }: KubernetesProfile, slowness = 1): ReadonlyMap<string, string> {
   const startupProbe = { initialDelaySeconds: 0, periodSeconds: slowness, failureThreshold: 240 };
   const slower = (name: string): object => ({
     livenessProbe: { periodSeconds: 10 * slowness },
     ...(name === 'kube-apiserver' && { readinessProbe: { periodSeconds: slowness } }),
   });
   return new Map(
-    CONTROL_PLANE.filter(() => kubeadm.patchesPods).map((name) => [
-      `${PATCHES}/${name}+strategic.yaml`,
+    CONTROL_PLANE_PROGRAMS.filter(() => kubeadm.patchesPods).map((name) => [
+      `${KUBEADM_PATCH_FOLDER}/${name}+strategic.yaml`,
       stringify({ spec: { containers: [{ name, startupProbe, ...(slowness > 1 && slower(name)) }] } }),
     ]),
   );
 }
 
-export function randomToken(): string {
+export function randomBootstrapToken(): string {
   return `${randomBytes(3).toString('hex')}.${randomBytes(8).toString('hex')}`;
 }
 
-export function controlPlaneEndpoint(topology: Plan): string {
+export function controlPlaneEndpoint(topology: DescribedTopology): string {
   return `${topology.vip.address}:${endpointPort(topology)}`;
 }
 
 export function initConfiguration(
-  topology: Plan,
+  topology: DescribedTopology,
   host: HostPlan,
-  profile: Profile,
+  profile: KubernetesProfile,
   secrets: JoinSecrets,
 ): string {
-  return documents(
+  return toMultiDocumentYaml(
     {
       apiVersion: profile.kubeadm.apiVersion,
       kind: 'InitConfiguration',
@@ -64,8 +64,8 @@ export function initConfiguration(
       certificateKey: secrets.certificateKey,
       localAPIEndpoint: { advertiseAddress: host.address, bindPort: API_PORT },
       nodeRegistration: nodeRegistration(topology, host, profile),
-      ...patches(profile),
-      ...timeoutsOf(topology, profile),
+      ...patchesSection(profile),
+      ...timeoutsSection(topology, profile),
     },
     clusterConfiguration(topology, profile),
     kubeletConfiguration(profile),
@@ -74,9 +74,9 @@ export function initConfiguration(
 }
 
 export function joinConfiguration(
-  topology: Plan,
+  topology: DescribedTopology,
   host: HostPlan,
-  profile: Profile,
+  profile: KubernetesProfile,
   secrets: JoinSecrets,
   caCertHash: string,
 ): string {
@@ -87,7 +87,7 @@ export function joinConfiguration(
     localAPIEndpoint: { advertiseAddress: host.address, bindPort: API_PORT },
     certificateKey: secrets.certificateKey,
   };
-  return documents({
+  return toMultiDocumentYaml({
     apiVersion: profile.kubeadm.apiVersion,
     kind: 'JoinConfiguration',
     discovery: {
@@ -98,25 +98,25 @@ export function joinConfiguration(
       },
       ...(timeout !== undefined && isInDiscovery && { timeout }),
     },
-    ...timeoutsOf(topology, profile, timeout),
+    ...timeoutsSection(topology, profile, timeout),
     nodeRegistration: nodeRegistration(topology, host, profile),
     ...(host.roles.includes('master') && { controlPlane }),
-    ...patches(profile),
+    ...patchesSection(profile),
   });
 }
 
-function patches({ kubeadm }: Profile): object {
-  return kubeadm.patchesPods ? { patches: { directory: PATCHES } } : {};
+function patchesSection({ kubeadm }: KubernetesProfile): object {
+  return kubeadm.patchesPods ? { patches: { directory: KUBEADM_PATCH_FOLDER } } : {};
 }
 
 /** Formats command-line flags for the profile's version of kubeadm's API: as a mapping, or as a list of names and values. */
-function extraArgs(flags: Readonly<Record<string, string>>, { kubeadm }: Profile): object {
+function formatExtraArgs(flags: Readonly<Record<string, string>>, { kubeadm }: KubernetesProfile): object {
   return kubeadm.extraArgs === 'mapping'
     ? flags
     : Object.entries(flags).map(([name, value]) => ({ name, value }));
 }
 
-function nodeRegistration(topology: Plan, host: HostPlan, profile: Profile): object {
+function nodeRegistration(topology: DescribedTopology, host: HostPlan, profile: KubernetesProfile): object {
   const flags = {
     'node-ip': host.address,
     ...(host.zone !== undefined && { 'node-labels': `${ZONE_LABEL}=${host.zone}` }),
@@ -125,7 +125,7 @@ function nodeRegistration(topology: Plan, host: HostPlan, profile: Profile): obj
     name: host.name,
     criSocket: profile.kubelet.criSocket,
     taints: host.roles.includes('master') ? taintsOfMasters(topology) : [],
-    kubeletExtraArgs: extraArgs(flags, profile),
+    kubeletExtraArgs: formatExtraArgs(flags, profile),
   };
 }
 
@@ -133,12 +133,12 @@ function nodeRegistration(topology: Plan, host: HostPlan, profile: Profile): obj
  * Control-plane nodes are tainted only if the lab has workers and a user's application, which relies on kubeadm's taint. The design
  * document places pods with labels alone.
  */
-function taintsOfMasters(topology: Plan): readonly object[] {
+function taintsOfMasters(topology: DescribedTopology): readonly object[] {
   const isNeeded = topology.application && hostsWithRole(topology, 'node').length > 0;
   return isNeeded ? [{ key: 'node-role.kubernetes.io/control-plane', effect: 'NoSchedule' }] : [];
 }
 
-function clusterConfiguration(topology: Plan, profile: Profile): object {
+function clusterConfiguration(topology: DescribedTopology, profile: KubernetesProfile): object {
   const masters = hostsWithRole(topology, 'master').flatMap((master) => [master.name, master.address]);
   return {
     apiVersion: profile.kubeadm.apiVersion,
@@ -150,12 +150,16 @@ function clusterConfiguration(topology: Plan, profile: Profile): object {
     etcd: { external: { endpoints: etcdServers(topology) } },
     networking: { serviceSubnet: topology.serviceNetwork },
     ...profile.kubeadm.ecdsaKeys,
-    ...(topology.slowness && stretchedControllers(topology.slowness, profile)),
+    ...(topology.slowness && slowControllerSettings(topology.slowness, profile)),
   };
 }
 
 /** Returns the `timeouts` section, which exists only in the newest version of kubeadm's API. */
-function timeoutsOf({ slowness }: Plan, { kubeadm }: Profile, discovery?: string): object {
+function timeoutsSection(
+  { slowness }: DescribedTopology,
+  { kubeadm }: KubernetesProfile,
+  discovery?: string,
+): object {
   if (kubeadm.discoveryTimeout === 'discovery.timeout' || (slowness ?? discovery) === undefined) return {};
   const stretched = slowness !== undefined && {
     controlPlaneComponentHealthCheck: `${4 * slowness}m`,
@@ -164,12 +168,12 @@ function timeoutsOf({ slowness }: Plan, { kubeadm }: Profile, discovery?: string
   return { timeouts: { ...stretched, ...(discovery !== undefined && { discovery }) } };
 }
 
-function stretchedControllers(slowness: number, profile: Profile): object {
+function slowControllerSettings(slowness: number, profile: KubernetesProfile): object {
   const withSeconds = (defaults: Readonly<Record<string, number>>): object => {
     const flags = Object.entries(defaults).map(
       ([name, seconds]) => [name, `${slowness * seconds}s`] as const,
     );
-    return { extraArgs: extraArgs(Object.fromEntries(flags), profile) };
+    return { extraArgs: formatExtraArgs(Object.fromEntries(flags), profile) };
   };
   const lease = {
     'leader-elect-lease-duration': 15,
@@ -182,7 +186,7 @@ function stretchedControllers(slowness: number, profile: Profile): object {
   };
 }
 
-function kubeletConfiguration({ kubelet }: Profile): object {
+function kubeletConfiguration({ kubelet }: KubernetesProfile): object {
   return {
     apiVersion: kubelet.apiVersion,
     kind: 'KubeletConfiguration',
@@ -205,7 +209,7 @@ function kubeletConfiguration({ kubelet }: Profile): object {
   };
 }
 
-function kubeProxyConfiguration(topology: Plan, { kubeProxy }: Profile): object {
+function kubeProxyConfiguration(topology: DescribedTopology, { kubeProxy }: KubernetesProfile): object {
   return {
     apiVersion: kubeProxy.apiVersion,
     kind: 'KubeProxyConfiguration',
@@ -216,6 +220,6 @@ function kubeProxyConfiguration(topology: Plan, { kubeProxy }: Profile): object 
   };
 }
 
-function documents(...objects: readonly object[]): string {
+function toMultiDocumentYaml(...objects: readonly object[]): string {
   return objects.map((object) => stringify(object)).join('---\n');
 }

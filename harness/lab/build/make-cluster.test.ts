@@ -7,8 +7,8 @@ import { fakeLab } from '../../../test/support/hosts/fake-lab.ts';
 import { loadTopology } from '../../config/read-topology.ts';
 import type { Provider } from '../../hosts/provider.ts';
 import { silentProgress } from '../../util/progress.ts';
-import type { StepTime } from '../../util/steps.ts';
-import { fromSavedDisks, type NewCluster } from './make-cluster.ts';
+import type { StepDuration } from '../../util/steps.ts';
+import { restoreOrCreateCluster, type NewCluster } from './make-cluster.ts';
 
 const logFolder = mkdtempSync(join(tmpdir(), 'holdfast-make-cluster-'));
 afterAll(() => rmSync(logFolder, { recursive: true }));
@@ -22,7 +22,7 @@ interface Attempt {
 }
 
 /** The hosts are fake, so a cluster on saved disks never becomes steady. */
-function attempt(hasDisks: boolean, create: () => Promise<readonly StepTime[]>): Attempt {
+function attempt(hasDisks: boolean, create: () => Promise<readonly StepDuration[]>): Attempt {
   const [labs, saved]: [(string | undefined)[], string[]] = [[], []];
   const provider: Provider = {
     name: 'fake',
@@ -40,7 +40,7 @@ function attempt(hasDisks: boolean, create: () => Promise<readonly StepTime[]>):
   const { signal } = new AbortController();
   const options = { provider, topology, runId: 'lab', progress: silentProgress, signal, logFolder };
   const dependsOn = (): Promise<string> => Promise.resolve('1');
-  return { made: fromSavedDisks({ options, name: 'test', dependsOn, create }), labs, saved };
+  return { made: restoreOrCreateCluster({ options, name: 'test', dependsOn, create }), labs, saved };
 }
 
 test('saved disks that cannot be used are replaced', async () => {

@@ -2,20 +2,20 @@
 import { createHash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { collectHostLogs } from '../../cluster/state/host-logs.ts';
-import type { ClusterNeeds, Testbed, Provider, ProvisionOptions } from '../../hosts/provider.ts';
-import type { Plan } from '../../domain/topology/topology.ts';
+import type { HostRequirements, Testbed, Provider, ProvisionOptions } from '../../hosts/provider.ts';
+import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import { asError, HoldfastError } from '../../util/errors.ts';
 import { type ProgressListener, trackTask } from '../../util/progress.ts';
-import type { StepTime } from '../../util/steps.ts';
-import { readContext } from '../images/context.ts';
-import type { Profile } from '../images/profiles/profile.ts';
+import type { StepDuration } from '../../util/steps.ts';
+import { readBuildContext } from '../images/context.ts';
+import type { KubernetesProfile } from '../images/profiles/profile.ts';
 import { createCluster, restoreCluster } from './create.ts';
-import { writeMarker } from './marker.ts';
+import { writeCreationMarker } from './marker.ts';
 import { neededImages } from './steps/hosts.ts';
 
 export interface NewClusterOptions {
   readonly provider: Provider;
-  readonly topology: Plan;
+  readonly topology: DescribedTopology;
   readonly runId: string;
   readonly instance?: number;
   readonly sequential?: boolean;
@@ -30,7 +30,7 @@ export interface NewClusterOptions {
 }
 
 /** A method of creating a cluster with a certain Kubernetes version. */
-export interface ClusterBuild {
+export interface ClusterBuilder {
   /** The name that is recorded with the cluster, such as "v1.20.2" or "release-v1.36.2". */
   readonly name: string;
   readonly kubernetesVersion: string;
@@ -41,11 +41,11 @@ export interface ClusterBuild {
 
 export interface NewCluster {
   readonly lab: Testbed;
-  readonly steps: readonly StepTime[];
+  readonly steps: readonly StepDuration[];
 }
 
 export async function makeCluster(
-  options: NewClusterOptions & { readonly profile: Profile } & Pick<ClusterNeeds, 'openFiles'>,
+  options: NewClusterOptions & { readonly profile: KubernetesProfile } & Pick<HostRequirements, 'openFiles'>,
 ): Promise<NewCluster> {
   const { profile, openFiles } = options;
   const needs = {
@@ -54,12 +54,12 @@ export async function makeCluster(
     kubernetesVersion: profile.kubernetesVersion,
     needsCgroupV1: profile.kubelet.needsCgroupV1,
   };
-  return fromSavedDisks({
+  return restoreOrCreateCluster({
     options: { ...options, needs },
     name: profile.name,
     // The hash covers every program and manifest that the creation steps write to the hosts.
     dependsOn: async () => {
-      const content = await contentOf('harness/lab/build', 'fixtures/manifests', 'fixtures/guard');
+      const content = await digestOfFolders('harness/lab/build', 'fixtures/manifests', 'fixtures/guard');
       const { endpointImage } = options;
       return endpointImage
         ? `${content} ${createHash('sha256').update(endpointImage).digest('hex')}`
@@ -69,27 +69,27 @@ export async function makeCluster(
   });
 }
 
-export interface ClusterOnDisks {
+export interface CachedClusterOptions {
   readonly options: NewClusterOptions & Pick<ProvisionOptions, 'needs'>;
   /** The name of the build, which is recorded with the cluster. */
   readonly name: string;
   /** Returns a hash of all inputs of the cluster except its hosts and topology. Saved disks are reused only if the hash is the same. */
   readonly dependsOn: () => Promise<string>;
-  readonly create: (lab: Testbed) => Promise<readonly StepTime[]>;
+  readonly create: (lab: Testbed) => Promise<readonly StepDuration[]>;
 }
 
 /** Boots the hosts from the saved disks of an identical cluster. If there are no such disks, it creates the cluster and saves its disks. */
-export async function fromSavedDisks(cluster: ClusterOnDisks): Promise<NewCluster> {
+export async function restoreOrCreateCluster(cluster: CachedClusterOptions): Promise<NewCluster> {
   const { name, dependsOn, create, options } = cluster;
   const { provider, progress, signal, sequential = false, fresh = sequential } = options;
   const disks = provider.save && !fresh ? `${name} ${await dependsOn()}` : undefined;
   let isNew = false;
   const make = (savedAs?: string): Promise<NewCluster> =>
-    onNewHosts({ ...options, savedAs }, async (lab) => {
+    createOnNewHosts({ ...options, savedAs }, async (lab) => {
       isNew = lab.isRestored === undefined;
       if (isNew) return create(lab);
       const steps = await restoreCluster(lab, options);
-      await writeMarker(lab, name);
+      await writeCreationMarker(lab, name);
       return steps;
     });
   const made = await make(disks).catch((thrown: unknown) => {
@@ -109,18 +109,20 @@ export async function fromSavedDisks(cluster: ClusterOnDisks): Promise<NewCluste
  * Returns a SHA-256 digest of all files in the folders, except tests.
  * @param folders paths relative to the root of this project
  */
-export async function contentOf(...folders: readonly string[]): Promise<string> {
+export async function digestOfFolders(...folders: readonly string[]): Promise<string> {
   const root = new URL('../../../', import.meta.url);
-  const files = await Promise.all(folders.map((folder) => readContext(fileURLToPath(new URL(folder, root)))));
+  const files = await Promise.all(
+    folders.map((folder) => readBuildContext(fileURLToPath(new URL(folder, root)))),
+  );
   const hash = createHash('sha256');
   for (const { path, content } of files.flat()) hash.update(path).update(content);
   return hash.digest('hex');
 }
 
 /** Provisions hosts and runs `create` on them. If `create` fails, the hosts' logs are collected and the hosts are removed. */
-async function onNewHosts(
+async function createOnNewHosts(
   options: NewClusterOptions & Pick<ProvisionOptions, 'needs' | 'savedAs'>,
-  create: ClusterOnDisks['create'],
+  create: CachedClusterOptions['create'],
 ): Promise<NewCluster> {
   const { provider, runId, signal, logFolder } = options;
   const startedAt = performance.now();

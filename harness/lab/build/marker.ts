@@ -1,25 +1,25 @@
 // A marker file in the lab that records that cluster creation has finished, so that any process can check it.
 import { posix } from 'node:path';
-import { type Testbed, testbedNotes } from '../../hosts/provider.ts';
+import { type Testbed, testbedRecordsLocation } from '../../hosts/provider.ts';
 
-const MARKER = 'cluster.json';
+const CREATION_MARKER_FILE = 'cluster.json';
 
-export async function writeMarker(lab: Testbed, profile: string): Promise<void> {
-  const { host, folder } = testbedNotes(lab);
+export async function writeCreationMarker(lab: Testbed, profile: string): Promise<void> {
+  const { host, folder } = testbedRecordsLocation(lab);
   const text = JSON.stringify({ profile, createdAt: new Date().toISOString() });
-  await host.upload(posix.join(folder, MARKER), `${text}\n`);
+  await host.upload(posix.join(folder, CREATION_MARKER_FILE), `${text}\n`);
 }
 
 /** Removes the marker. Call this when the cluster no longer matches the profile that the marker names. */
-export async function removeMarker(lab: Testbed): Promise<void> {
-  const { host, folder } = testbedNotes(lab);
-  await host.run(['rm', '-f', posix.join(folder, MARKER)]);
+export async function removeCreationMarker(lab: Testbed): Promise<void> {
+  const { host, folder } = testbedRecordsLocation(lab);
+  await host.run(['rm', '-f', posix.join(folder, CREATION_MARKER_FILE)]);
 }
 
 /** Returns the name of the cluster's profile, or undefined if the creation of the cluster did not finish. */
-export async function readMarker(lab: Testbed): Promise<string | undefined> {
-  const { host, folder } = testbedNotes(lab);
-  const script = `cat ${posix.join(folder, MARKER)} 2>/dev/null || true`;
+export async function readCreationMarker(lab: Testbed): Promise<string | undefined> {
+  const { host, folder } = testbedRecordsLocation(lab);
+  const script = `cat ${posix.join(folder, CREATION_MARKER_FILE)} 2>/dev/null || true`;
   const { stdout } = await host.run(['sh', '-c', script], { timeoutMs: 10_000 });
   if (stdout.trim() === '') return undefined;
   const marker = JSON.parse(stdout) as { readonly profile?: unknown };

@@ -2,13 +2,13 @@
 // hosts. Because the routes are static, the network works again after a power cycle without any other component.
 import ipaddr from 'ipaddr.js';
 import type { HostPlan } from '../../domain/description.ts';
-import type { Plan } from '../../domain/topology/topology.ts';
+import type { DescribedTopology } from '../../domain/topology/topology.ts';
 
-export const ROUTES_UNIT = 'holdfast-pod-routes.service';
+export const POD_ROUTES_UNIT_NAME = 'holdfast-pod-routes.service';
 const POD_SUBNET_PREFIX_LENGTH = 24;
 
 /** Returns the host's pod subnet. The n-th host of the topology gets the n-th /24 of the pod network. */
-export function podSubnet(topology: Plan, host: HostPlan): string {
+export function podSubnet(topology: DescribedTopology, host: HostPlan): string {
   const index = topology.hosts.indexOf(host);
   if (index < 0) throw new Error(`${host.name} is not in topology ${topology.name}`);
   const [base] = ipaddr.IPv4.parseCIDR(topology.podNetwork);
@@ -18,7 +18,7 @@ export function podSubnet(topology: Plan, host: HostPlan): string {
   return `${octets[0]}.${octets[1]}.${third}.0/${POD_SUBNET_PREFIX_LENGTH}`;
 }
 
-export function cniConfiguration(topology: Plan, host: HostPlan): string {
+export function cniConfiguration(topology: DescribedTopology, host: HostPlan): string {
   const configuration = {
     cniVersion: '0.4.0',
     name: 'holdfast',
@@ -47,7 +47,7 @@ export function cniConfiguration(topology: Plan, host: HostPlan): string {
  * Returns a oneshot systemd unit that adds the routes to the other hosts' pods at every boot. The unit waits for the host's address,
  * because NetworkManager sets it after network.target.
  */
-export function podRoutesUnit(topology: Plan, host: HostPlan): string {
+export function podRoutesUnit(topology: DescribedTopology, host: HostPlan): string {
   const routes = topology.hosts
     .filter((other) => other !== host)
     .map((other) => `ExecStart=/sbin/ip route replace ${podSubnet(topology, other)} via ${other.address}`);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { readPitfalls } from './preflight.ts';
+import { parsePreflightOutput } from './preflight.ts';
 
 const CHECKS = [
   'FileAvailable--etc-kubernetes-manifests-kube-apiserver.yaml',
@@ -22,7 +22,7 @@ const SAID = CHECKS.flatMap((check) => ['before', 'laid', 'cleared'].map((moment
 
 describe('the output of the preflight script', () => {
   it('is parsed by pitfall and moment, including unrelated errors', () => {
-    const found = readPitfalls(SAID.join(''));
+    const found = parsePreflightOutput(SAID.join(''));
     expect(found.map(({ check }) => check)).toEqual(CHECKS);
     for (const { check, errors } of found) {
       expect(errors).toEqual({
@@ -35,7 +35,7 @@ describe('the output of the preflight script', () => {
 
   it('causes an error if kubeadm ran no checks', () => {
     const broken = [...SAID.slice(0, -1), '@@ Port-2379 cleared\nsh: kubeadm: not found\n'].join('');
-    expect(() => readPitfalls(broken)).toThrow('ran no preflight checks: Port-2379 cleared');
-    expect(() => readPitfalls(SAID.slice(0, 4).join(''))).toThrow('ran no preflight checks');
+    expect(() => parsePreflightOutput(broken)).toThrow('ran no preflight checks: Port-2379 cleared');
+    expect(() => parsePreflightOutput(SAID.slice(0, 4).join(''))).toThrow('ran no preflight checks');
   });
 });

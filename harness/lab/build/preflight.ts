@@ -1,11 +1,11 @@
 // Reproduces the kubeadm preflight errors described in the design document (chapter 3.3.2): causes each one, checks that
 // kubeadm reports it, and applies the document's fix. Everything runs in separate mount and network namespaces, so the
 // host's own files, ports and cluster are not affected.
-import { sectionsOf } from '../../cluster/sections.ts';
+import { parseOutputSections } from '../../cluster/sections.ts';
 import type { Host } from '../../hosts/host.ts';
 import { HoldfastError } from '../../util/errors.ts';
 
-export interface Pitfall {
+export interface ReproducedPreflightError {
   /** A description of the problem, such as "port 2379 is in use". */
   readonly what: string;
   /** The name of kubeadm's preflight check that detects the problem. */
@@ -15,7 +15,7 @@ export interface Pitfall {
 }
 
 /** In each case, `lay` is the shell command that causes the error, and `clear` is the shell command that fixes it. */
-const PITFALLS = [
+const PREFLIGHT_ERROR_CASES = [
   {
     what: '/etc/kubernetes is not empty',
     check: 'FileAvailable--etc-kubernetes-manifests-kube-apiserver.yaml',
@@ -38,15 +38,15 @@ const PITFALLS = [
 ] as const;
 
 /** @throws HoldfastError when kubeadm ran no preflight checks */
-export async function reproducePreflightErrors(host: Host): Promise<readonly Pitfall[]> {
+export async function reproducePreflightErrors(host: Host): Promise<readonly ReproducedPreflightError[]> {
   const argv = ['unshare', '--mount', '--net', '--fork', 'sh', '-s'];
-  const { stdout } = await host.run(argv, { stdin: SCRIPT, timeoutMs: 120_000 });
-  return readPitfalls(stdout);
+  const { stdout } = await host.run(argv, { stdin: PREFLIGHT_SCRIPT, timeoutMs: 120_000 });
+  return parsePreflightOutput(stdout);
 }
 
 /** @param output the output of `PREFLIGHT_SCRIPT`, which has three sections for each error: before, during and after */
-export function readPitfalls(output: string): readonly Pitfall[] {
-  const sections = sectionsOf(output);
+export function parsePreflightOutput(output: string): readonly ReproducedPreflightError[] {
+  const sections = parseOutputSections(output);
   const errorsIn = (title: string): readonly string[] => {
     const section = sections.get(title) ?? '';
     if (!section.includes('[preflight] Running pre-flight checks')) {
@@ -54,7 +54,7 @@ export function readPitfalls(output: string): readonly Pitfall[] {
     }
     return [...section.matchAll(/\[ERROR ([^\]]+)\]/g)].map(([, check = '']) => check);
   };
-  return PITFALLS.map(({ what, check }) => ({
+  return PREFLIGHT_ERROR_CASES.map(({ what, check }) => ({
     what,
     check,
     errors: {
@@ -66,7 +66,7 @@ export function readPitfalls(output: string): readonly Pitfall[] {
 }
 
 /** The script's kubeadm configuration has no external etcd, because kubeadm checks etcd's directory and port only for a local etcd. */
-const SCRIPT = `set -u
+const PREFLIGHT_SCRIPT = `set -u
 mount --make-rprivate /
 mkdir -p /var/lib/etcd
 for folder in /etc/kubernetes /var/lib/etcd /mnt; do mount -t tmpfs tmpfs $folder; done
@@ -86,7 +86,7 @@ preflight() {
   echo "@@ $1"
   kubeadm init phase preflight --config /mnt/preflight.yaml 2>&1 || true
 }
-${PITFALLS.map(
+${PREFLIGHT_ERROR_CASES.map(
   ({ check, lay, clear }) => `preflight '${check} before'
 ${lay}
 preflight '${check} laid'

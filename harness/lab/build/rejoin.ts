@@ -1,18 +1,18 @@
 // Removes nodes from the cluster and joins them again.
 import type { Cluster } from '../../cluster/cluster.ts';
 import { hostsWithRole } from '../../domain/description.ts';
-import { planIn } from '../../domain/topology/topology.ts';
+import { requireDescribedTopology } from '../../domain/topology/topology.ts';
 import { asError, HoldfastError } from '../../util/errors.ts';
-import { letTimePass } from '../../util/wait.ts';
-import { profileNamed } from '../images/profiles/index.ts';
-import { initMaster } from './context.ts';
+import { sleepFor } from '../../util/wait.ts';
+import { profileByName } from '../images/profiles/index.ts';
+import { firstMaster } from './context.ts';
 import type { JoinSecrets } from './kubeadm.ts';
-import { readMarker } from './marker.ts';
-import { join, label } from './steps/control-plane.ts';
+import { readCreationMarker } from './marker.ts';
+import { runKubeadmJoin, labelNodesWithRole } from './steps/control-plane.ts';
 
 /** This timeout is long enough for several discovery attempts of kubeadm join. */
 const DISCOVERY_TIMEOUT_S = 5;
-const KUBELET_IDENTITIES = ['/etc/kubernetes/kubelet.conf', '/etc/kubernetes/bootstrap-kubelet.conf'];
+const KUBELET_KUBECONFIGS = ['/etc/kubernetes/kubelet.conf', '/etc/kubernetes/bootstrap-kubelet.conf'];
 
 /** Deletes the Node object; the host itself is not changed. Returns an error text if that fails. */
 export async function deleteNode(cluster: Cluster, name: string): Promise<string | undefined> {
@@ -22,8 +22,8 @@ export async function deleteNode(cluster: Cluster, name: string): Promise<string
 
 /** Resolves when kubeadm join has finished; the node becomes Ready shortly afterwards. */
 export async function joinNode(cluster: Cluster, name: string, signal: AbortSignal): Promise<void> {
-  const bootstrapToken = await newToken(cluster, '10m', signal);
-  await joinWith(cluster, name, { bootstrapToken }, signal);
+  const bootstrapToken = await createBootstrapToken(cluster, '10m', signal);
+  await joinWithSecrets(cluster, name, { bootstrapToken }, signal);
 }
 
 /**
@@ -31,14 +31,14 @@ export async function joinNode(cluster: Cluster, name: string, signal: AbortSign
  * @param bootstrapToken a token in the format of `JoinSecrets.bootstrapToken`
  * @returns the error message, or undefined if the join succeeded
  */
-export async function joinError(
+export async function joinExpectingError(
   cluster: Cluster,
   name: string,
   bootstrapToken: string,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   try {
-    await joinWith(cluster, name, { bootstrapToken, discoveryTimeoutS: DISCOVERY_TIMEOUT_S }, signal);
+    await joinWithSecrets(cluster, name, { bootstrapToken, discoveryTimeoutS: DISCOVERY_TIMEOUT_S }, signal);
     return undefined;
   } catch (thrown) {
     signal.throwIfAborted();
@@ -47,50 +47,59 @@ export async function joinError(
 }
 
 /** Creates a bootstrap token with a lifetime of one second, and waits until it has expired. */
-export async function expiredToken(cluster: Cluster, signal: AbortSignal): Promise<string> {
-  const token = await newToken(cluster, '1s', signal);
-  await letTimePass(1_500, signal);
+export async function createExpiredToken(cluster: Cluster, signal: AbortSignal): Promise<string> {
+  const token = await createBootstrapToken(cluster, '1s', signal);
+  await sleepFor(1_500, signal);
   return token;
 }
 
 /** Returns whether the host has a kubeconfig for kubelet, which kubeadm join writes. */
-export async function hasIdentity({ lab }: Cluster, name: string): Promise<boolean> {
-  const script = `for file in ${KUBELET_IDENTITIES.join(' ')}; do [ ! -e $file ] || echo $file; done`;
+export async function hasKubeletKubeconfig({ lab }: Cluster, name: string): Promise<boolean> {
+  const script = `for file in ${KUBELET_KUBECONFIGS.join(' ')}; do [ ! -e $file ] || echo $file; done`;
   const { stdout } = await lab.host(name).run(['sh', '-c', script], { timeoutMs: 10_000 });
   return stdout.trim() !== '';
 }
 
 /** Creates a new bootstrap token, because the token from kubeadm init may have expired. */
-async function newToken(cluster: Cluster, ttl: string, signal: AbortSignal): Promise<string> {
+async function createBootstrapToken(cluster: Cluster, ttl: string, signal: AbortSignal): Promise<string> {
   const argv = ['kubeadm', 'token', 'create', '--ttl', ttl];
-  return (await initMaster(cluster).run(argv, { timeoutMs: 20_000, signal })).stdout.trim();
+  return (await firstMaster(cluster).run(argv, { timeoutMs: 20_000, signal })).stdout.trim();
 }
 
-async function joinWith(
+async function joinWithSecrets(
   { lab, topology }: Cluster,
   name: string,
   secrets: Omit<JoinSecrets, 'certificateKey'>,
   signal: AbortSignal,
 ): Promise<void> {
-  const profileName = await readMarker(lab);
+  const profileName = await readCreationMarker(lab);
   const plan = hostsWithRole(topology, 'node').find((node) => node.name === name);
   if (profileName === undefined || !plan)
     throw new HoldfastError(`${name} cannot join: it is not a node of a cluster that holdfast created`);
-  const profile = profileNamed(profileName);
+  const profile = profileByName(profileName);
   // The certificate key is empty, because only joining control-plane nodes need it.
-  await join(
-    { lab, topology: planIn(topology), profile, secrets: { ...secrets, certificateKey: '' }, signal },
+  await runKubeadmJoin(
+    {
+      lab,
+      topology: requireDescribedTopology(topology),
+      profile,
+      secrets: { ...secrets, certificateKey: '' },
+      signal,
+    },
     [plan],
   );
 }
 
 /** Sets the node labels that the workload's nodeSelector needs; a rejoined node has lost them. Idempotent. */
 export async function labelAllNodes({ lab, topology }: Cluster): Promise<void> {
-  await label({ lab, topology: planIn(topology), signal: new AbortController().signal }, 'node');
+  await labelNodesWithRole(
+    { lab, topology: requireDescribedTopology(topology), signal: new AbortController().signal },
+    'node',
+  );
 }
 
 /** A condition for waitFor: returns undefined if the node is Ready, and "not yet" otherwise. */
-export async function notReady(cluster: Cluster, name: string): Promise<string | undefined> {
+export async function whyNodeIsNotReady(cluster: Cluster, name: string): Promise<string | undefined> {
   const { ready } = await cluster.nodeStates();
   return ready.includes(name) ? undefined : 'not yet';
 }

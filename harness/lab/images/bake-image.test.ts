@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { importsOf } from './bake-image.ts';
+import { groupImportsByArchive } from './bake-image.ts';
 
 test('an image with two names is imported once', () => {
-  const imports = importsOf([
+  const imports = groupImportsByArchive([
     { from: 'holdfast/pause:1', as: 'k8s.gcr.io/pause:3.10.1' },
     { archive: 'proxy.tar', reference: 'registry.k8s.io/kube-proxy-amd64:v1', as: 'kube-proxy:v1' },
     { from: 'holdfast/pause:1', as: 'k8s.gcr.io/pause:3.2' },

@@ -3,14 +3,14 @@
 import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
-import { groupedBy } from '../../util/grouped.ts';
-import { LABEL } from '../providers/containers/labels.ts';
+import { groupBy } from '../../util/grouped.ts';
+import { HOLDFAST_LABEL_KEY } from '../providers/containers/labels.ts';
 import type { ContainerImage } from './catalogue.ts';
-import { BAKE_LABEL_VALUE, execWithInput, labelChanges, type Making } from './engine.ts';
+import { BAKE_LABEL_VALUE, execWithInput, labelInstructions, type ImageTaskOptions } from './engine.ts';
 
-const SCRIPT = '/usr/local/sbin/bake-container-images';
+const BAKE_SCRIPT_PATH = '/usr/local/sbin/bake-container-images';
 
-export interface BakeImageOptions extends Making {
+export interface BakeImageOptions extends ImageTaskOptions {
   /** The reference of the image to start from. */
   readonly parent: string;
   /** The images to import. Here, `from` is the tag of an existing image instead of a name in the catalogue. */
@@ -20,22 +20,28 @@ export interface BakeImageOptions extends Making {
 
 export async function bakeImage(options: BakeImageOptions): Promise<void> {
   const { docker, parent, signal, log } = options;
-  const container = await createBakery(docker, parent, [SCRIPT, 'serve'], '/bake');
+  const container = await createBakeContainer(docker, parent, [BAKE_SCRIPT_PATH, 'serve'], '/bake');
   // Killing the container also stops all commands that run in it.
   const stop = (): void => void container.kill().catch(() => undefined);
   signal.addEventListener('abort', stop, { once: true });
   try {
     await container.start();
     signal.throwIfAborted();
-    await Promise.all(importsOf(options.containerImages).map((one) => importInto(container, one, options)));
+    await Promise.all(
+      groupImportsByArchive(options.containerImages).map((one) =>
+        importIntoContainer(container, one, options),
+      ),
+    );
     log.write('moving the store into place\n');
     await container.kill({ signal: 'SIGTERM' });
     const { StatusCode: exitCode } = (await container.wait()) as { StatusCode: number };
     signal.throwIfAborted();
     if (exitCode !== 0)
-      throw new Error(`${SCRIPT} serve ended with exit code ${exitCode}: ${await logsOf(container)}`);
+      throw new Error(
+        `${BAKE_SCRIPT_PATH} serve ended with exit code ${exitCode}: ${await lastContainerLogs(container)}`,
+      );
     log.write('committing\n');
-    await commit(container, options);
+    await commitBakedImage(container, options);
   } finally {
     signal.removeEventListener('abort', stop);
     await container.remove({ force: true, v: true });
@@ -46,7 +52,7 @@ export async function bakeImage(options: BakeImageOptions): Promise<void> {
  * Creates a container that may mount file systems, but has no network.
  * @param volume the path at which the container gets an empty folder on the machine's disk
  */
-export async function createBakery(
+export async function createBakeContainer(
   docker: Docker,
   image: string,
   [program = '', ...args]: readonly string[],
@@ -56,7 +62,7 @@ export async function createBakery(
     Image: image,
     Entrypoint: [program],
     Cmd: args,
-    Labels: { [LABEL]: BAKE_LABEL_VALUE },
+    Labels: { [HOLDFAST_LABEL_KEY]: BAKE_LABEL_VALUE },
     HostConfig: {
       NetworkMode: 'none',
       // containerd needs SYS_ADMIN, because it mounts each layer once to unpack it.
@@ -69,7 +75,7 @@ export async function createBakery(
   });
 }
 
-interface Import {
+interface ImageImport {
   readonly image: ContainerImage;
   /** The name that the image has in its archive. */
   readonly reference: string;
@@ -80,16 +86,16 @@ interface Import {
  * Groups the images into one import for each archive. Imports run at the same time and each removes its reference at the end, so two
  * imports of the same archive would conflict.
  */
-export function importsOf(images: readonly ContainerImage[]): readonly Import[] {
-  const byArchive = groupedBy(images, (one) => ('from' in one ? `docker.io/${one.from}` : one.reference));
+export function groupImportsByArchive(images: readonly ContainerImage[]): readonly ImageImport[] {
+  const byArchive = groupBy(images, (one) => ('from' in one ? `docker.io/${one.from}` : one.reference));
   return [...byArchive].flatMap(([reference, same]) =>
     same[0] ? { image: same[0], reference, names: same.map(({ as }) => as) } : [],
   );
 }
 
-async function importInto(
+async function importIntoContainer(
   container: Docker.Container,
-  { image, reference, names }: Import,
+  { image, reference, names }: ImageImport,
   { docker, log, storeFolder }: BakeImageOptions,
 ): Promise<void> {
   const archive =
@@ -97,14 +103,14 @@ async function importInto(
       ? await docker.getImage(image.from).get()
       : createReadStream(join(storeFolder, image.archive), { highWaterMark: 256 * 1024 });
   try {
-    const command = [SCRIPT, 'import', reference, ...names];
+    const command = [BAKE_SCRIPT_PATH, 'import', reference, ...names];
     await execWithInput(docker, container, command, archive, (text) => log.write(text));
   } catch (thrown) {
     throw new Error(`importing ${reference} as ${names.join(', ')} failed`, { cause: thrown });
   }
 }
 
-async function commit(
+async function commitBakedImage(
   container: Docker.Container,
   { docker, image, parent }: BakeImageOptions,
 ): Promise<void> {
@@ -115,14 +121,14 @@ async function commit(
     tag,
     comment: 'holdfast: container images baked in',
     changes: [
-      ...labelChanges(image.spec.name),
+      ...labelInstructions(image.spec.name),
       `ENTRYPOINT ${JSON.stringify(config.Entrypoint)}`,
       `CMD ${JSON.stringify(config.Cmd)}`,
     ],
   });
 }
 
-export async function logsOf(container: Docker.Container): Promise<string> {
+export async function lastContainerLogs(container: Docker.Container): Promise<string> {
   const logs = await container.logs({ stdout: true, stderr: true, tail: 10 });
   return logs.toString('utf8').trim();
 }

@@ -4,12 +4,15 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { type FakeEngine, fakeEngine, hasEverything } from '../../../test/support/images/fake-engine.ts';
 import { silentProgress } from '../../util/progress.ts';
-import { ensureBox, removeBoxes } from './box.ts';
+import { ensureVagrantBox, removeBoxes } from './box.ts';
 import { DEFAULT_PROFILE } from './profiles/index.ts';
 
 function boxFrom({ docker, folder }: FakeEngine): Promise<string> {
   const options = { docker, profile: DEFAULT_PROFILE, logDir: folder, progress: silentProgress };
-  return ensureBox({ ...options, registry: { repository: 'example.com/holdfast' } }, join(folder, 'boxes'));
+  return ensureVagrantBox(
+    { ...options, registry: { repository: 'example.com/holdfast' } },
+    join(folder, 'boxes'),
+  );
 }
 
 test('a box is made from the host image, and kept', async () => {

@@ -3,13 +3,13 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pathToFileURL } from 'node:url';
 import { bundleProgram } from '../../util/processes/bundle.ts';
-import { proxyVariables } from '../../util/proxy.ts';
+import { proxyEnvVariables } from '../../util/proxy.ts';
 import { imageLabels } from '../providers/containers/labels.ts';
 import type { BuildRecipe } from './catalogue.ts';
-import { type ContextFile, contextFolder, packContext } from './context.ts';
-import { followEngine, type Making } from './engine.ts';
+import { type BuildContextFile, buildContextFolder, packBuildContext } from './context.ts';
+import { readEngineResponse, type ImageTaskOptions } from './engine.ts';
 
-export interface BuildImageOptions extends Making {
+export interface BuildImageOptions extends ImageTaskOptions {
   readonly recipe: BuildRecipe;
   /** Maps each build argument to the reference of a parent image. */
   readonly parents: Readonly<Record<string, string>>;
@@ -17,26 +17,26 @@ export interface BuildImageOptions extends Making {
 
 export async function buildImage(options: BuildImageOptions): Promise<void> {
   const { docker, image, recipe, log, signal } = options;
-  const context = await packContext(await contextFiles(recipe, image.files));
+  const context = await packBuildContext(await withBundledProgram(recipe, image.files));
   const answer = await docker.buildImage(Readable.from([context]), {
     t: image.tag,
     labels: imageLabels(image.spec.name),
     // The Docker Engine does not store proxy variables in the image or its history.
-    buildargs: { ...proxyVariables(), ...options.parents, ...recipe.args },
+    buildargs: { ...proxyEnvVariables(), ...options.parents, ...recipe.args },
     // apt needs the host's network, because the default bridge has no internet access on some machines.
     networkmode: 'host',
     rm: true,
     forcerm: true,
     abortSignal: signal,
   });
-  await followEngine(answer, (text) => log.write(text));
+  await readEngineResponse(answer, (text) => log.write(text));
 }
 
-async function contextFiles(
+async function withBundledProgram(
   { bundle, context }: BuildRecipe,
-  files: readonly ContextFile[],
-): Promise<readonly ContextFile[]> {
+  files: readonly BuildContextFile[],
+): Promise<readonly BuildContextFile[]> {
   if (!bundle) return files;
-  const program = await bundleProgram(pathToFileURL(join(contextFolder(context), bundle.entry)));
+  const program = await bundleProgram(pathToFileURL(join(buildContextFolder(context), bundle.entry)));
   return [...files, { path: bundle.output, mode: 0o644, content: Buffer.from(program) }];
 }

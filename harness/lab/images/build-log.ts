@@ -4,7 +4,7 @@ import { finished } from 'node:stream/promises';
 import { stripVTControlCharacters } from 'node:util';
 import { EnvironmentError } from '../../util/errors.ts';
 
-const LAST_LINES = 15;
+const LOG_TAIL_LINES = 15;
 
 export class BuildLog {
   readonly file: string;
@@ -12,7 +12,7 @@ export class BuildLog {
   readonly #onLine: (line: string) => void;
   readonly #lastLines: string[] = [];
   #step: string | undefined;
-  #rest = '';
+  #partialLine = '';
 
   constructor(file: string, onLine: (line: string) => void) {
     this.file = file;
@@ -22,9 +22,9 @@ export class BuildLog {
 
   /** Appends text to the log. The text may end in the middle of a line. */
   write(text: string): void {
-    const lines = (this.#rest + stripVTControlCharacters(text)).split(/\r?\n/);
-    this.#rest = lines.pop() ?? '';
-    for (const line of lines) this.#line(line);
+    const lines = (this.#partialLine + stripVTControlCharacters(text)).split(/\r?\n/);
+    this.#partialLine = lines.pop() ?? '';
+    for (const line of lines) this.#writeLine(line);
   }
 
   lastLines(): readonly string[] {
@@ -37,18 +37,18 @@ export class BuildLog {
   }
 
   async close(): Promise<void> {
-    if (this.#rest !== '') this.#line(this.#rest);
-    this.#rest = '';
+    if (this.#partialLine !== '') this.#writeLine(this.#partialLine);
+    this.#partialLine = '';
     this.#stream.end();
     await finished(this.#stream);
   }
 
-  #line(line: string): void {
+  #writeLine(line: string): void {
     this.#stream.write(`${line}\n`);
     if (line.trim() === '') return;
     if (/^Step \d+\/\d+ :/.test(line)) this.#step = line;
     this.#lastLines.push(line);
-    if (this.#lastLines.length > LAST_LINES) this.#lastLines.shift();
+    if (this.#lastLines.length > LOG_TAIL_LINES) this.#lastLines.shift();
     this.#onLine(line.trim());
   }
 }

@@ -1,17 +1,17 @@
 // Lists all images of holdfast and how each is built. The order of the list does not matter.
 import { HOST_PROGRAMS, OBSERVER_PROGRAMS } from '../providers/inventory/programs.ts';
-import type { Profile } from './profiles/index.ts';
-import type { OfficialImages, PackagedSource } from './profiles/profile.ts';
+import type { KubernetesProfile } from './profiles/index.ts';
+import type { OfficialImages, CondaForgeSource } from './profiles/profile.ts';
 import type { ReleaseArtefacts } from './release/index.ts';
-import { type Component, COMPONENTS, PROGRAMS } from './release/layout.ts';
+import { type ReleaseComponent, RELEASE_COMPONENTS, RELEASE_PROGRAMS } from './release/layout.ts';
 
 export interface ImageSpec {
   /** The image's name in its tag, which has the form holdfast/<name>:<hash>. */
   readonly name: string;
-  readonly recipe: Recipe;
+  readonly recipe: ImageRecipe;
 }
 
-export type Recipe = DebianRecipe | BuildRecipe | PackagesRecipe | ImportRecipe | BakeRecipe;
+export type ImageRecipe = DebianRecipe | BuildRecipe | PackagesRecipe | ImportRecipe | BakeRecipe;
 
 /** The Debian base image: pulled from a registry if possible, else bootstrapped from Debian packages. */
 export interface DebianRecipe {
@@ -95,7 +95,7 @@ export type PortableImage = 'portable' | 'portable-observer';
  * @param hasPackages whether conda-forge is reachable
  */
 export function imageSpecs(
-  profile: Profile,
+  profile: KubernetesProfile,
   release?: ReleaseArtefacts,
   official?: OfficialImages,
   hasPackages = true,
@@ -107,23 +107,23 @@ export function imageSpecs(
 
   const kubernetes =
     source.kind === 'conda-forge'
-      ? packagedKubernetes(profile, source)
-      : releasedKubernetes(profile, release, official);
+      ? kubernetesImagesFromPackages(profile, source)
+      : kubernetesImagesFromRelease(profile, release, official);
   return [
     { name: 'debian', recipe: { kind: 'debian', suite: 'bookworm', registryImage: 'debian:bookworm-slim' } },
-    build('base', 'base', { DEBIAN_IMAGE: 'debian' }),
+    dockerfileSpec('base', 'base', { DEBIAN_IMAGE: 'debian' }),
     ...kubernetes.specs,
-    bundled('logapi', fromBase, { entry: 'server.ts', output: 'server.mjs' }),
-    build('logapi-v1', 'logapi-version', { LOGAPI_IMAGE: 'logapi' }, { LOGAPI_VERSION: 'v1' }),
-    build('logapi-v2', 'logapi-version', { LOGAPI_IMAGE: 'logapi' }, { LOGAPI_VERSION: 'v2' }),
-    ...dnsImages(official, hasPackages),
-    build('observer', 'observer', fromBase),
-    build('haproxy', 'haproxy', fromBase),
-    build('host-system', 'host-system', fromBase, suite),
+    bundledProgramSpec('logapi', fromBase, { entry: 'server.ts', output: 'server.mjs' }),
+    dockerfileSpec('logapi-v1', 'logapi-version', { LOGAPI_IMAGE: 'logapi' }, { LOGAPI_VERSION: 'v1' }),
+    dockerfileSpec('logapi-v2', 'logapi-version', { LOGAPI_IMAGE: 'logapi' }, { LOGAPI_VERSION: 'v2' }),
+    ...dnsImageSpecs(official, hasPackages),
+    dockerfileSpec('observer', 'observer', fromBase),
+    dockerfileSpec('haproxy', 'haproxy', fromBase),
+    dockerfileSpec('host-system', 'host-system', fromBase, suite),
     // This image is built without NEWER_SUITE for every Kubernetes release.
-    build('rpm-host-system', 'host-system', fromBase),
-    build('rpm-host', 'rpm-host', { HOST_SYSTEM_IMAGE: 'rpm-host-system' }),
-    build('host-programs', 'host', fromHostSystem),
+    dockerfileSpec('rpm-host-system', 'host-system', fromBase),
+    dockerfileSpec('rpm-host', 'rpm-host', { HOST_SYSTEM_IMAGE: 'rpm-host-system' }),
+    dockerfileSpec('host-programs', 'host', fromHostSystem),
     {
       name: 'host',
       recipe: {
@@ -132,10 +132,15 @@ export function imageSpecs(
         containerImages: [...kubernetes.containerImages, ...WORKLOAD_IMAGES],
       },
     },
-    build('portable', 'portable', { HOST_IMAGE: 'host' }, { PROGRAMS: HOST_PROGRAMS.join(' ') }),
-    build('portable-observer', 'portable', { HOST_IMAGE: 'host' }, { PROGRAMS: OBSERVER_PROGRAMS.join(' ') }),
+    dockerfileSpec('portable', 'portable', { HOST_IMAGE: 'host' }, { PROGRAMS: HOST_PROGRAMS.join(' ') }),
+    dockerfileSpec(
+      'portable-observer',
+      'portable',
+      { HOST_IMAGE: 'host' },
+      { PROGRAMS: OBSERVER_PROGRAMS.join(' ') },
+    ),
     // The build context is outside fixtures/images, next to the Vagrantfile and the other files for virtual machines.
-    build('machine', '../../vagrant/box', { HOST_IMAGE: 'host' }),
+    dockerfileSpec('machine', '../../vagrant/box', { HOST_IMAGE: 'host' }),
   ];
 }
 
@@ -144,13 +149,13 @@ export const COREDNS_PACKAGES = {
 };
 
 /** Returns the images of the cluster DNS. If CoreDNS has no source, a placeholder is built instead, because most labs run no DNS. */
-function dnsImages(official: OfficialImages | undefined, hasPackages: boolean): readonly ImageSpec[] {
-  if (official) return [build('kube-dns', 'coredns', {}, { COREDNS_IMAGE: official.coreDns })];
-  if (!hasPackages) return [{ ...STAND_IN_FOR_PAUSE, name: 'kube-dns' }];
+function dnsImageSpecs(official: OfficialImages | undefined, hasPackages: boolean): readonly ImageSpec[] {
+  if (official) return [dockerfileSpec('kube-dns', 'coredns', {}, { COREDNS_IMAGE: official.coreDns })];
+  if (!hasPackages) return [{ ...PAUSE_REPLACEMENT_SPEC, name: 'kube-dns' }];
   return [
     { name: 'coredns-package', recipe: { kind: 'packages', packages: COREDNS_PACKAGES } },
-    build('coredns', 'coredns-packaged', { BASE_IMAGE: 'base', PACKAGES_IMAGE: 'coredns-package' }),
-    build('kube-dns', 'coredns', { COREDNS_IMAGE: 'coredns' }),
+    dockerfileSpec('coredns', 'coredns-packaged', { BASE_IMAGE: 'base', PACKAGES_IMAGE: 'coredns-package' }),
+    dockerfileSpec('kube-dns', 'coredns', { COREDNS_IMAGE: 'coredns' }),
   ];
 }
 
@@ -160,50 +165,63 @@ interface KubernetesImages {
   readonly containerImages: readonly ContainerImage[];
 }
 
-function packagedKubernetes(profile: Profile, { packages }: PackagedSource): KubernetesImages {
+function kubernetesImagesFromPackages(
+  profile: KubernetesProfile,
+  { packages }: CondaForgeSource,
+): KubernetesImages {
   const fromKubernetes = { KUBERNETES_IMAGE: 'kubernetes' };
-  const inPods = COMPONENTS.filter((component) => component !== 'kube-proxy');
+  const inPods = RELEASE_COMPONENTS.filter((component) => component !== 'kube-proxy');
   return {
     specs: [
       { name: 'packages', recipe: { kind: 'packages', packages } },
-      build('kubernetes', 'kubernetes', { BASE_IMAGE: 'base', PACKAGES_IMAGE: 'packages' }),
-      ...inPods.map((program) => build(program, 'control-plane', fromKubernetes, { PROGRAM: program })),
-      build('kube-proxy', 'kube-proxy', { BASE_IMAGE: 'base', ...fromKubernetes }),
-      STAND_IN_FOR_PAUSE,
+      dockerfileSpec('kubernetes', 'kubernetes', { BASE_IMAGE: 'base', PACKAGES_IMAGE: 'packages' }),
+      ...inPods.map((program) =>
+        dockerfileSpec(program, 'control-plane', fromKubernetes, { PROGRAM: program }),
+      ),
+      dockerfileSpec('kube-proxy', 'kube-proxy', { BASE_IMAGE: 'base', ...fromKubernetes }),
+      PAUSE_REPLACEMENT_SPEC,
     ],
     containerImages: [
-      ...COMPONENTS.map((component) => ({ from: component, as: namesIn(profile)[component] })),
+      ...RELEASE_COMPONENTS.map((component) => ({
+        from: component,
+        as: componentImageNames(profile)[component],
+      })),
       ...pauseImages(profile),
     ],
   };
 }
 
-function releasedKubernetes(
-  profile: Profile,
+function kubernetesImagesFromRelease(
+  profile: KubernetesProfile,
   release: ReleaseArtefacts | undefined,
   official: OfficialImages | undefined,
 ): KubernetesImages {
   if (!release) throw new Error(`${profile.name}: the release has not been downloaded`);
-  const files = Object.fromEntries(PROGRAMS.map((program) => [program, release.programs[program]]));
+  const files = Object.fromEntries(RELEASE_PROGRAMS.map((program) => [program, release.programs[program]]));
   return {
     specs: [
       { name: 'kubernetes', recipe: { kind: 'import', files } },
-      official ? build('pause', 'pause-official', {}, { PAUSE_IMAGE: official.pause }) : STAND_IN_FOR_PAUSE,
+      official
+        ? dockerfileSpec('pause', 'pause-official', {}, { PAUSE_IMAGE: official.pause })
+        : PAUSE_REPLACEMENT_SPEC,
     ],
     containerImages: [
-      ...COMPONENTS.map((component) => ({ ...release.images[component], as: namesIn(profile)[component] })),
+      ...RELEASE_COMPONENTS.map((component) => ({
+        ...release.images[component],
+        as: componentImageNames(profile)[component],
+      })),
       ...pauseImages(profile),
     ],
   };
 }
 
-const STAND_IN_FOR_PAUSE = build('pause', 'pause', { BASE_IMAGE: 'base' });
+const PAUSE_REPLACEMENT_SPEC = dockerfileSpec('pause', 'pause', { BASE_IMAGE: 'base' });
 
-function pauseImages({ images }: Profile): readonly ContainerImage[] {
+function pauseImages({ images }: KubernetesProfile): readonly ContainerImage[] {
   return [...new Set([images.pause, SANDBOX_IMAGE])].map((as) => ({ from: 'pause', as }));
 }
 
-function namesIn({ images }: Profile): Readonly<Record<Component, string>> {
+function componentImageNames({ images }: KubernetesProfile): Readonly<Record<ReleaseComponent, string>> {
   return {
     'kube-apiserver': images.apiServer,
     'kube-controller-manager': images.controllerManager,
@@ -219,7 +237,7 @@ const WORKLOAD_IMAGES: readonly ContainerImage[] = [
   { from: 'kube-dns', as: `docker.io/${KUBE_DNS_IMAGE}` },
 ];
 
-function bundled(
+function bundledProgramSpec(
   name: string,
   parents: Readonly<Record<string, string>>,
   bundle: NonNullable<BuildRecipe['bundle']>,
@@ -227,7 +245,7 @@ function bundled(
   return { name, recipe: { kind: 'build', context: name, parents, args: {}, bundle } };
 }
 
-function build(
+function dockerfileSpec(
   name: string,
   context: string,
   parents: Readonly<Record<string, string>>,
@@ -237,7 +255,7 @@ function build(
 }
 
 /** Returns the names of the images that must be built before the image of this recipe. */
-export function parentsOf(recipe: Recipe): readonly string[] {
+export function parentImageNames(recipe: ImageRecipe): readonly string[] {
   switch (recipe.kind) {
     case 'debian':
     case 'packages':

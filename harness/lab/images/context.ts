@@ -5,7 +5,7 @@ import { buffer } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { pack } from 'tar-stream';
 
-export interface ContextFile {
+export interface BuildContextFile {
   /** The file's path inside the build context, with forward slashes. */
   readonly path: string;
   /** The mode is 0o755 or 0o644, because Git stores only the executable bit. */
@@ -15,12 +15,12 @@ export interface ContextFile {
 
 const imagesFolder = fileURLToPath(new URL('../../../fixtures/images/', import.meta.url));
 
-export function contextFolder(name: string): string {
+export function buildContextFolder(name: string): string {
   return join(imagesFolder, name);
 }
 
 /** Returns all files of the folder except tests, sorted by path. */
-export async function readContext(folder: string): Promise<readonly ContextFile[]> {
+export async function readBuildContext(folder: string): Promise<readonly BuildContextFile[]> {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true });
   const paths = entries
     .filter((entry) => entry.isFile() && !entry.name.endsWith('.test.ts'))
@@ -36,7 +36,7 @@ export async function readContext(folder: string): Promise<readonly ContextFile[
 }
 
 /** Packs files with a fixed timestamp, so that the build cache of the engine works. */
-export async function packContext(files: readonly ContextFile[]): Promise<Buffer> {
+export async function packBuildContext(files: readonly BuildContextFile[]): Promise<Buffer> {
   const archive = pack();
   for (const file of files) {
     archive.entry({ name: file.path, mode: file.mode, mtime: new Date(0) }, file.content);

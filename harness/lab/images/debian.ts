@@ -3,20 +3,20 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { hasProgram, runLocal } from '../../hosts/local.ts';
 import { asError, EnvironmentError } from '../../util/errors.ts';
-import { proxyVariables } from '../../util/proxy.ts';
+import { proxyEnvVariables } from '../../util/proxy.ts';
 import type { DebianRecipe } from './catalogue.ts';
-import { imageExists, importArchive, type Making, pullImage } from './engine.ts';
+import { imageExists, importArchive, type ImageTaskOptions, pullImage } from './engine.ts';
 
-const PACKAGES = ['mmdebstrap', 'debian-archive-keyring'];
+const BOOTSTRAP_PACKAGES = ['mmdebstrap', 'debian-archive-keyring'];
 const PULL_TIMEOUT_MS = 60_000;
 const INSTALL_TIMEOUT_MS = 180_000;
 
-export interface DebianOptions extends Making {
+export interface DebianOptions extends ImageTaskOptions {
   readonly recipe: DebianRecipe;
 }
 
 /** @returns the reference of the base image: its name in the registry, or holdfast's tag */
-export async function ensureDebian(options: DebianOptions): Promise<string> {
+export async function ensureDebianImage(options: DebianOptions): Promise<string> {
   const { docker, image, recipe, log, signal } = options;
   if (await imageExists(docker, image.tag)) return image.tag;
   if (await imageExists(docker, recipe.registryImage)) return recipe.registryImage;
@@ -30,17 +30,17 @@ export async function ensureDebian(options: DebianOptions): Promise<string> {
     log.write(
       `pulling failed (${asError(thrown).message}); bootstrapping Debian ${recipe.suite} from packages\n`,
     );
-    await bootstrap(options);
+    await bootstrapDebianImage(options);
     return image.tag;
   }
 }
 
-async function bootstrap(options: DebianOptions): Promise<void> {
+async function bootstrapDebianImage(options: DebianOptions): Promise<void> {
   const { recipe, log, signal } = options;
   await ensureMmdebstrap(options);
   const child = spawn('mmdebstrap', ['--variant=minbase', '--format=tar', recipe.suite, '-'], {
     stdio: ['ignore', 'pipe', 'pipe'],
-    env: { ...process.env, ...proxyVariables() },
+    env: { ...process.env, ...proxyEnvVariables() },
     signal,
   });
   child.stderr.setEncoding('utf8').on('data', (text: string) => log.write(text));
@@ -67,9 +67,9 @@ async function ensureMmdebstrap({ recipe, log, signal }: DebianOptions): Promise
   const options = {
     timeoutMs: INSTALL_TIMEOUT_MS,
     signal,
-    env: { ...proxyVariables(), DEBIAN_FRONTEND: 'noninteractive' },
+    env: { ...proxyEnvVariables(), DEBIAN_FRONTEND: 'noninteractive' },
   };
-  const install = ['apt-get', 'install', '-y', '--no-install-recommends', ...PACKAGES];
+  const install = ['apt-get', 'install', '-y', '--no-install-recommends', ...BOOTSTRAP_PACKAGES];
   try {
     await runLocal(['apt-get', 'update'], options);
     await runLocal(install, options);

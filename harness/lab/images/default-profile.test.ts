@@ -6,10 +6,10 @@ import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { releaseFiles, writeFiles } from '../../../test/support/images/release-writer.ts';
 import { silentProgress } from '../../util/progress.ts';
-import { defaultProfile, withoutPackages } from './default-profile.ts';
+import { defaultProfile, profileWithoutCondaForge } from './default-profile.ts';
 import { DEFAULT_PROFILE } from './profiles/index.ts';
-import { digestName } from './release/digest.ts';
-import { availableReleases, ensureRelease, releaseFolder } from './release/index.ts';
+import { storeNameOfDigest } from './release/digest.ts';
+import { availableReleases, ensureRelease, releaseStoreFolder } from './release/index.ts';
 
 const site = 'dl.k8s.io';
 
@@ -20,7 +20,7 @@ test.each([
   [{ newest: undefined, stored: ['v1.36.2', 'v1.34.3'] }, 'release-v1.34.3'],
   [{ newest: undefined, stored: [] }, 'v1.34.3'],
 ])('without conda-forge and with %j, %s is chosen', (available, name) => {
-  expect(withoutPackages({ site, isOfficial: true, ...available }).name).toBe(name);
+  expect(profileWithoutCondaForge({ site, isOfficial: true, ...available }).name).toBe(name);
 });
 
 async function mirrorWithNewerRelease(): Promise<string> {
@@ -39,7 +39,7 @@ test('the tested release is used although a newer one exists', async () => {
   await mirrorWithNewerRelease();
   const { source } = DEFAULT_PROFILE;
   for (const hex of Object.values(source.kind === 'conda-forge' ? source.packages : {})) {
-    const path = join(releaseFolder(), digestName({ algorithm: 'sha256', hex }));
+    const path = join(releaseStoreFolder(), storeNameOfDigest({ algorithm: 'sha256', hex }));
     await mkdir(dirname(path), { recursive: true });
     await writeFile(path, '');
   }
@@ -54,10 +54,10 @@ test('downloaded releases are found while the site is silent', async () => {
   expect(await availableReleases()).toMatchObject({ newest: 'v1.36.2', stored: [], isOfficial: false });
   const signal = new AbortController().signal;
   const options = { version: 'v1.36.2', mirror, progress: silentProgress, signal };
-  await ensureRelease({ ...options, folder: releaseFolder() });
+  await ensureRelease({ ...options, folder: releaseStoreFolder() });
   vi.stubEnv('HOLDFAST_RELEASE_MIRROR', await silentSite());
   expect(await availableReleases()).toMatchObject({ newest: undefined, stored: ['v1.36.2'] });
-  const stored = { ...options, mirror: undefined, folder: releaseFolder() };
+  const stored = { ...options, mirror: undefined, folder: releaseStoreFolder() };
   expect((await ensureRelease(stored)).version).toBe('v1.36.2');
 });
 

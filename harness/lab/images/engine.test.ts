@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
-import { followEngine } from './engine.ts';
+import { readEngineResponse } from './engine.ts';
 
 async function* answer(...pieces: (string | Error)[]): AsyncGenerator<Buffer> {
   for (const piece of pieces) {
@@ -12,7 +12,7 @@ async function* answer(...pieces: (string | Error)[]): AsyncGenerator<Buffer> {
 test("reads the engine's output, and rejects with its error or that of the connection", async () => {
   const texts: string[] = [];
   const follow = (...pieces: (string | Error)[]): Promise<void> =>
-    followEngine(Readable.from(answer(...pieces)), (text) => texts.push(text));
+    readEngineResponse(Readable.from(answer(...pieces)), (text) => texts.push(text));
   await follow('{"stream":"Step 1/2', ' : FROM a\\n"}\r\n{"status":"Pulling","id":"b"}\n');
   expect(texts).toEqual(['Step 1/2 : FROM a\n', 'b: Pulling\n']);
   await expect(follow('{"error":"no space left"}\n')).rejects.toThrow('no space left');

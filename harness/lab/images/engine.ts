@@ -3,9 +3,9 @@ import { PassThrough } from 'node:stream';
 import type Docker from 'dockerode';
 import { readLines } from '../../hosts/lines.ts';
 import { asError } from '../../util/errors.ts';
-import { httpStatusOf } from '../../util/http-status.ts';
-import { withLimit } from '../../util/wait.ts';
-import { imageLabels, LABEL } from '../providers/containers/labels.ts';
+import { httpStatusOfError } from '../../util/http-status.ts';
+import { withTimeoutSignal } from '../../util/wait.ts';
+import { imageLabels, HOLDFAST_LABEL_KEY } from '../providers/containers/labels.ts';
 import type { BuildLog } from './build-log.ts';
 import type { PlannedImage } from './plan.ts';
 
@@ -15,20 +15,20 @@ export const STAGE_LABEL_VALUE = 'image-stage';
 export const BAKE_LABEL_VALUE = 'image-bake';
 
 /** The options that all methods of creating an image share. */
-export interface Making {
+export interface ImageTaskOptions {
   readonly docker: Docker;
   readonly image: PlannedImage;
   readonly log: BuildLog;
   readonly signal: AbortSignal;
 }
 
-/** Returns an image's labels as LABEL instructions, for images that are imported or committed instead of built. */
-export function labelChanges(name: string): string[] {
+/** Returns an image's labels as HOLDFAST_LABEL_KEY instructions, for images that are imported or committed instead of built. */
+export function labelInstructions(name: string): string[] {
   return Object.entries(imageLabels(name)).map(([label, value]) => `LABEL ${label}=${value}`);
 }
 
 export function labelFilter(value: string): { label: string[] } {
-  return { label: [`${LABEL}=${value}`] };
+  return { label: [`${HOLDFAST_LABEL_KEY}=${value}`] };
 }
 
 export async function imageExists(docker: Docker, reference: string): Promise<boolean> {
@@ -36,7 +36,7 @@ export async function imageExists(docker: Docker, reference: string): Promise<bo
     await docker.getImage(reference).inspect();
     return true;
   } catch (thrown) {
-    if (httpStatusOf(thrown) === 404) return false;
+    if (httpStatusOfError(thrown) === 404) return false;
     throw thrown;
   }
 }
@@ -47,8 +47,8 @@ export async function pullImage(
   { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal: AbortSignal | undefined },
   onText: (text: string) => void = () => undefined,
 ): Promise<void> {
-  await withLimit(timeoutMs, signal, async (abortSignal) => {
-    await followEngine(await docker.pull(image, { abortSignal }), onText);
+  await withTimeoutSignal(timeoutMs, signal, async (abortSignal) => {
+    await readEngineResponse(await docker.pull(image, { abortSignal }), onText);
   });
 }
 
@@ -64,16 +64,16 @@ interface EngineEvent {
 }
 
 /** Reads the Docker Engine's response to a build, pull or import, and rejects if the response reports an error. */
-export async function followEngine(
+export async function readEngineResponse(
   answer: AsyncIterable<string | Buffer>,
   onText: (text: string) => void,
 ): Promise<void> {
   for await (const line of readLines(answer as AsyncIterable<Buffer>)) {
-    if (line.trim() !== '') handleEvent(JSON.parse(line) as EngineEvent, onText);
+    if (line.trim() !== '') handleEngineEvent(JSON.parse(line) as EngineEvent, onText);
   }
 }
 
-function handleEvent(event: EngineEvent, onText: (text: string) => void): void {
+function handleEngineEvent(event: EngineEvent, onText: (text: string) => void): void {
   const error = event.errorDetail?.message ?? event.error;
   if (error !== undefined) throw new Error(error);
   if (event.stream !== undefined) onText(event.stream);
@@ -88,14 +88,14 @@ function handleEvent(event: EngineEvent, onText: (text: string) => void): void {
  * @param writing resolves when the archive is complete. It is needed because the Docker Engine would also accept a truncated archive.
  */
 export async function importArchive(
-  { docker, image, log, signal }: Making,
+  { docker, image, log, signal }: ImageTaskOptions,
   archive: NodeJS.ReadableStream,
   writing: Promise<unknown>,
 ): Promise<void> {
   const [repo, tag] = image.tag.split(':');
   const importing = docker
-    .importImage(archive, { repo, tag, changes: labelChanges(image.spec.name), abortSignal: signal })
-    .then((answer) => followEngine(answer, (text) => log.write(text)));
+    .importImage(archive, { repo, tag, changes: labelInstructions(image.spec.name), abortSignal: signal })
+    .then((answer) => readEngineResponse(answer, (text) => log.write(text)));
   const outcomes = await Promise.allSettled([writing, importing]);
   const failure = outcomes.find((one) => one.status === 'rejected');
   if (!failure) return;

@@ -6,21 +6,21 @@ import type { ImageRegistry } from '../../util/version.ts';
 import { COREDNS_PACKAGES, type HostImage, imageSpecs, LOGAPI_IMAGES } from './catalogue.ts';
 import { imageExists } from './engine.ts';
 import { removeBuildStages } from './manage-images.ts';
-import { officialImages } from './official-images.ts';
+import { obtainOfficialImages } from './official-images.ts';
 import { type ImagePlan, planImages, plannedImage } from './plan.ts';
-import type { Profile } from './profiles/index.ts';
-import { ensurePackages, type ReleaseArtefacts, releaseFolder } from './release/index.ts';
-import { Workshop } from './workshop.ts';
+import type { KubernetesProfile } from './profiles/index.ts';
+import { ensurePackages, type ReleaseArtefacts, releaseStoreFolder } from './release/index.ts';
+import { ImageBuilder } from './image-builder.ts';
 
 /** The tags of the two images that a lab needs. */
-export interface ImageSet {
+export interface LabImageSet {
   readonly host: string;
   readonly observer: string;
 }
 
 export interface EnsureImagesOptions {
   readonly docker: Docker;
-  readonly profile: Profile;
+  readonly profile: KubernetesProfile;
   /** The image from which hosts boot. The default is `host`, which includes Kubernetes. */
   readonly host?: HostImage;
   /** The folder for the build logs (image-<name>.log). It is created if it is missing. */
@@ -37,8 +37,8 @@ export interface EnsureImagesOptions {
  * Pulls or builds the host image and the observer image if they are missing.
  * @throws ImageBuildError if a build fails, or the signal's reason if it is aborted
  */
-export async function ensureImages({ host = 'host', ...options }: EnsureImagesOptions): Promise<ImageSet> {
-  const [hostTag = '', observer = ''] = await ensureNamed(options, [host, 'observer']);
+export async function ensureImages({ host = 'host', ...options }: EnsureImagesOptions): Promise<LabImageSet> {
+  const [hostTag = '', observer = ''] = await ensureImagesByName(options, [host, 'observer']);
   return { host: hostTag, observer };
 }
 
@@ -46,9 +46,9 @@ export async function ensureImages({ host = 'host', ...options }: EnsureImagesOp
  * Builds the logapi images if they are missing. Clusters need them if their hosts do not include these images.
  * @returns the tag of each image, keyed by its name in pod specs
  */
-export async function ensureWorkload(options: EnsureImagesOptions): Promise<ReadonlyMap<string, string>> {
+export async function ensureLogapiImages(options: EnsureImagesOptions): Promise<ReadonlyMap<string, string>> {
   const versions = Object.entries(LOGAPI_IMAGES);
-  const tags = await ensureNamed(
+  const tags = await ensureImagesByName(
     options,
     versions.map(([version]) => `logapi-${version}`),
   );
@@ -60,28 +60,29 @@ export async function ensureWorkload(options: EnsureImagesOptions): Promise<Read
  * @param wanted names of images in the catalogue
  * @returns their tags, in the same order
  */
-export async function ensureNamed(
+export async function ensureImagesByName(
   options: Omit<EnsureImagesOptions, 'host'>,
   wanted: readonly string[],
 ): Promise<readonly string[]> {
   const { docker, profile, progress, release } = options;
   let hasDns = true;
-  let official = await officialImages(options, false);
+  let official = await obtainOfficialImages(options, false);
   let plan = await planImages(imageSpecs(profile, release, official));
-  if ((await missingFrom(plan, docker, wanted)).length > 0) {
-    official = await officialImages(options, true);
-    hasDns = official !== undefined || profile.source.kind !== 'release' || (await hasDnsPackage(options));
+  if ((await missingImagesOfPlan(plan, docker, wanted)).length > 0) {
+    official = await obtainOfficialImages(options, true);
+    hasDns =
+      official !== undefined || profile.source.kind !== 'release' || (await canGetCoreDnsPackage(options));
     plan = await planImages(imageSpecs(profile, release, official, hasDns));
     await mkdir(options.logDir, { recursive: true });
-    const workshop = new Workshop({
+    const builder = new ImageBuilder({
       ...options,
       plan,
-      storeFolder: releaseFolder(),
+      storeFolder: releaseStoreFolder(),
     });
-    const references = wanted.map((name) => workshop.reference(name));
+    const references = wanted.map((name) => builder.reference(name));
     await Promise.allSettled(references);
     try {
-      await workshop.close();
+      await builder.close();
       // This line also rejects if the Docker Engine stopped responding between two builds.
       await Promise.all(references);
     } finally {
@@ -97,19 +98,24 @@ export async function ensureNamed(
   return wanted.map((name) => plannedImage(plan, name).tag);
 }
 
-async function hasDnsPackage({
+async function canGetCoreDnsPackage({
   signal = new AbortController().signal,
 }: Pick<EnsureImagesOptions, 'signal'>): Promise<boolean> {
-  const wanted = { packages: COREDNS_PACKAGES, folder: releaseFolder(), progress: silentProgress, signal };
+  const wanted = {
+    packages: COREDNS_PACKAGES,
+    folder: releaseStoreFolder(),
+    progress: silentProgress,
+    signal,
+  };
   return (await ensurePackages(wanted).catch(() => signal.throwIfAborted())) !== undefined;
 }
 
 /** Lists the missing images without building them. */
-export async function missingImages(docker: Docker, profile: Profile): Promise<readonly string[]> {
-  return missingFrom(await planImages(imageSpecs(profile)), docker, ['host', 'observer']);
+export async function missingImages(docker: Docker, profile: KubernetesProfile): Promise<readonly string[]> {
+  return missingImagesOfPlan(await planImages(imageSpecs(profile)), docker, ['host', 'observer']);
 }
 
-async function missingFrom(
+async function missingImagesOfPlan(
   plan: ImagePlan,
   docker: Docker,
   wanted: readonly string[],

@@ -6,15 +6,15 @@ import { PassThrough } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { pack, type Pack } from 'tar-stream';
 import { asError } from '../../util/errors.ts';
-import { importArchive, type Making } from './engine.ts';
+import { importArchive, type ImageTaskOptions } from './engine.ts';
 
-export interface ImportImageOptions extends Making {
+export interface ImportImageOptions extends ImageTaskOptions {
   /** Maps each path in the image to the name of a file in the release store. */
   readonly files: Readonly<Record<string, string>>;
   readonly storeFolder: string;
 }
 
-export async function importImage(options: ImportImageOptions): Promise<void> {
+export async function createImageFromFiles(options: ImportImageOptions): Promise<void> {
   const archive = pack();
   const body = new PassThrough();
   const sending = pipeline(archive as AsyncIterable<Uint8Array>, body, { signal: options.signal });

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { inPieces } from '../../../test/support/images/streams.ts';
-import { KUBE_VIP_TIMES } from '../../domain/kube-vip.ts';
+import { DEFAULT_KUBE_VIP_TIMES } from '../../domain/kube-vip.ts';
 import { readImageArchive } from './archive/image-archive.ts';
 import { kubeVipArchive } from './kube-vip-image.ts';
 
@@ -14,7 +14,7 @@ test('a program becomes an image, without a Docker Engine', async () => {
   writeFileSync(program, 'the program');
   const image = 'localhost/kube-vip:lab';
   const noEngine = (): never => expect.unreachable();
-  const plan = { ...KUBE_VIP_TIMES, image, program };
+  const plan = { ...DEFAULT_KUBE_VIP_TIMES, image, program };
   const archive = await kubeVipArchive(plan, noEngine, new AbortController().signal);
   expect(archive.includes('the program')).toBe(true);
   // This also compares the digest of the layer.

@@ -5,7 +5,7 @@ import { buffer } from 'node:stream/consumers';
 import type Docker from 'dockerode';
 import type { KubeVipPlan } from '../../domain/topology/topology.ts';
 import { asError, EnvironmentError } from '../../util/errors.ts';
-import { packContext } from './context.ts';
+import { packBuildContext } from './context.ts';
 import { imageExists, pullImage } from './engine.ts';
 
 const PULL_TIMEOUT_MS = 120_000;
@@ -20,7 +20,7 @@ export async function kubeVipArchive(
   openEngine: () => Promise<Docker>,
   signal: AbortSignal,
 ): Promise<Buffer> {
-  if (program !== undefined) return archiveOf(image, await readFile(program));
+  if (program !== undefined) return imageArchiveFromProgram(image, await readFile(program));
   const docker = await openEngine();
   if (!(await imageExists(docker, image))) {
     await pullImage(docker, image, { timeoutMs: PULL_TIMEOUT_MS, signal }).catch((thrown: unknown) => {
@@ -34,8 +34,8 @@ export async function kubeVipArchive(
 }
 
 /** Wraps the program in a single-layer image, in the archive format of `docker save`. */
-async function archiveOf(name: string, program: Buffer): Promise<Buffer> {
-  const layer = await packContext([{ path: 'kube-vip', mode: 0o755, content: program }]);
+async function imageArchiveFromProgram(name: string, program: Buffer): Promise<Buffer> {
+  const layer = await packBuildContext([{ path: 'kube-vip', mode: 0o755, content: program }]);
   const digest = createHash('sha256').update(layer).digest('hex');
   const config = {
     architecture: process.arch === 'arm64' ? 'arm64' : 'amd64',
@@ -49,7 +49,7 @@ async function archiveOf(name: string, program: Buffer): Promise<Buffer> {
     mode: 0o644,
     content: Buffer.from(JSON.stringify(value)),
   });
-  return packContext([
+  return packBuildContext([
     json('manifest.json', manifest),
     json('config.json', config),
     { path: 'layer.tar', mode: 0o644, content: layer },

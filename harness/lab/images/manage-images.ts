@@ -1,8 +1,8 @@
 // Lists and removes the images of holdfast, which are found by label.
 import type Docker from 'dockerode';
 import { asError } from '../../util/errors.ts';
-import { httpStatusOf } from '../../util/http-status.ts';
-import { IMAGE_LABEL_VALUE, NAME_LABEL } from '../providers/containers/labels.ts';
+import { httpStatusOfError } from '../../util/http-status.ts';
+import { IMAGE_LABEL_VALUE, IMAGE_NAME_LABEL } from '../providers/containers/labels.ts';
 import { BAKE_LABEL_VALUE, labelFilter, STAGE_LABEL_VALUE } from './engine.ts';
 
 export interface ImageListing {
@@ -27,7 +27,7 @@ export async function listImages(docker: Docker): Promise<readonly ImageListing[
   const images = await docker.listImages({ filters: labelFilter(IMAGE_LABEL_VALUE) });
   return images
     .map((image) => ({
-      name: image.Labels[NAME_LABEL] ?? '',
+      name: image.Labels[IMAGE_NAME_LABEL] ?? '',
       tag: tagsOf(image)[0],
       id: image.Id,
       sizeBytes: image.Size,
@@ -38,54 +38,57 @@ export async function listImages(docker: Docker): Promise<readonly ImageListing[
 
 /** Removes all images and build leftovers. Images that are in use by containers are kept and reported. */
 export async function removeImages(docker: Docker): Promise<RemovedImages> {
-  const bytesBefore = await layersBytes(docker);
+  const bytesBefore = await totalLayerBytes(docker);
   const images = await docker.listImages({ filters: labelFilter(IMAGE_LABEL_VALUE) });
   // The newest images are removed first, because an image cannot be removed before its children.
   images.sort((one, other) => other.Created - one.Created);
-  const outcomes = [...(await removeAll(docker, images)), ...(await removeBuildRemains(docker))];
+  const outcomes = [...(await removeEachImage(docker, images)), ...(await removeBuildLeftovers(docker))];
   return {
     removed: outcomes.filter((one) => one.reason === undefined).map((one) => one.image),
     kept: outcomes.flatMap(({ image, reason }) => (reason === undefined ? [] : [{ image, reason }])),
-    freedBytes: Math.max(0, bytesBefore - (await layersBytes(docker))),
+    freedBytes: Math.max(0, bytesBefore - (await totalLayerBytes(docker))),
   };
 }
 
-interface Removal {
+interface ImageRemoval {
   readonly image: string;
   /** The reason why the image could not be removed, or undefined if it was removed. */
   readonly reason: string | undefined;
 }
 
 /** Removes the untagged stages of multi-stage builds, such as compilers and their caches. */
-export async function removeBuildStages(docker: Docker): Promise<readonly Removal[]> {
+export async function removeBuildStages(docker: Docker): Promise<readonly ImageRemoval[]> {
   const filters = { ...labelFilter(STAGE_LABEL_VALUE), dangling: ['true'] };
-  return removeAll(docker, await docker.listImages({ filters }));
+  return removeEachImage(docker, await docker.listImages({ filters }));
 }
 
 /** Removes the leftovers of killed builds. Must not be called during a build. */
-export async function removeBuildRemains(docker: Docker): Promise<readonly Removal[]> {
+export async function removeBuildLeftovers(docker: Docker): Promise<readonly ImageRemoval[]> {
   const containers = await docker.listContainers({ all: true, filters: labelFilter(BAKE_LABEL_VALUE) });
   for (const { Id: id } of containers) await docker.getContainer(id).remove({ force: true, v: true });
   return removeBuildStages(docker);
 }
 
-async function removeAll(docker: Docker, images: readonly Docker.ImageInfo[]): Promise<readonly Removal[]> {
-  const removals: Removal[] = [];
+async function removeEachImage(
+  docker: Docker,
+  images: readonly Docker.ImageInfo[],
+): Promise<readonly ImageRemoval[]> {
+  const removals: ImageRemoval[] = [];
   for (const image of images) {
     const tags = tagsOf(image);
     for (const reference of tags.length > 0 ? tags : [image.Id]) {
-      removals.push({ image: reference, reason: await removeOne(docker, reference) });
+      removals.push({ image: reference, reason: await tryRemoveImage(docker, reference) });
     }
   }
   return removals;
 }
 
-async function removeOne(docker: Docker, reference: string): Promise<string | undefined> {
+async function tryRemoveImage(docker: Docker, reference: string): Promise<string | undefined> {
   try {
     await docker.getImage(reference).remove();
     return undefined;
   } catch (thrown) {
-    return httpStatusOf(thrown) === 404 ? undefined : asError(thrown).message;
+    return httpStatusOfError(thrown) === 404 ? undefined : asError(thrown).message;
   }
 }
 
@@ -93,7 +96,7 @@ function tagsOf(image: Docker.ImageInfo): readonly string[] {
   return (image.RepoTags ?? []).filter((tag) => tag !== '<none>:<none>');
 }
 
-async function layersBytes(docker: Docker): Promise<number> {
+async function totalLayerBytes(docker: Docker): Promise<number> {
   const usage = (await docker.df()) as { readonly LayersSize: number };
   return usage.LayersSize;
 }

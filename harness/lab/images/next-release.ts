@@ -1,10 +1,10 @@
 // Finds and downloads the release to which a lab is upgraded. The default is the newest release of the next minor version.
-import { compareVersions, minorOf } from '../../domain/versions.ts';
+import { compareVersions, minorVersionOf } from '../../domain/versions.ts';
 import { asError, EnvironmentError } from '../../util/errors.ts';
 import { silentProgress } from '../../util/progress.ts';
-import { nextPackaged, packagedSource, UPGRADES_FROM_MINOR } from './profiles/packaged.ts';
-import type { PackagedSource } from './profiles/profile.ts';
-import { ensurePackages, ensureRelease, newestVersion, releaseFolder } from './release/index.ts';
+import { nextCondaForgeVersion, condaForgeSource, MIN_UPGRADE_TARGET_MINOR } from './profiles/packaged.ts';
+import type { CondaForgeSource } from './profiles/profile.ts';
+import { ensurePackages, ensureRelease, fetchNewestVersion, releaseStoreFolder } from './release/index.ts';
 
 export interface NextRelease {
   readonly version: string;
@@ -18,9 +18,9 @@ export interface NextRelease {
 }
 
 /** Throws unless kubeadm can upgrade from `version` to `to`. kubeadm neither downgrades nor skips a minor release. */
-export function requireNext(version: string, to: string): void {
-  const from = minorOf(version);
-  if (compareVersions(version, to) < 0 && minorOf(to) - from <= 1) return;
+export function requireValidUpgradePath(version: string, to: string): void {
+  const from = minorVersionOf(version);
+  if (compareVersions(version, to) < 0 && minorVersionOf(to) - from <= 1) return;
   throw new EnvironmentError(`cannot upgrade the control plane from ${version} to ${to}`, {
     hint: `set upgrade.to to a newer release of v1.${from} or v1.${from + 1}, and attach or create the cluster again`,
   });
@@ -33,16 +33,16 @@ export function requireNext(version: string, to: string): void {
 export async function findNextRelease(
   current: string,
   wanted?: string,
-): Promise<{ readonly version: string; readonly packaged?: PackagedSource }> {
-  const minor = minorOf(current) + 1;
-  if (minor < UPGRADES_FROM_MINOR)
+): Promise<{ readonly version: string; readonly packaged?: CondaForgeSource }> {
+  const minor = minorVersionOf(current) + 1;
+  if (minor < MIN_UPGRADE_TARGET_MINOR)
     throw new EnvironmentError(
-      `cannot upgrade ${current}: labs need v1.${UPGRADES_FROM_MINOR - 1} or newer for that`,
+      `cannot upgrade ${current}: labs need v1.${MIN_UPGRADE_TARGET_MINOR - 1} or newer for that`,
     );
-  const newest = await newestVersion(undefined, undefined, minor).catch(asError);
+  const newest = await fetchNewestVersion(undefined, undefined, minor).catch(asError);
   if (!(newest instanceof Error)) return { version: wanted ?? newest };
-  const version = wanted ?? nextPackaged(current) ?? '';
-  const packaged = packagedSource(version);
+  const version = wanted ?? nextCondaForgeVersion(current) ?? '';
+  const packaged = condaForgeSource(version);
   if (packaged) return { version, packaged };
   throw new EnvironmentError(
     `cannot upgrade ${current}: found no release ${wanted ?? `of v1.${minor}`} (${newest.message})`,
@@ -51,8 +51,12 @@ export async function findNextRelease(
 }
 
 /** Finds the next release, and downloads it unless it is already in the release store. */
-export async function nextRelease(current: string, wanted?: string): Promise<NextRelease> {
-  const store = { folder: releaseFolder(), progress: silentProgress, signal: new AbortController().signal };
+export async function downloadNextRelease(current: string, wanted?: string): Promise<NextRelease> {
+  const store = {
+    folder: releaseStoreFolder(),
+    progress: silentProgress,
+    signal: new AbortController().signal,
+  };
   const { version, packaged } = await findNextRelease(current, wanted);
   if (packaged) return { version, files: await ensurePackages({ ...packaged, ...store }) };
   const { programs, images } = await ensureRelease({ version, mirror: undefined, ...store });

@@ -9,7 +9,7 @@ import { releaseFiles, writeFiles } from '../../../test/support/images/release-w
 import { silentProgress } from '../../util/progress.ts';
 import { obtainRelease, type ObtainedRelease } from './obtain-release.ts';
 import { PROFILES, releaseProfile } from './profiles/index.ts';
-import { PACKAGED_VERSIONS } from './profiles/packaged.ts';
+import { CONDA_FORGE_VERSIONS } from './profiles/packaged.ts';
 
 const VERSION = 'v1.33.4';
 const place = { root: '', mirror: '', brokenSite: '' };
@@ -70,7 +70,7 @@ test('names the releases that are packaged if the wanted one is not', async () =
 });
 
 test('every minor version from v1.29 to v1.34 is packaged', () => {
-  expect(new Set(PACKAGED_VERSIONS.map((version) => version.split('.')[1]))).toEqual(
+  expect(new Set(CONDA_FORGE_VERSIONS.map((version) => version.split('.')[1]))).toEqual(
     new Set(['29', '30', '31', '32', '33', '34']),
   );
 });
@@ -78,5 +78,5 @@ test('every minor version from v1.29 to v1.34 is packaged', () => {
 test('docs/release.md lists the packaged releases', () => {
   const text = readFileSync(new URL('../../../docs/release.md', import.meta.url), 'utf8');
   const [list = ''] = /^v1\.\d+\.\d+, .*$/m.exec(text) ?? [];
-  expect(list.split(/, | and /)).toEqual(PACKAGED_VERSIONS);
+  expect(list.split(/, | and /)).toEqual(CONDA_FORGE_VERSIONS);
 });

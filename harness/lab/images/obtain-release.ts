@@ -1,12 +1,12 @@
 // Gets the programs of a release: from the download site, or from conda-forge if the site does not answer.
 import { EnvironmentError } from '../../util/errors.ts';
-import type { Profile } from './profiles/index.ts';
-import { PACKAGED_VERSIONS, packagedSource } from './profiles/packaged.ts';
+import type { KubernetesProfile } from './profiles/index.ts';
+import { CONDA_FORGE_VERSIONS, condaForgeSource } from './profiles/packaged.ts';
 import { ensureRelease, type EnsureReleaseOptions, type ReleaseArtefacts } from './release/index.ts';
 
 export interface ObtainedRelease {
   /** The profile, whose `source` says where the programs actually came from. */
-  readonly profile: Profile;
+  readonly profile: KubernetesProfile;
   /** The downloaded files. This is undefined for conda-forge packages, which are downloaded later, when images are built. */
   readonly release?: ReleaseArtefacts;
 }
@@ -16,7 +16,7 @@ export interface ObtainedRelease {
  * @throws UsageError if files are missing or wrong; EnvironmentError if no source is reachable
  */
 export async function obtainRelease(
-  profile: Profile,
+  profile: KubernetesProfile,
   options: Omit<EnsureReleaseOptions, 'version'>,
 ): Promise<ObtainedRelease> {
   const { kubernetesVersion: version, source } = profile;
@@ -25,9 +25,9 @@ export async function obtainRelease(
     return { profile, release: await ensureRelease({ ...options, version }) };
   } catch (thrown) {
     if (options.mirror !== undefined || !(thrown instanceof EnvironmentError)) throw thrown;
-    const packaged = packagedSource(version);
+    const packaged = condaForgeSource(version);
     if (!packaged) {
-      const hint = `check the network connection, or choose a release that conda-forge has: ${PACKAGED_VERSIONS.join(', ')}`;
+      const hint = `check the network connection, or choose a release that conda-forge has: ${CONDA_FORGE_VERSIONS.join(', ')}`;
       throw new EnvironmentError(thrown.message, { cause: thrown, hint });
     }
     // The notice is reported as a step, so that it also appears in the report.

@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import Docker from 'dockerode';
 import { expect, onTestFinished, test } from 'vitest';
-import { officialImages, type OfficialImagesOptions } from './official-images.ts';
+import { obtainOfficialImages, type OfficialImagesOptions } from './official-images.ts';
 import { DEFAULT_PROFILE, releaseProfile } from './profiles/index.ts';
 
 const profile = releaseProfile('v1.36.2');
@@ -39,16 +39,16 @@ async function engineWith(registry: readonly string[]): Promise<FakeEngine> {
 
 test('pulls the images of the release once, and only if that is allowed', async () => {
   const engine = await engineWith([PAUSE, COREDNS]);
-  expect(await officialImages(engine, false)).toBeUndefined();
+  expect(await obtainOfficialImages(engine, false)).toBeUndefined();
   expect(engine.pulls).toEqual([]);
-  expect(await officialImages(engine, true)).toEqual({ pause: PAUSE, coreDns: COREDNS });
-  expect(await officialImages(engine, false)).toEqual({ pause: PAUSE, coreDns: COREDNS });
+  expect(await obtainOfficialImages(engine, true)).toEqual({ pause: PAUSE, coreDns: COREDNS });
+  expect(await obtainOfficialImages(engine, false)).toEqual({ pause: PAUSE, coreDns: COREDNS });
   expect(engine.pulls.toSorted()).toEqual([COREDNS, PAUSE]);
 });
 
 test('returns undefined if an image cannot be pulled or the release has no official images', async () => {
-  expect(await officialImages(await engineWith([PAUSE]), true)).toBeUndefined();
+  expect(await obtainOfficialImages(await engineWith([PAUSE]), true)).toBeUndefined();
   const engine = await engineWith([PAUSE, COREDNS]);
-  expect(await officialImages({ ...engine, profile: DEFAULT_PROFILE }, true)).toBeUndefined();
+  expect(await obtainOfficialImages({ ...engine, profile: DEFAULT_PROFILE }, true)).toBeUndefined();
   expect(engine.pulls).toEqual([]);
 });

@@ -1,14 +1,14 @@
 // Gets the official images of pause and CoreDNS, which the server binaries of a release do not include.
 import type Docker from 'dockerode';
 import { imageExists, pullImage } from './engine.ts';
-import type { OfficialImages, Profile } from './profiles/profile.ts';
+import type { OfficialImages, KubernetesProfile } from './profiles/profile.ts';
 
 /** The timeout is short, because the images are small and holdfast can build equivalent replacements. */
 const PULL_TIMEOUT_MS = 20_000;
 
 export interface OfficialImagesOptions {
   readonly docker: Docker;
-  readonly profile: Profile;
+  readonly profile: KubernetesProfile;
   readonly signal?: AbortSignal;
 }
 
@@ -16,7 +16,7 @@ export interface OfficialImagesOptions {
  * @param mayPull whether to pull missing images
  * @returns the names of the official images, or undefined if one is unavailable and holdfast must build replacements
  */
-export async function officialImages(
+export async function obtainOfficialImages(
   { docker, profile: { source }, signal }: OfficialImagesOptions,
   mayPull: boolean,
 ): Promise<OfficialImages | undefined> {

@@ -1,8 +1,8 @@
 // Image tags depend only on the content of an image and its parents.
 import { expect, test } from 'vitest';
-import { type ImageSpec, imageSpecs, parentsOf } from './catalogue.ts';
-import type { ContextFile } from './context.ts';
-import { planFrom, planImages } from './plan.ts';
+import { type ImageSpec, imageSpecs, parentImageNames } from './catalogue.ts';
+import type { BuildContextFile } from './context.ts';
+import { planImagesFromContexts, planImages } from './plan.ts';
 import { DEFAULT_PROFILE, releaseProfile } from './profiles/index.ts';
 import type { OfficialImages } from './profiles/profile.ts';
 
@@ -11,7 +11,7 @@ function spec(name: string, parents: readonly string[], args: Record<string, str
   return { name, recipe: { kind: 'build', context: name, parents: byArgument, args } };
 }
 
-function files(content: string, mode = 0o644): (context: string) => readonly ContextFile[] {
+function files(content: string, mode = 0o644): (context: string) => readonly BuildContextFile[] {
   return (context) => [{ path: 'Dockerfile', mode, content: Buffer.from(context === 'base' ? content : '') }];
 }
 
@@ -19,7 +19,9 @@ const family = [spec('host', ['base', 'kubernetes']), spec('kubernetes', ['base'
 const other = spec('other', []);
 
 function tags(specs: readonly ImageSpec[], filesOf = files('FROM scratch')): Record<string, string> {
-  return Object.fromEntries([...planFrom(specs, filesOf)].map(([name, image]) => [name, image.tag]));
+  return Object.fromEntries(
+    [...planImagesFromContexts(specs, filesOf)].map(([name, image]) => [name, image.tag]),
+  );
 }
 
 test('a tag is the name and twelve digits of the content hash', () => {
@@ -40,12 +42,14 @@ test('file modes and build arguments also change the tag', () => {
 });
 
 test('rejects an unknown parent', () => {
-  expect(() => planFrom([spec('host', ['bass'])], files(''))).toThrow('image host needs "bass"');
+  expect(() => planImagesFromContexts([spec('host', ['bass'])], files(''))).toThrow(
+    'image host needs "bass"',
+  );
 });
 
 test('rejects circular dependencies', () => {
   const circle = [spec('a', ['b']), spec('b', ['a'])];
-  expect(() => planFrom(circle, files(''))).toThrow('a ← b ← a');
+  expect(() => planImagesFromContexts(circle, files(''))).toThrow('a ← b ← a');
 });
 
 test('official images replace the stand-in for pause and the package of CoreDNS', () => {
@@ -91,7 +95,7 @@ test('every image of the catalogue is needed for a host, a virtual machine, a ba
   const needed = new Set<string>();
   const visit = (name: string): void => {
     needed.add(name);
-    for (const parent of parentsOf(
+    for (const parent of parentImageNames(
       plan.get(name)?.spec.recipe ?? { kind: 'debian', suite: '', registryImage: '' },
     ))
       visit(parent);

@@ -1,30 +1,30 @@
 // Derives image tags from the hash of everything that goes into an image, including its parents.
 import { createHash } from 'node:crypto';
-import { type ImageSpec, parentsOf } from './catalogue.ts';
-import { type ContextFile, contextFolder, readContext } from './context.ts';
+import { type ImageSpec, parentImageNames } from './catalogue.ts';
+import { type BuildContextFile, buildContextFolder, readBuildContext } from './context.ts';
 
 export interface PlannedImage {
   readonly spec: ImageSpec;
   /** The tag has the form holdfast/<name>:<first 12 hex digits of the content hash>. */
   readonly tag: string;
-  readonly files: readonly ContextFile[];
+  readonly files: readonly BuildContextFile[];
 }
 
 export type ImagePlan = ReadonlyMap<string, PlannedImage>;
 
 /** @throws Error if a parent image is unknown, or if images depend on each other in a cycle */
 export async function planImages(specs: readonly ImageSpec[]): Promise<ImagePlan> {
-  const contexts = new Map<string, readonly ContextFile[]>();
+  const contexts = new Map<string, readonly BuildContextFile[]>();
   for (const { recipe } of specs) {
     if (recipe.kind !== 'build' || contexts.has(recipe.context)) continue;
-    contexts.set(recipe.context, await readContext(contextFolder(recipe.context)));
+    contexts.set(recipe.context, await readBuildContext(buildContextFolder(recipe.context)));
   }
-  return planFrom(specs, (context) => contexts.get(context) ?? []);
+  return planImagesFromContexts(specs, (context) => contexts.get(context) ?? []);
 }
 
-export function planFrom(
+export function planImagesFromContexts(
   specs: readonly ImageSpec[],
-  filesOf: (context: string) => readonly ContextFile[],
+  filesOf: (context: string) => readonly BuildContextFile[],
 ): ImagePlan {
   const byName = new Map(specs.map((spec) => [spec.name, spec]));
   const plan = new Map<string, PlannedImage>();
@@ -37,7 +37,7 @@ export function planFrom(
       throw new Error(`image ${children.at(-1) ?? '?'} needs "${name}", which is not in the catalogue`);
     if (children.includes(name))
       throw new Error(`images depend on each other: ${[...children, name].join(' ← ')}`);
-    const parents = parentsOf(spec.recipe).map((parent) => planOne(parent, [...children, name]));
+    const parents = parentImageNames(spec.recipe).map((parent) => planOne(parent, [...children, name]));
     const files = spec.recipe.kind === 'build' ? filesOf(spec.recipe.context) : [];
     const hash = contentHash(
       spec,
@@ -53,7 +53,11 @@ export function planFrom(
   return plan;
 }
 
-function contentHash(spec: ImageSpec, files: readonly ContextFile[], parentTags: readonly string[]): string {
+function contentHash(
+  spec: ImageSpec,
+  files: readonly BuildContextFile[],
+  parentTags: readonly string[],
+): string {
   const hash = createHash('sha256');
   const digests = files.map((file) => [
     file.path,

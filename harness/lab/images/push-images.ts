@@ -3,7 +3,7 @@ import type Docker from 'dockerode';
 import { runLocal } from '../../hosts/local.ts';
 import { trackTask } from '../../util/progress.ts';
 import type { ImageRegistry } from '../../util/version.ts';
-import { ensureNamed, type EnsureImagesOptions } from './ensure-images.ts';
+import { ensureImagesByName, type EnsureImagesOptions } from './ensure-images.ts';
 import { PUBLISHED_IMAGES, publishedTag } from './registry.ts';
 
 const PUSH_TIMEOUT_MS = 1_800_000;
@@ -12,16 +12,16 @@ const PUSH_TIMEOUT_MS = 1_800_000;
 export async function pushImages(options: EnsureImagesOptions, repository: string): Promise<ImageRegistry> {
   const digests: Record<string, string> = {};
   // The images are pushed one after the other, because they share layers.
-  for (const tag of await ensureNamed(options, PUBLISHED_IMAGES)) {
+  for (const tag of await ensureImagesByName(options, PUBLISHED_IMAGES)) {
     const published = publishedTag({ tag });
     await options.docker.getImage(tag).tag({ repo: repository, tag: published });
-    digests[published] = await push(options, repository, published);
+    digests[published] = await pushImage(options, repository, published);
   }
   return { repository, digests };
 }
 
 /** @returns the digest of the pushed image */
-async function push(
+async function pushImage(
   { docker, progress, signal }: EnsureImagesOptions,
   repository: string,
   tag: string,
@@ -37,14 +37,14 @@ async function push(
         ...(signal && { signal }),
       }),
     );
-    return await digestOf(docker, repository, reference);
+    return await pushedImageDigest(docker, repository, reference);
   } finally {
     // This removes only the temporary tag, not the image.
     await docker.getImage(reference).remove();
   }
 }
 
-async function digestOf(docker: Docker, repository: string, reference: string): Promise<string> {
+async function pushedImageDigest(docker: Docker, repository: string, reference: string): Promise<string> {
   const { RepoDigests: digests } = await docker.getImage(reference).inspect();
   // The Docker Engine omits the prefix docker.io from repository names, so only the end is compared.
   const pushed = digests.map((one) => one.split('@')).find(([name = '']) => repository.endsWith(name));

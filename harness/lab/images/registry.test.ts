@@ -12,23 +12,23 @@ import {
 import { silentProgress } from '../../util/progress.ts';
 import type { ImageRegistry } from '../../util/version.ts';
 import { ensureImages, type EnsureImagesOptions } from './ensure-images.ts';
-import { planFrom, plannedImage } from './plan.ts';
+import { planImagesFromContexts, plannedImage } from './plan.ts';
 import { DEFAULT_PROFILE } from './profiles/index.ts';
 import { pushImages } from './push-images.ts';
 import { imageRegistry, publishedTag } from './registry.ts';
-import { Workshop } from './workshop.ts';
+import { ImageBuilder } from './image-builder.ts';
 
 const REPOSITORY = 'registry.example.com/tools/holdfast';
 
 function build(
   name: string,
   parents: Readonly<Record<string, string>>,
-): Parameters<typeof planFrom>[0][number] {
+): Parameters<typeof planImagesFromContexts>[0][number] {
   return { name, recipe: { kind: 'build', context: '', parents, args: {} } };
 }
 
 /** The observer is built from the image with Debian's packages. */
-const plan = planFrom([build('observer', { BASE_IMAGE: 'base' }), build('base', {})], () => []);
+const plan = planImagesFromContexts([build('observer', { BASE_IMAGE: 'base' }), build('base', {})], () => []);
 const observer = plannedImage(plan, 'observer');
 const base = plannedImage(plan, 'base');
 const pullObserver = `pull ${REPOSITORY}:${publishedTag(observer)}`;
@@ -37,7 +37,7 @@ const buildObserver = `build ${observer.tag} from {"BASE_IMAGE":"${base.tag}"}`;
 
 async function observerFrom({ docker, folder }: FakeEngine, registry: ImageRegistry): Promise<string> {
   const options = { docker, plan, logDir: folder, storeFolder: folder, progress: silentProgress };
-  const workshop = new Workshop({ ...options, registry });
+  const workshop = new ImageBuilder({ ...options, registry });
   const reference = workshop.reference('observer');
   await Promise.allSettled([reference]);
   await workshop.close();

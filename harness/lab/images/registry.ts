@@ -1,23 +1,23 @@
 // Pulls prebuilt images from a registry, so that they need not be built locally. Every release of holdfast publishes its own images.
 import type Docker from 'dockerode';
 import { asError, UsageError } from '../../util/errors.ts';
-import { httpStatusOf } from '../../util/http-status.ts';
+import { httpStatusOfError } from '../../util/http-status.ts';
 import type { ProgressListener } from '../../util/progress.ts';
-import { ABOUT, type ImageRegistry } from '../../util/version.ts';
-import { NAME_LABEL } from '../providers/containers/labels.ts';
-import { followEngine, imageExists } from './engine.ts';
+import { PACKAGE_JSON, type ImageRegistry } from '../../util/version.ts';
+import { IMAGE_NAME_LABEL } from '../providers/containers/labels.ts';
+import { readEngineResponse, imageExists } from './engine.ts';
 import type { PlannedImage } from './plan.ts';
 
 /** This environment variable overrides the registry that the holdfast release names. */
-const VARIABLE = 'HOLDFAST_IMAGE_REGISTRY';
+const REGISTRY_VARIABLE = 'HOLDFAST_IMAGE_REGISTRY';
 /** With this value of HOLDFAST_IMAGE_REGISTRY, all images are built locally. */
 const NO_REGISTRY = 'none';
 /** The timeout for the first response to a pull. Without a network, the first build is delayed by this long. */
-const ANSWER_LIMIT_MS = 5_000;
+const FIRST_RESPONSE_TIMEOUT_MS = 5_000;
 /**
  * The timeout between progress reports of a pull. The Docker Engine reports several times a second, except while a busy disk catches up.
  */
-const SILENCE_LIMIT_MS = 60_000;
+const PULL_IDLE_TIMEOUT_MS = 60_000;
 
 /**
  * `host` and `observer` make up a lab. `base` has all Debian packages, which speeds up building the images of other Kubernetes releases.
@@ -26,13 +26,13 @@ export const PUBLISHED_IMAGES: readonly string[] = ['host', 'observer', 'base'];
 
 /** @throws UsageError if HOLDFAST_IMAGE_REGISTRY has an invalid value */
 export function imageRegistry(): ImageRegistry | undefined {
-  const chosen = process.env[VARIABLE];
-  if (!chosen) return ABOUT.hostImages;
-  return chosen === NO_REGISTRY ? undefined : { repository: repositoryFrom(chosen, VARIABLE) };
+  const chosen = process.env[REGISTRY_VARIABLE];
+  if (!chosen) return PACKAGE_JSON.hostImages;
+  return chosen === NO_REGISTRY ? undefined : { repository: parseImageRepository(chosen, REGISTRY_VARIABLE) };
 }
 
 /** @throws UsageError if the text is not the name of an image repository */
-export function repositoryFrom(text: string, origin: string): string {
+export function parseImageRepository(text: string, origin: string): string {
   if (/^[a-z0-9][a-z0-9.-]*(:\d+)?(\/[a-z0-9]+([._-]+[a-z0-9]+)*)+$/.test(text)) return text;
   throw new UsageError(
     `${origin} "${text}": not an image repository; expected a registry and a path in lower case, without a tag`,
@@ -45,10 +45,10 @@ export function publishedTag({ tag }: Pick<PlannedImage, 'tag'>): string {
   return tag.replace('holdfast/', '').replace(':', '-');
 }
 
-export class ImageSource {
+export class RegistryImagePuller {
   readonly #docker: Docker;
   readonly #registry: ImageRegistry | undefined;
-  #answers = true;
+  #isReachable = true;
 
   constructor(docker: Docker, registry: ImageRegistry | undefined) {
     this.#docker = docker;
@@ -61,15 +61,15 @@ export class ImageSource {
    */
   async pull(image: PlannedImage, progress: ProgressListener, signal: AbortSignal): Promise<boolean> {
     const reference = this.#referenceOf(image);
-    if (reference === undefined || !this.#answers) return false;
+    if (reference === undefined || !this.#isReachable) return false;
     const task = `image ${image.spec.name} from ${this.#registry?.repository}`;
     const startedAtMs = performance.now();
     progress.started(task);
     try {
-      await pullUnlessSilent(this.#docker, reference, signal, (text) => progress.output(task, text));
+      await pullWithIdleTimeout(this.#docker, reference, signal, (text) => progress.output(task, text));
       // An image that was pulled by digest needs no check, because the Docker Engine has verified the digest.
-      if (!this.#registry?.digests) await requireNamed(this.#docker, reference, image);
-      await rename(this.#docker, reference, image.tag);
+      if (!this.#registry?.digests) await requireHoldfastImage(this.#docker, reference, image);
+      await retagImage(this.#docker, reference, image.tag);
     } catch (thrown) {
       if (signal.aborted) {
         progress.failed(task, performance.now() - startedAtMs, asError(signal.reason));
@@ -79,8 +79,8 @@ export class ImageSource {
       if (!(await imageExists(this.#docker, image.tag))) {
         const { message } = asError(thrown);
         // The Docker Engine returns 404 both for a missing image and for denied access.
-        const isMissing = httpStatusOf(thrown) === 404 && !message.includes('denied');
-        this.#answers &&= isMissing;
+        const isMissing = httpStatusOfError(thrown) === 404 && !message.includes('denied');
+        this.#isReachable &&= isMissing;
         const reason = isMissing ? 'not in the registry' : message.trim();
         progress.finished(task, performance.now() - startedAtMs, `built instead: ${reason}`);
         return false;
@@ -105,23 +105,27 @@ export class ImageSource {
 }
 
 /** Checks that the pulled image has holdfast's label with the expected name, because a tag in a registry can point to any image. */
-async function requireNamed(docker: Docker, reference: string, { spec }: PlannedImage): Promise<void> {
+async function requireHoldfastImage(
+  docker: Docker,
+  reference: string,
+  { spec }: PlannedImage,
+): Promise<void> {
   const { Config: config } = await docker.getImage(reference).inspect();
   // Labels is null for an image without labels, contrary to its declared type.
   const labels = config.Labels as Readonly<Record<string, string>> | null;
-  if (labels?.[NAME_LABEL] === spec.name) return;
+  if (labels?.[IMAGE_NAME_LABEL] === spec.name) return;
   await docker.getImage(reference).remove();
   throw new Error(`${reference} is not the image ${spec.name} of holdfast`);
 }
 
-async function rename(docker: Docker, from: string, to: string): Promise<void> {
+async function retagImage(docker: Docker, from: string, to: string): Promise<void> {
   const [repo = '', tag = ''] = to.split(':');
   await docker.getImage(from).tag({ repo, tag });
   // This removes only the old reference. If it stayed, `holdfast images remove` would leave the image behind.
   await docker.getImage(from).remove();
 }
 
-async function pullUnlessSilent(
+async function pullWithIdleTimeout(
   docker: Docker,
   reference: string,
   signal: AbortSignal,
@@ -130,17 +134,19 @@ async function pullUnlessSilent(
   const silence = new AbortController();
   const expectAnswerIn = (limitMs: number): NodeJS.Timeout =>
     setTimeout(() => silence.abort(new Error(`no answer for ${limitMs / 1000} s`)), limitMs);
-  let timer = expectAnswerIn(ANSWER_LIMIT_MS);
-  async function* heard(answer: AsyncIterable<string | Buffer>): AsyncGenerator<string | Buffer> {
+  let timer = expectAnswerIn(FIRST_RESPONSE_TIMEOUT_MS);
+  async function* resetTimerOnEachChunk(
+    answer: AsyncIterable<string | Buffer>,
+  ): AsyncGenerator<string | Buffer> {
     for await (const chunk of answer) {
       clearTimeout(timer);
-      timer = expectAnswerIn(SILENCE_LIMIT_MS);
+      timer = expectAnswerIn(PULL_IDLE_TIMEOUT_MS);
       yield chunk;
     }
   }
   try {
     const abortSignal = AbortSignal.any([signal, silence.signal]);
-    await followEngine(heard(await docker.pull(reference, { abortSignal })), onText);
+    await readEngineResponse(resetTimerOnEachChunk(await docker.pull(reference, { abortSignal })), onText);
   } catch (thrown) {
     silence.signal.throwIfAborted();
     throw thrown;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test as base } from 'vitest';
 import { type Ended, startHoldfast } from '../../../test/clusters/holdfast-command.ts';
 import { loadTopology } from '../../config/read-topology.ts';
-import { LabNotes } from './lab-notes.ts';
+import { TestbedRecordStore } from './lab-notes.ts';
 
 const LIMIT = { timeout: 60_000 };
 const { topology } = loadTopology();
@@ -40,7 +40,7 @@ test.each<[what: string, content: string]>([
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-notes-'));
   writeFileSync(join(folder, 'a.json'), content);
   writeFileSync(join(folder, 'good.json'), record('good'));
-  const notes = new LabNotes(folder);
+  const notes = new TestbedRecordStore(folder);
   expect((await notes.list()).map(({ runId }) => runId)).toEqual(['good']);
   const [note, ...others] = await notes.unreadable((runId) => `remove ${runId}`);
   expect(note).toContain(`${join(folder, 'a.json')} is damaged`);

@@ -2,12 +2,12 @@
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { TestbedDescriptor } from '../../domain/description.ts';
-import { upgradedTestbed } from '../../record/upgrade.ts';
+import { upgradeStoredTestbed } from '../../record/upgrade.ts';
 import { asError } from '../../util/errors.ts';
 
-const EXTENSION = '.json';
+const RECORD_EXTENSION = '.json';
 
-export class LabNotes {
+export class TestbedRecordStore {
   readonly #folder: string;
 
   /** @param folder the folder for the records; each provider has its own */
@@ -32,8 +32,8 @@ export class LabNotes {
   async runIds(): Promise<readonly string[]> {
     const names = await readdir(this.#folder).catch(() => []);
     return names
-      .filter((name) => name.endsWith(EXTENSION))
-      .map((name) => name.slice(0, -EXTENSION.length))
+      .filter((name) => name.endsWith(RECORD_EXTENSION))
+      .map((name) => name.slice(0, -RECORD_EXTENSION.length))
       .toSorted();
   }
 
@@ -58,7 +58,7 @@ export class LabNotes {
         await readFile(this.pathOf(runId), 'utf8'),
       ) as Partial<TestbedDescriptor> | null;
       if (record?.runId === runId && Array.isArray(record.topology?.hosts)) {
-        return upgradedTestbed(record as TestbedDescriptor);
+        return upgradeStoredTestbed(record as TestbedDescriptor);
       }
       return new Error('it does not describe a cluster');
     } catch (thrown) {
@@ -78,6 +78,6 @@ export class LabNotes {
   }
 
   pathOf(runId: string): string {
-    return join(this.#folder, `${runId}${EXTENSION}`);
+    return join(this.#folder, `${runId}${RECORD_EXTENSION}`);
   }
 }

@@ -1,13 +1,13 @@
 // Lists all providers of hosts. To add a provider, add an entry to `PROVIDERS`.
 import type { ImageTags, Provider } from '../../hosts/provider.ts';
-import type { Purpose } from '../../domain/topology/rules.ts';
-import { unknownName } from '../../util/suggest.ts';
+import type { TopologyPurpose } from '../../domain/topology/rules.ts';
+import { unknownNameError } from '../../util/suggest.ts';
 import { ContainersProvider } from './containers/containers.ts';
 import { findEngine, noEngineError } from './engine/engine.ts';
 import { InventoryProvider } from './inventory/inventory.ts';
 import { VagrantProvider } from './vagrant/vagrant.ts';
 
-export interface ProviderKind {
+export interface ProviderDefinition {
   readonly name: string;
   /** A one-sentence description, which `holdfast list` prints. */
   readonly summary: string;
@@ -23,7 +23,7 @@ export interface ProviderKind {
   open(images?: ImageTags, box?: string): Promise<Provider>;
 }
 
-export const PROVIDERS: readonly ProviderKind[] = [
+export const PROVIDERS: readonly ProviderDefinition[] = [
   {
     name: 'containers',
     summary: 'privileged systemd containers on an internal network of the local Docker Engine',
@@ -51,10 +51,10 @@ export const PROVIDERS: readonly ProviderKind[] = [
   },
 ];
 
-export function providerKind(name: string): ProviderKind {
+export function providerDefinition(name: string): ProviderDefinition {
   const kind = PROVIDERS.find((one) => one.name === name);
   if (kind) return kind;
-  throw unknownName(
+  throw unknownNameError(
     'provider',
     name,
     PROVIDERS.map((one) => one.name),
@@ -62,6 +62,6 @@ export function providerKind(name: string): ProviderKind {
 }
 
 /** Returns the purpose of a topology on this provider, which selects the validation rules and defaults for the topology. */
-export function purposeOf({ isLocal }: ProviderKind): Purpose {
+export function topologyPurposeOf({ isLocal }: ProviderDefinition): TopologyPurpose {
   return isLocal ? 'lab' : 'existing hosts';
 }

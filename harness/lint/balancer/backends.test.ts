@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { readHaproxyFile } from '../../config/haproxy/haproxy-file.ts';
-import { readConfFiles } from '../../config/keepalived/keepalived-files.ts';
+import { readKeepalivedConfFiles } from '../../config/keepalived/keepalived-files.ts';
 import { applyRules } from '../index.ts';
 
 /** From kubeadm's guide to highly available clusters, with a faster health check. */
@@ -29,7 +29,7 @@ backend apiserverbackend
 const findingsIn = (text: string, ...confs: readonly string[]) =>
   applyRules({
     balancers: [readHaproxyFile({ file: 'haproxy.cfg', text })],
-    vrrp: readConfFiles(
+    vrrp: readKeepalivedConfFiles(
       confs.map((conf) => ({ text: conf, host: 'cp-1', address: '10.0.0.11', file: 'keepalived.conf' })),
     ).vrrp,
   });

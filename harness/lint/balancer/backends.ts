@@ -1,72 +1,81 @@
 // Finds weaknesses and mistakes in the backends of HAProxy and the upstreams of nginx that serve the API.
-import { apiBackendsIn, servesApi } from '../../config/haproxy/api-backends.ts';
-import type { Backend, BalancerFile } from '../../domain/balancer.ts';
+import { findApiBackends, isApiBackend } from '../../config/haproxy/api-backends.ts';
+import type { BalancerBackend, BalancerFile } from '../../domain/balancer.ts';
 import type { LintFinding } from '../../domain/finding.ts';
-import type { Known } from '../../domain/snapshot.ts';
-import { count } from '../../util/text.ts';
-import { knownIn, SLOW_CHECK_MS } from '../known.ts';
-import { fatal, joined, mistake, note, type Reading, ruleSet, weakness } from '../rule.ts';
+import type { KnownClusterFacts } from '../../domain/snapshot.ts';
+import { pluralize } from '../../util/text.ts';
+import { clusterFactsOfSnapshot, SLOW_CHECK_THRESHOLD_MS } from '../cluster-facts.ts';
+import {
+  fatalRule,
+  mergeRuleSetResults,
+  mistakeRule,
+  noteRule,
+  type RuleSetResult,
+  defineRuleSet,
+  weaknessRule,
+} from '../rule.ts';
 
-export const BACKEND_RULES = ruleSet({
+export const BACKEND_RULES = defineRuleSet({
   subject: 'HAProxy and nginx',
   needs: ['balancers'],
   rules: {
-    'balancer-one-server': weakness(
+    'balancer-one-server': weaknessRule(
       'The balancer has one apiserver.',
       'Add a server for every control-plane node.',
     ),
-    'balancer-same-server': mistake(
+    'balancer-same-server': mistakeRule(
       'Several servers have the same address.',
       'Give each server the address of a different control-plane node.',
     ),
-    'balancer-speaks-http': fatal('HAProxy expects plain HTTP.', 'Set mode tcp.'),
-    'balancer-sends-proxy-header': fatal(
+    'balancer-speaks-http': fatalRule('HAProxy expects plain HTTP.', 'Set mode tcp.'),
+    'balancer-sends-proxy-header': fatalRule(
       'The balancer starts connections with a PROXY header.',
       'Remove send-proxy or proxy_protocol.',
     ),
-    'balancer-cuts-idle': weakness(
+    'balancer-cuts-idle': weaknessRule(
       'The balancer closes connections that are idle for 30 s or less.',
       'Raise its timeouts.',
     ),
-    'balancer-notices-late': weakness(
+    'balancer-notices-late': weaknessRule(
       'The balancer needs more than 15 s to leave out a failed apiserver.',
       'Shorten its checks or its connect timeout.',
     ),
-    'balancer-keeps-sessions': note(
+    'balancer-keeps-sessions': noteRule(
       'Connections stay with a server that is marked down.',
       'Add on-marked-down shutdown-sessions.',
     ),
-    'balancer-few-connections': note(
+    'balancer-few-connections': noteRule(
       'The balancer allows fewer than 1,000 connections.',
       'Remove or raise maxconn.',
     ),
   },
   borrows: ['not-read', 'balancer-does-not-start'],
-  check: (snapshot) => joined(snapshot.balancers.map((one) => lintBalancer(one, knownIn(snapshot)))),
+  check: (snapshot) =>
+    mergeRuleSetResults(snapshot.balancers.map((one) => lintBalancer(one, clusterFactsOfSnapshot(snapshot)))),
 });
 
 /** Kubernetes clients ping an idle connection after this time (client-go, HTTP2_READ_IDLE_TIMEOUT_SECONDS). */
-const KEEPALIVE_MS = 30_000;
+const CLIENT_PING_INTERVAL_MS = 30_000;
 /** A lower connection limit is reported, because every node and every controller keeps several connections open. */
-const FEW_CONNECTIONS = 1_000;
+const MIN_CONNECTION_LIMIT = 1_000;
 /** The ports through which nodes join the cluster or keep their tunnels open, each with its purpose. */
-const JOIN_PORTS: Readonly<Record<number, string>> = {
+const NODE_JOIN_PORTS: Readonly<Record<number, string>> = {
   9345: "RKE2's supervisor",
   8132: 'konnectivity',
   9443: 'the join API of k0s',
   22623: 'the machine configuration of OpenShift',
 };
 
-function lintBalancer(balancer: BalancerFile, { distribution }: Known): Reading {
+function lintBalancer(balancer: BalancerFile, { distribution }: KnownClusterFacts): RuleSetResult {
   const { file, program, backends, gaps, templateLine } = balancer;
-  const serving = apiBackendsIn([balancer]);
+  const serving = findApiBackends([balancer]);
   const isPartial = gaps.length > 0 || templateLine !== undefined;
   const findings = serving.flatMap(({ backend, where }) =>
     [
-      ...lintServers(backend, balancer.verify, isPartial),
-      ...lintNotice(backend),
+      ...lintBackendServers(backend, balancer.verify, isPartial),
+      ...lintFailureDetection(backend),
       ...lintTransport(backend),
-      ...lintCapacity(backend),
+      ...lintConnectionLimit(backend),
     ].map((finding) => ({ ...finding, where })),
   );
   const unread = gaps.map(({ line, what }): LintFinding => ({
@@ -77,10 +86,10 @@ function lintBalancer(balancer: BalancerFile, { distribution }: Known): Reading 
     consequence: 'holdfast judges the rest of the file',
     remedy: 'replace variables by their values to have everything checked',
   }));
-  const ofJoins = backends
-    .filter((one) => !servesApi(one))
+  const joinBackends = backends
+    .filter((one) => !isApiBackend(one))
     .flatMap(({ name, line, servers: [first] }) => {
-      const purpose = JOIN_PORTS[first?.port ?? 0];
+      const purpose = NODE_JOIN_PORTS[first?.port ?? 0];
       return purpose === undefined
         ? []
         : `${file}:${line}: ${name}, for port ${first?.port ?? ''} (${purpose})`;
@@ -90,10 +99,10 @@ function lintBalancer(balancer: BalancerFile, { distribution }: Known): Reading 
     files: serving.length > 0 ? [file] : [],
     checked: serving.map(
       ({ backend: { name, servers }, where }) =>
-        `${where}: ${program}'s ${name} with ${count(servers.length, 'server')}${distribution ? ` of ${distribution}` : ''}`,
+        `${where}: ${program}'s ${name} with ${pluralize(servers.length, 'server')}${distribution ? ` of ${distribution}` : ''}`,
     ),
     notChecked: [
-      ...(serving.length === 0 ? [`no backend in ${file} serves the Kubernetes API`] : ofJoins),
+      ...(serving.length === 0 ? [`no backend in ${file} serves the Kubernetes API`] : joinBackends),
       ...(templateLine === undefined
         ? []
         : [`${file}:${templateLine}: the conditions and loops of this template`]),
@@ -102,11 +111,15 @@ function lintBalancer(balancer: BalancerFile, { distribution }: Known): Reading 
   };
 }
 
-type Finding = Omit<LintFinding, 'where'>;
+type UnlocatedBackendFinding = Omit<LintFinding, 'where'>;
 
 /** @param isPartial whether some lines of the file could not be interpreted */
-function lintServers({ name, servers, check }: Backend, verify: string, isPartial: boolean): Finding[] {
-  const findings: Finding[] = [];
+function lintBackendServers(
+  { name, servers, check }: BalancerBackend,
+  verify: string,
+  isPartial: boolean,
+): UnlocatedBackendFinding[] {
+  const findings: UnlocatedBackendFinding[] = [];
   const encrypted = servers.filter(
     ({ usesTls, checksTls, isChecked }) =>
       usesTls || (isChecked && (checksTls || check.connect?.tls === true)),
@@ -162,14 +175,15 @@ function lintServers({ name, servers, check }: Backend, verify: string, isPartia
 }
 
 /** Checks how quickly the balancer stops using a failed server, and whether it closes that server's connections. */
-function lintNotice({ name, check, servers }: Backend): Finding[] {
-  const findings: Finding[] = [];
+function lintFailureDetection({ name, check, servers }: BalancerBackend): UnlocatedBackendFinding[] {
+  const findings: UnlocatedBackendFinding[] = [];
   const silentMs = Math.max(...servers.map((server) => server.silentMs));
-  if (check.kind === 'passive') return silentMs > SLOW_CHECK_MS ? [waitsForConnection(name, silentMs)] : [];
+  if (check.kind === 'passive')
+    return silentMs > SLOW_CHECK_THRESHOLD_MS ? [slowConnectTimeoutFinding(name, silentMs)] : [];
   if (!servers.every(({ isChecked }) => isChecked)) return [];
   const hungMs = check.kind === 'http' ? Math.max(...servers.map((server) => server.hungMs)) : silentMs;
-  if (Math.max(silentMs, hungMs) > SLOW_CHECK_MS) {
-    const isSilentSlow = silentMs > SLOW_CHECK_MS;
+  if (Math.max(silentMs, hungMs) > SLOW_CHECK_THRESHOLD_MS) {
+    const isSilentSlow = silentMs > SLOW_CHECK_THRESHOLD_MS;
     findings.push({
       id: 'balancer-notices-late',
       severity: isSilentSlow ? 'weakness' : 'note',
@@ -192,7 +206,7 @@ function lintNotice({ name, check, servers }: Backend): Finding[] {
   return findings;
 }
 
-function waitsForConnection(name: string, silentMs: number): Finding {
+function slowConnectTimeoutFinding(name: string, silentMs: number): UnlocatedBackendFinding {
   return {
     id: 'balancer-notices-late',
     severity: 'weakness',
@@ -202,16 +216,21 @@ function waitsForConnection(name: string, silentMs: number): Finding {
   };
 }
 
-function lintCapacity({ name, servers, frontends, check }: Backend): Finding[] {
+function lintConnectionLimit({
+  name,
+  servers,
+  frontends,
+  check,
+}: BalancerBackend): UnlocatedBackendFinding[] {
   const limit = Math.min(
     ...[...servers, ...frontends].map(({ maxConnections = Infinity }) => maxConnections),
   );
-  if (limit >= FEW_CONNECTIONS) return [];
+  if (limit >= MIN_CONNECTION_LIMIT) return [];
   return [
     {
       id: 'balancer-few-connections',
       severity: 'note',
-      what: `${name} has a limit of ${count(limit, 'connection')}`,
+      what: `${name} has a limit of ${pluralize(limit, 'connection')}`,
       consequence:
         'watches keep their connections, and after a failure the remaining servers must carry all of them; further clients wait',
       remedy: `remove ${check.kind === 'passive' ? 'max_conns' : 'maxconn'}, or raise it well above the number of connections that all servers have together`,
@@ -221,8 +240,8 @@ function lintCapacity({ name, servers, frontends, check }: Backend): Finding[] {
 }
 
 /** Checks how the balancer forwards client traffic: its mode, PROXY headers and idle timeouts. */
-function lintTransport({ name, mode, servers, idleMs, check }: Backend): Finding[] {
-  const findings: Finding[] = [];
+function lintTransport({ name, mode, servers, idleMs, check }: BalancerBackend): UnlocatedBackendFinding[] {
+  const findings: UnlocatedBackendFinding[] = [];
   if (mode === 'http' && servers.some(({ usesTls }) => !usesTls)) {
     findings.push({
       id: 'balancer-speaks-http',
@@ -241,7 +260,7 @@ function lintTransport({ name, mode, servers, idleMs, check }: Backend): Finding
       remedy: check.kind === 'passive' ? 'remove proxy_protocol on' : 'remove send-proxy from the servers',
     });
   }
-  if (idleMs <= KEEPALIVE_MS) {
+  if (idleMs <= CLIENT_PING_INTERVAL_MS) {
     findings.push({
       id: 'balancer-cuts-idle',
       severity: 'weakness',

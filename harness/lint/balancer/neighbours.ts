@@ -1,47 +1,51 @@
 // Checks how a load balancer fits with the other programs on its host: keepalived and the apiserver.
-import { apiBackendsIn } from '../../config/haproxy/api-backends.ts';
+import { findApiBackends } from '../../config/haproxy/api-backends.ts';
 import type { BalancerFile } from '../../domain/balancer.ts';
 import type { LintFinding } from '../../domain/finding.ts';
 import { API_PORT } from '../../domain/ports.ts';
-import { ifRead, type Known } from '../../domain/snapshot.ts';
+import { valueIfRead, type KnownClusterFacts } from '../../domain/snapshot.ts';
 import type { TrackScript } from '../../domain/vrrp.ts';
-import { requestsOf } from '../../model/election.ts';
-import { CURL_CERTIFICATE } from '../keepalived/requests.ts';
-import { knownIn, withCondition } from '../known.ts';
-import { fatal, ruleSet, weakness } from '../rule.ts';
+import { curlCommandsOf } from '../../model/election.ts';
+import { CURL_CLIENT_CERT_HINT } from '../keepalived/requests.ts';
+import { clusterFactsOfSnapshot, withClientCertificateAdvice } from '../cluster-facts.ts';
+import { fatalRule, defineRuleSet, weaknessRule } from '../rule.ts';
 
-export const NEIGHBOUR_RULES = ruleSet({
+export const BALANCER_NEIGHBOUR_RULES = defineRuleSet({
   subject: 'HAProxy and nginx',
   needs: ['balancers'],
   uses: ['vrrp'],
   rules: {
-    'check-ignores-balancer': weakness(
+    'check-ignores-balancer': weaknessRule(
       'No check of keepalived notices that the balancer is down.',
       'Let a check request /readyz through the balancer.',
     ),
-    'check-finds-no-listener': fatal(
+    'check-finds-no-listener': fatalRule(
       'keepalived checks an address on which the balancer does not listen.',
       'Let the balancer listen on 127.0.0.1 too.',
     ),
-    'balancer-port-taken': fatal(
+    'balancer-port-taken': fatalRule(
       'The balancer and the apiserver need the same port of one host.',
       'Give the balancer another port.',
     ),
   },
   check: (snapshot) => {
-    const scripts = (ifRead(snapshot.vrrp) ?? []).flatMap(({ trackScripts }) => trackScripts);
-    const known = knownIn(snapshot);
+    const scripts = (valueIfRead(snapshot.vrrp) ?? []).flatMap(({ trackScripts }) => trackScripts);
+    const known = clusterFactsOfSnapshot(snapshot);
     return snapshot.balancers.flatMap((one) => [
-      ...lintIgnored(one, scripts, known),
-      ...lintListeners(one, scripts, known),
+      ...lintUnmonitoredBalancer(one, scripts, known),
+      ...lintListenAddresses(one, scripts, known),
     ]);
   },
 });
 
 /** Reports a balancer that no keepalived script checks, because the VIP would then stay on a host whose balancer is down. */
-function lintIgnored(balancer: BalancerFile, scripts: readonly TrackScript[], known: Known): LintFinding[] {
+function lintUnmonitoredBalancer(
+  balancer: BalancerFile,
+  scripts: readonly TrackScript[],
+  known: KnownClusterFacts,
+): LintFinding[] {
   const { file, program } = balancer;
-  const serving = apiBackendsIn([balancer]);
+  const serving = findApiBackends([balancer]);
   const ignores = scripts.filter(
     ({ command, content }) => !content?.includes('$') && ignoresBalancer(content ?? command, balancer),
   );
@@ -54,9 +58,9 @@ function lintIgnored(balancer: BalancerFile, scripts: readonly TrackScript[], kn
       where: file,
       what: `no check script of keepalived looks at ${program}`,
       consequence: `the VIP stays on a host whose ${program} is down, and no client reaches the API`,
-      remedy: withCondition(
+      remedy: withClientCertificateAdvice(
         `if ${program} listens on 127.0.0.1, let a vrrp_script request https://127.0.0.1:${port}/readyz`,
-        CURL_CERTIFICATE,
+        CURL_CLIENT_CERT_HINT,
         known,
       ),
     },
@@ -74,10 +78,14 @@ function ignoresBalancer(command: string, { program, ports }: BalancerFile): boo
   return programs.some((name) => /^(curl|wget|nc|ncat|killall|pidof|pgrep|pkill|systemctl)$/.test(name));
 }
 
-function lintListeners(balancer: BalancerFile, scripts: readonly TrackScript[], known: Known): LintFinding[] {
+function lintListenAddresses(
+  balancer: BalancerFile,
+  scripts: readonly TrackScript[],
+  known: KnownClusterFacts,
+): LintFinding[] {
   const { program } = balancer;
-  const requests = scripts.flatMap(requestsOf);
-  return apiBackendsIn([balancer]).flatMap(({ backend: { servers, frontends }, where }) => {
+  const requests = scripts.flatMap(curlCommandsOf);
+  return findApiBackends([balancer]).flatMap(({ backend: { servers, frontends }, where }) => {
     const binds = frontends.flatMap((frontend) => frontend.binds);
     const own = servers.filter(({ address }) => known.holderAddresses?.includes(address));
     const taken = binds.find(

@@ -2,49 +2,59 @@
 // network paths are not reported separately.
 import { downHosts } from '../../domain/down-hosts.ts';
 import type { Defect } from '../../domain/finding.ts';
-import { type EtcdMember, ifRead, isBroken, problemOf, type Snapshot } from '../../domain/snapshot.ts';
-import { named } from '../../util/text.ts';
-import { type Finding, note, ruleSet, weakness } from '../rule.ts';
+import {
+  type EtcdMember,
+  valueIfRead,
+  isBroken,
+  describeHealthProblem,
+  type Snapshot,
+} from '../../domain/snapshot.ts';
+import { formatNameList } from '../../util/text.ts';
+import { type RuleFinding, noteRule, defineRuleSet, weaknessRule } from '../rule.ts';
 
-export const BROKEN_RULES = ruleSet({
+export const BROKEN_NOW_RULES = defineRuleSet({
   subject: 'Broken now',
   needs: [],
   uses: ['nodes', 'etcd', 'apiservers'],
   rules: {
-    'host-down': weakness(
+    'host-down': weaknessRule(
       'A host of the control plane or of etcd is down.',
       'Start it, or remove its etcd member and replace it.',
       { isBrokenNow: true },
     ),
-    'node-not-ready': note('A node is not Ready.', 'Check the host and its kubelet.', { isBrokenNow: true }),
-    'etcd-member-missing': weakness(
+    'node-not-ready': noteRule('A node is not Ready.', 'Check the host and its kubelet.', {
+      isBrokenNow: true,
+    }),
+    'etcd-member-missing': weaknessRule(
       'An etcd member is down, was never started, or is a learner.',
       'Start, promote or remove it.',
       { isBrokenNow: true, followsFrom: ['host-down'] },
     ),
-    'apiserver-not-ready': weakness('An apiserver is not ready.', 'Read the log of that apiserver.', {
+    'apiserver-not-ready': weaknessRule('An apiserver is not ready.', 'Read the log of that apiserver.', {
       isBrokenNow: true,
       followsFrom: ['host-down', 'etcd-member-missing', 'secrets-unreadable'],
     }),
   },
   check: (snapshot) => [
-    ...lintHosts(snapshot),
-    ...lintMembers(ifRead(snapshot.etcd) ?? []),
-    ...lintApiservers(snapshot),
+    ...lintDownHosts(snapshot),
+    ...lintMissingEtcdMembers(valueIfRead(snapshot.etcd) ?? []),
+    ...lintUnreadyApiservers(snapshot),
   ],
 });
 
-function lintHosts(snapshot: Snapshot): readonly Finding[] {
+function lintDownHosts(snapshot: Snapshot): readonly RuleFinding[] {
   const { design, unreachable = [] } = snapshot;
-  const important = (design?.hosts ?? []).filter(({ roles }) => roles.some((role) => role !== 'node'));
-  const down = downHosts(snapshot).filter((host) => important.some(({ name }) => name === host));
-  const notReady = (ifRead(snapshot.nodes) ?? []).flatMap(({ name, isReady }) => (isReady ? [] : name));
+  const controlPlaneHosts = (design?.hosts ?? []).filter(({ roles }) =>
+    roles.some((role) => role !== 'node'),
+  );
+  const down = downHosts(snapshot).filter((host) => controlPlaneHosts.some(({ name }) => name === host));
+  const notReady = (valueIfRead(snapshot.nodes) ?? []).flatMap(({ name, isReady }) => (isReady ? [] : name));
   const others = notReady.filter((name) => !down.includes(name));
-  const ofNodes: Finding = {
+  const notReadyFinding: RuleFinding = {
     id: 'node-not-ready',
     severity: 'note',
     where: others.join(', '),
-    what: `${named(others)} ${others.length === 1 ? 'is' : 'are'} not Ready`,
+    what: `${formatNameList(others)} ${others.length === 1 ? 'is' : 'are'} not Ready`,
     consequence: 'pods there do not count',
     remedy: 'check the host and its kubelet, or delete the node if it is gone for good',
   };
@@ -58,13 +68,13 @@ function lintHosts(snapshot: Snapshot): readonly Finding[] {
       proof: `${unreachable.includes(host) ? 'no command can be run there' : 'its node is not Ready'}, and nothing on it answers`,
       remedy: `start ${host}; if it is gone for good, remove its etcd member and replace it`,
     })),
-    ...(others.length > 0 ? [ofNodes] : []),
+    ...(others.length > 0 ? [notReadyFinding] : []),
   ];
 }
 
-function lintMembers(members: readonly EtcdMember[]): readonly Defect[] {
+function lintMissingEtcdMembers(members: readonly EtcdMember[]): readonly Defect[] {
   // If no member is healthy, the cause is a lost quorum or an alarm, which makes even running members fail their health checks.
-  const isShared = members.every(({ health }) => health !== 'healthy');
+  const isEveryMemberUnhealthy = members.every(({ health }) => health !== 'healthy');
   return members.flatMap(({ name, host, isVoter, health }) => {
     const found = (where: string, what: string, remedy: string): Defect => ({
       id: 'etcd-member-missing',
@@ -72,7 +82,7 @@ function lintMembers(members: readonly EtcdMember[]): readonly Defect[] {
       where,
       what,
       consequence: 'etcd tolerates fewer failures than its number of members suggests',
-      proof: problemOf(`the member ${name}`, health) ?? `etcd lists ${name} as a learner`,
+      proof: describeHealthProblem(`the member ${name}`, health) ?? `etcd lists ${name} as a learner`,
       remedy,
     });
     if (isBroken(health) && health.broken.includes('never started'))
@@ -87,15 +97,16 @@ function lintMembers(members: readonly EtcdMember[]): readonly Defect[] {
         'an etcd member is a learner, which does not vote',
         'promote it with etcdctl member promote',
       );
-    if (!isBroken(health) || (isShared && health.broken.startsWith('is not healthy'))) return [];
+    if (!isBroken(health) || (isEveryMemberUnhealthy && health.broken.startsWith('is not healthy')))
+      return [];
     return found(host ?? name, `the etcd member ${health.broken}`, 'start it, or replace it');
   });
 }
 
 /** Reports only apiservers that got no test requests. The others already have a finding from their test results. */
-function lintApiservers({ apiservers, answers }: Snapshot): readonly Defect[] {
-  const asked = (ifRead(answers) ?? []).filter((one) => one.answers.length > 0).map(({ host }) => host);
-  return (ifRead(apiservers) ?? []).flatMap(({ host, health }) =>
+function lintUnreadyApiservers({ apiservers, answers }: Snapshot): readonly Defect[] {
+  const asked = (valueIfRead(answers) ?? []).filter((one) => one.answers.length > 0).map(({ host }) => host);
+  return (valueIfRead(apiservers) ?? []).flatMap(({ host, health }) =>
     isBroken(health) && !asked.includes(host)
       ? {
           id: 'apiserver-not-ready',

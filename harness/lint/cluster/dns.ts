@@ -1,23 +1,23 @@
 // Finds a cluster DNS that is down, or that runs on only one node.
 import type { Defect } from '../../domain/finding.ts';
 import type { DnsPod } from '../../domain/inspection.ts';
-import { ifRead } from '../../domain/snapshot.ts';
-import { count } from '../../util/text.ts';
-import { mistake, ruleSet, weakness } from '../rule.ts';
+import { valueIfRead } from '../../domain/snapshot.ts';
+import { pluralize } from '../../util/text.ts';
+import { mistakeRule, defineRuleSet, weaknessRule } from '../rule.ts';
 
-export const DNS_RULES = ruleSet({
+export const DNS_RULES = defineRuleSet({
   subject: 'DNS',
   needs: ['dns'],
   rules: {
-    'dns-down': mistake('The DNS of the cluster has no ready pod.', 'Repair its pods.', {
+    'dns-down': mistakeRule('The DNS of the cluster has no ready pod.', 'Repair its pods.', {
       isBrokenNow: true,
     }),
-    'dns-on-one-node': weakness(
+    'dns-on-one-node': weaknessRule(
       'All ready pods of DNS run on one node.',
       'Run two replicas or more, with an anti-affinity.',
     ),
   },
-  check: ({ dns, nodes }) => lintDns(dns, ifRead(nodes)?.length),
+  check: ({ dns, nodes }) => lintDns(dns, valueIfRead(nodes)?.length),
 });
 
 function lintDns(pods: readonly DnsPod[], nodes: number | undefined): Defect[] {
@@ -31,7 +31,7 @@ function lintDns(pods: readonly DnsPod[], nodes: number | undefined): Defect[] {
         where: 'kube-system/kube-dns',
         what: 'the DNS of the cluster has no ready pod',
         consequence: 'names do not resolve',
-        proof: `${count(pods.length, 'pod')} with the label k8s-app=kube-dns or coredns, none of them Ready`,
+        proof: `${pluralize(pods.length, 'pod')} with the label k8s-app=kube-dns or coredns, none of them Ready`,
         remedy: 'find the reason with kubectl -n kube-system describe pods -l k8s-app=kube-dns',
       },
     ];
@@ -44,7 +44,7 @@ function lintDns(pods: readonly DnsPod[], nodes: number | undefined): Defect[] {
       where: node,
       what: `the DNS of the cluster runs on ${node} alone`,
       consequence: 'names do not resolve until its pods are replaced',
-      proof: `${count(ready.length, 'ready pod')}, on ${node}`,
+      proof: `${pluralize(ready.length, 'ready pod')}, on ${node}`,
       remedy: 'run two replicas or more, with a podAntiAffinity for kubernetes.io/hostname, and restart them',
       shows: { when: 'loss', hosts: [node] },
     },

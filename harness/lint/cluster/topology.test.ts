@@ -1,16 +1,20 @@
 import { describe, expect, test } from 'vitest';
 import { NODES, TOPOLOGY, VRRP_INSTANCES } from '../../../test/fixtures/runs/good-run-plan.ts';
-import { type ConfFile, readConfFiles } from '../../config/keepalived/keepalived-files.ts';
-import { bySeverity, type LintFinding } from '../../domain/finding.ts';
+import {
+  type KeepalivedConfFile,
+  readKeepalivedConfFiles,
+} from '../../config/keepalived/keepalived-files.ts';
+import { mergeAndSortFindings, type LintFinding } from '../../domain/finding.ts';
 import { applyRules } from '../index.ts';
-import { lintInstances } from '../keepalived/instances.ts';
+import { applyAllVrrpRules } from '../keepalived/instances.ts';
 import { UsageError } from '../../util/errors.ts';
 import type { HostPlan } from '../../domain/description.ts';
 import { lintTopology } from './topology.ts';
-import type { Plan } from '../../domain/topology/topology.ts';
+import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import type { TrackScript, VrrpInstance } from '../../domain/vrrp.ts';
 
-const lintConfFiles = (files: readonly ConfFile[]) => applyRules(readConfFiles(files)).findings;
+const lintConfFiles = (files: readonly KeepalivedConfFile[]) =>
+  applyRules(readKeepalivedConfFiles(files)).findings;
 
 /** The reference design with repeated gratuitous ARP, which makes it free of findings. */
 const GOOD_INSTANCES = VRRP_INSTANCES.map((instance) => ({ ...instance, garpMasterRefreshS: 10 }));
@@ -30,7 +34,7 @@ describe('lintTopology', () => {
     expect(lintTopology(goodTopology())).toEqual([]);
   });
 
-  test.each<[string, Partial<Plan>, string, LintFinding['severity']]>([
+  test.each<[string, Partial<DescribedTopology>, string, LintFinding['severity']]>([
     ['one etcd member', { hosts: withEtcd(1) }, 'etcd-tolerates-nothing', 'weakness'],
     ['four etcd members', { hosts: withEtcd(4) }, 'etcd-even', 'note'],
     ['two masters', { hosts: withEtcd(3).slice(1) }, 'two-masters', 'note'],
@@ -57,15 +61,15 @@ describe('lintTopology', () => {
   });
 });
 
-describe('lintInstances', () => {
+describe('applyAllVrrpRules', () => {
   test('advises no check script for the instances that k0s writes', () => {
     const named = (name: string) => GOOD_INSTANCES.map((one) => ({ ...one, name, trackScripts: [] }));
-    expect(idsOf(lintInstances(named('API')))).toContain('no-check');
-    expect(lintInstances(named('k0s-vip-0'))).toEqual([]);
+    expect(idsOf(applyAllVrrpRules(named('API')))).toContain('no-check');
+    expect(applyAllVrrpRules(named('k0s-vip-0'))).toEqual([]);
   });
 
   test('reports nothing for instances without mistakes', () => {
-    expect(lintInstances(GOOD_INSTANCES)).toEqual([]);
+    expect(applyAllVrrpRules(GOOD_INSTANCES)).toEqual([]);
   });
 
   test.each<[string, readonly VrrpInstance[], string]>([
@@ -119,13 +123,13 @@ describe('lintInstances', () => {
       'router-id-twice',
     ],
   ])('reports %s', (_, instances, id) => {
-    expect(idsOf(lintInstances(instances))).toContain(id);
-    expect(idsOf(lintInstances(GOOD_INSTANCES))).not.toContain(id);
+    expect(idsOf(applyAllVrrpRules(instances))).toContain(id);
+    expect(idsOf(applyAllVrrpRules(GOOD_INSTANCES))).not.toContain(id);
   });
 
   test('accepts a weight that puts the failed master below the next priority', () => {
-    expect(idsOf(lintInstances(withCheck({ weight: -11 })))).toEqual([]);
-    expect(idsOf(lintInstances(withCheck({ weight: -6 })))).toEqual([]);
+    expect(idsOf(applyAllVrrpRules(withCheck({ weight: -11 })))).toEqual([]);
+    expect(idsOf(applyAllVrrpRules(withCheck({ weight: -6 })))).toEqual([]);
   });
 });
 
@@ -154,7 +158,7 @@ vrrp_instance VI_1 {
   const file = (text: string, host: string) => ({ text, host, address: '0.0.0.0', file: `${host}.conf` });
 
   test('reports mistakes with file and line', () => {
-    const findings = bySeverity(lintConfFiles([file(conf, 'm1')]));
+    const findings = mergeAndSortFindings(lintConfFiles([file(conf, 'm1')]));
     expect(findings.map(({ id, where }) => [id, where])).toEqual([
       ['check-ignores-errors', 'm1.conf:1'],
       ['check-insecure-port', 'm1.conf:1'],
@@ -165,7 +169,7 @@ vrrp_instance VI_1 {
   });
 
   test('reports a mistake in several files once, and conflicts between hosts', () => {
-    const findings = bySeverity(lintConfFiles([file(conf, 'm1'), file(conf, 'm2')]));
+    const findings = mergeAndSortFindings(lintConfFiles([file(conf, 'm1'), file(conf, 'm2')]));
     expect(findings.find(({ id }) => id === 'check-ignores-errors')?.where).toBe('m1.conf:1, m2.conf:1');
     expect(idsOf(findings)).toContain('equal-priorities');
     expect(idsOf(findings)).toContain('several-masters');
@@ -177,7 +181,10 @@ vrrp_instance VI_1 {
 });
 
 test('bySeverity lists the most severe findings first', () => {
-  const found = bySeverity([...lintTopology(TOPOLOGY), ...lintInstances(withCheck({ weight: -4 }))]);
+  const found = mergeAndSortFindings([
+    ...lintTopology(TOPOLOGY),
+    ...applyAllVrrpRules(withCheck({ weight: -4 })),
+  ]);
   expect(found.map(({ severity }) => severity)).toEqual(['mistake', 'weakness', 'weakness', 'weakness']);
 });
 
@@ -199,7 +206,7 @@ function withEtcd(members: number): HostPlan[] {
   return [...others, ...own];
 }
 
-function goodTopology(): Plan {
+function goodTopology(): DescribedTopology {
   return { ...TOPOLOGY, hosts: withEtcd(3), vip: { ...TOPOLOGY.vip, prefixLength: 32 } };
 }
 

@@ -1,31 +1,31 @@
 // Finds weaknesses of a design from its topology alone.
-import { toleratedFailures, weaknessOfSize } from '../../domain/quorum.ts';
+import { toleratedFailures, describeEtcdSizeWeakness } from '../../domain/quorum.ts';
 import { isUnread } from '../../domain/snapshot.ts';
 import { type Description, type HostRole, hostsWithRole } from '../../domain/description.ts';
 import type { LintFinding } from '../../domain/finding.ts';
-import { note, ruleSet, weakness } from '../rule.ts';
+import { noteRule, defineRuleSet, weaknessRule } from '../rule.ts';
 
-export const TOPOLOGY_RULES = ruleSet({
+export const TOPOLOGY_RULES = defineRuleSet({
   subject: 'Hosts and their roles',
   needs: ['design'],
   rules: {
-    'etcd-tolerates-nothing': weakness(
+    'etcd-tolerates-nothing': weaknessRule(
       'etcd has one or two members.',
       'Run three members, on hosts that fail independently.',
     ),
-    'etcd-even': note('etcd has an even number of members.', 'Add a member.'),
-    'etcd-on-nodes': weakness(
+    'etcd-even': noteRule('etcd has an even number of members.', 'Add a member.'),
+    'etcd-on-nodes': weaknessRule(
       'etcd shares hosts with the workload.',
       'Move it to hosts of its own, or to the control-plane nodes.',
     ),
-    'etcd-on-masters': note(
+    'etcd-on-masters': noteRule(
       'etcd shares hosts with the control plane.',
       'Plan for the loss of a member with each control-plane node.',
     ),
-    'one-master': weakness('There is one control-plane node.', 'Add two control-plane nodes.'),
-    'two-masters': note('There are two control-plane nodes.', 'Add a third control-plane node.'),
-    'one-node': weakness('There is one worker.', 'Add a second worker.'),
-    'vip-mask': weakness(
+    'one-master': weaknessRule('There is one control-plane node.', 'Add two control-plane nodes.'),
+    'two-masters': noteRule('There are two control-plane nodes.', 'Add a third control-plane node.'),
+    'one-node': weaknessRule('There is one worker.', 'Add a second worker.'),
+    'vip-mask': weaknessRule(
       'The VIP has a longer prefix than its network, but not /32.',
       'Configure it as /32.',
     ),
@@ -34,15 +34,15 @@ export const TOPOLOGY_RULES = ruleSet({
     if (access !== 'kubeconfig') return lintTopology(design);
     // The API shows neither which nodes may run applications nor the hosts of an external etcd, so only the rules that count apiservers and
     // etcd members apply.
-    const counted = apiservers && !isUnread(apiservers) ? ['one-master', 'two-masters'] : [];
-    const ofEtcd = etcd && !isUnread(etcd) ? ['etcd-tolerates-nothing', 'etcd-even'] : [];
-    return lintTopology(design).filter(({ id }) => [...counted, ...ofEtcd].includes(id));
+    const apiserverRuleIds = apiservers && !isUnread(apiservers) ? ['one-master', 'two-masters'] : [];
+    const etcdRuleIds = etcd && !isUnread(etcd) ? ['etcd-tolerates-nothing', 'etcd-even'] : [];
+    return lintTopology(design).filter(({ id }) => [...apiserverRuleIds, ...etcdRuleIds].includes(id));
   },
 });
 
 export function lintTopology(topology: Description): LintFinding[] {
   const { hosts } = topology;
-  const findings = lintMemberCount(hostsWithRole(topology, 'etcd').length);
+  const findings = lintEtcdMemberCount(hostsWithRole(topology, 'etcd').length);
   const withRoles = (...roles: readonly HostRole[]): string[] =>
     hosts.filter((host) => roles.every((role) => host.roles.includes(role))).map(({ name }) => name);
   const [masters, nodes] = [withRoles('master'), withRoles('node')];
@@ -102,8 +102,8 @@ export function lintTopology(topology: Description): LintFinding[] {
 }
 
 /** A count of 0 gives no finding: it means that etcd runs elsewhere, or that the cluster uses another datastore. */
-export function lintMemberCount(members: number): LintFinding[] {
-  const what = weaknessOfSize(members);
+export function lintEtcdMemberCount(members: number): LintFinding[] {
+  const what = describeEtcdSizeWeakness(members);
   if (what === undefined) return [];
   const isFragile = toleratedFailures(members) === 0;
   return [

@@ -1,35 +1,35 @@
 // Finds admission webhooks that can keep a cluster from recovering.
 import type { LintFinding } from '../../domain/finding.ts';
 import type { RequiredWebhook } from '../../domain/inspection.ts';
-import { ifRead } from '../../domain/snapshot.ts';
-import { count } from '../../util/text.ts';
-import { mistake, ruleSet, weakness } from '../rule.ts';
+import { valueIfRead } from '../../domain/snapshot.ts';
+import { pluralize } from '../../util/text.ts';
+import { mistakeRule, defineRuleSet, weaknessRule } from '../rule.ts';
 
-export const WEBHOOK_RULES = ruleSet({
+export const WEBHOOK_RULES = defineRuleSet({
   subject: 'Admission webhooks',
   needs: ['webhooks'],
   rules: {
-    'webhook-without-backend': mistake(
+    'webhook-without-backend': mistakeRule(
       'A webhook with failurePolicy: Fail has no ready pod.',
       'Start its pods, or remove the webhook until they run.',
       { isBrokenNow: true },
     ),
-    'webhook-on-one-node': weakness(
+    'webhook-on-one-node': weaknessRule(
       'All ready pods of a webhook with failurePolicy: Fail run on one node.',
       'Run two replicas or more, with an anti-affinity.',
     ),
-    'webhook-blocks-recovery': weakness(
+    'webhook-blocks-recovery': weaknessRule(
       'A webhook with failurePolicy: Fail can block writes to nodes, leases, its own pods or pods in kube-system.',
       'Exclude these objects, or set failurePolicy: Ignore.',
     ),
   },
   check: ({ webhooks: { total, required }, nodes }) => ({
-    findings: lintWebhooks(required, ifRead(nodes)?.length),
-    checked: [count(total, 'admission webhook')],
+    findings: lintWebhooks(required, valueIfRead(nodes)?.length),
+    checked: [pluralize(total, 'admission webhook')],
   }),
 });
 
-const SEEN_IN = [
+const WEBHOOK_INCIDENT_URLS = [
   'https://github.com/cozystack/cozystack/issues/3125',
   'https://github.com/open-policy-agent/gatekeeper/issues/3183',
   'https://blog.jetstack.io/blog/gke-webhook-outage/',
@@ -40,7 +40,11 @@ export function lintWebhooks(webhooks: readonly RequiredWebhook[], nodes?: numbe
   return webhooks.flatMap(({ where, blocks, service, readyOn, isConditional }) => {
     const backend = service === undefined ? 'a server outside of the cluster' : `the service ${service}`;
     const writes = `${blocks.length > 0 ? `writes of ${blocks.join('; ')}` : 'new pods of applications'}${isConditional ? ', unless its matchConditions exclude them' : ''}`;
-    const common = { where, severity: isConditional ? 'note' : 'weakness', seenIn: SEEN_IN } as const;
+    const common = {
+      where,
+      severity: isConditional ? 'note' : 'weakness',
+      seenIn: WEBHOOK_INCIDENT_URLS,
+    } as const;
     if (readyOn?.length === 0) {
       return {
         ...common,

@@ -1,20 +1,20 @@
 // Finds workloads that a failover would restart, and disruption budgets that would block a drain.
 import type { LintFinding } from '../../domain/finding.ts';
 import type { DisruptionBudget, HeldLease } from '../../domain/inspection.ts';
-import { ifRead, type Snapshot } from '../../domain/snapshot.ts';
-import { count, readableTime } from '../../util/text.ts';
-import { designResult } from '../../model/single-losses.ts';
-import { ruleSet, weakness } from '../rule.ts';
+import { valueIfRead, type Snapshot } from '../../domain/snapshot.ts';
+import { pluralize, formatRoundedTime } from '../../util/text.ts';
+import { predictSingleLosses } from '../../model/single-losses.ts';
+import { defineRuleSet, weaknessRule } from '../rule.ts';
 
-export const WORKLOAD_RULES = ruleSet({
+export const WORKLOAD_RULES = defineRuleSet({
   subject: 'Workloads',
   needs: ['workloads'],
   rules: {
-    'lease-shorter-than-failover': weakness(
+    'lease-shorter-than-failover': weaknessRule(
       'A workload gives up its lease before a failover of the API has ended.',
       'Raise its renew deadline and its lease.',
     ),
-    'budget-blocks-drain': weakness(
+    'budget-blocks-drain': weaknessRule(
       'A disruption budget allows no eviction.',
       'Allow one unavailable pod, and run two replicas or more.',
     ),
@@ -22,16 +22,16 @@ export const WORKLOAD_RULES = ruleSet({
   check: (snapshot) => {
     const { leases, budgets } = snapshot.workloads;
     return {
-      findings: [...lintHeldLeases(leases, failoverMsOf(snapshot)), ...lintDisruptionBudgets(budgets)],
+      findings: [...lintHeldLeases(leases, longestFailoverMs(snapshot)), ...lintDisruptionBudgets(budgets)],
       checked: [
-        `${count(leases.length, 'lease')} and ${count(budgets.length, 'disruption budget')} of workloads`,
+        `${pluralize(leases.length, 'lease')} and ${pluralize(budgets.length, 'disruption budget')} of workloads`,
       ],
     };
   },
 });
 
 /** The API does not show a lease's renew deadline, so lint assumes client-go's default ratio: 10 s of a 15 s lease. */
-const RENEWAL_SHARE = 2 / 3;
+const RENEW_DEADLINE_SHARE = 2 / 3;
 /** The failover time that lint assumes if it cannot read the hosts. keepalived takes about this long, and kube-vip takes longer. */
 const USUAL_FAILOVER_MS = 5_000;
 
@@ -39,17 +39,17 @@ export function lintHeldLeases(
   leases: readonly HeldLease[],
   failoverMs: number | undefined,
 ): readonly LintFinding[] {
-  const awayMs = failoverMs ?? USUAL_FAILOVER_MS;
-  const failover = `${failoverMs === undefined ? 'a usual failover takes' : 'a failover may take'} ${readableTime(awayMs)}`;
+  const outageMs = failoverMs ?? USUAL_FAILOVER_MS;
+  const failover = `${failoverMs === undefined ? 'a usual failover takes' : 'a failover may take'} ${formatRoundedTime(outageMs)}`;
   return leases
-    .filter(({ durationS }) => RENEWAL_SHARE * durationS * 1000 < awayMs)
+    .filter(({ durationS }) => RENEW_DEADLINE_SHARE * durationS * 1000 < outageMs)
     .map(({ name, durationS }) => ({
       id: 'lease-shorter-than-failover',
-      severity: durationS * 1000 < awayMs ? 'weakness' : 'note',
+      severity: durationS * 1000 < outageMs ? 'weakness' : 'note',
       where: `Lease ${name}`,
       what: `a lease lasts ${durationS} s, and ${failover}`,
-      consequence: `its holder gives up after about ${Math.round(RENEWAL_SHARE * durationS)} s without the API, and most holders then exit`,
-      remedy: `raise the holder's renew deadline to ${Math.ceil(awayMs / 500)} s and its lease to ${Math.ceil((3 * awayMs) / 1000)} s, if its standby may wait that long`,
+      consequence: `its holder gives up after about ${Math.round(RENEW_DEADLINE_SHARE * durationS)} s without the API, and most holders then exit`,
+      remedy: `raise the holder's renew deadline to ${Math.ceil(outageMs / 500)} s and its lease to ${Math.ceil((3 * outageMs) / 1000)} s, if its standby may wait that long`,
       seenIn: ['https://github.com/kubernetes-sigs/cluster-api/issues/2653'],
     }));
 }
@@ -63,7 +63,7 @@ export function lintDisruptionBudgets(budgets: readonly DisruptionBudget[]): rea
         id: 'budget-blocks-drain',
         severity: isAlways && operator === undefined ? 'weakness' : 'note',
         where: `PodDisruptionBudget ${name}`,
-        what: `a disruption budget needs ${desiredHealthy} of ${count(expectedPods, 'pod')}${isAlways ? '' : `, and has only ${currentHealthy} Ready`}`,
+        what: `a disruption budget needs ${desiredHealthy} of ${pluralize(expectedPods, 'pod')}${isAlways ? '' : `, and has only ${currentHealthy} Ready`}`,
         consequence: operator
           ? `a drain of their nodes waits until ${operator} has moved them`
           : 'a drain of their nodes does not end, so an upgrade stops there',
@@ -78,7 +78,8 @@ export function lintDisruptionBudgets(budgets: readonly DisruptionBudget[]): rea
  * Returns the longest failover after any single failure that the cluster survives. Returns undefined without access to the hosts, because
  * the API does not show the cluster's timers.
  */
-function failoverMsOf({ access, design, vrrp }: Snapshot): number | undefined {
-  const losses = (access === 'hosts' && design && designResult({ design }, ifRead(vrrp) ?? [])) || [];
+function longestFailoverMs({ access, design, vrrp }: Snapshot): number | undefined {
+  const losses =
+    (access === 'hosts' && design && predictSingleLosses({ design }, valueIfRead(vrrp) ?? [])) || [];
   return Math.max(0, ...losses.map(({ withinMs = 0 }) => withinMs)) || undefined;
 }

@@ -1,7 +1,7 @@
 // Translates the facts that inspection/host.sh and boot.sh print into defects that the next boot would expose.
 import type { Defect } from '../../domain/finding.ts';
 
-interface Meaning extends Pick<Defect, 'id' | 'what' | 'consequence' | 'proof' | 'remedy'> {
+interface BootDefectText extends Pick<Defect, 'id' | 'what' | 'consequence' | 'proof' | 'remedy'> {
   /** If the severity is absent, the defect is a weakness that keeps the host from coming back after a reboot. */
   readonly severity?: 'weakness' | 'note' | undefined;
   /** Set if a restart of this program is enough to expose the defect. */
@@ -9,8 +9,8 @@ interface Meaning extends Pick<Defect, 'id' | 'what' | 'consequence' | 'proof' |
 }
 
 /** Maps each kind of host fact to a function that describes the defect, given the host and the fact's fields. */
-export const MEANINGS: Readonly<
-  Record<string, (host: string, first: string, second: string, third: string) => Meaning>
+export const BOOT_DEFECT_BY_FACT_KIND: Readonly<
+  Record<string, (host: string, first: string, second: string, third: string) => BootDefectText>
 > = {
   unit: (host, unit, state) => ({
     id: 'unit-not-enabled',

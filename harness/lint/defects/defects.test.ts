@@ -2,9 +2,14 @@
 import { describe, expect, test } from 'vitest';
 import { foundWithRoles } from '../../../test/fixtures/runs/found-topology.ts';
 import { lintSnapshot } from '../../advise/lint-report.ts';
-import { flagsOf } from '../../cluster/survey/manifests.ts';
-import type { Answer, ApiUser, AskedApiserver, ProgramFacts } from '../../domain/inspection.ts';
-import type { DescribedSnapshot } from '../../domain/snapshot.ts';
+import { parseCommandLineFlags } from '../../cluster/survey/manifests.ts';
+import type {
+  ApiserverTestResult,
+  ApiClientConfig,
+  TestedApiserver,
+  ProgramFacts,
+} from '../../domain/inspection.ts';
+import type { SnapshotWithDesign } from '../../domain/snapshot.ts';
 import { applyRules } from '../index.ts';
 
 const HOSTS = ['a', 'b', 'c'];
@@ -14,11 +19,12 @@ const QUESTIONS = [
   ...HOSTS.map((host) => ['token', host]),
   ['secret', ''],
   ['kubelet', 'w'],
-] as [Answer['kind'], string][];
+] as [ApiserverTestResult['kind'], string][];
 
 function apiservers(
-  outcomeOf: (host: string, kind: string, about: string) => Answer['outcome'] | false = () => false,
-): AskedApiserver[] {
+  outcomeOf: (host: string, kind: string, about: string) => ApiserverTestResult['outcome'] | false = () =>
+    false,
+): TestedApiserver[] {
   return HOSTS.map((host) => ({
     ...{ host, address: addressOf(host), port: 6443, version: 'v1.34.3' },
     answers: QUESTIONS.map(([kind, about]) => ({
@@ -30,7 +36,7 @@ function apiservers(
 }
 
 const FOUND = foundWithRoles('master+etcd master+etcd master+etcd');
-const HEALTHY: DescribedSnapshot = {
+const HEALTHY: SnapshotWithDesign = {
   access: 'kubeconfig',
   endpoint: 'https://10.0.0.100:6443',
   design: {
@@ -43,11 +49,11 @@ const HEALTHY: DescribedSnapshot = {
   programs: [],
 };
 
-const found = (change: Partial<DescribedSnapshot>): string[] =>
+const found = (change: Partial<SnapshotWithDesign>): string[] =>
   applyRules({ ...HEALTHY, ...change }).findings.map(
     ({ severity, id, where }) => `${severity} ${id} ${where}`,
   );
-const using = (...users: readonly ApiUser[]): Partial<DescribedSnapshot> => ({
+const using = (...users: readonly ApiClientConfig[]): Partial<SnapshotWithDesign> => ({
   clients: { users, tied: [] },
 });
 const programs = (...lines: readonly string[]): ProgramFacts[] =>
@@ -55,7 +61,7 @@ const programs = (...lines: readonly string[]): ProgramFacts[] =>
     host,
     name: 'kube-apiserver',
     isRunning: true,
-    flags: flagsOf((lines[index] ?? lines[0] ?? '').split(' ')),
+    flags: parseCommandLineFlags((lines[index] ?? lines[0] ?? '').split(' ')),
   }));
 
 describe('answers', () => {
@@ -121,7 +127,9 @@ describe('flags', () => {
 
   test('passwords are not kept', () => {
     expect(
-      JSON.stringify(flagsOf(['--peerPass', 'sesame', '--etcd-servers=https://me:sesame@db:2379'])),
+      JSON.stringify(
+        parseCommandLineFlags(['--peerPass', 'sesame', '--etcd-servers=https://me:sesame@db:2379']),
+      ),
     ).not.toContain('sesame');
   });
 });

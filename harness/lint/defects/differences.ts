@@ -1,23 +1,23 @@
 // Compares the programs on the control-plane nodes: their flags, the files that the flags refer to, and their versions.
-import { CONTROL_PLANE } from '../../domain/control-plane-pods.ts';
+import { CONTROL_PLANE_PROGRAMS } from '../../domain/control-plane-pods.ts';
 import type { Defect } from '../../domain/finding.ts';
 import type { ProgramFacts } from '../../domain/inspection.ts';
-import { minorOf } from '../../domain/versions.ts';
-import { groupedBy } from '../../util/grouped.ts';
-import { named } from '../../util/text.ts';
-import type { Inspected } from './inspected.ts';
+import { minorVersionOf } from '../../domain/versions.ts';
+import { groupBy } from '../../util/grouped.ts';
+import { formatNameList } from '../../util/text.ts';
+import type { InspectedCluster } from './inspected.ts';
 
 /**
  * Flags that may differ between hosts: addresses, names, logging, and server URLs, which other rules check. The front proxy's CA may differ
  * too, because apiservers publish all such CAs, and k0s has a separate one on each controller.
  */
-const OWN =
+const HOST_SPECIFIC_FLAGS =
   /^(v|vmodule|requestheader-client-ca-file|profiling|name|master|etcd-servers|config-file|openshift-config|k8s_config_file|tls-sni-cert-key|KUBERNETES_.*|vip_(interface|nodename|loglevel))$|-address$|-urls$|hostname|^initial-|^log|^audit-log-(max|compress)|-dir$|kubeconfig$|force-new-cluster/;
 /** Flags for keys and certificates, which differ on each host. Certificates are therefore compared by the CA that signed them. */
-const OWN_FILE =
+const HOST_SPECIFIC_FILE_FLAGS =
   /^(tls-|peer-|etcd-|kubelet-client-|proxy-client-)?(cert|certificate|key|private-key)(-?file)?$/;
 /** A flag that is set to its default value counts as the same as a missing flag. */
-const DEFAULTS: Readonly<Record<string, string>> = {
+const FLAG_DEFAULTS: Readonly<Record<string, string>> = {
   'anonymous-auth': 'true',
   'etcd-prefix': '/registry',
   'leader-elect': 'true',
@@ -28,7 +28,7 @@ const DEFAULTS: Readonly<Record<string, string>> = {
 };
 
 /** What clients notice if a host with a different value for the flag takes over. Other flags have no certain effect on clients. */
-const EFFECTS: readonly (readonly [flag: RegExp, consequence: string])[] = [
+const FLAG_MISMATCH_EFFECTS: readonly (readonly [flag: RegExp, consequence: string])[] = [
   [/^service-account-(issuer|.*key-file)|^api-audiences/, 'tokens of pods are rejected'],
   [/^encryption-provider-config$/, 'Secrets that one apiserver writes are unreadable for another'],
   [
@@ -47,11 +47,11 @@ const EFFECTS: readonly (readonly [flag: RegExp, consequence: string])[] = [
   [/^(vip_)?address$/, 'the address of the API is lost'],
 ];
 
-export function effectOf(flag: string): string | undefined {
-  return EFFECTS.find(([pattern]) => pattern.test(flag))?.[1];
+export function flagMismatchEffect(flag: string): string | undefined {
+  return FLAG_MISMATCH_EFFECTS.find(([pattern]) => pattern.test(flag))?.[1];
 }
 
-export interface Difference {
+export interface FlagDifference {
   readonly program: string;
   readonly flag: string;
   /** Maps each host to a description of the flag's value there. */
@@ -60,18 +60,21 @@ export interface Difference {
   readonly files: ReadonlyMap<string, string>;
 }
 
-const NOT_SET = 'not set';
+const FLAG_NOT_SET_TEXT = 'not set';
 
-export function differencesIn(inspected: Inspected): readonly Difference[] {
+export function findFlagDifferences(inspected: InspectedCluster): readonly FlagDifference[] {
   const compared = inspected.programs.filter(({ name }) => name !== 'kubelet');
-  return [...groupedBy(compared, ({ name }) => name)].flatMap(([program, same]) => {
+  return [...groupBy(compared, ({ name }) => name)].flatMap(([program, same]) => {
     const flags = [...new Set(same.flatMap((one) => Object.keys(one.flags)))].filter(
-      (flag) => !OWN.test(flag),
+      (flag) => !HOST_SPECIFIC_FLAGS.test(flag),
     );
     const hasFiles = same.every(({ files }) => files);
     return flags.flatMap((flag) => {
-      const read = same.map((one) => readings(inspected, hasFiles ? one : { ...one, files: [] }, flag));
-      if ([0, 1].some((way) => new Set(read.map((values) => values.at(-way))).size === 1)) return [];
+      const read = same.map((one) =>
+        comparableFlagValues(inspected, hasFiles ? one : { ...one, files: [] }, flag),
+      );
+      if ([0, 1].some((formIndex) => new Set(read.map((values) => values.at(-formIndex))).size === 1))
+        return [];
       const files = same.flatMap(({ host, files: own = [] }) =>
         own.filter((file) => file.flag === flag).map(({ path }) => [host, path] as const),
       );
@@ -88,17 +91,21 @@ export function differencesIn(inspected: Inspected): readonly Difference[] {
 /**
  * Returns the forms in which a flag's value is compared between hosts: first unchanged, and last without the host's own name and address.
  */
-function readings({ apiservers }: Inspected, program: ProgramFacts, flag: string): readonly string[] {
-  const value = program.flags[flag] ?? DEFAULTS[flag];
-  if (value === undefined) return [NOT_SET];
+function comparableFlagValues(
+  { apiservers }: InspectedCluster,
+  program: ProgramFacts,
+  flag: string,
+): readonly string[] {
+  const value = program.flags[flag] ?? FLAG_DEFAULTS[flag];
+  if (value === undefined) return [FLAG_NOT_SET_TEXT];
   const files = program.files?.filter((file) => file.flag === flag) ?? [];
   if (files.some(({ state }) => state === 'missing')) return ['a missing file'];
-  if (OWN_FILE.test(flag)) return [authorityOf(files[0]?.signedBy)];
+  if (HOST_SPECIFIC_FILE_FLAGS.test(flag)) return [describeSigningCa(files[0]?.signedBy)];
   if (files.length > 0)
     return [0, 1].map(
-      (way) =>
+      (formIndex) =>
         `fingerprint ${files
-          .map(({ fingerprints }) => fingerprints[way])
+          .map(({ fingerprints }) => fingerprints[formIndex])
           .sort()
           .join(', ')}`,
     );
@@ -108,62 +115,62 @@ function readings({ apiservers }: Inspected, program: ProgramFacts, flag: string
   return [sorted(value), sorted(value.replaceAll(address, '').replaceAll(program.host, ''))];
 }
 
-function authorityOf(signedBy: readonly string[] | undefined): string {
+function describeSigningCa(signedBy: readonly string[] | undefined): string {
   if (!signedBy) return 'set';
-  const [signer] = signedBy.filter((flag) => !OWN_FILE.test(flag)).sort();
+  const [signer] = signedBy.filter((flag) => !HOST_SPECIFIC_FILE_FLAGS.test(flag)).sort();
   return signer === undefined ? 'signed by another authority' : `signed by the authority in --${signer}`;
 }
 
 /** Returns a text such as "--service-account-key-file: fingerprint 0a1b… on cp-a and cp-c; not set on cp-b". */
-export function valuesInWords({ flag, values }: Difference): string {
-  const groups = [...groupedBy([...values], ([, value]) => value)];
-  return `${flagName(flag)}: ${groups.map(([value, hosts]) => `${value} on ${named(hosts.map(([host]) => host))}`).join('; ')}`;
+export function describeValuesByHost({ flag, values }: FlagDifference): string {
+  const groups = [...groupBy([...values], ([, value]) => value)];
+  return `${formatFlagName(flag)}: ${groups.map(([value, hosts]) => `${value} on ${formatNameList(hosts.map(([host]) => host))}`).join('; ')}`;
 }
 
 /** Returns a text such as "its sa.pub differs", "it lacks --token-auth-file" or "it has ca.crt as --kubelet-certificate-authority". */
-export function differenceOn({ flag, values, files }: Difference, host: string): string {
-  if (values.get(host) === NOT_SET) return `it lacks ${flagName(flag)}`;
+export function describeDifferenceOnHost({ flag, values, files }: FlagDifference, host: string): string {
+  if (values.get(host) === FLAG_NOT_SET_TEXT) return `it lacks ${formatFlagName(flag)}`;
   const path = files.get(host);
   const name = path?.split('/').at(-1);
   const isSharedPath = [...files].some(
     ([other, same]) => values.get(other) !== values.get(host) && same === path,
   );
-  if (name === undefined || isSharedPath) return `its ${name ?? flagName(flag)} differs`;
-  return `it has ${name} as ${flagName(flag)}`;
+  if (name === undefined || isSharedPath) return `its ${name ?? formatFlagName(flag)} differs`;
+  return `it has ${name} as ${formatFlagName(flag)}`;
 }
 
 /** Names with an underscore are kube-vip's environment variables, which are written without dashes. */
-function flagName(flag: string): string {
+function formatFlagName(flag: string): string {
   return flag.includes('_') ? flag : `--${flag}`;
 }
 
 export function differenceDefects(
-  inspected: Inspected,
-  differences: readonly Difference[],
+  inspected: InspectedCluster,
+  differences: readonly FlagDifference[],
 ): readonly Defect[] {
   // Several flags may refer to the same file, which should be reported only once.
-  const alike = groupedBy(
-    differences.map((one) => defectOf(inspected, one)),
+  const alike = groupBy(
+    differences.map((one) => flagDifferenceDefect(inspected, one)),
     ({ what }) => what,
   );
   return [
-    ...versionDefects(inspected),
+    ...versionSkewDefects(inspected),
     ...[...alike.values()].flatMap((same) => same.find(({ shows }) => shows) ?? same.slice(0, 1)),
   ];
 }
 
-function defectOf(inspected: Inspected, difference: Difference): Defect {
+function flagDifferenceDefect(inspected: InspectedCluster, difference: FlagDifference): Defect {
   const { program, flag, values } = difference;
   const { holder = '' } = inspected;
-  const groups = [...groupedBy([...values.keys()], (host) => values.get(host)).values()];
+  const groups = [...groupBy([...values.keys()], (host) => values.get(host)).values()];
   const [usual = [], ...rest] = groups.toSorted(
     (one, other) =>
       other.length - one.length || Number(other.includes(holder)) - Number(one.includes(holder)),
   );
   const odd = rest.flat();
-  const versions = versionsOf(inspected, program);
+  const versions = programVersionsByHost(inspected, program);
   const isUpgrade = odd.every((host) => usual.every((other) => versions.get(host) !== versions.get(other)));
-  const effect = effectOf(flag);
+  const effect = flagMismatchEffect(flag);
   // Clients rely on the VIP holder's settings. If the holder is the odd one out, they notice when any other host takes over.
   const hosts =
     program === 'kube-apiserver' && odd.includes(holder)
@@ -173,10 +180,10 @@ function defectOf(inspected: Inspected, difference: Difference): Defect {
     id: 'settings-differ',
     severity: isUpgrade ? 'note' : 'weakness',
     where: odd.join(', '),
-    what: `${program} on ${named(odd)} is not configured like the others: ${differenceOn(difference, odd[0] ?? '')}`,
+    what: `${program} on ${formatNameList(odd)} is not configured like the others: ${describeDifferenceOnHost(difference, odd[0] ?? '')}`,
     consequence: effect ?? 'the cluster behaves differently after a failover',
-    proof: valuesInWords(difference),
-    remedy: isUpgrade ? 'finish the upgrade, and check again' : remedyFor(difference),
+    proof: describeValuesByHost(difference),
+    remedy: isUpgrade ? 'finish the upgrade, and check again' : flagDifferenceRemedy(difference),
     shows:
       effect === undefined || isUpgrade || program === 'etcd'
         ? undefined
@@ -184,17 +191,20 @@ function defectOf(inspected: Inspected, difference: Difference): Defect {
   };
 }
 
-export const SHARE_ENCRYPTION_KEYS =
+export const SHARE_ENCRYPTION_KEYS_REMEDY =
   'give every apiserver an --encryption-provider-config with all keys that any of them has, and the provider identity last; restart one after another; remove no key before all Secrets are rewritten';
 
-function remedyFor({ program, flag }: Difference): string {
-  if (flag === 'encryption-provider-config') return SHARE_ENCRYPTION_KEYS;
-  if (OWN_FILE.test(flag))
+function flagDifferenceRemedy({ program, flag }: FlagDifference): string {
+  if (flag === 'encryption-provider-config') return SHARE_ENCRYPTION_KEYS_REMEDY;
+  if (HOST_SPECIFIC_FILE_FLAGS.test(flag))
     return `give it a certificate and key of its own, from the same authority as the others, and restart ${program}`;
-  return `decide which ${flagName(flag)} is intended, set it on all these hosts, and restart ${program} on one after another`;
+  return `decide which ${formatFlagName(flag)} is intended, set it on all these hosts, and restart ${program} on one after another`;
 }
 
-function versionsOf({ programs, apiservers }: Inspected, program: string): ReadonlyMap<string, string> {
+function programVersionsByHost(
+  { programs, apiservers }: InspectedCluster,
+  program: string,
+): ReadonlyMap<string, string> {
   const own = programs.filter(({ name, version }) => name === program && version);
   const source =
     own.length === 0 || (program === 'kube-apiserver' && apiservers.every(({ version }) => version))
@@ -206,14 +216,14 @@ function versionsOf({ programs, apiservers }: Inspected, program: string): Reado
 }
 
 /** Kubernetes' version skew policy allows apiservers to be at most one minor version apart. */
-function versionDefects(inspected: Inspected): Defect[] {
-  const [mixed] = CONTROL_PLANE.map((program) => ({
+function versionSkewDefects(inspected: InspectedCluster): Defect[] {
+  const [mixed] = CONTROL_PLANE_PROGRAMS.map((program) => ({
     program,
-    versions: versionsOf(inspected, program),
+    versions: programVersionsByHost(inspected, program),
   })).filter(({ versions }) => new Set(versions.values()).size > 1);
   if (!mixed) return [];
   const { program, versions } = mixed;
-  const minors = [...versions.values()].map(minorOf);
+  const minors = [...versions.values()].map(minorVersionOf);
   const isSupported = Math.max(...minors) - Math.min(...minors) <= 1;
   return [
     {

@@ -1,32 +1,33 @@
 // Finds flags that were added to static pod manifests by hand, and that kubeadm would drop when it rewrites the manifests.
 import type { Defect } from '../../domain/finding.ts';
-import { type LostFlag, lostFlagInWords } from '../../domain/kubeadm-flags.ts';
-import { groupedBy } from '../../util/grouped.ts';
-import { named } from '../../util/text.ts';
-import { ruleSet, weakness } from '../rule.ts';
-import { effectOf } from './differences.ts';
+import { type LostFlag, describeLostFlag } from '../../domain/kubeadm-flags.ts';
+import { groupBy } from '../../util/grouped.ts';
+import { formatNameList } from '../../util/text.ts';
+import { defineRuleSet, weaknessRule } from '../rule.ts';
+import { flagMismatchEffect } from './differences.ts';
 
-export const KUBEADM_RULES = ruleSet({
+export const KUBEADM_RULES = defineRuleSet({
   subject: 'Installers',
   needs: ['lostFlags'],
   rules: {
-    'flags-not-in-kubeadm-config': weakness(
+    'flags-not-in-kubeadm-config': weaknessRule(
       'A static pod has a flag that kubeadm would drop in an upgrade.',
       'Add the flag to extraArgs in the ConfigMap kubeadm-config.',
     ),
   },
-  check: ({ lostFlags }) => kubeadmDefects(lostFlags),
+  check: ({ lostFlags }) => lostFlagDefects(lostFlags),
 });
 
 /** What happens if a node loses one of these flags. For other flags, the effect is the same as that of a difference between nodes. */
-const LOSSES: Readonly<Record<string, string>> = {
+const LOST_FLAG_EFFECTS: Readonly<Record<string, string>> = {
   'encryption-provider-config': 'that node cannot read Secrets',
   'quota-backend-bytes': 'etcd refuses writes if its database is larger than the default quota',
 };
 
-function kubeadmDefects(lostFlags: readonly LostFlag[]): readonly Defect[] {
-  return [...groupedBy(lostFlags, ({ program }) => program)].map(([program, lost]) => {
-    const harmOf = ({ flag }: LostFlag): string | undefined => LOSSES[flag] ?? effectOf(flag);
+function lostFlagDefects(lostFlags: readonly LostFlag[]): readonly Defect[] {
+  return [...groupBy(lostFlags, ({ program }) => program)].map(([program, lost]) => {
+    const harmOf = ({ flag }: LostFlag): string | undefined =>
+      LOST_FLAG_EFFECTS[flag] ?? flagMismatchEffect(flag);
     const harmful = lost.filter(harmOf);
     const harms = [...new Set(harmful.flatMap((one) => harmOf(one) ?? []))];
     const hosts = [...new Set(lost.map(({ host }) => host))];
@@ -35,9 +36,9 @@ function kubeadmDefects(lostFlags: readonly LostFlag[]): readonly Defect[] {
       id: 'flags-not-in-kubeadm-config',
       severity: harms.length > 0 ? 'weakness' : 'note',
       where: hosts.join(', '),
-      what: `${program} on ${named(hosts)} would lose ${named([...harmful, ...lost].map(lostFlagInWords))} in an upgrade`,
+      what: `${program} on ${formatNameList(hosts)} would lose ${formatNameList([...harmful, ...lost].map(describeLostFlag))} in an upgrade`,
       consequence: harms.length > 0 ? `${when}; then ${harms.join('; ')}` : when,
-      proof: `kubeadm-config lacks ${[...new Set(lost.map(lostFlagInWords))].join(', ')}`,
+      proof: `kubeadm-config lacks ${[...new Set(lost.map(describeLostFlag))].join(', ')}`,
       remedy:
         'add each flag to extraArgs, and the folders of its files to extraVolumes, with kubectl -n kube-system edit configmap kubeadm-config; ' +
         'if patches set the flags, name their folder in upgrade.flags of the inventory',

@@ -1,50 +1,50 @@
 // Finds blocked network paths between hosts that the cluster needs only after a failure.
 import type { Defect } from '../../domain/finding.ts';
 import type { NetworkPath } from '../../domain/inspection.ts';
-import { groupedBy } from '../../util/grouped.ts';
-import { named } from '../../util/text.ts';
-import { ruleSet, weakness } from '../rule.ts';
-import { type Inspected, inspectedIn } from './inspected.ts';
+import { groupBy } from '../../util/grouped.ts';
+import { formatNameList } from '../../util/text.ts';
+import { defineRuleSet, weaknessRule } from '../rule.ts';
+import { type InspectedCluster, inspectedClusterOf } from './inspected.ts';
 
-export const PATH_RULES = ruleSet({
+export const NETWORK_PATH_RULES = defineRuleSet({
   subject: 'Paths between hosts',
   needs: ['paths'],
   rules: {
-    'path-to-apiserver': weakness(
+    'path-to-apiserver': weaknessRule(
       'A node or its pods cannot reach one of the apiservers.',
       'Open the port of that apiserver.',
     ),
-    'path-to-etcd': weakness(
+    'path-to-etcd': weaknessRule(
       'An apiserver cannot reach one of its etcd members.',
       'Open the client port of that member.',
     ),
-    'path-between-members': weakness(
+    'path-between-members': weaknessRule(
       'Two etcd members cannot reach each other.',
       'Open the peer port in both directions.',
     ),
-    'path-of-vrrp': weakness(
+    'path-of-vrrp': weaknessRule(
       'A host does not hear the VRRP adverts of another.',
       'Allow IP protocol 112, or list the host in unicast_peer.',
     ),
-    'path-loses-large-packets': weakness(
+    'path-loses-large-packets': weaknessRule(
       'Large packets between two hosts are lost.',
       'Set the MTU that the network carries.',
     ),
   },
-  check: (snapshot) => pathDefects(inspectedIn(snapshot)),
+  check: (snapshot) => blockedPathDefects(inspectedClusterOf(snapshot)),
 });
 
-function pathDefects(inspected: Inspected): readonly Defect[] {
-  const closed = inspected.paths.filter((path) => !path.isOpen && isNeeded(inspected, path));
+function blockedPathDefects(inspected: InspectedCluster): readonly Defect[] {
+  const closed = inspected.paths.filter((path) => !path.isOpen && shouldReportBlockedPath(inspected, path));
   const keyOf = ({ kind, from, to }: NetworkPath): string =>
     `${kind} ${kind === 'etcd-peer' ? [from, to].sort().join() : to}`;
-  return [...groupedBy(closed, keyOf).values()].flatMap((same) => {
+  return [...groupBy(closed, keyOf).values()].flatMap((same) => {
     const [path] = same;
     return path
       ? {
           severity: 'weakness',
           where: path.to,
-          ...meaningOf(
+          ...describeBlockedPath(
             inspected,
             path,
             same.map(({ from }) => from),
@@ -54,7 +54,10 @@ function pathDefects(inspected: Inspected): readonly Defect[] {
   });
 }
 
-function isNeeded({ paths, holder, apiservers }: Inspected, { kind, from, to }: NetworkPath): boolean {
+function shouldReportBlockedPath(
+  { paths, holder, apiservers }: InspectedCluster,
+  { kind, from, to }: NetworkPath,
+): boolean {
   const open = paths.filter((other) => other.from === from && other.isOpen);
   const reachesAnother = open.some((other) => other.kind === kind);
   // A network policy may block all apiservers for pods on purpose. An apiserver that the node cannot reach either is reported for the node.
@@ -68,12 +71,12 @@ function isNeeded({ paths, holder, apiservers }: Inspected, { kind, from, to }: 
   return holder !== undefined || reachesAnother;
 }
 
-function meaningOf(
-  inspected: Inspected,
+function describeBlockedPath(
+  inspected: InspectedCluster,
   { kind, from, to, target }: NetworkPath,
   senders: readonly string[],
 ): Omit<Defect, 'severity' | 'where'> {
-  const all = named(senders);
+  const all = formatNameList(senders);
   const proof = `no connection from ${from} to ${target} in two attempts`;
   const tcp = { proof, remedy: `open ${target} for ${all}: check firewalls and routes` };
   switch (kind) {
@@ -86,7 +89,7 @@ function meaningOf(
         shows: { when: 'takeover', hosts: [to] },
       };
     case 'apiserver-from-pod':
-      return closedForPods(all, to, target);
+      return describeBlockedPodPath(all, to, target);
     case 'etcd-client':
       return {
         ...tcp,
@@ -95,7 +98,7 @@ function meaningOf(
         consequence: 'it has one member fewer to fall back on',
       };
     case 'etcd-peer': {
-      const others = fatalLosses(inspected, from, to);
+      const others = hostsCriticalToQuorum(inspected, from, to);
       // Only a path that is blocked in both directions is fatal, because members also send over connections that their peer has opened.
       const isFatal = others.length > 0 && senders.length > 1;
       return {
@@ -130,7 +133,11 @@ function meaningOf(
   }
 }
 
-function closedForPods(nodes: string, to: string, target: string): Omit<Defect, 'severity' | 'where'> {
+function describeBlockedPodPath(
+  nodes: string,
+  to: string,
+  target: string,
+): Omit<Defect, 'severity' | 'where'> {
   return {
     id: 'path-to-apiserver',
     what: `pods on ${nodes} cannot reach the apiserver on ${to}`,
@@ -142,7 +149,11 @@ function closedForPods(nodes: string, to: string, target: string): Omit<Defect, 
 }
 
 /** Returns the etcd hosts whose loss would break the quorum only because the path between these two members is blocked. */
-function fatalLosses({ etcdHosts, quorumUnder }: Inspected, from: string, to: string): readonly string[] {
+function hostsCriticalToQuorum(
+  { etcdHosts, quorumUnder }: InspectedCluster,
+  from: string,
+  to: string,
+): readonly string[] {
   const cuts = [{ from, to, traffic: 'all' } as const];
   return etcdHosts.filter(
     (host) =>

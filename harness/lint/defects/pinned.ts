@@ -1,82 +1,86 @@
 // Finds clients that depend on a single host to reach the API, etcd or other networks.
 import type { Defect } from '../../domain/finding.ts';
-import type { ApiUser } from '../../domain/inspection.ts';
-import { inUrl } from '../../domain/facts.ts';
+import type { ApiClientConfig } from '../../domain/inspection.ts';
+import { bracketIfIpv6 } from '../../domain/facts.ts';
 import { ETCD_PORT } from '../../domain/ports.ts';
-import { hostOf } from '../../util/host-of-url.ts';
-import { note, ruleSet, weakness } from '../rule.ts';
-import { factsOf, type Inspected, inspectedIn } from './inspected.ts';
+import { hostnameOfUrl } from '../../util/host-of-url.ts';
+import { noteRule, defineRuleSet, weaknessRule } from '../rule.ts';
+import { hostFactsOfKind, type InspectedCluster, inspectedClusterOf } from './inspected.ts';
 
-export const PINNED_RULES = ruleSet({
+export const SINGLE_HOST_DEPENDENCY_RULES = defineRuleSet({
   subject: 'Dependencies on one host',
   needs: [],
   uses: ['clients', 'programs', 'hosts'],
   rules: {
-    'pinned-to-one-apiserver': weakness(
+    'pinned-to-one-apiserver': weaknessRule(
       'A kubelet, add-on, proxy, route or setting leads to one control-plane node only.',
       'Let it use the address that leads to all apiservers.',
     ),
-    'pinned-kubeconfig': note(
+    'pinned-kubeconfig': noteRule(
       'Your kubeconfig names one control-plane node.',
       'Use the address that leads to all apiservers.',
     ),
-    'pinned-to-one-member': weakness(
+    'pinned-to-one-member': weaknessRule(
       'An apiserver uses only the etcd member on another host.',
       'List all members in --etcd-servers.',
     ),
-    'pinned-to-one-gateway': weakness(
+    'pinned-to-one-gateway': weaknessRule(
       'A host reaches pods, DNS or other networks only through another host of the cluster.',
       'Give it a route that does not need that host.',
     ),
   },
-  check: (snapshot) => pinnedDefects(inspectedIn(snapshot)),
+  check: (snapshot) => singleHostDependencyDefects(inspectedClusterOf(snapshot)),
 });
 
 /** What happens when a client loses the API, by the first word of the client's name. */
-const CONSEQUENCES: Readonly<Record<string, string>> = {
+const API_LOSS_EFFECT_BY_CLIENT: Readonly<Record<string, string>> = {
   kubelet: 'other nodes become NotReady',
   'kube-proxy': 'Services are no longer updated',
   'cluster-info': 'no node can join',
   'kubeadm-config': 'kubeadm can neither join nor upgrade nodes',
   keepalived: 'the check of a healthy standby fails',
 };
-const LIST_ALL = 'list all apiservers there, and reload it';
+const LIST_ALL_APISERVERS_REMEDY = 'list all apiservers there, and reload it';
 /** The remedies for clients that must not use the VIP. All other clients are advised to use the cluster's endpoint. */
-const REMEDIES: Readonly<Record<string, string>> = {
-  haproxy: LIST_ALL,
-  nginx: LIST_ALL,
+const REMEDY_BY_CLIENT: Readonly<Record<string, string>> = {
+  haproxy: LIST_ALL_APISERVERS_REMEDY,
+  nginx: LIST_ALL_APISERVERS_REMEDY,
   keepalived: 'let the check ask the apiserver of its own host',
 };
 
-function pinnedDefects(inspected: Inspected): readonly Defect[] {
-  const clients = inspected.apiservers.length > 1 ? [...inspected.users, ...usersOnHosts(inspected)] : [];
+function singleHostDependencyDefects(inspected: InspectedCluster): readonly Defect[] {
+  const clients =
+    inspected.apiservers.length > 1 ? [...inspected.users, ...apiClientsOnHosts(inspected)] : [];
   return [
-    ...clients.flatMap((user) => pinnedClient(inspected, user)),
-    ...pinnedWays(inspected),
-    ...pinnedGateways(inspected),
-    ...ownKubeconfig(inspected),
-    ...pinnedToMember(inspected),
+    ...clients.flatMap((user) => pinnedClientDefects(inspected, user)),
+    ...pinnedVipRouteDefects(inspected),
+    ...singleGatewayDefects(inspected),
+    ...pinnedKubeconfigDefects(inspected),
+    ...pinnedEtcdMemberDefects(inspected),
   ];
 }
 
-function usersOnHosts(inspected: Inspected): readonly ApiUser[] {
-  const userOf = (host: string, program: string, path: string, servers: string): ApiUser => ({
+function apiClientsOnHosts(inspected: InspectedCluster): readonly ApiClientConfig[] {
+  const userOf = (host: string, program: string, path: string, servers: string): ApiClientConfig => ({
     ...{ who: `${program} on ${host}`, where: `${host}:${path}`, host },
     servers: servers.split(' '),
   });
   return [
     // A server's name is replaced by the addresses that it resolves to on that host.
-    ...factsOf(inspected, 'server').map(([host, program = '', path = '', url = '', addresses]) =>
+    ...hostFactsOfKind(inspected, 'server').map(([host, program = '', path = '', url = '', addresses]) =>
       userOf(host, program, path, addresses || url.replace(/^.*\/\//, '')),
     ),
-    ...factsOf(inspected, 'proxy').map(([host, program = '', path = '', servers = '']) =>
+    ...hostFactsOfKind(inspected, 'proxy').map(([host, program = '', path = '', servers = '']) =>
       userOf(host, program, path, servers),
     ),
   ];
 }
 
 /** Returns a host's name and its own addresses. The VIP is left out, although the kubelet may report it as an address of its node. */
-function namesOf({ nodes, apiservers, topology, endpoint }: Inspected, host: string): readonly string[] {
+function namesAndAddressesOf(
+  { nodes, apiservers, topology, endpoint }: InspectedCluster,
+  host: string,
+): readonly string[] {
   const shared = [topology?.vip.address, new URL(endpoint).hostname];
   return [
     host,
@@ -89,16 +93,16 @@ function namesOf({ nodes, apiservers, topology, endpoint }: Inspected, host: str
 }
 
 /** If the servers lead to exactly one control-plane node, returns that node and the server entry that names it. */
-function onlyHostIn(
-  inspected: Inspected,
+function soleApiserverAmong(
+  inspected: InspectedCluster,
   servers: readonly string[],
 ): { readonly host: string; readonly server: string } | undefined {
   const { port: shared } = new URL(inspected.endpoint);
   const [only, ...others] = inspected.apiservers.flatMap(({ host, port }) => {
-    const forms = namesOf(inspected, host).flatMap((name) => [
+    const forms = namesAndAddressesOf(inspected, host).flatMap((name) => [
       name,
-      `${inUrl(name)}:${port}`,
-      `${inUrl(name)}:${shared}`,
+      `${bracketIfIpv6(name)}:${port}`,
+      `${bracketIfIpv6(name)}:${shared}`,
     ]);
     const server = servers.find((one) => forms.includes(one));
     return server === undefined ? [] : { host, server };
@@ -106,12 +110,15 @@ function onlyHostIn(
   return others.length === 0 ? only : undefined;
 }
 
-function pinnedClient(inspected: Inspected, { who, where, host, servers }: ApiUser): Defect[] {
-  const only = onlyHostIn(inspected, servers);
+function pinnedClientDefects(
+  inspected: InspectedCluster,
+  { who, where, host, servers }: ApiClientConfig,
+): Defect[] {
+  const only = soleApiserverAmong(inspected, servers);
   if (!only || only.host === host) return [];
   const [program = ''] = who.split(' ');
   const address =
-    ownKubeconfig(inspected).length > 0
+    pinnedKubeconfigDefects(inspected).length > 0
       ? 'an address that leads to all apiservers, and is in their certificates'
       : inspected.endpoint;
   const restart = ['cluster-info', 'kubeadm-config', 'kubectl'].includes(program)
@@ -121,17 +128,17 @@ function pinnedClient(inspected: Inspected, { who, where, host, servers }: ApiUs
     {
       ...{ id: 'pinned-to-one-apiserver', severity: 'weakness', where },
       what: `${who} depends on ${only.host} alone`,
-      consequence: CONSEQUENCES[program] ?? `${who} loses the API`,
+      consequence: API_LOSS_EFFECT_BY_CLIENT[program] ?? `${who} loses the API`,
       proof: `${where} leads to ${only.server}`,
-      remedy: REMEDIES[program] ?? `let it use ${address}${restart}`,
+      remedy: REMEDY_BY_CLIENT[program] ?? `let it use ${address}${restart}`,
       shows: { when: 'loss', hosts: [only.host], program: 'kube-apiserver' },
     },
   ];
 }
 
-function pinnedWays(inspected: Inspected): Defect[] {
-  return factsOf(inspected, 'way').flatMap(([host, way = '', addresses = '']): Defect[] => {
-    const only = inspected.apiservers.length > 1 && onlyHostIn(inspected, addresses.split(' '));
+function pinnedVipRouteDefects(inspected: InspectedCluster): Defect[] {
+  return hostFactsOfKind(inspected, 'way').flatMap(([host, way = '', addresses = '']): Defect[] => {
+    const only = inspected.apiservers.length > 1 && soleApiserverAmong(inspected, addresses.split(' '));
     if (!only || only.host === host) return [];
     return [
       {
@@ -147,10 +154,10 @@ function pinnedWays(inspected: Inspected): Defect[] {
 }
 
 /** Finds hosts that reach pods, DNS or other networks only through another host of the cluster. */
-function pinnedGateways(inspected: Inspected): Defect[] {
+function singleGatewayDefects(inspected: InspectedCluster): Defect[] {
   const ownerOf = (address: string): string | undefined =>
     inspected.topology?.hosts.find((one) => one.address === address)?.name;
-  return factsOf(inspected, 'gateway').flatMap(([host, target = '', addresses = '']): Defect[] => {
+  return hostFactsOfKind(inspected, 'gateway').flatMap(([host, target = '', addresses = '']): Defect[] => {
     const through = ownerOf(addresses);
     const node = inspected.nodes.find(({ podNetwork }) => podNetwork === target)?.name;
     const other = node ?? ownerOf(target);
@@ -158,7 +165,12 @@ function pinnedGateways(inspected: Inspected): Defect[] {
       other === undefined
         ? { default: 'other networks', DNS: 'DNS' }[target]
         : `${node ? 'the pods of ' : ''}${other}`;
-    if (!through || !goal || through === host || (other && namesOf(inspected, other).includes(addresses)))
+    if (
+      !through ||
+      !goal ||
+      through === host ||
+      (other && namesAndAddressesOf(inspected, other).includes(addresses))
+    )
       return [];
     return [
       {
@@ -176,9 +188,9 @@ function pinnedGateways(inspected: Inspected): Defect[] {
   });
 }
 
-function ownKubeconfig(inspected: Inspected): Defect[] {
+function pinnedKubeconfigDefects(inspected: InspectedCluster): Defect[] {
   const { endpoint, apiservers } = inspected;
-  const only = apiservers.length > 1 && onlyHostIn(inspected, [new URL(endpoint).hostname]);
+  const only = apiservers.length > 1 && soleApiserverAmong(inspected, [new URL(endpoint).hostname]);
   if (!only) return [];
   return [
     {
@@ -195,14 +207,14 @@ function ownKubeconfig(inspected: Inspected): Defect[] {
   ];
 }
 
-function pinnedToMember(inspected: Inspected): Defect[] {
+function pinnedEtcdMemberDefects(inspected: InspectedCluster): Defect[] {
   const { programs, etcdHosts } = inspected;
   return programs.flatMap(({ name, host, flags: { 'etcd-servers': url = '' } }) => {
     if (name !== 'kube-apiserver' || etcdHosts.length < 2 || url.includes(',') || !URL.canParse(url))
       return [];
-    const behind = behindOwnProxy(inspected, host, new URL(url));
-    const [target = hostOf(new URL(url)), ...others] = behind;
-    const member = etcdHosts.find((one) => namesOf(inspected, one).includes(target));
+    const behind = etcdHostsBehindLocalProxy(inspected, host, new URL(url));
+    const [target = hostnameOfUrl(new URL(url)), ...others] = behind;
+    const member = etcdHosts.find((one) => namesAndAddressesOf(inspected, one).includes(target));
     if (member === undefined || others.length > 0 || member === host) return [];
     return {
       ...({
@@ -220,10 +232,10 @@ function pinnedToMember(inspected: Inspected): Defect[] {
 }
 
 /** If the URL points to a proxy on this host rather than to a local etcd member, returns the etcd hosts that the proxy forwards to. */
-function behindOwnProxy(inspected: Inspected, host: string, url: URL): ReadonlySet<string> {
-  const isLocal = ['127.0.0.1', 'localhost', ...namesOf(inspected, host)].includes(url.hostname);
+function etcdHostsBehindLocalProxy(inspected: InspectedCluster, host: string, url: URL): ReadonlySet<string> {
+  const isLocal = ['127.0.0.1', 'localhost', ...namesAndAddressesOf(inspected, host)].includes(url.hostname);
   const isMember = inspected.etcdHosts.includes(host) && Number(url.port) === ETCD_PORT;
-  const servers = factsOf(inspected, 'proxy')
+  const servers = hostFactsOfKind(inspected, 'proxy')
     .filter(([on]) => on === host && isLocal && !isMember)
     .flatMap(([, , , listed = '']) => listed.split(' ').map((server) => server.split(':')));
   return new Set(servers.flatMap(([name = '', port]) => (Number(port) === ETCD_PORT ? name : [])));

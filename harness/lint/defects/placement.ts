@@ -1,36 +1,40 @@
 // Finds what runs on only one node or in only one zone, and nodes whose pod traffic is addressed to the VIP.
 import type { Defect } from '../../domain/finding.ts';
-import { groupedBy } from '../../util/grouped.ts';
-import { hostOf } from '../../util/host-of-url.ts';
-import { named } from '../../util/text.ts';
-import { ruleSet, weakness } from '../rule.ts';
-import { type Inspected, inspectedIn } from './inspected.ts';
+import { groupBy } from '../../util/grouped.ts';
+import { hostnameOfUrl } from '../../util/host-of-url.ts';
+import { formatNameList } from '../../util/text.ts';
+import { defineRuleSet, weaknessRule } from '../rule.ts';
+import { type InspectedCluster, inspectedClusterOf } from './inspected.ts';
 
-export const PLACEMENT_RULES = ruleSet({
+export const PLACEMENT_RULES = defineRuleSet({
   subject: 'Dependencies on one host',
   needs: ['nodes'],
   uses: ['clients', 'dns'],
   rules: {
-    'pinned-to-one-node': weakness(
+    'pinned-to-one-node': weaknessRule(
       'Only one node may run an add-on, or a workload with several replicas.',
       'Select a label that several nodes have.',
     ),
-    'zone-must-not-be-lost': weakness(
+    'zone-must-not-be-lost': weaknessRule(
       'One zone has the quorum of etcd, all apiservers or all pods of DNS.',
       'Spread them over three zones.',
     ),
-    'pod-network-uses-vip': weakness(
+    'pod-network-uses-vip': weaknessRule(
       'flannel publishes the VIP as the address of a node.',
       'Overwrite the address with an annotation of the node.',
     ),
   },
   check: (snapshot) => {
-    const inspected = inspectedIn(snapshot);
-    return [...pinnedWorkloads(inspected), ...zones(inspected), ...tunnelsToVip(inspected)];
+    const inspected = inspectedClusterOf(snapshot);
+    return [
+      ...singleNodeWorkloadDefects(inspected),
+      ...criticalZoneDefects(inspected),
+      ...tunnelToVipDefects(inspected),
+    ];
   },
 });
 
-function pinnedWorkloads({ tied, apiservers }: Inspected): Defect[] {
+function singleNodeWorkloadDefects({ tied, apiservers }: InspectedCluster): Defect[] {
   // With a single control-plane node, a workload that belongs to the control plane has nowhere else to run, so it is not reported.
   const onlyMaster = apiservers.length === 1 ? apiservers[0]?.host : undefined;
   return tied
@@ -45,8 +49,8 @@ function pinnedWorkloads({ tied, apiservers }: Inspected): Defect[] {
     }));
 }
 
-function zones({ nodes, quorumUnder, apiservers, dnsNodes }: Inspected): Defect[] {
-  const labelled = groupedBy(
+function criticalZoneDefects({ nodes, quorumUnder, apiservers, dnsNodes }: InspectedCluster): Defect[] {
+  const labelled = groupBy(
     nodes.filter(({ zone }) => zone),
     ({ zone = '' }) => zone,
   );
@@ -69,15 +73,15 @@ function zones({ nodes, quorumUnder, apiservers, dnsNodes }: Inspected): Defect[
       where: zone,
       what: `the zone ${zone} must not be lost`,
       consequence: lost.what,
-      proof: `it has ${named(lost.hosts.filter(isInside).toSorted())}`,
+      proof: `it has ${formatNameList(lost.hosts.filter(isInside).toSorted())}`,
       remedy: 'spread them over three zones',
     };
   });
 }
 
 /** flannel publishes the first address of an interface as the node's tunnel address, and that may be the VIP. */
-function tunnelsToVip({ nodes, endpoint, topology, apiservers }: Inspected): Defect[] {
-  const vip = topology?.vip.address ?? hostOf(new URL(endpoint));
+function tunnelToVipDefects({ nodes, endpoint, topology, apiservers }: InspectedCluster): Defect[] {
+  const vip = topology?.vip.address ?? hostnameOfUrl(new URL(endpoint));
   if (apiservers.length < 2 || apiservers.some(({ address }) => address === vip)) return [];
   return nodes
     .filter(({ tunnelAddress }) => tunnelAddress === vip)

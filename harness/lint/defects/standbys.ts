@@ -1,51 +1,51 @@
 // Finds programs on standby hosts that could not take over.
-import { CONTROL_PLANE } from '../../domain/control-plane-pods.ts';
-import { vipHosts } from '../../domain/description.ts';
+import { CONTROL_PLANE_PROGRAMS } from '../../domain/control-plane-pods.ts';
+import { vipCandidateHosts } from '../../domain/description.ts';
 import { hasVrrp } from '../../domain/facts.ts';
 import type { Defect } from '../../domain/finding.ts';
 import type { ProgramFacts } from '../../domain/inspection.ts';
-import { named } from '../../util/text.ts';
-import { mistake, ruleSet, weakness } from '../rule.ts';
-import { factsOf, type Inspected, inspectedIn } from './inspected.ts';
+import { formatNameList } from '../../util/text.ts';
+import { mistakeRule, defineRuleSet, weaknessRule } from '../rule.ts';
+import { hostFactsOfKind, type InspectedCluster, inspectedClusterOf } from './inspected.ts';
 
-export const STANDBY_RULES = ruleSet({
+export const STANDBY_RULES = defineRuleSet({
   subject: 'Standbys',
   needs: [],
   uses: ['programs', 'hosts'],
   rules: {
-    'standby-unfit': weakness(
+    'standby-unfit': weaknessRule(
       'A program on a standby does not run, cannot log in, or fails its check.',
       'Configure and start it as on the other hosts.',
       { followsFrom: ['apiserver-not-ready'] },
     ),
-    'no-leader-election': mistake(
+    'no-leader-election': mistakeRule(
       'Several schedulers or controller-managers act without an election.',
       'Set --leader-elect=true on all of them.',
     ),
-    'apiserver-address': mistake(
+    'apiserver-address': mistakeRule(
       'An apiserver advertises an address that is not its own, or does not listen on the VIP.',
       'Advertise the address of its host, and listen on all addresses.',
     ),
-    'vip-on-other-interface': weakness(
+    'vip-on-other-interface': weaknessRule(
       'A standby would put the VIP on an interface that clients do not reach.',
       'Name the right interface in keepalived.conf.',
     ),
-    'vip-blocked': weakness(
+    'vip-blocked': weaknessRule(
       'The firewall of a standby rejects clients of the VIP.',
       'Allow the port of the API for the VIP.',
     ),
   },
-  check: (snapshot) => standbyDefects(inspectedIn(snapshot)),
+  check: (snapshot) => standbyDefects(inspectedClusterOf(snapshot)),
 });
 
-function standbyDefects(inspected: Inspected): readonly Defect[] {
+function standbyDefects(inspected: InspectedCluster): readonly Defect[] {
   return [
-    ...[...CONTROL_PLANE, 'kube-vip', 'keepalived', 'haproxy'].flatMap((program) =>
-      unfit(inspected, program),
+    ...[...CONTROL_PLANE_PROGRAMS, 'kube-vip', 'keepalived', 'haproxy'].flatMap((program) =>
+      unfitStandbyDefects(inspected, program),
     ),
-    ...withoutElection(inspected),
-    ...wrongAddresses(inspected),
-    ...factsOf(inspected, 'vip-device').map(([host, device = '', used = '']): Defect => ({
+    ...noLeaderElectionDefects(inspected),
+    ...apiserverAddressDefects(inspected),
+    ...hostFactsOfKind(inspected, 'vip-device').map(([host, device = '', used = '']): Defect => ({
       ...{ id: 'vip-on-other-interface', severity: 'weakness', where: host },
       what: `keepalived on ${host} would put the VIP on ${device}`,
       consequence: 'clients do not learn where the VIP is',
@@ -53,7 +53,7 @@ function standbyDefects(inspected: Inspected): readonly Defect[] {
       remedy: `name ${used} for the VIP in keepalived.conf, and reload it`,
       shows: { when: 'takeover', hosts: [host] },
     })),
-    ...factsOf(inspected, 'vip-rule').map(([host, rule = '']): Defect => ({
+    ...hostFactsOfKind(inspected, 'vip-rule').map(([host, rule = '']): Defect => ({
       ...{ id: 'vip-blocked', severity: 'weakness', where: host, proof: `iptables ${rule}` },
       what: `the firewall of ${host} rejects clients of the VIP`,
       consequence: 'clients cannot connect',
@@ -64,11 +64,14 @@ function standbyDefects(inspected: Inspected): readonly Defect[] {
 }
 
 /** Maps each host that should run the program to the reason why it could not take over there, or to undefined if it could. */
-function problemsOf(inspected: Inspected, program: string): ReadonlyMap<string, string | undefined> {
+function takeoverProblemsByHost(
+  inspected: InspectedCluster,
+  program: string,
+): ReadonlyMap<string, string | undefined> {
   const { topology, hosts, programs, apiservers, instances } = inspected;
   const own = programs.filter(({ name }) => name === program);
   const running = topology
-    ? factsOf(inspected, 'runs')
+    ? hostFactsOfKind(inspected, 'runs')
         .filter(([, name]) => name === program)
         .map(([host]) => host)
     : own.filter(({ isRunning }) => isRunning).map(({ host }) => host);
@@ -81,32 +84,34 @@ function problemsOf(inspected: Inspected, program: string): ReadonlyMap<string, 
   if (isForVip && !Reflect.get(isUsed, program)) return new Map();
   const expected =
     topology && isForVip
-      ? vipHosts(topology).map(({ name }) => name)
+      ? vipCandidateHosts(topology).map(({ name }) => name)
       : [...apiservers, ...own].map(({ host }) => host);
-  const seen = expected.filter((host) => (topology ? hosts : programs).some((one) => one.host === host));
+  const inspectedHosts = expected.filter((host) =>
+    (topology ? hosts : programs).some((one) => one.host === host),
+  );
   // If the program runs on no host, it is probably built into another process.
-  if (!seen.some((host) => running.includes(host))) return new Map();
+  if (!inspectedHosts.some((host) => running.includes(host))) return new Map();
   const problemOn = (host: string): string | undefined => {
     if (!running.includes(host)) return topology ? 'it does not run' : 'it has no pod that is ready';
     const [, , path, reason] =
-      factsOf(inspected, 'login').find(([on, name]) => on === host && name === program) ?? [];
+      hostFactsOfKind(inspected, 'login').find(([on, name]) => on === host && name === program) ?? [];
     if (reason !== undefined) return `it cannot log in with ${path ?? ''}, because ${reason}`;
     // If the program lacks its rights on every host, the cluster just uses other RBAC roles, so that is not reported.
-    const forbidden = factsOf(inspected, 'forbidden').filter(([, name]) => name === program);
+    const forbidden = hostFactsOfKind(inspected, 'forbidden').filter(([, name]) => name === program);
     const [, , conf] = forbidden.find(([on]) => on === host) ?? [];
     if (conf !== undefined && forbidden.length < running.length)
       return `the user in ${conf} lacks the rights of this program`;
     if (program !== 'keepalived') return undefined;
     if (instances?.every((one) => one.host !== host)) return 'its configuration does not have the VIP';
-    return factsOf(inspected, 'vrrp').find(([on]) => on === host)?.[1];
+    return hostFactsOfKind(inspected, 'vrrp').find(([on]) => on === host)?.[1];
   };
-  return new Map(seen.map((host) => [host, problemOn(host)]));
+  return new Map(inspectedHosts.map((host) => [host, problemOn(host)]));
 }
 
-function unfit(inspected: Inspected, program: string): Defect[] {
+function unfitStandbyDefects(inspected: InspectedCluster, program: string): Defect[] {
   // With access to the hosts, every apiserver has been tested directly, and other rules report the results.
   if (program === 'kube-apiserver' && inspected.topology) return [];
-  const problems = [...problemsOf(inspected, program)];
+  const problems = [...takeoverProblemsByHost(inspected, program)];
   const fit = problems.filter(([, problem]) => problem === undefined).map(([host]) => host);
   const isLast = fit.length === 1;
   return problems.flatMap(([host, problem]) =>
@@ -116,7 +121,7 @@ function unfit(inspected: Inspected, program: string): Defect[] {
           ...({ id: 'standby-unfit', severity: 'weakness', where: host } as const),
           what: `${program} on ${host} could not take over: ${problem}`,
           consequence: isLast ? `no ${program} is left` : `one ${program} fewer can take over`,
-          proof: `${program} works on ${named(fit) || 'no host'}`,
+          proof: `${program} works on ${formatNameList(fit) || 'no host'}`,
           remedy: `configure and start ${program} on ${host} as on the other hosts`,
           shows: isLast ? { when: 'loss', hosts: fit, program } : undefined,
         },
@@ -124,15 +129,15 @@ function unfit(inspected: Inspected, program: string): Defect[] {
 }
 
 /** Reports only a program whose leader election is off on all hosts. If it is off on some hosts, the rule settings-differ reports that. */
-function withoutElection({ programs }: Inspected): Defect[] {
-  return CONTROL_PLANE.flatMap((program) => {
+function noLeaderElectionDefects({ programs }: InspectedCluster): Defect[] {
+  return CONTROL_PLANE_PROGRAMS.flatMap((program) => {
     const own = programs.filter(({ name }) => name === program);
     if (own.length < 2 || own.some(({ flags }) => flags['leader-elect'] !== 'false')) return [];
     return {
       ...({ id: 'no-leader-election', severity: 'mistake', where: program } as const),
       what: `${program} runs on ${own.length} hosts without leader election`,
       consequence: 'all of them act at the same time',
-      proof: `--leader-elect=false on ${named(own.map(({ host }) => host))}`,
+      proof: `--leader-elect=false on ${formatNameList(own.map(({ host }) => host))}`,
       remedy: 'set --leader-elect=true on all of them',
     };
   });
@@ -141,7 +146,13 @@ function withoutElection({ programs }: Inspected): Defect[] {
 /**
  * Checks each apiserver's addresses by themselves: they must differ between hosts, so comparing the hosts cannot reveal a wrong address.
  */
-function wrongAddresses({ programs, apiservers, topology, holder, nodes }: Inspected): Defect[] {
+function apiserverAddressDefects({
+  programs,
+  apiservers,
+  topology,
+  holder,
+  nodes,
+}: InspectedCluster): Defect[] {
   const all = programs.filter(({ name }) => name === 'kube-apiserver');
   const isOwn = (host: string, address = ''): boolean =>
     address !== topology?.vip.address &&

@@ -1,50 +1,50 @@
 // Finds k0s settings that make workers or clients depend on a single controller.
 import ipaddr from 'ipaddr.js';
-import { hasK0sProxy, k0sInstances, keepalivedOf } from '../../config/k0s-config.ts';
-import { isUnknown } from '../../config/placeholders.ts';
+import { hasK0sProxy, k0sVrrpInstances, k0sKeepalivedSettings } from '../../config/k0s-config.ts';
+import { isPlaceholderValue } from '../../config/placeholders.ts';
 import { isMapping } from '../../config/yaml-documents.ts';
 import { DISTRIBUTIONS } from '../../domain/distributions.ts';
 import type { LintFinding } from '../../domain/finding.ts';
 import type { K0sConfig, K0sHost } from '../../domain/k0s.ts';
-import { lintMemberCount } from '../cluster/topology.ts';
-import { count } from '../../util/text.ts';
-import { lintPeers } from '../keepalived/peers.ts';
-import { fatal, type Reading, ruleSet, weakness } from '../rule.ts';
+import { lintEtcdMemberCount } from '../cluster/topology.ts';
+import { pluralize } from '../../util/text.ts';
+import { lintVrrpPeers } from '../keepalived/peers.ts';
+import { fatalRule, type RuleSetResult, defineRuleSet, weaknessRule } from '../rule.ts';
 
-export const K0S_RULES = ruleSet({
+export const K0S_RULES = defineRuleSet({
   subject: 'k0s',
   needs: ['k0s'],
   rules: {
-    'k0s-does-not-start': fatal('k0s refuses a setting of its VIP.', 'Correct the setting.'),
-    'k0s-two-ways-to-the-api': fatal(
+    'k0s-does-not-start': fatalRule('k0s refuses a setting of its VIP.', 'Correct the setting.'),
+    'k0s-two-ways-to-the-api': fatalRule(
       'externalAddress and nodeLocalLoadBalancing are both set.',
       'Remove one of the two settings.',
     ),
-    'k0s-address-is-vip': fatal(
+    'k0s-address-is-vip': fatalRule(
       'All controllers announce the VIP as their own address.',
       'Leave spec.api.address empty.',
     ),
-    'k0s-one-unicast-source': fatal(
+    'k0s-one-unicast-source': fatalRule(
       'k0sctl gives all controllers the same unicast addresses.',
       'Give each controller its own k0s.yaml, or use multicast.',
     ),
-    'k0s-virtual-servers-on-workers': fatal(
+    'k0s-virtual-servers-on-workers': fatalRule(
       'virtualServers are set on controllers that are workers too.',
       'Use pure controllers, or a balancer outside the cluster.',
     ),
-    'k0s-workers-use-one-controller': weakness(
+    'k0s-workers-use-one-controller': weaknessRule(
       'Each worker depends on one controller.',
       'Enable nodeLocalLoadBalancing, or set externalAddress to a balancer.',
     ),
-    'k0s-one-address': weakness(
+    'k0s-one-address': weaknessRule(
       'All controllers get the same spec.api.address.',
       'Leave spec.api.address empty.',
     ),
-    'k0s-sqlite': weakness(
+    'k0s-sqlite': weaknessRule(
       'The cluster is stored in SQLite, so no other controller can join.',
       'Use etcd, in a new cluster.',
     ),
-    'k0s-proxy-keeps-lost-apiserver': weakness(
+    'k0s-proxy-keeps-lost-apiserver': weaknessRule(
       'The proxy of k0s uses a silent controller for up to 25 s.',
       'Let clients retry, or use another balancer.',
     ),
@@ -63,22 +63,22 @@ export const K0S_RULES = ruleSet({
   check: ({ k0s }) => lintK0s(k0s),
 });
 
-type Finding = Omit<LintFinding, 'where'>;
+type UnlocatedK0sFinding = Omit<LintFinding, 'where'>;
 
-const OWN_ADDRESS = 'set spec.api.address to "", so that each controller uses its own';
+const CLEAR_API_ADDRESS_REMEDY = 'set spec.api.address to "", so that each controller uses its own';
 
 /** @param configs one configuration for each controller, or a single configuration for all controllers */
-function lintK0s(configs: readonly K0sConfig[]): Reading {
+function lintK0s(configs: readonly K0sConfig[]): RuleSetResult {
   const ofControllers = configs.filter(({ hosts }) => !hosts);
   // Notes are dropped, because k0s always gives all controllers the same priority.
-  const mistakes = lintPeers(
-    ofControllers.flatMap((one) => k0sInstances(one, one.files.join())),
+  const mistakes = lintVrrpPeers(
+    ofControllers.flatMap((one) => k0sVrrpInstances(one, one.files.join())),
     ({ host }) => host,
   )
     .filter(({ severity }) => severity !== 'note')
-    .map((finding) => ({ ...finding, remedy: withKeysOfK0s(finding.remedy) }));
+    .map((finding) => ({ ...finding, remedy: translateToK0sKeys(finding.remedy) }));
   const own = configs.flatMap((one) =>
-    [...lintController(one), ...lintVrrp(one), ...lintHosts(one)].map((finding) => ({
+    [...lintK0sController(one), ...lintK0sVrrp(one), ...lintK0sctlHosts(one)].map((finding) => ({
       ...finding,
       where: one.files.join(', '),
     })),
@@ -88,32 +88,34 @@ function lintK0s(configs: readonly K0sConfig[]): Reading {
     findings: [...own, ...mistakes],
     checked: configs.map(
       (one) =>
-        `${one.files.join(', ')}: ${one.hosts ? `k0sctl with ${count(controllersOf(one).length, 'controller')}` : 'k0s'}`,
+        `${one.files.join(', ')}: ${one.hosts ? `k0sctl with ${pluralize(controllersOf(one).length, 'controller')}` : 'k0s'}`,
     ),
     notChecked: [
       ...configs.flatMap(({ files, spec }) =>
-        placeholdersIn(spec, 'spec').map((text) => `${files.join(', ')}: ${text}`),
+        describePlaceholders(spec, 'spec').map((text) => `${files.join(', ')}: ${text}`),
       ),
       ...(ofControllers.length === 1 ? ['the other controllers, and how many there are'] : []),
     ],
   };
 }
 
-function placeholdersIn(value: unknown, key: string): readonly string[] {
-  if (isUnknown(value)) return [`${key}, which is the placeholder ${String(value)}`];
-  if (Array.isArray(value)) return value.flatMap((one) => placeholdersIn(one, key));
-  return isMapping(value) ? Object.entries(value).flatMap(([name, one]) => placeholdersIn(one, name)) : [];
+function describePlaceholders(value: unknown, key: string): readonly string[] {
+  if (isPlaceholderValue(value)) return [`${key}, which is the placeholder ${String(value)}`];
+  if (Array.isArray(value)) return value.flatMap((one) => describePlaceholders(one, key));
+  return isMapping(value)
+    ? Object.entries(value).flatMap(([name, one]) => describePlaceholders(one, name))
+    : [];
 }
 
 function controllersOf({ hosts = [] }: K0sConfig): readonly K0sHost[] {
   return hosts.filter(({ isController }) => isController);
 }
 
-function lintController(config: K0sConfig): readonly Finding[] {
+function lintK0sController(config: K0sConfig): readonly UnlocatedK0sFinding[] {
   const { api, network, storage } = config.spec ?? {};
   const hasAddress = Boolean(api?.externalAddress);
   const hasOwnBalancers = network?.nodeLocalLoadBalancing?.enabled;
-  const findings: Finding[] = [];
+  const findings: UnlocatedK0sFinding[] = [];
   if (hasAddress && hasOwnBalancers === true) {
     findings.push({
       ...{ id: 'k0s-two-ways-to-the-api', severity: 'mistake' },
@@ -153,14 +155,14 @@ function lintController(config: K0sConfig): readonly Finding[] {
 }
 
 /** Finds VRRP settings that k0s rejects (pkg/apis/k0s/v1beta1/cplb.go), and a spec.api.address that is set to the VIP. */
-function lintVrrp(config: K0sConfig): readonly Finding[] {
-  const instances = k0sInstances(config, '');
+function lintK0sVrrp(config: K0sConfig): readonly UnlocatedK0sFinding[] {
+  const instances = k0sVrrpInstances(config, '');
   const refused = instances.flatMap(
     ({ name, authentication = '', virtualAddresses, virtualRouterId, unicastPeers, sourceAddress = '' }) => {
-      const isCidr = (address: string): boolean => isUnknown(address) || ipaddr.isValidCIDR(address);
+      const isCidr = (address: string): boolean => isPlaceholderValue(address) || ipaddr.isValidCIDR(address);
       const rules = [
         [
-          isUnknown(authentication) || /^.{1,8}$/.test(authentication),
+          isPlaceholderValue(authentication) || /^.{1,8}$/.test(authentication),
           'authPass',
           '1 to 8 characters, the same on every controller',
         ],
@@ -171,7 +173,7 @@ function lintVrrp(config: K0sConfig): readonly Finding[] {
         ],
         [virtualRouterId >= 1 && virtualRouterId <= 255, 'virtualRouterID', 'a number from 1 to 255'],
         [
-          !unicastPeers || isUnknown(sourceAddress) || ipaddr.isValid(sourceAddress),
+          !unicastPeers || isPlaceholderValue(sourceAddress) || ipaddr.isValid(sourceAddress),
           'unicastSourceIP',
           "the controller's own address",
         ],
@@ -182,8 +184,8 @@ function lintVrrp(config: K0sConfig): readonly Finding[] {
         ],
       ] as const;
       return rules
-        .filter(([isKept]) => !isKept)
-        .map(([, key, expected]): Finding => ({
+        .filter(([isValid]) => !isValid)
+        .map(([, key, expected]): UnlocatedK0sFinding => ({
           ...{ id: 'k0s-does-not-start', severity: 'mistake' },
           what: `${name} has no valid ${key}`,
           consequence: 'k0s rejects this configuration and does not start',
@@ -191,7 +193,7 @@ function lintVrrp(config: K0sConfig): readonly Finding[] {
         }));
     },
   );
-  if (!hasVipAsAddress(config)) return refused;
+  if (!isApiAddressTheVip(config)) return refused;
   return [
     ...refused,
     {
@@ -199,25 +201,25 @@ function lintVrrp(config: K0sConfig): readonly Finding[] {
       what: 'spec.api.address is the VIP',
       consequence:
         'all controllers announce one address, so load balancers and konnectivity find only one of them',
-      remedy: `${OWN_ADDRESS}, and list the VIP in spec.api.sans`,
+      remedy: `${CLEAR_API_ADDRESS_REMEDY}, and list the VIP in spec.api.sans`,
     },
   ];
 }
 
-function hasVipAsAddress(config: K0sConfig): boolean {
-  const vips = k0sInstances(config, '').flatMap(({ virtualAddresses }) => virtualAddresses);
+function isApiAddressTheVip(config: K0sConfig): boolean {
+  const vips = k0sVrrpInstances(config, '').flatMap(({ virtualAddresses }) => virtualAddresses);
   return vips.some((one) => one.split('/')[0] === config.spec?.api?.address);
 }
 
 /** Checks the settings against the list of hosts, which only a k0sctl.yaml has. */
-function lintHosts(config: K0sConfig): readonly Finding[] {
+function lintK0sctlHosts(config: K0sConfig): readonly UnlocatedK0sFinding[] {
   const controllers = controllersOf(config);
   const { api, storage } = config.spec ?? {};
-  const { vrrpInstances, virtualServers } = keepalivedOf(config);
+  const { vrrpInstances, virtualServers } = k0sKeepalivedSettings(config);
   const hasOwnEtcd =
     controllers.length > 0 && (storage?.type ?? 'etcd') === 'etcd' && !storage?.etcd?.externalCluster;
-  const findings: Finding[] = hasOwnEtcd
-    ? lintMemberCount(controllers.length).map((one) => ({
+  const findings: UnlocatedK0sFinding[] = hasOwnEtcd
+    ? lintEtcdMemberCount(controllers.length).map((one) => ({
         ...one,
         remedy: one.remedy.replace('members', 'controllers'),
       }))
@@ -231,12 +233,12 @@ function lintHosts(config: K0sConfig): readonly Finding[] {
       remedy: 'set it to a load balancer that leads to ports 6443, 8132 and 9443 of all controllers',
     });
   }
-  if (ipaddr.isValid(api?.address ?? '') && !hasVipAsAddress(config)) {
+  if (ipaddr.isValid(api?.address ?? '') && !isApiAddressTheVip(config)) {
     findings.push({
       ...{ id: 'k0s-one-address', severity: 'weakness' },
       what: 'all controllers get the same spec.api.address, which only older releases of k0sctl replace',
       consequence: 'their own programs and checks then depend on that address',
-      remedy: `${OWN_ADDRESS}, and list the present one in spec.api.sans`,
+      remedy: `${CLEAR_API_ADDRESS_REMEDY}, and list the present one in spec.api.sans`,
     });
   }
   if (vrrpInstances?.some(({ unicastSourceIP }) => unicastSourceIP)) {
@@ -260,7 +262,7 @@ function lintHosts(config: K0sConfig): readonly Finding[] {
 }
 
 /** Maps keywords of keepalived.conf to the corresponding keys of k0s.yaml. */
-const KEYS: Readonly<Record<string, string>> = {
+const K0S_KEY_BY_KEEPALIVED_KEYWORD: Readonly<Record<string, string>> = {
   virtual_router_id: 'virtualRouterID',
   advert_int: 'advertIntervalSeconds',
   authentication: 'authPass',
@@ -269,9 +271,9 @@ const KEYS: Readonly<Record<string, string>> = {
   unicast_src_ip: 'unicastSourceIP',
 };
 
-function withKeysOfK0s(remedy: string): string {
+function translateToK0sKeys(remedy: string): string {
   return remedy.replaceAll(
-    new RegExp(Object.keys(KEYS).join('|'), 'g'),
-    (keyword) => KEYS[keyword] ?? keyword,
+    new RegExp(Object.keys(K0S_KEY_BY_KEEPALIVED_KEYWORD).join('|'), 'g'),
+    (keyword) => K0S_KEY_BY_KEEPALIVED_KEYWORD[keyword] ?? keyword,
   );
 }

@@ -2,17 +2,17 @@
 // before the cluster is built.
 import type { LintFinding } from '../../domain/finding.ts';
 import type { InstallerFile } from '../../domain/installer.ts';
-import type { Known } from '../../domain/snapshot.ts';
-import { named } from '../../util/text.ts';
-import { lintMemberCount } from '../cluster/topology.ts';
-import { knownIn } from '../known.ts';
-import { joined, mistake, type Reading, ruleSet } from '../rule.ts';
+import type { KnownClusterFacts } from '../../domain/snapshot.ts';
+import { formatNameList } from '../../util/text.ts';
+import { lintEtcdMemberCount } from '../cluster/topology.ts';
+import { clusterFactsOfSnapshot } from '../cluster-facts.ts';
+import { mergeRuleSetResults, mistakeRule, type RuleSetResult, defineRuleSet } from '../rule.ts';
 
-export const INSTALLER_RULES = ruleSet({
+export const INSTALLER_RULES = defineRuleSet({
   subject: 'Installers',
   needs: ['installers'],
   rules: {
-    'several-first-servers': mistake(
+    'several-first-servers': mistakeRule(
       'Several servers of k3s have cluster-init, and none of them joins another.',
       'Keep cluster-init on one server, and set the key "server" on the others.',
     ),
@@ -28,22 +28,26 @@ export const INSTALLER_RULES = ruleSet({
   ],
   check: (snapshot) => {
     const { installers } = snapshot;
-    const each = installers.map((one) => lintInstaller(one, installers, knownIn(snapshot)));
-    return joined([...each, { findings: lintServers(installers) }]);
+    const each = installers.map((one) => lintInstaller(one, installers, clusterFactsOfSnapshot(snapshot)));
+    return mergeRuleSetResults([...each, { findings: lintServerConsistency(installers) }]);
   },
 });
 
-type Finding = Omit<LintFinding, 'where'>;
+type UnlocatedInstallerFinding = Omit<LintFinding, 'where'>;
 
-function lintInstaller(one: InstallerFile, all: readonly InstallerFile[], known: Known): Reading {
+function lintInstaller(
+  one: InstallerFile,
+  all: readonly InstallerFile[],
+  known: KnownClusterFacts,
+): RuleSetResult {
   const { file, program, etcdMembers = 0, withoutElection = [], placeholders } = one;
   const vips = [...(known.vips ?? []), ...all.flatMap(({ vip }) => vip ?? [])];
-  const findings: readonly Finding[] = [
-    ...lintAdvertised(one, vips),
-    ...lintEndpoint(one, all, vips),
-    ...lintCertificate(one, vips),
-    ...lintMemberCount(etcdMembers),
-    ...withoutElection.map((name): Finding => ({
+  const findings: readonly UnlocatedInstallerFinding[] = [
+    ...lintAdvertisedAddress(one, vips),
+    ...lintControlPlaneEndpoint(one, all, vips),
+    ...lintCertificateNames(one, vips),
+    ...lintEtcdMemberCount(etcdMembers),
+    ...withoutElection.map((name): UnlocatedInstallerFinding => ({
       id: 'no-leader-election',
       severity: 'mistake',
       what: `${name} runs without leader election`,
@@ -62,7 +66,10 @@ function lintInstaller(one: InstallerFile, all: readonly InstallerFile[], known:
   };
 }
 
-function lintAdvertised(installer: InstallerFile, vips: readonly string[]): Finding[] {
+function lintAdvertisedAddress(
+  installer: InstallerFile,
+  vips: readonly string[],
+): UnlocatedInstallerFinding[] {
   const { advertised, endpoint, joinAddress, ownAddresses } = installer;
   if (!advertised) return [];
   const { key, address, isForAll } = advertised;
@@ -84,11 +91,11 @@ function lintAdvertised(installer: InstallerFile, vips: readonly string[]): Find
   ];
 }
 
-function lintEndpoint(
+function lintControlPlaneEndpoint(
   { endpoint }: InstallerFile,
   all: readonly InstallerFile[],
   vips: readonly string[],
-): Finding[] {
+): UnlocatedInstallerFinding[] {
   if (!endpoint) return [];
   const { key, address } = endpoint;
   const own = all.flatMap(({ ownAddresses, advertised }) => [
@@ -110,10 +117,10 @@ function lintEndpoint(
   ];
 }
 
-function lintCertificate(
+function lintCertificateNames(
   { certifiedNames, isControlPlane }: InstallerFile,
   vips: readonly string[],
-): Finding[] {
+): UnlocatedInstallerFinding[] {
   const [vip] = vips;
   // Any DNS name in the list is accepted, because clients may reach the VIP by that name.
   const hasName = certifiedNames?.some((name) => vips.includes(name) || /[a-z]/i.test(name));
@@ -130,7 +137,7 @@ function lintCertificate(
 }
 
 /** Compares the files of several control-plane nodes with each other. */
-function lintServers(all: readonly InstallerFile[]): LintFinding[] {
+function lintServerConsistency(all: readonly InstallerFile[]): LintFinding[] {
   const servers = all.filter(({ isControlPlane, shared }) => isControlPlane && shared);
   const where = servers.map(({ file }) => file).join(', ');
   const keys = [...new Set(servers.flatMap(({ shared = {} }) => Object.keys(shared)))];
@@ -155,7 +162,7 @@ function lintServers(all: readonly InstallerFile[]): LintFinding[] {
       id: 'several-first-servers',
       severity: 'mistake',
       where: first.join(', '),
-      what: `${named(first)} each start a cluster`,
+      what: `${formatNameList(first)} each start a cluster`,
       consequence: 'new hosts with these files form separate clusters',
       remedy: 'keep cluster-init on one server, and give the others its address as server',
     },

@@ -1,132 +1,148 @@
 // Finds weaknesses and mistakes in the health checks of keepalived instances.
 import type { LintFinding } from '../../domain/finding.ts';
-import type { Known } from '../../domain/snapshot.ts';
-import { PRIORITY_OF_OWNER, type TrackScript, type VrrpInstance } from '../../domain/vrrp.ts';
-import { requestsOf } from '../../model/election.ts';
-import { knownIn, SLOW_CHECK_MS, withCondition } from '../known.ts';
-import { fatal, mistake, note, ruleSet, weakness } from '../rule.ts';
-import { type PlaceOf, placesIn } from './places.ts';
-import { CURL_CERTIFICATE, lintRequests, lintTarget } from './requests.ts';
-import { lintIgnoredChecks, lintWeights } from './weights.ts';
+import type { KnownClusterFacts } from '../../domain/snapshot.ts';
+import { ADDRESS_OWNER_PRIORITY, type TrackScript, type VrrpInstance } from '../../domain/vrrp.ts';
+import { curlCommandsOf } from '../../model/election.ts';
+import {
+  clusterFactsOfSnapshot,
+  SLOW_CHECK_THRESHOLD_MS,
+  withClientCertificateAdvice,
+} from '../cluster-facts.ts';
+import { fatalRule, mistakeRule, noteRule, defineRuleSet, weaknessRule } from '../rule.ts';
+import { type VrrpLocator, createVrrpLocator } from './places.ts';
+import { CURL_CLIENT_CERT_HINT, lintScriptRequests, lintCheckedServer } from './requests.ts';
+import { lintIgnoredChecks, lintCheckWeights } from './weights.ts';
 
-export const CHECK_RULES = ruleSet({
+export const KEEPALIVED_CHECK_RULES = defineRuleSet({
   subject: 'Checks of keepalived',
   needs: ['vrrp'],
   rules: {
-    'check-ignores-errors': mistake(
+    'check-ignores-errors': mistakeRule(
       'A check treats an HTTP error as a healthy answer.',
       'Request /readyz with curl -f.',
     ),
-    'check-refused': fatal(
+    'check-refused': fatalRule(
       'An apiserver refuses the request of a check, so it fails on every host.',
       'Request /readyz over HTTPS, with a client certificate if the cluster needs one.',
     ),
-    'check-insecure-port': mistake(
+    'check-insecure-port': mistakeRule(
       'A check uses port 8080, which Kubernetes v1.20 removed.',
       'Check port 6443 over HTTPS.',
     ),
-    'check-without-shell': fatal(
+    'check-without-shell': fatalRule(
       'The command of a check has shell syntax, but runs without a shell.',
       'Wrap it in /bin/sh -c.',
     ),
-    'check-ignored': mistake(
+    'check-ignored': mistakeRule(
       'keepalived ignores a tracked check.',
       'Define it before the instance, and correct its options.',
     ),
-    'owner-ignores-checks': mistake(
+    'owner-ignores-checks': mistakeRule(
       'With priority 255, checks with a weight have no effect.',
       'Set a lower priority.',
     ),
-    'check-reversed': mistake(
+    'check-reversed': mistakeRule(
       'A failed check raises the priority of its host.',
       'Remove "reverse" from the weight of the check.',
     ),
-    'weight-too-small': mistake(
+    'weight-too-small': mistakeRule(
       'A failed check leaves its host with the highest priority.',
       'Make the weight larger.',
     ),
-    'weight-makes-equal': mistake(
+    'weight-makes-equal': mistakeRule(
       'A failed check only makes two priorities equal.',
       'Make the weight larger.',
     ),
-    'check-asks-other-host': weakness(
+    'check-asks-other-host': weaknessRule(
       'All hosts check the same server.',
       'Make each host check its own apiserver.',
     ),
-    'check-only-on-holder': weakness(
+    'check-only-on-holder': weaknessRule(
       'A check passes on every host that does not have the VIP.',
       'Make the script check the local apiserver, whether or not the host holds the VIP.',
     ),
-    'check-proves-little': weakness(
+    'check-proves-little': weaknessRule(
       'A check only looks for a process or an open port.',
       'Make the check request /readyz.',
     ),
-    'check-notices-late': weakness(
+    'check-notices-late': weaknessRule(
       'A check needs more than 15 s to notice a failure.',
       'Lower "interval" and "fall" in the vrrp_script.',
     ),
-    'check-stops-keepalived': note(
+    'check-stops-keepalived': noteRule(
       'A check stops keepalived when it fails.',
       'Make the script exit with code 1 instead.',
     ),
-    'check-may-hang': note('A check has no timeout below its interval.', 'Add -m 1 to curl.'),
-    'check-without-weight': note(
+    'check-may-hang': noteRule('A check has no timeout below its interval.', 'Add -m 1 to curl.'),
+    'check-without-weight': noteRule(
       'If a check without a weight fails everywhere, no host holds the VIP.',
       'Set a negative weight.',
     ),
   },
-  check: (snapshot) => lintChecks(snapshot.vrrp, placesIn(snapshot), knownIn(snapshot)),
+  check: (snapshot) =>
+    lintKeepalivedChecks(snapshot.vrrp, createVrrpLocator(snapshot), clusterFactsOfSnapshot(snapshot)),
 });
 
-type Finding = Omit<LintFinding, 'where'>;
+type UnlocatedScriptFinding = Omit<LintFinding, 'where'>;
 
-const STOPS_KEEPALIVED = /(stop|kill\w*)( +-\w+)* +keepalived|keepalived +stop/;
-const EXIT_INSTEAD = 'exit with 1 instead of stopping keepalived, with a weight that moves the VIP';
-const HEALTH_REQUEST = /\/(healthz|livez|readyz)\b/;
+const STOP_KEEPALIVED_PATTERN = /(stop|kill\w*)( +-\w+)* +keepalived|keepalived +stop/;
+const EXIT_INSTEAD_OF_STOP_REMEDY =
+  'exit with 1 instead of stopping keepalived, with a weight that moves the VIP';
+const HEALTH_PATH_PATTERN = /\/(healthz|livez|readyz)\b/;
 
-export function lintChecks(
+export function lintKeepalivedChecks(
   instances: readonly VrrpInstance[],
-  placeOf: PlaceOf,
-  known: Known,
+  placeOf: VrrpLocator,
+  known: KnownClusterFacts,
 ): LintFinding[] {
   return [
     ...instances.flatMap((instance) => [
       ...lintIgnoredChecks(instance, placeOf(instance)),
       ...instance.trackScripts.flatMap((script) =>
-        [...lintScript(script, instance, known), ...lintTarget(script, instance, instances)].map((one) => ({
-          ...one,
-          where: placeOf(instance, script),
-        })),
+        [...lintTrackScript(script, instance, known), ...lintCheckedServer(script, instance, instances)].map(
+          (one) => ({
+            ...one,
+            where: placeOf(instance, script),
+          }),
+        ),
       ),
     ]),
-    ...lintWeights(instances, placeOf),
+    ...lintCheckWeights(instances, placeOf),
   ];
 }
 
-function lintScript(script: TrackScript, instance: VrrpInstance, known: Known): Finding[] {
+function lintTrackScript(
+  script: TrackScript,
+  instance: VrrpInstance,
+  known: KnownClusterFacts,
+): UnlocatedScriptFinding[] {
   const { name, intervalS, timeoutS, weight, reverse = false } = script;
-  const requests = requestsOf(script);
-  const asksForHealth = requests.some((request) => HEALTH_REQUEST.test(request));
+  const requests = curlCommandsOf(script);
+  const asksForHealth = requests.some((request) => HEALTH_PATH_PATTERN.test(request));
   const findings = [
     ...lintShellSyntax(script),
-    ...lintRequests(script, known),
-    ...lintDepth(script, known),
-    ...lintSpeed(script),
-    ...lintFlow(script, instance),
+    ...lintScriptRequests(script, known),
+    ...lintShallowCheck(script, known),
+    ...lintDetectionTime(script),
+    ...lintScriptControlFlow(script, instance),
   ];
-  const found = (finding: Finding): number => findings.push(finding);
+  const addFinding = (finding: UnlocatedScriptFinding): number => findings.push(finding);
   if (asksForHealth && requests.some((request) => /(127\.0\.0\.1|localhost):8080\b/.test(request))) {
-    found({
+    addFinding({
       id: 'check-insecure-port',
       severity: 'mistake',
       what: `vrrp_script ${name} checks the apiserver's insecure port 8080`,
       consequence:
         'Kubernetes v1.20 removed this port, so the check always fails on every host, and the failure of an apiserver does not move the VIP',
-      remedy: withCondition('check https://127.0.0.1:6443/healthz with -k', CURL_CERTIFICATE, known),
+      remedy: withClientCertificateAdvice(
+        'check https://127.0.0.1:6443/healthz with -k',
+        CURL_CLIENT_CERT_HINT,
+        known,
+      ),
     });
   }
   if (reverse) {
-    found({
+    addFinding({
       id: 'check-reversed',
       severity: asksForHealth ? 'mistake' : 'note',
       what: `vrrp_script ${name} has a weight with reverse`,
@@ -134,11 +150,11 @@ function lintScript(script: TrackScript, instance: VrrpInstance, known: Known): 
       remedy: 'remove reverse if the script succeeds on a healthy host',
     });
   }
-  const isLimited = requests.every((request) =>
+  const hasTimeout = requests.every((request) =>
     /\s(--max-time|-[A-Za-z]*m)(\s|=|\d)|\btimeout\b/.test(request),
   );
-  if (!isLimited && timeoutS >= intervalS) {
-    found({
+  if (!hasTimeout && timeoutS >= intervalS) {
+    addFinding({
       id: 'check-may-hang',
       severity: 'note',
       what: `vrrp_script ${name} sets no timeout for curl, and its timeout in keepalived (${timeoutS} s) is not shorter than its interval (${intervalS} s)`,
@@ -147,9 +163,11 @@ function lintScript(script: TrackScript, instance: VrrpInstance, known: Known): 
     });
   }
   // Only a check that sends a health request, now or after its remedy, can fail on all hosts at once. A process or port check cannot.
-  const willAsk = findings.some(({ id }) => /^check-(ignores-errors|refused|proves-little)$/.test(id));
-  if (weight === 0 && (asksForHealth || willAsk) && wouldUseWeight(instance)) {
-    found({
+  const willRequestHealth = findings.some(({ id }) =>
+    /^check-(ignores-errors|refused|proves-little)$/.test(id),
+  );
+  if (weight === 0 && (asksForHealth || willRequestHealth) && wouldWeightMoveVip(instance)) {
+    addFinding({
       id: 'check-without-weight',
       severity: 'note',
       what: `vrrp_script ${name} has no weight`,
@@ -165,7 +183,10 @@ function lintScript(script: TrackScript, instance: VrrpInstance, known: Known): 
  * Reports scripts that only look for a process or an open port. An open port is only a note, because a load balancer may listen there, and
  * it needs no deeper check.
  */
-function lintDepth({ name, command, content = '' }: TrackScript, known: Known): Finding[] {
+function lintShallowCheck(
+  { name, command, content = '' }: TrackScript,
+  known: KnownClusterFacts,
+): UnlocatedScriptFinding[] {
   const text = `${name}\n${command}\n${content}`.replaceAll(/^[ \t]*#.*/gm, '');
   if (/curl|wget|kubectl|healthz|readyz|livez|haproxy|nginx/i.test(text)) return [];
   const isProcess = /\b(ps|pgrep|pidof|killall|pkill|systemctl)\b.*apiserver/.test(text);
@@ -177,9 +198,9 @@ function lintDepth({ name, command, content = '' }: TrackScript, known: Known): 
       severity: isProcess ? 'weakness' : 'note',
       what: `vrrp_script ${name} only looks for ${isProcess ? "the apiserver's process" : 'an open port'}`,
       consequence: 'an apiserver that hangs or has lost etcd keeps the VIP',
-      remedy: withCondition(
-        STOPS_KEEPALIVED.test(text) ? `${remedy}, and ${EXIT_INSTEAD}` : remedy,
-        CURL_CERTIFICATE,
+      remedy: withClientCertificateAdvice(
+        STOP_KEEPALIVED_PATTERN.test(text) ? `${remedy}, and ${EXIT_INSTEAD_OF_STOP_REMEDY}` : remedy,
+        CURL_CLIENT_CERT_HINT,
         known,
       ),
     },
@@ -187,20 +208,20 @@ function lintDepth({ name, command, content = '' }: TrackScript, known: Known): 
 }
 
 /** Reports scripts that stop keepalived themselves, or that run their check only while the host holds the VIP. */
-function lintFlow(
+function lintScriptControlFlow(
   { name, content = '' }: TrackScript,
   { preempt, virtualAddresses }: VrrpInstance,
-): Finding[] {
+): UnlocatedScriptFinding[] {
   const text = content.replaceAll(/^[ \t]*#.*/gm, '');
-  const findings: Finding[] = [];
-  if (STOPS_KEEPALIVED.test(text)) {
+  const findings: UnlocatedScriptFinding[] = [];
+  if (STOP_KEEPALIVED_PATTERN.test(text)) {
     findings.push({
       id: 'check-stops-keepalived',
       severity: 'note',
       what: `vrrp_script ${name} stops keepalived`,
       consequence:
         'one failed check takes the host out until keepalived is started again; after a rolling restart, no host has the VIP',
-      remedy: EXIT_INSTEAD,
+      remedy: EXIT_INSTEAD_OF_STOP_REMEDY,
     });
   }
   const isAboutVip = (condition: string): boolean =>
@@ -227,7 +248,7 @@ function lintFlow(
 }
 
 /** Reports shell operators in a script's command, because keepalived runs the command without a shell (lib/notify.c). */
-function lintShellSyntax({ name, command }: TrackScript): Finding[] {
+function lintShellSyntax({ name, command }: TrackScript): UnlocatedScriptFinding[] {
   const unquoted = command.replaceAll(/'[^']*'/g, '');
   const [operator] = /(?<=\s)(&&|\|\|?|[\d&]?>)/.exec(unquoted) ?? [];
   if (operator === undefined || !/^[\w/]/.test(command) || /\.sh\b|sh -c/.test(unquoted)) return [];
@@ -243,8 +264,8 @@ function lintShellSyntax({ name, command }: TrackScript): Finding[] {
   ];
 }
 
-function lintSpeed({ name, intervalS, fall }: TrackScript): Finding[] {
-  if (1000 * intervalS * fall <= SLOW_CHECK_MS) return [];
+function lintDetectionTime({ name, intervalS, fall }: TrackScript): UnlocatedScriptFinding[] {
+  if (1000 * intervalS * fall <= SLOW_CHECK_THRESHOLD_MS) return [];
   return [
     {
       id: 'check-notices-late',
@@ -260,6 +281,6 @@ function lintSpeed({ name, intervalS, fall }: TrackScript): Finding[] {
 }
 
 /** Whether a weighted check would move the VIP with this instance's settings. If not, advising a weight would make things worse. */
-function wouldUseWeight({ preempt, preemptDelayS = 0, priority, syncGroup }: VrrpInstance): boolean {
-  return preempt && preemptDelayS === 0 && priority !== PRIORITY_OF_OWNER && syncGroup === undefined;
+function wouldWeightMoveVip({ preempt, preemptDelayS = 0, priority, syncGroup }: VrrpInstance): boolean {
+  return preempt && preemptDelayS === 0 && priority !== ADDRESS_OWNER_PRIORITY && syncGroup === undefined;
 }

@@ -1,10 +1,14 @@
 // Configurations whose right findings follow from the behaviour of keepalived 2.2.7, most of them tried with it.
 import { describe, expect, test } from 'vitest';
-import { type ConfFile, readConfFiles } from '../../config/keepalived/keepalived-files.ts';
-import { bySeverity } from '../../domain/finding.ts';
+import {
+  type KeepalivedConfFile,
+  readKeepalivedConfFiles,
+} from '../../config/keepalived/keepalived-files.ts';
+import { mergeAndSortFindings } from '../../domain/finding.ts';
 import { applyRules } from '../index.ts';
 
-const lintConfFiles = (files: readonly ConfFile[]) => applyRules(readConfFiles(files)).findings;
+const lintConfFiles = (files: readonly KeepalivedConfFile[]) =>
+  applyRules(readKeepalivedConfFiles(files)).findings;
 
 const CHECK = 'vrrp_script chk {\n  script "/opt/check"\n  weight -20\n}\n';
 const TRACKED = 'track_script {\n chk\n }';
@@ -23,7 +27,7 @@ function instance(settings: string, { name = 'VI', vip = '10.0.0.10' } = {}): st
 `;
 }
 
-function confs(...texts: readonly string[]): ConfFile[] {
+function confs(...texts: readonly string[]): KeepalivedConfFile[] {
   return texts.map((text, index) => {
     const host = `m${index + 1}`;
     return { text, host, address: '0.0.0.0', file: `${host}.conf` };
@@ -32,7 +36,7 @@ function confs(...texts: readonly string[]): ConfFile[] {
 
 /** "severity id" of each finding. */
 function findings(...texts: readonly string[]): string[] {
-  return bySeverity(lintConfFiles(confs(...texts))).map(({ severity, id }) => `${severity} ${id}`);
+  return mergeAndSortFindings(lintConfFiles(confs(...texts))).map(({ severity, id }) => `${severity} ${id}`);
 }
 
 const good = (settings = ''): string => CHECK + instance(`${TRACKED}\n${settings}`);

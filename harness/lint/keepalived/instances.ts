@@ -1,45 +1,54 @@
 // Finds weaknesses and mistakes in keepalived configurations.
 import type { LintFinding } from '../../domain/finding.ts';
-import type { Known } from '../../domain/snapshot.ts';
-import { isOfK0s, masterDownMs, PRIORITY_OF_OWNER, type VrrpInstance } from '../../domain/vrrp.ts';
-import { knownIn, SLOW_CHECK_MS, withCondition } from '../known.ts';
-import { fatal, mistake, note, ruleSet, weakness } from '../rule.ts';
-import { lintChecks } from './checks.ts';
-import { lintPeers } from './peers.ts';
-import { type PlaceOf, placesIn } from './places.ts';
-import { CURL_CERTIFICATE } from './requests.ts';
+import type { KnownClusterFacts } from '../../domain/snapshot.ts';
+import {
+  isK0sVrrpInstance,
+  masterDownMs,
+  ADDRESS_OWNER_PRIORITY,
+  type VrrpInstance,
+} from '../../domain/vrrp.ts';
+import {
+  clusterFactsOfSnapshot,
+  SLOW_CHECK_THRESHOLD_MS,
+  withClientCertificateAdvice,
+} from '../cluster-facts.ts';
+import { fatalRule, mistakeRule, noteRule, defineRuleSet, weaknessRule } from '../rule.ts';
+import { lintKeepalivedChecks } from './checks.ts';
+import { lintVrrpPeers } from './peers.ts';
+import { type VrrpLocator, createVrrpLocator } from './places.ts';
+import { CURL_CLIENT_CERT_HINT } from './requests.ts';
 
-export const LINE_RULES = ruleSet({
+export const KEEPALIVED_SYNTAX_RULES = defineRuleSet({
   subject: 'keepalived',
   needs: ['keepalivedFiles'],
   rules: {
-    'setting-ignored': mistake('keepalived rejects or ignores a line.', 'Correct or remove it.'),
-    'instance-incomplete': mistake(
+    'setting-ignored': mistakeRule('keepalived rejects or ignores a line.', 'Correct or remove it.'),
+    'instance-incomplete': mistakeRule(
       'An instance lacks its interface, address or password.',
       'Add the missing setting.',
     ),
-    'stray-brace': mistake('A brace has no counterpart.', 'Add or remove a brace.'),
-    'peers-on-one-line': fatal(
+    'stray-brace': mistakeRule('A brace has no counterpart.', 'Add or remove a brace.'),
+    'peers-on-one-line': fatalRule(
       'A line of unicast_peer has several addresses.',
       'Put each address on a separate line.',
     ),
-    'auth-pass-cut': note(
+    'auth-pass-cut': noteRule(
       'auth_pass has more than 8 characters.',
       'Shorten auth_pass to its first 8 characters; keepalived ignores the rest.',
     ),
-    'no-script-user': weakness(
+    'no-script-user': weaknessRule(
       'With enable_script_security and no script_user, checks may not run.',
       'Add script_user to global_defs.',
     ),
-    'real-server-checks-port-only': weakness(
+    'real-server-checks-port-only': weaknessRule(
       'The checks of a virtual_server only open a connection.',
       'Use SSL_GET with the path /readyz.',
     ),
-    'directors-loop': weakness(
+    'directors-loop': weaknessRule(
       'Hosts that both balance and serve by direct routing can pass packets in a loop.',
       'Balance by fwmark, or use HAProxy.',
     ),
-    'not-read': note(
+    'not-read': noteRule(
       'A part of a file could not be read, such as an include or a variable.',
       'Pass the included files, or fill in the values.',
     ),
@@ -47,70 +56,78 @@ export const LINE_RULES = ruleSet({
   check: ({ keepalivedFiles }) => keepalivedFiles.flatMap(({ remarks }) => remarks),
 });
 
-export const INSTANCE_RULES = ruleSet({
+export const VRRP_INSTANCE_RULES = defineRuleSet({
   subject: 'keepalived',
   needs: ['vrrp'],
   rules: {
-    'vip-drops-packets': fatal(
+    'vip-drops-packets': fatalRule(
       'With vrrp_strict or no_accept, the holder drops all packets to the VIP.',
       'Remove that setting.',
     ),
-    'no-check': weakness(
+    'no-check': weaknessRule(
       'An instance has no check that can fail.',
       'Track a script that requests /readyz on its host.',
     ),
-    'nopreempt-master': mistake(
+    'nopreempt-master': mistakeRule(
       'keepalived ignores nopreempt with state MASTER.',
       'Set state BACKUP, or remove nopreempt.',
     ),
-    nopreempt: weakness(
+    nopreempt: weaknessRule(
       'With nopreempt, a failed check with a weight does not move the VIP.',
       'Remove nopreempt, or the weight.',
     ),
-    'preempt-delay': weakness(
+    'preempt-delay': weaknessRule(
       'preempt_delay also delays the move after a failed check.',
       'Remove preempt_delay, or the weight.',
     ),
-    'adverts-slow': note(
+    'adverts-slow': noteRule(
       'A dead holder is replaced after more than 15 s.',
       'Set advert_int 1 on every host.',
     ),
-    'no-garp-refresh': note('The holder does not repeat its gratuitous ARP.', 'Add garp_master_refresh 10.'),
+    'no-garp-refresh': noteRule(
+      'The holder does not repeat its gratuitous ARP.',
+      'Add garp_master_refresh 10.',
+    ),
   },
-  check: (snapshot) => lintEach(snapshot.vrrp, placesIn(snapshot), knownIn(snapshot)),
+  check: (snapshot) =>
+    lintEachVrrpInstance(snapshot.vrrp, createVrrpLocator(snapshot), clusterFactsOfSnapshot(snapshot)),
 });
 
-const CANNOT_FAIL = /^(\S*\/)?(echo [\w ]*|true)$/;
+const ALWAYS_SUCCEEDING_COMMAND = /^(\S*\/)?(echo [\w ]*|true)$/;
 
 /** Applies all rules for VRRP instances without a snapshot. The judge uses this function. */
-export function lintInstances(
+export function applyAllVrrpRules(
   instances: readonly VrrpInstance[],
-  placeOf: PlaceOf = ({ host }) => host,
-  known: Known = {},
+  placeOf: VrrpLocator = ({ host }) => host,
+  known: KnownClusterFacts = {},
 ): LintFinding[] {
   return [
-    ...lintEach(instances, placeOf, known),
-    ...lintChecks(instances, placeOf, known),
-    ...lintPeers(instances, placeOf),
+    ...lintEachVrrpInstance(instances, placeOf, known),
+    ...lintKeepalivedChecks(instances, placeOf, known),
+    ...lintVrrpPeers(instances, placeOf),
   ];
 }
 
-function lintEach(instances: readonly VrrpInstance[], placeOf: PlaceOf, known: Known): LintFinding[] {
-  return instances.flatMap((instance) => lintInstance(instance, instances, placeOf(instance), known));
+function lintEachVrrpInstance(
+  instances: readonly VrrpInstance[],
+  placeOf: VrrpLocator,
+  known: KnownClusterFacts,
+): LintFinding[] {
+  return instances.flatMap((instance) => lintVrrpInstance(instance, instances, placeOf(instance), known));
 }
 
-function lintInstance(
+function lintVrrpInstance(
   instance: VrrpInstance,
   all: readonly VrrpInstance[],
   where: string,
-  known: Known,
+  known: KnownClusterFacts,
 ): LintFinding[] {
   const { name, garpMasterRefreshS = 0, dropsPackets, incomplete = false } = instance;
   const findings = lintPreemption(instance, where);
-  const found = (finding: Omit<LintFinding, 'where'>): number => findings.push({ ...finding, where });
+  const addFinding = (finding: Omit<LintFinding, 'where'>): number => findings.push({ ...finding, where });
   // Without "accept", a firewall rule drops all packets that are sent to the VIP (keepalived.conf(5)).
   if (dropsPackets) {
-    found({
+    addFinding({
       id: 'vip-drops-packets',
       severity: 'mistake',
       what: `with ${dropsPackets}, the host that holds the VIP of vrrp_instance ${name} drops all packets to it`,
@@ -118,9 +135,9 @@ function lintInstance(
       remedy: `remove ${dropsPackets}`,
     });
   }
-  if (incomplete || isOfK0s(name)) return findings;
-  if (masterDownMs(instance) > SLOW_CHECK_MS) {
-    found({
+  if (incomplete || isK0sVrrpInstance(name)) return findings;
+  if (masterDownMs(instance) > SLOW_CHECK_THRESHOLD_MS) {
+    addFinding({
       id: 'adverts-slow',
       severity: 'note',
       what: `vrrp_instance ${name} has advert_int ${instance.advertIntervalS}`,
@@ -132,7 +149,7 @@ function lintInstance(
   // Clients can keep a stale ARP entry without garp_master_refresh (keepalived.conf(5)), because keepalived's vrrp_state_master_rx sends no
   // gratuitous ARP after an advert with a lower priority.
   if (garpMasterRefreshS === 0) {
-    found({
+    addFinding({
       id: 'no-garp-refresh',
       severity: 'note',
       what: `vrrp_instance ${name} does not repeat its gratuitous ARP`,
@@ -140,16 +157,16 @@ function lintInstance(
       remedy: 'add garp_master_refresh 10',
     });
   }
-  if (!isChecked(instance, all)) {
-    found({
+  if (!hasServiceCheck(instance, all)) {
+    addFinding({
       id: 'no-check',
       severity: 'weakness',
       what: `vrrp_instance ${name} has no check script${instance.trackScripts.length > 0 ? ' that can fail' : ''}`,
       consequence:
         'the VIP stays on a host whose apiserver or load balancer is down, as long as keepalived is running there',
-      remedy: withCondition(
+      remedy: withClientCertificateAdvice(
         'add a vrrp_script that checks what serves this VIP on its host (the apiserver, or the load balancer), and list it in track_script',
-        CURL_CERTIFICATE,
+        CURL_CLIENT_CERT_HINT,
         known,
       ),
     });
@@ -161,14 +178,14 @@ function lintInstance(
  * Whether the instance, or another instance in its sync group, checks anything other than a network interface. Ignored checks count too,
  * because they have their own finding.
  */
-function isChecked(instance: VrrpInstance, all: readonly VrrpInstance[]): boolean {
+function hasServiceCheck(instance: VrrpInstance, all: readonly VrrpInstance[]): boolean {
   const group = all.filter(
     (one) => one === instance || (one.host === instance.host && one.syncGroup === (instance.syncGroup ?? '')),
   );
   return group.some(
     ({ trackScripts, otherChecks = [], ignoredChecks = [], balances = false }) =>
       balances ||
-      trackScripts.some(({ command }) => !CANNOT_FAIL.test(command)) ||
+      trackScripts.some(({ command }) => !ALWAYS_SUCCEEDING_COMMAND.test(command)) ||
       ignoredChecks.length > 0 ||
       otherChecks.some(({ kind }) => kind !== 'interface'),
   );
@@ -195,7 +212,7 @@ function lintPreemption(instance: VrrpInstance, where: string): LintFinding[] {
       },
     ];
   }
-  if (!hasWeights || priority === PRIORITY_OF_OWNER) return [];
+  if (!hasWeights || priority === ADDRESS_OWNER_PRIORITY) return [];
   const remedy = 'or remove the weight of the check so that a failure releases the VIP';
   if (!preempt) {
     return [

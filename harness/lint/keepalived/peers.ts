@@ -2,84 +2,88 @@
 import ipaddr from 'ipaddr.js';
 import type { LintFinding } from '../../domain/finding.ts';
 import { effectivePriority, isIpv6, type VrrpInstance } from '../../domain/vrrp.ts';
-import { groupedBy } from '../../util/grouped.ts';
-import { fatal, mistake, note, ruleSet } from '../rule.ts';
-import { placesIn } from './places.ts';
+import { groupBy } from '../../util/grouped.ts';
+import { fatalRule, mistakeRule, noteRule, defineRuleSet } from '../rule.ts';
+import { createVrrpLocator } from './places.ts';
 
-export const PEER_RULES = ruleSet({
+export const VRRP_PEER_RULES = defineRuleSet({
   subject: 'keepalived on several hosts',
   needs: ['vrrp'],
   rules: {
-    'router-ids-differ': fatal(
+    'router-ids-differ': fatalRule(
       'One VIP belongs to different virtual routers.',
       'Set the same virtual_router_id on every host.',
     ),
-    'router-id-twice': fatal(
+    'router-id-twice': fatalRule(
       'Two instances on one interface have the same virtual_router_id.',
       'Give each instance a different virtual_router_id.',
     ),
-    'versions-differ': mistake('The hosts use different versions of VRRP.', 'Set the same vrrp_version.'),
-    'advert-intervals-differ': mistake(
+    'versions-differ': mistakeRule('The hosts use different versions of VRRP.', 'Set the same vrrp_version.'),
+    'advert-intervals-differ': mistakeRule(
       'The hosts advertise at different intervals.',
       'Set the same advert_int.',
     ),
-    'passwords-differ': fatal('The hosts have different passwords.', 'Set the same authentication.'),
-    'addresses-differ': fatal('The hosts have different VIPs.', 'Set the same address on every host.'),
-    'unicast-and-multicast': fatal(
+    'passwords-differ': fatalRule('The hosts have different passwords.', 'Set the same authentication.'),
+    'addresses-differ': fatalRule('The hosts have different VIPs.', 'Set the same address on every host.'),
+    'unicast-and-multicast': fatalRule(
       'Only some hosts send their adverts by unicast.',
       'List the other hosts in unicast_peer everywhere.',
     ),
-    'unicast-peer-missing': fatal(
+    'unicast-peer-missing': fatalRule(
       'A host sends no adverts to another.',
       'List all other hosts in unicast_peer.',
     ),
-    'prefixes-differ': note(
+    'prefixes-differ': noteRule(
       'The hosts have the VIP with different prefix lengths.',
       'Set the same virtual_ipaddress.',
     ),
-    'equal-priorities': note('Two hosts have the same priority.', 'Give each host a different priority.'),
-    'several-masters': note('Several hosts start with state MASTER.', 'Set state BACKUP on the others.'),
+    'equal-priorities': noteRule('Two hosts have the same priority.', 'Give each host a different priority.'),
+    'several-masters': noteRule('Several hosts start with state MASTER.', 'Set state BACKUP on the others.'),
   },
-  check: (snapshot) => lintPeers(snapshot.vrrp, placesIn(snapshot)),
+  check: (snapshot) => lintVrrpPeers(snapshot.vrrp, createVrrpLocator(snapshot)),
 });
 
-type Peers = readonly VrrpInstance[];
-type Found = (peers: Peers, finding: Omit<LintFinding, 'where'>) => void;
+type VrrpPeers = readonly VrrpInstance[];
+type ReportPeerFinding = (peers: VrrpPeers, finding: Omit<LintFinding, 'where'>) => void;
 
-const BOTH_HOLD_THE_VIP = 'hosts ignore the adverts of the others, so several hold the VIP';
+const SEVERAL_HOLDERS_CONSEQUENCE = 'hosts ignore the adverts of the others, so several hold the VIP';
 /** In this incident, a host whose adverts did not reach the other hosts claimed the VIP as well. */
-const SEEN_IN = ['https://github.com/openshift/machine-config-operator/pull/3342'];
+const SPLIT_BRAIN_INCIDENT_URLS = ['https://github.com/openshift/machine-config-operator/pull/3342'];
 
 /**
  * Groups the instances by virtual router. Router IDs are separate for IPv4 and IPv6, and for each interface. The same interface may have a
  * different name on each host, so interface names are compared only if a host uses the ID on several interfaces.
  */
-export function virtualRouters(instances: Peers): readonly Peers[] {
-  const routers = groupedBy(instances, (one) => `${isIpv6(one) ? 6 : 4} ${one.virtualRouterId}`);
+export function groupByVirtualRouter(instances: VrrpPeers): readonly VrrpPeers[] {
+  const routers = groupBy(instances, (one) => `${isIpv6(one) ? 6 : 4} ${one.virtualRouterId}`);
   return [...routers.values()].flatMap((peers) => {
-    const hosts = [...groupedBy(peers, ({ host }) => host).values()];
+    const hosts = [...groupBy(peers, ({ host }) => host).values()];
     const isSplit = hosts.some((own) => new Set(own.map((one) => one.interface)).size > 1);
-    return isSplit ? [...groupedBy(peers, (one) => one.interface).values()] : [peers];
+    return isSplit ? [...groupBy(peers, (one) => one.interface).values()] : [peers];
   });
 }
 
-export function lintPeers(all: Peers, placeOf: (instance: VrrpInstance) => string): LintFinding[] {
+export function lintVrrpPeers(all: VrrpPeers, placeOf: (instance: VrrpInstance) => string): LintFinding[] {
   const instances = all.filter(({ incomplete = false, placeholders }) => !incomplete && !placeholders);
   const findings: LintFinding[] = [];
-  const found: Found = (peers, finding) => {
+  const report: ReportPeerFinding = (peers, finding) => {
     const where = [...new Set(peers.map((peer) => placeOf(peer)))].join(', ');
-    findings.push({ ...finding, where, ...(finding.severity === 'mistake' && { seenIn: SEEN_IN }) });
+    findings.push({
+      ...finding,
+      where,
+      ...(finding.severity === 'mistake' && { seenIn: SPLIT_BRAIN_INCIDENT_URLS }),
+    });
   };
-  for (const peers of virtualRouters(instances)) {
-    if (lintIds(peers, found)) continue;
-    lintElection(peers, found);
-    lintAdverts(peers, found);
-    lintUnicast(peers, found);
+  for (const peers of groupByVirtualRouter(instances)) {
+    if (lintDuplicateRouterIds(peers, report)) continue;
+    lintElectionTies(peers, report);
+    lintAdvertCompatibility(peers, report);
+    lintUnicast(peers, report);
   }
-  for (const [addresses, peers] of groupedBy(instances, addressesOf)) {
+  for (const [addresses, peers] of groupBy(instances, virtualAddressesText)) {
     const ids = [...new Set(peers.map(({ virtualRouterId }) => virtualRouterId))];
     if (ids.length < 2 || addresses === '') continue;
-    found(peers, {
+    report(peers, {
       id: 'router-ids-differ',
       severity: 'mistake',
       what: `${addresses} belongs to virtual routers ${ids.join(' and ')}`,
@@ -92,10 +96,10 @@ export function lintPeers(all: Peers, placeOf: (instance: VrrpInstance) => strin
 }
 
 /** @returns whether a host has several instances in the same virtual router */
-function lintIds(peers: Peers, found: Found): boolean {
-  const hosts = [...groupedBy(peers, (peer) => peer.host)].filter(([, own]) => own.length > 1);
+function lintDuplicateRouterIds(peers: VrrpPeers, report: ReportPeerFinding): boolean {
+  const hosts = [...groupBy(peers, (peer) => peer.host)].filter(([, own]) => own.length > 1);
   for (const [host, own] of hosts) {
-    found(own, {
+    report(own, {
       id: 'router-id-twice',
       severity: 'mistake',
       what: `${own.map(({ name }) => name).join(' and ')} of ${host} have the same virtual_router_id ${own[0]?.virtualRouterId ?? ''}`,
@@ -107,24 +111,24 @@ function lintIds(peers: Peers, found: Found): boolean {
 }
 
 /** Checks the settings that decide which host holds the VIP. Both findings are only notes, because the hosts agree after one advert. */
-function lintElection(peers: Peers, found: Found): void {
-  for (const [priority, equal] of groupedBy(peers, effectivePriority)) {
-    if (hostsOf(equal).length < 2) continue;
-    found(equal, {
+function lintElectionTies(peers: VrrpPeers, report: ReportPeerFinding): void {
+  for (const [priority, equal] of groupBy(peers, effectivePriority)) {
+    if (distinctHostsOf(equal).length < 2) continue;
+    report(equal, {
       id: 'equal-priorities',
       severity: 'note',
-      what: `${hostsOf(equal).join(' and ')} have the same priority ${priority}`,
+      what: `${distinctHostsOf(equal).join(' and ')} have the same priority ${priority}`,
       consequence:
         'both take over at the same moment until the one with the lower address steps down, and the holder depends on which host started first',
       remedy: 'give each host a different priority',
     });
   }
   const masters = peers.filter(({ state }) => state === 'MASTER');
-  if (hostsOf(masters).length > 1) {
-    found(masters, {
+  if (distinctHostsOf(masters).length > 1) {
+    report(masters, {
       id: 'several-masters',
       severity: 'note',
-      what: `${hostsOf(masters).join(' and ')} have state MASTER`,
+      what: `${distinctHostsOf(masters).join(' and ')} have state MASTER`,
       consequence:
         'up to version 1.4, keepalived then takes the VIP when it starts, without checking whether another host holds it',
       remedy: 'set state MASTER only on the host with the highest priority, or set BACKUP on all hosts',
@@ -133,24 +137,29 @@ function lintElection(peers: Peers, found: Found): void {
 }
 
 /** Finds settings that make a host discard another host's adverts (vrrp_check_packet in keepalived's vrrp.c; RFC 3768, section 7.1). */
-function lintAdverts(peers: Peers, found: Found): void {
+function lintAdvertCompatibility(peers: VrrpPeers, report: ReportPeerFinding): void {
   const id = peers[0]?.virtualRouterId ?? 0;
   const differ = (findingId: string, values: readonly string[], what: string, setting: string): void => {
     if (new Set(values).size < 2) return;
-    found(peers, {
+    report(peers, {
       id: findingId,
       severity: 'mistake',
       what: `the hosts of virtual router ${id} ${what}`,
-      consequence: BOTH_HOLD_THE_VIP,
+      consequence: SEVERAL_HOLDERS_CONSEQUENCE,
       remedy: `set the same ${setting} on every host`,
     });
   };
   const versions = peers.map(({ version = 2 }) => String(version));
-  differ('versions-differ', versions, `use VRRP versions ${listOf(versions)}`, 'vrrp_version');
+  differ('versions-differ', versions, `use VRRP versions ${joinDistinctValues(versions)}`, 'vrrp_version');
   // Only version 2 is compared, because backups with version 3 adopt the master's interval.
   const ofVersion2 = peers.filter(({ version = 2 }) => version === 2);
   const intervals = ofVersion2.map(({ advertIntervalS }) => `${advertIntervalS} s`);
-  differ('advert-intervals-differ', intervals, `advertise every ${listOf(intervals)}`, 'advert_int');
+  differ(
+    'advert-intervals-differ',
+    intervals,
+    `advertise every ${joinDistinctValues(intervals)}`,
+    'advert_int',
+  );
   const passwords = ofVersion2.map(({ authentication = '' }) => authentication);
   differ(
     'passwords-differ',
@@ -158,18 +167,18 @@ function lintAdverts(peers: Peers, found: Found): void {
     'have different passwords or types of authentication',
     'authentication',
   );
-  const addresses = peers.map((peer) => addressesOf(peer));
+  const addresses = peers.map((peer) => virtualAddressesText(peer));
   differ(
     'addresses-differ',
     addresses,
-    `have different addresses: ${listOf(addresses)}`,
+    `have different addresses: ${joinDistinctValues(addresses)}`,
     'virtual_ipaddress',
   );
   const masks = [
-    ...new Set(peers.map(({ virtualAddresses }) => virtualAddresses.map(withPrefix).sort().join(', '))),
+    ...new Set(peers.map(({ virtualAddresses }) => virtualAddresses.map(withPrefixLength).sort().join(', '))),
   ];
   if (new Set(addresses).size === 1 && masks.length > 1) {
-    found(peers, {
+    report(peers, {
       id: 'prefixes-differ',
       severity: 'note',
       what: `the hosts of virtual router ${id} have the VIP with different prefix lengths: ${masks.join(' and ')}`,
@@ -180,26 +189,28 @@ function lintAdverts(peers: Peers, found: Found): void {
 }
 
 /** With unicast, adverts reach only the hosts in unicast_peer, so every host has to list all the others. */
-function lintUnicast(peers: Peers, found: Found): void {
+function lintUnicast(peers: VrrpPeers, report: ReportPeerFinding): void {
   const unicast = peers.filter(({ unicastPeers }) => unicastPeers);
   if (unicast.length > 0 && unicast.length < peers.length) {
-    found(peers, {
+    report(peers, {
       id: 'unicast-and-multicast',
       severity: 'mistake',
-      what: `${hostsOf(unicast).join(' and ')} send adverts to unicast_peer only, the other hosts to all`,
-      consequence: BOTH_HOLD_THE_VIP,
+      what: `${distinctHostsOf(unicast).join(' and ')} send adverts to unicast_peer only, the other hosts to all`,
+      consequence: SEVERAL_HOLDERS_CONSEQUENCE,
       remedy: 'list the other hosts in unicast_peer on every host',
     });
     return;
   }
   for (const sender of unicast) {
-    const targets = (sender.unicastPeers ?? []).map(normalized);
+    const targets = (sender.unicastPeers ?? []).map(normalizeAddress);
     const missing = peers.filter(
       ({ host, sourceAddress }) =>
-        host !== sender.host && sourceAddress !== undefined && !targets.includes(normalized(sourceAddress)),
+        host !== sender.host &&
+        sourceAddress !== undefined &&
+        !targets.includes(normalizeAddress(sourceAddress)),
     );
     if (missing.length === 0) continue;
-    found([sender], {
+    report([sender], {
       id: 'unicast-peer-missing',
       severity: 'mistake',
       what: `${sender.host} sends no adverts to ${missing.map(({ host, sourceAddress }) => `${host} (${sourceAddress ?? ''})`).join(' and ')}`,
@@ -209,26 +220,26 @@ function lintUnicast(peers: Peers, found: Found): void {
   }
 }
 
-function addressesOf({ virtualAddresses }: VrrpInstance): string {
+function virtualAddressesText({ virtualAddresses }: VrrpInstance): string {
   return virtualAddresses
-    .map((address) => normalized(address.split('/')[0] ?? ''))
+    .map((address) => normalizeAddress(address.split('/')[0] ?? ''))
     .sort()
     .join(', ');
 }
 
-function withPrefix(address: string): string {
+function withPrefixLength(address: string): string {
   return address.includes('/') ? address : `${address}/${address.includes(':') ? 128 : 32}`;
 }
 
 /** An IPv6 address can be written in several ways, so addresses are normalized before they are compared. */
-function normalized(address: string): string {
+function normalizeAddress(address: string): string {
   return ipaddr.isValid(address) ? ipaddr.parse(address).toString() : address;
 }
 
-function listOf(values: readonly string[]): string {
+function joinDistinctValues(values: readonly string[]): string {
   return [...new Set(values)].join(' and ');
 }
 
-function hostsOf(peers: Peers): string[] {
+function distinctHostsOf(peers: VrrpPeers): string[] {
   return [...new Set(peers.map(({ host }) => host))];
 }

@@ -1,17 +1,17 @@
 // Finds keepalived checks whose failure would not move the VIP.
 import type { LintFinding } from '../../domain/finding.ts';
 import {
-  electMaster,
+  electVrrpMaster,
   type IgnoredCheck,
-  PRIORITY_OF_OWNER,
-  priorityWith,
+  ADDRESS_OWNER_PRIORITY,
+  priorityForCheckResults,
   type VrrpInstance,
 } from '../../domain/vrrp.ts';
-import { type Candidate, electHolders } from '../../model/election.ts';
-import { virtualRouters } from './peers.ts';
-import type { PlaceOf } from './places.ts';
+import { type VrrpCandidate, simulateVrrpElection } from '../../model/election.ts';
+import { groupByVirtualRouter } from './peers.ts';
+import type { VrrpLocator } from './places.ts';
 
-const REASONS: Readonly<Record<IgnoredCheck['reason'], { because: string; remedy: string }>> = {
+const IGNORED_CHECK_TEXTS: Readonly<Record<IgnoredCheck['reason'], { because: string; remedy: string }>> = {
   undefined: {
     because: 'the file does not define it',
     remedy: 'define the check in front of the vrrp_instance, or correct its name',
@@ -35,7 +35,7 @@ export function lintIgnoredChecks(instance: VrrpInstance, where: string): LintFi
   const { name, priority, trackScripts, otherChecks = [], ignoredChecks = [], incomplete = false } = instance;
   const ignored = ignoredChecks.filter(({ reason }) => !incomplete || reason !== 'undefined');
   const findings = ignored.map((check): LintFinding => {
-    const { because, remedy } = REASONS[check.reason];
+    const { because, remedy } = IGNORED_CHECK_TEXTS[check.reason];
     return {
       id: 'check-ignored',
       severity: 'mistake',
@@ -46,7 +46,7 @@ export function lintIgnoredChecks(instance: VrrpInstance, where: string): LintFi
     };
   });
   const weighted = [...trackScripts, ...otherChecks].filter(({ weight }) => weight !== 0);
-  if (priority !== PRIORITY_OF_OWNER || weighted.length === 0) return findings;
+  if (priority !== ADDRESS_OWNER_PRIORITY || weighted.length === 0) return findings;
   const names = weighted.map((check) => check.name).join(' and ');
   return [
     ...findings,
@@ -61,33 +61,38 @@ export function lintIgnoredChecks(instance: VrrpInstance, where: string): LintFi
   ];
 }
 
-export function lintWeights(instances: readonly VrrpInstance[], placeOf: PlaceOf): LintFinding[] {
-  return virtualRouters(instances.filter(isElectionKnown)).flatMap((peers) => lintRouter(peers, placeOf));
+export function lintCheckWeights(instances: readonly VrrpInstance[], placeOf: VrrpLocator): LintFinding[] {
+  return groupByVirtualRouter(instances.filter(areElectionSettingsKnown)).flatMap((peers) =>
+    lintVirtualRouterWeights(peers, placeOf),
+  );
 }
 
-function isElectionKnown({ incomplete = false, placeholders = [] }: VrrpInstance): boolean {
+function areElectionSettingsKnown({ incomplete = false, placeholders = [] }: VrrpInstance): boolean {
   return (
     !incomplete && !['priority', 'weight', 'virtual_router_id'].some((one) => placeholders.includes(one))
   );
 }
 
 /** Reports weights that are too small to make another host take over when a check fails on the VIP holder. */
-function lintRouter(given: readonly VrrpInstance[], placeOf: PlaceOf): LintFinding[] {
+function lintVirtualRouterWeights(given: readonly VrrpInstance[], placeOf: VrrpLocator): LintFinding[] {
   // Assume preemption. nopreempt has its own finding, and fixing that should not reveal a weight problem that went unreported.
   const peers = given.map((one): VrrpInstance => ({ ...one, preempt: true }));
-  const best = electMaster(peers);
-  if (!best || best.priority === PRIORITY_OF_OWNER) return [];
+  const best = electVrrpMaster(peers);
+  if (!best || best.priority === ADDRESS_OWNER_PRIORITY) return [];
   const hosts = new Set(peers.map(({ host }) => host));
   if (hosts.size < 2 || hosts.size < peers.length) return [];
   const { trackScripts, otherChecks = [] } = best;
   const others = otherChecks.filter(({ kind }) => kind !== 'file');
   return [...trackScripts, ...others].flatMap((check): LintFinding[] => {
     if (check.weight === 0 || check.reverse) return [];
-    const candidates = peers.map((instance): Candidate => {
-      return { instance, priority: priorityWith(instance, (one) => instance !== best || one !== check) };
+    const candidates = peers.map((instance): VrrpCandidate => {
+      return {
+        instance,
+        priority: priorityForCheckResults(instance, (one) => instance !== best || one !== check),
+      };
     });
-    if (!electHolders(candidates, () => true, best.host).includes(best.host)) return [];
-    const lowered = priorityWith(best, (one) => one !== check);
+    if (!simulateVrrpElection(candidates, () => true, best.host).includes(best.host)) return [];
+    const lowered = priorityForCheckResults(best, (one) => one !== check);
     const next = Math.max(...candidates.flatMap((one) => (one.instance === best ? [] : [one.priority])));
     const left = `${best.host} still has priority ${lowered} when ${check.name} fails`;
     const how = lowered === next ? `the same as the next host` : `while the next host has ${next}`;

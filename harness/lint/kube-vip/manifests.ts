@@ -1,46 +1,65 @@
 // Checks each kube-vip manifest on its own. peers.ts compares the manifests of several hosts.
-import { apiWayOf, distributionAt, mountedFrom } from '../../config/kube-vip/api-way.ts';
-import { isJudgedVariable, isOn, MODES, timesIn, vipIn } from '../../config/kube-vip/settings.ts';
-import { isUnknown } from '../../config/placeholders.ts';
+import { kubeVipApiRoute, distributionFromPath, hostPathOfMount } from '../../config/kube-vip/api-route.ts';
+import {
+  isCheckedKubeVipVariable,
+  isGoTrue,
+  KUBE_VIP_MODE_VARIABLES,
+  leaseTimesFromSettings,
+  vipFromSettings,
+} from '../../config/kube-vip/settings.ts';
+import { isPlaceholderValue } from '../../config/placeholders.ts';
 import type { Description } from '../../domain/description.ts';
 import type { LintFinding } from '../../domain/finding.ts';
 import {
-  isKubeVipFrom,
+  isKubeVipAtLeast,
   type KubeVipManifest,
   kubeVipVersion,
   possibleKubeVipDefaults,
 } from '../../domain/kube-vip.ts';
-import type { Known } from '../../domain/snapshot.ts';
+import type { KnownClusterFacts } from '../../domain/snapshot.ts';
 import { API_PORT } from '../../domain/ports.ts';
-import { etcdRequestMs } from '../../model/timers.ts';
-import { CLOSED_NAMES, knownFrom, knownIn, knownOf, LONG_ELECTION_MS } from '../known.ts';
-import { fatal, joined, note, type Reading, ruleSet, weakness } from '../rule.ts';
-import { lintTimes, lintWay } from './lease.ts';
-import { isDecided, lintStart } from './start.ts';
+import { etcdRequestTimeoutMs } from '../../model/timers.ts';
+import {
+  NO_ANONYMOUS_DISTRIBUTIONS_TEXT,
+  clusterFactsOfDescription,
+  clusterFactsOfSnapshot,
+  clusterFactsOfDistribution,
+  LONG_ETCD_ELECTION_TIMEOUT_MS,
+} from '../cluster-facts.ts';
+import {
+  fatalRule,
+  mergeRuleSetResults,
+  noteRule,
+  type RuleSetResult,
+  defineRuleSet,
+  weaknessRule,
+} from '../rule.ts';
+import { lintLeaseTimes, lintKubeVipApiRoute } from './lease.ts';
+import { isKubeVipModeKnown, lintKubeVipStartup } from './start.ts';
 
-export const KUBE_VIP_RULES = ruleSet({
+export const KUBE_VIP_MANIFEST_RULES = defineRuleSet({
   subject: 'kube-vip',
   needs: ['kubeVip'],
   rules: {
-    'kube-vip-does-not-start': fatal('kube-vip or Kubernetes refuses a setting.', 'Correct the setting.'),
-    'kube-vip-needs-vip': fatal(
+    'kube-vip-does-not-start': fatalRule('kube-vip or Kubernetes refuses a setting.', 'Correct the setting.'),
+    'kube-vip-needs-vip': fatalRule(
       'kube-vip reaches the API through the VIP itself.',
       'Let it use the apiserver of its own host.',
     ),
-    'kube-vip-without-api': fatal(
+    'kube-vip-without-api': fatalRule(
       'kube-vip cannot resolve or verify the name by which it reaches the API.',
       'Use the name kubernetes, with a host alias for 127.0.0.1.',
     ),
-    'kube-vip-wrong-port': fatal(
+    'kube-vip-wrong-port': fatalRule(
       'kube-vip uses a port on which its apiserver does not listen.',
       'Set the variable port to the port of the apiserver.',
     ),
-    'kube-vip-check-fails': fatal(
+    'kube-vip-check-fails': fatalRule(
       'The health check lacks the CA of the cluster.',
       'Set control_plane_health_check_ca_path.',
     ),
-    'kube-vip-on-loopback': weakness('kube-vip sends its ARP announcements on lo.', 'Set vip_interface.'),
-    'kube-vip-needs-registry': note(
+    'kube-vip-on-loopback': weaknessRule('kube-vip sends its ARP announcements on lo.', 'Set vip_interface.'),
+    'kube-vip-needs-registry': noteRule(
       'kube-vip needs the registry for every restart.',
       'Set imagePullPolicy: IfNotPresent.',
     ),
@@ -51,61 +70,78 @@ export const KUBE_VIP_RULES = ruleSet({
     'kube-vip-misses-renewal',
     'kube-vip-announces-unchecked',
   ],
-  check: (snapshot) => joined(snapshot.kubeVip.map((one) => lintKubeVip(one, knownIn(snapshot)))),
+  check: (snapshot) =>
+    mergeRuleSetResults(
+      snapshot.kubeVip.map((one) => lintKubeVipManifest(one, clusterFactsOfSnapshot(snapshot))),
+    ),
 });
 
-export const ROUTE_RULES = ruleSet({
+export const KUBE_VIP_BGP_RULES = defineRuleSet({
   subject: 'kube-vip',
   needs: ['design'],
   rules: {
-    'kube-vip-announces-unchecked': weakness(
+    'kube-vip-announces-unchecked': weaknessRule(
       'kube-vip announces the VIP by BGP without checking its apiserver.',
       'Set control_plane_health_check_address.',
     ),
   },
   check: ({ design }) => ({
-    findings: lintRoutes(design),
+    findings: lintRunningBgpHealthCheck(design),
     checked: design.cluster.vip.bgp ? ['health check of kube-vip'] : [],
   }),
 });
 
-const CHECK = 'control_plane_health_check';
-const MOUNT_CA = `${CHECK}_ca_path to the cluster's CA, such as a mounted /etc/kubernetes/pki/ca.crt`;
+const HEALTH_CHECK_SETTING_PREFIX = 'control_plane_health_check';
+const CA_PATH_ADVICE = `${HEALTH_CHECK_SETTING_PREFIX}_ca_path to the cluster's CA, such as a mounted /etc/kubernetes/pki/ca.crt`;
 
 /** @param given the facts about the cluster that are known from other files */
-function lintKubeVip(manifest: KubeVipManifest, given: Known): Required<Omit<Reading, 'needsAccess'>> {
+function lintKubeVipManifest(
+  manifest: KubeVipManifest,
+  given: KnownClusterFacts,
+): Required<Omit<RuleSetResult, 'needsAccess'>> {
   const { file, line, settings, image, unread, mounts = {} } = manifest;
   const where = `${file}:${line}`;
   const known = given.distribution
     ? given
-    : { ...given, ...knownOf(Object.values(mounts).map(distributionAt).find(Boolean)) };
+    : {
+        ...given,
+        ...clusterFactsOfDistribution(Object.values(mounts).map(distributionFromPath).find(Boolean)),
+      };
   const version = kubeVipVersion(image);
-  const findings = [...lintStart(manifest, where)];
+  const findings = [...lintKubeVipStartup(manifest, where)];
   const gaps = unread.map((source) => `the settings in ${source}, which is not among the files`);
   for (const [name, value] of Object.entries(settings))
-    if (isUnknown(value) && isJudgedVariable(name)) gaps.push(`${name}, which is the placeholder ${value}`);
-  const mode = MODES.find((name) => isOn(settings[name]));
-  const isForApi = isOn(settings['cp_enable']) && mode !== undefined;
+    if (isPlaceholderValue(value) && isCheckedKubeVipVariable(name))
+      gaps.push(`${name}, which is the placeholder ${value}`);
+  const mode = KUBE_VIP_MODE_VARIABLES.find((name) => isGoTrue(settings[name]));
+  const isForApi = isGoTrue(settings['cp_enable']) && mode !== undefined;
   if (isForApi) {
     if (version === undefined) gaps.push('what only some versions refuse, because the image has no version');
-    findings.push(...lintPort(manifest, where, known), ...lintPull(manifest, where));
+    findings.push(...lintApiserverPort(manifest, where, known), ...lintImagePullPolicy(manifest, where));
     if (mode === 'vip_arp')
-      findings.push(...lintInterface(manifest, where), ...lintElection(manifest, where, known, gaps));
-    else if (mode === 'bgp_enable') findings.push(...lintAnnouncement(manifest, where, known));
+      findings.push(
+        ...lintVipInterface(manifest, where),
+        ...lintLeaderElection(manifest, where, known, gaps),
+      );
+    else if (mode === 'bgp_enable') findings.push(...lintBgpHealthCheck(manifest, where, known));
     else gaps.push(`the failover with ${mode}`);
-  } else if (isDecided(manifest) && findings.length === 0)
+  } else if (isKubeVipModeKnown(manifest) && findings.length === 0)
     gaps.push('this kube-vip is only for Services (cp_enable is not true)');
   const name = `kube-vip${version === undefined ? '' : ` v${version}`}${mode ? ` with ${mode}` : ''}`;
   return {
     files: (isForApi && ['vip_arp', 'bgp_enable'].includes(mode)) || findings.length > 0 ? [file] : [],
     findings,
-    checked: isForApi ? [`${where}: ${name} for ${vipIn(settings) ?? 'the API'}`] : [],
+    checked: isForApi ? [`${where}: ${name} for ${vipFromSettings(settings) ?? 'the API'}`] : [],
     notChecked: gaps.map((text) => `${where}: ${text}`),
   };
 }
 
 /** kube-vip connects to its local apiserver on the port in the setting `port`. It serves another port only with lb_enable and lb_port. */
-function lintPort({ settings }: KubeVipManifest, where: string, { apiPort }: Known): readonly LintFinding[] {
+function lintApiserverPort(
+  { settings }: KubeVipManifest,
+  where: string,
+  { apiPort }: KnownClusterFacts,
+): readonly LintFinding[] {
   const port = Number(settings['port'] ?? API_PORT);
   if (apiPort === undefined || Number.isNaN(port) || port === apiPort) return [];
   return [
@@ -121,7 +157,7 @@ function lintPort({ settings }: KubeVipManifest, where: string, { apiPort }: Kno
   ];
 }
 
-function lintPull({ alwaysPulls }: KubeVipManifest, where: string): readonly LintFinding[] {
+function lintImagePullPolicy({ alwaysPulls }: KubeVipManifest, where: string): readonly LintFinding[] {
   if (!alwaysPulls) return [];
   return [
     {
@@ -136,7 +172,7 @@ function lintPull({ alwaysPulls }: KubeVipManifest, where: string): readonly Lin
   ];
 }
 
-function lintInterface({ settings }: KubeVipManifest, where: string): readonly LintFinding[] {
+function lintVipInterface({ settings }: KubeVipManifest, where: string): readonly LintFinding[] {
   if (settings['vip_interface'] !== 'lo') return [];
   return [
     {
@@ -149,10 +185,10 @@ function lintInterface({ settings }: KubeVipManifest, where: string): readonly L
 }
 
 /** @param gaps a list to which this function appends what it could not check */
-function lintElection(
+function lintLeaderElection(
   manifest: KubeVipManifest,
   where: string,
-  known: Known,
+  known: KnownClusterFacts,
   gaps: string[],
 ): readonly LintFinding[] {
   const { settings, image, unread } = manifest;
@@ -160,37 +196,37 @@ function lintElection(
     gaps.push('its election through etcd');
     return [];
   }
-  const way = apiWayOf(manifest);
+  const way = kubeVipApiRoute(manifest);
   if (way.through === 'unknown') gaps.push(`whether it uses the apiserver of its own host: ${way.because}`);
   // If the image's version is unknown, a finding is reported only if it holds for the defaults of every version.
   const possible = (unread.length > 0 ? [undefined] : possibleKubeVipDefaults(image)).map((one) =>
-    timesIn(settings, one),
+    leaseTimesFromSettings(settings, one),
   );
-  const [first = [], ...others] = possible.map((times) => lintTimes(times, where, known));
+  const [first = [], ...others] = possible.map((times) => lintLeaseTimes(times, where, known));
   const isSure = others.every(([other]) => other?.id === first[0]?.id);
   const { renewDeadlineS = Infinity } = possible[0] ?? {};
   if (!isSure) gaps.push('the times of the lease, whose defaults depend on the version');
   else if (
     first.length === 0 &&
     known.electionMs === undefined &&
-    1000 * renewDeadlineS <= etcdRequestMs(LONG_ELECTION_MS)
+    1000 * renewDeadlineS <= etcdRequestTimeoutMs(LONG_ETCD_ELECTION_TIMEOUT_MS)
   )
     gaps.push(
       `etcd's election timeout: vip_renewdeadline ${renewDeadlineS} is enough for its default of 1 s, but not for the 5 s of RKE2, k3s and kubespray`,
     );
   return [
-    ...lintWay(way, where, { ...known, port: Number(settings['port']) || API_PORT }).map((one) =>
-      manifest.isOnEveryNode ? alsoOnWorkers(one) : one,
+    ...lintKubeVipApiRoute(way, where, { ...known, port: Number(settings['port']) || API_PORT }).map((one) =>
+      manifest.isOnEveryNode ? withWorkerWarning(one) : one,
     ),
-    ...(isSure ? first.map((one) => forVersion(one, image)) : []),
+    ...(isSure ? first.map((one) => withOldVersionWarning(one, image)) : []),
   ];
 }
 
 /**
  * Adds a warning for kube-vip before v0.8. Its client-go (v0.29 in kube-vip v0.7) releases a lease without a deadline, which came in v0.31.
  */
-function forVersion(finding: LintFinding, image: string): LintFinding {
-  if (finding.id !== 'kube-vip-releases-late' || isKubeVipFrom(image, '0.8') !== false) return finding;
+function withOldVersionWarning(finding: LintFinding, image: string): LintFinding {
+  if (finding.id !== 'kube-vip-releases-late' || isKubeVipAtLeast(image, '0.8') !== false) return finding;
   return {
     ...finding,
     consequence: `${finding.consequence}; this version may take longer still, as it releases the lease without a deadline`,
@@ -198,7 +234,7 @@ function forVersion(finding: LintFinding, image: string): LintFinding {
   };
 }
 
-function alsoOnWorkers(finding: LintFinding): LintFinding {
+function withWorkerWarning(finding: LintFinding): LintFinding {
   if (finding.id !== 'kube-vip-keeps-lease') return finding;
   return {
     ...finding,
@@ -207,33 +243,41 @@ function alsoOnWorkers(finding: LintFinding): LintFinding {
   };
 }
 
-function lintAnnouncement(manifest: KubeVipManifest, where: string, known: Known): readonly LintFinding[] {
-  const { [`${CHECK}_address`]: url, [`${CHECK}_ca_path`]: ca, port } = manifest.settings;
+function lintBgpHealthCheck(
+  manifest: KubeVipManifest,
+  where: string,
+  known: KnownClusterFacts,
+): readonly LintFinding[] {
+  const {
+    [`${HEALTH_CHECK_SETTING_PREFIX}_address`]: url,
+    [`${HEALTH_CHECK_SETTING_PREFIX}_ca_path`]: ca,
+    port,
+  } = manifest.settings;
   if (manifest.unread.length > 0) return [];
-  if (url === undefined || isKubeVipFrom(manifest.image, '1.2') === false)
-    return [unchecked(where, known, Number(port) || API_PORT)];
+  if (url === undefined || isKubeVipAtLeast(manifest.image, '1.2') === false)
+    return [uncheckedBgpFinding(where, known, Number(port) || API_PORT)];
   const hasCa =
     ca !== undefined &&
     (!manifest.mounts ||
-      isUnknown(ca) ||
+      isPlaceholderValue(ca) ||
       ca.includes('/run/secrets/') ||
-      mountedFrom(manifest, ca) !== undefined);
+      hostPathOfMount(manifest, ca) !== undefined);
   if (!url.startsWith('https:') || hasCa) return [];
   return [
     {
       ...{ id: 'kube-vip-check-fails', severity: 'mistake', where },
       what: `the health check requests ${url} without the cluster's CA`,
       consequence: 'it fails on every host, so the VIP is never announced',
-      remedy: `set ${MOUNT_CA}`,
+      remedy: `set ${CA_PATH_ADVICE}`,
     },
   ];
 }
 
 /** Checks whether kube-vip on a running cluster announces the VIP over BGP without a health check. */
-function lintRoutes(description: Description): readonly LintFinding[] {
+function lintRunningBgpHealthCheck(description: Description): readonly LintFinding[] {
   const { vip, balancer, apiPort: port } = description.cluster;
   return vip.bgp && balancer?.hungMs === 'never'
-    ? [unchecked(balancer.from ?? 'kube-vip', knownFrom(description), port)]
+    ? [uncheckedBgpFinding(balancer.from ?? 'kube-vip', clusterFactsOfDescription(description), port)]
     : [];
 }
 
@@ -241,14 +285,18 @@ function lintRoutes(description: Description): readonly LintFinding[] {
  * The remedy needs a public /livez, because kube-vip's health check cannot send credentials. It uses the name "kubernetes", for which every
  * apiserver's certificate is valid.
  */
-function unchecked(where: string, { isHealthPublic }: Known, port: number): LintFinding {
+function uncheckedBgpFinding(
+  where: string,
+  { isHealthPublic }: KnownClusterFacts,
+  port: number,
+): LintFinding {
   const first = isHealthPublic
     ? ''
-    : `first make sure that /livez answers without credentials, which it does not in ${CLOSED_NAMES}; then, `;
+    : `first make sure that /livez answers without credentials, which it does not in ${NO_ANONYMOUS_DISTRIBUTIONS_TEXT}; then, `;
   return {
     ...{ id: 'kube-vip-announces-unchecked', severity: 'weakness', where },
-    what: `kube-vip announces the VIP by BGP without checking the apiserver (${CHECK}_address is not set, or this version lacks it)`,
+    what: `kube-vip announces the VIP by BGP without checking the apiserver (${HEALTH_CHECK_SETTING_PREFIX}_address is not set, or this version lacks it)`,
     consequence: 'routers send a part of all clients to an apiserver that has failed or is still starting',
-    remedy: `${first}with kube-vip v1.2 or newer (which needs vip_subnet beside vip_address) and the host alias kubernetes for 127.0.0.1, set ${CHECK}_address=https://kubernetes:${port}/livez, and ${MOUNT_CA}`,
+    remedy: `${first}with kube-vip v1.2 or newer (which needs vip_subnet beside vip_address) and the host alias kubernetes for 127.0.0.1, set ${HEALTH_CHECK_SETTING_PREFIX}_address=https://kubernetes:${port}/livez, and ${CA_PATH_ADVICE}`,
   };
 }

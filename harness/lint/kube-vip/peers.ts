@@ -1,22 +1,22 @@
 // Compares the kube-vip manifests of several hosts with each other.
-import { OWN_HOST } from '../../config/kube-vip/manifests.ts';
-import { isOn, vipIn } from '../../config/kube-vip/settings.ts';
-import { isUnknown } from '../../config/placeholders.ts';
+import { OWN_HOST_MARKER } from '../../config/kube-vip/manifests.ts';
+import { isGoTrue, vipFromSettings } from '../../config/kube-vip/settings.ts';
+import { isPlaceholderValue } from '../../config/placeholders.ts';
 import type { LintFinding } from '../../domain/finding.ts';
-import { KUBE_VIP_LEASE, type KubeVipManifest } from '../../domain/kube-vip.ts';
-import { groupedBy } from '../../util/grouped.ts';
-import { fatal, ruleSet } from '../rule.ts';
-import { isDecided } from './start.ts';
+import { KUBE_VIP_LEASE_NAME, type KubeVipManifest } from '../../domain/kube-vip.ts';
+import { groupBy } from '../../util/grouped.ts';
+import { fatalRule, defineRuleSet } from '../rule.ts';
+import { isKubeVipModeKnown } from './start.ts';
 
-export const KUBE_VIP_PEER_RULES = ruleSet({
+export const KUBE_VIP_PEER_RULES = defineRuleSet({
   subject: 'kube-vip',
   needs: ['kubeVip'],
   rules: {
-    'kube-vip-leases-differ': fatal(
+    'kube-vip-leases-differ': fatalRule(
       'The hosts of one VIP use different leases.',
       'Set the same lease and namespace on every host.',
     ),
-    'kube-vip-same-name': fatal(
+    'kube-vip-same-name': fatalRule(
       'Several hosts take the lease under one name.',
       'Set vip_nodename from spec.nodeName.',
     ),
@@ -28,38 +28,42 @@ export const KUBE_VIP_PEER_RULES = ruleSet({
 /** Manifests with the same VIP are assumed to belong to the same cluster. */
 function lintKubeVipPeers(manifests: readonly KubeVipManifest[]): readonly LintFinding[] {
   const electing = manifests.filter(
-    (one) => isDecided(one) && isOn(one.settings['cp_enable']) && isOn(one.settings['vip_arp']),
+    (one) =>
+      isKubeVipModeKnown(one) && isGoTrue(one.settings['cp_enable']) && isGoTrue(one.settings['vip_arp']),
   );
   const valuesOf = (peers: typeof electing, name: string, otherwise?: string): string[] =>
-    peers.flatMap(({ settings }) => settings[name] ?? otherwise ?? []).filter((one) => !isUnknown(one));
-  const groups = [...groupedBy(electing, ({ settings }) => vipIn(settings) ?? '')].filter(
-    ([vip]) => !isUnknown(vip),
+    peers
+      .flatMap(({ settings }) => settings[name] ?? otherwise ?? [])
+      .filter((one) => !isPlaceholderValue(one));
+  const groups = [...groupBy(electing, ({ settings }) => vipFromSettings(settings) ?? '')].filter(
+    ([vip]) => !isPlaceholderValue(vip),
   );
   const findings = groups.flatMap(([vip, peers]) => {
     const twoHolders = {
       severity: 'mistake',
-      where: placesOf(peers),
+      where: manifestLocations(peers),
       consequence: 'several hosts hold the VIP',
     } as const;
-    const leases = Object.entries({ vip_leasename: KUBE_VIP_LEASE, cp_namespace: 'kube-system' }).flatMap(
-      ([name, otherwise]) => {
-        const values = [...new Set(valuesOf(peers, name, otherwise))];
-        const what = `the hosts of ${vip} use different leases: ${name} is ${values.join(' and ')}`;
-        return values.length > 1
-          ? [
-              {
-                id: 'kube-vip-leases-differ',
-                ...twoHolders,
-                what,
-                remedy: `set the same ${name} on every host`,
-              },
-            ]
-          : [];
-      },
-    );
+    const leases = Object.entries({
+      vip_leasename: KUBE_VIP_LEASE_NAME,
+      cp_namespace: 'kube-system',
+    }).flatMap(([name, otherwise]) => {
+      const values = [...new Set(valuesOf(peers, name, otherwise))];
+      const what = `the hosts of ${vip} use different leases: ${name} is ${values.join(' and ')}`;
+      return values.length > 1
+        ? [
+            {
+              id: 'kube-vip-leases-differ',
+              ...twoHolders,
+              what,
+              remedy: `set the same ${name} on every host`,
+            },
+          ]
+        : [];
+    });
     // A DaemonSet is counted twice, because its one manifest runs on several hosts.
     const names = valuesOf([...peers, ...peers.filter(({ isStatic }) => !isStatic)], 'vip_nodename');
-    const twice = names.find((name, index) => name !== OWN_HOST && names.indexOf(name) < index);
+    const twice = names.find((name, index) => name !== OWN_HOST_MARKER && names.indexOf(name) < index);
     const remedy = 'set vip_nodename from the field spec.nodeName';
     return twice === undefined
       ? leases
@@ -73,21 +77,21 @@ function lintKubeVipPeers(manifests: readonly KubeVipManifest[]): readonly LintF
           },
         ];
   });
-  const ofHosts = groups.filter(([, peers]) => peers.some(({ isStatic }) => isStatic));
-  if (ofHosts.length < 2) return findings;
+  const staticPodGroups = groups.filter(([, peers]) => peers.some(({ isStatic }) => isStatic));
+  if (staticPodGroups.length < 2) return findings;
   const differ: LintFinding = {
     ...{
       id: 'addresses-differ',
       severity: 'weakness',
-      where: placesOf(ofHosts.flatMap(([, peers]) => peers)),
+      where: manifestLocations(staticPodGroups.flatMap(([, peers]) => peers)),
     },
-    what: `the static pods have different addresses: ${ofHosts.map(([vip]) => vip).join(' and ')}`,
+    what: `the static pods have different addresses: ${staticPodGroups.map(([vip]) => vip).join(' and ')}`,
     consequence: 'in one cluster, the address of the API is gone after a failover',
     remedy: 'if these hosts belong to one cluster, set the same address on every host',
   };
   return [...findings, differ];
 }
 
-function placesOf(manifests: readonly KubeVipManifest[]): string {
+function manifestLocations(manifests: readonly KubeVipManifest[]): string {
   return manifests.map(({ file, line }) => `${file}:${line}`).join(', ');
 }

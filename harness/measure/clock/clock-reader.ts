@@ -4,24 +4,24 @@ import type { Host, HostStream } from '../../hosts/host.ts';
 import type { ClockExchange } from '../../record/clock-offset.ts';
 import { EnvironmentError, HoldfastError } from '../../util/errors.ts';
 import { withTimeout } from '../../util/wait.ts';
-import { CLOCK_WAYS, clockCommand, type ClockWay } from './ways.ts';
+import { CLOCK_READ_METHODS, clockReaderCommand, type ClockReadMethod } from './read-methods.ts';
 
 const ANSWER_TIMEOUT_MS = 1_000;
 /** This timeout is long because the host may have to try several interpreters. */
-const WAY_TIMEOUT_MS = 10_000;
+const CLOCK_STARTUP_TIMEOUT_MS = 10_000;
 /** With this many round trips, at least one is likely to be undelayed. Together they take a few milliseconds on a local network. */
-const EXCHANGES = 8;
+const ROUND_TRIPS_PER_MEASUREMENT = 8;
 /** This file does not exist before Linux 5.6. */
-const TIME_NAMESPACE = '/proc/self/ns/time';
+const TIME_NAMESPACE_FILE = '/proc/self/ns/time';
 
 /**
  * Returns the boot id and the time namespace, which together identify this machine's monotonic clock. Returns undefined if holdfast does
  * not run on Linux.
  */
-export function ownKernel(): string | undefined {
+export function localClockId(): string | undefined {
   const bootId = '/proc/sys/kernel/random/boot_id';
   if (!existsSync(bootId)) return undefined;
-  const timeNamespace = existsSync(TIME_NAMESPACE) ? readlinkSync(TIME_NAMESPACE) : '-';
+  const timeNamespace = existsSync(TIME_NAMESPACE_FILE) ? readlinkSync(TIME_NAMESPACE_FILE) : '-';
   return `${readFileSync(bootId, 'latin1').trim()} ${timeNamespace}`;
 }
 
@@ -34,7 +34,7 @@ export class ClockReader {
   readonly #host: Host;
   readonly #stream: HostStream;
   readonly #lines: AsyncIterator<string>;
-  #way: ClockWay | undefined;
+  #method: ClockReadMethod | undefined;
 
   private constructor(host: Host, stream: HostStream) {
     this.#host = host;
@@ -46,10 +46,10 @@ export class ClockReader {
    * Starts the clock program, and resolves when the host has reported its boot id.
    * @throws HoldfastError for an unexpected answer or a timeout
    */
-  static async open(host: Host, ways: readonly ClockWay[] = CLOCK_WAYS): Promise<ClockReader> {
-    const reader = new ClockReader(host, await host.stream(clockCommand(ways)));
+  static async open(host: Host, ways: readonly ClockReadMethod[] = CLOCK_READ_METHODS): Promise<ClockReader> {
+    const reader = new ClockReader(host, await host.stream(clockReaderCommand(ways)));
     try {
-      [reader.boot = ''] = await reader.#next(/^kernel (\S+ \S+ \S+)$/, WAY_TIMEOUT_MS);
+      [reader.boot = ''] = await reader.#readExpectedLine(/^kernel (\S+ \S+ \S+)$/, CLOCK_STARTUP_TIMEOUT_MS);
       return reader;
     } catch (thrown) {
       await reader.close();
@@ -61,10 +61,14 @@ export class ClockReader {
    * Reads the clocks several times in a row.
    * @throws EnvironmentError if the host has no program to read its clocks, HoldfastError on timeout
    */
-  async ask(): Promise<{ readonly way: ClockWay; readonly exchanges: readonly ClockExchange[] }> {
-    const way = (this.#way ??= await this.#findWay());
+  async readClocks(): Promise<{
+    readonly way: ClockReadMethod;
+    readonly exchanges: readonly ClockExchange[];
+  }> {
+    const way = (this.#method ??= await this.#detectMethod());
     const exchanges: ClockExchange[] = [];
-    while (exchanges.length < EXCHANGES) exchanges.push(await this.#exchange(ANSWER_TIMEOUT_MS));
+    while (exchanges.length < ROUND_TRIPS_PER_MEASUREMENT)
+      exchanges.push(await this.#exchange(ANSWER_TIMEOUT_MS));
     return { way, exchanges };
   }
 
@@ -72,10 +76,10 @@ export class ClockReader {
     return this.#stream.close();
   }
 
-  async #findWay(): Promise<ClockWay> {
+  async #detectMethod(): Promise<ClockReadMethod> {
     this.#stream.write('\n');
-    const [answer = ''] = await this.#next(/^way (.*)$/, WAY_TIMEOUT_MS);
-    const way = CLOCK_WAYS.find((name) => name === answer);
+    const [answer = ''] = await this.#readExpectedLine(/^way (.*)$/, CLOCK_STARTUP_TIMEOUT_MS);
+    const way = CLOCK_READ_METHODS.find((name) => name === answer);
     if (!way) {
       throw new EnvironmentError(
         `${this.#host.name}: no program to read the clock precisely (way ${answer})`,
@@ -83,21 +87,21 @@ export class ClockReader {
       );
     }
     // The first answer includes the start of the program, so it is not used.
-    await this.#exchange(WAY_TIMEOUT_MS);
+    await this.#exchange(CLOCK_STARTUP_TIMEOUT_MS);
     return way;
   }
 
   async #exchange(timeoutMs: number): Promise<ClockExchange> {
     const askedNs = process.hrtime.bigint();
     this.#stream.write('\n');
-    const answer = await this.#next(/^(\d+) (\d+) (\d+)$/, timeoutMs);
+    const answer = await this.#readExpectedLine(/^(\d+) (\d+) (\d+)$/, timeoutMs);
     const heardNs = process.hrtime.bigint();
     const [beforeNs = 0n, wallNs = 0n, afterNs = 0n] = answer.map(BigInt);
     return { askedNs, heardNs, beforeNs, wallNs, afterNs };
   }
 
   /** Reads the next line, which must match `expected`, and returns the capture groups. */
-  async #next(expected: RegExp, timeoutMs: number): Promise<readonly string[]> {
+  async #readExpectedLine(expected: RegExp, timeoutMs: number): Promise<readonly string[]> {
     const { name } = this.#host;
     const next = await withTimeout(`clock of ${name}`, timeoutMs, this.#lines.next());
     if (next.done === true) {

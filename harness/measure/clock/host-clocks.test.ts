@@ -5,13 +5,13 @@ import type { HostStream, StreamEnd } from '../../hosts/host.ts';
 import { readLines } from '../../hosts/lines.ts';
 import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
 import type { ClockMeasured, JournalEvent } from '../../record/events.ts';
-import { clockOriginNow, runClock } from '../../util/clock.ts';
-import { ownKernel } from './clock-reader.ts';
+import { clockOriginNow, createRunClock } from '../../util/clock.ts';
+import { localClockId } from './clock-reader.ts';
 import { MeasuredClocks } from './host-clocks.ts';
 
 const DAY_NS = 86_400_000_000_000n;
 
-/** Answers like the program in ways.ts, with a scripted clock. */
+/** Answers like the program in read-methods.ts, with a scripted clock. */
 class ClockedHost extends FakeHost {
   bootId = '5be1';
   timeNamespace = 'time:[4026531834]';
@@ -65,7 +65,7 @@ afterEach(async () => {
   await Promise.all(running.splice(0).map((clocks) => clocks.stop()));
 });
 
-const clock = runClock(clockOriginNow());
+const clock = createRunClock(clockOriginNow());
 
 function measuring(): { readonly clocks: MeasuredClocks; readonly events: JournalEvent[] } {
   const events: JournalEvent[] = [];
@@ -143,7 +143,7 @@ describe('a host with its own kernel', () => {
 describe('a host on the same kernel as holdfast', () => {
   const onOwnKernel = (): ClockedHost => {
     const host = new ClockedHost();
-    const [bootId, timeNamespace] = ownKernel()?.split(' ') ?? [];
+    const [bootId, timeNamespace] = localClockId()?.split(' ') ?? [];
     if (bootId === undefined || timeNamespace === undefined) throw new Error('this machine has no boot id');
     host.bootId = bootId;
     host.timeNamespace = timeNamespace;

@@ -2,27 +2,27 @@
 // regularly in between because clocks drift. All measurements are recorded.
 import type { Host } from '../../hosts/host.ts';
 import {
-  begun,
-  type ClockMeasure,
+  initialClockOffset,
+  type ClockMeasurement,
   type ClockOffset,
-  followed,
-  measureOf,
-  middleOf,
-  uncertaintyAt,
-  uncertaintyOf,
+  refineClockOffset,
+  estimateClockOffset,
+  offsetMidpointNs,
+  timestampUncertaintyMs,
+  offsetUncertaintyMs,
 } from '../../record/clock-offset.ts';
 import type { ClockMeasured, JournalWriter } from '../../record/events.ts';
-import type { RunClock, Stamp } from '../../util/clock.ts';
+import type { RunClock, RunTimestamp } from '../../util/clock.ts';
 import { HoldfastError } from '../../util/errors.ts';
-import { ClockReader, ownKernel } from './clock-reader.ts';
-import { type ClockWay, RESOLUTIONS } from './ways.ts';
+import { ClockReader, localClockId } from './clock-reader.ts';
+import { type ClockReadMethod, CLOCK_RESOLUTIONS } from './read-methods.ts';
 
 /** Converts a host's timestamps to the time axis of the run. The conversion is valid until the host reboots. */
 export interface HostClock {
   /** @param ns the host's CLOCK_MONOTONIC */
-  fromMonotonicNs(ns: bigint): Stamp;
+  fromMonotonicNs(ns: bigint): RunTimestamp;
   /** @param epochMs the host's wall clock */
-  fromEpochMs(epochMs: number): Stamp;
+  fromEpochMs(epochMs: number): RunTimestamp;
 }
 
 export interface HostClocks {
@@ -34,7 +34,7 @@ export interface HostClocks {
 }
 
 /** The clock of a host that runs on holdfast's own kernel. */
-export function sharedClock(clock: RunClock): HostClock {
+export function sameKernelClock(clock: RunClock): HostClock {
   return {
     fromMonotonicNs: (ns) => ({ atMs: clock.fromMonotonicNs(ns) }),
     fromEpochMs: (epochMs) => ({ atMs: clock.fromEpochMs(epochMs) }),
@@ -42,29 +42,29 @@ export function sharedClock(clock: RunClock): HostClock {
 }
 
 /** This interval keeps the clock drift between two measurements within a few milliseconds. */
-const INTERVAL_MS = 10_000;
+const REMEASURE_INTERVAL_MS = 10_000;
 
 export interface MeasuredClocksOptions {
   readonly journal: JournalWriter;
   readonly clock: RunClock;
   /** The methods that may be used to read a host's clock. By default, all methods are allowed. */
-  readonly ways?: readonly ClockWay[];
+  readonly ways?: readonly ClockReadMethod[];
 }
 
 export class MeasuredClocks implements HostClocks {
   readonly #options: MeasuredClocksOptions;
-  readonly #hosts = new Map<string, OneClock>();
+  readonly #hosts = new Map<string, HostClockTracker>();
   readonly #timer: NodeJS.Timeout;
   #isStopped = false;
 
   constructor(options: MeasuredClocksOptions) {
     this.#options = options;
-    this.#timer = setInterval(() => void this.#measureAll(), INTERVAL_MS).unref();
+    this.#timer = setInterval(() => void this.#measureAll(), REMEASURE_INTERVAL_MS).unref();
   }
 
   of(host: Host): Promise<HostClock> {
     if (this.#isStopped) return Promise.reject(new HoldfastError('the clock measurement has been stopped'));
-    const known = this.#hosts.get(host.name) ?? new OneClock(host, this.#options);
+    const known = this.#hosts.get(host.name) ?? new HostClockTracker(host, this.#options);
     this.#hosts.set(host.name, known);
     return known.measure();
   }
@@ -85,12 +85,12 @@ export class MeasuredClocks implements HostClocks {
   }
 }
 
-class OneClock {
+class HostClockTracker {
   readonly #host: Host;
   readonly #options: MeasuredClocksOptions;
   #shared: HostClock | undefined;
   #reader: ClockReader | undefined;
-  #current: BootClock | undefined;
+  #current: ClockSinceBoot | undefined;
   #measuring: Promise<HostClock> | undefined;
 
   constructor(host: Host, options: MeasuredClocksOptions) {
@@ -112,41 +112,41 @@ class OneClock {
 
   async close(): Promise<void> {
     await this.#measuring?.catch(() => undefined);
-    await this.#release();
+    await this.#closeReader();
   }
 
   async #measure(): Promise<HostClock> {
     // After a reboot of the host, the old stream is dead and is replaced.
-    const clock = this.#reader && (await this.#ask(this.#reader).catch(() => undefined));
+    const clock = this.#reader && (await this.#measureWith(this.#reader).catch(() => undefined));
     if (clock) return clock;
     const reader = await ClockReader.open(this.#host, this.#options.ways);
     this.#reader = reader;
-    if (!reader.boot.startsWith(`${ownKernel() ?? 'none'} `)) return this.#ask(reader);
+    if (!reader.boot.startsWith(`${localClockId() ?? 'none'} `)) return this.#measureWith(reader);
     // A host that runs on holdfast's own kernel needs no further measurements.
-    await this.#release();
-    this.#shared = sharedClock(this.#options.clock);
+    await this.#closeReader();
+    this.#shared = sameKernelClock(this.#options.clock);
     this.#record(reader.boot, 'same kernel', { offsetNs: '0', uncertaintyMs: 0 });
     return this.#shared;
   }
 
-  async #ask(reader: ClockReader): Promise<HostClock> {
+  async #measureWith(reader: ClockReader): Promise<HostClock> {
     const { boot } = reader;
-    const { way, exchanges } = await reader.ask().catch(async (thrown: unknown) => {
-      await this.#release();
+    const { way, exchanges } = await reader.readClocks().catch(async (thrown: unknown) => {
+      await this.#closeReader();
       throw thrown;
     });
-    const measure = measureOf(exchanges, RESOLUTIONS[way]);
+    const measure = estimateClockOffset(exchanges, CLOCK_RESOLUTIONS[way]);
     this.#record(boot, way, {
       atMs: this.#options.clock.fromMonotonicNs(measure.atNs),
-      offsetNs: String(middleOf(measure)),
-      uncertaintyMs: uncertaintyOf(measure),
+      offsetNs: String(offsetMidpointNs(measure)),
+      uncertaintyMs: offsetUncertaintyMs(measure),
       // The round trip can come out negative if the clock has a resolution of only 10 ms.
       roundTripMs: Math.max(0, Number(measure.roundTripNs) / 1e6),
       wallAheadNs: String(measure.wallAheadNs),
       wallUncertaintyMs: Number(measure.wallUncertaintyNs) / 1e6,
     });
     if (this.#current?.boot === boot) this.#current.follow(measure);
-    else this.#current = new BootClock(boot, this.#options.clock, measure);
+    else this.#current = new ClockSinceBoot(boot, this.#options.clock, measure);
     return this.#current;
   }
 
@@ -160,7 +160,7 @@ class OneClock {
     journal.append({ type: 'clock.measured', atMs: clock.now(), host, boot, way, ...measured });
   }
 
-  async #release(): Promise<void> {
+  async #closeReader(): Promise<void> {
     const reader = this.#reader;
     this.#reader = undefined;
     await reader?.close();
@@ -168,16 +168,16 @@ class OneClock {
 }
 
 /** The clock of a host between two boots, based on the latest measurement. */
-class BootClock implements HostClock {
+class ClockSinceBoot implements HostClock {
   readonly boot: string;
   readonly #clock: RunClock;
   #offset: ClockOffset;
-  #wall: Pick<ClockMeasure, 'wallAheadNs' | 'wallUncertaintyNs'>;
+  #wall: Pick<ClockMeasurement, 'wallAheadNs' | 'wallUncertaintyNs'>;
 
-  constructor(boot: string, clock: RunClock, measure: ClockMeasure) {
+  constructor(boot: string, clock: RunClock, measure: ClockMeasurement) {
     this.boot = boot;
     this.#clock = clock;
-    this.#offset = begun(measure);
+    this.#offset = initialClockOffset(measure);
     this.#wall = measure;
   }
 
@@ -185,20 +185,20 @@ class BootClock implements HostClock {
    * Applies a new measurement. If the clock has jumped, the new offset replaces the old offset. The jump shows in the journal, and checks
    * treat the affected timestamps as uncertain.
    */
-  follow(measure: ClockMeasure): void {
-    this.#offset = followed(this.#offset, measure) ?? begun(measure);
+  follow(measure: ClockMeasurement): void {
+    this.#offset = refineClockOffset(this.#offset, measure) ?? initialClockOffset(measure);
     this.#wall = measure;
   }
 
-  fromMonotonicNs(ns: bigint): Stamp {
+  fromMonotonicNs(ns: bigint): RunTimestamp {
     const axisNs = ns - this.#offset.offsetNs;
     return {
       atMs: this.#clock.fromMonotonicNs(axisNs),
-      uncertaintyMs: uncertaintyAt(this.#offset, axisNs),
+      uncertaintyMs: timestampUncertaintyMs(this.#offset, axisNs),
     };
   }
 
-  fromEpochMs(epochMs: number): Stamp {
+  fromEpochMs(epochMs: number): RunTimestamp {
     const epochNs = BigInt(Math.round(epochMs * 1000)) * 1000n;
     const { atMs, uncertaintyMs = 0 } = this.fromMonotonicNs(epochNs - this.#wall.wallAheadNs);
     return {

@@ -1,9 +1,9 @@
 // Reads the log of a pod on a node with another clock. The API that serves it can fail.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import type { ApiAnswer } from '../../kube/client.ts';
+import type { KubeApiResponse } from '../../kube/client.ts';
 import type { JournalEvent, ProbeDefinition, Sample } from '../../record/events.ts';
-import { clockOriginNow, runClock } from '../../util/clock.ts';
+import { clockOriginNow, createRunClock } from '../../util/clock.ts';
 import { PodLog } from './pod-log.ts';
 
 /** The clock of the node is so far ahead. */
@@ -15,7 +15,7 @@ const DEFINITION: ProbeDefinition = {
 
 /** Writes a batch with one sample every 20 ms. The duration of a sample is its true time in the run. */
 class FakePod {
-  readonly clock = runClock(clockOriginNow());
+  readonly clock = createRunClock(clockOriginNow());
   readonly events: JournalEvent[] = [];
   status = 200;
   #life = 1;
@@ -59,7 +59,7 @@ class FakePod {
     return this.#number;
   }
 
-  #answer(query: URLSearchParams): ApiAnswer {
+  #answer(query: URLSearchParams): KubeApiResponse {
     const lines = (query.has('previous') ? this.#former : this.#log).slice(-Number(query.get('tailLines')));
     return { status: this.status, body: this.status === 200 ? `${lines.join('\n')}\n` : 'scripted' };
   }

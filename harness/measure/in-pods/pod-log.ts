@@ -1,28 +1,33 @@
 // Reads the samples of one probe pod from its log. The pod keeps sampling while its log is unreachable, and no sample is lost until the
 // kubelet rotates the log.
-import type { Api } from '../../kube/client.ts';
-import { begun, type ClockOffset, followed, uncertaintyAt } from '../../record/clock-offset.ts';
+import type { KubeApi } from '../../kube/client.ts';
+import {
+  initialClockOffset,
+  type ClockOffset,
+  refineClockOffset,
+  timestampUncertaintyMs,
+} from '../../record/clock-offset.ts';
 import type { JournalEvent, JournalWriter, ProbeDefinition, Sample } from '../../record/events.ts';
-import type { RunClock, Stamp } from '../../util/clock.ts';
+import type { RunClock, RunTimestamp } from '../../util/clock.ts';
 import { asError, HoldfastError } from '../../util/errors.ts';
-import { type Batch, readBatches } from '../prober/pod-batches.ts';
+import { type PodLogBatch, parseLogBatches } from '../prober/pod-batches.ts';
 
 /** A probe pod writes its samples in four batches per second. */
 const BATCHES_PER_S = 4;
 /** This limit is higher than the number of lines that a pod log can have. */
-const LINES_MAX = 1_000_000;
+const MAX_LOG_LINES = 1_000_000;
 /** The longest time that a container runtime normally takes to write a line to the log. */
-const LOG_DELAY_NS = 50_000_000n;
+const MAX_LOG_WRITE_DELAY_NS = 50_000_000n;
 
 /** One read of the log: when the request was sent and answered on holdfast's clock, and the newest batch in the answer. */
-interface Reading {
+interface PodLogReading {
   readonly askedNs: bigint;
   readonly heardNs: bigint;
-  readonly newest: Batch;
+  readonly newest: PodLogBatch;
 }
 
 export interface PodLogOptions {
-  readonly api: Api;
+  readonly api: KubeApi;
   /** The API path of the pod. */
   readonly path: string;
   readonly node: string;
@@ -38,16 +43,16 @@ export class PodLog {
   problem: string | undefined;
   readonly #options: PodLogOptions;
   /** The newest batch that has been read. */
-  #last: Batch | undefined;
-  #reading: Reading | undefined;
+  #last: PodLogBatch | undefined;
+  #reading: PodLogReading | undefined;
   #readMs = -Infinity;
   #offset: ClockOffset | undefined;
   /** Batches that were read before the node's clock offset was known, and are not yet recorded. */
-  #waiting: Batch[] = [];
+  #waiting: PodLogBatch[] = [];
   /** The names of the series that have succeeded since the container started. */
-  readonly #working = new Set<string>();
+  readonly #succeededSeries = new Set<string>();
   /** The series that have never succeeded, each with its last failure. */
-  readonly #broken = new Map<string, string>();
+  readonly #failingSeries = new Map<string, string>();
 
   constructor(options: PodLogOptions) {
     this.#options = options;
@@ -80,10 +85,10 @@ export class PodLog {
   end(atMs: number, reason?: string): void {
     const { journal, node: from } = this.#options;
     const why = { ordered: reason === undefined, reason: reason ?? 'stopped by the harness' };
-    if (this.#working.size > 0) journal.append({ type: 'probes.stopped', atMs, from, ...why });
-    this.#working.clear();
+    if (this.#succeededSeries.size > 0) journal.append({ type: 'probes.stopped', atMs, from, ...why });
+    this.#succeededSeries.clear();
     if (reason !== undefined) return;
-    for (const [name, failure] of this.#broken)
+    for (const [name, failure] of this.#failingSeries)
       journal.append({ type: 'note', atMs, text: `not measured: ${name}: ${failure}` });
   }
 
@@ -93,34 +98,34 @@ export class PodLog {
     const heardNs = process.hrtime.bigint();
     const newest = found.at(-1);
     if (!newest) return;
-    if (this.#last && this.#last.life !== newest.life) await this.#finishLife(this.#last);
-    const fresh = this.#newIn(found);
+    if (this.#last && this.#last.life !== newest.life) await this.#readPreviousContainer(this.#last);
+    const fresh = this.#unreadBatches(found);
     this.#noteGap(fresh[0]);
     this.#measureClock(fresh[0]);
     this.#reading = { askedNs, heardNs, newest };
-    this.#take(fresh);
+    this.#recordBatches(fresh);
     this.#readMs = performance.now();
   }
 
   /** Reads the remaining samples of the previous container after a restart. Its log exists only until the next restart. */
-  async #finishLife(last: Batch): Promise<void> {
+  async #readPreviousContainer(last: PodLogBatch): Promise<void> {
     const rest = await this.#fetch('previous=true&').catch(() => []);
-    this.#take(this.#newIn(rest.filter(({ life }) => life === last.life)));
+    this.#recordBatches(this.#unreadBatches(rest.filter(({ life }) => life === last.life)));
     this.end(this.readUntilMs, 'its container ended');
     // The node may have rebooted, which resets its monotonic clock.
     [this.#last, this.#reading, this.#offset, this.#waiting] = [undefined, undefined, undefined, []];
   }
 
   /** Fetches the tail of the log, and asks for more lines until the tail includes all unread batches. */
-  async #fetch(query: string): Promise<readonly Batch[]> {
+  async #fetch(query: string): Promise<readonly PodLogBatch[]> {
     const { api, path } = this.#options;
     const sinceS = Math.min(3_600, (performance.now() - this.#readMs) / 1_000);
     for (let lines = Math.ceil(sinceS * BATCHES_PER_S) + 10; ; lines *= 8) {
       const { status, body } = await api.request('GET', `${path}/log?${query}tailLines=${lines}`);
       if (status !== 200) throw new HoldfastError(`HTTP ${status} ${body.slice(0, 200)}`);
-      const found = readBatches(body);
+      const found = parseLogBatches(body);
       const hasAll = found[0]?.number === 1 || found.some((one) => this.#isKnown(one));
-      if (hasAll || found.length < lines / 2 || lines > LINES_MAX) return found;
+      if (hasAll || found.length < lines / 2 || lines > MAX_LOG_LINES) return found;
     }
   }
 
@@ -128,18 +133,18 @@ export class PodLog {
    * Adds a note to the journal if batches are missing. By default the kubelet rotates a log at 10 MiB, and the API does not serve the old
    * log.
    */
-  #noteGap(next: Batch | undefined): void {
+  #noteGap(next: PodLogBatch | undefined): void {
     if (!next || next.number <= (this.#last?.number ?? 0) + 1) return;
     const { journal, clock, node } = this.#options;
     const text = `some samples from ${node} are missing: the kubelet rotated the log of the pod before it was read`;
     journal.append({ type: 'note', atMs: clock.now(), text });
   }
 
-  #isKnown({ life, number }: Batch): boolean {
+  #isKnown({ life, number }: PodLogBatch): boolean {
     return life === this.#last?.life && number <= this.#last.number;
   }
 
-  #newIn(found: readonly Batch[]): readonly Batch[] {
+  #unreadBatches(found: readonly PodLogBatch[]): readonly PodLogBatch[] {
     return found.filter((one) => !this.#isKnown(one));
   }
 
@@ -147,38 +152,39 @@ export class PodLog {
    * Narrows down the node's clock offset. The newest batch of the previous read was written before that read, and the next batch was
    * written after it.
    */
-  #measureClock(next: Batch | undefined): void {
+  #measureClock(next: PodLogBatch | undefined): void {
     const before = this.#reading;
     if (!before || next?.number !== before.newest.number + 1) return;
     const interval = {
       leastNs: BigInt(before.newest.t) - before.heardNs,
-      mostNs: BigInt(next.t) + LOG_DELAY_NS - before.askedNs,
+      mostNs: BigInt(next.t) + MAX_LOG_WRITE_DELAY_NS - before.askedNs,
       atNs: (before.askedNs + before.heardNs) / 2n,
     };
-    this.#offset = (this.#offset && followed(this.#offset, interval)) ?? begun(interval);
+    this.#offset =
+      (this.#offset && refineClockOffset(this.#offset, interval)) ?? initialClockOffset(interval);
   }
 
-  #take(fresh: readonly Batch[]): void {
+  #recordBatches(fresh: readonly PodLogBatch[]): void {
     this.#waiting.push(...fresh);
     const offset = this.#offset;
     if (offset) for (const batch of this.#waiting.splice(0)) this.#record(batch, offset);
     this.#last = fresh.at(-1) ?? this.#last;
   }
 
-  #stamp(t: string, offset: ClockOffset): Required<Stamp> {
+  #stamp(t: string, offset: ClockOffset): Required<RunTimestamp> {
     const axisNs = BigInt(t) - offset.offsetNs;
     return {
       atMs: this.#options.clock.fromMonotonicNs(axisNs),
-      uncertaintyMs: uncertaintyAt(offset, axisNs),
+      uncertaintyMs: timestampUncertaintyMs(offset, axisNs),
     };
   }
 
-  #record({ lines }: Batch, offset: ClockOffset): void {
+  #record({ lines }: PodLogBatch, offset: ClockOffset): void {
     const { journal, node: from, fromMs } = this.#options;
     for (const { t, type, ...seen } of lines) {
       const stamp = this.#stamp(t, offset);
       const event = { type, ...stamp, ...(type === 'noise' && { from }), ...seen } as JournalEvent;
-      const counts = event.type === 'sample' ? this.#hasWorked(event) : this.#working.size > 0;
+      const counts = event.type === 'sample' ? this.#hasWorked(event) : this.#succeededSeries.size > 0;
       if (stamp.atMs >= fromMs && counts) journal.append(event);
     }
   }
@@ -188,16 +194,16 @@ export class PodLog {
    * show that the pod is starting, or that the cluster lacks the probed feature.
    */
   #hasWorked({ probe, ok, atMs, failure = 'other', detail = failure }: Sample): boolean {
-    if (this.#working.has(probe)) return true;
+    if (this.#succeededSeries.has(probe)) return true;
     if (!ok) {
-      this.#broken.set(probe, detail);
+      this.#failingSeries.set(probe, detail);
       return false;
     }
     const { journal, definitions, fromMs } = this.#options;
     const probes = definitions.filter(({ name }) => name === probe);
     journal.append({ type: 'probes.started', atMs: Math.max(atMs, fromMs), probes });
-    this.#working.add(probe);
-    this.#broken.delete(probe);
+    this.#succeededSeries.add(probe);
+    this.#failingSeries.delete(probe);
     return true;
   }
 }

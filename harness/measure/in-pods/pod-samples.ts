@@ -1,30 +1,30 @@
 // Copies the samples of all probe pods into the journal. After an API outage, it catches up from the pods' logs.
 import type { V1Pod } from '@kubernetes/client-node';
-import type { Api } from '../../kube/client.ts';
+import type { KubeApi } from '../../kube/client.ts';
 import type { JournalWriter, ProbeDefinition } from '../../record/events.ts';
 import type { RunClock } from '../../util/clock.ts';
 import { asError } from '../../util/errors.ts';
-import { letTimePass } from '../../util/wait.ts';
+import { sleepFor } from '../../util/wait.ts';
 import { PodLog } from './pod-log.ts';
-import { probePodsIn } from './probe-pods.ts';
+import { listProbePods } from './probe-pods.ts';
 
 /** The first reads of the logs come in quick succession, because they measure the clocks of the nodes. */
-const FIRST_INTERVAL_MS = 200;
-const FIRST_READINGS = 15;
-const INTERVAL_MS = 2_000;
+const INITIAL_READ_INTERVAL_MS = 200;
+const INITIAL_READ_COUNT = 15;
+const LOG_READ_INTERVAL_MS = 2_000;
 /** How long to wait for the last samples if the API or a node does not answer at the end. */
-const LAST_TIMEOUT_MS = 30_000;
+const FINAL_READ_TIMEOUT_MS = 30_000;
 
-export interface PodSamplesOptions {
-  readonly api: Api;
+export interface PodSampleCollectorOptions {
+  readonly api: KubeApi;
   readonly namespace: string;
   readonly definitions: readonly ProbeDefinition[];
   readonly journal: JournalWriter;
   readonly clock: RunClock;
 }
 
-export class PodSamples {
-  readonly #options: PodSamplesOptions;
+export class PodSampleCollector {
+  readonly #options: PodSampleCollectorOptions;
   readonly #fromMs: number;
   /** The log of each probe pod, by pod name. */
   readonly #logs = new Map<string, PodLog>();
@@ -32,10 +32,10 @@ export class PodSamples {
   readonly #work: Promise<void>;
   #problem: string | undefined;
 
-  constructor(options: PodSamplesOptions) {
+  constructor(options: PodSampleCollectorOptions) {
     this.#options = options;
     this.#fromMs = options.clock.now();
-    this.#work = this.#readOn();
+    this.#work = this.#readUntilStopped();
   }
 
   /** Resolves when the journal has all samples up to now, or a note that says which samples are missing. */
@@ -46,10 +46,10 @@ export class PodSamples {
     await this.#work;
     const isMissing = ({ readUntilMs }: PodLog): boolean => readUntilMs < untilMs;
     const logs = (): readonly PodLog[] => [...this.#logs.values()];
-    while (clock.now() < untilMs + LAST_TIMEOUT_MS) {
+    while (clock.now() < untilMs + FINAL_READ_TIMEOUT_MS) {
       await this.#read();
       if (this.#problem === undefined && !logs().some(isMissing)) break;
-      await letTimePass(FIRST_INTERVAL_MS);
+      await sleepFor(INITIAL_READ_INTERVAL_MS);
     }
     for (const log of logs()) {
       const why = log.problem ?? this.#problem ?? 'its log has none';
@@ -59,15 +59,16 @@ export class PodSamples {
     }
   }
 
-  async #readOn(): Promise<void> {
+  async #readUntilStopped(): Promise<void> {
     const { signal } = this.#ending;
     for (let readings = 0; !signal.aborted; readings += 1) {
       await this.#read();
       // The interval has jitter because pods write at regular intervals. Reads that always fall in the same phase would not narrow down the
       // clock offset.
       const intervalMs =
-        (readings < FIRST_READINGS ? FIRST_INTERVAL_MS : INTERVAL_MS) * (0.9 + Math.random() / 5);
-      await letTimePass(intervalMs, signal).catch(() => undefined);
+        (readings < INITIAL_READ_COUNT ? INITIAL_READ_INTERVAL_MS : LOG_READ_INTERVAL_MS) *
+        (0.9 + Math.random() / 5);
+      await sleepFor(intervalMs, signal).catch(() => undefined);
     }
   }
 
@@ -75,8 +76,8 @@ export class PodSamples {
   async #read(): Promise<void> {
     const { api, namespace } = this.#options;
     try {
-      const pods = await probePodsIn(api, namespace);
-      for (const pod of pods) this.#know(pod);
+      const pods = await listProbePods(api, namespace);
+      for (const pod of pods) this.#trackPod(pod);
       for (const [name, log] of this.#logs) {
         if (pods.some(({ metadata }) => metadata?.name === name)) continue;
         this.#logs.delete(name);
@@ -89,7 +90,7 @@ export class PodSamples {
     }
   }
 
-  #know({ metadata, spec, status }: V1Pod): void {
+  #trackPod({ metadata, spec, status }: V1Pod): void {
     const name = metadata?.name ?? '';
     const hasStarted = status?.containerStatuses?.some(
       ({ state, restartCount }) => state?.running ?? restartCount > 0,

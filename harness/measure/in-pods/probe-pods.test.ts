@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { chooseNodes } from './probe-pods.ts';
+import { chooseProbeNodes } from './probe-pods.ts';
 
 const node = (name: string, labels: Readonly<Record<string, string>>, ready = 'True'): object => ({
   metadata: { name, labels },
@@ -16,7 +16,7 @@ test('probe pods run on workers in all zones first, and on no more than five nod
     node('b1', zone('b')),
     node('c1', zone('c'), 'Unknown'),
   ];
-  expect(chooseNodes(nodes)).toEqual(['a1', 'b1', 'a2', 'a3', 'cp-1']);
-  expect(chooseNodes([...nodes, node('b2', zone('b'))])).toEqual(['a1', 'b1', 'a2', 'b2', 'a3']);
-  expect(chooseNodes(nodes.slice(0, 1))).toEqual(['cp-1']);
+  expect(chooseProbeNodes(nodes)).toEqual(['a1', 'b1', 'a2', 'a3', 'cp-1']);
+  expect(chooseProbeNodes([...nodes, node('b2', zone('b'))])).toEqual(['a1', 'b1', 'a2', 'b2', 'a3']);
+  expect(chooseProbeNodes(nodes.slice(0, 1))).toEqual(['cp-1']);
 });

@@ -1,8 +1,8 @@
 // The load levels of --load, and the configuration that holdfast sends to the load clients.
-import type { ApiConnect, ClientIdentity } from '../../kube/client.ts';
+import type { TlsConnectOptions, ClientIdentity } from '../../kube/client.ts';
 import type { LoadMeasured } from '../../record/observations.ts';
 import { UsageError } from '../../util/errors.ts';
-import { unknownName } from '../../util/suggest.ts';
+import { unknownNameError } from '../../util/suggest.ts';
 
 export interface LoadLevel {
   /** Requests per second, without watches. */
@@ -19,52 +19,52 @@ export const LOAD_LEVELS = {
   heavy: { perS: 200, objects: 5_000, watches: 50 },
 } as const satisfies Record<string, LoadLevel>;
 
-export interface Load extends LoadLevel {
+export interface ApiLoad extends LoadLevel {
   /** The load as the user wrote it, such as "busy" or "200/s". */
   readonly name: string;
   /** The number of 2 KiB Secrets that no request touches. They only take up space in etcd and in the apiservers' caches. */
   readonly stored: number;
 }
 
-const MOST_PER_S = 2_000;
+const MAX_REQUESTS_PER_S = 2_000;
 /** This many objects take half a gigabyte in etcd, whose default quota is two gigabytes. */
-export const MOST_OBJECTS = 200_000;
+export const MAX_LOAD_OBJECTS = 200_000;
 
 /**
  * @param text the name of a level, or a rate such as "200/s"
  * @param objects the total number of objects; by default, only the objects that the clients work with
  * @throws UsageError that lists the levels
  */
-export function loadFrom(text: string, objects?: number): Load {
-  const level = levelOf(text);
+export function parseLoad(text: string, objects?: number): ApiLoad {
+  const level = parseLoadLevel(text);
   const working = Math.min(level.objects, objects ?? Infinity);
   return { name: text, ...level, objects: working, stored: (objects ?? working) - working };
 }
 
-function levelOf(text: string): LoadLevel {
+function parseLoadLevel(text: string): LoadLevel {
   if (Object.hasOwn(LOAD_LEVELS, text)) return LOAD_LEVELS[text as keyof typeof LOAD_LEVELS];
   const [, rate] = /^(\d+)\/s$/.exec(text) ?? [];
-  if (rate === undefined) throw unknownName('load', text, [...Object.keys(LOAD_LEVELS), '200/s']);
+  if (rate === undefined) throw unknownNameError('load', text, [...Object.keys(LOAD_LEVELS), '200/s']);
   const perS = Number(rate);
-  if (perS < 1 || perS > MOST_PER_S)
-    throw new UsageError(`load: found ${text}, expected 1/s to ${MOST_PER_S}/s`);
+  if (perS < 1 || perS > MAX_REQUESTS_PER_S)
+    throw new UsageError(`load: found ${text}, expected 1/s to ${MAX_REQUESTS_PER_S}/s`);
   // Objects and watches scale with the rate, roughly as in the named levels.
   return { perS, objects: 20 * perS, watches: Math.ceil(perS / 4) };
 }
 
 /** Returns a text such as "busy: 50 requests/s, 1000 objects, 20 watches". */
-export function describeLoad({ name, perS, objects, stored, watches }: Load): string {
+export function describeLoad({ name, perS, objects, stored, watches }: ApiLoad): string {
   return `${name}: ${perS} requests/s, ${objects + stored} objects, ${watches} watches`;
 }
 
 /** The configuration of the load clients, sent as the first line of their stdin. The clients exit when stdin closes. */
-export interface LoadConfig extends Omit<Load, 'name'> {
+export interface LoadClientConfig extends Omit<ApiLoad, 'name'> {
   /** The API URL that clients of the cluster use. */
   readonly url: string;
   readonly serverName?: string | undefined;
   readonly caPem?: string | undefined;
   readonly client: ClientIdentity;
-  readonly connect?: ApiConnect | undefined;
+  readonly connect?: TlsConnectOptions | undefined;
   /** The namespace for the clients' objects, which must already exist. */
   readonly namespace: string;
   /** The clients end by themselves after this time, even if holdfast is gone. */

@@ -7,9 +7,9 @@ import { ScriptedApi } from '../../../test/support/probes/scripted-api.ts';
 import { makeCertificate } from '../../../test/support/probes/scripted-servers.ts';
 import { LocalHost } from '../../hosts/local-host.ts';
 import { waitFor } from '../../util/wait.ts';
-import { Pace } from './clients/pace.ts';
-import { loadFrom, type LoadReport } from './levels.ts';
-import { startClients } from './start-clients.ts';
+import { AdaptiveRequestRate } from './clients/pace.ts';
+import { parseLoad, type LoadReport } from './levels.ts';
+import { startLoadClients } from './start-clients.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-load-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -36,7 +36,9 @@ test('clients keep objects, leases and watches, and stop with the run', { timeou
     ...{ caPem: certificate.cert, client: { headers: { Authorization: 'Bearer one' } } },
   };
   const places = { programs: folder, notes: { host, folder } };
-  const clients = await startClients({ observer: host, places }, config, (report) => reports.push(report));
+  const clients = await startLoadClients({ observer: host, places }, config, (report) =>
+    reports.push(report),
+  );
   onTestFinished(() => clients.stop());
   const seen = (method: string): boolean => api.urls.some((url) => url.startsWith(method));
   await waitFor('all kinds of requests', { timeoutMs: 60_000, intervalMs: 100 }, () => {
@@ -61,18 +63,18 @@ test('clients keep objects, leases and watches, and stop with the run', { timeou
 });
 
 test('a load is a level or a rate, with as many objects as the user wants', () => {
-  expect(loadFrom('busy')).toEqual({ name: 'busy', perS: 50, objects: 1_000, stored: 0, watches: 20 });
-  expect(loadFrom('200/s', 50_000)).toEqual({
+  expect(parseLoad('busy')).toEqual({ name: 'busy', perS: 50, objects: 1_000, stored: 0, watches: 20 });
+  expect(parseLoad('200/s', 50_000)).toEqual({
     ...{ name: '200/s', perS: 200, objects: 4_000, stored: 46_000, watches: 50 },
   });
-  expect(loadFrom('heavy', 300)).toMatchObject({ objects: 300, stored: 0 });
-  expect(() => loadFrom('bussy')).toThrow('busy');
-  expect(() => loadFrom('0/s')).toThrow('expected 1/s to 2000/s');
+  expect(parseLoad('heavy', 300)).toMatchObject({ objects: 300, stored: 0 });
+  expect(() => parseLoad('bussy')).toThrow('busy');
+  expect(() => parseLoad('0/s')).toThrow('expected 1/s to 2000/s');
 });
 
 test('clients do less while the machine is busy', () => {
   const idle = { share: 0.02 };
-  const pace = new Pace(100, () => idle.share);
+  const pace = new AdaptiveRequestRate(100, () => idle.share);
   const after = (seconds: number): number => {
     for (let second = 0; second < seconds; second += 1) pace.adapt();
     return Math.round(pace.perS);

@@ -2,23 +2,28 @@
 import type { Testbed } from '../../hosts/provider.ts';
 import { bundleProgram } from '../../util/processes/bundle.ts';
 import { uploadProgram } from '../upload-program.ts';
-import type { LoadConfig, LoadReport } from './levels.ts';
+import type { LoadClientConfig, LoadReport } from './levels.ts';
 
-const CLIENTS = new URL('./clients/main.ts', import.meta.url);
+const LOAD_CLIENTS_URL = new URL('./clients/main.ts', import.meta.url);
 
-export interface Clients {
+export interface RunningLoadClients {
   /** Resolves with the reason when the clients end by themselves. */
   readonly ended: Promise<string>;
   /** Stops the load clients. The call is idempotent. */
   stop(): Promise<void>;
 }
 
-export async function startClients(
+export async function startLoadClients(
   { observer, places }: Pick<Testbed, 'observer' | 'places'>,
-  config: LoadConfig,
+  config: LoadClientConfig,
   onReport: (report: LoadReport) => void,
-): Promise<Clients> {
-  const path = await uploadProgram(observer, 'load.mjs', await bundleProgram(CLIENTS), places?.programs);
+): Promise<RunningLoadClients> {
+  const path = await uploadProgram(
+    observer,
+    'load.mjs',
+    await bundleProgram(LOAD_CLIENTS_URL),
+    places?.programs,
+  );
   const stream = await observer.stream(['node', path]);
   stream.write(`${JSON.stringify(config)}\n`);
   const read = async (): Promise<string> => {

@@ -1,6 +1,6 @@
 // The lines are in the format of `ip monitor` from iproute2 6.1.
 import { describe, expect, it } from 'vitest';
-import { addressView } from './vip.ts';
+import { createVipChangeParser } from './vip.ts';
 
 const VIP = '10.10.102.21';
 const TAIL = 'scope global eth0\\       valid_lft forever preferred_lft forever';
@@ -18,7 +18,7 @@ const snapshot = (second: string, ...addresses: readonly string[]): string[] => 
 ];
 
 function changes(...lines: readonly string[]): readonly (readonly [number, boolean, string])[] {
-  const view = addressView(VIP);
+  const view = createVipChangeParser(VIP);
   return lines
     .flatMap((line) => view.read(line))
     .map(({ epochMs, present, source }) => [
@@ -28,7 +28,7 @@ function changes(...lines: readonly string[]): readonly (readonly [number, boole
     ]);
 }
 
-describe('addressView', () => {
+describe('createVipChangeParser', () => {
   it('reports the initial state, then changes with microsecond timestamps', () => {
     expect(changes(...snapshot('1', `${VIP}/24`), deleted('05.250001'), added('07.000500'))).toEqual([
       [1000, true, 'snapshot'],

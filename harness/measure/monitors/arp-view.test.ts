@@ -1,6 +1,6 @@
 // The lines are in the format of `ip monitor neigh` from iproute2 6.1.
 import { describe, expect, it } from 'vitest';
-import { type ArpChange, arpView } from './arp.ts';
+import { type ArpChange, createArpChangeParser } from './arp.ts';
 
 const VIP = '10.10.102.21';
 const ONE = '02:42:0a:0a:66:5b';
@@ -15,13 +15,13 @@ const snapshot = (...lines: readonly string[]): string[] => [
 ];
 
 function changes(...lines: readonly string[]): ArpChange[] {
-  const view = arpView(VIP);
+  const view = createArpChangeParser(VIP);
   return lines
     .flatMap((line) => view.read(line))
     .map((change) => ({ ...change, epochMs: Math.round((change.epochMs - START_MS) * 1000) / 1000 }));
 }
 
-describe('arpView', () => {
+describe('createArpChangeParser', () => {
   it('reports the initial entry, then changes with microsecond timestamps', () => {
     expect(
       changes(

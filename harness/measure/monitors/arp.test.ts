@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { ScriptedHost } from '../../../test/support/hosts/scripted-host.ts';
 import { sharedClocks } from '../../../test/support/probes/shared-clocks.ts';
 import type { JournalEvent } from '../../record/events.ts';
-import { clockOriginNow, runClock } from '../../util/clock.ts';
+import { clockOriginNow, createRunClock } from '../../util/clock.ts';
 import { waitFor } from '../../util/wait.ts';
 import { startArpMonitor } from './arp.ts';
 
@@ -20,7 +20,7 @@ describe('startArpMonitor', () => {
       'snapshot end',
     ];
     const events: JournalEvent[] = [];
-    const clock = runClock(clockOriginNow());
+    const clock = createRunClock(clockOriginNow());
     const watch = await startArpMonitor({
       host,
       vip: VIP,

@@ -3,7 +3,7 @@
 // ARP that caused it. A new entry is reported only once it is resolved.
 import type { Host } from '../../hosts/host.ts';
 import type { ArpEntry } from '../../record/events.ts';
-import { monitorCommand, type MonitorUpdate, MonitorView } from './monitor-view.ts';
+import { ipMonitorCommand, type IpMonitorUpdate, IpMonitorParser } from './ip-monitor.ts';
 import { startStreamMonitor, type Monitor, type VipMonitorOptions, type MonitoredStream } from './stream.ts';
 
 export interface ArpMonitorOptions extends VipMonitorOptions {
@@ -19,9 +19,9 @@ export interface ArpMonitorOptions extends VipMonitorOptions {
  */
 export function startArpMonitor(options: ArpMonitorOptions): Promise<Monitor> {
   const { host, vip, owners, journal } = options;
-  const argv = monitorCommand('neigh', '-o', '-4', 'neigh', 'show', 'to', vip);
+  const argv = ipMonitorCommand('neigh', '-o', '-4', 'neigh', 'show', 'to', vip);
   const open: MonitoredStream['open'] = (stamp) => {
-    const view = arpView(vip);
+    const view = createArpChangeParser(vip);
     return {
       read: (line) => {
         for (const { epochMs, ...change } of view.read(line)) {
@@ -41,20 +41,20 @@ export function startArpMonitor(options: ArpMonitorOptions): Promise<Monitor> {
   ]);
 }
 
-type Entry = Pick<ArpEntry, 'linkAddress' | 'state'>;
-export type ArpChange = Entry & Pick<MonitorUpdate, 'epochMs' | 'source'>;
+type ArpEntryState = Pick<ArpEntry, 'linkAddress' | 'state'>;
+export type ArpChange = ArpEntryState & Pick<IpMonitorUpdate, 'epochMs' | 'source'>;
 
 // Matches a neighbour entry as iproute2 6.1 prints it (ipneigh.c). For example: "10.10.102.21 dev eth0 lladdr 02:42:0a:0a:66:5b STALE" or
 // "Deleted 10.10.102.21 dev eth0 FAILED".
-const ENTRY =
+const NEIGHBOUR_ENTRY_PATTERN =
   /^(Deleted )?(\S+) dev \S+ .*?(?:lladdr ([0-9a-f:]{17}) .*?)?\b(NONE|INCOMPLETE|REACHABLE|STALE|DELAY|PROBE|FAILED|NOARP|PERMANENT)\b/;
 /** States without a usable link address (all except NUD_VALID in neighbour.h). */
-const UNRESOLVED: readonly string[] = ['NONE', 'INCOMPLETE', 'FAILED'];
+const UNRESOLVED_ARP_STATES: readonly string[] = ['NONE', 'INCOMPLETE', 'FAILED'];
 
-export function arpView(vip: string): MonitorView<ArpChange> {
-  let known: Entry | undefined;
-  return new MonitorView(({ epochMs, entries, source }) => {
-    const found = entries.flatMap((line) => parseEntry(line, vip) ?? []).at(-1);
+export function createArpChangeParser(vip: string): IpMonitorParser<ArpChange> {
+  let known: ArpEntryState | undefined;
+  return new IpMonitorParser(({ epochMs, entries, source }) => {
+    const found = entries.flatMap((line) => parseNeighbourEntry(line, vip) ?? []).at(-1);
     if (source === 'event') {
       const isKnown = found?.linkAddress === known?.linkAddress && found?.state === known?.state;
       if (!found || isKnown) return undefined;
@@ -64,9 +64,12 @@ export function arpView(vip: string): MonitorView<ArpChange> {
   });
 }
 
-function parseEntry(line: string, vip: string): Entry | undefined {
-  const [, deleted, address, linkAddress, state] = ENTRY.exec(line) ?? [];
+function parseNeighbourEntry(line: string, vip: string): ArpEntryState | undefined {
+  const [, deleted, address, linkAddress, state] = NEIGHBOUR_ENTRY_PATTERN.exec(line) ?? [];
   if (state === undefined || address !== vip) return undefined;
   if (deleted !== undefined) return {};
-  return { state, ...(linkAddress !== undefined && !UNRESOLVED.includes(state) && { linkAddress }) };
+  return {
+    state,
+    ...(linkAddress !== undefined && !UNRESOLVED_ARP_STATES.includes(state) && { linkAddress }),
+  };
 }

@@ -2,10 +2,10 @@
 import { expect, test } from 'vitest';
 import { ScriptedHost } from '../../../test/support/hosts/scripted-host.ts';
 import { sharedClocks } from '../../../test/support/probes/shared-clocks.ts';
-import { clockOriginNow, runClock } from '../../util/clock.ts';
+import { clockOriginNow, createRunClock } from '../../util/clock.ts';
 import { startStreamMonitor, type StreamReader, type MonitoredStream } from './stream.ts';
 
-const clock = runClock(clockOriginNow());
+const clock = createRunClock(clockOriginNow());
 const time = { clock, clocks: sharedClocks(clock) };
 
 /** Has started after the line "ready". */

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Host, HostStream, StreamEnd } from '../../hosts/host.ts';
 import type { JournalWriter } from '../../record/events.ts';
-import type { RunClock, Stamp } from '../../util/clock.ts';
+import type { RunClock, RunTimestamp } from '../../util/clock.ts';
 import { asError, HoldfastError } from '../../util/errors.ts';
 import { withTimeout } from '../../util/wait.ts';
 import type { HostClock, HostClocks } from '../clock/host-clocks.ts';
@@ -32,10 +32,10 @@ export interface StreamReader {
    */
   read(line: string): boolean;
   /** @param end why the command ended; undefined if the monitor was stopped */
-  finish(atMs: number, end: DescribedEnd | undefined): void;
+  finish(atMs: number, end: DescribedStreamEnd | undefined): void;
 }
 
-interface DescribedEnd extends StreamEnd {
+interface DescribedStreamEnd extends StreamEnd {
   /** A message in the form "<host>: <what> ended: exit code 1 <stderr>". */
   readonly text: string;
 }
@@ -46,7 +46,7 @@ export interface MonitoredStream {
   readonly what: string;
   readonly argv: readonly string[];
   /** @param stamp converts the kernel's timestamps to run time */
-  readonly open: (stamp: (epochMs: number) => Stamp) => StreamReader;
+  readonly open: (stamp: (epochMs: number) => RunTimestamp) => StreamReader;
   /** Set for a command that prints a summary and exits when it reads a line on stdin. */
   readonly endsWithSummary?: true;
   /** Startup errors after which retrying is pointless. */
@@ -75,12 +75,12 @@ export async function startStreamMonitor(
   const ended: Promise<void>[] = [];
   const keepWatching = async (
     stream: MonitoredStream,
-    onBegun: () => void,
+    onStarted: () => void,
     giveUp: (failure: Error) => void,
   ): Promise<void> => {
     while (!signal.aborted) {
       // An attempt may fail because the host is off. The loss of the host is already recorded, so the loop just retries.
-      await watchOnce(stream, time, signal, onBegun).catch((thrown: unknown) => {
+      await runMonitorCommandOnce(stream, time, signal, onStarted).catch((thrown: unknown) => {
         const failure = asError(thrown);
         failures.set(stream, failure);
         if (stream.permanentErrors?.test(failure.message)) giveUp(failure);
@@ -108,11 +108,11 @@ export async function startStreamMonitor(
   return { stop };
 }
 
-async function watchOnce(
+async function runMonitorCommandOnce(
   { host, what, argv, open, endsWithSummary }: MonitoredStream,
   { clock, clocks }: Pick<VipMonitorOptions, 'clock' | 'clocks'>,
   signal: AbortSignal,
-  onBegun: () => void,
+  onStarted: () => void,
 ): Promise<void> {
   const stream = await host.stream(argv, endsWithSummary ? {} : { signal });
   const stop = (): void => void (endsWithSummary ? endWithSummary(stream) : stream.close());
@@ -122,14 +122,14 @@ async function watchOnce(
   let hasBegun = false;
   try {
     // The host's clock is measured each time the command starts, because the host may have rebooted.
-    const reader = open(kernelStamps(await clocks.of(host)));
+    const reader = open(orderedTimestampConverter(await clocks.of(host)));
     for await (const line of stream.lines) {
       lastLine = line;
       hasBegun = reader.read(line);
-      if (hasBegun) onBegun();
+      if (hasBegun) onStarted();
     }
     const atMs = clock.now();
-    const end = signal.aborted ? undefined : describeEnd(`${host.name}: ${what}`, await stream.done);
+    const end = signal.aborted ? undefined : describeStreamEnd(`${host.name}: ${what}`, await stream.done);
     if (hasBegun) reader.finish(atMs, end);
     else if (end) throw new HoldfastError(`${end.text} ${lastLine}`.trim());
   } finally {
@@ -144,7 +144,7 @@ async function endWithSummary(stream: HostStream): Promise<void> {
   await stream.close();
 }
 
-function describeEnd(command: string, end: StreamEnd): DescribedEnd {
+function describeStreamEnd(command: string, end: StreamEnd): DescribedStreamEnd {
   const how = end.reason ?? `exit code ${end.exitCode ?? 'unknown'}`;
   return { ...end, text: `${command} ended: ${how} ${end.stderr}`.trim() };
 }
@@ -153,7 +153,7 @@ function describeEnd(command: string, end: StreamEnd): DescribedEnd {
  * Returns a function that converts the wall-clock timestamps of kernel events to run time, and keeps the events in order. A backward jump
  * beyond the measurement error is a real step of the wall clock, and is kept.
  */
-export function kernelStamps(clock: HostClock): (epochMs: number) => Stamp {
+export function orderedTimestampConverter(clock: HostClock): (epochMs: number) => RunTimestamp {
   let lastMs = -Infinity;
   return (epochMs) => {
     const stamp = clock.fromEpochMs(epochMs);

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { ScriptedHost } from '../../../test/support/hosts/scripted-host.ts';
 import { sharedClocks } from '../../../test/support/probes/shared-clocks.ts';
 import type { JournalEvent } from '../../record/events.ts';
-import { runClock } from '../../util/clock.ts';
+import { createRunClock } from '../../util/clock.ts';
 import { waitFor } from '../../util/wait.ts';
 import type { Monitor } from './stream.ts';
 import { startVipMonitor } from './vip.ts';
@@ -43,7 +43,7 @@ async function watchTwo(): Promise<Watched> {
   const hosts = [new MonitoredHost('a.master'), new MonitoredHost('b.master')] as const;
   hosts[0].holdsVip = true;
   const events: JournalEvent[] = [];
-  const clock = runClock({ monotonicNs: String(process.hrtime.bigint()), epochMs: Date.now() });
+  const clock = createRunClock({ monotonicNs: String(process.hrtime.bigint()), epochMs: Date.now() });
   const journal = { append: (event: JournalEvent) => void events.push(event) };
   const monitor = await startVipMonitor({ hosts, vip: VIP, journal, clock, clocks: sharedClocks(clock) });
   const told = (count: number): Promise<readonly string[]> =>

@@ -1,7 +1,7 @@
 // Watches which host holds the VIP, from the address events of the kernels of all control-plane nodes. A host that goes down is
 // recorded as lost and monitored again, starting with a new snapshot, as soon as it answers.
 import type { Host } from '../../hosts/host.ts';
-import { monitorCommand, type MonitorUpdate, MonitorView } from './monitor-view.ts';
+import { ipMonitorCommand, type IpMonitorUpdate, IpMonitorParser } from './ip-monitor.ts';
 import { startStreamMonitor, type Monitor, type VipMonitorOptions, type MonitoredStream } from './stream.ts';
 
 /**
@@ -14,14 +14,14 @@ export function startVipMonitor(
 ): Promise<Monitor> {
   const { hosts, vip, journal, onReturn } = options;
   const lost = new Set<Host>();
-  const argv = monitorCommand('address', '-o', '-4', 'address', 'show');
+  const argv = ipMonitorCommand('address', '-o', '-4', 'address', 'show');
   const monitored = (host: Host): MonitoredStream => ({
     host,
     what: 'address monitor',
     argv,
     open: (stamp) => {
       if (lost.delete(host)) onReturn?.(host);
-      const view = addressView(vip);
+      const view = createVipChangeParser(vip);
       return {
         read: (line) => {
           for (const { epochMs, ...change } of view.read(line)) {
@@ -46,22 +46,22 @@ export function startVipMonitor(
   return startStreamMonitor(`first snapshot of the addresses of ${names}`, options, hosts.map(monitored));
 }
 
-type AddressChange = Pick<MonitorUpdate, 'epochMs' | 'source'> & { readonly present: boolean };
+type AddressChange = Pick<IpMonitorUpdate, 'epochMs' | 'source'> & { readonly present: boolean };
 
 // Matches an address entry. For example: "Deleted 3: eth0    inet 10.10.102.21/24 scope global eth0\ …"
-const ENTRY = /^(Deleted )?(\d+: \S+ +inet (\S+))/;
+const ADDRESS_ENTRY_PATTERN = /^(Deleted )?(\d+: \S+ +inet (\S+))/;
 
 /**
  * Returns a parser that reports when the VIP appears on a host or disappears. Adding an existing address is not a change.
  * @param vip the VIP without a prefix length
  */
-export function addressView(vip: string): MonitorView<AddressChange> {
+export function createVipChangeParser(vip: string): IpMonitorParser<AddressChange> {
   /** Each entry has the interface and the address, because the VIP can be on two interfaces or have two prefix lengths. */
   const places = new Set<string>();
   let wasPresent: boolean | undefined;
-  return new MonitorView(({ epochMs, entries, source }) => {
+  return new IpMonitorParser(({ epochMs, entries, source }) => {
     for (const entry of entries) {
-      const [, deleted, place, address] = ENTRY.exec(entry) ?? [];
+      const [, deleted, place, address] = ADDRESS_ENTRY_PATTERN.exec(entry) ?? [];
       if (place === undefined || address?.split('/')[0] !== vip) continue;
       if (deleted === undefined) places.add(place);
       else places.delete(place);

@@ -1,14 +1,14 @@
 // Open-loop ticks with a real clock and a blocked event loop.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { startCadence, type Tick } from './cadence.ts';
+import { startFixedRateTimer, type Tick } from './cadence.ts';
 
 const INTERVAL_MS = 50;
 
 it('ticks on schedule and never early', async () => {
   const firstNs = process.hrtime.bigint() + 20_000_000n;
   const ticks: Tick[] = [];
-  const end = startCadence(firstNs, INTERVAL_MS, (tick) => ticks.push(tick));
+  const end = startFixedRateTimer(firstNs, INTERVAL_MS, (tick) => ticks.push(tick));
   await sleep(500);
   end();
   const total = ticks.length + ticks.reduce((sum, { lost }) => sum + lost, 0);
@@ -23,7 +23,7 @@ it('ticks on schedule and never early', async () => {
 it('fires a late tick at once with its delay and the number of skipped ticks, and keeps the schedule', async () => {
   const firstNs = process.hrtime.bigint();
   const ticks: Tick[] = [];
-  const end = startCadence(firstNs, INTERVAL_MS, (tick) => ticks.push(tick));
+  const end = startFixedRateTimer(firstNs, INTERVAL_MS, (tick) => ticks.push(tick));
   await sleep(20);
   // Blocks the event loop without using the CPU, until 30 ms after tick 3.
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, INTERVAL_MS * 3 + 10);

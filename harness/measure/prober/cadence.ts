@@ -9,7 +9,11 @@ export interface Tick {
 }
 
 /** Returns a function that stops the ticks. */
-export function startCadence(firstNs: bigint, intervalMs: number, onTick: (tick: Tick) => void): () => void {
+export function startFixedRateTimer(
+  firstNs: bigint,
+  intervalMs: number,
+  onTick: (tick: Tick) => void,
+): () => void {
   const intervalNs = BigInt(Math.round(intervalMs * 1e6));
   let next = 0n;
   const arm = (): NodeJS.Timeout => {

@@ -6,8 +6,8 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientIdentity } from '../../kube/client.ts';
 import type { ProbesStopped } from '../../record/events.ts';
-import type { Mark, ProberConfig } from '../probes/protocol.ts';
-import { WATCH_ONLY, watchCluster } from './cluster/watch-process.ts';
+import type { ScenarioBoundaryMark, ProberConfig } from '../probes/protocol.ts';
+import { WATCH_ONLY_FLAG, runClusterWatchProcess } from './cluster/watch-process.ts';
 import { LineWriter } from './line-writer.ts';
 import { startProbing } from './probe.ts';
 
@@ -26,18 +26,18 @@ async function main(): Promise<void> {
   const limit = setTimeout(() => stop(`maximum duration of ${maxDurationMs} ms reached`), maxDurationMs);
   const output = new LineWriter(1, () => stop('standard output closed'));
   const probing = await startProbing(config, output);
-  const obey = async (): Promise<void> => {
+  const readCommands = async (): Promise<void> => {
     for await (const line of input) {
       const [, order, argument = ''] = /^(\w+) ?(.*)$/.exec(line) ?? [];
       if (order === 'client') probing.renew(JSON.parse(argument) as ClientIdentity);
       else if (order === 'mark') {
         limit.refresh();
-        void probing.mark(JSON.parse(argument) as Mark);
+        void probing.mark(JSON.parse(argument) as ScenarioBoundaryMark);
       } else stop('stopped by the harness', true);
     }
     stop('standard input closed');
   };
-  void obey();
+  void readCommands();
   if (!stopping.signal.aborted) await once(stopping.signal, 'abort');
   await probing.stop();
   const end = stopping.signal.reason as Pick<ProbesStopped, 'reason' | 'ordered'>;
@@ -59,4 +59,4 @@ function raisePriority(): void {
 // Ctrl-C and a hangup also reach this process if holdfast started it on the same terminal. They are ignored, because holdfast decides when
 // the prober ends.
 for (const signal of ['SIGINT', 'SIGHUP']) process.on(signal, () => undefined);
-await (process.argv.includes(WATCH_ONLY) ? watchCluster() : main());
+await (process.argv.includes(WATCH_ONLY_FLAG) ? runClusterWatchProcess() : main());

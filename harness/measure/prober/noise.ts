@@ -29,16 +29,20 @@ export class NoiseMeter {
     const line: ProberLine = {
       t: String(to.atNs),
       type: 'noise',
-      windowMs: round(windowMs),
-      latenessMsP99: round(lateness[Math.ceil(lateness.length * 0.99) - 1] ?? 0),
-      latenessMsMax: round(lateness.at(-1) ?? 0),
+      windowMs: roundToThousandths(windowMs),
+      latenessMsP99: roundToThousandths(lateness[Math.ceil(lateness.length * 0.99) - 1] ?? 0),
+      latenessMsMax: roundToThousandths(lateness.at(-1) ?? 0),
       // The measured delays include the sampling interval of the monitor.
-      eventLoopStallMsMax: round(Math.max(0, this.#eventLoopDelay.max / 1e6 - EVENT_LOOP_RESOLUTION_MS)),
+      eventLoopStallMsMax: roundToThousandths(
+        Math.max(0, this.#eventLoopDelay.max / 1e6 - EVENT_LOOP_RESOLUTION_MS),
+      ),
       lost: this.#lost,
-      proberCpuShare: round((to.cpuMs - from.cpuMs) / windowMs),
-      stealShare: round(to.ticks > from.ticks ? (to.stolen - from.stolen) / (to.ticks - from.ticks) : 0),
+      proberCpuShare: roundToThousandths((to.cpuMs - from.cpuMs) / windowMs),
+      stealShare: roundToThousandths(
+        to.ticks > from.ticks ? (to.stolen - from.stolen) / (to.ticks - from.ticks) : 0,
+      ),
       wallClockStepMs: wallClockStepMs(from, to),
-      residentMiB: round(process.memoryUsage.rss() / 2 ** 20),
+      residentMiB: roundToThousandths(process.memoryUsage.rss() / 2 ** 20),
     };
     this.#eventLoopDelay.reset();
     this.#last = to;
@@ -48,12 +52,12 @@ export class NoiseMeter {
   }
 }
 
-export function round(value: number): number {
+export function roundToThousandths(value: number): number {
   return Math.round(value * 1000) / 1000;
 }
 
 /** The wall clock and the monotonic clock, read at the same moment. */
-export interface ClockReading {
+export interface WallAndMonotonicTime {
   readonly wallMs: number;
   readonly monotonicMs: number;
 }
@@ -62,12 +66,12 @@ export interface ClockReading {
  * Returns how far the wall clock has jumped between two readings, in whole ms. A difference of 1 ms is ignored, because that is the
  * resolution of Date.now().
  */
-export function wallClockStepMs(from: ClockReading, to: ClockReading): number {
+export function wallClockStepMs(from: WallAndMonotonicTime, to: WallAndMonotonicTime): number {
   const stepMs = to.wallMs - from.wallMs - (to.monotonicMs - from.monotonicMs);
   return Math.abs(stepMs) <= 1 ? 0 : Math.round(stepMs);
 }
 
-interface Counters extends ClockReading {
+interface NoiseCounters extends WallAndMonotonicTime {
   readonly atNs: bigint;
   readonly cpuMs: number;
   /** The CPU time of all cores together, in clock ticks. */
@@ -75,15 +79,15 @@ interface Counters extends ClockReading {
   readonly stolen: number;
 }
 
-function readCounters(): Counters {
+function readCounters(): NoiseCounters {
   const { user, system } = process.cpuUsage();
   const atNs = process.hrtime.bigint();
   const clocks = { atNs, wallMs: Date.now(), monotonicMs: Number(atNs) / 1e6 };
-  return { ...clocks, cpuMs: (user + system) / 1000, ...machineTicks() };
+  return { ...clocks, cpuMs: (user + system) / 1000, ...readMachineCpuTicks() };
 }
 
 /** Reads the total and the stolen CPU time from the first line of /proc/stat (proc(5)). Returns zeros if that file does not exist. */
-function machineTicks(): Pick<Counters, 'ticks' | 'stolen'> {
+function readMachineCpuTicks(): Pick<NoiseCounters, 'ticks' | 'stolen'> {
   try {
     const [line = ''] = readFileSync('/proc/stat', 'latin1').split('\n', 1);
     // The fields are user, nice, system, idle, iowait, irq, softirq and steal. The remaining fields (guest) are already included in user.

@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import type { ProberLine } from '../probes/protocol.ts';
 
-export interface Batch {
+export interface PodLogBatch {
   /** A random id that changes when the container restarts. */
   readonly life: string;
   /** The sequence number of the batch, which starts at 1 and has no gaps. */
@@ -14,7 +14,7 @@ export interface Batch {
 }
 
 /** Returns a function that packs several lines of the prober into one numbered log line. */
-export function batches(): (lines: string) => string {
+export function createBatchFormatter(): (lines: string) => string {
   const life = randomUUID();
   let number = 0;
   return (lines) => {
@@ -24,11 +24,11 @@ export function batches(): (lines: string) => string {
 }
 
 /** Returns the batches in the order of the log, and skips any other output of the container. */
-export function readBatches(log: string): readonly Batch[] {
-  return log.split('\n').flatMap((line): Batch[] => {
+export function parseLogBatches(log: string): readonly PodLogBatch[] {
+  return log.split('\n').flatMap((line): PodLogBatch[] => {
     if (!line.startsWith('{"life":')) return [];
     try {
-      return [JSON.parse(line) as Batch];
+      return [JSON.parse(line) as PodLogBatch];
     } catch {
       // The first or last line can be incomplete.
       return [];

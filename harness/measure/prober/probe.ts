@@ -1,44 +1,45 @@
 // Runs all series of a prober, and writes their samples to its output.
 import type { ClientIdentity } from '../../kube/client.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
-import type { Mark, ProberConfig, ProberLine } from '../probes/protocol.ts';
-import { startCadence, type Tick } from './cadence.ts';
+import type { ScenarioBoundaryMark, ProberConfig, ProberLine } from '../probes/protocol.ts';
+import { startFixedRateTimer, type Tick } from './cadence.ts';
 import { startClusterWatch } from './cluster/watch-process.ts';
 import type { LineWriter } from './line-writer.ts';
-import { NoiseMeter, round } from './noise.ts';
-import { type Prepared, Programs } from './programs/index.ts';
-import type { Say, SeriesProgram } from './series.ts';
+import { NoiseMeter, roundToThousandths } from './noise.ts';
+import { type PreparedSeries, SeriesProgramCache } from './programs/index.ts';
+import type { EmitProberEvent, SeriesProgram } from './series.ts';
 import { msSince } from './transport/exchange.ts';
-import { tlsMaterial } from './transport/tls-material.ts';
-import { UnderWay } from './under-way.ts';
+import { parseTlsMaterial } from './transport/tls-material.ts';
+import { InFlightSamples } from './in-flight-samples.ts';
 
 const NOISE_WINDOW_MS = 5000;
 
-export interface Probing {
-  mark(mark: Mark): Promise<void>;
+export interface ProbingControl {
+  mark(mark: ScenarioBoundaryMark): Promise<void>;
   /** Replaces the credentials of authenticated probes. */
   renew(client: ClientIdentity): void;
   /** Stops probing, and resolves when the running samples have finished. */
   stop(): Promise<void>;
 }
 
-export async function startProbing(config: ProberConfig, output: LineWriter): Promise<Probing> {
-  const tls = tlsMaterial(config);
+export async function startProbing(config: ProberConfig, output: LineWriter): Promise<ProbingControl> {
+  const tls = parseTlsMaterial(config);
   const now = (): string => String(process.hrtime.bigint());
-  const say: Say = (seen, atNs) => output.write({ t: atNs === undefined ? now() : String(atNs), ...seen });
-  const programs = new Programs({ config, tls, say });
+  const emit: EmitProberEvent = (seen, atNs) =>
+    output.write({ t: atNs === undefined ? now() : String(atNs), ...seen });
+  const programs = new SeriesProgramCache({ config, tls, say: emit });
   const first = await programs.prepare(config.probes);
   const { clusterWatch, ledger } = config;
   const watching = clusterWatch && startClusterWatch(config, output);
   const noise = new NoiseMeter();
-  const underWay = new UnderWay();
-  const startCadences = (series: readonly Prepared[]): readonly (() => void)[] => {
+  const inFlight = new InFlightSamples();
+  const startCadences = (series: readonly PreparedSeries[]): readonly (() => void)[] => {
     const startNs = process.hrtime.bigint();
     return series.map(({ definition, program }, index) =>
-      startCadence(startNs + phaseNs(series, index), definition.intervalMs, (tick) => {
+      startFixedRateTimer(startNs + startOffsetNs(series, index), definition.intervalMs, (tick) => {
         noise.observe(tick.lateMs, tick.lost);
         const taking = takeSample(definition.name, program, tick);
-        underWay.add({ definition, startNs: tick.startNs }, taking, (line) => output.write(line));
+        inFlight.add({ definition, startNs: tick.startNs }, taking, (line) => output.write(line));
       }),
     );
   };
@@ -59,8 +60,11 @@ export async function startProbing(config: ProberConfig, output: LineWriter): Pr
       if (probes) switching = switchTo(probes);
       const healedNs =
         recoveryMs === undefined ? undefined : process.hrtime.bigint() - BigInt(Math.round(recoveryMs * 1e6));
-      for (const { definition, startNs: atNs } of await underWay.settle(healedNs)) {
-        say({ type: 'sample.pending', probe: definition.name, waitedMs: round(msSince(atNs)) }, atNs);
+      for (const { definition, startNs: atNs } of await inFlight.settle(healedNs)) {
+        emit(
+          { type: 'sample.pending', probe: definition.name, waitedMs: roundToThousandths(msSince(atNs)) },
+          atNs,
+        );
       }
       await switching;
       output.write({ t: now(), type: 'settled' });
@@ -74,7 +78,7 @@ export async function startProbing(config: ProberConfig, output: LineWriter): Pr
       for (const end of cadences) end();
       clearInterval(window);
       for (const program of programs.all) program.finish?.();
-      await underWay.settle();
+      await inFlight.settle();
       await Promise.all(programs.all.map(async (program) => program.stop?.()));
       await watching?.stop();
       output.write(noise.take());
@@ -87,13 +91,13 @@ export async function startProbing(config: ProberConfig, output: LineWriter): Pr
  */
 const SERIES_PER_SLOT = 4;
 
-function phaseNs(series: readonly Prepared[], index: number): bigint {
+function startOffsetNs(series: readonly PreparedSeries[], index: number): bigint {
   const slots = Math.ceil(series.length / SERIES_PER_SLOT);
   const intervalNs = (series[index]?.definition.intervalMs ?? 0) * 1e6;
   return BigInt(Math.round((intervalNs * (index % slots)) / slots));
 }
 
-const NOT_RECORDED = { sent: undefined, body: undefined };
+const UNRECORDED_FIELDS = { sent: undefined, body: undefined };
 
 async function takeSample(
   probe: string,
@@ -107,12 +111,12 @@ async function takeSample(
     type: 'sample',
     probe,
     ok: reading.failure === undefined,
-    lateMs: round(tick.lateMs),
+    lateMs: roundToThousandths(tick.lateMs),
     ...reading,
-    ...NOT_RECORDED,
-    durationMs: round(reading.durationMs),
-    connectMs: reading.connectMs && round(reading.connectMs),
-    tlsMs: reading.tlsMs && round(reading.tlsMs),
-    firstByteMs: reading.firstByteMs && round(reading.firstByteMs),
+    ...UNRECORDED_FIELDS,
+    durationMs: roundToThousandths(reading.durationMs),
+    connectMs: reading.connectMs && roundToThousandths(reading.connectMs),
+    tlsMs: reading.tlsMs && roundToThousandths(reading.tlsMs),
+    firstByteMs: reading.firstByteMs && roundToThousandths(reading.firstByteMs),
   };
 }

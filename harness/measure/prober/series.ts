@@ -1,12 +1,12 @@
 // A series is run by a program that takes one sample per tick of its schedule.
 import type { ProbeDefinition, Sample } from '../../record/events.ts';
-import type { Stamp } from '../../util/clock.ts';
-import type { ProberConfig, SeenEvent } from '../probes/protocol.ts';
+import type { RunTimestamp } from '../../util/clock.ts';
+import type { ProberConfig, ProberEvent } from '../probes/protocol.ts';
 import type { Tick } from './cadence.ts';
 import type { TlsMaterial } from './transport/tls-material.ts';
 
 /** The result of one request. It becomes a sample when the name of the series, the start time and the lateness of the tick are added. */
-export interface Reading extends Omit<Sample, keyof Stamp | 'type' | 'probe' | 'ok' | 'lateMs'> {
+export interface ProbeReading extends Omit<Sample, keyof RunTimestamp | 'type' | 'probe' | 'ok' | 'lateMs'> {
   /** Whether any part of the request may have reached the server. This field is not written to the journal. */
   readonly sent?: boolean;
   /** The response body, if the target has `keepsBody`. This field is not written to the journal. */
@@ -18,7 +18,7 @@ export interface SeriesProgram {
    * Takes one sample, with a timeout that starts at `tick.startNs`. Never rejects, and resolves soon after the timeout at the
    * latest. Called at every tick, even while earlier samples are running. Returns undefined if there was nothing to measure.
    */
-  take(tick: Tick): Promise<Reading | undefined>;
+  take(tick: Tick): Promise<ProbeReading | undefined>;
   /** Called once before the first tick, so that loading code does not delay a sample. If absent, `take` is called instead. */
   warmUp?(): Promise<unknown>;
   /** Called after the last tick, to end samples that are only waiting for a later tick. */
@@ -28,12 +28,12 @@ export interface SeriesProgram {
 }
 
 /** Outputs an event that is not a sample. `atNs` is the event's CLOCK_MONOTONIC time, and defaults to now. */
-export type Say = (seen: SeenEvent, atNs?: bigint) => void;
+export type EmitProberEvent = (seen: ProberEvent, atNs?: bigint) => void;
 
 /** The inputs for creating the program of a series. */
-export interface SeriesSetting {
+export interface SeriesProgramInputs {
   readonly definition: ProbeDefinition;
   readonly config: ProberConfig;
   readonly tls: TlsMaterial;
-  readonly say: Say;
+  readonly say: EmitProberEvent;
 }

@@ -1,9 +1,9 @@
 // Parses the stream of a Kubernetes watch: one JSON object per line, split into chunks at any position.
 
-import type { RenewedObject } from '../../domain/heartbeats.ts';
+import type { LeaseLikeObject } from '../../domain/heartbeats.ts';
 
-import type { Workload } from '../../record/workloads.ts';
-import { type ContainerStatus, workloadOf } from './cluster/workload-state.ts';
+import type { PodWorkloadDetails } from '../../record/workloads.ts';
+import { type ContainerStatus, workloadStateOfPod } from './cluster/workload-state.ts';
 
 export interface WatchEvent {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK' | 'ERROR';
@@ -22,7 +22,7 @@ export interface WatchedObject {
     readonly deletionTimestamp?: string;
     readonly labels?: Readonly<Record<string, string>>;
   };
-  readonly spec?: NonNullable<RenewedObject['spec']> & {
+  readonly spec?: NonNullable<LeaseLikeObject['spec']> & {
     readonly nodeName?: string;
     readonly replicas?: number;
     readonly unschedulable?: boolean;
@@ -39,13 +39,13 @@ export interface WatchedObject {
     }[];
   };
   /** Computed by `stripUnusedFields`, which drops the fields from which it is derived. */
-  readonly workload?: Workload;
+  readonly workload?: PodWorkloadDetails;
   /** The HTTP status in the Status object of an ERROR event. 410 means that the requested resource version has expired. */
   readonly code?: number;
   readonly message?: string;
 }
 
-export class WatchLines {
+export class WatchEventParser {
   #rest = '';
 
   /**
@@ -60,41 +60,41 @@ export class WatchLines {
 }
 
 /** The kubelet adds this annotation to the mirror pods that represent its static pods. */
-export const MIRROR = 'kubernetes.io/config.mirror';
+export const MIRROR_POD_ANNOTATION = 'kubernetes.io/config.mirror';
 
 /** Keeps only the fields that the prober uses. Most of the size of a node or pod is images, containers and managed fields. */
-export function slim(object: WatchedObject): WatchedObject {
+export function stripUnusedFields(object: WatchedObject): WatchedObject {
   const { metadata, spec, status } = object;
   // Leader-election objects have no status. Their metadata is kept whole, because old releases store the election in an annotation.
   if (!status) return { metadata, ...(spec && { spec }) };
   const { name, uid, namespace, resourceVersion, generation, deletionTimestamp, annotations } = metadata;
   if (spec?.replicas !== undefined)
     return {
-      metadata: defined({ name, namespace, resourceVersion, generation }),
+      metadata: omitUndefined({ name, namespace, resourceVersion, generation }),
       spec: { replicas: spec.replicas },
     };
   const conditions = status.conditions?.filter(({ type }) => type === 'Ready');
   const { kubeletVersion, bootID } = status.nodeInfo ?? {};
-  const isStatic = annotations?.[MIRROR] !== undefined;
-  const workload = workloadOf(object);
+  const isStatic = annotations?.[MIRROR_POD_ANNOTATION] !== undefined;
+  const workload = workloadStateOfPod(object);
   return {
     ...(workload && { workload }),
-    metadata: defined({
+    metadata: omitUndefined({
       ...{ name, uid, namespace, resourceVersion, deletionTimestamp },
-      annotations: isStatic ? { [MIRROR]: '' } : undefined,
+      annotations: isStatic ? { [MIRROR_POD_ANNOTATION]: '' } : undefined,
     }),
-    spec: defined({
+    spec: omitUndefined({
       ...{ nodeName: spec?.nodeName, unschedulable: spec?.unschedulable },
       containers: isStatic ? spec?.containers?.slice(0, 1).map(({ image = '' }) => ({ image })) : undefined,
     }),
-    status: defined({
+    status: omitUndefined({
       ...{ phase: status.phase, conditions },
-      nodeInfo: status.nodeInfo && defined({ kubeletVersion, bootID }),
+      nodeInfo: status.nodeInfo && omitUndefined({ kubeletVersion, bootID }),
       containerStatuses: isStatic ? status.containerStatuses?.slice(0, 1) : undefined,
     }),
   };
 }
 
-function defined<T extends object>(fields: T): { [Key in keyof T]: NonNullable<T[Key]> } {
+function omitUndefined<T extends object>(fields: T): { [Key in keyof T]: NonNullable<T[Key]> } {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as never;
 }

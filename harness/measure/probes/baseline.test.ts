@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { loadTopology } from '../../config/read-topology.ts';
-import { atPace, baselineLines, findPace } from './baseline.ts';
+import { scaleSeriesToPace, describeProbeLoad, findSustainablePace } from './baseline.ts';
 import { selectProbes } from './selection.ts';
 
 /** A server that works on one request at a time. */
@@ -19,8 +19,8 @@ test.each([
   ['behind a proxy that starts a program for each connection', server(1, 120), { intervalMs: 500 }],
   ['slow', server(1, 400), { intervalMs: 2_000, timeoutMs: 7_000 }],
 ])('the pace for a cluster that is %s', async (_, time, pace) => {
-  expect(await findPace(time, {})).toMatchObject(pace);
-  expect(await findPace(time, { intervalMs: 50, timeoutMs: 9_000 })).toMatchObject({
+  expect(await findSustainablePace(time, {})).toMatchObject(pace);
+  expect(await findSustainablePace(time, { intervalMs: 50, timeoutMs: 9_000 })).toMatchObject({
     intervalMs: 50,
     timeoutMs: 9_000,
   });
@@ -34,17 +34,20 @@ test.each([
 ])(
   '$usualMs ms on $cores shared cores give an interval of $intervalMs ms',
   async ({ usualMs, cores, intervalMs }) => {
-    expect(await findPace(server(0, usualMs), {}, cores)).toMatchObject({ intervalMs, timeoutMs: 1_000 });
+    expect(await findSustainablePace(server(0, usualMs), {}, cores)).toMatchObject({
+      intervalMs,
+      timeoutMs: 1_000,
+    });
   },
 );
 
 test('slow cores that have too many hosts get a slower pace still, and fast ones do not', async () => {
-  expect(await findPace(server(0, 9), {}, 2, true)).toMatchObject({ intervalMs: 500 });
-  expect(await findPace(server(0, 6), {}, 2, true)).toMatchObject({ intervalMs: 100 });
+  expect(await findSustainablePace(server(0, 9), {}, 2, true)).toMatchObject({ intervalMs: 500 });
+  expect(await findSustainablePace(server(0, 6), {}, 2, true)).toMatchObject({ intervalMs: 100 });
 });
 
 test('without an answer there is no pace', async () => {
-  expect(await findPace(() => Promise.resolve([]), {})).toBeUndefined();
+  expect(await findSustainablePace(() => Promise.resolve([]), {})).toBeUndefined();
 });
 
 const { topology } = loadTopology('reference');
@@ -52,10 +55,10 @@ const { topology } = loadTopology('reference');
 test.each([100, 500, 2_000])('the manual has the cost of a watch with an interval of %d ms', (intervalMs) => {
   const pace = { intervalMs, timeoutMs: 1_000, roundTripMs: 1, usualMs: 5 };
   const series = selectProbes({ topology, readOnly: { collection: '/services', name: 'one' } }).map((one) =>
-    atPace(one, pace),
+    scaleSeriesToPace(one, pace),
   );
   const [, requests, handshakes] =
-    /([\d.]+) requests .*, ([\d.]+) of them/.exec(baselineLines(series, pace).join()) ?? [];
+    /([\d.]+) requests .*, ([\d.]+) of them/.exec(describeProbeLoad(series, pace).join()) ?? [];
   expect(readFileSync(new URL('../../../docs/watch.md', import.meta.url), 'utf8')).toMatch(
     new RegExp(`\\| ${requests} +\\| ${handshakes} +\\|`),
   );
@@ -64,7 +67,7 @@ test.each([100, 500, 2_000])('the manual has the cost of a watch with an interva
 test('writes to a distant cluster do not queue', () => {
   const pace = { intervalMs: 100, timeoutMs: 4_000, roundTripMs: 600, usualMs: 1_800 };
   expect(
-    selectProbes({ topology }, { only: ['api-write'] }).map((one) => atPace(one, pace).intervalMs),
+    selectProbes({ topology }, { only: ['api-write'] }).map((one) => scaleSeriesToPace(one, pace).intervalMs),
   ).toEqual([1_200]);
 });
 
@@ -73,7 +76,7 @@ test.each([100, 500, 2_000])(
   (intervalMs) => {
     const pace = { intervalMs, timeoutMs: 1_000, roundTripMs: 1, usualMs: 5 };
     const [write, watch] = selectProbes({ topology }, { only: ['api-write', 'api-watch'] }).map((one) =>
-      atPace(one, pace),
+      scaleSeriesToPace(one, pace),
     );
     expect((watch?.timeoutMs ?? 0) - (write?.intervalMs ?? 0)).toBe(800);
   },

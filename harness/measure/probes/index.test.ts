@@ -6,9 +6,9 @@ import { describePlan } from '../../domain/topology/topology.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { UsageError } from '../../util/errors.ts';
 import { probes } from './index.ts';
-import { WORKLOAD_FIRST } from './probe.ts';
+import { WORKLOAD_SCENARIO_PROBES } from './probe.ts';
 import type { ProbeSelection } from './probe.ts';
-import { canSwitch, selectProbes } from './selection.ts';
+import { canSwitchSeriesWhileRunning, selectProbes } from './selection.ts';
 
 const topology = describePlan({
   name: 'test',
@@ -205,12 +205,15 @@ describe('where the API', () => {
 });
 
 it.each<[ProbeSelection, boolean]>([
-  [WORKLOAD_FIRST, true],
+  [WORKLOAD_SCENARIO_PROBES, true],
   [{ without: ['api-watch'] }, false],
   [{ each: { 'api-write': { timeoutMs: 2_000 } } }, false],
   [{ each: { 'service-from-<node>': { intervalMs: 1_000 } } }, false],
 ])('a running measurement can change to %j: %s', (selection, expected) => {
   const context = { topology, serviceAddress: '10.96.0.7' };
   const [usual, other] = [selectProbes(context), selectProbes(context, selection)];
-  expect([canSwitch(usual, other), canSwitch(other, usual)]).toEqual([expected, expected]);
+  expect([canSwitchSeriesWhileRunning(usual, other), canSwitchSeriesWhileRunning(other, usual)]).toEqual([
+    expected,
+    expected,
+  ]);
 });

@@ -7,7 +7,7 @@ import { makeCertificate, startServer } from '../../../test/support/probes/scrip
 import { sharedClocks } from '../../../test/support/probes/shared-clocks.ts';
 import { LocalHost } from '../../hosts/local-host.ts';
 import type { JournalEvent, ProbeDefinition } from '../../record/events.ts';
-import { clockOriginNow, runClock } from '../../util/clock.ts';
+import { clockOriginNow, createRunClock } from '../../util/clock.ts';
 import { startNodeProbes } from './node-probes.ts';
 
 const PATIENCE = { timeout: 10_000 };
@@ -36,7 +36,7 @@ async function bench(form: 'files' | 'data' | 'no certificate') {
     ...{ intervalMs: 100, timeoutMs: 500, capability: 'node-api', host: 'w', from: 'w', kubeconfig },
   };
   const events: JournalEvent[] = [];
-  const clock = runClock(clockOriginNow());
+  const clock = createRunClock(clockOriginNow());
   const journal = { append: (event: JournalEvent) => void events.push(event) };
   const options = { journal, clock, clocks: sharedClocks(clock), maxDurationMs: 30_000 };
   const watch = await startNodeProbes({ host: () => new LocalHost('w', '127.0.0.1') }, [definition], options);

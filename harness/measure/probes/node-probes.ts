@@ -3,10 +3,10 @@
 import { ANY_EXIT_CODE, type Host } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import type { FailureKind, ProbeDefinition, Sample } from '../../record/events.ts';
-import type { Stamp } from '../../util/clock.ts';
+import type { RunTimestamp } from '../../util/clock.ts';
 import { asError } from '../../util/errors.ts';
 import { filterAsync } from '../../util/filter-async.ts';
-import { groupedBy } from '../../util/grouped.ts';
+import { groupBy } from '../../util/grouped.ts';
 import { USER_AGENT } from '../../util/user-agent.ts';
 import {
   startStreamMonitor,
@@ -20,7 +20,7 @@ export interface NodeProbesOptions extends Omit<VipMonitorOptions, 'vip'> {
   readonly maxDurationMs: number;
 }
 
-const FAILURES: Readonly<Record<number, FailureKind>> = {
+const FAILURE_BY_CURL_EXIT_CODE: Readonly<Record<number, FailureKind>> = {
   7: 'refused',
   28: 'timeout',
   35: 'reset',
@@ -38,7 +38,7 @@ const TRIAL_TIMEOUT_MS = 10_000;
  * status, and the duration in seconds. It also prints empty lines, so that it dies when its output is closed. The server's certificate is
  * not checked, because the requests contain nothing that a server could misuse.
  */
-const SCRIPT = `conf=$1; shift
+const CURL_PROBE_SCRIPT = `conf=$1; shift
 value() { sed -n "s/^ *$1: *//p" "$conf" | tr -d '"' | head -n 1; }
 pem() { file=$(value "$1"); if [ -n "$file" ]; then cat "$file"; else value "$1-data" | base64 -d; fi; }
 certificate=$(pem client-certificate); key=$(pem client-key)
@@ -64,14 +64,14 @@ export async function startNodeProbes(
 ): Promise<Monitor> {
   const { journal, clock } = options;
   const working = await filterAsync(definitions, async (definition) => {
-    const problem = await tryOnce(testbed.host(definition.from ?? ''), definition);
+    const problem = await takeTrialSample(testbed.host(definition.from ?? ''), definition);
     if (problem === undefined) return true;
     const text = `${definition.name} is not measured: ${definition.url}: ${problem}`;
     journal.append({ type: 'note', atMs: clock.now(), text });
     return false;
   });
-  const streams = [...groupedBy(working, ({ from = '' }) => from)].map(([name, own]) =>
-    streamOf(testbed.host(name), own, options),
+  const streams = [...groupBy(working, ({ from = '' }) => from)].map(([name, own]) =>
+    curlProbeStream(testbed.host(name), own, options),
   );
   return startStreamMonitor('first samples of the API from workers', options, streams);
 }
@@ -80,27 +80,27 @@ export async function startNodeProbes(
  * Takes one trial sample.
  * @returns why it failed, or undefined if it succeeded
  */
-async function tryOnce(host: Host, definition: ProbeDefinition): Promise<string | undefined> {
+async function takeTrialSample(host: Host, definition: ProbeDefinition): Promise<string | undefined> {
   // The trial has a long timeout, so that a series is not left out just because its host is busy.
   const patient = { ...definition, intervalMs: 10, timeoutMs: TRIAL_TIMEOUT_MS / 2 };
   try {
     const options = { timeoutMs: TRIAL_TIMEOUT_MS, acceptExitCodes: ANY_EXIT_CODE };
-    const { stdout, stderr } = await host.run(commandFor([patient], patient.intervalMs), options);
-    const sample = sampleIn(stdout.trim(), [definition], (atMs) => ({ atMs }));
+    const { stdout, stderr } = await host.run(curlProbeCommand([patient], patient.intervalMs), options);
+    const sample = parseCurlSample(stdout.trim(), [definition], (atMs) => ({ atMs }));
     return sample?.ok ? undefined : stderr.trim() || (sample?.detail ?? 'no answer');
   } catch (thrown) {
     return asError(thrown).message;
   }
 }
 
-function commandFor(definitions: readonly ProbeDefinition[], durationMs: number): readonly string[] {
+function curlProbeCommand(definitions: readonly ProbeDefinition[], durationMs: number): readonly string[] {
   const words = definitions.flatMap(({ url, intervalMs, timeoutMs }, index) =>
     [index, url, intervalMs / 1000, timeoutMs / 1000, Math.ceil(durationMs / intervalMs)].map(String),
   );
-  return ['sh', '-c', SCRIPT, 'sh', definitions[0]?.kubeconfig ?? '', ...words];
+  return ['sh', '-c', CURL_PROBE_SCRIPT, 'sh', definitions[0]?.kubeconfig ?? '', ...words];
 }
 
-function streamOf(
+function curlProbeStream(
   host: Host,
   probes: readonly ProbeDefinition[],
   { journal, clock, maxDurationMs }: NodeProbesOptions,
@@ -108,17 +108,17 @@ function streamOf(
   return {
     host,
     what: 'curl',
-    argv: commandFor(probes, maxDurationMs),
+    argv: curlProbeCommand(probes, maxDurationMs),
     open: (stamp) => {
-      const heard = new Set<string>();
+      const sampledSeries = new Set<string>();
       return {
         read: (line) => {
-          const sample = sampleIn(line, probes, stamp);
-          if (!sample) return heard.size === probes.length;
-          if (heard.size === 0) journal.append({ type: 'probes.started', atMs: clock.now(), probes });
-          heard.add(sample.probe);
+          const sample = parseCurlSample(line, probes, stamp);
+          if (!sample) return sampledSeries.size === probes.length;
+          if (sampledSeries.size === 0) journal.append({ type: 'probes.started', atMs: clock.now(), probes });
+          sampledSeries.add(sample.probe);
           journal.append(sample);
-          return heard.size === probes.length;
+          return sampledSeries.size === probes.length;
         },
         finish: (atMs, end) => {
           const how = { ordered: !end, reason: end?.text ?? 'stopped' };
@@ -130,10 +130,10 @@ function streamOf(
 }
 
 /** Parses one output line of the curl script. Returns undefined for any other line. */
-function sampleIn(
+function parseCurlSample(
   line: string,
   probes: readonly ProbeDefinition[],
-  stamp: (epochMs: number) => Stamp,
+  stamp: (epochMs: number) => RunTimestamp,
 ): Sample | undefined {
   const words = /^(\d+) (\d+) (\d+) (\d+) ([\d.]+)$/.exec(line)?.slice(1).map(Number);
   const [index = -1, epochMs = 0, exitCode = 0, status = 0, seconds = 0] = words ?? [];
@@ -144,7 +144,7 @@ function sampleIn(
     return {
       ...taken,
       ok: false,
-      failure: FAILURES[exitCode] ?? 'other',
+      failure: FAILURE_BY_CURL_EXIT_CODE[exitCode] ?? 'other',
       detail: `exit code ${exitCode} of curl`,
     };
   if (status === 200) return { ...taken, ok: true, status };

@@ -3,7 +3,7 @@ import type { Description } from '../../domain/description.ts';
 import type { ProbeDefinition } from '../../record/observations.ts';
 import type { SeriesRequest } from './from-nodes.ts';
 
-export type Cadence = Pick<ProbeDefinition, 'intervalMs' | 'timeoutMs'>;
+export type ProbeCadence = Pick<ProbeDefinition, 'intervalMs' | 'timeoutMs'>;
 
 /** The cluster to be probed. */
 export interface ProbeContext {
@@ -32,7 +32,7 @@ export interface ReadableObject {
   readonly isForbidden?: true;
 }
 
-export function pathOf({ collection, name, isListed }: ReadableObject): string {
+export function readableObjectPath({ collection, name, isListed }: ReadableObject): string {
   return isListed ? `${collection}?fieldSelector=metadata.name%3D${name}` : `${collection}/${name}`;
 }
 
@@ -42,7 +42,7 @@ export interface Probe {
   /** A one-sentence description, which `holdfast list` prints. */
   readonly summary: string;
   /** The probe's interval and timeout. The default is FULL_PACE. */
-  readonly cadence?: Cadence;
+  readonly cadence?: ProbeCadence;
   series(context: ProbeContext): readonly SeriesRequest[];
 }
 
@@ -50,28 +50,28 @@ export interface Probe {
  * The probe settings of a scenario. Names are those of probes, as printed by `holdfast list` ("apiserver-<host>"), or of single
  * series ("apiserver-10-10-102-91.master"). The interval and timeout apply to all probes but new-pod and api-read-patient.
  */
-export interface ProbeSelection extends Partial<Cadence> {
+export interface ProbeSelection extends Partial<ProbeCadence> {
   /** The probes or series to run. By default, all of them run. */
   readonly only?: readonly string[];
   readonly without?: readonly string[];
   /** Intervals and timeouts for single probes or series, by name. The entry of a series takes precedence over the entry of its probe. */
-  readonly each?: Readonly<Record<string, Partial<Cadence>>>;
+  readonly each?: Readonly<Record<string, Partial<ProbeCadence>>>;
 }
 
-const SELDOM = { intervalMs: 250 };
+const REDUCED_RATE_CADENCE = { intervalMs: 250 };
 
 /**
  * The probe selection for scenarios that test the workload. It probes the API less often, because starting pods needs all the cores of a
  * small machine.
  */
-export const WORKLOAD_FIRST: ProbeSelection = {
+export const WORKLOAD_SCENARIO_PROBES: ProbeSelection = {
   without: ['api-vip-new-h2', 'api-vip-reused-h2', 'apiserver-<host>-livez'],
   each: {
-    'api-vip-new': SELDOM,
-    'api-vip-reused': SELDOM,
-    'api-read-quorum': SELDOM,
-    'api-read-cached': SELDOM,
-    'api-write': SELDOM,
-    'apiserver-<host>': SELDOM,
+    'api-vip-new': REDUCED_RATE_CADENCE,
+    'api-vip-reused': REDUCED_RATE_CADENCE,
+    'api-read-quorum': REDUCED_RATE_CADENCE,
+    'api-read-cached': REDUCED_RATE_CADENCE,
+    'api-write': REDUCED_RATE_CADENCE,
+    'apiserver-<host>': REDUCED_RATE_CADENCE,
   },
 };

@@ -1,36 +1,41 @@
 // The protocol between holdfast and the prober: one configuration line in, then one JSON object per output line.
-import type { ApiConnect, ClientIdentity } from '../../kube/client.ts';
+import type { TlsConnectOptions, ClientIdentity } from '../../kube/client.ts';
 import type {
-  ClusterWatch,
-  EtcdMember,
-  LeaseSeen,
-  NodeCondition,
+  ClusterWatchEvent,
+  EtcdMemberEvent,
+  LeaderLeaseEvent,
+  NodeStateEvent,
   PendingSample,
-  PodState,
+  PodStateEvent,
   ProbeDefinition,
   ProberNoise,
   ProbesStopped,
   Sample,
-  WatchChanged,
+  LedgerWatchEvent,
 } from '../../record/events.ts';
-import type { AnswersCompared, LeaseHeld, ReplicasWanted, WrongAnswer } from '../../record/workloads.ts';
-import type { Stamp } from '../../util/clock.ts';
+import type {
+  ConsistencyCheckCounts,
+  WorkloadLeaseEvent,
+  DesiredReplicasEvent,
+  InconsistentAnswerEvent,
+} from '../../record/workloads.ts';
+import type { RunTimestamp } from '../../util/clock.ts';
 
 /** The labels of each record of the write ledger. */
-export const LEDGER_LABEL = 'holdfast.ledger';
-export const KEY_LABEL = 'holdfast.key';
-export const RECORD_LABEL = 'holdfast.record';
+export const LEDGER_ID_LABEL = 'holdfast.ledger';
+export const LEDGER_KEY_LABEL = 'holdfast.key';
+export const LEDGER_RECORD_LABEL = 'holdfast.record';
 
 /** The consistency check makes only one change per this many ledger records, because each change costs a request to every apiserver. */
-export const RECORDS_PER_CHANGE = 3;
+export const RECORDS_PER_CONSISTENCY_CHECK = 3;
 
 /** Returns a key that is equal for two series if they differ only in their interval. */
-export function withoutInterval(definition: ProbeDefinition): string {
+export function seriesKeyIgnoringInterval(definition: ProbeDefinition): string {
   return JSON.stringify({ ...definition, intervalMs: undefined });
 }
 
 /** The message that tells the prober that one scenario has ended and the next begins. */
-export interface Mark {
+export interface ScenarioBoundaryMark {
   /** Id of the ledger for later writes. */
   readonly ledger: string;
   /**
@@ -53,7 +58,7 @@ export interface ProberConfig {
   /** The credentials of authenticated probes. */
   readonly client?: ClientIdentity | undefined;
   /** Connection options for authenticated probes, if they do not connect to the address in their URL, or accept any server certificate. */
-  readonly connect?: ApiConnect | undefined;
+  readonly connect?: TlsConnectOptions | undefined;
   /** Certificates for probes of an etcd with TLS. */
   readonly etcd?: { readonly caPem: string; readonly certPem: string; readonly keyPem: string } | undefined;
   /** Maps the SHA-256 fingerprint of each apiserver certificate (lower-case hex without colons) to the name of its host. */
@@ -66,21 +71,21 @@ export interface ProberConfig {
         readonly keys: number;
       }
     | undefined;
-  readonly newPods?: NewPods | undefined;
+  readonly newPods?: NewPodProbeConfig | undefined;
   readonly clusterWatch?: ClusterWatchConfig | undefined;
   /** The prober ends by itself this long after its start or the last mark, even if holdfast is gone. */
   readonly maxDurationMs: number;
 }
 
 /** The settings of the pods that the probe `new-pod` creates. */
-export interface NewPods {
+export interface NewPodProbeConfig {
   readonly image: string;
   /** The ConfigMap that owns the pods, so that Kubernetes deletes them when it is deleted. */
   readonly owner: { readonly name: string; readonly uid: string };
 }
 
 /** The settings of the consistency check, taken from the series that writes the ledger. The URL is the URL of the collection. */
-export type AnswersConfig = Pick<ProbeDefinition, 'url' | 'serverName' | 'intervalMs' | 'timeoutMs'>;
+export type ConsistencyCheckConfig = Pick<ProbeDefinition, 'url' | 'serverName' | 'intervalMs' | 'timeoutMs'>;
 
 /** holdfast's own watch on nodes, pods and leases, directly on one apiserver at a time. */
 export interface ClusterWatchConfig {
@@ -104,7 +109,7 @@ export interface ClusterWatchConfig {
   /** Whether to watch Deployments and StatefulSets too. */
   readonly withReplicas?: boolean;
   /** If set, the prober checks that the answers of these servers and of the endpoint are consistent with its writes. */
-  readonly answers?: AnswersConfig | undefined;
+  readonly answers?: ConsistencyCheckConfig | undefined;
   /** Set to record the version of each apiserver to which the watch connects. */
   readonly withVersion?: true;
 }
@@ -114,25 +119,26 @@ export interface ClusterWatchConfig {
  * that began before it have been written. The last event is `probes.stopped`.
  */
 export type ProberLine = (
-  Unstamped<Sample | ProberNoise | SeenEvent | ProbesStopped> | { readonly type: 'marked' | 'settled' }
+  | WithoutTimestamp<Sample | ProberNoise | ProberEvent | ProbesStopped>
+  | { readonly type: 'marked' | 'settled' }
 ) & {
   /** The CLOCK_MONOTONIC time of the prober's host, in nanoseconds. It is a string, because a JSON number could not hold it exactly. */
   readonly t: string;
 };
 
 /** An event other than a sample that the prober reports, without its timestamp. */
-export type SeenEvent = Unstamped<
+export type ProberEvent = WithoutTimestamp<
   | PendingSample
-  | WatchChanged
-  | ClusterWatch
-  | NodeCondition
-  | PodState
-  | LeaseSeen
-  | EtcdMember
-  | LeaseHeld
-  | ReplicasWanted
-  | AnswersCompared
-  | WrongAnswer
+  | LedgerWatchEvent
+  | ClusterWatchEvent
+  | NodeStateEvent
+  | PodStateEvent
+  | LeaderLeaseEvent
+  | EtcdMemberEvent
+  | WorkloadLeaseEvent
+  | DesiredReplicasEvent
+  | ConsistencyCheckCounts
+  | InconsistentAnswerEvent
 >;
 
-type Unstamped<Event> = Event extends object ? Omit<Event, keyof Stamp> : never;
+type WithoutTimestamp<Event> = Event extends object ? Omit<Event, keyof RunTimestamp> : never;

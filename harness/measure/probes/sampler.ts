@@ -10,20 +10,25 @@ import { bundleProgram } from '../../util/processes/bundle.ts';
 import { withTimeout } from '../../util/wait.ts';
 import type { HostClock, HostClocks } from '../clock/host-clocks.ts';
 import { uploadProgram } from '../upload-program.ts';
-import { withoutSecrets, withSecrets } from './own-probes.ts';
-import type { Mark, ProberConfig, ProberLine } from './protocol.ts';
+import { withoutSecrets, resolveProbeSecrets } from './user-probes.ts';
+import type { ScenarioBoundaryMark, ProberConfig, ProberLine } from './protocol.ts';
 
-const PROBER = new URL('../prober/main.ts', import.meta.url);
+const PROBER_PROGRAM_URL = new URL('../prober/main.ts', import.meta.url);
 /**
  * A large young generation (in MiB) saves garbage collections, because most objects live for only one sample. Its size is fixed, because
  * growth would look like a memory leak.
  */
-const NEW_SPACE = ['--min-semi-space-size=16', '--max-semi-space-size=16'];
+const YOUNG_GENERATION_FLAGS = ['--min-semi-space-size=16', '--max-semi-space-size=16'];
 /**
  * This command prefix selects the real-time scheduling policy (sched(7)) if that is permitted. On a busy machine, the default policy can
  * delay a process by tens of milliseconds whatever its nice value, because nice only applies within a cgroup.
  */
-const PROMPTLY = ['sh', '-c', 'chrt --rr 1 true 2>/dev/null && exec chrt --rr 1 "$@"; exec "$@"', 'sh'];
+const REAL_TIME_SCHEDULING_ARGV = [
+  'sh',
+  '-c',
+  'chrt --rr 1 true 2>/dev/null && exec chrt --rr 1 "$@"; exec "$@"',
+  'sh',
+];
 /** Time for Node to start, in addition to the longest interval and timeout. */
 const START_ALLOWANCE_MS = 15_000;
 /** Time for the last output lines, in addition to the timeout of the running samples. */
@@ -49,7 +54,7 @@ export interface ProbesOptions extends Omit<ProberConfig, 'probes'> {
 
 export interface RunningProbes {
   /** Resolves when all samples that began before the mark are recorded. Only the observer can change its series. */
-  mark(mark: Mark): Promise<void>;
+  mark(mark: ScenarioBoundaryMark): Promise<void>;
   /** Replaces the credentials of authenticated probes. */
   renew(client: ClientIdentity): void;
   /**
@@ -65,10 +70,10 @@ export interface RunningProbes {
  * @throws HoldfastError if the prober ends before the first samples, WaitTimeoutError if a probe delivers no sample
  */
 export async function startProbes(options: ProbesOptions): Promise<RunningProbes> {
-  const bundle = await bundleProgram(PROBER);
-  let prober = await Prober.launch(options, bundle);
+  const bundle = await bundleProgram(PROBER_PROGRAM_URL);
+  let prober = await ProberProcess.launch(options, bundle);
   prober.announce();
-  await prober.hasSampledAll();
+  await prober.waitForFirstSamples();
   const stopping = new AbortController();
   const { signal } = stopping;
   const isStopped = (): boolean => signal.aborted;
@@ -77,11 +82,11 @@ export async function startProbes(options: ProbesOptions): Promise<RunningProbes
       await prober.ended;
       await sleep(RESTART_INTERVAL_MS, undefined, { signal }).catch(() => undefined);
       // The host may still be off. The end of its prober is already recorded, so just try again.
-      if (!isStopped()) prober = await Prober.launch(options, bundle).catch(() => prober);
+      if (!isStopped()) prober = await ProberProcess.launch(options, bundle).catch(() => prober);
     }
     await prober.stop();
   };
-  const restarts = placeOf(options) === undefined ? undefined : keepRunning();
+  const restarts = probePodHostOf(options) === undefined ? undefined : keepRunning();
   restarts?.catch(() => undefined);
   return {
     mark: (mark) => prober.mark(mark),
@@ -95,35 +100,35 @@ export async function startProbes(options: ProbesOptions): Promise<RunningProbes
 }
 
 /** The host on which the probes run in a pod; undefined for the observer. */
-function placeOf({ definitions }: ProbesOptions): string | undefined {
+function probePodHostOf({ definitions }: ProbesOptions): string | undefined {
   return definitions[0]?.from;
 }
 
 /** One running prober process, with the stream to it. */
-class Prober {
+class ProberProcess {
   /** Resolves with the reason why the prober ended, once that is in the journal. Rejects if the journal cannot be written. */
   readonly ended: Promise<string>;
   readonly #options: ProbesOptions;
   readonly #stream: HostStream;
   readonly #hostClock: HostClock;
   /** Emits "settled" and "sampled all". */
-  readonly #news = new EventEmitter();
-  readonly #unheard: Set<string>;
+  readonly #events = new EventEmitter();
+  readonly #probesWithoutSample: Set<string>;
   /** The longest time that a sample can take, from the end of the previous one. */
   readonly #slowestMs: number;
   #isAnnounced = false;
 
-  static async launch(options: ProbesOptions, bundle: string): Promise<Prober> {
+  static async launch(options: ProbesOptions, bundle: string): Promise<ProberProcess> {
     const { host, clocks, command, programs } = options;
     // A pod shares the clocks of its host.
     const [hostClock, probes, path] = await Promise.all([
       clocks.of(host),
-      Promise.all(options.definitions.map(withSecrets)),
+      Promise.all(options.definitions.map(resolveProbeSecrets)),
       uploadProgram(host, 'prober.mjs', bundle, programs),
     ]);
-    const argv = ['node', ...NEW_SPACE, path];
-    const stream = await host.stream([...PROMPTLY, ...(command ? command(argv) : argv)]);
-    return new Prober(options, probes, stream, hostClock);
+    const argv = ['node', ...YOUNG_GENERATION_FLAGS, path];
+    const stream = await host.stream([...REAL_TIME_SCHEDULING_ARGV, ...(command ? command(argv) : argv)]);
+    return new ProberProcess(options, probes, stream, hostClock);
   }
 
   private constructor(
@@ -148,7 +153,7 @@ class Prober {
     this.#stream = stream;
     this.#hostClock = hostClock;
     const quick = definitions.filter(({ task }) => task !== 'new-pod');
-    this.#unheard = new Set((quick.length > 0 ? quick : definitions).map(({ name }) => name));
+    this.#probesWithoutSample = new Set((quick.length > 0 ? quick : definitions).map(({ name }) => name));
     this.#slowestMs = Math.max(...definitions.map((one) => one.intervalMs + one.timeoutMs));
     const tls = { caPem, client, connect, etcd, servers };
     const config: ProberConfig = { probes, ...tls, ledger, newPods, clusterWatch, maxDurationMs };
@@ -173,7 +178,7 @@ class Prober {
   }
 
   /** Waits for the first sample of each probe. If that fails, it stops the prober and throws. */
-  async hasSampledAll(): Promise<void> {
+  async waitForFirstSamples(): Promise<void> {
     const { host, definitions } = this.#options;
     const endedEarly = this.ended.then((reason) => {
       throw new HoldfastError(
@@ -182,7 +187,7 @@ class Prober {
     });
     endedEarly.catch(() => undefined);
     const what = `first samples of ${definitions.length} probes on ${host.name}`;
-    const all = Promise.race([once(this.#news, 'sampled all'), endedEarly]);
+    const all = Promise.race([once(this.#events, 'sampled all'), endedEarly]);
     try {
       await withTimeout(what, START_ALLOWANCE_MS + this.#slowestMs, all);
     } catch (thrown) {
@@ -193,9 +198,9 @@ class Prober {
   }
 
   /** Sends a mark, and waits until the earlier samples are recorded or the prober has ended. */
-  async mark(mark: Mark): Promise<void> {
-    const settled = Promise.race([once(this.#news, 'settled'), this.ended]);
-    const probes = mark.probes && (await Promise.all(mark.probes.map(withSecrets)));
+  async mark(mark: ScenarioBoundaryMark): Promise<void> {
+    const settled = Promise.race([once(this.#events, 'settled'), this.ended]);
+    const probes = mark.probes && (await Promise.all(mark.probes.map(resolveProbeSecrets)));
     this.#stream.write(`mark ${JSON.stringify({ ...mark, probes })}\n`);
     const limitMs = this.#slowestMs + STOP_ALLOWANCE_MS;
     const outcome = await withTimeout('the last samples of a scenario', limitMs, settled).catch(
@@ -222,15 +227,15 @@ class Prober {
     try {
       for await (const text of this.#stream.lines) {
         this.announce();
-        const line = parseLine(text);
+        const line = parseProberLine(text);
         if (line?.type === 'probes.stopped') end = { ordered: line.ordered, reason: line.reason };
-        else if (line) this.#hear(line);
+        else if (line) this.#handleLine(line);
         else {
           const note = `invalid line from the prober: ${text.slice(0, 500)}`;
           journal.append({ type: 'note', atMs: clock.now(), text: note });
         }
       }
-      end ??= { ordered: false, reason: await describeEnd(this.#stream) };
+      end ??= { ordered: false, reason: await describeProberExit(this.#stream) };
     } finally {
       // Closing the stream also stops the prober if its samples can no longer be recorded.
       await this.#stream.close();
@@ -241,9 +246,9 @@ class Prober {
     return end.reason;
   }
 
-  #hear({ t, type, ...seen }: ProberLine): void {
+  #handleLine({ t, type, ...seen }: ProberLine): void {
     const stamp = this.#hostClock.fromMonotonicNs(BigInt(t));
-    if (type === 'settled') this.#news.emit('settled');
+    if (type === 'settled') this.#events.emit('settled');
     else if (type === 'marked') this.#options.onMark?.(stamp.atMs);
     else {
       const place = type === 'noise' && this.#place();
@@ -252,21 +257,21 @@ class Prober {
     if (
       type === 'sample' &&
       'probe' in seen &&
-      this.#unheard.delete(seen.probe) &&
-      this.#unheard.size === 0
+      this.#probesWithoutSample.delete(seen.probe) &&
+      this.#probesWithoutSample.size === 0
     ) {
-      this.#news.emit('sampled all');
+      this.#events.emit('sampled all');
     }
   }
 
   #place(): { readonly from?: string } {
-    const from = placeOf(this.#options);
+    const from = probePodHostOf(this.#options);
     return from === undefined ? {} : { from };
   }
 }
 
 /** Returns undefined for a line that does not come from the prober, such as a message of the shell that started it. */
-function parseLine(text: string): ProberLine | undefined {
+function parseProberLine(text: string): ProberLine | undefined {
   try {
     const line = JSON.parse(text) as ProberLine | null;
     return typeof line?.t === 'string' && typeof line.type === 'string' ? line : undefined;
@@ -275,7 +280,7 @@ function parseLine(text: string): ProberLine | undefined {
   }
 }
 
-async function describeEnd(stream: HostStream): Promise<string> {
+async function describeProberExit(stream: HostStream): Promise<string> {
   const { reason, exitCode, stderr } = await stream.done;
   const how = reason ?? `exit code ${exitCode ?? 'unknown'}`;
   const errors = stderr.trim().slice(-1000);

@@ -1,31 +1,38 @@
 // Describes a cluster through its API alone, and finds the series that can measure it with the user's permissions.
 import type { VersionInfo } from '@kubernetes/client-node';
-import { call, isListable, areWatchable, listNodes, sendTo, StatusError } from '../../kube/calls.ts';
-import type { Api } from '../../kube/client.ts';
-import type { ApiAccess } from '../../kube/login/access.ts';
-import type { ApiServer } from '../../kube/login/kubeconfig.ts';
+import {
+  callTypedApi,
+  isListable,
+  areWatchable,
+  listNodes,
+  requestJson,
+  ApiStatusError,
+} from '../../kube/calls.ts';
+import type { KubeApi } from '../../kube/client.ts';
+import type { KubeconfigConnection } from '../../kube/login/access.ts';
+import type { KubeconfigServer } from '../../kube/login/kubeconfig.ts';
 import type { Description, HostPlan } from '../../domain/description.ts';
-import { inUrl, releaseOf } from '../../domain/facts.ts';
-import { ALL_LEASES } from '../../domain/heartbeats.ts';
-import { SCALED } from '../../domain/owners.ts';
-import { type Pace, type PaceRequest } from '../../domain/pace.ts';
-import { THROUGH_VIP } from '../../record/capabilities.ts';
+import { bracketIfIpv6, releaseFactsOf } from '../../domain/facts.ts';
+import { NON_NODE_LEASES_PATH } from '../../domain/heartbeats.ts';
+import { REPLICATED_WORKLOAD_PATHS } from '../../domain/owners.ts';
+import { type ProbePace, type RequestedProbePace } from '../../domain/pace.ts';
+import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
-import { failureInWords } from '../../record/failures.ts';
-import { isApiClient } from '../../record/live-state.ts';
+import { describeSampleFailure } from '../../record/failures.ts';
+import { isApiClientSeries } from '../../record/live-state.ts';
 import { asError, EnvironmentError } from '../../util/errors.ts';
-import { hostOf } from '../../util/host-of-url.ts';
-import { programsFor } from '../prober/programs/index.ts';
-import type { Reading } from '../prober/series.ts';
-import { type TlsMaterial, tlsMaterial } from '../prober/transport/tls-material.ts';
-import { atPace, BASELINE_TIMEOUT_MS, findPace } from '../probes/baseline.ts';
-import { pathOf, type ReadableObject } from '../probes/probe.ts';
+import { hostnameOfUrl } from '../../util/host-of-url.ts';
+import { createSeriesPrograms } from '../prober/programs/index.ts';
+import type { ProbeReading } from '../prober/series.ts';
+import { type TlsMaterial, parseTlsMaterial } from '../prober/transport/tls-material.ts';
+import { scaleSeriesToPace, BASELINE_TIMEOUT_MS, findSustainablePace } from '../probes/baseline.ts';
+import { readableObjectPath, type ReadableObject } from '../probes/probe.ts';
 import type { ClusterWatchConfig } from '../probes/protocol.ts';
 import { selectProbes } from '../probes/selection.ts';
 
 export interface WatchedCluster {
   readonly topology: Description;
-  readonly pace: Pace;
+  readonly pace: ProbePace;
   readonly definitions: readonly ProbeDefinition[];
   /** The settings of the cluster watch. It is undefined if the user may not list nodes, pods and leases, or the server has no HTTP/2. */
   readonly clusterWatch: ClusterWatchConfig | undefined;
@@ -34,34 +41,34 @@ export interface WatchedCluster {
 }
 
 /** The Service "kubernetes" exists in every cluster. */
-const READABLE = { collection: '/api/v1/namespaces/default/services', name: 'kubernetes' };
-const SYSTEM_PODS = '/api/v1/namespaces/kube-system/pods';
+const KUBERNETES_SERVICE_OBJECT = { collection: '/api/v1/namespaces/default/services', name: 'kubernetes' };
+const SYSTEM_PODS_PATH = '/api/v1/namespaces/kube-system/pods';
 
 /** @throws EnvironmentError if the API does not answer, rejects the credentials, or lets the user measure nothing */
-export async function findWatchedCluster(
-  access: ApiAccess,
-  wanted: PaceRequest = {},
+export async function discoverWatchedCluster(
+  access: KubeconfigConnection,
+  wanted: RequestedProbePace = {},
 ): Promise<WatchedCluster> {
   const { server, config, client } = access;
-  const tls = tlsMaterial({ ...config, probes: [], maxDurationMs: 0 });
-  const version = await versionOf(access);
+  const tls = parseTlsMaterial({ ...config, probes: [], maxDurationMs: 0 });
+  const version = await fetchKubernetesVersion(access);
   // Apiservers are probed directly only if they can be verified with the cluster's CA, so that the user's credentials never go to a
   // stranger.
   const isDirect = server.caPem !== undefined && config.connect === undefined;
   const [apiservers, readOnly] = await Promise.all([
-    isDirect ? apiserversOf(client) : undefined,
-    readableObject(access),
+    isDirect ? discoverApiservers(client) : undefined,
+    findReadableObject(access),
   ]);
   const topology = describeThroughApi(server, version, apiservers);
-  const all = selectProbes({ topology, readOnly }).map((one) => withLogin(one, server));
-  const pace = await paceOf(all, tls, wanted);
+  const all = selectProbes({ topology, readOnly }).map((one) => withKubeconfigLogin(one, server));
+  const pace = await measurePaceThroughApi(all, tls, wanted);
   const tried = await Promise.all(
     all
-      .map((one) => atPace(one, pace))
-      .map(async (definition) => ({ definition, problem: await problemOf(definition, tls) })),
+      .map((one) => scaleSeriesToPace(one, pace))
+      .map(async (definition) => ({ definition, problem: await findSeriesProblem(definition, tls) })),
   );
   const definitions = tried.filter(({ problem }) => !problem).map(({ definition }) => definition);
-  if (!definitions.some(({ capability }) => THROUGH_VIP.has(capability))) {
+  if (!definitions.some(({ capability }) => CAPABILITIES_THROUGH_VIP.has(capability))) {
     throw new EnvironmentError(
       `context ${server.context}: nothing can be measured: ${tried[0]?.problem ?? ''}`,
       {
@@ -69,7 +76,7 @@ export async function findWatchedCluster(
       },
     );
   }
-  const { clusterWatch, note } = await clusterWatchFor(access, topology, definitions);
+  const { clusterWatch, note } = await planClusterWatch(access, topology, definitions);
   return {
     topology,
     definitions,
@@ -85,17 +92,23 @@ export async function findWatchedCluster(
 }
 
 /** Adapts an authenticated series to the user's kubeconfig: its login can expire, and the endpoint may have a TLS server name. */
-export function withLogin(series: ProbeDefinition, { serverName }: ApiServer): ProbeDefinition {
+export function withKubeconfigLogin(
+  series: ProbeDefinition,
+  { serverName }: KubeconfigServer,
+): ProbeDefinition {
   if (!series.authenticated) return series;
   return { ...series, loginExpires: true, ...(series.host === undefined && { serverName }) };
 }
 
 /** @throws EnvironmentError if the API does not answer, or rejects the credentials */
-async function versionOf({ client, server: { context, url } }: ApiAccess): Promise<string> {
+async function fetchKubernetesVersion({
+  client,
+  server: { context, url },
+}: KubeconfigConnection): Promise<string> {
   try {
-    return (await sendTo<VersionInfo>(client, 'GET', '/version')).gitVersion;
+    return (await requestJson<VersionInfo>(client, 'GET', '/version')).gitVersion;
   } catch (thrown) {
-    const status = thrown instanceof StatusError ? thrown.answer.status : undefined;
+    const status = thrown instanceof ApiStatusError ? thrown.answer.status : undefined;
     if (status === 401) {
       throw new EnvironmentError(`context ${context}: ${url} rejects the credentials (HTTP status 401)`, {
         hint: 'log in again; kubectl has to work with this context',
@@ -115,21 +128,28 @@ async function versionOf({ client, server: { context, url } }: ApiAccess): Promi
 }
 
 /** Returns the first of a few candidate objects that the user may read. */
-async function readableObject({ client, server: { namespace } }: ApiAccess): Promise<ReadableObject> {
+async function findReadableObject({
+  client,
+  server: { namespace },
+}: KubeconfigConnection): Promise<ReadableObject> {
   const own = ['services', 'configmaps', 'pods'].map(
     (kind) =>
       ({ collection: `/api/v1/namespaces/${namespace}/${kind}`, name: 'holdfast', isListed: true }) as const,
   );
-  for (const object of [READABLE, ...own]) {
-    const answer = await client.request('GET', pathOf(object)).catch(() => undefined);
+  for (const object of [KUBERNETES_SERVICE_OBJECT, ...own]) {
+    const answer = await client.request('GET', readableObjectPath(object)).catch(() => undefined);
     if (![403, 404].includes(answer?.status ?? 0)) return object;
   }
-  return { ...READABLE, isForbidden: true };
+  return { ...KUBERNETES_SERVICE_OBJECT, isForbidden: true };
 }
 
-async function paceOf(all: readonly ProbeDefinition[], tls: TlsMaterial, wanted: PaceRequest): Promise<Pace> {
-  const main = all.filter(isApiClient).map((one) => ({ ...one, timeoutMs: BASELINE_TIMEOUT_MS }));
-  const pace = await findPace(async (atOnce) => {
+async function measurePaceThroughApi(
+  all: readonly ProbeDefinition[],
+  tls: TlsMaterial,
+  wanted: RequestedProbePace,
+): Promise<ProbePace> {
+  const main = all.filter(isApiClientSeries).map((one) => ({ ...one, timeoutMs: BASELINE_TIMEOUT_MS }));
+  const pace = await findSustainablePace(async (atOnce) => {
     const readings = await Promise.all(
       Array.from({ length: atOnce }).flatMap(() => main.map((one) => sampleOnce(one, tls))),
     );
@@ -143,10 +163,10 @@ async function paceOf(all: readonly ProbeDefinition[], tls: TlsMaterial, wanted:
   });
 }
 
-async function sampleOnce(series: ProbeDefinition, tls: TlsMaterial): Promise<Reading | undefined> {
+async function sampleOnce(series: ProbeDefinition, tls: TlsMaterial): Promise<ProbeReading | undefined> {
   // The trial uses a new connection, because a persistent connection would stay open afterwards.
   const definition = { ...series, connection: 'new' as const };
-  const [program] = programsFor([
+  const [program] = createSeriesPrograms([
     { definition, config: { probes: [], maxDurationMs: 0 }, tls, say: () => undefined },
   ]);
   const reading = await program?.take({ startNs: process.hrtime.bigint(), lateMs: 0, lost: 0 });
@@ -155,30 +175,30 @@ async function sampleOnce(series: ProbeDefinition, tls: TlsMaterial): Promise<Re
 }
 
 /** Tries a series before the measurement starts. Returns why it fails, or undefined if an attempt succeeds. */
-async function problemOf(
+async function findSeriesProblem(
   definition: ProbeDefinition,
   tls: TlsMaterial,
   attempts = 3,
 ): Promise<string | undefined> {
   const reading = definition.capability === 'control' ? undefined : await sampleOnce(definition, tls);
   // A busy API, or one that is not ready, is worth measuring.
-  const isTelling =
+  const isWorthMeasuring =
     reading?.status === 429 || (definition.capability === 'apiserver' && reading?.status === 500);
-  if (reading?.failure === undefined || isTelling) return undefined;
+  if (reading?.failure === undefined || isWorthMeasuring) return undefined;
   // A series to a single apiserver is not retried, because this machine often has no route to it.
-  if (attempts > 1 && definition.host === undefined) return problemOf(definition, tls, attempts - 1);
-  return failureInWords(reading, definition.timeoutMs);
+  if (attempts > 1 && definition.host === undefined) return findSeriesProblem(definition, tls, attempts - 1);
+  return describeSampleFailure(reading, definition.timeoutMs);
 }
 
-interface Apiservers {
+interface ApiserverEndpoints {
   readonly port: number;
   readonly hosts: readonly HostPlan[];
 }
 
-async function apiserversOf(api: Api): Promise<Apiservers | undefined> {
+async function discoverApiservers(api: KubeApi): Promise<ApiserverEndpoints | undefined> {
   // Errors are ignored, because the user may not be allowed to read EndpointSlices or nodes.
   const [slice, nodes] = await Promise.all([
-    call(api, ({ discovery }) =>
+    callTypedApi(api, ({ discovery }) =>
       discovery.readNamespacedEndpointSlice({ namespace: 'default', name: 'kubernetes' }),
     ).catch(() => undefined),
     listNodes(api, 'node-role.kubernetes.io/control-plane').catch(() => []),
@@ -194,14 +214,14 @@ async function apiserversOf(api: Api): Promise<Apiservers | undefined> {
 
 /** Describes a cluster of which only the API is known. Its only hosts are the addresses of its apiservers, if they are given. */
 export function describeThroughApi(
-  { context, url }: ApiServer,
+  { context, url }: KubeconfigServer,
   version: string,
-  apiservers?: Apiservers,
+  apiservers?: ApiserverEndpoints,
 ): Description {
   const server = new URL(url);
   return {
     name: context,
-    vip: { address: hostOf(server), prefixLength: 0 },
+    vip: { address: hostnameOfUrl(server), prefixLength: 0 },
     hosts: apiservers?.hosts ?? [],
     observer: { name: 'this machine', address: '127.0.0.1', local: true },
     cluster: {
@@ -225,16 +245,16 @@ export function describeThroughApi(
  * Configures the cluster watch. It connects directly to the reachable apiservers, because the endpoint is under test. The endpoint is the
  * last resort, because an upgrade may replace all apiservers.
  */
-async function clusterWatchFor(
-  { client, server: { url, serverName } }: ApiAccess,
+async function planClusterWatch(
+  { client, server: { url, serverName } }: KubeconfigConnection,
   topology: Description,
   definitions: readonly ProbeDefinition[],
 ): Promise<{ readonly clusterWatch: ClusterWatchConfig | undefined; readonly note?: string }> {
-  const { elections } = releaseOf(topology);
-  const paths = ['/api/v1/nodes', SYSTEM_PODS, elections];
-  const watchable = areWatchable(client, Object.values(SCALED));
+  const { elections } = releaseFactsOf(topology);
+  const paths = ['/api/v1/nodes', SYSTEM_PODS_PATH, elections];
+  const watchable = areWatchable(client, Object.values(REPLICATED_WORKLOAD_PATHS));
   const [seesAll, withLeases = false, ...answers] = await Promise.all(
-    ['/api/v1/pods', ALL_LEASES, ...paths].map((path) => isListable(client, path)),
+    ['/api/v1/pods', NON_NODE_LEASES_PATH, ...paths].map((path) => isListable(client, path)),
   );
   const refused = paths.find((_, index) => !answers[index]);
   const speaksHttp2 = definitions.some(({ httpVersion }) => httpVersion === '2');
@@ -246,7 +266,7 @@ async function clusterWatchFor(
     .filter(({ name }) => definitions.some((one) => one.name === `apiserver-${name}`))
     .map(({ name, address }) => ({
       host: name,
-      url: `https://${inUrl(address)}:${topology.cluster.apiPort}`,
+      url: `https://${bracketIfIpv6(address)}:${topology.cluster.apiPort}`,
     }));
 
   const withReplicas = await watchable;
@@ -255,7 +275,7 @@ async function clusterWatchFor(
     clusterWatch: {
       servers,
       elections,
-      ...(!seesAll && { pods: SYSTEM_PODS }),
+      ...(!seesAll && { pods: SYSTEM_PODS_PATH }),
       withLeases,
       withReplicas,
       withVersion: true,

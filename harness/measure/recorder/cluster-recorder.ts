@@ -1,30 +1,30 @@
 // Measures a cluster for as long as a run uses it. A scenario is a window in that measurement, and the time since the previous
 // window is its baseline.
 import { Cluster } from '../../cluster/cluster.ts';
-import { endConnectionsFromVip, forgetHalfOpenConnections } from '../../cluster/state/dead-connections.ts';
+import { killConnectionsFromVip, flushHalfOpenConnections } from '../../cluster/state/dead-connections.ts';
 import type { Testbed } from '../../hosts/provider.ts';
-import { clusterMembers } from '../../domain/description.ts';
-import { FULL_PACE, type Pace } from '../../domain/pace.ts';
+import { kubernetesNodeHosts } from '../../domain/description.ts';
+import { FULL_PROBE_PACE, type ProbePace } from '../../domain/pace.ts';
 import type { JournalWriter, ProbeDefinition } from '../../record/events.ts';
 import { LiveState } from '../../record/live-state.ts';
 import type { RunClock } from '../../util/clock.ts';
-import { letTimePass } from '../../util/wait.ts';
+import { sleepFor } from '../../util/wait.ts';
 import type { ProbeSelection } from '../probes/probe.ts';
-import { type Processes, startCpuMonitor } from './cpu.ts';
+import { type PidsByName, startCpuMonitor } from './cpu.ts';
 import { type Measurement, startMeasurement } from './through-hosts.ts';
-import { Windows } from './windows.ts';
+import { ScenarioWindows } from './windows.ts';
 
 /** How long all probes must have succeeded before a fault is injected, at full pace. */
 const BASELINE_MS = 3_000;
 /** The baseline must cover this many samples of the slowest series, which is one more than the check baseline-load requires. */
-const BASELINE_SAMPLES = 6;
+const MIN_BASELINE_SAMPLES = 6;
 /**
  * The longest wait for a clean baseline, in multiples of its length. If probes still fail then, the scenario begins anyway, and its
  * baseline shows the failures.
  */
-const BASELINES_AT_MOST = 4;
+const MAX_BASELINE_WAIT_FACTOR = 4;
 /** This duration is longer than any scenario. The value of `--for` is added to it. */
-const LONGEST_MS = 30 * 60_000;
+const MAX_SCENARIO_DURATION_MS = 30 * 60_000;
 
 export interface WindowRequest {
   /** The time since which the cluster has been in the scenario's starting state. */
@@ -34,11 +34,11 @@ export interface WindowRequest {
   /** Set if the scenario has changed the cluster, so that the running measurement cannot be reused. */
   readonly isChanged?: boolean | undefined;
   /** holdfast's other processes, whose CPU use is measured. */
-  readonly processes: Processes;
+  readonly processes: PidsByName;
 }
 
 /** The interface through which a scenario opens and closes its window in the measurement. */
-export interface Measuring {
+export interface ScenarioWindowControl {
   /** The current state of the cluster, as far as the events of the window show it. */
   readonly live: LiveState;
   /** Resolves when the window is open and has a baseline. */
@@ -59,26 +59,26 @@ export interface ClusterRecorderOptions {
   /** The probes that the user has defined. */
   readonly ownProbes?: readonly ProbeDefinition[];
   /** The intervals and timeouts that the cluster can sustain. The default is the full pace. */
-  readonly pace?: Pace | undefined;
+  readonly pace?: ProbePace | undefined;
   /** The image of the pods that the probe `new-pod` creates. */
   readonly podImage?: string | undefined;
 }
 
-interface Running {
+interface RunningMeasurement {
   readonly selection: string;
   readonly isChanged: boolean;
   /** The time at which every probe had delivered its first sample. */
   readonly startedMs: number;
-  readonly windows: Windows;
+  readonly windows: ScenarioWindows;
   readonly measurement: Measurement;
 }
 
-export class ClusterRecorder implements Measuring {
+export class ClusterRecorder implements ScenarioWindowControl {
   readonly live = new LiveState();
   readonly #options: ClusterRecorderOptions;
   readonly #journal: JournalWriter;
   #cluster: Promise<Cluster> | undefined;
-  #running: Promise<Running> | undefined;
+  #running: Promise<RunningMeasurement> | undefined;
   /** The cleanup of dead connections that runs between two windows. */
   #cleaning: Promise<void> | undefined;
   /** Ends the measurements that last as long as the window. */
@@ -96,15 +96,15 @@ export class ClusterRecorder implements Measuring {
 
   /** Starts the probes that the next scenario needs, unless they are already running. Errors are thrown later, when the window opens. */
   prepare(probes: ProbeSelection = {}): void {
-    this.#measuring(probes).catch(() => undefined);
+    this.#ensureMeasurement(probes).catch(() => undefined);
   }
 
   async open({ fromMs, probes, isChanged, processes }: WindowRequest): Promise<void> {
     const { testbed, clock } = this.#options;
-    const { windows, startedMs } = await this.#measuring(probes, isChanged);
-    await (this.#cleaning ?? this.#clean());
+    const { windows, startedMs } = await this.#ensureMeasurement(probes, isChanged);
+    await (this.#cleaning ?? this.#removeDeadConnections());
     this.#cleaning = undefined;
-    windows.open(await this.#baseline(windows, Math.max(fromMs, startedMs, windows.endedMs)));
+    windows.open(await this.#waitForBaseline(windows, Math.max(fromMs, startedMs, windows.endedMs)));
     const all = { ...processes, recorder: process.pid };
     this.#closeWindow = startCpuMonitor({ testbed, journal: this.#journal, clock, processes: all });
   }
@@ -126,7 +126,7 @@ export class ClusterRecorder implements Measuring {
     running.windows.close(clock.now());
     if (switchedMs !== undefined)
       this.#running = Promise.resolve({ ...running, selection, startedMs: switchedMs });
-    this.#cleaning = this.#clean();
+    this.#cleaning = this.#removeDeadConnections();
     this.#cleaning.catch(() => undefined);
     await closed;
   }
@@ -135,13 +135,13 @@ export class ClusterRecorder implements Measuring {
    * Removes dead connections of earlier faults, which would cause failures in the next scenario. On an attached cluster, only the probes'
    * connections are removed.
    */
-  async #clean(): Promise<void> {
+  async #removeDeadConnections(): Promise<void> {
     const { testbed } = this.#options;
     const { topology } = testbed.descriptor;
     if (!topology.cluster.hasWorkload) return;
-    const hosts = clusterMembers(topology).map(({ name }) => testbed.host(name));
-    if (!topology.cluster.isLab) return forgetHalfOpenConnections(hosts, topology.observer.address);
-    await Promise.all([forgetHalfOpenConnections(hosts), endConnectionsFromVip(hosts, topology.vip.address)]);
+    const hosts = kubernetesNodeHosts(topology).map(({ name }) => testbed.host(name));
+    if (!topology.cluster.isLab) return flushHalfOpenConnections(hosts, topology.observer.address);
+    await Promise.all([flushHalfOpenConnections(hosts), killConnectionsFromVip(hosts, topology.vip.address)]);
   }
 
   /** Ends the measurement. */
@@ -153,7 +153,7 @@ export class ClusterRecorder implements Measuring {
   }
 
   /** Returns the running measurement, or replaces it if it does not fit the requested probes. */
-  async #measuring(probes: ProbeSelection, isChanged = false): Promise<Running> {
+  async #ensureMeasurement(probes: ProbeSelection, isChanged = false): Promise<RunningMeasurement> {
     const before = this.#running;
     const next = (async () => {
       const running = await before?.catch(() => undefined);
@@ -166,12 +166,12 @@ export class ClusterRecorder implements Measuring {
     return next;
   }
 
-  async #start(selection: ProbeSelection, isChanged: boolean): Promise<Running> {
+  async #start(selection: ProbeSelection, isChanged: boolean): Promise<RunningMeasurement> {
     const { testbed, clock, durationMs = 0, ownProbes = [], podImage, pace } = this.#options;
     this.#cluster ??= Cluster.attach(testbed);
     const cluster = await this.#cluster;
-    const windows = new Windows(this.#journal);
-    const maxDurationMs = LONGEST_MS + durationMs;
+    const windows = new ScenarioWindows(this.#journal);
+    const maxDurationMs = MAX_SCENARIO_DURATION_MS + durationMs;
     const measured = {
       testbed,
       cluster,
@@ -192,21 +192,21 @@ export class ClusterRecorder implements Measuring {
    * Waits until no probe has failed for the length of a baseline.
    * @returns when that period began
    */
-  async #baseline(windows: Windows, fromMs: number): Promise<number> {
+  async #waitForBaseline(windows: ScenarioWindows, fromMs: number): Promise<number> {
     const { clock, pace, ownProbes = [] } = this.#options;
-    const ofPace = (BASELINE_MS * (pace?.intervalMs ?? 0)) / FULL_PACE.intervalMs;
+    const ofPace = (BASELINE_MS * (pace?.intervalMs ?? 0)) / FULL_PROBE_PACE.intervalMs;
     const baselineMs = Math.max(
       BASELINE_MS,
       ofPace,
-      ...ownProbes.map(({ intervalMs }) => BASELINE_SAMPLES * intervalMs),
+      ...ownProbes.map(({ intervalMs }) => MIN_BASELINE_SAMPLES * intervalMs),
     );
-    const latestMs = clock.now() + BASELINES_AT_MOST * baselineMs;
+    const latestMs = clock.now() + MAX_BASELINE_WAIT_FACTOR * baselineMs;
     for (;;) {
-      const sinceMs = Math.max(fromMs, windows.calmSinceMs);
+      const sinceMs = Math.max(fromMs, windows.quietSinceMs);
       const leftMs = baselineMs - (clock.now() - sinceMs);
       if (leftMs <= 0) return sinceMs;
       if (clock.now() >= latestMs) return clock.now() - baselineMs;
-      await letTimePass(Math.min(leftMs, latestMs - clock.now() + 1));
+      await sleepFor(Math.min(leftMs, latestMs - clock.now() + 1));
     }
   }
 }

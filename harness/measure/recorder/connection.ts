@@ -4,30 +4,30 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
 import type { TestbedDescriptor } from '../../domain/description.ts';
-import type { Pace } from '../../domain/pace.ts';
+import type { ProbePace } from '../../domain/pace.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
-import { JournalReader, sizeOf } from '../../record/journal.ts';
+import { JournalReader, fileSizeBytes } from '../../record/journal.ts';
 import { LiveState } from '../../record/live-state.ts';
 import type { ClockOrigin } from '../../util/clock.ts';
 import { EnvironmentError, HoldfastError } from '../../util/errors.ts';
-import { isRunning, startOwnProcess } from '../../util/processes/own-process.ts';
+import { isChildRunning, forkHoldfastProcess } from '../../util/processes/own-process.ts';
 import { withTimeout } from '../../util/wait.ts';
 import type { ProbeSelection } from '../probes/probe.ts';
-import type { Measuring, WindowRequest } from './cluster-recorder.ts';
+import type { ScenarioWindowControl, WindowRequest } from './cluster-recorder.ts';
 
 const START_TIMEOUT_MS = 30_000;
 /** This timeout leaves the recorder enough time to close an open window. */
 const STOP_TIMEOUT_MS = 45_000;
-const LIVE_INTERVAL_MS = 25;
+const LIVE_STATE_POLL_INTERVAL_MS = 25;
 
 /** The configuration that the recorder process receives as its first message. */
-export interface RecorderOrder {
+export interface RecorderProcessConfig {
   readonly descriptor: TestbedDescriptor;
   readonly journal: string;
   readonly clock: ClockOrigin;
   readonly durationMs?: number | undefined;
   /** The intervals and timeouts that the cluster can sustain. */
-  readonly pace?: Pace | undefined;
+  readonly pace?: ProbePace | undefined;
   readonly ownProbes: readonly ProbeDefinition[];
   /** The image of the pods that the probe `new-pod` creates. */
   readonly podImage?: string | undefined;
@@ -41,33 +41,33 @@ export type RecorderRequest =
   | {
       readonly close: { readonly next?: ProbeSelection | undefined; readonly healedMs?: number | undefined };
     };
-export interface RecorderAnswer {
+export interface RecorderResponse {
   readonly error?: { readonly message: string; readonly isEnvironment: boolean };
 }
 
 /** Owns the recorder process, and starts a new process if the old one has died. The recorder also exits if this process is killed. */
 export class RecorderProcess {
-  #child = startProcess();
+  #child = spawnRecorderProcess();
   #socket: Promise<string> | undefined;
 
   /**
    * Returns the path of the socket to which a scenario connects.
    * @param order must be the same in every call
    */
-  socket(order: RecorderOrder): Promise<string> {
-    if (!isRunning(this.#child)) [this.#child, this.#socket] = [startProcess(), undefined];
-    return (this.#socket ??= send(this.#child, order));
+  socket(order: RecorderProcessConfig): Promise<string> {
+    if (!isChildRunning(this.#child)) [this.#child, this.#socket] = [spawnRecorderProcess(), undefined];
+    return (this.#socket ??= configureRecorderProcess(this.#child, order));
   }
 
   /** Starts these probes ahead of the scenario that needs them. */
-  async prepare(order: RecorderOrder, probes: ProbeSelection = {}): Promise<void> {
+  async prepare(order: RecorderProcessConfig, probes: ProbeSelection = {}): Promise<void> {
     const connection = await connectRecorder(await this.socket(order));
     await connection.prepare(probes).finally(() => connection.end());
   }
 
   /** Closes any window that is still open, for example because a scenario process has died. */
   async settled(): Promise<void> {
-    if (!this.#socket || !isRunning(this.#child)) return;
+    if (!this.#socket || !isChildRunning(this.#child)) return;
     try {
       const connection = await connectRecorder(await this.#socket);
       await connection.close().finally(() => connection.end());
@@ -78,22 +78,22 @@ export class RecorderProcess {
 
   async stop(): Promise<void> {
     const child = this.#child;
-    if (!isRunning(child)) return;
+    if (!isChildRunning(child)) return;
     const ended = once(child, 'exit');
     child.disconnect();
     await withTimeout('the end of the recorder', STOP_TIMEOUT_MS, ended).catch(() => child.kill('SIGKILL'));
   }
 }
 
-function startProcess(): ChildProcess {
-  return startOwnProcess('recorder', ['ignore', 'ignore', 'inherit', 'ipc']);
+function spawnRecorderProcess(): ChildProcess {
+  return forkHoldfastProcess('recorder', ['ignore', 'ignore', 'inherit', 'ipc']);
 }
 
 /**
  * Sends the configuration to the recorder process.
  * @returns the path of its socket, once it is ready
  */
-async function send(child: ChildProcess, order: RecorderOrder): Promise<string> {
+async function configureRecorderProcess(child: ChildProcess, order: RecorderProcessConfig): Promise<string> {
   child.send(order);
   const ready = once(child, 'message').then(([socket]) => String(socket));
   const early = once(child, 'exit').then(() => {
@@ -103,13 +103,13 @@ async function send(child: ChildProcess, order: RecorderOrder): Promise<string> 
   return withTimeout('the start of the recorder', START_TIMEOUT_MS, Promise.race([ready, early]));
 }
 
-export interface RecorderConnection extends Measuring {
+export interface RecorderConnection extends ScenarioWindowControl {
   /** Starts these probes before the window opens, unless they are already running. */
   prepare(probes: ProbeSelection): Promise<void>;
   end(): void;
 }
 
-interface ConnectionOptions {
+interface RecorderConnectionOptions {
   /** The path of the journal, from which the connection reads new events to keep `live` up to date. */
   readonly journal?: string;
   /** Which probes the next scenario needs; they start when the window closes. */
@@ -118,30 +118,30 @@ interface ConnectionOptions {
 
 export async function connectRecorder(
   socket: string,
-  { journal, next }: ConnectionOptions = {},
+  { journal, next }: RecorderConnectionOptions = {},
 ): Promise<RecorderConnection> {
   const connection = connect(socket);
   const answers = createInterface({ input: connection })[Symbol.asyncIterator]();
   await once(connection, 'connect');
   const live = new LiveState();
-  const reader = journal === undefined ? undefined : new JournalReader(journal, sizeOf(journal));
+  const reader = journal === undefined ? undefined : new JournalReader(journal, fileSizeBytes(journal));
   const follow = (): void => {
     for (const event of reader?.read() ?? []) live.see(event);
   };
-  const timer = setInterval(follow, LIVE_INTERVAL_MS);
-  const ask = async (request: RecorderRequest): Promise<void> => {
+  const timer = setInterval(follow, LIVE_STATE_POLL_INTERVAL_MS);
+  const sendRequest = async (request: RecorderRequest): Promise<void> => {
     connection.write(`${JSON.stringify(request)}\n`);
     const answer = await answers.next();
     if (answer.done) throw new HoldfastError('the recorder has ended');
-    const { error } = JSON.parse(answer.value) as RecorderAnswer;
+    const { error } = JSON.parse(answer.value) as RecorderResponse;
     if (error) throw new (error.isEnvironment ? EnvironmentError : HoldfastError)(error.message);
     follow();
   };
   return {
     live,
-    prepare: (probes) => ask({ prepare: probes }),
-    open: (window) => ask({ open: window }),
-    close: (healedMs) => ask({ close: { next, healedMs } }),
+    prepare: (probes) => sendRequest({ prepare: probes }),
+    open: (window) => sendRequest({ open: window }),
+    close: (healedMs) => sendRequest({ close: { next, healedMs } }),
     end: () => {
       clearInterval(timer);
       connection.end();

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { Testbed } from '../../hosts/provider.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import type { RunClock } from '../../util/clock.ts';
-import { letTimePass } from '../../util/wait.ts';
+import { sleepFor } from '../../util/wait.ts';
 import { measureCpu, startCpuMonitor } from './cpu.ts';
 
 describe('CPU use', () => {
@@ -16,7 +16,7 @@ describe('CPU use', () => {
       clock: { now: () => 0 } as RunClock,
       processes: {},
     });
-    await letTimePass(600);
+    await sleepFor(600);
     await end();
     expect(events.map(({ type }) => type)).toContain('machine');
   });

@@ -1,15 +1,15 @@
 // The ledger of a measurement's writes. It is divided into parts, and each part is read back and removed while the next part is written.
 import { randomUUID } from 'node:crypto';
-import type { Api } from '../../kube/client.ts';
-import type { OwnNamespace } from '../../kube/namespace.ts';
+import type { KubeApi } from '../../kube/client.ts';
+import type { ManagedNamespace } from '../../kube/namespace.ts';
 import type { JournalWriter } from '../../record/events.ts';
 import type { RunClock } from '../../util/clock.ts';
 import type { ProberConfig } from '../probes/protocol.ts';
-import { LEDGER_KEYS, readLedger, removeLedger } from '../workload/ledger.ts';
+import { LEDGER_KEY_COUNT, readLedger, removeLedger } from '../workload/ledger.ts';
 
-export interface LedgerPlace {
-  readonly api: Api;
-  readonly namespace: OwnNamespace;
+export interface LedgerOptions {
+  readonly api: KubeApi;
+  readonly namespace: ManagedNamespace;
   readonly clock: RunClock;
   /**
    * Set if all parts are judged together. A part that cannot be read now is then read with the next part. Otherwise, each part belongs to
@@ -18,28 +18,28 @@ export interface LedgerPlace {
   readonly isContinuous?: true;
 }
 
-export class Ledger {
-  readonly #place: LedgerPlace;
+export class WriteLedger {
+  readonly #options: LedgerOptions;
   #id: string = randomUUID();
   /** The completed parts that have not been read back, each with the time up to which it contains every acknowledged write. */
   #unread: { readonly id: string; readonly atMs: number }[] = [];
   readonly #closed = new AbortController();
 
-  constructor(place: LedgerPlace) {
-    this.#place = place;
+  constructor(place: LedgerOptions) {
+    this.#options = place;
   }
 
   /** The ledger settings for the prober. */
   get config(): NonNullable<ProberConfig['ledger']> {
-    return { id: this.#id, keys: LEDGER_KEYS };
+    return { id: this.#id, keys: LEDGER_KEY_COUNT };
   }
 
   /**
    * Completes the current part of the ledger.
    * @returns the ID of the next part
    */
-  turnOver(): string {
-    const { clock, isContinuous } = this.#place;
+  startNextPart(): string {
+    const { clock, isContinuous } = this.#options;
     this.#unread = [...(isContinuous ? this.#unread : []), { id: this.#id, atMs: clock.now() }];
     this.#id = randomUUID();
     return this.#id;
@@ -50,7 +50,7 @@ export class Ledger {
    * before it.
    */
   async readBack(journal: JournalWriter): Promise<void> {
-    const { api, namespace, clock, isContinuous } = this.#place;
+    const { api, namespace, clock, isContinuous } = this.#options;
     for (let part = this.#unread[0]; part; part = this.#unread[0]) {
       const extent = isContinuous ? { atMs: part.atMs, removed: isContinuous } : { atMs: clock.now() };
       const content = await readLedger(api, namespace.name, part.id);

@@ -6,16 +6,16 @@ import { createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { providerKind } from '../../lab/providers/providers.ts';
+import { providerDefinition } from '../../lab/providers/providers.ts';
 import { openJournal } from '../../record/journal.ts';
-import { runClock } from '../../util/clock.ts';
+import { createRunClock } from '../../util/clock.ts';
 import { EnvironmentError, explainError } from '../../util/errors.ts';
 import { withTimeout } from '../../util/wait.ts';
 import { ClusterRecorder } from './cluster-recorder.ts';
-import type { RecorderAnswer, RecorderOrder, RecorderRequest } from './connection.ts';
+import type { RecorderResponse, RecorderProcessConfig, RecorderRequest } from './connection.ts';
 
 /** How long the recorder waits for the last scenario to disconnect. This is longer than a scenario needs to heal its faults. */
-const LAST_SCENARIO_MS = 2 * 60_000;
+const LAST_SCENARIO_TIMEOUT_MS = 2 * 60_000;
 
 async function main(): Promise<void> {
   // The run decides when this process ends, also after Ctrl-C.
@@ -23,48 +23,51 @@ async function main(): Promise<void> {
   if (!process.connected) return;
   const ended = once(process, 'disconnect');
   // If the run never gets a cluster, it disconnects without sending a configuration.
-  const [order] = (await Promise.race([once(process, 'message'), ended])) as [RecorderOrder?];
+  const [order] = (await Promise.race([once(process, 'message'), ended])) as [RecorderProcessConfig?];
   if (!order) return;
-  const recorder = await recorderFor(order);
+  const recorder = await createClusterRecorder(order);
 
   // Requests are handled one after another, because a scenario may die before its window has finished opening.
   let work: Promise<unknown> = Promise.resolve();
-  const perform = (request: RecorderRequest): Promise<RecorderAnswer> => {
-    const answer = work.then(() => answerTo(recorder, request));
+  const perform = (request: RecorderRequest): Promise<RecorderResponse> => {
+    const answer = work.then(() => handleRecorderRequest(recorder, request));
     work = answer;
     return answer;
   };
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-recorder-'));
   const socket = join(folder, 'socket');
-  const server = createServer((connection) => serve(connection, perform)).listen(socket);
+  const server = createServer((connection) => serveScenarioConnection(connection, perform)).listen(socket);
   await once(server, 'listening');
   process.send?.(socket);
   await ended;
   // If the run was killed, its scenario process is still healing faults, so wait until it disconnects.
   const left = new Promise((resolve) => server.close(resolve));
-  await withTimeout('the last scenario', LAST_SCENARIO_MS, left).catch(() => undefined);
+  await withTimeout('the last scenario', LAST_SCENARIO_TIMEOUT_MS, left).catch(() => undefined);
   rmSync(folder, { recursive: true, force: true });
   await perform({ close: {} });
   // The probers exit when their connection to this process closes.
   process.exit(0);
 }
 
-async function recorderFor({
+async function createClusterRecorder({
   descriptor,
   journal,
   clock,
   ...settings
-}: RecorderOrder): Promise<ClusterRecorder> {
-  const provider = await providerKind(descriptor.provider).open();
+}: RecorderProcessConfig): Promise<ClusterRecorder> {
+  const provider = await providerDefinition(descriptor.provider).open();
   return new ClusterRecorder({
     testbed: await provider.attach(descriptor),
     journal: openJournal(journal, descriptor.topology),
-    clock: runClock(clock),
+    clock: createRunClock(clock),
     ...settings,
   });
 }
 
-async function answerTo(recorder: ClusterRecorder, request: RecorderRequest): Promise<RecorderAnswer> {
+async function handleRecorderRequest(
+  recorder: ClusterRecorder,
+  request: RecorderRequest,
+): Promise<RecorderResponse> {
   try {
     if ('open' in request) {
       await recorder.open(request.open);
@@ -81,7 +84,10 @@ async function answerTo(recorder: ClusterRecorder, request: RecorderRequest): Pr
 }
 
 /** Answers the requests of one scenario. When the connection closes, the window is closed too, in case the scenario has died. */
-function serve(connection: Socket, perform: (request: RecorderRequest) => Promise<RecorderAnswer>): void {
+function serveScenarioConnection(
+  connection: Socket,
+  perform: (request: RecorderRequest) => Promise<RecorderResponse>,
+): void {
   connection.on('error', () => undefined);
   createInterface({ input: connection })
     .on('line', (line) => {

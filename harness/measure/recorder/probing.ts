@@ -1,39 +1,39 @@
 // Starts the probes on the observer and inside pods, and the write ledger that some of them use.
 import type { Cluster } from '../../cluster/cluster.ts';
-import { hasProbePod, inProbePod } from '../../cluster/probe-pods.ts';
+import { hasProbePod, commandInProbePod } from '../../cluster/probe-pods.ts';
 import { compareEtcdMembers } from '../../cluster/state/etcd-hashes.ts';
-import { readEtcdCredentials, unreachableMembers } from '../../cluster/state/etcd-members.ts';
+import { readEtcdCredentials, findUnreachableEtcdMembers } from '../../cluster/state/etcd-members.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import { areWatchable, isListable } from '../../kube/calls.ts';
 import type { KubeCredentials } from '../../kube/client.ts';
 import { hostsWithRole } from '../../domain/description.ts';
-import { electionsOf, releaseOf, serverNameOf } from '../../domain/facts.ts';
-import { ALL_LEASES } from '../../domain/heartbeats.ts';
-import { SCALED } from '../../domain/owners.ts';
-import type { Pace } from '../../domain/pace.ts';
+import { leaderElectionListPath, releaseFactsOf, tlsServerNameOf } from '../../domain/facts.ts';
+import { NON_NODE_LEASES_PATH } from '../../domain/heartbeats.ts';
+import { REPLICATED_WORKLOAD_PATHS } from '../../domain/owners.ts';
+import type { ProbePace } from '../../domain/pace.ts';
 import type { JournalWriter, ProbeDefinition } from '../../record/events.ts';
 import type { RunClock } from '../../util/clock.ts';
 import { asError, HoldfastError } from '../../util/errors.ts';
 import type { HostClocks } from '../clock/host-clocks.ts';
 import type { Monitor } from '../monitors/stream.ts';
-import { atPace } from '../probes/baseline.ts';
+import { scaleSeriesToPace } from '../probes/baseline.ts';
 import { startNodeProbes } from '../probes/node-probes.ts';
 import type { ProbeContext, ProbeSelection } from '../probes/probe.ts';
-import type { NewPods } from '../probes/protocol.ts';
+import type { NewPodProbeConfig } from '../probes/protocol.ts';
 import { type ProbesOptions } from '../probes/sampler.ts';
-import { canSwitch, selectProbes, writesIn } from '../probes/selection.ts';
+import { canSwitchSeriesWhileRunning, selectProbes, findLedgerWriteSeries } from '../probes/selection.ts';
 import { prepareLedger } from '../workload/ledger.ts';
-import { prepareNewPods } from './new-pods.ts';
+import { prepareNewPodProbe } from './new-pods.ts';
 import type { Recorder } from './recorder.ts';
-import type { Windows } from './windows.ts';
+import type { ScenarioWindows } from './windows.ts';
 
-const NEW_POD = 'new-pod';
+const NEW_POD_PROBE_NAME = 'new-pod';
 
 export interface MeasuredCluster {
   readonly testbed: Testbed;
   readonly cluster: Cluster;
-  readonly windows: Windows;
+  readonly windows: ScenarioWindows;
   readonly clock: RunClock;
   /** Which probes run, and how often. */
   readonly selection: ProbeSelection;
@@ -42,13 +42,13 @@ export interface MeasuredCluster {
   /** The image of the pods that the probe `new-pod` creates. The default is a pause image that all nodes have. */
   readonly podImage?: string | undefined;
   /** The intervals and timeouts that the cluster can sustain. The default is the full pace. */
-  readonly pace?: Pace | undefined;
+  readonly pace?: ProbePace | undefined;
   /** After this time the probes end by themselves, in case holdfast is gone. */
   readonly maxDurationMs: number;
 }
 
 /** What the measurement needs to know when a scenario ends. */
-export interface Ending {
+export interface ScenarioEndOptions {
   /** Receives the events that belong to the scenario but are known only after its end. */
   readonly journal: JournalWriter;
   /** The time since the last fault was healed. If it is set, pods that were created since then may be left pending. */
@@ -61,31 +61,33 @@ export interface Ending {
  * Separates two scenarios: waits for the samples in flight, reads the scenario's ledger back, and starts a new ledger.
  * @returns the time at which the next scenario's probes were running; undefined if the probes were not switched
  */
-export type MarkProbes = (ending: Ending) => Promise<number | undefined>;
+export type MarkScenarioEnd = (ending: ScenarioEndOptions) => Promise<number | undefined>;
 
 /** Resolves when every probe has delivered its first sample. */
 export async function startAllProbes(
   measured: MeasuredCluster,
   clocks: HostClocks,
   recorder: Recorder,
-): Promise<MarkProbes> {
+): Promise<MarkScenarioEnd> {
   const { testbed, cluster, windows, clock, maxDurationMs } = measured;
   const [etcd, newPods, observed] = await Promise.all([
     readEtcdCredentials(testbed),
-    prepareLedger(cluster).then(() => newPodsFor(measured)),
-    observerOptions(measured),
+    prepareLedger(cluster).then(() => tryPrepareNewPodProbe(measured)),
+    observerProberOptions(measured),
   ]);
-  const select = await selectorFor(measured, etcd, newPods !== undefined);
+  const select = await createSeriesSelector(measured, etcd, newPods !== undefined);
   let definitions = select(measured.selection);
   const groupOn = (host: Host, from?: string) => ({
     host,
-    definitions: ofProber(definitions, from),
+    definitions: seriesOfProber(definitions, from),
     journal: windows,
     clock,
     clocks,
     maxDurationMs,
   });
-  const answers = releaseOf(cluster.topology).hasOwnSteps ? writesIn(definitions) : undefined;
+  const answers = releaseFactsOf(cluster.topology).hasOwnSteps
+    ? findLedgerWriteSeries(definitions)
+    : undefined;
   const groups: readonly ProbesOptions[] = [
     {
       ...groupOn(testbed.observer),
@@ -96,18 +98,20 @@ export async function startAllProbes(
     },
     ...hostsWithRole(cluster.topology, 'node').map(({ name }) => ({
       ...groupOn(testbed.host(name), name),
-      command: inProbePod,
+      command: commandInProbePod,
     })),
   ];
-  recorder.keep('the probes on workers', await startOnNodes(measured, definitions, clocks));
+  recorder.keep('the probes on workers', await startCurlProbesOnWorkers(measured, definitions, clocks));
   await recorder.startProbers(groups);
   return async ({ journal, recoveryMs, next }) => {
     const switched =
-      next && ofProber(definitions).length > 0 && wantsNewPods(next) === wantsNewPods(measured.selection)
-        ? switchable(definitions, next, select)
+      next &&
+      seriesOfProber(definitions).length > 0 &&
+      selectsNewPodProbe(next) === selectsNewPodProbe(measured.selection)
+        ? nextSeriesIfSwitchable(definitions, next, select)
         : undefined;
     definitions = switched ?? definitions;
-    const marked = recorder.mark({ recoveryMs, probes: switched && ofProber(switched) });
+    const marked = recorder.mark({ recoveryMs, probes: switched && seriesOfProber(switched) });
     const comparing = compareEtcdMembers(testbed);
     await marked;
     const markedMs = clock.now();
@@ -119,14 +123,14 @@ export async function startAllProbes(
 }
 
 /** Returns the series of the next scenario if the running prober can switch to them, and undefined otherwise. */
-function switchable(
+function nextSeriesIfSwitchable(
   running: readonly ProbeDefinition[],
   next: ProbeSelection,
-  select: Selector,
+  select: SelectSupportedSeries,
 ): readonly ProbeDefinition[] | undefined {
   try {
     const wanted = select(next);
-    return canSwitch(running, wanted) ? wanted : undefined;
+    return canSwitchSeriesWhileRunning(running, wanted) ? wanted : undefined;
   } catch {
     // An invalid selection is an error of the next scenario, whose measurement reports it.
     return undefined;
@@ -137,11 +141,11 @@ function switchable(
  * Returns the series that one prober runs.
  * @param from the node whose probe pod runs the prober; undefined for the observer
  */
-function ofProber(definitions: readonly ProbeDefinition[], from?: string): readonly ProbeDefinition[] {
+function seriesOfProber(definitions: readonly ProbeDefinition[], from?: string): readonly ProbeDefinition[] {
   return definitions.filter((one) => one.from === from && one.kubeconfig === undefined);
 }
 
-function startOnNodes(
+function startCurlProbesOnWorkers(
   { testbed, windows: journal, clock, maxDurationMs }: MeasuredCluster,
   definitions: readonly ProbeDefinition[],
   clocks: HostClocks,
@@ -151,18 +155,18 @@ function startOnNodes(
 }
 
 /** Returns the series of a selection that this cluster supports. */
-type Selector = (selection: ProbeSelection) => readonly ProbeDefinition[];
+type SelectSupportedSeries = (selection: ProbeSelection) => readonly ProbeDefinition[];
 
-async function selectorFor(
+async function createSeriesSelector(
   measured: MeasuredCluster,
   etcd: KubeCredentials | undefined,
   runsNewPods: boolean,
-): Promise<Selector> {
+): Promise<SelectSupportedSeries> {
   const { topology } = measured.cluster;
   const hasNodeProbes = topology.hosts.some(({ kubeletAccess }) => kubeletAccess);
   const [{ nodesWithoutPod, ...addresses }, membersWithoutProbe, apiServiceAddress] = await Promise.all([
-    insidePods(measured),
-    etcdWithoutProbe(measured, etcd),
+    findPodProbeTargets(measured),
+    findUnprobeableEtcdMembers(measured, etcd),
     hasNodeProbes ? measured.cluster.serviceAddress('default', 'kubernetes') : undefined,
   ]);
   const context = { topology, runsNewPods, apiServiceAddress, ...addresses };
@@ -173,22 +177,22 @@ async function selectorFor(
   return (selection) =>
     [...selectProbes(context, selection), ...ownProbes]
       .filter(isPossible)
-      .map((one) => (pace ? atPace(one, pace) : one));
+      .map((one) => (pace ? scaleSeriesToPace(one, pace) : one));
 }
 
-function wantsNewPods({ only = [NEW_POD], without = [] }: ProbeSelection): boolean {
-  return only.includes(NEW_POD) && !without.includes(NEW_POD);
+function selectsNewPodProbe({ only = [NEW_POD_PROBE_NAME], without = [] }: ProbeSelection): boolean {
+  return only.includes(NEW_POD_PROBE_NAME) && !without.includes(NEW_POD_PROBE_NAME);
 }
 
 /** Returns the settings of the probe `new-pod`, or undefined if the scenario does not use that probe or the cluster cannot run its pods. */
-async function newPodsFor(measured: MeasuredCluster): Promise<NewPods | undefined> {
+async function tryPrepareNewPodProbe(measured: MeasuredCluster): Promise<NewPodProbeConfig | undefined> {
   const { cluster, selection, podImage, windows, clock } = measured;
   // The probe `new-pod` has not been tested with old Kubernetes releases.
-  const isOld = !releaseOf(cluster.topology).hasOwnSteps;
-  if (isOld || !wantsNewPods(selection)) return undefined;
+  const isOld = !releaseFactsOf(cluster.topology).hasOwnSteps;
+  if (isOld || !selectsNewPodProbe(selection)) return undefined;
   try {
     if (measured.pace?.slowness) throw new HoldfastError('it would overload emulated machines');
-    return await prepareNewPods(cluster, podImage);
+    return await prepareNewPodProbe(cluster, podImage);
   } catch (thrown) {
     const text = `the start of new pods is not measured: ${asError(thrown).message}`;
     windows.append({ type: 'note', atMs: clock.now(), text });
@@ -197,14 +201,14 @@ async function newPodsFor(measured: MeasuredCluster): Promise<NewPods | undefine
 }
 
 /** Returns the etcd members that the observer cannot probe, and writes a note about them. */
-async function etcdWithoutProbe(
+async function findUnprobeableEtcdMembers(
   { testbed, windows, clock, cluster: { topology } }: MeasuredCluster,
   etcd: KubeCredentials | undefined,
 ): Promise<readonly string[]> {
   const isLocked = topology.cluster.etcd.tls !== undefined && etcd === undefined;
   const withoutProbe = isLocked
     ? hostsWithRole(topology, 'etcd').map(({ name }) => name)
-    : await unreachableMembers(testbed);
+    : await findUnreachableEtcdMembers(testbed);
   if (withoutProbe.length > 0) {
     const why = isLocked ? 'no client certificate is readable' : 'the observer cannot connect';
     const text = `no etcd probe for ${withoutProbe.join(', ')}: ${why}`;
@@ -213,12 +217,17 @@ async function etcdWithoutProbe(
   return withoutProbe;
 }
 
-interface InsidePods extends Omit<ProbeContext, 'topology'> {
+interface PodProbeTargets extends Omit<ProbeContext, 'topology'> {
   readonly nodesWithoutPod: readonly string[];
 }
 
 /** Finds the addresses for probes inside pods, and the workers that have no probe pod. */
-async function insidePods({ testbed, windows, clock, cluster }: MeasuredCluster): Promise<InsidePods> {
+async function findPodProbeTargets({
+  testbed,
+  windows,
+  clock,
+  cluster,
+}: MeasuredCluster): Promise<PodProbeTargets> {
   if (!cluster.topology.cluster.hasWorkload) return { nodesWithoutPod: [] };
   const nodes = hostsWithRole(cluster.topology, 'node').map(({ name }) => name);
   const [serviceAddress, dnsAddress, ...havePods] = await Promise.all([
@@ -235,7 +244,7 @@ async function insidePods({ testbed, windows, clock, cluster }: MeasuredCluster)
 }
 
 /** The observer's prober also writes the ledger and watches the cluster. */
-async function observerOptions({ testbed, cluster, windows, pace }: MeasuredCluster) {
+async function observerProberOptions({ testbed, cluster, windows, pace }: MeasuredCluster) {
   const { caPem, certPem, keyPem } = cluster.credentials;
   return {
     onMark: (atMs: number) => windows.end(atMs),
@@ -248,13 +257,13 @@ async function observerOptions({ testbed, cluster, windows, pace }: MeasuredClus
         host: name,
         url: `https://${address}:${cluster.topology.cluster.apiPort}`,
       })),
-      serverName: serverNameOf(cluster.topology),
+      serverName: tlsServerNameOf(cluster.topology),
       timeoutMs: pace?.timeoutMs,
-      elections: electionsOf(cluster.topology),
-      withLeases: await isListable(cluster, ALL_LEASES),
+      elections: leaderElectionListPath(cluster.topology),
+      withLeases: await isListable(cluster, NON_NODE_LEASES_PATH),
       withReplicas: await (cluster.topology.cluster.isLab
-        ? isListable(cluster, SCALED.StatefulSet)
-        : areWatchable(cluster, Object.values(SCALED))),
+        ? isListable(cluster, REPLICATED_WORKLOAD_PATHS.StatefulSet)
+        : areWatchable(cluster, Object.values(REPLICATED_WORKLOAD_PATHS))),
       hostnames: await cluster.hostsByHostname(),
     },
   };

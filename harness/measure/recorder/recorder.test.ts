@@ -1,14 +1,14 @@
 // The ledger of a long watch, with a store that can lose records.
 import { expect, test } from 'vitest';
 import { PROBES } from '../../../test/fixtures/runs/good-run-plan.ts';
-import type { ApiAnswer } from '../../kube/client.ts';
-import { ofThisProcess, OwnNamespace } from '../../kube/namespace.ts';
+import type { KubeApiResponse } from '../../kube/client.ts';
+import { newProcessNamespace, ManagedNamespace } from '../../kube/namespace.ts';
 import type { JournalEvent, JournalWriter, LedgerRead } from '../../record/events.ts';
-import { clockOriginNow, runClock } from '../../util/clock.ts';
+import { clockOriginNow, createRunClock } from '../../util/clock.ts';
 import { waitFor } from '../../util/wait.ts';
-import type { Mark } from '../probes/protocol.ts';
+import type { ScenarioBoundaryMark } from '../probes/protocol.ts';
 import type { ProbesOptions } from '../probes/sampler.ts';
-import { Ledger } from './ledger.ts';
+import { WriteLedger } from './ledger.ts';
 import { Recorder } from './recorder.ts';
 
 interface Store {
@@ -27,7 +27,7 @@ interface Store {
 async function makeStore(): Promise<Store> {
   const events: JournalEvent[] = [];
   const records = new Map<string, number[]>();
-  const request = (method: string, path: string): Promise<ApiAnswer> => {
+  const request = (method: string, path: string): Promise<KubeApiResponse> => {
     const url = new URL(path, 'https://api');
     if (store.status !== 200) return Promise.resolve({ status: store.status, body: 'scripted' });
     if (!url.pathname.endsWith('/configmaps'))
@@ -40,7 +40,7 @@ async function makeStore(): Promise<Store> {
     if (method === 'DELETE') records.delete(id);
     return Promise.resolve({ status: 200, body: JSON.stringify({ metadata: {}, items }) });
   };
-  const namespace = new OwnNamespace({ request }, ofThisProcess('watch'));
+  const namespace = new ManagedNamespace({ request }, newProcessNamespace('watch'));
   const write = (id: string): void => {
     store.ledger = id;
     records.set(id, [(records.get(id) ?? []).length + nextRecord()]);
@@ -48,16 +48,19 @@ async function makeStore(): Promise<Store> {
   let last = 0;
   const nextRecord = (): number => (last += 1);
   const probes = {
-    mark: ({ ledger: id }: Mark) => {
+    mark: ({ ledger: id }: ScenarioBoundaryMark) => {
       write(id);
       return Promise.resolve();
     },
     renew: () => undefined,
     stop: () => Promise.resolve(),
   };
-  const clock = runClock(clockOriginNow());
+  const clock = createRunClock(clockOriginNow());
   const store: Store = {
-    recorder: new Recorder(clock, new Ledger({ api: { request }, namespace, clock, isContinuous: true })),
+    recorder: new Recorder(
+      clock,
+      new WriteLedger({ api: { request }, namespace, clock, isContinuous: true }),
+    ),
     records,
     journal: { append: (event) => void events.push(event) },
     readings: () => events.filter((event) => event.type === 'ledger.read'),

@@ -3,26 +3,26 @@ import type { ClientIdentity } from '../../kube/client.ts';
 import type { JournalWriter } from '../../record/events.ts';
 import type { RunClock } from '../../util/clock.ts';
 import { asError } from '../../util/errors.ts';
-import { Scope } from '../../util/scope.ts';
+import { CleanupStack } from '../../util/scope.ts';
 import type { Monitor } from '../monitors/stream.ts';
-import type { Mark } from '../probes/protocol.ts';
+import type { ScenarioBoundaryMark } from '../probes/protocol.ts';
 import { type ProbesOptions, type RunningProbes, startProbes } from '../probes/sampler.ts';
-import type { Ledger } from './ledger.ts';
+import type { WriteLedger } from './ledger.ts';
 
 /** This timeout is longer than any prober or monitor needs for its last samples. */
 const STOP_TIMEOUT_MS = 60_000;
 
 export class Recorder {
   readonly #clock: RunClock;
-  readonly #ledger: Ledger | undefined;
-  readonly #parts = new Scope();
+  readonly #ledger: WriteLedger | undefined;
+  readonly #parts = new CleanupStack();
   readonly #inPods: RunningProbes[] = [];
   #onObserver: RunningProbes | undefined;
   /** Reads back the last part of the ledger. It is set by `readBackEvery`. */
   #lastReading: (() => Promise<void>) | undefined;
 
   /** @param ledger undefined if the measurement makes no writes */
-  constructor(clock: RunClock, ledger: Ledger | undefined) {
+  constructor(clock: RunClock, ledger: WriteLedger | undefined) {
     this.#clock = clock;
     this.#ledger = ledger;
   }
@@ -51,8 +51,8 @@ export class Recorder {
    * Waits for the samples in flight, and directs later writes to the next part of the ledger. Only the observer's prober can change its
    * series.
    */
-  async mark({ probes, recoveryMs }: Omit<Mark, 'ledger'> = {}): Promise<void> {
-    const mark = { ledger: this.#ledger?.turnOver() ?? '', recoveryMs };
+  async mark({ probes, recoveryMs }: Omit<ScenarioBoundaryMark, 'ledger'> = {}): Promise<void> {
+    const mark = { ledger: this.#ledger?.startNextPart() ?? '', recoveryMs };
     await Promise.all([
       this.#onObserver?.mark({ ...mark, probes }),
       ...this.#inPods.map((one) => one.mark(mark)),
@@ -81,7 +81,7 @@ export class Recorder {
     this.#lastReading = async () => {
       clearInterval(timer);
       await reading;
-      ledger.turnOver();
+      ledger.startNextPart();
       await this.readBack(journal);
     };
   }

@@ -3,35 +3,35 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LocalHost } from '../../hosts/local-host.ts';
-import { type ApiAccess, Renewal } from '../../kube/login/access.ts';
+import { type KubeconfigConnection, CredentialRenewer } from '../../kube/login/access.ts';
 import type { KubeconfigChoice } from '../../kube/login/kubeconfig-choice.ts';
 import type { JournalEvent, JournalWriter, ProbeDefinition } from '../../record/events.ts';
 import { FoldingJournal } from '../../record/folding.ts';
 import { LiveState } from '../../record/live-state.ts';
 import { explainError } from '../../util/errors.ts';
-import { sharedClock } from '../clock/host-clocks.ts';
-import type { WakingClock } from '../clock/waking-clock.ts';
-import { OwnMachine } from '../monitors/own-machine.ts';
+import { sameKernelClock } from '../clock/host-clocks.ts';
+import type { SleepAwareClock } from '../clock/sleep-aware-clock.ts';
+import { LocalMachineMonitor } from '../monitors/local-machine.ts';
 import { type ProbesOptions } from '../probes/sampler.ts';
-import { writesIn } from '../probes/selection.ts';
+import { findLedgerWriteSeries } from '../probes/selection.ts';
 import type { WatchedCluster } from './api-series.ts';
-import type { InsideCluster } from './inside-cluster.ts';
+import type { InClusterProbes } from './inside-cluster.ts';
 import { Recorder } from './recorder.ts';
 
 /** The longest delay that a Node.js timer supports. No real limit is needed, because the prober exits together with this process. */
-const NO_LIMIT_MS = 2 ** 31 - 1;
+const MAX_TIMER_DELAY_MS = 2 ** 31 - 1;
 /** Reading back and removing records at this interval keeps fewer than 2,000 records in the cluster. */
-const READING_INTERVAL_MS = 5 * 60_000;
+const LEDGER_READ_BACK_INTERVAL_MS = 5 * 60_000;
 
-export interface WatchSubject {
+export interface WatchProbingInputs {
   readonly choice: KubeconfigChoice;
-  readonly access: ApiAccess;
+  readonly access: KubeconfigConnection;
   readonly cluster: WatchedCluster;
-  readonly inside: InsideCluster;
+  readonly inside: InClusterProbes;
   readonly definitions: readonly ProbeDefinition[];
 }
 
-export interface WatchProbing {
+export interface RunningWatchProbes {
   /** Aborted, with the reason, if the prober has ended by itself or the journal cannot be written. */
   readonly lost: AbortSignal;
   /** Returns the names of the client series whose last sample failed, and of the pods that are no longer Ready. */
@@ -40,17 +40,20 @@ export interface WatchProbing {
 }
 
 export async function startWatchProbing(
-  { choice, access, cluster, inside, definitions }: WatchSubject,
+  { choice, access, cluster, inside, definitions }: WatchProbingInputs,
   journal: JournalWriter,
-  clock: WakingClock,
-): Promise<WatchProbing> {
+  clock: SleepAwareClock,
+): Promise<RunningWatchProbes> {
   const folding = new FoldingJournal(journal);
   const recorder = new Recorder(clock, inside.ledger(clock));
-  recorder.keep('the monitor of this machine', new OwnMachine({ clock, journal, target: access.target }));
+  recorder.keep(
+    'the monitor of this machine',
+    new LocalMachineMonitor({ clock, journal, target: access.target }),
+  );
   const live = new LiveState();
   const lost = new AbortController();
   const programs = mkdtempSync(join(tmpdir(), 'holdfast-watch-'));
-  const renewal = new Renewal({
+  const renewal = new CredentialRenewer({
     choice,
     first: access.credentials,
     onRenewed: (client) => {
@@ -60,9 +63,12 @@ export async function startWatchProbing(
     },
     onProblem: (text) => journal.append({ type: 'note', atMs: clock.now(), text }),
   });
-  const withLogin = namesOf(definitions, ({ loginExpires }) => loginExpires === true);
+  const withLogin = namesOfMatchingSeries(definitions, ({ loginExpires }) => loginExpires === true);
   const all = [...definitions, ...inside.inPods];
-  const clients = namesOf(all, ({ capability }) => !['apiserver', 'control'].includes(capability));
+  const clients = namesOfMatchingSeries(
+    all,
+    ({ capability }) => !['apiserver', 'control'].includes(capability),
+  );
   const see = (event: JournalEvent): void => {
     try {
       folding.append(event);
@@ -85,11 +91,14 @@ export async function startWatchProbing(
   };
   try {
     const seen = { append: see };
-    const clusterWatch = cluster.clusterWatch && { ...cluster.clusterWatch, answers: writesIn(definitions) };
+    const clusterWatch = cluster.clusterWatch && {
+      ...cluster.clusterWatch,
+      answers: findLedgerWriteSeries(definitions),
+    };
     await recorder.startProbers([
-      { ...access.config, ...onThisMachine(programs, clock), definitions, clusterWatch, journal: seen },
+      { ...access.config, ...localProberOptions(programs, clock), definitions, clusterWatch, journal: seen },
     ]);
-    recorder.readBackEvery(READING_INTERVAL_MS, seen);
+    recorder.readBackEvery(LEDGER_READ_BACK_INTERVAL_MS, seen);
     inside.record(recorder, seen, clock);
   } catch (thrown) {
     await stop();
@@ -100,21 +109,21 @@ export async function startWatchProbing(
 }
 
 /** @param programs the folder to which the prober is copied */
-function onThisMachine(
+function localProberOptions(
   programs: string,
-  clock: WakingClock,
+  clock: SleepAwareClock,
 ): Pick<ProbesOptions, 'host' | 'programs' | 'command' | 'clock' | 'clocks' | 'maxDurationMs'> {
   return {
     host: new LocalHost('this machine', '127.0.0.1'),
     programs,
     command: ([, ...argv]) => [process.execPath, ...argv],
     clock,
-    clocks: { of: () => Promise.resolve(sharedClock(clock)) },
-    maxDurationMs: NO_LIMIT_MS,
+    clocks: { of: () => Promise.resolve(sameKernelClock(clock)) },
+    maxDurationMs: MAX_TIMER_DELAY_MS,
   };
 }
 
-function namesOf(
+function namesOfMatchingSeries(
   definitions: readonly ProbeDefinition[],
   isIncluded: (definition: ProbeDefinition) => boolean,
 ): ReadonlySet<string> {

@@ -2,21 +2,21 @@
 // observer's ARP cache.
 import { readLinkAddresses } from '../../cluster/state/link-addresses.ts';
 import type { Host } from '../../hosts/host.ts';
-import { OF_RUNS, OwnNamespace } from '../../kube/namespace.ts';
+import { RUN_NAMESPACE, ManagedNamespace } from '../../kube/namespace.ts';
 import type { Description } from '../../domain/description.ts';
 import { hasVipHolder } from '../../domain/facts.ts';
 import { asError } from '../../util/errors.ts';
-import { type HostClocks, MeasuredClocks, sharedClock } from '../clock/host-clocks.ts';
+import { type HostClocks, MeasuredClocks, sameKernelClock } from '../clock/host-clocks.ts';
 import { type ArpMonitorOptions, startArpMonitor } from '../monitors/arp.ts';
 import type { Monitor } from '../monitors/stream.ts';
 import { startVipMonitor } from '../monitors/vip.ts';
-import { startWireMonitor } from '../monitors/wire.ts';
-import { Ledger } from './ledger.ts';
-import { type MarkProbes, type MeasuredCluster, startAllProbes } from './probing.ts';
+import { startPacketCapture } from '../monitors/packet-capture.ts';
+import { WriteLedger } from './ledger.ts';
+import { type MarkScenarioEnd, type MeasuredCluster, startAllProbes } from './probing.ts';
 import { Recorder } from './recorder.ts';
 
 export interface Measurement {
-  readonly mark: MarkProbes;
+  readonly mark: MarkScenarioEnd;
   /** Stops everything, even if a part fails; returns all errors. */
   stop(): Promise<readonly Error[]>;
 }
@@ -24,14 +24,14 @@ export interface Measurement {
 /** Resolves when every probe has delivered a sample. If one part fails to start, the others are stopped. */
 export async function startMeasurement(measured: MeasuredCluster): Promise<Measurement> {
   const { windows, clock, cluster } = measured;
-  const namespace = new OwnNamespace(cluster, OF_RUNS);
-  const recorder = new Recorder(clock, new Ledger({ api: cluster, namespace, clock }));
+  const namespace = new ManagedNamespace(cluster, RUN_NAMESPACE);
+  const recorder = new Recorder(clock, new WriteLedger({ api: cluster, namespace, clock }));
   const measuredClocks = new MeasuredClocks({ journal: windows, clock });
   recorder.keep('the clock measurement', measuredClocks);
   const clocks: HostClocks = {
     of: (host) =>
-      host === measured.testbed.observer && isWithoutLinux(cluster.topology)
-        ? Promise.resolve(sharedClock(clock))
+      host === measured.testbed.observer && isObserverNotLinux(cluster.topology)
+        ? Promise.resolve(sameKernelClock(clock))
         : measuredClocks.of(host),
   };
   try {
@@ -58,7 +58,7 @@ export async function startMeasurement(measured: MeasuredCluster): Promise<Measu
   }
 }
 
-function isWithoutLinux({ observer }: Description): boolean {
+function isObserverNotLinux({ observer }: Description): boolean {
   return observer.local === true && process.platform !== 'linux';
 }
 
@@ -67,7 +67,7 @@ async function startVipMonitors(
   { testbed, windows, clock, cluster: { masters, topology } }: MeasuredCluster,
   clocks: HostClocks,
   recorder: Recorder,
-): Promise<Capture | undefined> {
+): Promise<RestartableCapture | undefined> {
   const owners = new Map(masters.map(({ name: host, address }) => [address, { host }]));
   let addresses: Readonly<Record<string, string>> = {};
   const readOwners = async (hosts: readonly Host[]): Promise<void> => {
@@ -86,7 +86,7 @@ async function startVipMonitors(
     "the monitor of the VIP's addresses",
     await startVipMonitor({ ...options, hosts: masters, onReturn }),
   );
-  if (isWithoutLinux(topology)) {
+  if (isObserverNotLinux(topology)) {
     const text =
       "cannot watch VRRP and ARP packets, or the observer's ARP entry: the observer does not run Linux";
     windows.append({ type: 'note', atMs: clock.now(), text });
@@ -108,27 +108,27 @@ async function startVipMonitors(
     }
   };
   const [capture] = await Promise.all([
-    fromObserver('VRRP and ARP packets', startCapture(options)),
+    fromObserver('VRRP and ARP packets', startRestartableCapture(options)),
     fromObserver("the observer's ARP entry", startArpMonitor(options)),
   ]);
   return capture;
 }
 
-interface Capture extends Monitor {
+interface RestartableCapture extends Monitor {
   /** Starts a new capture, and resolves as soon as the old capture has stopped. */
   restart(): Promise<void>;
 }
 
 /** The capture is restarted for each scenario, because tcpdump reports dropped packets only when it stops. */
-async function startCapture(options: ArpMonitorOptions): Promise<Capture> {
-  let running = startWireMonitor(options);
+async function startRestartableCapture(options: ArpMonitorOptions): Promise<RestartableCapture> {
+  let running = startPacketCapture(options);
   await running;
   const stop = async (): Promise<void> => (await running).stop();
   return {
     stop,
     restart: async () => {
       await stop();
-      running = startWireMonitor(options);
+      running = startPacketCapture(options);
       running.catch(() => undefined);
     },
   };

@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
 import { sampleAt } from '../../../test/fixtures/runs/sample-at.ts';
 import type { JournalEvent } from '../../record/events.ts';
-import { Windows } from './windows.ts';
+import { ScenarioWindows } from './windows.ts';
 
 interface Recording {
-  readonly windows: Windows;
+  readonly windows: ScenarioWindows;
   readonly journal: JournalEvent[];
 }
 
 function measuring(...events: readonly JournalEvent[]): Recording {
   const journal: JournalEvent[] = [];
-  const windows = new Windows({ append: (event) => void journal.push(event) });
+  const windows = new ScenarioWindows({ append: (event) => void journal.push(event) });
   for (const event of events) windows.append(event);
   return { windows, journal };
 }
@@ -113,12 +113,12 @@ test('deleted pods are not repeated at the start of a window', () => {
 
 test('calmSinceMs restarts after failed samples and VIP moves', () => {
   const { windows } = measuring(vipAddress(10, 'master1', true, 'snapshot'), sampleAt(20));
-  expect(windows.calmSinceMs).toBe(-Infinity);
+  expect(windows.quietSinceMs).toBe(-Infinity);
   windows.append(sampleAt(30, false));
   windows.append(sampleAt(40));
-  expect(windows.calmSinceMs).toBeGreaterThan(30);
+  expect(windows.quietSinceMs).toBeGreaterThan(30);
   windows.append(vipAddress(50, 'master1', false, 'event'));
-  expect(windows.calmSinceMs).toBeGreaterThan(50);
+  expect(windows.quietSinceMs).toBeGreaterThan(50);
 });
 
 test('the measurement ends with the probes on the observer, not with those on a node', () => {
@@ -140,5 +140,5 @@ test('failed samples reach the journal, and delay the next scenario', () => {
   windows.append(sampleAt(10, false));
   windows.append(sampleAt(15));
   expect(journal).toEqual([sampleAt(5, false), sampleAt(10, false), sampleAt(15)]);
-  expect(windows.calmSinceMs).toBe(11);
+  expect(windows.quietSinceMs).toBe(11);
 });

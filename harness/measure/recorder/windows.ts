@@ -2,18 +2,18 @@
 // that describe the state of the cluster at that moment.
 import type { JournalEvent, JournalWriter } from '../../record/events.ts';
 
-export class Windows implements JournalWriter {
+export class ScenarioWindows implements JournalWriter {
   readonly #journal: JournalWriter;
   /** The last event for each piece of lasting state, such as a pod or a lease. */
   readonly #states = new Map<string, JournalEvent>();
-  #kept: JournalEvent[] = [];
+  #buffered: JournalEvent[] = [];
   #hasOpened = false;
   /** Events from this time on belong to the next window. The value is -Infinity without a window, and Infinity while a window is open. */
   #endMs = -Infinity;
   /** The end of the last window, or -Infinity before any window has ended. */
   endedMs = -Infinity;
   /** The time since which no sample has failed and the VIP has not moved, or -Infinity if neither has ever happened. */
-  calmSinceMs = -Infinity;
+  quietSinceMs = -Infinity;
   /** Set when the observer's prober has ended, so that the measurement must be restarted. */
   hasEnded = false;
 
@@ -22,22 +22,22 @@ export class Windows implements JournalWriter {
   }
 
   append(event: JournalEvent): void {
-    if (this.#endMs > -Infinity && isReportAbout(event, this.#endMs))
+    if (this.#endMs > -Infinity && describesTimeBefore(event, this.#endMs))
       this.#write({ ...event, atMs: Math.min(event.atMs, this.#endMs) });
     else if (event.atMs < this.#endMs) this.#write(event);
-    else this.#kept.push(event);
-    if (isTrouble(event)) this.calmSinceMs = Math.max(this.calmSinceMs, event.atMs + 1);
+    else this.#buffered.push(event);
+    if (disturbsBaseline(event)) this.quietSinceMs = Math.max(this.quietSinceMs, event.atMs + 1);
     // Probers on nodes are restarted automatically, but the observer's prober is not.
     if (event.type === 'probes.stopped' && event.from === undefined) this.hasEnded = true;
   }
 
   open(fromMs: number): void {
-    const kept = this.#kept;
-    this.#kept = [];
+    const buffered = this.#buffered;
+    this.#buffered = [];
     this.#endMs = Infinity;
-    for (const event of kept) if (event.atMs < fromMs) this.#remember(event);
-    for (const event of this.#states.values()) this.#journal.append(stateAt(fromMs, event));
-    for (const event of kept) if (event.atMs >= fromMs) this.#write(event);
+    for (const event of buffered) if (event.atMs < fromMs) this.#remember(event);
+    for (const event of this.#states.values()) this.#journal.append(restampAsInitialState(fromMs, event));
+    for (const event of buffered) if (event.atMs >= fromMs) this.#write(event);
     this.#hasOpened = true;
   }
 
@@ -52,7 +52,7 @@ export class Windows implements JournalWriter {
     const end = { ordered: true, reason: 'the scenario has ended' };
     for (const event of this.#states.values()) {
       if (event.type !== 'probes.started') continue;
-      const from = placeOf(event);
+      const from = proberHostOf(event);
       this.#journal.append({ type: 'probes.stopped', atMs, ...(from !== undefined && { from }), ...end });
     }
     this.#endMs = -Infinity;
@@ -67,7 +67,7 @@ export class Windows implements JournalWriter {
   #remember(event: JournalEvent): void {
     // Notes from before the first window say what is not measured, so every window repeats them. Later notes describe only one moment.
     if (event.type === 'note' && this.#hasOpened) return;
-    const [subject, isOver] = stateOf(event) ?? [];
+    const [subject, isOver] = lastingStateKey(event) ?? [];
     if (subject === undefined) return;
     if (isOver) this.#states.delete(subject);
     else this.#states.set(subject, event);
@@ -75,7 +75,7 @@ export class Windows implements JournalWriter {
 }
 
 /** Returns whether an event describes the time before `endMs`, although it could only be written afterwards. */
-function isReportAbout(event: JournalEvent, endMs: number): boolean {
+function describesTimeBefore(event: JournalEvent, endMs: number): boolean {
   // Dropped packets are counted only when the capture has stopped, which can take seconds. Packets from those seconds are not part of the
   // window.
   if (event.type === 'capture') return event.state === 'stopped';
@@ -83,7 +83,7 @@ function isReportAbout(event: JournalEvent, endMs: number): boolean {
 }
 
 /** Returns whether an event is a failed sample or a move of the VIP. A scenario must not begin while such events occur. */
-function isTrouble(event: JournalEvent): boolean {
+function disturbsBaseline(event: JournalEvent): boolean {
   return (
     (event.type === 'sample' && !event.ok) || (event.type === 'vip.address' && event.source !== 'snapshot')
   );
@@ -93,10 +93,10 @@ function isTrouble(event: JournalEvent): boolean {
  * Returns a key for the lasting state that an event describes, and whether the event ends that state. Returns undefined for a momentary
  * event, such as a sample.
  */
-function stateOf(event: JournalEvent): readonly [subject: string, isOver: boolean] | undefined {
+function lastingStateKey(event: JournalEvent): readonly [subject: string, isOver: boolean] | undefined {
   switch (event.type) {
     case 'probes.started':
-      return [`probes ${placeOf(event) ?? ''}`, false];
+      return [`probes ${proberHostOf(event) ?? ''}`, false];
     case 'probes.stopped':
       return [`probes ${event.from ?? ''}`, true];
     case 'vip.address':
@@ -130,11 +130,11 @@ function stateOf(event: JournalEvent): readonly [subject: string, isOver: boolea
   }
 }
 
-function placeOf({ probes }: Extract<JournalEvent, { type: 'probes.started' }>): string | undefined {
+function proberHostOf({ probes }: Extract<JournalEvent, { type: 'probes.started' }>): string | undefined {
   return probes[0]?.from;
 }
 
-function stateAt(atMs: number, event: JournalEvent): JournalEvent {
+function restampAsInitialState(atMs: number, event: JournalEvent): JournalEvent {
   if (event.type === 'vip.address' || event.type === 'arp.entry')
     return { ...event, atMs, source: 'snapshot' };
   return { ...event, atMs };

@@ -1,9 +1,9 @@
 // Preparation, reading and removal of the ledger, with a store that pages like an apiserver.
 import { describe, expect, it, vi } from 'vitest';
-import type { Api } from '../../kube/client.ts';
-import { dismantleLedger, prepareLedger, readLedger, removeLedger } from './ledger.ts';
+import type { KubeApi } from '../../kube/client.ts';
+import { removeLedgerNamespace, prepareLedger, readLedger, removeLedger } from './ledger.ts';
 
-type ApiCall = Api['request'];
+type ApiCall = KubeApi['request'];
 
 interface Stored {
   readonly name: string;
@@ -102,7 +102,7 @@ describe('the ledger', () => {
         const answer = method === 'GET' && (found.length > 1 ? found.shift() : found[0]);
         return Promise.resolve(answer || { status: 200, body: '{ "metadata": {} }' });
       };
-      await dismantleLedger({ request });
+      await removeLedgerNamespace({ request });
       return asked;
     };
     const GET = 'GET /api/v1/namespaces/holdfast';

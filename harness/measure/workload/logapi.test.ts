@@ -1,8 +1,8 @@
 // The workload driver with a store of one deployment and its pods, including object versions.
 import { describe, expect, it } from 'vitest';
-import type { Api } from '../../kube/client.ts';
+import type { KubeApi } from '../../kube/client.ts';
 import { releaseFacts } from '../../domain/release-facts.ts';
-import { Logapi, missingOf } from './logapi.ts';
+import { Logapi, describeIncompleteRollout } from './logapi.ts';
 
 const CURRENT = releaseFacts('v1.20.2');
 
@@ -25,7 +25,7 @@ class Store {
   rivals = 0;
   readonly deleted: string[] = [];
 
-  readonly ask: Api['request'] = (method, path, body) => {
+  readonly ask: KubeApi['request'] = (method, path, body) => {
     if (method === 'DELETE') {
       this.deleted.push(path);
       return answer(200, {});
@@ -50,7 +50,7 @@ class Store {
   };
 }
 
-function answer(status: number, body: unknown): ReturnType<Api['request']> {
+function answer(status: number, body: unknown): ReturnType<KubeApi['request']> {
   return Promise.resolve({ status, body: JSON.stringify(body) });
 }
 
@@ -111,9 +111,9 @@ describe('logapi', () => {
   it('is incomplete until the controller has processed the change', async () => {
     const store = new Store();
     const logapi = new Logapi({ request: store.ask }, CURRENT);
-    expect(missingOf(await logapi.state(), { replicas: 6, version: 'v1' })).toBeUndefined();
+    expect(describeIncompleteRollout(await logapi.state(), { replicas: 6, version: 'v1' })).toBeUndefined();
     await logapi.rollTo('v2');
-    expect(missingOf(await logapi.state(), { replicas: 6, version: 'v2' })).toBe(
+    expect(describeIncompleteRollout(await logapi.state(), { replicas: 6, version: 'v2' })).toBe(
       '6 of 6 replicas available, 6 of 6 pods run v2, not yet processed by the controller',
     );
   });
@@ -130,7 +130,10 @@ describe('logapi', () => {
     const store = new Store();
     store.deployment.status = { ...status, observedGeneration: 1 };
     expect(
-      missingOf(await new Logapi({ request: store.ask }, CURRENT).state(), { replicas: 6, version: 'v1' }),
+      describeIncompleteRollout(await new Logapi({ request: store.ask }, CURRENT).state(), {
+        replicas: 6,
+        version: 'v1',
+      }),
     ).toBeDefined();
   });
 
@@ -150,7 +153,7 @@ describe('logapi', () => {
   });
 
   it('reports the error of the apiserver', async () => {
-    const ask: Api['request'] = () => Promise.resolve({ status: 403, body: 'forbidden' });
+    const ask: KubeApi['request'] = () => Promise.resolve({ status: 403, body: 'forbidden' });
     await expect(new Logapi({ request: ask }, CURRENT).scaleTo(3)).rejects.toThrow(
       'deployments/logapi: HTTP 403 forbidden',
     );

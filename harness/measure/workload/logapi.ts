@@ -1,16 +1,16 @@
 // Operates the logapi workload with the same API calls as kubectl: scale, update, and delete pods. No method waits for the result; the
 // scenario does that.
 import type { V1Deployment, V1PodSpec } from '@kubernetes/client-node';
-import { call, listPods, sendTo, unless } from '../../kube/calls.ts';
-import type { Api } from '../../kube/client.ts';
+import { callTypedApi, listPods, requestJson, ignoreHttpStatus } from '../../kube/calls.ts';
+import type { KubeApi } from '../../kube/client.ts';
 import type { ReleaseFacts } from '../../domain/release-facts.ts';
 
 const namespace = 'default';
-const NODE_LOST = 'node.kubernetes.io/unreachable';
+const UNREACHABLE_TAINT_KEY = 'node.kubernetes.io/unreachable';
 /** These values must match fixtures/manifests/logapi.yaml. */
-export const LOGAPI_AS_DEPLOYED = { replicas: 6, version: 'v1' } as const;
+export const LOGAPI_INITIAL_SPEC = { replicas: 6, version: 'v1' } as const;
 /** How often an update is attempted if it conflicts with another change (HTTP 409). */
-const CHANGE_ATTEMPTS = 5;
+const MAX_UPDATE_ATTEMPTS = 5;
 
 export interface LogapiState {
   readonly wanted: number;
@@ -37,11 +37,11 @@ export interface LogapiPod {
 }
 
 export class Logapi {
-  readonly #api: Api;
+  readonly #api: KubeApi;
   readonly #podsStayMs: number;
   readonly #deploymentPath: string;
 
-  constructor(api: Api, { workloads, podsStayMs }: Pick<ReleaseFacts, 'workloads' | 'podsStayMs'>) {
+  constructor(api: KubeApi, { workloads, podsStayMs }: Pick<ReleaseFacts, 'workloads' | 'podsStayMs'>) {
     this.#api = api;
     this.#podsStayMs = podsStayMs;
     this.#deploymentPath = `${workloads}/namespaces/${namespace}/deployments/logapi`;
@@ -54,7 +54,7 @@ export class Logapi {
       available: status?.availableReplicas ?? 0,
       updated: status?.updatedReplicas ?? 0,
       total: status?.replicas ?? 0,
-      version: versionOf(spec?.template.spec),
+      version: imageTagOf(spec?.template.spec),
       observed: (status?.observedGeneration ?? 0) >= (metadata?.generation ?? 0),
     };
   }
@@ -66,7 +66,7 @@ export class Logapi {
       .map(({ metadata, spec, status }) => ({
         name: metadata?.name ?? '',
         node: spec?.nodeName,
-        version: versionOf(spec),
+        version: imageTagOf(spec),
         ready: status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') ?? false,
         deleting: metadata?.deletionTimestamp !== undefined,
         restarts: status?.containerStatuses?.[0]?.restartCount ?? 0,
@@ -85,14 +85,14 @@ export class Logapi {
   }
 
   async deletePod(name: string): Promise<void> {
-    await call(this.#api, ({ core }) => core.deleteNamespacedPod({ namespace, name }));
+    await callTypedApi(this.#api, ({ core }) => core.deleteNamespacedPod({ namespace, name }));
   }
 
   /** Restores the initial replicas and version. Returns whether a change was necessary. */
   async restore(): Promise<boolean> {
     const { wanted, version } = await this.state();
-    if (wanted === LOGAPI_AS_DEPLOYED.replicas && version === LOGAPI_AS_DEPLOYED.version) return false;
-    await this.#change(LOGAPI_AS_DEPLOYED);
+    if (wanted === LOGAPI_INITIAL_SPEC.replicas && version === LOGAPI_INITIAL_SPEC.version) return false;
+    await this.#change(LOGAPI_INITIAL_SPEC);
     return true;
   }
 
@@ -105,23 +105,23 @@ export class Logapi {
         if (to.version === undefined) continue;
         container.image = container.image?.replace(/:[^:/]+$/, `:${to.version}`) ?? '';
       }
-      const change = sendTo<V1Deployment>(this.#api, 'PUT', this.#deploymentPath, deployment);
-      if (await (attempt < CHANGE_ATTEMPTS ? change.catch(unless(409)) : change)) return;
+      const change = requestJson<V1Deployment>(this.#api, 'PUT', this.#deploymentPath, deployment);
+      if (await (attempt < MAX_UPDATE_ATTEMPTS ? change.catch(ignoreHttpStatus(409)) : change)) return;
     }
   }
 
   #deployment(): Promise<V1Deployment> {
-    return sendTo(this.#api, 'GET', this.#deploymentPath);
+    return requestJson(this.#api, 'GET', this.#deploymentPath);
   }
 
   #staysMs(spec: V1PodSpec | undefined): number {
-    const seconds = spec?.tolerations?.find(({ key }) => key === NODE_LOST)?.tolerationSeconds;
+    const seconds = spec?.tolerations?.find(({ key }) => key === UNREACHABLE_TAINT_KEY)?.tolerationSeconds;
     return seconds === undefined ? this.#podsStayMs : 1000 * seconds;
   }
 }
 
 /** Returns undefined if exactly this many pods of this version are available. Otherwise it describes the current state. */
-export function missingOf(
+export function describeIncompleteRollout(
   state: LogapiState,
   { replicas, version }: { readonly replicas: number; readonly version: string },
 ): string | undefined {
@@ -130,14 +130,21 @@ export function missingOf(
     observed &&
     state.version === version &&
     [wanted, available, updated, total].every((number) => number === replicas);
-  return isThere ? undefined : inWords(state);
+  return isThere ? undefined : describeLogapiState(state);
 }
 
-export function inWords({ wanted, available, updated, total, version, observed }: LogapiState): string {
+export function describeLogapiState({
+  wanted,
+  available,
+  updated,
+  total,
+  version,
+  observed,
+}: LogapiState): string {
   const seen = observed ? '' : ', not yet processed by the controller';
   return `${available} of ${wanted} replicas available, ${updated} of ${total} pods run ${version}${seen}`;
 }
 
-function versionOf(spec: V1PodSpec | undefined): string {
+function imageTagOf(spec: V1PodSpec | undefined): string {
   return /:([^:/]+)$/.exec(spec?.containers[0]?.image ?? '')?.[1] ?? 'unknown';
 }

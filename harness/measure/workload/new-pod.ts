@@ -1,33 +1,33 @@
 // The small pod that the probe `new-pod` creates again and again (measure/prober/programs/new-pod.ts).
 import type { V1Pod } from '@kubernetes/client-node';
-import type { NewPods } from '../probes/protocol.ts';
+import type { NewPodProbeConfig } from '../probes/protocol.ts';
 
 const NAMESPACE = 'holdfast';
-export const PODS = `/api/v1/namespaces/${NAMESPACE}/pods`;
-const LABEL = 'holdfast.purpose';
-const PURPOSE = 'new-pod';
-export const NEW_PODS = `${LABEL}=${PURPOSE}`;
-const PREFIX = 'holdfast-new-pod-';
+export const NEW_PODS_API_PATH = `/api/v1/namespaces/${NAMESPACE}/pods`;
+const PURPOSE_LABEL = 'holdfast.purpose';
+const NEW_POD_PURPOSE = 'new-pod';
+export const NEW_POD_LABEL_SELECTOR = `${PURPOSE_LABEL}=${NEW_POD_PURPOSE}`;
+const NEW_POD_NAME_PREFIX = 'holdfast-new-pod-';
 /** The pod's deadline ends it after this time, even if holdfast can no longer delete it. */
-const LONGEST_S = 120;
+const POD_DEADLINE_S = 120;
 /** Kubernetes' pause images run as this user too. */
-const USER = 65_535;
+const NON_ROOT_USER_ID = 65_535;
 
-export function isNewPod(namespace: string, name: string): boolean {
-  return namespace === NAMESPACE && name.startsWith(PREFIX);
+export function belongsToNewPodProbe(namespace: string, name: string): boolean {
+  return namespace === NAMESPACE && name.startsWith(NEW_POD_NAME_PREFIX);
 }
 
 export function newPodName(suffix: string): string {
-  return `${PREFIX}${suffix}`;
+  return `${NEW_POD_NAME_PREFIX}${suffix}`;
 }
 
 /** Returns a pod that meets the restricted Pod Security Standard. It has an owner so that it does not block `kubectl drain`. */
-export function newPod(name: string, { image, owner }: NewPods): V1Pod {
+export function newPodManifest(name: string, { image, owner }: NewPodProbeConfig): V1Pod {
   const securityContext = {
     allowPrivilegeEscalation: false,
     capabilities: { drop: ['ALL'] },
     runAsNonRoot: true,
-    runAsUser: USER,
+    runAsUser: NON_ROOT_USER_ID,
     seccompProfile: { type: 'RuntimeDefault' },
   };
   return {
@@ -35,11 +35,11 @@ export function newPod(name: string, { image, owner }: NewPods): V1Pod {
     kind: 'Pod',
     metadata: {
       name,
-      labels: { [LABEL]: PURPOSE },
+      labels: { [PURPOSE_LABEL]: NEW_POD_PURPOSE },
       ownerReferences: [{ apiVersion: 'v1', kind: 'ConfigMap', ...owner, controller: true }],
     },
     spec: {
-      activeDeadlineSeconds: LONGEST_S,
+      activeDeadlineSeconds: POD_DEADLINE_S,
       automountServiceAccountToken: false,
       enableServiceLinks: false,
       restartPolicy: 'Never',

@@ -1,20 +1,20 @@
 // Predicts when Kubernetes evicts the pods of an unreachable node, and whether their controllers then replace them.
 import {
-  isPerNode,
+  isPerNodeKind,
   type PodNode,
   type PodSpec,
-  tolerationOf,
-  UNREACHABLE,
+  findToleration,
+  UNREACHABLE_TAINT_KEY,
   type WorkloadFacts,
 } from '../../domain/pods.ts';
 import { ZONE_LABEL } from '../../domain/zones.ts';
-import { groupedBy } from '../../util/grouped.ts';
+import { groupBy } from '../../util/grouped.ts';
 
 /** kube-controller-manager's defaults for --unhealthy-zone-threshold, --large-cluster-size-threshold and the two eviction rates. */
-const UNHEALTHY_SHARE = 0.55;
-const LARGE_ZONE = 50;
-const EVICTION_EVERY_MS = 10_000;
-const SLOW_EVICTION_EVERY_MS = 100_000;
+const UNHEALTHY_ZONE_THRESHOLD = 0.55;
+const LARGE_ZONE_NODE_COUNT = 50;
+const EVICTION_INTERVAL_MS = 10_000;
+const SLOW_EVICTION_INTERVAL_MS = 100_000;
 
 /**
  * Maps each lost node to how much later than the first node it may be tainted. Infinity means never: if most nodes of a small zone are
@@ -24,7 +24,7 @@ export function evictionDelays(
   nodes: readonly PodNode[],
   lost: ReadonlySet<string>,
 ): ReadonlyMap<string, number> {
-  const zones = groupedBy(
+  const zones = groupBy(
     nodes,
     ({ labels }) => `${labels['topology.kubernetes.io/region'] ?? ''} ${labels[ZONE_LABEL] ?? ''}`,
   );
@@ -32,31 +32,31 @@ export function evictionDelays(
     [...zones.values()].flatMap((zone) => {
       const gone = zone.filter(({ name }) => lost.has(name));
       const isPartial =
-        gone.length > 2 && gone.length < zone.length && gone.length / zone.length >= UNHEALTHY_SHARE;
-      const slowMs = zone.length > LARGE_ZONE ? SLOW_EVICTION_EVERY_MS : Infinity;
-      const delayMs = isPartial ? gone.length * slowMs : (gone.length - 1) * EVICTION_EVERY_MS;
+        gone.length > 2 && gone.length < zone.length && gone.length / zone.length >= UNHEALTHY_ZONE_THRESHOLD;
+      const slowMs = zone.length > LARGE_ZONE_NODE_COUNT ? SLOW_EVICTION_INTERVAL_MS : Infinity;
+      const delayMs = isPartial ? gone.length * slowMs : (gone.length - 1) * EVICTION_INTERVAL_MS;
       return gone.map(({ name }) => [name, delayMs] as const);
     }),
   );
 }
 
 /** Returns how long a pod stays on a node that is tainted as unreachable. */
-export function tolerationMs(spec: PodSpec): number {
-  const found = tolerationOf(spec, { key: UNREACHABLE, effect: 'NoExecute' });
+export function unreachableTolerationMs(spec: PodSpec): number {
+  const found = findToleration(spec, { key: UNREACHABLE_TAINT_KEY, effect: 'NoExecute' });
   return found ? 1000 * Math.max(0, found.tolerationSeconds ?? Infinity) : 0;
 }
 
-const REPLACING = ['Deployment', 'ReplicaSet', 'ReplicationController', 'Job'];
+const POD_REPLACING_KINDS = ['Deployment', 'ReplicaSet', 'ReplicationController', 'Job'];
 
 /** Returns why an evicted pod is not replaced, or undefined if it is replaced or if an operator decides that. */
 export function whyNotReplaced({ kind }: WorkloadFacts, isDrained: boolean): string | undefined {
-  if (isPerNode(kind)) return 'its pods belong to their nodes';
+  if (isPerNodeKind(kind)) return 'its pods belong to their nodes';
   if (kind === 'Pod') return 'no controller replaces it';
   return kind === 'StatefulSet' && !isDrained
     ? 'a StatefulSet does not replace a pod on a dead node'
     : undefined;
 }
 
-export function hasOwnController({ kind }: WorkloadFacts): boolean {
-  return ![...REPLACING, 'StatefulSet', 'Pod'].includes(kind) && !isPerNode(kind);
+export function hasCustomController({ kind }: WorkloadFacts): boolean {
+  return ![...POD_REPLACING_KINDS, 'StatefulSet', 'Pod'].includes(kind) && !isPerNodeKind(kind);
 }

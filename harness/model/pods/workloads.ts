@@ -1,16 +1,21 @@
 // Predicts what the loss of nodes costs each workload: whether it keeps serving, and whether and when its pods are replaced.
 import {
   type ClusterPods,
-  isPerNode,
+  isPerNodeKind,
   namespaceOf,
   type PodFacts,
   type WorkloadFacts,
 } from '../../domain/pods.ts';
-import { matches } from '../../domain/selectors.ts';
-import { ifRead } from '../../domain/snapshot.ts';
-import { agreed } from '../control-plane.ts';
-import { Relations } from './board.ts';
-import { type Chance, type Fate, type Loss, replay } from './replay.ts';
+import { matchesSelector } from '../../domain/selectors.ts';
+import { valueIfRead } from '../../domain/snapshot.ts';
+import { unanimousAnswer } from '../control-plane.ts';
+import { AffinityMatchCache } from './scheduler.ts';
+import {
+  type SchedulingVariant,
+  type PodReplacement,
+  type ReschedulingInput,
+  simulateRescheduling,
+} from './rescheduling.ts';
 
 /** The predicted loss for a workload that has ready pods on the lost nodes. */
 export interface WorkloadLoss {
@@ -46,28 +51,31 @@ export interface NodeLoss {
   readonly down: ReadonlySet<string>;
 }
 
-export interface Recovery {
+export interface PodRecoveryConditions {
   /** The time from the failure until the first node is tainted. */
   readonly noticeMs: number;
   /** Whether a scheduler and a controller-manager work. */
   readonly canSchedule: boolean | undefined;
 }
 
-export type Exposed = Pick<WorkloadLoss, 'kind' | 'name' | 'ready' | 'left' | 'budget'> & {
+export type AffectedWorkload = Pick<WorkloadLoss, 'kind' | 'name' | 'ready' | 'left' | 'budget'> & {
   readonly workload: WorkloadFacts;
 };
 
-const CHANCES: readonly Chance[] = [false, true].flatMap((packs) =>
+const SCHEDULING_VARIANTS: readonly SchedulingVariant[] = [false, true].flatMap((packs) =>
   [false, true].map((isReversed) => ({ packs, isReversed })),
 );
 
-function isServing({ isReady, isEnding }: PodFacts): boolean {
+function isPodServing({ isReady, isEnding }: PodFacts): boolean {
   return isReady && !isEnding;
 }
 
 /** Returns the workloads that have ready pods on the failing nodes. This is cheap, because it does not simulate scheduling. */
-export function exposedWorkloads(pods: ClusterPods, { failing, down }: NodeLoss): readonly Exposed[] {
-  const isReady = (pod: PodFacts): boolean => isServing(pod) && !down.has(pod.node ?? '');
+export function affectedWorkloads(
+  pods: ClusterPods,
+  { failing, down }: NodeLoss,
+): readonly AffectedWorkload[] {
+  const isReady = (pod: PodFacts): boolean => isPodServing(pod) && !down.has(pod.node ?? '');
   const isLeft = (pod: PodFacts): boolean => isReady(pod) && !failing.has(pod.node ?? '');
   const isHit = (pod: PodFacts): boolean => isReady(pod) && !isLeft(pod);
   return pods.workloads
@@ -75,20 +83,21 @@ export function exposedWorkloads(pods: ClusterPods, { failing, down }: NodeLoss)
     .flatMap((workload) => {
       const { kind, name } = workload;
       const [ready, left] = [workload.pods.filter(isReady).length, workload.pods.filter(isLeft).length];
-      if (isPerNode(kind) && (left > 0 || kind === 'InstanceManager')) return [];
-      const budget = left > 0 ? brokenBudget(pods, workload.pods.filter(isHit), isLeft) : undefined;
+      if (isPerNodeKind(kind) && (left > 0 || kind === 'InstanceManager')) return [];
+      const budget =
+        left > 0 ? violatedDisruptionBudget(pods, workload.pods.filter(isHit), isLeft) : undefined;
       return { workload, kind, name, ready, left, ...(budget !== undefined && { budget }) };
     });
 }
 
-function brokenBudget(
+function violatedDisruptionBudget(
   { budgets, specs, workloads }: ClusterPods,
   hit: readonly PodFacts[],
   isLeft: (pod: PodFacts) => boolean,
 ): string | undefined {
-  const broken = ifRead(budgets)?.find(({ namespace, selector, desiredHealthy }) => {
+  const broken = valueIfRead(budgets)?.find(({ namespace, selector, desiredHealthy }) => {
     const isCovered = ({ spec }: PodFacts): boolean =>
-      specs[spec]?.namespace === namespace && matches(selector, specs[spec].labels);
+      specs[spec]?.namespace === namespace && matchesSelector(selector, specs[spec].labels);
     const left = (): number =>
       workloads
         .filter(({ name }) => namespaceOf(name) === namespace)
@@ -99,30 +108,35 @@ function brokenBudget(
 }
 
 /** Predicts the loss of each affected workload, with the worst loss first. */
-export function workloadLosses(
+export function predictWorkloadLosses(
   pods: ClusterPods,
   nodes: NodeLoss,
-  recovery: Recovery,
+  recovery: PodRecoveryConditions,
 ): readonly WorkloadLoss[] {
-  const exposed = exposedWorkloads(pods, nodes);
+  const exposed = affectedWorkloads(pods, nodes);
   if (exposed.length === 0) return [];
   const lost = new Set([...nodes.failing, ...nodes.down]);
-  const loss: Loss = { pods, relations: new Relations(pods.specs), lost, drained: new Set() };
+  const loss: ReschedulingInput = {
+    pods,
+    relations: new AffinityMatchCache(pods.specs),
+    lost,
+    drained: new Set(),
+  };
   const [sudden = [], drained = []] = [loss, { ...loss, drained: nodes.failing }].map((one) =>
-    CHANCES.map((chance) => replay(one, chance)),
+    SCHEDULING_VARIANTS.map((variant) => simulateRescheduling(one, variant)),
   );
   return exposed
     .map(({ workload, ...counts }): WorkloadLoss => {
-      const hit = workload.pods.filter((pod) => isServing(pod) && nodes.failing.has(pod.node ?? ''));
+      const hit = workload.pods.filter((pod) => isPodServing(pod) && nodes.failing.has(pod.node ?? ''));
       const [found, ifDrained] = [sudden, drained].map((replays) => {
-        const returns = replays.map((fates) =>
-          returnOf(
-            hit.map((pod) => fates.get(pod) ?? {}),
+        const returns = replays.map((replacements) =>
+          recoveryFromReplacements(
+            hit.map((pod) => replacements.get(pod) ?? {}),
             counts.left > 0,
           ),
         );
-        return withControllers(commonTo(returns), recovery);
-      }) as [Return, Return];
+        return withControlPlaneAbility(combineVariantRecoveries(returns), recovery);
+      }) as [WorkloadRecovery, WorkloadRecovery];
       // If a drain would not help either, report the obstacle that remains after a drain, because it is the more fundamental reason.
       const because =
         found.returns === false && ifDrained.returns === false ? ifDrained.because : found.because;
@@ -135,10 +149,10 @@ export function workloadLosses(
         ...(found.preempts && { preempts: true }),
       };
     })
-    .sort(worstFirst);
+    .sort(compareWorstLossFirst);
 }
 
-interface Return {
+interface WorkloadRecovery {
   readonly returns: boolean | undefined;
   readonly readyMs: number;
   readonly because?: string | undefined;
@@ -146,22 +160,25 @@ interface Return {
 }
 
 /** @param needsAll whether all pods must be replaced. Otherwise one replacement is enough. */
-function returnOf(fates: readonly Fate[], needsAll: boolean): Return {
-  const certain = fates.filter(({ doubt }) => doubt === undefined);
+function recoveryFromReplacements(
+  replacements: readonly PodReplacement[],
+  needsAll: boolean,
+): WorkloadRecovery {
+  const certain = replacements.filter(({ doubt }) => doubt === undefined);
   const [placed, stuck] = [
     certain.flatMap(({ readyMs }) => readyMs ?? []),
     certain.filter(({ because }) => because),
   ];
-  const preempts = fates.some((one) => one.preempts);
-  if (placed.length >= (needsAll ? fates.length : 1))
+  const preempts = replacements.some((one) => one.preempts);
+  if (placed.length >= (needsAll ? replacements.length : 1))
     return { returns: true, readyMs: (needsAll ? Math.max : Math.min)(...placed), preempts };
-  return stuck.length >= (needsAll ? 1 : fates.length)
+  return stuck.length >= (needsAll ? 1 : replacements.length)
     ? { returns: false, readyMs: 0, because: stuck[0]?.because, preempts }
-    : { returns: undefined, readyMs: 0, because: fates.find(({ doubt }) => doubt)?.doubt, preempts };
+    : { returns: undefined, readyMs: 0, because: replacements.find(({ doubt }) => doubt)?.doubt, preempts };
 }
 
-function commonTo(all: readonly Return[]): Return {
-  const returns = agreed(all.map((one) => one.returns));
+function combineVariantRecoveries(all: readonly WorkloadRecovery[]): WorkloadRecovery {
+  const returns = unanimousAnswer(all.map((one) => one.returns));
   const because = all.find((one) => one.returns === returns)?.because;
   return {
     returns,
@@ -172,13 +189,16 @@ function commonTo(all: readonly Return[]): Return {
   };
 }
 
-function withControllers(found: Return, { canSchedule }: Recovery): Return {
+function withControlPlaneAbility(
+  found: WorkloadRecovery,
+  { canSchedule }: PodRecoveryConditions,
+): WorkloadRecovery {
   if (canSchedule === true || found.returns === false) return found;
   const because = `the control plane ${canSchedule === false ? 'cannot' : 'may be unable to'} replace pods`;
   return { ...found, returns: canSchedule, because };
 }
 
-function worstFirst(one: WorkloadLoss, other: WorkloadLoss): number {
+function compareWorstLossFirst(one: WorkloadLoss, other: WorkloadLoss): number {
   const rank = ({ left, budget, returns }: WorkloadLoss): number =>
     (left === 0 ? 0 : budget ? 3 : 6) + (returns === false ? 0 : returns ? 2 : 1);
   return rank(one) - rank(other) || one.name.localeCompare(other.name);

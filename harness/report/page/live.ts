@@ -3,13 +3,13 @@
 import type { Chart } from '../chart.ts';
 import { ChartView } from './chart-view.ts';
 
-const LINES_MAX = 40;
+const MAX_PROGRESS_LINES = 40;
 
 /**
  * Subscribes the page to live updates.
  * @param url the source of the server-sent events `line`, `chart` and `report`
  */
-export function followRun(url: string): void {
+export function subscribeToLiveUpdates(url: string): void {
   const title = document.createElement('h2');
   const lines = document.createElement('pre');
   const place = document.createElement('div');
@@ -25,7 +25,7 @@ export function followRun(url: string): void {
   const source = new EventSource(url);
   source.addEventListener('line', ({ data }: MessageEvent<string>) => {
     const shown = [...lines.textContent.split('\n').filter(Boolean), data];
-    lines.textContent = shown.slice(-LINES_MAX).join('\n');
+    lines.textContent = shown.slice(-MAX_PROGRESS_LINES).join('\n');
   });
   source.addEventListener('chart', ({ data }: MessageEvent<string>) => {
     const chart = JSON.parse(data) as Chart;

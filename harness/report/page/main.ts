@@ -3,34 +3,34 @@ import './style.css';
 import './costs.css';
 import type { Chart } from '../chart.ts';
 import { ChartView } from './chart-view.ts';
-import { followRun } from './live.ts';
+import { subscribeToLiveUpdates } from './live.ts';
 
 /** A chart is drawn when it comes this close to the viewport, so that it is ready when the reader scrolls to it. */
-const AHEAD = '800px';
+const PRERENDER_MARGIN = '800px';
 
 /** Replaces the embedded JSON data of a chart with the drawn chart. */
-function draw(place: Element): void {
+function drawChart(place: Element): void {
   const data = place.querySelector('script')?.textContent;
   if (data !== undefined) new ChartView(place, JSON.parse(data) as Chart).draw();
 }
 
 /** Draws charts on demand: a run can have dozens, and a reader looks at a few. */
-function drawWhenSeen(places: readonly Element[]): void {
+function drawChartsWhenVisible(places: readonly Element[]): void {
   const observer = new IntersectionObserver(
     (entries) => {
-      for (const { isIntersecting, target } of entries) if (isIntersecting) draw(target);
+      for (const { isIntersecting, target } of entries) if (isIntersecting) drawChart(target);
     },
-    { rootMargin: AHEAD },
+    { rootMargin: PRERENDER_MARGIN },
   );
   for (const place of places) observer.observe(place);
   // Before printing, draw only the charts in open sections. All sections of a long run would fill hundreds of pages.
   addEventListener('beforeprint', () => {
-    places.filter((place) => !place.closest('details:not([open])')).forEach(draw);
+    places.filter((place) => !place.closest('details:not([open])')).forEach(drawChart);
   });
 }
 
 /** Opens the collapsed section that a link points to. */
-function openTarget(): void {
+function openLinkedSection(): void {
   const target = document.getElementById(decodeURIComponent(location.hash.slice(1)));
   const details = target?.closest('details') ?? target?.querySelector('details');
   if (!details) return;
@@ -42,9 +42,9 @@ function openTarget(): void {
   )?.scrollIntoView();
 }
 
-drawWhenSeen([...document.querySelectorAll('.chart')]);
-addEventListener('hashchange', openTarget);
-openTarget();
+drawChartsWhenVisible([...document.querySelectorAll('.chart')]);
+addEventListener('hashchange', openLinkedSection);
+openLinkedSection();
 const { live } = document.documentElement.dataset;
-if (live !== undefined) followRun(live);
+if (live !== undefined) subscribeToLiveUpdates(live);
 document.documentElement.dataset['ready'] = performance.now().toFixed(0);

@@ -1,9 +1,9 @@
 // The display names of probes and violation subjects in the summary of a report.
 import type { ProbeResult, ScenarioResult } from '../../judge/result.ts';
 import type { Violation, ViolationSubject } from '../../judge/violations/schema.ts';
-import type { Capability } from '../../record/capabilities.ts';
+import type { ProbedCapability } from '../../record/capabilities.ts';
 
-const CLIENTS: Readonly<Partial<Record<Capability, string>>> = {
+const CLIENT_NAME_BY_CAPABILITY: Readonly<Partial<Record<ProbedCapability, string>>> = {
   api: 'API',
   'api-read': 'API reads',
   'api-write': 'API writes',
@@ -17,7 +17,7 @@ const CLIENTS: Readonly<Partial<Record<Capability, string>>> = {
 };
 
 /** How a figure names these clients in the column of the API or the application. undefined: they stand for the whole column. */
-const PARTS: Readonly<Partial<Record<Capability, string | undefined>>> = {
+const PARTS: Readonly<Partial<Record<ProbedCapability, string | undefined>>> = {
   api: undefined,
   'api-read': 'reads',
   'api-write': 'writes',
@@ -28,20 +28,20 @@ const PARTS: Readonly<Partial<Record<Capability, string | undefined>>> = {
   service: undefined,
 };
 
-const SUBJECT_NAMES: Readonly<Partial<Record<ViolationSubject, string>>> = {
+const VIOLATION_SUBJECT_NAMES: Readonly<Partial<Record<ViolationSubject, string>>> = {
   takeover: 'takeover of the VIP',
   'two holders': 'two holders of the VIP',
   nodes: 'nodes not Ready',
   survivor: 'the host that took over',
 };
 
-export function clientName({
+export function probeDisplayName({
   name,
   capability,
   connection,
 }: Pick<ProbeResult, 'name' | 'capability' | 'connection'>): string {
   if (capability === 'api' && connection === 'reused') return 'API on open connections';
-  return (capability && CLIENTS[capability]) ?? name;
+  return (capability && CLIENT_NAME_BY_CAPABILITY[capability]) ?? name;
 }
 
 /** "reads" for the client "API reads". */
@@ -53,13 +53,16 @@ export function partOf(
   return capability && capability in PARTS ? PARTS[capability] : client;
 }
 
-export function subjectName({ probe, subject }: Violation, { probes }: ScenarioResult): string {
+export function violationSubjectName({ probe, subject }: Violation, { probes }: ScenarioResult): string {
   const series = probes.find(({ name }) => name === probe);
-  return series ? clientName(series) : (SUBJECT_NAMES[subject] ?? subject);
+  return series ? probeDisplayName(series) : (VIOLATION_SUBJECT_NAMES[subject] ?? subject);
 }
 
 /** Returns the column of the summary table that shows the violation, or undefined if it appears as a note below the row. */
-export function columnOf({ subject, disruption }: Violation): 'api' | 'application' | undefined {
+export function summaryColumnOfViolation({
+  subject,
+  disruption,
+}: Violation): 'api' | 'application' | undefined {
   if (!disruption) return undefined;
   if (subject === 'api') return 'api';
   return subject === 'service' || subject === 'own' ? 'application' : undefined;

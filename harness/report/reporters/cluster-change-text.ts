@@ -2,11 +2,17 @@
 import type { ClusterChange } from '../../record/cluster-changes.ts';
 import type { CommandRan } from '../../record/events.ts';
 
-export function commandText({ line, exitCode }: CommandRan): string {
+export function describeCommandEvent({ line, exitCode }: CommandRan): string {
   return exitCode === undefined ? `${line} starts` : `${line} ends with exit code ${exitCode}`;
 }
 
-export function changeText({ what, host, program, was = 'none', is = 'none' }: ClusterChange): string {
+export function describeClusterChange({
+  what,
+  host,
+  program,
+  was = 'none',
+  is = 'none',
+}: ClusterChange): string {
   const subject = [program, host].filter((part) => part !== undefined).join(' on ');
   switch (what) {
     case 'version':

@@ -3,7 +3,7 @@ import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { parseRun } from '../../../test/fixtures/runs/record-of.ts';
 import { judgeRun } from '../../judge/results/judge.ts';
-import { takeoverOf } from './digest.ts';
+import { measureVipTakeover } from './digest.ts';
 
 test('a takeover is counted from the last fault before it, with or without a limit', () => {
   const journal = gunzipSync(
@@ -11,7 +11,7 @@ test('a takeover is counted from the last fault before it, with or without a lim
   ).toString();
   const { scenarios } = judgeRun(parseRun(journal));
   const seconds = scenarios.map((scenario) => {
-    const { ms = 0, allowedMs } = takeoverOf(scenario) ?? {};
+    const { ms = 0, allowedMs } = measureVipTakeover(scenario) ?? {};
     return [scenario.name, Number((ms / 1000).toFixed(1)), allowedMs];
   });
   expect(seconds).toEqual([
@@ -20,5 +20,5 @@ test('a takeover is counted from the last fault before it, with or without a lim
     ['hang-kube-vip-on-vip-holder', 17.2, 24_800],
   ]);
   const [first] = scenarios;
-  expect(first && takeoverOf({ ...first, budget: undefined })?.allowedMs).toBeUndefined();
+  expect(first && measureVipTakeover({ ...first, budget: undefined })?.allowedMs).toBeUndefined();
 });

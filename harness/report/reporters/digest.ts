@@ -1,7 +1,7 @@
 // Short texts about a run that several reports share.
 import type { Explanation } from '../../judge/check.ts';
 import type { DisruptionResult } from '../../judge/outage-schema.ts';
-import type { NotJudged } from '../../judge/promises/schema.ts';
+import type { UnjudgedSubject } from '../../judge/promises/schema.ts';
 import type {
   ProbeResult,
   RunResultFile,
@@ -9,38 +9,47 @@ import type {
   VipMove,
   WritesResult,
 } from '../../judge/result.ts';
-import { disruptionsIn } from '../../judge/results/outage-results.ts';
-import { partialShare } from '../../judge/timelines/disruptions.ts';
-import { longestOf } from '../../judge/timelines/series.ts';
-import { API_CLIENTS } from '../../record/live-state.ts';
-import { sumsOf } from '../../util/grouped.ts';
-import { count, percent, readableBounds, readableTime, shortened, withoutFullStop } from '../../util/text.ts';
+import { disruptionsOfResult } from '../../judge/results/outage-results.ts';
+import { partialFailureShare } from '../../judge/timelines/disruptions.ts';
+import { longestOutageOf } from '../../judge/timelines/series.ts';
+import { API_CLIENT_SERIES_FILTERS } from '../../record/live-state.ts';
+import { sumByKey } from '../../util/grouped.ts';
+import {
+  pluralize,
+  formatPercent,
+  formatRoundedTimeRange,
+  formatRoundedTime,
+  truncateMiddle,
+  withoutFullStop,
+} from '../../util/text.ts';
 
 /**
  * The three groups of API probes, with their labels. They are shown separately, because reads and writes can fail while the API reports
  * that it is ready.
  */
-export const OF_API = [
-  ['API', API_CLIENTS.api],
-  ['API reads', API_CLIENTS['api-read']],
-  ['API writes', API_CLIENTS['api-write']],
+export const API_PROBE_GROUPS = [
+  ['API', API_CLIENT_SERIES_FILTERS.api],
+  ['API reads', API_CLIENT_SERIES_FILTERS['api-read']],
+  ['API writes', API_CLIENT_SERIES_FILTERS['api-write']],
 ] as const;
 /**
  * One outage counts as much longer than another if it exceeds it by this time, which is more than a persistent connection needs to time out
  * and reconnect.
  */
-export const MUCH_LONGER_MS = 2000;
+export const SIGNIFICANT_OUTAGE_DIFF_MS = 2000;
 /** The usual limit for a note in a table, in characters. */
 export const NOTE_LENGTH = 240;
 
 /** Returns a name that is unique within the run, such as "drop-vrrp-only (2), attempt 2". */
-export function nameOf(scenario: Pick<ScenarioResult, 'name' | 'iteration' | 'attempt'>): string {
+export function scenarioDisplayName(
+  scenario: Pick<ScenarioResult, 'name' | 'iteration' | 'attempt'>,
+): string {
   const { name, iteration, attempt = 1 } = scenario;
   return `${name}${iteration > 1 ? ` (${iteration})` : ''}${attempt > 1 ? `, attempt ${attempt}` : ''}`;
 }
 
 /** Whether any promise or limit was checked. Otherwise, the only check is that the measurement completed. */
-export function isJudged({ checks }: ScenarioResult): boolean {
+export function hasSubstantiveChecks({ checks }: ScenarioResult): boolean {
   return checks.some(({ name }) => name !== 'scenario-completed');
 }
 
@@ -65,8 +74,8 @@ export function faultSummary({ faults, budget, vip }: ScenarioResult): string {
 }
 
 /** The main sentence of an explanation, as a note in a table. The table of checks has all of it. */
-export function reasonIn({ explanation, reason = explanation }: Explanation): string {
-  return shortened(withoutFullStop(reason), NOTE_LENGTH);
+export function shortenExplanation({ explanation, reason = explanation }: Explanation): string {
+  return truncateMiddle(withoutFullStop(reason), NOTE_LENGTH);
 }
 
 /** Most requests timed out, which does not prove that the server was down. */
@@ -83,74 +92,74 @@ export function clientProbes({ probes }: ScenarioResult): readonly ProbeResult[]
 }
 
 /** Describes the longest outage and the success rate of the first API probe. The tables of the report cover the other probes. */
-export function apiImpact(result: ScenarioResult): string | undefined {
+export function describeApiImpact(result: ScenarioResult): string | undefined {
   const [probe] = apiProbes(result);
   if (!probe) return undefined;
   const { name, availability } = probe;
-  const outages = disruptionsIn(result).filter((outage) => outage.probe === name);
-  const longest = longestOf(outages);
+  const outages = disruptionsOfResult(result).filter((outage) => outage.probe === name);
+  const longest = longestOutageOf(outages);
   const succeeded =
-    availability === undefined ? 'no requests sent' : `${percent(availability)} of requests succeeded`;
+    availability === undefined ? 'no requests sent' : `${formatPercent(availability)} of requests succeeded`;
   if (!longest) return `${name}: no outage, ${succeeded}`;
-  const share = shareText(longest);
+  const share = describePartialOutage(longest);
   if (share !== undefined) return `${name}: ${share}; ${succeeded}`;
   const others = outages.length > 1 ? ` (longest of ${outages.length} outages)` : '';
-  return `${name}: ${isUnanswered(longest) && result.changes ? 'no answer' : 'down'} for ${readableBounds(longest.lowerMs, longest.upperMs)}${others}, ${succeeded}`;
+  return `${name}: ${isUnanswered(longest) && result.changes ? 'no answer' : 'down'} for ${formatRoundedTimeRange(longest.lowerMs, longest.upperMs)}${others}, ${succeeded}`;
 }
 
 /** Returns a text such as "51 of 117 requests failed within 11.6 s (44 %)", or undefined if nearly all requests failed. */
-export function shareText(disruption: DisruptionResult): string | undefined {
+export function describePartialOutage(disruption: DisruptionResult): string | undefined {
   const { failures, samples, lowerMs } = disruption;
-  const share = partialShare(disruption);
+  const share = partialFailureShare(disruption);
   return share === undefined
     ? undefined
-    : `${failures} of ${samples} requests failed within ${readableTime(lowerMs)} (${Math.round(100 * share)} %)`;
+    : `${failures} of ${samples} requests failed within ${formatRoundedTime(lowerMs)} (${Math.round(100 * share)} %)`;
 }
 
 /** Explains why something was not judged, and suggests the --limit that would judge it. */
-export function notJudgedText({ what, why, limit }: NotJudged): string {
+export function describeNotJudged({ what, why, limit }: UnjudgedSubject): string {
   return `${what}: ${why}${limit === undefined ? '' : `. --limit "${limit}" would judge it`}`;
 }
 
-function injectedMs({ faults }: ScenarioResult): number | undefined {
+function firstInjectionMs({ faults }: ScenarioResult): number | undefined {
   return faults.find(({ injectedAtMs }) => injectedAtMs !== undefined)?.injectedAtMs;
 }
 
 /** Reports count time from the first injection, or from the start of a scenario without one. */
-function originMs(result: ScenarioResult): number {
-  return injectedMs(result) ?? result.startedAtMs;
+function scenarioOriginMs(result: ScenarioResult): number {
+  return firstInjectionMs(result) ?? result.startedAtMs;
 }
 
 /** Returns the column heading for times that count from the origin of the scenario. */
-export function sinceOrigin(result: ScenarioResult): string {
-  return injectedMs(result) === undefined ? 'since the start' : 'since the fault';
+export function timeColumnHeading(result: ScenarioResult): string {
+  return firstInjectionMs(result) === undefined ? 'since the start' : 'since the fault';
 }
 
-function firstTakeover(result: ScenarioResult): VipMove | undefined {
-  return result.vip.moves.find(({ to, atMs }) => to !== undefined && atMs >= originMs(result));
+function firstVipTakeover(result: ScenarioResult): VipMove | undefined {
+  return result.vip.moves.find(({ to, atMs }) => to !== undefined && atMs >= scenarioOriginMs(result));
 }
 
 /** Returns a text such as "10-10-102-92.master, 3.48 s after the fault (limit 3.88 s)". */
-export function takeoverSummary(result: ScenarioResult): string {
-  const move = firstTakeover(result);
+export function describeVipTakeover(result: ScenarioResult): string {
+  const move = firstVipTakeover(result);
   if (move?.to === undefined) return 'none';
-  const takeover = takeoverOf(result);
+  const takeover = measureVipTakeover(result);
   if (!takeover) return move.to;
   const { ms, allowedMs } = takeover;
-  const limit = allowedMs === undefined ? '' : ` (limit ${readableTime(allowedMs)})`;
-  return `${move.to}, ${readableTime(ms)} after the fault${limit}`;
+  const limit = allowedMs === undefined ? '' : ` (limit ${formatRoundedTime(allowedMs)})`;
+  return `${move.to}, ${formatRoundedTime(ms)} after the fault${limit}`;
 }
 
-export interface Takeover {
+export interface VipTakeoverTime {
   readonly ms: number;
   /** The limit for the takeover, or undefined if the time was measured but not judged. */
   readonly allowedMs: number | undefined;
 }
 
 /** Measures the first VIP takeover after a fault, from the last injection before that takeover. */
-export function takeoverOf(result: ScenarioResult): Takeover | undefined {
-  if (injectedMs(result) === undefined) return undefined;
-  const move = firstTakeover(result);
+export function measureVipTakeover(result: ScenarioResult): VipTakeoverTime | undefined {
+  if (firstInjectionMs(result) === undefined) return undefined;
+  const move = firstVipTakeover(result);
   if (!move) return undefined;
   const injections = result.faults.flatMap(({ injectedAtMs }) => injectedAtMs ?? []);
   const faultMs = Math.max(...injections.filter((atMs) => atMs <= move.atMs));
@@ -161,8 +170,8 @@ export function takeoverOf(result: ScenarioResult): Takeover | undefined {
 }
 
 /** Formats a time relative to the origin of the scenario, such as "+3.48 s". */
-export function relativeTime(atMs: number, scenario: ScenarioResult): string {
-  const sinceMs = atMs - originMs(scenario);
+export function formatScenarioTime(atMs: number, scenario: ScenarioResult): string {
+  const sinceMs = atMs - scenarioOriginMs(scenario);
   return `${sinceMs < 0 ? '−' : '+'}${(Math.abs(sinceMs) / 1000).toFixed(2)} s`;
 }
 
@@ -192,7 +201,7 @@ export function reproduceCommand({
 }
 
 /** Returns the planned scenarios that never started. */
-export function notStarted(plan: readonly string[], scenarios: readonly ScenarioResult[]): string[] {
+export function scenariosNotStarted(plan: readonly string[], scenarios: readonly ScenarioResult[]): string[] {
   const started = scenarios.flatMap(({ name, attempt = 1 }) => (attempt === 1 ? [name] : []));
   return plan.filter((name) => {
     const index = started.indexOf(name);
@@ -210,7 +219,7 @@ export function writesSummary(writes: WritesResult): string {
     ...(reordered.length > 0 ? [`${reordered.length} out of order`] : []),
   ];
   return [
-    `${count(acknowledged, 'write')} acknowledged, ${damage.length === 0 ? 'all kept' : damage.join(', ')}`,
+    `${pluralize(acknowledged, 'write')} acknowledged, ${damage.length === 0 ? 'all kept' : damage.join(', ')}`,
     ...(refused === 0 ? [] : [`${refused} refused`]),
     ...(indeterminate === 0 ? [] : [`${indeterminate} unanswered (${indeterminateKept} of them stored)`]),
   ].join('; ');
@@ -220,10 +229,10 @@ export function writesSummary(writes: WritesResult): string {
  * Lists how long recovery waited for each condition, summed over all scenarios and longest first. For example: "all nodes Ready: 12.4 s;
  * …".
  */
-export function recoveryWaits({ scenarios }: RunResultFile): string | undefined {
-  const waits = sumsOf(scenarios.map(({ recoveryWaitsMs = {} }) => recoveryWaitsMs));
+export function describeRecoveryWaits({ scenarios }: RunResultFile): string | undefined {
+  const waits = sumByKey(scenarios.map(({ recoveryWaitsMs = {} }) => recoveryWaitsMs));
   const texts = Object.entries(waits)
     .toSorted(([, one], [, other]) => other - one)
-    .map(([condition, waitedMs]) => `${condition}: ${readableTime(waitedMs)}`);
+    .map(([condition, waitedMs]) => `${condition}: ${formatRoundedTime(waitedMs)}`);
   return texts.length === 0 ? undefined : texts.join('; ');
 }

@@ -8,12 +8,12 @@ import { reportOf, reportOfText } from '../../../test/fixtures/runs/record-of.ts
 import type { ScenarioResult } from '../../judge/result.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import type { RunReport } from '../report.ts';
-import { nightOf } from '../trend/measures.ts';
-import { rowsOf } from './failure-rows.ts';
-import { allRows, failureTable, rowLines } from './sections/failure-table.ts';
+import { toTrendRun } from '../trend/measures.ts';
+import { buildFailureRows } from './failure-rows.ts';
+import { measuredAndUntestedRows, failureTable, failureRowLines } from './sections/failure-table.ts';
 import { renderTerminal } from './terminal.ts';
 
-const textOf = (results: readonly ScenarioResult[]): string[] => rowLines(rowsOf(results));
+const textOf = (results: readonly ScenarioResult[]): string[] => failureRowLines(buildFailureRows(results));
 const resultsOf = (events: readonly JournalEvent[]) => reportOf(events).result.scenarios;
 const storedReport = (name: string): RunReport =>
   reportOfText(gunzipSync(readFileSync(`test/fixtures/runs/${name}.jsonl.gz`)).toString());
@@ -37,14 +37,18 @@ describe('a failure', () => {
   });
 
   test('that lasts until the repair has the time to recover instead of a length', () => {
-    const [early, late] = [2_000, 6_000].map((ms) => rowsOf(withoutWorker(NODES[0], MOMENTS.healedMs + ms)));
+    const [early, late] = [2_000, 6_000].map((ms) =>
+      buildFailureRows(withoutWorker(NODES[0], MOMENTS.healedMs + ms)),
+    );
     expect(early).toMatchObject([{ label: 'Worker: power off', api: { kind: 'until repair' } }]);
     expect((late?.[0]?.api?.lowerMs ?? 0) - (early?.[0]?.api?.lowerMs ?? 0)).toBeCloseTo(4_000, -3);
   });
 
   test('is unclear if the fault was healed before the API could be expected back', () => {
     const events = changed('fault.healed', (event) => ({ ...event, fromMs: MOMENTS.faultToMs + 2_000 }));
-    expect(rowsOf(resultsOf(events))).toMatchObject([{ outcome: 'unclear', api: { upperMs: undefined } }]);
+    expect(buildFailureRows(resultsOf(events))).toMatchObject([
+      { outcome: 'unclear', api: { upperMs: undefined } },
+    ]);
   });
 
   test('is unclear if other work on the machine may have prolonged the outage', () => {
@@ -71,7 +75,7 @@ describe('a failure', () => {
   test.each(['the fault has no evidence', 'the sampler stood still', 'nothing was broken'])(
     'has a row without figures if %s',
     (wrong) => {
-      const rows = rowsOf(resultsOf(BAD_RUNS.find((one) => one.wrong === wrong)?.events() ?? []));
+      const rows = buildFailureRows(resultsOf(BAD_RUNS.find((one) => one.wrong === wrong)?.events() ?? []));
       expect(rows).toMatchObject([{ label: 'power-off-vip-holder', outcome: 'unclear' }]);
       expect(rows[0]?.api).toBeUndefined();
     },
@@ -79,7 +83,9 @@ describe('a failure', () => {
 });
 
 test('faults are not blamed for an outage that came before them, and one without a limit is not survived', () => {
-  const hang = rowsOf(stored('scenarios/soak')).find(({ label }) => label.endsWith('apiserver hangs'));
+  const hang = buildFailureRows(stored('scenarios/soak')).find(({ label }) =>
+    label.endsWith('apiserver hangs'),
+  );
   expect(hang?.outcome).toBe('unclear');
   expect(hang?.api?.upperMs).toBeLessThan(4_000);
 });
@@ -98,7 +104,7 @@ test('a second fault on the host that took over is a fault of the VIP holder', (
     { type: 'fault.healed', atMs: MOMENTS.healedMs, fromMs: MOMENTS.healedMs - 860, id, by: 'scenario' },
   ];
   const events = goodRun().flatMap((event) => (event.type === 'fault.healed' ? [...second, event] : event));
-  expect(rowsOf(resultsOf(events))).toMatchObject([
+  expect(buildFailureRows(resultsOf(events))).toMatchObject([
     { label: 'VIP holder: power off + VIP holder: CPU overload' },
   ]);
 });
@@ -110,7 +116,9 @@ test('failures with one cause are one row', () => {
 });
 
 test('losing every host is no weakness', () => {
-  expect(rowsOf(stored('scenarios/cold-boot-cluster', 'scenarios/power-off-all-masters'))).toMatchObject([
+  expect(
+    buildFailureRows(stored('scenarios/cold-boot-cluster', 'scenarios/power-off-all-masters')),
+  ).toMatchObject([
     { label: 'All hosts: power off', outcome: 'expected', application: { kind: 'until repair' } },
     { label: 'All control-plane nodes: power off', outcome: 'expected', application: { upperMs: 0 } },
   ]);
@@ -118,14 +126,14 @@ test('losing every host is no weakness', () => {
 
 test('a weakness that the design predicts has a row until a scenario has shown it', () => {
   const untried = (name: string): string[] =>
-    allRows(storedReport(name)).flatMap(({ label, scenario }) => (scenario ? [] : label));
+    measuredAndUntestedRows(storedReport(name)).flatMap(({ label, scenario }) => (scenario ? [] : label));
   expect(untried('scenarios/power-off-vip-holder')).toEqual(['Worker: power off']);
   expect(untried('scenarios/power-off-node1')).toEqual([]);
 });
 
 test('the last run is the newest one that tried the same failure', () => {
   const [report, other] = [storedReport('scenarios/hang-apiserver-on-vip-holder'), reportOf(goodRun())];
-  const night = nightOf(report.result);
+  const night = toTrendRun(report.result);
   const after = (upperMs: number): RunReport => {
     const scenarios = night.scenarios.map((one) => ({
       ...one,
@@ -135,10 +143,10 @@ test('the last run is the newest one that tried the same failure', () => {
         api: { kind: 'outage', lowerMs: 0, upperMs } as const,
       })),
     }));
-    return { ...report, earlier: [nightOf(other.result), { ...night, scenarios }, night] };
+    return { ...report, earlier: [toTrendRun(other.result), { ...night, scenarios }, night] };
   };
   const previous = (upperMs: number) =>
-    failureTable(allRows(report), after(upperMs)).rows[0]?.cells[0]?.previous;
+    failureTable(measuredAndUntestedRows(report), after(upperMs)).rows[0]?.cells[0]?.previous;
   expect([previous(6_000), previous(2_000)]).toEqual(['6.0 s', '2.0 s, now worse']);
   expect(renderTerminal(after(2_000))).toContain('Worse than last time:');
   expect(renderTerminal(after(6_000))).not.toContain('Worse');
@@ -166,7 +174,9 @@ test('an outage that no limit judged has a row of its own only if it is much lon
   const beside = (lowerMs: number): string[] => {
     const api = { kind: 'outage', lowerMs } as const;
     const failures = [{ label: 'VIP holder: power off', outcome: 'unclear', api } as const];
-    return rowsOf([...good, ...good.map((one) => ({ ...one, failures }))]).map(({ outcome }) => outcome);
+    return buildFailureRows([...good, ...good.map((one) => ({ ...one, failures }))]).map(
+      ({ outcome }) => outcome,
+    );
   };
   expect(beside(4_000)).toEqual(['survives']);
   expect(beside(9_000)).toEqual(['survives', 'unclear']);

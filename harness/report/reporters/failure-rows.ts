@@ -1,22 +1,22 @@
 // Builds the summary table of a run, with one row for each kind of failure across all scenarios. Failures with the same cause share a row.
-import { type Cost, type Failure, OUTCOMES } from '../../judge/failure-schema.ts';
-import { counts, type ScenarioResult } from '../../judge/result.ts';
-import { byGravity } from '../../judge/violations/violations.ts';
+import { type FailureCost, type FailureResult, FAILURE_OUTCOMES } from '../../judge/failure-schema.ts';
+import { countsTowardsVerdict, type ScenarioResult } from '../../judge/result.ts';
+import { byViolationSeverity } from '../../judge/violations/violations.ts';
 import type { Description } from '../../domain/description.ts';
-import type { Designed } from '../../model/schema.ts';
-import { groupedBy } from '../../util/grouped.ts';
+import type { SingleLossPromise } from '../../model/schema.ts';
+import { groupBy } from '../../util/grouped.ts';
 import type { ScenarioReport } from '../report.ts';
-import type { Night } from '../trend/measures.ts';
-import { columnOf } from './clients.ts';
-import { MUCH_LONGER_MS, nameOf, NOTE_LENGTH } from './digest.ts';
-import { byCost, worstCost, worstOfEach } from './failures.ts';
-import { labelOf, lossOf } from './loss.ts';
-import { causeTitles, type ViolationOfRun } from './worst-news.ts';
-import { shortened, withoutFullStop } from '../../util/text.ts';
+import type { TrendRun } from '../trend/measures.ts';
+import { summaryColumnOfViolation } from './clients.ts';
+import { SIGNIFICANT_OUTAGE_DIFF_MS, scenarioDisplayName, NOTE_LENGTH } from './digest.ts';
+import { byOutageSeverity, mostSevereOutage, worstOutagePerClient } from './failures.ts';
+import { failureLabel, classifyFault } from './failure-label.ts';
+import { causeTitles, type ViolationWithScenario } from './worst-news.ts';
+import { truncateMiddle, withoutFullStop } from '../../util/text.ts';
 
-export interface FailureRow extends Omit<Failure, 'violations'> {
+export interface FailureRow extends Omit<FailureResult, 'violations'> {
   /** The violations of all failures in this row, the most severe first. */
-  readonly violations: readonly ViolationOfRun[];
+  readonly violations: readonly ViolationWithScenario[];
   /** The scenario in which this failure had its worst result. Absent if the design predicts the failure and no scenario tested it. */
   readonly scenario?: ScenarioResult;
   /** The labels of all failures in this row. */
@@ -26,24 +26,29 @@ export interface FailureRow extends Omit<Failure, 'violations'> {
 }
 
 /** Builds the rows of the summary table, worst first. Attempts that were retried are ignored. */
-export function rowsOf(results: readonly ScenarioResult[]): FailureRow[] {
-  const kinds = [...groupedBy(results.filter(counts).flatMap(failuresIn), ({ label }) => label).values()];
-  const rows = kinds.flatMap(ofOneKind).toSorted(byNews);
-  return [...groupedBy(rows, causeOf).values()].flatMap(merged).toSorted(byNews);
+export function buildFailureRows(results: readonly ScenarioResult[]): FailureRow[] {
+  const kinds = [
+    ...groupBy(
+      results.filter(countsTowardsVerdict).flatMap(failureRowsOfScenario),
+      ({ label }) => label,
+    ).values(),
+  ];
+  const rows = kinds.flatMap(mergeRowsWithSameLabel).toSorted(byRowSeverity);
+  return [...groupBy(rows, rowMergeKey).values()].flatMap(mergeFailureRows).toSorted(byRowSeverity);
 }
 
 /** Builds the rows of one scenario. Every violation appears in a row, and a scenario that did not pass always has a row. */
-function failuresIn(scenario: ScenarioResult): FailureRow[] {
+function failureRowsOfScenario(scenario: ScenarioResult): FailureRow[] {
   const { verdict, checks, violations: all = [], failures = [] } = scenario;
   const { explanation = '', reason = explanation } = checks.find((check) => check.verdict === verdict) ?? {};
   const unplaced = [...all.keys()].filter(
     (index) => !failures.some(({ violations }) => violations?.includes(index)),
   );
-  const whole: Failure = {
-    label: nameOf(scenario),
+  const whole: FailureResult = {
+    label: scenarioDisplayName(scenario),
     outcome: verdict === 'fail' ? 'fails' : verdict === 'pass' ? 'weakness' : 'unclear',
     // Without figures, the row has only this to say. Later sentences often have the remedy.
-    because: shortened(
+    because: truncateMiddle(
       withoutFullStop(explanation.length <= NOTE_LENGTH ? explanation : reason),
       2 * NOTE_LENGTH,
     ),
@@ -59,33 +64,36 @@ function failuresIn(scenario: ScenarioResult): FailureRow[] {
   });
 }
 
-function ofOneKind(same: readonly FailureRow[]): FailureRow[] {
-  const sorted = same.toSorted(byNews);
-  const telling = sorted.filter((row) => !isMerelyUntold(row));
-  const alike = telling.filter(({ outcome }) => outcome === telling[0]?.outcome);
-  const share = alike.length < telling.length ? { times: alike.length, of: telling.length } : undefined;
+function mergeRowsWithSameLabel(same: readonly FailureRow[]): FailureRow[] {
+  const sorted = same.toSorted(byRowSeverity);
+  const conclusive = sorted.filter((row) => !isPassedButInconclusive(row));
+  const alike = conclusive.filter(({ outcome }) => outcome === conclusive[0]?.outcome);
+  const share = alike.length < conclusive.length ? { times: alike.length, of: conclusive.length } : undefined;
   // Inconclusive trials do not override conclusive trials, but they keep a separate row if their outage was much longer.
-  const untold = sorted.filter(
-    (row) => isMerelyUntold(row) && telling.every((one) => isMuchLonger(row, one)),
+  const inconclusive = sorted.filter(
+    (row) => isPassedButInconclusive(row) && conclusive.every((one) => hasMuchLongerApiOutage(row, one)),
   );
   const accepted = sorted.filter((row) => row.violations.length > 0 && !alike.includes(row));
-  const others = worstOfEach(same.flatMap((row) => row.others ?? []));
+  const others = worstOutagePerClient(same.flatMap((row) => row.others ?? []));
   return [
-    ...merged(alike).map((row) => ({ ...row, others, ...(share && { share }) })),
-    ...merged(accepted),
-    ...merged(untold),
+    ...mergeFailureRows(alike).map((row) => ({ ...row, others, ...(share && { share }) })),
+    ...mergeFailureRows(accepted),
+    ...mergeFailureRows(inconclusive),
   ];
 }
 
-function isMuchLonger({ api }: FailureRow, other: FailureRow): boolean {
-  return other.outcome === 'survives' && (api?.lowerMs ?? 0) > (other.api?.upperMs ?? 0) + MUCH_LONGER_MS;
+function hasMuchLongerApiOutage({ api }: FailureRow, other: FailureRow): boolean {
+  return (
+    other.outcome === 'survives' &&
+    (api?.lowerMs ?? 0) > (other.api?.upperMs ?? 0) + SIGNIFICANT_OUTAGE_DIFF_MS
+  );
 }
 
 /** Whether the scenario passed but proved nothing about this failure. */
-export function isMerelyUntold({
+export function isPassedButInconclusive({
   outcome,
   scenario,
-}: Pick<Failure, 'outcome'> & { readonly scenario?: Pick<ScenarioResult, 'verdict'> }): boolean {
+}: Pick<FailureResult, 'outcome'> & { readonly scenario?: Pick<ScenarioResult, 'verdict'> }): boolean {
   return outcome === 'unclear' && scenario?.verdict === 'pass';
 }
 
@@ -93,14 +101,14 @@ export function isMerelyUntold({
  * Returns the key by which rows are merged. Harmless combinations of faults share one key, because `soak` adds a new combination every few
  * seconds.
  */
-function causeOf(row: FailureRow): string {
+function rowMergeKey(row: FailureRow): string {
   const { label, parts, outcome, because } = row;
   if (because !== undefined && (outcome === 'fails' || outcome === 'weakness'))
     return `${outcome} ${because}`;
-  return isUnnoticed(row) && parts ? 'harmless combinations' : `label ${outcome} ${label}`;
+  return isUnnoticedByClients(row) && parts ? 'harmless combinations' : `label ${outcome} ${label}`;
 }
 
-function isUnnoticed({ outcome, api, application, others = [] }: FailureRow): boolean {
+function isUnnoticedByClients({ outcome, api, application, others = [] }: FailureRow): boolean {
   return outcome === 'survives' && [api, application, ...others].every((cost) => !cost || cost.upperMs === 0);
 }
 
@@ -108,37 +116,37 @@ function isUnnoticed({ outcome, api, application, others = [] }: FailureRow): bo
  * Merges rows into a single row that is based on the first. Returns an empty list if there are no rows.
  * @param rows the rows to merge, worst first
  */
-function merged(rows: readonly FailureRow[]): FailureRow[] {
+function mergeFailureRows(rows: readonly FailureRow[]): FailureRow[] {
   return rows.slice(0, 1).map((worst) => ({
     ...worst,
     labels: [...new Set(rows.flatMap(({ labels }) => labels))],
-    application: worst.violations.some((one) => columnOf(one) === 'application')
+    application: worst.violations.some((one) => summaryColumnOfViolation(one) === 'application')
       ? worst.application
-      : worstCost(rows.map(({ application }) => application)),
-    others: worstOfEach(rows.flatMap(({ others = [] }) => others)),
-    violations: rows.flatMap(({ violations }) => violations).toSorted(byGravity),
+      : mostSevereOutage(rows.map(({ application }) => application)),
+    others: worstOutagePerClient(rows.flatMap(({ others = [] }) => others)),
+    violations: rows.flatMap(({ violations }) => violations).toSorted(byViolationSeverity),
   }));
 }
 
 /**
  * Sorts rows from worst to best. Inconclusive rows of passed scenarios come near the end, and failures that no client noticed come last.
  */
-function byNews(one: FailureRow, other: FailureRow): number {
+function byRowSeverity(one: FailureRow, other: FailureRow): number {
   const rank = (row: FailureRow): number => {
-    if (isUnnoticed(row)) return OUTCOMES.length + 1;
-    return isMerelyUntold(row) ? OUTCOMES.length : OUTCOMES.indexOf(row.outcome);
+    if (isUnnoticedByClients(row)) return FAILURE_OUTCOMES.length + 1;
+    return isPassedButInconclusive(row) ? FAILURE_OUTCOMES.length : FAILURE_OUTCOMES.indexOf(row.outcome);
   };
   return (
     rank(one) - rank(other) ||
-    byGravity(one.violations[0], other.violations[0]) ||
-    byCost(one.api, other.api) ||
-    byCost(one.application, other.application)
+    byViolationSeverity(one.violations[0], other.violations[0]) ||
+    byOutageSeverity(one.api, other.api) ||
+    byOutageSeverity(one.application, other.application)
   );
 }
 
 /** Builds rows for the single failures that the design is known not to survive, except those that a scenario has already demonstrated. */
-export function untriedRows(
-  design: readonly Designed[],
+export function untestedWeaknessRows(
+  design: readonly SingleLossPromise[],
   topology: Description,
   scenarios: readonly ScenarioReport[],
 ): FailureRow[] {
@@ -152,9 +160,9 @@ export function untriedRows(
         lost === 'host'
           ? { kind: 'power-off', params: {} }
           : { kind: 'kill-process', params: { process: 'kube-apiserver', stays: true } };
-      return { ...lossOf({ ...fault, target: host }, topology, []), mainReason };
+      return { ...classifyFault({ ...fault, target: host }, topology, []), mainReason };
     });
-  return [...groupedBy(fatal, (loss) => labelOf([loss]))].flatMap(([label, same]): FailureRow[] => {
+  return [...groupBy(fatal, (loss) => failureLabel([loss]))].flatMap(([label, same]): FailureRow[] => {
     const isShown = same.some(({ event, hosts }) =>
       shown.some((one) => one.event === event && one.hosts.join() === hosts.join()),
     );
@@ -167,21 +175,22 @@ export function untriedRows(
  * Returns the outages that the same failures caused in the most recent run that tested any of them.
  * @param earlier the earlier runs, newest first
  */
-export function lastTime(
+export function outagesInPreviousRun(
   row: FailureRow,
-  earlier: readonly Night[],
-): Readonly<Record<'api' | 'application', Cost | undefined>> {
-  const same = (isMerelyUntold(row) ? [] : earlier)
+  earlier: readonly TrendRun[],
+): Readonly<Record<'api' | 'application', FailureCost | undefined>> {
+  const same = (isPassedButInconclusive(row) ? [] : earlier)
     .map(({ scenarios }) =>
       scenarios.flatMap((scenario) =>
         (scenario.failures ?? []).filter(
-          ({ label, outcome }) => row.labels.includes(label) && !isMerelyUntold({ outcome, scenario }),
+          ({ label, outcome }) =>
+            row.labels.includes(label) && !isPassedButInconclusive({ outcome, scenario }),
         ),
       ),
     )
     .find((found) => found.length > 0);
   return {
-    api: worstCost((same ?? []).map(({ api }) => api)),
-    application: worstCost((same ?? []).map(({ application }) => application)),
+    api: mostSevereOutage((same ?? []).map(({ api }) => api)),
+    application: mostSevereOutage((same ?? []).map(({ application }) => application)),
   };
 }

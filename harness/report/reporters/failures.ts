@@ -1,51 +1,55 @@
 // Summarises each trial of a scenario as one outage for API clients and one for the application.
-import type { Cost, Failure } from '../../judge/failure-schema.ts';
+import type { FailureCost, FailureResult } from '../../judge/failure-schema.ts';
 import type { ScenarioResult } from '../../judge/result.ts';
 import { isUndecided } from '../../judge/verdict.ts';
 import type { Violation } from '../../judge/violations/schema.ts';
 import { isAccepted } from '../../judge/violations/violations.ts';
-import { groupedBy } from '../../util/grouped.ts';
-import { readableBounds, readableTime } from '../../util/text.ts';
-import { columnOf, partOf, subjectName } from './clients.ts';
-import { MUCH_LONGER_MS } from './digest.ts';
-import { isSingleFailure, labelOf } from './loss.ts';
-import type { Trial } from './trial.ts';
-import { type Figure, lastsUntilRepair, type Wait } from './wait.ts';
+import { groupBy } from '../../util/grouped.ts';
+import { formatRoundedTimeRange, formatRoundedTime } from '../../util/text.ts';
+import { summaryColumnOfViolation, partOf, violationSubjectName } from './clients.ts';
+import { SIGNIFICANT_OUTAGE_DIFF_MS } from './digest.ts';
+import { isSingleFailure, failureLabel } from './failure-label.ts';
+import type { FaultTrial } from './trial.ts';
+import { type OutageWithLimit, lastsUntilRepair, type ClientImpact } from './client-impact.ts';
 
 /** An outage after the repair is shown instead of the failover only if it is longer by at least this time. */
-const LONGER_MS = 1000;
+const OUTAGE_LENGTH_TOLERANCE_MS = 1000;
 /** An outage of at least this length is shown even if it is within its limit. */
-const NOTABLE_MS = 10_000;
+const NOTABLE_OUTAGE_MS = 10_000;
 
 /**
  * Summarises the trials of a scenario. Returns undefined if the scenario is invalid or has too few samples, because its figures then mean
  * nothing.
  */
-export function failuresOf(result: ScenarioResult, trials: readonly Trial[]): Failure[] | undefined {
+export function summariseTrials(
+  result: ScenarioResult,
+  trials: readonly FaultTrial[],
+): FailureResult[] | undefined {
   const samples = result.checks.find(({ name }) => name === 'enough-samples');
   if (trials.length === 0 || result.verdict === 'invalid' || isUndecided(samples?.verdict)) return undefined;
   // A scenario can pass with an outage over its limit if a stall of the lab excuses the outage. The limit is then hidden, because it did
   // not decide the verdict.
-  const shown = (wait: Wait): Cost => {
-    const cost = costOf(wait);
+  const shown = (wait: ClientImpact): FailureCost => {
+    const cost = outageOfClientWait(wait);
     const isExcused = result.verdict === 'pass' && (cost.judged ?? cost).lowerMs > (cost.limitMs ?? Infinity);
     return isExcused ? { ...cost, limitMs: undefined, judged: undefined } : cost;
   };
   return trials.map((trial) => {
-    const api = decidingCost(trial, 'api', result) ?? (trial.api && shown(trial.api));
-    const others = notableAmong(trial, api, shown);
+    const api = verdictDecidingOutage(trial, 'api', result) ?? (trial.api && shown(trial.api));
+    const others = notableOutagesOfOtherClients(trial, api, shown);
     const violations = (result.violations ?? []).flatMap((one, index) =>
       trial.deciding?.includes(one) ? index : [],
     );
     return {
-      label: labelOf(trial.losses),
-      ...(trial.losses.length > 1 && { parts: trial.losses.map((loss) => labelOf([loss])) }),
+      label: failureLabel(trial.losses),
+      ...(trial.losses.length > 1 && { parts: trial.losses.map((loss) => failureLabel([loss])) }),
       failover: trial.failover,
-      outcome: outcomeOf(trial),
+      outcome: failureOutcomeOfTrial(trial),
       because: trial.because,
       api,
       application:
-        decidingCost(trial, 'application', result) ?? worstCost((trial.applications ?? []).map(shown)),
+        verdictDecidingOutage(trial, 'application', result) ??
+        mostSevereOutage((trial.applications ?? []).map(shown)),
       ...(others.length > 0 && { others }),
       ...(violations.length > 0 && { violations }),
     };
@@ -53,41 +57,48 @@ export function failuresOf(result: ScenarioResult, trials: readonly Trial[]): Fa
 }
 
 /** Returns the long outages of other clients, except those that merely follow from the API outage that the row already shows. */
-function notableAmong({ others = [] }: Trial, api: Cost | undefined, shown: (wait: Wait) => Cost): Cost[] {
+function notableOutagesOfOtherClients(
+  { others = [] }: FaultTrial,
+  api: FailureCost | undefined,
+  shown: (wait: ClientImpact) => FailureCost,
+): FailureCost[] {
   const costs = others.flatMap((wait) => {
     const cost = { ...shown(wait), of: wait.client };
     const lengthMs = cost.kind === 'until repair' ? wait.lowerMs + cost.lowerMs : cost.lowerMs;
     const isLonger =
-      byCost(cost, api && { ...api, upperMs: (api.upperMs ?? api.lowerMs) + NOTABLE_MS / 2 }) < 0;
+      byOutageSeverity(
+        cost,
+        api && { ...api, upperMs: (api.upperMs ?? api.lowerMs) + NOTABLE_OUTAGE_MS / 2 },
+      ) < 0;
     // DNS works without the API, so a DNS outage is never just a result of the API outage.
-    return lengthMs >= NOTABLE_MS && (isLonger || wait.capability === 'dns') ? cost : [];
+    return lengthMs >= NOTABLE_OUTAGE_MS && (isLonger || wait.capability === 'dns') ? cost : [];
   });
-  return worstOfEach(costs);
+  return worstOutagePerClient(costs);
 }
 
 /** Returns the worst outage of each kind of client, worst first. */
-export function worstOfEach(costs: readonly Cost[]): Cost[] {
-  return [...groupedBy(costs, ({ of }) => of).values()]
-    .flatMap((same) => worstCost(same) ?? [])
-    .toSorted(byCost);
+export function worstOutagePerClient(costs: readonly FailureCost[]): FailureCost[] {
+  return [...groupBy(costs, ({ of }) => of).values()]
+    .flatMap((same) => mostSevereOutage(same) ?? [])
+    .toSorted(byOutageSeverity);
 }
 
 /**
  * Returns the outage that decided the verdict. For the API, this is the outage of new connections, unless other clients waited much longer.
  */
-function decidingCost(
-  { deciding = [], healedMs, api }: Trial,
+function verdictDecidingOutage(
+  { deciding = [], healedMs, api }: FaultTrial,
   column: 'api' | 'application',
   result: ScenarioResult,
-): Cost | undefined {
-  const violation = representative(
-    deciding.filter((one) => columnOf(one) === column),
+): FailureCost | undefined {
+  const violation = representativeViolation(
+    deciding.filter((one) => summaryColumnOfViolation(one) === column),
     result,
   );
-  const found = violation && costOfViolation(violation, healedMs);
+  const found = violation && outageOfViolation(violation, healedMs);
   if (!found) return undefined;
   const series = result.probes.find(({ name }) => name === violation.probe);
-  const cost = { ...found, of: partOf(subjectName(violation, result), series ?? {}) };
+  const cost = { ...found, of: partOf(violationSubjectName(violation, result), series ?? {}) };
   // The outage ended only because holdfast repaired the cluster.
   if (column === 'api' && api?.isEndless) return { ...cost, kind: 'no recovery' };
   const { lowerMs = Infinity, upperMs, limitMs = 0 } = violation.measured ?? {};
@@ -100,13 +111,13 @@ function decidingCost(
  * limit.
  * @param violations violations about one subject, the most severe first
  */
-export function representative(
+export function representativeViolation(
   violations: readonly Violation[],
   { probes }: ScenarioResult,
 ): Violation | undefined {
   const [gravest] = violations;
   if (!gravest?.disruption) return gravest;
-  const leastMs = gravest.disruption.lowerMs - MUCH_LONGER_MS;
+  const leastMs = gravest.disruption.lowerMs - SIGNIFICANT_OUTAGE_DIFF_MS;
   const place = ({ probe }: Violation): number => probes.findIndex(({ name }) => name === probe);
   const excessMs = ({ measured }: Violation): number =>
     measured ? measured.lowerMs - measured.limitMs : -Number.MAX_VALUE;
@@ -124,10 +135,10 @@ export function representative(
  * Converts a violation to the outage that the table shows. Returns undefined if the violation has no measured time.
  * @param healedMs the time at which the repair began
  */
-export function costOfViolation(
+export function outageOfViolation(
   { harm, disruption, measured }: Violation,
   healedMs = Infinity,
-): Cost | undefined {
+): FailureCost | undefined {
   const { limitMs } = measured ?? {};
   if (!disruption)
     return measured && { kind: 'outage', lowerMs: measured.lowerMs, upperMs: measured.upperMs, limitMs };
@@ -137,7 +148,7 @@ export function costOfViolation(
   // The judged time need not be shown separately if the length of the outage is nearly equal to it and on the same side of the limit.
   const isAlike =
     reading?.of !== 'sum' &&
-    Math.abs(lowerMs - (reading?.lowerMs ?? 0)) <= LONGER_MS &&
+    Math.abs(lowerMs - (reading?.lowerMs ?? 0)) <= OUTAGE_LENGTH_TOLERANCE_MS &&
     (reading?.of === 'length' || lowerMs > (limitMs ?? 0));
   const figure = { lowerMs, upperMs, limitMs, judged: isAlike ? undefined : reading };
   const endMs = startMs + (upperMs ?? lowerMs);
@@ -156,20 +167,25 @@ export function costOfViolation(
   };
 }
 
-function outcomeOf({ outcome, isExpected, losses, deciding = [] }: Trial): Failure['outcome'] {
+function failureOutcomeOfTrial({
+  outcome,
+  isExpected,
+  losses,
+  deciding = [],
+}: FaultTrial): FailureResult['outcome'] {
   if (outcome !== 'unclear' && deciding.length > 0 && deciding.every(isAccepted)) return 'weakness';
   if (outcome === 'lost' && isExpected) return isSingleFailure(losses) ? 'weakness' : 'expected';
   if (outcome === 'lost' || outcome === 'failed') return 'fails';
   return outcome === 'survived' ? 'survives' : outcome;
 }
 
-function costOf(wait: Wait): Cost {
+function outageOfClientWait(wait: ClientImpact): FailureCost {
   const { outcome, part: of, lowerMs, upperMs, repair, isEndless } = wait;
   if (isEndless) return { kind: 'no recovery', lowerMs, of };
-  if (outcome === 'lost') return { ...afterRepair(repair), kind: 'until repair', of };
-  if (repair && upperMs !== undefined && repair.lowerMs >= upperMs + LONGER_MS)
-    return { ...afterRepair(repair), of: (repair.of ?? wait).part };
-  const figure = { ...timesOf(wait), of: upperMs === 0 ? undefined : of };
+  if (outcome === 'lost') return { ...outageAfterRepair(repair), kind: 'until repair', of };
+  if (repair && upperMs !== undefined && repair.lowerMs >= upperMs + OUTAGE_LENGTH_TOLERANCE_MS)
+    return { ...outageAfterRepair(repair), of: (repair.of ?? wait).part };
+  const figure = { ...outageTimesAndLimit(wait), of: upperMs === 0 ? undefined : of };
   if (!wait.stretch) return { kind: 'outage', ...figure };
   return {
     kind: 'partial',
@@ -178,11 +194,17 @@ function costOf(wait: Wait): Cost {
   };
 }
 
-function afterRepair(repair: Wait['repair']): Cost {
-  return { kind: 'after repair', lowerMs: 0, ...(repair && timesOf(repair)) };
+function outageAfterRepair(repair: ClientImpact['repair']): FailureCost {
+  return { kind: 'after repair', lowerMs: 0, ...(repair && outageTimesAndLimit(repair)) };
 }
 
-function timesOf({ lowerMs, upperMs, allowed, judged, stretch }: Figure): Omit<Cost, 'kind'> {
+function outageTimesAndLimit({
+  lowerMs,
+  upperMs,
+  allowed,
+  judged,
+  stretch,
+}: OutageWithLimit): Omit<FailureCost, 'kind'> {
   return {
     lowerMs,
     upperMs,
@@ -193,32 +215,33 @@ function timesOf({ lowerMs, upperMs, allowed, judged, stretch }: Figure): Omit<C
 }
 
 /** Sorts outages from the worst to the mildest. */
-export function byCost(one: Cost | undefined, other: Cost | undefined): number {
-  const rank = (cost: Cost | undefined): number => ['until repair', 'no recovery'].indexOf(cost?.kind ?? '');
-  const lengthMs = (cost: Cost | undefined): number => (cost ? (cost.upperMs ?? cost.lowerMs) : -1);
+export function byOutageSeverity(one: FailureCost | undefined, other: FailureCost | undefined): number {
+  const rank = (cost: FailureCost | undefined): number =>
+    ['until repair', 'no recovery'].indexOf(cost?.kind ?? '');
+  const lengthMs = (cost: FailureCost | undefined): number => (cost ? (cost.upperMs ?? cost.lowerMs) : -1);
   return rank(other) - rank(one) || lengthMs(other) - lengthMs(one);
 }
 
-export function worstCost(costs: readonly (Cost | undefined)[]): Cost | undefined {
-  return costs.toSorted(byCost)[0];
+export function mostSevereOutage(costs: readonly (FailureCost | undefined)[]): FailureCost | undefined {
+  return costs.toSorted(byOutageSeverity)[0];
 }
 
 /** Returns a text such as "2.9–3.1 s", "until repair + 8.0 s" or "44 % for 11.6 s (writes)". */
-export function costText(cost: Cost): string {
+export function describeClientOutage(cost: FailureCost): string {
   const { kind, lowerMs, upperMs, failedShare, judged, of } = cost;
   const share = failedShare === undefined ? '' : `${Math.round(100 * failedShare)} % for `;
   const texts = {
-    outage: upperMs === 0 ? 'none' : readableBounds(lowerMs, upperMs),
-    'after repair': `${share}${readableTime(upperMs ?? lowerMs)} after repair`,
-    partial: `${share}${readableTime(lowerMs)}${cost.lastsUntilRepair ? ', until repair' : ''}`,
-    'until repair': `until repair${lowerMs === 0 ? '' : ` + ${readableTime(upperMs ?? lowerMs)}`}`,
+    outage: upperMs === 0 ? 'none' : formatRoundedTimeRange(lowerMs, upperMs),
+    'after repair': `${share}${formatRoundedTime(upperMs ?? lowerMs)} after repair`,
+    partial: `${share}${formatRoundedTime(lowerMs)}${cost.lastsUntilRepair ? ', until repair' : ''}`,
+    'until repair': `until repair${lowerMs === 0 ? '' : ` + ${formatRoundedTime(upperMs ?? lowerMs)}`}`,
     'no recovery': 'no recovery',
   };
-  const compared = judged ? `; ${readableTime(judged.lowerMs)} ${READINGS[judged.of]}` : '';
+  const compared = judged ? `; ${formatRoundedTime(judged.lowerMs)} ${JUDGED_TIME_LABELS[judged.of]}` : '';
   return `${texts[kind]}${of === undefined ? '' : ` (${of})`}${compared}`;
 }
 
-const READINGS = {
+const JUDGED_TIME_LABELS = {
   length: 'at a stretch',
   sum: 'summed',
   fault: 'since the fault',
@@ -226,7 +249,7 @@ const READINGS = {
 };
 
 /** Returns a text such as "DNS: 51.8–52.6 s, limit 1 min 26 s". */
-export function costWithLimit(name: string, cost: Cost): string {
-  const limit = cost.limitMs === undefined ? '' : `, limit ${readableTime(cost.limitMs)}`;
-  return `${name}: ${costText({ ...cost, of: undefined })}${limit}`;
+export function describeOutageWithLimit(name: string, cost: FailureCost): string {
+  const limit = cost.limitMs === undefined ? '' : `, limit ${formatRoundedTime(cost.limitMs)}`;
+  return `${name}: ${describeClientOutage({ ...cost, of: undefined })}${limit}`;
 }

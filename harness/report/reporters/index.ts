@@ -1,9 +1,9 @@
 // All reporters. To add one, write its file and add it to the list below.
 import { reportHtml } from './html/page.ts';
-import { junitXml } from './junit.ts';
-import { reportMd, toleranceMd } from './markdown.ts';
-import { diagramsOf } from './mermaid.ts';
-import { metricsText } from './prometheus.ts';
+import { renderJunitXml } from './junit.ts';
+import { renderReportMarkdown, renderToleranceMarkdown } from './markdown.ts';
+import { renderMermaidDiagrams } from './mermaid.ts';
+import { renderPrometheusMetrics } from './prometheus.ts';
 import type { Reporter } from '../report.ts';
 
 export const REPORTERS: readonly Reporter[] = [
@@ -17,31 +17,31 @@ export const REPORTERS: readonly Reporter[] = [
     name: 'junit',
     summary: 'one test case per check, for CI',
     file: 'junit.xml',
-    render: (report) => ({ 'junit.xml': junitXml(report) }),
+    render: (report) => ({ 'junit.xml': renderJunitXml(report) }),
   },
   {
     name: 'markdown',
     summary: 'summary for pull-request comments and CI job pages',
     file: 'report.md',
-    render: (report) => ({ 'report.md': reportMd(report) }),
+    render: (report) => ({ 'report.md': renderReportMarkdown(report) }),
   },
   {
     name: 'tolerance',
     summary: 'impact of each fault on each capability, beside what the design promises',
     file: 'tolerance.md',
-    render: (report) => ({ 'tolerance.md': toleranceMd(report) }),
+    render: (report) => ({ 'tolerance.md': renderToleranceMarkdown(report) }),
   },
   {
     name: 'mermaid',
     summary: 'Mermaid diagrams: topology, run schedule, and events of each scenario',
     file: 'diagrams/',
-    render: diagramsOf,
+    render: renderMermaidDiagrams,
   },
   {
     name: 'prometheus',
     summary: 'metrics for the textfile collector of the Prometheus node exporter',
     file: 'metrics.prom',
-    render: (report) => ({ 'metrics.prom': metricsText(report) }),
+    render: (report) => ({ 'metrics.prom': renderPrometheusMetrics(report) }),
   },
   // The HTML reporter must run last, because its page links to the files of the other reporters.
   {

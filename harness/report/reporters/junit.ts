@@ -1,67 +1,69 @@
 // Renders junit.xml, with one suite for each scenario and one test case for each check. A failed check is a <failure>, and an undecided
 // check is an <error>. Accepted weaknesses and subjects that were not judged are skipped test cases. The most severe violation comes first.
-import { type CheckResult, counts, type ScenarioResult } from '../../judge/result.ts';
+import { type CheckResult, countsTowardsVerdict, type ScenarioResult } from '../../judge/result.ts';
 import { isUndecided } from '../../judge/verdict.ts';
 import type { Violation } from '../../judge/violations/schema.ts';
-import { byGravity } from '../../judge/violations/violations.ts';
+import { byViolationSeverity } from '../../judge/violations/violations.ts';
 import { readableMeasure } from '../../util/text.ts';
 import type { RunReport, ScenarioReport } from '../report.ts';
-import { nameOf, notJudgedText, notStarted } from './digest.ts';
-import { scenarioLines } from './sections/failure-table.ts';
-import { violationLines, violationsOf } from './worst-news.ts';
+import { scenarioDisplayName, describeNotJudged, scenariosNotStarted } from './digest.ts';
+import { scenarioFailureLines } from './sections/failure-table.ts';
+import { violationLines, violationsBySeverity } from './worst-news.ts';
 
-type Values = Readonly<Record<string, string | number | undefined>>;
+type XmlAttributes = Readonly<Record<string, string | number | undefined>>;
 
-interface Case {
+interface JunitTestCase {
   readonly outcome: 'passed' | 'failure' | 'error' | 'skipped';
   readonly xml: string;
 }
 
-interface Suite {
-  readonly cases: readonly Case[];
+interface JunitTestSuite {
+  readonly cases: readonly JunitTestCase[];
   readonly xml: string;
 }
 
-export function junitXml({ result, scenarios, plan }: RunReport): string {
+export function renderJunitXml({ result, scenarios, plan }: RunReport): string {
   const { run, cleanupFailures = [] } = result;
   const suites = [
     ...scenarios
-      .toSorted((one, other) => byGravity(violationsOf([one.result])[0], violationsOf([other.result])[0]))
-      .map(suiteOf),
+      .toSorted((one, other) =>
+        byViolationSeverity(violationsBySeverity([one.result])[0], violationsBySeverity([other.result])[0]),
+      )
+      .map(scenarioTestSuite),
     // Report scenarios that never started as errors, because CI would not notice that they are missing.
-    ...errorSuite(
+    ...suitesForErrors(
       'not started',
-      notStarted(plan, result.scenarios).map((name) => [name, run.interrupted ?? 'not started']),
+      scenariosNotStarted(plan, result.scenarios).map((name) => [name, run.interrupted ?? 'not started']),
     ),
-    ...errorSuite(
+    ...suitesForErrors(
       'cleanup',
       cleanupFailures.map(({ what, reason }) => [what, reason]),
     ),
   ];
-  return documentOf(`holdfast ${run.id}`, suites);
+  return junitDocument(`holdfast ${run.id}`, suites);
 }
 
-export interface PlainCase extends Pick<Case, 'outcome'> {
+export interface SimpleJunitCase extends Pick<JunitTestCase, 'outcome'> {
   readonly name: string;
   readonly message: string;
 }
 
 /** Renders JUnit XML for results that have no durations or measured values, such as those of lint. */
-export function plainJunitXml(
+export function renderSimpleJunitXml(
   title: string,
-  suites: readonly (readonly [name: string, cases: readonly PlainCase[]])[],
+  suites: readonly (readonly [name: string, cases: readonly SimpleJunitCase[]])[],
 ): string {
-  const caseIn = (classname: string, { name, outcome, message }: PlainCase): Case => {
+  const caseIn = (classname: string, { name, outcome, message }: SimpleJunitCase): JunitTestCase => {
     const content =
       outcome === 'passed'
-        ? element('system-out', {}, [escapeXml(message)])
-        : element(outcome, { message }, [escapeXml(message)]);
-    return { outcome, xml: element('testcase', { classname, name }, [content]) };
+        ? xmlElement('system-out', {}, [escapeXml(message)])
+        : xmlElement(outcome, { message }, [escapeXml(message)]);
+    return { outcome, xml: xmlElement('testcase', { classname, name }, [content]) };
   };
-  return documentOf(
+  return junitDocument(
     title,
     suites.map(([name, cases]) =>
-      suite(
+      buildTestSuite(
         { name },
         cases.map((one) => caseIn(name, one)),
       ),
@@ -69,11 +71,11 @@ export function plainJunitXml(
   );
 }
 
-function documentOf(name: string, suites: readonly Suite[]): string {
-  const totals = totalsOf(suites.flatMap(({ cases }) => cases));
+function junitDocument(name: string, suites: readonly JunitTestSuite[]): string {
+  const totals = countCaseOutcomes(suites.flatMap(({ cases }) => cases));
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
-    element(
+    xmlElement(
       'testsuites',
       { name, ...totals, skipped: undefined },
       suites.map(({ xml }) => xml),
@@ -82,8 +84,9 @@ function documentOf(name: string, suites: readonly Suite[]): string {
   ].join('\n');
 }
 
-function totalsOf(cases: readonly Case[]): Values {
-  const number = (of: Case['outcome']): number => cases.filter(({ outcome }) => outcome === of).length;
+function countCaseOutcomes(cases: readonly JunitTestCase[]): XmlAttributes {
+  const number = (of: JunitTestCase['outcome']): number =>
+    cases.filter(({ outcome }) => outcome === of).length;
   return {
     tests: cases.length,
     failures: number('failure'),
@@ -92,38 +95,38 @@ function totalsOf(cases: readonly Case[]): Values {
   };
 }
 
-function suiteOf(report: ScenarioReport): Suite {
+function scenarioTestSuite(report: ScenarioReport): JunitTestSuite {
   const { result: scenario } = report;
   const { hypothesis, verdict, cleanliness, budget, startedAt, startedAtMs, finishedAtMs } = scenario;
-  const name = nameOf(scenario);
+  const name = scenarioDisplayName(scenario);
   const gravestOf = (check: CheckResult): Violation | undefined =>
     scenario.violations?.find((one) => one.check === check.name);
   const cases = [
     ...scenario.checks
-      .toSorted((one, other) => byGravity(gravestOf(one), gravestOf(other)))
-      .map((check) => caseOf(name, check, scenario)),
-    ...(scenario.notJudged ?? []).map((one): Case => {
-      const skipped = element('skipped', { message: notJudgedText(one) }, []);
+      .toSorted((one, other) => byViolationSeverity(gravestOf(one), gravestOf(other)))
+      .map((check) => testCaseOfCheck(name, check, scenario)),
+    ...(scenario.notJudged ?? []).map((one): JunitTestCase => {
+      const skipped = xmlElement('skipped', { message: describeNotJudged(one) }, []);
       const attributes = { classname: name, name: `not judged: ${one.what}`, time: '0.000' };
-      return { outcome: 'skipped', xml: element('testcase', attributes, [skipped]) };
+      return { outcome: 'skipped', xml: xmlElement('testcase', attributes, [skipped]) };
     }),
   ];
   const time = (((finishedAtMs ?? startedAtMs) - startedAtMs) / 1000).toFixed(3);
-  const head = properties({
+  const head = propertiesXml({
     hypothesis,
     verdict,
     cleanliness,
     budgetMs: budget?.totalMs,
-    survival: scenarioLines(report.result).join('. ') || undefined,
+    survival: scenarioFailureLines(report.result).join('. ') || undefined,
   });
-  return suite({ name, time, timestamp: startedAt }, cases, [head]);
+  return buildTestSuite({ name, time, timestamp: startedAt }, cases, [head]);
 }
 
-function caseOf(classname: string, check: CheckResult, scenario: ScenarioResult): Case {
+function testCaseOfCheck(classname: string, check: CheckResult, scenario: ScenarioResult): JunitTestCase {
   const { name, verdict, measured, limit, explanation } = check;
   // An undecided attempt that was retried counts as skipped, not as an error.
-  const undecided = counts(scenario) ? 'error' : 'skipped';
-  const violations = violationsOf([scenario]).filter((one) => one.check === name);
+  const undecided = countsTowardsVerdict(scenario) ? 'error' : 'skipped';
+  const violations = violationsBySeverity([scenario]).filter((one) => one.check === name);
   const causes = (scenario.causes ?? []).filter((cause) =>
     violations.some((one) => one.causes?.includes(cause.name)),
   );
@@ -137,8 +140,8 @@ function caseOf(classname: string, check: CheckResult, scenario: ScenarioResult)
     ...causes.flatMap(({ title, remedy }) => [`cause: ${title}`, `what helps: ${remedy}`]),
   ].join('\n');
   const seconds = measured?.unit === 'ms' ? (measured.upperMs ?? measured.lowerMs ?? 0) / 1000 : 0;
-  const xml = element('testcase', { classname, name, time: seconds.toFixed(3) }, [
-    properties({
+  const xml = xmlElement('testcase', { classname, name, time: seconds.toFixed(3) }, [
+    propertiesXml({
       verdict,
       limit,
       lowerMs: measured?.lowerMs,
@@ -147,32 +150,39 @@ function caseOf(classname: string, check: CheckResult, scenario: ScenarioResult)
     }),
     ...(outcome === 'passed'
       ? []
-      : [element(outcome, { message: explanation, type: verdict }, [escapeXml(text)])]),
+      : [xmlElement(outcome, { message: explanation, type: verdict }, [escapeXml(text)])]),
   ]);
   return { outcome, xml };
 }
 
 /** Returns a list with one suite for the errors, or an empty list if there are no errors. */
-function errorSuite(name: string, errors: readonly (readonly [name: string, message: string])[]): Suite[] {
-  const cases = errors.map(([what, message]): Case => {
-    const error = element('error', { message, type: 'invalid' }, [escapeXml(message)]);
-    return { outcome: 'error', xml: element('testcase', { classname: name, name: what }, [error]) };
+function suitesForErrors(
+  name: string,
+  errors: readonly (readonly [name: string, message: string])[],
+): JunitTestSuite[] {
+  const cases = errors.map(([what, message]): JunitTestCase => {
+    const error = xmlElement('error', { message, type: 'invalid' }, [escapeXml(message)]);
+    return { outcome: 'error', xml: xmlElement('testcase', { classname: name, name: what }, [error]) };
   });
-  return cases.length === 0 ? [] : [suite({ name }, cases)];
+  return cases.length === 0 ? [] : [buildTestSuite({ name }, cases)];
 }
 
-function suite(attributes: Values, cases: readonly Case[], head: readonly string[] = []): Suite {
+function buildTestSuite(
+  attributes: XmlAttributes,
+  cases: readonly JunitTestCase[],
+  head: readonly string[] = [],
+): JunitTestSuite {
   const { name, ...others } = attributes;
   const content = [...head, ...cases.map(({ xml }) => xml)];
-  return { cases, xml: element('testsuite', { name, ...totalsOf(cases), ...others }, content) };
+  return { cases, xml: xmlElement('testsuite', { name, ...countCaseOutcomes(cases), ...others }, content) };
 }
 
-function properties(values: Values): string {
+function propertiesXml(values: XmlAttributes): string {
   const known = Object.entries(values).filter(([, value]) => value !== undefined);
-  return element(
+  return xmlElement(
     'properties',
     {},
-    known.map(([name, value]) => element('property', { name, value }, [])),
+    known.map(([name, value]) => xmlElement('property', { name, value }, [])),
   );
 }
 
@@ -180,7 +190,7 @@ function properties(values: Values): string {
  * Renders an XML element.
  * @param children the content, which must already be XML elements or escaped text
  */
-function element(name: string, attributes: Values, children: readonly string[]): string {
+function xmlElement(name: string, attributes: XmlAttributes, children: readonly string[]): string {
   const written = Object.entries(attributes)
     .filter(([, value]) => value !== undefined)
     .map(([key, value]) => ` ${key}="${escapeXml(String(value)).replaceAll('\n', '&#10;')}"`)

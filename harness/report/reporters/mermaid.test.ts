@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { TOPOLOGY } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { goodRun, HOLDER, SUCCESSOR } from '../../../test/fixtures/runs/good-run.ts';
 import { reportOf } from '../../../test/fixtures/runs/record-of.ts';
-import { diagramsOf } from './mermaid.ts';
+import { renderMermaidDiagrams } from './mermaid.ts';
 
-const files = diagramsOf(reportOf(goodRun()));
+const files = renderMermaidDiagrams(reportOf(goodRun()));
 const linesOf = (name: string): string[] => (files[`diagrams/${name}.mmd`] ?? '').trimEnd().split('\n');
 
 describe('diagrams', () => {

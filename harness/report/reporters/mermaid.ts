@@ -3,19 +3,19 @@ import type { RunResultFile } from '../../judge/result.ts';
 import type { Description, HostPlan } from '../../domain/description.ts';
 import { escapeMermaid } from '../../util/escape.ts';
 import type { RunReport, ScenarioReport } from '../report.ts';
-import { nameOf, relativeTime } from './digest.ts';
+import { scenarioDisplayName, formatScenarioTime } from './digest.ts';
 
 /** A sequence diagram shows at most this many events, so that it stays readable. */
-const MOMENTS_MAX = 20;
+const MAX_DIAGRAM_EVENTS = 20;
 
 /** Returns the Mermaid source of each diagram, keyed by its path within the run folder. */
-export function diagramsOf({ topology, result, scenarios }: RunReport): Record<string, string> {
+export function renderMermaidDiagrams({ topology, result, scenarios }: RunReport): Record<string, string> {
   return {
     'diagrams/topology.mmd': topologyDiagram(topology),
-    'diagrams/run.mmd': runDiagram(result),
+    'diagrams/run.mmd': runGanttDiagram(result),
     ...Object.fromEntries(
       scenarios.map((scenario) => {
-        const name = nameOf(scenario.result).replaceAll(/[^\p{L}\p{N}_-]+/gu, '-');
+        const name = scenarioDisplayName(scenario.result).replaceAll(/[^\p{L}\p{N}_-]+/gu, '-');
         return [`diagrams/${name.replace(/-+$/, '')}.mmd`, sequenceDiagram(scenario)];
       }),
     ),
@@ -46,7 +46,7 @@ export function topologyDiagram({ hosts, vip, observer, keepalived }: Descriptio
 }
 
 /** Renders the run as a Gantt chart. It includes scenarios that started but recorded nothing else. */
-export function runDiagram({ run, scenarios, provision }: RunResultFile): string {
+export function runGanttDiagram({ run, scenarios, provision }: RunResultFile): string {
   const firstMs = scenarios[0]?.startedAtMs ?? 0;
   const bar = (name: string, tag: string, fromMs: number, toMs: number): string =>
     `    ${escapeMermaid(name)} :${tag}${Math.round(fromMs)}, ${Math.round(Math.max(toMs, fromMs + 1))}`;
@@ -59,7 +59,7 @@ export function runDiagram({ run, scenarios, provision }: RunResultFile): string
       ? ['  section Setup', bar('cluster', '', Math.max(0, firstMs - provision.totalMs), firstMs)]
       : []),
     ...scenarios.flatMap((scenario) => [
-      `  section ${escapeMermaid(nameOf(scenario))}`,
+      `  section ${escapeMermaid(scenarioDisplayName(scenario))}`,
       bar(
         scenario.verdict,
         scenario.verdict === 'pass' ? 'done, ' : 'crit, ',
@@ -81,9 +81,9 @@ export function sequenceDiagram({ story, result }: ScenarioReport): string {
   const movers = vip.moves.flatMap(({ from, to }) => [from, to]).filter((host) => host !== undefined);
   const hosts = [...new Set([...targets, ...movers])];
   const idOf = (host: string): string => `h${hosts.indexOf(host) + 1}`;
-  const lines = story.slice(0, MOMENTS_MAX).map((line) => {
+  const lines = story.slice(0, MAX_DIAGRAM_EVENTS).map((line) => {
     const concerned = hosts.find((host) => line.hosts?.includes(host));
-    const text = escapeMermaid(`${relativeTime(line.atMs, result)} ${line.text}`);
+    const text = escapeMermaid(`${formatScenarioTime(line.atMs, result)} ${line.text}`);
     return `  Note over ${concerned === undefined ? 'client' : idOf(concerned)}: ${text}`;
   });
   return [
@@ -92,7 +92,9 @@ export function sequenceDiagram({ story, result }: ScenarioReport): string {
     '  participant client',
     ...hosts.map((host) => `  participant ${idOf(host)} as ${escapeMermaid(host)}`),
     ...lines,
-    ...(story.length > MOMENTS_MAX ? [`  Note over client: and ${story.length - MOMENTS_MAX} more`] : []),
+    ...(story.length > MAX_DIAGRAM_EVENTS
+      ? [`  Note over client: and ${story.length - MAX_DIAGRAM_EVENTS} more`]
+      : []),
     '',
   ].join('\n');
 }

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
 import { reportOf } from '../../../test/fixtures/runs/record-of.ts';
-import { metricsText } from './prometheus.ts';
+import { renderPrometheusMetrics } from './prometheus.ts';
 
 const report = reportOf(goodRun());
-const text = metricsText(report);
+const text = renderPrometheusMetrics(report);
 
 describe('metrics.prom', () => {
   test('has valid samples, and no duplicate types or series', () => {

@@ -1,29 +1,32 @@
 // Renders metrics.prom for the textfile collector of the node exporter, in the Prometheus text format 0.0.4.
 import type { ScenarioResult } from '../../judge/result.ts';
-import { disruptionsIn } from '../../judge/results/outage-results.ts';
+import { disruptionsOfResult } from '../../judge/results/outage-results.ts';
 import { VERDICTS } from '../../judge/verdict.ts';
 import type { RunReport } from '../report.ts';
-import { nameOf, takeoverOf } from './digest.ts';
+import { scenarioDisplayName, measureVipTakeover } from './digest.ts';
 
 /** The labels and value of one Prometheus sample. A sample whose value is undefined is not written. */
 type MetricSample = readonly [labels: Readonly<Record<string, string>>, value: number | undefined];
 
-export function metricsText({ result: { run, verdict, noise, scenarios } }: RunReport): string {
+export function renderPrometheusMetrics({ result: { run, verdict, noise, scenarios } }: RunReport): string {
   const { id, topology, profile, provider, seed } = run;
   const about = { run: id, topology, profile, provider, seed: String(seed) };
   const finishedMs = Date.parse(run.finishedAt ?? run.startedAt);
   const ofRun = (name: string, help: string, samples: readonly MetricSample[]): string =>
-    familyText(`holdfast_run_${name}`, help, samples);
+    renderMetricFamily(`holdfast_run_${name}`, help, samples);
   const ofScenarios = (
     name: string,
     help: string,
     of: (one: ScenarioResult) => readonly MetricSample[],
   ): string =>
-    familyText(
+    renderMetricFamily(
       `holdfast_scenario_${name}`,
       help,
       scenarios.flatMap((one) =>
-        of(one).map(([labels, value]): MetricSample => [{ scenario: nameOf(one), ...labels }, value]),
+        of(one).map(([labels, value]): MetricSample => [
+          { scenario: scenarioDisplayName(one), ...labels },
+          value,
+        ]),
       ),
     );
   return [
@@ -49,49 +52,49 @@ export function metricsText({ result: { run, verdict, noise, scenarios } }: RunR
     ofScenarios(
       'longest_outage_seconds',
       'Longest outage seen by a probe: lower bound, and upper bound if known.',
-      longestOutages,
+      longestOutageSamples,
     ),
     ofScenarios('answered_ratio', 'Share of requests that succeeded, by probe.', ({ probes }) =>
       probes.map(({ name, availability }) => [{ probe: name }, availability]),
     ),
     ofScenarios('takeover_seconds', 'Time from the fault until a host took over the VIP.', (one) => [
-      [{}, seconds(takeoverOf(one)?.ms)],
+      [{}, msToSeconds(measureVipTakeover(one)?.ms)],
     ]),
     ofScenarios(
       'takeover_allowed_seconds',
       'Limit for the VIP takeover, from the live keepalived configuration.',
-      (one) => [[{}, seconds(takeoverOf(one) && one.budget?.totalMs)]],
+      (one) => [[{}, msToSeconds(measureVipTakeover(one) && one.budget?.totalMs)]],
     ),
   ].join('');
 }
 
-function seconds(ms: number | undefined): number | undefined {
+function msToSeconds(ms: number | undefined): number | undefined {
   return ms === undefined ? undefined : ms / 1000;
 }
 
-function longestOutages(result: ScenarioResult): MetricSample[] {
-  const outages = disruptionsIn(result);
+function longestOutageSamples(result: ScenarioResult): MetricSample[] {
+  const outages = disruptionsOfResult(result);
   const byLength = outages.toSorted((one, other) => other.lowerMs - one.lowerMs);
   return [...new Set(outages.map(({ probe }) => probe))].flatMap((probe): MetricSample[] => {
     const longest = byLength.find((outage) => outage.probe === probe);
     return [
-      [{ probe, bound: 'lower' }, seconds(longest?.lowerMs)],
-      [{ probe, bound: 'upper' }, seconds(longest?.upperMs)],
+      [{ probe, bound: 'lower' }, msToSeconds(longest?.lowerMs)],
+      [{ probe, bound: 'upper' }, msToSeconds(longest?.upperMs)],
     ];
   });
 }
 
 /** Renders one metric family as a gauge. Returns an empty string if no sample has a value. */
-function familyText(name: string, help: string, samples: readonly MetricSample[]): string {
+function renderMetricFamily(name: string, help: string, samples: readonly MetricSample[]): string {
   const lines = samples.flatMap(([labels, value]) => {
     if (value === undefined) return [];
-    const written = Object.entries(labels).map(([key, text]) => `${key}="${escaped(text)}"`);
+    const written = Object.entries(labels).map(([key, text]) => `${key}="${escapeLabelValue(text)}"`);
     return `${name}${written.length === 0 ? '' : `{${written.join(',')}}`} ${value}`;
   });
   if (lines.length === 0) return '';
   return [`# HELP ${name} ${help}`, `# TYPE ${name} gauge`, ...lines, ''].join('\n');
 }
 
-function escaped(text: string): string {
+function escapeLabelValue(text: string): string {
   return text.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n');
 }

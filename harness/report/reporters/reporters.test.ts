@@ -6,8 +6,8 @@ import type { RunResultFile } from '../../judge/result.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import type { RunReport } from '../report.ts';
 import { REPORTERS } from './index.ts';
-import { junitXml } from './junit.ts';
-import { reportMd } from './markdown.ts';
+import { renderJunitXml } from './junit.ts';
+import { renderReportMarkdown } from './markdown.ts';
 import { renderTerminal } from './terminal.ts';
 
 const ASSETS = { script: '', style: '' };
@@ -25,13 +25,13 @@ test('result.json contains the result', () => {
 
 describe('junit.xml', () => {
   test('has a skipped test case for what was not judged', () => {
-    expect(junitXml(good)).toMatch(
+    expect(renderJunitXml(good)).toMatch(
       /name="not judged: other nodes"[^>]*>\n<skipped message="other nodes: it takes a fault of/,
     );
   });
 
   test('has a test case for each check, with bounds and limit', () => {
-    const xml = junitXml(good);
+    const xml = renderJunitXml(good);
     const cases = casesIn(good.result);
     expect(xml.match(/<testcase /g)).toHaveLength(cases);
     expect(xml).toContain(
@@ -44,18 +44,18 @@ describe('junit.xml', () => {
 
   test('separates failures of the product from errors of the experiment', () => {
     const report = judged(badRun('the API never came back'));
-    const failed = junitXml(report);
+    const failed = renderJunitXml(report);
     expect(failed).toContain(`tests="${casesIn(report.result)}" failures="1" errors="0"`);
     expect(failed).toMatch(/<failure message="api-vip-new had not recovered [^>]* type="fail">/);
     const stalledRun = judged(badRun('the sampler stood still'));
-    const text = junitXml(stalledRun);
+    const text = renderJunitXml(stalledRun);
     expect(text).toContain('failures="0" errors="1"');
     expect(text).toMatch(/<error message="The sampler stalled[^>]* type="inconclusive">/);
   });
 
   test('reports planned scenarios that did not start as errors', () => {
     const report = judged(goodRun().filter(({ atMs }) => atMs < MOMENTS.scenarioStartedMs));
-    const xml = junitXml(report);
+    const xml = renderJunitXml(report);
     expect(xml).toContain('tests="1" failures="0" errors="1"');
     expect(xml).toContain('<testcase classname="not started" name="power-off-vip-holder">');
     expectWellFormed(xml);
@@ -63,7 +63,7 @@ describe('junit.xml', () => {
 
   test('has an error for each cleanup that failed', () => {
     const failed: JournalEvent = { type: 'cleanup.failed', atMs: 1e6, what: 'lab', reason: 'no answer' };
-    const xml = junitXml(judged([...goodRun(), failed]));
+    const xml = renderJunitXml(judged([...goodRun(), failed]));
     expect(xml).toContain('<testcase classname="cleanup" name="lab">');
     expect(xml).toContain('errors="1"');
     expectWellFormed(xml);
@@ -72,14 +72,14 @@ describe('junit.xml', () => {
   test('is well-formed for any program output', () => {
     const special = 'a<b>&"c\'\u001B[31mred\u0000\uD800 ]]> \n2nd line';
     const report = judged(changed('scenario.finished', (event) => ({ ...event, error: special })));
-    const xml = junitXml(report);
+    const xml = renderJunitXml(report);
     expectWellFormed(xml);
     expect(xml).toContain(`a&lt;b&gt;&amp;&quot;c'[31mred ]]&gt; &#10;2nd line`);
   });
 });
 
 describe('report.md', () => {
-  const text = reportMd(good);
+  const text = renderReportMarkdown(good);
 
   test('has verdict, table, fault, takeover and impact', () => {
     expect(text.split('\n')[0]).toBe('# PASS: power-off-vip-holder; failover in 3.6 s');
@@ -114,14 +114,14 @@ describe('report.md', () => {
 
   test('shows where the record of an interrupted run ends', () => {
     const report = judged(badRun('the record ends in the middle'));
-    const cut = reportMd(report);
+    const cut = renderReportMarkdown(report);
     expect(cut).toContain('the record ends 66.0 s into the run');
     expect(cut).toMatch(/\| \+1\.6\d s \| the record ends here \|/);
   });
 
   test('counts time from the start of a scenario without a fault', () => {
     const events = goodRun().filter(({ type }) => !type.startsWith('fault.'));
-    const text = reportMd(
+    const text = renderReportMarkdown(
       judged(events.map((one) => (one.type === 'scenario.started' ? { ...one, faultless: true } : one))),
     );
     expect(text).toContain('| since the start | event |');
@@ -134,20 +134,20 @@ describe('report.md', () => {
       ...changed('scenario.finished', (event) => ({ ...event, error })).slice(0, -1),
       { type: 'run.interrupted', atMs: 99_999, reason: error },
     ]);
-    const text = reportMd(report);
+    const text = renderReportMarkdown(report);
     expect(text).toContain('broken \\| &lt;script>');
     expect(text).toContain('````text\nbroken | <script>');
   });
 
   test('starts with one line per scenario if there are several', () => {
-    const text = reportMd(judged(repeated(goodRun())));
+    const text = renderReportMarkdown(judged(repeated(goodRun())));
     const row = /^\| power-off-vip-holder.* \| \*\*pass\*\* \| \*\*clean\*\* \| 3\.5 s \[≤ 3\.9 s\] \|/gm;
     expect(text.match(row)).toHaveLength(2);
     expect(text).toContain('<summary>power-off-vip-holder (2): pass, clean');
   });
 
   test('shows the limit of the user if it is stricter than the design', () => {
-    const text = reportMd(judged(repeated(badRun('the user allows no outage'))));
+    const text = renderReportMarkdown(judged(repeated(badRun('the user allows no outage'))));
     expect(text).toContain(
       '**Do first:** power-off-vip-holder kept the promises of the design, but not your limit.',
     );

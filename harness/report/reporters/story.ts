@@ -1,32 +1,32 @@
 // Converts the events of a scenario to the lines of its timeline in a report.
 import type { DisruptionResult } from '../../judge/outage-schema.ts';
 import type { ScenarioResult, VipMove } from '../../judge/result.ts';
-import { disruptionsIn } from '../../judge/results/outage-results.ts';
+import { disruptionsOfResult } from '../../judge/results/outage-results.ts';
 import { eventsOfType, recordEndMs } from '../../judge/scenario-view.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import type { StoryLine } from '../report.ts';
-import { changeText, commandText } from './cluster-change-text.ts';
-import { apiProbes, clientProbes, shareText } from './digest.ts';
-import { isMaintenance } from './loss.ts';
-import { shortened } from '../../util/text.ts';
+import type { TimelineEntry } from '../report.ts';
+import { describeClusterChange, describeCommandEvent } from './cluster-change-text.ts';
+import { apiProbes, clientProbes, describePartialOutage } from './digest.ts';
+import { isMaintenanceStep } from './failure-label.ts';
+import { truncateMiddle } from '../../util/text.ts';
 
 /** Returns the main events of the scenario, in order of time. */
-export function storyOf(record: ScenarioRecord, result: ScenarioResult): StoryLine[] {
-  const disruptions = disruptionsIn(result);
-  const lines: StoryLine[] = [
-    ...faultLines(result),
+export function scenarioTimelineEntries(record: ScenarioRecord, result: ScenarioResult): TimelineEntry[] {
+  const disruptions = disruptionsOfResult(result);
+  const lines: TimelineEntry[] = [
+    ...faultTimelineEntries(result),
     ...eventsOfType(record.events, 'command').map((event) => ({
       atMs: event.atMs,
-      text: commandText(event),
+      text: describeCommandEvent(event),
     })),
     ...(result.changes ? clientProbes(result) : apiProbes(result)).flatMap(({ name }) =>
-      disruptions.filter(({ probe }) => probe === name).flatMap(outageLines),
+      disruptions.filter(({ probe }) => probe === name).flatMap(outageTimelineEntries),
     ),
-    ...result.vip.moves.map(vipLine),
-    ...nodeLines(record),
+    ...result.vip.moves.map(vipMoveTimelineEntry),
+    ...nodeReadinessEntries(record),
     ...(result.changes ?? []).map((change) => ({
       atMs: change.atMs,
-      text: changeText(change),
+      text: describeClusterChange(change),
       ...(change.host !== undefined && { hosts: [change.host] }),
     })),
     ...eventsOfType(record.events, 'note')
@@ -39,7 +39,7 @@ export function storyOf(record: ScenarioRecord, result: ScenarioResult): StoryLi
   return lines.toSorted((one, other) => one.atMs - other.atMs);
 }
 
-export function faultLines({ faults }: ScenarioResult): StoryLine[] {
+export function faultTimelineEntries({ faults }: ScenarioResult): TimelineEntry[] {
   return faults.flatMap(({ kind, target, injectedAtMs, healedAtMs }) => {
     const hosts = target.split(',');
     const text = `${kind} on ${target}`;
@@ -47,23 +47,23 @@ export function faultLines({ faults }: ScenarioResult): StoryLine[] {
       ...(injectedAtMs === undefined ? [] : [{ atMs: injectedAtMs, text, hosts }]),
       ...(healedAtMs === undefined
         ? []
-        : [{ atMs: healedAtMs, text: `${text} ${isMaintenance(kind) ? 'done' : 'healed'}`, hosts }]),
+        : [{ atMs: healedAtMs, text: `${text} ${isMaintenanceStep(kind) ? 'done' : 'healed'}`, hosts }]),
     ];
   });
 }
 
-function outageLines(disruption: DisruptionResult): StoryLine[] {
+function outageTimelineEntries(disruption: DisruptionResult): TimelineEntry[] {
   const { probe, startMs, endMs, status, failureKind, reason, cause } = disruption;
   // For these, the kind of failure alone does not help the reader.
   const isVague = failureKind === 'tls' || failureKind === 'other';
   const why =
-    status !== undefined ? reason : isVague && reason !== undefined ? shortened(reason, 120) : cause;
-  const detail = shareText(disruption) ?? why;
+    status !== undefined ? reason : isVague && reason !== undefined ? truncateMiddle(reason, 120) : cause;
+  const detail = describePartialOutage(disruption) ?? why;
   const fails = { atMs: startMs, text: `${probe} fails${detail === undefined ? '' : `: ${detail}`}` };
   return endMs === undefined ? [fails] : [fails, { atMs: endMs, text: `${probe} recovers` }];
 }
 
-export function vipLine({ from, to, atMs }: VipMove): StoryLine {
+export function vipMoveTimelineEntry({ from, to, atMs }: VipMove): TimelineEntry {
   if (to === undefined) {
     const text = `${from ?? 'the holder'} lost the VIP, no new holder`;
     return { atMs, text, ...(from !== undefined && { hosts: [from] }) };
@@ -72,7 +72,7 @@ export function vipLine({ from, to, atMs }: VipMove): StoryLine {
 }
 
 /** Returns an entry for the first node status after the fault, and for each change in the set of nodes that are not Ready. */
-function nodeLines({ events }: ScenarioRecord): StoryLine[] {
+function nodeReadinessEntries({ events }: ScenarioRecord): TimelineEntry[] {
   const seen = eventsOfType(events, 'nodes');
   const faultMs = eventsOfType(events, 'fault.injected')[0]?.toMs ?? -Infinity;
   return seen

@@ -2,14 +2,14 @@ import { describe, expect, test } from 'vitest';
 import { failed, isBetween } from '../../../test/fixtures/runs/altered.ts';
 import { goodRun, HOLDER, MOMENTS, NODES, SUCCESSOR, THIRD } from '../../../test/fixtures/runs/good-run.ts';
 import { recordOf, reportOf } from '../../../test/fixtures/runs/record-of.ts';
-import { scenarioResult } from '../../judge/results/judge.ts';
+import { judgeScenario } from '../../judge/results/judge.ts';
 import type { JournalEvent, Sample } from '../../record/events.ts';
-import { toleranceMd } from './markdown.ts';
+import { renderToleranceMarkdown } from './markdown.ts';
 import { toleranceRow, type ToleranceRow } from './tolerance.ts';
 
 function rowOf(events: readonly JournalEvent[]): ToleranceRow {
   const record = recordOf(events);
-  return toleranceRow(record, scenarioResult(record));
+  return toleranceRow(record, judgeScenario(record));
 }
 
 function samples(change: (sample: Sample) => Sample): JournalEvent[] {
@@ -92,7 +92,7 @@ describe('an outage', () => {
 });
 
 test('the matrix has a row for each scenario, with its verdict', () => {
-  const text = toleranceMd(reportOf(goodRun()));
+  const text = renderToleranceMarkdown(reportOf(goodRun()));
   expect(text).toMatch(/^# Fault tolerance of topology seed\n/);
   expect(text).toMatch(/\| power-off-vip-holder \| \*\*pass\*\* \| .* \| no holder 3\.5 s \[≤ 3\.9 s\] \|/);
 });

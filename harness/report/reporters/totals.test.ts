@@ -4,7 +4,7 @@ import { BAD_RUNS } from '../../../test/fixtures/runs/bad-runs.ts';
 import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
 import { reportOf } from '../../../test/fixtures/runs/record-of.ts';
 import { type Verdict, VERDICTS } from '../../judge/verdict.ts';
-import { readableBounds } from '../../util/text.ts';
+import { formatRoundedTimeRange } from '../../util/text.ts';
 import type { RunReport } from '../report.ts';
 import { REPORTERS } from './index.ts';
 import { renderTerminal } from './terminal.ts';
@@ -84,7 +84,7 @@ describe('all renderings of a run', () => {
     const report = reportOf(goodRun());
     const files = filesOf(report);
     const outage = report.result.scenarios[0]?.outages.find(({ probe }) => probe === 'api-vip-new');
-    const length = readableBounds(outage?.lowerMs ?? NaN, outage?.upperMs);
+    const length = formatRoundedTimeRange(outage?.lowerMs ?? NaN, outage?.upperMs);
     expect(files['report.html']).toContain(`api-vip-new: down for ${length}`);
     expect(files['report.md']).toContain(`api-vip-new: down for ${length}`);
     const [lower, upper] = [outage?.lowerMs ?? NaN, outage?.upperMs ?? NaN].map((ms) => ms / 1000);

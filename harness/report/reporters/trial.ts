@@ -1,73 +1,83 @@
 // Splits a scenario into trials. A trial is a set of faults that were active at the same time (usually one), with what clients saw
 // meanwhile. Its outcome follows from the verdicts on the promises, so it cannot contradict the verdict of the scenario.
-import { damageBy } from '../../model/damage.ts';
+import { damageFromFaults } from '../../model/damage.ts';
 import { worstPredictions } from '../../judge/expectations/fault-spans.ts';
 import { recordedQuorum } from '../../judge/expectations/recorded-cluster.ts';
-import type { Failure } from '../../judge/failure-schema.ts';
+import type { FailureResult } from '../../judge/failure-schema.ts';
 import { judgedPromises } from '../../judge/promises/judged.ts';
 import type { ScenarioResult } from '../../judge/result.ts';
-import { type InjectedFault, injectedFaults, recordEndMs, seriesOf } from '../../judge/scenario-view.ts';
-import { overlap, type Span } from '../../judge/timelines/span.ts';
-import { holdersAt } from '../../judge/timelines/vip-view.ts';
+import { type InjectedFault, injectedFaults, recordEndMs, probeSeriesOf } from '../../judge/scenario-view.ts';
+import { spansOverlap, type Span } from '../../judge/timelines/span.ts';
+import { vipHoldersAt } from '../../judge/timelines/vip-view.ts';
 import type { Violation } from '../../judge/violations/schema.ts';
-import { timeOfViolation } from '../../judge/violations/violations.ts';
+import { violationTimeSpan } from '../../judge/violations/violations.ts';
 import { hostsWithRole } from '../../domain/description.ts';
-import { type Capability, THROUGH_VIP } from '../../record/capabilities.ts';
+import { type ProbedCapability, CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
 import type { FaultEffect, ProbeDefinition, ScenarioRecord } from '../../record/events.ts';
-import { isServiceOfNode } from '../../record/live-state.ts';
-import { clientName, partOf } from './clients.ts';
-import { MUCH_LONGER_MS, OF_API, reasonIn } from './digest.ts';
-import { type Loss, lossOf, combined, failoverOf } from './loss.ts';
-import { type Seen, SHORT_MS, type Wait, waitIn } from './wait.ts';
+import { isNodePortClientSeries } from '../../record/live-state.ts';
+import { probeDisplayName, partOf } from './clients.ts';
+import { SIGNIFICANT_OUTAGE_DIFF_MS, API_PROBE_GROUPS, shortenExplanation } from './digest.ts';
+import { type FaultOnHosts, classifyFault, mergeSimilarFaults, failoverOf } from './failure-label.ts';
+import {
+  type TrialData,
+  MIN_NOTICEABLE_OUTAGE_MS,
+  type ClientImpact,
+  measureClientImpact,
+} from './client-impact.ts';
 
-export interface Trial extends Wait {
-  readonly losses: readonly Loss[];
-  readonly failover?: Failure['failover'];
+export interface FaultTrial extends ClientImpact {
+  readonly losses: readonly FaultOnHosts[];
+  readonly failover?: FailureResult['failover'];
   /**
    * What API clients saw, absent if not measured. Unlike the outcome of the trial, `api` and `applications` do not depend on the verdict.
    */
-  readonly api?: Wait | undefined;
-  readonly applications?: readonly Wait[];
+  readonly api?: ClientImpact | undefined;
+  readonly applications?: readonly ClientImpact[];
   /** What the clients without a column in the summary table saw, such as DNS clients. */
-  readonly others?: readonly Wait[];
+  readonly others?: readonly ClientImpact[];
   /** The violations during these faults that decided the verdict, or else the limits that may have been broken. */
   readonly deciding?: readonly Violation[];
   /** The time at which the first repair began. Absent if no fault needed a repair. */
   readonly healedMs?: number;
 }
 
-type Client = readonly [name: string, isIncluded: (series: ProbeDefinition) => boolean];
+type NamedProbeFilter = readonly [name: string, isIncluded: (series: ProbeDefinition) => boolean];
 
-const NEW_PODS: Client = ['new pods', ({ task }) => task === 'new-pod'];
-const SERVICE: Client = ['service', isServiceOfNode];
+const NEW_POD_PROBES: NamedProbeFilter = ['new pods', ({ task }) => task === 'new-pod'];
+const SERVICE_PROBES: NamedProbeFilter = ['service', isNodePortClientSeries];
 
-const OTHER_CLIENTS: ReadonlySet<Capability | undefined> = new Set([
-  ...THROUGH_VIP,
+const OTHER_CLIENT_CAPABILITIES: ReadonlySet<ProbedCapability | undefined> = new Set([
+  ...CAPABILITIES_THROUGH_VIP,
   'dns',
   'scheduling',
   'node-api',
   'pod-api',
 ]);
 
-export function trialsOf(record: ScenarioRecord, result: ScenarioResult): Trial[] {
-  const groups = activeTogether(record);
+export function splitIntoFaultTrials(record: ScenarioRecord, result: ScenarioResult): FaultTrial[] {
+  const groups = groupConcurrentFaults(record);
   return groups.flatMap(({ fromMs, faults }, index) => {
     const time = { fromMs, toMs: groups[index + 1]?.fromMs ?? recordEndMs(record) };
-    const seen = { record, result, time, healedMs: Math.min(...faults.map(healedFromMs)) };
-    const api = OF_API.flatMap((client) => waitOf(client, seen) ?? []);
+    const trialData = { record, result, time, healedMs: Math.min(...faults.map(repairStartMs)) };
+    const api = API_PROBE_GROUPS.flatMap((client) => impactOnClient(client, trialData) ?? []);
     // New pods and the service affect the outcome only if they were lost until the repair.
-    const [pods = [], service = []] = [NEW_PODS, SERVICE].map((one) => [waitOf(one, seen) ?? []].flat());
-    const wait = together(api, [...pods, ...service]);
-    const deciding = (result.violations ?? result.undecided ?? []).filter((one) => isDuring(one, time));
-    const judged = wait && withVerdict(wait, result, time, deciding);
+    const [pods = [], service = []] = [NEW_POD_PROBES, SERVICE_PROBES].map((one) =>
+      [impactOnClient(one, trialData) ?? []].flat(),
+    );
+    const wait = representativeImpact(api, [...pods, ...service]);
+    const deciding = (result.violations ?? result.undecided ?? []).filter((one) =>
+      isViolationDuring(one, time),
+    );
+    const judged = wait && alignOutcomeWithVerdict(wait, result, time, deciding);
     if (!judged) return [];
     const because =
-      judged.because ?? (judged.outcome === 'lost' ? reasonOf(faults, judged, seen) : undefined);
-    const losses = combined(
+      judged.because ??
+      (judged.outcome === 'lost' ? explainExpectedLoss(faults, judged, trialData) : undefined);
+    const losses = mergeSimilarFaults(
       faults.map(({ prepared, beganMs }) => {
         // Also consider the holders when this fault began, because a later fault can hit the host that took over the VIP.
-        const holders = [Math.min(beganMs, fromMs), beganMs].flatMap((atMs) => holdersAt(record, atMs));
-        return lossOf(prepared, record.run.topology, holders);
+        const holders = [Math.min(beganMs, fromMs), beganMs].flatMap((atMs) => vipHoldersAt(record, atMs));
+        return classifyFault(prepared, record.run.topology, holders);
       }),
     );
     return {
@@ -78,16 +88,16 @@ export function trialsOf(record: ScenarioRecord, result: ScenarioResult): Trial[
         faults.map(({ prepared }) => prepared),
         losses,
       ),
-      api: together(api, pods),
-      applications: applicationsIn(seen),
-      others: othersIn(seen, losses),
+      api: representativeImpact(api, pods),
+      applications: impactOnApplications(trialData),
+      others: impactOnOtherClients(trialData, losses),
       deciding,
-      healedMs: seen.healedMs,
+      healedMs: trialData.healedMs,
     };
   });
 }
 
-interface Group {
+interface ConcurrentFaults {
   readonly fromMs: number;
   readonly faults: InjectedFault[];
 }
@@ -96,8 +106,8 @@ interface Group {
  * Groups the faults that were active at the same time, in order of time. The first fault after a repair begins a new group, which also
  * contains the faults that are still active.
  */
-function activeTogether(record: ScenarioRecord): Group[] {
-  const groups: Group[] = [];
+function groupConcurrentFaults(record: ScenarioRecord): ConcurrentFaults[] {
+  const groups: ConcurrentFaults[] = [];
   const sorted = injectedFaults(record).toSorted((one, other) => one.injected.fromMs - other.injected.fromMs);
   for (const fault of sorted) {
     const last = groups.at(-1)?.faults;
@@ -108,12 +118,12 @@ function activeTogether(record: ScenarioRecord): Group[] {
   return groups;
 }
 
-function healedFromMs({ healingMs = Infinity, effect }: InjectedFault): number {
-  return effect && endsByItself(effect) ? Infinity : healingMs;
+function repairStartMs({ healingMs = Infinity, effect }: InjectedFault): number {
+  return effect && endsWithoutRepair(effect) ? Infinity : healingMs;
 }
 
 /** Whether a fault ends without a repair, as when a host reboots or a process is restarted. */
-function endsByItself(effect: FaultEffect): boolean {
+function endsWithoutRepair(effect: FaultEffect): boolean {
   const { hostsDown = [], hostsComeBack = [], processesDown = [], hostsFrozen, cuts, impaired } = effect;
   return (
     hostsDown.every((host) => hostsComeBack.includes(host)) &&
@@ -128,34 +138,36 @@ function endsByItself(effect: FaultEffect): boolean {
  * Returns what one kind of client saw, or undefined if nothing was measured. A client with several probes, such as a service on all nodes,
  * counts as lost only if every probe was lost.
  */
-function waitOf(client: Client, seen: Seen): Wait | undefined {
-  const waits = waitsOf(client, seen).map(({ wait }) => wait);
+function impactOnClient(client: NamedProbeFilter, trialData: TrialData): ClientImpact | undefined {
+  const waits = impactPerProbe(client, trialData).map(({ wait }) => wait);
   return waits.find(({ outcome }) => outcome !== 'lost') ?? waits[0];
 }
 
 /** Returns what applications saw: the test service on the remaining nodes, and the user's own probes. */
-function applicationsIn(seen: Seen): Wait[] {
-  const nodes = waitsOf(SERVICE, seen);
+function impactOnApplications(trialData: TrialData): ClientImpact[] {
+  const nodes = impactPerProbe(SERVICE_PROBES, trialData);
   const left = nodes.filter(({ isGone }) => !isGone);
-  const own = seriesOf(seen.record)
+  const own = probeSeriesOf(trialData.record)
     .filter(({ definition }) => definition.capability === 'own')
     .flatMap(({ definition: { name, partOf = name } }) =>
-      waitsOf([partOf, (one) => one.name === name], seen),
+      impactPerProbe([partOf, (one) => one.name === name], trialData),
     );
   return [...(left.length > 0 ? left : nodes), ...own].map(({ wait }) => wait);
 }
 
 /** Returns what the remaining clients saw. Clients on a host that a fault hit are ignored, because they say nothing about the cluster. */
-function othersIn(seen: Seen, losses: readonly Loss[]): Wait[] {
+function impactOnOtherClients(trialData: TrialData, losses: readonly FaultOnHosts[]): ClientImpact[] {
   const hit = losses.flatMap(({ hosts }) => hosts);
-  return seriesOf(seen.record)
+  return probeSeriesOf(trialData.record)
     .map(({ definition }) => definition)
     .filter(
       ({ capability, from = '', host = '' }) =>
-        OTHER_CLIENTS.has(capability) && !hit.includes(from) && !hit.includes(host),
+        OTHER_CLIENT_CAPABILITIES.has(capability) && !hit.includes(from) && !hit.includes(host),
     )
     .flatMap((definition) =>
-      waitsOf([clientName(definition), (one) => one === definition], seen).map(({ wait }) => wait),
+      impactPerProbe([probeDisplayName(definition), (one) => one === definition], trialData).map(
+        ({ wait }) => wait,
+      ),
     );
 }
 
@@ -163,18 +175,21 @@ function othersIn(seen: Seen, losses: readonly Loss[]): Wait[] {
  * Whether a violation falls within a period. Its start is moved slightly later, because a request that was sent just before a fault can
  * fail too.
  */
-function isDuring(violation: Violation, time: Span): boolean {
-  const { fromMs, toMs } = timeOfViolation(violation);
-  return overlap(time, { fromMs: Math.min(fromMs + SHORT_MS, toMs), toMs });
+function isViolationDuring(violation: Violation, time: Span): boolean {
+  const { fromMs, toMs } = violationTimeSpan(violation);
+  return spansOverlap(time, { fromMs: Math.min(fromMs + MIN_NOTICEABLE_OUTAGE_MS, toMs), toMs });
 }
 
 /** Returns one result for each probe of the client. `isGone` is true if the faults remove the target that the probe measures. */
-function waitsOf([client, isIncluded]: Client, seen: Seen): { wait: Wait; isGone: boolean }[] {
-  const { fromMs, toMs } = seen.time;
-  return seriesOf(seen.record)
+function impactPerProbe(
+  [client, isIncluded]: NamedProbeFilter,
+  trialData: TrialData,
+): { wait: ClientImpact; isGone: boolean }[] {
+  const { fromMs, toMs } = trialData.time;
+  return probeSeriesOf(trialData.record)
     .filter(({ definition }) => isIncluded(definition))
     .flatMap((series) => {
-      const promises = judgedPromises(seen.record).filter(
+      const promises = judgedPromises(trialData.record).filter(
         ({ part: { definition, phase } }) =>
           definition === series.definition && phase.fromMs >= fromMs && phase.fromMs < toMs,
       );
@@ -184,7 +199,7 @@ function waitsOf([client, isIncluded]: Client, seen: Seen): { wait: Wait; isGone
           client,
           capability: series.definition.capability,
           part: partOf(client, series.definition),
-          ...waitIn(series, promises, seen),
+          ...measureClientImpact(series, promises, trialData),
         },
         isGone: promises.some(({ promised }) => promised.kind === 'loss'),
       };
@@ -195,8 +210,12 @@ function waitsOf([client, isIncluded]: Client, seen: Seen): { wait: Wait; isGone
  * Chooses the one result that represents a trial. New connections represent the API, unless only reads or writes failed, or they failed for
  * much longer.
  */
-function together(ofApi: readonly Wait[], ofWorkload: readonly Wait[]): Wait | undefined {
-  const lostOf = (waits: readonly Wait[]): Wait[] => waits.filter(({ outcome }) => outcome === 'lost');
+function representativeImpact(
+  ofApi: readonly ClientImpact[],
+  ofWorkload: readonly ClientImpact[],
+): ClientImpact | undefined {
+  const lostOf = (waits: readonly ClientImpact[]): ClientImpact[] =>
+    waits.filter(({ outcome }) => outcome === 'lost');
   const longestMs = Math.max(...lostOf(ofApi).map(({ lowerMs }) => lowerMs));
   const [first, second] = lostOf(ofApi).filter(({ lowerMs }) => lowerMs >= longestMs / 2);
   const [firstOther, ...others] = lostOf(ofWorkload);
@@ -208,14 +227,14 @@ function together(ofApi: readonly Wait[], ofWorkload: readonly Wait[]): Wait | u
   const [api] = ofApi;
   const chosen =
     ofApi.find(({ outcome }) => outcome === 'impaired') ??
-    ofApi.find(({ lowerMs }) => lowerMs > (api?.upperMs ?? Infinity) + MUCH_LONGER_MS) ??
+    ofApi.find(({ lowerMs }) => lowerMs > (api?.upperMs ?? Infinity) + SIGNIFICANT_OUTAGE_DIFF_MS) ??
     (api && api.lowerMs > 0 ? api : undefined) ??
     ofApi.find(({ outcome, lowerMs }) => outcome === 'unclear' && lowerMs > 0) ??
     ofApi.find(({ lowerMs }) => lowerMs > 0) ??
     api;
   const repairs = ofApi.flatMap(({ part, repair: cost }) => (cost ? { ...cost, of: { part } } : []));
   const repair = repairs.find(({ lowerMs }) =>
-    repairs.every((one) => one.lowerMs <= lowerMs + MUCH_LONGER_MS),
+    repairs.every((one) => one.lowerMs <= lowerMs + SIGNIFICANT_OUTAGE_DIFF_MS),
   );
   return chosen && { ...chosen, repair };
 }
@@ -224,37 +243,39 @@ function together(ofApi: readonly Wait[], ofWorkload: readonly Wait[]): Wait | u
  * Adjusts the outcome of a trial to the verdict, because no trial counts as survived in a scenario that did not pass.
  * @returns undefined if another trial is the reason why the scenario did not pass
  */
-function withVerdict(
-  wait: Wait,
+function alignOutcomeWithVerdict(
+  wait: ClientImpact,
   { verdict, checks }: ScenarioResult,
   time: Span,
   [gravest]: readonly Violation[],
-): Wait | undefined {
+): ClientImpact | undefined {
   if (gravest && (verdict === 'fail' || verdict === 'pass'))
     return {
       ...wait,
       outcome: wait.outcome === 'lost' ? 'lost' : 'failed',
-      because: reasonIn(gravest),
+      because: shortenExplanation(gravest),
     };
   if (verdict === 'fail') return undefined;
   if (verdict === 'pass') return { ...wait, isExpected: true };
   const check = checks.find(
     ({ verdict: own, moment }) =>
-      own === verdict && (!moment || overlap(time, { fromMs: moment.fromMs, toMs: moment.toMs ?? Infinity })),
+      own === verdict &&
+      (!moment || spansOverlap(time, { fromMs: moment.fromMs, toMs: moment.toMs ?? Infinity })),
   );
   const reason = check ?? gravest;
-  return reason && { ...wait, outcome: 'unclear', because: reasonIn(reason) };
+  return reason && { ...wait, outcome: 'unclear', because: shortenExplanation(reason) };
 }
 
 /** Explains why the design does not survive these faults. */
-function reasonOf(
+function explainExpectedLoss(
   faults: readonly InjectedFault[],
-  { capability }: Wait,
-  { record }: Seen,
+  { capability }: ClientImpact,
+  { record }: TrialData,
 ): string | undefined {
   const { topology } = record.run;
-  const damage = damageBy(...faults);
-  if (!THROUGH_VIP.has(capability)) return damage.refusesPods ? 'the API rejects every new pod' : undefined;
+  const damage = damageFromFaults(...faults);
+  if (!CAPABILITIES_THROUGH_VIP.has(capability))
+    return damage.refusesPods ? 'the API rejects every new pod' : undefined;
   const isServing = hostsWithRole(topology, 'master').some(({ name }) =>
     damage.runsProcess(name, 'kube-apiserver'),
   );

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
 import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
-import { scenarioResult } from '../../judge/results/judge.ts';
-import { unjudgedIn } from './unjudged.ts';
+import { judgeScenario } from '../../judge/results/judge.ts';
+import { subjectsUnjudgedInRun } from './unjudged.ts';
 
-const judged = scenarioResult(recordOf(goodRun()));
+const judged = judgeScenario(recordOf(goodRun()));
 const open = {
   ...judged,
   notJudged: [
@@ -23,5 +23,5 @@ test.each([
   ['one that judged the API', [open, { ...judged, notJudged: [] }], ['other nodes']],
   ['one that judged both', [open, long], []],
 ])('a run with %s', (_, results, subjects) => {
-  expect(unjudgedIn(results).map(({ what }) => what)).toEqual(subjects);
+  expect(subjectsUnjudgedInRun(results).map(({ what }) => what)).toEqual(subjects);
 });

@@ -1,19 +1,19 @@
 // Finds the subjects that no scenario of a run has judged.
-import type { NotJudged } from '../../judge/promises/schema.ts';
+import type { UnjudgedSubject } from '../../judge/promises/schema.ts';
 import type { ScenarioResult } from '../../judge/result.ts';
 
 /** Returns what each scenario did not judge, except for the subjects that another scenario of the run has judged. */
-export function unjudgedIn(
+export function subjectsUnjudgedInRun(
   results: readonly ScenarioResult[],
-): readonly (NotJudged & { result: ScenarioResult })[] {
+): readonly (UnjudgedSubject & { result: ScenarioResult })[] {
   return results
     .flatMap((result) => (result.notJudged ?? []).map((one) => ({ ...one, result })))
-    .filter((one) => !results.some((result) => hasJudged(result, one)));
+    .filter((one) => !results.some((result) => hasJudgedSubject(result, one)));
 }
 
-function hasJudged(
+function hasJudgedSubject(
   { notJudged = [], checks, probes, promises = [] }: ScenarioResult,
-  subject: NotJudged,
+  subject: UnjudgedSubject,
 ): boolean {
   if (notJudged.some(({ what }) => what === subject.what)) return false;
   const names = probes.flatMap(({ name, capability }) =>

@@ -1,29 +1,29 @@
 // Describes the violations of a run, the most severe first. Every report format begins with these descriptions.
-import { counts, type ScenarioResult } from '../../judge/result.ts';
+import { countsTowardsVerdict, type ScenarioResult } from '../../judge/result.ts';
 import type { Violation } from '../../judge/violations/schema.ts';
-import { byGravity, isAccepted } from '../../judge/violations/violations.ts';
-import { groupedBy } from '../../util/grouped.ts';
-import { readableTime } from '../../util/text.ts';
-import { columnOf, subjectName } from './clients.ts';
-import { reasonIn } from './digest.ts';
-import { costOfViolation, costWithLimit, representative } from './failures.ts';
+import { byViolationSeverity, isAccepted } from '../../judge/violations/violations.ts';
+import { groupBy } from '../../util/grouped.ts';
+import { formatRoundedTime } from '../../util/text.ts';
+import { summaryColumnOfViolation, violationSubjectName } from './clients.ts';
+import { shortenExplanation } from './digest.ts';
+import { outageOfViolation, describeOutageWithLimit, representativeViolation } from './failures.ts';
 
-export interface ViolationOfRun extends Violation {
+export interface ViolationWithScenario extends Violation {
   readonly scenario: ScenarioResult;
 }
 
 /** Returns the violations of all scenarios, the most severe first. Attempts that were retried are ignored. */
-export function violationsOf(results: readonly ScenarioResult[]): ViolationOfRun[] {
+export function violationsBySeverity(results: readonly ScenarioResult[]): ViolationWithScenario[] {
   return results
-    .filter(counts)
+    .filter(countsTowardsVerdict)
     .flatMap((scenario) => (scenario.violations ?? []).map((one) => ({ ...one, scenario })))
-    .toSorted(byGravity);
+    .toSorted(byViolationSeverity);
 }
 
 /** Returns the phrases that start a headline: lost or wrong data, and the first thing that did not recover. */
-export function graveNews(results: readonly ScenarioResult[]): string[] {
-  const grave = violationsOf(results).filter((one) => one.summary !== undefined && !isAccepted(one));
-  return [...groupedBy(grave, ({ harm, check }) => (harm === 'data' ? check : harm)).values()].map((same) => {
+export function criticalViolationHeadlines(results: readonly ScenarioResult[]): string[] {
+  const grave = violationsBySeverity(results).filter((one) => one.summary !== undefined && !isAccepted(one));
+  return [...groupBy(grave, ({ harm, check }) => (harm === 'data' ? check : harm)).values()].map((same) => {
     const more =
       new Set(same.map(({ scenario }) => scenario)).size > 1 ? ', and more in other scenarios' : '';
     return `${same[0]?.summary ?? ''}${more}`;
@@ -34,20 +34,20 @@ export function graveNews(results: readonly ScenarioResult[]): string[] {
  * Describes the worst outage that broke a limit, for example as "API: 34 % for 52.1 s, limit 5.0 s". Returns an empty list if there is
  * none.
  */
-export function longestViolation(results: readonly ScenarioResult[]): string[] {
-  const outages = violationsOf(results).filter(
+export function describeWorstOutageViolation(results: readonly ScenarioResult[]): string[] {
+  const outages = violationsBySeverity(results).filter(
     (one) => one.harm === 'outage' && one.measured && !isAccepted(one),
   );
-  return distinct(outages)
+  return deduplicateViolations(outages)
     .slice(0, 1)
-    .flatMap((one) => figureText(one) ?? []);
+    .flatMap((one) => describeViolationOutage(one) ?? []);
 }
 
 /**
  * Keeps one violation for each subject and cause, because several probes see the same outage.
  * @param violations the violations, the most severe first
  */
-export function distinct(violations: readonly ViolationOfRun[]): ViolationOfRun[] {
+export function deduplicateViolations(violations: readonly ViolationWithScenario[]): ViolationWithScenario[] {
   const keyOf = (one: Violation): string =>
     [
       one.harm,
@@ -57,57 +57,64 @@ export function distinct(violations: readonly ViolationOfRun[]): ViolationOfRun[
       one.causes,
       isAccepted(one),
     ].join();
-  return [...groupedBy(violations, keyOf).values()].flatMap((same) =>
+  return [...groupBy(violations, keyOf).values()].flatMap((same) =>
     same.slice(0, 1).map(({ scenario, ...gravest }) => {
       const own = same.filter((one) => one.scenario === scenario);
-      return { ...(representative(own, scenario) ?? gravest), scenario };
+      return { ...(representativeViolation(own, scenario) ?? gravest), scenario };
     }),
   );
 }
 
-export function figureText(violation: ViolationOfRun): string | undefined {
-  const cost = costOfViolation(violation);
-  return cost && costWithLimit(subjectName(violation, violation.scenario), cost);
+export function describeViolationOutage(violation: ViolationWithScenario): string | undefined {
+  const cost = outageOfViolation(violation);
+  return cost && describeOutageWithLimit(violationSubjectName(violation, violation.scenario), cost);
 }
 
-export function causeTitles({ causes = [], scenario }: ViolationOfRun): string[] {
+export function causeTitles({ causes = [], scenario }: ViolationWithScenario): string[] {
   return (scenario.causes ?? []).flatMap(({ name, title }) => (causes.includes(name) ? title : []));
 }
 
 /** Describes whether holdfast.yaml accepts the violation. Returns undefined if the file has no entry for it. */
-export function acceptanceText({ acceptance }: Violation): string | undefined {
+export function describeViolationAcceptance({ acceptance }: Violation): string | undefined {
   if (!acceptance) return undefined;
-  const upTo = readableTime(acceptance.upToMs);
+  const upTo = formatRoundedTime(acceptance.upToMs);
   return acceptance.isAccepted
     ? `accepted up to ${upTo}: ${acceptance.reason}`
-    : `it lasted ${readableTime(acceptance.lengthMs)}, and only ${upTo} are accepted`;
+    : `it lasted ${formatRoundedTime(acceptance.lengthMs)}, and only ${upTo} are accepted`;
 }
 
 /**
  * Returns one line for each cause, with the violations that it explains, and one line for each unexplained violation.
  * @param shown the scenario whose outages the table row already shows in its columns
  */
-export function violationLines(violations: readonly ViolationOfRun[], shown?: ScenarioResult): string[] {
-  const all = distinct(violations);
-  const isInColumn = (one: ViolationOfRun): boolean =>
+export function violationLines(
+  violations: readonly ViolationWithScenario[],
+  shown?: ScenarioResult,
+): string[] {
+  const all = deduplicateViolations(violations);
+  const isInColumn = (one: ViolationWithScenario): boolean =>
     one.scenario === shown &&
-    columnOf(one) !== undefined &&
-    all.find((other) => columnOf(other) === columnOf(one)) === one;
+    summaryColumnOfViolation(one) !== undefined &&
+    all.find((other) => summaryColumnOfViolation(other) === summaryColumnOfViolation(one)) === one;
   const hasCause = all.some(({ causes }) => causes);
   return [
-    ...groupedBy(all, (one) => (one.causes ? [one.causes, isAccepted(one)].join() : one)).values(),
+    ...groupBy(all, (one) => (one.causes ? [one.causes, isAccepted(one)].join() : one)).values(),
   ].flatMap((same) => {
     const [first] = same;
     if (!first) return [];
     if (!first.causes) {
       const figure =
         first.measured && first.subject !== 'bystanders' && !isInColumn(first)
-          ? figureText(first)
+          ? describeViolationOutage(first)
           : undefined;
-      return `${hasCause ? 'Unexplained: ' : ''}${figure ?? reasonIn(first)}`;
+      return `${hasCause ? 'Unexplained: ' : ''}${figure ?? shortenExplanation(first)}`;
     }
-    const figures = same.flatMap((one) => (isInColumn(one) ? [] : (figureText(one) ?? one.summary ?? [])));
+    const figures = same.flatMap((one) =>
+      isInColumn(one) ? [] : (describeViolationOutage(one) ?? one.summary ?? []),
+    );
     const details = figures.length === 0 ? '' : ` (${figures.join('; ')})`;
-    return [`${causeTitles(first).join('; ')}${details}`, acceptanceText(first) ?? []].flat().join('; ');
+    return [`${causeTitles(first).join('; ')}${details}`, describeViolationAcceptance(first) ?? []]
+      .flat()
+      .join('; ');
   });
 }

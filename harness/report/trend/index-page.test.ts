@@ -3,7 +3,7 @@ import { BAD_RUNS } from '../../../test/fixtures/runs/bad-runs.ts';
 import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
 import { reportOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { RunResultFile } from '../../judge/result.ts';
-import { indexPage } from './index-page.ts';
+import { renderIndexPage } from './index-page.ts';
 
 function night(index: number, events = goodRun()): RunResultFile {
   const { result } = reportOf(events);
@@ -13,7 +13,7 @@ function night(index: number, events = goodRun()): RunResultFile {
 
 const failed = BAD_RUNS.find(({ wrong }) => wrong === 'the API never came back')?.events();
 const nights = [night(1), night(2, failed), night(3)];
-const html = indexPage(nights, { style: 'body {}', unreadable: ['20260204-020000-0004: <cut off>'] });
+const html = renderIndexPage(nights, { style: 'body {}', unreadable: ['20260204-020000-0004: <cut off>'] });
 
 describe('the index of all runs', () => {
   test('links to the report of each run, newest first', () => {
@@ -34,6 +34,6 @@ describe('the index of all runs', () => {
   });
 
   test('is a valid page without any runs', () => {
-    expect(indexPage([], { style: '', unreadable: [] })).toContain('holdfast: 0 runs');
+    expect(renderIndexPage([], { style: '', unreadable: [] })).toContain('holdfast: 0 runs');
   });
 });

@@ -1,36 +1,36 @@
 // Renders index.html: a filterable list of all runs, the trend of each measure, and the flaky scenarios.
-import { counts, type RunResultFile } from '../../judge/result.ts';
+import { countsTowardsVerdict, type RunResultFile } from '../../judge/result.ts';
 import { VERDICTS } from '../../judge/verdict.ts';
-import { count, minute } from '../../util/text.ts';
+import { pluralize, formatIsoToMinute } from '../../util/text.ts';
 import { blocksHtml } from '../reporters/html/blocks.ts';
 import { html, pageHtml } from '../reporters/html/markup.ts';
-import { type Block, facts, section, table } from '../reporters/sections/blocks.ts';
-import { kindOf, MEASURE_HELP, type Night, nightOf } from './measures.ts';
-import { comparisonBlocks, flakyTable, trendTable } from './text.ts';
-import { trendOf, type TrendOptions } from './trend.ts';
+import { type ReportBlock, factsBlock, sectionBlock, tableBlock } from '../reporters/sections/blocks.ts';
+import { comparableRunKey, TREND_MEASURE_DESCRIPTIONS, type TrendRun, toTrendRun } from './measures.ts';
+import { regressionSummaryBlocks, flakyScenarioTable, trendTable } from './text.ts';
+import { computeTrend, type TrendOptions } from './trend.ts';
 
-const NIGHTS = 30;
+const MAX_EARLIER_RUNS_SHOWN = 30;
 
-export interface IndexOptions {
+export interface IndexPageOptions {
   /** The CSS of the page. */
   readonly style: string;
   /** Runs without a readable result, each with the reason. */
   readonly unreadable: readonly string[];
   /** The runs to compare. Pass them if they include reference runs whose results have been deleted. */
-  readonly nights?: readonly Night[];
+  readonly nights?: readonly TrendRun[];
   readonly baselines?: TrendOptions['baselines'];
 }
 
 /** @param results the results of all runs, oldest first */
-export function indexPage(
+export function renderIndexPage(
   results: readonly RunResultFile[],
-  { style, unreadable, nights = results.map(nightOf), baselines }: IndexOptions,
+  { style, unreadable, nights = results.map(toTrendRun), baselines }: IndexPageOptions,
 ): string {
   const newestFirst = results.toReversed();
-  const kinds = [...new Set(newestFirst.map(({ run }) => kindOf(run)))];
+  const kinds = [...new Set(newestFirst.map(({ run }) => comparableRunKey(run)))];
   const body = html`<main>
     <header class="${newestFirst[0]?.verdict ?? 'inconclusive'}">
-      <h1>holdfast: ${count(results.length, 'run')}</h1>
+      <h1>holdfast: ${pluralize(results.length, 'run')}</h1>
     </header>
     <form>
       <p>
@@ -41,24 +41,24 @@ export function indexPage(
         </select>
       </p>
     </form>
-    <div id="runs">${blocksHtml([runTable(newestFirst)])}</div>
+    <div id="runs">${blocksHtml([runListTable(newestFirst)])}</div>
     ${blocksHtml([
       ...kinds.map((kind) => trendSection(kind, nights, baselines)),
-      section('Measures', facts(...Object.entries(MEASURE_HELP))),
-      section(
+      sectionBlock('Measures', factsBlock(...Object.entries(TREND_MEASURE_DESCRIPTIONS))),
+      sectionBlock(
         'Runs without a result',
-        table(
+        tableBlock(
           ['run and reason'],
           unreadable.map((line) => [line]),
         ),
       ),
     ])}
   </main>`;
-  return pageHtml('holdfast: all runs', style, body, FILTER);
+  return pageHtml('holdfast: all runs', style, body, RUN_FILTER_SCRIPT);
 }
 
 /** The script that filters the list of runs by the selected verdict and the search words. */
-const FILTER = `
+const RUN_FILTER_SCRIPT = `
 document.forms[0].addEventListener('input', ({ currentTarget: { elements } }) => {
   const words = elements.words.value.toLowerCase().split(' ');
   const verdict = elements.verdict.value;
@@ -67,35 +67,39 @@ document.forms[0].addEventListener('input', ({ currentTarget: { elements } }) =>
       !words.every((word) => row.textContent.toLowerCase().includes(word));
 });`;
 
-function runTable(results: readonly RunResultFile[]): Block {
-  return table(
+function runListTable(results: readonly RunResultFile[]): ReportBlock {
+  return tableBlock(
     ['run', 'started', 'verdict', 'cluster', 'scenarios', 'not passed', 'environment'],
     results.map((result) => {
       const { run, verdict, cleanliness } = result;
-      const counting = result.scenarios.filter(counts);
+      const counting = result.scenarios.filter(countsTowardsVerdict);
       const others = counting.filter((scenario) => scenario.verdict !== 'pass');
       return [
         { text: run.id, href: `${run.id}/report.html` },
-        minute(run.startedAt),
+        formatIsoToMinute(run.startedAt),
         { text: verdict, badge: verdict },
         cleanliness,
         `${counting.length - others.length} of ${counting.length} passed`,
         others.map((scenario) => `${scenario.name}: ${scenario.verdict}`).join(', '),
-        kindOf(run),
+        comparableRunKey(run),
       ];
     }),
   );
 }
 
-function trendSection(kind: string, nights: readonly Night[], baselines: TrendOptions['baselines']): Block {
-  const alike = nights.filter((night) => kindOf(night) === kind);
-  const trend = trendOf(alike, { last: NIGHTS, newest: 1, baselines });
-  if (!trend) return section(kind);
+function trendSection(
+  kind: string,
+  nights: readonly TrendRun[],
+  baselines: TrendOptions['baselines'],
+): ReportBlock {
+  const alike = nights.filter((night) => comparableRunKey(night) === kind);
+  const trend = computeTrend(alike, { last: MAX_EARLIER_RUNS_SHOWN, newest: 1, baselines });
+  if (!trend) return sectionBlock(kind);
   const { rows, flaky } = trend;
-  return section(
+  return sectionBlock(
     kind,
-    ...comparisonBlocks(trend),
+    ...regressionSummaryBlocks(trend),
     trendTable(rows),
-    section('Flaky scenarios', flakyTable(flaky)),
+    sectionBlock('Flaky scenarios', flakyScenarioTable(flaky)),
   );
 }

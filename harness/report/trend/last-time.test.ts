@@ -1,32 +1,32 @@
 import { describe, expect, test } from 'vitest';
 import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
 import { reportOf } from '../../../test/fixtures/runs/record-of.ts';
-import { plain } from '../reporters/sections/blocks.ts';
-import { sinceLastTime } from './last-time.ts';
-import { type Night, nightOf } from './measures.ts';
+import { toPlainText } from '../reporters/sections/blocks.ts';
+import { checkRunForRegressions } from './last-time.ts';
+import { type TrendRun, toTrendRun } from './measures.ts';
 
-const night = nightOf(reportOf(goodRun()).result);
+const night = toTrendRun(reportOf(goodRun()).result);
 
-function runWith(takeover: number, verdict: 'pass' | 'fail' = 'pass'): Night {
+function runWith(takeover: number, verdict: 'pass' | 'fail' = 'pass'): TrendRun {
   return { ...night, scenarios: night.scenarios.map((one) => ({ ...one, verdict, measures: { takeover } })) };
 }
 
 /** The newest first. */
-function earlier(takeovers: readonly number[], verdict: 'pass' | 'fail' = 'pass'): Night[] {
+function earlier(takeovers: readonly number[], verdict: 'pass' | 'fail' = 'pass'): TrendRun[] {
   return takeovers.map((takeover, index) => {
     const startedAt = new Date(Date.parse(night.startedAt) - (index + 1) * 86_400_000).toISOString();
     return { ...runWith(takeover, verdict), id: `${index}`, startedAt };
   });
 }
 
-const textOf = (now: Night, before: readonly Night[]): string =>
-  sinceLastTime(now, before).texts.map(plain).join(' ');
+const textOf = (now: TrendRun, before: readonly TrendRun[]): string =>
+  checkRunForRegressions(now, before).texts.map(toPlainText).join(' ');
 
 const USUAL = Array.from({ length: 19 }, (_, index) => 3000 + index * 20);
 
 describe('since last time', () => {
   test('a run is worse if a scenario failed that had passed', () => {
-    const { isWorse } = sinceLastTime(runWith(3100, 'fail'), earlier([3100]));
+    const { isWorse } = checkRunForRegressions(runWith(3100, 'fail'), earlier([3100]));
     expect(isWorse).toBe(true);
     expect(textOf(runWith(3100, 'fail'), earlier([3100]))).toBe(
       'Worse than last time power-off-vip-holder has a new failure (verdict).',
@@ -45,7 +45,7 @@ describe('since last time', () => {
   });
 
   test('a lasting regression is still worse', () => {
-    expect(sinceLastTime(runWith(60_000), earlier([60_000, 60_000, 3100])).isWorse).toBe(true);
+    expect(checkRunForRegressions(runWith(60_000), earlier([60_000, 60_000, 3100])).isWorse).toBe(true);
   });
 
   test('a failure of a scenario that no earlier run had is not compared', () => {
@@ -61,7 +61,7 @@ describe('since last time', () => {
 
   test('nothing is said without an earlier run of the same scenarios', () => {
     const other = earlier([3100]).map((one) => ({ ...one, scenarios: [] }));
-    expect(sinceLastTime(runWith(3100), other).texts).toEqual([]);
-    expect(sinceLastTime(runWith(3100)).texts).toEqual([]);
+    expect(checkRunForRegressions(runWith(3100), other).texts).toEqual([]);
+    expect(checkRunForRegressions(runWith(3100)).texts).toEqual([]);
   });
 });

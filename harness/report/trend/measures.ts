@@ -1,20 +1,25 @@
 // Extracts the measures by which runs are compared. Each measure is a time in milliseconds for one scenario, and smaller is better.
-import { counts, type ProbeResult, type RunResultFile, type ScenarioResult } from '../../judge/result.ts';
-import { disruptionsIn } from '../../judge/results/outage-results.ts';
-import { currentName } from '../../domain/former-names.ts';
-import { isApiClient } from '../../record/live-state.ts';
-import { takeoverOf } from '../reporters/digest.ts';
+import {
+  countsTowardsVerdict,
+  type ProbeResult,
+  type RunResultFile,
+  type ScenarioResult,
+} from '../../judge/result.ts';
+import { disruptionsOfResult } from '../../judge/results/outage-results.ts';
+import { resolveFormerName } from '../../domain/former-names.ts';
+import { isApiClientSeries } from '../../record/live-state.ts';
+import { measureVipTakeover } from '../reporters/digest.ts';
 
-export const MEASURES = [
+export const TREND_MEASURES = [
   'takeover',
   'API outage',
   'API write outage',
   'service outage',
   'time down',
 ] as const;
-export type Measure = (typeof MEASURES)[number];
+export type TrendMeasure = (typeof TREND_MEASURES)[number];
 
-export const MEASURE_HELP: Readonly<Record<Measure, string>> = {
+export const TREND_MEASURE_DESCRIPTIONS: Readonly<Record<TrendMeasure, string>> = {
   takeover: 'time from the fault until another host held the VIP',
   'API outage': 'longest outage of new connections through the VIP after the fault (lower bound)',
   'API write outage': 'longest outage of writes through the VIP after the fault (lower bound)',
@@ -24,24 +29,24 @@ export const MEASURE_HELP: Readonly<Record<Measure, string>> = {
 };
 
 /** The probes whose outages each measure counts. */
-const PROBES: Readonly<Partial<Record<Measure, (probe: ProbeResult) => boolean>>> = {
-  'API outage': isApiClient,
+const PROBE_FILTER_BY_MEASURE: Readonly<Partial<Record<TrendMeasure, (probe: ProbeResult) => boolean>>> = {
+  'API outage': isApiClientSeries,
   'API write outage': ({ capability }) => capability === 'api-write',
   'service outage': ({ capability }) => capability === 'service',
-  'time down': isApiClient,
+  'time down': isApiClientSeries,
 };
 
 /** The measures of one scenario, in milliseconds. A measure is absent if it was not measured. */
-export type Measures = Readonly<Partial<Record<Measure, number>>>;
+export type ScenarioMeasures = Readonly<Partial<Record<TrendMeasure, number>>>;
 
 /**
  * What the design can predict for the API in a scenario. The prediction can differ between runs: with a random target, or after a leader
  * has moved, the same scenario may cause a failover in one run and no outage in the next.
  */
-export const PREDICTIONS = ['no outage', 'outage', 'failover'] as const;
-type Prediction = (typeof PREDICTIONS)[number];
+export const API_PREDICTION_KINDS = ['no outage', 'outage', 'failover'] as const;
+type ApiPredictionKind = (typeof API_PREDICTION_KINDS)[number];
 
-export interface Night {
+export interface TrendRun {
   readonly id: string;
   readonly startedAt: string;
   readonly topology: string;
@@ -60,44 +65,51 @@ export interface Night {
     readonly verdict: ScenarioResult['verdict'];
     /** Whether this result comes from a retry. */
     readonly retried: boolean;
-    readonly measures: Measures;
+    readonly measures: ScenarioMeasures;
     readonly failures?: ScenarioResult['failures'];
     readonly failedChecks?: readonly string[];
     /** What the design predicted for the API. Times are compared only between runs with the same prediction. */
-    readonly predicted?: Prediction;
+    readonly predicted?: ApiPredictionKind;
   }[];
 }
 
 /** Returns the key that groups comparable runs: their topology, Kubernetes release and provider. */
-export function kindOf(run: Pick<Night, 'topology' | 'profile' | 'provider'>): string {
-  return `${currentName(run.topology)}, Kubernetes ${run.profile}, ${run.provider}`;
+export function comparableRunKey(run: Pick<TrendRun, 'topology' | 'profile' | 'provider'>): string {
+  return `${resolveFormerName(run.topology)}, Kubernetes ${run.profile}, ${run.provider}`;
 }
 
 /** Sorts runs by their start time, oldest first. */
-export function inOrder(nights: readonly Night[]): Night[] {
-  return nights.toSorted(
+export function sortRunsByStartTime(runs: readonly TrendRun[]): TrendRun[] {
+  return runs.toSorted(
     (one, other) => one.startedAt.localeCompare(other.startedAt) || one.id.localeCompare(other.id),
   );
 }
 
 /** Returns the key of a scenario's takeover in `promisesMs`. Do not change it, because baseline files contain these keys. */
-export function takeoverPromise(scenario: string): string {
+export function takeoverPromiseKey(scenario: string): string {
   return `the takeover in ${scenario}`;
 }
 
-function predictionOf({ budget, expectations = [] }: ScenarioResult): Prediction {
+function apiPredictionKindOf({ budget, expectations = [] }: ScenarioResult): ApiPredictionKind {
   const writes = expectations.find(({ capability }) => capability === 'api-write');
   if (writes?.expected === 'must-not-fail') return 'no outage';
   return budget ? 'failover' : 'outage';
 }
 
-export function nightOf({ run, verdict, cleanliness, scenarios, design = [], timers }: RunResultFile): Night {
+export function toTrendRun({
+  run,
+  verdict,
+  cleanliness,
+  scenarios,
+  design = [],
+  timers,
+}: RunResultFile): TrendRun {
   const promises = [
     ...design.map(({ lost, host, withinMs }) => {
       return [`the loss of ${lost === 'host' ? host : 'an apiserver'}`, withinMs ?? 'never'] as const;
     }),
     ...scenarios.flatMap(({ name, budget }) =>
-      budget ? [[takeoverPromise(name), budget.totalMs] as const] : [],
+      budget ? [[takeoverPromiseKey(name), budget.totalMs] as const] : [],
     ),
   ];
   return {
@@ -110,16 +122,16 @@ export function nightOf({ run, verdict, cleanliness, scenarios, design = [], tim
     cleanliness,
     promisesMs: Object.fromEntries(promises),
     timers,
-    scenarios: scenarios.filter(counts).map((scenario) => ({
+    scenarios: scenarios.filter(countsTowardsVerdict).map((scenario) => ({
       name: scenario.name,
       verdict: scenario.verdict,
       retried: (scenario.attempt ?? 1) > 1,
-      measures: measuresOf(scenario),
+      measures: extractScenarioMeasures(scenario),
       failures: scenario.failures,
       failedChecks: scenario.checks
         .filter((check) => check.verdict === 'fail' && !check.accepted)
         .map(({ name }) => name),
-      predicted: predictionOf(scenario),
+      predicted: apiPredictionKindOf(scenario),
     })),
   };
 }
@@ -128,7 +140,10 @@ export function nightOf({ run, verdict, cleanliness, scenarios, design = [], tim
  * Whether the probe's requests fail at random, as with two VIP holders or an impaired host. Chance then decides which failures form one
  * disruption, so only their sum can be compared.
  */
-function failsByChance({ promises = [], expectations = [], probes }: ScenarioResult, name: string): boolean {
+function failsIntermittently(
+  { promises = [], expectations = [], probes }: ScenarioResult,
+  name: string,
+): boolean {
   const { capability } = probes.find((probe) => probe.name === name) ?? {};
   const during = promises.filter(({ probe, phase }) => probe === name && phase === 'fault');
   return (
@@ -137,18 +152,18 @@ function failsByChance({ promises = [], expectations = [], probes }: ScenarioRes
   );
 }
 
-function measuresOf(scenario: ScenarioResult): Measures {
-  const takeover = takeoverOf(scenario);
+function extractScenarioMeasures(scenario: ScenarioResult): ScenarioMeasures {
+  const takeover = measureVipTakeover(scenario);
   const faultMs = scenario.faults.find(({ injectedAtMs }) => injectedAtMs !== undefined)?.injectedAtMs ?? 0;
-  const sinceFault = disruptionsIn(scenario).filter(({ endMs = Infinity }) => endMs > faultMs);
-  const outages = Object.entries(PROBES).flatMap(([measure, isCounted]) => {
+  const sinceFault = disruptionsOfResult(scenario).filter(({ endMs = Infinity }) => endMs > faultMs);
+  const outages = Object.entries(PROBE_FILTER_BY_MEASURE).flatMap(([measure, isCounted]) => {
     const names = scenario.probes
       .filter((probe) => probe.samples > 0 && isCounted(probe))
       .map(({ name }) => name);
     if (names.length === 0) return [];
     const ofProbes = names.map((name) => {
       const own = sinceFault.filter(({ probe }) => probe === name);
-      return measure === 'time down' || failsByChance(scenario, name)
+      return measure === 'time down' || failsIntermittently(scenario, name)
         ? own.reduce((sum, { lowerMs, failures, samples }) => sum + (lowerMs * failures) / samples, 0)
         : Math.max(0, ...own.map(({ lowerMs }) => lowerMs));
     });

@@ -4,24 +4,26 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
 import { reportOf, reportOfText } from '../../../test/fixtures/runs/record-of.ts';
-import { sinceLastTime } from './last-time.ts';
-import { type Night, nightOf } from './measures.ts';
-import { type Baseline, baselineOf, compareNights } from './regressions.ts';
+import { checkRunForRegressions } from './last-time.ts';
+import { type TrendRun, toTrendRun } from './measures.ts';
+import { type AcceptedBaseline, baselineFromComparison, compareRunHistory } from './regressions.ts';
 
-const GOOD = nightOf(reportOf(goodRun()).result);
+const GOOD = toTrendRun(reportOf(goodRun()).result);
 
-function night(outageS: number, change: Partial<Night['scenarios'][number]> = {}): Night {
+function night(outageS: number, change: Partial<TrendRun['scenarios'][number]> = {}): TrendRun {
   const measures = { 'API outage': outageS * 1000 };
   return { ...GOOD, scenarios: GOOD.scenarios.map((one) => ({ ...one, measures, ...change })) };
 }
 
-const nights = (...outagesS: number[]): Night[] => outagesS.map((seconds) => night(seconds));
-const failing = (...failedChecks: string[]): Night => night(3, { verdict: 'fail', failedChecks });
+const nights = (...outagesS: number[]): TrendRun[] => outagesS.map((seconds) => night(seconds));
+const failing = (...failedChecks: string[]): TrendRun => night(3, { verdict: 'fail', failedChecks });
 
 /** One character for each night: X if it is worse. */
-function gate(all: readonly Night[], baseline?: Baseline): string {
+function gate(all: readonly TrendRun[], baseline?: AcceptedBaseline): string {
   return all
-    .map((one, index) => (sinceLastTime(one, all.slice(0, index).reverse(), baseline).isWorse ? 'X' : '.'))
+    .map((one, index) =>
+      checkRunForRegressions(one, all.slice(0, index).reverse(), baseline).isWorse ? 'X' : '.',
+    )
     .join('');
 }
 
@@ -41,7 +43,7 @@ test('a clearly better night becomes the reference, unless it failed', () => {
 
 test('luck behind a balancer does not turn later nights red', () => {
   expect(gate(nights(7.2, 3.6, 7.8))).toBe('...');
-  const writes = (seconds: number): Night =>
+  const writes = (seconds: number): TrendRun =>
     night(11, { measures: { 'API outage': 11_000, 'API write outage': 1000 * seconds } });
   expect(gate([0, 9.2, 2.8, 20].map(writes))).toBe('...X');
 });
@@ -65,14 +67,17 @@ test('the times of soak are not compared', () => {
 });
 
 test('a baseline accepts its state and no more', () => {
-  const baseline = baselineOf(compareNights(nights(3, 28)));
+  const baseline = baselineFromComparison(compareRunHistory(nights(3, 28)));
   expect(gate([...nights(3, 28, 60), failing('a')], baseline)).toBe('..XX');
-  expect(gate([failing('a'), failing('a', 'b')], baselineOf(compareNights([failing('a')])))).toBe('.X');
+  expect(
+    gate([failing('a'), failing('a', 'b')], baselineFromComparison(compareRunHistory([failing('a')]))),
+  ).toBe('.X');
 });
 
 test('accepting again ignores noise, and records a clear improvement', () => {
-  const baseline = baselineOf(compareNights(nights(28)));
-  const after = (seconds: number): Baseline => baselineOf(compareNights(nights(seconds), baseline), baseline);
+  const baseline = baselineFromComparison(compareRunHistory(nights(28)));
+  const after = (seconds: number): AcceptedBaseline =>
+    baselineFromComparison(compareRunHistory(nights(seconds), baseline), baseline);
   expect(after(30)).toEqual(baseline);
   expect(gate(nights(28), after(3))).toBe('X');
 });
@@ -82,7 +87,7 @@ test('deleting all but the decisive runs changes no later comparison', () => {
   fc.assert(
     fc.property(outages, outages, (before, after) => {
       const [old, later] = [nights(...before), nights(...after)];
-      const decisive = compareNights(old)
+      const decisive = compareRunHistory(old)
         .times.filter(({ measure }) => measure)
         .flatMap((one) => one.decisive);
       const kept = old.filter((one) => decisive.includes(one));
@@ -100,7 +105,7 @@ test.each([
 ])('the recorded runs %s and %s differ only by noise or by their target', (...names) => {
   const pair = names.map((name) => {
     const packed = readFileSync(new URL(`../../../test/fixtures/runs/${name}.jsonl.gz`, import.meta.url));
-    const { scenarios } = nightOf(reportOfText(gunzipSync(packed).toString()).result);
+    const { scenarios } = toTrendRun(reportOfText(gunzipSync(packed).toString()).result);
     return { ...GOOD, scenarios: scenarios.map((one) => ({ ...one, name: 'same' })) };
   });
   expect([gate(pair), gate(pair.toReversed())]).toEqual(['..', '..']);

@@ -1,8 +1,14 @@
 // Defines when a run counts as worse. The last value of each series is compared with a reference, and a worse run never becomes the
 // reference.
-import { DATA_CHECKS } from '../../judge/checks/index.ts';
-import type { Night } from './measures.ts';
-import { type Outcome, outcomeSeries, type Subject, type Time, timeSeries } from './series.ts';
+import { DATA_CHECK_NAMES } from '../../judge/checks/index.ts';
+import type { TrendRun } from './measures.ts';
+import {
+  type TrendOutcomePoint,
+  buildOutcomeSeries,
+  type TrendSeriesId,
+  type TrendTimePoint,
+  buildTimeSeries,
+} from './series.ts';
 
 /** Promises that differ by less than this are treated as equal, because they vary with the priority of the host that takes over. */
 const PROMISE_TOLERANCE_MS = 200;
@@ -10,22 +16,22 @@ const PROMISE_TOLERANCE_MS = 200;
  * How much longer than its reference a measured time may be. The length of a failover depends on the phase of the timers at the fault;
  * docs/ci.md has the recorded spread.
  */
-const TOLERANCE = { times: 1.5, timesWithRepair: 2, plusMs: 1500 };
+const MEASURED_TIME_TOLERANCE = { times: 1.5, timesWithRepair: 2, plusMs: 1500 };
 /**
  * After `runs` good runs the spread is known, so a time may exceed the longest of them only by `share` of it, or by `leastMs` if that is
  * more.
  */
-const SETTLED = { runs: 10, share: 0.2, leastMs: 1000 };
+const LONG_HISTORY_TOLERANCE = { runs: 10, share: 0.2, leastMs: 1000 };
 
 /** The state of one cluster that the user has accepted. It takes precedence over the history. */
-export interface Baseline {
+export interface AcceptedBaseline {
   /** The accepted failed checks of each scenario. The list is empty for a scenario that passes. */
   readonly failedChecks: Readonly<Record<string, readonly string[]>>;
   /** The accepted times, keyed by the group and then by the name of their series. */
   readonly timesMs: Readonly<Record<string, Readonly<Record<string, number>>>>;
 }
 
-interface Compared<Value> {
+interface SeriesComparison<Value> {
   /**
    * The result of the comparison. `better` means clearly better than the baseline, and `new` means that there was nothing to compare with.
    */
@@ -33,48 +39,52 @@ interface Compared<Value> {
   /** The value from the newest run that has one, which is not always the newest run overall. */
   readonly last: Value;
   /** The run that provides the reference value, or undefined if the baseline provides it. */
-  readonly referenceNight: Night | undefined;
+  readonly referenceNight: TrendRun | undefined;
   /** The runs that must be kept to reproduce this comparison after all other runs are deleted. */
-  readonly decisive: readonly Night[];
+  readonly decisive: readonly TrendRun[];
 }
 
-export interface ComparedTime extends Compared<Time>, Subject {
+export interface TimeSeriesComparison extends SeriesComparison<TrendTimePoint>, TrendSeriesId {
   readonly referenceMs: number;
   readonly limitMs: number;
 }
 
-export interface ComparedOutcome extends Compared<Outcome> {
+export interface OutcomeSeriesComparison extends SeriesComparison<TrendOutcomePoint> {
   readonly scenario: string;
   readonly newlyFailed: readonly string[];
   readonly losesData: boolean;
 }
 
-export interface Comparison {
-  readonly outcomes: readonly ComparedOutcome[];
-  readonly times: readonly ComparedTime[];
+export interface TrendComparison {
+  readonly outcomes: readonly OutcomeSeriesComparison[];
+  readonly times: readonly TimeSeriesComparison[];
 }
 
 /**
  * Compares the latest outcome and times of each scenario with their references.
  * @param trendRuns runs with the same topology, release and provider, oldest first
  */
-export function compareNights(nights: readonly Night[], baseline?: Baseline): Comparison {
+export function compareRunHistory(
+  trendRuns: readonly TrendRun[],
+  baseline?: AcceptedBaseline,
+): TrendComparison {
   return {
-    outcomes: [...outcomeSeries(nights)].flatMap(
-      ([scenario, outcomes]) => compareOutcomes(scenario, outcomes, baseline?.failedChecks[scenario]) ?? [],
+    outcomes: [...buildOutcomeSeries(trendRuns)].flatMap(
+      ([scenario, outcomes]) =>
+        compareOutcomeSeries(scenario, outcomes, baseline?.failedChecks[scenario]) ?? [],
     ),
-    times: timeSeries(nights).flatMap(
+    times: buildTimeSeries(trendRuns).flatMap(
       ({ subject, times }) =>
-        compareTimes(subject, times, baseline?.timesMs[subject.group]?.[subject.name]) ?? [],
+        compareTimeSeries(subject, times, baseline?.timesMs[subject.group]?.[subject.name]) ?? [],
     ),
   };
 }
 
-function compareOutcomes(
+function compareOutcomeSeries(
   scenario: string,
-  outcomes: readonly Outcome[],
+  outcomes: readonly TrendOutcomePoint[],
   accepted: readonly string[] | undefined,
-): ComparedOutcome | undefined {
+): OutcomeSeriesComparison | undefined {
   const [first, last] = [outcomes[0], outcomes.at(-1)];
   if (!first || !last) return undefined;
   // A scenario that has passed once must keep passing.
@@ -82,53 +92,57 @@ function compareOutcomes(
   const known = accepted ?? reference.failedChecks;
   // Lost data is always a regression, even if earlier runs lost data too.
   const newlyFailed = last.failedChecks.filter(
-    (check) => DATA_CHECKS.includes(check) || !known.includes(check),
+    (check) => DATA_CHECK_NAMES.includes(check) || !known.includes(check),
   );
   return {
     scenario,
-    state: stateOf({
+    state: comparisonState({
       isWorse: newlyFailed.length > 0,
       isNew: !accepted && first === last,
       isBetter: known.length > 0 && last.failedChecks.length === 0,
     }),
     last,
     newlyFailed,
-    losesData: newlyFailed.some((check) => DATA_CHECKS.includes(check)),
+    losesData: newlyFailed.some((check) => DATA_CHECK_NAMES.includes(check)),
     referenceNight: accepted ? undefined : reference.night,
     decisive: [reference.night, last.night],
   };
 }
 
-function compareTimes(
-  subject: Subject,
-  times: readonly Time[],
+function compareTimeSeries(
+  subject: TrendSeriesId,
+  times: readonly TrendTimePoint[],
   acceptedMs: number | undefined,
-): ComparedTime | undefined {
+): TimeSeriesComparison | undefined {
   const [first, ...later] = times;
   if (!first) return undefined;
   // The first good run remains the reference, so that small deteriorations add up. Only a clearly better run replaces it.
-  let good: [Time, ...Time[]] = [first];
+  let good: [TrendTimePoint, ...TrendTimePoint[]] = [first];
   const decisive = [first.night];
   for (const time of later) {
     // Use the widest tolerance here. Otherwise the luckiest run would become the reference for all others.
-    const luckMs = limitOf(subject, [time], { ...time, includesRepair: true });
+    const luckMs = regressionThresholdMs(subject, [time], { ...time, includesRepair: true });
     if (!time.hasFailed && good[0].ms > luckMs) good = [time];
-    else if (good.length < SETTLED.runs && time.ms <= limitOf(subject, good, time)) good.push(time);
+    else if (
+      good.length < LONG_HISTORY_TOLERANCE.runs &&
+      time.ms <= regressionThresholdMs(subject, good, time)
+    )
+      good.push(time);
     else continue;
     decisive.push(time.night);
   }
   const last = later.at(-1) ?? first;
   const referenceMs = acceptedMs ?? good[0].ms;
   const limitMs = Math.max(
-    limitOf(subject, acceptedMs === undefined ? good : [{ ms: acceptedMs }], last),
-    last.byChanceMs === undefined ? 0 : last.byChanceMs + TOLERANCE.plusMs,
+    regressionThresholdMs(subject, acceptedMs === undefined ? good : [{ ms: acceptedMs }], last),
+    last.byChanceMs === undefined ? 0 : last.byChanceMs + MEASURED_TIME_TOLERANCE.plusMs,
   );
   return {
     ...subject,
-    state: stateOf({
+    state: comparisonState({
       isWorse: last.ms > limitMs,
       isNew: acceptedMs === undefined && first === last,
-      isBetter: acceptedMs !== undefined && acceptedMs > limitOf(subject, [last], last),
+      isBetter: acceptedMs !== undefined && acceptedMs > regressionThresholdMs(subject, [last], last),
     }),
     last,
     referenceMs,
@@ -142,21 +156,29 @@ function compareTimes(
  * Returns the longest time that does not count as a regression.
  * @param good the reference, followed by the good runs after it
  */
-function limitOf({ measure }: Subject, good: readonly [Pick<Time, 'ms'>, ...Time[]], judged: Time): number {
+function regressionThresholdMs(
+  { measure }: TrendSeriesId,
+  good: readonly [Pick<TrendTimePoint, 'ms'>, ...TrendTimePoint[]],
+  judged: TrendTimePoint,
+): number {
   const [{ ms }] = good;
   if (measure === undefined) return ms + PROMISE_TOLERANCE_MS;
-  if (judged.includesRepair) return ms * TOLERANCE.timesWithRepair + TOLERANCE.plusMs;
-  const wideMs = ms * TOLERANCE.times + TOLERANCE.plusMs;
-  if (good.length < SETTLED.runs) return wideMs;
+  if (judged.includesRepair)
+    return ms * MEASURED_TIME_TOLERANCE.timesWithRepair + MEASURED_TIME_TOLERANCE.plusMs;
+  const wideMs = ms * MEASURED_TIME_TOLERANCE.times + MEASURED_TIME_TOLERANCE.plusMs;
+  if (good.length < LONG_HISTORY_TOLERANCE.runs) return wideMs;
   const longestMs = Math.max(...good.map((time) => time.ms));
-  return Math.min(wideMs, longestMs + Math.max(SETTLED.leastMs, SETTLED.share * longestMs));
+  return Math.min(
+    wideMs,
+    longestMs + Math.max(LONG_HISTORY_TOLERANCE.leastMs, LONG_HISTORY_TOLERANCE.share * longestMs),
+  );
 }
 
-function stateOf({
+function comparisonState({
   isWorse,
   isNew,
   isBetter,
-}: Record<'isWorse' | 'isNew' | 'isBetter', boolean>): ComparedTime['state'] {
+}: Record<'isWorse' | 'isNew' | 'isBetter', boolean>): TimeSeriesComparison['state'] {
   if (isWorse) return 'worse';
   if (isNew) return 'new';
   return isBetter ? 'better' : 'steady';
@@ -166,7 +188,10 @@ function stateOf({
  * Returns a baseline that accepts the current state. Times that differ only by noise keep their old value, so that a diff of the file shows
  * only real changes.
  */
-export function baselineOf({ outcomes, times }: Comparison, former?: Baseline): Baseline {
+export function baselineFromComparison(
+  { outcomes, times }: TrendComparison,
+  former?: AcceptedBaseline,
+): AcceptedBaseline {
   const [failedChecks, timesMs] = [{ ...former?.failedChecks }, { ...former?.timesMs }];
   for (const { scenario, state, last } of outcomes) {
     const kept = state === 'better' ? [] : (failedChecks[scenario] ?? []);

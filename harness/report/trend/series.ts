@@ -1,22 +1,22 @@
 // Turns the runs of one cluster into series of values that can be compared from run to run.
-import { groupedBy } from '../../util/grouped.ts';
-import { type Measure, MEASURES, type Night, takeoverPromise } from './measures.ts';
+import { groupBy } from '../../util/grouped.ts';
+import { type TrendMeasure, TREND_MEASURES, type TrendRun, takeoverPromiseKey } from './measures.ts';
 import { median } from './statistics.ts';
 
 /** This scenario picks different faults in every run, so only its checks can be compared, not its times. */
-const RANDOM_SCENARIO = 'soak';
+const RANDOM_FAULTS_SCENARIO = 'soak';
 
-export interface Subject {
+export interface TrendSeriesId {
   /** Together with `name`, the group identifies the series, here and in the baseline file. */
   readonly group: string;
   readonly name: string;
   readonly scenario?: string;
   /** The measure of the series. Absent if the series is a promise of the design. */
-  readonly measure?: Measure;
+  readonly measure?: TrendMeasure;
 }
 
-export interface Time {
-  readonly night: Night;
+export interface TrendTimePoint {
+  readonly night: TrendRun;
   /** The measured or promised time. It is Infinity if the design promises no recovery. */
   readonly ms: number;
   /** Whether the outage ended only with the repair, whose duration varies more than that of a failover. */
@@ -30,20 +30,22 @@ export interface Time {
   readonly byChanceMs?: number;
 }
 
-export interface Outcome {
-  readonly night: Night;
+export interface TrendOutcomePoint {
+  readonly night: TrendRun;
   readonly failedChecks: readonly string[];
 }
 
-type Scenario = Night['scenarios'][number];
+type TrendScenarioResult = TrendRun['scenarios'][number];
 
 /**
  * Returns a series for each promise of the design, and for each measure of each scenario.
  * @param runs the runs, oldest first
  */
-export function timeSeries(nights: readonly Night[]): { subject: Subject; times: readonly Time[] }[] {
-  const all = nights.flatMap((night) => [...promisedIn(night), ...measuredIn(night)]);
-  const series = groupedBy(all, ({ subject }) => `${subject.group}\n${subject.name}`);
+export function buildTimeSeries(
+  runs: readonly TrendRun[],
+): { subject: TrendSeriesId; times: readonly TrendTimePoint[] }[] {
+  const all = runs.flatMap((night) => [...promisedTimePoints(night), ...measuredTimePoints(night)]);
+  const series = groupBy(all, ({ subject }) => `${subject.group}\n${subject.name}`);
   return [...series.values()].flatMap((times) =>
     times.slice(0, 1).map(({ subject }) => ({ subject, times })),
   );
@@ -53,40 +55,39 @@ export function timeSeries(nights: readonly Night[]): { subject: Subject; times:
  * Returns the failed checks of each scenario in each run, keyed by scenario.
  * @param runs the runs, oldest first
  */
-export function outcomeSeries(nights: readonly Night[]): ReadonlyMap<string, readonly Outcome[]> {
-  const all = nights.flatMap((night) =>
-    [...groupedBy(decidedIn(night), ({ name }) => name)].map(([scenario, repeats]) => ({
+export function buildOutcomeSeries(
+  runs: readonly TrendRun[],
+): ReadonlyMap<string, readonly TrendOutcomePoint[]> {
+  const all = runs.flatMap((night) =>
+    [...groupBy(passedOrFailedScenarios(night), ({ name }) => name)].map(([scenario, repeats]) => ({
       scenario,
       night,
       failedChecks: [...new Set(repeats.flatMap(failedChecksOf))].sort(),
     })),
   );
-  return groupedBy(all, ({ scenario }) => scenario);
+  return groupBy(all, ({ scenario }) => scenario);
 }
 
 /** Returns the failed checks of a scenario. If a failed scenario names no check, a placeholder makes it differ from a pass. */
-function failedChecksOf({ verdict, failedChecks = [] }: Scenario): readonly string[] {
+function failedChecksOf({ verdict, failedChecks = [] }: TrendScenarioResult): readonly string[] {
   return verdict === 'fail' && failedChecks.length === 0 ? ['verdict'] : failedChecks;
 }
 
 /** Returns the scenarios that passed or failed. Inconclusive and invalid scenarios neither start nor end a regression. */
-export function decidedIn({ scenarios }: Night): Scenario[] {
+export function passedOrFailedScenarios({ scenarios }: TrendRun): TrendScenarioResult[] {
   return scenarios.filter(({ verdict }) => verdict === 'pass' || verdict === 'fail');
 }
 
-function promisedIn(night: Night): (Time & { subject: Subject })[] {
+function promisedTimePoints(night: TrendRun): (TrendTimePoint & { subject: TrendSeriesId })[] {
   // Skip the takeover of the random scenario, because its targets decide whether it has a takeover at all.
   return Object.entries(night.promisesMs)
-    .filter(([name]) => name !== takeoverPromise(RANDOM_SCENARIO))
+    .filter(([name]) => name !== takeoverPromiseKey(RANDOM_FAULTS_SCENARIO))
     .map(([name, ms]) => ({ subject: { group: 'design', name }, night, ms: ms === 'never' ? Infinity : ms }));
 }
 
-function measuredIn(night: Night): (Time & { subject: Subject })[] {
-  const repeatable = decidedIn(night).filter(({ name }) => name !== RANDOM_SCENARIO);
-  const groups = groupedBy(
-    repeatable,
-    ({ name, predicted = 'outage' }) => `${name} (${predicted} predicted)`,
-  );
+function measuredTimePoints(night: TrendRun): (TrendTimePoint & { subject: TrendSeriesId })[] {
+  const repeatable = passedOrFailedScenarios(night).filter(({ name }) => name !== RANDOM_FAULTS_SCENARIO);
+  const groups = groupBy(repeatable, ({ name, predicted = 'outage' }) => `${name} (${predicted} predicted)`);
   return [...groups].flatMap(([group, repeats]) => {
     const scenario = repeats[0]?.name ?? '';
     const kinds = repeats.flatMap(({ failures = [] }) => failures.map(({ api }) => api?.kind));
@@ -95,7 +96,7 @@ function measuredIn(night: Night): (Time & { subject: Subject })[] {
       failures.some(({ outcome, api }) => outcome === 'impaired' || api?.judged?.of === 'sum'),
     );
     const hasFailed = repeats.some(({ verdict }) => verdict === 'fail');
-    return MEASURES.flatMap((measure) => {
+    return TREND_MEASURES.flatMap((measure) => {
       const values = repeats.flatMap(({ measures }) => measures[measure] ?? []);
       // Skip the takeover time of a VIP holder that is merely slow, because it loses the VIP at a random time or never.
       const isChance = measure === 'takeover' && (includesRepair || isImpaired);

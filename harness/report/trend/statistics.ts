@@ -7,7 +7,7 @@ export function median(values: readonly number[]): number {
   return ((sorted[Math.floor(middle)] ?? NaN) + (sorted[Math.ceil(middle)] ?? NaN)) / 2;
 }
 
-export interface Interval {
+export interface ConfidenceInterval {
   readonly lower: number;
   readonly upper: number;
   /** The probability that an interval computed this way contains the median. */
@@ -19,13 +19,16 @@ export interface Interval {
  * and Nagaraja, Order Statistics, 7.1).
  * @returns undefined if there are too few values; 95 % confidence needs 6
  */
-export function medianInterval(values: readonly number[], confidence: number): Interval | undefined {
+export function medianConfidenceInterval(
+  values: readonly number[],
+  confidence: number,
+): ConfidenceInterval | undefined {
   const sorted = values.toSorted((one, other) => one - other);
   const n = sorted.length;
-  let found: Interval | undefined;
+  let found: ConfidenceInterval | undefined;
   // Start with the outermost pair of values, and move inwards for as long as the confidence is high enough.
   for (let low = 0; low < n / 2; low += 1) {
-    const covered = 1 - 2 * binomialBelow(n, low);
+    const covered = 1 - 2 * fairBinomialCdf(n, low);
     const [lower, upper] = [sorted[low], sorted[n - 1 - low]];
     if (covered < confidence || lower === undefined || upper === undefined) break;
     found = { lower, upper, confidence: covered };
@@ -34,7 +37,7 @@ export function medianInterval(values: readonly number[], confidence: number): I
 }
 
 /** Returns P(X ≤ most) for X ~ Binomial(n, ½). */
-function binomialBelow(n: number, most: number): number {
+function fairBinomialCdf(n: number, most: number): number {
   let [term, sum] = [0.5 ** n, 0];
   for (let k = 0; k <= most; k += 1) {
     sum += term;
@@ -48,11 +51,11 @@ function binomialBelow(n: number, most: number): number {
  * @returns the probability that the fresh values rank at least this high if both lists come from the same distribution, or 1 if either list
  * is empty
  */
-export function rankSumP(past: readonly number[], fresh: readonly number[]): number {
+export function rankSumPValue(past: readonly number[], fresh: readonly number[]): number {
   if (past.length === 0 || fresh.length === 0) return 1;
   const ranks = doubledRanks([...past, ...fresh]);
   const observed = ranks.slice(past.length).reduce((sum, rank) => sum + rank, 0);
-  const ways = waysToSum(ranks, fresh.length);
+  const ways = countSubsetsByRankSum(ranks, fresh.length);
   const [asHigh, all] = ways.reduce(
     ([high, total], count, sum) => [sum >= observed ? high + count : high, total + count],
     [0, 0],
@@ -67,7 +70,7 @@ function doubledRanks(values: readonly number[]): number[] {
 }
 
 /** Counts the ways to choose `chosen` of the ranks. The result is indexed by the sum of the chosen ranks. */
-function waysToSum(ranks: readonly number[], chosen: number): number[] {
+function countSubsetsByRankSum(ranks: readonly number[], chosen: number): number[] {
   const most = ranks.reduce((sum, rank) => sum + rank, 0);
   const ways = Array.from({ length: chosen + 1 }, () => new Array<number>(most + 1).fill(0));
   (ways[0] ?? [])[0] = 1;

@@ -1,13 +1,13 @@
 // Summarises a comparison of runs for `holdfast trend --gate` and for reports: what is worse, and what was not compared.
-import { readableTime } from '../../util/text.ts';
-import { promisesLess } from './design.ts';
-import type { Measure, Night } from './measures.ts';
-import type { ComparedOutcome, ComparedTime, Comparison } from './regressions.ts';
+import { formatRoundedTime } from '../../util/text.ts';
+import { describeWeakerPromise } from './design.ts';
+import type { TrendMeasure, TrendRun } from './measures.ts';
+import type { OutcomeSeriesComparison, TimeSeriesComparison, TrendComparison } from './regressions.ts';
 
 export interface Regression {
   readonly kind: 'data' | 'failure' | 'design' | 'time';
   readonly scenario?: string | undefined;
-  readonly measure?: Measure | undefined;
+  readonly measure?: TrendMeasure | undefined;
   readonly referenceMs?: number;
   /** The ID of the newest run that shows the regression. No later run has measured this value. */
   readonly run: string;
@@ -16,7 +16,7 @@ export interface Regression {
   readonly text: string;
 }
 
-export interface Summary {
+export interface RegressionSummary {
   /** The regressions, the most severe first. */
   readonly regressions: readonly Regression[];
   /** How many scenario outcomes and times of the newest run had a reference. */
@@ -27,7 +27,10 @@ export interface Summary {
   readonly betterThanAccepted: number;
 }
 
-export function summaryOf({ outcomes, times }: Comparison, newest: Night): Summary {
+export function summariseComparison(
+  { outcomes, times }: TrendComparison,
+  newest: TrendRun,
+): RegressionSummary {
   const current = [...outcomes, ...times].filter(({ last }) => last.night === newest);
   const isCompared = (name: string): boolean => {
     const own = current.filter(({ scenario }) => scenario === name);
@@ -38,13 +41,15 @@ export function summaryOf({ outcomes, times }: Comparison, newest: Night): Summa
     .filter(({ state }) => state === 'worse')
     .toSorted((one, other) => other.last.ms / other.limitMs - one.last.ms / one.limitMs);
   const regressions = [
-    ...failures.toSorted((one, other) => Number(other.losesData) - Number(one.losesData)).map(newFailure),
+    ...failures
+      .toSorted((one, other) => Number(other.losesData) - Number(one.losesData))
+      .map(newFailureRegression),
     // One timer affects many promises, so only the promise that deteriorated most is reported.
     ...longer
       .filter(({ measure }) => measure === undefined)
       .slice(0, 1)
-      .map(weakerPromise),
-    ...longer.filter(({ measure }) => measure !== undefined).map(longerTime),
+      .map(weakerPromiseRegression),
+    ...longer.filter(({ measure }) => measure !== undefined).map(longerTimeRegression),
   ];
   return {
     regressions: regressions.map((one) =>
@@ -56,25 +61,25 @@ export function summaryOf({ outcomes, times }: Comparison, newest: Night): Summa
   };
 }
 
-function runsOf({
+function regressionRunIds({
   last,
   referenceNight,
-}: ComparedOutcome | ComparedTime): Pick<Regression, 'run' | 'referenceRun'> {
+}: OutcomeSeriesComparison | TimeSeriesComparison): Pick<Regression, 'run' | 'referenceRun'> {
   return { run: last.night.id, referenceRun: referenceNight?.id };
 }
 
-function newFailure(outcome: ComparedOutcome): Regression {
+function newFailureRegression(outcome: OutcomeSeriesComparison): Regression {
   const { scenario, newlyFailed, losesData } = outcome;
   const text = `${scenario} ${losesData ? 'has lost or wrong data' : 'has a new failure'} (${newlyFailed.join(', ')}).`;
-  return { kind: losesData ? 'data' : 'failure', scenario, ...runsOf(outcome), text };
+  return { kind: losesData ? 'data' : 'failure', scenario, ...regressionRunIds(outcome), text };
 }
 
-function weakerPromise(time: ComparedTime): Regression {
-  return { kind: 'design', ...runsOf(time), text: promisesLess(time) };
+function weakerPromiseRegression(time: TimeSeriesComparison): Regression {
+  return { kind: 'design', ...regressionRunIds(time), text: describeWeakerPromise(time) };
 }
 
-function longerTime(time: ComparedTime): Regression {
+function longerTimeRegression(time: TimeSeriesComparison): Regression {
   const { scenario = '', name, measure, last, referenceMs, limitMs } = time;
-  const text = `${scenario}: ${name} went from ${readableTime(referenceMs)} to ${readableTime(last.ms)} (tolerated: ${readableTime(limitMs)}).`;
-  return { kind: 'time', scenario, measure, referenceMs, ...runsOf(time), text };
+  const text = `${scenario}: ${name} went from ${formatRoundedTime(referenceMs)} to ${formatRoundedTime(last.ms)} (tolerated: ${formatRoundedTime(limitMs)}).`;
+  return { kind: 'time', scenario, measure, referenceMs, ...regressionRunIds(time), text };
 }

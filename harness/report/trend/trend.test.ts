@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
 import { reportOf } from '../../../test/fixtures/runs/record-of.ts';
-import { type Night, nightOf } from './measures.ts';
-import { trendOf, type TrendRow } from './trend.ts';
+import { type TrendRun, toTrendRun } from './measures.ts';
+import { computeTrend, type TrendRow } from './trend.ts';
 
-const night = nightOf(reportOf(goodRun()).result);
+const night = toTrendRun(reportOf(goodRun()).result);
 
 /** One night per takeover time, on consecutive days. */
-function nights(takeovers: readonly number[], change: Partial<Night> = {}): Night[] {
+function nights(takeovers: readonly number[], change: Partial<TrendRun> = {}): TrendRun[] {
   return takeovers.map((takeover, index) => ({
     ...night,
     id: `night-${index}`,
@@ -18,7 +18,7 @@ function nights(takeovers: readonly number[], change: Partial<Night> = {}): Nigh
 }
 
 function rowOf(takeovers: readonly number[], newest = 1): TrendRow | undefined {
-  return trendOf(nights(takeovers), { last: 30, newest })?.rows[0];
+  return computeTrend(nights(takeovers), { last: 30, newest })?.rows[0];
 }
 
 const USUAL = Array.from({ length: 19 }, (_, index) => 2700 + index * 50);
@@ -40,8 +40,8 @@ test('the measure "time down" counts only outages after the fault', () => {
   }));
   const [scenario] = night.scenarios;
   expect(scenario?.measures['time down']).toBeCloseTo(scenario?.measures['API outage'] ?? NaN);
-  expect(nightOf({ ...result, scenarios: waited }).scenarios[0]?.measures).toEqual(scenario?.measures);
-  expect(nightOf({ ...result, scenarios: before }).scenarios[0]?.measures).toEqual(scenario?.measures);
+  expect(toTrendRun({ ...result, scenarios: waited }).scenarios[0]?.measures).toEqual(scenario?.measures);
+  expect(toTrendRun({ ...result, scenarios: before }).scenarios[0]?.measures).toEqual(scenario?.measures);
 });
 
 describe('the newest night', () => {
@@ -67,13 +67,13 @@ describe('the newest night', () => {
     (change) => {
       const latest = nights([9000]).map((one) => ({ ...one, startedAt: '2027-01-01T00:00:00.000Z' }));
       const all = [...nights(USUAL, change), ...latest];
-      expect(trendOf(all, { last: 30, newest: 1 })?.past).toEqual([]);
-      expect(trendOf(all, { last: 30, newest: 1, against: 'night-1' })?.past).toEqual([]);
+      expect(computeTrend(all, { last: 30, newest: 1 })?.past).toEqual([]);
+      expect(computeTrend(all, { last: 30, newest: 1, against: 'night-1' })?.past).toEqual([]);
     },
   );
 
   test('can be compared with a single given run', () => {
-    const trend = trendOf(nights([3000, 9000, 3100]), { last: 30, newest: 1, against: 'night-1' });
+    const trend = computeTrend(nights([3000, 9000, 3100]), { last: 30, newest: 1, against: 'night-1' });
     expect(trend?.past.map(({ id }) => id)).toEqual(['night-1']);
     expect(trend?.rows[0]).toMatchObject({ pastMedian: 9000, freshMedian: 3100 });
   });
@@ -86,8 +86,8 @@ test('a scenario is flaky if its verdict changes or it was retried', () => {
       (scenario) => ({ ...scenario, verdict: index === 1 ? 'fail' : scenario.verdict }) as const,
     ),
   }));
-  expect(trendOf(mixed, { last: 30, newest: 1 })?.flaky).toMatchObject([
+  expect(computeTrend(mixed, { last: 30, newest: 1 })?.flaky).toMatchObject([
     { verdicts: ['pass', 'fail', 'pass'], retries: 0 },
   ]);
-  expect(trendOf(nights([3000, 3100]), { last: 30, newest: 1 })?.flaky).toEqual([]);
+  expect(computeTrend(nights([3000, 3100]), { last: 30, newest: 1 })?.flaky).toEqual([]);
 });

@@ -1,46 +1,52 @@
 // Compares the newest runs with earlier runs, for each scenario and measure.
-import { inOrder, kindOf, type Measure, MEASURES, type Night } from './measures.ts';
-import { type Baseline, compareNights, type ComparedTime } from './regressions.ts';
-import { decidedIn } from './series.ts';
-import { type Interval, median, medianInterval, rankSumP } from './statistics.ts';
-import { type Summary, summaryOf } from './summary.ts';
+import {
+  sortRunsByStartTime,
+  comparableRunKey,
+  type TrendMeasure,
+  TREND_MEASURES,
+  type TrendRun,
+} from './measures.ts';
+import { type AcceptedBaseline, compareRunHistory, type TimeSeriesComparison } from './regressions.ts';
+import { passedOrFailedScenarios } from './series.ts';
+import { type ConfidenceInterval, median, medianConfidenceInterval, rankSumPValue } from './statistics.ts';
+import { type RegressionSummary, summariseComparison } from './summary.ts';
 
 /** The confidence level of the interval that is displayed. It has no effect on whether a value counts as a regression. */
-const CONFIDENCE = 0.95;
+const DISPLAYED_CONFIDENCE_LEVEL = 0.95;
 
 /** Whether the latest value is a regression, as decided in regressions.ts. */
 export type TrendState = 'worse' | 'steady' | 'not enough data';
 
 export interface TrendRow {
   readonly scenario: string;
-  readonly measure: Measure;
+  readonly measure: TrendMeasure;
   /** The values of the earlier runs, oldest first. */
   readonly past: readonly number[];
   /** The values of the newest runs. A repeated scenario has several values in each run. */
   readonly fresh: readonly number[];
   readonly pastMedian: number;
   /** The confidence interval of `pastMedian`, or undefined if there are too few runs. */
-  readonly pastInterval: Interval | undefined;
+  readonly pastInterval: ConfidenceInterval | undefined;
   readonly freshMedian: number;
   /** The p-value of the rank-sum test. It is provided for scripts, and has no effect on `state`. */
   readonly p: number;
   readonly state: TrendState;
 }
 
-export interface Trend extends Summary {
-  readonly fresh: readonly Night[];
-  readonly past: readonly Night[];
+export interface Trend extends RegressionSummary {
+  readonly fresh: readonly TrendRun[];
+  readonly past: readonly TrendRun[];
   readonly rows: readonly TrendRow[];
-  readonly flaky: readonly Flake[];
+  readonly flaky: readonly FlakyScenario[];
   /** A description of how the design of the newest run promises less than its reference, if it does. */
   readonly worseDesign?: string | undefined;
 }
 
 /** A scenario whose verdict changes between runs, or that needed retries. */
-export interface Flake {
+export interface FlakyScenario {
   readonly scenario: string;
   /** The verdicts of the scenario, oldest first. */
-  readonly verdicts: readonly Night['verdict'][];
+  readonly verdicts: readonly TrendRun['verdict'][];
   readonly retries: number;
 }
 
@@ -52,7 +58,7 @@ export interface TrendOptions {
   /** The ID of a single run to compare with, instead of the earlier runs and the baseline. */
   readonly against?: string | undefined;
   /** The accepted baselines, keyed by topology, release and provider. */
-  readonly baselines?: Readonly<Record<string, Baseline>> | undefined;
+  readonly baselines?: Readonly<Record<string, AcceptedBaseline>> | undefined;
 }
 
 /**
@@ -60,52 +66,52 @@ export interface TrendOptions {
  * @param runs the runs, in any order; only those that are comparable with the newest run count
  * @returns undefined if there are no runs
  */
-export function trendOf(
-  nights: readonly Night[],
+export function computeTrend(
+  runs: readonly TrendRun[],
   { last, newest, against, baselines }: TrendOptions,
 ): Trend | undefined {
-  const ordered = inOrder(nights);
+  const ordered = sortRunsByStartTime(runs);
   const latest = ordered.at(-1);
   if (!latest) return undefined;
-  const alike = ordered.filter((one) => kindOf(one) === kindOf(latest));
+  const alike = ordered.filter((one) => comparableRunKey(one) === comparableRunKey(latest));
   const fresh = alike.slice(-newest);
   const before = alike.slice(0, alike.length - fresh.length).slice(-last);
   const past = against === undefined ? before : alike.filter(({ id }) => id === against);
   const scenarios = [...new Set(fresh.flatMap((night) => night.scenarios.map(({ name }) => name)))];
-  const values = (of: readonly Night[], scenario: string, measure: Measure): number[] =>
-    of.flatMap((night) => valuesIn(night, scenario, measure));
+  const values = (of: readonly TrendRun[], scenario: string, measure: TrendMeasure): number[] =>
+    of.flatMap((night) => measureValuesInRun(night, scenario, measure));
   const comparison =
     against === undefined
-      ? compareNights(alike, baselines?.[kindOf(latest)])
-      : compareNights([...past, latest]);
-  const summary = summaryOf(comparison, latest);
+      ? compareRunHistory(alike, baselines?.[comparableRunKey(latest)])
+      : compareRunHistory([...past, latest]);
+  const summary = summariseComparison(comparison, latest);
   return {
     fresh,
     past,
     ...summary,
     worseDesign: summary.regressions.find(({ kind }) => kind === 'design')?.text,
     rows: scenarios.flatMap((scenario) =>
-      MEASURES.flatMap((measure) => {
+      TREND_MEASURES.flatMap((measure) => {
         const now = values(fresh, scenario, measure);
-        const state = stateOf(
+        const state = trendRowState(
           comparison.times.filter((one) => one.scenario === scenario && one.measure === measure),
         );
         return now.length === 0
           ? []
-          : [{ scenario, measure, ...statisticsOf(values(past, scenario, measure), now), state }];
+          : [{ scenario, measure, ...trendRowStatistics(values(past, scenario, measure), now), state }];
       }),
     ),
-    flaky: scenarios.flatMap((scenario) => flakeOf(scenario, [...past, ...fresh]) ?? []),
+    flaky: scenarios.flatMap((scenario) => detectFlakyScenario(scenario, [...past, ...fresh]) ?? []),
   };
 }
 
-function valuesIn(night: Night, scenario: string, measure: Measure): number[] {
-  return decidedIn(night)
+function measureValuesInRun(night: TrendRun, scenario: string, measure: TrendMeasure): number[] {
+  return passedOrFailedScenarios(night)
     .filter(({ name }) => name === scenario)
     .flatMap(({ measures }) => measures[measure] ?? []);
 }
 
-function statisticsOf(
+function trendRowStatistics(
   past: readonly number[],
   fresh: readonly number[],
 ): Omit<TrendRow, 'scenario' | 'measure' | 'state'> {
@@ -113,19 +119,19 @@ function statisticsOf(
     past,
     fresh,
     pastMedian: median(past),
-    pastInterval: medianInterval(past, CONFIDENCE),
+    pastInterval: medianConfidenceInterval(past, DISPLAYED_CONFIDENCE_LEVEL),
     freshMedian: median(fresh),
-    p: rankSumP(past, fresh),
+    p: rankSumPValue(past, fresh),
   };
 }
 
-function stateOf(times: readonly ComparedTime[]): TrendState {
+function trendRowState(times: readonly TimeSeriesComparison[]): TrendState {
   if (times.some(({ state }) => state === 'worse')) return 'worse';
   return times.some(({ state }) => state !== 'new') ? 'steady' : 'not enough data';
 }
 
-function flakeOf(scenario: string, nights: readonly Night[]): Flake | undefined {
-  const seen = nights.flatMap(({ scenarios }) => scenarios.filter(({ name }) => name === scenario));
+function detectFlakyScenario(scenario: string, runs: readonly TrendRun[]): FlakyScenario | undefined {
+  const seen = runs.flatMap(({ scenarios }) => scenarios.filter(({ name }) => name === scenario));
   const verdicts = seen.map(({ verdict }) => verdict);
   const retries = seen.filter(({ retried }) => retried).length;
   return new Set(verdicts).size > 1 || retries > 0 ? { scenario, verdicts, retries } : undefined;

@@ -1,18 +1,24 @@
 // Undoes what killed runs left on a testbed: hosts that are off or frozen, unhealed faults in the runs' journals, and undo scripts on the
 // hosts. Healing is idempotent. An unreachable host is switched on only if a recorded fault switched it off.
 import { existsSync } from 'node:fs';
-import { pendingUndosOn, undoAllOn } from '../../faults/undo/on-host.ts';
+import { activeFaultIdsOn, undoAllFaultsOn } from '../../faults/undo/on-host.ts';
 import type { Host } from '../../hosts/host.ts';
-import { type Testbed, testbedNotes } from '../../hosts/provider.ts';
+import { type Testbed, testbedRecordsLocation } from '../../hosts/provider.ts';
 import type { FaultPrepared } from '../../record/events.ts';
 import { openJournal, readRun } from '../../record/journal.ts';
-import { runClock } from '../../util/clock.ts';
-import { asError, EnvironmentError, explainError, HoldfastError, briefReason } from '../../util/errors.ts';
+import { createRunClock } from '../../util/clock.ts';
+import {
+  asError,
+  EnvironmentError,
+  explainError,
+  HoldfastError,
+  briefErrorReason,
+} from '../../util/errors.ts';
 import { type ProgressListener, trackTask } from '../../util/progress.ts';
-import { forgetRun, type NotedRun, notedRuns } from './noted-runs.ts';
-import { healEach, unfinishedSteps, unhealedFaults } from './recorded-faults.ts';
+import { unregisterRunFromTestbed, type RegisteredRun, listRegisteredRuns } from './registered-runs.ts';
+import { healRecordedFaults, unfinishedMaintenanceSteps, unhealedFaults } from './recorded-faults.ts';
 
-const ANSWER_TIMEOUT_MS = 5_000;
+const REACHABILITY_TIMEOUT_MS = 5_000;
 export const UNREACHABLE_HINT =
   'check the network (VPN?), sshd and the power of these hosts, then try again; ' +
   'holdfast switches on only hosts that a recorded fault switched off';
@@ -48,7 +54,7 @@ export interface HealedFault extends Pick<FaultPrepared, 'id' | 'kind' | 'target
   readonly run: string;
 }
 
-interface HostWork {
+interface HostHealingState {
   readonly host: Host;
   readonly done: string[];
   readonly problems: string[];
@@ -60,72 +66,72 @@ interface HostWork {
 /** Does not throw if something could not be healed. Such failures are listed in the `problems` of the result. */
 export async function healLeftovers(options: HealOptions): Promise<TestbedHealing> {
   const { testbed, keepNotes = false } = options;
-  const accounts = [...testbed.hosts, testbed.observer].map((host): HostWork => ({
+  const hostStates = [...testbed.hosts, testbed.observer].map((host): HostHealingState => ({
     host,
     done: [],
     problems: [],
     isUnreachable: false,
     undos: [],
   }));
-  const switchedOff = await switchedOffByFaults(testbed).catch(() => new Set<string>());
-  await forEach(accounts, (account) => restorePower(account, options, switchedOff));
-  await forEach(accounts, async (account) => {
-    account.undos = await pendingUndosOn(account.host);
+  const switchedOff = await hostsSwitchedOffByFaults(testbed).catch(() => new Set<string>());
+  await forEachHealableHost(hostStates, (hostState) => restorePower(hostState, options, switchedOff));
+  await forEachHealableHost(hostStates, async (hostState) => {
+    hostState.undos = await activeFaultIdsOn(hostState.host);
   });
-  const unreachable = accounts.flatMap(({ host, isUnreachable }) => (isUnreachable ? [host.name] : []));
-  const recorded = await healRecorded(testbed, keepNotes, unreachable);
-  await forEach(accounts, undoRest);
+  const unreachable = hostStates.flatMap(({ host, isUnreachable }) => (isUnreachable ? [host.name] : []));
+  const recorded = await healFaultsFromJournals(testbed, keepNotes, unreachable);
+  await forEachHealableHost(hostStates, runRemainingUndos);
   return {
-    hosts: accounts.map(({ host, done, problems, isUnreachable }) => ({
+    hosts: hostStates.map(({ host, done, problems, isUnreachable }) => ({
       host: host.name,
       done,
       ...(problems.length > 0 && { problem: isUnreachable ? 'unreachable' : 'not healed' }),
     })),
     faults: recorded.faults,
     unfinished: recorded.unfinished,
-    problems: [...recorded.problems, ...accounts.flatMap(({ problems }) => problems)],
+    problems: [...recorded.problems, ...hostStates.flatMap(({ problems }) => problems)],
   };
 }
 
 /** Runs `work` on all hosts in parallel, and records errors as problems. A host that already has a problem is skipped. */
-async function forEach(
-  accounts: readonly HostWork[],
-  work: (account: HostWork) => Promise<void>,
+async function forEachHealableHost(
+  hostStates: readonly HostHealingState[],
+  work: (hostState: HostHealingState) => Promise<void>,
 ): Promise<void> {
   await Promise.all(
-    accounts.map(async (account) => {
-      if (account.problems.length > 0) return;
-      await work(account).catch((thrown: unknown) => {
-        account.problems.push(`${account.host.name}: ${explainError(thrown)}`);
+    hostStates.map(async (hostState) => {
+      if (hostState.problems.length > 0) return;
+      await work(hostState).catch((thrown: unknown) => {
+        hostState.problems.push(`${hostState.host.name}: ${explainError(thrown)}`);
       });
     }),
   );
 }
 
 async function restorePower(
-  account: HostWork,
+  hostState: HostHealingState,
   { testbed, progress, signal }: HealOptions,
   switchedOff: ReadonlySet<string>,
 ): Promise<void> {
-  const { host, done, problems } = account;
+  const { host, done, problems } = hostState;
   const power = testbed.power(host.name);
   const state = await power.state();
   if (state === 'on') return;
-  account.isUnreachable = state === 'unreachable';
-  if (account.isUnreachable && !switchedOff.has(host.name)) {
+  hostState.isUnreachable = state === 'unreachable';
+  if (hostState.isUnreachable && !switchedOff.has(host.name)) {
     problems.push(`${host.name} is unreachable over SSH: ${await whyUnreachable(host)}`);
     return;
   }
   const [task, action] =
     state === 'frozen' ? [`resuming ${host.name}`, 'resumed'] : [`switching on ${host.name}`, 'switched on'];
   await trackTask(progress, task, () => power.on(signal));
-  account.isUnreachable = false;
+  hostState.isUnreachable = false;
   done.push(action);
 }
 
 /** Returns the hosts that were switched off by a fault that a journal records as unhealed. */
-async function switchedOffByFaults(testbed: Testbed): Promise<ReadonlySet<string>> {
-  const journals = (await notedRuns(testbed))
+async function hostsSwitchedOffByFaults(testbed: Testbed): Promise<ReadonlySet<string>> {
+  const journals = (await listRegisteredRuns(testbed))
     .map(({ journal }) => journal)
     .filter((path) => existsSync(path));
   const faults = journals.flatMap((path) => unhealedFaults(readRun(path).events));
@@ -135,7 +141,7 @@ async function switchedOffByFaults(testbed: Testbed): Promise<ReadonlySet<string
 /** Tries to run a command on the host, and returns the message of the innermost error, with its hint. */
 async function whyUnreachable(host: Host): Promise<string> {
   try {
-    await host.run(['true'], { timeoutMs: ANSWER_TIMEOUT_MS });
+    await host.run(['true'], { timeoutMs: REACHABILITY_TIMEOUT_MS });
     return 'it did not respond in time, but does now';
   } catch (thrown) {
     let error = asError(thrown);
@@ -149,7 +155,7 @@ async function whyUnreachable(host: Host): Promise<string> {
 }
 
 /** Returns an error that names the unreachable hosts, or undefined if all hosts were reachable. */
-export function unreachableError({ hosts }: TestbedHealing): EnvironmentError | undefined {
+export function unreachableErrorIfAny({ hosts }: TestbedHealing): EnvironmentError | undefined {
   const names = hosts.flatMap(({ host, problem }) => (problem === 'unreachable' ? [host] : []));
   return names.length === 0 ? undefined : unreachable(names);
 }
@@ -167,29 +173,29 @@ function unreachable(names: readonly string[]): EnvironmentError {
 }
 
 /** Runs the undo scripts that are still on the host after the journals' faults were healed. */
-async function undoRest({ host, done, problems, undos }: HostWork): Promise<void> {
+async function runRemainingUndos({ host, done, problems, undos }: HostHealingState): Promise<void> {
   if (undos.length === 0) return;
-  await undoAllOn(host).catch((thrown: unknown) => problems.push(explainError(thrown)));
-  const left = await pendingUndosOn(host);
+  await undoAllFaultsOn(host).catch((thrown: unknown) => problems.push(explainError(thrown)));
+  const left = await activeFaultIdsOn(host);
   done.push(...undos.filter((id) => !left.includes(id)).map((id) => `undid ${id}`));
 }
 
-async function healRecorded(
+async function healFaultsFromJournals(
   testbed: Testbed,
   keepNotes: boolean,
   unreachable: readonly string[],
-): Promise<RecordedHealing> {
-  const healing: RecordedHealing = { faults: [], unfinished: [], problems: [] };
-  const runs = await notedRuns(testbed).catch((thrown: unknown) => {
+): Promise<JournalHealingResult> {
+  const healing: JournalHealingResult = { faults: [], unfinished: [], problems: [] };
+  const runs = await listRegisteredRuns(testbed).catch((thrown: unknown) => {
     // If the host with the list of runs is unreachable, that is already reported as a problem of the host.
-    if (!unreachable.includes(testbedNotes(testbed).host.name))
-      healing.problems.push(`the faults of earlier runs are unknown: ${briefReason(thrown)}`);
+    if (!unreachable.includes(testbedRecordsLocation(testbed).host.name))
+      healing.problems.push(`the faults of earlier runs are unknown: ${briefErrorReason(thrown)}`);
     return [];
   });
   for (const run of runs) {
     try {
-      const left = await healRun(testbed, run, unreachable, healing);
-      if (left === 0 && !keepNotes) await forgetRun(testbed, run);
+      const left = await healFaultsOfRun(testbed, run, unreachable, healing);
+      if (left === 0 && !keepNotes) await unregisterRunFromTestbed(testbed, run);
     } catch (thrown) {
       healing.problems.push(`run ${run.id}: ${explainError(thrown)}`);
     }
@@ -197,7 +203,7 @@ async function healRecorded(
   return healing;
 }
 
-interface RecordedHealing {
+interface JournalHealingResult {
   readonly faults: HealedFault[];
   readonly unfinished: HealedFault[];
   readonly problems: string[];
@@ -207,11 +213,11 @@ interface RecordedHealing {
  * Heals the faults of one run, newest first, and records that in the run's journal. Faults on unreachable hosts stay unhealed.
  * @returns the number of faults that are still unhealed
  */
-async function healRun(
+async function healFaultsOfRun(
   testbed: Testbed,
-  { id: run, journal: path }: NotedRun,
+  { id: run, journal: path }: RegisteredRun,
   unreachable: readonly string[],
-  { faults, unfinished, problems }: RecordedHealing,
+  { faults, unfinished, problems }: JournalHealingResult,
 ): Promise<number> {
   if (!existsSync(path)) {
     problems.push(`run ${run}: its journal ${path} is missing, so its faults are unknown`);
@@ -219,7 +225,7 @@ async function healRun(
   }
   const record = readRun(path);
   unfinished.push(
-    ...unfinishedSteps(record.events).map(({ id, kind, target }) => ({ run, id, kind, target })),
+    ...unfinishedMaintenanceSteps(record.events).map(({ id, kind, target }) => ({ run, id, kind, target })),
   );
   const before = unhealedFaults(record.events);
   if (before.length === 0) return 0;
@@ -231,7 +237,7 @@ async function healRun(
   }
   const journal = openJournal(path, testbed.descriptor.topology);
   try {
-    await healEach(testbed, before.filter(isReachable), journal, runClock(record.run.clock));
+    await healRecordedFaults(testbed, before.filter(isReachable), journal, createRunClock(record.run.clock));
   } catch (thrown) {
     problems.push(`run ${run}: ${explainError(thrown)}`);
   } finally {

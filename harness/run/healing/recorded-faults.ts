@@ -10,17 +10,17 @@ const HEAL_TIMEOUT_MS = 90_000;
 
 /** Returns the faults that the journal does not record as healed, newest first. */
 export function unhealedFaults(events: readonly JournalEvent[]): readonly FaultPrepared[] {
-  return unended(events).filter(({ changes }) => changes === undefined);
+  return preparedButNotHealed(events).filter(({ changes }) => changes === undefined);
 }
 
 /**
  * Returns the maintenance steps that the journal does not record as finished, newest first. Unlike faults, these steps cannot be undone.
  */
-export function unfinishedSteps(events: readonly JournalEvent[]): readonly FaultPrepared[] {
-  return unended(events).filter(({ changes }) => changes !== undefined);
+export function unfinishedMaintenanceSteps(events: readonly JournalEvent[]): readonly FaultPrepared[] {
+  return preparedButNotHealed(events).filter(({ changes }) => changes !== undefined);
 }
 
-function unended(events: readonly JournalEvent[]): readonly FaultPrepared[] {
+function preparedButNotHealed(events: readonly JournalEvent[]): readonly FaultPrepared[] {
   const healed = new Set(events.filter((event) => event.type === 'fault.healed').map((event) => event.id));
   return events
     .filter((event) => event.type === 'fault.prepared')
@@ -29,7 +29,7 @@ function unended(events: readonly JournalEvent[]): readonly FaultPrepared[] {
 }
 
 /** Tries to heal every fault, even if some attempts fail, and then throws all errors together. */
-export async function healEach(
+export async function healRecordedFaults(
   testbed: Testbed,
   faults: readonly FaultPrepared[],
   recorder: JournalWriter,

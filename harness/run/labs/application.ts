@@ -4,13 +4,13 @@ import { installApplication } from '../../lab/application/install.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import { ensureEngine } from '../../lab/providers/engine/engine.ts';
 import type { Description } from '../../domain/description.ts';
-import { releaseOf } from '../../domain/facts.ts';
+import { releaseFactsOf } from '../../domain/facts.ts';
 import { UsageError } from '../../util/errors.ts';
-import type { Phase } from '../../util/progress.ts';
+import type { PhaseRunner } from '../../util/progress.ts';
 import { withCluster } from '../testbeds/find.ts';
 
-interface Caller {
-  readonly phase: Phase;
+interface ApplicationHooks {
+  readonly phase: PhaseRunner;
   readonly signal: AbortSignal;
 }
 
@@ -18,13 +18,13 @@ interface Caller {
  * Reads and validates the application of a topology. Returns undefined if the topology has no application.
  * @throws UsageError for an invalid manifest or a missing image
  */
-export async function applicationOf(
+export async function loadTopologyApplication(
   topology: Description,
-  { phase, signal }: Caller,
+  { phase, signal }: ApplicationHooks,
 ): Promise<Application | undefined> {
   const { application } = topology;
   if (!application) return undefined;
-  if (!releaseOf(topology).hasOwnSteps)
+  if (!releaseFactsOf(topology).hasOwnSteps)
     throw new UsageError(`application does not work with Kubernetes ${topology.cluster.kubernetesVersion}`, {
       hint: 'choose another profile, or a topology without application',
     });
@@ -34,10 +34,10 @@ export async function applicationOf(
 }
 
 /** Does nothing if there is no application, or if the lab already runs this version of it. */
-export async function install(
+export async function installApplicationInLab(
   lab: Testbed,
   application: Application | undefined,
-  { phase, signal }: Caller,
+  { phase, signal }: ApplicationHooks,
 ): Promise<void> {
   if (!application) return;
   await phase('application', (progress) =>

@@ -5,19 +5,23 @@ import { expect, test } from 'vitest';
 import { startHoldfast } from '../../../test/clusters/holdfast-command.ts';
 import { loadTopology } from '../../config/read-topology.ts';
 import type { TestbedDescriptor } from '../../domain/description.ts';
-import type { Plan } from '../../domain/topology/topology.ts';
+import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import { EnvironmentError, explainError } from '../../util/errors.ts';
-import { type Machine, refuseBeyondCapacity } from './capacity.ts';
+import { type MachineResources, refuseBeyondCapacity } from './capacity.ts';
 
 const GIB = 1024 ** 3;
 const { topology } = loadTopology();
-const small: Plan = { ...topology, hosts: topology.hosts.slice(0, 2) };
+const small: DescribedTopology = { ...topology, hosts: topology.hosts.slice(0, 2) };
 
 function lab(runId: string, of = topology): TestbedDescriptor {
   return { provider: 'vagrant', runId, instance: 0, createdAt: '2026-11-23T06:45:01.000Z', topology: of };
 }
 
-function refusal(wanted: Plan, running: readonly TestbedDescriptor[], machine: Machine): string | undefined {
+function refusal(
+  wanted: DescribedTopology,
+  running: readonly TestbedDescriptor[],
+  machine: MachineResources,
+): string | undefined {
   try {
     refuseBeyondCapacity(wanted, running, machine);
     return undefined;
@@ -42,7 +46,7 @@ test('a second lab is refused where too little memory is left', () => {
   );
 });
 
-test.each<[string, Plan, readonly TestbedDescriptor[], Machine]>([
+test.each<[string, DescribedTopology, readonly TestbedDescriptor[], MachineResources]>([
   ['the first, whatever the machine', topology, [], { cores: 1, availableBytes: 0 }],
   ['a second where there are cores for both', topology, [lab('a')], { cores: 4, availableBytes: 4 * GIB }],
   ['two of two hosts on two cores', small, [lab('a', small)], { cores: 2, availableBytes: 4 * GIB }],

@@ -3,47 +3,53 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { DEFAULT_PROFILE } from '../../lab/images/profiles/index.ts';
-import { profileFrom } from './choose-profile.ts';
+import { profileFromFlags } from './choose-profile.ts';
 
 test('a profile is found by its name, a release by its version', async () => {
-  expect(await profileFrom({})).toBe(DEFAULT_PROFILE);
-  expect(await profileFrom({ profile: DEFAULT_PROFILE.name })).toBe(DEFAULT_PROFILE);
-  expect((await profileFrom({ kubernetes: 'v1.31.4' })).name).toBe('release-v1.31.4');
-  expect((await profileFrom({ profile: 'release', kubernetes: 'v1.31.4' })).name).toBe('release-v1.31.4');
-  expect((await profileFrom({ profile: 'release-v1.31.4', mirror: '/srv/mirror' })).kubernetesVersion).toBe(
-    'v1.31.4',
+  expect(await profileFromFlags({})).toBe(DEFAULT_PROFILE);
+  expect(await profileFromFlags({ profile: DEFAULT_PROFILE.name })).toBe(DEFAULT_PROFILE);
+  expect((await profileFromFlags({ kubernetes: 'v1.31.4' })).name).toBe('release-v1.31.4');
+  expect((await profileFromFlags({ profile: 'release', kubernetes: 'v1.31.4' })).name).toBe(
+    'release-v1.31.4',
   );
+  expect(
+    (await profileFromFlags({ profile: 'release-v1.31.4', mirror: '/srv/mirror' })).kubernetesVersion,
+  ).toBe('v1.31.4');
 });
 
 test('v1.34.3 comes from conda-forge, unless an official source is named', async () => {
-  expect(await profileFrom({ kubernetes: 'v1.34.3' })).toBe(DEFAULT_PROFILE);
-  expect((await profileFrom({ kubernetes: 'v1.34.3', mirror: '/srv/mirror' })).name).toBe('release-v1.34.3');
-  expect((await profileFrom({ kubernetes: 'v1.34.3', profile: 'release' })).name).toBe('release-v1.34.3');
+  expect(await profileFromFlags({ kubernetes: 'v1.34.3' })).toBe(DEFAULT_PROFILE);
+  expect((await profileFromFlags({ kubernetes: 'v1.34.3', mirror: '/srv/mirror' })).name).toBe(
+    'release-v1.34.3',
+  );
+  expect((await profileFromFlags({ kubernetes: 'v1.34.3', profile: 'release' })).name).toBe(
+    'release-v1.34.3',
+  );
 });
 
 test('HOLDFAST_KUBERNETES is the default of --kubernetes', async () => {
   onTestFinished(() => void vi.unstubAllEnvs());
   vi.stubEnv('HOLDFAST_KUBERNETES', 'v1.35.1');
-  expect((await profileFrom({})).name).toBe('release-v1.35.1');
-  expect((await profileFrom({ kubernetes: 'v1.31.4' })).name).toBe('release-v1.31.4');
-  expect(await profileFrom({ profile: 'v1.34.3' })).toBe(DEFAULT_PROFILE);
+  expect((await profileFromFlags({})).name).toBe('release-v1.35.1');
+  expect((await profileFromFlags({ kubernetes: 'v1.31.4' })).name).toBe('release-v1.31.4');
+  expect(await profileFromFlags({ profile: 'v1.34.3' })).toBe(DEFAULT_PROFILE);
 });
 
 test('hosts that have Kubernetes already need no choice', async () => {
   onTestFinished(() => void vi.unstubAllEnvs());
   vi.stubEnv('HOLDFAST_KUBERNETES', '');
-  expect(await profileFrom({}, false)).toBe(DEFAULT_PROFILE);
+  expect(await profileFromFlags({}, false)).toBe(DEFAULT_PROFILE);
 });
 
 test('latest is the version that the mirror names', async () => {
   const mirror = await mkdtemp(join(tmpdir(), 'holdfast-mirror-'));
   onTestFinished(() => rm(mirror, { recursive: true }));
   const latest = { kubernetes: 'latest', mirror };
-  await expect(profileFrom(latest)).rejects.toThrow('stable.txt: file not found');
+  await expect(profileFromFlags(latest)).rejects.toThrow('stable.txt: file not found');
   await writeFile(join(mirror, 'stable.txt'), '<html>');
-  await expect(profileFrom(latest)).rejects.toThrow('stable.txt: not a version');
+  await expect(profileFromFlags(latest)).rejects.toThrow('stable.txt: not a version');
   await writeFile(join(mirror, 'stable.txt'), 'v1.36.2\n');
-  expect((await profileFrom(latest)).kubernetesVersion).toBe('v1.36.2');
+  expect((await profileFromFlags(latest)).kubernetesVersion).toBe('v1.36.2');
 });
 
 test.each([
@@ -56,5 +62,5 @@ test.each([
   [{ mirror: '/srv/mirror' }, '--mirror requires --kubernetes <version>'],
   [{ profile: 'relase' }, 'unknown profile "relase"'],
 ])('%j is refused', async (flags, message) => {
-  await expect(profileFrom(flags)).rejects.toThrow(message);
+  await expect(profileFromFlags(flags)).rejects.toThrow(message);
 });

@@ -1,56 +1,59 @@
 // Selects the Kubernetes version of a new cluster: a named profile, or an official release.
-import { defaultProfile, newestVersion } from '../../lab/images/index.ts';
+import { defaultProfile, fetchNewestVersion } from '../../lab/images/index.ts';
 import {
   DEFAULT_PROFILE,
-  type Profile,
-  profileNamed,
-  RELEASE,
+  type KubernetesProfile,
+  profileByName,
+  RELEASE_PROFILE_NAME,
   releaseProfile,
 } from '../../lab/images/profiles/index.ts';
-import { SEED_PROFILE } from '../../lab/v1.4.5/plan/index.ts';
+import { V145_PROFILE } from '../../lab/v1.4.5/plan/index.ts';
 import { UsageError } from '../../util/errors.ts';
-import type { ProfileChoice } from '../options/options.ts';
+import type { ProfileFlags } from '../options/options.ts';
 
-export const LATEST = 'latest';
+export const LATEST_VERSION = 'latest';
 /** The environment variable that gives the default for --kubernetes. */
-const VARIABLE = 'HOLDFAST_KUBERNETES';
+const KUBERNETES_VERSION_VARIABLE = 'HOLDFAST_KUBERNETES';
 
 /**
  * Returns the profile that the flags select, and looks up the newest release for "latest".
  * @param needsRelease false if no release has to be chosen, for example because the hosts already have Kubernetes
  * @throws UsageError for contradictory flags, or an unknown profile or version
  */
-export async function profileFrom(flags: ProfileChoice, mayChoose = true): Promise<Profile> {
+export async function profileFromFlags(flags: ProfileFlags, needsRelease = true): Promise<KubernetesProfile> {
   const { profile, kubernetes, mirror } = flags;
   if (profile === undefined) {
     if (kubernetes === undefined) refuseReleaseFlags(flags);
-    const version = kubernetes ?? process.env[VARIABLE];
-    if (!version) return mayChoose ? defaultProfile() : DEFAULT_PROFILE;
+    const version = kubernetes ?? process.env[KUBERNETES_VERSION_VARIABLE];
+    if (!version) return needsRelease ? defaultProfile() : DEFAULT_PROFILE;
     const isPackaged = version === DEFAULT_PROFILE.kubernetesVersion && mirror === undefined;
-    return isPackaged ? DEFAULT_PROFILE : officialRelease(version, mirror);
+    return isPackaged ? DEFAULT_PROFILE : officialReleaseProfile(version, mirror);
   }
-  if (profile === RELEASE) {
-    if (kubernetes !== undefined) return officialRelease(kubernetes, mirror);
-    throw new UsageError(`--profile ${RELEASE} requires --kubernetes <version>`, {
-      hint: `for example: --kubernetes ${LATEST}`,
+  if (profile === RELEASE_PROFILE_NAME) {
+    if (kubernetes !== undefined) return officialReleaseProfile(kubernetes, mirror);
+    throw new UsageError(`--profile ${RELEASE_PROFILE_NAME} requires --kubernetes <version>`, {
+      hint: `for example: --kubernetes ${LATEST_VERSION}`,
     });
   }
-  if (profile === SEED_PROFILE.name) {
+  if (profile === V145_PROFILE.name) {
     throw new UsageError(`profile ${profile} is supported only by holdfast up and holdfast run`, {
       hint: `preview it with holdfast up --profile ${profile} --dry-run (see docs/seed-v1.4.5.md)`,
     });
   }
-  const named = profileNamed(profile);
+  const named = profileByName(profile);
   refuseReleaseFlags({ ...flags, ...(named.source.kind === 'release' && { mirror: undefined }) });
   return named;
 }
 
-async function officialRelease(version: string, mirror: string | undefined): Promise<Profile> {
-  return releaseProfile(version === LATEST ? await newestVersion(mirror) : version);
+async function officialReleaseProfile(
+  version: string,
+  mirror: string | undefined,
+): Promise<KubernetesProfile> {
+  return releaseProfile(version === LATEST_VERSION ? await fetchNewestVersion(mirror) : version);
 }
 
 /** @throws UsageError if --kubernetes or --mirror is given */
-export function refuseReleaseFlags({ profile, kubernetes, mirror }: ProfileChoice): void {
+export function refuseReleaseFlags({ profile, kubernetes, mirror }: ProfileFlags): void {
   if (kubernetes !== undefined) {
     throw new UsageError(
       `--kubernetes cannot be combined with --profile ${profile}, which has a fixed version`,
@@ -61,13 +64,13 @@ export function refuseReleaseFlags({ profile, kubernetes, mirror }: ProfileChoic
   }
   if (mirror !== undefined) {
     throw new UsageError('--mirror requires --kubernetes <version>', {
-      hint: `for example: --kubernetes ${LATEST} --mirror ${mirror}`,
+      hint: `for example: --kubernetes ${LATEST_VERSION} --mirror ${mirror}`,
     });
   }
 }
 
 /** Returns the notes that the user sees before a cluster with this profile is created. */
-export function notesOf({ kubernetesVersion, reason, source }: Profile): readonly string[] {
+export function profileNotes({ kubernetesVersion, reason, source }: KubernetesProfile): readonly string[] {
   return [
     ...(reason === undefined ? [] : [`Kubernetes ${kubernetesVersion}: ${reason}`]),
     ...(source.kind === 'release' ? source.notes : []),

@@ -4,22 +4,22 @@ import { join } from 'node:path';
 import type { OpenHostFiles } from '../../hosts/provider.ts';
 import { stateDirectory } from '../../hosts/state-directory.ts';
 import {
-  ensureBox,
+  ensureVagrantBox,
   ensureImages,
   type EnsureImagesOptions,
   type HostImage,
   imageRegistry,
-  type ImageSet,
+  type LabImageSet,
   type ObtainedRelease,
   obtainRelease,
-  openHostFiles,
+  openPortableHostFiles,
   pushImages,
-  releaseFolder,
+  releaseStoreFolder,
 } from '../../lab/images/index.ts';
-import type { Profile } from '../../lab/images/profiles/index.ts';
+import type { KubernetesProfile } from '../../lab/images/profiles/index.ts';
 import { ensureEngine, releaseEngine } from '../../lab/providers/engine/engine.ts';
 import { EnvironmentError } from '../../util/errors.ts';
-import type { Phase } from '../../util/progress.ts';
+import type { PhaseRunner } from '../../util/progress.ts';
 import type { ImageRegistry } from '../../util/version.ts';
 
 /** Returns the folder that contains the full logs of image builds. */
@@ -28,12 +28,12 @@ export function imageLogFolder(): string {
 }
 
 /** Returns the folder that contains the boxes (base images) of virtual machines. */
-export function boxFolder(): string {
+export function vmBoxFolder(): string {
   return join(stateDirectory(), 'boxes');
 }
 
 /** Runs `work`, and then releases the Docker Engine. An engine that holdfast started stops when its last user releases it. */
-export async function withEngine<T>(work: () => Promise<T>): Promise<T> {
+export async function withDockerEngine<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } finally {
@@ -41,7 +41,7 @@ export async function withEngine<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
-export interface WantedImages {
+export interface PrepareImagesOptions {
   /** The value of --mirror. */
   readonly mirror?: string | undefined;
   /** The image for the hosts. The default is `host`, which includes Kubernetes. */
@@ -50,13 +50,13 @@ export interface WantedImages {
 
 /** Starts the Docker Engine and returns the profile's images, after building or downloading any that are missing. */
 export async function prepareImages(
-  profile: Profile,
-  phase: Phase,
+  profile: KubernetesProfile,
+  phase: PhaseRunner,
   signal: AbortSignal,
-  { mirror, host }: WantedImages = {},
-): Promise<ImageSet> {
-  requireCgroups(profile);
-  const prepared = await prepareBuild(profile, phase, signal, mirror);
+  { mirror, host }: PrepareImagesOptions = {},
+): Promise<LabImageSet> {
+  requireSupportedCgroupVersion(profile);
+  const prepared = await prepareImageBuild(profile, phase, signal, mirror);
   return phase('images', (progress) => ensureImages({ ...prepared, progress, ...(host && { host }) }));
 }
 
@@ -65,12 +65,12 @@ export async function prepareImages(
  * @returns the settings with which other machines can use the registry
  */
 export async function publishImages(
-  profile: Profile,
-  phase: Phase,
+  profile: KubernetesProfile,
+  phase: PhaseRunner,
   signal: AbortSignal,
   { mirror, repository }: { readonly mirror?: string | undefined; readonly repository: string },
 ): Promise<ImageRegistry> {
-  const prepared = await prepareBuild(profile, phase, signal, mirror);
+  const prepared = await prepareImageBuild(profile, phase, signal, mirror);
   return phase('images', (progress) => pushImages({ ...prepared, progress }, repository));
 }
 
@@ -78,28 +78,28 @@ export async function publishImages(
  * Builds the box (base image) for virtual machines, which contains the profile's programs.
  * @returns the path of the box
  */
-export async function prepareBox(
-  profile: Profile,
-  phase: Phase,
+export async function prepareVmBox(
+  profile: KubernetesProfile,
+  phase: PhaseRunner,
   signal: AbortSignal,
   mirror: string | undefined,
 ): Promise<string> {
-  const prepared = await prepareBuild(profile, phase, signal, mirror);
-  return phase('box', (progress) => ensureBox({ ...prepared, progress }, boxFolder()));
+  const prepared = await prepareImageBuild(profile, phase, signal, mirror);
+  return phase('box', (progress) => ensureVagrantBox({ ...prepared, progress }, vmBoxFolder()));
 }
 
 /** Returns a function that provides the profile's programs and images, for copying to hosts that lack them. */
-export function hostFilesFrom(profile: Profile, mirror: string | undefined): OpenHostFiles {
+export function hostFilesOpener(profile: KubernetesProfile, mirror: string | undefined): OpenHostFiles {
   return async (receiver, { progress, signal = new AbortController().signal }) => {
-    const prepared = await prepareBuild(profile, (_, work) => work(progress), signal, mirror);
+    const prepared = await prepareImageBuild(profile, (_, work) => work(progress), signal, mirror);
     const image = receiver === 'host' ? 'portable' : 'portable-observer';
-    return openHostFiles({ ...prepared, progress }, image);
+    return openPortableHostFiles({ ...prepared, progress }, image);
   };
 }
 
-async function prepareBuild(
-  profile: Profile,
-  phase: Phase,
+async function prepareImageBuild(
+  profile: KubernetesProfile,
+  phase: PhaseRunner,
   signal: AbortSignal,
   mirror: string | undefined,
 ): Promise<Omit<EnsureImagesOptions, 'progress'>> {
@@ -114,8 +114,8 @@ async function prepareBuild(
  * @param controllers the path of a file that exists only with cgroup v2
  * @throws EnvironmentError if the profile's kubelet needs cgroup v1, and the machine has v2
  */
-export function requireCgroups(
-  { kubernetesVersion, kubelet }: Pick<Profile, 'kubernetesVersion' | 'kubelet'>,
+export function requireSupportedCgroupVersion(
+  { kubernetesVersion, kubelet }: Pick<KubernetesProfile, 'kubernetesVersion' | 'kubelet'>,
   controllers = '/sys/fs/cgroup/cgroup.controllers',
 ): void {
   if (!kubelet.needsCgroupV1 || !existsSync(controllers)) return;
@@ -127,13 +127,13 @@ export function requireCgroups(
 
 /** The release is downloaded before anything is installed, so that a broken mirror fails early. */
 async function prepareRelease(
-  profile: Profile,
-  phase: Phase,
+  profile: KubernetesProfile,
+  phase: PhaseRunner,
   signal: AbortSignal,
   mirror: string | undefined,
 ): Promise<ObtainedRelease> {
   if (profile.source.kind !== 'release') return { profile };
   return phase(`Kubernetes ${profile.kubernetesVersion}`, (progress) =>
-    obtainRelease(profile, { mirror, folder: releaseFolder(), progress, signal }),
+    obtainRelease(profile, { mirror, folder: releaseStoreFolder(), progress, signal }),
   );
 }

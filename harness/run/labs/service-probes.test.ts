@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
 import { loadTopology } from '../../config/read-topology.ts';
 import { outageLimitMs } from '../../judge/limits.ts';
-import { parseOwnProbe } from '../../measure/probes/own-probes.ts';
-import { seriesOf } from './service-probes.ts';
+import { parseUserProbe } from '../../measure/probes/user-probes.ts';
+import { probesPerWorker } from './service-probes.ts';
 
 const ADDRESSES: Readonly<Record<string, string>> = { 'shop/checkout': '10.96.7.7', 'shop/db': 'None' };
 const cluster = {
   topology: loadTopology('stacked').topology,
   serviceAddress: (namespace: string, name: string) => Promise.resolve(ADDRESSES[`${namespace}/${name}`]),
 };
-const seriesFor = (url: string) => seriesOf(parseOwnProbe(`pay=${url}`), cluster);
+const seriesFor = (url: string) => probesPerWorker(parseUserProbe(`pay=${url}`), cluster);
 
 test('a Service is probed from each worker, under the limits of its probe', async () => {
   const series = await seriesFor('https://checkout.shop.svc:8443/health');
@@ -23,7 +23,7 @@ test('a Service is probed from each worker, under the limits of its probe', asyn
 
 test('other addresses stay on the observer', async () => {
   const url = 'http://checkout.shop.svc.example.com/';
-  expect(await seriesFor(url)).toEqual([parseOwnProbe(`pay=${url}`)]);
+  expect(await seriesFor(url)).toEqual([parseUserProbe(`pay=${url}`)]);
 });
 
 test.each(['tcp://db.shop.svc:5432', 'http://chekout.shop.svc.cluster.local'])(

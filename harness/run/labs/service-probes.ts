@@ -8,28 +8,28 @@ import { UsageError } from '../../util/errors.ts';
 import { withCluster } from '../testbeds/find.ts';
 
 /** Captures the scheme, the Service and the namespace of a URL such as http://checkout.shop.svc:8080/health. */
-const OF_SERVICE = /^(\w+:\/\/)([a-z0-9-]+)\.([a-z0-9-]+)\.svc(?:\.cluster\.local)?(?=[:/?]|$)/;
+const SERVICE_URL_PATTERN = /^(\w+:\/\/)([a-z0-9-]+)\.([a-z0-9-]+)\.svc(?:\.cluster\.local)?(?=[:/?]|$)/;
 
 /**
  * Replaces each probe of a Service with one probe per worker.
  * @throws UsageError if the Service does not exist
  */
-export async function withServiceProbes(
+export async function expandServiceProbes(
   testbed: Testbed,
   probes: readonly ProbeDefinition[],
 ): Promise<readonly ProbeDefinition[]> {
   const { isLab } = testbed.descriptor.topology.cluster;
-  if (!isLab || !probes.some(({ url }) => OF_SERVICE.test(url))) return probes;
+  if (!isLab || !probes.some(({ url }) => SERVICE_URL_PATTERN.test(url))) return probes;
   return withCluster(testbed, async (cluster) =>
-    (await Promise.all(probes.map((probe) => seriesOf(probe, cluster)))).flat(),
+    (await Promise.all(probes.map((probe) => probesPerWorker(probe, cluster)))).flat(),
   );
 }
 
-export async function seriesOf(
+export async function probesPerWorker(
   probe: ProbeDefinition,
   cluster: Pick<Cluster, 'topology' | 'serviceAddress'>,
 ): Promise<readonly ProbeDefinition[]> {
-  const [origin, scheme = '', service = '', namespace = ''] = OF_SERVICE.exec(probe.url) ?? [];
+  const [origin, scheme = '', service = '', namespace = ''] = SERVICE_URL_PATTERN.exec(probe.url) ?? [];
   if (origin === undefined) return [probe];
   const refusal = (what: string, hint: string): UsageError =>
     new UsageError(`probe ${probe.name}: ${what}`, { hint });

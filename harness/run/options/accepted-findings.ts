@@ -4,29 +4,29 @@ import { z } from 'zod';
 import { LocatedYaml } from '../../config/located-yaml.ts';
 import { readUserFile } from '../../config/user-file.ts';
 import { isMapping } from '../../config/yaml-documents.ts';
-import { RULES } from '../../lint/index.ts';
-import type { Acceptance } from '../../domain/finding.ts';
+import { LINT_RULES } from '../../lint/index.ts';
+import type { AcceptedFinding } from '../../domain/finding.ts';
 import type { AcceptedWeakness } from '../../domain/weakness.ts';
 import { UsageError } from '../../util/errors.ts';
 import { nearestName } from '../../util/suggest.ts';
-import { type AcceptEntries, acceptSchema, weaknessesAmong } from './accept.ts';
-import { settingsFile } from './settings-file.ts';
+import { type AcceptEntries, acceptSchema, acceptedWeaknessesIn } from './accept.ts';
+import { findSettingsFile } from './settings-file.ts';
 
-export function loadAcceptances(path?: string): readonly Acceptance[] {
-  return (loadEntries(path) ?? []).filter((entry) => 'id' in entry);
+export function loadAcceptedFindings(path?: string): readonly AcceptedFinding[] {
+  return (loadAcceptEntries(path) ?? []).filter((entry) => 'id' in entry);
 }
 
 /** Returns undefined if there is no settings file, or if the file has no key `accept`. */
-export function loadWeaknesses(path?: string): readonly AcceptedWeakness[] | undefined {
-  const entries = loadEntries(path);
-  return entries && weaknessesAmong(entries);
+export function loadAcceptedWeaknesses(path?: string): readonly AcceptedWeakness[] | undefined {
+  const entries = loadAcceptEntries(path);
+  return entries && acceptedWeaknessesIn(entries);
 }
 
 /**
  * @param path the settings file; by default the one in the current folder, if it exists
  * @throws UsageError that lists every problem with its file, line and column
  */
-function loadEntries(path = settingsFile()): AcceptEntries | undefined {
+function loadAcceptEntries(path = findSettingsFile()): AcceptEntries | undefined {
   if (path === undefined) return undefined;
   if (!existsSync(path)) throw new UsageError(`no settings file ${path}`);
   const file = new LocatedYaml(readUserFile(path, 'settings file'), path, {
@@ -40,9 +40,9 @@ function loadEntries(path = settingsFile()): AcceptEntries | undefined {
   if (!keys.includes('accept')) return undefined;
   const { accept } = file.parse(z.object({ accept: acceptSchema }));
   const problems = accept.flatMap((entry, index) => {
-    if (!('id' in entry) || RULES.has(entry.id)) return [];
+    if (!('id' in entry) || LINT_RULES.has(entry.id)) return [];
     const { id } = entry;
-    const meant = nearestName(id, [...RULES.keys()]);
+    const meant = nearestName(id, [...LINT_RULES.keys()]);
     return {
       path: ['accept', index, 'id'],
       text: `found "${id}", expected the id of a rule${meant ? `; did you mean ${meant}?` : ''}`,

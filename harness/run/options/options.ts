@@ -3,112 +3,135 @@
 // its entries come before those of the flag.
 import { parseLimit } from '../../judge/limits.ts';
 import { PROVIDERS } from '../../lab/providers/providers.ts';
-import { SEED_PROFILE } from '../../lab/v1.4.5/plan/index.ts';
-import { CHOICES } from '../../lab/v1.4.5/plan/row.ts';
+import { V145_PROFILE } from '../../lab/v1.4.5/plan/index.ts';
+import { INSTALL_CHOICES } from '../../lab/v1.4.5/plan/row.ts';
 import { PROBE_IMAGE } from '../../measure/in-pods/probe-pod-objects.ts';
-import { loadFrom, MOST_OBJECTS } from '../../measure/load/levels.ts';
-import { type OwnProbe, parseOwnProbe } from '../../measure/probes/own-probes.ts';
+import { parseLoad, MAX_LOAD_OBJECTS } from '../../measure/load/levels.ts';
+import { type UserProbeSpec, parseUserProbe } from '../../measure/probes/user-probes.ts';
 import { SETTING_NAMES } from '../../domain/topology/settings.ts';
 import { parseAbortCondition } from '../../scenario/safety/abort-when.ts';
 import { DEFAULT_LOAD_LIMIT } from '../../scenario/safety/policy.ts';
-import { option, type RequestOf } from './request.ts';
+import { defineOption, type RequestOf } from './request.ts';
 import {
   countUpTo,
   durationUpTo,
-  integerFrom,
-  LAB_COUNT,
+  integerValueInRange,
+  LAB_COUNT_VALUE,
   listOf,
-  NAMED_VALUES,
-  NUMBER,
+  NAME_VALUE_PAIRS,
+  NON_NEGATIVE_NUMBER,
   oneOf,
-  SHARD,
-  SWITCH,
-  TEXT,
-  TEXTS,
-  WEAKNESSES,
+  SHARD_VALUE,
+  BOOLEAN_VALUE,
+  TEXT_VALUE,
+  TEXT_LIST_VALUE,
+  WEAKNESS_LIST_VALUE,
 } from './values.ts';
 
-export const REPORTS = 'reports';
-const OF_SEED = `${SEED_PROFILE.name} only`;
+export const DEFAULT_REPORTS_FOLDER = 'reports';
+const BUNDLE_ONLY_HELP_PREFIX = `${V145_PROFILE.name} only`;
 
 export const OUTPUT_OPTIONS = {
-  reports: { ...option('--reports <dir>', TEXT, 'output directory for runs'), default: REPORTS },
+  reports: {
+    ...defineOption('--reports <dir>', TEXT_VALUE, 'output directory for runs'),
+    default: DEFAULT_REPORTS_FOLDER,
+  },
   /** The command line that reports show for repeating the run. By default, it is generated from the request. */
-  command: TEXT,
+  command: TEXT_VALUE,
 };
 
 export const PROFILE_OPTIONS = {
-  profile: option('--profile <name>', TEXT, 'Kubernetes profile, see holdfast list'),
-  kubernetes: option(
+  profile: defineOption('--profile <name>', TEXT_VALUE, 'Kubernetes profile, see holdfast list'),
+  kubernetes: defineOption(
     '--kubernetes <version>',
-    TEXT,
+    TEXT_VALUE,
     'Kubernetes release, such as v1.36.2 or latest (default: v1.34.3)',
   ),
-  mirror: option(
+  mirror: defineOption(
     '--mirror <dir|url>',
-    TEXT,
+    TEXT_VALUE,
     'source of the official release, instead of the Kubernetes download site (see docs/release.md)',
   ),
 };
 
 const LAB_OPTIONS = {
   topology: {
-    ...option('--topology <name|file>', TEXT, 'cluster topology, see holdfast list'),
+    ...defineOption('--topology <name|file>', TEXT_VALUE, 'cluster topology, see holdfast list'),
     default: 'reference',
   },
   provider: {
-    ...option('--provider <name>', TEXT, 'host provider, see holdfast list'),
+    ...defineOption('--provider <name>', TEXT_VALUE, 'host provider, see holdfast list'),
     default: PROVIDERS[0]?.name ?? '',
   },
-  instance: option(
+  instance: defineOption(
     '--instance <n>',
-    integerFrom(0),
+    integerValueInRange(0),
     'number of the address range, for several labs on one machine (default: first free)',
   ),
-  force: option('--force', SWITCH, 'create the lab even if this machine is too small for another one'),
+  force: defineOption(
+    '--force',
+    BOOLEAN_VALUE,
+    'create the lab even if this machine is too small for another one',
+  ),
   ...PROFILE_OPTIONS,
-  fresh: option(
+  fresh: defineOption(
     '--fresh',
-    SWITCH,
+    BOOLEAN_VALUE,
     'create a new cluster step by step, even if an idle one or its saved disks exist',
   ),
-  bundle: option('--bundle <dir>', TEXT, `${OF_SEED}: directory with the rpms and images`),
-  packages: oneOf(CHOICES.packages),
-  bindVip: oneOf(CHOICES.vip),
-  image: TEXT,
+  bundle: defineOption(
+    '--bundle <dir>',
+    TEXT_VALUE,
+    `${BUNDLE_ONLY_HELP_PREFIX}: directory with the rpms and images`,
+  ),
+  packages: oneOf(INSTALL_CHOICES.packages),
+  bindVip: oneOf(INSTALL_CHOICES.vip),
+  image: TEXT_VALUE,
 };
 
 export const CREATE_OPTIONS = {
   ...LAB_OPTIONS,
-  packages: option('--packages <from>', LAB_OPTIONS.packages, `${OF_SEED}: package source`),
-  bindVip: option(
+  packages: defineOption(
+    '--packages <from>',
+    LAB_OPTIONS.packages,
+    `${BUNDLE_ONLY_HELP_PREFIX}: package source`,
+  ),
+  bindVip: defineOption(
     '--bind-vip <with>',
     LAB_OPTIONS.bindVip,
-    `${OF_SEED}: command that binds the VIP until keepalived takes over`,
+    `${BUNDLE_ONLY_HELP_PREFIX}: command that binds the VIP until keepalived takes over`,
   ),
-  image: option('--image <tag>', TEXT, `${OF_SEED}: host image, instead of the CentOS stand-in`),
-  sequential: option('--sequential', SWITCH, 'provision one step and one host at a time (for comparison)'),
+  image: defineOption(
+    '--image <tag>',
+    TEXT_VALUE,
+    `${BUNDLE_ONLY_HELP_PREFIX}: host image, instead of the CentOS stand-in`,
+  ),
+  sequential: defineOption(
+    '--sequential',
+    BOOLEAN_VALUE,
+    'provision one step and one host at a time (for comparison)',
+  ),
 };
 
 const CONSENT_OPTIONS = {
-  yesBreak: option(
+  yesBreak: defineOption(
     '--yes-break <cluster>',
-    TEXT,
+    TEXT_VALUE,
     'confirm the name of the cluster to break (required for attached clusters)',
   ),
-  allowHosts: option(
+  allowHosts: defineOption(
     '--allow-hosts <n>',
-    integerFrom(1),
+    integerValueInRange(1),
     'maximum number of hosts affected by faults at the same time (default: 1 on attached clusters)',
   ),
-  allowQuorumLoss: option(
+  allowQuorumLoss: defineOption(
     '--allow-quorum-loss',
-    SWITCH,
+    BOOLEAN_VALUE,
     'allow faults that can break etcd quorum on an attached cluster',
   ),
-  allowLastingChanges: option(
+  allowLastingChanges: defineOption(
     '--allow-lasting-changes',
-    SWITCH,
+    BOOLEAN_VALUE,
     'allow changes to an attached cluster that cannot be undone, and restarts of hosts or programs that lint predicts would not start again',
   ),
 };
@@ -116,12 +139,12 @@ const CONSENT_OPTIONS = {
 export const SAFETY_OPTIONS = {
   ...CONSENT_OPTIONS,
 
-  allowLoad: option(
+  allowLoad: defineOption(
     '--allow-load <n>',
-    integerFrom(1),
+    integerValueInRange(1),
     `maximum requests per second of --load (default: ${DEFAULT_LOAD_LIMIT} on attached clusters)`,
   ),
-  abortWhen: option(
+  abortWhen: defineOption(
     '--abort-when <condition>',
     listOf((text) => parseAbortCondition(text).text),
     'condition that ends the run and heals all faults immediately: "api down 60s", "vip lost 20s", ' +
@@ -129,155 +152,183 @@ export const SAFETY_OPTIONS = {
   ),
 };
 
-const CLIENT_OPTIONS = {
-  intervalMs: option(
+const PROBE_OPTIONS = {
+  intervalMs: defineOption(
     '--interval <duration>',
     durationUpTo('10s', '20ms'),
     'time between two requests of a probe; use 2s for measurements that last days (default: 100ms, or more for a slow cluster)',
   ),
-  timeoutMs: option(
+  timeoutMs: defineOption(
     '--timeout <duration>',
     durationUpTo('30s', '100ms'),
     'time after which a request counts as failed (default: 1s, or more for a distant cluster)',
   ),
-  limits: option(
+  limits: defineOption(
     '--limit <limit>',
     listOf((text) => parseLimit(text).text),
     'outage or availability limit that must be kept: "api outage 5s", "service availability 99.5%", "bystanders outage 30s" (repeatable)',
   ),
-  probes: option(
+  probes: defineOption(
     '--probe <name=url>',
-    listOf<OwnProbe>(parseOwnProbe, ({ name, url }) => `${name}=${url}`),
+    listOf<UserProbeSpec>(parseUserProbe, ({ name, url }) => `${name}=${url}`),
     'additional probe for your application: an http or https URL, tcp://<host>:<port> or exec:<command> (repeatable)',
   ),
 };
 
 export const RUN_OPTIONS = {
   /** The names of scenarios and suites, or the paths of scenario files. The default is the suite `quick`. */
-  scenarios: TEXTS,
-  cluster: option('--cluster <name>', TEXT, 'run on this existing cluster (see holdfast attach)'),
+  scenarios: TEXT_LIST_VALUE,
+  cluster: defineOption('--cluster <name>', TEXT_VALUE, 'run on this existing cluster (see holdfast attach)'),
   ...SAFETY_OPTIONS,
   ...LAB_OPTIONS,
-  keep: option('--keep', SWITCH, 'keep the cluster running afterwards'),
-  ...CLIENT_OPTIONS,
+  keep: defineOption('--keep', BOOLEAN_VALUE, 'keep the cluster running afterwards'),
+  ...PROBE_OPTIONS,
   /** Known weaknesses that do not fail the run. The command line reads them from holdfast.yaml. */
-  accept: WEAKNESSES,
-  load: option(
+  accept: WEAKNESS_LIST_VALUE,
+  load: defineOption(
     '--load <level>',
-    { ...TEXT, parse: (text) => loadFrom(text).name },
+    { ...TEXT_VALUE, parse: (text) => parseLoad(text).name },
     'background API load during the scenarios, like that of kubelets and controllers: light, busy, heavy, or a rate such as 200/s',
   ),
-  objects: option(
+  objects: defineOption(
     '--objects <n>',
-    countUpTo(MOST_OBJECTS),
+    countUpTo(MAX_LOAD_OBJECTS),
     'with --load: number of objects to keep in the cluster during the run, such as 50k',
   ),
-  probeImage: option(
+  probeImage: defineOption(
     '--probe-image <image>',
-    TEXT,
+    TEXT_VALUE,
     'image of the small pods that show whether new pods start (default: the pause image of the nodes)',
   ),
-  seed: option(
+  seed: defineOption(
     '--seed <n>',
-    { ...integerFrom(0), ...NUMBER },
+    { ...integerValueInRange(0), ...NON_NEGATIVE_NUMBER },
     'random seed, for repeatable runs (default: random, printed at start)',
   ),
-  durationMs: option(
+  durationMs: defineOption(
     '--for <duration>',
     durationUpTo('8h'),
     'duration of each fault, such as 90s; a fault lasts longer while the scenario waits for a result. For soak: duration of the scenario',
   ),
-  shard: option(
+  shard: defineOption(
     '--shard <part/total>',
-    SHARD,
+    SHARD_VALUE,
     'run one of several parts of about the same duration: 3/8 (see holdfast merge-reports)',
   ),
   workers: {
-    ...option(
+    ...defineOption(
       '--workers <n|auto>',
-      LAB_COUNT,
+      LAB_COUNT_VALUE,
       'run parts of the scenarios on several clusters at once; auto: as many as this machine can run',
     ),
     default: 1,
   },
   repeat: {
-    ...option('--repeat <n>', integerFrom(1), 'number of times to run the scenarios, on the same cluster'),
+    ...defineOption(
+      '--repeat <n>',
+      integerValueInRange(1),
+      'number of times to run the scenarios, on the same cluster',
+    ),
     default: 1,
   },
   retries: {
-    ...option(
+    ...defineOption(
       '--retries <n>',
-      integerFrom(0),
+      integerValueInRange(0),
       'retries for inconclusive or invalid scenarios; failed scenarios are not retried',
     ),
     default: 1,
   },
-  ui: option('--ui', SWITCH, 'serve a live report on localhost during the run'),
+  ui: defineOption('--ui', BOOLEAN_VALUE, 'serve a live report on localhost during the run'),
   ...OUTPUT_OPTIONS,
 };
 
 export const CHANGE_OPTIONS = {
   ...RUN_OPTIONS,
-  changes: option(
+  changes: defineOption(
     '--change <setting=value>',
-    TEXTS,
+    TEXT_LIST_VALUE,
     `run on a new lab, then on one with this change, and compare the outages (repeatable): ${SETTING_NAMES.join(', ')}`,
   ),
 };
 
 export const WATCH_OPTIONS = {
   /** A program and its arguments. The watch lasts as long as the program runs; without a program, it lasts until it is aborted. */
-  during: TEXTS,
+  during: TEXT_LIST_VALUE,
   /** Whether the program's stdout is redirected to stderr. */
-  toStderr: SWITCH,
-  context: option('--context <name>', TEXT, 'context of the kubeconfig (default: the current one)'),
-  kubeconfig: option('--kubeconfig <file>', TEXT, 'kubeconfig (default: KUBECONFIG, or ~/.kube/config)'),
-  ...CLIENT_OPTIONS,
-  durationMs: option(
+  toStderr: BOOLEAN_VALUE,
+  context: defineOption(
+    '--context <name>',
+    TEXT_VALUE,
+    'context of the kubeconfig (default: the current one)',
+  ),
+  kubeconfig: defineOption(
+    '--kubeconfig <file>',
+    TEXT_VALUE,
+    'kubeconfig (default: KUBECONFIG, or ~/.kube/config)',
+  ),
+  ...PROBE_OPTIONS,
+  durationMs: defineOption(
     '--for <duration>',
     durationUpTo('500h'),
     'duration of a watch without a command: 10m, 60h',
   ),
-  writes: option('--writes', SWITCH, 'measure writes too, in a namespace that is removed afterwards'),
-  fromNodes: option(
+  writes: defineOption(
+    '--writes',
+    BOOLEAN_VALUE,
+    'measure writes too, in a namespace that is removed afterwards',
+  ),
+  fromNodes: defineOption(
     '--from-nodes',
-    SWITCH,
+    BOOLEAN_VALUE,
     'also measure from pods on some nodes; the pods are removed afterwards',
   ),
-  probeImage: option(
+  probeImage: defineOption(
     '--probe-image <image>',
-    TEXT,
+    TEXT_VALUE,
     `image of the pods of --from-nodes, with Node.js 18 or newer (default: ${PROBE_IMAGE})`,
   ),
   ...OUTPUT_OPTIONS,
 };
 
 export const INJECT_OPTIONS = {
-  fault: { ...TEXT, isRequired: true },
+  fault: { ...TEXT_VALUE, isRequired: true },
   /** A host name, an alias or a role, or a comma-separated list of those. */
-  target: { ...TEXT, isRequired: true },
+  target: { ...TEXT_VALUE, isRequired: true },
   durationMs: {
-    ...option('--for <duration>', durationUpTo('1h'), 'duration of the fault: 500ms, 30s, 2m (maximum: 1h)'),
+    ...defineOption(
+      '--for <duration>',
+      durationUpTo('1h'),
+      'duration of the fault: 500ms, 30s, 2m (maximum: 1h)',
+    ),
     isRequired: true,
   },
-  params: option('--param <name=value>', NAMED_VALUES, 'fault parameter, see holdfast list (repeatable)'),
-  limitMs: option(
+  params: defineOption(
+    '--param <name=value>',
+    NAME_VALUE_PAIRS,
+    'fault parameter, see holdfast list (repeatable)',
+  ),
+  limitMs: defineOption(
     '--limit <duration>',
     durationUpTo('2h'),
     'time after which the fault ends without holdfast (default: --for plus 30s)',
   ),
-  cluster: option('--cluster <name>', TEXT, 'name or run ID of the cluster, if there are several'),
-  force: option(
+  cluster: defineOption(
+    '--cluster <name>',
+    TEXT_VALUE,
+    'name or run ID of the cluster, if there are several',
+  ),
+  force: defineOption(
     '--force',
-    SWITCH,
+    BOOLEAN_VALUE,
     'inject into a lab that another holdfast process is using; not for attached clusters',
   ),
   ...CONSENT_OPTIONS,
   ...OUTPUT_OPTIONS,
 };
 
-export type ProfileChoice = RequestOf<typeof PROFILE_OPTIONS>;
-export type BuildChoice = RequestOf<typeof LAB_OPTIONS>;
+export type ProfileFlags = RequestOf<typeof PROFILE_OPTIONS>;
+export type LabBuildFlags = RequestOf<typeof LAB_OPTIONS>;
 export type CreateRequest = RequestOf<typeof CREATE_OPTIONS>;
 export type RunRequest = RequestOf<typeof RUN_OPTIONS>;
 export type WatchRequest = RequestOf<typeof WATCH_OPTIONS>;

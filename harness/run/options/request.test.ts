@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { UsageError } from '../../util/errors.ts';
 import { RUN_OPTIONS } from './options.ts';
-import { commandFor } from './request.ts';
-import { run } from '../run.ts';
+import { equivalentCommandLine } from './request.ts';
+import { runScenarios } from '../run.ts';
 
 test.each<[request: object, message: string]>([
   [{ scenario: ['soak'] }, 'unknown option of run() "scenario"'],
@@ -14,7 +14,7 @@ test.each<[request: object, message: string]>([
   [{ limits: ['shop outage 5s'] }, 'unknown subject of the limit "shop outage 5s":'],
   [{ probes: [{ name: 'shop', url: 'shop' }] }, 'invalid probe shop=shop'],
 ])('run(%j) is refused before anything is touched', async (request, message) => {
-  const refused = run(request, { note: () => expect.unreachable() });
+  const refused = runScenarios(request, { note: () => expect.unreachable() });
   await expect(refused).rejects.toThrow(message);
   await expect(refused).rejects.toBeInstanceOf(UsageError);
 });
@@ -26,7 +26,7 @@ test('reports show the command that does the same as a request', () => {
     probes: [{ name: 'shop', url: 'https://shop.example.com' }],
     shard: { current: 1, total: 2 },
   };
-  expect(commandFor(['run', 'soak'], RUN_OPTIONS, options)).toBe(
+  expect(equivalentCommandLine(['run', 'soak'], RUN_OPTIONS, options)).toBe(
     "holdfast run soak --seed 7 --for 90000ms --keep --yes-break prod --limit 'api outage 5s' " +
       '--probe shop=https://shop.example.com --shard 1/2',
   );

@@ -2,10 +2,10 @@
 import { inspect } from 'node:util';
 import { pasteableCommand } from '../../hosts/host.ts';
 import { UsageError } from '../../util/errors.ts';
-import { unknownName } from '../../util/suggest.ts';
-import type { Value } from './values.ts';
+import { unknownNameError } from '../../util/suggest.ts';
+import type { OptionValueType } from './values.ts';
 
-export interface OptionSpec<T = unknown> extends Value<T> {
+export interface OptionSpec<T = unknown> extends OptionValueType<T> {
   /** The flag as --help shows it, such as "--for <duration>". An option without a flag is available only in the library. */
   readonly flag?: string;
   readonly help?: string;
@@ -16,10 +16,10 @@ export interface OptionSpec<T = unknown> extends Value<T> {
 export type OptionTable = Readonly<Record<string, OptionSpec>>;
 
 export type RequestOf<Table extends OptionTable> = {
-  readonly [Key in keyof Table]?: (Table[Key] extends Value<infer T> ? T : never) | undefined;
+  readonly [Key in keyof Table]?: (Table[Key] extends OptionValueType<infer T> ? T : never) | undefined;
 };
 
-export function option<T>(flag: string, value: Value<T>, help: string): OptionSpec<T> {
+export function defineOption<T>(flag: string, value: OptionValueType<T>, help: string): OptionSpec<T> {
   return { ...value, flag, help };
 }
 
@@ -27,10 +27,10 @@ export function option<T>(flag: string, value: Value<T>, help: string): OptionSp
  * Validates a request at run time, because JavaScript callers have no type checks and a misspelt key would be ignored.
  * @throws UsageError for an unknown key or a value of the wrong type
  */
-export function requireOptions(name: string, table: OptionTable, request: object): void {
+export function requireValidOptions(name: string, table: OptionTable, request: object): void {
   const given = new Map<string, unknown>(Object.entries(request));
   const unknown = [...given.keys()].find((key) => !Object.hasOwn(table, key));
-  if (unknown !== undefined) throw unknownName(`option of ${name}()`, unknown, Object.keys(table));
+  if (unknown !== undefined) throw unknownNameError(`option of ${name}()`, unknown, Object.keys(table));
   for (const [key, { schema, isRequired }] of Object.entries(table)) {
     const value = given.get(key);
     if (value === undefined && !isRequired) continue;
@@ -40,7 +40,10 @@ export function requireOptions(name: string, table: OptionTable, request: object
 }
 
 /** Returns only those options of the request that are in the table and are set. */
-export function partOf<Table extends OptionTable>(table: Table, request: RequestOf<Table>): RequestOf<Table> {
+export function pickOptions<Table extends OptionTable>(
+  table: Table,
+  request: RequestOf<Table>,
+): RequestOf<Table> {
   const entries = Object.entries(request).filter(([key, value]) => key in table && value !== undefined);
   return Object.fromEntries(entries) as RequestOf<Table>;
 }
@@ -49,7 +52,7 @@ export function partOf<Table extends OptionTable>(table: Table, request: Request
  * Returns the holdfast command line that is equivalent to a request.
  * @param words the name of the command, and its positional arguments
  */
-export function commandFor(words: readonly string[], table: OptionTable, request: object): string {
+export function equivalentCommandLine(words: readonly string[], table: OptionTable, request: object): string {
   const flags = Object.entries(request).flatMap(([key, value]: [string, unknown]) => {
     const [flag] = table[key]?.flag?.split(' ') ?? [];
     if (flag === undefined || value === undefined || value === false) return [];

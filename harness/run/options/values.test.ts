@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { durationUpTo, NAMED_VALUES, SHARD } from './values.ts';
+import { durationUpTo, NAME_VALUE_PAIRS, SHARD_VALUE } from './values.ts';
 
 describe('a duration on the command line', () => {
   it.each([
@@ -19,17 +19,17 @@ describe('a duration on the command line', () => {
 
 describe('named values on the command line', () => {
   it('are collected; the last one wins', () => {
-    const first = NAMED_VALUES.parse?.('process=kubelet', {});
-    expect(NAMED_VALUES.parse?.('note=a=b', first)).toEqual({ process: 'kubelet', note: 'a=b' });
-    expect(NAMED_VALUES.parse?.('process=etcd', first)).toEqual({ process: 'etcd' });
+    const first = NAME_VALUE_PAIRS.parse?.('process=kubelet', {});
+    expect(NAME_VALUE_PAIRS.parse?.('note=a=b', first)).toEqual({ process: 'kubelet', note: 'a=b' });
+    expect(NAME_VALUE_PAIRS.parse?.('process=etcd', first)).toEqual({ process: 'etcd' });
   });
 
   it('need a name and a value', () => {
-    expect(() => NAMED_VALUES.parse?.('=x', {})).toThrow('name=value');
-    expect(() => NAMED_VALUES.parse?.('x', {})).toThrow('name=value');
+    expect(() => NAME_VALUE_PAIRS.parse?.('=x', {})).toThrow('name=value');
+    expect(() => NAME_VALUE_PAIRS.parse?.('x', {})).toThrow('name=value');
   });
 });
 
 it.each(['0/4', '5/4', '1/0', '3', '1/4/2', '-1/4', '1.5/4', ''])('--shard %j is refused', (text) => {
-  expect(() => SHARD.parse?.(text)).toThrow(/such as 1\/4 to 4\/4/);
+  expect(() => SHARD_VALUE.parse?.(text)).toThrow(/such as 1\/4 to 4\/4/);
 });

@@ -3,10 +3,10 @@ import { z } from 'zod';
 import type { FaultParams } from '../../faults/fault.ts';
 import type { AcceptedWeakness } from '../../domain/weakness.ts';
 import type { Shard } from '../../record/events.ts';
-import { durationOf } from '../../util/duration.ts';
+import { parseDurationMs } from '../../util/duration.ts';
 import { UsageError } from '../../util/errors.ts';
 
-export interface Value<T = unknown> {
+export interface OptionValueType<T = unknown> {
   /** Validates a value from the library. The schema's error message names the expected value. */
   readonly schema: z.ZodType<T>;
   readonly choices?: readonly string[];
@@ -20,49 +20,56 @@ export interface Value<T = unknown> {
   format?(value: T): readonly string[];
 }
 
-export const TEXT: Value<string> = { schema: z.string('a text') };
-export const SWITCH: Value<boolean> = { schema: z.boolean('true or false') };
-export const NUMBER: Value<number> = { schema: z.number('a number of at least 0').min(0) };
-export const TEXTS = listOf((argument) => argument);
+export const TEXT_VALUE: OptionValueType<string> = { schema: z.string('a text') };
+export const BOOLEAN_VALUE: OptionValueType<boolean> = { schema: z.boolean('true or false') };
+export const NON_NEGATIVE_NUMBER: OptionValueType<number> = {
+  schema: z.number('a number of at least 0').min(0),
+};
+export const TEXT_LIST_VALUE = listOf((argument) => argument);
 
-export function oneOf<const T extends string>(choices: readonly T[]): Value<T> {
+export function oneOf<const T extends string>(choices: readonly T[]): OptionValueType<T> {
   return { schema: z.enum(choices, choices.join(' or ')), choices };
 }
 
-export function integerFrom(lowest: number, highest = Infinity): Value<number> {
+export function integerValueInRange(lowest: number, highest = Infinity): OptionValueType<number> {
   const expected = `a whole number ${highest === Infinity ? `of at least ${lowest}` : `from ${lowest} to ${highest}`}`;
   const schema = z.int(expected).min(lowest).max(highest);
-  return { schema, parse: (argument) => schema.safeParse(Number(argument)).data ?? refuse(expected) };
+  return {
+    schema,
+    parse: (argument) => schema.safeParse(Number(argument)).data ?? throwInvalidArgument(expected),
+  };
 }
 
 /** Accepts a positive count such as "1200" or "50k". */
-export function countUpTo(most: number): Value<number> {
+export function countUpTo(most: number): OptionValueType<number> {
   const parse = (argument: string): number => {
     const [, number = '', thousands] = /^(\d+(?:\.\d+)?)(k)?$/.exec(argument) ?? [];
     const value = Number(number) * (thousands ? 1_000 : 1);
     if (Number.isInteger(value) && value >= 1 && value <= most) return value;
-    return refuse(`a number such as 1200 or 50k (maximum: ${most / 1_000}k)`);
+    return throwInvalidArgument(`a number such as 1200 or 50k (maximum: ${most / 1_000}k)`);
   };
-  return { ...integerFrom(1), parse };
+  return { ...integerValueInRange(1), parse };
 }
 
 /**
  * Accepts a duration, whose parsed value is in milliseconds.
  * @param longest the maximum on the command line, as a text such as "1h"
  */
-export function durationUpTo(longest: string, shortest?: string): Value<number> {
-  const [leastMs = 0, mostMs = Infinity] = [shortest ?? '', longest].map((text) => durationOf(text));
+export function durationUpTo(longest: string, shortest?: string): OptionValueType<number> {
+  const [leastMs = 0, mostMs = Infinity] = [shortest ?? '', longest].map((text) => parseDurationMs(text));
   const parse = (argument: string): number => {
-    const durationMs = durationOf(argument) ?? 0;
+    const durationMs = parseDurationMs(argument) ?? 0;
     if (durationMs > 0 && durationMs >= leastMs && durationMs <= mostMs) return durationMs;
-    return refuse(
+    return throwInvalidArgument(
       shortest
         ? `a duration from ${shortest} to ${longest}`
         : `a duration such as 500ms, 30s or 2m (maximum: ${longest})`,
     );
   };
   const range = `a number from ${leastMs} to ${mostMs}`;
-  const schema = shortest ? z.number(range).min(leastMs, range).max(mostMs, range) : NUMBER.schema;
+  const schema = shortest
+    ? z.number(range).min(leastMs, range).max(mostMs, range)
+    : NON_NEGATIVE_NUMBER.schema;
   return { schema, parse, format: (ms) => [`${ms}ms`] };
 }
 
@@ -70,7 +77,7 @@ export function durationUpTo(longest: string, shortest?: string): Value<number> 
 export function listOf<T>(
   parse: (argument: string) => T,
   format: (one: T) => string = String,
-): Value<readonly T[]> {
+): OptionValueType<readonly T[]> {
   return {
     schema: z.array(z.custom<T>(), 'a list'),
     parse: (argument, before = []) => [...before, parse(argument)],
@@ -78,55 +85,59 @@ export function listOf<T>(
   };
 }
 
-export const NAMED_VALUES: Value<FaultParams> = {
+export const NAME_VALUE_PAIRS: OptionValueType<FaultParams> = {
   schema: z.record(z.string(), z.custom<FaultParams[string]>(), 'an object'),
   parse: (argument, before) => {
     const at = argument.indexOf('=');
-    return at > 0 ? { ...before, [argument.slice(0, at)]: argument.slice(at + 1) } : refuse('name=value');
+    return at > 0
+      ? { ...before, [argument.slice(0, at)]: argument.slice(at + 1) }
+      : throwInvalidArgument('name=value');
   },
   format: (values) => Object.entries(values).map(([name, value]) => `${name}=${String(value)}`),
 };
 
-const PARTS = 'an object such as { current: 3, total: 8 }';
+const SHARD_ERROR = 'an object such as { current: 3, total: 8 }';
 
-export const SHARD: Value<Shard> = {
-  schema: z.object({ current: z.int(PARTS), total: z.int(PARTS) }, PARTS),
+export const SHARD_VALUE: OptionValueType<Shard> = {
+  schema: z.object({ current: z.int(SHARD_ERROR), total: z.int(SHARD_ERROR) }, SHARD_ERROR),
   parse: (argument) => {
     const [, current, total] = (/^(\d+)\/(\d+)$/.exec(argument) ?? []).map(Number);
     if (current && total && current <= total) return { current, total };
-    return refuse('a part and the number of parts, such as 1/4 to 4/4');
+    return throwInvalidArgument('a part and the number of parts, such as 1/4 to 4/4');
   },
   format: ({ current, total }) => [`${current}/${total}`],
 };
 
-const COUNT_OR_AUTO = 'a whole number of at least 1, or "auto"';
+const LAB_COUNT_ERROR = 'a whole number of at least 1, or "auto"';
 
-export const LAB_COUNT: Value<number | 'auto'> = {
-  schema: z.union([z.int(COUNT_OR_AUTO).min(1), z.literal('auto')], COUNT_OR_AUTO),
+export const LAB_COUNT_VALUE: OptionValueType<number | 'auto'> = {
+  schema: z.union([z.int(LAB_COUNT_ERROR).min(1), z.literal('auto')], LAB_COUNT_ERROR),
   parse: (argument) => {
     if (argument === 'auto') return argument;
-    return /^[1-9]\d*$/.test(argument) ? Number(argument) : refuse('a number of clusters, or auto');
+    return /^[1-9]\d*$/.test(argument)
+      ? Number(argument)
+      : throwInvalidArgument('a number of clusters, or auto');
   },
 };
 
-function refuse(expected: string): never {
+function throwInvalidArgument(expected: string): never {
   throw new UsageError(`expected ${expected}.`);
 }
 
-const WEAKNESS = 'a list of { scenario, cause, upToMs, reason }';
-const WEAKNESS_TEXT = z.string(WEAKNESS).min(1);
+const WEAKNESS_LIST_ERROR = 'a list of { scenario, cause, upToMs, reason }';
+const WEAKNESS_TEXT_SCHEMA = z.string(WEAKNESS_LIST_ERROR).min(1);
 
-export const WEAKNESSES: Value<readonly AcceptedWeakness[]> = {
+export const WEAKNESS_LIST_VALUE: OptionValueType<readonly AcceptedWeakness[]> = {
   schema: z.array(
     z.strictObject(
       {
-        scenario: WEAKNESS_TEXT,
-        cause: WEAKNESS_TEXT,
-        upToMs: z.number(WEAKNESS).positive(),
-        reason: WEAKNESS_TEXT,
+        scenario: WEAKNESS_TEXT_SCHEMA,
+        cause: WEAKNESS_TEXT_SCHEMA,
+        upToMs: z.number(WEAKNESS_LIST_ERROR).positive(),
+        reason: WEAKNESS_TEXT_SCHEMA,
       },
-      WEAKNESS,
+      WEAKNESS_LIST_ERROR,
     ),
-    WEAKNESS,
+    WEAKNESS_LIST_ERROR,
   ),
 };

@@ -9,14 +9,14 @@ import { buffer } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
 import { shellQuote } from '../../hosts/host.ts';
 import { tarEntries } from '../../lab/images/archive/tar-walk.ts';
-import { linkLatest } from '../../record/run-folder.ts';
+import { linkLatestRun } from '../../record/run-folder.ts';
 import { asError, EnvironmentError, HoldfastError, InterruptedError } from '../../util/errors.ts';
 import { PodShell } from './pod-shell.ts';
 import { type PodsRecord, writePodsRecord } from './records.ts';
 
 /** The timeout for starting the command is short, because nothing has been changed yet and the user is waiting. */
-const START_TIMEOUT_MS = 30_000;
-const IN_RUN_FOLDER = /^\d{8}-\d{6}-[0-9a-f]{4}(\/|$)/;
+const COMMAND_START_TIMEOUT_MS = 30_000;
+const RUN_FOLDER_PATH_PATTERN = /^\d{8}-\d{6}-[0-9a-f]{4}(\/|$)/;
 
 export interface PodCommand {
   /** The arguments that follow "holdfast" on the command line. */
@@ -43,19 +43,19 @@ export async function runInPod(known: PodsRecord, command: PodCommand): Promise<
   const shell = new PodShell(known.choice);
   const job = `/tmp/holdfast-command-${randomBytes(6).toString('hex')}`;
   try {
-    await shell.run(startScript(job, command), START_TIMEOUT_MS).catch((cause: unknown) => {
+    await shell.run(startCommandScript(job, command), COMMAND_START_TIMEOUT_MS).catch((cause: unknown) => {
       throw new EnvironmentError(`cannot run holdfast in its pod on ${known.cluster}`, {
         cause,
         hint: 'check with: kubectl --namespace holdfast-access get pods',
       });
     });
-    const exitCode = await follow(shell, job, command).catch((cause: unknown) => {
+    const exitCode = await streamOutputUntilExit(shell, job, command).catch((cause: unknown) => {
       throw new HoldfastError(`lost the command that runs in the pod on ${known.cluster}`, {
         cause,
         hint: `if its pod still runs, it goes on and heals its faults; this brings its report back: holdfast status --cluster ${known.cluster}`,
       });
     });
-    for (const folder of reports) await bringBack(shell, folder);
+    for (const folder of reports) await downloadChangedReports(shell, folder);
     return exitCode;
   } finally {
     shell.close();
@@ -66,7 +66,7 @@ export async function runInPod(known: PodsRecord, command: PodCommand): Promise<
  * Returns a shell script that writes the files and starts the command in the background. If the script is retried, it does not start the
  * command again.
  */
-function startScript(job: string, { words, files = {}, variables = {} }: PodCommand): string {
+function startCommandScript(job: string, { words, files = {}, variables = {} }: PodCommand): string {
   const written = Object.entries(files).map(
     ([path, content]) => `mkdir -p ${shellQuote([dirname(path)])}
 echo ${Buffer.from(content).toString('base64')} | base64 -d > ${shellQuote([path])}`,
@@ -84,7 +84,11 @@ setsid ${shellQuote(['sh', '-c', wait, 'sh', ...words])} < /dev/null >> ${job}/o
 until [ -s ${job}/pid ]; do sleep 0.1; done`;
 }
 
-async function follow(shell: PodShell, job: string, { stdout, stderr, signal }: PodCommand): Promise<number> {
+async function streamOutputUntilExit(
+  shell: PodShell,
+  job: string,
+  { stdout, stderr, signal }: PodCommand,
+): Promise<number> {
   let [outBytes, errBytes, isSignalled] = [0, 0, false];
   for (;;) {
     const reason = signal?.aborted && !isSignalled ? asError(signal.reason) : undefined;
@@ -115,7 +119,7 @@ tail -c +${errBytes + 1} err | base64 -w 0`);
  * Downloads the report files that have changed since the last download. Only files in run folders and the link `latest` are written,
  * whatever the pod sends.
  */
-async function bringBack(shell: PodShell, reports: string): Promise<void> {
+async function downloadChangedReports(shell: PodShell, reports: string): Promise<void> {
   const folder = shellQuote([reports]);
   const packed = await shell.run(`mkdir -p ${folder}
 cd ${folder}
@@ -127,12 +131,12 @@ find . -maxdepth 1 -name latest -print0 -o -name '[0-9]*' -exec find {} -type f 
     Readable.from([gunzipSync(packed)]),
     reports,
   )) {
-    if (kind === 'file' && IN_RUN_FOLDER.test(name)) {
+    if (kind === 'file' && RUN_FOLDER_PATH_PATTERN.test(name)) {
       mkdirSync(dirname(join(reports, name)), { recursive: true });
       writeFileSync(join(reports, name), await buffer(content));
-    } else if (name === 'latest' && IN_RUN_FOLDER.test(target)) {
+    } else if (name === 'latest' && RUN_FOLDER_PATH_PATTERN.test(target)) {
       mkdirSync(reports, { recursive: true });
-      linkLatest(reports, target);
+      linkLatestRun(reports, target);
     }
   }
   await shell.run(`cd ${folder}; [ ! -e .bringing ] || mv .bringing .brought`);

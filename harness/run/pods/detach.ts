@@ -1,14 +1,14 @@
 // The part of `holdfast down` that removes the access pods from an attached cluster.
-import { ACCESS_PORT, REMOVAL } from '../../hosts/pod-access/host-access.ts';
-import { COMMAND_POD, NAMESPACE } from '../../hosts/pod-access/manifest.ts';
-import { call, unless } from '../../kube/calls.ts';
-import { openAccess } from '../../kube/login/access.ts';
-import { OwnNamespace } from '../../kube/namespace.ts';
+import { ACCESS_PORT, REMOVE_ACCESS_ARGV } from '../../hosts/pod-access/host-access.ts';
+import { COMMAND_POD, ACCESS_NAMESPACE } from '../../hosts/pod-access/manifest.ts';
+import { callTypedApi, ignoreHttpStatus } from '../../kube/calls.ts';
+import { connectWithKubeconfig } from '../../kube/login/access.ts';
+import { ManagedNamespace } from '../../kube/namespace.ts';
 import { EXIT_CODES, HoldfastError, UsageError } from '../../util/errors.ts';
 import { runInPod } from './command-in-pod.ts';
 import { type PodsRecord, removePodsRecord } from './records.ts';
 
-interface Options {
+interface RemovePodsOptions {
   readonly force: boolean | undefined;
   readonly note: (text: string) => void;
 }
@@ -18,39 +18,39 @@ interface Options {
  * @returns a description of what was removed
  * @throws HoldfastError if that fails, in which case the pods and their record are kept
  */
-export async function removePods(record: PodsRecord, options: Options): Promise<string> {
+export async function removeAccessPods(record: PodsRecord, options: RemovePodsOptions): Promise<string> {
   const { cluster, choice, fromNode } = record;
-  const access = await openAccess(choice);
+  const access = await connectWithKubeconfig(choice);
   const { client } = access;
   try {
     if (fromNode !== undefined) {
-      const pod = await call(client, ({ core }) =>
-        core.readNamespacedPod({ namespace: NAMESPACE, name: COMMAND_POD }),
-      ).catch(unless(404));
+      const pod = await callTypedApi(client, ({ core }) =>
+        core.readNamespacedPod({ namespace: ACCESS_NAMESPACE, name: COMMAND_POD }),
+      ).catch(ignoreHttpStatus(404));
       if (pod?.status?.phase === 'Running') await detachInPod(record, options);
       else {
         options.note(
           `${cluster}: the pod ${COMMAND_POD} does not run, so the nodes may keep an SSH server on port ${ACCESS_PORT}\n` +
-            `→ attach and detach the cluster again, or run as root on each node: ${REMOVAL.join(' ')}`,
+            `→ attach and detach the cluster again, or run as root on each node: ${REMOVE_ACCESS_ARGV.join(' ')}`,
         );
       }
     }
-    await new OwnNamespace(client, { name: NAMESPACE, labels: {} }).remove();
+    await new ManagedNamespace(client, { name: ACCESS_NAMESPACE, labels: {} }).remove();
   } finally {
     access.close();
   }
   removePodsRecord(cluster);
-  return `the namespace ${NAMESPACE} of ${cluster}`;
+  return `the namespace ${ACCESS_NAMESPACE} of ${cluster}`;
 }
 
-async function detachInPod(record: PodsRecord, { force, note }: Options): Promise<void> {
-  const said: Buffer[] = [];
+async function detachInPod(record: PodsRecord, { force, note }: RemovePodsOptions): Promise<void> {
+  const stderrChunks: Buffer[] = [];
   const exitCode = await runInPod(record, {
     words: ['down', '--cluster', record.cluster, ...(force ? ['--force'] : [])],
     stdout: () => undefined,
-    stderr: (bytes) => said.push(bytes),
+    stderr: (bytes) => stderrChunks.push(bytes),
   });
-  const text = Buffer.concat(said).toString().trim();
+  const text = Buffer.concat(stderrChunks).toString().trim();
   if (exitCode !== EXIT_CODES.pass)
     throw exitCode === EXIT_CODES.usage ? new UsageError(text) : new HoldfastError(text);
   for (const line of text.split('\n').filter(Boolean)) note(line.replace(/^\[[^\]]*\] /, ''));

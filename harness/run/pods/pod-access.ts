@@ -4,50 +4,59 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import { stringify } from 'yaml';
 import type { Inventory } from '../../cluster/survey/inventory.ts';
-import { LENT_KUBECONFIG } from '../../hosts/pod-access/host-access.ts';
+import { KUBECONFIG_COPY_FILE } from '../../hosts/pod-access/host-access.ts';
 import {
-  accessObjects,
-  type AccessPlan,
+  podAccessManifests,
+  type PodAccessPlan,
   type KubeObject,
-  NAMESPACE,
-  podsStay,
-  STATE_IN_POD,
+  ACCESS_NAMESPACE,
+  hasPersistentPods,
+  POD_STATE_FOLDER,
 } from '../../hosts/pod-access/manifest.ts';
 import type { KubeClient } from '../../kube/client.ts';
-import { type ApiAccess, openAccess } from '../../kube/login/access.ts';
+import { type KubeconfigConnection, connectWithKubeconfig } from '../../kube/login/access.ts';
 import type { KubeconfigChoice } from '../../kube/login/kubeconfig-choice.ts';
-import { OwnNamespace } from '../../kube/namespace.ts';
-import { requireRights, type Right } from '../../kube/rights.ts';
+import { ManagedNamespace } from '../../kube/namespace.ts';
+import { requirePermissions, type RequiredPermission } from '../../kube/rights.ts';
 import { PROBE_IMAGE } from '../../measure/in-pods/probe-pod-objects.ts';
-import { clusterName } from '../../domain/topology/schema.ts';
+import { clusterNameSchema } from '../../domain/topology/schema.ts';
 import { asError, EnvironmentError, UsageError } from '../../util/errors.ts';
-import { ABOUT } from '../../util/version.ts';
+import { PACKAGE_JSON } from '../../util/version.ts';
 import { isAttached } from '../testbeds/find.ts';
-import { createNamespace, createObject } from './access-namespace.ts';
+import { createAccessNamespace, createAccessObject } from './access-namespace.ts';
 import { type PodCommand, runInPod } from './command-in-pod.ts';
 import {
-  fromNodeItself,
-  KEY,
-  knownHostsOf,
-  nodeOf,
-  publicKeyIn,
-  readyNodes,
-  throughPods,
+  inventoryFromInsideNode,
+  PRIVATE_KEY_FILE,
+  knownHostsPath,
+  findNodeOfHost,
+  ensureSshPublicKey,
+  listReadyLinuxNodes,
+  inventoryForPodAccess,
 } from './nodes-as-hosts.ts';
-import { awaitPods } from './pod-outcomes.ts';
-import { accessFolder, type PodsRecord, podsRecords, removePodsRecord, writePodsRecord } from './records.ts';
+import { waitForAccessPods } from './pod-outcomes.ts';
+import {
+  podAccessKeyFolder,
+  type PodsRecord,
+  readPodsRecords,
+  removePodsRecord,
+  writePodsRecord,
+} from './records.ts';
 
-const RIGHTS: readonly Right[] = [
+const ACCESS_POD_PERMISSIONS: readonly RequiredPermission[] = [
   { verb: 'create', resource: 'serviceaccounts' },
   { verb: 'create', resource: 'pods' },
   { verb: 'list', resource: 'pods' },
 ];
-const STAYING_RIGHTS: readonly Right[] = [
+const DAEMON_SET_PERMISSIONS: readonly RequiredPermission[] = [
   { verb: 'create', resource: 'daemonsets', group: 'apps' },
   { verb: 'get', resource: 'pods/log' },
 ];
 /** The Kubernetes version decides whether `pods/exec` needs the verb get or create, so both are required. */
-const COMMAND_RIGHTS: readonly Right[] = ['get', 'create'].map((verb) => ({ verb, resource: 'pods/exec' }));
+const POD_EXEC_PERMISSIONS: readonly RequiredPermission[] = ['get', 'create'].map((verb) => ({
+  verb,
+  resource: 'pods/exec',
+}));
 
 export interface PodAccessRequest {
   readonly choice: KubeconfigChoice;
@@ -63,10 +72,10 @@ export interface PodAccessRequest {
   readonly note: (text: string) => void;
 }
 
-interface Parts extends Pick<PodAccessRequest, 'note'> {
-  readonly access: ApiAccess;
+interface PodAccessState extends Pick<PodAccessRequest, 'note'> {
+  readonly access: KubeconfigConnection;
   readonly client: KubeClient;
-  readonly plan: AccessPlan;
+  readonly plan: PodAccessPlan;
   readonly objects: readonly KubeObject[];
   readonly record: PodsRecord;
 }
@@ -74,7 +83,7 @@ interface Parts extends Pick<PodAccessRequest, 'note'> {
 export class PodAccess {
   /** The inventory with which the hosts can be reached after `open`. */
   readonly inventory: Inventory;
-  readonly #parts: Parts;
+  readonly #state: PodAccessState;
   #hasNamespace = false;
 
   /**
@@ -82,7 +91,7 @@ export class PodAccess {
    * @throws UsageError for an invalid request, or EnvironmentError if the nodes cannot be read
    */
   static async plan(request: PodAccessRequest): Promise<PodAccess> {
-    const access = await openAccess(request.choice);
+    const access = await connectWithKubeconfig(request.choice);
     try {
       return await PodAccess.#planWith(access, request);
     } catch (thrown) {
@@ -91,57 +100,65 @@ export class PodAccess {
     }
   }
 
-  static async #planWith(access: ApiAccess, request: PodAccessRequest): Promise<PodAccess> {
+  static async #planWith(access: KubeconfigConnection, request: PodAccessRequest): Promise<PodAccess> {
     const { name, inventory, image, fromNode, choice, note } = request;
     const { context } = access.server;
     const { client } = access;
-    const nodes = await readyNodes(access, client);
+    const nodes = await listReadyLinuxNodes(access, client);
     const cluster = name ?? inventory?.name ?? context.toLowerCase().replaceAll(/[^a-z0-9.-]+/g, '-');
-    if (!clusterName.safeParse(cluster).success) {
+    if (!clusterNameSchema.safeParse(cluster).success) {
       throw new UsageError(`"${cluster}" is not a valid cluster name`, { hint: 'choose one: --name prod' });
     }
-    const folder = accessFolder(cluster, fromNode === undefined ? undefined : STATE_IN_POD);
-    const fromHere = throughPods({ inventory, cluster, nodes, folder });
-    const reached = fromNode === undefined ? fromHere : fromNodeItself(fromHere, fromNode, { nodes, folder });
-    const chosen = reached.hosts.flatMap((host) => nodeOf(host, nodes) ?? []);
+    const folder = podAccessKeyFolder(cluster, fromNode === undefined ? undefined : POD_STATE_FOLDER);
+    const fromHere = inventoryForPodAccess({ inventory, cluster, nodes, folder });
+    const reached =
+      fromNode === undefined ? fromHere : inventoryFromInsideNode(fromHere, fromNode, { nodes, folder });
+    const chosen = reached.hosts.flatMap((host) => findNodeOfHost(host, nodes) ?? []);
     const named = (isTalos: boolean): readonly string[] =>
       chosen.filter((node) => node.isTalos === isTalos).map((node) => node.name);
     const places = { opened: named(false), staying: named(true), fromNode };
-    await requireFit(places, request, { cluster, access });
+    await requirePodsCanKeepRunning(places, request, { cluster, access });
     const plan = {
       ...places,
       image: image ?? PROBE_IMAGE,
-      publicKey: await publicKeyIn(accessFolder(cluster)),
+      publicKey: await ensureSshPublicKey(podAccessKeyFolder(cluster)),
     };
     const kubeconfig = choice.kubeconfig && resolve(choice.kubeconfig);
     const record = { cluster, choice: { context, kubeconfig }, fromNode, reports: [] };
-    return new PodAccess(reached, { access, client, plan, record, note, objects: await accessObjects(plan) });
+    return new PodAccess(reached, {
+      access,
+      client,
+      plan,
+      record,
+      note,
+      objects: await podAccessManifests(plan),
+    });
   }
 
-  private constructor(inventory: Inventory, parts: Parts) {
+  private constructor(inventory: Inventory, parts: PodAccessState) {
     this.inventory = inventory;
-    this.#parts = parts;
+    this.#state = parts;
   }
 
-  get plan(): AccessPlan {
-    return this.#parts.plan;
+  get plan(): PodAccessPlan {
+    return this.#state.plan;
   }
 
   /** The exact objects that `open` will create. */
   get objects(): readonly KubeObject[] {
-    return this.#parts.objects;
+    return this.#state.objects;
   }
 
   /** @throws EnvironmentError that lists the RBAC permissions that the user lacks */
   async requireRights(): Promise<void> {
-    const { client, plan } = this.#parts;
+    const { client, plan } = this.#state;
     const rights = [
-      ...RIGHTS,
-      ...(plan.staying.length > 0 ? STAYING_RIGHTS : []),
-      ...(plan.fromNode === undefined ? [] : COMMAND_RIGHTS),
+      ...ACCESS_POD_PERMISSIONS,
+      ...(plan.staying.length > 0 ? DAEMON_SET_PERMISSIONS : []),
+      ...(plan.fromNode === undefined ? [] : POD_EXEC_PERMISSIONS),
     ];
     const otherwise = 'list the hosts with their SSH settings in an inventory';
-    await requireRights(client, 'access through pods', rights, otherwise);
+    await requirePermissions(client, 'access through pods', rights, otherwise);
   }
 
   /**
@@ -150,28 +167,31 @@ export class PodAccess {
    * @throws EnvironmentError with the reason for each node that could not be opened
    */
   async open(signal: AbortSignal): Promise<void> {
-    const { access, client, plan, objects, record } = this.#parts;
-    const folder = accessFolder(record.cluster);
+    const { access, client, plan, objects, record } = this.#state;
+    const folder = podAccessKeyFolder(record.cluster);
     try {
       for (const object of objects) {
         if (object.kind === 'Namespace') await this.#createNamespace(object, signal);
-        else if (object.kind !== 'Pod') await createObject(client, object);
+        else if (object.kind !== 'Pod') await createAccessObject(client, object);
       }
-      await Promise.all(objects.filter(({ kind }) => kind === 'Pod').map((pod) => createObject(client, pod)));
-      const keys = await awaitPods(client, plan, signal);
+      await Promise.all(
+        objects.filter(({ kind }) => kind === 'Pod').map((pod) => createAccessObject(client, pod)),
+      );
+      const keys = await waitForAccessPods(client, plan, signal);
       for (const node of [...plan.opened, ...plan.staying])
-        await writeFile(knownHostsOf(folder, node), `* ${keys.get(node) ?? ''}\n`);
-      if (plan.staying.length > 0) await writeFile(join(folder, LENT_KUBECONFIG), kubeconfigOf(access));
+        await writeFile(knownHostsPath(folder, node), `* ${keys.get(node) ?? ''}\n`);
+      if (plan.staying.length > 0)
+        await writeFile(join(folder, KUBECONFIG_COPY_FILE), selfContainedKubeconfig(access));
     } finally {
-      if (!podsStay(plan)) await this.abandon();
+      if (!hasPersistentPods(plan)) await this.abandon();
     }
   }
 
   async #createNamespace(namespace: KubeObject, signal: AbortSignal): Promise<void> {
-    const { client, plan, record } = this.#parts;
-    await createNamespace(client, namespace, signal);
+    const { client, plan, record } = this.#state;
+    await createAccessNamespace(client, namespace, signal);
     this.#hasNamespace = true;
-    if (podsStay(plan)) writePodsRecord(record);
+    if (hasPersistentPods(plan)) writePodsRecord(record);
   }
 
   /**
@@ -179,7 +199,7 @@ export class PodAccess {
    * @returns the exit code of that command
    */
   async attachInPod(command: Omit<PodCommand, 'files'>): Promise<number> {
-    const { plan, record } = this.#parts;
+    const { plan, record } = this.#state;
     let version = '';
     const ignore = (): void => undefined;
     await runInPod(record, {
@@ -187,24 +207,27 @@ export class PodAccess {
       stdout: (bytes) => (version += String(bytes)),
       stderr: ignore,
     });
-    if (version.trim() !== ABOUT.version) {
+    if (version.trim() !== PACKAGE_JSON.version) {
       throw new EnvironmentError(
         `${plan.image} has ${version ? `holdfast ${version.trim()}` : 'no holdfast'}`,
         {
-          hint: `name the image of holdfast ${ABOUT.version} with --pod-image (docs/container.md)`,
+          hint: `name the image of holdfast ${PACKAGE_JSON.version} with --pod-image (docs/container.md)`,
         },
       );
     }
-    const [here, there] = [accessFolder(record.cluster), accessFolder(record.cluster, STATE_IN_POD)];
+    const [here, there] = [
+      podAccessKeyFolder(record.cluster),
+      podAccessKeyFolder(record.cluster, POD_STATE_FOLDER),
+    ];
     const paths = [
-      join(here, KEY),
-      ...[...plan.opened, ...plan.staying].map((node) => knownHostsOf(here, node)),
-      ...(plan.staying.length > 0 ? [join(here, LENT_KUBECONFIG)] : []),
+      join(here, PRIVATE_KEY_FILE),
+      ...[...plan.opened, ...plan.staying].map((node) => knownHostsPath(here, node)),
+      ...(plan.staying.length > 0 ? [join(here, KUBECONFIG_COPY_FILE)] : []),
     ];
     const inventory = join(there, 'inventory.json');
     const files: Record<string, string | Buffer> = { [inventory]: JSON.stringify(this.inventory) };
     for (const path of paths) files[join(there, basename(path))] = await readFile(path);
-    await rm(join(here, LENT_KUBECONFIG), { force: true });
+    await rm(join(here, KUBECONFIG_COPY_FILE), { force: true });
     return runInPod(record, {
       ...command,
       files,
@@ -217,32 +240,32 @@ export class PodAccess {
    * that made the caller give up.
    */
   async abandon(): Promise<void> {
-    const { client, plan, record, note } = this.#parts;
+    const { client, plan, record, note } = this.#state;
     if (!this.#hasNamespace) return;
     this.#hasNamespace = false;
     try {
-      await new OwnNamespace(client, { name: NAMESPACE, labels: {} }).remove();
-      if (podsStay(plan)) removePodsRecord(record.cluster);
+      await new ManagedNamespace(client, { name: ACCESS_NAMESPACE, labels: {} }).remove();
+      if (hasPersistentPods(plan)) removePodsRecord(record.cluster);
     } catch (thrown) {
-      const removal = podsStay(plan)
+      const removal = hasPersistentPods(plan)
         ? `holdfast down --cluster ${record.cluster}`
-        : `kubectl delete namespace ${NAMESPACE}`;
+        : `kubectl delete namespace ${ACCESS_NAMESPACE}`;
       note(`${asError(thrown).message}\n→ remove the pods: ${removal}`);
     }
   }
 
   close(): void {
-    this.#parts.access.close();
+    this.#state.access.close();
   }
 }
 
 /** @throws UsageError if pods have to keep running, but the image or a client certificate is missing, or the cluster is already attached */
-async function requireFit(
-  places: Pick<AccessPlan, 'staying' | 'fromNode'>,
+async function requirePodsCanKeepRunning(
+  places: Pick<PodAccessPlan, 'staying' | 'fromNode'>,
   { image }: PodAccessRequest,
-  { cluster, access }: { readonly cluster: string; readonly access: ApiAccess },
+  { cluster, access }: { readonly cluster: string; readonly access: KubeconfigConnection },
 ): Promise<void> {
-  if (!podsStay(places)) return;
+  if (!hasPersistentPods(places)) return;
   const isTalos = places.staying.length > 0;
   if (image === undefined) {
     throw new UsageError(
@@ -260,7 +283,7 @@ async function requireFit(
       },
     );
   }
-  if (podsRecords(cluster).length > 0 || (await isAttached(cluster))) {
+  if (readPodsRecords(cluster).length > 0 || (await isAttached(cluster))) {
     throw new UsageError(`${cluster} is attached already`, {
       hint: `detach it first: holdfast down --cluster ${cluster}`,
     });
@@ -268,7 +291,7 @@ async function requireFit(
 }
 
 /** Returns a kubeconfig with embedded credentials, for hosts that have no admin kubeconfig of their own. */
-function kubeconfigOf({ server, credentials }: ApiAccess): string {
+function selfContainedKubeconfig({ server, credentials }: KubeconfigConnection): string {
   const data = (pem = ''): string => Buffer.from(pem).toString('base64');
   const name = 'holdfast';
   const user = {

@@ -15,18 +15,18 @@ export interface PodsRecord {
   readonly reports: readonly string[];
 }
 
-const EXTENSION = '.json';
+const RECORD_FILE_EXTENSION = '.json';
 
-function folder(): string {
+function podsRecordFolder(): string {
   return join(stateDirectory(), 'pods');
 }
 
-function pathOf(cluster: string): string {
-  return join(folder(), `${cluster}${EXTENSION}`);
+function podsRecordPath(cluster: string): string {
+  return join(podsRecordFolder(), `${cluster}${RECORD_FILE_EXTENSION}`);
 }
 
 /** Returns the folder that contains holdfast's SSH key for a cluster, and the host keys of the cluster's nodes. */
-export function accessFolder(cluster: string, state = stateDirectory()): string {
+export function podAccessKeyFolder(cluster: string, state = stateDirectory()): string {
   return join(state, 'access', cluster);
 }
 
@@ -34,17 +34,19 @@ export function accessFolder(cluster: string, state = stateDirectory()): string 
  * @param cluster the cluster to read; by default, all clusters are read
  * @throws EnvironmentError if a record is damaged
  */
-export function podsRecords(cluster?: string): readonly PodsRecord[] {
-  const files = existsSync(folder()) ? readdirSync(folder()).filter((name) => name.endsWith(EXTENSION)) : [];
-  const names = files.map((file) => file.slice(0, -EXTENSION.length));
-  return names.filter((name) => name === (cluster ?? name)).map(read);
+export function readPodsRecords(cluster?: string): readonly PodsRecord[] {
+  const files = existsSync(podsRecordFolder())
+    ? readdirSync(podsRecordFolder()).filter((name) => name.endsWith(RECORD_FILE_EXTENSION))
+    : [];
+  const names = files.map((file) => file.slice(0, -RECORD_FILE_EXTENSION.length));
+  return names.filter((name) => name === (cluster ?? name)).map(readPodsRecord);
 }
 
-function read(cluster: string): PodsRecord {
+function readPodsRecord(cluster: string): PodsRecord {
   try {
-    return JSON.parse(readFileSync(pathOf(cluster), 'utf8')) as PodsRecord;
+    return JSON.parse(readFileSync(podsRecordPath(cluster), 'utf8')) as PodsRecord;
   } catch (cause) {
-    throw new EnvironmentError(`${pathOf(cluster)} is damaged`, {
+    throw new EnvironmentError(`${podsRecordPath(cluster)} is damaged`, {
       cause,
       hint: 'delete the file and the namespace holdfast-access, and attach the cluster again',
     });
@@ -52,14 +54,14 @@ function read(cluster: string): PodsRecord {
 }
 
 export function writePodsRecord(record: PodsRecord): void {
-  mkdirSync(folder(), { recursive: true, mode: 0o700 });
-  const path = pathOf(record.cluster);
+  mkdirSync(podsRecordFolder(), { recursive: true, mode: 0o700 });
+  const path = podsRecordPath(record.cluster);
   writeFileSync(`${path}.new`, `${JSON.stringify(record, undefined, 2)}\n`, { mode: 0o600 });
   renameSync(`${path}.new`, path);
 }
 
 /** Also deletes holdfast's SSH key for the cluster. */
 export function removePodsRecord(cluster: string): void {
-  rmSync(accessFolder(cluster), { recursive: true, force: true });
-  rmSync(pathOf(cluster), { force: true });
+  rmSync(podAccessKeyFolder(cluster), { recursive: true, force: true });
+  rmSync(podsRecordPath(cluster), { force: true });
 }

@@ -13,15 +13,15 @@ import { pipeline } from 'node:stream/promises';
 import type { RunStarted, ShardOfRun } from '../../record/events.ts';
 import { JournalReader, openJournal, requireRunStarted } from '../../record/journal.ts';
 import { makeRunFolder, newRunId, type RunFolder } from '../../record/run-folder.ts';
-import { pageAssets } from '../../report/page-assets.ts';
+import { buildPageAssets } from '../../report/page-assets.ts';
 import { reproduceCommand } from '../../report/reporters/digest.ts';
-import { reportOfJournal, writeReports } from '../../report/reports.ts';
-import { kindOf } from '../../report/trend/measures.ts';
+import { buildReportFromJournal, writeReports } from '../../report/reports.ts';
+import { comparableRunKey } from '../../report/trend/measures.ts';
 import { UsageError } from '../../util/errors.ts';
-import type { RunOutcome } from '../experiment.ts';
-import { OUTPUT_OPTIONS, REPORTS } from '../options/options.ts';
-import { requireOptions } from '../options/request.ts';
-import { TEXTS } from '../options/values.ts';
+import type { ExperimentOutcome } from '../experiment.ts';
+import { OUTPUT_OPTIONS, DEFAULT_REPORTS_FOLDER } from '../options/options.ts';
+import { requireValidOptions } from '../options/request.ts';
+import { TEXT_LIST_VALUE } from '../options/values.ts';
 
 interface ShardRun {
   readonly folder: string;
@@ -42,14 +42,14 @@ export interface MergeRequest {
  * Merges the shards' journals, and writes the reports of the whole run.
  * @throws UsageError if the folders are not shards of the same run
  */
-export async function merge(request: MergeRequest): Promise<RunOutcome> {
-  requireOptions('merge', { folders: TEXTS, ...OUTPUT_OPTIONS }, request);
-  const { folders, reports = REPORTS, command } = request;
-  const shards = shardsIn(folders);
+export async function mergeShards(request: MergeRequest): Promise<ExperimentOutcome> {
+  requireValidOptions('merge', { folders: TEXT_LIST_VALUE, ...OUTPUT_OPTIONS }, request);
+  const { folders, reports = DEFAULT_REPORTS_FOLDER, command } = request;
+  const shards = findShardRuns(folders);
   const commands = shards.map(({ started }) => reproduceCommand({ run: started }));
   const folder = await mergeJournals(shards, reports, command ?? commands.join('\n'));
-  const report = reportOfJournal(folder.journal);
-  const { errors } = writeReports(folder.path, report, await pageAssets());
+  const report = buildReportFromJournal(folder.journal);
+  const { errors } = writeReports(folder.path, report, await buildPageAssets());
   const failure =
     errors.length > 0 ? new AggregateError(errors, 'some reports could not be written') : undefined;
   return { result: report.result, folder: folder.path, failure, report };
@@ -59,8 +59,8 @@ export async function merge(request: MergeRequest): Promise<RunOutcome> {
  * Returns the shards in the folders, sorted by shard number.
  * @throws UsageError if they are not shards of the same run
  */
-function shardsIn(folders: readonly string[]): readonly [ShardRun, ...ShardRun[]] {
-  const found = [...new Set(folders.flatMap(runFoldersIn))].map(readShard);
+function findShardRuns(folders: readonly string[]): readonly [ShardRun, ...ShardRun[]] {
+  const found = [...new Set(folders.flatMap(findRunFolders))].map(readShard);
   const sorted = found.toSorted((one, other) => one.shard.current - other.shard.current);
   const [first, ...others] = sorted;
   if (!first) {
@@ -69,9 +69,9 @@ function shardsIn(folders: readonly string[]): readonly [ShardRun, ...ShardRun[]
     });
   }
   for (const other of others) requireSameRun(first, other);
-  const twin = others.find(({ shard }, index) => shard.current === sorted[index]?.shard.current);
-  if (twin) {
-    const { current, total } = twin.shard;
+  const duplicate = others.find(({ shard }, index) => shard.current === sorted[index]?.shard.current);
+  if (duplicate) {
+    const { current, total } = duplicate.shard;
     const runs = found.flatMap(({ folder, shard }) => (shard.current === current ? [folder] : []));
     throw new UsageError(`expected one run of shard ${current}/${total}, found ${runs.join(', ')}`, {
       hint: 'leave out all but one of them',
@@ -81,7 +81,7 @@ function shardsIn(folders: readonly string[]): readonly [ShardRun, ...ShardRun[]
 }
 
 /** Returns the real paths of all run folders in a folder, so that a `latest` symlink resolves to the run that it points to. */
-export function runFoldersIn(folder: string): string[] {
+export function findRunFolders(folder: string): string[] {
   if (existsSync(join(folder, 'journal.jsonl'))) return [realpathSync(folder)];
   if (!statSync(folder, { throwIfNoEntry: false })?.isDirectory()) {
     throw new UsageError(`${folder} is not a folder: expected the run folder of a shard`, {
@@ -106,20 +106,20 @@ function readShard(folder: string): ShardRun {
 /** Shards with different scenarios or clusters would give a report that no single run could have produced. */
 function requireSameRun(first: ShardRun, other: ShardRun): void {
   const keyOf = ({ started, shard }: ShardRun): string =>
-    JSON.stringify([shard.total, shard.wholePlan, kindOfRun(started)]);
+    JSON.stringify([shard.total, shard.wholePlan, describeRunSetup(started)]);
   if (keyOf(first) === keyOf(other)) return;
-  const described = ({ started }: ShardRun): string => `${started.command} (${kindOfRun(started)})`;
+  const described = ({ started }: ShardRun): string => `${started.command} (${describeRunSetup(started)})`;
   throw new UsageError(
     `${other.folder} is a shard of another run than ${first.folder}: expected ${described(first)}, found ${described(other)}`,
     { hint: 'give only shards of one run, with the same scenarios in the same order' },
   );
 }
 
-function kindOfRun({ topology, profile, provider, holdfast }: ShardRun['started']): string {
-  return `${kindOf({ topology: topology.name, profile, provider })}, holdfast ${holdfast}`;
+function describeRunSetup({ topology, profile, provider, holdfast }: ShardRun['started']): string {
+  return `${comparableRunKey({ topology: topology.name, profile, provider })}, holdfast ${holdfast}`;
 }
 
-/** @returns the new run folder, whose journal begins with a start event for the whole run (see reportOfJournal) */
+/** @returns the new run folder, whose journal begins with a start event for the whole run (see buildReportFromJournal) */
 async function mergeJournals(
   shards: readonly [ShardRun, ...ShardRun[]],
   reports: string,

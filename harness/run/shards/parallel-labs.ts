@@ -5,42 +5,42 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { providerKind } from '../../lab/providers/providers.ts';
+import { providerDefinition } from '../../lab/providers/providers.ts';
 import { reproduceCommand } from '../../report/reporters/digest.ts';
 import { asError, EnvironmentError, UsageError } from '../../util/errors.ts';
-import { startOwnProcess } from '../../util/processes/own-process.ts';
-import { count } from '../../util/text.ts';
-import type { Caller } from '../caller.ts';
-import type { RunOutcome } from '../experiment.ts';
-import { labsThatFit } from '../labs/capacity.ts';
-import type { CompleteRequest } from '../options/complete-request.ts';
+import { forkHoldfastProcess } from '../../util/processes/own-process.ts';
+import { pluralize } from '../../util/text.ts';
+import type { CallerHooks } from '../caller.ts';
+import type { ExperimentOutcome } from '../experiment.ts';
+import { countLabsThatFit } from '../labs/capacity.ts';
+import type { ResolvedRunRequest } from '../options/complete-request.ts';
 import type { RunRequest } from '../options/options.ts';
-import { merge } from './merge.ts';
+import { mergeShards } from './merge.ts';
 
 /**
  * Returns how many labs the run uses in parallel.
  * @throws UsageError or EnvironmentError if the user asked for more labs than are possible
  */
-export async function countLabs(request: CompleteRequest): Promise<number> {
+export async function parallelLabCount(request: ResolvedRunRequest): Promise<number> {
   const { workers = 1, force } = request;
   if (workers === 1) return 1;
-  const kind = providerKind(request.providerName);
+  const kind = providerDefinition(request.providerName);
   const single = (['cluster', 'instance', 'keep', 'shard', 'ui'] as const).find(
     (flag) => request[flag] !== undefined && request[flag] !== false,
   );
   const reason = single ? `--${single}` : kind.isLocal ? undefined : `--provider ${kind.name}`;
   const { scenarios, topology } = request;
-  if (workers === 'auto') return reason ? 1 : Math.min(await labsThatFit(topology), scenarios.length);
+  if (workers === 'auto') return reason ? 1 : Math.min(await countLabsThatFit(topology), scenarios.length);
   if (reason !== undefined) {
     throw new UsageError(
       `--workers ${workers} cannot be combined with ${reason}, which means a single cluster`,
     );
   }
   const wanted = Math.min(workers, scenarios.length);
-  const fitting = force ? wanted : await labsThatFit(topology);
+  const fitting = force ? wanted : await countLabsThatFit(topology);
   if (wanted <= fitting) return wanted;
   throw new EnvironmentError(
-    `--workers ${workers}: this machine can run ${count(fitting, 'cluster')} of ${count(topology.hosts.length, 'host')} at once`,
+    `--workers ${workers}: this machine can run ${pluralize(fitting, 'cluster')} of ${pluralize(topology.hosts.length, 'host')} at once`,
     { hint: 'use --workers auto, or add --force' },
   );
 }
@@ -49,12 +49,12 @@ export async function countLabs(request: CompleteRequest): Promise<number> {
  * @param given the user's original request, so that each shard resolves it in the same way
  * @param start starts the process of one shard, which receives its request as an IPC message and sends back its progress
  */
-export async function runOnLabs(
+export async function runOnParallelLabs(
   given: RunRequest,
-  request: Pick<CompleteRequest, 'build' | 'scenarios' | 'seed' | 'reports' | 'command'>,
-  { workers, caller }: { readonly workers: number; readonly caller: Required<Caller> },
-  start = (): ChildProcess => startOwnProcess('part', ['ignore', 'ignore', 'pipe', 'ipc']),
-): Promise<RunOutcome> {
+  request: Pick<ResolvedRunRequest, 'build' | 'scenarios' | 'seed' | 'reports' | 'command'>,
+  { workers, caller }: { readonly workers: number; readonly caller: Required<CallerHooks> },
+  start = (): ChildProcess => forkHoldfastProcess('part', ['ignore', 'ignore', 'pipe', 'ipc']),
+): Promise<ExperimentOutcome> {
   const { signal, phase, note } = caller;
   const { build, scenarios, seed, command } = request;
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-workers-'));
@@ -66,10 +66,10 @@ export async function runOnLabs(
       parts.map((part) => {
         const own = { shard: { current: part, total: workers }, reports: join(folder, String(part)) };
         const partial = { ...given, scenarios, seed, command, workers: 1, force: true, ...own };
-        return runPart(start(), partial, (line) => note(`${part}: ${line}`), signal);
+        return runShardProcess(start(), partial, (line) => note(`${part}: ${line}`), signal);
       }),
     );
-    const outcome = await merge({
+    const outcome = await mergeShards({
       folders: [folder],
       reports: request.reports,
       command: reproduceCommand({ run: request }),
@@ -81,7 +81,7 @@ export async function runOnLabs(
 }
 
 /** Resolves when the shard's process has exited, whatever its result. */
-async function runPart(
+async function runShardProcess(
   child: ChildProcess,
   request: RunRequest,
   note: (line: string) => void,

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { EVERY_SCENARIO, SUITES } from '../../../scenarios/suites.ts';
 import { UsageError } from '../../util/errors.ts';
-import { scenariosOfShard, secondsOf } from './shards.ts';
+import { scenariosOfShard, estimatedScenarioSeconds } from './shards.ts';
 
 const allShards = (scenarios: readonly string[], total: number): (readonly string[])[] =>
   Array.from({ length: total }, (_, index) => scenariosOfShard(scenarios, { current: index + 1, total }));
@@ -34,7 +34,7 @@ describe('shards', () => {
     fc.assert(
       fc.property(selection, ({ scenarios, total }) => {
         const seconds = allShards(scenarios, total).map(secondsOfAll);
-        const longest = Math.max(...scenarios.map(secondsOf));
+        const longest = Math.max(...scenarios.map(estimatedScenarioSeconds));
         expect(Math.max(...seconds) - Math.min(...seconds)).toBeLessThanOrEqual(longest);
       }),
     );
@@ -51,5 +51,5 @@ describe('shards', () => {
 });
 
 function secondsOfAll(scenarios: readonly string[]): number {
-  return scenarios.reduce((sum, scenario) => sum + secondsOf(scenario), 0);
+  return scenarios.reduce((sum, scenario) => sum + estimatedScenarioSeconds(scenario), 0);
 }

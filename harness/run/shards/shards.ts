@@ -3,7 +3,7 @@ import { SCENARIO_SECONDS, USUAL_SECONDS } from '../../../scenarios/durations.ts
 import type { Shard } from '../../record/events.ts';
 import { scenarioName } from '../../scenario/files.ts';
 import { UsageError } from '../../util/errors.ts';
-import { count } from '../../util/text.ts';
+import { pluralize } from '../../util/text.ts';
 
 /**
  * The result depends only on the arguments and on the version of holdfast, so that shards on different machines fit together.
@@ -13,20 +13,20 @@ import { count } from '../../util/text.ts';
 export function scenariosOfShard(scenarios: readonly string[], { current, total }: Shard): readonly string[] {
   if (total > scenarios.length) {
     throw new UsageError(
-      `--shard ${current}/${total}: only ${count(scenarios.length, 'scenario')} selected`,
+      `--shard ${current}/${total}: only ${pluralize(scenarios.length, 'scenario')} selected`,
       {
-        hint: `use at most ${count(scenarios.length, 'shard')}`,
+        hint: `use at most ${pluralize(scenarios.length, 'shard')}`,
       },
     );
   }
-  return shareOfShard(scenarios, secondsOf, { current, total });
+  return tasksOfShard(scenarios, estimatedScenarioSeconds, { current, total });
 }
 
 /**
  * Assigns the tasks, longest first, each to the shard with the least work so far.
  * @returns the tasks of one shard, in their original order
  */
-export function shareOfShard<Task>(
+export function tasksOfShard<Task>(
   tasks: readonly Task[],
   lengthOf: (task: Task) => number,
   { current, total }: Shard,
@@ -42,6 +42,6 @@ export function shareOfShard<Task>(
 }
 
 /** Returns about how long a scenario takes, including the time until the next scenario starts. */
-export function secondsOf(scenario: string): number {
+export function estimatedScenarioSeconds(scenario: string): number {
   return SCENARIO_SECONDS[scenarioName(scenario)] ?? USUAL_SECONDS;
 }

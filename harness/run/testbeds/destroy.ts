@@ -1,20 +1,20 @@
 // `holdfast down`: removes labs, including those of crashed runs. Attached clusters are healed and unregistered, but keep running.
 import type { Testbed } from '../../hosts/provider.ts';
-import { removeBuildRemains } from '../../lab/images/index.ts';
+import { removeBuildLeftovers } from '../../lab/images/index.ts';
 import { ensureEngine, findEngine, hasEngineDied, releaseEngine } from '../../lab/providers/engine/engine.ts';
-import { dismantleLedger } from '../../measure/workload/ledger.ts';
+import { removeLedgerNamespace } from '../../measure/workload/ledger.ts';
 import { needsConsent } from '../../scenario/safety/policy.ts';
 import { asError } from '../../util/errors.ts';
-import { withDefaults, type Caller } from '../caller.ts';
+import { withDefaultHooks, type CallerHooks } from '../caller.ts';
 import { describeHealing, healLeftovers } from '../healing/leftovers.ts';
-import { removeLoadRemains } from '../healing/load-remains.ts';
-import { closeAccess } from '../labs/access/kubeconfig.ts';
-import { requireOptions } from '../options/request.ts';
-import { SWITCH, TEXT } from '../options/values.ts';
-import { podsRecords } from '../pods/records.ts';
-import { clustersNamed, findTestbeds, openProviders, withCluster, withTestbed } from './find.ts';
-import { requireUnused } from './leases.ts';
-import { requireUnlocked, whileLocked } from './locks.ts';
+import { removeLeftoverLoadNamespaces } from '../healing/load-remains.ts';
+import { closeLabAccess } from '../labs/access/kubeconfig.ts';
+import { requireValidOptions } from '../options/request.ts';
+import { BOOLEAN_VALUE, TEXT_VALUE } from '../options/values.ts';
+import { readPodsRecords } from '../pods/records.ts';
+import { filterClustersByName, findTestbeds, openProviders, withCluster, withTestbed } from './find.ts';
+import { requireTestbedsUnused } from './leases.ts';
+import { requireTestbedsUnlocked, withClusterLock } from './locks.ts';
 
 /** Selects the existing clusters that a command acts on. */
 export interface ClusterChoice {
@@ -24,27 +24,30 @@ export interface ClusterChoice {
   readonly force?: boolean | undefined;
 }
 
-export const CLUSTER_OPTIONS = { cluster: TEXT, force: SWITCH };
+export const CLUSTER_CHOICE_OPTIONS = { cluster: TEXT_VALUE, force: BOOLEAN_VALUE };
 
 /** @returns descriptions of what was removed, such as hosts and networks */
-export async function destroy(choice: ClusterChoice = {}, hooks: Caller = {}): Promise<readonly string[]> {
-  requireOptions('destroy', CLUSTER_OPTIONS, choice);
+export async function destroyTestbeds(
+  choice: ClusterChoice = {},
+  hooks: CallerHooks = {},
+): Promise<readonly string[]> {
+  requireValidOptions('destroy', CLUSTER_CHOICE_OPTIONS, choice);
   const { cluster, force } = choice;
-  const caller = withDefaults(hooks);
+  const caller = withDefaultHooks(hooks);
   if (await hasEngineDied()) await caller.phase('looking for labs', (progress) => ensureEngine({ progress }));
   const providers = await openProviders();
   // A cluster in which holdfast runs as a pod has only a pods record on this machine. If the name matches such a record, a lab with the
   // same name must not be removed.
-  const isWithPods = cluster !== undefined && podsRecords(cluster).length > 0;
-  const testbeds = clustersNamed(await findTestbeds(caller.note, providers), cluster).filter(
+  const isWithPods = cluster !== undefined && readPodsRecords(cluster).length > 0;
+  const testbeds = filterClustersByName(await findTestbeds(caller.note, providers), cluster).filter(
     ({ descriptor }) => !isWithPods || !descriptor.topology.cluster.isLab,
   );
-  const kept = testbeds.filter(({ descriptor }) => needsConsent(descriptor));
-  if (!force) await requireUnlocked(kept).then(() => requireUnused(testbeds));
-  for (const found of kept) {
+  const onExistingHosts = testbeds.filter(({ descriptor }) => needsConsent(descriptor));
+  if (!force) await requireTestbedsUnlocked(onExistingHosts).then(() => requireTestbedsUnused(testbeds));
+  for (const found of onExistingHosts) {
     await withTestbed(found, (testbed) =>
-      whileLocked(testbed, { what: 'down', force, note: caller.note }, (isInUse) =>
-        healKeptHosts(testbed, isInUse, caller),
+      withClusterLock(testbed, { what: 'down', force, note: caller.note }, (isInUse) =>
+        healBeforeUnregistering(testbed, isInUse, caller),
       ),
     );
   }
@@ -54,20 +57,20 @@ export async function destroy(choice: ClusterChoice = {}, hooks: Caller = {}): P
     testbeds.length > 0 && cluster !== undefined
       ? testbeds.map((testbed) => testbed.descriptor.runId)
       : [cluster];
-  for (const run of runs) await closeAccess(run);
+  for (const run of runs) await closeLabAccess(run);
   for (const provider of providers) for (const run of runs) removed.push(...(await provider.destroy(run)));
   // Pods records are stored by cluster name, so a run ID is translated to the name of its cluster.
   const attached = testbeds.flatMap(({ descriptor: { topology } }) =>
     topology.cluster.isLab ? [] : topology.name,
   );
   const names = cluster === undefined ? [undefined] : new Set([cluster, ...attached]);
-  for (const record of [...names].flatMap((name) => podsRecords(name))) {
+  for (const record of [...names].flatMap((name) => readPodsRecords(name))) {
     // The module is imported on demand, because the Kubernetes client is slow to load.
-    const { removePods } = await import('../pods/detach.ts');
+    const { removeAccessPods: removePods } = await import('../pods/detach.ts');
     removed.push(await removePods(record, { force, note: caller.note }));
   }
   const docker = await findEngine();
-  if (docker && cluster === undefined) await removeBuildRemains(docker);
+  if (docker && cluster === undefined) await removeBuildLeftovers(docker);
   // A Docker Engine that holdfast started is stopped once no lab needs it.
   if (await releaseEngine()) removed.push('the Docker Engine that holdfast started');
   return removed;
@@ -77,10 +80,10 @@ export async function destroy(choice: ClusterChoice = {}, hooks: Caller = {}): P
  * Hosts that holdfast did not create keep running after `down`, so the faults of crashed runs are healed first. Problems are only reported,
  * so that the user can still unregister a cluster that no longer exists.
  */
-async function healKeptHosts(
+async function healBeforeUnregistering(
   testbed: Testbed,
   keepNotes: boolean,
-  { note, phase }: Required<Caller>,
+  { note, phase }: Required<CallerHooks>,
 ): Promise<void> {
   const { descriptor } = testbed;
   const { name } = descriptor.topology;
@@ -89,8 +92,8 @@ async function healKeptHosts(
   );
   for (const line of describeHealing(healing)) note(line);
   if (descriptor.topology.cluster.isLab) return;
-  await removeLoadRemains(testbed, note);
-  await withCluster(testbed, dismantleLedger).catch((thrown: unknown) =>
+  await removeLeftoverLoadNamespaces(testbed, note);
+  await withCluster(testbed, removeLedgerNamespace).catch((thrown: unknown) =>
     note(
       `${name}: could not remove the namespace holdfast: ${asError(thrown).message}\n` +
         '→ remove it with: kubectl delete namespace -l holdfast.purpose=ledger',

@@ -5,16 +5,16 @@ import { findEngine } from '../../lab/providers/engine/engine.ts';
 import { InventoryProvider } from '../../lab/providers/inventory/inventory.ts';
 import { PROVIDERS } from '../../lab/providers/providers.ts';
 import type { TestbedDescriptor } from '../../domain/description.ts';
-import { currentName } from '../../domain/former-names.ts';
+import { resolveFormerName } from '../../domain/former-names.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
-import { unknownName } from '../../util/suggest.ts';
+import { unknownNameError } from '../../util/suggest.ts';
 
 export interface FoundTestbed {
   readonly descriptor: TestbedDescriptor;
   readonly attach: () => Promise<Testbed>;
 }
 
-type Note = (text: string) => void;
+type NoteCallback = (text: string) => void;
 
 /**
  * Skips providers that cannot be opened, for example because the Docker Engine is not running. Their testbeds would be unreachable anyway.
@@ -34,7 +34,7 @@ export async function openProviders(): Promise<readonly Provider[]> {
 /**
  * Returns the message for the user when no matching lab was found. It mentions a stopped Docker Engine, which hides all labs in containers.
  */
-export async function noLabText(found: readonly FoundTestbed[] = [], cluster = ''): Promise<string> {
+export async function noLabFoundMessage(found: readonly FoundTestbed[] = [], cluster = ''): Promise<string> {
   if (found.length > 0) return `no cluster named ${cluster}`;
   return (await findEngine())
     ? 'no lab exists'
@@ -43,11 +43,11 @@ export async function noLabText(found: readonly FoundTestbed[] = [], cluster = '
 
 /** @param note receives a message for each testbed whose record cannot be read */
 export async function findTestbeds(
-  note: Note,
+  note: NoteCallback,
   providers?: readonly Provider[],
 ): Promise<readonly FoundTestbed[]> {
   const perProvider = (providers ?? (await openProviders())).map(async (provider) =>
-    (await readable(provider, note)).map((descriptor) => ({
+    (await listReadableTestbeds(provider, note)).map((descriptor) => ({
       descriptor,
       attach: () => provider.attach(descriptor),
     })),
@@ -55,27 +55,32 @@ export async function findTestbeds(
   return (await Promise.all(perProvider)).flat();
 }
 
-async function readable(provider: Provider, note: Note): Promise<readonly TestbedDescriptor[]> {
+async function listReadableTestbeds(
+  provider: Provider,
+  note: NoteCallback,
+): Promise<readonly TestbedDescriptor[]> {
   for (const text of (await provider.unreadable?.()) ?? []) note(text);
   return provider.list();
 }
 
-async function attachedClusters(note: Note): Promise<readonly Pick<FoundTestbed, 'descriptor'>[]> {
-  const labs = await readable(new InventoryProvider(), note);
+async function listAttachedClusters(
+  note: NoteCallback,
+): Promise<readonly Pick<FoundTestbed, 'descriptor'>[]> {
+  const labs = await listReadableTestbeds(new InventoryProvider(), note);
   return labs.filter(({ topology }) => !topology.cluster.isLab).map((descriptor) => ({ descriptor }));
 }
 
 export async function isAttached(cluster: string): Promise<boolean> {
-  return clustersNamed(await attachedClusters(() => undefined), cluster).length > 0;
+  return filterClustersByName(await listAttachedClusters(() => undefined), cluster).length > 0;
 }
 
 /** @throws UsageError if no attached cluster has this name; the error lists the attached clusters */
-export async function attachedCluster(name: string, note: Note): Promise<TestbedDescriptor> {
-  const attached = await attachedClusters(note);
-  const [found] = clustersNamed(attached, name);
+export async function requireAttachedCluster(name: string, note: NoteCallback): Promise<TestbedDescriptor> {
+  const attached = await listAttachedClusters(note);
+  const [found] = filterClustersByName(attached, name);
   if (found) return found.descriptor;
   if (attached.length > 0)
-    throw unknownName(
+    throw unknownNameError(
       'attached cluster',
       name,
       attached.map(({ descriptor }) => descriptor.topology.name),
@@ -89,7 +94,7 @@ export async function attachedCluster(name: string, note: Note): Promise<Testbed
  * Returns the clusters with this name or run ID, or all clusters if `cluster` is undefined. If a lab and an attached cluster have the same
  * name, only the attached cluster is returned.
  */
-export function clustersNamed<L extends Pick<FoundTestbed, 'descriptor'>>(
+export function filterClustersByName<L extends Pick<FoundTestbed, 'descriptor'>>(
   testbeds: readonly L[],
   cluster: string | undefined,
 ): readonly L[] {
@@ -97,7 +102,7 @@ export function clustersNamed<L extends Pick<FoundTestbed, 'descriptor'>>(
   const named = (name: string): readonly L[] =>
     testbeds.filter(({ descriptor: { runId, topology } }) => [runId, topology.name].includes(name));
   const exact = named(cluster);
-  const matching = exact.length > 0 ? exact : named(currentName(cluster));
+  const matching = exact.length > 0 ? exact : named(resolveFormerName(cluster));
   const attached = matching.filter(({ descriptor }) => !descriptor.topology.cluster.isLab);
   return attached.length > 0 ? attached : matching;
 }
@@ -114,7 +119,7 @@ export function pickCluster(testbeds: readonly FoundTestbed[], cluster: string |
       hint: 'create one with holdfast up, or register one with holdfast attach',
     });
   }
-  const matching = clustersNamed(testbeds, cluster);
+  const matching = filterClustersByName(testbeds, cluster);
   const [testbed, another] = matching;
   if (testbed === undefined) {
     throw new UsageError(`no cluster named ${cluster ?? ''}`, {
@@ -141,13 +146,13 @@ export async function withTestbed<T>(
 }
 
 /** Imports the Kubernetes client on demand, because it is slow to load. */
-export async function attachCluster(testbed: Testbed): Promise<Cluster> {
+export async function connectToCluster(testbed: Testbed): Promise<Cluster> {
   const cluster = await import('../../cluster/cluster.ts');
   return cluster.Cluster.attach(testbed);
 }
 
 export async function withCluster<T>(testbed: Testbed, work: (cluster: Cluster) => Promise<T>): Promise<T> {
-  const cluster = await attachCluster(testbed);
+  const cluster = await connectToCluster(testbed);
   try {
     return await work(cluster);
   } finally {

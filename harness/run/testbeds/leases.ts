@@ -1,29 +1,28 @@
 // Tracks which testbeds are in use. A process that uses a testbed holds a lease on it until the process ends.
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { returnLease, takeLease, withLock } from '../../hosts/leases.ts';
+import { releaseLease, takeLease, withLock } from '../../hosts/leases.ts';
 import { stateDirectory } from '../../hosts/state-directory.ts';
 import type { TestbedDescriptor } from '../../domain/description.ts';
 import { UsageError } from '../../util/errors.ts';
 
-const CHOICE_TIMEOUT_MS = 120_000;
+const LEASE_LOCK_TIMEOUT_MS = 120_000;
 
 /** Marks a testbed as in use until this process ends. */
 export async function claimTestbed(runId: string): Promise<void> {
   const lock = { name: 'the lock on leases of labs', holder: 'another holdfast process is claiming a lab' };
   // Without the lock, another process could see the testbed as unused, and delete its lease folder together with the new lease.
   const claim = async (): Promise<void> => {
-    await forgetUnusedTestbeds();
-    await takeLease(leasesOf(runId));
+    await removeUnusedLeaseFolders();
+    await takeLease(leaseFolderOf(runId));
   };
-  await withLock(join(stateDirectory(), 'leases'), CHOICE_TIMEOUT_MS, claim, lock);
+  await withLock(join(stateDirectory(), 'leases'), LEASE_LOCK_TIMEOUT_MS, claim, lock);
 }
 
 /** Calls `find` under a lock and claims the testbed that it returns, so that no other process can pick the same testbed. */
-export async function claimFound<L extends { readonly descriptor: Pick<TestbedDescriptor, 'runId'> }>(
-  signal: AbortSignal,
-  find: () => Promise<L | undefined>,
-): Promise<L | undefined> {
+export async function findAndClaimTestbed<
+  L extends { readonly descriptor: Pick<TestbedDescriptor, 'runId'> },
+>(signal: AbortSignal, find: () => Promise<L | undefined>): Promise<L | undefined> {
   const lock = {
     name: 'the lock on idle labs',
     holder: 'another holdfast process is choosing a lab',
@@ -31,7 +30,7 @@ export async function claimFound<L extends { readonly descriptor: Pick<TestbedDe
   };
   return withLock(
     join(stateDirectory(), 'labs'),
-    CHOICE_TIMEOUT_MS,
+    LEASE_LOCK_TIMEOUT_MS,
     async () => {
       const testbed = await find();
       if (testbed) await claimTestbed(testbed.descriptor.runId);
@@ -41,7 +40,7 @@ export async function claimFound<L extends { readonly descriptor: Pick<TestbedDe
   );
 }
 
-async function forgetUnusedTestbeds(): Promise<void> {
+async function removeUnusedLeaseFolders(): Promise<void> {
   const folder = join(stateDirectory(), 'labs');
   for (const runId of await readdir(folder).catch(() => [])) {
     if (!(await isTestbedBusy(runId))) await rm(join(folder, runId), { recursive: true, force: true });
@@ -50,24 +49,24 @@ async function forgetUnusedTestbeds(): Promise<void> {
 
 /** Returns whether another running holdfast process uses the testbed. */
 export async function isTestbedBusy(runId: string): Promise<boolean> {
-  return (await returnLease(leasesOf(runId))).length > 0;
+  return (await releaseLease(leaseFolderOf(runId))).length > 0;
 }
 
-function inUse(runId: string): UsageError {
+function testbedInUseError(runId: string): UsageError {
   return new UsageError(`the lab of run ${runId} is in use by another holdfast process`, {
     hint: 'stop that process (Ctrl-C), choose another lab with --cluster, or add --force',
   });
 }
 
 /** @throws UsageError if another holdfast process is using one of the testbeds */
-export async function requireUnused(
+export async function requireTestbedsUnused(
   testbeds: readonly { readonly descriptor: Pick<TestbedDescriptor, 'runId'> }[],
 ): Promise<void> {
   for (const { descriptor } of testbeds) {
-    if (await isTestbedBusy(descriptor.runId)) throw inUse(descriptor.runId);
+    if (await isTestbedBusy(descriptor.runId)) throw testbedInUseError(descriptor.runId);
   }
 }
 
-function leasesOf(runId: string): string {
+function leaseFolderOf(runId: string): string {
   return join(stateDirectory(), 'labs', runId);
 }

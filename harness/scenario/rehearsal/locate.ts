@@ -1,11 +1,11 @@
 // Resolves the targets of declared faults to hosts, without injecting the faults.
 import type { FaultParams } from '../../faults/fault.ts';
-import { faultNamed } from '../../faults/index.ts';
-import { completeParams } from '../../faults/parameters.ts';
+import { faultByName } from '../../faults/index.ts';
+import { resolveFaultParams } from '../../faults/parameters.ts';
 import { asError, UsageError } from '../../util/errors.ts';
-import { type DeclaredFault, describeFault, withHosts } from '../declared-faults.ts';
+import { type DeclaredFault, describeFault, resolveHostsInParams } from '../declared-faults.ts';
 import type { ScenarioDefinition } from '../definition.ts';
-import { type PlannedFault, plannedFault } from '../safety/refusals.ts';
+import { type PlannedFault, planFault } from '../safety/refusals.ts';
 import { MissingHostError, resolveTargets, type Target, type TargetContext } from '../targets.ts';
 
 export interface UnresolvedFault {
@@ -17,16 +17,17 @@ export interface UnresolvedFault {
 }
 
 /** Resolves the targets of all declared faults. */
-export async function locateFaults(
+export async function resolveAllFaultTargets(
   { faults }: Pick<ScenarioDefinition, 'faults'>,
   context: TargetContext,
-): Promise<readonly (LocatedFault | UnresolvedFault)[]> {
-  const located: (LocatedFault | UnresolvedFault)[] = [];
-  for (const [name, declared] of Object.entries(faults)) located.push(await locate(name, declared, context));
+): Promise<readonly (FaultWithTargets | UnresolvedFault)[]> {
+  const located: (FaultWithTargets | UnresolvedFault)[] = [];
+  for (const [name, declared] of Object.entries(faults))
+    located.push(await resolveFaultTargets(name, declared, context));
   return located;
 }
 
-export interface LocatedFault {
+export interface FaultWithTargets {
   readonly name: string;
   readonly declared: DeclaredFault;
   readonly params: FaultParams;
@@ -35,23 +36,23 @@ export interface LocatedFault {
 }
 
 /** @param on narrows down the possible hosts of a fault that is declared with `oneOf` */
-export async function locate(
+export async function resolveFaultTargets(
   name: string,
   declared: DeclaredFault,
   context: TargetContext,
   on?: Target,
-): Promise<LocatedFault | UnresolvedFault> {
+): Promise<FaultWithTargets | UnresolvedFault> {
   const { target, oneOf } = declared;
-  const fault = faultNamed(declared.fault);
+  const fault = faultByName(declared.fault);
   const place = declared.at === undefined ? '' : `${declared.at}: `;
   try {
-    const params = await withHosts(completeParams(fault, declared.params ?? {}), (to) =>
+    const params = await resolveHostsInParams(resolveFaultParams(fault, declared.params ?? {}), (to) =>
       resolveTargets(context, to),
     );
     const hosts = await resolveTargets(context, target ?? on ?? oneOf);
     const { topology } = context.cluster;
     const choices = oneOf === undefined ? [hosts] : hosts.map((host) => [host]);
-    const planned = choices.map((targets) => plannedFault(fault, { topology, targets, params }));
+    const planned = choices.map((targets) => planFault(fault, { topology, targets, params }));
     return { name, declared, params, choices: planned };
   } catch (thrown) {
     if (thrown instanceof UsageError)

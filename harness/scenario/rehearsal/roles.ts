@@ -1,35 +1,39 @@
 // Predicts which hosts hold the VIP and are leaders after some faults. In each result, the most likely answer comes first.
-import { sumOf } from '../../model/budget.ts';
-import { impact, planeUnder } from '../../model/impact.ts';
-import { etcdElectionMs, leaderTakeoverMs } from '../../model/timers.ts';
-import { moveOf } from '../../model/vip-move.ts';
+import { sumOfTermsMs } from '../../model/time-limit.ts';
+import { impact, controlPlaneUnderEffects } from '../../model/impact.ts';
+import { maxEtcdElectionMs, leaderTakeoverMs } from '../../model/timers.ts';
+import { predictVipMove } from '../../model/vip-move.ts';
 import { hostsWithRole } from '../../domain/description.ts';
-import { hasVipHolder, holderLease } from '../../domain/facts.ts';
-import { type DescribedSnapshot, ifRead } from '../../domain/snapshot.ts';
+import { hasVipHolder, vipHolderLease } from '../../domain/facts.ts';
+import { type SnapshotWithDesign, valueIfRead } from '../../domain/snapshot.ts';
 import type { FaultEffect } from '../../record/events.ts';
 
-export type Elected = 'etcd' | 'kube-controller-manager' | 'kube-scheduler';
+export type LeaderElectedProgram = 'etcd' | 'kube-controller-manager' | 'kube-scheduler';
 
-export interface Aftermath {
+export interface StateAfterFaults {
   /** The snapshot, whose `holder` is the VIP holder before the newest fault. */
-  readonly snapshot: DescribedSnapshot;
+  readonly snapshot: SnapshotWithDesign;
   readonly effects: readonly FaultEffect[];
   /** The minimum time that has passed since the newest fault. */
   readonly elapsedMs: number;
 }
 
 /** Returns the possible outcomes. Each outcome lists the running hosts that hold the VIP at the same time. */
-export function possibleHolders({ snapshot, effects, elapsedMs }: Aftermath): readonly (readonly string[])[] {
+export function possibleVipHolders({
+  snapshot,
+  effects,
+  elapsedMs,
+}: StateAfterFaults): readonly (readonly string[])[] {
   const { design, holder } = snapshot;
   if (!hasVipHolder(design)) return [[]];
-  const plane = planeUnder(snapshot, effects);
+  const plane = controlPlaneUnderEffects(snapshot, effects);
   const { damage } = plane;
-  const isModelled = holderLease(design) !== undefined || (ifRead(snapshot.vrrp) ?? []).length > 0;
+  const isModelled = vipHolderLease(design) !== undefined || (valueIfRead(snapshot.vrrp) ?? []).length > 0;
   const settled = isModelled
     ? plane.vip.map(({ holders }) => holders.filter((host) => damage.runs(host)))
-    : ableHolders(snapshot, effects);
+    : eligibleVipHolders(snapshot, effects);
   if (holder === undefined || settled.every((hosts) => hosts.join() === holder)) return settled;
-  const isMoving = isModelled ? elapsedMs < sumOf(moveOf(plane).terms) : elapsedMs === 0;
+  const isMoving = isModelled ? elapsedMs < sumOfTermsMs(predictVipMove(plane).terms) : elapsedMs === 0;
   const hasReleased = !damage.runs(holder) || damage.lostProcess(holder, 'keepalived')?.how === 'stopped';
   const all = [...settled, ...(mayComeBack(holder, effects) ? [[holder]] : [])];
   if (!isMoving) return all;
@@ -38,12 +42,12 @@ export function possibleHolders({ snapshot, effects, elapsedMs }: Aftermath): re
 }
 
 /** If keepalived's configuration is unknown, any host that can serve clients may win the election. */
-function ableHolders(
-  snapshot: DescribedSnapshot,
+function eligibleVipHolders(
+  snapshot: SnapshotWithDesign,
   effects: readonly FaultEffect[],
 ): readonly (readonly string[])[] {
   const able = impact(snapshot, effects, ['takeover'])[0]?.left ?? [];
-  const { damage } = planeUnder(snapshot, effects);
+  const { damage } = controlPlaneUnderEffects(snapshot, effects);
   const running = hostsWithRole(snapshot.design, 'master').flatMap(({ name }) =>
     damage.runs(name) ? name : [],
   );
@@ -54,12 +58,12 @@ function ableHolders(
 
 /** @returns the hosts that may be the leader; the list is empty if there is no leader, or if the API cannot report the leader */
 export function possibleLeaders(
-  program: Elected,
+  program: LeaderElectedProgram,
   former: string | undefined,
-  { snapshot, effects, elapsedMs }: Aftermath,
+  { snapshot, effects, elapsedMs }: StateAfterFaults,
 ): readonly string[] {
   const { design } = snapshot;
-  const { quorum, damage, serves } = planeUnder(snapshot, effects);
+  const { quorum, damage, serves } = controlPlaneUnderEffects(snapshot, effects);
   const able =
     program === 'etcd'
       ? quorum.leaders.filter((member) => design.hosts.some(({ name }) => name === member))
@@ -72,7 +76,7 @@ export function possibleLeaders(
   // A lease still names a lost holder until the lease expires. An etcd member reports itself as the leader only while it runs.
   const isStillNamed =
     program === 'etcd'
-      ? damage.runsProcess(former, program) && elapsedMs < etcdElectionMs(design)
+      ? damage.runsProcess(former, program) && elapsedMs < maxEtcdElectionMs(design)
       : quorum.state !== 'lost' && (able.length === 0 || elapsedMs < leaderTakeoverMs(design));
   if (isStillNamed && elapsedMs === 0) return [former, ...able];
   return isStillNamed || mayComeBack(former, effects) ? [...able, former] : able;

@@ -1,11 +1,14 @@
 // The fault combinations that the preview checks if a scenario does not declare the order of its faults.
 import { hasChangingHosts, type OrderedFaults } from '../order.ts';
-import { locateFaults } from './locate.ts';
-import { type Moment, rehearse, type Start } from './rehearse.ts';
+import { resolveAllFaultTargets } from './locate.ts';
+import { type SimulatedInjection, simulateFaultOrder, type SimulationStart } from './rehearse.ts';
 
 /** Simulates each fault alone, and together with each other fault. */
-export async function inPairs(definition: OrderedFaults, { who, random }: Start): Promise<readonly Moment[]> {
-  const all = await locateFaults(definition, { cluster: who, random });
+export async function simulateFaultPairs(
+  definition: OrderedFaults,
+  { who, random }: SimulationStart,
+): Promise<readonly SimulatedInjection[]> {
+  const all = await resolveAllFaultTargets(definition, { cluster: who, random });
   return all.flatMap((located) => {
     const alone = { located, isExpected: true, standing: [], recovering: [], leaders: {} };
     if ('unresolved' in located) return alone;
@@ -28,12 +31,15 @@ export async function inPairs(definition: OrderedFaults, { who, random }: Start)
  * Simulates all faults that have a fixed `target` in their declared order, without healing any. A scenario's only fault is injected twice
  * if its target can move to another host.
  */
-export async function withoutHealing(definition: OrderedFaults, start: Start): Promise<readonly Moment[]> {
+export async function simulateWithoutHealing(
+  definition: OrderedFaults,
+  start: SimulationStart,
+): Promise<readonly SimulatedInjection[]> {
   if (definition.sameHost) return [];
   const faults = Object.entries(definition.faults).filter(([, { target }]) => target !== undefined);
   const again = faults.length === 1 ? faults.filter(([, declared]) => hasChangingHosts(declared)) : [];
   const order = [...faults, ...again].flatMap(([inject]) => [{ inject }, { waitMs: Infinity }]);
-  const { moments } = await rehearse(definition, order, start);
+  const { moments } = await simulateFaultOrder(definition, order, start);
   return moments
     .filter(
       ({ located, standing }) =>

@@ -5,10 +5,10 @@ import type { JournalEvent, ProbeDefinition } from '../../record/events.ts';
 import { LiveState } from '../../record/live-state.ts';
 import { UsageError } from '../../util/errors.ts';
 import {
-  type ConditionMet,
-  metCondition,
+  type MetAbortCondition,
+  firstMetAbortCondition,
   parseAbortCondition,
-  unmeasured,
+  unmeasuredAbortConditions,
   unobservableReason,
 } from './abort-when.ts';
 
@@ -72,7 +72,7 @@ function sample(probe: string, atMs: number, ok: boolean, durationMs = 10): Jour
 
 interface Watching {
   see(event: JournalEvent): void;
-  met(nowMs: number): ConditionMet | undefined;
+  met(nowMs: number): MetAbortCondition | undefined;
   readonly unmeasured: readonly string[];
 }
 
@@ -82,8 +82,8 @@ function watching(text: string, ...events: readonly JournalEvent[]): Watching {
   for (const event of events) live.see(event);
   return {
     see: (event) => live.see(event),
-    met: (nowMs) => metCondition(conditions, live, nowMs),
-    unmeasured: unmeasured(conditions, live),
+    met: (nowMs) => firstMetAbortCondition(conditions, live, nowMs),
+    unmeasured: unmeasuredAbortConditions(conditions, live),
   };
 }
 

@@ -1,14 +1,19 @@
 // Parses the conditions of --abort-when, and checks them against the live state of a scenario.
-import { clusterMembers, type Description } from '../../domain/description.ts';
+import { kubernetesNodeHosts, type Description } from '../../domain/description.ts';
 import { missingRequirement } from '../../domain/facts.ts';
 import type { LiveState } from '../../record/live-state.ts';
-import { durationOf } from '../../util/duration.ts';
+import { parseDurationMs } from '../../util/duration.ts';
 import { UsageError } from '../../util/errors.ts';
 import { formatDuration } from '../../util/text.ts';
 
 /** A shorter condition could be met by the normal pause between two samples. */
-const SHORTEST_MS = 1_000;
-const GRAMMAR = ['api down 60s', 'vip lost 20s', 'etcd unhealthy 30s', '2 nodes not ready 90s'] as const;
+const MIN_CONDITION_DURATION_MS = 1_000;
+const EXAMPLE_CONDITIONS = [
+  'api down 60s',
+  'vip lost 20s',
+  'etcd unhealthy 30s',
+  '2 nodes not ready 90s',
+] as const;
 
 export interface AbortCondition {
   /** The condition as the user wrote it, in lower case and with single spaces. */
@@ -21,21 +26,21 @@ export interface AbortCondition {
 
 /** @throws UsageError for an invalid condition; the hint lists the valid forms */
 export function parseAbortCondition(text: string): AbortCondition {
-  const said = text.trim().toLowerCase().replaceAll(/\s+/g, ' ');
+  const normalized = text.trim().toLowerCase().replaceAll(/\s+/g, ' ');
   const [, count, subject = '', duration = ''] =
-    /^(?:(\d+) )?(api down|vip lost|etcd unhealthy|nodes? not ready) (\S+)$/.exec(said) ?? [];
+    /^(?:(\d+) )?(api down|vip lost|etcd unhealthy|nodes? not ready) (\S+)$/.exec(normalized) ?? [];
   const isNodes = subject.startsWith('node');
-  const durationMs = durationOf(duration);
+  const durationMs = parseDurationMs(duration);
   if (subject === '' || durationMs === undefined || isNodes !== (count !== undefined) || count === '0') {
     throw new UsageError(`invalid --abort-when "${text}"`, {
-      hint: `Use ${GRAMMAR.map((one) => `"${one}"`).join(', ')}, with any duration such as 30s or 2m`,
+      hint: `Use ${EXAMPLE_CONDITIONS.map((one) => `"${one}"`).join(', ')}, with any duration such as 30s or 2m`,
     });
   }
-  if (durationMs < SHORTEST_MS) {
+  if (durationMs < MIN_CONDITION_DURATION_MS) {
     throw new UsageError(`--abort-when "${text}" is too short: the minimum is 1s`);
   }
   const [first] = isNodes ? (['nodes'] as const) : [subject.split(' ')[0] as 'api' | 'vip' | 'etcd'];
-  return { text: said, subject: first, least: Number(count ?? 1), durationMs };
+  return { text: normalized, subject: first, least: Number(count ?? 1), durationMs };
 }
 
 /** Returns the reason why a condition can never be met on this cluster, or undefined if it can be met. */
@@ -45,13 +50,13 @@ export function unobservableReason(
 ): string | undefined {
   const missing = subject === 'vip' ? missingRequirement(topology, ['vip']) : undefined;
   if (missing !== undefined) return `"${text}" cannot be observed: ${missing}`;
-  const nodes = clusterMembers(topology).length;
+  const nodes = kubernetesNodeHosts(topology).length;
   return subject === 'nodes' && least > nodes
     ? `"${text}" can never happen: the cluster has only ${nodes} nodes`
     : undefined;
 }
 
-export interface ConditionMet {
+export interface MetAbortCondition {
   readonly condition: string;
   /** The time since which the condition has been true without interruption. */
   readonly sinceMs: number;
@@ -60,35 +65,38 @@ export interface ConditionMet {
 }
 
 /** Returns the first condition that has been true for its full duration, or undefined if there is none. */
-export function metCondition(
+export function firstMetAbortCondition(
   conditions: readonly AbortCondition[],
   live: LiveState,
   nowMs: number,
-): ConditionMet | undefined {
+): MetAbortCondition | undefined {
   for (const condition of conditions) {
-    const sinceMs = heldSinceMs(condition, live);
+    const sinceMs = conditionTrueSinceMs(condition, live);
     if (sinceMs === undefined || nowMs - sinceMs < condition.durationMs) continue;
-    const detail = `${describe(condition, live)} for ${formatDuration(nowMs - sinceMs)}`;
+    const detail = `${describeMetCondition(condition, live)} for ${formatDuration(nowMs - sinceMs)}`;
     return { condition: condition.text, sinceMs, detail };
   }
   return undefined;
 }
 
 /** Returns the conditions that no running probe measures. */
-export function unmeasured(conditions: readonly AbortCondition[], live: LiveState): readonly string[] {
+export function unmeasuredAbortConditions(
+  conditions: readonly AbortCondition[],
+  live: LiveState,
+): readonly string[] {
   return conditions
     .filter(({ subject }) => subject === 'api' || subject === 'etcd')
-    .filter((condition) => heldSinceMs(condition, live) === undefined)
+    .filter((condition) => conditionTrueSinceMs(condition, live) === undefined)
     .map(({ text }) => text);
 }
 
 /** The API and etcd count as down since their last successful response, so probes that hang count as failures too. */
-function heldSinceMs({ subject, least }: AbortCondition, live: LiveState): number | undefined {
+function conditionTrueSinceMs({ subject, least }: AbortCondition, live: LiveState): number | undefined {
   if (subject === 'vip') return live.vipLostSinceMs;
   return subject === 'nodes' ? live.notReadySinceMs(least) : live.answeredMs(subject);
 }
 
-function describe({ subject }: AbortCondition, live: LiveState): string {
+function describeMetCondition({ subject }: AbortCondition, live: LiveState): string {
   switch (subject) {
     case 'api':
       return 'no request to the API through the VIP succeeded';

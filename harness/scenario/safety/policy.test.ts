@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { STACKED } from '../../../test/fixtures/runs/found-topology.ts';
 import { loadTopology } from '../../config/read-topology.ts';
 import { UsageError } from '../../util/errors.ts';
-import { abortConditions, hostLimit, needsConsent, requireConsent } from './policy.ts';
+import { effectiveAbortConditions, maxAffectedHosts, needsConsent, requireConsent } from './policy.ts';
 
 const { topology } = loadTopology();
 const LAB = { provider: 'containers', topology };
@@ -33,11 +33,14 @@ describe('an attached cluster', () => {
   });
 
   it('has default limits for affected hosts and for API downtime', () => {
-    expect(hostLimit(ATTACHED, {})).toBe(1);
-    expect(hostLimit(ATTACHED, { allowHosts: 3 })).toBe(3);
-    expect(abortConditions(ATTACHED, {})).toEqual(['api down 2m']);
-    expect(abortConditions(ATTACHED, { abortWhen: ['vip lost 9s'] })).toEqual(['api down 2m', 'vip lost 9s']);
-    expect(abortConditions(ATTACHED, { abortWhen: ['api down 9s'] })).toEqual(['api down 9s']);
+    expect(maxAffectedHosts(ATTACHED, {})).toBe(1);
+    expect(maxAffectedHosts(ATTACHED, { allowHosts: 3 })).toBe(3);
+    expect(effectiveAbortConditions(ATTACHED, {})).toEqual(['api down 2m']);
+    expect(effectiveAbortConditions(ATTACHED, { abortWhen: ['vip lost 9s'] })).toEqual([
+      'api down 2m',
+      'vip lost 9s',
+    ]);
+    expect(effectiveAbortConditions(ATTACHED, { abortWhen: ['api down 9s'] })).toEqual(['api down 9s']);
   });
 });
 
@@ -49,8 +52,8 @@ describe('a lab', () => {
   });
 
   it('has only the limits that are given', () => {
-    expect(hostLimit(LAB, {})).toBe(Infinity);
-    expect(hostLimit(LAB, { allowHosts: 2 })).toBe(2);
-    expect(abortConditions(LAB, {})).toEqual([]);
+    expect(maxAffectedHosts(LAB, {})).toBe(Infinity);
+    expect(maxAffectedHosts(LAB, { allowHosts: 2 })).toBe(2);
+    expect(effectiveAbortConditions(LAB, {})).toEqual([]);
   });
 });

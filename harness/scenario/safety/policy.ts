@@ -1,7 +1,7 @@
 // What the user has allowed, and which defaults apply to labs and to attached clusters. The policy is plain JSON, because it is sent to the
 // scenario process.
 import type { TestbedDescriptor } from '../../domain/description.ts';
-import { currentName } from '../../domain/former-names.ts';
+import { resolveFormerName } from '../../domain/former-names.ts';
 import { UsageError } from '../../util/errors.ts';
 
 /** The values of the safety flags of `holdfast run` and `holdfast inject`. */
@@ -21,21 +21,21 @@ export interface SafetyPolicy {
 export type ClusterRecord = Pick<TestbedDescriptor, 'provider' | 'topology'>;
 
 /** The provider for existing hosts, which holdfast did not create. */
-const FOREIGN_PROVIDER = 'inventory';
+const EXISTING_HOSTS_PROVIDER = 'inventory';
 
 /** Returns whether the cluster is attached or runs on existing hosts, in which case the stricter safety rules apply. */
 export function needsConsent({ provider, topology }: ClusterRecord): boolean {
-  return provider === FOREIGN_PROVIDER || !topology.cluster.isLab;
+  return provider === EXISTING_HOSTS_PROVIDER || !topology.cluster.isLab;
 }
 
-export function hostLimit(clusterRecord: ClusterRecord, { allowHosts }: SafetyPolicy): number {
+export function maxAffectedHosts(clusterRecord: ClusterRecord, { allowHosts }: SafetyPolicy): number {
   return allowHosts ?? (needsConsent(clusterRecord) ? 1 : Infinity);
 }
 
 /** In requests per second. This is the rate of the load level `busy`. */
 export const DEFAULT_LOAD_LIMIT = 50;
 
-export function loadLimit(clusterRecord: ClusterRecord, { allowLoad }: SafetyPolicy): number {
+export function maxLoadPerS(clusterRecord: ClusterRecord, { allowLoad }: SafetyPolicy): number {
   return allowLoad ?? (needsConsent(clusterRecord) ? DEFAULT_LOAD_LIMIT : Infinity);
 }
 
@@ -45,14 +45,14 @@ export const DEFAULT_ABORT_WHEN = 'api down 2m';
 const DEFAULT_ABORT_S = 120;
 
 /** @param awayMs how long the scenario takes the API down on purpose; the default condition is extended by this time */
-export function abortConditions(
+export function effectiveAbortConditions(
   clusterRecord: ClusterRecord,
   { abortWhen = [] }: SafetyPolicy,
   awayMs = 0,
 ): readonly string[] {
-  const saysApi = abortWhen.some((text) => /^\s*api\s/i.test(text));
+  const hasApiCondition = abortWhen.some((text) => /^\s*api\s/i.test(text));
   const ofApi = awayMs > 0 ? `api down ${Math.ceil(awayMs / 1000) + DEFAULT_ABORT_S}s` : DEFAULT_ABORT_WHEN;
-  return needsConsent(clusterRecord) && !saysApi ? [ofApi, ...abortWhen] : abortWhen;
+  return needsConsent(clusterRecord) && !hasApiCondition ? [ofApi, ...abortWhen] : abortWhen;
 }
 
 /**
@@ -64,7 +64,7 @@ export function requireConsent(clusterRecord: ClusterRecord, { yesBreak }: Safet
   const { name } = clusterRecord.topology;
   const hint = `Add --yes-break ${name} to allow this. --dry-run shows what would be done on each host, how it is undone, and which applications may stop`;
   const isMeant =
-    yesBreak === name || (clusterRecord.topology.cluster.isLab && currentName(yesBreak ?? '') === name);
+    yesBreak === name || (clusterRecord.topology.cluster.isLab && resolveFormerName(yesBreak ?? '') === name);
   if (yesBreak !== undefined && !isMeant) {
     throw new UsageError(
       `--yes-break ${yesBreak} does not match the cluster ${name}: ${what} did not run, and nothing was changed`,

@@ -1,9 +1,9 @@
 // Describes what a fault would do on each host, for --dry-run.
-import type { Fault, FaultParams, FaultPlan, HostAction } from '../../faults/fault.ts';
-import { isUnread, type Section } from '../../domain/snapshot.ts';
+import type { Fault, FaultParams, FaultPlan, HostFaultScripts } from '../../faults/fault.ts';
+import { isUnread, type SnapshotSection } from '../../domain/snapshot.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
-import { plannedFault, type Refusal, refusalText } from './refusals.ts';
+import { planFault, type SafetyRefusal, refusalText } from './refusals.ts';
 
 export interface FaultPreview {
   readonly fault: string;
@@ -13,24 +13,24 @@ export interface FaultPreview {
   readonly forMs?: number;
   readonly limitMs: number;
   readonly effect: FaultEffect;
-  readonly hosts: readonly HostAction[];
+  readonly hosts: readonly HostFaultScripts[];
   /** Whether `hosts` contains scripts that the hosts run. If false, it contains only descriptions. */
   readonly onHosts: boolean;
   /** The workloads that would be left without a ready pod. Only the preview of `holdfast inject` sets this field. */
-  readonly stops?: Section<readonly string[]>;
+  readonly stops?: SnapshotSection<readonly string[]>;
   /** The reasons why the fault would be refused. */
-  readonly refused: readonly Refusal[];
+  readonly refused: readonly SafetyRefusal[];
 }
 
 /**
  * Has no side effects.
  * @throws UsageError if the targets or parameters are invalid
  */
-export function previewOf(
+export function buildFaultPreview(
   fault: Fault,
   { plan, ...given }: Pick<FaultPreview, 'forMs' | 'limitMs' | 'refused'> & { readonly plan: FaultPlan },
 ): FaultPreview {
-  const { actions, effect } = plannedFault(fault, plan);
+  const { actions, effect } = planFault(fault, plan);
   const { targets, params } = plan;
   const hosts = actions ?? fault.outside?.(plan) ?? [];
   return { fault: fault.name, targets, params, ...given, effect, hosts, onHosts: actions !== undefined };
@@ -42,7 +42,10 @@ export function faultHeadline(fault: string, targets: readonly string[], params:
   return `${fault}${values.length === 0 ? '' : ` (${values.join(', ')})`} on ${targets.join(', ')}`;
 }
 
-export function renderFaultPreview(preview: FaultPreview, mayBeRefused: readonly Refusal[] = []): string {
+export function renderFaultPreview(
+  preview: FaultPreview,
+  mayBeRefused: readonly SafetyRefusal[] = [],
+): string {
   const { fault, targets, params, forMs, limitMs, hosts, onHosts, refused } = preview;
   const healed = forMs === undefined ? 'by the scenario' : `after ${formatDuration(forMs)}`;
   const last = onHosts ? 'by the hosts themselves' : 'by a process on this machine';
@@ -53,11 +56,13 @@ export function renderFaultPreview(preview: FaultPreview, mayBeRefused: readonly
     return `${who}:\n${text(inject)}\n  to undo it:\n${text(undo)}\n`;
   });
   const reasons = refused.map((one) => `would be REFUSED: ${refusalText(one)}\n`);
-  const doubts = mayBeRefused.map((one) => `may be refused: ${refusalText(one)}\n`);
-  const stops = preview.stops ? [`applications that would stop: ${stopsInWords(preview.stops)}\n`] : [];
-  return [head, ...stops, ...reasons, ...doubts, ...actions].join('\n');
+  const possibleRefusals = mayBeRefused.map((one) => `may be refused: ${refusalText(one)}\n`);
+  const stops = preview.stops
+    ? [`applications that would stop: ${describeStoppedWorkloads(preview.stops)}\n`]
+    : [];
+  return [head, ...stops, ...reasons, ...possibleRefusals, ...actions].join('\n');
 }
 
-export function stopsInWords(stops: Section<readonly string[]>): string {
+export function describeStoppedWorkloads(stops: SnapshotSection<readonly string[]>): string {
   return isUnread(stops) ? `unknown (${stops.unread})` : stops.join(', ') || 'none';
 }

@@ -3,18 +3,18 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseTopology } from '../../config/read-topology.ts';
 import type { FaultParams } from '../../faults/fault.ts';
-import { faultNamed } from '../../faults/index.ts';
-import { completeParams } from '../../faults/parameters.ts';
-import { restarting } from '../../maintenance/operation.ts';
+import { faultByName } from '../../faults/index.ts';
+import { resolveFaultParams } from '../../faults/parameters.ts';
+import { restartEffect } from '../../maintenance/operation.ts';
 import type { Description } from '../../domain/description.ts';
 import {
   type EtcdMember,
   type Health,
-  type Holder,
+  type VipHostState,
   type ClusterState,
-  unreadState,
+  unreadClusterState,
 } from '../../domain/snapshot.ts';
-import { type Circumstances, type PlannedFault, plannedFault, refusalsOf } from './refusals.ts';
+import { type SafetyContext, type PlannedFault, planFault, applySafetyRules } from './refusals.ts';
 
 const MASTERS = ['a', 'b', 'c'];
 const DOWN = { broken: 'does not answer' };
@@ -48,7 +48,7 @@ function snapshotOf(more: Partial<ClusterState> = {}): ClusterState {
   };
 }
 
-function holders(changes: Readonly<Record<string, Partial<Holder>>> = {}): Holder[] {
+function holders(changes: Readonly<Record<string, Partial<VipHostState>>> = {}): VipHostState[] {
   return MASTERS.map((host, index) => ({
     ...{ host, holds: index === 0, isCandidate: true, priority: 100 - 5 * index, health: 'healthy' },
     ...changes[host],
@@ -56,17 +56,17 @@ function holders(changes: Readonly<Record<string, Partial<Holder>>> = {}): Holde
 }
 
 function fault(kind: string, target: string, given: FaultParams = {}): PlannedFault {
-  const params = completeParams(faultNamed(kind), given);
-  return plannedFault(faultNamed(kind), { topology: STACKED, targets: [target], params });
+  const params = resolveFaultParams(faultByName(kind), given);
+  return planFault(faultByName(kind), { topology: STACKED, targets: [target], params });
 }
 
 function answer(
   intended: PlannedFault,
   snapshot: ClusterState,
-  { topology = STACKED, ...more }: Partial<Circumstances> & { topology?: Description } = {},
+  { topology = STACKED, ...more }: Partial<SafetyContext> & { topology?: Description } = {},
 ): string {
   const clusterRecord = { provider: 'inventory', topology };
-  return refusalsOf(intended, {
+  return applySafetyRules(intended, {
     clusterRecord,
     policy: {},
     standing: [],
@@ -178,7 +178,7 @@ describe("etcd's quorum", () => {
 describe('a step of maintenance', () => {
   const allowed = { policy: { allowLastingChanges: true }, hasLastingChanges: true };
   const step = (program: 'etcd' | 'kubelet'): PlannedFault => ({
-    ...{ kind: 'replace-node', targets: ['a'], effect: restarting('a', [program]) },
+    ...{ kind: 'replace-node', targets: ['a'], effect: restartEffect('a', [program]) },
     ...{ actions: undefined, isLasting: true },
   });
 
@@ -205,7 +205,7 @@ describe('a step of maintenance', () => {
   it("may repair what the scenario's own fault has broken", () => {
     const standing = MASTERS.map((host) => fault('kill-process', host, { process: 'etcd', stays: true }));
     for (const repair of [restore, step('etcd')])
-      expect(answer(repair, unreadState('no answer'), { ...forAll, standing })).toBe('');
+      expect(answer(repair, unreadClusterState('no answer'), { ...forAll, standing })).toBe('');
   });
 });
 
@@ -258,7 +258,7 @@ describe('the API', () => {
   });
 
   it('is not touched if its state is unknown', () => {
-    const snapshot = { ...unreadState('no answer'), etcd: THREE };
+    const snapshot = { ...unreadClusterState('no answer'), etcd: THREE };
     expect(answer(POWER_OFF, snapshot)).toBe(
       'holdfast cannot tell whether an apiserver would be left: no answer',
     );

@@ -2,10 +2,10 @@
 import { describe, expect, it } from 'vitest';
 import { parseTopology } from '../../config/read-topology.ts';
 import type { FaultParams } from '../../faults/fault.ts';
-import { faultNamed, FAULTS } from '../../faults/index.ts';
-import { completeParams } from '../../faults/parameters.ts';
-import type { Plan } from '../../domain/topology/topology.ts';
-import { type Circumstances, type PlannedFault, refusalsOf } from './refusals.ts';
+import { faultByName, FAULTS } from '../../faults/index.ts';
+import { resolveFaultParams } from '../../faults/parameters.ts';
+import type { DescribedTopology } from '../../domain/topology/topology.ts';
+import { type SafetyContext, type PlannedFault, applySafetyRules } from './refusals.ts';
 
 /** Three control-plane nodes with stacked etcd, and two workers. */
 const STACKED = parseTopology(
@@ -20,7 +20,7 @@ const STACKED = parseTopology(
 ).topology;
 
 const power = { off: 'ipmitool off', on: 'ipmitool on' };
-const POWERED: Plan = { ...STACKED, hosts: STACKED.hosts.map((host) => ({ ...host, power })) };
+const POWERED: DescribedTopology = { ...STACKED, hosts: STACKED.hosts.map((host) => ({ ...host, power })) };
 
 function planned(
   kind: string,
@@ -28,12 +28,12 @@ function planned(
   given: FaultParams = {},
   topology = STACKED,
 ): PlannedFault {
-  const fault = faultNamed(kind);
-  const plan = { topology, targets, params: completeParams(fault, given) };
+  const fault = faultByName(kind);
+  const plan = { topology, targets, params: resolveFaultParams(fault, given) };
   return { kind, targets, effect: fault.effect(plan), actions: fault.scripts?.({ ...plan, id: 'x' }) };
 }
 
-function onAttached(topology: Plan, more: Partial<Circumstances> = {}): Circumstances {
+function onAttached(topology: DescribedTopology, more: Partial<SafetyContext> = {}): SafetyContext {
   return {
     clusterRecord: { provider: 'inventory', topology },
     policy: {},
@@ -43,12 +43,12 @@ function onAttached(topology: Plan, more: Partial<Circumstances> = {}): Circumst
   };
 }
 
-function onLab(topology: Plan): Circumstances {
+function onLab(topology: DescribedTopology): SafetyContext {
   return { ...onAttached(topology), clusterRecord: { provider: 'containers', topology } };
 }
 
-const reasons = (one: PlannedFault, circumstances: Circumstances): string[] =>
-  refusalsOf(one, circumstances).map(({ reason }) => reason);
+const reasons = (one: PlannedFault, circumstances: SafetyContext): string[] =>
+  applySafetyRules(one, circumstances).map(({ reason }) => reason);
 
 const ETCD_KILLED = { process: 'etcd', stays: true };
 
@@ -76,20 +76,20 @@ describe('a step that cannot be undone', () => {
   };
 
   it('needs a flag on attached clusters, and none on labs', () => {
-    const attached = (allowLastingChanges?: true): Circumstances =>
+    const attached = (allowLastingChanges?: true): SafetyContext =>
       onAttached(STACKED, {
         hasLastingChanges: true,
         policy: allowLastingChanges ? { allowLastingChanges } : {},
       });
     const flag = '--allow-lasting-changes';
-    expect(refusalsOf(step, attached())).toEqual([{ reason: 'it cannot be undone', flag }]);
-    expect(refusalsOf(step, attached(true))).toEqual([]);
-    expect(refusalsOf(step, onLab(STACKED))).toEqual([]);
+    expect(applySafetyRules(step, attached())).toEqual([{ reason: 'it cannot be undone', flag }]);
+    expect(applySafetyRules(step, attached(true))).toEqual([]);
+    expect(applySafetyRules(step, onLab(STACKED))).toEqual([]);
   });
 
   it('is refused if the scenario does not declare it, because the preview did not show it', () => {
     const policy = { allowLastingChanges: true } as const;
-    expect(refusalsOf(step, onAttached(STACKED, { policy }))).toEqual([
+    expect(applySafetyRules(step, onAttached(STACKED, { policy }))).toEqual([
       { reason: 'it cannot be undone, and the scenario does not declare lastingChanges' },
     ]);
   });
@@ -98,19 +98,19 @@ describe('a step that cannot be undone', () => {
 describe('the number of affected hosts', () => {
   it('is limited to one on attached clusters, and to --allow-hosts everywhere', () => {
     const one = planned('kill-process', ['n1', 'n2'], { process: 'kubelet' });
-    expect(refusalsOf(one, onAttached(STACKED))).toEqual([
+    expect(applySafetyRules(one, onAttached(STACKED))).toEqual([
       { reason: 'it would affect 2 hosts at once (n1, n2); the limit is 1', flag: '--allow-hosts 2' },
     ]);
-    expect(refusalsOf(one, onAttached(STACKED, { policy: { allowHosts: 2 } }))).toEqual([]);
-    expect(refusalsOf(one, onLab(STACKED))).toEqual([]);
-    expect(refusalsOf(one, { ...onLab(STACKED), policy: { allowHosts: 1 } })).toHaveLength(1);
+    expect(applySafetyRules(one, onAttached(STACKED, { policy: { allowHosts: 2 } }))).toEqual([]);
+    expect(applySafetyRules(one, onLab(STACKED))).toEqual([]);
+    expect(applySafetyRules(one, { ...onLab(STACKED), policy: { allowHosts: 1 } })).toHaveLength(1);
   });
 
   it('includes hosts with other faults, and hosts that get packet rules', () => {
     const standing = [planned('kill-process', ['n1'], { process: 'kubelet' })];
     const again = planned('pause-process', ['n1'], { process: 'kubelet' });
     const another = planned('kill-process', ['n2'], { process: 'kubelet' });
-    expect(refusalsOf(again, onAttached(STACKED, { standing }))).toEqual([]);
+    expect(applySafetyRules(again, onAttached(STACKED, { standing }))).toEqual([]);
     expect(reasons(another, onAttached(STACKED, { standing }))).toEqual([
       'it would affect 2 hosts at once (n1, n2), including those with faults already in force; the limit is 1',
     ]);
@@ -120,26 +120,26 @@ describe('the number of affected hosts', () => {
 
 it('is every host if none can start new pods', () => {
   const silence = planned('webhook-silent', ['m1']);
-  expect(refusalsOf(silence, onLab(STACKED))).toEqual([]);
-  expect(refusalsOf(silence, onAttached(STACKED))).toEqual([
+  expect(applySafetyRules(silence, onLab(STACKED))).toEqual([]);
+  expect(applySafetyRules(silence, onAttached(STACKED))).toEqual([
     { reason: 'the API would reject new pods for all hosts', flag: '--allow-hosts 5' },
   ]);
-  expect(refusalsOf(silence, onAttached(STACKED, { policy: { allowHosts: 5 } }))).toEqual([]);
+  expect(applySafetyRules(silence, onAttached(STACKED, { policy: { allowHosts: 5 } }))).toEqual([]);
 });
 
 describe('an undo without holdfast', () => {
   it.each(['power-off', 'freeze'])('is missing for %s without power commands', (kind) => {
-    expect(refusalsOf(planned(kind, ['n1']), onAttached(STACKED))).toEqual([
+    expect(applySafetyRules(planned(kind, ['n1']), onAttached(STACKED))).toEqual([
       {
         reason: 'no power commands configured to switch n1 on again ("power" in the topology)',
       },
     ]);
-    expect(refusalsOf(planned(kind, ['n1'], {}, POWERED), onAttached(POWERED))).toEqual([]);
-    expect(refusalsOf(planned(kind, ['n1']), onLab(STACKED))).toEqual([]);
+    expect(applySafetyRules(planned(kind, ['n1'], {}, POWERED), onAttached(POWERED))).toEqual([]);
+    expect(applySafetyRules(planned(kind, ['n1']), onLab(STACKED))).toEqual([]);
   });
 
   it('is not needed for a reboot', () => {
-    expect(refusalsOf(planned('reboot', ['n1']), onAttached(STACKED))).toEqual([]);
+    expect(applySafetyRules(planned('reboot', ['n1']), onAttached(STACKED))).toEqual([]);
   });
 
   it('is missing for network faults that are injected from outside', () => {
@@ -156,18 +156,20 @@ describe('quorum', () => {
   const lost = '3 etcd members need 2 for quorum; m1 and m2 are down, 1 is left';
 
   it('is broken only if both the scenario and the user allow it', () => {
-    expect(refusalsOf(two, onAttached(STACKED, { policy }))).toEqual([
+    expect(applySafetyRules(two, onAttached(STACKED, { policy }))).toEqual([
       {
         reason: `etcd would lose its quorum: ${lost}; the scenario does not declare losesQuorum`,
       },
     ]);
-    expect(refusalsOf(two, onAttached(STACKED, { policy, losesQuorum: true }))).toEqual([
+    expect(applySafetyRules(two, onAttached(STACKED, { policy, losesQuorum: true }))).toEqual([
       { reason: `etcd would lose its quorum: ${lost}`, flag: '--allow-quorum-loss' },
     ]);
     const withConsent = { ...policy, allowQuorumLoss: true } as const;
-    expect(refusalsOf(two, onAttached(STACKED, { policy: withConsent }))).toHaveLength(1);
-    expect(refusalsOf(two, onAttached(STACKED, { policy: withConsent, losesQuorum: true }))).toEqual([]);
-    expect(refusalsOf(two, onLab(STACKED))).toEqual([]);
+    expect(applySafetyRules(two, onAttached(STACKED, { policy: withConsent }))).toHaveLength(1);
+    expect(applySafetyRules(two, onAttached(STACKED, { policy: withConsent, losesQuorum: true }))).toEqual(
+      [],
+    );
+    expect(applySafetyRules(two, onLab(STACKED))).toEqual([]);
   });
 
   it.each([
@@ -189,7 +191,7 @@ describe('quorum', () => {
   it('would be useless while etcd refuses writes', () => {
     const full = planned('etcd-full', ['m1']);
     expect(reasons(full, onLab(STACKED))).toEqual([]);
-    expect(refusalsOf(full, onAttached(STACKED, { losesQuorum: true }))).toEqual([
+    expect(applySafetyRules(full, onAttached(STACKED, { losesQuorum: true }))).toEqual([
       { reason: 'etcd would refuse every write', flag: '--allow-quorum-loss' },
     ]);
     const allowed = { losesQuorum: true, policy: { allowQuorumLoss: true } } as const;
@@ -199,8 +201,8 @@ describe('quorum', () => {
   it('takes faults in force into account', () => {
     const standing = [planned('isolate-host', ['m3'])];
     const one = planned('kill-process', ['m1'], ETCD_KILLED);
-    expect(refusalsOf(one, onAttached(STACKED, { policy }))).toEqual([]);
-    expect(refusalsOf(one, onAttached(STACKED, { policy, standing }))).toHaveLength(1);
+    expect(applySafetyRules(one, onAttached(STACKED, { policy }))).toEqual([]);
+    expect(applySafetyRules(one, onAttached(STACKED, { policy, standing }))).toHaveLength(1);
   });
 
   it('survives the loss of one member of three, dead kubelets, and a partition into halves', () => {
@@ -209,7 +211,7 @@ describe('quorum', () => {
       planned('kill-process', ['m1', 'm2'], { process: 'kubelet', stays: true }),
       planned('partition', ['m1', 'm2', 'm3']),
     ]) {
-      expect(refusalsOf(one, onAttached(POWERED, { policy }))).toEqual([]);
+      expect(applySafetyRules(one, onAttached(POWERED, { policy }))).toEqual([]);
     }
   });
 });

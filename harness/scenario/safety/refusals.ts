@@ -1,12 +1,18 @@
 // The safety rules, which refuse faults that must not be injected. They are pure functions, so --dry-run gives the same answers as a run.
-import type { Fault, FaultCall, FaultPlan, HostAction } from '../../faults/fault.ts';
-import { restarts } from '../../judge/triggered-defects.ts';
+import type { Fault, FaultCall, FaultPlan, HostFaultScripts } from '../../faults/fault.ts';
+import { faultCausesRestart } from '../../judge/triggered-defects.ts';
 import { hostsWithRole } from '../../domain/description.ts';
 import type { ClusterState } from '../../domain/snapshot.ts';
-import type { Operation } from '../../maintenance/operation.ts';
+import type { MaintenanceOperation } from '../../maintenance/operation.ts';
 import type { FaultEffect } from '../../record/events.ts';
-import { hostLimit, needsConsent, type ClusterRecord, type SafetyPolicy } from './policy.ts';
-import { apiRisk, designedQuorumLoss, type Intent, membershipRisk, quorumRisk } from './redundancy.ts';
+import { maxAffectedHosts, needsConsent, type ClusterRecord, type SafetyPolicy } from './policy.ts';
+import {
+  apiLossRisk,
+  quorumLossInHealthyCluster,
+  type IntendedEffects,
+  etcdMaintenanceRisk,
+  quorumRiskInCurrentState,
+} from './redundancy.ts';
 
 /** A fault or maintenance step as the safety rules see it, before its injection or while it is active. */
 export interface PlannedFault extends Pick<FaultPlan, 'targets'> {
@@ -16,7 +22,7 @@ export interface PlannedFault extends Pick<FaultPlan, 'targets'> {
    * The scripts with which the hosts inject the fault and undo it on a timer. Undefined if the fault is injected and undone from outside
    * the host.
    */
-  readonly actions: readonly HostAction[] | undefined;
+  readonly actions: readonly HostFaultScripts[] | undefined;
   /** Set if the fault replaces the root qdisc of its targets. */
   readonly replacesQueue?: true;
   /** The process that the fault acts on, which must be running. */
@@ -29,7 +35,7 @@ export interface PlannedFault extends Pick<FaultPlan, 'targets'> {
  * Has no side effects.
  * @throws UsageError if the targets or parameters are invalid
  */
-export function plannedFault(fault: Fault, plan: FaultPlan & Partial<Pick<FaultCall, 'id'>>): PlannedFault {
+export function planFault(fault: Fault, plan: FaultPlan & Partial<Pick<FaultCall, 'id'>>): PlannedFault {
   const actions = fault.scripts?.({ id: `${fault.name}-00000000`, ...plan });
   const { process } = plan.params;
   return {
@@ -42,11 +48,11 @@ export function plannedFault(fault: Fault, plan: FaultPlan & Partial<Pick<FaultC
   };
 }
 
-export function plannedStep({ kind, host, effect }: Operation): PlannedFault {
+export function planMaintenanceStep({ kind, host, effect }: MaintenanceOperation): PlannedFault {
   return { kind, targets: [host].flat(), effect, actions: undefined, isLasting: true };
 }
 
-export interface Circumstances {
+export interface SafetyContext {
   readonly clusterRecord: ClusterRecord;
   readonly policy: SafetyPolicy;
   /** The faults that are already active. */
@@ -61,7 +67,7 @@ export interface Circumstances {
   readonly isUnjudged?: boolean | undefined;
 }
 
-export interface Refusal {
+export interface SafetyRefusal {
   /** The reason as a clause without a full stop, so that it can be joined with other reasons. */
   readonly reason: string;
   /** The flag that allows the fault, if there is one. */
@@ -72,28 +78,31 @@ export interface Refusal {
   readonly isOfState?: true;
 }
 
-export function refusalText({ reason, flag }: Refusal): string {
+export function refusalText({ reason, flag }: SafetyRefusal): string {
   return flag === undefined ? reason : `${reason}; allowed with ${flag}`;
 }
 
-type Rule = (intended: PlannedFault, circumstances: Circumstances) => Refusal | undefined;
+type SafetyRule = (intended: PlannedFault, circumstances: SafetyContext) => SafetyRefusal | undefined;
 
-const RULES: readonly Rule[] = [
-  affectsProtectedHosts,
-  affectsTooManyHosts,
-  refusesPods,
-  hasNoWayBack,
-  isLasting,
-  wouldNotComeBack,
-  mayNotComeBack,
-  losesQuorum,
-  changesBrokenEtcd,
-  losesApi,
+const SAFETY_RULES: readonly SafetyRule[] = [
+  refuseProtectedHosts,
+  refuseTooManyHosts,
+  refuseBlockingAllPods,
+  refuseWithoutAutomaticUndo,
+  refuseIrreversibleStep,
+  refuseRestartWithBootDefect,
+  refuseRestartOfUncheckedHost,
+  refuseQuorumLoss,
+  refuseMaintenanceOfBrokenEtcd,
+  refuseApiLoss,
 ];
 
 /** Returns the refusals of all safety rules for this fault. Has no side effects. */
-export function refusalsOf(intended: PlannedFault, circumstances: Circumstances): readonly Refusal[] {
-  return RULES.flatMap((rule) => rule(intended, circumstances) ?? []);
+export function applySafetyRules(
+  intended: PlannedFault,
+  circumstances: SafetyContext,
+): readonly SafetyRefusal[] {
+  return SAFETY_RULES.flatMap((rule) => rule(intended, circumstances) ?? []);
 }
 
 /** Returns the hosts that a fault changes. A host that only loses its link to an affected host does not count. */
@@ -104,10 +113,10 @@ export function affectedHosts({ targets, effect, actions = [] }: PlannedFault): 
 }
 
 /** This rule applies to labs too. */
-function affectsProtectedHosts(
+function refuseProtectedHosts(
   intended: PlannedFault,
-  { clusterRecord: { topology } }: Circumstances,
-): Refusal | undefined {
+  { clusterRecord: { topology } }: SafetyContext,
+): SafetyRefusal | undefined {
   const affected = affectedHosts(intended).filter((host) => topology.protect?.includes(host));
   if (affected.length === 0) return undefined;
   return {
@@ -115,12 +124,12 @@ function affectsProtectedHosts(
   };
 }
 
-function affectsTooManyHosts(
+function refuseTooManyHosts(
   intended: PlannedFault,
-  { clusterRecord, policy, standing }: Circumstances,
-): Refusal | undefined {
+  { clusterRecord, policy, standing }: SafetyContext,
+): SafetyRefusal | undefined {
   const affected = [...new Set([...standing, intended].flatMap(affectedHosts))];
-  const limit = hostLimit(clusterRecord, policy);
+  const limit = maxAffectedHosts(clusterRecord, policy);
   if (affected.length <= limit) return undefined;
   const others = standing.length === 0 ? '' : ', including those with faults already in force';
   return {
@@ -130,52 +139,54 @@ function affectsTooManyHosts(
 }
 
 /** A fault that makes the API reject pods counts as affecting every host, because no host can start new pods. */
-function refusesPods(
+function refuseBlockingAllPods(
   { effect }: PlannedFault,
-  { clusterRecord, policy }: Circumstances,
-): Refusal | undefined {
+  { clusterRecord, policy }: SafetyContext,
+): SafetyRefusal | undefined {
   const hosts = clusterRecord.topology.hosts.length;
-  if (!effect.podsRefused || hostLimit(clusterRecord, policy) >= hosts) return undefined;
+  if (!effect.podsRefused || maxAffectedHosts(clusterRecord, policy) >= hosts) return undefined;
   return { reason: 'the API would reject new pods for all hosts', flag: `--allow-hosts ${hosts}` };
 }
 
 /** On attached clusters, every fault must end even if holdfast is killed or loses its connection. */
-function hasNoWayBack(
+function refuseWithoutAutomaticUndo(
   { effect, actions, isLasting: isMeant }: PlannedFault,
-  { clusterRecord }: Circumstances,
-): Refusal | undefined {
+  { clusterRecord }: SafetyContext,
+): SafetyRefusal | undefined {
   if (!needsConsent(clusterRecord) || actions !== undefined || isMeant) return undefined;
   const { hostsDown = [], hostsComeBack = [], hostsFrozen = [] } = effect;
-  const dark = [...hostsDown.filter((host) => !hostsComeBack.includes(host)), ...hostsFrozen];
+  const offOrFrozen = [...hostsDown.filter((host) => !hostsComeBack.includes(host)), ...hostsFrozen];
   const { hosts } = clusterRecord.topology;
-  const stranded = dark.filter((host) => hosts.find(({ name }) => name === host)?.power === undefined);
+  const stranded = offOrFrozen.filter((host) => hosts.find(({ name }) => name === host)?.power === undefined);
   if (stranded.length > 0) {
     const reason = `no power commands configured to switch ${stranded.join(' and ')} on again ("power" in the topology)`;
     return { reason };
   }
-  if (dark.length > 0 || hostsComeBack.length > 0) return undefined;
+  if (offOrFrozen.length > 0 || hostsComeBack.length > 0) return undefined;
   return { reason: 'the host could not undo it if holdfast lost its connection' };
 }
 
-function isLasting(
+function refuseIrreversibleStep(
   { isLasting: isSo }: PlannedFault,
-  { clusterRecord, policy, hasLastingChanges }: Circumstances,
-): Refusal | undefined {
+  { clusterRecord, policy, hasLastingChanges }: SafetyContext,
+): SafetyRefusal | undefined {
   if (!isSo) return undefined;
-  if (hasLastingChanges || !needsConsent(clusterRecord)) return lastingRefusal(clusterRecord, policy);
+  if (hasLastingChanges || !needsConsent(clusterRecord))
+    return irreversibleChangeRefusal(clusterRecord, policy);
   return { reason: 'it cannot be undone, and the scenario does not declare lastingChanges' };
 }
 
-function wouldNotComeBack(
+function refuseRestartWithBootDefect(
   { effect }: PlannedFault,
-  { clusterRecord, policy }: Circumstances,
-): Refusal | undefined {
+  { clusterRecord, policy }: SafetyContext,
+): SafetyRefusal | undefined {
   const { defects = [] } = clusterRecord.topology.cluster;
   const found = defects.filter(
-    ({ shows }) => shows?.when === 'boot' && shows.hosts.some((host) => restarts(effect, host, shows)),
+    ({ shows }) =>
+      shows?.when === 'boot' && shows.hosts.some((host) => faultCausesRestart(effect, host, shows)),
   );
   const [defect] = found;
-  const refusal = defect && lastingRefusal(clusterRecord, policy);
+  const refusal = defect && irreversibleChangeRefusal(clusterRecord, policy);
   return (
     refusal && {
       ...refusal,
@@ -185,12 +196,12 @@ function wouldNotComeBack(
   );
 }
 
-function mayNotComeBack(
+function refuseRestartOfUncheckedHost(
   { effect }: PlannedFault,
-  { clusterRecord, policy }: Circumstances,
-): Refusal | undefined {
+  { clusterRecord, policy }: SafetyContext,
+): SafetyRefusal | undefined {
   const host = clusterRecord.topology.cluster.uncheckedHosts?.find((one) => effect.hostsDown?.includes(one));
-  const refusal = host === undefined ? undefined : lastingRefusal(clusterRecord, policy);
+  const refusal = host === undefined ? undefined : irreversibleChangeRefusal(clusterRecord, policy);
   if (host === undefined || !refusal) return undefined;
   return {
     ...refusal,
@@ -200,25 +211,25 @@ function mayNotComeBack(
 }
 
 /** Returns the refusal for a change that cannot be undone, or undefined if such changes are allowed on this cluster. */
-export function lastingRefusal(
+export function irreversibleChangeRefusal(
   clusterRecord: ClusterRecord,
   { allowLastingChanges }: SafetyPolicy,
-): Refusal | undefined {
+): SafetyRefusal | undefined {
   if (!needsConsent(clusterRecord) || allowLastingChanges) return undefined;
   return { reason: 'it cannot be undone', flag: '--allow-lasting-changes' };
 }
 
-function losesQuorum(intended: PlannedFault, circumstances: Circumstances): Refusal | undefined {
+function refuseQuorumLoss(intended: PlannedFault, circumstances: SafetyContext): SafetyRefusal | undefined {
   const { clusterRecord, policy, snapshot, losesQuorum: isMeant, isUnjudged } = circumstances;
   if (!needsConsent(clusterRecord) || (isMeant && policy.allowQuorumLoss)) return undefined;
   const flag = isMeant && { flag: '--allow-quorum-loss' };
-  const byDesign = (reason: string): Refusal =>
+  const byDesign = (reason: string): SafetyRefusal =>
     flag ? { reason, ...flag } : { reason: `${reason}; the scenario does not declare losesQuorum` };
   // Refusing all writes needs the same consent as a loss of quorum, because clients cannot write either way.
   if (intended.effect.etcdRefusesWrites) return byDesign('etcd would refuse every write');
-  const intent = intentOf(intended, circumstances);
-  const designed = designedQuorumLoss(intent);
-  const risk = snapshot && quorumRisk(intent, snapshot);
+  const intent = intendedEffectsOf(intended, circumstances);
+  const designed = quorumLossInHealthyCluster(intent);
+  const risk = snapshot && quorumRiskInCurrentState(intent, snapshot);
   if (designed === undefined)
     return risk === undefined ? undefined : { reason: risk, ...flag, isOfState: true };
   if (!snapshot || risk !== undefined) return byDesign(risk ?? designed);
@@ -231,24 +242,30 @@ function losesQuorum(intended: PlannedFault, circumstances: Circumstances): Refu
     : { reason: `etcd has more members than ${listed}: add their hosts to the topology` };
 }
 
-function changesBrokenEtcd(intended: PlannedFault, circumstances: Circumstances): Refusal | undefined {
+function refuseMaintenanceOfBrokenEtcd(
+  intended: PlannedFault,
+  circumstances: SafetyContext,
+): SafetyRefusal | undefined {
   const { clusterRecord, snapshot } = circumstances;
   if (!intended.isLasting || !snapshot || !needsConsent(clusterRecord)) return undefined;
-  const reason = membershipRisk(intentOf(intended, circumstances), snapshot, intended.targets);
+  const reason = etcdMaintenanceRisk(intendedEffectsOf(intended, circumstances), snapshot, intended.targets);
   return reason === undefined ? undefined : { reason, isOfState: true };
 }
 
 /** This rule covers only broken spares. Faults that even a healthy cluster would not survive are limited by --allow-hosts. */
-function losesApi(intended: PlannedFault, circumstances: Circumstances): Refusal | undefined {
+function refuseApiLoss(intended: PlannedFault, circumstances: SafetyContext): SafetyRefusal | undefined {
   const { clusterRecord, snapshot } = circumstances;
   if (!snapshot || !needsConsent(clusterRecord)) return undefined;
-  const intent = intentOf(intended, circumstances);
+  const intent = intendedEffectsOf(intended, circumstances);
   // While an allowed fault makes etcd refuse writes, no apiserver is ready, so this rule would refuse every further fault.
   if (intent.standing.some(({ etcdRefusesWrites }) => etcdRefusesWrites)) return undefined;
-  const reason = apiRisk(intent, snapshot);
+  const reason = apiLossRisk(intent, snapshot);
   return reason === undefined ? undefined : { reason, isOfState: true };
 }
 
-function intentOf({ effect }: PlannedFault, { clusterRecord, standing }: Circumstances): Intent {
+function intendedEffectsOf(
+  { effect }: PlannedFault,
+  { clusterRecord, standing }: SafetyContext,
+): IntendedEffects {
   return { topology: clusterRecord.topology, effect, standing: standing.map((one) => one.effect) };
 }

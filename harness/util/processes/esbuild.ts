@@ -6,7 +6,7 @@ import { asError } from '../errors.ts';
  * Bundles with esbuild, and restarts its process if that has ended. Ctrl-C in a terminal also ends esbuild's process, and the final report
  * page could otherwise not be built.
  */
-export async function bundledFiles(options: BuildOptions): Promise<readonly OutputFile[]> {
+export async function bundleWithEsbuild(options: BuildOptions): Promise<readonly OutputFile[]> {
   // esbuild is imported on demand, because most commands do not need it.
   const { build, stop } = await import('esbuild');
   const attempt = async (): Promise<readonly OutputFile[]> =>

@@ -7,7 +7,7 @@ import { InterruptedError } from '../errors.ts';
  * an exit.
  * @param ending a phrase that tells the user what the work does after the signal
  */
-export async function interruptible<T>(
+export async function runInterruptibly<T>(
   progress: { note(text: string): void },
   work: (signal: AbortSignal) => Promise<T>,
   ending = 'healing and cleaning up',

@@ -2,17 +2,17 @@
 import { type ChildProcess, fork, type StdioOptions } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
-const LAUNCHER = fileURLToPath(new URL('../../../bin/program.mjs', import.meta.url));
+const CHILD_LAUNCHER_PATH = fileURLToPath(new URL('../../../bin/program.mjs', import.meta.url));
 
-export function startOwnProcess(
+export function forkHoldfastProcess(
   program: 'recorder' | 'scenarios' | 'part' | 'proxy',
   stdio: StdioOptions,
 ): ChildProcess {
   // The child gets its own process group, so that Ctrl-C reaches only the parent, which then decides how to stop the child.
-  return fork(LAUNCHER, [program], { detached: true, execArgv: [], stdio });
+  return fork(CHILD_LAUNCHER_PATH, [program], { detached: true, execArgv: [], stdio });
 }
 
-export function isRunning(child: ChildProcess | undefined): child is ChildProcess {
+export function isChildRunning(child: ChildProcess | undefined): child is ChildProcess {
   return child?.connected === true && child.exitCode === null && child.signalCode === null;
 }
 

@@ -7,8 +7,8 @@ import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { onTestFinished } from 'vitest';
 import { readClusterFiles } from '../../../harness/config/cluster-files.ts';
-import { OWN_HOST } from '../../../harness/config/kube-vip/manifests.ts';
-import { SHORT_ELECTION } from '../../../harness/model/kube-vip-settings.ts';
+import { OWN_HOST_MARKER } from '../../../harness/config/kube-vip/manifests.ts';
+import { DEFAULT_ETCD_TIMING_FLAGS } from '../../../harness/model/kube-vip-settings.ts';
 import { signalProcess } from '../../../harness/util/processes/own-process.ts';
 import { programPath } from '../../night/programs.ts';
 import { type Files, HOST, VIP, written } from '../files.ts';
@@ -81,7 +81,7 @@ export async function startApiserver(isAnonymous: boolean): Promise<Running> {
   writeFileSync('/run/tokens', `${TOKEN},admin,1,system:masters\n`);
   writeFileSync('/etc/hosts', '127.0.0.1 localhost\n');
   // The times of RKE2, k3s and kubespray, changed as the cause kube-vip-misses-renewal advises.
-  const times = ['--heartbeat-interval=500', '--election-timeout=5000', ...SHORT_ELECTION];
+  const times = ['--heartbeat-interval=500', '--election-timeout=5000', ...DEFAULT_ETCD_TIMING_FLAGS];
   const etcd = start([`${PROGRAMS}/etcd`, '--data-dir', mkdtempSync('/run/etcd-'), ...times]);
   const files = ['tls-cert', 'tls-private-key', 'service-account-key', 'service-account-signing-key'].map(
     (name) => `--${name}-file=${SERVER_PEM}`,
@@ -163,7 +163,7 @@ export function startKubeVip(files: Files): Running {
       .map(([name, address]) => `${address} ${name}\n`)
       .join(''),
   );
-  const own = Object.entries(settings).map(([name, value]) => [name, value.replace(OWN_HOST, HOST)]);
+  const own = Object.entries(settings).map(([name, value]) => [name, value.replace(OWN_HOST_MARKER, HOST)]);
   const env = {
     KUBERNETES_SERVICE_HOST: HOST,
     KUBERNETES_SERVICE_PORT: '6443',

@@ -1,7 +1,7 @@
 // An in-memory lab for unit tests.
 import type { Power, PowerState } from '../../../harness/hosts/host.ts';
 import type { Testbed } from '../../../harness/hosts/provider.ts';
-import type { Plan } from '../../../harness/domain/topology/topology.ts';
+import type { DescribedTopology } from '../../../harness/domain/topology/topology.ts';
 import { FakeHost } from './fake-host.ts';
 
 export interface FakeLab extends Testbed {
@@ -14,7 +14,7 @@ export interface FakeLab extends Testbed {
   readonly armed: Set<string>;
 }
 
-export function fakeLab(topology: Plan): FakeLab {
+export function fakeLab(topology: DescribedTopology): FakeLab {
   const hosts = topology.hosts.map(({ name, address }) => new FakeHost(name, address));
   const observer = new FakeHost(topology.observer.name, topology.observer.address);
   const powerStates = new Map<string, PowerState>();

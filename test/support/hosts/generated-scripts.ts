@@ -1,20 +1,20 @@
 // Collects the shell scripts that holdfast generates, by running its functions on hosts that answer nothing.
 import { STACKED } from '../../fixtures/runs/found-topology.ts';
 import type { Cluster } from '../../../harness/cluster/cluster.ts';
-import { certificatesOn } from '../../../harness/cluster/inspection/certificates.ts';
+import { readHostCertificates } from '../../../harness/cluster/inspection/certificates.ts';
 import { readEtcdStatus } from '../../../harness/cluster/inspection/etcd-status.ts';
 import { compareEtcdMembers } from '../../../harness/cluster/state/etcd-hashes.ts';
-import { inspectHosts } from '../../../harness/cluster/state/host-state.ts';
+import { readHostStates } from '../../../harness/cluster/state/host-state.ts';
 import { readLinkAddresses } from '../../../harness/cluster/state/link-addresses.ts';
 import { readProgramLogs } from '../../../harness/cluster/state/program-logs.ts';
 import { surveyHost } from '../../../harness/cluster/survey/host-survey.ts';
 import { loadTopology } from '../../../harness/config/read-topology.ts';
-import { faultNamed } from '../../../harness/faults/index.ts';
-import { completeParams } from '../../../harness/faults/parameters.ts';
-import { undoAllOn } from '../../../harness/faults/undo/on-host.ts';
-import { UNDO_REHEARSAL } from '../../../harness/faults/undo/own-undo.ts';
+import { faultByName } from '../../../harness/faults/index.ts';
+import { resolveFaultParams } from '../../../harness/faults/parameters.ts';
+import { undoAllFaultsOn } from '../../../harness/faults/undo/on-host.ts';
+import { UNDO_SELF_TEST_SCRIPT } from '../../../harness/faults/undo/undo-script.ts';
 import { reproducePreflightErrors } from '../../../harness/lab/build/preflight.ts';
-import { VAR_ON_VOLUME } from '../../../harness/lab/providers/containers/var-disk.ts';
+import { MOUNT_VAR_SCRIPT } from '../../../harness/lab/providers/containers/var-disk.ts';
 import { renewCertificates } from '../../../harness/maintenance/renew-certificates.ts';
 import { replaceNode } from '../../../harness/maintenance/replace-node.ts';
 import { restoreEtcd, saveEtcd } from '../../../harness/maintenance/restore-etcd.ts';
@@ -26,7 +26,7 @@ import { fakeLab, type FakeLab } from './fake-lab.ts';
 
 /** Each with the first line that names its shell. */
 export async function generatedScripts(): Promise<readonly string[]> {
-  const scripts = new Set([UNDO_REHEARSAL, VAR_ON_VOLUME].map((script) => `#!/bin/sh\n${script}`));
+  const scripts = new Set([UNDO_SELF_TEST_SCRIPT, MOUNT_VAR_SCRIPT].map((script) => `#!/bin/sh\n${script}`));
   for (const topology of [loadTopology('reference').topology, STACKED]) {
     const lab = fakeLab(topology);
     const hosts = [...lab.hosts, lab.observer];
@@ -46,7 +46,7 @@ export async function generatedScripts(): Promise<readonly string[]> {
 function ofFaults(lab: FakeLab): readonly (() => unknown)[] {
   const { topology } = lab.descriptor;
   return SUBJECTS.flatMap(({ fault: name, target, params: given }, index) => {
-    const fault = faultNamed(name);
+    const fault = faultByName(name);
     const hosts = hostsWithRole(topology, /^(etcd|node)/.test(target) ? 'etcd' : 'master').map(
       (one) => one.name,
     );
@@ -56,7 +56,7 @@ function ofFaults(lab: FakeLab): readonly (() => unknown)[] {
       topology,
       id: `${name}-${index}`,
       targets,
-      params: completeParams(fault, given),
+      params: resolveFaultParams(fault, given),
       limitMs: 1,
     };
     return [
@@ -76,15 +76,15 @@ function ofCluster(lab: FakeLab): readonly (() => unknown)[] {
   const cluster = { testbed: lab, topology, masters, request } as unknown as Cluster;
   const steps = [renewCertificates, replaceNode, upgradePods, upgradeKubelet];
   return [
-    () => inspectHosts(lab),
+    () => readHostStates(lab),
     () => surveyHost(host),
-    () => certificatesOn(host),
+    () => readHostCertificates(host),
     () => readEtcdStatus(lab),
     () => compareEtcdMembers(lab),
     () => readLinkAddresses([host]),
     () => readProgramLogs(host, topology, { from: 60, to: 0 }),
     () => reproducePreflightErrors(host),
-    () => undoAllOn(host),
+    () => undoAllFaultsOn(host),
     () => saveEtcd(cluster),
     () => restoreEtcd(cluster, { revision: 2, members: [] }).begin(),
     ...steps.map((step) => () => step(cluster, host.name).begin()),

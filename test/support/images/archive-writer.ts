@@ -6,10 +6,10 @@ import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { type Header, pack } from 'tar-stream';
 import {
-  ARCHITECTURE,
-  ARCHIVES,
-  IMAGES,
-  RPM_PACKAGES,
+  HOST_ARCHITECTURE,
+  EXPECTED_ARCHIVES,
+  EXPECTED_IMAGES,
+  EXPECTED_RPMS,
   rpmFileName,
 } from '../../../harness/lab/v1.4.5/plan/bundle.ts';
 import { writeRpm } from './rpm-writer.ts';
@@ -106,7 +106,7 @@ async function allFiles(): Promise<Record<string, Buffer | string>> {
   const rpms = plannedRpms();
   const files: Record<string, Buffer | string> = {};
   for (const { file, archive, content } of rpms) if (archive === undefined) files[file] = content;
-  for (const { file, folder, ending } of ARCHIVES) {
+  for (const { file, folder, ending } of EXPECTED_ARCHIVES) {
     const parts = ending === '.rpm' ? rpms.filter(({ archive }) => archive === file) : await plannedImages();
     const entries = parts.map((part) => ({ name: `${folder}/${part.file}`, content: part.content }));
     files[file] = gzipSync(await tarOf([{ name: `${folder}/`, type: 'directory' }, ...entries]));
@@ -123,18 +123,18 @@ interface Part {
 }
 
 export function plannedRpms(): (Part & { readonly archive: string | undefined })[] {
-  return RPM_PACKAGES.flatMap((rpm) => {
+  return EXPECTED_RPMS.flatMap((rpm) => {
     const file = rpmFileName(rpm);
     if (file === undefined) return [];
     const [version = '', release = ''] = rpm.version?.split('-') ?? [];
-    const content = writeRpm({ name: rpm.name, version, release, architecture: ARCHITECTURE.rpm });
+    const content = writeRpm({ name: rpm.name, version, release, architecture: HOST_ARCHITECTURE.rpm });
     return [{ file, archive: rpm.archive, content }];
   });
 }
 
 export async function plannedImages(): Promise<Part[]> {
   return Promise.all(
-    IMAGES.map(async ({ file, reference }) => ({
+    EXPECTED_IMAGES.map(async ({ file, reference }) => ({
       file,
       content: await dockerSave([reference]),
     })),

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import Docker from 'dockerode';
 import { onTestFinished } from 'vitest';
-import { NAME_LABEL } from '../../../harness/lab/providers/containers/labels.ts';
+import { IMAGE_NAME_LABEL } from '../../../harness/lab/providers/containers/labels.ts';
 
 export interface FakeEngine {
   readonly docker: Docker;
@@ -118,7 +118,7 @@ function answerForImage(
   }
   if (method === 'DELETE') images.delete(name);
   const [, label = ''] = /:(\w+)-[0-9a-f]{12}$/.exec(name) ?? [];
-  const Config = { Labels: isForeign ? null : { [NAME_LABEL]: label } };
+  const Config = { Labels: isForeign ? null : { [IMAGE_NAME_LABEL]: label } };
   response.end(
     JSON.stringify({ Config, RepoDigests: [`${name.replace(/:[^:/]*$/, '')}@${digestOf(name)}`] }),
   );

@@ -4,10 +4,10 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import {
-  ARCHIVE_FOLDER,
-  COMPONENTS,
-  filePath,
-  PROGRAMS,
+  SERVER_ARCHIVE_FOLDER,
+  RELEASE_COMPONENTS,
+  releaseFilePath,
+  RELEASE_PROGRAMS,
   serverArchivePath,
 } from '../../../harness/lab/images/release/layout.ts';
 import { dockerSave, tarOf } from './archive-writer.ts';
@@ -26,8 +26,8 @@ function program(name: string): Buffer {
 
 export async function releaseFiles(version: string): Promise<Readonly<Record<string, Buffer>>> {
   const files: Record<string, Buffer> = {};
-  for (const name of PROGRAMS) files[name] = program(name);
-  for (const name of COMPONENTS) {
+  for (const name of RELEASE_PROGRAMS) files[name] = program(name);
+  for (const name of RELEASE_COMPONENTS) {
     files[`${name}.tar`] = await dockerSave([`k8s.gcr.io/${name}-amd64:${version}`]);
   }
   return files;
@@ -41,7 +41,7 @@ export async function writeFiles(
   algorithm: 'sha256' | 'sha512' = 'sha256',
 ): Promise<void> {
   for (const [name, content] of Object.entries(files)) {
-    await put(join(folder, filePath(version, name)), content, algorithm);
+    await put(join(folder, releaseFilePath(version, name)), content, algorithm);
   }
 }
 
@@ -52,7 +52,7 @@ export async function writeArchive(
   files: Readonly<Record<string, Buffer>>,
 ): Promise<void> {
   const entries = Object.entries(files).map(([name, content]) => ({
-    name: `${ARCHIVE_FOLDER}${name}`,
+    name: `${SERVER_ARCHIVE_FOLDER}${name}`,
     content,
   }));
   const notes = { name: 'kubernetes/LICENSES', content: 'something else' };

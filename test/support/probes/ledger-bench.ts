@@ -3,10 +3,10 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { programsFor } from '../../../harness/measure/prober/programs/index.ts';
-import type { Reading, SeriesProgram } from '../../../harness/measure/prober/series.ts';
-import { tlsMaterial } from '../../../harness/measure/prober/transport/tls-material.ts';
-import type { ProberConfig, SeenEvent } from '../../../harness/measure/probes/protocol.ts';
+import { createSeriesPrograms } from '../../../harness/measure/prober/programs/index.ts';
+import type { ProbeReading, SeriesProgram } from '../../../harness/measure/prober/series.ts';
+import { parseTlsMaterial } from '../../../harness/measure/prober/transport/tls-material.ts';
+import type { ProberConfig, ProberEvent } from '../../../harness/measure/probes/protocol.ts';
 import type { ProbeDefinition } from '../../../harness/record/events.ts';
 import { type ApiObject, ScriptedApi } from './scripted-api.ts';
 import { type Certificate, makeCertificate } from './scripted-servers.ts';
@@ -14,7 +14,7 @@ import { type Certificate, makeCertificate } from './scripted-servers.ts';
 export const CONFIG_MAPS = '/api/v1/namespaces/holdfast/configmaps';
 export const LEDGER_TIMEOUT_MS = 250;
 
-type WatchSeen = Extract<SeenEvent, { type: 'watch' }>;
+type WatchSeen = Extract<ProberEvent, { type: 'watch' }>;
 
 export class LedgerBench {
   readonly api: ScriptedApi;
@@ -43,19 +43,19 @@ export class LedgerBench {
       ledger: { id: 'try', keys: 3 },
       maxDurationMs: 10_000,
     };
-    const tls = tlsMaterial(config);
-    const say = (seen: SeenEvent): void => {
+    const tls = parseTlsMaterial(config);
+    const say = (seen: ProberEvent): void => {
       if (seen.type === 'watch') this.seen.push(seen);
     };
     const settings = config.probes.map((one) => ({ definition: one, config, tls, say }));
-    [this.writer, this.watch] = programsFor(settings) as [SeriesProgram, SeriesProgram];
+    [this.writer, this.watch] = createSeriesPrograms(settings) as [SeriesProgram, SeriesProgram];
   }
 
-  append(): Promise<Reading> {
-    return this.writer.take(tick()) as Promise<Reading>;
+  append(): Promise<ProbeReading> {
+    return this.writer.take(tick()) as Promise<ProbeReading>;
   }
 
-  watched(): Promise<Reading | undefined> {
+  watched(): Promise<ProbeReading | undefined> {
     return this.watch.take(tick());
   }
 

@@ -10,8 +10,8 @@ import {
   startProbes,
 } from '../../../harness/measure/probes/sampler.ts';
 import type { JournalEvent, ProbeDefinition, ProberNoise, Sample } from '../../../harness/record/events.ts';
-import { clockOriginNow, runClock } from '../../../harness/util/clock.ts';
-import { Scope } from '../../../harness/util/scope.ts';
+import { clockOriginNow, createRunClock } from '../../../harness/util/clock.ts';
+import { CleanupStack } from '../../../harness/util/scope.ts';
 import { localHost } from './local-host.ts';
 import {
   type Certificate,
@@ -28,9 +28,9 @@ export const INTERVAL_MS = 50;
 export const TIMEOUT_MS = 300;
 
 export class ProbeBench {
-  readonly clock = runClock(clockOriginNow());
+  readonly clock = createRunClock(clockOriginNow());
   readonly events: JournalEvent[] = [];
-  readonly scope = new Scope();
+  readonly scope = new CleanupStack();
   readonly folder: string;
   /** Trusted by the series. */
   readonly certificate: Certificate;

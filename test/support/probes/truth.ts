@@ -4,7 +4,7 @@
 // request: one that starts just before an outage fails when it arrives, and one that starts just before the end succeeds.
 // On a busy machine the transit time can exceed a short outage, so a request that starts during the outage may still succeed,
 // even before others that fail.
-import { inOrder, type Outage, stretchesOf } from '../../../harness/judge/timelines/series.ts';
+import { sortedByTime, type Outage, outageClustersOf } from '../../../harness/judge/timelines/series.ts';
 import type { ProberNoise, Sample } from '../../../harness/record/events.ts';
 import type { OutageKind } from './reference-server-lines.ts';
 
@@ -84,8 +84,8 @@ export function judgeOutages(
   truths: readonly TrueOutage[],
   options: TruthOptions,
 ): TruthJudgement {
-  const ordered = inOrder(samples);
-  const unclaimed = new Set(stretchesOf(ordered, options.mergeGapMs));
+  const ordered = sortedByTime(samples);
+  const unclaimed = new Set(outageClustersOf(ordered, options.mergeGapMs));
   const seen: SeenOutage[] = [];
   const missed: TrueOutage[] = [];
   for (const truth of truths) {

@@ -1,8 +1,8 @@
 // docs/fault-reference.md follows from the registries of faults and targets.
 import { test } from 'vitest';
-import type { Fault, Parameter } from '../../../harness/faults/fault.ts';
+import type { Fault, FaultParameter } from '../../../harness/faults/fault.ts';
 import { FAULTS } from '../../../harness/faults/index.ts';
-import { SELECTOR_SUMMARIES } from '../../../harness/scenario/targets.ts';
+import { TARGET_SUMMARIES } from '../../../harness/scenario/targets.ts';
 import { code, codeList, expectPage, prose, table } from '../../support/generated-page.ts';
 
 const INTRODUCTION = `# Fault reference
@@ -17,7 +17,7 @@ A target selects the hosts that a fault hits. Besides the targets in this table,
 
 function rowOf([name, { summary, values, min, max, default: usual }]: [
   string,
-  Parameter,
+  FaultParameter,
 ]): readonly string[] {
   const range = min === undefined || max === undefined ? 'text' : `${min} to ${max}`;
   const choices = typeof usual === 'boolean' ? [true, false] : values;
@@ -40,7 +40,7 @@ test('docs/fault-reference.md has every fault, parameter and target', async () =
     TARGETS,
     table(
       ['target', 'hosts'],
-      SELECTOR_SUMMARIES.map(({ name, summary }) => [code(name), prose(summary)]),
+      TARGET_SUMMARIES.map(({ name, summary }) => [code(name), prose(summary)]),
     ),
     '## Parameters',
     'Faults that are not listed here have no parameters.',

@@ -2,7 +2,7 @@
 import { test } from 'vitest';
 import { busyMachine } from '../../../harness/judge/causes/busy-machine.ts';
 import { CAUSES } from '../../../harness/judge/causes/index.ts';
-import { checkNames, CHECKS } from '../../../harness/judge/checks/index.ts';
+import { resolveCheckNames, CHECKS_BY_NAME } from '../../../harness/judge/checks/index.ts';
 import { probes } from '../../../harness/measure/probes/index.ts';
 import { scenario } from '../../../harness/scenario/definition.ts';
 import { code, expectPage, prose, table } from '../../support/generated-page.ts';
@@ -37,8 +37,8 @@ holdfast names a cause only if the journal of the run proves it. The report adds
 
 function checkRows(): readonly (readonly string[])[] {
   const { checks = [] } = scenario({ hypothesis: '', faults: {}, body: () => Promise.resolve() });
-  const always = checkNames(checks);
-  return [...CHECKS].map(([name, check]) => [
+  const always = resolveCheckNames(checks);
+  return [...CHECKS_BY_NAME].map(([name, check]) => [
     code(name),
     name === check.name ? prose(check.question) : `The former name of ${code(check.name)}.`,
     always.includes(check.name) ? 'always' : 'on request',

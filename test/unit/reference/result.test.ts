@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { runResultSchema } from '../../../harness/judge/result.ts';
-import { groupedBy } from '../../../harness/util/grouped.ts';
+import { groupBy } from '../../../harness/util/grouped.ts';
 import { code, expectPage, prose, table } from '../../support/generated-page.ts';
 import { keysOf, type SchemaKey } from '../../support/schema-keys.ts';
 
@@ -55,7 +55,7 @@ test('docs/result.md has every key of result.json', async () => {
   // The three windows of a probe have the same keys.
   const keys = keysOf(z.toJSONSchema(runResultSchema), (path) => /\.windows\.(during|after)$/.test(path));
   expect(keys.map(({ path }) => path)).toEqual(expect.arrayContaining(Object.keys(MEANINGS)));
-  const sections = [...groupedBy(keys, sectionOf)].flatMap(([section, own]) => [
+  const sections = [...groupBy(keys, sectionOf)].flatMap(([section, own]) => [
     `## ${section === '' ? 'Top level' : code(section)}`,
     table(
       ['key', 'type', 'meaning'],

@@ -1,7 +1,7 @@
 // docs/scenario-reference.md follows from the files in scenarios/.
 import { expect, test } from 'vitest';
 import { describeFault } from '../../../harness/scenario/declared-faults.ts';
-import { loadScenario, scenarioNames } from '../../../harness/scenario/files.ts';
+import { loadScenario, builtInScenarioNames } from '../../../harness/scenario/files.ts';
 import { SUITES } from '../../../scenarios/suites.ts';
 import { code, codeList, expectPage, prose, table } from '../../support/generated-page.ts';
 
@@ -36,11 +36,11 @@ test('docs/scenario-reference.md has every suite and scenario', async () => {
       `### ${name}`,
       PURPOSES[name] ?? '',
       name === 'all'
-        ? `It has ${scenarios.length} scenarios. These run only by name: ${codeList(scenarioNames().filter((one) => !inSuites.has(one)))}.`
+        ? `It has ${scenarios.length} scenarios. These run only by name: ${codeList(builtInScenarioNames().filter((one) => !inSuites.has(one)))}.`
         : `Its ${scenarios.length} scenarios, in order: ${codeList(scenarios)}.`,
     ]),
     '## Scenarios',
     'The hypothesis is what the scenario expects. The [fault reference](fault-reference.md) explains the faults and their targets.',
-    table(['scenario', 'hypothesis', 'faults'], await Promise.all(scenarioNames().map(rowOf))),
+    table(['scenario', 'hypothesis', 'faults'], await Promise.all(builtInScenarioNames().map(rowOf))),
   ]);
 });

@@ -5,12 +5,12 @@ import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
 import { inventorySchema } from '../../../harness/cluster/survey/inventory.ts';
-import { valueAt } from '../../../harness/config/located-yaml.ts';
+import { valueAtPath } from '../../../harness/config/located-yaml.ts';
 import { listTopologies } from '../../../harness/config/read-topology.ts';
 import { DEFAULT_ETCD_TIMES } from '../../../harness/domain/facts.ts';
-import { KUBE_VIP_IMAGE, KUBE_VIP_TIMES } from '../../../harness/domain/kube-vip.ts';
-import { kubeVip, topologySchema, upgrade } from '../../../harness/domain/topology/schema.ts';
-import { groupedBy } from '../../../harness/util/grouped.ts';
+import { KUBE_VIP_IMAGE, DEFAULT_KUBE_VIP_TIMES } from '../../../harness/domain/kube-vip.ts';
+import { kubeVipSchema, topologySchema, upgradeSchema } from '../../../harness/domain/topology/schema.ts';
+import { groupBy } from '../../../harness/util/grouped.ts';
 import { code, expectPage, table } from '../../support/generated-page.ts';
 import { ROOT } from '../../support/manual.ts';
 import { keysOf, type SchemaKey } from '../../support/schema-keys.ts';
@@ -144,18 +144,23 @@ const KEYS: Readonly<Record<string, readonly [meaning: string, computedDefault?:
 /** The keys that `run`, `up`, `predict`, `lint` and `attach` accept in one file. */
 function allKeys(): readonly SchemaKey[] {
   const order = Object.keys(KEYS);
-  const schema = topologySchema.extend({ upgrade, endpoint: inventorySchema.shape.endpoint });
+  const schema = topologySchema.extend({ upgrade: upgradeSchema, endpoint: inventorySchema.shape.endpoint });
   return [
     ...keysOf(z.toJSONSchema(schema), (path) => path.endsWith('.ssh')),
-    ...keysOf(z.toJSONSchema(kubeVip), undefined, 'vip'),
+    ...keysOf(z.toJSONSchema(kubeVipSchema), undefined, 'vip'),
   ].toSorted((one, other) => order.indexOf(one.path) - order.indexOf(other.path));
 }
 
 function rowOf({ path, type }: SchemaKey): readonly string[] {
   const reference: unknown = parse(readFileSync(join(ROOT, 'fixtures/topologies/reference.yaml'), 'utf8'));
-  const vip = { ...KUBE_VIP_TIMES, leaseDurationS: KUBE_VIP_TIMES.durationS, image: KUBE_VIP_IMAGE };
+  const vip = {
+    ...DEFAULT_KUBE_VIP_TIMES,
+    leaseDurationS: DEFAULT_KUBE_VIP_TIMES.durationS,
+    image: KUBE_VIP_IMAGE,
+  };
   const value =
-    valueAt(reference, path.split('.')) ?? valueAt({ vip, etcd: DEFAULT_ETCD_TIMES }, path.split('.'));
+    valueAtPath(reference, path.split('.')) ??
+    valueAtPath({ vip, etcd: DEFAULT_ETCD_TIMES }, path.split('.'));
   const [meaning, usual = ['string', 'number'].includes(typeof value) ? code(value) : ''] = KEYS[path] ?? [
     '',
   ];
@@ -167,7 +172,7 @@ test('docs/topology-reference.md has every key and built-in topology', async () 
   expect(Object.keys(KEYS).toSorted()).toEqual(keys.map(({ path }) => path).toSorted());
   expect(Object.keys(TOPOLOGIES)).toEqual(listTopologies());
   const head = ['key', 'type', 'meaning', 'default'];
-  const nested = groupedBy(
+  const nested = groupBy(
     keys.filter(({ path }) => path.includes('.')),
     ({ path }) => path.replace(/[.[].*/, ''),
   );

@@ -2,22 +2,22 @@
 //
 // A VIP with a longer prefix than its network adds a more specific route, which new connections to other control-plane nodes take.
 import { ETCD_PEER_PORT } from '../../../domain/ports.ts';
-import type { ScenarioRecord, VipAddress } from '../../../record/events.ts';
+import type { ScenarioRecord, VipAddressEvent } from '../../../record/events.ts';
 import { eventsOfType, recordEndMs } from '../../scenario-view.ts';
 import {
   type Cause,
   faultsDuring,
-  hasFailedDuring,
-  logged,
-  type Proof,
-  timeOfProof,
-  VIP_USERS,
+  hasViolationDuring,
+  logLineStep,
+  type CauseProof,
+  proofSpan,
+  VIP_DEPENDENT_SUBJECTS,
   vipReleases,
 } from '../cause.ts';
-import { maskRemedy } from '../vip/mask.ts';
+import { vipNetmaskRemedy } from '../vip/mask.ts';
 
 /** Time for an etcd member to miss its leader, plus the time until holdfast next polls that member. */
-const NOTICED_MS = 4_000;
+const LEADER_LOSS_DETECTION_MS = 4_000;
 
 export const etcdConnectsFromTheVip: Cause = {
   name: 'etcd-connects-from-the-vip',
@@ -25,18 +25,23 @@ export const etcdConnectsFromTheVip: Cause = {
   explanation:
     'The mask of the VIP makes it the source address of connections that its holder opens to the other masters. They break when the VIP moves, and a member of etcd then no longer hears its leader.',
   consequences: ['slow-health-check', 'hanging-health-check', 'brief-takeover'],
-  explains: VIP_USERS,
+  explains: VIP_DEPENDENT_SUBJECTS,
   prove(record, result) {
     return vipReleases(record)
-      .flatMap((release) => leaderlessAfter(record, release) ?? [])
-      .find((proof) => hasFailedDuring(result, timeOfProof(proof)));
+      .flatMap((release) => proveLeaderLossAfterRelease(record, release) ?? [])
+      .find((proof) => hasViolationDuring(result, proofSpan(proof)));
   },
 };
 
-function leaderlessAfter(record: ScenarioRecord, { host, atMs: releasedMs }: VipAddress): Proof | undefined {
+function proveLeaderLossAfterRelease(
+  record: ScenarioRecord,
+  { host, atMs: releasedMs }: VipAddressEvent,
+): CauseProof | undefined {
   const { vip } = record.run.topology;
   const reports = eventsOfType(record.events, 'etcd.member').filter(({ atMs }) => atMs > releasedMs);
-  const lost = reports.find(({ leaderId, atMs }) => leaderId === undefined && atMs < releasedMs + NOTICED_MS);
+  const lost = reports.find(
+    ({ leaderId, atMs }) => leaderId === undefined && atMs < releasedMs + LEADER_LOSS_DETECTION_MS,
+  );
   const fromVip = new RegExp(`tcp ${vip.address.replaceAll('.', '\\.')}:\\d+->[\\d.]+:${ETCD_PEER_PORT}\\b`);
   const line = record.logs?.lines.find(
     (one) => one.host === host && one.program === 'etcd' && one.atMs > releasedMs && fromVip.test(one.text),
@@ -51,9 +56,9 @@ function leaderlessAfter(record: ScenarioRecord, { host, atMs: releasedMs }: Vip
     steps: [
       { atMs: releasedMs, text: `${host} gives up the VIP` },
       { atMs: lost.atMs, text: `etcd on ${lost.host} has lost its leader` },
-      logged(line),
+      logLineStep(line),
     ],
-    remedy: maskRemedy(vip),
+    remedy: vipNetmaskRemedy(vip),
     effectMs: (led?.atMs ?? recordEndMs(record)) - releasedMs,
   };
 }

@@ -1,11 +1,11 @@
 // Enough etcd members are left for a quorum, but they elect no leader. All other causes count as consequences of this cause.
 import { formatDuration } from '../../../util/text.ts';
-import { damageBy } from '../../../model/damage.ts';
+import { damageFromFaults } from '../../../model/damage.ts';
 import { etcdLeaderAt } from '../../expectations/placement.ts';
-import { etcdElectionMs } from '../../../model/timers.ts';
+import { maxEtcdElectionMs } from '../../../model/timers.ts';
 import { judgedPromises } from '../../promises/judged.ts';
 import { eventsOfType } from '../../scenario-view.ts';
-import { ANY_AVAILABILITY, type Cause, injection } from '../cause.ts';
+import { AVAILABILITY_SUBJECTS, type Cause, injectionStep } from '../cause.ts';
 
 export const etcdElectsNoLeader: Cause = {
   name: 'etcd-elects-no-leader',
@@ -13,7 +13,7 @@ export const etcdElectsNoLeader: Cause = {
   explanation:
     'Followers talk only to their leader, so a broken link between followers goes unnoticed until the leader fails. Without a leader, no apiserver can read or write.',
   consequences: 'all',
-  explains: ANY_AVAILABILITY,
+  explains: AVAILABILITY_SUBJECTS,
   prove(record) {
     const promises = judgedPromises(record).filter(
       ({ part, promised }) =>
@@ -33,13 +33,14 @@ export const etcdElectsNoLeader: Cause = {
     // Members that keep a slow leader report no leader change, which is not a failed election
     // (test/fixtures/runs/cases/leader-without-bandwidth.jsonl.gz).
     const leader = etcdLeaderAt(record, phase.fromMs) ?? '';
-    if (leaders.size === 0 && damageBy(...phase.inForce).impairment(leader) !== undefined) return undefined;
+    if (leaders.size === 0 && damageFromFaults(...phase.inForce).impairment(leader) !== undefined)
+      return undefined;
     const members = hosts.join(' and ');
     const effectMs = phase.untilMs - open.startMs;
-    const electionMs = etcdElectionMs(record.run.topology);
+    const electionMs = maxEtcdElectionMs(record.run.topology);
     return {
       steps: [
-        injection(phase.fault, `${members} are enough for a quorum`),
+        injectionStep(phase.fault, `${members} are enough for a quorum`),
         { atMs: open.startMs, text: `etcd on ${members} is unhealthy` },
         { atMs: phase.untilMs, text: 'they still have no leader when the fault is healed' },
       ],

@@ -1,33 +1,33 @@
 // etcd loses its quorum, and writes fail until a member is back.
 // https://etcd.io/docs/v3.5/faq/ ("What is failure tolerance?")
-import { sizeThatTolerates } from '../../../domain/quorum.ts';
+import { minMembersToTolerate } from '../../../domain/quorum.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
-import { count, formatDuration } from '../../../util/text.ts';
+import { pluralize, formatDuration } from '../../../util/text.ts';
 import { recordedQuorum } from '../../expectations/recorded-cluster.ts';
-import { etcdElectionMs } from '../../../model/timers.ts';
-import { type InjectedFault, injectedFaults, seriesOf } from '../../scenario-view.ts';
+import { maxEtcdElectionMs } from '../../../model/timers.ts';
+import { type InjectedFault, injectedFaults, probeSeriesOf } from '../../scenario-view.ts';
 import type { Outage } from '../../timelines/series.ts';
-import { API_USERS, type Cause, faultsDuring, hasFailed, injection } from '../cause.ts';
+import { API_DEPENDENT_SUBJECTS, type Cause, faultsDuring, hasCheckFailed, injectionStep } from '../cause.ts';
 
 export const etcdWithoutQuorum: Cause = {
   name: 'etcd-without-quorum',
   title: 'etcd lost its quorum',
   explanation:
     'etcd accepts writes only while more than half of its members are running. Until enough of them are back, the API refuses all changes, and reads that must be up to date fail too.',
-  explains: API_USERS,
+  explains: API_DEPENDENT_SUBJECTS,
   prove(record, result) {
     // The design predicts the loss of the quorum, so it is a failure only if it breaks one of the user's limits.
-    if (!hasFailed(result, 'limits-kept')) return undefined;
-    const loss = injectedFaults(record).flatMap((fault) => lossBy(record, fault))[0];
+    if (!hasCheckFailed(result, 'limits-kept')) return undefined;
+    const loss = injectedFaults(record).flatMap((fault) => quorumLossOutages(record, fault))[0];
     if (!loss) return undefined;
     const { fault, outage, members, lost, needed } = loss;
     const { startMs, endMs, lastFailedMs } = outage;
     const effectMs = (endMs ?? lastFailedMs) - startMs;
-    const electionMs = etcdElectionMs(record.run.topology);
+    const electionMs = maxEtcdElectionMs(record.run.topology);
     const gain = electionMs === Infinity ? 'one election' : `up to ${formatDuration(electionMs)}`;
     return {
       steps: [
-        injection(fault, `${members - lost.length} of ${count(members, 'etcd member')} left`),
+        injectionStep(fault, `${members - lost.length} of ${pluralize(members, 'etcd member')} left`),
         { atMs: startMs, text: 'writes fail' },
         ...(endMs === undefined ? [] : [{ atMs: endMs, text: 'writes succeed again' }]),
       ],
@@ -44,7 +44,7 @@ interface LostQuorum {
   readonly needed: number;
 }
 
-interface Loss extends LostQuorum {
+interface QuorumLossOutage extends LostQuorum {
   readonly fault: InjectedFault;
   /** The longest outage of writes during the fault. */
   readonly outage: Outage;
@@ -59,15 +59,15 @@ export function quorumLostBy(record: ScenarioRecord, fault: InjectedFault): Lost
   const { state, alive, members } = recordedQuorum(record, faultsDuring(record, { fromMs: toMs, toMs }));
   const lost = members.filter((member) => !alive.includes(member));
   if (state !== 'lost' || lost.length === 0) return undefined;
-  return { members: members.length, lost, needed: sizeThatTolerates(lost.length) };
+  return { members: members.length, lost, needed: minMembersToTolerate(lost.length) };
 }
 
-function lossBy(record: ScenarioRecord, fault: InjectedFault): Loss[] {
+function quorumLossOutages(record: ScenarioRecord, fault: InjectedFault): QuorumLossOutage[] {
   const quorum = quorumLostBy(record, fault);
   if (!quorum) return [];
   const { fromMs } = fault.injected;
   const healedMs = fault.healed?.atMs ?? Infinity;
-  const [outage] = seriesOf(record)
+  const [outage] = probeSeriesOf(record)
     .filter(({ definition }) => definition.capability === 'api-write')
     .flatMap(({ outages }) => outages)
     .filter(({ startMs, lastFailedMs }) => startMs <= healedMs && lastFailedMs >= fromMs)

@@ -1,25 +1,25 @@
 // keepalived: a cut link separates the VIP holder's apiserver from etcd, and clients wait until the health check fails
 // (test/fixtures/runs/cases/holder-cut-from-etcd-leader.jsonl.gz).
-import { etcdMembersOf, hasVrrp, isServedByHolder } from '../../../domain/facts.ts';
+import { etcdHostsUsedBy, hasVrrp, isApiServedByVipHolder } from '../../../domain/facts.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
-import { named } from '../../../util/text.ts';
-import { membersCutFrom, membersCutFromLeader } from '../../../model/cut-from-etcd.ts';
-import { damageBy } from '../../../model/damage.ts';
-import { effectsOf } from '../../expectations/fault-spans.ts';
+import { formatNameList } from '../../../util/text.ts';
+import { membersCutFromApiserver, membersCutFromLeader } from '../../../model/cut-from-etcd.ts';
+import { damageFromFaults } from '../../../model/damage.ts';
+import { effectsOfFaults } from '../../expectations/fault-spans.ts';
 import { etcdLeaderAt } from '../../expectations/placement.ts';
 import { recordedCluster } from '../../expectations/recorded-cluster.ts';
 import type { ScenarioResult } from '../../result.ts';
 import type { InjectedFault } from '../../scenario-view.ts';
 import {
-  type BrokenPhase,
-  brokenPhases,
+  type PhaseOverLimit,
+  phasesOverLimit,
   type Cause,
-  failedShare,
-  injection,
-  type Proof,
-  VIP_USERS,
+  failedSampleShare,
+  injectionStep,
+  type CauseProof,
+  VIP_DEPENDENT_SUBJECTS,
 } from '../cause.ts';
-import { fasterCheck } from '../vip/slow-health-check.ts';
+import { fasterHealthCheckRemedy } from '../vip/slow-health-check.ts';
 
 export const holderCutFromEtcd: Cause = {
   name: 'holder-cut-from-etcd',
@@ -27,29 +27,35 @@ export const holderCutFromEtcd: Cause = {
   explanation:
     'The apiserver keeps running, but it cannot reach an etcd member, or its member cannot reach the leader. Reads and writes hang until the apiserver reports the loss, its health check fails, and the VIP moves.',
   consequences: ['hanging-health-check', 'slow-health-check', 'impaired-holder-keeps-vip'],
-  explains: VIP_USERS,
+  explains: VIP_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const { topology } = record.run;
-    if (!hasVrrp(topology) || !isServedByHolder(topology)) return undefined;
-    return brokenPhases(record, result).flatMap((broken) => proofOf(record, result, broken) ?? [])[0];
+    if (!hasVrrp(topology) || !isApiServedByVipHolder(topology)) return undefined;
+    return phasesOverLimit(record, result).flatMap(
+      (broken) => proveCutFromEtcd(record, result, broken) ?? [],
+    )[0];
   },
 };
 
-function proofOf(
+function proveCutFromEtcd(
   record: ScenarioRecord,
   result: ScenarioResult,
-  { phase, fault, time }: BrokenPhase,
-): Proof | undefined {
+  { phase, fault, time }: PhaseOverLimit,
+): CauseProof | undefined {
   const move = result.vip.moves.find(({ atMs }) => atMs > time.fromMs && atMs < phase.untilMs);
   if (move?.from === undefined || move.to === undefined) return undefined;
   const { from, to, atMs: movedMs } = move;
-  const cut = cutOf(record, fault, from);
-  const share = failedShare(record, { capability: 'apiserver', host: from }, { ...time, toMs: movedMs });
+  const cut = describeCutFromEtcd(record, fault, from);
+  const share = failedSampleShare(
+    record,
+    { capability: 'apiserver', host: from },
+    { ...time, toMs: movedMs },
+  );
   if (cut === undefined || !share) return undefined;
-  const faster = fasterCheck(record, { from, movedMs }, 'paused');
+  const faster = fasterHealthCheckRemedy(record, { from, movedMs }, 'paused');
   return {
     steps: [
-      injection(fault, cut),
+      injectionStep(fault, cut),
       { atMs: time.fromMs, text: `requests to ${from}, which has the VIP, fail` },
       { atMs: movedMs, text: `${to} takes the VIP` },
     ],
@@ -64,15 +70,20 @@ function proofOf(
  * Describes how the fault separates the VIP holder from etcd. Returns undefined if clients cannot reach the holder either, which is a
  * different problem.
  */
-function cutOf(record: ScenarioRecord, fault: InjectedFault, holder: string): string | undefined {
+function describeCutFromEtcd(
+  record: ScenarioRecord,
+  fault: InjectedFault,
+  holder: string,
+): string | undefined {
   const { topology } = record.run;
-  if (!damageBy(fault).linked(topology.observer.name, holder)) return undefined;
+  if (!damageFromFaults(fault).linked(topology.observer.name, holder)) return undefined;
   const snapshot = { ...recordedCluster(record), etcdLeader: etcdLeaderAt(record, fault.beganMs) };
-  const effects = effectsOf([fault]);
-  const unreached = membersCutFrom(holder, snapshot, effects);
-  if (unreached.length > 0) return `the apiserver on ${holder} cannot reach etcd on ${named(unreached)}`;
+  const effects = effectsOfFaults([fault]);
+  const unreached = membersCutFromApiserver(holder, snapshot, effects);
+  if (unreached.length > 0)
+    return `the apiserver on ${holder} cannot reach etcd on ${formatNameList(unreached)}`;
   const member = membersCutFromLeader(snapshot, effects).find((one) =>
-    etcdMembersOf(topology, holder)?.includes(one),
+    etcdHostsUsedBy(topology, holder)?.includes(one),
   );
   return (
     member &&

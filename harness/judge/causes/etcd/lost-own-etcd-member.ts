@@ -2,17 +2,23 @@
 //
 // kubeadm configures each apiserver to use only the member on its own host (kubernetes.io, "Options for Highly Available Topology").
 import { type Description, hostsWithRole } from '../../../domain/description.ts';
-import { asksOwnMemberOnly } from '../../../domain/facts.ts';
+import { usesOnlyLocalEtcdMember } from '../../../domain/facts.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
-import { damageBy } from '../../../model/damage.ts';
+import { damageFromFaults } from '../../../model/damage.ts';
 import { impact } from '../../../model/impact.ts';
 import { recordedCluster, recordedQuorum } from '../../expectations/recorded-cluster.ts';
 import type { OutageResult, ScenarioResult } from '../../result.ts';
 import { type InjectedFault, injectedFaults, vrrpInstancesAt } from '../../scenario-view.ts';
-import { holdersAt } from '../../timelines/vip-view.ts';
-import { type Cause, faultsDuring, forbiddenOutages, injection, VIP_USERS } from '../cause.ts';
-import { priceOfAllMembers } from '../vip/kube-vip-lease.ts';
+import { vipHoldersAt } from '../../timelines/vip-view.ts';
+import {
+  type Cause,
+  faultsDuring,
+  outagesOverUserLimit,
+  injectionStep,
+  VIP_DEPENDENT_SUBJECTS,
+} from '../cause.ts';
+import { allEtcdServersDrawback } from '../vip/kube-vip-lease.ts';
 
 export const lostOwnEtcdMember: Cause = {
   name: 'lost-own-etcd-member',
@@ -20,18 +26,18 @@ export const lostOwnEtcdMember: Cause = {
   explanation:
     'Each apiserver uses only the etcd member on its own host. Without it, the apiserver can neither read nor write, although etcd still has its quorum. Clients wait until the VIP is on another host.',
   consequences: ['hanging-health-check', 'slow-health-check', 'vip-waits-for-lease'],
-  explains: VIP_USERS,
+  explains: VIP_DEPENDENT_SUBJECTS,
   prove(record, result) {
     // Behind a proxy, clients do not depend on the apiserver of the host with the VIP.
     if (record.run.topology.cluster.balancer) return undefined;
-    const [loss] = injectedFaults(record).flatMap((fault) => lossBy(record, result, fault));
-    const remedy = loss && remedyFor(record, loss);
+    const [loss] = injectedFaults(record).flatMap((fault) => ownMemberLosses(record, result, fault));
+    const remedy = loss && allEtcdServersRemedy(record, loss);
     if (!remedy) return undefined;
     const { fault, host, outage } = loss;
     const { startMs, endMs = startMs + outage.lowerMs } = outage;
     return {
       steps: [
-        injection(fault, 'etcd keeps its quorum'),
+        injectionStep(fault, 'etcd keeps its quorum'),
         { atMs: startMs, text: `the apiserver on ${host}, which has the VIP, fails` },
         { atMs: endMs, text: 'clients reach the API again' },
       ],
@@ -41,31 +47,35 @@ export const lostOwnEtcdMember: Cause = {
   },
 };
 
-interface Loss {
+interface OwnMemberLoss {
   readonly fault: InjectedFault;
   /** The VIP holder, which lost its etcd member. */
   readonly host: string;
   readonly outage: OutageResult;
 }
 
-function lossBy(record: ScenarioRecord, result: ScenarioResult, fault: InjectedFault): Loss[] {
+function ownMemberLosses(
+  record: ScenarioRecord,
+  result: ScenarioResult,
+  fault: InjectedFault,
+): OwnMemberLoss[] {
   const { topology } = record.run;
   const { fromMs } = fault.injected;
-  const damage = damageBy(fault);
-  const host = holdersAt(record, fromMs).find(
+  const damage = damageFromFaults(fault);
+  const host = vipHoldersAt(record, fromMs).find(
     (holder) =>
-      asksOwnMemberOnly(topology, holder) &&
+      usesOnlyLocalEtcdMember(topology, holder) &&
       damage.runsProcess(holder, 'kube-apiserver') &&
       !damage.runsProcess(holder, 'etcd'),
   );
-  const outage = forbiddenOutages(result).find(
+  const outage = outagesOverUserLimit(result).find(
     ({ startMs }) => startMs >= fromMs && startMs <= (fault.healed?.atMs ?? Infinity),
   );
   const isQuorumKept = recordedQuorum(record, faultsDuring(record, fault.injected)).state === 'kept';
   return host !== undefined && outage && isQuorumKept ? [{ fault, host, outage }] : [];
 }
 
-function remedyFor(record: ScenarioRecord, { fault, host }: Loss): string | undefined {
+function allEtcdServersRemedy(record: ScenarioRecord, { fault, host }: OwnMemberLoss): string | undefined {
   const { topology } = record.run;
   const instances = vrrpInstancesAt(record, fault.injected.fromMs) ?? [];
   const waitMs = (some: Description): number => {
@@ -79,7 +89,7 @@ function remedyFor(record: ScenarioRecord, { fault, host }: Loss): string | unde
   const [beforeMs, afterMs] = [waitMs(topology), waitMs(withAllEtcdServers(topology))];
   if (afterMs >= beforeMs) return undefined;
   const before = beforeMs === Infinity ? '' : ` instead of ${formatDuration(beforeMs)}`;
-  return `List all etcd members in --etcd-servers of every apiserver (now only its own): clients then wait for up to ${formatDuration(afterMs)}${before}, and the VIP stays.${priceOfAllMembers(topology)}`;
+  return `List all etcd members in --etcd-servers of every apiserver (now only its own): clients then wait for up to ${formatDuration(afterMs)}${before}, and the VIP stays.${allEtcdServersDrawback(topology)}`;
 }
 
 /** Returns a copy of the cluster description in which every apiserver uses all etcd members. */

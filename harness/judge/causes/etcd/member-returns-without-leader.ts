@@ -2,40 +2,47 @@
 //
 // The apiservers reconnect to the member within a second. Its etcd peers may need several more seconds, and the member holds all requests
 // until it hears from the leader.
-import { etcdMembersOf } from '../../../domain/facts.ts';
+import { etcdHostsUsedBy } from '../../../domain/facts.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
-import { healingOf } from '../../promises/coming-back.ts';
-import { eventsOfType, type InjectedFault, injectedFaults, seriesOf } from '../../scenario-view.ts';
-import { type Cause, failureTimes, hits, type Proof, VIP_USERS, vipReleases } from '../cause.ts';
+import { healingSpan } from '../../promises/recovery-deadline.ts';
+import { eventsOfType, type InjectedFault, injectedFaults, probeSeriesOf } from '../../scenario-view.ts';
+import {
+  type Cause,
+  violationSpans,
+  targetsHost,
+  type CauseProof,
+  VIP_DEPENDENT_SUBJECTS,
+  vipReleases,
+} from '../cause.ts';
 
 export const memberReturnsWithoutLeader: Cause = {
   name: 'member-returns-without-leader',
   title: 'Apiservers use an etcd member that is back, but has no leader yet',
   explanation:
     'An apiserver sends its requests to all etcd members in --etcd-servers in turn. After a partition, the apiserver can reach the returning member before the member has found its leader. Requests to that member hang, including lease renewals.',
-  explains: VIP_USERS,
+  explains: VIP_DEPENDENT_SUBJECTS,
   prove(record, result) {
-    const failuresMs = failureTimes(result).map(({ fromMs }) => fromMs);
+    const failuresMs = violationSpans(result).map(({ fromMs }) => fromMs);
     return injectedFaults(record)
-      .map((fault) => proofAfter(record, fault, failuresMs))
+      .map((fault) => proveLeaderlessReturn(record, fault, failuresMs))
       .find((proof) => proof !== undefined);
   },
 };
 
 /** @param failuresMs the start times of the violations */
-function proofAfter(
+function proveLeaderlessReturn(
   record: ScenarioRecord,
   fault: InjectedFault,
   failuresMs: readonly number[],
-): Proof | undefined {
-  const leaderless = leaderlessAfter(record, fault);
+): CauseProof | undefined {
+  const leaderless = leaderlessTimeAfterHealing(record, fault);
   if (!leaderless) return undefined;
   const { member, fromMs, toMs } = leaderless;
   const isMeanwhile = (atMs: number): boolean => atMs >= fromMs && atMs <= toMs;
   const usesMember = (host: string): boolean =>
-    !hits(fault, host) && etcdMembersOf(record.run.topology, host)?.includes(member) === true;
+    !targetsHost(fault, host) && etcdHostsUsedBy(record.run.topology, host)?.includes(member) === true;
   // These probes reach each apiserver directly, so the VIP cannot explain their failures.
-  const hanging = seriesOf(record).flatMap(({ definition: { capability, host }, samples }) => {
+  const hanging = probeSeriesOf(record).flatMap(({ definition: { capability, host }, samples }) => {
     if (capability !== 'apiserver' || host === undefined || !usesMember(host)) return [];
     const failed = samples.find(({ ok, atMs }) => !ok && isMeanwhile(atMs));
     return failed
@@ -65,15 +72,15 @@ function proofAfter(
  * Returns the time from the healing until the member that was cut off has a leader again. Returns undefined unless the other members had
  * that leader all the time.
  */
-function leaderlessAfter(
+function leaderlessTimeAfterHealing(
   { events }: ScenarioRecord,
   fault: InjectedFault,
 ): { readonly member: string; readonly fromMs: number; readonly toMs: number } | undefined {
   if (!fault.healed || !fault.effect?.cuts) return undefined;
-  const { fromMs } = healingOf(fault);
+  const { fromMs } = healingSpan(fault);
   const reports = eventsOfType(events, 'etcd.member');
   const since = reports.filter(({ atMs }) => atMs >= fromMs);
-  const back = since.find(({ host }) => hits(fault, host));
+  const back = since.find(({ host }) => targetsHost(fault, host));
   if (!back || back.leaderId !== undefined) return undefined;
   const led = since.find(({ host, leaderId }) => host === back.host && leaderId !== undefined);
   if (!led) return undefined;

@@ -4,13 +4,19 @@
 // (test/fixtures/runs/cases/slow-etcd-leader.jsonl.gz).
 import { hostsWithRole } from '../../../domain/description.ts';
 import { formatDuration } from '../../../util/text.ts';
-import { damageBy } from '../../../model/damage.ts';
+import { damageFromFaults } from '../../../model/damage.ts';
 import { etcdLeaderAt } from '../../expectations/placement.ts';
-import { lengthMs } from '../../timelines/span.ts';
-import { brokenPhases, type Cause, failedShare, injection, VIP_USERS } from '../cause.ts';
+import { spanLengthMs } from '../../timelines/span.ts';
+import {
+  phasesOverLimit,
+  type Cause,
+  failedSampleShare,
+  injectionStep,
+  VIP_DEPENDENT_SUBJECTS,
+} from '../cause.ts';
 
 /** At least this share of the health checks of every follower must fail to prove that the leader is too slow. */
-const LEAST_FAILED = 0.1;
+const MIN_FAILED_CHECK_SHARE = 0.1;
 
 export const slowEtcdLeader: Cause = {
   name: 'slow-etcd-leader',
@@ -18,30 +24,30 @@ export const slowEtcdLeader: Cause = {
   explanation:
     'Every read and write waits for the leader of etcd. The members replace it only if its heartbeats stop, so one slow host holds up all apiservers.',
   consequences: 'all',
-  explains: [...VIP_USERS, 'two holders', 'survivor'],
+  explains: [...VIP_DEPENDENT_SUBJECTS, 'two holders', 'survivor'],
   prove(record, result) {
     const members = hostsWithRole(record.run.topology, 'etcd').map(({ name }) => name);
-    const [proof] = brokenPhases(record, result).flatMap(({ phase, fault, time }) => {
-      const damage = damageBy(...phase.inForce);
+    const [proof] = phasesOverLimit(record, result).flatMap(({ phase, fault, time }) => {
+      const damage = damageFromFaults(...phase.inForce);
       const leader = etcdLeaderAt(record, time.fromMs);
       const impairment = leader === undefined ? undefined : damage.impairment(leader);
-      const middleMs = time.fromMs + lengthMs(time) / 2;
+      const middleMs = time.fromMs + spanLengthMs(time) / 2;
       const others = members.filter((host) => host !== leader && damage.runsProcess(host, 'etcd'));
       const waits = (host: string): boolean =>
-        (failedShare(record, { capability: 'etcd', host }, time) ?? 0) >= LEAST_FAILED;
+        (failedSampleShare(record, { capability: 'etcd', host }, time) ?? 0) >= MIN_FAILED_CHECK_SHARE;
       if (impairment === undefined || etcdLeaderAt(record, middleMs) !== leader) return [];
       if (others.length === 0 || !others.every(waits)) return [];
       return {
         steps: [
-          injection(fault, `${leader} leads etcd, and ${impairment}`),
+          injectionStep(fault, `${leader} leads etcd, and ${impairment}`),
           {
             atMs: time.fromMs,
             text: `requests fail, and so do the health checks of etcd on ${others.join(' and ')}`,
           },
           { atMs: middleMs, text: `${leader} still leads` },
         ],
-        remedy: `Give etcd a disk and CPU time of its own. Alert on etcd_disk_wal_fsync_duration_seconds and etcd_network_peer_round_trip_time_seconds, and take the lead from a slow member with etcdctl move-leader. Requests failed over ${formatDuration(lengthMs(time))}.`,
-        effectMs: lengthMs(time),
+        remedy: `Give etcd a disk and CPU time of its own. Alert on etcd_disk_wal_fsync_duration_seconds and etcd_network_peer_round_trip_time_seconds, and take the lead from a slow member with etcdctl move-leader. Requests failed over ${formatDuration(spanLengthMs(time))}.`,
+        effectMs: spanLengthMs(time),
       };
     });
     return proof;

@@ -1,84 +1,98 @@
 // A load balancer keeps sending new connections to an apiserver that does not serve. A check that only connects misses two failures: the
 // kernel accepts connections for a program that hangs, and an apiserver without etcd still answers.
 import { hasVipHolder } from '../../../domain/facts.ts';
-import { THROUGH_VIP } from '../../../record/capabilities.ts';
+import { CAPABILITIES_THROUGH_VIP } from '../../../record/capabilities.ts';
 import type { Sample, ScenarioRecord } from '../../../record/events.ts';
-import { knownFrom, SLOW_CHECK_MS, withCondition } from '../../../lint/known.ts';
-import { HAPROXY_CERTIFICATE } from '../../../lint/balancer/health-checks.ts';
-import { type InjectedFault, injectedFaults, recordEndMs, seriesOf } from '../../scenario-view.ts';
-import { overlap } from '../../timelines/span.ts';
 import {
-  API_USERS,
+  clusterFactsOfDescription,
+  SLOW_CHECK_THRESHOLD_MS,
+  withClientCertificateAdvice,
+} from '../../../lint/cluster-facts.ts';
+import { HAPROXY_CLIENT_CERT_HINT } from '../../../lint/balancer/health-checks.ts';
+import { type InjectedFault, injectedFaults, recordEndMs, probeSeriesOf } from '../../scenario-view.ts';
+import { spansOverlap } from '../../timelines/span.ts';
+import {
+  API_DEPENDENT_SUBJECTS,
   type Cause,
-  clientSamples,
-  forbiddenOutages,
-  hasFailedDuring,
-  hits,
-  injection,
-  type Proof,
-  spanOf,
+  apiClientSamples,
+  outagesOverUserLimit,
+  hasViolationDuring,
+  targetsHost,
+  injectionStep,
+  type CauseProof,
+  outageSpan,
 } from '../cause.ts';
 
 /**
  * Requests must still fail in this last part of the fault. It is long because a probe can miss one server of a round-robin balancer for
  * seconds.
  */
-const END_MS = 20_000;
+const FAULT_END_WINDOW_MS = 20_000;
 /** The threshold is below one seventh, the share of requests that one of seven apiservers gets. */
-const LEAST_SHARE = 0.1;
+const MIN_FAILED_REQUEST_SHARE = 0.1;
 
 export const balancerKeepsLostServer: Cause = {
   name: 'balancer-keeps-lost-server',
   title: 'The load balancer keeps using an apiserver that fails',
   explanation:
     'A check that only connects succeeds for an apiserver that hangs or has no etcd. Its share of the requests then fails until it is repaired.',
-  explains: [...API_USERS, 'survivor'],
+  explains: [...API_DEPENDENT_SUBJECTS, 'survivor'],
   prove(record, result) {
     const { topology } = record.run;
     const { balancer, vip } = topology.cluster;
     if (!balancer && (hasVipHolder(topology) || vip.bgp)) return undefined;
-    const forbidden = forbiddenOutages(result).map(spanOf);
+    const forbidden = outagesOverUserLimit(result).map(outageSpan);
     const [proof] = injectedFaults(record).flatMap((fault) => {
       const time = { fromMs: fault.injected.toMs, toMs: fault.healingMs ?? recordEndMs(record) };
-      const matters = hasFailedDuring(result, time) || forbidden.some((span) => overlap(span, time));
-      return matters ? proofsUntil(time.toMs, record, fault) : [];
+      const matters = hasViolationDuring(result, time) || forbidden.some((span) => spansOverlap(span, time));
+      return matters ? proveLostServerInUse(time.toMs, record, fault) : [];
     });
-    const remedy = withCondition(
+    const remedy = withClientCertificateAdvice(
       'Let the load balancer request /readyz of each apiserver every few seconds (HAProxy: option httpchk GET /readyz, and check-ssl verify none)',
-      HAPROXY_CERTIFICATE,
-      knownFrom(topology),
+      HAPROXY_CLIENT_CERT_HINT,
+      clusterFactsOfDescription(topology),
     );
     return proof && { ...proof, remedy: `${remedy}.` };
   },
 };
 
-function proofsUntil(toMs: number, record: ScenarioRecord, fault: InjectedFault): Omit<Proof, 'remedy'>[] {
+function proveLostServerInUse(
+  toMs: number,
+  record: ScenarioRecord,
+  fault: InjectedFault,
+): Omit<CauseProof, 'remedy'>[] {
   const since = (fromMs: number): readonly Sample[] =>
-    clientSamples(record).filter(({ atMs, durationMs }) => atMs >= fromMs && atMs + durationMs < toMs);
-  const lateMs = toMs - END_MS;
+    apiClientSamples(record).filter(({ atMs, durationMs }) => atMs >= fromMs && atMs + durationMs < toMs);
+  const lateMs = toMs - FAULT_END_WINDOW_MS;
   const late = since(lateMs);
   const failed = late.filter(({ ok }) => !ok);
   const last = failed.at(-1);
-  if (!last || failed.length < LEAST_SHARE * late.length || failed.length === late.length) return [];
-  const down = seriesOf(record).flatMap(({ definition: { capability, host = '' }, outages }) => {
+  if (!last || failed.length < MIN_FAILED_REQUEST_SHARE * late.length || failed.length === late.length)
+    return [];
+  const down = probeSeriesOf(record).flatMap(({ definition: { capability, host = '' }, outages }) => {
     const own = capability === 'apiserver' ? outages : [];
     return own
       .filter(({ startMs, lastFailedMs }) => startMs < toMs && lastFailedMs >= lateMs)
       .map(({ startMs, endMs = Infinity }) => ({ host, startMs, endMs }));
   });
-  const lost = down.find(({ startMs, endMs }) => startMs < lateMs - SLOW_CHECK_MS && endMs > last.atMs);
+  const lost = down.find(
+    ({ startMs, endMs }) => startMs < lateMs - SLOW_CHECK_THRESHOLD_MS && endMs > last.atMs,
+  );
   const suspects = [...down.map(({ host }) => host), ...failed.flatMap(({ answeredBy }) => answeredBy ?? [])];
-  if (!lost || !suspects.every((host) => hits(fault, host))) return [];
+  if (!lost || !suspects.every((host) => targetsHost(fault, host))) return [];
   const all = since(lost.startMs);
   const share = `${all.filter(({ ok }) => !ok).length} of ${all.length}`;
   // Behind a round-robin balancer, another probe can still fail after this probe's last failure
   // (test/fixtures/runs/cases/balancer-takes-turns.jsonl.gz).
-  const lastMs = seriesOf(record)
-    .filter(({ definition }) => THROUGH_VIP.has(definition.capability) && definition.connection === 'new')
+  const lastMs = probeSeriesOf(record)
+    .filter(
+      ({ definition }) =>
+        CAPABILITIES_THROUGH_VIP.has(definition.capability) && definition.connection === 'new',
+    )
     .flatMap(({ samples }) => samples.findLast(({ ok, atMs }) => !ok && atMs < toMs) ?? [])
     .reduce((latestMs, { atMs }) => Math.max(latestMs, atMs), last.atMs);
   const steps = [
-    injection(fault),
+    injectionStep(fault),
     { atMs: lost.startMs, text: `the apiserver of ${lost.host} fails when it is asked directly` },
     {
       atMs: lastMs,

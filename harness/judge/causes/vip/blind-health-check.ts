@@ -5,21 +5,21 @@
 import { effectivePriority } from '../../../domain/vrrp.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
-import { knownFrom } from '../../../lint/known.ts';
-import { lintRequests, withSuccess } from '../../../lint/keepalived/requests.ts';
+import { clusterFactsOfDescription } from '../../../lint/cluster-facts.ts';
+import { lintScriptRequests, withRequestPrerequisites } from '../../../lint/keepalived/requests.ts';
 import type { OutageResult } from '../../result.ts';
 import { eventsOfType, injectedFaults, vrrpInstancesAt } from '../../scenario-view.ts';
 import {
   type Cause,
-  clientOutages,
-  clientSamples,
-  forbiddenOutages,
-  hasFailedDuring,
-  hits,
-  injection,
-  type Proof,
-  spanOf,
-  VIP_USERS,
+  apiClientOutages,
+  apiClientSamples,
+  outagesOverUserLimit,
+  hasViolationDuring,
+  targetsHost,
+  injectionStep,
+  type CauseProof,
+  outageSpan,
+  VIP_DEPENDENT_SUBJECTS,
 } from '../cause.ts';
 
 export const blindHealthCheck: Cause = {
@@ -27,19 +27,19 @@ export const blindHealthCheck: Cause = {
   title: 'The health check accepts errors as answers',
   explanation:
     'The check of keepalived succeeds whenever the apiserver answers, even with an error. A host whose apiserver cannot serve requests therefore keeps the VIP, or takes it.',
-  explains: VIP_USERS,
+  explains: VIP_DEPENDENT_SUBJECTS,
   prove(record, result) {
-    const forbidden = forbiddenOutages(result);
-    const [proof] = clientOutages(result)
-      .filter((outage) => hasFailedDuring(result, spanOf(outage)) || forbidden.includes(outage))
-      .flatMap((outage) => proofFrom(record, outage))
+    const forbidden = outagesOverUserLimit(result);
+    const [proof] = apiClientOutages(result)
+      .filter((outage) => hasViolationDuring(result, outageSpan(outage)) || forbidden.includes(outage))
+      .flatMap((outage) => proveBlindCheck(record, outage))
       .toSorted((one, other) => other.effectMs - one.effectMs);
     return proof;
   },
 };
 
-function proofFrom(record: ScenarioRecord, { startMs, endMs = Infinity }: OutageResult): Proof[] {
-  const errors = clientSamples(record).filter(
+function proveBlindCheck(record: ScenarioRecord, { startMs, endMs = Infinity }: OutageResult): CauseProof[] {
+  const errors = apiClientSamples(record).filter(
     ({ atMs, failure }) => atMs >= startMs && atMs < endMs && failure === 'status',
   );
   const [first] = errors;
@@ -48,12 +48,12 @@ function proofFrom(record: ScenarioRecord, { startMs, endMs = Infinity }: Outage
   if (!first || !last) return [];
   const instance = vrrpInstancesAt(record, first.atMs)?.find((one) => one.host === host);
   const script = instance?.trackScripts.find((one) =>
-    lintRequests(one, {}).some(({ id }) => id === 'check-ignores-errors'),
+    lintScriptRequests(one, {}).some(({ id }) => id === 'check-ignores-errors'),
   );
   if (!instance || !script) return [];
   const fault = injectedFaults(record).findLast(({ injected }) => injected.fromMs <= first.atMs);
   // A fault on the host may have broken its apiserver before the first client reached that host.
-  const sinceMs = fault && hits(fault, instance.host) ? fault.injected.toMs : first.atMs;
+  const sinceMs = fault && targetsHost(fault, instance.host) ? fault.injected.toMs : first.atMs;
   const noticedMs = 1000 * (script.intervalS * script.fall + script.timeoutS);
   const advert = eventsOfType(record.events, 'vrrp.advert').findLast(
     (one) => one.host === instance.host && one.atMs > sinceMs + noticedMs && one.atMs <= last.atMs,
@@ -63,7 +63,7 @@ function proofFrom(record: ScenarioRecord, { startMs, endMs = Infinity }: Outage
   return [
     {
       steps: [
-        ...(fault ? [injection(fault)] : []),
+        ...(fault ? [injectionStep(fault)] : []),
         {
           atMs: first.atMs,
           text: `${instance.host} has the VIP, and its apiserver returns errors: ${first.detail ?? first.status}`,
@@ -74,7 +74,7 @@ function proofFrom(record: ScenarioRecord, { startMs, endMs = Infinity }: Outage
         },
         { atMs: last.atMs, text: `the last error from ${instance.host}` },
       ],
-      remedy: `${withSuccess(`Add -f to curl in ${script.name} on every host`, script, knownFrom(record.run.topology))}: the check then fails within ${formatDuration(noticedMs)}, and a host whose apiserver works gets the VIP. Clients got errors for ${formatDuration(effectMs)}.`,
+      remedy: `${withRequestPrerequisites(`Add -f to curl in ${script.name} on every host`, script, clusterFactsOfDescription(record.run.topology))}: the check then fails within ${formatDuration(noticedMs)}, and a host whose apiserver works gets the VIP. Clients got errors for ${formatDuration(effectMs)}.`,
       effectMs,
     },
   ];

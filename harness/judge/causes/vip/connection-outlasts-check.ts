@@ -1,41 +1,54 @@
 // A proxy behind the VIP avoids a failing apiserver, but only for new connections. The proxy of k0s never closes open connections, and
 // HAProxy closes them only with on-marked-down shutdown-sessions.
-import { THROUGH_VIP } from '../../../record/capabilities.ts';
+import { CAPABILITIES_THROUGH_VIP } from '../../../record/capabilities.ts';
 import type { Sample } from '../../../record/events.ts';
-import { injectedFaults, seriesOf } from '../../scenario-view.ts';
-import { API_USERS, type Cause, clientSamples, hasFailedDuring, hits, injection, spanOf } from '../cause.ts';
+import { injectedFaults, probeSeriesOf } from '../../scenario-view.ts';
+import {
+  API_DEPENDENT_SUBJECTS,
+  type Cause,
+  apiClientSamples,
+  hasViolationDuring,
+  targetsHost,
+  injectionStep,
+  outageSpan,
+} from '../cause.ts';
 
 export const connectionOutlastsCheck: Cause = {
   name: 'connection-outlasts-check',
   title: 'An open connection stays with an apiserver that fails',
   explanation:
     'The proxy behind the VIP sends new connections to other apiservers, but leaves open ones as they are. kubelets and controllers keep one connection, so they get errors for as long as that apiserver runs without serving.',
-  explains: API_USERS,
+  explains: API_DEPENDENT_SUBJECTS,
   prove(record, result) {
     if (!record.run.topology.cluster.balancer) return undefined;
-    const kept = seriesOf(record).filter(
-      ({ definition: { connection, capability } }) => connection === 'reused' && THROUGH_VIP.has(capability),
+    const reusedSeries = probeSeriesOf(record).filter(
+      ({ definition: { connection, capability } }) =>
+        connection === 'reused' && CAPABILITIES_THROUGH_VIP.has(capability),
     );
     const proofs = injectedFaults(record).flatMap((fault) =>
       result.outages.flatMap((outage) => {
-        const samples = kept.find(({ definition }) => definition.name === outage.probe)?.samples ?? [];
-        const { fromMs } = spanOf(outage);
+        const samples =
+          reusedSeries.find(({ definition }) => definition.name === outage.probe)?.samples ?? [];
+        const { fromMs } = outageSpan(outage);
         const toMs = fault.healed?.atMs ?? Infinity;
         const during = (all: readonly Sample[]): readonly Sample[] =>
           all.filter(({ atMs }) => atMs >= fromMs && atMs < toMs);
         const answers = during(samples).filter(({ answeredBy }) => answeredBy !== undefined);
         const last = answers.at(-1);
         const host = last?.answeredBy;
-        if (!last || last.ok || host === undefined || !hits(fault, host)) return [];
-        const ofNew = during(clientSamples(record));
+        if (!last || last.ok || host === undefined || !targetsHost(fault, host)) return [];
+        const newConnectionSamples = during(apiClientSamples(record));
         // From this sample on, the proxy sends new connections only to other apiservers.
-        const other = ofNew[ofNew.findLastIndex(({ ok, answeredBy }) => !ok || answeredBy === host) + 1];
+        const other =
+          newConnectionSamples[
+            newConnectionSamples.findLastIndex(({ ok, answeredBy }) => !ok || answeredBy === host) + 1
+          ];
         const isStuck =
           fromMs >= fault.injected.fromMs && answers.every(({ answeredBy }) => answeredBy === host);
-        if (!isStuck || !other || other.atMs > last.atMs || !hasFailedDuring(result, spanOf(outage)))
+        if (!isStuck || !other || other.atMs > last.atMs || !hasViolationDuring(result, outageSpan(outage)))
           return [];
         const steps = [
-          injection(fault),
+          injectionStep(fault),
           { atMs: other.atMs, text: 'new connections reach other apiservers' },
           { atMs: last.atMs, text: `${outage.probe} is still connected to ${host}, and gets errors` },
         ];

@@ -5,9 +5,16 @@
 import { endpointUrl } from '../../../domain/facts.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
-import { otherNodesLost, RENEWAL_MS } from '../../expectations/other-nodes.ts';
+import { unaffectedNodesNotReady, KUBELET_LEASE_RENEWAL_MS } from '../../expectations/other-nodes.ts';
 import { eventsOfType, recordEndMs } from '../../scenario-view.ts';
-import { type Cause, hasFailed, logged, sinceSteady, type Step, vipReleases } from '../cause.ts';
+import {
+  type Cause,
+  hasCheckFailed,
+  logLineStep,
+  eventsSinceSteadyState,
+  type ProofStep,
+  vipReleases,
+} from '../cause.ts';
 
 export const connectionsFromTheVip: Cause = {
   name: 'connections-from-the-vip',
@@ -16,12 +23,12 @@ export const connectionsFromTheVip: Cause = {
     'While a host has the VIP, its own clients, such as kubelet, connect to the API from that address. When the VIP moves to another host, no answer reaches them any more, and they wait on a dead connection.',
   explains: ['repair', 'nodes', 'node-api', 'scheduling', 'bystanders'],
   prove(record, result) {
-    const ended = hasFailed(result, 'nodes-ready-afterwards')
-      ? sinceSteady(record, eventsOfType(record.events, 'connections.ended'))
+    const ended = hasCheckFailed(result, 'nodes-ready-afterwards')
+      ? eventsSinceSteadyState(record, eventsOfType(record.events, 'connections.ended'))
       : [];
     // kubelet may time out and close its dead connection before holdfast ends that connection.
-    const silent = hasFailed(result, 'other-nodes-ready')
-      ? silentFormerHolders(record).filter(({ node }) => !ended.some(({ hosts }) => hosts.includes(node)))
+    const silent = hasCheckFailed(result, 'other-nodes-ready')
+      ? formerHoldersWithoutApi(record).filter(({ node }) => !ended.some(({ hosts }) => hosts.includes(node)))
       : [];
     const waits = [
       ...ended.map(({ atMs, forMs, hosts }) => ({
@@ -44,15 +51,15 @@ export const connectionsFromTheVip: Cause = {
 };
 
 /** Returns the nodes that stopped reporting when they gave up the VIP, and whose kubelet then logged a timeout of the API endpoint. */
-export function silentFormerHolders(
+export function formerHoldersWithoutApi(
   record: ScenarioRecord,
-): readonly { readonly node: string; readonly forMs: number; readonly steps: readonly Step[] }[] {
+): readonly { readonly node: string; readonly forMs: number; readonly steps: readonly ProofStep[] }[] {
   const url = endpointUrl(record.run.topology);
-  return otherNodesLost(record)
+  return unaffectedNodesNotReady(record)
     .filter(({ isAlone }) => isAlone)
     .flatMap(({ node, atMs, silentFromMs, readyAgainMs = recordEndMs(record) }) => {
       const released = vipReleases(record).find(
-        (one) => one.host === node && Math.abs(one.atMs - silentFromMs) <= RENEWAL_MS,
+        (one) => one.host === node && Math.abs(one.atMs - silentFromMs) <= KUBELET_LEASE_RENEWAL_MS,
       );
       if (!released) return [];
       const line = record.logs?.lines.find(
@@ -67,7 +74,7 @@ export function silentFormerHolders(
       if (!line) return [];
       const steps = [
         { atMs: released.atMs, text: `${node} gives up the VIP` },
-        logged(line),
+        logLineStep(line),
         { atMs, text: `${node} is not Ready` },
       ];
       return { node, forMs: readyAgainMs - released.atMs, steps };

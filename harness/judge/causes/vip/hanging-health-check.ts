@@ -4,9 +4,9 @@
 // its timeout, which defaults to its interval. keepalived starts no other check meanwhile (keepalived.conf(5), vrrp_script;
 // vrrp_script_thread).
 import type { ScenarioRecord } from '../../../record/events.ts';
-import { holdersAt } from '../../timelines/vip-view.ts';
-import { type Cause, clientSamples, VIP_USERS } from '../cause.ts';
-import { fasterCheck, slowHealthCheck } from './slow-health-check.ts';
+import { vipHoldersAt } from '../../timelines/vip-view.ts';
+import { type Cause, apiClientSamples, VIP_DEPENDENT_SUBJECTS } from '../cause.ts';
+import { fasterHealthCheckRemedy, slowHealthCheck } from './slow-health-check.ts';
 
 export const hangingHealthCheck: Cause = {
   name: 'hanging-health-check',
@@ -14,16 +14,17 @@ export const hangingHealthCheck: Cause = {
   explanation:
     'An apiserver that hangs accepts connections but does not answer. Each health check then lasts until its timeout, and clients are sent to that host until enough checks have failed.',
   consequences: ['slow-health-check'],
-  explains: VIP_USERS,
+  explains: VIP_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const slow = slowHealthCheck.prove(record, result);
     const [stopped, lowered, ...rest] = slow?.steps ?? [];
-    if (!slow || !stopped || !lowered || !isHanging(record, stopped.atMs, lowered.atMs)) return undefined;
-    const [holder] = holdersAt(record, stopped.atMs);
+    if (!slow || !stopped || !lowered || !isApiserverHanging(record, stopped.atMs, lowered.atMs))
+      return undefined;
+    const [holder] = vipHoldersAt(record, stopped.atMs);
     const remedy =
       holder === undefined
         ? undefined
-        : fasterCheck(record, { from: holder, movedMs: stopped.atMs }, 'paused');
+        : fasterHealthCheckRemedy(record, { from: holder, movedMs: stopped.atMs }, 'paused');
     if (remedy === undefined) return undefined;
     const text = `the apiserver on ${holder}, which has the VIP, accepts connections but does not answer`;
     return { ...slow, steps: [{ ...stopped, text }, lowered, ...rest], remedy };
@@ -31,8 +32,8 @@ export const hangingHealthCheck: Cause = {
 };
 
 /** Whether every API request in that time connected and then timed out. */
-function isHanging(record: ScenarioRecord, fromMs: number, untilMs: number): boolean {
-  const asked = clientSamples(record).filter(({ atMs }) => atMs >= fromMs && atMs < untilMs);
+function isApiserverHanging(record: ScenarioRecord, fromMs: number, untilMs: number): boolean {
+  const asked = apiClientSamples(record).filter(({ atMs }) => atMs >= fromMs && atMs < untilMs);
   return (
     asked.length > 0 &&
     asked.every(({ failure, connectMs }) => failure === 'timeout' && connectMs !== undefined)

@@ -5,9 +5,9 @@
 import { hostsInNetworkOfVip } from '../../../domain/topology/addresses.ts';
 import { lintVipMask } from '../../../lint/cluster/topology.ts';
 import { eventsOfType } from '../../scenario-view.ts';
-import { holdersAt } from '../../timelines/vip-view.ts';
-import { type Cause, faultsDuring, injection } from '../cause.ts';
-import { maskRemedy } from './mask.ts';
+import { vipHoldersAt } from '../../timelines/vip-view.ts';
+import { type Cause, faultsDuring, injectionStep } from '../cause.ts';
+import { vipNetmaskRemedy } from './mask.ts';
 
 export const holdersLoseEachOther: Cause = {
   name: 'holders-lose-each-other',
@@ -20,7 +20,7 @@ export const holdersLoseEachOther: Cause = {
     if (lintVipMask(topology).length === 0) return undefined;
     const neighbours = hostsInNetworkOfVip(topology);
     const [proof] = eventsOfType(record.events, 'survivor.asked').flatMap(({ fromMs, atMs, answers }) => {
-      const holders = holdersAt(record, fromMs).filter((host) => neighbours.includes(host));
+      const holders = vipHoldersAt(record, fromMs).filter((host) => neighbours.includes(host));
       const failed = answers.filter(({ outcome }) => outcome !== 'ok');
       const isExplained = failed.every(
         ({ kind, outcome, about }) => kind === 'kubelet' && outcome === 'silent' && holders.includes(about),
@@ -28,11 +28,11 @@ export const holdersLoseEachOther: Cause = {
       if (holders.length < 2 || !failed[0] || !isExplained) return [];
       return {
         steps: [
-          ...faultsDuring(record, { fromMs, toMs: fromMs }).map((fault) => injection(fault)),
+          ...faultsDuring(record, { fromMs, toMs: fromMs }).map((fault) => injectionStep(fault)),
           { atMs: fromMs, text: `${holders.join(' and ')} have the VIP` },
           { atMs, text: `the API gets no answer from the kubelet of ${failed[0].about}` },
         ],
-        remedy: maskRemedy(topology.vip),
+        remedy: vipNetmaskRemedy(topology.vip),
         effectMs: atMs - fromMs,
       };
     });

@@ -2,20 +2,20 @@
 //
 // The apiserver sends its requests to all members in turn, and detects an unreachable member only after 40 s. kube-vip waits for such a
 // request until its renew deadline has passed. This happens even without an etcd election.
-import { etcdMembersOf } from '../../../domain/facts.ts';
-import { RELEASE_MS } from '../../../model/kube-vip-settings.ts';
-import type { ScenarioRecord, VipAddress } from '../../../record/events.ts';
-import { damageBy } from '../../../model/damage.ts';
-import { ETCD_CLIENT_GIVES_UP_MS } from '../../../model/timers.ts';
+import { etcdHostsUsedBy } from '../../../domain/facts.ts';
+import { VIP_REMOVAL_MS } from '../../../model/kube-vip-settings.ts';
+import type { ScenarioRecord, VipAddressEvent } from '../../../record/events.ts';
+import { damageFromFaults } from '../../../model/damage.ts';
+import { ETCD_CLIENT_TIMEOUT_MS } from '../../../model/timers.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, recordEndMs } from '../../scenario-view.ts';
 import {
   type Cause,
-  hasFailedDuring,
-  hits,
-  injection,
-  logged,
-  type Step,
-  VIP_USERS,
+  hasViolationDuring,
+  targetsHost,
+  injectionStep,
+  logLineStep,
+  type ProofStep,
+  VIP_DEPENDENT_SUBJECTS,
   vipReleases,
 } from '../cause.ts';
 
@@ -24,20 +24,20 @@ export const kubeVipAsksLostMember: Cause = {
   title: 'A healthy host gives up the VIP, because its apiserver still uses a lost etcd member',
   explanation:
     'An apiserver sends its requests to all etcd members in --etcd-servers in turn, and notices a silent one only after 40 s. When the renewal of kube-vip’s lease goes there, the holder removes the VIP and restarts.',
-  explains: VIP_USERS,
+  explains: VIP_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const addresses = eventsOfType(record.events, 'vip.address');
     const losses = vipReleases(record).flatMap((released) => {
       const taken = addresses.find(({ present, atMs }) => present && atMs > released.atMs);
       const span = { fromMs: released.atMs, toMs: taken?.atMs ?? recordEndMs(record) };
-      return hasFailedDuring(result, span)
-        ? lossAt(record, released).map((loss) => ({ ...loss, ...span }))
+      return hasViolationDuring(result, span)
+        ? lostMemberAtRelease(record, released).map((loss) => ({ ...loss, ...span }))
         : [];
     });
     if (losses.length === 0) return undefined;
     return {
       steps: losses.flatMap(({ fault, sign, host, fromMs }) => [
-        injection(fault, `the apiserver on ${host} still uses this etcd member`),
+        injectionStep(fault, `the apiserver on ${host} still uses this etcd member`),
         sign,
         { atMs: fromMs, text: `${host} gives up the VIP, although no fault affects it` },
       ]),
@@ -48,39 +48,39 @@ export const kubeVipAsksLostMember: Cause = {
   },
 };
 
-function lossAt(
+function lostMemberAtRelease(
   record: ScenarioRecord,
-  released: VipAddress,
-): { readonly fault: InjectedFault; readonly host: string; readonly sign: Step }[] {
+  released: VipAddressEvent,
+): { readonly fault: InjectedFault; readonly host: string; readonly sign: ProofStep }[] {
   const { host, atMs } = released;
   const inForce = injectedFaults(record).filter(
     ({ injected, healed }) => injected.fromMs < atMs && atMs < (healed?.atMs ?? Infinity),
   );
-  const members = etcdMembersOf(record.run.topology, host) ?? [];
+  const members = etcdHostsUsedBy(record.run.topology, host) ?? [];
   const fault = inForce.find(
     (one) =>
-      atMs - one.injected.fromMs < ETCD_CLIENT_GIVES_UP_MS &&
-      members.filter((member) => member !== host && !damageBy(one).linked(host, member)).length === 1,
+      atMs - one.injected.fromMs < ETCD_CLIENT_TIMEOUT_MS &&
+      members.filter((member) => member !== host && !damageFromFaults(one).linked(host, member)).length === 1,
   );
-  const sign = fault && signOfWaiting(record, fault, released);
-  return sign && !inForce.some((one) => hits(one, host)) ? [{ fault, host, sign }] : [];
+  const sign = fault && evidenceOfHungRenewal(record, fault, released);
+  return sign && !inForce.some((one) => targetsHost(one, host)) ? [{ fault, host, sign }] : [];
 }
 
 /**
  * Returns kube-vip's log line about a renewal that timed out. kubelet deletes that log after a second restart; in that case, probe writes
  * that hung on the same apiserver are the evidence.
  */
-function signOfWaiting(
+function evidenceOfHungRenewal(
   { logs, events }: ScenarioRecord,
   { injected }: InjectedFault,
-  { host, atMs }: VipAddress,
-): Step | undefined {
+  { host, atMs }: VipAddressEvent,
+): ProofStep | undefined {
   const lines = (logs?.lines ?? []).filter(
-    (one) => one.host === host && one.program === 'kube-vip' && Math.abs(one.atMs - atMs) < RELEASE_MS,
+    (one) => one.host === host && one.program === 'kube-vip' && Math.abs(one.atMs - atMs) < VIP_REMOVAL_MS,
   );
   if (lines.length > 0 || !logs?.missing.some((text) => text.startsWith(`${host}, kube-vip`))) {
     const line = lines.find(({ text }) => /failed to renew lease.*deadline exceeded/i.test(text));
-    return line && logged(line);
+    return line && logLineStep(line);
   }
   const writes = eventsOfType(events, 'sample').filter(
     (one) =>

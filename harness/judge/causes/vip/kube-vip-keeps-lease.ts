@@ -2,61 +2,65 @@
 //
 // Without a kubeconfig, kube-vip reaches the API through the Service "kubernetes" (kube-vip, pkg/manager), so it can renew its lease
 // through any apiserver. In ARP mode, kube-vip has no other check of the local apiserver.
-import { asksOwnMemberOnly } from '../../../domain/facts.ts';
-import { ownApiserverSettings, releasedWithinMs } from '../../../model/kube-vip-settings.ts';
+import { usesOnlyLocalEtcdMember } from '../../../domain/facts.ts';
+import { describeLocalApiserverSettings, maxVipReleaseTimeMs } from '../../../model/kube-vip-settings.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
-import { damageBy } from '../../../model/damage.ts';
+import { damageFromFaults } from '../../../model/damage.ts';
 import type { ScenarioResult } from '../../result.ts';
 import { type InjectedFault, injectedFaults, recordEndMs } from '../../scenario-view.ts';
-import { lengthMs, type Span } from '../../timelines/span.ts';
+import { spanLengthMs, type Span } from '../../timelines/span.ts';
 import { certainVipTimelineOf } from '../../timelines/vip-view.ts';
-import { type Cause, clientOutages, injection, VIP_USERS } from '../cause.ts';
+import { type Cause, apiClientOutages, injectionStep, VIP_DEPENDENT_SUBJECTS } from '../cause.ts';
 
 export const kubeVipKeepsLease: Cause = {
   name: 'kube-vip-keeps-lease',
   title: 'The VIP stays with a failed apiserver, because kube-vip renews its lease through another one',
   explanation:
     'As a DaemonSet, kube-vip reaches the API through the Service "kubernetes", which leads to any apiserver. It does not notice that the one on its own host has failed.',
-  explains: VIP_USERS,
+  explains: VIP_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const { topology } = record.run;
     const lease = topology.cluster.vip.lease;
     if (!lease?.isThroughService) return undefined;
     const [kept] = injectedFaults(record)
-      .flatMap((fault) => keptUnder(record, result, fault))
-      .filter((one) => lengthMs(one) > releasedWithinMs(lease));
+      .flatMap((fault) => periodsOnFailedHost(record, result, fault))
+      .filter((one) => spanLengthMs(one) > maxVipReleaseTimeMs(lease));
     if (!kept) return undefined;
     const { fault, holder, fromMs, toMs } = kept;
     return {
       steps: [
-        injection(fault, `the apiserver on ${holder} fails`),
+        injectionStep(fault, `the apiserver on ${holder} fails`),
         { atMs: fromMs, text: `${holder} has the VIP, and clients have no API` },
-        { atMs: toMs, text: `${holder} has kept the VIP for ${formatDuration(lengthMs(kept))}` },
+        { atMs: toMs, text: `${holder} has kept the VIP for ${formatDuration(spanLengthMs(kept))}` },
       ],
-      remedy: `Set ${ownApiserverSettings(topology.cluster.apiPort)} in the DaemonSet: kube-vip then loses its lease together with its apiserver.`,
-      effectMs: lengthMs(kept),
+      remedy: `Set ${describeLocalApiserverSettings(topology.cluster.apiPort)} in the DaemonSet: kube-vip then loses its lease together with its apiserver.`,
+      effectMs: spanLengthMs(kept),
     };
   },
 };
 
-interface Kept extends Span {
+interface VipOnFailedHost extends Span {
   readonly fault: InjectedFault;
   readonly holder: string;
 }
 
 /** Returns the API outages during which the VIP was on a host whose apiserver this fault had disabled. */
-function keptUnder(record: ScenarioRecord, result: ScenarioResult, fault: InjectedFault): readonly Kept[] {
-  const damage = damageBy(fault);
+function periodsOnFailedHost(
+  record: ScenarioRecord,
+  result: ScenarioResult,
+  fault: InjectedFault,
+): readonly VipOnFailedHost[] {
+  const damage = damageFromFaults(fault);
   const hasFailed = (host: string): boolean =>
     !damage.runsProcess(host, 'kube-apiserver') ||
-    (!damage.runsProcess(host, 'etcd') && asksOwnMemberOnly(record.run.topology, host));
+    (!damage.runsProcess(host, 'etcd') && usesOnlyLocalEtcdMember(record.run.topology, host));
   const { stretches } = certainVipTimelineOf(record);
   return stretches.flatMap(({ fromMs: sinceMs, holders: [holder, ...others] }, index) => {
     if (holder === undefined || others.length > 0) return [];
     if (!hasFailed(holder) || !damage.runsProcess(holder, 'kube-vip')) return [];
     const untilMs = stretches[index + 1]?.fromMs ?? recordEndMs(record);
-    return clientOutages(result).map(({ startMs, endMs = Infinity }) => ({
+    return apiClientOutages(result).map(({ startMs, endMs = Infinity }) => ({
       ...{ fault, holder, toMs: Math.min(untilMs, endMs) },
       fromMs: Math.max(sinceMs, startMs, fault.injected.fromMs),
     }));

@@ -18,7 +18,7 @@ export function faultThatEndedLease(record: ScenarioRecord, takenMs: number): In
  * Returns a sentence about the drawback of listing all members in --etcd-servers. With kube-vip, the drawback is the cause
  * kube-vip-asks-lost-member.
  */
-export function priceOfAllMembers(topology: Description): string {
+export function allEtcdServersDrawback(topology: Description): string {
   return topology.cluster.vip.lease
     ? ' In return, kube-vip can lose its lease when the host of another member goes silent.'
     : ' In return, some requests hang for up to 40 s when the host of another member goes silent.';

@@ -5,14 +5,14 @@
 // versions of client-go, a late release also clears the lease of the new holder. A third host then takes the lease immediately, and the
 // second holder keeps the address until its own renew deadline.
 import { TAKEOVER_ALLOWANCE_MS } from '../../../domain/vrrp.ts';
-import { betterLease } from '../../../model/kube-vip-settings.ts';
+import { describeRecommendedLease } from '../../../model/kube-vip-settings.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
-import { damageBy } from '../../../model/damage.ts';
+import { damageFromFaults } from '../../../model/damage.ts';
 import { injectedFaults } from '../../scenario-view.ts';
-import { lengthMs, type Span, totalMs } from '../../timelines/span.ts';
+import { spanLengthMs, type Span, totalSpanMs } from '../../timelines/span.ts';
 import { certainVipTimelineOf } from '../../timelines/vip-view.ts';
-import { type Cause, hasFailed, injection } from '../cause.ts';
+import { type Cause, hasCheckFailed, injectionStep } from '../cause.ts';
 import { faultThatEndedLease } from './kube-vip-lease.ts';
 
 export const kubeVipReleasesLate: Cause = {
@@ -22,39 +22,39 @@ export const kubeVipReleasesLate: Cause = {
     'A VIP holder that cannot renew its lease spends another vip_renewdeadline trying to release the lease, and removes the VIP only afterwards. Meanwhile the lease expires, and another host takes the VIP.',
   explains: ['two holders', 'api'],
   prove(record, result) {
-    const better = betterLease(record.run.topology);
-    if (!better || !hasFailed(result, 'vip-held-once')) return undefined;
-    const overlaps = overlapsIn(record).filter((overlap) => isKubeVipRunning(record, overlap));
+    const better = describeRecommendedLease(record.run.topology);
+    if (!better || !hasCheckFailed(result, 'vip-held-once')) return undefined;
+    const overlaps = findHolderOverlaps(record).filter((overlap) => isKubeVipRunning(record, overlap));
     const [first] = overlaps;
     const fault = first && faultThatEndedLease(record, first.fromMs);
     if (!fault) return undefined;
     return {
       steps: [
-        injection(fault, `${first.old}, which has the VIP, cannot renew its lease`),
+        injectionStep(fault, `${first.old}, which has the VIP, cannot renew its lease`),
         ...overlaps.flatMap((overlap, index) => [
           {
             atMs: overlap.fromMs,
-            text: `${overlap.taker} takes the VIP, which ${overlap.old} still has${becauseOfRelease(overlap, overlaps[index - 1])}`,
+            text: `${overlap.taker} takes the VIP, which ${overlap.old} still has${lateReleaseClause(overlap, overlaps[index - 1])}`,
           },
           {
             atMs: overlap.toMs,
-            text: `${overlap.old} removes the VIP, ${formatDuration(lengthMs(overlap))} later`,
+            text: `${overlap.old} removes the VIP, ${formatDuration(spanLengthMs(overlap))} later`,
           },
         ]),
       ],
       remedy: `Set ${better.settings}: the old holder then removes the VIP before its lease expires, and ${better.failover}.`,
-      effectMs: totalMs(overlaps),
+      effectMs: totalSpanMs(overlaps),
     };
   },
 };
 
-interface Overlap extends Span {
+interface HolderOverlap extends Span {
   readonly old: string;
   readonly taker: string;
 }
 
 /** Returns the periods in which the old holder still had the VIP after another host had taken it. */
-function overlapsIn(record: ScenarioRecord): Overlap[] {
+function findHolderOverlaps(record: ScenarioRecord): HolderOverlap[] {
   const { stretches } = certainVipTimelineOf(record);
   return stretches.flatMap(({ fromMs, holders }, index) => {
     const [old, ...more] = stretches[index - 1]?.holders ?? [];
@@ -67,12 +67,12 @@ function overlapsIn(record: ScenarioRecord): Overlap[] {
 }
 
 /** Returns a clause that explains an overlap, if the late release of the previous holder had cleared this holder's lease. */
-function becauseOfRelease({ old }: Overlap, previous: Overlap | undefined): string {
+function lateReleaseClause({ old }: HolderOverlap, previous: HolderOverlap | undefined): string {
   return previous?.taker === old ? `: the late release of ${previous.old} has ended the lease of ${old}` : '';
 }
 
 /** Whether kube-vip was running on the old holder. If it was not, the address stayed for a reason other than a late release. */
-function isKubeVipRunning(record: ScenarioRecord, { old, toMs }: Overlap): boolean {
+function isKubeVipRunning(record: ScenarioRecord, { old, toMs }: HolderOverlap): boolean {
   const faults = injectedFaults(record).filter(({ injected }) => injected.fromMs < toMs);
-  return damageBy(...faults).runsProcess(old, 'kube-vip');
+  return damageFromFaults(...faults).runsProcess(old, 'kube-vip');
 }

@@ -5,40 +5,46 @@
 import { hasVrrp } from '../../../domain/facts.ts';
 import {
   type Design,
-  presentValues,
-  reducedTo,
-  valueText,
-  withChanges,
+  presentSettingValues,
+  changesThatLowerTo,
+  formatSettingValue,
+  applySettingChanges,
 } from '../../../domain/topology/settings.ts';
 import { effectivePriority } from '../../../domain/vrrp.ts';
 import type { ScenarioRecord, VrrpAdvert } from '../../../record/events.ts';
-import { isApiClient } from '../../../record/live-state.ts';
+import { isApiClientSeries } from '../../../record/live-state.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { impact } from '../../../model/impact.ts';
 import type { OutageResult, ScenarioResult, VipMove } from '../../result.ts';
 import { eventsOfType, vrrpInstancesAt } from '../../scenario-view.ts';
-import { type Cause, damageDuring, hasFailedDuring, spanOf, VIP_USERS } from '../cause.ts';
+import {
+  type Cause,
+  damageDuring,
+  hasViolationDuring,
+  outageSpan,
+  VIP_DEPENDENT_SUBJECTS,
+} from '../cause.ts';
 
 /** Two probes notice the same event within this time of each other. */
-const TOGETHER_MS = 3_000;
+const SAME_EVENT_TOLERANCE_MS = 3_000;
 /** A busy host may overrun its keepalived timers by this much. */
-const LATE_MS = 1_000;
+const TIMER_OVERRUN_TOLERANCE_MS = 1_000;
 
 export const slowHealthCheck: Cause = {
   name: 'slow-health-check',
   title: 'The VIP stays too long on a host whose apiserver has stopped',
   explanation:
     'keepalived moves the VIP only after its health check has failed several times and the next host has missed three adverts. Until then, clients are sent to a host that cannot serve them.',
-  explains: VIP_USERS,
+  explains: VIP_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const [delay] = hasVrrp(record.run.topology)
-      ? result.vip.moves.flatMap((move) => delayOf(record, result, move))
+      ? result.vip.moves.flatMap((move) => healthCheckDelays(record, result, move))
       : [];
-    const remedy = delay && fasterCheck(record, delay, 'killed');
+    const remedy = delay && fasterHealthCheckRemedy(record, delay, 'killed');
     if (!remedy) return undefined;
     const { outage, lowered, from, to, movedMs } = delay;
     const { startMs, endMs = movedMs } = outage;
-    if (!hasFailedDuring(result, { fromMs: startMs, toMs: endMs })) return undefined;
+    if (!hasViolationDuring(result, { fromMs: startMs, toMs: endMs })) return undefined;
     return {
       steps: [
         { atMs: startMs, text: `the apiserver on ${from}, which has the VIP, stops answering` },
@@ -55,7 +61,7 @@ export const slowHealthCheck: Cause = {
   },
 };
 
-interface Delay {
+interface HealthCheckDelay {
   /** The outage that API clients saw. */
   readonly outage: OutageResult;
   readonly lowered: VrrpAdvert;
@@ -68,10 +74,14 @@ interface Delay {
  * Describes how the health check delayed a move of the VIP. Empty unless clients waited from the failure of the holder's apiserver until
  * that move.
  */
-function delayOf(record: ScenarioRecord, result: ScenarioResult, move: VipMove): Delay[] {
+function healthCheckDelays(
+  record: ScenarioRecord,
+  result: ScenarioResult,
+  move: VipMove,
+): HealthCheckDelay[] {
   const { from, to, atMs: movedMs } = move;
   const { probes, outages } = result;
-  const client = probes.find(isApiClient);
+  const client = probes.find(isApiClientSeries);
   const apiserver = probes.find(({ capability, host }) => capability === 'apiserver' && host === from);
   const during = (name: string | undefined): OutageResult | undefined =>
     outages.find(
@@ -80,14 +90,15 @@ function delayOf(record: ScenarioRecord, result: ScenarioResult, move: VipMove):
   const [outage, ended] = [during(client?.name), during(apiserver?.name)];
   if (from === undefined || to === undefined || !outage || !ended) return [];
   // The apiserver of a slow host has not stopped, and passes some checks (test/fixtures/runs/cases/holder-with-slow-disk.jsonl.gz).
-  if (damageDuring(record, spanOf(outage)).impairment(from) !== undefined) return [];
+  if (damageDuring(record, outageSpan(outage)).impairment(from) !== undefined) return [];
   // If clients failed while the apiserver still answered, the outage has another cause
   // (test/fixtures/runs/cases/holder-with-expired-certificate.jsonl.gz).
-  if (ended.startMs > outage.startMs + TOGETHER_MS) return [];
+  if (ended.startMs > outage.startMs + SAME_EVENT_TOLERANCE_MS) return [];
   const design = { topology: record.run.topology, instances: vrrpInstancesAt(record, movedMs) ?? [] };
   // Shorter timers do not help if the failover took longer than the current timers allow
   // (test/fixtures/runs/cases/holder-without-bandwidth.jsonl.gz).
-  if (movedMs - outage.startMs > longestWaitMs(design, from, 'paused') + LATE_MS) return [];
+  if (movedMs - outage.startMs > predictedApiOutageMs(design, from, 'paused') + TIMER_OVERRUN_TOLERANCE_MS)
+    return [];
   const instance = design.instances.find(({ host }) => host === from);
   const lowered = eventsOfType(record.events, 'vrrp.advert').find(
     ({ atMs, host, priority }) =>
@@ -101,44 +112,48 @@ function delayOf(record: ScenarioRecord, result: ScenarioResult, move: VipMove):
 }
 
 /** How the apiserver failed. A paused apiserver still accepts connections, so health checks wait for their timeout. */
-type How = 'killed' | 'paused';
+type ApiserverFailureMode = 'killed' | 'paused';
 
 /** Returns the longest API outage that the design allows when the VIP holder's apiserver fails. */
-function longestWaitMs({ topology, instances }: Design, holder: string, how: How): number {
+function predictedApiOutageMs(
+  { topology, instances }: Design,
+  holder: string,
+  how: ApiserverFailureMode,
+): number {
   const effect = { processesDown: [{ host: holder, process: 'kube-apiserver', how }] } as const;
   const [api] = impact({ design: topology, vrrp: instances, holder }, [effect], ['api']);
   return api?.transitionMs ?? 0;
 }
 
-const FASTER = {
+const FAST_KEEPALIVED_TIMERS = {
   'keepalived.advertInterval': 1,
   'keepalived.check.interval': 1,
   'keepalived.check.fall': 2,
 } as const;
 
 /** Returns a remedy with shorter keepalived timers, or undefined if they would not move the VIP off the host `from` any sooner. */
-export function fasterCheck(
+export function fasterHealthCheckRemedy(
   record: ScenarioRecord,
-  { from, movedMs }: Pick<Delay, 'from' | 'movedMs'>,
-  how: How,
+  { from, movedMs }: Pick<HealthCheckDelay, 'from' | 'movedMs'>,
+  how: ApiserverFailureMode,
 ): string | undefined {
   const { topology } = record.run;
   const now = { topology, instances: vrrpInstancesAt(record, movedMs) ?? [] };
-  const changes = reducedTo(FASTER, now);
-  const beforeMs = longestWaitMs(now, from, how);
-  const afterMs = longestWaitMs(withChanges(now, changes), from, how);
+  const changes = changesThatLowerTo(FAST_KEEPALIVED_TIMERS, now);
+  const beforeMs = predictedApiOutageMs(now, from, how);
+  const afterMs = predictedApiOutageMs(applySettingChanges(now, changes), from, how);
   if (afterMs >= beforeMs) return undefined;
   const settings = changes.map(({ name, text }) => {
-    const present = presentValues(now, name).map((value) => valueText(name, value));
+    const present = presentSettingValues(now, name).map((value) => formatSettingValue(name, value));
     return `${text} (now ${present.join(' and ')})`;
   });
   const change = `--change ${changes.map(({ text }) => text).join(',')}`;
   // All hosts must change together, because VRRP 2 discards adverts with a different interval (RFC 3768, section 7.1).
-  const atOnce = changes.some(({ name }) => name === 'keepalived.advertInterval')
+  const reloadWarning = changes.some(({ name }) => name === 'keepalived.advertInterval')
     ? 'Reload keepalived on all hosts at once: while their advert intervals differ, several hold the VIP. '
     : '';
   const command = topology.cluster.isLab
     ? `To try it: holdfast run ${record.started.scenario} ${change}`
     : `For the lines to change: holdfast run ${record.started.scenario} --cluster ${topology.name} ${change}`;
-  return `Set ${settings.join(', ')}: the VIP then leaves such a host within ${formatDuration(afterMs)} instead of ${formatDuration(beforeMs)}. ${atOnce}${command}`;
+  return `Set ${settings.join(', ')}: the VIP then leaves such a host within ${formatDuration(afterMs)} instead of ${formatDuration(beforeMs)}. ${reloadWarning}${command}`;
 }

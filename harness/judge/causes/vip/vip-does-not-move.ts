@@ -1,13 +1,13 @@
 // keepalived: the VIP stays on a host that cannot serve clients, because of a setting that `holdfast lint` also finds.
 import { formatDuration } from '../../../util/text.ts';
-import { knownFrom } from '../../../lint/known.ts';
-import { lintInstances } from '../../../lint/keepalived/instances.ts';
+import { clusterFactsOfDescription } from '../../../lint/cluster-facts.ts';
+import { applyAllVrrpRules } from '../../../lint/keepalived/instances.ts';
 import { judgedPromises } from '../../promises/judged.ts';
-import { holdersAt } from '../../timelines/vip-view.ts';
-import { type Cause, injection, VIP_USERS } from '../cause.ts';
+import { vipHoldersAt } from '../../timelines/vip-view.ts';
+import { type Cause, injectionStep, VIP_DEPENDENT_SUBJECTS } from '../cause.ts';
 
 /** The ids of the lint findings that keep the VIP from moving, the most direct reason first. */
-const SETTINGS = [
+const STUCK_VIP_FINDING_IDS = [
   'no-check',
   'check-ignored',
   'owner-ignores-checks',
@@ -22,7 +22,7 @@ export const vipDoesNotMove: Cause = {
   title: 'The VIP stays on a host whose apiserver does not work',
   explanation:
     'keepalived moves the VIP only if a health check fails on its holder, and another host may then take it. Otherwise clients are sent to that host until it is repaired, although other apiservers work.',
-  explains: VIP_USERS,
+  explains: VIP_DEPENDENT_SUBJECTS,
   prove(record) {
     const broken = judgedPromises(record).find(
       ({ part, verdict }) =>
@@ -30,17 +30,21 @@ export const vipDoesNotMove: Cause = {
     );
     const { phase, open } = broken?.part ?? {};
     if (!phase?.fault || !open) return undefined;
-    const [holder, rival] = holdersAt(record, phase.untilMs);
+    const [holder, rival] = vipHoldersAt(record, phase.untilMs);
     if (holder === undefined || rival !== undefined) return undefined;
-    const findings = lintInstances(phase.instances, undefined, knownFrom(record.run.topology));
-    const [finding] = SETTINGS.flatMap((id) =>
+    const findings = applyAllVrrpRules(
+      phase.instances,
+      undefined,
+      clusterFactsOfDescription(record.run.topology),
+    );
+    const [finding] = STUCK_VIP_FINDING_IDS.flatMap((id) =>
       findings.filter((one) => one.id === id && (one.where === holder || !id.includes('check'))),
     );
     if (!finding) return undefined;
     const effectMs = phase.untilMs - open.startMs;
     return {
       steps: [
-        injection(phase.fault),
+        injectionStep(phase.fault),
         { atMs: open.startMs, text: `requests to ${holder}, which has the VIP, fail` },
         { atMs: phase.untilMs, text: `${holder} still has the VIP: ${finding.what}` },
       ],

@@ -5,30 +5,36 @@
 import { TAKEOVER_ALLOWANCE_MS } from '../../../domain/vrrp.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { leaseTakeoverMs } from '../../../model/lease-election.ts';
-import { type Cause, forbiddenOutages, hits, injection, VIP_USERS } from '../cause.ts';
+import {
+  type Cause,
+  outagesOverUserLimit,
+  targetsHost,
+  injectionStep,
+  VIP_DEPENDENT_SUBJECTS,
+} from '../cause.ts';
 import { faultThatEndedLease } from './kube-vip-lease.ts';
 
 /** With its defaults, keepalived takes over after three adverts of 1 s, plus a skew time of less than 1 s. */
-const KEEPALIVED_MS = 3 * 1_000 + 1_000 + TAKEOVER_ALLOWANCE_MS;
+const KEEPALIVED_TAKEOVER_MS = 3 * 1_000 + 1_000 + TAKEOVER_ALLOWANCE_MS;
 
 /** On a busy machine, the kernel's event about a new VIP holder can be recorded this late. */
-const SEEN_WITHIN_MS = 1_000;
+const MAX_ADDRESS_EVENT_DELAY_MS = 1_000;
 
 export const vipWaitsForLease: Cause = {
   name: 'vip-waits-for-lease',
   title: 'The VIP moves only when the lease of its lost holder has expired',
   explanation:
     'With kube-vip, the holder of a lease has the VIP. When the holder fails, other hosts wait until the lease expires, and no host serves clients meanwhile.',
-  explains: VIP_USERS,
+  explains: VIP_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const lease = record.run.topology.cluster.vip.lease;
     if (!lease || lease.isGuess) return undefined;
     const [wait] = result.vip.moves.flatMap(({ from, to, atMs }) => {
       const fault = faultThatEndedLease(record, atMs);
-      const outage = forbiddenOutages(result).find(
-        ({ startMs, endMs = Infinity }) => startMs < atMs && atMs <= endMs + SEEN_WITHIN_MS,
+      const outage = outagesOverUserLimit(result).find(
+        ({ startMs, endMs = Infinity }) => startMs < atMs && atMs <= endMs + MAX_ADDRESS_EVENT_DELAY_MS,
       );
-      if (from === undefined || to === undefined || !outage || !fault || !hits(fault, from)) return [];
+      if (from === undefined || to === undefined || !outage || !fault || !targetsHost(fault, from)) return [];
       return [{ fault, outage, from, to, atMs }];
     });
     if (!wait) return undefined;
@@ -36,11 +42,14 @@ export const vipWaitsForLease: Cause = {
     const { startMs, endMs = atMs } = outage;
     return {
       steps: [
-        injection(fault, `${from}, which has the VIP, no longer renews its lease of ${lease.durationS} s`),
+        injectionStep(
+          fault,
+          `${from}, which has the VIP, no longer renews its lease of ${lease.durationS} s`,
+        ),
         { atMs: Math.min(atMs, endMs), text: `the lease has expired, and ${to} takes the VIP` },
         { atMs: endMs, text: 'clients reach the API again' },
       ],
-      remedy: `Let keepalived manage the VIP: with its defaults, another host takes it within ${formatDuration(KEEPALIVED_MS)} instead of ${formatDuration(leaseTakeoverMs(lease))}.`,
+      remedy: `Let keepalived manage the VIP: with its defaults, another host takes it within ${formatDuration(KEEPALIVED_TAKEOVER_MS)} instead of ${formatDuration(leaseTakeoverMs(lease))}.`,
       effectMs: endMs - startMs,
     };
   },

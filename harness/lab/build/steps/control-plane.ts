@@ -1,24 +1,31 @@
 // Runs kubeadm init on the first control-plane node. The other hosts then join through the VIP.
 import { createHash, X509Certificate } from 'node:crypto';
-import { addressedInterface } from '../../../cluster/state/link-addresses.ts';
+import { findMainInterface } from '../../../cluster/state/link-addresses.ts';
 import type { Host } from '../../../hosts/host.ts';
-import { clusterMembers, type HostPlan, hostsWithRole } from '../../../domain/description.ts';
-import { preferredHolder } from '../../../domain/facts.ts';
-import type { Plan } from '../../../domain/topology/topology.ts';
-import { stretched } from '../../../util/patience.ts';
+import { kubernetesNodeHosts, type HostPlan, hostsWithRole } from '../../../domain/description.ts';
+import { preferredVipHolder } from '../../../domain/facts.ts';
+import type { DescribedTopology } from '../../../domain/topology/topology.ts';
+import { scaleTimeout } from '../../../util/timeout-scale.ts';
 import { waitFor } from '../../../util/wait.ts';
-import { type ClusterContext, initMaster, kubectl, onEach, otherMasters, type Place } from '../context.ts';
-import { unlessCrashing } from '../crash-monitor.ts';
+import {
+  type ClusterCreationContext,
+  firstMaster,
+  kubectl,
+  runOnEachHost,
+  otherMasters,
+  type LabStepContext,
+} from '../context.ts';
+import { runWithCrashMonitor } from '../crash-monitor.ts';
 import { initConfiguration, joinConfiguration, podPatches } from '../kubeadm.ts';
 
-const KUBEADM_CONF = '/run/kubeadm.yaml';
-const PREPARED_PHASES = ['certs all', 'kubeconfig all', 'control-plane all', 'kubelet-start'];
+const KUBEADM_CONFIG_PATH = '/run/kubeadm.yaml';
+const EARLY_INIT_PHASES = ['certs all', 'kubeconfig all', 'control-plane all', 'kubelet-start'];
 
 /**
  * Adds the VIP to the first control-plane node by hand, because it is needed before keepalived runs (design document, chapter 3.3.2).
  * keepalived takes the VIP over later.
  */
-export async function bindVip(context: ClusterContext): Promise<void> {
+export async function bindVip(context: ClusterCreationContext): Promise<void> {
   await changeBoundVip(context, 'replace');
 }
 
@@ -26,7 +33,7 @@ export async function bindVip(context: ClusterContext): Promise<void> {
  * Removes the hand-bound VIP before a late start of keepalived. keepalived itself would not remove an address whose prefix length differs
  * from the configured one.
  */
-export async function unbindVip(context: ClusterContext): Promise<void> {
+export async function unbindVip(context: ClusterCreationContext): Promise<void> {
   await changeBoundVip(context, 'delete');
 }
 
@@ -34,16 +41,16 @@ export async function unbindVip(context: ClusterContext): Promise<void> {
  * Returns whether keepalived must start after kubeadm init. If its health check has no weight, keepalived takes the VIP only after an
  * apiserver answers.
  */
-export function startsKeepalivedLate({ kubeVip, keepalived }: Plan): boolean {
+export function startsKeepalivedLate({ kubeVip, keepalived }: DescribedTopology): boolean {
   return !kubeVip && keepalived.check.weight === 0;
 }
 
-async function changeBoundVip(context: ClusterContext, change: 'replace' | 'delete'): Promise<void> {
+async function changeBoundVip(context: ClusterCreationContext, change: 'replace' | 'delete'): Promise<void> {
   const { topology, signal } = context;
-  const host = initMaster(context);
+  const host = firstMaster(context);
   // With a /32 prefix, the VIP never becomes the source address of etcd's connections, which would break when keepalived starts.
   const prefixLength = startsKeepalivedLate(topology) ? 32 : topology.vip.prefixLength;
-  const device = await addressedInterface(host, signal);
+  const device = await findMainInterface(host, signal);
   await host.run(['ip', 'address', change, `${topology.vip.address}/${prefixLength}`, 'dev', device], {
     signal,
   });
@@ -53,21 +60,23 @@ async function changeBoundVip(context: ClusterContext, change: 'replace' | 'dele
  * Runs the phases of kubeadm init that need neither etcd nor the VIP while etcd starts. This also hides the five seconds
  * that an old kubelet spends looking for Docker (cAdvisor).
  */
-export async function prepareFirstMaster(context: ClusterContext): Promise<void> {
+export async function prepareFirstMaster(context: ClusterCreationContext): Promise<void> {
   const { topology, profile, secrets, signal } = context;
-  const host = initMaster(context);
-  const configuration = initConfiguration(topology, preferredHolder(topology), profile, secrets);
-  await uploadConfiguration(context, host, configuration);
-  const phases = PREPARED_PHASES.map((phase) => `kubeadm init phase ${phase} --config ${KUBEADM_CONF}`);
+  const host = firstMaster(context);
+  const configuration = initConfiguration(topology, preferredVipHolder(topology), profile, secrets);
+  await uploadKubeadmConfig(context, host, configuration);
+  const phases = EARLY_INIT_PHASES.map(
+    (phase) => `kubeadm init phase ${phase} --config ${KUBEADM_CONFIG_PATH}`,
+  );
   await host.run(['sh', '-eu', '-s'], { stdin: phases.join('\n'), timeoutMs: 180_000, signal });
 }
 
-export async function initializeControlPlane(context: ClusterContext): Promise<void> {
-  const host = initMaster(context);
-  const prepared = PREPARED_PHASES.map((phase) => phase.replace(' all', ''));
-  const skipped = skipPhases(context, [...prepared, 'addon/coredns']);
-  const argv = ['kubeadm', 'init', '--config', KUBEADM_CONF, '--upload-certs', skipped];
-  const { stdout } = await unlessCrashing(host, context.signal, (signal) =>
+export async function initializeControlPlane(context: ClusterCreationContext): Promise<void> {
+  const host = firstMaster(context);
+  const prepared = EARLY_INIT_PHASES.map((phase) => phase.replace(' all', ''));
+  const skipped = skipPhasesFlag(context, [...prepared, 'addon/coredns']);
+  const argv = ['kubeadm', 'init', '--config', KUBEADM_CONFIG_PATH, '--upload-certs', skipped];
+  const { stdout } = await runWithCrashMonitor(host, context.signal, (signal) =>
     host.run(argv, { timeoutMs: 420_000, signal }),
   );
   if (!stdout.includes('initialized successfully')) {
@@ -79,7 +88,7 @@ export async function initializeControlPlane(context: ClusterContext): Promise<v
  * Labels the nodes with their role, as in chapter 3.3.6 of the design document. The document's typo is corrected: it labels
  * "10-10-102-91.node", but that host's name ends in ".master".
  */
-export async function label(context: Place, role: 'master' | 'node'): Promise<void> {
+export async function labelNodesWithRole(context: LabStepContext, role: 'master' | 'node'): Promise<void> {
   const names = hostsWithRole(context.topology, role).map(({ name }) => name);
   const words = ['label', '--overwrite', 'node', ...names, `kubeadm.alpha.kubernetes.io/role=${role}`];
   const limit = { timeoutMs: 80_000, signal: context.signal };
@@ -90,25 +99,25 @@ export async function label(context: Place, role: 'master' | 'node'): Promise<vo
   });
 }
 
-export async function awaitHostsReady(context: ClusterContext): Promise<void> {
-  const nodes = clusterMembers(context.topology).map((plan) => `node/${plan.name}`);
-  await kubectl(context, ['wait', '--for=condition=Ready', `--timeout=${stretched(100_000)}ms`, ...nodes]);
+export async function awaitHostsReady(context: ClusterCreationContext): Promise<void> {
+  const nodes = kubernetesNodeHosts(context.topology).map((plan) => `node/${plan.name}`);
+  await kubectl(context, ['wait', '--for=condition=Ready', `--timeout=${scaleTimeout(100_000)}ms`, ...nodes]);
 }
 
-export async function awaitKubeProxy(context: ClusterContext): Promise<void> {
-  const rollout = ['rollout', 'status', `--timeout=${stretched(180_000)}ms`, 'daemonset/kube-proxy'];
+export async function awaitKubeProxy(context: ClusterCreationContext): Promise<void> {
+  const rollout = ['rollout', 'status', `--timeout=${scaleTimeout(180_000)}ms`, 'daemonset/kube-proxy'];
   await kubectl(context, ['--namespace', 'kube-system', ...rollout], { timeoutMs: 190_000 });
 }
 
 /** Checks that every control-plane node takes part in each leader election, and that one of these nodes is the leader. */
-export async function verifyLeaderElection(context: ClusterContext): Promise<void> {
+export async function verifyLeaderElection(context: ClusterCreationContext): Promise<void> {
   const { topology, profile, signal } = context;
   const { resource, namespace } = profile.leaderElection;
   const masters = hostsWithRole(topology, 'master');
   for (const component of ['kube-controller-manager', 'kube-scheduler']) {
     const manifest = `/etc/kubernetes/manifests/${component}.yaml`;
     const argv = ['grep', '-q', '--', '--leader-elect=true', manifest];
-    await onEach(context, masters, (host) => host.run(argv, { signal }));
+    await runOnEachHost(context, masters, (host) => host.run(argv, { signal }));
     const holder = ['get', `${resource}/${component}`, '--output', 'jsonpath={.spec.holderIdentity}'];
     // On a slow host, the first leader may lose its lease again while other programs start.
     await waitFor(`the leader of ${component}`, { timeoutMs: 90_000, signal }, async () => {
@@ -120,20 +129,23 @@ export async function verifyLeaderElection(context: ClusterContext): Promise<voi
   }
 }
 
-export async function joinMasters(context: ClusterContext): Promise<void> {
+export async function joinMasters(context: ClusterCreationContext): Promise<void> {
   const masters = otherMasters(context);
   if (context.profile.kubelet.asksOwnApiServer) await issueKubeletCredentials(context, masters);
-  await join(context, masters);
+  await runKubeadmJoin(context, masters);
 }
 
 /**
  * Creates kubelet.conf for joining control-plane nodes in advance. Otherwise kubelet would request its certificate from the apiserver on
  * its own host, which has not started yet, and would retry with a growing back-off.
  */
-async function issueKubeletCredentials(context: ClusterContext, masters: readonly HostPlan[]): Promise<void> {
+async function issueKubeletCredentials(
+  context: ClusterCreationContext,
+  masters: readonly HostPlan[],
+): Promise<void> {
   const { topology, profile, secrets, signal } = context;
-  const first = initMaster(context);
-  await onEach(context, masters, async (host, plan) => {
+  const first = firstMaster(context);
+  await runOnEachHost(context, masters, async (host, plan) => {
     const folder = `/run/kubelet-of-${plan.name}`;
     const configuration = initConfiguration(topology, plan, profile, secrets);
     await first.upload(`${folder}/kubeadm.yaml`, configuration, { mode: 0o600 });
@@ -145,37 +157,42 @@ async function issueKubeletCredentials(context: ClusterContext, masters: readonl
   });
 }
 
-export async function joinNodes(context: ClusterContext): Promise<void> {
-  await join(context, hostsWithRole(context.topology, 'node'));
+export async function joinNodes(context: ClusterCreationContext): Promise<void> {
+  await runKubeadmJoin(context, hostsWithRole(context.topology, 'node'));
 }
 
 /** Runs kubeadm join on the hosts, through the VIP. */
-export async function join(context: ClusterContext, hosts: readonly HostPlan[]): Promise<void> {
+export async function runKubeadmJoin(
+  context: ClusterCreationContext,
+  hosts: readonly HostPlan[],
+): Promise<void> {
   const { topology, profile, secrets, signal } = context;
-  const caCertHash = hashOfCa(await initMaster(context).download('/etc/kubernetes/pki/ca.crt'));
-  const argv = ['kubeadm', 'join', '--config', KUBEADM_CONF, skipPhases(context)];
-  await onEach(context, hosts, async (host, plan) => {
+  const caCertHash = caPublicKeyHash(await firstMaster(context).download('/etc/kubernetes/pki/ca.crt'));
+  const argv = ['kubeadm', 'join', '--config', KUBEADM_CONFIG_PATH, skipPhasesFlag(context)];
+  await runOnEachHost(context, hosts, async (host, plan) => {
     const configuration = joinConfiguration(topology, plan, profile, secrets, caCertHash);
-    await uploadConfiguration(context, host, configuration);
-    await unlessCrashing(host, signal, (either) => host.run(argv, { timeoutMs: 110_000, signal: either }));
+    await uploadKubeadmConfig(context, host, configuration);
+    await runWithCrashMonitor(host, signal, (joinSignal) =>
+      host.run(argv, { timeoutMs: 110_000, signal: joinSignal }),
+    );
   });
 }
 
-async function uploadConfiguration(
-  { profile, topology }: ClusterContext,
+async function uploadKubeadmConfig(
+  { profile, topology }: ClusterCreationContext,
   host: Host,
   configuration: string,
 ): Promise<void> {
-  const files = [[KUBEADM_CONF, configuration], ...podPatches(profile, topology.slowness)] as const;
+  const files = [[KUBEADM_CONFIG_PATH, configuration], ...podPatches(profile, topology.slowness)] as const;
   await Promise.all(files.map(([path, content]) => host.upload(path, content, { mode: 0o600 })));
 }
 
-function skipPhases({ profile }: ClusterContext, more: readonly string[] = []): string {
+function skipPhasesFlag({ profile }: ClusterCreationContext, more: readonly string[] = []): string {
   return `--skip-phases=${[...profile.kubeadm.skipPhases, ...more].join(',')}`;
 }
 
 /** Returns the SHA-256 hash of the CA's public key in kubeadm's format. Joining hosts use the hash to verify the cluster. */
-function hashOfCa(certificate: Buffer): string {
+function caPublicKeyHash(certificate: Buffer): string {
   const publicKey = new X509Certificate(certificate).publicKey.export({ type: 'spki', format: 'der' });
   return `sha256:${createHash('sha256').update(publicKey).digest('hex')}`;
 }

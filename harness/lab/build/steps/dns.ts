@@ -3,20 +3,20 @@
 import { readFile } from 'node:fs/promises';
 import ipaddr from 'ipaddr.js';
 import type { Cluster } from '../../../cluster/cluster.ts';
-import { inProbePod } from '../../../cluster/probe-pods.ts';
-import { clusterMembers, type DnsVariant, hostsWithRole } from '../../../domain/description.ts';
-import { type Plan, planIn } from '../../../domain/topology/topology.ts';
+import { commandInProbePod } from '../../../cluster/probe-pods.ts';
+import { kubernetesNodeHosts, type DnsVariant, hostsWithRole } from '../../../domain/description.ts';
+import { type DescribedTopology, requireDescribedTopology } from '../../../domain/topology/topology.ts';
 import { waitFor } from '../../../util/wait.ts';
-import { kubectl, onEach, type Place } from '../context.ts';
+import { kubectl, runOnEachHost, type LabStepContext } from '../context.ts';
 
-const MANIFESTS = new URL('../../../../fixtures/manifests/', import.meta.url);
+const MANIFESTS_FOLDER = new URL('../../../../fixtures/manifests/', import.meta.url);
 /** The cluster IP that is written in fixtures/manifests/kube-dns.yaml. */
-const ADDRESS_IN_MANIFEST = '10.96.0.10';
-const NAME = 'kubernetes.default.svc.cluster.local';
-const IN_SYSTEM = ['--namespace', 'kube-system'];
+const DNS_ADDRESS_IN_MANIFEST = '10.96.0.10';
+const DNS_NAME_TO_RESOLVE = 'kubernetes.default.svc.cluster.local';
+const KUBE_SYSTEM_FLAGS = ['--namespace', 'kube-system'];
 
 /** The tenth address of the service network, which kubeadm configures as clusterDNS. */
-export function dnsAddress({ serviceNetwork }: Plan): string {
+export function dnsAddress({ serviceNetwork }: DescribedTopology): string {
   const octets = ipaddr.IPv4.networkAddressFromCIDR(serviceNetwork).toByteArray();
   return octets.map((octet, index) => (index === 3 ? octet + 10 : octet)).join('.');
 }
@@ -25,10 +25,13 @@ export function dnsAddress({ serviceNetwork }: Plan): string {
  * Switches an existing cluster to another DNS variant: deploys the variant, waits until it answers on every worker, and then removes the
  * previous variant. The operation is idempotent.
  */
-export async function useDns({ testbed: lab, topology }: Cluster, variant: DnsVariant): Promise<void> {
+export async function switchDnsVariant(
+  { testbed: lab, topology }: Cluster,
+  variant: DnsVariant,
+): Promise<void> {
   const place = {
     lab,
-    topology: { ...planIn(topology), dns: variant },
+    topology: { ...requireDescribedTopology(topology), dns: variant },
     signal: new AbortController().signal,
   };
   if (variant !== 'none') await deployDns(place);
@@ -36,30 +39,34 @@ export async function useDns({ testbed: lab, topology }: Cluster, variant: DnsVa
 }
 
 /** Resolves when every kube-proxy has rules for the DNS pods, and pods on every node get answers. */
-export async function deployDns(context: Place): Promise<void> {
+export async function deployDns(context: LabStepContext): Promise<void> {
   const { topology, signal } = context;
   const variant = topology.dns ?? 'none';
   const manifests = await Promise.all(
-    ['kube-dns.yaml', `kube-dns-${variant}.yaml`].map((name) => readFile(new URL(name, MANIFESTS), 'utf8')),
+    ['kube-dns.yaml', `kube-dns-${variant}.yaml`].map((name) =>
+      readFile(new URL(name, MANIFESTS_FOLDER), 'utf8'),
+    ),
   );
   const address = dnsAddress(topology);
-  const stdin = manifests.join('---\n').replace(`clusterIP: ${ADDRESS_IN_MANIFEST}`, `clusterIP: ${address}`);
+  const stdin = manifests
+    .join('---\n')
+    .replace(`clusterIP: ${DNS_ADDRESS_IN_MANIFEST}`, `clusterIP: ${address}`);
   await kubectl(context, ['apply', '--filename', '-'], { stdin });
   const kubeDns = `${variant}/kube-dns`;
   if (variant === 'deployment') {
     // As in the design document, there is one replica for each control-plane node.
     const replicas = `--replicas=${hostsWithRole(topology, 'master').length}`;
-    await kubectl(context, [...IN_SYSTEM, 'scale', kubeDns, replicas]);
+    await kubectl(context, [...KUBE_SYSTEM_FLAGS, 'scale', kubeDns, replicas]);
   }
-  await kubectl(context, [...IN_SYSTEM, 'rollout', 'status', '--timeout=90s', kubeDns]);
-  await awaitRules(context);
-  const question = `const { Resolver } = require('node:dns').promises;
+  await kubectl(context, [...KUBE_SYSTEM_FLAGS, 'rollout', 'status', '--timeout=90s', kubeDns]);
+  await awaitKubeProxyDnsRules(context);
+  const lookupScript = `const { Resolver } = require('node:dns').promises;
 const resolver = new Resolver({ timeout: 1000, tries: 1 });
 resolver.setServers(['${address}']);
-resolver.resolve4('${NAME}').then((found) => console.log(found.join()), (error) => console.log(error.code));`;
-  await onEach(context, hostsWithRole(topology, 'node'), (host) =>
+resolver.resolve4('${DNS_NAME_TO_RESOLVE}').then((found) => console.log(found.join()), (error) => console.log(error.code));`;
+  await runOnEachHost(context, hostsWithRole(topology, 'node'), (host) =>
     waitFor(`DNS from a pod on ${host.name}`, { timeoutMs: 20_000, signal }, async () => {
-      const argv = inProbePod(['node', '-e', question]);
+      const argv = commandInProbePod(['node', '-e', lookupScript]);
       const { stdout } = await host.run(argv, { timeoutMs: 5_000, signal });
       if (/^\d+\./.test(stdout)) return { done: undefined };
       return { missing: `${address} answered ${stdout.trim()}` };
@@ -71,13 +78,13 @@ resolver.resolve4('${NAME}').then((found) => console.log(found.join()), (error) 
  * Waits until every kube-proxy has rules for the new DNS pods. After a control-plane node loses power, the kube-proxies that were connected
  * to it miss all changes for about 58 s. If the old pods were removed in that time, their nodes would have no working DNS.
  */
-async function awaitRules(context: Place): Promise<void> {
+async function awaitKubeProxyDnsRules(context: LabStepContext): Promise<void> {
   const { topology, signal } = context;
   const podAddresses = ['--output', 'jsonpath={.items[*].status.podIP}', '--selector', 'k8s-app=kube-dns'];
-  const { stdout } = await kubectl(context, [...IN_SYSTEM, 'get', 'pods', ...podAddresses]);
+  const { stdout } = await kubectl(context, [...KUBE_SYSTEM_FLAGS, 'get', 'pods', ...podAddresses]);
   const addresses = stdout.split(' ').filter(Boolean);
   const limit = { timeoutMs: 90_000, intervalMs: 500, signal };
-  await onEach(context, clusterMembers(topology), (host) =>
+  await runOnEachHost(context, kubernetesNodeHosts(topology), (host) =>
     waitFor(`rules for the DNS pods on ${host.name}`, limit, async () => {
       const rules = await host.run(['iptables-save', '--table', 'nat'], { timeoutMs: 10_000, signal });
       const missing = addresses.filter((address) => !rules.stdout.includes(`--to-destination ${address}:`));
@@ -90,11 +97,11 @@ async function awaitRules(context: Place): Promise<void> {
  * Removes every DNS variant except `variantToKeep`, and waits until their pods are gone. With 'none', the DNS is removed completely. The
  * operation is idempotent.
  */
-async function removeDns(context: Place, but: DnsVariant): Promise<void> {
+async function removeDns(context: LabStepContext, variantToKeep: DnsVariant): Promise<void> {
   const remove = (words: readonly string[]): Promise<unknown> =>
-    kubectl(context, [...IN_SYSTEM, 'delete', '--ignore-not-found', '--timeout=100s', ...words]);
-  if (but !== 'none') {
-    const other = but === 'deployment' ? 'daemonset' : 'deployment';
+    kubectl(context, [...KUBE_SYSTEM_FLAGS, 'delete', '--ignore-not-found', '--timeout=100s', ...words]);
+  if (variantToKeep !== 'none') {
+    const other = variantToKeep === 'deployment' ? 'daemonset' : 'deployment';
     // Foreground deletion waits for the pods. Otherwise kube-proxies might still send requests to terminating pods when the next fault
     // begins.
     await remove(['--cascade=foreground', `${other}/kube-dns`]);

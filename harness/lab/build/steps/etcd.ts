@@ -2,7 +2,7 @@
 import { hostsWithRole } from '../../../domain/description.ts';
 import { etcdEndpoints } from '../../../domain/etcd-shell.ts';
 import { waitFor } from '../../../util/wait.ts';
-import { type ClusterContext, onEach } from '../context.ts';
+import { type ClusterCreationContext, runOnEachHost } from '../context.ts';
 import { etcdMemberName } from '../etcd.ts';
 
 /** etcd gets ten times the default CPUWeight (systemd.resource-control(5)), so that kubelet and containerd do not slow it down. */
@@ -11,29 +11,29 @@ const ETCD_CPU_WEIGHT = 1_000;
  * The CPU weight of all systemd services together (system.slice); all pods together have 100 per core. With a lower weight, pods would slow
  * etcd down. With a much higher weight, running pods would answer too late while kubelet and containerd start other pods.
  */
-const UNITS_CPU_WEIGHT = 300;
+const SYSTEM_SLICE_CPU_WEIGHT = 300;
 /** The weight that gives system.slice the same share under cgroup v2, where kubelet gives pods only 39 per core (kubelet, getCPUWeight). */
-const UNITS_CPU_WEIGHT_V2 = 117;
+const SYSTEM_SLICE_CPU_WEIGHT_V2 = 117;
 /**
  * The script creates the data directory, because etcd's user cannot create it outside /var/lib/etcd. It starts etcd with --no-block,
  * because a member becomes active only when a majority is running. It falls back to CPUShares, because systemd before version 232 has no
  * CPUWeight.
  */
-const START = `. /etc/default/etcd
+const START_ETCD_SCRIPT = `. /etc/default/etcd
 user=$(systemctl show --property User etcd | cut -d = -f 2)
 [ -e "$ETCD_DATA_DIR" ] || { mkdir -p -m 700 "$ETCD_DATA_DIR" && chown "\${user:-root}:" "$ETCD_DATA_DIR"; }
 weigh() { systemctl set-property "$1" "CPUWeight=$2" 2> /dev/null || systemctl set-property "$1" "CPUShares=$(($2 * 1024 / 100))"; }
 weigh etcd.service ${ETCD_CPU_WEIGHT}
-weight=${UNITS_CPU_WEIGHT}
-[ ! -e /sys/fs/cgroup/cgroup.controllers ] || weight=${UNITS_CPU_WEIGHT_V2}
+weight=${SYSTEM_SLICE_CPU_WEIGHT}
+[ ! -e /sys/fs/cgroup/cgroup.controllers ] || weight=${SYSTEM_SLICE_CPU_WEIGHT_V2}
 weigh system.slice $weight
 systemctl enable --quiet etcd
 systemctl start --no-block etcd`;
 
-export async function startEtcd(context: ClusterContext): Promise<void> {
+export async function startEtcd(context: ClusterCreationContext): Promise<void> {
   const { lab, topology, signal } = context;
   const members = hostsWithRole(topology, 'etcd');
-  await onEach(context, members, (host) => host.run(['sh', '-euc', START], { signal }));
+  await runOnEachHost(context, members, (host) => host.run(['sh', '-euc', START_ETCD_SCRIPT], { signal }));
   const etcdctl = `ETCDCTL_API=3 etcdctl --endpoints=${etcdEndpoints(topology).join(',')}`;
   const argv = ['sh', '-c', `${etcdctl} endpoint health && ${etcdctl} member list`];
   const first = lab.host(members[0]?.name ?? '');

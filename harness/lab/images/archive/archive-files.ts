@@ -1,11 +1,11 @@
 // Collects the files of an image archive: the digests of all files, and the content of small JSON files.
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
-import { DOCUMENT_BYTES_MAX, DOCUMENTS_BYTES_MAX } from './limits.ts';
-import { BundleRefusal, COPY_AGAIN, inside } from './refusal.ts';
+import { MAX_JSON_FILE_BYTES, MAX_TOTAL_JSON_BYTES } from './limits.ts';
+import { InvalidArchiveError, COPY_AGAIN_HINT, locationInArchive } from './invalid-archive-error.ts';
 import type { TarEntry } from './tar-walk.ts';
 
-export interface SavedImage {
+export interface ArchivedImage {
   /** The image's names, such as "gcr.io/google_containers/pause-amd64:3.0". The list is empty for an untagged image. */
   readonly names: readonly string[];
   /** The CPU architecture. It is undefined in archives from before Docker 1.10. */
@@ -36,24 +36,25 @@ export class ArchiveFiles {
       return;
     }
     const hash = createHash('sha256');
-    const kept: Uint8Array[] = [];
+    const jsonChunks: Uint8Array[] = [];
     let start: Buffer | undefined;
     for await (const chunk of entry.content) {
       start ??= Buffer.from(chunk.subarray(0, 2));
       hash.update(chunk);
-      if (entry.sizeBytes <= DOCUMENT_BYTES_MAX && (start[0] === 0x7b || start[0] === 0x5b)) kept.push(chunk);
+      if (entry.sizeBytes <= MAX_JSON_FILE_BYTES && (start[0] === 0x7b || start[0] === 0x5b))
+        jsonChunks.push(chunk);
     }
     const sha256 = hash.digest('hex');
     // Blobs and image configurations are named by their digests.
-    const named = /^(?:blobs\/sha256\/)?([0-9a-f]{64})(?:\.json)?$/.exec(entry.name)?.[1];
-    if (named !== undefined && named !== sha256) {
-      const expected = `${named}, as in its name: the file is damaged`;
+    const digestInName = /^(?:blobs\/sha256\/)?([0-9a-f]{64})(?:\.json)?$/.exec(entry.name)?.[1];
+    if (digestInName !== undefined && digestInName !== sha256) {
+      const expected = `${digestInName}, as in its name: the file is damaged`;
       throw this.refusal(entry.name, `its content has the digest ${sha256}`, expected);
     }
-    const document = Buffer.concat(kept);
+    const document = Buffer.concat(jsonChunks);
     this.#documentBytes += document.length;
-    if (this.#documentBytes > DOCUMENTS_BYTES_MAX) {
-      const found = `it contains more than ${DOCUMENTS_BYTES_MAX} bytes of JSON`;
+    if (this.#documentBytes > MAX_TOTAL_JSON_BYTES) {
+      const found = `it contains more than ${MAX_TOTAL_JSON_BYTES} bytes of JSON`;
       throw this.refusal(undefined, found, 'a few manifests');
     }
     const isGzip = start?.[0] === 0x1f && start[1] === 0x8b;
@@ -84,7 +85,7 @@ export class ArchiveFiles {
    * @param neededBy the file that refers to it, for the error message
    * @throws InvalidArchiveError if the file is missing
    */
-  digestOf(name: string, neededBy: string): ArchivedFile {
+  requireFile(name: string, neededBy: string): ArchivedFile {
     const file = this.#find(name);
     if (file) return file;
     throw this.refusal(name, `it is missing, but ${neededBy} refers to it`, 'a complete archive');
@@ -95,22 +96,22 @@ export class ArchiveFiles {
    * @throws InvalidArchiveError if the file is missing, too large or not JSON
    */
   json(name: string, neededBy: string): unknown {
-    const { document } = this.digestOf(name, neededBy);
+    const { document } = this.requireFile(name, neededBy);
     try {
       return JSON.parse(document.toString('utf8'));
     } catch (thrown) {
-      const expected = `a JSON document of at most ${DOCUMENT_BYTES_MAX} bytes`;
+      const expected = `a JSON document of at most ${MAX_JSON_FILE_BYTES} bytes`;
       throw this.refusal(name, 'it is not valid JSON', expected, thrown);
     }
   }
 
-  refusal(name: string | undefined, found: string, expected: string, cause?: unknown): BundleRefusal {
-    const where = name === undefined ? this.#where : inside(this.#where, name);
-    return new BundleRefusal({
+  refusal(name: string | undefined, found: string, expected: string, cause?: unknown): InvalidArchiveError {
+    const where = name === undefined ? this.#where : locationInArchive(this.#where, name);
+    return new InvalidArchiveError({
       where,
       found,
       expected,
-      todo: `${COPY_AGAIN}; or save the image again with docker save`,
+      todo: `${COPY_AGAIN_HINT}; or save the image again with docker save`,
       ...(cause instanceof Error && { cause }),
     });
   }

@@ -1,24 +1,24 @@
 // Reads an exact number of bytes from a stream, then the rest.
 
-export type Bytes = AsyncIterable<Uint8Array>;
+export type ByteStream = AsyncIterable<Uint8Array>;
 
 export class ByteReader {
   readonly #source: AsyncIterator<Uint8Array>;
   #pending: Buffer = Buffer.alloc(0);
 
-  constructor(source: Bytes) {
+  constructor(source: ByteStream) {
     this.#source = source[Symbol.asyncIterator]();
   }
 
   /** Returns the next bytes without consuming them. It returns fewer than `length` bytes only at the end of the stream. */
   async peek(length: number): Promise<Buffer> {
     const pieces = [this.#pending];
-    let have = this.#pending.length;
-    while (have < length) {
+    let availableBytes = this.#pending.length;
+    while (availableBytes < length) {
       const next = await this.#source.next();
       if (next.done) break;
       pieces.push(bufferOf(next.value));
-      have += next.value.byteLength;
+      availableBytes += next.value.byteLength;
     }
     if (pieces.length > 1) this.#pending = Buffer.concat(pieces);
     return this.#pending.subarray(0, length);
@@ -43,15 +43,18 @@ function bufferOf({ buffer, byteOffset, byteLength }: Uint8Array): Buffer {
 }
 
 /** Calls `onChunk` with each chunk before passing the chunk on. */
-export async function* tapped(source: Bytes, look: (chunk: Uint8Array) => void): AsyncGenerator<Uint8Array> {
+export async function* tapChunks(
+  source: ByteStream,
+  onChunk: (chunk: Uint8Array) => void,
+): AsyncGenerator<Uint8Array> {
   for await (const chunk of source) {
-    look(chunk);
+    onChunk(chunk);
     yield chunk;
   }
 }
 
 /** Reads a stream to its end. */
-export async function drain(source: Bytes): Promise<void> {
+export async function drainStream(source: ByteStream): Promise<void> {
   const iterator = source[Symbol.asyncIterator]();
   while (!(await iterator.next()).done);
 }

@@ -2,20 +2,25 @@
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { asError } from '../../../util/errors.ts';
-import { ByteReader, type Bytes } from './byte-reader.ts';
-import { EXPANSION } from './limits.ts';
-import { BundleRefusal, COPY_AGAIN } from './refusal.ts';
+import { ByteReader, type ByteStream } from './byte-reader.ts';
+import { DECOMPRESSION_LIMITS } from './limits.ts';
+import { InvalidArchiveError, COPY_AGAIN_HINT } from './invalid-archive-error.ts';
 
-export async function* unpacked(source: Bytes, where: string): AsyncGenerator<Uint8Array> {
+export async function* decompressIfGzip(source: ByteStream, where: string): AsyncGenerator<Uint8Array> {
   const reader = new ByteReader(source);
   const start = await reader.peek(2);
   if (start.length === 0) {
-    throw new BundleRefusal({ where, found: 'the file is empty', expected: 'an archive', todo: COPY_AGAIN });
+    throw new InvalidArchiveError({
+      where,
+      found: 'the file is empty',
+      expected: 'an archive',
+      todo: COPY_AGAIN_HINT,
+    });
   }
-  yield* start[0] === 0x1f && start[1] === 0x8b ? gunzipped(reader.rest(), where) : reader.rest();
+  yield* start[0] === 0x1f && start[1] === 0x8b ? gunzipWithSizeLimit(reader.rest(), where) : reader.rest();
 }
 
-async function* gunzipped(source: Bytes, where: string): AsyncGenerator<Uint8Array> {
+async function* gunzipWithSizeLimit(source: ByteStream, where: string): AsyncGenerator<Uint8Array> {
   const gunzip = createGunzip();
   let bytesOut = 0;
   // The rejection can be ignored, because the loop below throws the same error.
@@ -23,10 +28,13 @@ async function* gunzipped(source: Bytes, where: string): AsyncGenerator<Uint8Arr
   try {
     for await (const chunk of gunzip as AsyncIterable<Buffer>) {
       bytesOut += chunk.byteLength;
-      if (bytesOut > EXPANSION.fromBytes && bytesOut > gunzip.bytesWritten * EXPANSION.factorMax) {
-        throw new BundleRefusal({
+      if (
+        bytesOut > DECOMPRESSION_LIMITS.fromBytes &&
+        bytesOut > gunzip.bytesWritten * DECOMPRESSION_LIMITS.factorMax
+      ) {
+        throw new InvalidArchiveError({
           where,
-          found: `${gunzip.bytesWritten} bytes expand to more than ${EXPANSION.factorMax} times that size`,
+          found: `${gunzip.bytesWritten} bytes expand to more than ${DECOMPRESSION_LIMITS.factorMax} times that size`,
           expected: 'an archive of programs, which compress to a tenth at best',
           todo: 'do not unpack it; get the file from a source that you trust',
         });
@@ -34,15 +42,15 @@ async function* gunzipped(source: Bytes, where: string): AsyncGenerator<Uint8Arr
       yield chunk;
     }
   } catch (thrown) {
-    throw explained(asError(thrown), where);
+    throw explainGzipError(asError(thrown), where);
   }
 }
 
-function explained(error: NodeJS.ErrnoException, where: string): Error {
+function explainGzipError(error: NodeJS.ErrnoException, where: string): Error {
   if (error.code?.startsWith('Z_') !== true) return error;
   const [found, expected] =
     error.code === 'Z_BUF_ERROR'
       ? ['the compressed data is incomplete', 'a complete gzip file: this one is truncated']
       : [`the compressed data is damaged (${error.message})`, 'a gzip file'];
-  return new BundleRefusal({ where, found, expected, todo: COPY_AGAIN, cause: error });
+  return new InvalidArchiveError({ where, found, expected, todo: COPY_AGAIN_HINT, cause: error });
 }

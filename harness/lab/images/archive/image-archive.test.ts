@@ -12,7 +12,7 @@ import {
 } from '../../../../test/support/images/archive-writer.ts';
 import { inPieces } from '../../../../test/support/images/streams.ts';
 import { readImageArchive } from './image-archive.ts';
-import { BundleRefusal } from './refusal.ts';
+import { InvalidArchiveError } from './invalid-archive-error.ts';
 import { tarEntries } from './tar-walk.ts';
 
 const PAUSE = 'gcr.io/google_containers/pause-amd64:3.0';
@@ -23,9 +23,9 @@ async function read(bytes: Buffer): Promise<unknown> {
 
 async function refusalOf(bytes: Buffer): Promise<string> {
   const thrown = await read(bytes).catch((one: unknown) => one);
-  expect(thrown).toBeInstanceOf(BundleRefusal);
+  expect(thrown).toBeInstanceOf(InvalidArchiveError);
   expect(thrown).toMatchObject({ exitCode: 3, hint: expect.any(String) as string });
-  return (thrown as BundleRefusal).message;
+  return (thrown as InvalidArchiveError).message;
 }
 
 test('reads archives of docker save, compressed or not', async () => {
@@ -190,7 +190,7 @@ test('changed bytes cause a BundleRefusal, or a result of about the same length'
         damaged[place % form.length] = (damaged[place % form.length] ?? 0) ^ change;
       const outcome = await read(damaged).catch((thrown: unknown) => thrown);
       // The manifest has no checksum, so names may change. Padding and timestamps do not matter.
-      if (!(outcome instanceof BundleRefusal)) {
+      if (!(outcome instanceof InvalidArchiveError)) {
         expect(outcome).not.toBeInstanceOf(Error);
         expect(JSON.stringify(outcome).length).toBeLessThanOrEqual((whole.get(form) ?? '').length + 40);
       }

@@ -4,9 +4,14 @@ import type { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { extract, type Header } from 'tar-stream';
 import { asError } from '../../../util/errors.ts';
-import { type Bytes, tapped } from './byte-reader.ts';
+import { type ByteStream, tapChunks } from './byte-reader.ts';
 import { ARCHIVE_LIMITS } from './limits.ts';
-import { BundleRefusal, COPY_AGAIN, inside, printable } from './refusal.ts';
+import {
+  InvalidArchiveError,
+  COPY_AGAIN_HINT,
+  locationInArchive,
+  sanitizeEntryName,
+} from './invalid-archive-error.ts';
 
 export interface TarEntry {
   /** The entry's relative path, normalised. */
@@ -15,63 +20,63 @@ export interface TarEntry {
   /** The normalised path to which a link points. It is undefined for a file. */
   readonly target?: string;
   readonly sizeBytes: number;
-  readonly content: Bytes;
+  readonly content: ByteStream;
 }
 
 /** An archive ends with two blocks of zeros. */
-const TRAILER_BYTES = 1024;
+const TAR_TRAILER_BYTES = 1024;
 
 /**
  * Yields all files and links of a tar archive. Content that the caller does not read is skipped.
  * @throws InvalidArchiveError if the archive is damaged or unsafe
  */
 export async function* tarEntries(
-  source: Bytes,
+  source: ByteStream,
   where: string,
   limits = ARCHIVE_LIMITS,
 ): AsyncGenerator<TarEntry> {
   const unpacker = extract();
-  const guard = new Guard(where, limits);
+  const validator = new TarEntryValidator(where, limits);
   let tail = Buffer.alloc(0);
-  const chunks = tapped(source, (chunk) => {
-    tail = Buffer.concat([tail, chunk.subarray(-TRAILER_BYTES)]).subarray(-TRAILER_BYTES);
+  const chunks = tapChunks(source, (chunk) => {
+    tail = Buffer.concat([tail, chunk.subarray(-TAR_TRAILER_BYTES)]).subarray(-TAR_TRAILER_BYTES);
   });
   const feeding = pipeline(chunks, unpacker as unknown as Writable);
   // The rejection can be ignored, because the loop below throws the same error.
   feeding.catch(() => undefined);
   try {
     for await (const entry of unpacker) {
-      const accepted = guard.accept(entry.header, contentOf(entry as Bytes, where));
+      const accepted = validator.accept(entry.header, readEntryContent(entry as ByteStream, where));
       if (accepted) yield accepted;
       entry.resume();
     }
     await feeding;
   } catch (thrown) {
-    throw explained(asError(thrown), where);
+    throw explainTarError(asError(thrown), where);
   } finally {
     unpacker.destroy();
   }
-  if (tail.length < TRAILER_BYTES || tail.some((byte) => byte !== 0)) {
-    throw new BundleRefusal({
+  if (tail.length < TAR_TRAILER_BYTES || tail.some((byte) => byte !== 0)) {
+    throw new InvalidArchiveError({
       where,
       found: 'the archive ends without its two empty blocks',
       expected: 'a complete tar archive: this one is truncated',
-      todo: COPY_AGAIN,
+      todo: COPY_AGAIN_HINT,
     });
   }
 }
 
 /** Yields the content of an entry, and converts errors of the tar parser into errors for the user. */
-async function* contentOf(entry: Bytes, where: string): AsyncGenerator<Uint8Array> {
+async function* readEntryContent(entry: ByteStream, where: string): AsyncGenerator<Uint8Array> {
   try {
     yield* entry;
   } catch (thrown) {
-    throw explained(asError(thrown), where);
+    throw explainTarError(asError(thrown), where);
   }
 }
 
 /** Validates the headers of tar entries, and enforces the limits on their number and size. */
-class Guard {
+class TarEntryValidator {
   readonly #where: string;
   readonly #limits: typeof ARCHIVE_LIMITS;
   readonly #names = new Set<string>();
@@ -83,7 +88,7 @@ class Guard {
     this.#limits = limits;
   }
 
-  accept(header: Header, content: Bytes): TarEntry | undefined {
+  accept(header: Header, content: ByteStream): TarEntry | undefined {
     const { name: rawName, size } = header;
     // Contrary to tar-stream's type declarations, `type` is null for unknown entry types, and `linkname` is null for files.
     const type = header.type as Header['type'] | null;
@@ -128,7 +133,7 @@ class Guard {
       throw this.#refusal(found, 'a relative path', rawName);
     }
     if (path.startsWith('/') || path.split('/').includes('..')) {
-      const found = `"${printable(path)}" points outside the archive`;
+      const found = `"${sanitizeEntryName(path)}" points outside the archive`;
       throw this.#refusal(found, 'a relative path without ".."', rawName);
     }
     return posix.normalize(path).replace(/\/$/, '');
@@ -137,24 +142,25 @@ class Guard {
   #symlinkTarget(name: string, target: string): string {
     const reached = posix.join(posix.dirname(name), target);
     if (/^$|^\/|\0/.test(target) || reached.split('/').includes('..')) {
-      const found = `it is a link to "${printable(target)}", outside the archive`;
+      const found = `it is a link to "${sanitizeEntryName(target)}", outside the archive`;
       throw this.#refusal(found, 'a link to a file in the archive', name);
     }
     return reached.replace(/\/$/, '');
   }
 
-  #refusal(found: string, expected: string, entry?: string): BundleRefusal {
-    const where = entry === undefined ? this.#where : inside(this.#where, entry);
+  #refusal(found: string, expected: string, entry?: string): InvalidArchiveError {
+    const where = entry === undefined ? this.#where : locationInArchive(this.#where, entry);
     const todo = 'do not unpack it; get the file from a source that you trust';
-    return new BundleRefusal({ where, found, expected, todo });
+    return new InvalidArchiveError({ where, found, expected, todo });
   }
 }
 
-function explained(error: Error, where: string): Error {
+function explainTarError(error: Error, where: string): Error {
   const isCutShort = /^(Unexpected end of data|Stream was destroyed)$/.test(error.message);
-  if (error instanceof BundleRefusal || !(isCutShort || /tar|header/i.test(error.message))) return error;
+  if (error instanceof InvalidArchiveError || !(isCutShort || /tar|header/i.test(error.message)))
+    return error;
   const [found, expected] = isCutShort
     ? ['the archive ends in the middle of an entry', 'a complete tar archive: this one is truncated']
     : ['it is not a tar archive, or it is damaged', 'a tar archive'];
-  return new BundleRefusal({ where, found, expected, todo: COPY_AGAIN, cause: error });
+  return new InvalidArchiveError({ where, found, expected, todo: COPY_AGAIN_HINT, cause: error });
 }

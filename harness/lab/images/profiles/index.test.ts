@@ -1,14 +1,14 @@
 // Finding profiles by name.
 import { expect, test } from 'vitest';
-import { DEFAULT_PROFILE, profileNamed, PROFILES } from './index.ts';
+import { DEFAULT_PROFILE, profileByName, PROFILES } from './index.ts';
 
 test('finds every profile by its unique name', () => {
-  for (const profile of PROFILES) expect(profileNamed(profile.name)).toBe(profile);
+  for (const profile of PROFILES) expect(profileByName(profile.name)).toBe(profile);
   expect(new Set(PROFILES.map(({ name }) => name)).size).toBe(PROFILES.length);
 });
 
 test('rejects unknown names and lists the available ones', () => {
-  expect(() => profileNamed('v9.9.9')).toThrow(
+  expect(() => profileByName('v9.9.9')).toThrow(
     `unknown profile "v9.9.9"; available: ${DEFAULT_PROFILE.name}, release`,
   );
 });

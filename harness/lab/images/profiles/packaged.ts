@@ -1,9 +1,9 @@
 // Lists the releases that conda-forge packages, for machines that cannot reach the official download site. The list has at least one
 // release of every minor version since v1.29; older packages have a different format.
-import { minorOf } from '../../../domain/versions.ts';
-import type { PackagedSource } from './profile.ts';
+import { minorVersionOf } from '../../../domain/versions.ts';
+import type { CondaForgeSource } from './profile.ts';
 
-interface PackagedRelease {
+interface CondaForgeRelease {
   /** The conda build string, which is part of each package's file name. */
   readonly build: string;
   /** `server`, `node` and `client` are the SHA-256 digests of the three packages. */
@@ -12,7 +12,7 @@ interface PackagedRelease {
   readonly client: string;
 }
 
-const RELEASES: Readonly<Record<string, PackagedRelease>> = {
+const CONDA_FORGE_RELEASES: Readonly<Record<string, CondaForgeRelease>> = {
   'v1.29.4': {
     build: 'hca7a7c1_0',
     server: '5faca8d0481bde579f00d1fda0b4a97e0b33f36526a9ea1188a75a0fbfe381d3',
@@ -63,26 +63,26 @@ const RELEASES: Readonly<Record<string, PackagedRelease>> = {
   },
 };
 
-export const PACKAGED_VERSIONS: readonly string[] = Object.keys(RELEASES);
+export const CONDA_FORGE_VERSIONS: readonly string[] = Object.keys(CONDA_FORGE_RELEASES);
 
 /** The oldest minor version to which a lab can be upgraded. Older versions of kubeadm cannot skip phases of an upgrade. */
-export const UPGRADES_FROM_MINOR = 32;
+export const MIN_UPGRADE_TARGET_MINOR = 32;
 
 /** Returns the newest conda-forge release to which kubeadm can upgrade a cluster of this version. */
-export function nextPackaged(version: string): string | undefined {
-  const minor = minorOf(version) + 1;
-  if (minor < UPGRADES_FROM_MINOR) return undefined;
-  return PACKAGED_VERSIONS.findLast((one) => one.startsWith(`v1.${minor}.`));
+export function nextCondaForgeVersion(version: string): string | undefined {
+  const minor = minorVersionOf(version) + 1;
+  if (minor < MIN_UPGRADE_TARGET_MINOR) return undefined;
+  return CONDA_FORGE_VERSIONS.findLast((one) => one.startsWith(`v1.${minor}.`));
 }
 
 /** Returns the conda-forge packages of a release, or undefined if conda-forge does not have the release. */
-export function packagedSource(version: string): PackagedSource | undefined {
-  const release = RELEASES[version];
+export function condaForgeSource(version: string): CondaForgeSource | undefined {
+  const release = CONDA_FORGE_RELEASES[version];
   if (!release) return undefined;
   const { build, ...digests } = release;
   const packages = Object.entries(digests).map(([part, digest]) => [
     `kubernetes-${part}-${version.slice(1)}-${build}.conda`,
     digest,
   ]);
-  return { kind: 'conda-forge', packages: Object.fromEntries(packages) as PackagedSource['packages'] };
+  return { kind: 'conda-forge', packages: Object.fromEntries(packages) as CondaForgeSource['packages'] };
 }

@@ -1,6 +1,6 @@
 // The settings of a Kubernetes version. Steps read differences between versions from here instead of checking the version.
 
-export interface Profile {
+export interface KubernetesProfile {
   /** The value of --profile that selects this profile, such as "v1.34.3". */
   readonly name: string;
   /** A one-sentence description, which `holdfast list` prints. */
@@ -10,7 +10,7 @@ export interface Profile {
   /** The value of kubernetesVersion in kubeadm's configuration. */
   readonly kubernetesVersion: string;
   /** The source of the Kubernetes binaries. */
-  readonly source: PackagedSource | ReleaseSource;
+  readonly source: CondaForgeSource | OfficialReleaseSource;
   /** The Debian release from which containerd and etcd are installed, if their versions in Debian 12 are too old. */
   readonly newerSuite?: string;
   /** The names that the images have in containerd on the hosts. */
@@ -57,14 +57,14 @@ export interface Profile {
   readonly leaderElection: { readonly resource: string; readonly namespace: string };
 }
 
-export interface PackagedSource {
+export interface CondaForgeSource {
   readonly kind: 'conda-forge';
   /** Maps the file name of each package to its SHA-256 digest. */
   readonly packages: Readonly<Record<string, string>>;
 }
 
 /** Official binaries and images of a release. */
-export interface ReleaseSource {
+export interface OfficialReleaseSource {
   readonly kind: 'release';
   /** Warnings about this Kubernetes version, which are shown to the user. */
   readonly notes: readonly string[];

@@ -1,12 +1,12 @@
 // Lists the differences between Kubernetes versions that matter to kubeadm. Each entry applies until the next entry's version. The sources
 // are kubeadm's constants.go, its configuration reference and the change logs.
 
-export interface ReleaseRow {
+export interface MinorVersionSettings {
   /** The first minor version (the x in 1.x) to which these settings apply. */
   readonly fromMinor: number;
   /** The version of the API group kubeadm.k8s.io. */
   readonly kubeadmApi: 'v1beta2' | 'v1beta3' | 'v1beta4';
-  /** The CRI socket, which is a path up to v1.23 and a URL since v1.24. */
+  /** The CRI socket, which is a path up to v1.23 and a CRI_SOCKET_URL since v1.24. */
   readonly criSocket: string;
   /** The tag of kubeadm's default pause image. */
   readonly pause: string;
@@ -28,15 +28,15 @@ export interface ReleaseRow {
   readonly limitsRestartPauses: boolean;
 }
 
-const PATH = '/run/containerd/containerd.sock';
-const URL = `unix://${PATH}`;
+const CRI_SOCKET_PATH = '/run/containerd/containerd.sock';
+const CRI_SOCKET_URL = `unix://${CRI_SOCKET_PATH}`;
 
-type Change = Partial<Omit<ReleaseRow, 'fromMinor'>>;
+type MinorVersionChanges = Partial<Omit<MinorVersionSettings, 'fromMinor'>>;
 
-const FIRST: ReleaseRow = {
+const OLDEST_VERSION_SETTINGS: MinorVersionSettings = {
   fromMinor: 17,
   kubeadmApi: 'v1beta2',
-  criSocket: PATH,
+  criSocket: CRI_SOCKET_PATH,
   pause: '3.1',
   coreDns: 'coredns:1.6.5',
   etcdFrom: '3.2.18',
@@ -48,13 +48,13 @@ const FIRST: ReleaseRow = {
 };
 
 /** The settings that changed in each minor version of Kubernetes. */
-const CHANGES: Readonly<Record<number, Change>> = {
+const CHANGES_BY_MINOR_VERSION: Readonly<Record<number, MinorVersionChanges>> = {
   18: { pause: '3.2', coreDns: 'coredns:1.6.7' },
   19: { coreDns: 'coredns:1.7.0', needsCgroupV1: false },
   21: { pause: '3.4.1', coreDns: 'coredns/coredns:v1.8.0' },
   22: { kubeadmApi: 'v1beta3', pause: '3.5', coreDns: 'coredns/coredns:v1.8.4' },
   23: { pause: '3.6', coreDns: 'coredns/coredns:v1.8.6', etcdFrom: '3.4.13' },
-  24: { criSocket: URL, pause: '3.7' },
+  24: { criSocket: CRI_SOCKET_URL, pause: '3.7' },
   25: { pause: '3.8', coreDns: 'coredns/coredns:v1.9.3' },
   26: { pause: '3.9' },
   27: { coreDns: 'coredns/coredns:v1.10.1' },
@@ -68,7 +68,12 @@ const CHANGES: Readonly<Record<number, Change>> = {
   37: { coreDns: 'coredns/coredns:v1.14.6' },
 };
 
-export const RELEASE_ROWS: readonly ReleaseRow[] = Object.entries(CHANGES).reduce(
-  (rows, [minor, change]) => [...rows, { ...FIRST, ...rows.at(-1), ...change, fromMinor: Number(minor) }],
-  [FIRST],
+export const MINOR_VERSION_SETTINGS: readonly MinorVersionSettings[] = Object.entries(
+  CHANGES_BY_MINOR_VERSION,
+).reduce(
+  (rows, [minor, change]) => [
+    ...rows,
+    { ...OLDEST_VERSION_SETTINGS, ...rows.at(-1), ...change, fromMinor: Number(minor) },
+  ],
+  [OLDEST_VERSION_SETTINGS],
 );

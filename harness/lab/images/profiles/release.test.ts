@@ -1,6 +1,6 @@
 // Release profiles use the values of the table.
 import { expect, test } from 'vitest';
-import { profileNamed, releaseProfile } from './index.ts';
+import { profileByName, releaseProfile } from './index.ts';
 
 test.each([
   ['v1.17.0', 'v1beta2', '/run/containerd/containerd.sock', 'pause:3.1'],
@@ -21,7 +21,7 @@ test.each([
 });
 
 test('finds the profile by its full name', () => {
-  expect(profileNamed('release-v1.31.4')).toEqual(releaseProfile('v1.31.4'));
+  expect(profileByName('release-v1.31.4')).toEqual(releaseProfile('v1.31.4'));
 });
 
 test.each([

@@ -1,42 +1,45 @@
 // Profiles of official Kubernetes releases, derived from the version.
 import { UsageError } from '../../../util/errors.ts';
-import type { Profile } from './profile.ts';
-import { RELEASE_ROWS, type ReleaseRow } from './release-table.ts';
+import type { KubernetesProfile } from './profile.ts';
+import { MINOR_VERSION_SETTINGS, type MinorVersionSettings } from './release-table.ts';
 
 /** The value of --profile that selects an official release. The resulting profile has a name such as "release-v1.31.4". */
-export const RELEASE = 'release';
+export const RELEASE_PROFILE_NAME = 'release';
 
 /** The prefix of the image names in containerd. No image is pulled from this registry. */
-const REPOSITORY = 'k8s.gcr.io';
-const REGISTRY = 'registry.k8s.io';
+const LOCAL_IMAGE_REPOSITORY = 'k8s.gcr.io';
+const OFFICIAL_REGISTRY = 'registry.k8s.io';
 
 /** @throws UsageError for an invalid or unsupported version */
-export function releaseProfile(version: string): Profile {
-  const { minor, row } = rowFor(version);
+export function releaseProfile(version: string): KubernetesProfile {
+  const { minor, row } = settingsForVersion(version);
   return {
-    name: `${RELEASE}-${version}`,
+    name: `${RELEASE_PROFILE_NAME}-${version}`,
     summary: `the official binaries and images of ${version}`,
     kubernetesVersion: version,
     source: {
       kind: 'release',
-      notes: notesFor(minor, row),
-      images: { pause: `${REGISTRY}/pause:${row.pause}`, coreDns: `${REGISTRY}/${row.coreDns}` },
+      notes: versionWarnings(minor, row),
+      images: {
+        pause: `${OFFICIAL_REGISTRY}/pause:${row.pause}`,
+        coreDns: `${OFFICIAL_REGISTRY}/${row.coreDns}`,
+      },
     },
     ...(row.suite !== 'bookworm' && { newerSuite: row.suite }),
     images: {
-      repository: REPOSITORY,
-      apiServer: `${REPOSITORY}/kube-apiserver:${version}`,
-      controllerManager: `${REPOSITORY}/kube-controller-manager:${version}`,
-      scheduler: `${REPOSITORY}/kube-scheduler:${version}`,
-      kubeProxy: `${REPOSITORY}/kube-proxy:${version}`,
-      pause: `${REPOSITORY}/pause:${row.pause}`,
+      repository: LOCAL_IMAGE_REPOSITORY,
+      apiServer: `${LOCAL_IMAGE_REPOSITORY}/kube-apiserver:${version}`,
+      controllerManager: `${LOCAL_IMAGE_REPOSITORY}/kube-controller-manager:${version}`,
+      scheduler: `${LOCAL_IMAGE_REPOSITORY}/kube-scheduler:${version}`,
+      kubeProxy: `${LOCAL_IMAGE_REPOSITORY}/kube-proxy:${version}`,
+      pause: `${LOCAL_IMAGE_REPOSITORY}/pause:${row.pause}`,
     },
     kubeadm: {
       apiVersion: `kubeadm.k8s.io/${row.kubeadmApi}`,
       ...(row.kubeadmApi === 'v1beta4'
         ? { extraArgs: 'list', discoveryTimeout: 'timeouts.discovery' }
         : { extraArgs: 'mapping', discoveryTimeout: 'discovery.timeout' }),
-      ecdsaKeys: ecdsaKeys(minor, row),
+      ecdsaKeys: ecdsaKeySettings(minor, row),
       patchesPods: row.kubeadmApi !== 'v1beta2',
       // kubeadm's preflight checks are skipped because they require crictl, which Debian 12 does not have.
       skipPhases: ['preflight'],
@@ -56,34 +59,36 @@ export function releaseProfile(version: string): Profile {
   };
 }
 
-function ecdsaKeys(minor: number, { kubeadmApi }: ReleaseRow): object {
+function ecdsaKeySettings(minor: number, { kubeadmApi }: MinorVersionSettings): object {
   if (kubeadmApi === 'v1beta4') return { encryptionAlgorithm: 'ECDSA-P256' };
   return minor >= 19 ? { featureGates: { PublicKeysECDSA: true } } : {};
 }
 
 /** Returns the version in a profile name, such as "v1.31.4" for both "release-v1.31.4" and "v1.31.4". Returns undefined for other names. */
-export function versionOfRelease(name: string): string | undefined {
+export function versionInProfileName(name: string): string | undefined {
   if (/^v1\.\d/.test(name)) return name;
-  return name.startsWith(`${RELEASE}-`) ? name.slice(RELEASE.length + 1) : undefined;
+  return name.startsWith(`${RELEASE_PROFILE_NAME}-`)
+    ? name.slice(RELEASE_PROFILE_NAME.length + 1)
+    : undefined;
 }
 
-function rowFor(version: string): { readonly minor: number; readonly row: ReleaseRow } {
+function settingsForVersion(version: string): { readonly minor: number; readonly row: MinorVersionSettings } {
   const minor = Number(/^v1\.(\d{1,3})\.\d{1,3}(-[\w.]{1,40})?$/.exec(version)?.[1]);
   if (Number.isNaN(minor)) {
     throw new UsageError(`"${version}" is not a Kubernetes version; expected, for example, v1.36.2`, {
       hint: 'write a "v" followed by all three numbers',
     });
   }
-  const row = RELEASE_ROWS.findLast(({ fromMinor }) => fromMinor <= minor);
+  const row = MINOR_VERSION_SETTINGS.findLast(({ fromMinor }) => fromMinor <= minor);
   if (row) return { minor, row };
   throw new UsageError(
-    `Kubernetes ${version} is not supported; expected v1.${RELEASE_ROWS[0]?.fromMinor} or newer`,
+    `Kubernetes ${version} is not supported; expected v1.${MINOR_VERSION_SETTINGS[0]?.fromMinor} or newer`,
     { hint: 'docs/release.md explains this limit' },
   );
 }
 
-function notesFor(minor: number, { fromMinor }: ReleaseRow): readonly string[] {
-  const isUnknown = minor > fromMinor && fromMinor === RELEASE_ROWS.at(-1)?.fromMinor;
+function versionWarnings(minor: number, { fromMinor }: MinorVersionSettings): readonly string[] {
+  const isUnknown = minor > fromMinor && fromMinor === MINOR_VERSION_SETTINGS.at(-1)?.fromMinor;
   return isUnknown
     ? [`Kubernetes v1.${minor} is newer than this holdfast, which sets it up like v1.${fromMinor}`]
     : [];

@@ -4,17 +4,24 @@ import { open } from 'node:fs/promises';
 import { UsageError } from '../../../util/errors.ts';
 import type { ProgressListener } from '../../../util/progress.ts';
 import { readImageArchive } from '../archive/image-archive.ts';
-import { ALGORITHMS, type Digest, parseChecksum } from './digest.ts';
-import { type Component, COMPONENTS, filePath, FILES, PROGRAMS, serverArchivePath } from './layout.ts';
-import { type Mirror, readText } from './mirror.ts';
-import { type ReleaseArtefacts, rememberRelease } from './release-artefacts.ts';
+import { CHECKSUM_ALGORITHMS, type FileDigest, parseChecksum } from './digest.ts';
+import {
+  type ReleaseComponent,
+  RELEASE_COMPONENTS,
+  releaseFilePath,
+  RELEASE_FILES,
+  RELEASE_PROGRAMS,
+  serverArchivePath,
+} from './layout.ts';
+import { type ReleaseMirror, readMirrorText } from './mirror.ts';
+import { type ReleaseArtefacts, writeReleaseIndex } from './release-artefacts.ts';
 import { unpackServerArchive } from './server-archive.ts';
-import { type ArtefactStore, fileNotFound, RETRIES } from './store.ts';
+import { type ArtefactStore, fileNotFoundError, DOWNLOAD_RETRIES } from './store.ts';
 import { withRetries } from './with-retries.ts';
 
 export interface FetchReleaseOptions {
   readonly version: string;
-  readonly mirror: Mirror;
+  readonly mirror: ReleaseMirror;
   readonly store: ArtefactStore;
   readonly progress: ProgressListener;
   readonly signal: AbortSignal;
@@ -25,17 +32,17 @@ export interface FetchReleaseOptions {
 /** @throws UsageError if the release is missing, damaged or the wrong one; EnvironmentError if the mirror fails */
 export async function fetchRelease(options: FetchReleaseOptions): Promise<ReleaseArtefacts> {
   const { version, store } = options;
-  const names = (await obtainFiles(options)) ?? (await obtainArchive(options));
+  const names = (await downloadSingleFiles(options)) ?? (await downloadServerArchive(options));
   const nameOf = (file: string): string => {
     const name = names.get(file);
     if (name === undefined) throw new Error(`${file} is not a file of a release`);
     return name;
   };
-  for (const program of PROGRAMS) await requireProgram(store.pathOf(nameOf(program)), program);
+  for (const program of RELEASE_PROGRAMS) await requireAmd64Program(store.pathOf(nameOf(program)), program);
   const images = await Promise.all(
-    COMPONENTS.map(async (component) => {
+    RELEASE_COMPONENTS.map(async (component) => {
       const archive = nameOf(`${component}.tar`);
-      const reference = await requireImage(store.pathOf(archive), component, version);
+      const reference = await requireComponentImage(store.pathOf(archive), component, version);
       return [component, { archive, reference }] as const;
     }),
   );
@@ -44,7 +51,7 @@ export async function fetchRelease(options: FetchReleaseOptions): Promise<Releas
     programs: { kubelet: nameOf('kubelet'), kubeadm: nameOf('kubeadm'), kubectl: nameOf('kubectl') },
     images: Object.fromEntries(images) as ReleaseArtefacts['images'],
   };
-  await rememberRelease(store, artefacts);
+  await writeReleaseIndex(store, artefacts);
   return artefacts;
 }
 
@@ -52,26 +59,28 @@ export async function fetchRelease(options: FetchReleaseOptions): Promise<Releas
  * Downloads the files of a release one by one. Returns undefined if the mirror has no single files, in which case it may have the server
  * archive.
  */
-async function obtainFiles(options: FetchReleaseOptions): Promise<ReadonlyMap<string, string> | undefined> {
+async function downloadSingleFiles(
+  options: FetchReleaseOptions,
+): Promise<ReadonlyMap<string, string> | undefined> {
   const { version, mirror } = options;
   const names = new Map<string, string>();
-  for (const file of FILES) {
-    const path = filePath(version, file);
+  for (const file of RELEASE_FILES) {
+    const path = releaseFilePath(version, file);
     // The first request is not retried, so that an unreachable mirror is reported soon.
-    const digest = await publishedDigest(path, names.size === 0 ? { ...options, retries: 0 } : options);
+    const digest = await fetchPublishedDigest(path, names.size === 0 ? { ...options, retries: 0 } : options);
     if (!digest && names.size === 0) return undefined;
-    if (!digest) throw fileNotFound(mirror.where(`${path}.sha256`));
+    if (!digest) throw fileNotFoundError(mirror.where(`${path}.sha256`));
     names.set(file, await options.store.obtain({ ...options, path, digest }));
   }
   return names;
 }
 
-async function obtainArchive(options: FetchReleaseOptions): Promise<ReadonlyMap<string, string>> {
+async function downloadServerArchive(options: FetchReleaseOptions): Promise<ReadonlyMap<string, string>> {
   const { version, mirror, store } = options;
   const path = serverArchivePath(version);
-  const digest = await publishedDigest(path, options);
+  const digest = await fetchPublishedDigest(path, options);
   if (!digest) {
-    const asked = [filePath(version, 'kubelet'), path].map((one) => mirror.where(`${one}.sha256`));
+    const asked = [releaseFilePath(version, 'kubelet'), path].map((one) => mirror.where(`${one}.sha256`));
     throw new UsageError(`the mirror has no Kubernetes ${version}: neither ${asked.join(' nor ')} exists`, {
       hint: 'check the version, and that --mirror is the part before /<version>/ (see docs/release.md)',
     });
@@ -80,30 +89,31 @@ async function obtainArchive(options: FetchReleaseOptions): Promise<ReadonlyMap<
   return unpackServerArchive(archive, mirror.where(path), store);
 }
 
-async function publishedDigest(
+async function fetchPublishedDigest(
   path: string,
-  { mirror, progress, signal, retries = RETRIES }: FetchReleaseOptions,
-): Promise<Digest | undefined> {
+  { mirror, progress, signal, retries = DOWNLOAD_RETRIES }: FetchReleaseOptions,
+): Promise<FileDigest | undefined> {
   const retryOptions = { retries, signal, onFailure: (text: string) => progress.output(path, text) };
-  for (const algorithm of ALGORITHMS) {
+  for (const algorithm of CHECKSUM_ALGORITHMS) {
     const where = mirror.where(`${path}.${algorithm}`);
     const text = await withRetries(where, retryOptions, () =>
-      readText(mirror, `${path}.${algorithm}`, signal),
+      readMirrorText(mirror, `${path}.${algorithm}`, signal),
     );
     if (text !== undefined) return parseChecksum(text, algorithm, where);
   }
   return undefined;
 }
 
-const ELF = Buffer.from('7f454c46', 'hex');
-const X86_64 = 0x3e;
+const ELF_MAGIC = Buffer.from('7f454c46', 'hex');
+const ELF_MACHINE_X86_64 = 0x3e;
 
 /** Checks that the file is a program for linux/amd64. A correct checksum does not rule out a file for another platform. */
-async function requireProgram(path: string, program: string): Promise<void> {
+async function requireAmd64Program(path: string, program: string): Promise<void> {
   const handle = await open(path);
   try {
     const { buffer, bytesRead } = await handle.read(Buffer.alloc(20), 0, 20);
-    if (bytesRead === 20 && buffer.subarray(0, 4).equals(ELF) && buffer[18] === X86_64) return;
+    if (bytesRead === 20 && buffer.subarray(0, 4).equals(ELF_MAGIC) && buffer[18] === ELF_MACHINE_X86_64)
+      return;
   } finally {
     await handle.close();
   }
@@ -113,13 +123,19 @@ async function requireProgram(path: string, program: string): Promise<void> {
 }
 
 /** @returns the name of the image in the archive. @throws UsageError if the archive contains another image */
-async function requireImage(path: string, component: Component, version: string): Promise<string> {
+async function requireComponentImage(
+  path: string,
+  component: ReleaseComponent,
+  version: string,
+): Promise<string> {
   const where = `${component}.tar`;
   const { images } = await readImageArchive(createReadStream(path, { highWaterMark: 256 * 1024 }), where);
   const [reference] = images.flatMap(({ names }) => names);
-  const isMeant = images.length === 1 && images[0]?.architecture === 'amd64' && reference !== undefined;
+  const isSingleAmd64Image =
+    images.length === 1 && images[0]?.architecture === 'amd64' && reference !== undefined;
   const names = [`${component}:${version}`, `${component}-amd64:${version}`];
-  if (isMeant && names.some((name) => reference === name || reference.endsWith(`/${name}`))) return reference;
+  if (isSingleAmd64Image && names.some((name) => reference === name || reference.endsWith(`/${name}`)))
+    return reference;
   throw new UsageError(
     `${where}: contains ${reference ?? 'an image without a name'} for ${images[0]?.architecture ?? 'an unknown architecture'}; ` +
       `expected only the image ${component}:${version} for amd64`,

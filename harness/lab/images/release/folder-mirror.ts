@@ -2,9 +2,9 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Mirror, MirrorFile } from './mirror.ts';
+import type { ReleaseMirror, MirrorFile } from './mirror.ts';
 
-export class FolderMirror implements Mirror {
+export class FolderMirror implements ReleaseMirror {
   readonly #folder: string;
 
   constructor(folder: string) {

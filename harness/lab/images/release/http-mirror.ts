@@ -1,19 +1,19 @@
 // A release mirror at a base URL with the official layout. Interrupted downloads are resumed.
 import { asError, EnvironmentError } from '../../../util/errors.ts';
 import { fetchThroughProxy } from '../../../util/proxy.ts';
-import type { Mirror, MirrorFile } from './mirror.ts';
+import type { ReleaseMirror, MirrorFile } from './mirror.ts';
 
-const ANSWER_LIMIT_MS = 5_000;
-const IDLE_LIMIT_MS = 30_000;
-const HINT =
+const RESPONSE_TIMEOUT_MS = 5_000;
+const IDLE_TIMEOUT_MS = 30_000;
+const MIRROR_ERROR_HINT =
   'check the network connection, or set another source with --kubernetes <version> --mirror <dir|url> ' +
   '(see docs/release.md)';
 
-export class HttpMirror implements Mirror {
+export class HttpMirror implements ReleaseMirror {
   readonly #base: URL;
   readonly #idleLimitMs: number;
 
-  constructor(base: URL, idleLimitMs = IDLE_LIMIT_MS) {
+  constructor(base: URL, idleLimitMs = IDLE_TIMEOUT_MS) {
     this.#base = new URL(base.href.endsWith('/') ? base : `${base.href}/`);
     this.#idleLimitMs = idleLimitMs;
   }
@@ -26,7 +26,7 @@ export class HttpMirror implements Mirror {
     const idleTimeout = new IdleTimeout(this.where(path), signal);
     // Compression is turned off, because a compressed download could not be resumed, and its length would differ from the file's.
     const headers = { 'accept-encoding': 'identity', ...(fromByte > 0 && { range: `bytes=${fromByte}-` }) };
-    const response = await idleTimeout.limit(ANSWER_LIMIT_MS, () =>
+    const response = await idleTimeout.limit(RESPONSE_TIMEOUT_MS, () =>
       fetchThroughProxy(this.where(path), { headers, signal: idleTimeout.signal }),
     );
     const { status, body } = response;
@@ -37,7 +37,7 @@ export class HttpMirror implements Mirror {
       if (status === 416) return this.open(path, 0, signal);
       throw new EnvironmentError(
         `${this.where(path)}: the mirror returned ${status} ${response.statusText}`,
-        { hint: HINT },
+        { hint: MIRROR_ERROR_HINT },
       );
     }
     const range = response.headers.get('content-range') ?? '';
@@ -47,7 +47,7 @@ export class HttpMirror implements Mirror {
       startsAtByte: status === 206 ? Number(start ?? 0) : 0,
       ...(length !== undefined && { totalBytes: Number(length) }),
       // The iterator is created immediately, because Node.js cuts off an unread body when it garbage-collects the response.
-      bytes: limitEach((body as AsyncIterable<Uint8Array>)[Symbol.asyncIterator](), (next) =>
+      bytes: withTimeoutPerChunk((body as AsyncIterable<Uint8Array>)[Symbol.asyncIterator](), (next) =>
         idleTimeout.limit(this.#idleLimitMs, next),
       ),
     };
@@ -55,7 +55,7 @@ export class HttpMirror implements Mirror {
 }
 
 /** Yields the chunks, with a timeout for the arrival of each. The time that the consumer takes does not count. */
-async function* limitEach<T>(
+async function* withTimeoutPerChunk<T>(
   chunks: AsyncIterator<T>,
   limit: <R>(work: () => Promise<R>) => Promise<R>,
 ): AsyncGenerator<T> {
@@ -86,7 +86,7 @@ class IdleTimeout {
   async limit<T>(limitMs: number, work: () => Promise<T>): Promise<T> {
     const timer = setTimeout(() => {
       const problem = `no data from the mirror for ${limitMs / 1000} s`;
-      this.#controller.abort(new EnvironmentError(`${this.#where}: ${problem}`, { hint: HINT }));
+      this.#controller.abort(new EnvironmentError(`${this.#where}: ${problem}`, { hint: MIRROR_ERROR_HINT }));
     }, limitMs);
     try {
       return await work();
@@ -94,7 +94,10 @@ class IdleTimeout {
       this.signal.throwIfAborted();
       const { message, cause } = asError(thrown);
       const detail = cause instanceof Error ? `${message} (${cause.message})` : message;
-      throw new EnvironmentError(`${this.#where}: ${detail}`, { cause: asError(thrown), hint: HINT });
+      throw new EnvironmentError(`${this.#where}: ${detail}`, {
+        cause: asError(thrown),
+        hint: MIRROR_ERROR_HINT,
+      });
     } finally {
       clearTimeout(timer);
     }

@@ -5,25 +5,25 @@ import { withLock } from '../../../hosts/leases.ts';
 import { stateDirectory } from '../../../hosts/state-directory.ts';
 import { UsageError } from '../../../util/errors.ts';
 import type { ProgressListener } from '../../../util/progress.ts';
-import { digestName } from './digest.ts';
+import { storeNameOfDigest } from './digest.ts';
 import { fetchRelease } from './fetch-release.ts';
 import { FolderMirror } from './folder-mirror.ts';
 import { HttpMirror } from './http-mirror.ts';
-import { NEWEST_VERSION } from './layout.ts';
-import { type Mirror, readText } from './mirror.ts';
-import { type ReleaseArtefacts, rememberedRelease } from './release-artefacts.ts';
+import { STABLE_VERSION_FILE } from './layout.ts';
+import { type ReleaseMirror, readMirrorText } from './mirror.ts';
+import { type ReleaseArtefacts, readReleaseIndex } from './release-artefacts.ts';
 import { ArtefactStore } from './store.ts';
 
 export type { ReleaseArtefacts } from './release-artefacts.ts';
 
 const OFFICIAL_SITE = 'https://dl.k8s.io/release';
-const PACKAGE_SITE = 'https://conda.anaconda.org/conda-forge/linux-64/';
+const CONDA_FORGE_SITE = 'https://conda.anaconda.org/conda-forge/linux-64/';
 /** This environment variable names a mirror to use instead of the official site, as --mirror does. */
 const MIRROR_VARIABLE = 'HOLDFAST_RELEASE_MIRROR';
 /** The timeout for checking whether a download site is reachable. Without a network, every run is delayed by at most this long. */
-const SITE_LIMIT_MS = 3_000;
+const SITE_CHECK_TIMEOUT_MS = 3_000;
 /** The longest wait for a download that another holdfast process has started. */
-const DOWNLOAD_TIMEOUT_MS = 3_600_000;
+const DOWNLOAD_LOCK_TIMEOUT_MS = 3_600_000;
 
 export interface EnsureReleaseOptions {
   readonly version: string;
@@ -41,9 +41,9 @@ export async function ensureRelease(options: EnsureReleaseOptions): Promise<Rele
   const store = new ArtefactStore(folder);
   const lock = { name: `Kubernetes ${version}`, holder: 'another holdfast process gets it', signal };
   const ensure = async (): Promise<ReleaseArtefacts> =>
-    (mirror === undefined ? await rememberedRelease(store, version) : undefined) ??
-    fetchRelease({ ...options, mirror: mirrorFrom(mirror), store });
-  return withLock(folder, DOWNLOAD_TIMEOUT_MS, ensure, lock);
+    (mirror === undefined ? await readReleaseIndex(store, version) : undefined) ??
+    fetchRelease({ ...options, mirror: openMirror(mirror), store });
+  return withLock(folder, DOWNLOAD_LOCK_TIMEOUT_MS, ensure, lock);
 }
 
 export interface EnsurePackagesOptions {
@@ -65,7 +65,7 @@ export async function ensurePackages({
   ...options
 }: EnsurePackagesOptions): Promise<Readonly<Record<string, string>>> {
   const store = new ArtefactStore(folder);
-  const mirror = new HttpMirror(new URL(PACKAGE_SITE));
+  const mirror = new HttpMirror(new URL(CONDA_FORGE_SITE));
   const obtain = async ([path, hex]: [string, string]): Promise<[string, string]> => [
     path,
     await store.obtain({ ...options, mirror, path, digest: { algorithm: 'sha256', hex } }),
@@ -73,16 +73,16 @@ export async function ensurePackages({
   const lock = { name: 'packages', holder: 'another holdfast process gets them', signal: options.signal };
   const obtainAll = async (): Promise<Readonly<Record<string, string>>> =>
     Object.fromEntries(await Promise.all(Object.entries(packages).map(obtain)));
-  return withLock(folder, DOWNLOAD_TIMEOUT_MS, obtainAll, lock);
+  return withLock(folder, DOWNLOAD_LOCK_TIMEOUT_MS, obtainAll, lock);
 }
 
 /** Returns whether these conda-forge packages are in the release store, or conda-forge is reachable. */
 export async function arePackagesAvailable(packages: EnsurePackagesOptions['packages']): Promise<boolean> {
-  const store = new ArtefactStore(releaseFolder());
+  const store = new ArtefactStore(releaseStoreFolder());
   for (const [path, hex] of Object.entries(packages)) {
-    if (await store.has(digestName({ algorithm: 'sha256', hex }))) continue;
-    const limit = AbortSignal.timeout(SITE_LIMIT_MS);
-    const beginning = readText(new HttpMirror(new URL(PACKAGE_SITE)), path, limit);
+    if (await store.has(storeNameOfDigest({ algorithm: 'sha256', hex }))) continue;
+    const limit = AbortSignal.timeout(SITE_CHECK_TIMEOUT_MS);
+    const beginning = readMirrorText(new HttpMirror(new URL(CONDA_FORGE_SITE)), path, limit);
     return (await beginning.catch(() => undefined)) !== undefined;
   }
   return true;
@@ -100,21 +100,23 @@ export interface AvailableReleases {
 }
 
 export async function availableReleases(): Promise<AvailableReleases> {
-  const store = new ArtefactStore(releaseFolder());
+  const store = new ArtefactStore(releaseStoreFolder());
   const files = await readdir(store.pathOf('releases')).catch(() => []);
   const versions = files.map((file) => file.replace(/\.json$/, ''));
-  const complete = await Promise.all(versions.map((version) => rememberedRelease(store, version)));
-  const site = mirrorFrom().where('');
+  const complete = await Promise.all(versions.map((version) => readReleaseIndex(store, version)));
+  const site = openMirror().where('');
   return {
     site: URL.canParse(site) ? new URL(site).host : site,
     isOfficial: !process.env[MIRROR_VARIABLE],
-    newest: await newestVersion(undefined, AbortSignal.timeout(SITE_LIMIT_MS)).catch(() => undefined),
+    newest: await fetchNewestVersion(undefined, AbortSignal.timeout(SITE_CHECK_TIMEOUT_MS)).catch(
+      () => undefined,
+    ),
     stored: complete.flatMap((release) => release?.version ?? []),
   };
 }
 
 /** Returns the folder of the release store, which holds all downloaded releases. */
-export function releaseFolder(): string {
+export function releaseStoreFolder(): string {
   return join(stateDirectory(), 'artefacts');
 }
 
@@ -123,14 +125,14 @@ export function releaseFolder(): string {
  * @param minor restricts the result to this minor version
  * @throws UsageError if the mirror does not publish that information
  */
-export async function newestVersion(
-  place: string | undefined,
+export async function fetchNewestVersion(
+  location: string | undefined,
   signal: AbortSignal = new AbortController().signal,
   minor?: number,
 ): Promise<string> {
-  const file = minor === undefined ? NEWEST_VERSION : `stable-1.${minor}.txt`;
-  const mirror = mirrorFrom(place);
-  const text = await readText(mirror, file, signal);
+  const file = minor === undefined ? STABLE_VERSION_FILE : `stable-1.${minor}.txt`;
+  const mirror = openMirror(location);
+  const text = await readMirrorText(mirror, file, signal);
   const version = /^v[\d.]+(?=\s*$)/.exec(text ?? '')?.[0];
   if (version !== undefined) return version;
   const problem = text === undefined ? 'file not found' : 'not a version';
@@ -143,11 +145,11 @@ export async function newestVersion(
  * Returns the mirror for a folder or an HTTP(S) URL.
  * @throws UsageError for other kinds of URL
  */
-export function mirrorFrom(place = process.env[MIRROR_VARIABLE] || OFFICIAL_SITE): Mirror {
-  if (!/^[a-z][a-z0-9+.-]*:\/\//i.test(place)) return new FolderMirror(resolve(place));
-  const url = URL.canParse(place) ? new URL(place) : undefined;
+export function openMirror(location = process.env[MIRROR_VARIABLE] || OFFICIAL_SITE): ReleaseMirror {
+  if (!/^[a-z][a-z0-9+.-]*:\/\//i.test(location)) return new FolderMirror(resolve(location));
+  const url = URL.canParse(location) ? new URL(location) : undefined;
   if (url && ['http:', 'https:'].includes(url.protocol)) return new HttpMirror(url);
-  throw new UsageError(`--mirror ${place}: unsupported address; expected a folder or an http(s) URL`, {
+  throw new UsageError(`--mirror ${location}: unsupported address; expected a folder or an http(s) URL`, {
     hint: 'for example --mirror ~/mirror, or the URL up to /v1.31.4/',
   });
 }

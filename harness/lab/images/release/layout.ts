@@ -1,27 +1,30 @@
 // The paths of a Kubernetes release's files on the official download site, which mirrors must use too.
 
 /** The programs of a release that run directly on the hosts. */
-export const PROGRAMS = ['kubelet', 'kubeadm', 'kubectl'] as const;
+export const RELEASE_PROGRAMS = ['kubelet', 'kubeadm', 'kubectl'] as const;
 /** The components of a release that run in containers. They are published as image archives. */
-export const COMPONENTS = [
+export const RELEASE_COMPONENTS = [
   'kube-apiserver',
   'kube-controller-manager',
   'kube-scheduler',
   'kube-proxy',
 ] as const;
 
-export type Component = (typeof COMPONENTS)[number];
+export type ReleaseComponent = (typeof RELEASE_COMPONENTS)[number];
 
 /** The files of a release that a cluster needs. */
-export const FILES: readonly string[] = [...PROGRAMS, ...COMPONENTS.map((component) => `${component}.tar`)];
+export const RELEASE_FILES: readonly string[] = [
+  ...RELEASE_PROGRAMS,
+  ...RELEASE_COMPONENTS.map((component) => `${component}.tar`),
+];
 
 /** This file on a mirror contains the newest stable version. */
-export const NEWEST_VERSION = 'stable.txt';
+export const STABLE_VERSION_FILE = 'stable.txt';
 
 const PLATFORM = 'linux/amd64';
 
 /** Returns the path of one program or image archive on a mirror. */
-export function filePath(version: string, file: string): string {
+export function releaseFilePath(version: string, file: string): string {
   return `${version}/bin/${PLATFORM}/${file}`;
 }
 
@@ -31,4 +34,4 @@ export function serverArchivePath(version: string): string {
 }
 
 /** The folder inside the server archive that contains the programs and images. */
-export const ARCHIVE_FOLDER = 'kubernetes/server/bin/';
+export const SERVER_ARCHIVE_FOLDER = 'kubernetes/server/bin/';

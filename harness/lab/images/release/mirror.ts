@@ -8,7 +8,7 @@ export interface MirrorFile {
   readonly bytes: AsyncIterable<Uint8Array>;
 }
 
-export interface Mirror {
+export interface ReleaseMirror {
   /** Returns the full path or URL of a file on the mirror. */
   where(path: string): string;
   /**
@@ -18,11 +18,11 @@ export interface Mirror {
   open(path: string, fromByte: number, signal: AbortSignal): Promise<MirrorFile | undefined>;
 }
 
-const SHORT_TEXT_BYTES = 4096;
+const MAX_TEXT_BYTES = 4096;
 
 /** Reads a small file, or the beginning of a larger file. Returns undefined if the file does not exist. */
-export async function readText(
-  mirror: Mirror,
+export async function readMirrorText(
+  mirror: ReleaseMirror,
   path: string,
   signal: AbortSignal,
 ): Promise<string | undefined> {
@@ -33,7 +33,7 @@ export async function readText(
   for await (const chunk of file.bytes) {
     chunks.push(chunk);
     bytes += chunk.byteLength;
-    if (bytes > SHORT_TEXT_BYTES) break;
+    if (bytes > MAX_TEXT_BYTES) break;
   }
-  return Buffer.concat(chunks).toString('utf8', 0, SHORT_TEXT_BYTES);
+  return Buffer.concat(chunks).toString('utf8', 0, MAX_TEXT_BYTES);
 }

@@ -2,31 +2,34 @@
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { z } from 'zod';
-import { COMPONENTS, PROGRAMS } from './layout.ts';
+import { RELEASE_COMPONENTS, RELEASE_PROGRAMS } from './layout.ts';
 import type { ArtefactStore } from './store.ts';
 
-const stored = z.string().regex(/^sha(256|512)-[0-9a-f]+$/);
+const storeNameSchema = z.string().regex(/^sha(256|512)-[0-9a-f]+$/);
 
-const schema = z.strictObject({
+const releaseIndexSchema = z.strictObject({
   version: z.string(),
-  programs: z.record(z.enum(PROGRAMS), stored),
+  programs: z.record(z.enum(RELEASE_PROGRAMS), storeNameSchema),
   /** The archive of each image, and the name of the image in it. */
-  images: z.record(z.enum(COMPONENTS), z.strictObject({ archive: stored, reference: z.string() })),
+  images: z.record(
+    z.enum(RELEASE_COMPONENTS),
+    z.strictObject({ archive: storeNameSchema, reference: z.string() }),
+  ),
 });
 
-export type ReleaseArtefacts = z.infer<typeof schema>;
+export type ReleaseArtefacts = z.infer<typeof releaseIndexSchema>;
 
-function indexOf(version: string): string {
+function releaseIndexPath(version: string): string {
   return `releases/${version}.json`;
 }
 
 /** Returns the index of a downloaded release, or undefined if any of its files is missing from the store. */
-export async function rememberedRelease(
+export async function readReleaseIndex(
   store: ArtefactStore,
   version: string,
 ): Promise<ReleaseArtefacts | undefined> {
-  const data = await readFile(store.pathOf(indexOf(version)), 'utf8')
-    .then((text) => schema.parse(JSON.parse(text)))
+  const data = await readFile(store.pathOf(releaseIndexPath(version)), 'utf8')
+    .then((text) => releaseIndexSchema.parse(JSON.parse(text)))
     .catch(() => undefined);
   if (!data) return undefined;
   const names = [
@@ -37,8 +40,8 @@ export async function rememberedRelease(
   return present.every(Boolean) ? data : undefined;
 }
 
-export async function rememberRelease(store: ArtefactStore, artefacts: ReleaseArtefacts): Promise<void> {
-  const path = store.pathOf(indexOf(artefacts.version));
+export async function writeReleaseIndex(store: ArtefactStore, artefacts: ReleaseArtefacts): Promise<void> {
+  const path = store.pathOf(releaseIndexPath(artefacts.version));
   await mkdir(dirname(path), { recursive: true });
   await writeFile(`${path}.new`, JSON.stringify(artefacts));
   await rename(`${path}.new`, path);

@@ -17,17 +17,17 @@ import { silentProgress } from '../../../util/progress.ts';
 import { fetchRelease } from './fetch-release.ts';
 import { FolderMirror } from './folder-mirror.ts';
 import { HttpMirror } from './http-mirror.ts';
-import { ensureRelease, mirrorFrom } from './index.ts';
-import { filePath, serverArchivePath } from './layout.ts';
-import type { Mirror } from './mirror.ts';
-import { type ReleaseArtefacts, rememberedRelease } from './release-artefacts.ts';
+import { ensureRelease, openMirror } from './index.ts';
+import { releaseFilePath, serverArchivePath } from './layout.ts';
+import type { ReleaseMirror } from './mirror.ts';
+import { type ReleaseArtefacts, readReleaseIndex } from './release-artefacts.ts';
 import { ArtefactStore } from './store.ts';
 
 const VERSION = 'v1.31.4';
 setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;
 const files = await releaseFiles(VERSION);
-const kubelet = filePath(VERSION, 'kubelet');
+const kubelet = releaseFilePath(VERSION, 'kubelet');
 
 interface Place {
   /** Folder of the mirror. */
@@ -44,7 +44,7 @@ beforeEach(async () => {
   await writeFiles(place.folder, VERSION, files);
 });
 
-async function fetchFrom(mirror: Mirror, retries = 5): Promise<ReleaseArtefacts> {
+async function fetchFrom(mirror: ReleaseMirror, retries = 5): Promise<ReleaseArtefacts> {
   return fetchRelease({
     version: VERSION,
     mirror,
@@ -61,7 +61,7 @@ async function serve(misbehaviour?: Misbehaviour): Promise<MirrorServer> {
   return server;
 }
 
-function overHttp({ url }: MirrorServer, stalledAfterMs = 10_000): Mirror {
+function overHttp({ url }: MirrorServer, stalledAfterMs = 10_000): ReleaseMirror {
   return new HttpMirror(new URL(url), stalledAfterMs);
 }
 
@@ -74,10 +74,10 @@ async function refusal(work: Promise<unknown>): Promise<{ message: string; exitC
 
 /** The files in the store, without partial downloads. */
 async function installable(): Promise<ReleaseArtefacts | undefined> {
-  return rememberedRelease(new ArtefactStore(place.storeFolder), VERSION);
+  return readReleaseIndex(new ArtefactStore(place.storeFolder), VERSION);
 }
 
-describe.each<[string, () => Promise<Mirror>]>([
+describe.each<[string, () => Promise<ReleaseMirror>]>([
   ['from a folder', () => Promise.resolve(new FolderMirror(place.folder))],
   ['over HTTP', async () => overHttp(await serve())],
 ])('%s', (_, open) => {
@@ -123,7 +123,7 @@ describe.each<[string, () => Promise<Mirror>]>([
   });
 
   test('reports missing files and releases', async () => {
-    await rm(join(place.folder, filePath(VERSION, 'kube-scheduler.tar')));
+    await rm(join(place.folder, releaseFilePath(VERSION, 'kube-scheduler.tar')));
     expect(await refusal(fetchFrom(await open()))).toEqual({
       exitCode: 3,
       message: expect.stringMatching(/kube-scheduler\.tar: file not found on the mirror/) as string,
@@ -253,8 +253,8 @@ test('without a mirror, uses the stored release or the official site, without re
 });
 
 test('accepts only folders and http(s) URLs', () => {
-  expect(() => mirrorFrom('ftp://somewhere/')).toThrow('expected a folder or an http(s) URL');
-  expect(mirrorFrom('a/mirror').where(serverArchivePath(VERSION))).toMatch(
+  expect(() => openMirror('ftp://somewhere/')).toThrow('expected a folder or an http(s) URL');
+  expect(openMirror('a/mirror').where(serverArchivePath(VERSION))).toMatch(
     /^\/.*\/a\/mirror\/v1\.31\.4\/kubernetes-server-linux-amd64\.tar\.gz$/,
   );
 });

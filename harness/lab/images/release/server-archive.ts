@@ -3,9 +3,9 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { UsageError } from '../../../util/errors.ts';
-import { unpacked } from '../archive/decompress.ts';
+import { decompressIfGzip } from '../archive/decompress.ts';
 import { tarEntries, type TarEntry } from '../archive/tar-walk.ts';
-import { ARCHIVE_FOLDER, FILES } from './layout.ts';
+import { SERVER_ARCHIVE_FOLDER, RELEASE_FILES } from './layout.ts';
 import type { ArtefactStore } from './store.ts';
 
 /**
@@ -19,20 +19,23 @@ export async function unpackServerArchive(
 ): Promise<ReadonlyMap<string, string>> {
   const names = new Map<string, string>();
   const bytes = createReadStream(archive, { highWaterMark: 256 * 1024 });
-  for await (const entry of tarEntries(unpacked(bytes, where), where)) {
-    const file = FILES.find((one) => entry.name === `${ARCHIVE_FOLDER}${one}`);
-    if (file !== undefined && entry.kind === 'file') names.set(file, await adopt(entry, store));
+  for await (const entry of tarEntries(decompressIfGzip(bytes, where), where)) {
+    const file = RELEASE_FILES.find((one) => entry.name === `${SERVER_ARCHIVE_FOLDER}${one}`);
+    if (file !== undefined && entry.kind === 'file') names.set(file, await extractIntoStore(entry, store));
   }
-  const missing = FILES.filter((file) => !names.has(file));
+  const missing = RELEASE_FILES.filter((file) => !names.has(file));
   if (missing.length > 0) {
-    throw new UsageError(`${where}: missing ${missing.join(', ')}; expected them in ${ARCHIVE_FOLDER}`, {
-      hint: 'check that it is the archive of the server binaries for linux/amd64',
-    });
+    throw new UsageError(
+      `${where}: missing ${missing.join(', ')}; expected them in ${SERVER_ARCHIVE_FOLDER}`,
+      {
+        hint: 'check that it is the archive of the server binaries for linux/amd64',
+      },
+    );
   }
   return names;
 }
 
-async function adopt({ name, content }: TarEntry, store: ArtefactStore): Promise<string> {
+async function extractIntoStore({ name, content }: TarEntry, store: ArtefactStore): Promise<string> {
   const part = store.pathOf(`unpacking-${process.pid}-${name.replaceAll('/', '-')}`);
   const hash = createHash('sha256');
   const hashed = async function* (): AsyncGenerator<Uint8Array> {

@@ -5,19 +5,19 @@ import { access, mkdir, open, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { asError, EnvironmentError, UsageError } from '../../../util/errors.ts';
 import type { ProgressListener } from '../../../util/progress.ts';
-import { type Digest, digestName } from './digest.ts';
-import type { Mirror, MirrorFile } from './mirror.ts';
+import { type FileDigest, storeNameOfDigest } from './digest.ts';
+import type { ReleaseMirror, MirrorFile } from './mirror.ts';
 import { withRetries } from './with-retries.ts';
 
 /** The default number of retries after an interrupted download. */
-export const RETRIES = 5;
+export const DOWNLOAD_RETRIES = 5;
 /** This limit is generous: the largest file of a release is smaller than 500 MB. */
-const FILE_BYTES_MAX = 4 * 1024 ** 3;
+const MAX_RELEASE_FILE_BYTES = 4 * 1024 ** 3;
 
-export interface ObtainOptions {
-  readonly mirror: Mirror;
+export interface StoreDownloadOptions {
+  readonly mirror: ReleaseMirror;
   readonly path: string;
-  readonly digest: Digest;
+  readonly digest: FileDigest;
   readonly progress: ProgressListener;
   readonly signal: AbortSignal;
   /** The number of retries after an interrupted download. */
@@ -47,11 +47,11 @@ export class ArtefactStore {
    * Downloads a file unless it is in the store. @returns its name in the store
    * @throws UsageError if the file is missing on the mirror or has a wrong checksum; EnvironmentError if the mirror fails
    */
-  async obtain(options: ObtainOptions): Promise<string> {
-    const name = digestName(options.digest);
+  async obtain(options: StoreDownloadOptions): Promise<string> {
+    const name = storeNameOfDigest(options.digest);
     if (await this.has(name)) return name;
     await mkdir(this.#folder, { recursive: true });
-    const { mirror, path, progress, signal, retries = RETRIES } = options;
+    const { mirror, path, progress, signal, retries = DOWNLOAD_RETRIES } = options;
     const startedAtMs = performance.now();
     progress.started(path);
     const retryOptions = { retries, signal, onFailure: (text: string) => progress.output(path, text) };
@@ -68,23 +68,26 @@ export class ArtefactStore {
   }
 
   /** Moves a local file into the store. */
-  async adopt(file: string, digest: Digest): Promise<string> {
-    const name = digestName(digest);
+  async adopt(file: string, digest: FileDigest): Promise<string> {
+    const name = storeNameOfDigest(digest);
     await rename(file, this.pathOf(name));
     return name;
   }
 
-  async #download(name: string, { mirror, path, digest, progress, signal }: ObtainOptions): Promise<void> {
+  async #download(
+    name: string,
+    { mirror, path, digest, progress, signal }: StoreDownloadOptions,
+  ): Promise<void> {
     const part = `${this.pathOf(name)}.part`;
-    const have = await stat(part).then(
+    const downloadedBytes = await stat(part).then(
       ({ size }) => size,
       () => 0,
     );
-    const file = await mirror.open(path, have, signal);
-    if (!file) throw fileNotFound(mirror.where(path));
+    const file = await mirror.open(path, downloadedBytes, signal);
+    if (!file) throw fileNotFoundError(mirror.where(path));
     const hash = createHash(digest.algorithm);
     if (file.startsAtByte > 0) await hashFile(part, hash);
-    const bytes = await append(part, file, hash, (text) => progress.output(path, text));
+    const bytes = await appendDownload(part, file, hash, (text) => progress.output(path, text));
     if (file.totalBytes !== undefined && bytes < file.totalBytes) {
       throw new EnvironmentError(
         `${mirror.where(path)}: the download ended after ${bytes} of ${file.totalBytes} bytes`,
@@ -99,14 +102,19 @@ export class ArtefactStore {
         throw new EnvironmentError(
           `${mirror.where(path)}: does not match the part that was downloaded before`,
         );
-      throw wrongChecksum(mirror.where(path), { algorithm: digest.algorithm, hex: found }, digest, bytes);
+      throw wrongChecksumError(
+        mirror.where(path),
+        { algorithm: digest.algorithm, hex: found },
+        digest,
+        bytes,
+      );
     }
     await rename(part, this.pathOf(name));
   }
 }
 
 /** Writes the download to the partial file, and returns the file's size afterwards. */
-async function append(
+async function appendDownload(
   part: string,
   { startsAtByte, totalBytes, bytes: source }: MirrorFile,
   hash: Hash,
@@ -117,11 +125,15 @@ async function append(
   try {
     for await (const chunk of source) {
       bytes += chunk.byteLength;
-      if (bytes > FILE_BYTES_MAX)
-        throw new UsageError(`${part}: larger than ${FILE_BYTES_MAX} bytes, which no file of a release is`);
+      if (bytes > MAX_RELEASE_FILE_BYTES)
+        throw new UsageError(
+          `${part}: larger than ${MAX_RELEASE_FILE_BYTES} bytes, which no file of a release is`,
+        );
       hash.update(chunk);
       await handle.writeFile(chunk);
-      report(`${megabytes(bytes)}${totalBytes === undefined ? '' : ` of ${megabytes(totalBytes)}`} MB`);
+      report(
+        `${formatMegabytes(bytes)}${totalBytes === undefined ? '' : ` of ${formatMegabytes(totalBytes)}`} MB`,
+      );
     }
   } finally {
     await handle.close();
@@ -133,17 +145,22 @@ async function hashFile(path: string, hash: Hash): Promise<void> {
   for await (const chunk of createReadStream(path) as AsyncIterable<Buffer>) hash.update(chunk);
 }
 
-function megabytes(bytes: number): string {
+function formatMegabytes(bytes: number): string {
   return (bytes / 1e6).toFixed(1);
 }
 
-export function fileNotFound(where: string): UsageError {
+export function fileNotFoundError(where: string): UsageError {
   return new UsageError(`${where}: file not found on the mirror; expected a release in the official layout`, {
     hint: 'check the version, and that --mirror is the part before /<version>/ (see docs/release.md)',
   });
 }
 
-function wrongChecksum(where: string, found: Digest, expected: Digest, bytes: number): UsageError {
+function wrongChecksumError(
+  where: string,
+  found: FileDigest,
+  expected: FileDigest,
+  bytes: number,
+): UsageError {
   return new UsageError(
     `${where}: wrong checksum (${bytes} bytes): ${found.algorithm} ${found.hex}; expected ${expected.hex}. ` +
       'The file was deleted; nothing was installed',

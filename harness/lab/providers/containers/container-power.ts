@@ -3,10 +3,10 @@
 import type Docker from 'dockerode';
 import { GuestPower, type PowerCommand } from '../../../hosts/guest-power.ts';
 import type { Host, PowerState } from '../../../hosts/host.ts';
-import { setOwnLimit } from '../../../hosts/own-limits.ts';
+import { setCgroupLimitCommand } from '../../../hosts/cgroup-limits.ts';
 import { API_PORT } from '../../../domain/ports.ts';
 import { EnvironmentError } from '../../../util/errors.ts';
-import { httpStatusOf } from '../../../util/http-status.ts';
+import { httpStatusOfError } from '../../../util/http-status.ts';
 
 export const BOOT_TIMEOUT_MS = 120_000;
 const SHUTDOWN_TIMEOUT_S = 60;
@@ -15,19 +15,19 @@ const SHUTDOWN_TIMEOUT_S = 60;
  * This script cuts a booting control-plane node's CPU share to an eighth, until its apiserver is ready or a minute has passed. Unlike real
  * machines, lab hosts share their CPUs, so the boot would otherwise make requests to the other control-plane nodes time out.
  */
-const YIELD_WHILE_STARTING = `ls /etc/kubernetes/manifests/kube-apiserver* > /dev/null 2>&1 || exit 0
+const THROTTLE_DURING_BOOT_SCRIPT = `ls /etc/kubernetes/manifests/kube-apiserver* > /dev/null 2>&1 || exit 0
 mkdir /run/holdfast-starting || exit 0
 trap 'rmdir /run/holdfast-starting' EXIT
 file=/sys/fs/cgroup/cpu/cpu.shares
 [ -e $file ] || file=/sys/fs/cgroup/cpu.weight
 share=$(cat $file) || exit 0
-${setOwnLimit('$file', '$((share / 8 + 1))')} || exit 0
+${setCgroupLimitCommand('$file', '$((share / 8 + 1))')} || exit 0
 end=$(($(date +%s) + 60))
 while [ "$(date +%s)" -lt "$end" ]; do
   case $(curl -sk -m 1 -o /dev/null -w '%{http_code}' https://127.0.0.1:${API_PORT}/healthz) in 200 | 401) break ;; esac
   sleep 1
 done
-${setOwnLimit('$file', '"$share"')}`;
+${setCgroupLimitCommand('$file', '"$share"')}`;
 
 export class ContainerPower extends GuestPower {
   protected readonly boot = { timeoutMs: BOOT_TIMEOUT_MS };
@@ -43,7 +43,7 @@ export class ContainerPower extends GuestPower {
     await super.on(signal);
     if (!wasOff) return;
     // The script runs detached, so that it restores the CPU share even if holdfast is killed.
-    const exec = await this.#container.exec({ Cmd: ['sh', '-c', YIELD_WHILE_STARTING] });
+    const exec = await this.#container.exec({ Cmd: ['sh', '-c', THROTTLE_DURING_BOOT_SCRIPT] });
     (await exec.start({ Detach: true })).resume();
   }
 
@@ -58,7 +58,7 @@ export class ContainerPower extends GuestPower {
       if (!isRunning) return 'off';
       return isPaused ? 'frozen' : 'on';
     } catch (thrown) {
-      if (httpStatusOf(thrown) !== 404) throw thrown;
+      if (httpStatusOfError(thrown) !== 404) throw thrown;
       throw new EnvironmentError(
         `host ${this.host.name} no longer exists (container ${this.#container.id})`,
         {

@@ -5,22 +5,27 @@ import { DockerExecHost } from '../../../hosts/docker/docker-exec.ts';
 import type { Host, Power } from '../../../hosts/host.ts';
 import type { ImageTags, Testbed, Provider, ProvisionOptions } from '../../../hosts/provider.ts';
 import { waitForSystemd } from '../../../hosts/systemd.ts';
-import { hostNamed, removeAfterFailure } from '../../../hosts/testbed-parts.ts';
-import { DetachedWatchdog, disarmAll } from '../../../hosts/watchdog/detached-watchdog.ts';
+import { requireHostByName, removeIncompleteLab } from '../../../hosts/provider-helpers.ts';
+import { DetachedWatchdog, disarmAllWatchdogs } from '../../../hosts/watchdog/detached-watchdog.ts';
 import type { TestbedDescriptor } from '../../../domain/description.ts';
-import { type Plan, planIn } from '../../../domain/topology/topology.ts';
+import { type DescribedTopology, requireDescribedTopology } from '../../../domain/topology/topology.ts';
 import { asError, EnvironmentError, HoldfastError, UsageError } from '../../../util/errors.ts';
-import { runSteps, type Step } from '../../../util/steps.ts';
-import { missingCapabilities } from '../engine/capabilities.ts';
+import { runSteps, type StepWithDependencies } from '../../../util/steps.ts';
+import { missingLinuxCapabilities } from '../engine/capabilities.ts';
 import { withMachineLock } from '../engine/engine-machine.ts';
-import { isUnmet } from '../engine/finding.ts';
-import { findingsOfEngine } from '../engine/requirements.ts';
+import { isUnmetRequirement } from '../engine/requirement-status.ts';
+import { checkRunningEngine } from '../engine/requirements.ts';
 import { BOOT_TIMEOUT_MS, ContainerPower } from './container-power.ts';
-import { type Address, hostContainer, type LabImage, observerContainer } from './host-container.ts';
+import {
+  type NamedAddress,
+  hostContainerOptions,
+  type LabImage,
+  observerContainerOptions,
+} from './host-container.ts';
 import type { startLabContainer } from './lab-container.ts';
 import { createLabNetwork, prepareMachine } from './lab-network.ts';
-import { removeLab } from './lab-remains.ts';
-import { containerName, descriptorOf, labelFilter } from './labels.ts';
+import { removeLab } from './remove-lab.ts';
+import { containerName, descriptorFromLabels, labelFilter } from './labels.ts';
 import { findSavedDisks, saveDisks } from './saved-disks.ts';
 
 interface ContainersProviderOptions {
@@ -31,7 +36,7 @@ interface ContainersProviderOptions {
 }
 
 const NETWORK_TIMEOUT_MS = 90_000;
-const DEFAULT_SOCKET = '/var/run/docker.sock';
+const DEFAULT_DOCKER_SOCKET = '/var/run/docker.sock';
 
 export class ContainersProvider implements Provider {
   readonly name = 'containers';
@@ -44,7 +49,7 @@ export class ContainersProvider implements Provider {
   }
 
   async unavailable(): Promise<string | undefined> {
-    const [unmet] = (await findingsOfEngine(this.#docker)).filter(isUnmet);
+    const [unmet] = (await checkRunningEngine(this.#docker)).filter(isUnmetRequirement);
     return unmet?.detail;
   }
 
@@ -57,11 +62,11 @@ export class ContainersProvider implements Provider {
     }
     if (this.#images === undefined) throw new Error('the provider was opened without images');
     const images = {
-      host: await this.#image(this.#images.host),
-      observer: await this.#image(this.#images.observer),
+      host: await this.#inspectImage(this.#images.host),
+      observer: await this.#inspectImage(this.#images.observer),
     };
     let descriptor: TestbedDescriptor | undefined;
-    const network: Step<void> = {
+    const network: StepWithDependencies<void> = {
       name: 'network',
       needs: [],
       timeoutMs: NETWORK_TIMEOUT_MS,
@@ -74,27 +79,31 @@ export class ContainersProvider implements Provider {
     try {
       await runSteps([network], undefined, options);
       if (!descriptor) throw new Error('the lab has no network');
-      const topology = planIn(descriptor.topology);
+      const topology = requireDescribedTopology(descriptor.topology);
       const saved =
         options.savedAs === undefined
           ? undefined
-          : await findSavedDisks(this.#docker, this.#savedKey(options.savedAs, topology), topology);
+          : await findSavedDisks(this.#docker, this.#savedDisksKey(options.savedAs, topology), topology);
       await runSteps(this.#hostSteps(descriptor, images, saved), undefined, options);
-      return { ...this.#lab(descriptor), ...(saved && { isRestored: true }) };
+      return { ...this.#createTestbed(descriptor), ...(saved && { isRestored: true }) };
     } catch (thrown) {
       const failure = asError(thrown);
       // Nothing is removed if this call created no network, because containers with this run's label may belong to another process.
       if (descriptor === undefined && failure.cause instanceof UsageError) throw failure.cause;
-      throw await removeAfterFailure(failure, () => this.destroy(options.runId));
+      throw await removeIncompleteLab(failure, () => this.destroy(options.runId));
     }
   }
 
   save(lab: Testbed, name: string): Promise<void> {
-    return saveDisks(this.#docker, lab, this.#savedKey(name, planIn(lab.descriptor.topology)));
+    return saveDisks(
+      this.#docker,
+      lab,
+      this.#savedDisksKey(name, requireDescribedTopology(lab.descriptor.topology)),
+    );
   }
 
   /** Returns the key of the saved disks: a hash of everything that their content depends on. */
-  #savedKey(name: string, topology: Plan): string {
+  #savedDisksKey(name: string, topology: DescribedTopology): string {
     const parts = JSON.stringify([name, topology, this.#images?.host]);
     return createHash('sha256').update(parts).digest('hex').slice(0, 12);
   }
@@ -112,17 +121,17 @@ export class ContainersProvider implements Provider {
         hint: 'recreate the lab: holdfast down, then holdfast up',
       });
     }
-    return this.#lab(descriptor);
+    return this.#createTestbed(descriptor);
   }
 
   async list(): Promise<readonly TestbedDescriptor[]> {
     const networks = await this.#docker.listNetworks({ filters: labelFilter() });
-    return networks.flatMap(({ Labels }) => descriptorOf(Labels) ?? []);
+    return networks.flatMap(({ Labels }) => descriptorFromLabels(Labels) ?? []);
   }
 
   async destroy(runId?: string): Promise<readonly string[]> {
     // The watchdogs are disarmed first, so that none starts a container during the removal.
-    await disarmAll(runId);
+    await disarmAllWatchdogs(runId);
     return removeLab(this.#docker, runId);
   }
 
@@ -130,34 +139,35 @@ export class ContainersProvider implements Provider {
     descriptor: TestbedDescriptor,
     images: Record<'host' | 'observer', LabImage>,
     saved: ReadonlyMap<string, string> = new Map(),
-  ): readonly Step<void>[] {
+  ): readonly StepWithDependencies<void>[] {
     const { runId, topology } = descriptor;
-    const hosts = topology.hosts.map((plan): Step<void> => ({
+    const hosts = topology.hosts.map((plan): StepWithDependencies<void> => ({
       name: `host ${plan.name}`,
       needs: [],
       timeoutMs: BOOT_TIMEOUT_MS,
       run: async (_, signal) => {
-        const missing = await missingCapabilities();
+        const missing = await missingLinuxCapabilities();
         const image = { ...images.host, reference: saved.get(plan.name) ?? images.host.reference };
-        await start(hostContainer(descriptor, plan, image, missing), () =>
+        await lazyStartLabContainer(hostContainerOptions(descriptor, plan, image, missing), () =>
           waitForSystemd(this.#host(runId, plan), { timeoutMs: BOOT_TIMEOUT_MS, signal }),
         );
       },
     }));
-    const observer: Step<void> = {
+    const observer: StepWithDependencies<void> = {
       name: `observer ${topology.observer.name}`,
       needs: [],
       timeoutMs: BOOT_TIMEOUT_MS,
       run: async (_, signal) => {
-        await start(observerContainer(descriptor, topology.observer, images.observer), () =>
-          this.#host(runId, topology.observer).run(['true'], { signal }),
+        await lazyStartLabContainer(
+          observerContainerOptions(descriptor, topology.observer, images.observer),
+          () => this.#host(runId, topology.observer).run(['true'], { signal }),
         );
       },
     };
     return [...hosts, observer];
   }
 
-  async #image(reference: string): Promise<LabImage> {
+  async #inspectImage(reference: string): Promise<LabImage> {
     try {
       const { Config: config } = await this.#docker.getImage(reference).inspect();
       // Cmd is null if the image has no command, contrary to its declared type.
@@ -173,16 +183,17 @@ export class ContainersProvider implements Provider {
     }
   }
 
-  #lab(descriptor: TestbedDescriptor): Testbed {
+  #createTestbed(descriptor: TestbedDescriptor): Testbed {
     const { topology, runId } = descriptor;
     const hosts = topology.hosts.map((plan) => this.#host(runId, plan));
     const observer = this.#host(runId, topology.observer);
-    const host = (name: string): Host => hostNamed(name, hosts, observer);
+    const host = (name: string): Host => requireHostByName(name, hosts, observer);
     const power = (name: string): Power =>
       new ContainerPower(this.#docker.getContainer(containerName(runId, name)), host(name));
     // Without an explicit setting, socketPath is a function that searches for the socket.
     const { socketPath: configured } = this.#docker.modem as { readonly socketPath?: unknown };
-    const socketPath = typeof configured === 'string' && configured !== '' ? configured : DEFAULT_SOCKET;
+    const socketPath =
+      typeof configured === 'string' && configured !== '' ? configured : DEFAULT_DOCKER_SOCKET;
     const watchdog = new DetachedWatchdog({
       runId,
       switchesOf: (names) => ({
@@ -211,10 +222,10 @@ export class ContainersProvider implements Provider {
     }
   }
 
-  #host(runId: string, { name, address }: Address): DockerExecHost {
+  #host(runId: string, { name, address }: NamedAddress): DockerExecHost {
     return new DockerExecHost({ docker: this.#docker, name, address, container: containerName(runId, name) });
   }
 }
 
-const start: typeof startLabContainer = async (options, ready) =>
+const lazyStartLabContainer: typeof startLabContainer = async (options, ready) =>
   (await import('./lab-container.ts')).startLabContainer(options, ready);

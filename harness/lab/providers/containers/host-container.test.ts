@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { TOPOLOGY } from '../../../../test/fixtures/runs/good-run-plan.ts';
-import { hostContainer } from './host-container.ts';
+import { hostContainerOptions } from './host-container.ts';
 
 const [plan] = TOPOLOGY.hosts;
 const privilegesWithout = (...missing: readonly string[]): object | undefined =>
   plan &&
-  hostContainer(
+  hostContainerOptions(
     { runId: 'r', topology: TOPOLOGY, provider: 'containers', instance: 0, createdAt: '' },
     plan,
     { reference: 'host', command: [] },

@@ -1,9 +1,9 @@
 // Builds the Docker options for containers that act as whole machines.
 import type { ContainerCreateOptions } from 'dockerode';
 import type { HostPlan, TestbedDescriptor } from '../../../domain/description.ts';
-import { moduleBinds, privileges } from '../engine/capabilities.ts';
+import { kernelModuleBinds, privilegedHostConfig } from '../engine/capabilities.ts';
 import { containerName, networkName, runLabels } from './labels.ts';
-import { VAR_ON_VOLUME, VOLUME } from './var-disk.ts';
+import { MOUNT_VAR_SCRIPT, VOLUME_MOUNT_POINT } from './var-disk.ts';
 
 /** An image and the command that it runs as PID 1. */
 export interface LabImage {
@@ -11,20 +11,20 @@ export interface LabImage {
   readonly command: readonly string[];
 }
 
-export interface Address {
+export interface NamedAddress {
   readonly name: string;
   readonly address: string;
 }
 
 // This command makes the container resolve names only from /etc/hosts. On an internal network, Docker's resolver gets no answer, so every
 // lookup of a name without an IPv6 address would hang for ten seconds.
-const NAMES_FROM_FILES = `printf 'passwd: files\\ngroup: files\\nshadow: files\\nhosts: files\\n' > /etc/nsswitch.conf`;
+const WRITE_NSSWITCH_COMMAND = `printf 'passwd: files\\ngroup: files\\nshadow: files\\nhosts: files\\n' > /etc/nsswitch.conf`;
 
 /**
  * kubelet writes these sysctls when it starts (pkg/kubelet/cm, setupKernelTunables). They apply to the whole machine, so each container
  * gets private copies instead.
  */
-export const KUBELET_SETTINGS = [
+export const KUBELET_SYSCTLS = [
   'kernel/panic',
   'kernel/panic_on_oops',
   'kernel/keys/root_maxkeys',
@@ -32,8 +32,8 @@ export const KUBELET_SETTINGS = [
   'vm/overcommit_memory',
   'vm/panic_on_oom',
 ];
-const OWN_KERNEL_SETTINGS = `mkdir /run/kernel-settings
-for setting in ${KUBELET_SETTINGS.join(' ')}; do
+const PRIVATE_SYSCTLS_SCRIPT = `mkdir /run/kernel-settings
+for setting in ${KUBELET_SYSCTLS.join(' ')}; do
   [ -e /proc/sys/$setting ] || continue
   cat /proc/sys/$setting > /run/kernel-settings/\${setting##*/}
   mount --bind /run/kernel-settings/\${setting##*/} /proc/sys/$setting
@@ -47,44 +47,44 @@ const HOST_CPU_SHARES = 4_096;
 const OBSERVER_CPU_SHARES = 10 * HOST_CPU_SHARES;
 
 /** Returns the container options for a host of the cluster, which runs systemd with all privileges that the machine allows. */
-export function hostContainer(
+export function hostContainerOptions(
   lab: TestbedDescriptor,
   plan: HostPlan,
   image: LabImage,
   missing: readonly string[],
 ): ContainerCreateOptions {
-  const options = labContainer(
+  const options = labContainerOptions(
     lab,
     plan,
     image,
-    [NAMES_FROM_FILES, OWN_KERNEL_SETTINGS, VAR_ON_VOLUME].join('\n'),
+    [WRITE_NSSWITCH_COMMAND, PRIVATE_SYSCTLS_SCRIPT, MOUNT_VAR_SCRIPT].join('\n'),
     {
-      ...privileges(missing),
+      ...privilegedHostConfig(missing),
       CgroupnsMode: 'private',
       Tmpfs: { '/run': 'exec', '/tmp': 'exec' },
-      Binds: moduleBinds(),
+      Binds: kernelModuleBinds(),
       CpuShares: HOST_CPU_SHARES,
     },
   );
-  return { ...options, Volumes: { [VOLUME]: {} } };
+  return { ...options, Volumes: { [VOLUME_MOUNT_POINT]: {} } };
 }
 
 /** Returns the container options for the observer, an unprivileged container that can capture and shape its own traffic. */
-export function observerContainer(
+export function observerContainerOptions(
   lab: TestbedDescriptor,
-  address: Address,
+  address: NamedAddress,
   image: LabImage,
 ): ContainerCreateOptions {
-  return labContainer(lab, address, image, NAMES_FROM_FILES, {
+  return labContainerOptions(lab, address, image, WRITE_NSSWITCH_COMMAND, {
     CapAdd: ['NET_ADMIN', 'NET_RAW'],
     // The observer gets ten times a host's CPU share, so that busy hosts do not delay its measurements.
     CpuShares: OBSERVER_CPU_SHARES,
   });
 }
 
-function labContainer(
+function labContainerOptions(
   { runId, topology }: TestbedDescriptor,
-  { name, address }: Address,
+  { name, address }: NamedAddress,
   image: LabImage,
   preparation: string,
   hostConfig: object,
@@ -101,7 +101,7 @@ function labContainer(
     Cmd: [...image.command],
     NetworkingConfig: {
       EndpointsConfig: {
-        [network]: { IPAMConfig: { IPv4Address: address }, MacAddress: linkAddressOf(address) },
+        [network]: { IPAMConfig: { IPv4Address: address }, MacAddress: macAddressFromIp(address) },
       },
     },
     HostConfig: {
@@ -117,7 +117,7 @@ function labContainer(
  * Derives a fixed MAC address from the IP address, as older Docker Engines do. Since Docker 28, a container would otherwise get a new MAC
  * address at each start, unlike a real machine.
  */
-function linkAddressOf(address: string): string {
+function macAddressFromIp(address: string): string {
   const bytes = address.split('.').map((byte) => Number(byte).toString(16).padStart(2, '0'));
   return ['02', '42', ...bytes].join(':');
 }

@@ -2,16 +2,16 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { TWO_HOSTS } from '../../../../test/support/hosts/two-hosts.ts';
 import { gatewayOf } from '../../../domain/topology/addresses.ts';
-import { instancesToTry, networksOverlap, shiftTopology } from './instances.ts';
+import { instancesToTry, networksOverlap, shiftTopologyAddresses } from './instances.ts';
 
 const topology = TWO_HOSTS;
 
 test('instance 0 is the topology itself', () => {
-  expect(shiftTopology(topology, 0)).toEqual(topology);
+  expect(shiftTopologyAddresses(topology, 0)).toEqual(topology);
 });
 
 test('an instance shifts every lab address and nothing else', () => {
-  const shifted = shiftTopology(topology, 3);
+  const shifted = shiftTopologyAddresses(topology, 3);
   expect(shifted.network).toBe('10.13.102.0/23');
   expect(shifted.vip).toEqual({ address: '10.13.102.21', prefixLength: 24 });
   expect(shifted.hosts.map(({ address }) => address)).toEqual(['10.13.102.91', '10.13.103.96']);
@@ -28,18 +28,21 @@ test('an instance shifts every lab address and nothing else', () => {
 });
 
 test('an instance out of range is a usage error with the valid range', () => {
-  expect(shiftTopology(topology, 245).network).toBe('10.255.102.0/23');
-  expect(() => shiftTopology(topology, 246)).toThrow(
+  expect(shiftTopologyAddresses(topology, 245).network).toBe('10.255.102.0/23');
+  expect(() => shiftTopologyAddresses(topology, 246)).toThrow(
     expect.objectContaining({ name: 'UsageError', hint: 'valid instances: 0 to 245' }),
   );
-  expect(() => shiftTopology(topology, -1)).toThrow('instance -1');
+  expect(() => shiftTopologyAddresses(topology, -1)).toThrow('instance -1');
 });
 
 test('no two instances overlap', () => {
   const instance = fc.integer({ min: 0, max: 245 });
   fc.assert(
     fc.property(instance, instance, (one, other) => {
-      const networks = [one, other].map((n) => shiftTopology(topology, n).network) as [string, string];
+      const networks = [one, other].map((n) => shiftTopologyAddresses(topology, n).network) as [
+        string,
+        string,
+      ];
       expect(networksOverlap(...networks)).toBe(one === other);
     }),
   );

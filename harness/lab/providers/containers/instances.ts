@@ -1,6 +1,6 @@
 // Gives each lab on a machine its own address range: instance n adds n to the second octet of every address.
 import ipaddr from 'ipaddr.js';
-import type { Plan } from '../../../domain/topology/topology.ts';
+import type { DescribedTopology } from '../../../domain/topology/topology.ts';
 import { UsageError } from '../../../util/errors.ts';
 
 /** A network that is already used on this machine. */
@@ -14,7 +14,7 @@ export interface TakenNetwork {
  * Adds the instance to the second octet of every address of the lab network. Pod and service networks are unchanged: they exist
  * only inside the hosts. @throws UsageError when an octet would exceed 255
  */
-export function shiftTopology(topology: Plan, instance: number): Plan {
+export function shiftTopologyAddresses(topology: DescribedTopology, instance: number): DescribedTopology {
   const shift = (address: string): string => shiftAddress(address, instance);
   const [networkAddress = '', prefixLength = ''] = topology.network.split('/');
   return {
@@ -49,7 +49,7 @@ export function networksOverlap(one: string, other: string): boolean {
  * @throws UsageError if no candidate's network is free
  */
 export function instancesToTry(
-  topology: Plan,
+  topology: DescribedTopology,
   taken: readonly TakenNetwork[],
   fixed: number | undefined,
 ): readonly number[] {
@@ -57,17 +57,22 @@ export function instancesToTry(
   const count = 256 - (address.octets[1] ?? 0);
   const candidates = fixed === undefined ? Array.from({ length: count }, (_, n) => n) : [fixed];
   const holderOf = (instance: number): TakenNetwork | undefined => {
-    const { network } = shiftTopology(topology, instance);
+    const { network } = shiftTopologyAddresses(topology, instance);
     return taken.find(({ cidr }) => networksOverlap(network, cidr));
   };
   const free = candidates.filter((instance) => holderOf(instance) === undefined);
   const [first = 0] = candidates;
   const holder = holderOf(first);
-  if (free.length === 0 && holder) throw takenError(shiftTopology(topology, first).network, fixed, holder);
+  if (free.length === 0 && holder)
+    throw networkInUseError(shiftTopologyAddresses(topology, first).network, fixed, holder);
   return free;
 }
 
-function takenError(network: string, fixed: number | undefined, { cidr, holder }: TakenNetwork): UsageError {
+function networkInUseError(
+  network: string,
+  fixed: number | undefined,
+  { cidr, holder }: TakenNetwork,
+): UsageError {
   return fixed === undefined
     ? new UsageError(
         `no free address range for the lab network: ${network} overlaps ${cidr}, used by ${holder}`,

@@ -15,7 +15,7 @@ class LabContainer extends GenericContainer {
     // Automatic cleanup needs the Ryuk image, which is not available everywhere. Labels are used instead.
     this.withAutoCleanup(false)
       .withNetworkMode(HostConfig.NetworkMode ?? 'bridge')
-      .withWaitStrategy(readyWhen(ready));
+      .withWaitStrategy(waitStrategyFor(ready));
     Object.assign(this.createOpts, options);
     Object.assign(this.hostConfig, HostConfig);
   }
@@ -29,7 +29,7 @@ export async function startLabContainer(
   await new LabContainer(options, ready).start();
 }
 
-function readyWhen(ready: () => Promise<unknown>): WaitStrategy {
+function waitStrategyFor(ready: () => Promise<unknown>): WaitStrategy {
   const strategy: WaitStrategy = {
     waitUntilReady: async () => {
       await ready();

@@ -5,22 +5,22 @@ import { runLocal } from '../../../hosts/local.ts';
 import type { ProvisionOptions } from '../../../hosts/provider.ts';
 import type { TestbedDescriptor } from '../../../domain/description.ts';
 import { gatewayOf } from '../../../domain/topology/addresses.ts';
-import { planIn } from '../../../domain/topology/topology.ts';
+import { requireDescribedTopology } from '../../../domain/topology/topology.ts';
 import { asError, HoldfastError, UsageError } from '../../../util/errors.ts';
-import { onEngineMachine } from '../engine/engine-machine.ts';
-import { acceptOnBridge, LOAD_BRIDGE_FILTER } from '../engine/firewall.ts';
+import { runOnEngineMachine } from '../engine/engine-machine.ts';
+import { acceptOnBridgeScript, LOAD_BR_NETFILTER_SCRIPT } from '../engine/firewall.ts';
 import {
-  formerLimitsLabel,
-  inotifySuffices,
-  raisedLimits,
+  originalInotifyLimitsLabel,
+  areInotifyLimitsSufficient,
+  raisedInotifyLimits,
   readInotifyLimits,
-  writeInotifyLimits,
+  setInotifyLimitsScript,
 } from '../engine/inotify.ts';
-import { instancesToTry, shiftTopology, type TakenNetwork } from './instances.ts';
+import { instancesToTry, shiftTopologyAddresses, type TakenNetwork } from './instances.ts';
 import {
   bridgeName,
   labelFilter,
-  type Labels,
+  type DockerLabels,
   networkLabels,
   networkName,
   RUN_LABEL,
@@ -42,11 +42,11 @@ export async function createLabNetwork(
     });
   }
   const inotify = await readInotifyLimits();
-  const extraLabels = formerLimitsLabel(
+  const extraLabels = originalInotifyLimitsLabel(
     inotify,
     labs.map(({ Labels }) => Labels ?? {}),
   );
-  return createInFreeInstance(docker, request, extraLabels);
+  return createNetworkInFreeRange(docker, request, extraLabels);
 }
 
 /**
@@ -56,28 +56,28 @@ export async function createLabNetwork(
 export async function prepareMachine(docker: Docker, image: string, runId: string): Promise<void> {
   const inotify = await readInotifyLimits();
   const steps = [
-    LOAD_BRIDGE_FILTER,
-    acceptOnBridge({ bridge: bridgeName(runId), runId }),
-    ...(inotifySuffices(inotify) ? [] : [writeInotifyLimits(raisedLimits(inotify))]),
+    LOAD_BR_NETFILTER_SCRIPT,
+    acceptOnBridgeScript({ bridge: bridgeName(runId), runId }),
+    ...(areInotifyLimitsSufficient(inotify) ? [] : [setInotifyLimitsScript(raisedInotifyLimits(inotify))]),
   ];
-  await onEngineMachine(docker, { image, labels: runLabels(runId) }, steps.join('\n'));
+  await runOnEngineMachine(docker, { image, labels: runLabels(runId) }, steps.join('\n'));
 }
 
-async function createInFreeInstance(
+async function createNetworkInFreeRange(
   docker: Docker,
   { topology, runId, instance: fixed }: ProvisionOptions,
-  extraLabels: Labels,
+  extraLabels: DockerLabels,
 ): Promise<TestbedDescriptor> {
-  let refusal: Error | undefined;
+  let lastError: Error | undefined;
   for (const instance of instancesToTry(topology, await takenNetworks(docker), fixed)) {
     const descriptor: TestbedDescriptor = {
       provider: 'containers',
       runId,
       instance,
       createdAt: new Date().toISOString(),
-      topology: shiftTopology(topology, instance),
+      topology: shiftTopologyAddresses(topology, instance),
     };
-    const { network } = planIn(descriptor.topology);
+    const { network } = requireDescribedTopology(descriptor.topology);
     try {
       await docker.createNetwork({
         Name: networkName(runId),
@@ -90,12 +90,12 @@ async function createInFreeInstance(
       });
       return descriptor;
     } catch (thrown) {
-      refusal = asError(thrown);
+      lastError = asError(thrown);
       // The next range is tried only if another process has taken this range in the meantime.
-      if (!/overlap/i.test(refusal.message)) break;
+      if (!/overlap/i.test(lastError.message)) break;
     }
   }
-  throw new HoldfastError(`cannot create the Docker network of run ${runId}`, { cause: refusal });
+  throw new HoldfastError(`cannot create the Docker network of run ${runId}`, { cause: lastError });
 }
 
 /** Returns all IPv4 networks that Docker, interfaces or routes use on this machine. */

@@ -1,34 +1,34 @@
 // Names and labels of a lab's containers and networks, by which other processes find them.
 import { createHash } from 'node:crypto';
 import type { TestbedDescriptor } from '../../../domain/description.ts';
-import { upgradedTestbed } from '../../../record/upgrade.ts';
+import { upgradeStoredTestbed } from '../../../record/upgrade.ts';
 
 export const LAB_LABEL = 'holdfast=lab';
 export const RUN_LABEL = 'holdfast.run';
 const DESCRIPTOR_LABEL = 'holdfast.lab';
 
 /** The key of the label that all of holdfast's images have, including temporary images and their containers. */
-export const LABEL = 'holdfast';
+export const HOLDFAST_LABEL_KEY = 'holdfast';
 export const IMAGE_LABEL_VALUE = 'image';
-export const NAME_LABEL = 'holdfast.image';
+export const IMAGE_NAME_LABEL = 'holdfast.image';
 
-export type Labels = Readonly<Record<string, string>>;
+export type DockerLabels = Readonly<Record<string, string>>;
 
-export function imageLabels(name: string): Labels {
-  return { [LABEL]: IMAGE_LABEL_VALUE, [NAME_LABEL]: name };
+export function imageLabels(name: string): DockerLabels {
+  return { [HOLDFAST_LABEL_KEY]: IMAGE_LABEL_VALUE, [IMAGE_NAME_LABEL]: name };
 }
 
-export function runLabels(runId: string): Labels {
+export function runLabels(runId: string): DockerLabels {
   return { holdfast: 'lab', [RUN_LABEL]: runId };
 }
 
-export function networkLabels(descriptor: TestbedDescriptor): Labels {
+export function networkLabels(descriptor: TestbedDescriptor): DockerLabels {
   return { ...runLabels(descriptor.runId), [DESCRIPTOR_LABEL]: JSON.stringify(descriptor) };
 }
 
-export function descriptorOf(labels: Labels | undefined): TestbedDescriptor | undefined {
+export function descriptorFromLabels(labels: DockerLabels | undefined): TestbedDescriptor | undefined {
   const json = labels?.[DESCRIPTOR_LABEL];
-  return json === undefined ? undefined : upgradedTestbed(JSON.parse(json) as TestbedDescriptor);
+  return json === undefined ? undefined : upgradeStoredTestbed(JSON.parse(json) as TestbedDescriptor);
 }
 
 export function networkName(runId: string): string {

@@ -6,16 +6,16 @@
 // file is removed with the container's volume.
 
 /** The mount point of the host's Docker volume inside the container. */
-export const VOLUME = '/holdfast';
+export const VOLUME_MOUNT_POINT = '/holdfast';
 /** The disk file is sparse, so it takes only the space that is used. */
-const SIZE = '8G';
+const VAR_DISK_SIZE = '8G';
 /**
  * This many loop devices are more than all labs on a machine need. The script creates the device nodes, because containers have no udev.
  */
-const LOOP_DEVICES = 64;
-const GONE_WITHIN_S = 30;
+const LOOP_DEVICE_COUNT = 64;
+const LOOP_DETACH_TIMEOUT_S = 30;
 /** The path of the /var archive in an image of saved disks. The archive is unpacked over the /var of the host image. */
-export const SAVED_VAR = '/saved-var.tar';
+export const SAVED_VAR_ARCHIVE = '/saved-var.tar';
 
 /**
  * This script, which expects `set -e`, mounts /var and fills it with the image's content. The script copies the content itself, because the
@@ -28,29 +28,29 @@ export const SAVED_VAR = '/saved-var.tar';
  * Write barriers are off, because written data survives the host in the machine's memory, as in a battery-backed disk cache. With barriers,
  * each fsync of etcd would also wait for everything that pods have written.
  */
-export const VAR_ON_VOLUME = `fill() {
+export const MOUNT_VAR_SCRIPT = `fill() {
   cp -a /var/. "$1/"
-  [ ! -e ${SAVED_VAR} ] || tar -C "$1" --xattrs --xattrs-include='*' -xf ${SAVED_VAR}
+  [ ! -e ${SAVED_VAR_ARCHIVE} ] || tar -C "$1" --xattrs --xattrs-include='*' -xf ${SAVED_VAR_ARCHIVE}
 }
 [ -e /dev/loop-control ] || mknod /dev/loop-control c 10 237 || true
-for number in $(seq 0 ${LOOP_DEVICES - 1}); do [ -e /dev/loop$number ] || mknod /dev/loop$number b 7 $number || true; done
-if [ ! -e ${VOLUME}/var ] && [ ! -e ${VOLUME}/var.img ]; then
-  if losetup --find > /dev/null 2>&1 && truncate -s ${SIZE} ${VOLUME}/new.img &&
-    mkfs.ext4 -q -F -m 0 -O ^has_journal -E nodiscard,lazy_itable_init=1 ${VOLUME}/new.img; then
-    mount -o loop ${VOLUME}/new.img /mnt
+for number in $(seq 0 ${LOOP_DEVICE_COUNT - 1}); do [ -e /dev/loop$number ] || mknod /dev/loop$number b 7 $number || true; done
+if [ ! -e ${VOLUME_MOUNT_POINT}/var ] && [ ! -e ${VOLUME_MOUNT_POINT}/var.img ]; then
+  if losetup --find > /dev/null 2>&1 && truncate -s ${VAR_DISK_SIZE} ${VOLUME_MOUNT_POINT}/new.img &&
+    mkfs.ext4 -q -F -m 0 -O ^has_journal -E nodiscard,lazy_itable_init=1 ${VOLUME_MOUNT_POINT}/new.img; then
+    mount -o loop ${VOLUME_MOUNT_POINT}/new.img /mnt
     fill /mnt
     umount /mnt
-    mv ${VOLUME}/new.img ${VOLUME}/var.img
+    mv ${VOLUME_MOUNT_POINT}/new.img ${VOLUME_MOUNT_POINT}/var.img
   else
-    rm -f ${VOLUME}/new.img
-    mkdir -p ${VOLUME}/new
-    fill ${VOLUME}/new
-    mv ${VOLUME}/new ${VOLUME}/var
+    rm -f ${VOLUME_MOUNT_POINT}/new.img
+    mkdir -p ${VOLUME_MOUNT_POINT}/new
+    fill ${VOLUME_MOUNT_POINT}/new
+    mv ${VOLUME_MOUNT_POINT}/new ${VOLUME_MOUNT_POINT}/var
   fi
 fi
-if [ -e ${VOLUME}/var.img ]; then
-  for tenth in $(seq ${GONE_WITHIN_S}0); do losetup -j ${VOLUME}/var.img | grep -q . || break; sleep 0.1; done
-  mount -o loop,barrier=0 ${VOLUME}/var.img /var
+if [ -e ${VOLUME_MOUNT_POINT}/var.img ]; then
+  for tenth in $(seq ${LOOP_DETACH_TIMEOUT_S}0); do losetup -j ${VOLUME_MOUNT_POINT}/var.img | grep -q . || break; sleep 0.1; done
+  mount -o loop,barrier=0 ${VOLUME_MOUNT_POINT}/var.img /var
 else
-  mount --bind ${VOLUME}/var /var
+  mount --bind ${VOLUME_MOUNT_POINT}/var /var
 fi`;

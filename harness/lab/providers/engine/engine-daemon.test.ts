@@ -4,8 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { identityOf } from '../../../hosts/processes.ts';
-import { cgroupArguments, engineFolder, type EngineMachine, hasDaemon, stopDaemon } from './engine-daemon.ts';
+import { readProcessIdentity } from '../../../hosts/processes.ts';
+import {
+  cgroupArguments,
+  engineStateFolder,
+  type DockerdEnvironment,
+  hasStartedDockerd,
+  stopDockerd,
+} from './engine-daemon.ts';
 import { releaseEngine } from './engine.ts';
 
 test.each([
@@ -22,7 +28,7 @@ test.each([
 });
 
 /** With a process in the place of dockerd. The commands that restore the kernel do nothing. */
-async function machineWithDaemon(find: EngineMachine['find']): Promise<EngineMachine> {
+async function machineWithDaemon(find: DockerdEnvironment['find']): Promise<DockerdEnvironment> {
   const stateDirectory = mkdtempSync(join(tmpdir(), 'holdfast-daemon-'));
   const daemon = spawn('sleep', ['60']);
   vi.stubEnv('DOCKER_HOST', undefined);
@@ -33,9 +39,9 @@ async function machineWithDaemon(find: EngineMachine['find']): Promise<EngineMac
   });
   const machine = { stateDirectory, find, commandPrefix: ['true'], daemonArguments: [] };
   const before = { hadBridge: true, ipForward: '0', rules: { iptables: '', ip6tables: '' } };
-  mkdirSync(engineFolder(machine));
-  const state = { process: await identityOf(daemon.pid ?? NaN), before };
-  writeFileSync(join(engineFolder(machine), 'daemon.json'), JSON.stringify(state));
+  mkdirSync(engineStateFolder(machine));
+  const state = { process: await readProcessIdentity(daemon.pid ?? NaN), before };
+  writeFileSync(join(engineStateFolder(machine), 'daemon.json'), JSON.stringify(state));
   return machine;
 }
 
@@ -47,7 +53,7 @@ test('a daemon that ends between the check and the signal is cleaned up', async 
     throw Object.assign(new Error('kill ESRCH'), { code: 'ESRCH' });
   });
   onTestFinished(() => spy.mockRestore());
-  expect([await stopDaemon(machine), hasDaemon(machine)]).toEqual([true, false]);
+  expect([await stopDockerd(machine), hasStartedDockerd(machine)]).toEqual([true, false]);
 });
 
 test('a daemon that ends between its ping and the list of containers is cleaned up', async () => {
@@ -55,5 +61,5 @@ test('a daemon that ends between its ping and the list of containers is cleaned 
     { listContainers: () => Promise.reject(new Error('socket hang up')) } as unknown as Docker,
   ];
   const machine = await machineWithDaemon(() => Promise.resolve(answers.shift()));
-  expect([await releaseEngine(machine), hasDaemon(machine)]).toEqual([true, false]);
+  expect([await releaseEngine(machine), hasStartedDockerd(machine)]).toEqual([true, false]);
 });

@@ -7,14 +7,19 @@ import { fileURLToPath } from 'node:url';
 import type Docker from 'dockerode';
 import { ANY_EXIT_CODE } from '../../../hosts/host.ts';
 import { runLocal } from '../../../hosts/local.ts';
-import { familyOf, identityOf, isAlive, type ProcessIdentity } from '../../../hosts/processes.ts';
+import {
+  listProcessTree,
+  readProcessIdentity,
+  isProcessAlive,
+  type ProcessIdentity,
+} from '../../../hosts/processes.ts';
 import { EnvironmentError } from '../../../util/errors.ts';
 import { signalProcess } from '../../../util/processes/own-process.ts';
 import { waitFor } from '../../../util/wait.ts';
-import { type KernelState, readKernelState, restoreKernel } from './engine-kernel.ts';
+import { type KernelNetworkState, readKernelState, restoreKernelState } from './engine-kernel.ts';
 
 /** The environment in which dockerd runs. Tests replace it to start a second Docker Engine. */
-export interface EngineMachine {
+export interface DockerdEnvironment {
   readonly stateDirectory: string;
   find(signal?: AbortSignal): Promise<Docker | undefined>;
   /** The prefix of every command that changes the network, such as `nsenter --net=<path>`. */
@@ -22,19 +27,19 @@ export interface EngineMachine {
   readonly daemonArguments: readonly string[];
 }
 
-interface DaemonState {
+interface DockerdState {
   readonly process: ProcessIdentity;
-  readonly before: KernelState;
+  readonly before: KernelNetworkState;
 }
 
-const EMPTY_ROOT_CGROUP = fileURLToPath(
+const EMPTY_ROOT_CGROUP_SCRIPT = fileURLToPath(
   new URL('../../../../fixtures/images/host-system/empty-root-cgroup', import.meta.url),
 );
 const START_TIMEOUT_MS = 60_000;
 const STOP_TIMEOUT_MS = 60_000;
 const LOG_LINES_SHOWN = 15;
 /** This nice value gives dockerd four times the default CPU weight, the same as a host of a lab. */
-const ENGINE_NICE = -6;
+const DOCKERD_NICE_VALUE = -6;
 
 /**
  * Returns the dockerd flag that puts each container into a top-level cgroup. By default all containers share one cgroup, which gets no more
@@ -47,14 +52,14 @@ export function cgroupArguments(configuration = '/etc/docker/daemon.json'): read
   return isConfigured ? [] : ['--cgroup-parent=/'];
 }
 
-export async function startDaemon(machine: EngineMachine, signal?: AbortSignal): Promise<void> {
-  const folder = engineFolder(machine);
+export async function startDockerd(machine: DockerdEnvironment, signal?: AbortSignal): Promise<void> {
+  const folder = engineStateFolder(machine);
   mkdirSync(folder, { recursive: true });
   // The script is needed when holdfast runs in a container, such as a GitLab job. Its failure is ignored, because dockerd or the first
   // container then fails with a better message.
-  await runLocal(['sh', EMPTY_ROOT_CGROUP], { acceptExitCodes: ANY_EXIT_CODE });
+  await runLocal(['sh', EMPTY_ROOT_CGROUP_SCRIPT], { acceptExitCodes: ANY_EXIT_CODE });
   // A stored state takes precedence: the rules of a killed dockerd are still in the kernel, and must be removed when the new dockerd stops.
-  const before = readState(machine)?.before ?? (await readKernelState(machine.commandPrefix));
+  const before = readDockerdState(machine)?.before ?? (await readKernelState(machine.commandPrefix));
   const logPath = join(folder, 'dockerd.log');
   const log = openSync(logPath, 'a');
   const dockerd = ['dockerd', ...cgroupArguments(), ...machine.daemonArguments];
@@ -65,10 +70,10 @@ export async function startDaemon(machine: EngineMachine, signal?: AbortSignal):
   daemon.once('error', ({ message }) => (ended = message));
   daemon.once('exit', (code, killer) => (ended = `ended with ${code ?? killer ?? 'no exit code'}`));
   daemon.unref();
-  const identity = daemon.pid === undefined ? undefined : await identityOf(daemon.pid);
+  const identity = daemon.pid === undefined ? undefined : await readProcessIdentity(daemon.pid);
   if (identity) {
-    const state: DaemonState = { process: identity, before };
-    writeFileSync(statePath(machine), `${JSON.stringify(state)}\n`);
+    const state: DockerdState = { process: identity, before };
+    writeFileSync(dockerdStatePath(machine), `${JSON.stringify(state)}\n`);
   }
 
   try {
@@ -82,9 +87,9 @@ export async function startDaemon(machine: EngineMachine, signal?: AbortSignal):
     );
     if (end !== undefined) throw new Error(`dockerd ${end}`);
   } catch (thrown) {
-    await stopDaemon(machine);
+    await stopDockerd(machine);
     signal?.throwIfAborted();
-    throw new EnvironmentError(`dockerd could not be started:\n${lastLines(logPath)}`, {
+    throw new EnvironmentError(`dockerd could not be started:\n${readLogTail(logPath)}`, {
       cause: thrown,
       hint: `full log: ${logPath}`,
     });
@@ -98,48 +103,50 @@ export async function startDaemon(machine: EngineMachine, signal?: AbortSignal):
  * not need the change, and containers may forbid it.
  */
 async function raiseCpuShare(daemonPid: number): Promise<void> {
-  const pids = await familyOf(daemonPid).catch(() => [daemonPid]);
-  await Promise.allSettled(pids.map((pid) => writeFile(`/proc/${pid}/autogroup`, String(ENGINE_NICE))));
+  const pids = await listProcessTree(daemonPid).catch(() => [daemonPid]);
+  await Promise.allSettled(
+    pids.map((pid) => writeFile(`/proc/${pid}/autogroup`, String(DOCKERD_NICE_VALUE))),
+  );
 }
 
 /** Stops a dockerd that holdfast started, and restores the kernel's network state. The operation is idempotent. */
-export async function stopDaemon(machine: EngineMachine): Promise<boolean> {
-  const state = readState(machine);
+export async function stopDockerd(machine: DockerdEnvironment): Promise<boolean> {
+  const state = readDockerdState(machine);
   if (!state) return false;
-  if (await isAlive(state.process)) {
+  if (await isProcessAlive(state.process)) {
     signalProcess(state.process.pid, 'SIGTERM');
     await waitFor(`dockerd (pid ${state.process.pid}) to stop`, { timeoutMs: STOP_TIMEOUT_MS }, async () =>
-      (await isAlive(state.process)) ? { missing: 'still running' } : { done: true },
+      (await isProcessAlive(state.process)) ? { missing: 'still running' } : { done: true },
     );
   }
   // If another Docker Engine is running by now, it needs the kernel state, so nothing is restored.
-  if (!(await machine.find())) await restoreKernel(state.before, machine.commandPrefix);
-  rmSync(statePath(machine), { force: true });
+  if (!(await machine.find())) await restoreKernelState(state.before, machine.commandPrefix);
+  rmSync(dockerdStatePath(machine), { force: true });
   return true;
 }
 
 /** Returns whether holdfast has started a dockerd and not stopped it yet. */
-export function hasDaemon(machine: EngineMachine): boolean {
-  return readState(machine) !== undefined;
+export function hasStartedDockerd(machine: DockerdEnvironment): boolean {
+  return readDockerdState(machine) !== undefined;
 }
 
-function readState(machine: EngineMachine): DaemonState | undefined {
+function readDockerdState(machine: DockerdEnvironment): DockerdState | undefined {
   try {
-    return JSON.parse(readFileSync(statePath(machine), 'utf8')) as DaemonState;
+    return JSON.parse(readFileSync(dockerdStatePath(machine), 'utf8')) as DockerdState;
   } catch (thrown) {
     if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     throw thrown;
   }
 }
 
-function statePath(machine: EngineMachine): string {
-  return join(engineFolder(machine), 'daemon.json');
+function dockerdStatePath(machine: DockerdEnvironment): string {
+  return join(engineStateFolder(machine), 'daemon.json');
 }
 
-export function engineFolder(machine: EngineMachine): string {
+export function engineStateFolder(machine: DockerdEnvironment): string {
   return join(machine.stateDirectory, 'engine');
 }
 
-function lastLines(path: string): string {
+function readLogTail(path: string): string {
   return readFileSync(path, 'utf8').trimEnd().split('\n').slice(-LOG_LINES_SHOWN).join('\n');
 }

@@ -6,8 +6,8 @@ import type Docker from 'dockerode';
 import { withLock } from '../../../hosts/leases.ts';
 import { stateDirectory } from '../../../hosts/state-directory.ts';
 import { EnvironmentError } from '../../../util/errors.ts';
-import { IMAGE_LABEL_VALUE, LABEL, NAME_LABEL } from '../containers/labels.ts';
-import { missingCapabilities, moduleBinds, privileges } from './capabilities.ts';
+import { IMAGE_LABEL_VALUE, HOLDFAST_LABEL_KEY, IMAGE_NAME_LABEL } from '../containers/labels.ts';
+import { missingLinuxCapabilities, kernelModuleBinds, privilegedHostConfig } from './capabilities.ts';
 
 const LOCK_TIMEOUT_MS = 60_000;
 
@@ -15,7 +15,7 @@ const LOCK_TIMEOUT_MS = 60_000;
  * Runs a shell script with root privileges on the Docker Engine's machine, and returns its output. The engine removes the container when
  * the script ends, even if holdfast was killed. A container that never started is found by its lab label and removed with the lab.
  */
-export async function onEngineMachine(
+export async function runOnEngineMachine(
   docker: Docker,
   { image, labels }: { readonly image: string; readonly labels: Readonly<Record<string, string>> },
   script: string,
@@ -27,16 +27,16 @@ export async function onEngineMachine(
     Cmd: [],
     Tty: true,
     HostConfig: {
-      ...privileges(await missingCapabilities()),
+      ...privilegedHostConfig(await missingLinuxCapabilities()),
       NetworkMode: 'host',
-      Binds: moduleBinds(),
+      Binds: kernelModuleBinds(),
       AutoRemove: true,
     },
   });
   const output = text(await container.attach({ stream: true, stdout: true, stderr: true }));
   const removed = container.wait({ condition: 'removed' }) as Promise<{ readonly StatusCode: number }>;
-  const [said, { StatusCode: exitCode }] = await Promise.all([output, removed, container.start()]);
-  const lines = said.replaceAll('\r', '').trim();
+  const [rawOutput, { StatusCode: exitCode }] = await Promise.all([output, removed, container.start()]);
+  const lines = rawOutput.replaceAll('\r', '').trim();
   if (exitCode === 0) return lines;
   throw new EnvironmentError(
     `cannot change the machine of the Docker Engine: ${lines || `exit code ${exitCode}`}`,
@@ -59,7 +59,7 @@ export function withMachineLock<T>(work: () => Promise<T>): Promise<T> {
  * Returns the id of an observer image, which has the programs that scripts on the engine's machine need. Returns undefined if the Docker
  * Engine has no such image.
  */
-export async function imageWithTools(docker: Docker): Promise<string | undefined> {
-  const label = [`${LABEL}=${IMAGE_LABEL_VALUE}`, `${NAME_LABEL}=observer`];
+export async function findImageWithTools(docker: Docker): Promise<string | undefined> {
+  const label = [`${HOLDFAST_LABEL_KEY}=${IMAGE_LABEL_VALUE}`, `${IMAGE_NAME_LABEL}=observer`];
   return (await docker.listImages({ filters: { label } }))[0]?.Id;
 }

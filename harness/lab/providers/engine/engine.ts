@@ -4,30 +4,36 @@ import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
-import { returnLease, takeLease, withLock } from '../../../hosts/leases.ts';
+import { releaseLease, takeLease, withLock } from '../../../hosts/leases.ts';
 import { hasProgram, runLocal } from '../../../hosts/local.ts';
 import { stateDirectory } from '../../../hosts/state-directory.ts';
 import { asError, EnvironmentError } from '../../../util/errors.ts';
 import type { ProgressListener } from '../../../util/progress.ts';
-import { proxyVariables } from '../../../util/proxy.ts';
+import { proxyEnvVariables } from '../../../util/proxy.ts';
 import { waitFor } from '../../../util/wait.ts';
 import { labelFilter } from '../containers/labels.ts';
-import { engineFolder, type EngineMachine, hasDaemon, startDaemon, stopDaemon } from './engine-daemon.ts';
+import {
+  engineStateFolder,
+  type DockerdEnvironment,
+  hasStartedDockerd,
+  startDockerd,
+  stopDockerd,
+} from './engine-daemon.ts';
 
 interface EnsureEngineOptions {
   readonly progress: ProgressListener;
   readonly signal?: AbortSignal;
 }
 
-const ENGINE_HINT = 'as root: apt-get install docker.io && systemctl start docker (or run dockerd)';
-const DEFAULT_SOCKET = '/var/run/docker.sock';
-const TASK = 'Docker Engine';
+const INSTALL_DOCKER_HINT = 'as root: apt-get install docker.io && systemctl start docker (or run dockerd)';
+const DEFAULT_DOCKER_SOCKET = '/var/run/docker.sock';
+const ENGINE_TASK_NAME = 'Docker Engine';
 const LOCK_TIMEOUT_MS = 600_000;
 const PING_TIMEOUT_MS = 10_000;
 const APT_TIMEOUT_MS = 600_000;
 const SYSTEMD_START_TIMEOUT_MS = 60_000;
 
-function thisMachine(): EngineMachine {
+function localDockerdEnvironment(): DockerdEnvironment {
   return { stateDirectory: stateDirectory(), find: findEngine, commandPrefix: [], daemonArguments: [] };
 }
 
@@ -37,9 +43,10 @@ function thisMachine(): EngineMachine {
 export async function findEngine(signal?: AbortSignal): Promise<Docker | undefined> {
   try {
     // DOCKER_HOST is pinged first, because testcontainers would silently fall back to a local engine if it does not respond.
-    if (process.env.DOCKER_HOST) await pinged({}, signal);
+    if (process.env.DOCKER_HOST) await connectAndPing({}, signal);
     const usual =
-      isUsualSetup() && (await pinged({ socketPath: DEFAULT_SOCKET }, signal).catch(() => false as const));
+      usesDefaultSocket() &&
+      (await connectAndPing({ socketPath: DEFAULT_DOCKER_SOCKET }, signal).catch(() => false as const));
     if (usual) return usual;
     // testcontainers searches the other socket locations. It is the last resort, because it takes a second to load and to query the engine.
     const { getContainerRuntimeClient } = await import('testcontainers');
@@ -53,11 +60,11 @@ export async function findEngine(signal?: AbortSignal): Promise<Docker | undefin
 }
 
 /** Whether testcontainers would try the default socket first. */
-function isUsualSetup(): boolean {
+function usesDefaultSocket(): boolean {
   return !process.env.DOCKER_HOST && !existsSync(join(homedir(), '.testcontainers.properties'));
 }
 
-async function pinged(place: Docker.DockerOptions, signal?: AbortSignal): Promise<Docker> {
+async function connectAndPing(place: Docker.DockerOptions, signal?: AbortSignal): Promise<Docker> {
   const { default: Client } = await import('dockerode');
   const abortSignal = AbortSignal.any([AbortSignal.timeout(PING_TIMEOUT_MS), ...(signal ? [signal] : [])]);
   const client = new Client(place);
@@ -71,18 +78,21 @@ async function pinged(place: Docker.DockerOptions, signal?: AbortSignal): Promis
  * Returns the running engine. On Debian and Ubuntu, root can also install and start one. The caller holds a lease until
  * `releaseEngine` or the end of its process. @throws EnvironmentError with instructions for the user
  */
-export async function ensureEngine(options: EnsureEngineOptions, machine = thisMachine()): Promise<Docker> {
+export async function ensureEngine(
+  options: EnsureEngineOptions,
+  machine = localDockerdEnvironment(),
+): Promise<Docker> {
   const startedAt = performance.now();
-  options.progress.started(TASK);
+  options.progress.started(ENGINE_TASK_NAME);
   try {
-    const docker = await withLock(engineFolder(machine), LOCK_TIMEOUT_MS, async () => {
+    const docker = await withLock(engineStateFolder(machine), LOCK_TIMEOUT_MS, async () => {
       await takeLease(leaseFolder(machine));
-      return (await machine.find(options.signal)) ?? (await bringUp(options, machine));
+      return (await machine.find(options.signal)) ?? (await installAndStartEngine(options, machine));
     });
-    options.progress.finished(TASK, performance.now() - startedAt);
+    options.progress.finished(ENGINE_TASK_NAME, performance.now() - startedAt);
     return docker;
   } catch (thrown) {
-    options.progress.failed(TASK, performance.now() - startedAt, asError(thrown));
+    options.progress.failed(ENGINE_TASK_NAME, performance.now() - startedAt, asError(thrown));
     throw thrown;
   }
 }
@@ -90,13 +100,13 @@ export async function ensureEngine(options: EnsureEngineOptions, machine = thisM
 /**
  * Returns whether a Docker Engine that holdfast started has died, for example in a reboot. The labs of that engine are still on the disk.
  */
-export async function hasEngineDied(machine = thisMachine()): Promise<boolean> {
+export async function hasEngineDied(machine = localDockerdEnvironment()): Promise<boolean> {
   return usesOwnDaemon(machine) && !(await machine.find());
 }
 
 /** With DOCKER_HOST, holdfast talks to another engine, even if it has started a local dockerd earlier. */
-function usesOwnDaemon(machine: EngineMachine): boolean {
-  return !process.env.DOCKER_HOST && hasDaemon(machine);
+function usesOwnDaemon(machine: DockerdEnvironment): boolean {
+  return !process.env.DOCKER_HOST && hasStartedDockerd(machine);
 }
 
 /**
@@ -104,12 +114,12 @@ function usesOwnDaemon(machine: EngineMachine): boolean {
  * containers or a lab's network.
  * @returns whether the engine was stopped
  */
-export async function releaseEngine(machine = thisMachine()): Promise<boolean> {
-  if (!existsSync(engineFolder(machine))) return false;
-  return withLock(engineFolder(machine), LOCK_TIMEOUT_MS, async () => {
-    const holders = await returnLease(leaseFolder(machine));
+export async function releaseEngine(machine = localDockerdEnvironment()): Promise<boolean> {
+  if (!existsSync(engineStateFolder(machine))) return false;
+  return withLock(engineStateFolder(machine), LOCK_TIMEOUT_MS, async () => {
+    const holders = await releaseLease(leaseFolder(machine));
     if (holders.length > 0 || !usesOwnDaemon(machine)) return false;
-    return (await isInUse(machine)) ? false : stopDaemon(machine);
+    return (await isEngineInUse(machine)) ? false : stopDockerd(machine);
   });
 }
 
@@ -117,7 +127,7 @@ export async function releaseEngine(machine = thisMachine()): Promise<boolean> {
  * A lab's network counts as use: an interrupted removal can leave only the network, and `holdfast down` finds it only while the engine
  * runs.
  */
-async function isInUse(machine: EngineMachine): Promise<boolean> {
+async function isEngineInUse(machine: DockerdEnvironment): Promise<boolean> {
   try {
     const docker = await machine.find();
     if (!docker) return false;
@@ -130,15 +140,18 @@ async function isInUse(machine: EngineMachine): Promise<boolean> {
   }
 }
 
-async function bringUp(options: EnsureEngineOptions, machine: EngineMachine): Promise<Docker> {
+async function installAndStartEngine(
+  options: EnsureEngineOptions,
+  machine: DockerdEnvironment,
+): Promise<Docker> {
   options.signal?.throwIfAborted();
-  const error = await absentEngineError();
+  const error = await whyEngineCannotStart();
   if (error) throw error;
-  if (!(await isInstalled())) await install(options);
-  if (await isSystemd()) {
+  if (!(await isDockerInstalled())) await installDocker(options);
+  if (await isInitSystemd()) {
     await runLocal(['systemctl', 'start', 'docker'], { timeoutMs: SYSTEMD_START_TIMEOUT_MS });
   } else {
-    await startDaemon(machine, options.signal);
+    await startDockerd(machine, options.signal);
   }
   return waitFor('the Docker Engine', { timeoutMs: SYSTEMD_START_TIMEOUT_MS }, async () => {
     const docker = await machine.find();
@@ -147,33 +160,33 @@ async function bringUp(options: EnsureEngineOptions, machine: EngineMachine): Pr
 }
 
 /** Call this when no Docker Engine responds. Returns the reason why holdfast cannot start an engine, or undefined if it can. */
-export async function absentEngineError(): Promise<EnvironmentError | undefined> {
+export async function whyEngineCannotStart(): Promise<EnvironmentError | undefined> {
   if (process.env.DOCKER_HOST) return noEngineError();
   if (process.getuid?.() !== 0) return withoutRootError();
   const release = await readFile('/etc/os-release', 'utf8').catch(() => '');
-  if (/^ID(_LIKE)?=.*(debian|ubuntu)/m.test(release) || (await isInstalled())) return undefined;
+  if (/^ID(_LIKE)?=.*(debian|ubuntu)/m.test(release) || (await isDockerInstalled())) return undefined;
   return new EnvironmentError(
     'no Docker Engine is running, and holdfast can install one only on Debian and Ubuntu',
     { hint: 'install the Docker Engine with the package manager of your distribution, then start it' },
   );
 }
 
-async function isInstalled(): Promise<boolean> {
+async function isDockerInstalled(): Promise<boolean> {
   return (await Promise.all(['dockerd', 'iptables', 'ip'].map(hasProgram))).every(Boolean);
 }
 
 function withoutRootError(): EnvironmentError {
   try {
-    accessSync(DEFAULT_SOCKET, constants.W_OK);
+    accessSync(DEFAULT_DOCKER_SOCKET, constants.W_OK);
   } catch (thrown) {
     if ((thrown as NodeJS.ErrnoException).code === 'EACCES') {
-      return new EnvironmentError(`no permission to use the Docker Engine at ${DEFAULT_SOCKET}`, {
+      return new EnvironmentError(`no permission to use the Docker Engine at ${DEFAULT_DOCKER_SOCKET}`, {
         hint: 'as root: usermod -aG docker <user>, then log in again',
       });
     }
   }
   return new EnvironmentError('no Docker Engine is running, and only root can start one', {
-    hint: ENGINE_HINT,
+    hint: INSTALL_DOCKER_HINT,
   });
 }
 
@@ -183,18 +196,18 @@ export function noEngineError(): EnvironmentError {
     ? new EnvironmentError(`the Docker Engine at DOCKER_HOST=${named} does not respond`, {
         hint: 'correct DOCKER_HOST, or unset it to use the local engine',
       })
-    : new EnvironmentError('no Docker Engine is running', { hint: ENGINE_HINT });
+    : new EnvironmentError('no Docker Engine is running', { hint: INSTALL_DOCKER_HINT });
 }
 
-async function install({ progress, signal }: EnsureEngineOptions): Promise<void> {
+async function installDocker({ progress, signal }: EnsureEngineOptions): Promise<void> {
   // apt-get ignores the abort signal, because killing it would leave the machine half-configured.
   const apt = (...words: readonly string[]): Promise<unknown> =>
     runLocal(['apt-get', '-q', '-y', ...words], {
       timeoutMs: APT_TIMEOUT_MS,
       // Without systemd, runlevel 1 prevents invoke-rc.d from starting a daemon that would never be stopped.
-      env: { ...proxyVariables(), DEBIAN_FRONTEND: 'noninteractive', RUNLEVEL: '1' },
+      env: { ...proxyEnvVariables(), DEBIAN_FRONTEND: 'noninteractive', RUNLEVEL: '1' },
       onLine: (line) => {
-        progress.output(TASK, line);
+        progress.output(ENGINE_TASK_NAME, line);
       },
     });
   const packages = ['install', '--no-install-recommends', 'docker.io', 'iptables', 'iproute2'];
@@ -207,17 +220,17 @@ async function install({ progress, signal }: EnsureEngineOptions): Promise<void>
     await apt(...packages).catch((thrown: unknown) => {
       throw new EnvironmentError('the Docker Engine could not be installed', {
         cause: thrown,
-        hint: ENGINE_HINT,
+        hint: INSTALL_DOCKER_HINT,
       });
     });
   }
   signal?.throwIfAborted();
 }
 
-async function isSystemd(): Promise<boolean> {
+async function isInitSystemd(): Promise<boolean> {
   return (await readFile('/proc/1/comm', 'utf8')).trim() === 'systemd';
 }
 
-function leaseFolder(machine: EngineMachine): string {
-  return join(engineFolder(machine), 'leases');
+function leaseFolder(machine: DockerdEnvironment): string {
+  return join(engineStateFolder(machine), 'leases');
 }

@@ -3,7 +3,7 @@
 // in its comment. All scripts in this file run on the Docker Engine's machine.
 import { RUN_LABEL } from '../containers/labels.ts';
 
-export interface BridgeRule {
+export interface LabFirewallRule {
   readonly bridge: string;
   readonly runId: string;
 }
@@ -12,7 +12,7 @@ export interface BridgeRule {
  * Wraps a script so that it runs for each iptables backend (nft or legacy) that has the chain DOCKER-USER. If Docker uses nftables directly
  * or has no firewall, the chain does not exist and no rule is needed.
  */
-function withChain(script: string): string {
+function withDockerUserChain(script: string): string {
   return `for kind in nft legacy; do
   [ $kind = nft ] || grep -qs filter /proc/net/ip_tables_names || continue
   iptables="iptables-$kind --wait 10"
@@ -21,18 +21,18 @@ function withChain(script: string): string {
 done`;
 }
 
-export function acceptOnBridge({ bridge, runId }: BridgeRule): string {
+export function acceptOnBridgeScript({ bridge, runId }: LabFirewallRule): string {
   const comment = `-m comment --comment ${RUN_LABEL}=${runId}`;
-  return withChain(`$iptables -I DOCKER-USER -i ${bridge} -o ${bridge} ${comment} -j ACCEPT`);
+  return withDockerUserChain(`$iptables -I DOCKER-USER -i ${bridge} -o ${bridge} ${comment} -j ACCEPT`);
 }
 
 /** This script removes the rules of all labs whose bridge no longer exists, and prints the removed rules for `parseBridgeRules`. */
-export const REMOVE_UNUSED_RULES =
-  withChain(`echo "$rules" | grep -F ${RUN_LABEL}= | tr -d '"' | while read -r _ chain _ bridge rest; do
+export const REMOVE_UNUSED_RULES_SCRIPT =
+  withDockerUserChain(`echo "$rules" | grep -F ${RUN_LABEL}= | tr -d '"' | while read -r _ chain _ bridge rest; do
     [ -e "/sys/class/net/$bridge" ] || ! $iptables -D "$chain" -i "$bridge" $rest || echo "-i $bridge $rest"
   done`);
 
-export function parseBridgeRules(listing: string): readonly BridgeRule[] {
+export function parseBridgeRules(listing: string): readonly LabFirewallRule[] {
   return listing.split('\n').flatMap((line) => {
     const bridge = /-i (\S+)/.exec(line)?.[1];
     const runId = new RegExp(`--comment "?${RUN_LABEL}=([^"\\s]+)"?`).exec(line)?.[1];
@@ -44,7 +44,7 @@ export function parseBridgeRules(listing: string): readonly BridgeRule[] {
  * This script loads br_netfilter, which Docker no longer does since 27.3. Without the module, a pod gets no answer from a Service whose
  * backend is on the same node. Filtering stays off for the machine's own bridges; each host enables it for itself.
  */
-export const LOAD_BRIDGE_FILTER = `if [ ! -d /proc/sys/net/bridge ]; then
+export const LOAD_BR_NETFILTER_SCRIPT = `if [ ! -d /proc/sys/net/bridge ]; then
   modprobe br_netfilter
   for family in iptables ip6tables arptables; do echo 0 > /proc/sys/net/bridge/bridge-nf-call-$family; done
 fi`;

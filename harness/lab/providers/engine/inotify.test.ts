@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import {
-  formerLimits,
-  formerLimitsLabel,
-  inotifySuffices,
-  raisedLimits,
+  originalInotifyLimits,
+  originalInotifyLimitsLabel,
+  areInotifyLimitsSufficient,
+  raisedInotifyLimits,
   readInotifyLimits,
-  writeInotifyLimits,
+  setInotifyLimitsScript,
 } from './inotify.ts';
 
 async function inKernelFolder(body: (folder: string) => Promise<void>): Promise<void> {
@@ -26,23 +26,26 @@ async function inKernelFolder(body: (folder: string) => Promise<void>): Promise<
 test('raises only limits that are too low, and restores them from the label', () =>
   inKernelFolder(async (folder) => {
     const before = await readInotifyLimits(folder);
-    expect(inotifySuffices(before)).toBe(false);
-    const label = formerLimitsLabel(before, []);
-    execSync(writeInotifyLimits(raisedLimits(before), folder));
+    expect(areInotifyLimitsSufficient(before)).toBe(false);
+    const label = originalInotifyLimitsLabel(before, []);
+    execSync(setInotifyLimitsScript(raisedInotifyLimits(before), folder));
     expect(await readInotifyLimits(folder)).toEqual({ max_user_instances: 1024, max_user_watches: 600_000 });
-    const former = formerLimits(label);
+    const former = originalInotifyLimits(label);
     expect(former).toEqual(before);
-    if (former) execSync(writeInotifyLimits(former, folder));
+    if (former) execSync(setInotifyLimitsScript(former, folder));
     expect(await readInotifyLimits(folder)).toEqual(before);
   }));
 
 test('a second lab copies the original limits from the first, so that the last one can restore them', () => {
-  const first = formerLimitsLabel({ max_user_instances: 128, max_user_watches: 8192 }, []);
-  const second = formerLimitsLabel({ max_user_instances: 1024, max_user_watches: 524_288 }, [{}, first]);
-  expect(formerLimits(second)).toEqual({ max_user_instances: 128, max_user_watches: 8192 });
+  const first = originalInotifyLimitsLabel({ max_user_instances: 128, max_user_watches: 8192 }, []);
+  const second = originalInotifyLimitsLabel({ max_user_instances: 1024, max_user_watches: 524_288 }, [
+    {},
+    first,
+  ]);
+  expect(originalInotifyLimits(second)).toEqual({ max_user_instances: 128, max_user_watches: 8192 });
 });
 
 test('needs no label when the limits suffice', () => {
-  const label = formerLimitsLabel({ max_user_instances: 1024, max_user_watches: 524_288 }, []);
-  expect(formerLimits(label)).toBeUndefined();
+  const label = originalInotifyLimitsLabel({ max_user_instances: 1024, max_user_watches: 524_288 }, []);
+  expect(originalInotifyLimits(label)).toBeUndefined();
 });

@@ -13,7 +13,7 @@ export interface KernelFeature {
 }
 
 /** The state is `unknown` if the module was not found and the kernel configuration is not available. */
-export type FeatureState = 'present' | 'absent' | 'unknown';
+export type KernelFeatureState = 'present' | 'absent' | 'unknown';
 
 /** The contents of the files that list the kernel's configuration and modules. */
 export interface KernelDescription {
@@ -23,7 +23,7 @@ export interface KernelDescription {
   readonly installedModules: string;
 }
 
-export async function describeKernel(): Promise<KernelDescription> {
+export async function readKernelDescription(): Promise<KernelDescription> {
   const read = (path: string): Promise<string | undefined> => readFile(path, 'utf8').catch(() => undefined);
   const folder = `/lib/modules/${release()}`;
   const zipped = await readFile('/proc/config.gz').catch(() => undefined);
@@ -38,7 +38,10 @@ export async function describeKernel(): Promise<KernelDescription> {
   };
 }
 
-export function featureState(kernel: KernelDescription, { option, module }: KernelFeature): FeatureState {
+export function kernelFeatureState(
+  kernel: KernelDescription,
+  { option, module }: KernelFeature,
+): KernelFeatureState {
   const name = module.replaceAll(/[-_]/g, '[-_]');
   if (new RegExp(`^${name} `, 'm').test(kernel.loadedModules)) return 'present';
   if (new RegExp(`/${name}\\.ko`).test(kernel.installedModules)) return 'present';

@@ -1,7 +1,7 @@
 import type Docker from 'dockerode';
 import { expect, test } from 'vitest';
-import { isUnmet } from './finding.ts';
-import { findingsOfEngine, systemFinding } from './requirements.ts';
+import { isUnmetRequirement } from './requirement-status.ts';
+import { checkRunningEngine, checkPlatformAndMemory } from './requirements.ts';
 
 test.each([
   ['linux', 'x64', 3.8, undefined],
@@ -9,7 +9,9 @@ test.each([
   ['darwin', 'x64', 8, 'labs need Linux on x64, and this is macOS on x64'],
   ['linux', 'x64', 2, 'labs need 4 GiB of memory, and it has 2.0'],
 ] as const)('%s on %s with %d GiB', (platform, arch, gib, reason) => {
-  expect([systemFinding({ platform, arch }, gib * 1024 ** 3)].find(isUnmet)?.detail).toBe(reason);
+  expect([checkPlatformAndMemory({ platform, arch }, gib * 1024 ** 3)].find(isUnmetRequirement)?.detail).toBe(
+    reason,
+  );
 });
 
 test.each([
@@ -23,5 +25,5 @@ test.each([
     info: () => Promise.resolve(info),
     version: () => Promise.resolve({ Version: '1', ApiVersion: api, Os: 'linux' }),
   } as unknown as Docker;
-  expect((await findingsOfEngine(docker)).find(isUnmet)?.detail.split(': ')[1]).toBe(reason);
+  expect((await checkRunningEngine(docker)).find(isUnmetRequirement)?.detail.split(': ')[1]).toBe(reason);
 });

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { FakeHost } from '../../../../test/support/hosts/fake-host.ts';
-import type { PowerTrial } from '../../../hosts/host.ts';
+import type { PowerOnTestResult } from '../../../hosts/host.ts';
 import { CommandPower } from './command-power.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'command-power-'));
@@ -42,7 +42,7 @@ test('reports a failed power command', async () => {
 });
 
 describe('the trial of the commands of a host that is on', () => {
-  const trialOf = (on: string, off = 'true'): Promise<PowerTrial> =>
+  const trialOf = (on: string, off = 'true'): Promise<PowerOnTestResult> =>
     new CommandPower(new FakeHost('db1').when('true', {}), { off, on }).tryOn();
   const failing = (output: string): string => `echo "${output}" >&2; exit 1`;
 

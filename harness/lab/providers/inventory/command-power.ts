@@ -1,11 +1,11 @@
 // Controls the power of an existing host with the commands that the user configures in the topology. The commands run on this machine.
-import type { Host, Power, PowerState, PowerTrial } from '../../../hosts/host.ts';
+import type { Host, Power, PowerState, PowerOnTestResult } from '../../../hosts/host.ts';
 import { runLocal } from '../../../hosts/local.ts';
 import { waitForSystemd } from '../../../hosts/systemd.ts';
 import type { PowerCommands } from '../../../domain/description.ts';
 import { asError, EnvironmentError, HoldfastError } from '../../../util/errors.ts';
 import { waitFor, type WaitOptions } from '../../../util/wait.ts';
-import { mistakeIn, tryWhileOn } from './power-trial.ts';
+import { findCommandLineError, tryPowerOnCommand } from './power-trial.ts';
 
 const COMMAND_TIMEOUT_MS = 60_000;
 /** The timeout is long because physical machines test their memory before they boot. */
@@ -13,14 +13,14 @@ const BOOT_TIMEOUT_MS = 600_000;
 const SHUTDOWN_TIMEOUT_MS = 120_000;
 const RESPONSE_TIMEOUT_MS = 5_000;
 /** A power-on command has no effect while the machine is still going down, so it is repeated. */
-const RETRY_AFTER_MS = 10_000;
+const POWER_ON_RETRY_INTERVAL_MS = 10_000;
 
 export class CommandPower implements Power {
   readonly #host: Host;
   readonly #commands: PowerCommands | undefined;
   readonly #retryAfterMs: number;
 
-  constructor(host: Host, commands: PowerCommands | undefined, retryAfterMs = RETRY_AFTER_MS) {
+  constructor(host: Host, commands: PowerCommands | undefined, retryAfterMs = POWER_ON_RETRY_INTERVAL_MS) {
     this.#host = host;
     this.#commands = commands;
     this.#retryAfterMs = retryAfterMs;
@@ -39,18 +39,18 @@ export class CommandPower implements Power {
 
   async mistakes(): Promise<readonly string[]> {
     const found = Object.entries(this.#commands ?? {}).map(async ([key, line]) => {
-      const mistake = await mistakeIn(line);
+      const mistake = await findCommandLineError(line);
       return mistake === undefined ? [] : `power.${key} of ${this.#host.name} cannot work: ${mistake}`;
     });
     return (await Promise.all(found)).flat();
   }
 
-  async tryOn(): Promise<PowerTrial> {
+  async tryOn(): Promise<PowerOnTestResult> {
     const mistakes = await this.mistakes();
     if (mistakes.length > 0) return { mistake: mistakes.join('; ') };
     // The command is not tried on a host that is down, because switching the host on would end an active fault.
     if (!this.#commands || (await this.state()) !== 'on') return {};
-    const { mistake, doubt } = await tryWhileOn(this.#commands.on, COMMAND_TIMEOUT_MS);
+    const { mistake, doubt } = await tryPowerOnCommand(this.#commands.on, COMMAND_TIMEOUT_MS);
     const what = `power.on of ${this.#host.name}`;
     return {
       mistake: mistake && `${what} does not work (${mistake})`,

@@ -1,28 +1,28 @@
 // The provider "inventory": existing hosts, reached over SSH.
 import { join } from 'node:path';
 import type { Host } from '../../../hosts/host.ts';
-import { removeAccess } from '../../../hosts/pod-access/host-access.ts';
+import { removePodAccess } from '../../../hosts/pod-access/host-access.ts';
 import type { Testbed, Provider, ProvisionOptions } from '../../../hosts/provider.ts';
 import { stateDirectory } from '../../../hosts/state-directory.ts';
-import { disarmAll } from '../../../hosts/watchdog/detached-watchdog.ts';
+import { disarmAllWatchdogs } from '../../../hosts/watchdog/detached-watchdog.ts';
 import type { TestbedDescriptor } from '../../../domain/description.ts';
 import { asError, EnvironmentError, UsageError } from '../../../util/errors.ts';
-import { runSteps, type Step } from '../../../util/steps.ts';
-import { LabNotes } from '../lab-notes.ts';
-import { backUpHost, restoreHost } from './bare.ts';
+import { runSteps, type StepWithDependencies } from '../../../util/steps.ts';
+import { TestbedRecordStore } from '../lab-notes.ts';
+import { backUpHost, restoreHost } from './prepare-host.ts';
 import { CommandPower } from './command-power.ts';
-import { requireFit } from './fitness.ts';
-import { type MissingFiles, openMissing } from './missing.ts';
-import { reach, type SshTestbed, sshTestbed } from './reach.ts';
+import { requireSuitableHosts } from './check-hosts.ts';
+import { type MissingSoftwareCopy, prepareSoftwareCopy } from './missing-software.ts';
+import { createSshHosts, type SshTestbed, sshTestbed } from './ssh-hosts.ts';
 
 const BACKUP_TIMEOUT_MS = 90_000;
-const TIDY_TIMEOUT_MS = 10_000;
+const CLEANUP_TIMEOUT_MS = 10_000;
 
 export class InventoryProvider implements Provider {
   readonly name = 'inventory';
-  readonly #notes: LabNotes;
+  readonly #notes: TestbedRecordStore;
 
-  constructor(notes = new LabNotes(join(stateDirectory(), 'inventory'))) {
+  constructor(notes = new TestbedRecordStore(join(stateDirectory(), 'inventory'))) {
     this.#notes = notes;
   }
 
@@ -55,17 +55,17 @@ export class InventoryProvider implements Provider {
       createdAt: new Date().toISOString(),
       topology,
     };
-    const testbed = this.#lab(descriptor);
-    let missing: MissingFiles;
+    const testbed = this.#createTestbed(descriptor);
+    let missing: MissingSoftwareCopy;
     try {
-      missing = await openMissing(await requireFit(testbed, options), 'host', options);
+      missing = await prepareSoftwareCopy(await requireSuitableHosts(testbed, options), 'host', options);
     } catch (thrown) {
       testbed.close();
       throw thrown;
     }
     try {
       await this.#notes.write(descriptor);
-      const backups = topology.hosts.map((plan): Step<SshTestbed> => ({
+      const backups = topology.hosts.map((plan): StepWithDependencies<SshTestbed> => ({
         name: `original state of ${plan.name} saved`,
         needs: [],
         timeoutMs: BACKUP_TIMEOUT_MS,
@@ -75,13 +75,13 @@ export class InventoryProvider implements Provider {
       await runSteps(missing.steps, testbed, options);
       return testbed;
     } catch (thrown) {
-      throw await this.#undo(runId, asError(thrown));
+      throw await this.#cleanUpAfterFailure(runId, asError(thrown));
     } finally {
       await missing.close();
     }
   }
 
-  async #undo(runId: string, failure: Error): Promise<Error> {
+  async #cleanUpAfterFailure(runId: string, failure: Error): Promise<Error> {
     try {
       await this.destroy(runId);
       return failure;
@@ -96,11 +96,11 @@ export class InventoryProvider implements Provider {
   /** Registers an attached cluster on this machine, without changing its hosts. */
   async adopt(descriptor: TestbedDescriptor): Promise<Testbed> {
     await this.#notes.write(descriptor);
-    return this.#lab(descriptor);
+    return this.#createTestbed(descriptor);
   }
 
   attach(descriptor: TestbedDescriptor): Promise<Testbed> {
-    return Promise.resolve(this.#lab(descriptor));
+    return Promise.resolve(this.#createTestbed(descriptor));
   }
 
   list(): Promise<readonly TestbedDescriptor[]> {
@@ -121,7 +121,7 @@ export class InventoryProvider implements Provider {
       const { topology } = note;
       // Watchdogs of an attached cluster keep running: they may still have to switch hosts on.
       if (topology.cluster.isLab) await this.#removeCluster(note);
-      else await this.#forget(note);
+      else await this.#unregister(note);
       await this.#notes.remove(note.runId);
       removed.push(
         `${topology.cluster.isLab ? 'the cluster on the hosts of' : 'the record of'} ${topology.name}`,
@@ -136,18 +136,20 @@ export class InventoryProvider implements Provider {
    * @throws HoldfastError if that access could not be removed from a host. The cluster is unregistered even then, because its key no longer
    * exists.
    */
-  async #forget(descriptor: TestbedDescriptor): Promise<void> {
-    const testbed = this.#lab(descriptor);
+  async #unregister(descriptor: TestbedDescriptor): Promise<void> {
+    const testbed = this.#createTestbed(descriptor);
     const tidy =
       // Earlier versions of holdfast left /run/holdfast-undo.lock behind.
       'rmdir /var/lib/holdfast/undo /var/lib/holdfast 2> /dev/null; [ -e /var/lib/holdfast ] || rm -f /run/holdfast-undo.lock';
-    const tidied = testbed.hosts.map((host) => host.run(['sh', '-c', tidy], { timeoutMs: TIDY_TIMEOUT_MS }));
+    const tidied = testbed.hosts.map((host) =>
+      host.run(['sh', '-c', tidy], { timeoutMs: CLEANUP_TIMEOUT_MS }),
+    );
     await Promise.allSettled([
       ...tidied,
-      testbed.observer.run(['rm', '-rf', testbed.places.programs], { timeoutMs: TIDY_TIMEOUT_MS }),
+      testbed.observer.run(['rm', '-rf', testbed.places.programs], { timeoutMs: CLEANUP_TIMEOUT_MS }),
     ]);
     try {
-      await removeAccess(descriptor.topology, testbed.hosts);
+      await removePodAccess(descriptor.topology, testbed.hosts);
     } finally {
       testbed.close();
       await this.#notes.remove(descriptor.runId);
@@ -155,11 +157,11 @@ export class InventoryProvider implements Provider {
   }
 
   async #removeCluster(descriptor: TestbedDescriptor): Promise<void> {
-    const testbed = this.#lab(descriptor);
+    const testbed = this.#createTestbed(descriptor);
     const { topology, runId } = descriptor;
     const cleanups = [
       ...testbed.hosts.map((host) => restoreHost(host)),
-      testbed.observer.run(['rm', '-rf', testbed.places.programs], { timeoutMs: TIDY_TIMEOUT_MS }),
+      testbed.observer.run(['rm', '-rf', testbed.places.programs], { timeoutMs: CLEANUP_TIMEOUT_MS }),
     ];
     const outcomes = await Promise.allSettled(cleanups);
     testbed.close();
@@ -167,7 +169,7 @@ export class InventoryProvider implements Provider {
       outcome.status === 'rejected' ? [asError(outcome.reason)] : [],
     );
     // The watchdogs are disarmed only after a successful cleanup, because until then one of them may have to switch a host on.
-    if (failures.length === 0) return disarmAll(runId);
+    if (failures.length === 0) return disarmAllWatchdogs(runId);
     const what = `cleanup failed on some hosts of ${topology.name}`;
     throw new EnvironmentError([what, ...failures.map(({ message }) => message)].join('\n'), {
       cause: failures[0],
@@ -175,11 +177,11 @@ export class InventoryProvider implements Provider {
     });
   }
 
-  #lab(descriptor: TestbedDescriptor): SshTestbed {
+  #createTestbed(descriptor: TestbedDescriptor): SshTestbed {
     const { topology, runId } = descriptor;
     const commands = (name: string) => topology.hosts.find((plan) => plan.name === name)?.power;
     const powerOf = (host: Host) => new CommandPower(host, commands(host.name));
-    return sshTestbed(descriptor, reach(topology), this.#notes.folderOf(runId), powerOf);
+    return sshTestbed(descriptor, createSshHosts(topology), this.#notes.folderOf(runId), powerOf);
   }
 }
 

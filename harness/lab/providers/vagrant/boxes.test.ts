@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { EnvironmentError, UsageError } from '../../../util/errors.ts';
-import { chooseBox, type Maker, MAKERS, type WantedBox } from './boxes.ts';
+import { chooseBox, type BoxPublisher, BOX_PUBLISHERS, type BoxRequest } from './boxes.ts';
 
 const CURRENT = { kubernetesVersion: 'v1.34.3' };
 const sum = (digit: string): string => digit.repeat(64);
@@ -26,14 +26,14 @@ SHA256 (Rocky-9-GenericCloud.latest.x86_64.qcow2) = ${sum('6')}
 };
 
 /** With the makers' lists on loopback. */
-async function choose(wanted: Partial<WantedBox>, list = 'list'): ReturnType<typeof chooseBox> {
+async function choose(wanted: Partial<BoxRequest>, list = 'list'): ReturnType<typeof chooseBox> {
   const server = createServer(({ url = '' }, answer) =>
     answer.writeHead(url in LISTS ? 200 : 404).end(LISTS[url]),
   );
   onTestFinished(() => void server.close());
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const { port } = server.address() as AddressInfo;
-  const makers = Object.entries(MAKERS).map(([name, maker]): [string, Maker] => [
+  const makers = Object.entries(BOX_PUBLISHERS).map(([name, maker]): [string, BoxPublisher] => [
     name,
     { ...maker, checksums: `http://127.0.0.1:${port}/${name}/${list}` },
   ]);

@@ -1,18 +1,22 @@
 // Runs Vagrant in the folder of a lab. That folder has its own Vagrantfile, so it does not depend on this checkout.
 import { hasProgram, runLocal } from '../../../hosts/local.ts';
 
-interface VagrantRun {
+interface VagrantRunOptions {
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
   readonly onLine?: (line: string) => void;
 }
 
 /** @param folder the folder that contains the Vagrantfile and its plan.json */
-export async function vagrant(folder: string, argv: readonly string[], run: VagrantRun): Promise<string> {
+export async function runVagrant(
+  folder: string,
+  argv: readonly string[],
+  run: VagrantRunOptions,
+): Promise<string> {
   const { onLine, ...limits } = run;
   const { stdout } = await runLocal(['vagrant', ...argv], {
     ...limits,
-    ...(onLine && { onLine: (line: string) => readableLines(line).forEach(onLine) }),
+    ...(onLine && { onLine: (line: string) => cleanVagrantOutput(line).forEach(onLine) }),
     env: {
       VAGRANT_CWD: folder,
       VAGRANT_DOTFILE_PATH: `${folder}/.vagrant`,
@@ -26,7 +30,7 @@ export async function vagrant(folder: string, argv: readonly string[], run: Vagr
 }
 
 /** Removes progress updates and terminal codes, which Vagrant also writes without a terminal. */
-export function readableLines(line: string): readonly string[] {
+export function cleanVagrantOutput(line: string): readonly string[] {
   return line
     .split('\r')
     .map((part) => part.replaceAll(/\u001B\[\d*[A-Za-z]/g, '').trim())

@@ -1,17 +1,17 @@
 // Prepares a new virtual machine before anything is installed on it.
 import { type Host, shellQuote } from '../../../hosts/host.ts';
 import { waitForSystemd } from '../../../hosts/systemd.ts';
-import type { Plan } from '../../../domain/topology/topology.ts';
-import type { Step } from '../../../util/steps.ts';
+import type { DescribedTopology } from '../../../domain/topology/topology.ts';
+import type { StepWithDependencies } from '../../../util/steps.ts';
 import { BOOT_TIMEOUT_MS } from './machine-power.ts';
 
-const TIMEOUT_MS = 120_000;
+const SETUP_SCRIPT_TIMEOUT_MS = 120_000;
 
 /**
  * This script makes SELinux permissive, as kubeadm's guide requires. It also points the repositories of CentOS 7 to vault.centos.org, where
  * they have moved; only VirtualBox machines can reach that site.
  */
-const ON_CENTOS = `if [ -e /sys/fs/selinux/enforce ]; then
+const CENTOS_SETUP_SCRIPT = `if [ -e /sys/fs/selinux/enforce ]; then
   setenforce 0
   sed -i 's/^SELINUX=enforcing/SELINUX=permissive/' /etc/selinux/config
 fi
@@ -19,15 +19,15 @@ fi
   -e 's|^#baseurl=http://mirror\\(.centos.org/.*\\)|baseurl=https://vault\\1\\nskip_if_unavailable=1|' /etc/yum.repos.d/CentOS-Base.repo`;
 
 /** Prepares a new machine and waits until it has booted. */
-export function bootStep(topology: Plan): (host: Host) => Step<void> {
+export function firstBootStep(topology: DescribedTopology): (host: Host) => StepWithDependencies<void> {
   return (host) => ({
     name: `host ${host.name}`,
     needs: [],
     timeoutMs: BOOT_TIMEOUT_MS,
     run: async (_, signal) => {
       // The script ends with sync, so that the files survive an immediate power cut.
-      const stdin = [namesOn(host, topology), ON_CENTOS, 'sync'].join('\n');
-      await host.run(['sh', '-eu', '-s'], { stdin, timeoutMs: TIMEOUT_MS, signal });
+      const stdin = [hostNamesScript(host, topology), CENTOS_SETUP_SCRIPT, 'sync'].join('\n');
+      await host.run(['sh', '-eu', '-s'], { stdin, timeoutMs: SETUP_SCRIPT_TIMEOUT_MS, signal });
       await waitForSystemd(host, { timeoutMs: BOOT_TIMEOUT_MS, signal, accepts: 'degraded' });
     },
   });
@@ -37,7 +37,7 @@ export function bootStep(topology: Plan): (host: Host) => Step<void> {
  * Returns the script that sets the host name and /etc/hosts. Vagrant must not do this, because it would map the host name to a loopback
  * address, which breaks clusters.
  */
-function namesOn(host: Host, topology: Plan): string {
+function hostNamesScript(host: Host, topology: DescribedTopology): string {
   const everyone = [...topology.hosts, topology.observer];
   const hosts = ['127.0.0.1 localhost', ...everyone.map(({ name, address }) => `${address} ${name}`), ''];
   return `hostnamectl set-hostname ${shellQuote([host.name])}

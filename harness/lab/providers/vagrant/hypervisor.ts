@@ -27,7 +27,7 @@ export interface Hypervisor {
   sweep(network: string): Promise<readonly string[]>;
 }
 
-export function goneError(machine: string, cause: unknown): EnvironmentError {
+export function machineNotFoundError(machine: string, cause: unknown): EnvironmentError {
   return new EnvironmentError(`machine ${machine} no longer exists`, {
     cause,
     hint: 'recreate the lab: holdfast down, then holdfast up',

@@ -3,13 +3,13 @@ import type { PowerCommand } from '../../../hosts/guest-power.ts';
 import { type PowerState, shellQuote } from '../../../hosts/host.ts';
 import { hasProgram, type LocalRunOptions, runLocal } from '../../../hosts/local.ts';
 import { CommandError, EnvironmentError } from '../../../util/errors.ts';
-import { goneError, type Hypervisor } from './hypervisor.ts';
+import { machineNotFoundError, type Hypervisor } from './hypervisor.ts';
 
-const URI = 'qemu:///system';
+const LIBVIRT_URI = 'qemu:///system';
 /** The timeout is long because a snapshot writes the machine's memory to a disk that may be slow. */
 const SNAPSHOT_TIMEOUT_MS = 180_000;
 
-const STATES: Readonly<Record<string, PowerState>> = {
+const POWER_STATE_BY_DOMAIN_STATE: Readonly<Record<string, PowerState>> = {
   running: 'on',
   idle: 'on',
   'in shutdown': 'on',
@@ -19,7 +19,7 @@ const STATES: Readonly<Record<string, PowerState>> = {
   crashed: 'off',
 };
 
-const COMMANDS: Readonly<Record<PowerCommand, string>> = {
+const VIRSH_POWER_COMMANDS: Readonly<Record<PowerCommand, string>> = {
   cut: 'destroy',
   start: 'start',
   pause: 'suspend',
@@ -38,19 +38,19 @@ export const libvirt: Hypervisor = {
     } catch (thrown) {
       if (!(thrown instanceof CommandError)) throw thrown;
       const output = (thrown.failure.stderr.trim().split('\n').at(-1) ?? '').replace(/^error: /, '');
-      return `libvirt does not respond at ${URI}: ${output || thrown.message}`;
+      return `libvirt does not respond at ${LIBVIRT_URI}: ${output || thrown.message}`;
     }
   },
 
   async state(machine) {
     const output = (await virsh(['domstate', machine])).trim();
-    const state = STATES[output];
+    const state = POWER_STATE_BY_DOMAIN_STATE[output];
     if (state) return state;
     throw new EnvironmentError(`libvirt reports an unknown state of machine ${machine}: "${output}"`);
   },
 
   async control(machine, command) {
-    await virsh([COMMANDS[command], machine]);
+    await virsh([VIRSH_POWER_COMMANDS[command], machine]);
   },
 
   async plug(machine, network, link) {
@@ -61,7 +61,7 @@ export const libvirt: Hypervisor = {
   },
 
   async snapshot(machine, label) {
-    const earlier = await named(['snapshot-list', machine, '--name'], (name) => name === label);
+    const earlier = await listMatchingNames(['snapshot-list', machine, '--name'], (name) => name === label);
     for (const name of earlier) await virsh(['snapshot-delete', machine, name]);
     await virsh(['snapshot-create-as', machine, label], { timeoutMs: SNAPSHOT_TIMEOUT_MS });
   },
@@ -73,20 +73,21 @@ export const libvirt: Hypervisor = {
   },
 
   startCommand(machine) {
-    const ask = (...words: readonly string[]): string => shellQuote(['virsh', '-c', URI, ...words, machine]);
+    const ask = (...words: readonly string[]): string =>
+      shellQuote(['virsh', '-c', LIBVIRT_URI, ...words, machine]);
     return `${ask('domstate')} | grep -qx running || ${ask('resume')} || ${ask('start')}`;
   },
 
   async sweep(network) {
     const removed: string[] = [];
-    for (const machine of await named(['list', '--all', '--name'], (name) =>
+    for (const machine of await listMatchingNames(['list', '--all', '--name'], (name) =>
       name.startsWith(`${network}-`),
     )) {
       if ((await libvirt.state(machine)) !== 'off') await libvirt.control(machine, 'cut');
       await virsh(['undefine', machine, '--remove-all-storage', '--snapshots-metadata', '--managed-save']);
       removed.push(`machine ${machine}`);
     }
-    for (const pool of await named(['pool-list', '--name'], () => true)) {
+    for (const pool of await listMatchingNames(['pool-list', '--name'], () => true)) {
       const volumes = parseVolumes(await virsh(['vol-list', pool]));
       for (const volume of volumes.filter((name) => name.startsWith(`${network}-`))) {
         await virsh(['vol-delete', '--pool', pool, volume]);
@@ -94,7 +95,7 @@ export const libvirt: Hypervisor = {
       }
     }
     const ofLab = (name: string): boolean => name === network || name.startsWith(`${network}-`);
-    for (const name of await named(['net-list', '--all', '--name'], ofLab)) {
+    for (const name of await listMatchingNames(['net-list', '--all', '--name'], ofLab)) {
       await virsh(['net-destroy', name], { acceptExitCodes: [0, 1] });
       await virsh(['net-undefine', name]);
       removed.push(`network ${name}`);
@@ -117,7 +118,7 @@ export function parseInterfaces(text: string): readonly DomainInterface[] {
 }
 
 /** Parses the output of `virsh … --name`. Lines are trimmed because virsh pads the names of pools. */
-export function parseNames(text: string): readonly string[] {
+export function parseVirshNames(text: string): readonly string[] {
   return text
     .split('\n')
     .map((line) => line.trim())
@@ -132,17 +133,21 @@ function parseVolumes(text: string): readonly string[] {
   });
 }
 
-async function named(argv: readonly string[], wanted: (name: string) => boolean): Promise<readonly string[]> {
-  return parseNames(await virsh(argv)).filter(wanted);
+async function listMatchingNames(
+  argv: readonly string[],
+  wanted: (name: string) => boolean,
+): Promise<readonly string[]> {
+  return parseVirshNames(await virsh(argv)).filter(wanted);
 }
 
 async function virsh(argv: readonly string[], options: LocalRunOptions = {}): Promise<string> {
   // The C locale keeps virsh's output in English, so that it can be parsed.
   const env = { LC_ALL: 'C' };
   try {
-    return (await runLocal(['virsh', '--quiet', '--connect', URI, ...argv], { ...options, env })).stdout;
+    return (await runLocal(['virsh', '--quiet', '--connect', LIBVIRT_URI, ...argv], { ...options, env }))
+      .stdout;
   } catch (thrown) {
     const isGone = thrown instanceof CommandError && /failed to get domain/i.test(thrown.failure.stderr);
-    throw isGone ? goneError(argv[1] ?? '', thrown) : thrown;
+    throw isGone ? machineNotFoundError(argv[1] ?? '', thrown) : thrown;
   }
 }

@@ -3,10 +3,10 @@ import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { TOPOLOGY } from '../../../../test/fixtures/runs/good-run-plan.ts';
-import { resolveTarget } from '../../../hosts/ssh/resolve.ts';
-import type { Plan } from '../../../domain/topology/topology.ts';
+import { resolveSshTarget } from '../../../hosts/ssh/resolve.ts';
+import type { DescribedTopology } from '../../../domain/topology/topology.ts';
 import { libvirt } from './libvirt.ts';
-import { machineLab, overSsh, SSH_CONFIG } from './machine-lab.ts';
+import { createVirtualMachineLab, withVagrantSshConfig, SSH_CONFIG_FILE } from './machine-lab.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-machines-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -34,19 +34,19 @@ Host observer
   LogLevel FATAL
 
 `;
-const config = join(folder, SSH_CONFIG);
+const config = join(folder, SSH_CONFIG_FILE);
 writeFileSync(config, VAGRANT_OUTPUT);
 
 const topology = {
   ...TOPOLOGY,
   hosts: [{ name: '10-10-102-91.master', address: '10.10.102.91', roles: ['master'] }],
   observer: { name: 'observer', address: '10.10.103.200' },
-} as unknown as Plan;
+} as unknown as DescribedTopology;
 
 test("uses the SSH settings from Vagrant's output", () => {
-  const { hosts, observer } = overSsh(topology, config);
+  const { hosts, observer } = withVagrantSshConfig(topology, config);
   const [target, other] = [...hosts, observer].map(({ name, address, ssh }) =>
-    resolveTarget(name, address, ssh),
+    resolveSshTarget(name, address, ssh),
   );
   expect(target).toMatchObject({
     host: '192.168.200.158',
@@ -65,7 +65,7 @@ test("uses the SSH settings from Vagrant's output", () => {
 
 test('hosts keep their addresses on the lab network', () => {
   const descriptor = { runId: 'x1', topology, provider: 'vagrant', instance: 0, createdAt: '' };
-  const lab = machineLab(descriptor, libvirt, folder);
+  const lab = createVirtualMachineLab(descriptor, libvirt, folder);
   expect(lab.hosts.map(({ name, address }) => `${name} ${address}`)).toEqual([
     '10-10-102-91.master 10.10.102.91',
   ]);
@@ -84,7 +84,7 @@ test('this machine can be the observer', async () => {
     instance: 0,
     createdAt: '',
   };
-  const lab = machineLab(descriptor, libvirt, folder);
+  const lab = createVirtualMachineLab(descriptor, libvirt, folder);
   // Clocks are set and power is cut only there.
   expect(lab.machines.map(({ name }) => name)).toEqual(['10-10-102-91.master']);
   expect((await lab.observer.run(['hostname'])).stdout.trim()).toBe(hostname());

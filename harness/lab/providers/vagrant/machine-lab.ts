@@ -3,17 +3,17 @@ import { join } from 'node:path';
 import type { Host } from '../../../hosts/host.ts';
 import type { Testbed } from '../../../hosts/provider.ts';
 import type { TestbedDescriptor, SshSettings } from '../../../domain/description.ts';
-import { type Plan, planIn } from '../../../domain/topology/topology.ts';
-import { stretchTimeouts } from '../../../util/patience.ts';
+import { type DescribedTopology, requireDescribedTopology } from '../../../domain/topology/topology.ts';
+import { setTimeoutScale } from '../../../util/timeout-scale.ts';
 import { waitFor } from '../../../util/wait.ts';
 import { networkName } from '../containers/labels.ts';
 import { CommandPower } from '../inventory/command-power.ts';
-import { reach, sshTestbed } from '../inventory/reach.ts';
+import { createSshHosts, sshTestbed } from '../inventory/ssh-hosts.ts';
 import type { Hypervisor } from './hypervisor.ts';
-import { MachinePower } from './machine-power.ts';
+import { VirtualMachinePower } from './machine-power.ts';
 
 /** A testbed of virtual machines, with extra operations that containers do not support. */
-export interface MachineLab extends Testbed {
+export interface VirtualMachineLab extends Testbed {
   /** All virtual machines: the hosts, and also the observer unless holdfast's own machine is the observer. */
   readonly machines: readonly Host[];
   /** Plugs or unplugs the cable of a host's interface on the lab network. */
@@ -25,27 +25,27 @@ export interface MachineLab extends Testbed {
 }
 
 /** The file in the lab's folder that holds the output of `vagrant ssh-config`. */
-export const SSH_CONFIG = 'ssh_config';
+export const SSH_CONFIG_FILE = 'ssh_config';
 
 /** @param folder the lab's folder on this machine */
-export function machineLab(
+export function createVirtualMachineLab(
   descriptor: TestbedDescriptor,
   hypervisor: Hypervisor,
   folder: string,
-): MachineLab {
+): VirtualMachineLab {
   const { topology, runId } = descriptor;
-  stretchTimeouts(topology.slowness ?? 1);
+  setTimeoutScale(topology.slowness ?? 1);
   const isLocal = topology.observer.local === true;
   const machineOf = ({ name }: Host): string => `${networkName(runId)}-${name}`;
   // The lab's records are kept on this machine, because restoring a snapshot would revert them on a virtual machine.
   const lab = sshTestbed(
     descriptor,
-    reach(overSsh(planIn(topology), join(folder, SSH_CONFIG))),
+    createSshHosts(withVagrantSshConfig(requireDescribedTopology(topology), join(folder, SSH_CONFIG_FILE))),
     join(folder, 'notes'),
     (host) =>
       isLocal && host.name === topology.observer.name
         ? new CommandPower(host, undefined)
-        : new MachinePower(hypervisor, machineOf(host), host),
+        : new VirtualMachinePower(hypervisor, machineOf(host), host),
   );
   const machines = isLocal ? lab.hosts : [...lab.hosts, lab.observer];
   const onAll = async (operation: (host: Host) => Promise<void>): Promise<void> => {
@@ -73,7 +73,7 @@ export function machineLab(
 }
 
 /** Adds the SSH settings from Vagrant to a topology. */
-export function overSsh(topology: Plan, config: string): Plan {
+export function withVagrantSshConfig(topology: DescribedTopology, config: string): DescribedTopology {
   const ssh: SshSettings = { config, sudo: true };
   return {
     ...topology,
@@ -83,12 +83,12 @@ export function overSsh(topology: Plan, config: string): Plan {
 }
 
 const CLOCK_TIMEOUT_MS = 60_000;
-const ANSWER_TIMEOUT_MS = 10_000;
+const RESPONSE_TIMEOUT_MS = 10_000;
 
 /** Sets the host's clock to the current time. It first waits for the host, because a restored machine is not reachable immediately. */
 async function setClock(host: Host): Promise<void> {
   await waitFor(`${host.name} to respond`, { timeoutMs: CLOCK_TIMEOUT_MS, intervalMs: 200 }, async () => ({
-    done: await host.run(['true'], { timeoutMs: ANSWER_TIMEOUT_MS }),
+    done: await host.run(['true'], { timeoutMs: RESPONSE_TIMEOUT_MS }),
   }));
   const seconds = (Date.now() / 1000).toFixed(3);
   await host.run(['date', '--utc', '--set', `@${seconds}`], { timeoutMs: CLOCK_TIMEOUT_MS });

@@ -8,9 +8,9 @@ import type { Hypervisor } from './hypervisor.ts';
 /** An emulated machine takes a minute to boot, or several minutes if all machines boot at the same time. */
 export const BOOT_TIMEOUT_MS = 600_000;
 const SHUTDOWN_TIMEOUT_MS = 300_000;
-const ANSWER_TIMEOUT_MS = 30_000;
+const RESPONSE_TIMEOUT_MS = 30_000;
 
-export class MachinePower extends GuestPower {
+export class VirtualMachinePower extends GuestPower {
   /** Unlike a frozen container, a frozen virtual machine does not respond on the network. */
   readonly frozenKernel = 'stands still';
   protected readonly boot = { timeoutMs: BOOT_TIMEOUT_MS, accepts: 'degraded' } as const;
@@ -32,7 +32,7 @@ export class MachinePower extends GuestPower {
   async shutDown(): Promise<void> {
     await this.thaw();
     if ((await this.state()) === 'off') return;
-    await this.host.run(['systemctl', 'poweroff', '--no-block'], { timeoutMs: ANSWER_TIMEOUT_MS });
+    await this.host.run(['systemctl', 'poweroff', '--no-block'], { timeoutMs: RESPONSE_TIMEOUT_MS });
     const limit = { timeoutMs: SHUTDOWN_TIMEOUT_MS, intervalMs: 500 };
     await waitFor(`${this.host.name} to shut down`, limit, async () => {
       const state = await this.state();

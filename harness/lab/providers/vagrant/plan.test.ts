@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { TWO_HOSTS } from '../../../../test/support/hosts/two-hosts.ts';
-import { freeManagementNetwork, machinePlan } from './plan.ts';
+import { freeManagementNetwork, vagrantfileInput } from './plan.ts';
 import type { VagrantSettings } from './settings.ts';
 
 const topology = TWO_HOSTS;
@@ -13,7 +13,7 @@ const choices = {
 } as const;
 
 test('the plan has all machines with their addresses, and names with the run id', () => {
-  expect(machinePlan({ runId: 'r1', topology }, settings, choices)).toEqual({
+  expect(vagrantfileInput({ runId: 'r1', topology }, settings, choices)).toEqual({
     hypervisor: 'libvirt',
     box: 'centos/7',
     memoryMiB: 2048,
@@ -36,14 +36,14 @@ test('the plan has all machines with their addresses, and names with the run id'
 });
 
 test('an emulated machine gets an emulated CPU and more time to boot', () => {
-  const plan = machinePlan({ runId: 'r1', topology }, settings, { ...choices, driver: 'qemu' });
+  const plan = vagrantfileInput({ runId: 'r1', topology }, settings, { ...choices, driver: 'qemu' });
   expect(plan.libvirt).toMatchObject({ driver: 'qemu', cpuMode: 'custom', cpuModel: 'EPYC' });
   expect(plan.bootTimeoutS).toBe(900);
 });
 
 test('this machine as the observer has its address on the lab network, and no machine', () => {
   const observer = { ...topology.observer, local: true } as const;
-  const plan = machinePlan({ runId: 'r1', topology: { ...topology, observer } }, settings, choices);
+  const plan = vagrantfileInput({ runId: 'r1', topology: { ...topology, observer } }, settings, choices);
   expect(plan.network.hostAddress).toBe('10.10.103.200');
   expect(plan.machines.map(({ name }) => name)).toEqual(['10-10-102-91.master', '10-10-103-96.node']);
 });

@@ -1,14 +1,14 @@
 // The input of vagrant/Vagrantfile: all settings of the machines of a lab, as JSON.
 import ipaddr from 'ipaddr.js';
 import type { TestbedDescriptor } from '../../../domain/description.ts';
-import { planIn } from '../../../domain/topology/topology.ts';
+import { requireDescribedTopology } from '../../../domain/topology/topology.ts';
 import { HoldfastError } from '../../../util/errors.ts';
 import { networksOverlap } from '../containers/instances.ts';
 import { networkName } from '../containers/labels.ts';
-import type { Box } from './boxes.ts';
+import type { VagrantBox } from './boxes.ts';
 import type { HypervisorName, LibvirtDriver, VagrantSettings } from './settings.ts';
 
-export interface MachinePlan extends Box {
+export interface VagrantfileInput extends VagrantBox {
   readonly hypervisor: HypervisorName;
   readonly memoryMiB: number;
   readonly cpus: number;
@@ -35,15 +35,15 @@ export interface MachinePlan extends Box {
   readonly machines: readonly { readonly name: string; readonly address: string }[];
 }
 
-interface PlanChoices extends Pick<MachinePlan, 'hypervisor'> {
-  readonly box: Box;
+interface VagrantChoices extends Pick<VagrantfileInput, 'hypervisor'> {
+  readonly box: VagrantBox;
   readonly driver: LibvirtDriver;
   /** The CIDR of a free network, which becomes Vagrant's management network. */
   readonly managementAddress: string;
 }
 
 /** The candidates for the management network, through which Vagrant reaches the machines. */
-const CANDIDATES = Array.from({ length: 50 }, (_, index) => `192.168.${200 + index}.0/24`);
+const MANAGEMENT_NETWORK_CANDIDATES = Array.from({ length: 50 }, (_, index) => `192.168.${200 + index}.0/24`);
 
 /** The boot timeout for each libvirt driver. Emulated machines (qemu) boot much more slowly. */
 const BOOT_TIMEOUT_S = { kvm: 300, qemu: 900 } as const;
@@ -54,13 +54,13 @@ const BOOT_TIMEOUT_S = { kvm: 300, qemu: 900 } as const;
  */
 const EMULATED_CPU = { cpuMode: 'custom', cpuModel: 'EPYC' } as const;
 
-export function machinePlan(
+export function vagrantfileInput(
   { runId, topology }: Pick<TestbedDescriptor, 'runId' | 'topology'>,
   settings: VagrantSettings,
-  { hypervisor, box, driver, managementAddress }: PlanChoices,
-): MachinePlan {
+  { hypervisor, box, driver, managementAddress }: VagrantChoices,
+): VagrantfileInput {
   const { memoryMiB, cpus } = settings;
-  const [, prefixLength = ''] = planIn(topology).network.split('/');
+  const [, prefixLength = ''] = requireDescribedTopology(topology).network.split('/');
   const { observer } = topology;
   return {
     hypervisor,
@@ -90,10 +90,12 @@ export function machinePlan(
 
 /** @param taken CIDRs of the routes of this machine */
 export function freeManagementNetwork(taken: readonly string[]): string {
-  const free = CANDIDATES.find((candidate) => !taken.some((cidr) => networksOverlap(candidate, cidr)));
+  const free = MANAGEMENT_NETWORK_CANDIDATES.find(
+    (candidate) => !taken.some((cidr) => networksOverlap(candidate, cidr)),
+  );
   if (free !== undefined) return free;
   throw new HoldfastError(
-    `no free management network for Vagrant: ${CANDIDATES[0] ?? ''} to ${CANDIDATES.at(-1) ?? ''} are all in use`,
+    `no free management network for Vagrant: ${MANAGEMENT_NETWORK_CANDIDATES[0] ?? ''} to ${MANAGEMENT_NETWORK_CANDIDATES.at(-1) ?? ''} are all in use`,
     { hint: 'remove labs that you no longer need with holdfast down' },
   );
 }

@@ -19,24 +19,24 @@ export type LibvirtDriver = 'kvm' | 'qemu';
 
 export const BOX_VARIABLE = 'HOLDFAST_VAGRANT_BOX';
 
-const VARIABLES = z.object({
+const ENVIRONMENT_SCHEMA = z.object({
   [BOX_VARIABLE]: z.string().optional(),
   VAGRANT_DEFAULT_PROVIDER: z.enum(['libvirt', 'virtualbox'], { error: 'libvirt or virtualbox' }).optional(),
   HOLDFAST_VAGRANT_DRIVER: z.enum(['kvm', 'qemu'], { error: 'kvm or qemu' }).optional(),
-  HOLDFAST_VAGRANT_MEMORY_MIB: whole(256, 'MiB, such as 2048').default(2048),
-  HOLDFAST_VAGRANT_CPUS: whole(1, 'cores, such as 2').default(1),
+  HOLDFAST_VAGRANT_MEMORY_MIB: wholeNumberSchema(256, 'MiB, such as 2048').default(2048),
+  HOLDFAST_VAGRANT_CPUS: wholeNumberSchema(1, 'cores, such as 2').default(1),
 });
 
-function whole(least: number, what: string): z.ZodCoercedNumber {
+function wholeNumberSchema(minimum: number, what: string): z.ZodCoercedNumber {
   const error = `a whole number of ${what}`;
   return z.coerce
     .number({ error })
     .int({ error })
-    .min(least, { error: `at least ${least} ${what}` });
+    .min(minimum, { error: `at least ${minimum} ${what}` });
 }
 
 export function vagrantSettings(environment: NodeJS.ProcessEnv = process.env): VagrantSettings {
-  const { data, error } = VARIABLES.safeParse(
+  const { data, error } = ENVIRONMENT_SCHEMA.safeParse(
     Object.fromEntries(Object.entries(environment).filter(([, value]) => value !== '')),
   );
   if (error) {

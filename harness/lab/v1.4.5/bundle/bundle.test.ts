@@ -14,10 +14,10 @@ import {
 } from '../../../../test/support/images/archive-writer.ts';
 import { writeRpm } from '../../../../test/support/images/rpm-writer.ts';
 import { silentProgress } from '../../../util/progress.ts';
-import { IMAGES as PLANNED_IMAGES } from '../plan/bundle.ts';
-import { compareWithPlan } from './compare.ts';
+import { EXPECTED_IMAGES as PLANNED_IMAGES } from '../plan/bundle.ts';
+import { findBundleIssues } from './compare.ts';
 import { type BundleContents, readBundle } from './contents.ts';
-import { deviationsFromLock, readLock, writeLock } from './lock.ts';
+import { deviationsFromLock, readBundleLock, writeBundleLock } from './lock.ts';
 
 const RPMS = 'k8s-v1.4.5-rpms.tar.gz';
 const IMAGES = 'kubernates-v1.4.5-images.tar.gz';
@@ -34,7 +34,7 @@ async function contentsOf(folder: string): Promise<BundleContents> {
 }
 
 async function findingsOf(changes: BundleChanges): Promise<string[]> {
-  const findings = compareWithPlan(await contentsOf(await bundleWith(changes)));
+  const findings = findBundleIssues(await contentsOf(await bundleWith(changes)));
   return findings
     .filter(({ kind }) => kind !== 'note')
     .map(({ kind, item, text }) => `${kind}: ${item} ${text}`);
@@ -54,7 +54,7 @@ async function rpmArchive(replaced: Readonly<Record<string, Buffer>>): Promise<B
 }
 
 test('a complete bundle only has notes about packages that a repository can provide', async () => {
-  const findings = compareWithPlan(await contentsOf(await bundleWith()));
+  const findings = findBundleIssues(await contentsOf(await bundleWith()));
   expect(findings.map(({ kind, item }) => `${kind} ${item}`)).toEqual([
     'note docker-engine-selinux',
     'note etcd',
@@ -80,7 +80,7 @@ test('missing files are listed with their purpose and chapter', async () => {
     [DOCKER]: undefined,
     'network/weave-kube.tar': undefined,
   });
-  const missing = compareWithPlan(await contentsOf(folder)).filter(({ kind }) => kind === 'missing');
+  const missing = findBundleIssues(await contentsOf(folder)).filter(({ kind }) => kind === 'missing');
   expect(missing.map(({ item }) => item)).toEqual([
     'docker-engine',
     ...PLANNED_IMAGES.map(({ file }) => file),
@@ -199,10 +199,10 @@ test('links among packages and special files are rejected', async () => {
 
 test('the lock reveals changed, missing and new files', async () => {
   const folder = await bundleWith();
-  expect(await readLock(folder)).toBeUndefined();
+  expect(await readBundleLock(folder)).toBeUndefined();
   const { files } = await contentsOf(folder);
-  await writeLock(folder, files);
-  const lock = await readLock(folder);
+  await writeBundleLock(folder, files);
+  const lock = await readBundleLock(folder);
   if (!lock) throw new Error('expected a lock');
   expect(deviationsFromLock((await contentsOf(folder)).files, lock)).toEqual([]);
   const changed = files
@@ -227,7 +227,7 @@ test('an invalid lock and a wrong folder are usage errors', async () => {
     join(folder, 'bundle.lock.json'),
     '{"schemaVersion": 1, "profile": "v1.4.5", "files": [{}]}',
   );
-  await expect(readLock(folder)).rejects.toThrow(/invalid lock file .*: files\.0\.path/);
+  await expect(readBundleLock(folder)).rejects.toThrow(/invalid lock file .*: files\.0\.path/);
   await expect(contentsOf(join(folder, 'nothing'))).rejects.toThrow('cannot read the bundle folder');
   await mkdir(join(folder, 'a/b/c'), { recursive: true });
   await writeFile(join(folder, 'a/b/c/d'), '');

@@ -3,10 +3,10 @@ import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { asError, UsageError } from '../../../util/errors.ts';
-import { VERSION } from '../plan/names.ts';
-import { type BundleFile, LOCK_FILE } from './contents.ts';
+import { V145_VERSION } from '../plan/names.ts';
+import { type BundleFile, BUNDLE_LOCK_FILE } from './contents.ts';
 
-const schema = z.strictObject({
+const bundleLockSchema = z.strictObject({
   schemaVersion: z.literal(1),
   profile: z.string(),
   files: z.array(
@@ -18,16 +18,16 @@ const schema = z.strictObject({
   ),
 });
 
-export type BundleLock = z.infer<typeof schema>;
+export type BundleLock = z.infer<typeof bundleLockSchema>;
 
 /**
  * Returns undefined if the folder has no lock file.
  * @throws UsageError if the lock file is invalid
  */
-export async function readLock(folder: string): Promise<BundleLock | undefined> {
-  const path = join(folder, LOCK_FILE);
+export async function readBundleLock(folder: string): Promise<BundleLock | undefined> {
+  const path = join(folder, BUNDLE_LOCK_FILE);
   try {
-    return schema.parse(JSON.parse(await readFile(path, 'utf8')));
+    return bundleLockSchema.parse(JSON.parse(await readFile(path, 'utf8')));
   } catch (thrown) {
     if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     const [issue] = thrown instanceof z.ZodError ? thrown.issues : [];
@@ -40,9 +40,9 @@ export async function readLock(folder: string): Promise<BundleLock | undefined> 
 }
 
 /** Writes the lock file atomically, and returns its path. */
-export async function writeLock(folder: string, files: readonly BundleFile[]): Promise<string> {
-  const lock: BundleLock = { schemaVersion: 1, profile: VERSION, files: [...files] };
-  const path = join(folder, LOCK_FILE);
+export async function writeBundleLock(folder: string, files: readonly BundleFile[]): Promise<string> {
+  const lock: BundleLock = { schemaVersion: 1, profile: V145_VERSION, files: [...files] };
+  const path = join(folder, BUNDLE_LOCK_FILE);
   await writeFile(`${path}.new`, `${JSON.stringify(lock, null, 2)}\n`);
   await rename(`${path}.new`, path);
   return path;

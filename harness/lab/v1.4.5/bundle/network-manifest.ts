@@ -1,22 +1,23 @@
 // Finds the images that a Kubernetes manifest uses.
 import { parseAllDocuments } from 'yaml';
 import { asError } from '../../../util/errors.ts';
-import type { Bytes } from '../../images/archive/byte-reader.ts';
-import { DOCUMENT_BYTES_MAX } from '../../images/archive/limits.ts';
-import { BundleRefusal } from '../../images/archive/refusal.ts';
+import type { ByteStream } from '../../images/archive/byte-reader.ts';
+import { MAX_JSON_FILE_BYTES } from '../../images/archive/limits.ts';
+import { InvalidArchiveError } from '../../images/archive/invalid-archive-error.ts';
 
-export const MANIFEST_NAME = /\.(ya?ml|json)$/;
+export const MANIFEST_FILE_PATTERN = /\.(ya?ml|json)$/;
 
 /**
  * Returns the full names of the manifest's images, sorted and without duplicates.
  * @throws InvalidArchiveError if the file is not a manifest
  */
-export async function imagesInManifest(source: Bytes, where: string): Promise<readonly string[]> {
+export async function imagesInManifest(source: ByteStream, where: string): Promise<readonly string[]> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of source) {
     bytes += chunk.byteLength;
-    if (bytes > DOCUMENT_BYTES_MAX) throw refusal(where, `it is larger than ${DOCUMENT_BYTES_MAX} bytes`);
+    if (bytes > MAX_JSON_FILE_BYTES)
+      throw invalidManifestError(where, `it is larger than ${MAX_JSON_FILE_BYTES} bytes`);
     chunks.push(chunk);
   }
   const objects = parseAllDocuments(Buffer.concat(chunks).toString('utf8')).map((document) => {
@@ -27,14 +28,14 @@ export async function imagesInManifest(source: Bytes, where: string): Promise<re
       return document.toJS() as { readonly kind?: unknown } | null;
     } catch (thrown) {
       const [reason = ''] = asError(thrown).message.split('\n');
-      throw refusal(where, `it is not valid YAML: ${reason}`, thrown);
+      throw invalidManifestError(where, `it is not valid YAML: ${reason}`, thrown);
     }
   });
   if (!objects.some((object) => typeof object?.kind === 'string')) {
-    throw refusal(where, 'it contains no Kubernetes object');
+    throw invalidManifestError(where, 'it contains no Kubernetes object');
   }
   const images = new Set<string>();
-  collect(objects, images, 0);
+  collectImageNames(objects, images, 0);
   return [...images].sort();
 }
 
@@ -46,18 +47,18 @@ export function fullImageName(name: string): string {
   return /[:@][^/]+$/.test(path) ? path : `${path}:latest`;
 }
 
-const DEPTH_MAX = 64;
+const MAX_NESTING_DEPTH = 64;
 
-function collect(value: unknown, images: Set<string>, depth: number): void {
-  if (depth > DEPTH_MAX || typeof value !== 'object' || value === null) return;
+function collectImageNames(value: unknown, images: Set<string>, depth: number): void {
+  if (depth > MAX_NESTING_DEPTH || typeof value !== 'object' || value === null) return;
   for (const [key, child] of Object.entries(value)) {
     if (key === 'image' && typeof child === 'string' && child !== '') images.add(fullImageName(child));
-    else collect(child, images, depth + 1);
+    else collectImageNames(child, images, depth + 1);
   }
 }
 
-function refusal(where: string, found: string, cause?: unknown): BundleRefusal {
-  return new BundleRefusal({
+function invalidManifestError(where: string, found: string, cause?: unknown): InvalidArchiveError {
+  return new InvalidArchiveError({
     where,
     found,
     expected: 'a manifest for kubectl apply, as YAML or JSON',

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { writeRpm } from '../../../../test/support/images/rpm-writer.ts';
 import { inPieces } from '../../../../test/support/images/streams.ts';
-import { BundleRefusal } from '../../images/archive/refusal.ts';
+import { InvalidArchiveError } from '../../images/archive/invalid-archive-error.ts';
 import { readRpm } from './rpm.ts';
 
 const REAL = new URL('../../../../test/fixtures/rpms/', import.meta.url);
@@ -51,8 +51,8 @@ test.each([
   ['an rpm truncated in its payload', real.subarray(0, -5), /ends in its payload, after \d+ of \d+ bytes/],
 ])('%s is rejected with its file name', async (_, bytes, message) => {
   const refusal = await readRpm(inPieces(bytes), 'kubelet.rpm').catch((thrown: unknown) => thrown);
-  expect(refusal).toBeInstanceOf(BundleRefusal);
-  expect((refusal as BundleRefusal).message).toMatch(message);
+  expect(refusal).toBeInstanceOf(InvalidArchiveError);
+  expect((refusal as InvalidArchiveError).message).toMatch(message);
   expect(refusal).toMatchObject({ exitCode: 3, hint: expect.stringContaining('again') as string });
 });
 
@@ -72,7 +72,7 @@ test('an rpm truncated at any position is rejected', async () => {
       fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }),
       async (rpm, share) => {
         const cut = rpm.subarray(0, Math.floor(rpm.length * share));
-        await expect(readRpm(inPieces(cut), 'cut.rpm')).rejects.toBeInstanceOf(BundleRefusal);
+        await expect(readRpm(inPieces(cut), 'cut.rpm')).rejects.toBeInstanceOf(InvalidArchiveError);
       },
     ),
     { numRuns: 300 },
@@ -97,8 +97,8 @@ test('an rpm with one changed byte in header or payload is rejected', async () =
       damaged[at] = (damaged[at] ?? 0) ^ change;
       const outcome = await readRpm(inPieces(damaged), 'damaged.rpm').catch((thrown: unknown) => thrown);
       if (isUnguarded(rpm, at))
-        expect(outcome instanceof BundleRefusal || 'name' in (outcome as object)).toBe(true);
-      else expect(outcome).toBeInstanceOf(BundleRefusal);
+        expect(outcome instanceof InvalidArchiveError || 'name' in (outcome as object)).toBe(true);
+      else expect(outcome).toBeInstanceOf(InvalidArchiveError);
       expect(outcome).not.toBeInstanceOf(TypeError);
       expect(outcome).not.toBeInstanceOf(RangeError);
     }),
@@ -115,7 +115,7 @@ test('random bytes after the magic number cause a single clear error', async () 
         Buffer.from('8eade801', 'hex'),
         bytes,
       ]);
-      await expect(readRpm(inPieces(begun), 'any.rpm')).rejects.toBeInstanceOf(BundleRefusal);
+      await expect(readRpm(inPieces(begun), 'any.rpm')).rejects.toBeInstanceOf(InvalidArchiveError);
     }),
     { numRuns: 500 },
   );

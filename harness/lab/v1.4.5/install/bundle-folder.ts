@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join, sep } from 'node:path';
 import { asError, UsageError } from '../../../util/errors.ts';
-import type { SeedPlan } from '../plan/plan.ts';
+import type { V145InstallPlan } from '../plan/plan.ts';
 
 export interface BundleFolder {
   readonly path: string;
@@ -30,7 +30,7 @@ export async function openBundle(path: string): Promise<BundleFolder> {
 }
 
 /** @param pattern a path in the bundle; * matches any part of a file name */
-export function matchingFiles({ files }: BundleFolder, pattern: string): readonly string[] {
+export function matchingBundleFiles({ files }: BundleFolder, pattern: string): readonly string[] {
   const parts = pattern.split('*').map((part) => part.replaceAll(/[.+?^${}()|[\]\\]/g, '\\$&'));
   const expression = new RegExp(`^${parts.join('[^/]*')}$`);
   return files.filter((file) => expression.test(file));
@@ -44,7 +44,7 @@ export async function readBundleFile({ path, added }: BundleFolder, file: string
  * Returns the bundle with additional image archives.
  * @param images the archives, keyed by the name of their image
  */
-export function withImages(bundle: BundleFolder, images: ReadonlyMap<string, Buffer>): BundleFolder {
+export function withAddedImages(bundle: BundleFolder, images: ReadonlyMap<string, Buffer>): BundleFolder {
   // For example, the image "holdfast/logapi:v1" becomes the file "logapi/v1.tar".
   const added = new Map(
     [...images].map(([name, archive]) => [`${name.replace(/^.*\//, '').replace(':', '/')}.tar`, archive]),
@@ -56,7 +56,7 @@ export function withImages(bundle: BundleFolder, images: ReadonlyMap<string, Buf
  * Returns a hash that changes when the bundle's files change. Files on disk can be gigabytes, so only their size and modification time are
  * hashed.
  */
-export async function versionOf({ path, files, added }: BundleFolder): Promise<string> {
+export async function bundleFingerprint({ path, files, added }: BundleFolder): Promise<string> {
   const hash = createHash('sha256');
   for (const file of files) {
     hash.update(`${file}\n`);
@@ -72,10 +72,10 @@ export async function versionOf({ path, files, added }: BundleFolder): Promise<s
 }
 
 /** @throws UsageError that lists all missing files */
-export function requireAllFiles(bundle: BundleFolder, plan: SeedPlan): void {
+export function requireBundleFiles(bundle: BundleFolder, plan: V145InstallPlan): void {
   const wanted = plan.rows.flatMap(({ hosts }) => hosts.flatMap(({ actions }) => actions));
   const missing = wanted.flatMap((action) =>
-    action.kind === 'bring' && !action.optional && matchingFiles(bundle, action.files).length === 0
+    action.kind === 'bring' && !action.optional && matchingBundleFiles(bundle, action.files).length === 0
       ? action.files
       : [],
   );

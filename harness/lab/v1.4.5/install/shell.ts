@@ -8,7 +8,11 @@ export function bashArgv(command: string): readonly string[] {
 }
 
 /** Returns whether the command can be skipped, because its `unless` check exits with 0. */
-export async function isDone({ unless }: PlannedCommand, host: Host, signal: AbortSignal): Promise<boolean> {
+export async function isAlreadyDone(
+  { unless }: PlannedCommand,
+  host: Host,
+  signal: AbortSignal,
+): Promise<boolean> {
   if (unless === undefined) return false;
   const { exitCode } = await host.run(['bash', '-c', unless], { signal, acceptExitCodes: ANY_EXIT_CODE });
   return exitCode === 0;

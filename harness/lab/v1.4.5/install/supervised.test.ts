@@ -6,9 +6,9 @@ import { NO_MANIFESTS } from '../../../../test/support/no-manifests.ts';
 import { loadTopology } from '../../../config/read-topology.ts';
 import type { Testbed } from '../../../hosts/provider.ts';
 import type { ProgressListener } from '../../../util/progress.ts';
-import { planSeed } from '../plan/plan.ts';
-import { Repairs } from './repairs.ts';
-import { type ActionContext, runSupervised } from './supervised.ts';
+import { planV145Install } from '../plan/plan.ts';
+import { KnownErrorRepairer } from './repairs.ts';
+import { type InstallActionContext, runWithRepairs } from './supervised.ts';
 
 const { topology } = loadTopology('seed');
 const MASTER = '10-10-102-91.master';
@@ -20,7 +20,7 @@ function outputOf(name: string): string {
 
 interface Setup {
   readonly hosts: ReadonlyMap<string, FakeHost>;
-  readonly repairs: Repairs;
+  readonly repairs: KnownErrorRepairer;
   readonly lines: string[];
   readonly run: (row: string, host: string, command: string) => Promise<string>;
 }
@@ -33,16 +33,24 @@ function setup(lingeringMs?: number, on = topology): Setup {
     return found;
   };
   const lab = { descriptor: { topology: on }, host } as unknown as Testbed;
-  const plan = planSeed({ topology: on, manifests: NO_MANIFESTS });
-  const repairs = new Repairs({ lab, plan, ...(lingeringMs !== undefined && { lingeringMs }) });
+  const plan = planV145Install({ topology: on, manifests: NO_MANIFESTS });
+  const repairs = new KnownErrorRepairer({ lab, plan, ...(lingeringMs !== undefined && { lingeringMs }) });
   const lines: string[] = [];
   const progress = { output: (_: string, line: string) => lines.push(line) } as unknown as ProgressListener;
   const signal = new AbortController().signal;
   return {
     ...{ hosts, repairs, lines },
     run: (row, name, command) => {
-      const turn = { lab, repairs, progress, row, step: row, host: name, signal } as unknown as ActionContext;
-      return runSupervised({ command, timeoutMs: 5_000 }, host(name), turn);
+      const turn = {
+        lab,
+        repairs,
+        progress,
+        row,
+        step: row,
+        host: name,
+        signal,
+      } as unknown as InstallActionContext;
+      return runWithRepairs({ command, timeoutMs: 5_000 }, host(name), turn);
     },
   };
 }

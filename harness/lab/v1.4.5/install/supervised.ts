@@ -4,24 +4,24 @@ import { type Host, shellQuote } from '../../../hosts/host.ts';
 import type { Testbed } from '../../../hosts/provider.ts';
 import { CommandError, type CommandFailure, HoldfastError } from '../../../util/errors.ts';
 import type { ProgressListener } from '../../../util/progress.ts';
-import { withLimit } from '../../../util/wait.ts';
-import { unlessCrashing } from '../../build/crash-monitor.ts';
-import { type PlannedCommand, repairsFor } from '../plan/plan.ts';
+import { withTimeoutSignal } from '../../../util/wait.ts';
+import { runWithCrashMonitor } from '../../build/crash-monitor.ts';
+import { type PlannedCommand, repairsForOutput } from '../plan/plan.ts';
 import type { BundleFolder } from './bundle-folder.ts';
-import type { Repairs } from './repairs.ts';
+import type { KnownErrorRepairer } from './repairs.ts';
 import { bashArgv } from './shell.ts';
 
 export interface InstallContext {
   readonly lab: Testbed;
   readonly bundle: BundleFolder;
-  readonly repairs: Repairs;
+  readonly repairs: KnownErrorRepairer;
   readonly progress: ProgressListener;
   /** The join token. Its value is known once kubeadm init has printed it, in this run or in an earlier run. */
   readonly token: { value: string | undefined };
 }
 
 /** The context of one action, which adds the id of its step (`row`) and the name of its host. */
-export interface ActionContext extends InstallContext {
+export interface InstallActionContext extends InstallContext {
   readonly row: string;
   /** The name of the step in the progress output. */
   readonly step: string;
@@ -29,19 +29,19 @@ export interface ActionContext extends InstallContext {
   readonly signal: AbortSignal;
 }
 
-type SupervisedCommand = Pick<PlannedCommand, 'command' | 'acceptExitCodes'> & { readonly timeoutMs: number };
+type RepairableCommand = Pick<PlannedCommand, 'command' | 'acceptExitCodes'> & { readonly timeoutMs: number };
 
 /** @returns stdout and stderr, combined in order */
-export async function runSupervised(
-  action: SupervisedCommand,
+export async function runWithRepairs(
+  action: RepairableCommand,
   host: Host,
-  context: ActionContext,
+  context: InstallActionContext,
 ): Promise<string> {
   // Each error is repaired at most once, which limits the number of attempts.
   for (let attempt = 0; attempt <= context.repairs.plan.repairs.length; attempt += 1) {
-    const { repaired, ...ending } = await withLimit(action.timeoutMs, context.signal, (limited) => {
-      const run = (signal: AbortSignal) => runOnce(action.command, host, { ...context, signal });
-      return action.command.startsWith('kubeadm ') ? unlessCrashing(host, limited, run) : run(limited);
+    const { repaired, ...ending } = await withTimeoutSignal(action.timeoutMs, context.signal, (limited) => {
+      const run = (signal: AbortSignal) => runCommandOnce(action.command, host, { ...context, signal });
+      return action.command.startsWith('kubeadm ') ? runWithCrashMonitor(host, limited, run) : run(limited);
     });
     if ((action.acceptExitCodes ?? [0]).includes(ending.exitCode ?? -1)) return ending.stdout;
     if (repaired === 0) throw new CommandError(ending);
@@ -50,10 +50,10 @@ export async function runSupervised(
 }
 
 /** Runs the command once. In the result, `repaired` is the number of errors that were repaired while the command ran. */
-async function runOnce(
+async function runCommandOnce(
   command: string,
   host: Host,
-  context: ActionContext,
+  context: InstallActionContext,
 ): Promise<CommandFailure & { readonly repaired: number }> {
   const startedAt = performance.now();
   const argv = bashArgv(command);
@@ -63,7 +63,7 @@ async function runOnce(
   for await (const line of stream.lines) {
     lines.push(line);
     context.progress.output(context.step, `${host.name}: ${line}`);
-    for (const planned of repairsFor(context.repairs.plan, context.row, line)) {
+    for (const planned of repairsForOutput(context.repairs.plan, context.row, line)) {
       const repair = context.repairs.repair(planned, { ...context, line });
       repair.catch(() => void stream.close());
       repairs.push(repair);

@@ -1,21 +1,23 @@
 // Groups the installation plan by host for `holdfast up --dry-run`, and lists the steps that are not performed, with the reasons.
-import type { Plan } from '../../../domain/topology/topology.ts';
-import type { PlannedAction, SeedPlan } from './plan.ts';
-import type { Row } from './row.ts';
-import { ROWS } from './rows.ts';
+import type { DescribedTopology } from '../../../domain/topology/topology.ts';
+import type { PlannedInstallAction, V145InstallPlan } from './plan.ts';
+import type { InstallStep } from './row.ts';
+import { INSTALL_STEPS } from './rows.ts';
 
-export type ShownAction = Pick<Row, 'chapter' | 'fate'> & { readonly row: string } & PlannedAction;
+export type DryRunAction = Pick<InstallStep, 'chapter' | 'fate'> & {
+  readonly row: string;
+} & PlannedInstallAction;
 
-export interface ShownPlan {
+export interface DryRunPlan {
   readonly hosts: readonly {
     readonly name: string;
     readonly address: string;
-    readonly actions: readonly ShownAction[];
+    readonly actions: readonly DryRunAction[];
     /** These actions are performed only if the error that they repair occurs. */
-    readonly repairs: readonly ShownAction[];
+    readonly repairs: readonly DryRunAction[];
   }[];
   /** The steps of the design document that are not performed, each with the reason. */
-  readonly notDone: readonly Pick<Row, 'id' | 'chapter' | 'seed' | 'fate' | 'note' | 'finding'>[];
+  readonly notDone: readonly Pick<InstallStep, 'id' | 'chapter' | 'seed' | 'fate' | 'note' | 'finding'>[];
   /** The mistakes in the design document. Each note says what holdfast does instead. */
   readonly findings: readonly {
     readonly row: string;
@@ -25,13 +27,13 @@ export interface ShownPlan {
   }[];
 }
 
-export function planByHost(plan: SeedPlan, topology: Plan): ShownPlan {
-  const shown = (name: string, rows: SeedPlan['rows']): readonly ShownAction[] =>
+export function groupPlanByHost(plan: V145InstallPlan, topology: DescribedTopology): DryRunPlan {
+  const shown = (name: string, rows: V145InstallPlan['rows']): readonly DryRunAction[] =>
     rows.flatMap(({ row: { id, chapter, fate }, hosts }) =>
       hosts
         .filter((host) => host.name === name)
         .flatMap(({ actions }) =>
-          actions.map((action): ShownAction => ({ row: id, chapter, fate, ...action })),
+          actions.map((action): DryRunAction => ({ row: id, chapter, fate, ...action })),
         ),
     );
   const planned = new Set([...plan.rows, ...plan.repairs].map(({ row }) => row.id));
@@ -41,7 +43,7 @@ export function planByHost(plan: SeedPlan, topology: Plan): ShownPlan {
       actions: shown(name, plan.rows),
       repairs: shown(name, plan.repairs),
     })),
-    notDone: ROWS.filter(({ id }) => !planned.has(id)).map(
+    notDone: INSTALL_STEPS.filter(({ id }) => !planned.has(id)).map(
       ({ id, chapter, seed, fate, note, finding, when }) => ({
         ...{ id, chapter, seed, fate },
         ...(note !== undefined && { note }),
@@ -53,7 +55,7 @@ export function planByHost(plan: SeedPlan, topology: Plan): ShownPlan {
         }),
       }),
     ),
-    findings: ROWS.flatMap(({ id, chapter, finding, note }) =>
+    findings: INSTALL_STEPS.flatMap(({ id, chapter, finding, note }) =>
       finding === undefined ? [] : [{ row: id, chapter, finding, ...(note !== undefined && { note }) }],
     ),
   };

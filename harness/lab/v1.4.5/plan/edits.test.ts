@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
-import { edited, manifestOfThatAge } from './edits.ts';
+import { applyFileEdit, convertManifestToV14 } from './edits.ts';
 
 const DROP_IN = `[Service]
 Environment="KUBELET_KUBECONFIG_ARGS=--kubeconfig=/etc/kubernetes/kubelet.conf --require-kubeconfig=true"
@@ -12,19 +12,19 @@ ExecStart=/usr/bin/kubelet $KUBELET_KUBECONFIG_ARGS $KUBELET_DNS_ARGS $KUBELET_E
 const DOCUMENT_LINE = 'Environment="KUBELET_DNS_ARGS=--cluster-dns=10.0.0.10 --cluster-domain=cluster.local"';
 
 test('kubelet’s DNS line is replaced, or added if it is missing', () => {
-  const once = edited('cluster-dns', DROP_IN);
+  const once = applyFileEdit('cluster-dns', DROP_IN);
   expect(once.split('\n').filter((line) => line.includes('KUBELET_DNS_ARGS='))).toEqual([DOCUMENT_LINE]);
   expect(once.split('\n')).toHaveLength(DROP_IN.split('\n').length);
-  expect(edited('cluster-dns', once)).toBe(once);
-  expect(edited('cluster-dns', '[Service]\nExecStart=x\n')).toBe(
+  expect(applyFileEdit('cluster-dns', once)).toBe(once);
+  expect(applyFileEdit('cluster-dns', '[Service]\nExecStart=x\n')).toBe(
     `[Service]\n${DOCUMENT_LINE}\nExecStart=x\n`,
   );
 });
 
 test('keepalived’s options match the design document', () => {
   const text = '# Options\nKEEPALIVED_OPTIONS="-D"\n';
-  expect(edited('keepalived-options', text)).toBe('# Options\nKEEPALIVED_OPTIONS="-D -d -S 0"\n');
-  expect(edited('keepalived-options', '')).toBe('KEEPALIVED_OPTIONS="-D -d -S 0"\n');
+  expect(applyFileEdit('keepalived-options', text)).toBe('# Options\nKEEPALIVED_OPTIONS="-D -d -S 0"\n');
+  expect(applyFileEdit('keepalived-options', '')).toBe('KEEPALIVED_OPTIONS="-D -d -S 0"\n');
 });
 
 /** Completes the file, of which the document only shows the beginning. */
@@ -41,18 +41,18 @@ test('the flag for leader election is only added if it is missing', () => {
   for (const name of ['kube-controller-manager', 'kube-scheduler']) {
     const fromDocument = seedManifest(name);
     expect(fromDocument).toContain('"--leader-elect"');
-    expect(edited('leader-elect', fromDocument)).toBe(fromDocument);
+    expect(applyFileEdit('leader-elect', fromDocument)).toBe(fromDocument);
     const without = fromDocument.replace(/ *"--leader-elect",\n/, '');
     expect(without).not.toContain('leader-elect');
-    const again = JSON.parse(edited('leader-elect', without)) as {
+    const again = JSON.parse(applyFileEdit('leader-elect', without)) as {
       spec: { containers: { command: string[] }[] };
     };
     expect(again.spec.containers[0]?.command).toContain('--leader-elect');
     expect(
-      edited('leader-elect', fromDocument.replace('--leader-elect', '--leader-elect=false')),
+      applyFileEdit('leader-elect', fromDocument.replace('--leader-elect', '--leader-elect=false')),
     ).not.toContain('=false');
   }
-  expect(() => edited('leader-elect', '{}')).toThrow('expected a pod');
+  expect(() => applyFileEdit('leader-elect', '{}')).toThrow('expected a pod');
 });
 
 const EXPORTED = `apiVersion: extensions/v1beta1
@@ -79,7 +79,7 @@ status: { replicas: 1 }
 `;
 
 test('kube-dns as a Deployment runs on masters only, and server-side fields are removed', () => {
-  const once = edited('kube-dns-on-masters', EXPORTED);
+  const once = applyFileEdit('kube-dns-on-masters', EXPORTED);
   const { apiVersion, kind, metadata, spec, status } = parse(once) as Record<string, Record<string, unknown>>;
   expect({ apiVersion, kind, status }).toEqual({
     apiVersion: 'extensions/v1beta1',
@@ -98,21 +98,21 @@ test('kube-dns as a Deployment runs on masters only, and server-side fields are 
   expect((spec?.['template'] as { spec: { nodeSelector: object } }).spec.nodeSelector).not.toHaveProperty(
     'beta.kubernetes.io/arch',
   );
-  expect(edited('kube-dns-on-masters', once)).toBe(once);
+  expect(applyFileEdit('kube-dns-on-masters', once)).toBe(once);
 });
 
 test('kube-dns as a DaemonSet has no fields that are only valid for Deployments', () => {
-  const once = edited('kube-dns-as-daemonset', EXPORTED);
+  const once = applyFileEdit('kube-dns-as-daemonset', EXPORTED);
   const object = parse(once) as { kind: string; apiVersion: string; spec: object };
   expect(object).toMatchObject({ kind: 'DaemonSet', apiVersion: 'extensions/v1beta1' });
   expect(Object.keys(object.spec).toSorted()).toEqual(['selector', 'template']);
-  expect(edited('kube-dns-as-daemonset', once)).toBe(once);
-  expect(() => edited('kube-dns-on-masters', once)).toThrow('not kind DaemonSet');
+  expect(applyFileEdit('kube-dns-as-daemonset', once)).toBe(once);
+  expect(() => applyFileEdit('kube-dns-on-masters', once)).toThrow('not kind DaemonSet');
 });
 
 test('logapi’s manifest is converted to the old API groups', () => {
   const text = readFileSync(new URL('../../../../fixtures/manifests/logapi.yaml', import.meta.url), 'utf8');
-  const objects = parseAllDocuments(manifestOfThatAge(text)).map(
+  const objects = parseAllDocuments(convertManifestToV14(text)).map(
     (document) => document.toJS() as { kind: string; apiVersion: string },
   );
   expect(objects.map(({ kind, apiVersion }) => `${kind} ${apiVersion}`)).toEqual([

@@ -2,56 +2,61 @@
 import { parse, parseAllDocuments, stringify } from 'yaml';
 import { isMapping } from '../../../config/yaml-documents.ts';
 import { HoldfastError } from '../../../util/errors.ts';
-import { API_GROUPS, CLUSTER_DNS } from './names.ts';
-import type { SeedEdit } from './row.ts';
+import { V14_API_GROUPS, CLUSTER_DNS_ADDRESS } from './names.ts';
+import type { FileEditName } from './row.ts';
 
-const DNS_LINE = `Environment="KUBELET_DNS_ARGS=--cluster-dns=${CLUSTER_DNS} --cluster-domain=cluster.local"`;
-const KEEPALIVED_LINE = 'KEEPALIVED_OPTIONS="-D -d -S 0"';
-const ON_MASTERS = { 'kubeadm.alpha.kubernetes.io/role': 'master' };
+const KUBELET_DNS_ARGS_LINE = `Environment="KUBELET_DNS_ARGS=--cluster-dns=${CLUSTER_DNS_ADDRESS} --cluster-domain=cluster.local"`;
+const KEEPALIVED_OPTIONS_LINE = 'KEEPALIVED_OPTIONS="-D -d -S 0"';
+const MASTER_NODE_SELECTOR = { 'kubeadm.alpha.kubernetes.io/role': 'master' };
 /** The apiserver sets these metadata fields, so they must not appear in a manifest. */
-const SERVERS_OWN = ['creationTimestamp', 'generation', 'resourceVersion', 'selfLink', 'uid'];
+const SERVER_SET_METADATA = ['creationTimestamp', 'generation', 'resourceVersion', 'selfLink', 'uid'];
 
-type Tree = Record<string, unknown>;
+type ManifestObject = Record<string, unknown>;
 
 /** @throws HoldfastError when the file has unexpected content */
-export function edited(edit: SeedEdit, text: string): string {
+export function applyFileEdit(edit: FileEditName, text: string): string {
   switch (edit) {
     case 'cluster-dns':
-      return lineSet(text, /^Environment="KUBELET_DNS_ARGS=.*$/m, DNS_LINE, '[Service]');
+      return replaceOrInsertLine(
+        text,
+        /^Environment="KUBELET_DNS_ARGS=.*$/m,
+        KUBELET_DNS_ARGS_LINE,
+        '[Service]',
+      );
     case 'keepalived-options':
-      return lineSet(text, /^KEEPALIVED_OPTIONS=.*$/m, KEEPALIVED_LINE);
+      return replaceOrInsertLine(text, /^KEEPALIVED_OPTIONS=.*$/m, KEEPALIVED_OPTIONS_LINE);
     case 'leader-elect':
       return withLeaderElection(text);
     case 'kube-dns-on-masters':
-      return kubeDns(text, 'Deployment');
+      return moveKubeDnsToMasters(text, 'Deployment');
     case 'kube-dns-as-daemonset':
-      return kubeDns(text, 'DaemonSet');
+      return moveKubeDnsToMasters(text, 'DaemonSet');
   }
 }
 
 /** Converts a manifest to the API groups and fields of Kubernetes v1.4. */
-export function manifestOfThatAge(text: string): string {
+export function convertManifestToV14(text: string): string {
   return parseAllDocuments(text)
     .map((document) => {
-      const object = document.toJS() as Tree;
+      const object = document.toJS() as ManifestObject;
       const kind = String(object['kind']);
-      const group = API_GROUPS[kind];
+      const group = V14_API_GROUPS[kind];
       if (group === undefined) return stringify(object);
-      const template = tree(tree(object, 'spec'), 'template');
+      const template = requireChildObject(requireChildObject(object, 'spec'), 'template');
       // Kubernetes v1.4 has no field for tolerations, and no field for the type of a hostPath volume.
-      const { volumes, ...others } = without(tree(template, 'spec'), ['tolerations']);
+      const { volumes, ...others } = omitKeys(requireChildObject(template, 'spec'), ['tolerations']);
       const podSpec = {
         ...others,
         ...(Array.isArray(volumes) && { volumes: volumes.map(withoutHostPathType) }),
       };
-      const spec = { ...tree(object, 'spec'), template: { ...template, spec: podSpec } };
+      const spec = { ...requireChildObject(object, 'spec'), template: { ...template, spec: podSpec } };
       return stringify({ ...object, apiVersion: group, spec });
     })
     .join('---\n');
 }
 
 /** Replaces the matching line. Without one, inserts the line after the line `after`, or at the end. */
-function lineSet(text: string, matching: RegExp, line: string, after?: string): string {
+function replaceOrInsertLine(text: string, matching: RegExp, line: string, after?: string): string {
   // A replacer function is used, because a replacement string would expand "$&" and similar patterns.
   if (matching.test(text)) return text.replace(matching, () => line);
   if (after !== undefined && text.includes(`${after}\n`)) {
@@ -71,20 +76,20 @@ function withLeaderElection(text: string): string {
   return `${JSON.stringify(pod, undefined, 2)}\n`;
 }
 
-function kubeDns(text: string, kind: 'Deployment' | 'DaemonSet'): string {
-  const object = parse(text) as Tree;
+function moveKubeDnsToMasters(text: string, kind: 'Deployment' | 'DaemonSet'): string {
+  const object = parse(text) as ManifestObject;
   if (object['kind'] !== 'Deployment' && object['kind'] !== kind) {
     throw new HoldfastError(`expected the exported Deployment kube-dns, not kind ${String(object['kind'])}`);
   }
-  const rest = without(object, ['status']);
-  const spec = tree(rest, 'spec');
-  const template = tree(spec, 'template');
+  const rest = omitKeys(object, ['status']);
+  const spec = requireChildObject(rest, 'spec');
+  const template = requireChildObject(spec, 'template');
   const { replicas, strategy, ...common } = spec;
   const after = {
     ...rest,
-    apiVersion: API_GROUPS[kind],
+    apiVersion: V14_API_GROUPS[kind],
     kind,
-    metadata: without(tree(rest, 'metadata'), SERVERS_OWN),
+    metadata: omitKeys(requireChildObject(rest, 'metadata'), SERVER_SET_METADATA),
     spec: {
       ...(kind === 'Deployment' && {
         ...(replicas !== undefined && { replicas }),
@@ -93,24 +98,26 @@ function kubeDns(text: string, kind: 'Deployment' | 'DaemonSet'): string {
       ...common,
       template: {
         ...template,
-        metadata: without(tree(template, 'metadata'), SERVERS_OWN),
-        spec: { ...tree(template, 'spec'), nodeSelector: ON_MASTERS },
+        metadata: omitKeys(requireChildObject(template, 'metadata'), SERVER_SET_METADATA),
+        spec: { ...requireChildObject(template, 'spec'), nodeSelector: MASTER_NODE_SELECTOR },
       },
     },
   };
   return stringify(after) === stringify(object) ? text : stringify(after);
 }
 
-function withoutHostPathType(volume: Tree): Tree {
-  return 'hostPath' in volume ? { ...volume, hostPath: without(tree(volume, 'hostPath'), ['type']) } : volume;
+function withoutHostPathType(volume: ManifestObject): ManifestObject {
+  return 'hostPath' in volume
+    ? { ...volume, hostPath: omitKeys(requireChildObject(volume, 'hostPath'), ['type']) }
+    : volume;
 }
 
-function tree(parent: Tree, key: string): Tree {
+function requireChildObject(parent: ManifestObject, key: string): ManifestObject {
   const value = parent[key];
   if (isMapping(value)) return value;
   throw new HoldfastError(`expected a mapping under "${key}" in the manifest`);
 }
 
-function without(object: Tree, keys: readonly string[]): Tree {
+function omitKeys(object: ManifestObject, keys: readonly string[]): ManifestObject {
   return Object.fromEntries(Object.entries(object).filter(([key]) => !keys.includes(key)));
 }

@@ -1,25 +1,25 @@
 // Generates the design document's configuration files with the topology's names and addresses. For the topology `seed`, the files are
 // identical to those in the document.
 import { type HostPlan, hostsWithRole } from '../../../domain/description.ts';
-import { preferredHolder } from '../../../domain/facts.ts';
-import type { Plan } from '../../../domain/topology/topology.ts';
-import type { SeedFile } from './row.ts';
+import { preferredVipHolder } from '../../../domain/facts.ts';
+import type { DescribedTopology } from '../../../domain/topology/topology.ts';
+import type { GeneratedFileName } from './row.ts';
 
 /** The name of the hosts' network interface in the design document. */
-export const INTERFACE = 'eth0';
+export const DEFAULT_INTERFACE = 'eth0';
 
 /** holdfast's own manifests, converted to the API groups of Kubernetes v1.4. */
-export type Manifests = Readonly<Record<'logapi.yaml' | 'probe-pods.yaml', string>>;
+export type V14Manifests = Readonly<Record<'logapi.yaml' | 'probe-pods.yaml', string>>;
 
-export interface FileContext {
-  readonly topology: Plan;
+export interface ConfigFileContext {
+  readonly topology: DescribedTopology;
   readonly host: HostPlan;
-  readonly manifests: Manifests;
+  readonly manifests: V14Manifests;
   /** The name of the host's network interface, such as "eth0". */
   readonly device: string;
 }
 
-export function seedFile(name: SeedFile, context: FileContext): string {
+export function generateConfigFile(name: GeneratedFileName, context: ConfigFileContext): string {
   switch (name) {
     case 'etcd.conf':
       return etcdConf(context);
@@ -33,7 +33,7 @@ export function seedFile(name: SeedFile, context: FileContext): string {
   }
 }
 
-function etcdConf({ topology, host }: FileContext): string {
+function etcdConf({ topology, host }: ConfigFileContext): string {
   const members = hostsWithRole(topology, 'etcd')
     .map(({ etcdName = '', address }) => `${etcdName}=http://${address}:2380`)
     .join(',');
@@ -51,9 +51,9 @@ ETCD_INITIAL_CLUSTER="${members}"
 }
 
 /** Returns keepalived.conf as the design document has it, including its comments and its flawed health check. */
-function keepalivedConf({ topology, host, device }: FileContext): string {
+function keepalivedConf({ topology, host, device }: ConfigFileContext): string {
   const { keepalived, vip } = topology;
-  const state = host.name === preferredHolder(topology).name ? 'MASTER' : 'BACKUP';
+  const state = host.name === preferredVipHolder(topology).name ? 'MASTER' : 'BACKUP';
   return `! Configuration File for keepalived
 
 global_defs {

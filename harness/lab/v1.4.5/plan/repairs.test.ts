@@ -3,17 +3,17 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { NO_MANIFESTS } from '../../../../test/support/no-manifests.ts';
 import { loadTopology } from '../../../config/read-topology.ts';
-import { planSeed, repairsFor, tokenIn } from './plan.ts';
-import { ROWS } from './rows.ts';
+import { planV145Install, repairsForOutput, parseJoinToken } from './plan.ts';
+import { INSTALL_STEPS } from './rows.ts';
 
-const plan = planSeed({ topology: loadTopology('seed').topology, manifests: NO_MANIFESTS });
+const plan = planV145Install({ topology: loadTopology('seed').topology, manifests: NO_MANIFESTS });
 
 function outputOf(name: string): string {
   return readFileSync(new URL(`../../../../test/fixtures/seed/outputs/${name}.txt`, import.meta.url), 'utf8');
 }
 
 function idsFor(during: string, output: string): readonly string[] {
-  return repairsFor(plan, during, output).map(({ row }) => row.id);
+  return repairsForOutput(plan, during, output).map(({ row }) => row.id);
 }
 
 test('each error is recognized in the document’s output', () => {
@@ -37,14 +37,14 @@ test('successful output and errors of other commands are ignored', () => {
 });
 
 test('every error has a repair, and every repair an error', () => {
-  const ids = ROWS.map(({ id }) => id);
-  for (const { fate, error } of ROWS) {
+  const ids = INSTALL_STEPS.map(({ id }) => id);
+  for (const { fate, error } of INSTALL_STEPS) {
     expect(error !== undefined).toBe(fate === 'repair');
     if (error) expect(ids).toContain(error.during);
   }
 });
 
 test('the token is read from the printed join command', () => {
-  expect(tokenIn(outputOf('kubeadm-init'))).toBe('6c7750.6c759069627a3c78');
-  expect(tokenIn(outputOf('kubeadm-init-not-empty'))).toBeUndefined();
+  expect(parseJoinToken(outputOf('kubeadm-init'))).toBe('6c7750.6c759069627a3c78');
+  expect(parseJoinToken(outputOf('kubeadm-init-not-empty'))).toBeUndefined();
 });

@@ -3,7 +3,7 @@
 import type { BUNDLE_FILES } from './names.ts';
 
 /** The hosts on which a step runs. They are taken in the order of the topology. */
-export type HostSet =
+export type InstallHostGroup =
   'every host' | 'first master' | 'other masters' | 'masters' | 'nodes' | 'etcd hosts' | 'first etcd host';
 
 /**
@@ -16,10 +16,11 @@ export type HostSet =
  * - not-run: the step never runs.
  * - added: the document omits this step.
  */
-export type Fate = 'as-written' | 'mended' | 'replaced' | 'alternative' | 'repair' | 'not-run' | 'added';
+export type InstallStepTreatment =
+  'as-written' | 'mended' | 'replaced' | 'alternative' | 'repair' | 'not-run' | 'added';
 
 /** The alternatives that the design document offers. The first value in each list is the default. */
-export const CHOICES = {
+export const INSTALL_CHOICES = {
   /** The design document recommends installing from local RPMs. */
   packages: ['rpms', 'repositories'],
   /** The document installs etcd and keepalived from the distribution; a bundle can also contain their rpms. */
@@ -29,20 +30,22 @@ export const CHOICES = {
   vip: ['ifconfig', 'ip'],
   dns: ['deployment', 'daemonset'],
 } as const;
-export type Choices = { readonly [K in keyof typeof CHOICES]: (typeof CHOICES)[K][number] };
+export type InstallChoices = {
+  readonly [K in keyof typeof INSTALL_CHOICES]: (typeof INSTALL_CHOICES)[K][number];
+};
 
 /** One action of an installation step. files.ts generates the files for `write`, and edits.ts implements `edit`. */
-export type Action =
+export type InstallAction =
   | CommandAction
-  | { readonly kind: 'write'; readonly path: string; readonly file: SeedFile }
-  | { readonly kind: 'edit'; readonly path: string; readonly edit: SeedEdit }
+  | { readonly kind: 'write'; readonly path: string; readonly file: GeneratedFileName }
+  | { readonly kind: 'edit'; readonly path: string; readonly edit: FileEditName }
   /** This action copies files of the bundle to a folder on the host. */
   | { readonly kind: 'bring'; readonly from: keyof typeof BUNDLE_FILES; readonly to: string }
   /** This action copies a file from the first control-plane node to the step's host. */
   | { readonly kind: 'hand-over'; readonly path: string };
-export type SeedFile =
+export type GeneratedFileName =
   'etcd.conf' | 'keepalived.conf' | 'keepalived-syslog.conf' | 'logapi.yaml' | 'probe-pods.yaml';
-export type SeedEdit =
+export type FileEditName =
   'cluster-dns' | 'leader-elect' | 'keepalived-options' | 'kube-dns-on-masters' | 'kube-dns-as-daemonset';
 
 /** A bash command with placeholders in double braces. */
@@ -58,24 +61,24 @@ export interface CommandAction {
   readonly acceptExitCodes?: readonly number[];
   readonly timeoutS?: number;
   /** The command runs on the step's host once for each host of this group, with that host's name in {{each}}. */
-  readonly forEach?: HostSet;
+  readonly forEach?: InstallHostGroup;
   /** The file on the host in which the command's output is saved. This is used for the output that contains the join token. */
   readonly keepIn?: string;
 }
 
-export interface Row {
+export interface InstallStep {
   readonly id: string;
   /** The number of the chapter in the design document, or the chapter's title if it has no number. */
   readonly chapter: string;
   /** The literal text of the design document. It is empty for steps that the document omits. */
   readonly seed: readonly string[];
-  readonly on: HostSet;
-  readonly fate: Fate;
+  readonly on: InstallHostGroup;
+  readonly fate: InstallStepTreatment;
   /** The step is performed only if these alternatives were chosen. */
-  readonly when?: Partial<Choices>;
+  readonly when?: Partial<InstallChoices>;
   /** The error that this step repairs. Only repair steps have an error. */
-  readonly error?: SeedError;
-  readonly actions: readonly Action[];
+  readonly error?: KnownInstallError;
+  readonly actions: readonly InstallAction[];
   /** The reason why holdfast deviates from the design document, or another remark about the step. */
   readonly note?: string;
   /** A mistake in the design document. `fate` says whether holdfast corrects the mistake. */
@@ -83,7 +86,7 @@ export interface Row {
 }
 
 /** An error that the design document describes, and how to recognize it in a line of output. */
-export interface SeedError {
+export interface KnownInstallError {
   /** The id of the step whose command prints the error. */
   readonly during: string;
   readonly message: RegExp;
@@ -97,10 +100,10 @@ export interface SeedError {
  * Adds the chapter and default values to a list of steps. By default, a step with text from the design document is 'as-written', and a step
  * without such text is 'added'.
  */
-export function chapter(
+export function stepsOfChapter(
   title: string,
-  rows: readonly (Pick<Row, 'id' | 'on'> & Partial<Row>)[],
-): readonly Row[] {
+  rows: readonly (Pick<InstallStep, 'id' | 'on'> & Partial<InstallStep>)[],
+): readonly InstallStep[] {
   return rows.map((row) => ({
     chapter: title,
     seed: [],
@@ -110,6 +113,9 @@ export function chapter(
   }));
 }
 
-export function command(text: string, more: Omit<CommandAction, 'kind' | 'command'> = {}): CommandAction {
+export function commandAction(
+  text: string,
+  more: Omit<CommandAction, 'kind' | 'command'> = {},
+): CommandAction {
   return { kind: 'command', command: text, ...more };
 }

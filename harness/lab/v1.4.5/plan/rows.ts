@@ -1,19 +1,19 @@
 // Lists all installation steps from chapter 3 of the design document, in order.
-import type { Row } from './row.ts';
-import { AFTERWARDS_ROWS } from './rows/afterwards.ts';
-import { COMPONENT_ROWS } from './rows/components.ts';
-import { ETCD_ROWS } from './rows/etcd.ts';
-import { KEEPALIVED_ROWS } from './rows/keepalived.ts';
-import { MASTER_ROWS } from './rows/masters.ts';
-import { NODE_ROWS } from './rows/nodes.ts';
-import { PREPARATION_ROWS } from './rows/preparation.ts';
+import type { InstallStep } from './row.ts';
+import { POST_INSTALL_STEPS } from './rows/post-install.ts';
+import { COMPONENT_INSTALL_STEPS } from './rows/components.ts';
+import { ETCD_INSTALL_STEPS } from './rows/etcd.ts';
+import { KEEPALIVED_INSTALL_STEPS } from './rows/keepalived.ts';
+import { MASTER_INSTALL_STEPS } from './rows/masters.ts';
+import { NODE_INSTALL_STEPS } from './rows/nodes.ts';
+import { HOST_PREPARATION_STEPS } from './rows/preparation.ts';
 
-export const ROWS: readonly Row[] = [
-  ...ETCD_ROWS,
-  ...PREPARATION_ROWS,
-  ...MASTER_ROWS,
-  ...NODE_ROWS,
-  ...COMPONENT_ROWS,
-  ...KEEPALIVED_ROWS,
-  ...AFTERWARDS_ROWS,
+export const INSTALL_STEPS: readonly InstallStep[] = [
+  ...ETCD_INSTALL_STEPS,
+  ...HOST_PREPARATION_STEPS,
+  ...MASTER_INSTALL_STEPS,
+  ...NODE_INSTALL_STEPS,
+  ...COMPONENT_INSTALL_STEPS,
+  ...KEEPALIVED_INSTALL_STEPS,
+  ...POST_INSTALL_STEPS,
 ];

@@ -1,21 +1,21 @@
 // Clients that use the API as kubelets, controllers and operators do: they renew leases, create, change, delete and list objects, and
 // watch them. They run on the observer as a single file without dependencies (Node ≥ 18), in a process apart from the prober.
 import { createInterface } from 'node:readline';
-import type { LoadConfig, LoadReport } from '../levels.ts';
-import { Pace } from './pace.ts';
-import { Workload } from './workload.ts';
+import type { LoadClientConfig, LoadReport } from '../levels.ts';
+import { AdaptiveRequestRate } from './pace.ts';
+import { ApiLoadGenerator } from './workload.ts';
 
-const TICK_MS = 50;
-const REPORT_MS = 1_000;
+const SEND_INTERVAL_MS = 50;
+const REPORT_INTERVAL_MS = 1_000;
 /** Limits the requests in flight to this many seconds' worth, so that they do not pile up on a server that hangs. */
-const BACKLOG_S = 1;
+const MAX_BACKLOG_S = 1;
 
 /** Rounds to two significant digits, so that the latency histograms in reports stay small. */
-function rounded(ms: number): number {
+function roundLatency(ms: number): number {
   return Number(ms.toPrecision(2));
 }
 
-class Counter {
+class RequestCounter {
   requests = 0;
   failures = 0;
   latenciesMs: Record<string, number> = {};
@@ -23,22 +23,22 @@ class Counter {
   add(isGood: boolean, durationMs: number): void {
     this.requests += 1;
     if (!isGood) this.failures += 1;
-    else this.latenciesMs[rounded(durationMs)] = (this.latenciesMs[rounded(durationMs)] ?? 0) + 1;
+    else this.latenciesMs[roundLatency(durationMs)] = (this.latenciesMs[roundLatency(durationMs)] ?? 0) + 1;
   }
 }
 
 async function main(): Promise<void> {
   const input = createInterface({ input: process.stdin });
   const line = await new Promise<string>((resolve) => input.once('line', resolve));
-  const config = JSON.parse(line) as LoadConfig;
+  const config = JSON.parse(line) as LoadClientConfig;
   input.once('close', () => process.exit(0));
   setTimeout(() => process.exit(0), config.maxDurationMs);
   process.stdout.on('error', () => process.exit(0));
 
-  const workload = new Workload(config);
-  const pace = new Pace(config.perS);
-  let counter = new Counter();
-  let underWay = 0;
+  const workload = new ApiLoadGenerator(config);
+  const pace = new AdaptiveRequestRate(config.perS);
+  let counter = new RequestCounter();
+  let inFlight = 0;
   let due = 0;
   let lastMs = performance.now();
   const send = (): void => {
@@ -46,11 +46,11 @@ async function main(): Promise<void> {
     due += ((nowMs - lastMs) / 1_000) * pace.perS;
     lastMs = nowMs;
     for (; due >= 1; due -= 1) {
-      if (underWay >= Math.max(5, BACKLOG_S * pace.perS)) continue;
-      underWay += 1;
+      if (inFlight >= Math.max(5, MAX_BACKLOG_S * pace.perS)) continue;
+      inFlight += 1;
       const startMs = performance.now();
       void workload.next().then((isGood) => {
-        underWay -= 1;
+        inFlight -= 1;
         counter.add(isGood, performance.now() - startMs);
       });
     }
@@ -60,7 +60,7 @@ async function main(): Promise<void> {
     isFilled = true;
     lastMs = performance.now();
     workload.watch();
-    setInterval(send, TICK_MS);
+    setInterval(send, SEND_INTERVAL_MS);
   });
 
   let cpu = process.cpuUsage();
@@ -76,10 +76,10 @@ async function main(): Promise<void> {
       objects: workload.objects,
     };
     reportedMs = nowMs;
-    counter = new Counter();
+    counter = new RequestCounter();
     if (isFilled) pace.adapt();
     process.stdout.write(`${JSON.stringify(report)}\n`);
-  }, REPORT_MS);
+  }, REPORT_INTERVAL_MS);
 }
 
 // Ctrl-C and a hangup also reach this process if holdfast started it on the same terminal. They are ignored, because holdfast decides when

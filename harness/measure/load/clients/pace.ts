@@ -2,18 +2,18 @@
 import { readFileSync } from 'node:fs';
 
 /** If the idle share of the CPU falls below this value, the clients slow down. */
-const LEAST_IDLE = 0.1;
+const SLOW_DOWN_IDLE_SHARE = 0.1;
 /** If the idle share of the CPU rises above this value, the clients speed up again. */
-const ENOUGH_IDLE = 0.25;
-const LEAST_SHARE = 0.1;
+const SPEED_UP_IDLE_SHARE = 0.25;
+const MIN_SHARE_OF_WANTED_RATE = 0.1;
 
-export class Pace {
+export class AdaptiveRequestRate {
   readonly #wantedPerS: number;
   readonly #idleShare: () => number | undefined;
   #perS: number;
 
   /** @param idleShare returns the idle share of all cores since its last call, or undefined if that is unknown */
-  constructor(wantedPerS: number, idleShare = idleShareOf()) {
+  constructor(wantedPerS: number, idleShare = createCpuIdleMeter()) {
     this.#wantedPerS = wantedPerS;
     this.#perS = wantedPerS;
     this.#idleShare = idleShare;
@@ -26,8 +26,8 @@ export class Pace {
   /** Adjusts the request rate to the idle CPU time. It is called every second. */
   adapt(): void {
     const idle = this.#idleShare() ?? 1;
-    const factor = idle < LEAST_IDLE ? 0.7 : idle > ENOUGH_IDLE ? 1.2 : 1;
-    const least = LEAST_SHARE * this.#wantedPerS;
+    const factor = idle < SLOW_DOWN_IDLE_SHARE ? 0.7 : idle > SPEED_UP_IDLE_SHARE ? 1.2 : 1;
+    const least = MIN_SHARE_OF_WANTED_RATE * this.#wantedPerS;
     this.#perS = Math.min(this.#wantedPerS, Math.max(least, this.#perS * factor));
   }
 }
@@ -36,7 +36,7 @@ export class Pace {
  * Returns a function that reads the idle share of the CPU from /proc/stat (proc_stat(5): user, nice, system, idle, iowait …). Time of
  * low-priority processes counts as idle, because they yield to others.
  */
-function idleShareOf(): () => number | undefined {
+function createCpuIdleMeter(): () => number | undefined {
   let before: readonly number[] = [];
   return () => {
     let text: string;

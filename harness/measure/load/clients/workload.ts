@@ -1,30 +1,30 @@
 // The requests of the load clients, in the proportions of a working cluster: most renew leases, a third change objects, and a few list
 // objects.
 import { setTimeout as pause } from 'node:timers/promises';
-import { type ApiAnswer, KubeClient } from '../../../kube/client.ts';
-import type { LoadConfig } from '../levels.ts';
+import { type KubeApiResponse, KubeClient } from '../../../kube/client.ts';
+import type { LoadClientConfig } from '../levels.ts';
 
-type Work = 'renew' | 'create' | 'change' | 'list';
+type LoadRequestKind = 'renew' | 'create' | 'change' | 'list';
 
 /** The sequence of requests that the clients repeat. Lease renewals dominate, because each kubelet renews its lease every 10 s. */
-const ROUND: readonly Work[] = [
+const REQUEST_SEQUENCE: readonly LoadRequestKind[] = [
   ...['renew', 'renew', 'create', 'renew', 'renew', 'change', 'renew', 'renew', 'create', 'renew'],
   ...['renew', 'renew', 'create', 'renew', 'renew', 'change', 'renew', 'renew', 'create', 'list'],
-] as readonly Work[];
-const KUBELETS_PER_REQUEST = 6;
+] as readonly LoadRequestKind[];
+const KUBELETS_PER_REQUEST_PER_S = 6;
 /** The 2 KiB payload of each ConfigMap and Secret. */
-const CONTENT = 'x'.repeat(2_048);
-const TIMEOUT_MS = 5_000;
-const CONNECTIONS = 50;
-const RETRY_MS = 1_000;
+const OBJECT_PAYLOAD = 'x'.repeat(2_048);
+const REQUEST_TIMEOUT_MS = 5_000;
+const MAX_CONNECTIONS = 50;
+const RETRY_INTERVAL_MS = 1_000;
 /** How many objects are created in parallel at the start. etcd commits writes that arrive together in one disk write. */
-const AT_ONCE = 50;
+const PARALLEL_CREATES = 50;
 
-export class Workload {
+export class ApiLoadGenerator {
   readonly #requests: KubeClient;
   /** Watches have their own client, so that they do not use up the connections of other requests. */
   readonly #watches: KubeClient;
-  readonly #config: LoadConfig;
+  readonly #config: LoadClientConfig;
   readonly #maps: string;
   readonly #leases: string;
   readonly #secrets: string;
@@ -38,10 +38,14 @@ export class Workload {
   /** How many requests to create a ConfigMap are in flight. */
   #creating = 0;
 
-  constructor(config: LoadConfig) {
+  constructor(config: LoadClientConfig) {
     const client = { ...config.client, headers: { 'user-agent': 'holdfast-load', ...config.client.headers } };
     const connection = { ...config, client, dropsBodies: true } as const;
-    this.#requests = new KubeClient({ ...connection, sockets: CONNECTIONS, timeoutMs: TIMEOUT_MS });
+    this.#requests = new KubeClient({
+      ...connection,
+      sockets: MAX_CONNECTIONS,
+      timeoutMs: REQUEST_TIMEOUT_MS,
+    });
     this.#watches = new KubeClient({ ...connection, timeoutMs: config.maxDurationMs });
     this.#config = config;
     this.#maps = `/api/v1/namespaces/${config.namespace}/configmaps`;
@@ -60,15 +64,15 @@ export class Workload {
       while (next < this.#config.stored) {
         next += 1;
         const name = `stored-${next}`;
-        while (!(await this.#store(name))) await pause(RETRY_MS);
+        while (!(await this.#store(name))) await pause(RETRY_INTERVAL_MS);
         this.#stored += 1;
       }
     };
     const createOthers = async (): Promise<void> => {
-      while (this.#isFilling) if (!(await this.#create())) await pause(RETRY_MS);
+      while (this.#isFilling) if (!(await this.#create())) await pause(RETRY_INTERVAL_MS);
     };
-    await Promise.all(Array.from({ length: AT_ONCE }, store));
-    await Promise.all(Array.from({ length: AT_ONCE }, createOthers));
+    await Promise.all(Array.from({ length: PARALLEL_CREATES }, store));
+    await Promise.all(Array.from({ length: PARALLEL_CREATES }, createOthers));
   }
 
   get #isFilling(): boolean {
@@ -76,8 +80,13 @@ export class Workload {
   }
 
   async #store(name: string): Promise<boolean> {
-    const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name }, stringData: { content: CONTENT } };
-    return isGood(this.#requests.requestOnce('POST', this.#secrets, secret), 409);
+    const secret = {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name },
+      stringData: { content: OBJECT_PAYLOAD },
+    };
+    return requestSucceeded(this.#requests.requestOnce('POST', this.#secrets, secret), 409);
   }
 
   /** Keeps the watches open, as informers do. */
@@ -87,7 +96,7 @@ export class Workload {
         await this.#watches
           .requestOnce('GET', `${this.#maps}?watch=1&allowWatchBookmarks=true`)
           .catch(() => undefined);
-        await pause(RETRY_MS);
+        await pause(RETRY_INTERVAL_MS);
       }
     };
     for (let watch = 0; watch < this.#config.watches; watch += 1) void keepOpen();
@@ -99,27 +108,30 @@ export class Workload {
    */
   async next(): Promise<boolean> {
     this.#turn += 1;
-    const work = ROUND[this.#turn % ROUND.length];
+    const work = REQUEST_SEQUENCE[this.#turn % REQUEST_SEQUENCE.length];
     if (work === 'renew') return this.#renew();
     if (work === 'create') return this.#isFilling ? this.#create() : this.#replace();
     const [oldest] = this.#numbers;
     if (work === 'change' && oldest !== undefined) {
       const changed = { data: { changed: String(this.#turn) } };
-      return isGood(this.#requests.requestOnce('PATCH', `${this.#maps}/${nameOf(oldest)}`, changed), 404);
+      return requestSucceeded(
+        this.#requests.requestOnce('PATCH', `${this.#maps}/${configMapName(oldest)}`, changed),
+        404,
+      );
     }
     // resourceVersion=0 reads from the apiserver's cache, as informers do.
-    return isGood(this.#requests.requestOnce('GET', `${this.#maps}?resourceVersion=0`));
+    return requestSucceeded(this.#requests.requestOnce('GET', `${this.#maps}?resourceVersion=0`));
   }
 
   async #renew(): Promise<boolean> {
-    const number = this.#turn % Math.ceil(KUBELETS_PER_REQUEST * this.#config.perS);
+    const number = this.#turn % Math.ceil(KUBELETS_PER_REQUEST_PER_S * this.#config.perS);
     const name = `kubelet-${number}`;
     const renewTime = new Date().toISOString().replace('Z', '000Z');
     const spec = { holderIdentity: name, leaseDurationSeconds: 40, renewTime };
     if (this.#kubelets.has(number))
-      return isGood(this.#requests.requestOnce('PATCH', `${this.#leases}/${name}`, { spec }));
+      return requestSucceeded(this.#requests.requestOnce('PATCH', `${this.#leases}/${name}`, { spec }));
     const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name }, spec };
-    const hasLease = await isGood(this.#requests.requestOnce('POST', this.#leases, lease), 409);
+    const hasLease = await requestSucceeded(this.#requests.requestOnce('POST', this.#leases, lease), 409);
     if (hasLease) this.#kubelets.add(number);
     return hasLease;
   }
@@ -130,11 +142,11 @@ export class Workload {
     const map = {
       apiVersion: 'v1',
       kind: 'ConfigMap',
-      metadata: { name: nameOf(number) },
-      data: { content: CONTENT },
+      metadata: { name: configMapName(number) },
+      data: { content: OBJECT_PAYLOAD },
     };
     this.#creating += 1;
-    const isCreated = await isGood(this.#requests.requestOnce('POST', this.#maps, map));
+    const isCreated = await requestSucceeded(this.#requests.requestOnce('POST', this.#maps, map));
     this.#creating -= 1;
     if (isCreated) this.#numbers.push(number);
     return isCreated;
@@ -144,15 +156,21 @@ export class Workload {
   async #replace(): Promise<boolean> {
     const oldest = this.#numbers.shift();
     if (oldest === undefined) return this.#create();
-    return isGood(this.#requests.requestOnce('DELETE', `${this.#maps}/${nameOf(oldest)}`), 404);
+    return requestSucceeded(
+      this.#requests.requestOnce('DELETE', `${this.#maps}/${configMapName(oldest)}`),
+      404,
+    );
   }
 }
 
-function nameOf(number: number): string {
+function configMapName(number: number): string {
   return `object-${number}`;
 }
 
-async function isGood(answer: Promise<ApiAnswer>, ...others: readonly number[]): Promise<boolean> {
+async function requestSucceeded(
+  answer: Promise<KubeApiResponse>,
+  ...acceptedStatuses: readonly number[]
+): Promise<boolean> {
   const { status } = await answer.catch(() => ({ status: 0 }));
-  return (status >= 200 && status < 300) || others.includes(status);
+  return (status >= 200 && status < 300) || acceptedStatuses.includes(status);
 }

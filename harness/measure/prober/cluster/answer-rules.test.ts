@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { staleRead, WatchAccount } from './answer-rules.ts';
+import { detectStaleRead, WatchDeliveryTracker } from './answer-rules.ts';
 
 /** Change n has the revision 11 + n. */
 function rulesBrokenBy(delivered: readonly number[], unacknowledged?: number): readonly string[] {
-  const account = new WatchAccount(10);
+  const account = new WatchDeliveryTracker(10);
   for (const change of [0, 1, 2, 3]) account.expect(change);
-  if (unacknowledged !== undefined) account.forgive(unacknowledged);
+  if (unacknowledged !== undefined) account.stopExpecting(unacknowledged);
   return delivered.flatMap((change) => account.deliver(change, 11 + change)).map(({ rule }) => rule);
 }
 
@@ -30,7 +30,7 @@ test.each([
   [undefined, 1],
   [60, 0],
 ])('a silent watch is wrong only while its reads work (failed read: %s)', (failed, breaches) => {
-  const account = new WatchAccount(10);
+  const account = new WatchDeliveryTracker(10);
   const found = Array.from({ length: 120 }, (_, change) => {
     account.expect(change);
     return account.afterRead(change === failed ? undefined : change);
@@ -44,5 +44,5 @@ test.each([
   [19, undefined, 1],
   [25, 19, 1],
 ])('after revision 20, a list at %d with an object at %s has %d breaches', (ofList, ofObject, breaches) => {
-  expect(staleRead({ change: 1, revision: 20, highest: 20 }, ofList, ofObject)).toHaveLength(breaches);
+  expect(detectStaleRead({ change: 1, revision: 20, highest: 20 }, ofList, ofObject)).toHaveLength(breaches);
 });

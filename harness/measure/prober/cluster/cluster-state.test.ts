@@ -1,11 +1,11 @@
 // Changes detected by the cluster watch. The objects are shortened ones from Kubernetes v1.20.2.
 import { describe, expect, it } from 'vitest';
-import { slim, type WatchedObject } from '../watch-lines.ts';
-import { ClusterState } from './cluster-state.ts';
+import { stripUnusedFields, type WatchedObject } from '../watch-lines.ts';
+import { WatchedObjectCache } from './cluster-state.ts';
 
 describe('the state of the cluster', () => {
   it('is output completely at first, then only changes', () => {
-    const state = new ClusterState();
+    const state = new WatchedObjectCache();
     const node = { type: 'node', node: 'n1', ready: 'True', reason: 'KubeletReady' };
     expect(state.replace('node', [nodeObject('n1', 1, 'True', 'KubeletReady')])).toEqual([node]);
     expect(apply(state, nodeObject('n1', 2, 'True', 'KubeletReady'))).toEqual([]);
@@ -16,13 +16,13 @@ describe('the state of the cluster', () => {
   });
 
   it('ignores outdated objects from another server', () => {
-    const state = new ClusterState();
+    const state = new WatchedObjectCache();
     state.replace('node', [nodeObject('n1', 7, 'False', 'KubeletNotReady')]);
     expect(state.replace('node', [nodeObject('n1', 5, 'True', 'KubeletReady')])).toEqual([]);
   });
 
   it('follows a pod until its deletion', () => {
-    const state = new ClusterState();
+    const state = new WatchedObjectCache();
     const pod = { type: 'pod', pod: 'default/a', node: 'n1', phase: 'Running', ready: true };
     expect(state.apply('pod', { type: 'ADDED', object: podObject('a', 1) })).toEqual([pod]);
     const ending = podObject('a', 2, { deletionTimestamp: '2026-01-31T06:27:20Z' });
@@ -34,7 +34,7 @@ describe('the state of the cluster', () => {
   });
 
   it('identifies a leader by its hostname', () => {
-    const state = new ClusterState({ 'cp-1.rack7.test': 'cp-1' });
+    const state = new WatchedObjectCache({ 'cp-1.rack7.test': 'cp-1' });
     const holders = ['cp-1.rack7.test_7f', 'cp-2_88'].map(
       (identity, index) =>
         state.replace('lease', [leaseObject('kube-scheduler', 4 + index, identity)])[0] as {
@@ -45,7 +45,7 @@ describe('the state of the cluster', () => {
   });
 
   it('reports pods missing from a later list as deleted', () => {
-    const state = new ClusterState();
+    const state = new WatchedObjectCache();
     state.replace('pod', [podObject('a', 1), podObject('b', 2)]);
     expect(state.replace('pod', [podObject('b', 2), podObject('c', 9)])).toMatchObject([
       { pod: 'default/a', deleted: 'gone' },
@@ -54,7 +54,7 @@ describe('the state of the cluster', () => {
   });
 
   it('reports every renewal of leader-election leases, with the host of the holder', () => {
-    const state = new ClusterState();
+    const state = new WatchedObjectCache();
     const lease = leaseObject(
       'kube-scheduler',
       4,
@@ -80,7 +80,7 @@ describe('the state of the cluster', () => {
   });
 
   it('shows versions, boots, cordons and removals of nodes', () => {
-    const state = new ClusterState();
+    const state = new WatchedObjectCache();
     const object: WatchedObject = {
       metadata: { name: 'n1', resourceVersion: '1' },
       spec: { unschedulable: true },
@@ -94,7 +94,7 @@ describe('the state of the cluster', () => {
       kubelet: 'v1.34.3',
       boot: 'b1',
     };
-    expect(state.replace('node', [slim(object)])).toEqual([node]);
+    expect(state.replace('node', [stripUnusedFields(object)])).toEqual([node]);
     expect(state.apply('node', { type: 'DELETED', object })).toEqual([{ ...node, deleted: true }]);
   });
 
@@ -112,16 +112,16 @@ describe('the state of the cluster', () => {
       },
     };
     const seen = { pod: 'a/etcd-n1', version: '3.6.4-0', started: '2026-01-31T06:27:20Z' };
-    expect(new ClusterState().replace('pod', [slim(object)])).toMatchObject([seen]);
+    expect(new WatchedObjectCache().replace('pod', [stripUnusedFields(object)])).toMatchObject([seen]);
     const { annotations, ...metadata } = object.metadata;
     expect(annotations).toBeDefined();
-    expect(new ClusterState().replace('pod', [slim({ ...object, metadata })])[0]).not.toHaveProperty(
-      'version',
-    );
+    expect(
+      new WatchedObjectCache().replace('pod', [stripUnusedFields({ ...object, metadata })])[0],
+    ).not.toHaveProperty('version');
   });
 
   it('detects a list with newer objects', () => {
-    const state = new ClusterState();
+    const state = new WatchedObjectCache();
     state.replace('lease', [leaseObject('kube-scheduler', 4, 'm1_x')]);
     expect(state.isUpToDate('lease', [leaseObject('kube-scheduler', 4, 'm1_x')])).toBe(true);
     expect(state.isUpToDate('lease', [leaseObject('kube-scheduler', 5, 'm1_x')])).toBe(false);
@@ -130,7 +130,7 @@ describe('the state of the cluster', () => {
   });
 });
 
-function apply(state: ClusterState, object: WatchedObject): unknown[] {
+function apply(state: WatchedObjectCache, object: WatchedObject): unknown[] {
   return state.apply('node', { type: 'MODIFIED', object });
 }
 

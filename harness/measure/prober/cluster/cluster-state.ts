@@ -1,28 +1,28 @@
 // Keeps the last known state of nodes, pods and leader elections, and finds changes.
 import { isDeepStrictEqual } from 'node:util';
-import { electionIn, isWorkloadLease } from '../../../domain/heartbeats.ts';
-import { isOwnNamespace } from '../../../domain/owners.ts';
-import type { PodState } from '../../../record/events.ts';
-import type { SeenEvent } from '../../probes/protocol.ts';
-import { isNewPod } from '../../workload/new-pod.ts';
-import { MIRROR, type WatchedObject, type WatchEvent } from '../watch-lines.ts';
-import { workloadOf } from './workload-state.ts';
+import { parseLeaderElection, isWorkloadLease } from '../../../domain/heartbeats.ts';
+import { isHoldfastNamespace } from '../../../domain/owners.ts';
+import type { PodStateEvent } from '../../../record/events.ts';
+import type { ProberEvent } from '../../probes/protocol.ts';
+import { belongsToNewPodProbe } from '../../workload/new-pod.ts';
+import { MIRROR_POD_ANNOTATION, type WatchedObject, type WatchEvent } from '../watch-lines.ts';
+import { workloadStateOfPod } from './workload-state.ts';
 
-export type Kind = 'node' | 'pod' | 'lease' | 'lease.held' | 'Deployment' | 'StatefulSet';
+export type WatchedKind = 'node' | 'pod' | 'lease' | 'lease.held' | 'Deployment' | 'StatefulSet';
 
-type Seen = Extract<SeenEvent, { type: Kind | 'replicas' }>;
+type ObjectStateEvent = Extract<ProberEvent, { type: WatchedKind | 'replicas' }>;
 
 /** The leases for leader election of the control plane. */
-const ELECTIONS: ReadonlySet<string> = new Set(['kube-controller-manager', 'kube-scheduler']);
+const LEADER_ELECTION_LEASES: ReadonlySet<string> = new Set(['kube-controller-manager', 'kube-scheduler']);
 
-interface Known {
-  readonly seen: Seen;
+interface TrackedObject {
+  readonly seen: ObjectStateEvent;
   readonly version: number;
   readonly uid: string | undefined;
 }
 
-export class ClusterState {
-  readonly #known: Readonly<Record<Kind, Map<string, Known>>> = {
+export class WatchedObjectCache {
+  readonly #known: Readonly<Record<WatchedKind, Map<string, TrackedObject>>> = {
     node: new Map(),
     pod: new Map(),
     lease: new Map(),
@@ -41,11 +41,11 @@ export class ClusterState {
    * Applies one watch event.
    * @returns the resulting changes, which are empty if the object is older than the known state
    */
-  apply(kind: Kind, { type, object }: Pick<WatchEvent, 'type' | 'object'>): Seen[] {
-    if (type === 'DELETED') return this.#remove(kind, nameOf(object));
-    const found = seenOf(kind, object, this.#hostnames);
+  apply(kind: WatchedKind, { type, object }: Pick<WatchEvent, 'type' | 'object'>): ObjectStateEvent[] {
+    if (type === 'DELETED') return this.#remove(kind, namespacedName(object));
+    const found = stateEventOf(kind, object, this.#hostnames);
     if (!found) return [];
-    const name = nameOf(object);
+    const name = namespacedName(object);
     const known = this.#known[kind].get(name);
     const version = Number(object.metadata.resourceVersion ?? 0);
     if (known && version < known.version) return [];
@@ -53,7 +53,7 @@ export class ClusterState {
     // A new UID under a known name is a new pod: a StatefulSet reuses the names of its pods.
     if (kind === 'pod' && known && known.uid !== uid)
       return [...this.#remove(kind, name), ...this.apply(kind, { type, object })];
-    const seen = known ? withFirstLoop(found, known.seen) : found;
+    const seen = known ? keepInitialCrashLoop(found, known.seen) : found;
     this.#known[kind].set(name, { seen, version, uid });
     // Every renewal of a lease counts as a change.
     const isSame = kind === 'lease' ? version === known?.version : isDeepStrictEqual(seen, known?.seen);
@@ -64,8 +64,8 @@ export class ClusterState {
    * Replaces the known objects of a kind with a complete list.
    * @returns the changes, including deletions
    */
-  replace(kind: Kind, objects: readonly WatchedObject[]): Seen[] {
-    const names = new Set(objects.map(nameOf));
+  replace(kind: WatchedKind, objects: readonly WatchedObject[]): ObjectStateEvent[] {
+    const names = new Set(objects.map(namespacedName));
     const gone = [...this.#known[kind].keys()].filter((name) => !names.has(name));
     return [
       ...gone.flatMap((name) => this.#remove(kind, name)),
@@ -74,15 +74,15 @@ export class ClusterState {
   }
 
   /** Whether a list contains nothing newer than the known state. */
-  isUpToDate(kind: Kind, objects: readonly WatchedObject[]): boolean {
+  isUpToDate(kind: WatchedKind, objects: readonly WatchedObject[]): boolean {
     return objects.every((object) => {
-      if (!seenOf(kind, object, this.#hostnames)) return true;
-      const known = this.#known[kind].get(nameOf(object));
+      if (!stateEventOf(kind, object, this.#hostnames)) return true;
+      const known = this.#known[kind].get(namespacedName(object));
       return known !== undefined && Number(object.metadata.resourceVersion ?? 0) <= known.version;
     });
   }
 
-  #remove(kind: Kind, name: string): Seen[] {
+  #remove(kind: WatchedKind, name: string): ObjectStateEvent[] {
     const known = this.#known[kind].get(name);
     this.#known[kind].delete(name);
     if (known?.seen.type === 'node') return [{ ...known.seen, ready: 'Unknown', deleted: true }];
@@ -92,23 +92,28 @@ export class ClusterState {
 }
 
 /** Keeps a pod's first `loopedAt`, so that restarts during the measurement do not look like a crash loop that existed before. */
-function withFirstLoop(seen: Seen, before: Seen): Seen {
+function keepInitialCrashLoop(seen: ObjectStateEvent, before: ObjectStateEvent): ObjectStateEvent {
   if (seen.type !== 'pod' || before.type !== 'pod') return seen;
   return 'loopedAt' in seen || 'loopedAt' in before ? { ...seen, loopedAt: before.loopedAt } : seen;
 }
 
-function heldLease(object: WatchedObject): Seen | undefined {
+function workloadLeaseEvent(object: WatchedObject): ObjectStateEvent | undefined {
   const { holderIdentity, leaseDurationSeconds: durationS = 0 } = object.spec ?? {};
   if (!isWorkloadLease(object.metadata.name ?? '') || object.metadata.namespace?.startsWith('holdfast-load'))
     return undefined;
-  return { type: 'lease.held', lease: nameOf(object), holder: holderIdentity || undefined, durationS };
+  return {
+    type: 'lease.held',
+    lease: namespacedName(object),
+    holder: holderIdentity || undefined,
+    durationS,
+  };
 }
 
-function nameOf({ metadata: { namespace = '', name = '' } }: WatchedObject): string {
+function namespacedName({ metadata: { namespace = '', name = '' } }: WatchedObject): string {
   return `${namespace}/${name}`;
 }
 
-function staticPod({ spec, status }: WatchedObject): Pick<PodState, 'version' | 'started'> {
+function staticPodDetails({ spec, status }: WatchedObject): Pick<PodStateEvent, 'version' | 'started'> {
   const started = status?.containerStatuses?.[0]?.state?.running?.startedAt;
   const [, version = 'unknown'] = /:([^:/@]+)(@.*)?$/.exec(spec?.containers?.[0]?.image ?? '') ?? [];
   return { version, ...(started !== undefined && { started }) };
@@ -118,11 +123,11 @@ function staticPod({ spec, status }: WatchedObject): Pick<PodState, 'version' | 
  * Converts an API object to the event that describes its state. Returns undefined for objects that are not tracked, such as the pods of a
  * probe and unrelated leases.
  */
-function seenOf(
-  kind: Kind,
+function stateEventOf(
+  kind: WatchedKind,
   object: WatchedObject,
   hostnames: Readonly<Record<string, string>>,
-): Seen | undefined {
+): ObjectStateEvent | undefined {
   const { metadata, spec, status } = object;
   const { namespace = '', name = '', deletionTimestamp } = metadata;
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
@@ -141,7 +146,7 @@ function seenOf(
     };
   }
   if (kind === 'pod') {
-    if (isNewPod(namespace, name)) return undefined;
+    if (belongsToNewPodProbe(namespace, name)) return undefined;
     return {
       type: 'pod',
       pod: `${namespace}/${name}`,
@@ -149,20 +154,20 @@ function seenOf(
       phase: status?.phase ?? 'Unknown',
       ready: ready?.status === 'True',
       ...(deletionTimestamp !== undefined && { deleted: 'begun' as const }),
-      ...(metadata.annotations?.[MIRROR] !== undefined && staticPod(object)),
-      ...(object.workload ?? workloadOf(object)),
+      ...(metadata.annotations?.[MIRROR_POD_ANNOTATION] !== undefined && staticPodDetails(object)),
+      ...(object.workload ?? workloadStateOfPod(object)),
     };
   }
-  if (kind === 'lease.held') return heldLease(object);
+  if (kind === 'lease.held') return workloadLeaseEvent(object);
   if (kind !== 'lease') {
     const { generation = 0 } = metadata;
-    const workload = `${kind} ${nameOf(object)}`;
-    return isOwnNamespace(namespace)
+    const workload = `${kind} ${namespacedName(object)}`;
+    return isHoldfastNamespace(namespace)
       ? undefined
       : { type: 'replicas', workload, wanted: spec?.replicas ?? 0, generation };
   }
-  if (!ELECTIONS.has(name)) return undefined;
-  const { hostname, transitions, durationS } = electionIn(object);
+  if (!LEADER_ELECTION_LEASES.has(name)) return undefined;
+  const { hostname, transitions, durationS } = parseLeaderElection(object);
   return {
     type: 'lease',
     lease: name,

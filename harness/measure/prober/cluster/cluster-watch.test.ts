@@ -8,8 +8,8 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { ScriptedApi } from '../../../../test/support/probes/scripted-api.ts';
 import { makeCertificate } from '../../../../test/support/probes/scripted-servers.ts';
 import { waitFor } from '../../../util/wait.ts';
-import type { SeenEvent } from '../../probes/protocol.ts';
-import { tlsMaterial } from '../transport/tls-material.ts';
+import type { ProberEvent } from '../../probes/protocol.ts';
+import { parseTlsMaterial } from '../transport/tls-material.ts';
 import { ClusterWatcher } from './cluster-watch.ts';
 
 const NODES = '/api/v1/nodes';
@@ -28,7 +28,7 @@ const TIMING = {
   eventAllowanceMs: 50,
 };
 
-type Seen = SeenEvent;
+type Seen = ProberEvent;
 
 describe('the watch on the cluster', () => {
   it('reports the initial state, then changes', async () => {
@@ -204,7 +204,7 @@ class Bench {
     bench.all((api) => api.put(PODS, podObject()));
     bench.renew();
     const client = { certPem: cert, keyPem: key };
-    const tls = tlsMaterial({ probes: [], caPem: cert, client, maxDurationMs: 1000 });
+    const tls = parseTlsMaterial({ probes: [], caPem: cert, client, maxDurationMs: 1000 });
     const config = {
       elections: LEASES,
       servers: bench.#proxies.map(({ port }, index) => ({

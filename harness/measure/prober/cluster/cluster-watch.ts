@@ -1,24 +1,30 @@
 // holdfast's own watch on nodes, pods and leader-election leases. It connects directly to one apiserver, and moves to the next apiserver on
 // failure. It never uses the VIP, because the VIP is under test.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ALL_LEASES } from '../../../domain/heartbeats.ts';
-import { SCALED } from '../../../domain/owners.ts';
-import { type List, type Page, readPages, withPage, withQuery } from '../../../domain/pages.ts';
-import { WATCH_STOPPED } from '../../../record/workloads.ts';
-import { type BackOff, backOffMs } from '../../../util/back-off.ts';
+import { NON_NODE_LEASES_PATH } from '../../../domain/heartbeats.ts';
+import { REPLICATED_WORKLOAD_PATHS } from '../../../domain/owners.ts';
+import {
+  type VersionedList,
+  type ListPage,
+  readAllPages,
+  withPageQuery,
+  withQuery,
+} from '../../../domain/pages.ts';
+import { WATCH_STOPPED_DETAIL } from '../../../record/workloads.ts';
+import { type BackOffPolicy, backOffDelayMs } from '../../../util/back-off.ts';
 import { asError } from '../../../util/errors.ts';
 import type { ClusterWatchConfig } from '../../probes/protocol.ts';
-import type { Say } from '../series.ts';
+import type { EmitProberEvent } from '../series.ts';
 import { msSince } from '../transport/exchange.ts';
 import { H2Session, type H2SessionOptions } from '../transport/h2-session.ts';
 import type { TlsMaterial } from '../transport/tls-material.ts';
-import { slim, type WatchedObject, type WatchEvent } from '../watch-lines.ts';
-import { ClusterState, type Kind } from './cluster-state.ts';
+import { stripUnusedFields, type WatchedObject, type WatchEvent } from '../watch-lines.ts';
+import { WatchedObjectCache, type WatchedKind } from './cluster-state.ts';
 
 /** Only running pods are watched. Finished pods can outnumber them, and pending pods are not ready anyway. */
-const RUNNING_PODS = '/api/v1/pods?fieldSelector=status.phase%3DRunning';
+const RUNNING_PODS_PATH = '/api/v1/pods?fieldSelector=status.phase%3DRunning';
 /** A page of this many objects takes a few megabytes, because a node object takes up to 30 kB. */
-const PAGE = 250;
+const LIST_PAGE_SIZE = 250;
 
 export interface ClusterWatchTiming extends Omit<H2SessionOptions, 'url' | 'tls'> {
   /** The timeout for each page of a list of nodes or pods. */
@@ -26,9 +32,9 @@ export interface ClusterWatchTiming extends Omit<H2SessionOptions, 'url' | 'tls'
   /** The timeout for the list of leader-election leases, which is short. */
   readonly leaseTimeoutMs: number;
   /** The back-off while no apiserver accepts connections. It can be short, because refused attempts put no load on the cluster. */
-  readonly unreachable: BackOff;
+  readonly unreachable: BackOffPolicy;
   /** The back-off after an apiserver has accepted the connection but has not served the watch. */
-  readonly busy: BackOff;
+  readonly busy: BackOffPolicy;
   /** A watch that stays open for less than this time counts as a failed attempt. */
   readonly stableMs: number;
   /** Leases are renewed every two seconds. After this time without an event, either there is no leader or the watch is dead. */
@@ -37,7 +43,7 @@ export interface ClusterWatchTiming extends Omit<H2SessionOptions, 'url' | 'tls'
   readonly eventAllowanceMs: number;
 }
 
-const TIMING: ClusterWatchTiming = {
+const DEFAULT_WATCH_TIMING: ClusterWatchTiming = {
   connectTimeoutMs: 1000,
   pingIntervalMs: 500,
   pingTimeoutMs: 1000,
@@ -50,8 +56,8 @@ const TIMING: ClusterWatchTiming = {
   eventAllowanceMs: 500,
 };
 
-function timingFor({ timeoutMs = 0 }: ClusterWatchConfig): ClusterWatchTiming {
-  const factor = Math.max(1, timeoutMs / TIMING.connectTimeoutMs);
+function scaledWatchTiming({ timeoutMs = 0 }: ClusterWatchConfig): ClusterWatchTiming {
+  const factor = Math.max(1, timeoutMs / DEFAULT_WATCH_TIMING.connectTimeoutMs);
   const keys = [
     'connectTimeoutMs',
     'pingIntervalMs',
@@ -61,20 +67,20 @@ function timingFor({ timeoutMs = 0 }: ClusterWatchConfig): ClusterWatchTiming {
     'leaseSilenceMs',
     'eventAllowanceMs',
   ] as const;
-  const slower = ({ baseMs, maxMs }: BackOff): BackOff => ({
+  const slower = ({ baseMs, maxMs }: BackOffPolicy): BackOffPolicy => ({
     baseMs: factor * baseMs,
-    maxMs: Math.min(TIMING.busy.maxMs, factor * maxMs),
+    maxMs: Math.min(DEFAULT_WATCH_TIMING.busy.maxMs, factor * maxMs),
   });
   return {
-    ...TIMING,
-    unreachable: slower(TIMING.unreachable),
-    busy: slower(TIMING.busy),
-    ...Object.fromEntries(keys.map((key) => [key, factor * TIMING[key]])),
+    ...DEFAULT_WATCH_TIMING,
+    unreachable: slower(DEFAULT_WATCH_TIMING.unreachable),
+    busy: slower(DEFAULT_WATCH_TIMING.busy),
+    ...Object.fromEntries(keys.map((key) => [key, factor * DEFAULT_WATCH_TIMING[key]])),
   };
 }
 
-type Server = ClusterWatchConfig['servers'][number];
-type ObjectList = List<WatchedObject>;
+type WatchedApiserver = ClusterWatchConfig['servers'][number];
+type ObjectList = VersionedList<WatchedObject>;
 
 /**
  * Emits cluster.watch events when the watch opens and closes, and a node, pod or lease event with its arrival time for each change. A new
@@ -83,44 +89,49 @@ type ObjectList = List<WatchedObject>;
 export class ClusterWatcher {
   readonly #config: ClusterWatchConfig;
   readonly #tls: TlsMaterial;
-  readonly #say: Say;
-  readonly #paths: Readonly<Record<Kind, string>>;
-  readonly #kinds: readonly Kind[];
+  readonly #emit: EmitProberEvent;
+  readonly #paths: Readonly<Record<WatchedKind, string>>;
+  readonly #kinds: readonly WatchedKind[];
   readonly #timing: ClusterWatchTiming;
-  readonly #state: ClusterState;
+  readonly #state: WatchedObjectCache;
   readonly #stopping = new AbortController();
   readonly #ended: Promise<void>;
   /** The last resource version that has arrived for each kind of object. */
-  readonly #versions = new Map<Kind, string>();
+  readonly #versions = new Map<WatchedKind, string>();
   #session: H2Session | undefined;
-  #blindSince = process.hrtime.bigint();
+  #disconnectedSinceNs = process.hrtime.bigint();
   #failures: string[] = [];
   #lastLeaseNs = 0n;
 
-  constructor(config: ClusterWatchConfig, tls: TlsMaterial, say: Say, timing = timingFor(config)) {
+  constructor(
+    config: ClusterWatchConfig,
+    tls: TlsMaterial,
+    emit: EmitProberEvent,
+    timing = scaledWatchTiming(config),
+  ) {
     this.#config = config;
     this.#paths = {
       node: '/api/v1/nodes',
-      pod: config.pods ?? RUNNING_PODS,
+      pod: config.pods ?? RUNNING_PODS_PATH,
       lease: config.elections,
-      'lease.held': ALL_LEASES,
-      ...SCALED,
+      'lease.held': NON_NODE_LEASES_PATH,
+      ...REPLICATED_WORKLOAD_PATHS,
     };
     this.#kinds = [
       ...(config.withReplicas ? (['Deployment', 'StatefulSet'] as const) : []),
       ...(['node', 'pod', 'lease'] as const),
       ...(config.withLeases ? (['lease.held'] as const) : []),
     ];
-    this.#state = new ClusterState(config.hostnames);
+    this.#state = new WatchedObjectCache(config.hostnames);
     this.#tls = tls;
-    this.#say = say;
+    this.#emit = emit;
     this.#timing = timing;
     this.#ended = this.#run();
   }
 
   async stop(): Promise<void> {
     this.#stopping.abort();
-    this.#session?.end(WATCH_STOPPED);
+    this.#session?.end(WATCH_STOPPED_DETAIL);
     await this.#ended;
   }
 
@@ -140,12 +151,12 @@ export class ClusterWatcher {
       else if (watchedMs !== undefined) this.#versions.clear();
       failures += 1;
       const pauses = session.isConnected ? busy : unreachable;
-      const pauseMs = backOffMs(pauses, failures, session.retryAfterMs);
+      const pauseMs = backOffDelayMs(pauses, failures, session.retryAfterMs);
       await sleep(pauseMs, undefined, { signal }).catch(() => undefined);
     }
   }
 
-  #connect({ url, serverName = this.#config.serverName }: Server): H2Session {
+  #connect({ url, serverName = this.#config.serverName }: WatchedApiserver): H2Session {
     this.#session = new H2Session({ url, tls: this.#tls, serverName, ...this.#timing });
     return this.#session;
   }
@@ -154,15 +165,15 @@ export class ClusterWatcher {
    * Resolves when the watch on this server has ended.
    * @returns how many milliseconds the watch was open, or undefined if it never opened
    */
-  async #watch(server: Server, session: H2Session): Promise<number | undefined> {
+  async #watch(server: WatchedApiserver, session: H2Session): Promise<number | undefined> {
     try {
       // Leases are listed first, because their short list shows quickly whether the server can read from etcd.
-      const lists: Partial<Record<Kind, ObjectList | undefined>> = {
+      const lists: Partial<Record<WatchedKind, ObjectList | undefined>> = {
         lease: await this.#list(session, 'lease'),
       };
-      for (const kind of this.#kinds) lists[kind] ??= await this.#listUnknown(session, kind);
+      for (const kind of this.#kinds) lists[kind] ??= await this.#listUnlessResumable(session, kind);
       const version = this.#config.withVersion && (await this.#versionOf(session));
-      this.#opened(server, session, lists, version);
+      this.#startWatches(server, session, lists, version);
     } catch (thrown) {
       session.end(asError(thrown).message);
       this.#failures.push(`${server.host}: ${await session.ended}`);
@@ -172,8 +183,8 @@ export class ClusterWatcher {
     const silence = this.#watchForSilence(session);
     const reason = await session.ended;
     await silence;
-    this.#blindSince = process.hrtime.bigint();
-    this.#say({ type: 'cluster.watch', host: server.host, change: 'closed', detail: reason });
+    this.#disconnectedSinceNs = process.hrtime.bigint();
+    this.#emit({ type: 'cluster.watch', host: server.host, change: 'closed', detail: reason });
     return msSince(openedNs);
   }
 
@@ -184,24 +195,24 @@ export class ClusterWatcher {
     return found.gitVersion;
   }
 
-  #opened(
-    server: Server,
+  #startWatches(
+    server: WatchedApiserver,
     session: H2Session,
-    lists: Partial<Record<Kind, ObjectList | undefined>>,
+    lists: Partial<Record<WatchedKind, ObjectList | undefined>>,
     version: string | undefined,
   ): void {
-    const gapMs = Math.round(msSince(this.#blindSince));
+    const gapMs = Math.round(msSince(this.#disconnectedSinceNs));
     const failed = this.#failures.splice(0);
     const more =
       failed.length === 0 ? '' : `; ${failed.length} failed attempts, the last one: ${failed.at(-1)}`;
     const detail = `after a gap of ${gapMs} ms${more}`;
     const found = version === undefined ? {} : { version };
-    this.#say({ type: 'cluster.watch', host: server.host, change: 'opened', detail, ...found });
+    this.#emit({ type: 'cluster.watch', host: server.host, change: 'opened', detail, ...found });
     this.#lastLeaseNs = process.hrtime.bigint();
     for (const kind of this.#kinds) {
       const list = lists[kind];
       if (list) {
-        for (const seen of this.#state.replace(kind, list.items)) this.#say(seen);
+        for (const seen of this.#state.replace(kind, list.items)) this.#emit(seen);
         this.#versions.set(kind, list.version);
       }
       const query = `watch=1&allowWatchBookmarks=true&resourceVersion=${this.#versions.get(kind) ?? ''}`;
@@ -209,7 +220,7 @@ export class ClusterWatcher {
     }
   }
 
-  #onEvent(session: H2Session, kind: Kind, event: WatchEvent): void {
+  #onEvent(session: H2Session, kind: WatchedKind, event: WatchEvent): void {
     const atNs = process.hrtime.bigint();
     const { type, object } = event;
     if (type === 'ERROR') {
@@ -222,7 +233,7 @@ export class ClusterWatcher {
     // A bookmark only advances the resource version, so that the version does not expire while nothing changes.
     if (type === 'BOOKMARK') return;
     if (kind === 'lease') this.#lastLeaseNs = atNs;
-    for (const seen of this.#state.apply(kind, event)) this.#say(seen, atNs);
+    for (const seen of this.#state.apply(kind, event)) this.#emit(seen, atNs);
   }
 
   /**
@@ -251,18 +262,18 @@ export class ClusterWatcher {
   }
 
   /** Without resourceVersion, a list is read with quorum instead of from the cache. */
-  #list(session: H2Session, kind: Kind): Promise<ObjectList> {
+  #list(session: H2Session, kind: WatchedKind): Promise<ObjectList> {
     const { pageTimeoutMs, leaseTimeoutMs } = this.#timing;
     const timeoutMs = kind === 'lease' ? leaseTimeoutMs : pageTimeoutMs;
-    return readPages(this.#paths[kind], async (token) => {
-      const path = withPage(this.#paths[kind], PAGE, token);
-      const page = (await session.get(path, timeoutMs)) as Page<WatchedObject> | 'expired';
-      return page === 'expired' ? page : { ...page, items: (page.items ?? []).map(slim) };
+    return readAllPages(this.#paths[kind], async (token) => {
+      const path = withPageQuery(this.#paths[kind], LIST_PAGE_SIZE, token);
+      const page = (await session.get(path, timeoutMs)) as ListPage<WatchedObject> | 'expired';
+      return page === 'expired' ? page : { ...page, items: (page.items ?? []).map(stripUnusedFields) };
     });
   }
 
   /** Lists the objects of a kind, or returns undefined if the watch can resume from a known resource version. */
-  async #listUnknown(session: H2Session, kind: Kind): Promise<ObjectList | undefined> {
+  async #listUnlessResumable(session: H2Session, kind: WatchedKind): Promise<ObjectList | undefined> {
     return this.#versions.has(kind) ? undefined : this.#list(session, kind);
   }
 }

@@ -7,15 +7,15 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientIdentity } from '../../../kube/client.ts';
 import type { ProberConfig, ProberLine } from '../../probes/protocol.ts';
 import type { LineWriter } from '../line-writer.ts';
-import type { Say } from '../series.ts';
-import { tlsMaterial } from '../transport/tls-material.ts';
-import { compareAnswers } from './answers.ts';
+import type { EmitProberEvent } from '../series.ts';
+import { parseTlsMaterial } from '../transport/tls-material.ts';
+import { checkAnswerConsistency } from './answers.ts';
 import { ClusterWatcher } from './cluster-watch.ts';
 
 /** The command-line flag that makes the prober run only the cluster watch. */
-export const WATCH_ONLY = '--watch-only';
+export const WATCH_ONLY_FLAG = '--watch-only';
 /** This command prefix runs a child with the normal scheduling policy. The prober's real-time policy is meant only for taking samples. */
-export const ORDINARILY = [
+export const NORMAL_SCHEDULING_ARGV = [
   'sh',
   '-c',
   'chrt --other 0 true 2>/dev/null && exec chrt --other 0 "$@"; exec "$@"',
@@ -24,7 +24,7 @@ export const ORDINARILY = [
 /** A small young generation is enough, because each page of a list is garbage as soon as it is parsed. */
 const NODE_OPTIONS = ['--max-semi-space-size=4'];
 const RESTART_INTERVAL_MS = 5000;
-const END_TIMEOUT_MS = 1000;
+const EXIT_TIMEOUT_MS = 1000;
 
 export interface RunningClusterWatch {
   /** Replaces the credentials for later requests. */
@@ -38,7 +38,7 @@ export function startClusterWatch(first: ProberConfig, output: LineWriter): Runn
   const stopping = new AbortController();
   const { signal } = stopping;
   const isStopped = (): boolean => signal.aborted;
-  let child = start(config, output);
+  let child = spawnWatchProcess(config, output);
   const keepRunning = async (): Promise<void> => {
     while (!isStopped()) {
       const [exitCode, killedBy] = (await once(child, 'close')) as [number | null, string | null];
@@ -47,7 +47,7 @@ export function startClusterWatch(first: ProberConfig, output: LineWriter): Runn
       const closed = { type: 'cluster.watch', host: '', change: 'closed', detail } as const;
       output.write({ t: String(process.hrtime.bigint()), ...closed });
       await sleep(RESTART_INTERVAL_MS, undefined, { signal }).catch(() => undefined);
-      if (!isStopped()) child = start(config, output);
+      if (!isStopped()) child = spawnWatchProcess(config, output);
     }
   };
   const ended = keepRunning();
@@ -59,15 +59,18 @@ export function startClusterWatch(first: ProberConfig, output: LineWriter): Runn
     stop: async () => {
       stopping.abort();
       child.stdin?.end();
-      await Promise.race([ended, sleep(END_TIMEOUT_MS, undefined, { ref: false })]);
+      await Promise.race([ended, sleep(EXIT_TIMEOUT_MS, undefined, { ref: false })]);
       child.kill('SIGKILL');
     },
   };
 }
 
-function start({ caPem, client, connect, clusterWatch }: ProberConfig, output: LineWriter): ChildProcess {
+function spawnWatchProcess(
+  { caPem, client, connect, clusterWatch }: ProberConfig,
+  output: LineWriter,
+): ChildProcess {
   const [, program = ''] = process.argv;
-  const argv = [...ORDINARILY, process.execPath, ...NODE_OPTIONS, program, WATCH_ONLY];
+  const argv = [...NORMAL_SCHEDULING_ARGV, process.execPath, ...NODE_OPTIONS, program, WATCH_ONLY_FLAG];
   const child = spawn(argv[0] as string, argv.slice(1), { stdio: ['pipe', 'pipe', 'inherit'] });
   // A spawn error can be ignored here, because the "close" event reports the failure too.
   child.on('error', () => undefined);
@@ -83,19 +86,19 @@ function start({ caPem, client, connect, clusterWatch }: ProberConfig, output: L
 }
 
 /** The main function of the cluster watch process. The process exits when its stdin closes. */
-export async function watchCluster(): Promise<void> {
+export async function runClusterWatchProcess(): Promise<void> {
   const input = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
   const config = JSON.parse(String((await input.next()).value)) as ProberConfig;
   if (!config.clusterWatch) return;
-  const tls = tlsMaterial(config);
-  const say: Say = (seen, atNs) => {
+  const tls = parseTlsMaterial(config);
+  const emit: EmitProberEvent = (seen, atNs) => {
     const line: ProberLine = { t: String(atNs ?? process.hrtime.bigint()), ...seen };
     process.stdout.write(`${JSON.stringify(line)}\n`);
   };
-  const watch = new ClusterWatcher(config.clusterWatch, tls, say);
+  const watch = new ClusterWatcher(config.clusterWatch, tls, emit);
   const { answers } = config.clusterWatch;
   const stopping = new AbortController();
-  if (answers) void compareAnswers({ ...config.clusterWatch, answers }, tls, say, stopping.signal);
+  if (answers) void checkAnswerConsistency({ ...config.clusterWatch, answers }, tls, emit, stopping.signal);
   for (let line = await input.next(); !line.done; line = await input.next())
     tls.renew(JSON.parse(line.value) as ClientIdentity);
   stopping.abort();

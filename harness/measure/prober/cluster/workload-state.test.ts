@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { workloadOf, type WorkloadPod } from './workload-state.ts';
+import { workloadStateOfPod, type WorkloadPod } from './workload-state.ts';
 
 function pod(path: string, kind: string, owner: string, restartPolicy = 'Always'): WorkloadPod {
   const [namespace = '', name = ''] = path.split('/');
@@ -18,7 +18,7 @@ test.each([
   [undefined, pod('a/backup-x', 'Job', 'backup', 'OnFailure')],
   [undefined, pod('holdfast/client-x', 'DaemonSet', 'client')],
 ])('the owner is %s', (owner, found) => {
-  expect(workloadOf(found)?.owner).toBe(owner);
+  expect(workloadStateOfPod(found)?.owner).toBe(owner);
 });
 
 test.each([
@@ -28,7 +28,7 @@ test.each([
 ])('%d restarts, the last %d s ago after a life of a minute: in a loop: %s', (restartCount, agoS, isLoop) => {
   const terminated = { exitCode: 2, startedAt: '2026-01-01T00:00:00Z', finishedAt: '2026-01-01T00:01:00Z' };
   const status = { containerStatuses: [{ restartCount, lastState: { terminated } }] };
-  const found = workloadOf(
+  const found = workloadStateOfPod(
     { ...pod('a/b-0', 'StatefulSet', 'b'), status },
     Date.parse(terminated.finishedAt) + 1000 * agoS,
   );

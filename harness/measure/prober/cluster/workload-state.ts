@@ -1,8 +1,8 @@
 // Extracts workload information from a pod: its owner, and how its containers have terminated.
-import { isApplication, type OwnedPod, ownerOf } from '../../../domain/owners.ts';
-import type { Workload } from '../../../record/workloads.ts';
+import { isApplicationPod, type OwnedPod, owningWorkloadOf } from '../../../domain/owners.ts';
+import type { PodWorkloadDetails } from '../../../record/workloads.ts';
 
-interface Ending {
+interface ContainerTermination {
   readonly exitCode: number;
   readonly reason?: string;
   readonly startedAt?: string | null;
@@ -11,8 +11,11 @@ interface Ending {
 
 export interface ContainerStatus {
   readonly restartCount?: number;
-  readonly state?: { readonly running?: { readonly startedAt?: string }; readonly terminated?: Ending };
-  readonly lastState?: { readonly terminated?: Ending };
+  readonly state?: {
+    readonly running?: { readonly startedAt?: string };
+    readonly terminated?: ContainerTermination;
+  };
+  readonly lastState?: { readonly terminated?: ContainerTermination };
 }
 
 export interface WorkloadPod extends OwnedPod {
@@ -29,11 +32,11 @@ export interface WorkloadPod extends OwnedPod {
 }
 
 /** After a container has run for this long, the kubelet also forgets its earlier crashes. */
-const STABLE_MS = 600_000;
-const LOOP_ALLOWANCE_MS = 30_000;
+const CRASH_BACKOFF_RESET_MS = 600_000;
+const CRASH_LOOP_ALLOWANCE_MS = 30_000;
 
-export function workloadOf(pod: WorkloadPod, nowMs = Date.now()): Workload | undefined {
-  if (!isApplication(pod)) return undefined;
+export function workloadStateOfPod(pod: WorkloadPod, nowMs = Date.now()): PodWorkloadDetails | undefined {
+  if (!isApplicationPod(pod)) return undefined;
   const {
     metadata: { labels = {} },
     status,
@@ -50,12 +53,12 @@ export function workloadOf(pod: WorkloadPod, nowMs = Date.now()): Workload | und
     (one) => one.type === 'DisruptionTarget' && one.status === 'True',
   );
   return {
-    owner: ownerOf(pod).join('/'),
+    owner: owningWorkloadOf(pod).join('/'),
     revision: labels['pod-template-hash'] ?? labels['controller-revision-hash'],
     ...(restarts > 0 && { restarts }),
     ...(last && { ended: last.reason === 'OOMKilled' ? last.reason : `exit code ${last.exitCode}` }),
     ...(disruption && { disruption: disruption.reason }),
-    ...(restarts > 1 && last?.finishedAt && isDueAgain(last, nowMs) && { loopedAt: last.finishedAt }),
+    ...(restarts > 1 && last?.finishedAt && isInCrashLoop(last, nowMs) && { loopedAt: last.finishedAt }),
   };
 }
 
@@ -63,8 +66,12 @@ export function workloadOf(pod: WorkloadPod, nowMs = Date.now()): Workload | und
  * Returns whether a container is likely to crash again: its last run was short, and its current run is not yet much longer. The reason
  * "Unknown" means that the host went down, which is not a crash.
  */
-function isDueAgain({ startedAt, finishedAt, reason }: Ending, nowMs: number): boolean {
+function isInCrashLoop({ startedAt, finishedAt, reason }: ContainerTermination, nowMs: number): boolean {
   const endedMs = Date.parse(finishedAt ?? '');
-  const lifeMs = endedMs - Date.parse(startedAt ?? '');
-  return reason !== 'Unknown' && lifeMs < STABLE_MS && nowMs - endedMs < 2 * lifeMs + LOOP_ALLOWANCE_MS;
+  const lastRunMs = endedMs - Date.parse(startedAt ?? '');
+  return (
+    reason !== 'Unknown' &&
+    lastRunMs < CRASH_BACKOFF_RESET_MS &&
+    nowMs - endedMs < 2 * lastRunMs + CRASH_LOOP_ALLOWANCE_MS
+  );
 }

@@ -2,13 +2,13 @@
 import { createSocket } from 'node:dgram';
 import { Resolver } from 'node:dns';
 import type { FailureKind, ProbeDefinition } from '../../../record/events.ts';
-import { hostOf } from '../../../util/host-of-url.ts';
-import { type Ask, limited, type Settle } from '../transport/limited.ts';
+import { hostnameOfUrl } from '../../../util/host-of-url.ts';
+import { type TakeSample, samplerWithTimeout, type FinishSample } from '../transport/sample-timeout.ts';
 
-const HEADER_BYTES = 12;
+const DNS_HEADER_BYTES = 12;
 
 /** The error codes that mean that the DNS server did answer, but with an error. */
-const ANSWERS: ReadonlySet<string | undefined> = new Set([
+const DNS_SERVER_ERROR_CODES: ReadonlySet<string | undefined> = new Set([
   'ENOTFOUND',
   'ENODATA',
   'ESERVFAIL',
@@ -22,20 +22,22 @@ const ANSWERS: ReadonlySet<string | undefined> = new Set([
  * "reused" connection keeps its port, like the resolvers of nginx and Envoy, so connection tracking keeps sending it to the same server.
  * @throws Error for a URL other than dns://<address>:<port>/<name>
  */
-export function dnsAsk({ url, timeoutMs, connection }: ProbeDefinition): Ask {
+export function createDnsSampler({ url, timeoutMs, connection }: ProbeDefinition): TakeSample {
   const [, server, name] = /^dns:\/\/([^/]+)\/([^/]+)$/.exec(url) ?? [];
   if (server === undefined || name === undefined) {
     throw new Error(`"${url}" is not dns://<address>:<port>/<name>`);
   }
-  if (connection === 'reused') return fromOnePort(new URL(`dns://${server}`), name, timeoutMs);
-  return limited(timeoutMs, (settle) => {
+  if (connection === 'reused') return fixedPortDnsSampler(new URL(`dns://${server}`), name, timeoutMs);
+  return samplerWithTimeout(timeoutMs, (settle) => {
     // The resolver does not retry, and its timeout is longer than the sample's, so that only the sample's timeout applies.
     const resolver = new Resolver({ timeout: 2 * timeoutMs, tries: 1 });
     resolver.setServers([server]);
     let isAnswered = false;
     resolver.resolve4(name, (error) => {
       isAnswered = true;
-      settle(error ? { failure: kindOf(error), detail: `${error.code ?? error.message} ${name}` } : {});
+      settle(
+        error ? { failure: dnsFailureKind(error), detail: `${error.code ?? error.message} ${name}` } : {},
+      );
     });
     return () => {
       if (!isAnswered) resolver.cancel();
@@ -47,15 +49,15 @@ export function dnsAsk({ url, timeoutMs, connection }: ProbeDefinition): Ask {
  * Sends all queries from one source port. Node's resolver closes its socket between queries, so this function builds the DNS message itself
  * (RFC 1035, section 4.1).
  */
-function fromOnePort(server: URL, name: string, timeoutMs: number): Ask {
+function fixedPortDnsSampler(server: URL, name: string, timeoutMs: number): TakeSample {
   const labels = name.split('.').flatMap((label) => [label.length, ...Buffer.from(label)]);
   const afterId = [1, 0, 0, 1, 0, 0, 0, 0, 0, 0, ...labels, 0, 0, 1, 0, 1];
-  const waiting = new Map<number, Settle>();
+  const waiting = new Map<number, FinishSample>();
   const socket = createSocket(server.hostname.startsWith('[') ? 'udp6' : 'udp4').unref();
   socket
     .on('error', () => undefined)
     .on('message', (answer) => {
-      if (answer.length < HEADER_BYTES) return;
+      if (answer.length < DNS_HEADER_BYTES) return;
       const [code, records] = [answer.readUInt8(3) % 16, answer.readUInt16BE(6)];
       waiting.get(answer.readUInt16BE(0))?.(
         code === 0 && records > 0
@@ -64,16 +66,16 @@ function fromOnePort(server: URL, name: string, timeoutMs: number): Ask {
       );
     });
   let queries = 0;
-  return limited(timeoutMs, (settle) => {
+  return samplerWithTimeout(timeoutMs, (settle) => {
     const id = queries++ % 2 ** 16;
     waiting.set(id, settle);
-    socket.send(Buffer.from([id >> 8, id % 256, ...afterId]), Number(server.port), hostOf(server));
+    socket.send(Buffer.from([id >> 8, id % 256, ...afterId]), Number(server.port), hostnameOfUrl(server));
     return () => waiting.delete(id);
   });
 }
 
-function kindOf({ code }: NodeJS.ErrnoException): FailureKind {
-  if (ANSWERS.has(code)) return 'status';
+function dnsFailureKind({ code }: NodeJS.ErrnoException): FailureKind {
+  if (DNS_SERVER_ERROR_CODES.has(code)) return 'status';
   if (code === 'ECONNREFUSED') return 'refused';
   return code === 'ETIMEOUT' ? 'timeout' : 'other';
 }

@@ -3,10 +3,10 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { SeenEvent } from '../../probes/protocol.ts';
-import type { Reading, SeriesProgram } from '../series.ts';
-import { tlsMaterial } from '../transport/tls-material.ts';
-import { programsFor } from './index.ts';
+import type { ProberEvent } from '../../probes/protocol.ts';
+import type { ProbeReading, SeriesProgram } from '../series.ts';
+import { parseTlsMaterial } from '../transport/tls-material.ts';
+import { createSeriesPrograms } from './index.ts';
 
 const MEMBER = '5917243233723080995';
 const OTHER = '13739691515156219947';
@@ -71,9 +71,9 @@ interface Member {
 
 async function started(): Promise<{
   member: Member;
-  seen: SeenEvent[];
+  seen: ProberEvent[];
   program: SeriesProgram;
-  take: () => Promise<Reading>;
+  take: () => Promise<ProbeReading>;
 }> {
   const member: Member = {
     health: [200, '{"health":"true"}'],
@@ -82,7 +82,7 @@ async function started(): Promise<{
     asked: new Set(),
   };
   const server = await serve(member);
-  const seen: SeenEvent[] = [];
+  const seen: ProberEvent[] = [];
   const definition = {
     name: 'etcd-e1',
     kind: 'http',
@@ -94,11 +94,11 @@ async function started(): Promise<{
     host: 'e1',
   } as const;
   const config = { probes: [definition], maxDurationMs: 10_000 };
-  const say = (one: SeenEvent): void => void seen.push(one);
-  const [program] = programsFor([{ definition, config, tls: tlsMaterial(config), say }]);
+  const say = (one: ProberEvent): void => void seen.push(one);
+  const [program] = createSeriesPrograms([{ definition, config, tls: parseTlsMaterial(config), say }]);
   if (!program) throw new Error('no program');
-  const take = (): Promise<Reading> =>
-    program.take({ startNs: process.hrtime.bigint(), lateMs: 0, lost: 0 }) as Promise<Reading>;
+  const take = (): Promise<ProbeReading> =>
+    program.take({ startNs: process.hrtime.bigint(), lateMs: 0, lost: 0 }) as Promise<ProbeReading>;
   return { member, seen, program, take };
 }
 

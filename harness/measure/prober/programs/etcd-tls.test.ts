@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { makeCertificate } from '../../../../test/support/probes/scripted-servers.ts';
 import type { ProberConfig } from '../../probes/protocol.ts';
-import type { Reading } from '../series.ts';
-import { tlsMaterial } from '../transport/tls-material.ts';
-import { programsFor } from './index.ts';
+import type { ProbeReading } from '../series.ts';
+import { parseTlsMaterial } from '../transport/tls-material.ts';
+import { createSeriesPrograms } from './index.ts';
 
 test('an etcd member with TLS gets only the etcd client certificate', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-etcd-tls-'));
@@ -38,7 +38,7 @@ test('an etcd member with TLS gets only the etcd client certificate', async () =
     capability: 'etcd',
     host: 'cp-1',
   } as const;
-  const asked = async (client: typeof etcd): Promise<Reading> => {
+  const asked = async (client: typeof etcd): Promise<ProbeReading> => {
     const config: ProberConfig = {
       probes: [definition],
       caPem: api.cert,
@@ -47,7 +47,9 @@ test('an etcd member with TLS gets only the etcd client certificate', async () =
       servers: { '00': 'cp-1' },
       maxDurationMs: 10_000,
     };
-    const [program] = programsFor([{ definition, config, tls: tlsMaterial(config), say: () => undefined }]);
+    const [program] = createSeriesPrograms([
+      { definition, config, tls: parseTlsMaterial(config), say: () => undefined },
+    ]);
     const reading = await program?.take({ startNs: process.hrtime.bigint(), lateMs: 0, lost: 0 });
     if (!reading) throw new Error('no reading');
     return reading;
@@ -60,7 +62,7 @@ test('an etcd member with TLS gets only the etcd client certificate', async () =
 });
 
 test('without that certificate the series cannot be created', () => {
-  const material = tlsMaterial({ probes: [], maxDurationMs: 10_000 });
+  const material = parseTlsMaterial({ probes: [], maxDurationMs: 10_000 });
   expect(() => material.contextFor('etcd')).toThrow(
     'probing etcd over TLS requires an etcd client certificate',
   );

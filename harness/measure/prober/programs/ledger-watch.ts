@@ -1,18 +1,18 @@
 // Watches the ledger to measure whether a new change reaches a watching client.
-import { LEDGER_LABEL, RECORD_LABEL } from '../../probes/protocol.ts';
-import type { Reading, SeriesProgram, SeriesSetting } from '../series.ts';
+import { LEDGER_ID_LABEL, LEDGER_RECORD_LABEL } from '../../probes/protocol.ts';
+import type { ProbeReading, SeriesProgram, SeriesProgramInputs } from '../series.ts';
 import { msBetween, msSince } from '../transport/exchange.ts';
-import type { Answerer } from '../transport/tls-material.ts';
+import type { AnsweringHostLookup } from '../transport/tls-material.ts';
 import type { WatchEvent } from '../watch-lines.ts';
-import type { LedgerBook } from './ledger-book.ts';
+import type { LedgerRecordTracker } from './ledger-tracker.ts';
 import { followWatch } from './watch-stream.ts';
 
 /** The minimum time between the starts of two attempts to open the watch. A slow pace makes the time longer. */
-const ATTEMPT_INTERVAL_MS = 100;
+const MIN_REOPEN_INTERVAL_MS = 100;
 
-interface Waiting {
+interface WaitingWatchSample {
   readonly startNs: bigint;
-  readonly resolve: (reading: Reading | undefined) => void;
+  readonly resolve: (reading: ProbeReading | undefined) => void;
   readonly timer: NodeJS.Timeout;
 }
 
@@ -28,27 +28,27 @@ interface Waiting {
  * notice a lost peer, and the watch would miss events for minutes.
  */
 export class LedgerWatch implements SeriesProgram {
-  readonly #setting: SeriesSetting;
-  readonly #book: LedgerBook;
+  readonly #setting: SeriesProgramInputs;
+  readonly #tracker: LedgerRecordTracker;
   /** The watch path selects the records of every ledger id, because each mark starts a new ledger. */
   readonly #path: string;
-  readonly #waiting = new Set<Waiting>();
+  readonly #waiting = new Set<WaitingWatchSample>();
   /** Ends the running watch. */
   #stream: AbortController | undefined;
   #openedNs: bigint | undefined;
   #version: string | undefined;
-  #answerer: Answerer | undefined;
-  #blindSince = process.hrtime.bigint();
+  #answerer: AnsweringHostLookup | undefined;
+  #closedSinceNs = process.hrtime.bigint();
   #attempts = 0;
   #lastFailure: string | undefined;
   #attemptNs = 0n;
-  #again: NodeJS.Timeout | undefined;
+  #reopenTimer: NodeJS.Timeout | undefined;
   #stopped = false;
 
-  constructor(setting: SeriesSetting, book: LedgerBook) {
+  constructor(setting: SeriesProgramInputs, tracker: LedgerRecordTracker) {
     this.#setting = setting;
-    this.#book = book;
-    this.#path = `${new URL(setting.definition.url).pathname}?watch=1&labelSelector=${LEDGER_LABEL}`;
+    this.#tracker = tracker;
+    this.#path = `${new URL(setting.definition.url).pathname}?watch=1&labelSelector=${LEDGER_ID_LABEL}`;
   }
 
   /** Resolves when the first attempt has succeeded or failed. */
@@ -56,7 +56,7 @@ export class LedgerWatch implements SeriesProgram {
     return this.#open();
   }
 
-  take({ startNs }: { readonly startNs: bigint }): Promise<Reading | undefined> {
+  take({ startNs }: { readonly startNs: bigint }): Promise<ProbeReading | undefined> {
     this.#closeIfSilent(startNs);
     const { timeoutMs } = this.#setting.definition;
     return new Promise((resolve) => {
@@ -69,32 +69,32 @@ export class LedgerWatch implements SeriesProgram {
   /** Drops the samples that have not seen a write yet, because no more writes will follow. */
   finish(): void {
     for (const waiting of this.#waiting) {
-      if (this.#book.since(waiting.startNs).length === 0) this.#settle(waiting, undefined);
+      if (this.#tracker.since(waiting.startNs).length === 0) this.#settle(waiting, undefined);
     }
   }
 
   stop(): void {
     this.#stopped = true;
-    clearTimeout(this.#again);
+    clearTimeout(this.#reopenTimer);
     this.#close('the probe was stopped');
   }
 
-  #settle(waiting: Waiting, reading: Reading | undefined): void {
+  #settle(waiting: WaitingWatchSample, reading: ProbeReading | undefined): void {
     clearTimeout(waiting.timer);
     this.#waiting.delete(waiting);
     waiting.resolve(reading);
   }
 
-  #giveUp(waiting: Waiting): void {
-    const pages = this.#book.since(waiting.startNs);
-    if (pages.length === 0) {
+  #giveUp(waiting: WaitingWatchSample): void {
+    const startedWrites = this.#tracker.since(waiting.startNs);
+    if (startedWrites.length === 0) {
       this.#settle(waiting, undefined);
       return;
     }
-    const acknowledged = pages.find(({ acknowledgedNs }) => acknowledgedNs !== undefined);
+    const acknowledged = startedWrites.find(({ acknowledgedNs }) => acknowledgedNs !== undefined);
     const what = acknowledged
       ? `record ${acknowledged.record} was acknowledged but not delivered`
-      : `none of ${pages.length} writes was acknowledged`;
+      : `none of ${startedWrites.length} writes was acknowledged`;
     const failure = this.#lastFailure === undefined ? '' : ` (${this.#lastFailure})`;
     const state = this.#openedNs === undefined ? `; the watch is not open${failure}` : '';
     const durationMs = msSince(waiting.startNs);
@@ -127,15 +127,15 @@ export class LedgerWatch implements SeriesProgram {
     });
   }
 
-  #onOpened(answerer: Answerer | undefined): void {
-    const gapMs = Math.round(msSince(this.#blindSince));
+  #onOpened(answerer: AnsweringHostLookup | undefined): void {
+    const gapMs = Math.round(msSince(this.#closedSinceNs));
     const failure = this.#lastFailure === undefined ? '' : `, last error: ${this.#lastFailure}`;
     const detail = `after a gap of ${gapMs} ms; attempts: ${this.#attempts}${failure}`;
     this.#openedNs = process.hrtime.bigint();
     this.#answerer = answerer;
     this.#attempts = 0;
     this.#lastFailure = undefined;
-    this.#say('opened', detail);
+    this.#emitWatchEvent('opened', detail);
   }
 
   #onEvent({ type, object }: WatchEvent): void {
@@ -147,8 +147,8 @@ export class LedgerWatch implements SeriesProgram {
       return;
     }
     this.#version = object.metadata.resourceVersion ?? this.#version;
-    const record = Number(object.metadata.labels?.[RECORD_LABEL]);
-    const beganNs = type === 'ADDED' ? this.#book.deliver(record, nowNs) : undefined;
+    const record = Number(object.metadata.labels?.[LEDGER_RECORD_LABEL]);
+    const beganNs = type === 'ADDED' ? this.#tracker.deliver(record, nowNs) : undefined;
     if (beganNs === undefined) return;
     for (const waiting of this.#waiting) {
       if (waiting.startNs > beganNs) continue;
@@ -161,7 +161,7 @@ export class LedgerWatch implements SeriesProgram {
   #closeIfSilent(nowNs: bigint): void {
     if (this.#openedNs === undefined) return;
     const { timeoutMs } = this.#setting.definition;
-    const record = this.#book.overdue(this.#openedNs, nowNs - BigInt(Math.round(timeoutMs * 1e6)));
+    const record = this.#tracker.overdue(this.#openedNs, nowNs - BigInt(Math.round(timeoutMs * 1e6)));
     if (record !== undefined) {
       this.#close(`silent: record ${record} was acknowledged more than ${timeoutMs} ms ago`);
     }
@@ -175,18 +175,18 @@ export class LedgerWatch implements SeriesProgram {
     if (this.#openedNs === undefined) this.#lastFailure = reason;
     else {
       this.#openedNs = undefined;
-      this.#blindSince = process.hrtime.bigint();
-      this.#say('closed', reason);
+      this.#closedSinceNs = process.hrtime.bigint();
+      this.#emitWatchEvent('closed', reason);
     }
     if (this.#stopped) return;
     const { intervalMs, timeoutMs } = this.#setting.definition;
-    const apartMs = Math.max(ATTEMPT_INTERVAL_MS, Math.min(intervalMs, timeoutMs / 4));
+    const apartMs = Math.max(MIN_REOPEN_INTERVAL_MS, Math.min(intervalMs, timeoutMs / 4));
     const waitMs = Math.max(retryAfterMs, apartMs - msSince(this.#attemptNs));
-    clearTimeout(this.#again);
-    this.#again = setTimeout(() => void this.#open(), waitMs);
+    clearTimeout(this.#reopenTimer);
+    this.#reopenTimer = setTimeout(() => void this.#open(), waitMs);
   }
 
-  #say(change: 'opened' | 'closed', detail: string): void {
+  #emitWatchEvent(change: 'opened' | 'closed', detail: string): void {
     const { definition, say } = this.#setting;
     const answeredBy = this.#answerer?.();
     say({

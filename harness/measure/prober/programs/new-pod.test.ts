@@ -4,10 +4,10 @@ import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { ProbeDefinition } from '../../../record/events.ts';
-import { PODS } from '../../workload/new-pod.ts';
-import type { Reading, SeriesProgram } from '../series.ts';
-import { tlsMaterial } from '../transport/tls-material.ts';
-import { programsFor } from './index.ts';
+import { NEW_PODS_API_PATH } from '../../workload/new-pod.ts';
+import type { ProbeReading, SeriesProgram } from '../series.ts';
+import { parseTlsMaterial } from '../transport/tls-material.ts';
+import { createSeriesPrograms } from './index.ts';
 
 class PodApi {
   /** Name → phase. */
@@ -22,7 +22,7 @@ class PodApi {
     this.#server = createServer((request, response) => {
       const answer = (status: number, body: object): void =>
         void response.writeHead(status).end(JSON.stringify(body));
-      const name = request.url?.slice(PODS.length + 1) ?? '';
+      const name = request.url?.slice(NEW_PODS_API_PATH.length + 1) ?? '';
       if (request.method === this.refuses) answer(403, { message: 'exceeded quota' });
       else if (request.method === 'POST')
         void json(request).then((pod) => {
@@ -42,17 +42,19 @@ class PodApi {
 
   async start(
     timeoutMs: number,
-  ): Promise<{ program: SeriesProgram; take: () => Promise<Reading | undefined> }> {
+  ): Promise<{ program: SeriesProgram; take: () => Promise<ProbeReading | undefined> }> {
     await new Promise((resolve) => this.#server.listen(0, '127.0.0.1', () => resolve(undefined)));
     onTestFinished(() => void this.#server.close());
-    const url = `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}${PODS}`;
+    const url = `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}${NEW_PODS_API_PATH}`;
     const definition: ProbeDefinition = {
       ...{ name: 'new-pod', kind: 'http', url, connection: 'new', capability: 'scheduling' },
       ...{ task: 'new-pod', intervalMs: 100, timeoutMs },
     };
     const newPods = { image: 'pause', owner: { name: 'holdfast-probe', uid: '1' } };
     const config = { probes: [definition], newPods, maxDurationMs: 60_000 };
-    const [program] = programsFor([{ definition, config, tls: tlsMaterial(config), say: () => undefined }]);
+    const [program] = createSeriesPrograms([
+      { definition, config, tls: parseTlsMaterial(config), say: () => undefined },
+    ]);
     if (!program) throw new Error('no program');
     const take = (): ReturnType<SeriesProgram['take']> =>
       program.take({ startNs: process.hrtime.bigint(), lateMs: 0, lost: 0 });

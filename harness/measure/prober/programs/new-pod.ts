@@ -1,11 +1,11 @@
 // Creates a pod at every tick, waits until it runs, and deletes it.
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { newPod, newPodName } from '../../workload/new-pod.ts';
-import type { Reading, SeriesProgram, SeriesSetting } from '../series.ts';
-import { type Ask, onOneConnection } from '../transport/connections.ts';
+import { newPodManifest, newPodName } from '../../workload/new-pod.ts';
+import type { ProbeReading, SeriesProgram, SeriesProgramInputs } from '../series.ts';
+import { type RequestSender, persistentConnectionSender } from '../transport/connections.ts';
 import { msSince, type RequestTarget } from '../transport/exchange.ts';
-import { requestTo, targetOf, withCredentials } from '../transport/target.ts';
+import { formatHttpRequest, requestTargetOf, withCredentials } from '../transport/target.ts';
 
 /**
  * The timeout of each API request; the sample's timeout applies to the start of the pod. It is longer than in other probes, because
@@ -13,9 +13,9 @@ import { requestTo, targetOf, withCredentials } from '../transport/target.ts';
  */
 const REQUEST_TIMEOUT_MS = 5_000;
 /** Polling adds up to this much to the measured start time of a pod. */
-const LOOK_MS = 100;
+const POLL_INTERVAL_MS = 100;
 
-interface PodStatus {
+interface NewPodStatus {
   readonly status?: { readonly phase?: string; readonly message?: string };
 }
 
@@ -23,38 +23,49 @@ interface PodStatus {
  * The request that creates a pod is not retried, so the sample fails if the API is down. After that, only the pod's start counts, and
  * failed status requests are ignored.
  */
-export function newPodProgram(setting: SeriesSetting): SeriesProgram {
+export function newPodProgram(setting: SeriesProgramInputs): SeriesProgram {
   const { definition, config, tls } = setting;
   const { newPods } = config;
   if (!newPods) throw new Error(`${definition.name} requires an image in the configuration`);
   const { pathname } = new URL(definition.url);
-  const target: RequestTarget = { ...targetOf(setting), timeoutMs: REQUEST_TIMEOUT_MS, keepsBody: true };
+  const target: RequestTarget = {
+    ...requestTargetOf(setting),
+    timeoutMs: REQUEST_TIMEOUT_MS,
+    keepsBody: true,
+  };
   const run = randomBytes(3).toString('hex');
   let number = 0;
   /** Pods whose deletion the API has not confirmed. */
-  const left = new Set<string>();
+  const undeletedPods = new Set<string>();
 
   const send = (
-    ask: Ask,
+    ask: RequestSender,
     path: string,
     method: 'GET' | 'POST' | 'DELETE',
     json?: object,
-  ): Promise<Reading> => {
+  ): Promise<ProbeReading> => {
     // The last request of a sample closes its connection.
     const connection = method === 'DELETE' ? 'new' : 'reused';
     const client = withCredentials({ ...definition, connection }, tls);
-    return ask(process.hrtime.bigint(), requestTo(client, path, json && JSON.stringify(json), method));
+    return ask(
+      process.hrtime.bigint(),
+      formatHttpRequest(client, path, json && JSON.stringify(json), method),
+    );
   };
-  const remove = async (name: string, ask = onOneConnection(target)): Promise<void> => {
-    left.add(name);
+  const remove = async (name: string, ask = persistentConnectionSender(target)): Promise<void> => {
+    undeletedPods.add(name);
     const { failure, status } = await send(ask, `${pathname}/${name}`, 'DELETE');
-    if (failure === undefined || status === 404) left.delete(name);
+    if (failure === undefined || status === 404) undeletedPods.delete(name);
   };
-  const untilItRuns = async (ask: Ask, name: string, startNs: bigint): Promise<Partial<Reading>> => {
+  const untilItRuns = async (
+    ask: RequestSender,
+    name: string,
+    startNs: bigint,
+  ): Promise<Partial<ProbeReading>> => {
     let phase = 'Pending';
     while (msSince(startNs) < definition.timeoutMs) {
-      await sleep(LOOK_MS);
-      const { status = {} } = podIn(await send(ask, `${pathname}/${name}`, 'GET'));
+      await sleep(POLL_INTERVAL_MS);
+      const { status = {} } = parsePodStatus(await send(ask, `${pathname}/${name}`, 'GET'));
       phase = status.phase ?? phase;
       // A pod whose program has already exited successfully has started too.
       if (phase === 'Running' || phase === 'Succeeded') return {};
@@ -65,15 +76,15 @@ export function newPodProgram(setting: SeriesSetting): SeriesProgram {
 
   return {
     take: async ({ startNs }) => {
-      for (const name of left) void remove(name);
+      for (const name of undeletedPods) void remove(name);
       number += 1;
       const name = newPodName(`${run}-${number}`);
-      const ask = onOneConnection(target);
+      const ask = persistentConnectionSender(target);
       const { failure, status, detail, answeredBy } = await send(
         ask,
         pathname,
         'POST',
-        newPod(name, newPods),
+        newPodManifest(name, newPods),
       );
       const refused = failure && { failure, ...(status !== undefined && { status }), detail };
       const outcome = refused ?? (await untilItRuns(ask, name, startNs));
@@ -82,17 +93,17 @@ export function newPodProgram(setting: SeriesSetting): SeriesProgram {
       return reading;
     },
     // The warm-up deletes a pod that does not exist, which opens a connection without creating anything.
-    warmUp: () => send(onOneConnection(target), `${pathname}/${newPodName('none')}`, 'DELETE'),
+    warmUp: () => send(persistentConnectionSender(target), `${pathname}/${newPodName('none')}`, 'DELETE'),
     stop: async () => {
-      await Promise.all([...left].map((name) => remove(name)));
+      await Promise.all([...undeletedPods].map((name) => remove(name)));
     },
   };
 }
 
-function podIn({ failure, body }: Reading): PodStatus {
+function parsePodStatus({ failure, body }: ProbeReading): NewPodStatus {
   if (failure !== undefined) return {};
   try {
-    return JSON.parse(body ?? '') as PodStatus;
+    return JSON.parse(body ?? '') as NewPodStatus;
   } catch {
     return {};
   }

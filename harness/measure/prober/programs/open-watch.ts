@@ -1,13 +1,13 @@
 // Keeps a watch open, as controllers do. Unlike the watch on the ledger, this probe needs no writes.
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Reading, SeriesProgram, SeriesSetting } from '../series.ts';
-import { leftMs, msSince } from '../transport/exchange.ts';
+import type { ProbeReading, SeriesProgram, SeriesProgramInputs } from '../series.ts';
+import { remainingTimeoutMs, msSince } from '../transport/exchange.ts';
 import { H2Session } from '../transport/h2-session.ts';
 
 /** The minimum time between the starts of two attempts to open the watch. A slow pace makes the time longer. */
-const ATTEMPT_INTERVAL_MS = 100;
+const MIN_REOPEN_INTERVAL_MS = 100;
 
-interface Watch {
+interface WatchConnection {
   readonly session: H2Session;
   /** Resolves when the server has accepted the watch. */
   readonly opened: Promise<void>;
@@ -21,19 +21,19 @@ interface Watch {
  * watches every few minutes, and clients open them again immediately, so that is no failure. An apiserver that keeps its watches open
  * without delivering events is not noticed here: it has lost etcd, and the series that read from there fail.
  */
-export class OpenWatch implements SeriesProgram {
-  readonly #setting: SeriesSetting;
-  #watch: Watch | undefined;
+export class OpenWatchProgram implements SeriesProgram {
+  readonly #setting: SeriesProgramInputs;
+  #watch: WatchConnection | undefined;
   #attemptNs = 0n;
   #lastEnd = 'not opened yet';
 
-  constructor(setting: SeriesSetting) {
+  constructor(setting: SeriesProgramInputs) {
     this.#setting = setting;
   }
 
-  async take({ startNs }: { readonly startNs: bigint }): Promise<Reading> {
+  async take({ startNs }: { readonly startNs: bigint }): Promise<ProbeReading> {
     const { timeoutMs } = this.#setting.definition;
-    const late = sleep(leftMs(startNs, timeoutMs), 'late' as const);
+    const late = sleep(remainingTimeoutMs(startNs, timeoutMs), 'late' as const);
     for (;;) {
       const watch = this.#current();
       const { session, opened } = watch;
@@ -54,7 +54,7 @@ export class OpenWatch implements SeriesProgram {
           ...(status && { failure: 'status', status: Number(status) }),
         };
       }
-      await Promise.race([sleep(ATTEMPT_INTERVAL_MS), late]);
+      await Promise.race([sleep(MIN_REOPEN_INTERVAL_MS), late]);
     }
   }
 
@@ -63,9 +63,9 @@ export class OpenWatch implements SeriesProgram {
   }
 
   /** Returns the current watch, or opens a new watch if it has ended and the retry interval has passed. */
-  #current(): Watch {
+  #current(): WatchConnection {
     const last = this.#watch;
-    const apartMs = Math.max(ATTEMPT_INTERVAL_MS, this.#setting.definition.intervalMs);
+    const apartMs = Math.max(MIN_REOPEN_INTERVAL_MS, this.#setting.definition.intervalMs);
     if (last && (!last.isOver || msSince(this.#attemptNs) < apartMs)) return last;
     const { definition, tls } = this.#setting;
     const { origin, pathname } = new URL(definition.url);
@@ -77,7 +77,7 @@ export class OpenWatch implements SeriesProgram {
       // resourceVersion=0 is needed, because without it newer apiservers rely on a feature that etcd 3.4 lacks.
       session.watch(`${pathname}?watch=1&resourceVersion=0`, () => undefined, resolve),
     );
-    const watch: Watch = { session, opened, isSilent: false, isOver: false };
+    const watch: WatchConnection = { session, opened, isSilent: false, isOver: false };
     void session.ended.then((reason) => {
       watch.isOver = true;
       this.#lastEnd = reason;

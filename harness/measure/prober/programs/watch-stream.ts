@@ -7,9 +7,9 @@ import type { ProbeDefinition } from '../../../record/events.ts';
 import { retryAfterMs } from '../../../util/back-off.ts';
 import { asError } from '../../../util/errors.ts';
 import { USER_AGENT } from '../../../util/user-agent.ts';
-import { opener } from '../transport/target.ts';
-import type { Answerer, TlsMaterial } from '../transport/tls-material.ts';
-import { type WatchEvent, WatchLines } from '../watch-lines.ts';
+import { createSocketFactory } from '../transport/target.ts';
+import type { AnsweringHostLookup, TlsMaterial } from '../transport/tls-material.ts';
+import { type WatchEvent, WatchEventParser } from '../watch-lines.ts';
 
 /** TCP keep-alives make the new holder of the VIP reset connections to the previous holder, so that they do not hang. */
 const TCP_KEEPALIVE_MS = 1000;
@@ -22,7 +22,7 @@ export interface WatchStreamOptions {
   readonly path: string;
   readonly signal: AbortSignal;
   /** Called before the first event. */
-  readonly onOpened: (answerer: Answerer | undefined) => void;
+  readonly onOpened: (answerer: AnsweringHostLookup | undefined) => void;
   readonly onEvent: (event: WatchEvent) => void;
 }
 
@@ -35,7 +35,7 @@ export interface WatchEnd {
 /** Runs a watch, and resolves with the reason when it ends or fails. This function never rejects. */
 export async function followWatch(options: WatchStreamOptions): Promise<WatchEnd> {
   const { definition, tls, path, signal, onOpened, onEvent } = options;
-  const socket = opener(definition, tls)();
+  const socket = createSocketFactory(definition, tls)();
   socket.setKeepAlive(true, TCP_KEEPALIVE_MS);
   const headers = { host: new URL(definition.url).host, 'user-agent': USER_AGENT };
   const request = http.request({ createConnection: () => socket, path, headers, signal }).end();
@@ -50,7 +50,7 @@ export async function followWatch(options: WatchStreamOptions): Promise<WatchEnd
     if (statusCode !== 200)
       return { reason: `HTTP status ${statusCode}`, retryAfterMs: retryAfterMs(answered['retry-after']) };
     onOpened(socket instanceof TLSSocket ? tls.answererOf(socket) : undefined);
-    const lines = new WatchLines();
+    const lines = new WatchEventParser();
     response.setEncoding('utf8').on('data', (chunk: string) => {
       try {
         for (const event of lines.push(chunk)) onEvent(event);

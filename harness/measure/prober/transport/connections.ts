@@ -1,20 +1,20 @@
 // A persistent connection for all samples of a series.
-import type { Reading } from '../series.ts';
-import { type Connection, exchange, msSince, type RequestTarget } from './exchange.ts';
+import type { ProbeReading } from '../series.ts';
+import { type ProbeConnection, sendHttpRequest, msSince, type RequestTarget } from './exchange.ts';
 
 /**
  * Sends one request; its timeout starts at `startNs` (CLOCK_MONOTONIC). Never rejects.
  * @param request replaces the default request of the target
  */
-export type Ask = (startNs: bigint, request?: string) => Promise<Reading>;
+export type RequestSender = (startNs: bigint, request?: string) => Promise<ProbeReading>;
 
-interface Waiting {
+interface QueuedRequest {
   readonly startNs: bigint;
   readonly request: string | undefined;
-  readonly resolve: (outcome: Reading) => void;
+  readonly resolve: (outcome: ProbeReading) => void;
 }
 
-const NO_TURN = 'timed out while waiting for the connection';
+const QUEUE_TIMEOUT_DETAIL = 'timed out while waiting for the connection';
 
 /**
  * Returns a function that sends one request at a time on a persistent connection, like any HTTP/1.1 client. Samples with the default
@@ -25,24 +25,30 @@ const NO_TURN = 'timed out while waiting for the connection';
  * waiting samples fail, so that the next sample starts on a new connection with its full timeout. Samples that had only the rest of their
  * timeouts would never succeed while a server recovers slowly.
  */
-export function onOneConnection(target: RequestTarget): Ask {
-  const queue: Waiting[] = [];
+export function persistentConnectionSender(target: RequestTarget): RequestSender {
+  const queue: QueuedRequest[] = [];
   let busy = false;
-  let connection: Connection | undefined;
+  let connection: ProbeConnection | undefined;
 
-  const next = (): Waiting[] => (queue[0]?.request === undefined ? queue.splice(0) : queue.splice(0, 1));
+  const next = (): QueuedRequest[] =>
+    queue[0]?.request === undefined ? queue.splice(0) : queue.splice(0, 1);
 
   const work = async (): Promise<void> => {
     busy = true;
     for (let [head, ...others] = next(); head; [head, ...others] = next()) {
       if (head.request !== undefined && msSince(head.startNs) >= target.timeoutMs) {
-        head.resolve({ durationMs: msSince(head.startNs), sent: false, failure: 'timeout', detail: NO_TURN });
+        head.resolve({
+          durationMs: msSince(head.startNs),
+          sent: false,
+          failure: 'timeout',
+          detail: QUEUE_TIMEOUT_DETAIL,
+        });
         continue;
       }
       if (connection && target.isOutdated?.(connection)) connection.socket.destroy();
       const mayRepeat = target.repeats && connection?.socket.writable && head.request === undefined;
       if (!connection?.socket.writable) connection = target.open();
-      const outcome = await exchange(connection, target, process.hrtime.bigint(), head.request);
+      const outcome = await sendHttpRequest(connection, target, process.hrtime.bigint(), head.request);
       if (mayRepeat && outcome.failure === 'reset' && outcome.firstByteMs === undefined) {
         connection = undefined;
         queue.unshift(head, ...others);

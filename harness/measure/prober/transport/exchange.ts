@@ -4,20 +4,20 @@ import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { FailureKind } from '../../../record/events.ts';
 import { asError } from '../../../util/errors.ts';
-import type { Reading } from '../series.ts';
-import { bodyOf, readResponse, reasonIn } from './response.ts';
-import type { Answerer } from './tls-material.ts';
+import type { ProbeReading } from '../series.ts';
+import { decodeResponseBody, parseHttpResponse, errorReasonInBody } from './response.ts';
+import type { AnsweringHostLookup } from './tls-material.ts';
 
 /** The request of a series and its destination. */
 export interface RequestTarget {
   /** Starts a new connection. */
-  open(): Connection;
+  open(): ProbeConnection;
   readonly request: string;
   /**
    * Returns whether the connection must be replaced, for example because the client certificate was renewed. If absent, connections never
    * become outdated.
    */
-  isOutdated?(connection: Connection): boolean;
+  isOutdated?(connection: ProbeConnection): boolean;
   /** The timeout, counted from the start of a sample. */
   readonly timeoutMs: number;
   /** The expected HTTP status, or a text that the body must contain. By default, any 2xx status is a success. */
@@ -26,18 +26,18 @@ export interface RequestTarget {
   readonly repeats?: boolean;
   /** Set to return the response body for any status. */
   readonly keepsBody?: true;
-  answererOf(socket: TLSSocket): Answerer | undefined;
+  answererOf(socket: TLSSocket): AnsweringHostLookup | undefined;
 }
 
-export interface Connection {
+export interface ProbeConnection {
   readonly socket: Socket;
   /** Identifies the answering host. It is set after the TLS handshake. */
-  answerer?: Answerer | undefined;
+  answerer?: AnsweringHostLookup | undefined;
   /** The client certificate with which the connection was opened. */
   readonly certPem?: string | undefined;
 }
 
-const KIND_BY_CODE: ReadonlyMap<string | undefined, FailureKind> = new Map([
+const FAILURE_KIND_BY_ERROR_CODE: ReadonlyMap<string | undefined, FailureKind> = new Map([
   ['ECONNREFUSED', 'refused'],
   ['ECONNRESET', 'reset'],
   ['ECONNABORTED', 'reset'],
@@ -51,22 +51,22 @@ const KIND_BY_CODE: ReadonlyMap<string | undefined, FailureKind> = new Map([
 /**
  * Sends one request and reads its response; never rejects. The socket is closed afterwards, unless a complete response allows keep-alive.
  */
-export function exchange(
-  connection: Connection,
+export function sendHttpRequest(
+  connection: ProbeConnection,
   target: RequestTarget,
   startNs: bigint,
   request = target.request,
-): Promise<Reading> {
-  return new Exchange(connection, target, startNs).perform(request);
+): Promise<ProbeReading> {
+  return new HttpExchange(connection, target, startNs).perform(request);
 }
 
-class Exchange {
-  readonly #connection: Connection;
+class HttpExchange {
+  readonly #connection: ProbeConnection;
   readonly #socket: Socket;
   readonly #target: RequestTarget;
   readonly #startNs: bigint;
   #request = '';
-  #resolve: (outcome: Reading) => void = () => undefined;
+  #resolve: (outcome: ProbeReading) => void = () => undefined;
   #timer: NodeJS.Timeout | undefined;
   #text = '';
   #connectedNs: bigint | undefined;
@@ -74,18 +74,18 @@ class Exchange {
   #sentNs: bigint | undefined;
   #firstByteNs: bigint | undefined;
 
-  constructor(connection: Connection, target: RequestTarget, startNs: bigint) {
+  constructor(connection: ProbeConnection, target: RequestTarget, startNs: bigint) {
     this.#connection = connection;
     this.#socket = connection.socket;
     this.#target = target;
     this.#startNs = startNs;
   }
 
-  perform(request: string): Promise<Reading> {
-    const outcome = new Promise<Reading>((resolve) => (this.#resolve = resolve));
+  perform(request: string): Promise<ProbeReading> {
+    const outcome = new Promise<ProbeReading>((resolve) => (this.#resolve = resolve));
     const socket = this.#socket;
     this.#request = request;
-    this.#timer = setTimeout(this.#onTimeout, leftMs(this.#startNs, this.#target.timeoutMs));
+    this.#timer = setTimeout(this.#onTimeout, remainingTimeoutMs(this.#startNs, this.#target.timeoutMs));
     socket.on('data', this.#onData).on('error', this.#onError).on('close', this.#onClose);
     if (socket.connecting) socket.on('connect', this.#onConnect).on('secureConnect', this.#onSecure);
     else this.#send();
@@ -113,21 +113,22 @@ class Exchange {
   readonly #onData = (chunk: string): void => {
     this.#firstByteNs ??= process.hrtime.bigint();
     this.#text = this.#text === '' ? chunk : this.#text + chunk;
-    this.#readOn(false);
+    this.#parseResponse(false);
   };
 
   /**
    * Parses the bytes received so far.
    * @returns true if the response is complete or invalid, which ends the exchange
    */
-  #readOn(ended: boolean): boolean {
+  #parseResponse(ended: boolean): boolean {
     try {
-      const response = readResponse(this.#text, ended);
+      const response = parseHttpResponse(this.#text, ended);
       if (!response) return false;
       const { status, closes } = response;
       const { expects, keepsBody } = this.#target;
       const isSuccess = status >= 200 && status < 300;
-      const body = isSuccess && !keepsBody && typeof expects !== 'string' ? '' : bodyOf(this.#text);
+      const body =
+        isSuccess && !keepsBody && typeof expects !== 'string' ? '' : decodeResponseBody(this.#text);
       const isExpected =
         typeof expects === 'number'
           ? status === expects
@@ -140,12 +141,12 @@ class Exchange {
   }
 
   readonly #onError = (error: Error): void => {
-    this.#settle(describeFailure(error, this.#socket));
+    this.#settle(classifySocketError(error, this.#socket));
     this.#socket.destroy();
   };
 
   readonly #onClose = (): void => {
-    if (!this.#readOn(true)) {
+    if (!this.#parseResponse(true)) {
       this.#settle({ failure: 'reset', detail: 'closed before the answer was complete' });
     }
   };
@@ -155,7 +156,7 @@ class Exchange {
     this.#socket.destroy();
   };
 
-  #settle(rest: Partial<Reading>, keep = false): void {
+  #settle(rest: Partial<ProbeReading>, keep = false): void {
     clearTimeout(this.#timer);
     const socket = this.#socket;
     socket.off('data', this.#onData).off('error', this.#onError).off('close', this.#onClose);
@@ -164,9 +165,9 @@ class Exchange {
     this.#resolve({
       durationMs: msSince(this.#startNs),
       sent: this.#sentNs !== undefined,
-      connectMs: phaseMs(this.#startNs, this.#connectedNs),
-      tlsMs: phaseMs(this.#connectedNs, this.#securedNs),
-      firstByteMs: phaseMs(this.#sentNs, this.#firstByteNs),
+      connectMs: phaseDurationMs(this.#startNs, this.#connectedNs),
+      tlsMs: phaseDurationMs(this.#connectedNs, this.#securedNs),
+      firstByteMs: phaseDurationMs(this.#sentNs, this.#firstByteNs),
       answeredBy: this.#connection.answerer?.(),
       ...rest,
     });
@@ -174,7 +175,7 @@ class Exchange {
 }
 
 /** Returns the time until a sample times out. It is rounded up, because timers ignore fractions of a millisecond. */
-export function leftMs(startNs: bigint, timeoutMs: number): number {
+export function remainingTimeoutMs(startNs: bigint, timeoutMs: number): number {
   return Math.max(1, Math.ceil(timeoutMs - msSince(startNs)));
 }
 
@@ -187,20 +188,23 @@ export function msBetween(fromNs: bigint, toNs: bigint): number {
 }
 
 /** Returns the duration of a phase of a request, or undefined if the phase was not completed. */
-export function phaseMs(fromNs: bigint | undefined, toNs: bigint | undefined): number | undefined {
+export function phaseDurationMs(fromNs: bigint | undefined, toNs: bigint | undefined): number | undefined {
   return fromNs === undefined || toNs === undefined ? undefined : msBetween(fromNs, toNs);
 }
 
-export function statusFailure(status: number, body: string): Pick<Reading, 'failure' | 'status' | 'detail'> {
-  return { failure: 'status', status, detail: reasonIn(body) };
+export function statusFailure(
+  status: number,
+  body: string,
+): Pick<ProbeReading, 'failure' | 'status' | 'detail'> {
+  return { failure: 'status', status, detail: errorReasonInBody(body) };
 }
 
-export function describeFailure(
+export function classifySocketError(
   error: NodeJS.ErrnoException,
   socket: Socket,
-): Pick<Reading, 'failure' | 'detail'> {
+): Pick<ProbeReading, 'failure' | 'detail'> {
   // Other errors before the peer is authenticated come from the TLS handshake.
   const inHandshake = socket instanceof TLSSocket && !socket.authorized;
-  const failure = KIND_BY_CODE.get(error.code) ?? (inHandshake ? 'tls' : 'other');
+  const failure = FAILURE_KIND_BY_ERROR_CODE.get(error.code) ?? (inHandshake ? 'tls' : 'other');
   return { failure, detail: error.message.slice(0, 200) };
 }

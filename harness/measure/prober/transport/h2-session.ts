@@ -4,8 +4,8 @@ import { text } from 'node:stream/consumers';
 import { retryAfterMs } from '../../../util/back-off.ts';
 import { asError } from '../../../util/errors.ts';
 import { USER_AGENT } from '../../../util/user-agent.ts';
-import { type WatchEvent, WatchLines } from '../watch-lines.ts';
-import { opener } from './target.ts';
+import { type WatchEvent, WatchEventParser } from '../watch-lines.ts';
+import { createSocketFactory } from './target.ts';
 import type { TlsMaterial } from './tls-material.ts';
 
 export interface H2SessionOptions {
@@ -22,10 +22,10 @@ export interface H2SessionOptions {
 }
 
 /** The HTTP/2 flow-control window. With the default of 64 KiB, a large list would take many round trips. */
-const WINDOW = 2 ** 21;
+const FLOW_CONTROL_WINDOW_BYTES = 2 ** 21;
 
 /** The limit is high because each sample sends a PING, and a distant server answers many samples later. */
-const MOST_PINGS = 10_000;
+const MAX_OUTSTANDING_PINGS = 10_000;
 
 export class H2Session {
   /** Resolves with the reason why the session ended. This promise never rejects. */
@@ -37,25 +37,29 @@ export class H2Session {
   readonly #session: ClientHttp2Session;
   readonly #options: H2SessionOptions;
   readonly #timers = new Set<NodeJS.Timeout>();
-  #over = false;
+  #hasEnded = false;
   #settleEnd: (reason: string) => void = () => undefined;
 
   constructor(options: H2SessionOptions) {
     this.#options = options;
     this.ended = new Promise((resolve) => (this.#settleEnd = resolve));
     const { url, tls, serverName } = options;
-    const open = opener({ kind: 'https', url, authenticated: true, serverName }, tls, {
+    const open = createSocketFactory({ kind: 'https', url, authenticated: true, serverName }, tls, {
       ALPNProtocols: ['h2'],
     });
-    const settings = { initialWindowSize: WINDOW };
-    this.#session = http2.connect(url, { createConnection: open, settings, maxOutstandingPings: MOST_PINGS });
-    const limit = this.#after(options.connectTimeoutMs, 'not connected');
+    const settings = { initialWindowSize: FLOW_CONTROL_WINDOW_BYTES };
+    this.#session = http2.connect(url, {
+      createConnection: open,
+      settings,
+      maxOutstandingPings: MAX_OUTSTANDING_PINGS,
+    });
+    const limit = this.#endAfter(options.connectTimeoutMs, 'not connected');
     this.#session.once('connect', () => {
       this.#clear(limit);
       // On a busy machine, the connection can become ready just after its timeout has ended the session.
-      if (this.#over) return;
+      if (this.#hasEnded) return;
       this.isConnected = true;
-      this.#session.setLocalWindowSize(WINDOW);
+      this.#session.setLocalWindowSize(FLOW_CONTROL_WINDOW_BYTES);
       this.#timers.add(setInterval(() => this.#ping(), options.pingIntervalMs));
     });
     this.#session.on('error', (error: NodeJS.ErrnoException) => this.end(error.code ?? error.message));
@@ -65,7 +69,7 @@ export class H2Session {
 
   /** Closes the connection and all its streams. If it is called several times, the first reason is kept. */
   end(reason: string): void {
-    this.#over = true;
+    this.#hasEnded = true;
     this.#settleEnd(reason);
     for (const timer of this.#timers) clearTimeout(timer);
     this.#timers.clear();
@@ -105,7 +109,7 @@ export class H2Session {
   /** Sends a PING, and resolves when the server answers. The promise stays pending if there is no answer. */
   answered(): Promise<void> {
     return new Promise((resolve) => {
-      if (this.#over) return;
+      if (this.#hasEnded) return;
       this.#session.ping((error) => {
         if (!error) resolve();
       });
@@ -115,14 +119,14 @@ export class H2Session {
   /** Starts a watch. When the watch ends, the whole session ends, so that the caller reconnects and catches up on missed events. */
   watch(path: string, onEvent: (event: WatchEvent) => void, onOpened?: () => void): void {
     const stream = this.#request(path);
-    const lines = new WatchLines();
+    const lines = new WatchEventParser();
     stream.setEncoding('utf8');
     stream.once('response', ({ ':status': status }) => {
       if (status === 200) onOpened?.();
       else this.end(`${path}: HTTP status ${status ?? 'missing'}`);
     });
     stream.on('data', (chunk: string) => {
-      if (this.#over) return;
+      if (this.#hasEnded) return;
       try {
         for (const event of lines.push(chunk)) onEvent(event);
       } catch (thrown) {
@@ -148,13 +152,13 @@ export class H2Session {
   }
 
   #ping(): void {
-    const limit = this.#after(this.#options.pingTimeoutMs, 'PING not answered');
+    const limit = this.#endAfter(this.#options.pingTimeoutMs, 'PING not answered');
     this.#session.ping((error) => {
       if (!error) this.#clear(limit);
     });
   }
 
-  #after(timeoutMs: number, what: string): NodeJS.Timeout {
+  #endAfter(timeoutMs: number, what: string): NodeJS.Timeout {
     const timer = setTimeout(() => this.end(`${what} after ${timeoutMs} ms`), timeoutMs);
     this.#timers.add(timer);
     return timer;

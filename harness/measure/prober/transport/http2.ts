@@ -3,10 +3,16 @@ import http2, { type ClientHttp2Session, type ClientHttp2Stream, type OutgoingHt
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { USER_AGENT } from '../../../util/user-agent.ts';
-import type { Reading, SeriesSetting } from '../series.ts';
-import { describeFailure, leftMs, msSince, phaseMs, statusFailure } from './exchange.ts';
-import { opener } from './target.ts';
-import type { Answerer } from './tls-material.ts';
+import type { ProbeReading, SeriesProgramInputs } from '../series.ts';
+import {
+  classifySocketError,
+  remainingTimeoutMs,
+  msSince,
+  phaseDurationMs,
+  statusFailure,
+} from './exchange.ts';
+import { createSocketFactory } from './target.ts';
+import type { AnsweringHostLookup } from './tls-material.ts';
 
 interface Http2Target {
   open(): Socket;
@@ -15,13 +21,13 @@ interface Http2Target {
   /** The current client certificate. */
   readonly certPem: string | undefined;
   readonly timeoutMs: number;
-  answererOf(socket: TLSSocket): Answerer | undefined;
+  answererOf(socket: TLSSocket): AnsweringHostLookup | undefined;
 }
 
-type Ending = Pick<Reading, 'failure' | 'detail' | 'status'>;
+type Http2RequestEnd = Pick<ProbeReading, 'failure' | 'detail' | 'status'>;
 
 /** How many characters of a response body are kept to explain an error. */
-const REASON_LENGTH = 4096;
+const MAX_ERROR_BODY_LENGTH = 4096;
 
 /**
  * Returns a function that sends one request and never rejects. The request's timeout starts at `startNs`.
@@ -32,10 +38,13 @@ const REASON_LENGTH = 4096;
  * client-go takes up to 45 s to notice that (a ping after 30 s of silence, and 15 s for its answer), and until then every request on the
  * dead connection fails. If another response arrived in the meantime, only the request is cancelled.
  */
-export function http2Ask({ definition, tls }: SeriesSetting): (startNs: bigint) => Promise<Reading> {
+export function createHttp2Sampler({
+  definition,
+  tls,
+}: SeriesProgramInputs): (startNs: bigint) => Promise<ProbeReading> {
   const { origin, host, pathname, search } = new URL(definition.url);
   const target: Http2Target = {
-    open: opener(definition, tls, { ALPNProtocols: ['h2'] }),
+    open: createSocketFactory(definition, tls, { ALPNProtocols: ['h2'] }),
     origin,
     // These are getters because the credentials can be renewed.
     get headers() {
@@ -56,7 +65,7 @@ export function http2Ask({ definition, tls }: SeriesSetting): (startNs: bigint) 
   };
   const isReused = definition.connection === 'reused';
   let last: Http2Connection | undefined;
-  const ask = async (startNs: bigint): Promise<Reading> => {
+  const ask = async (startNs: bigint): Promise<ProbeReading> => {
     if (last && last.certPem !== target.certPem) last.leave();
     const connection = isReused && last?.usable ? last : new Http2Connection(target, startNs);
     last = connection;
@@ -77,7 +86,7 @@ class Http2Connection {
   #session: ClientHttp2Session | undefined;
   #connectedNs: bigint | undefined;
   #securedNs: bigint | undefined;
-  #answerer: Answerer | undefined;
+  #answerer: AnsweringHostLookup | undefined;
   #heardNs = 0n;
   #ended = false;
 
@@ -89,7 +98,7 @@ class Http2Connection {
     this.#socket
       .once('connect', () => (this.#connectedNs = process.hrtime.bigint()))
       .once('secureConnect', () => this.#onSecure())
-      .once('error', (error) => this.end(describeFailure(error, this.#socket)))
+      .once('error', (error) => this.end(classifySocketError(error, this.#socket)))
       .once('close', () => this.end({ failure: 'reset', detail: 'closed before the answer was complete' }));
   }
 
@@ -98,7 +107,7 @@ class Http2Connection {
   }
 
   /** Returns undefined if the server has sent GOAWAY and has certainly not processed the request (RFC 9113 section 6.8). */
-  async ask(startNs: bigint): Promise<Reading | undefined> {
+  async ask(startNs: bigint): Promise<ProbeReading | undefined> {
     const request = new Http2Request(startNs, this.#target.timeoutMs, () => this.#onTimeout(request));
     this.#requests.add(request);
     if (this.#session) this.#send(request);
@@ -109,8 +118,8 @@ class Http2Connection {
     const isFirst = startNs === this.#openedNs;
     return {
       ...outcome,
-      connectMs: isFirst ? phaseMs(startNs, this.#connectedNs) : undefined,
-      tlsMs: isFirst ? phaseMs(this.#connectedNs, this.#securedNs) : undefined,
+      connectMs: isFirst ? phaseDurationMs(startNs, this.#connectedNs) : undefined,
+      tlsMs: isFirst ? phaseDurationMs(this.#connectedNs, this.#securedNs) : undefined,
       answeredBy: this.#answerer?.(),
     };
   }
@@ -121,7 +130,7 @@ class Http2Connection {
   }
 
   /** Closes the connection, and fails all running requests. */
-  end(ending: Ending): void {
+  end(ending: Http2RequestEnd): void {
     if (this.#ended) return;
     this.#ended = true;
     for (const request of this.#requests) request.settle(ending);
@@ -143,7 +152,7 @@ class Http2Connection {
     }
     this.#session = http2
       .connect(this.#target.origin, { createConnection: () => socket, settings: { enablePush: false } })
-      .on('error', (error: Error) => this.end(describeFailure(error, socket)))
+      .on('error', (error: Error) => this.end(classifySocketError(error, socket)))
       .on('close', () => this.end({ failure: 'reset', detail: 'closed before the answer was complete' }));
     for (const request of this.#requests) this.#send(request);
   }
@@ -163,9 +172,9 @@ class Http2Connection {
 
 class Http2Request {
   readonly startNs: bigint;
-  readonly outcome: Promise<Reading>;
+  readonly outcome: Promise<ProbeReading>;
   readonly #timer: NodeJS.Timeout;
-  #resolve: ((outcome: Reading) => void) | undefined;
+  #resolve: ((outcome: ProbeReading) => void) | undefined;
   #stream: ClientHttp2Stream | undefined;
   #sentNs: bigint | undefined;
   #firstByteNs: bigint | undefined;
@@ -175,7 +184,7 @@ class Http2Request {
   constructor(startNs: bigint, timeoutMs: number, onTimeout: () => void) {
     this.startNs = startNs;
     this.outcome = new Promise((resolve) => (this.#resolve = resolve));
-    this.#timer = setTimeout(onTimeout, leftMs(startNs, timeoutMs));
+    this.#timer = setTimeout(onTimeout, remainingTimeoutMs(startNs, timeoutMs));
   }
 
   get isOver(): boolean {
@@ -197,7 +206,7 @@ class Http2Request {
       })
       .on('data', (chunk: Buffer) => {
         onHeard();
-        if (this.#body.length < REASON_LENGTH) this.#body += chunk.toString('utf8');
+        if (this.#body.length < MAX_ERROR_BODY_LENGTH) this.#body += chunk.toString('utf8');
       })
       // A stream that is reset by the server also ends, but with an error code.
       .on('end', () => {
@@ -210,7 +219,7 @@ class Http2Request {
   }
 
   /** Completes the request with a result. Later calls are ignored. */
-  settle(ending: Ending): void {
+  settle(ending: Http2RequestEnd): void {
     const resolve = this.#resolve;
     if (!resolve) return;
     this.#resolve = undefined;
@@ -219,14 +228,14 @@ class Http2Request {
     resolve({
       durationMs: msSince(this.startNs),
       sent: this.#sentNs !== undefined,
-      firstByteMs: phaseMs(this.#sentNs, this.#firstByteNs),
+      firstByteMs: phaseDurationMs(this.#sentNs, this.#firstByteNs),
       ...ending,
     });
   }
 }
 
 /** HTTP/2 errors count as a reset; network errors keep their own kind. */
-function streamFailure(error: NodeJS.ErrnoException, socket: Socket): Ending {
-  const described = describeFailure(error, socket);
+function streamFailure(error: NodeJS.ErrnoException, socket: Socket): Http2RequestEnd {
+  const described = classifySocketError(error, socket);
   return (error.code ?? '').startsWith('ERR_HTTP2_') ? { ...described, failure: 'reset' } : described;
 }

@@ -1,6 +1,6 @@
 // Incremental parsing of HTTP/1.1 responses.
 import { describe, expect, it } from 'vitest';
-import { bodyOf, readResponse, reasonIn } from './response.ts';
+import { decodeResponseBody, parseHttpResponse, errorReasonInBody } from './response.ts';
 
 const answers = {
   length: 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok',
@@ -10,42 +10,44 @@ const answers = {
   noContent: 'HTTP/1.1 204 No Content\r\n\r\n',
 };
 
-describe('readResponse', () => {
+describe('parseHttpResponse', () => {
   it.each(Object.entries(answers))(
     'recognises a response (%s) as complete exactly at its last byte',
     (_, text) => {
       for (let length = 0; length < text.length; length += 1) {
-        expect(readResponse(text.slice(0, length), false)).toBeUndefined();
+        expect(parseHttpResponse(text.slice(0, length), false)).toBeUndefined();
       }
-      expect(readResponse(text, false)).toMatchObject({ closes: false });
+      expect(parseHttpResponse(text, false)).toMatchObject({ closes: false });
     },
   );
 
   it('recognises responses that close the connection', () => {
-    expect(readResponse('HTTP/1.1 500 No\r\nConnection: close\r\nContent-Length: 0\r\n\r\n', false)).toEqual({
+    expect(
+      parseHttpResponse('HTTP/1.1 500 No\r\nConnection: close\r\nContent-Length: 0\r\n\r\n', false),
+    ).toEqual({
       status: 500,
       closes: true,
     });
-    expect(readResponse('HTTP/1.0 200 OK\r\nContent-Length: 0\r\n\r\n', false)?.closes).toBe(true);
+    expect(parseHttpResponse('HTTP/1.0 200 OK\r\nContent-Length: 0\r\n\r\n', false)?.closes).toBe(true);
   });
 
   it('reads a body without length or chunks until the connection is closed', () => {
-    expect(readResponse('HTTP/1.1 200 OK\r\n\r\nok', false)).toBeUndefined();
-    expect(readResponse('HTTP/1.1 200 OK\r\n\r\nok', true)).toEqual({ status: 200, closes: true });
+    expect(parseHttpResponse('HTTP/1.1 200 OK\r\n\r\nok', false)).toBeUndefined();
+    expect(parseHttpResponse('HTTP/1.1 200 OK\r\n\r\nok', true)).toEqual({ status: 200, closes: true });
   });
 
   it('treats a body as incomplete if the connection was closed too early', () => {
-    expect(readResponse('HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nok', true)).toBeUndefined();
+    expect(parseHttpResponse('HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nok', true)).toBeUndefined();
   });
 
   it('rejects anything but HTTP', () => {
-    expect(() => readResponse('SSH-2.0-OpenSSH\r\n\r\n', false)).toThrow(
+    expect(() => parseHttpResponse('SSH-2.0-OpenSSH\r\n\r\n', false)).toThrow(
       'not an HTTP/1 response: SSH-2.0-OpenSSH',
     );
   });
 });
 
-describe('bodyOf', () => {
+describe('decodeResponseBody', () => {
   it.each([
     ['length', 'ok'],
     ['chunks', 'o0123456789'],
@@ -53,16 +55,16 @@ describe('bodyOf', () => {
     ['empty', ''],
     ['noContent', ''],
   ] as const)('gives the whole body and nothing else (%s)', (answer, body) => {
-    expect(bodyOf(answers[answer])).toBe(body);
+    expect(decodeResponseBody(answers[answer])).toBe(body);
   });
 
   it('decodes UTF-8', () => {
     const bytes = Buffer.from('müde').toString('latin1');
-    expect(bodyOf(`HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n${bytes}`)).toBe('müde');
+    expect(decodeResponseBody(`HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n${bytes}`)).toBe('müde');
   });
 });
 
-describe('reasonIn', () => {
+describe('errorReasonInBody', () => {
   it.each([
     ['[+]ping ok\n[-]etcd failed: reason withheld\nreadyz check failed', '[-]etcd failed: reason withheld'],
     [
@@ -73,10 +75,10 @@ describe('reasonIn', () => {
     ['\n\nno such thing\nmore', 'no such thing'],
     ['', undefined],
   ])('finds the reason in %j', (body, reason) => {
-    expect(reasonIn(body)).toBe(reason);
+    expect(errorReasonInBody(body)).toBe(reason);
   });
 
   it('is limited in length', () => {
-    expect(reasonIn('x'.repeat(5000))).toHaveLength(120);
+    expect(errorReasonInBody('x'.repeat(5000))).toHaveLength(120);
   });
 });

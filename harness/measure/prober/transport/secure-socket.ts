@@ -17,19 +17,19 @@ export function connectSecurely(options: ConnectionOptions & { readonly host: st
     ...rest,
     // SNI does not allow IP addresses (RFC 6066 §3).
     ...(isIP(name) === 0 && { servername: name }),
-    checkServerIdentity: () => mismatch(socket.getPeerX509Certificate(), name),
+    checkServerIdentity: () => certificateNameError(socket.getPeerX509Certificate(), name),
   });
   const read = socket.getPeerX509Certificate.bind(socket);
   let certificate: X509Certificate | undefined;
   socket.getPeerX509Certificate = () => (certificate ??= read());
-  socket.getPeerCertificate = () => UNUSED;
+  socket.getPeerCertificate = () => PLACEHOLDER_CERTIFICATE;
   return socket;
 }
 
 /** Node passes this placeholder to checkServerIdentity, which ignores it. */
-const UNUSED = {} as PeerCertificate & tls.DetailedPeerCertificate;
+const PLACEHOLDER_CERTIFICATE = {} as PeerCertificate & tls.DetailedPeerCertificate;
 
-function mismatch(certificate: X509Certificate | undefined, host: string): Error | undefined {
+function certificateNameError(certificate: X509Certificate | undefined, host: string): Error | undefined {
   if (!certificate) return new Error('the server presented no certificate');
   const matches = isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host);
   if (matches !== undefined) return undefined;

@@ -4,7 +4,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { type AddressInfo, connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
-import { requestTo } from './target.ts';
+import { formatHttpRequest } from './target.ts';
 
 /** The received method, path, content type and body. */
 async function receivedBy(path: string, json?: string): Promise<readonly unknown[]> {
@@ -14,7 +14,7 @@ async function receivedBy(path: string, json?: string): Promise<readonly unknown
   const { port } = server.address() as AddressInfo;
   const socket = connect(port, '127.0.0.1');
   onTestFinished(() => void socket.destroy());
-  socket.write(requestTo({ url: `http://127.0.0.1:${port}/`, connection: 'new' }, path, json));
+  socket.write(formatHttpRequest({ url: `http://127.0.0.1:${port}/`, connection: 'new' }, path, json));
   const [request, response] = (await once(server, 'request')) as [IncomingMessage, ServerResponse];
   const body = await text(request);
   response.end();

@@ -3,24 +3,27 @@ import net, { type Socket } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import type { ClientIdentity } from '../../../kube/client.ts';
 import type { ProbeDefinition } from '../../../record/events.ts';
-import { hostOf } from '../../../util/host-of-url.ts';
+import { hostnameOfUrl } from '../../../util/host-of-url.ts';
 import { USER_AGENT } from '../../../util/user-agent.ts';
-import type { SeriesSetting } from '../series.ts';
+import type { SeriesProgramInputs } from '../series.ts';
 import type { RequestTarget } from './exchange.ts';
 import { connectSecurely } from './secure-socket.ts';
 import type { TlsMaterial } from './tls-material.ts';
 
 /** Returns the target for an HTTP/1.1 GET of the definition's URL. */
-export function targetOf({ definition, tls }: Pick<SeriesSetting, 'definition' | 'tls'>): RequestTarget {
+export function requestTargetOf({
+  definition,
+  tls,
+}: Pick<SeriesProgramInputs, 'definition' | 'tls'>): RequestTarget {
   const { pathname, search } = new URL(definition.url);
-  const openSocket = opener(definition, tls);
+  const openSocket = createSocketFactory(definition, tls);
   const owner = definition.capability === 'apiserver' ? definition.host : undefined;
   return {
     // With latin1, each character is one byte.
     open: () => ({ socket: openSocket().setEncoding('latin1'), certPem: tls.client.certPem }),
     isOutdated: ({ certPem }) => definition.authenticated === true && certPem !== tls.client.certPem,
     get request() {
-      return requestTo(withCredentials(definition, tls), `${pathname}${search}`);
+      return formatHttpRequest(withCredentials(definition, tls), `${pathname}${search}`);
     },
     timeoutMs: definition.timeoutMs,
     repeats: definition.loginExpires === true,
@@ -30,10 +33,10 @@ export function targetOf({ definition, tls }: Pick<SeriesSetting, 'definition' |
   };
 }
 
-type Request = Pick<ProbeDefinition, 'url' | 'connection'> & Pick<ClientIdentity, 'headers'>;
+type HttpRequestSettings = Pick<ProbeDefinition, 'url' | 'connection'> & Pick<ClientIdentity, 'headers'>;
 
 /** Adds the current authentication headers to a definition. Call it for each request, because credentials can be renewed. */
-export function withCredentials(definition: ProbeDefinition, { client }: TlsMaterial): Request {
+export function withCredentials(definition: ProbeDefinition, { client }: TlsMaterial): HttpRequestSettings {
   if (!definition.authenticated || !client.headers) return definition;
   return { ...definition, headers: { ...definition.headers, ...client.headers } };
 }
@@ -44,8 +47,8 @@ export function withCredentials(definition: ProbeDefinition, { client }: TlsMate
  * @param json the request body
  * @param method defaults to POST if there is a body, and to GET otherwise
  */
-export function requestTo(
-  { url, connection, headers = {} }: Request,
+export function formatHttpRequest(
+  { url, connection, headers = {} }: HttpRequestSettings,
   path: string,
   json?: string,
   method = json === undefined ? 'GET' : 'POST',
@@ -66,7 +69,7 @@ export function requestTo(
 }
 
 /** Returns a function that starts a new connection. TLS sessions are never resumed, so every handshake is complete. */
-export function opener(
+export function createSocketFactory(
   {
     kind,
     url,
@@ -79,18 +82,18 @@ export function opener(
   more: Pick<ConnectionOptions, 'ALPNProtocols'> = {},
 ): () => Socket {
   const server = new URL(url);
-  const host = hostOf(server);
+  const host = hostnameOfUrl(server);
   const port = Number(server.port === '' ? (kind === 'https' ? 443 : 80) : server.port);
   // Errors after the end of a sample are ignored.
-  const quiet = <T extends Socket>(socket: T): T => socket.on('error', () => undefined);
-  if (kind !== 'https') return () => quiet(net.connect({ host, port }));
+  const ignoreErrors = <T extends Socket>(socket: T): T => socket.on('error', () => undefined);
+  if (kind !== 'https') return () => ignoreErrors(net.connect({ host, port }));
   const name = serverName === undefined ? {} : { servername: serverName };
   const options = { host, port, ...name, ...more };
   if (authenticated) {
     const connect = { ...options, ...material.connect };
-    return () => quiet(connectSecurely({ ...connect, secureContext: material.contextFor('client') }));
+    return () => ignoreErrors(connectSecurely({ ...connect, secureContext: material.contextFor('client') }));
   }
   const as = capability === 'etcd' || capability === 'own' ? capability : 'anonymous';
   const secureContext = material.contextFor(as, ca);
-  return () => quiet(connectSecurely({ ...options, secureContext }));
+  return () => ignoreErrors(connectSecurely({ ...options, secureContext }));
 }

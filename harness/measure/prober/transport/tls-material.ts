@@ -1,10 +1,10 @@
 // Parses the certificates of the configuration and identifies servers by their certificate.
 import { createSecureContext, rootCertificates, type SecureContext, type TLSSocket } from 'node:tls';
-import type { ApiConnect, ClientIdentity } from '../../../kube/client.ts';
+import type { TlsConnectOptions, ClientIdentity } from '../../../kube/client.ts';
 import type { ProberConfig } from '../../probes/protocol.ts';
 
 /** Returns the name of the host that owns the connection's server certificate, or "unknown" while no host is known to own it. */
-export type Answerer = () => string;
+export type AnsweringHostLookup = () => string;
 
 /** The certificates of the configuration, parsed once because that is slow. */
 export interface TlsMaterial {
@@ -20,17 +20,17 @@ export interface TlsMaterial {
    * @param owner the host whose apiserver was dialled directly. An unknown certificate is then assigned to this host, because k0s creates a
    * new certificate at every boot.
    */
-  answererOf(socket: TLSSocket, owner?: string): Answerer | undefined;
+  answererOf(socket: TLSSocket, owner?: string): AnsweringHostLookup | undefined;
   /** The credentials of authenticated requests. */
   readonly client: ClientIdentity;
   /** Replaces the identity of later requests. Connections with the former certificate are outdated. */
   renew(client: ClientIdentity): void;
   /** The connection options of authenticated requests. */
-  readonly connect: ApiConnect;
+  readonly connect: TlsConnectOptions;
 }
 
 /** @throws Error for an invalid certificate or key */
-export function tlsMaterial({ caPem, client, etcd, servers, connect = {} }: ProberConfig): TlsMaterial {
+export function parseTlsMaterial({ caPem, client, etcd, servers, connect = {} }: ProberConfig): TlsMaterial {
   const trust = caPem === undefined ? {} : { ca: caPem };
   let anonymous: SecureContext | undefined;
   const contextOf = ({ certPem: cert, keyPem: key }: ClientIdentity): SecureContext =>
@@ -38,7 +38,8 @@ export function tlsMaterial({ caPem, client, etcd, servers, connect = {} }: Prob
   let identity = client ?? {};
   let withClient = client && contextOf(client);
   const withEtcd = etcd && createSecureContext({ ca: etcd.caPem, cert: etcd.certPem, key: etcd.keyPem });
-  const hosts = servers && new Map(Object.entries(servers).map(([hex, host]) => [toNodeFormat(hex), host]));
+  const hosts =
+    servers && new Map(Object.entries(servers).map(([hex, host]) => [toColonFingerprint(hex), host]));
   return {
     get client() {
       return identity;
@@ -72,6 +73,6 @@ export function tlsMaterial({ caPem, client, etcd, servers, connect = {} }: Prob
 }
 
 /** Converts "ab01…" to "AB:01:…". */
-function toNodeFormat(fingerprint: string): string {
+function toColonFingerprint(fingerprint: string): string {
   return (fingerprint.toUpperCase().match(/../g) ?? []).join(':');
 }

@@ -1,9 +1,9 @@
 // Defines the time axis of a chart, and converts times and state changes to spans on that axis.
-import { beginningMs, eventsOfType, recordEndMs } from '../../../judge/scenario-view.ts';
+import { baselineEndMs, eventsOfType, recordEndMs } from '../../../judge/scenario-view.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import type { LaneSpan, SpanKind } from '../../chart.ts';
 
-export interface Axis {
+export interface TimeAxis {
   /** The time that the chart shows as 0, in milliseconds since the start of the run. */
   readonly originMs: number;
   /** The start of the recorded scenario. Like `endMs`, it counts from the start of the run. */
@@ -11,21 +11,27 @@ export interface Axis {
   readonly endMs: number;
 }
 
-export function axisOf(record: ScenarioRecord): Axis {
+export function timeAxisOf(record: ScenarioRecord): TimeAxis {
   // The axis starts with the probes, because they measure the baseline before the scenario starts.
   const measuredMs = eventsOfType(record.events, 'probes.started').map(({ atMs }) => atMs);
   const startMs = Math.min(record.started.atMs, ...measuredMs);
-  return { originMs: beginningMs(record) ?? startMs, startMs, endMs: recordEndMs(record) };
+  return { originMs: baselineEndMs(record) ?? startMs, startMs, endMs: recordEndMs(record) };
 }
 
 /** The state of a lane from `atMs` on. If `kind` is absent, nothing is drawn. */
-export interface StateChange {
+export interface LaneStateChange {
   readonly atMs: number;
   readonly kind?: SpanKind;
   readonly label?: string;
 }
 
-export function span(axis: Axis, fromMs: number, toMs: number, kind: SpanKind, label: string): LaneSpan {
+export function createSpan(
+  axis: TimeAxis,
+  fromMs: number,
+  toMs: number,
+  kind: SpanKind,
+  label: string,
+): LaneSpan {
   return [Math.round(fromMs - axis.originMs), Math.round(toMs - axis.originMs), kind, label];
 }
 
@@ -33,13 +39,13 @@ export function span(axis: Axis, fromMs: number, toMs: number, kind: SpanKind, l
  * Converts state changes to spans, and merges consecutive equal states.
  * @param changes the state changes, oldest first
  */
-export function spansOf(axis: Axis, changes: readonly StateChange[]): LaneSpan[] {
+export function spansFromStateChanges(axis: TimeAxis, changes: readonly LaneStateChange[]): LaneSpan[] {
   const states = changes.filter(({ kind, label }, index) => {
     const before = changes[index - 1];
     return !before || before.kind !== kind || before.label !== label;
   });
   return states.flatMap(({ atMs, kind, label = '' }, index) => {
     const toMs = states[index + 1]?.atMs ?? axis.endMs;
-    return kind && toMs > atMs ? [span(axis, atMs, toMs, kind, label)] : [];
+    return kind && toMs > atMs ? [createSpan(axis, atMs, toMs, kind, label)] : [];
   });
 }

@@ -3,18 +3,18 @@ import { changed, failed, inserted, isBetween } from '../../../../test/fixtures/
 import { goodRun, HOLDER, MOMENTS, SUCCESSOR, vipAddress } from '../../../../test/fixtures/runs/good-run.ts';
 import { recordOf, reportOf } from '../../../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent } from '../../../record/events.ts';
-import { type Chart, FAILED, type Row, type SpanKind } from '../../chart.ts';
-import { chartOf } from './index.ts';
+import { type Chart, FAILED_LATENCY, type ChartRow, type SpanKind } from '../../chart.ts';
+import { buildScenarioChart } from './index.ts';
 
-const chart = chartOf(recordOf(goodRun()));
+const chart = buildScenarioChart(recordOf(goodRun()));
 
-function lane(of: Chart, group: string, name: string): Row {
+function lane(of: Chart, group: string, name: string): ChartRow {
   const found = of.rows.find((row) => row.group === group && row.name === name);
   if (!found) throw new Error(`no lane ${name} in ${group}`);
   return found;
 }
 
-function timeOf({ spans }: Row, kind: SpanKind): number {
+function timeOf({ spans }: ChartRow, kind: SpanKind): number {
   return spans.reduce((sum, [from, to, one]) => sum + (one === kind ? to - from : 0), 0);
 }
 
@@ -45,7 +45,7 @@ describe('the chart of a power cut', () => {
       const seen = latenciesMs.filter((latencyMs) => latencyMs !== null);
       expect([name, seen.length]).toEqual([name, samples.length]);
       const bad = samples.filter((event) => event.type === 'sample' && !event.ok);
-      expect(seen.filter((latencyMs) => latencyMs === FAILED)).toHaveLength(bad.length);
+      expect(seen.filter((latencyMs) => latencyMs === FAILED_LATENCY)).toHaveLength(bad.length);
     }
   });
 });
@@ -62,7 +62,7 @@ test('marks when a check failed', () => {
 });
 
 test('two simultaneous VIP holders are marked as bad in both lanes', () => {
-  const twice = chartOf(
+  const twice = buildScenarioChart(
     recordOf(
       inserted(
         vipAddress(MOMENTS.probesStartedMs + 1_000, SUCCESSOR, true, 'event'),
@@ -84,9 +84,9 @@ test('series have steps: latencies, failures and gaps, and spans of equal result
     return [isBetween(event, 92_000, 92_150) ? failed(event) : { ...event, durationMs: 12.345 }];
   });
   const record = recordOf(events);
-  const { rows, series } = chartOf(record);
+  const { rows, series } = buildScenarioChart(record);
   const latenciesMs = series.find(({ name }) => name === 'api-vip-new')?.latenciesMs;
-  expect(new Set(latenciesMs)).toEqual(new Set([12.3, FAILED, null]));
+  expect(new Set(latenciesMs)).toEqual(new Set([12.3, FAILED_LATENCY, null]));
   const kinds = rows.find(({ name }) => name === 'api-vip-new')?.spans.map(([, , kind]) => kind);
   expect(kinds?.slice(-4)).toEqual(['good', 'good', 'bad', 'good']);
 });
@@ -97,7 +97,10 @@ test('merged steps keep the worst result', () => {
   );
   const record = recordOf(events);
   const plan = Array.from({ length: 600 }, () => 'power-off-vip-holder');
-  const [fine, coarse] = [chartOf(record), chartOf({ ...record, run: { ...record.run, plan } })];
+  const [fine, coarse] = [
+    buildScenarioChart(record),
+    buildScenarioChart({ ...record, run: { ...record.run, plan } }),
+  ];
   const seriesIn = ({ series }: Chart): Chart['series'][number] | undefined =>
     series.find(({ name }) => name === 'api-vip-new');
   expect(seriesIn(coarse)?.stepMs).toBeGreaterThan(2 * (seriesIn(fine)?.stepMs ?? Infinity));

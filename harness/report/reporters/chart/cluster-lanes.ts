@@ -1,37 +1,40 @@
 // Builds the chart lanes for the state of the cluster: the leaders of etcd, controller-manager and scheduler, the nodes, and the pods.
-import { changesOf } from '../../../judge/results/cluster-changes.ts';
+import { datedClusterChanges } from '../../../judge/results/cluster-changes.ts';
 import { eventsOfType } from '../../../judge/scenario-view.ts';
 import type { ClusterChange } from '../../../record/cluster-changes.ts';
-import type { EtcdMember, PodState, ScenarioRecord } from '../../../record/events.ts';
-import { groupedBy } from '../../../util/grouped.ts';
-import type { Lane, LaneSpan } from '../../chart.ts';
-import { changeText } from '../cluster-change-text.ts';
-import { LEASE_RENEWAL_MS } from '../tolerance.ts';
-import { type Axis, type StateChange, span, spansOf } from './axis.ts';
+import type { EtcdMemberEvent, PodStateEvent, ScenarioRecord } from '../../../record/events.ts';
+import { groupBy } from '../../../util/grouped.ts';
+import type { ChartLane, LaneSpan } from '../../chart.ts';
+import { describeClusterChange } from '../cluster-change-text.ts';
+import { MAX_LEASE_RENEWAL_GAP_MS } from '../tolerance.ts';
+import { type TimeAxis, type LaneStateChange, createSpan, spansFromStateChanges } from './axis.ts';
 
-export function clusterLanes(record: ScenarioRecord, axis: Axis): Lane[] {
+export function clusterLanes(record: ScenarioRecord, axis: TimeAxis): ChartLane[] {
   return [
-    { name: 'etcd leader', spans: spansOf(axis, leaderChanges(eventsOfType(record.events, 'etcd.member'))) },
+    {
+      name: 'etcd leader',
+      spans: spansFromStateChanges(axis, etcdLeaderChanges(eventsOfType(record.events, 'etcd.member'))),
+    },
     ...leaseLanes(record, axis),
     ...nodeLanes(record, axis),
     ...podLanes(record, axis),
-    { name: 'cluster watch', spans: watchSpans(record, axis) },
+    { name: 'cluster watch', spans: apiWatchSpans(record, axis) },
   ];
 }
 
 /** Builds lanes for the changes that others made to the cluster. Each change happened at some time within its span. */
-export function changeLanes(record: ScenarioRecord, axis: Axis): Lane[] {
-  const changes = record.started.changedByOthers ? changesOf(record) : [];
+export function clusterChangeLanes(record: ScenarioRecord, axis: TimeAxis): ChartLane[] {
+  const changes = record.started.changedByOthers ? datedClusterChanges(record) : [];
   const subjectOf = ({ what, host }: ClusterChange): string =>
     what === 'note' ? 'notes' : `changes of ${host ?? 'the control plane'}`;
-  return [...groupedBy(changes, subjectOf)].map(([name, some]) => ({
+  return [...groupBy(changes, subjectOf)].map(([name, some]) => ({
     name,
-    spans: some.map((one) => span(axis, one.fromMs, one.atMs, 'info', changeText(one))),
+    spans: some.map((one) => createSpan(axis, one.fromMs, one.atMs, 'info', describeClusterChange(one))),
   }));
 }
 
 /** Tracks the etcd leader that the members report. If the members disagree, the label names all reported leaders. */
-function leaderChanges(seen: readonly EtcdMember[]): StateChange[] {
+function etcdLeaderChanges(seen: readonly EtcdMemberEvent[]): LaneStateChange[] {
   const hostOf = new Map(seen.map(({ memberId, host }) => [memberId, host]));
   const named = new Map<string, string | undefined>();
   return seen.map(({ atMs, host, leaderId }) => {
@@ -43,50 +46,50 @@ function leaderChanges(seen: readonly EtcdMember[]): StateChange[] {
   });
 }
 
-function leaseLanes({ events }: ScenarioRecord, axis: Axis): Lane[] {
-  const leases = groupedBy(eventsOfType(events, 'lease'), ({ lease }) => lease);
+function leaseLanes({ events }: ScenarioRecord, axis: TimeAxis): ChartLane[] {
+  const leases = groupBy(eventsOfType(events, 'lease'), ({ lease }) => lease);
   return [...leases].map(([name, renewals]) => {
-    const changes = renewals.flatMap(({ atMs, holder }, index): StateChange[] => {
+    const changes = renewals.flatMap(({ atMs, holder }, index): LaneStateChange[] => {
       const nextMs = renewals[index + 1]?.atMs ?? axis.endMs;
-      const held: StateChange = holder === undefined ? { atMs } : { atMs, kind: 'info', label: holder };
-      if (nextMs - atMs <= LEASE_RENEWAL_MS) return [held];
-      return [held, { atMs: atMs + LEASE_RENEWAL_MS, kind: 'bad', label: 'not renewed' }];
+      const held: LaneStateChange = holder === undefined ? { atMs } : { atMs, kind: 'info', label: holder };
+      if (nextMs - atMs <= MAX_LEASE_RENEWAL_GAP_MS) return [held];
+      return [held, { atMs: atMs + MAX_LEASE_RENEWAL_GAP_MS, kind: 'bad', label: 'not renewed' }];
     });
-    return { name, spans: spansOf(axis, changes) };
+    return { name, spans: spansFromStateChanges(axis, changes) };
   });
 }
 
-function nodeLanes({ events }: ScenarioRecord, axis: Axis): Lane[] {
-  const nodes = groupedBy(eventsOfType(events, 'node'), ({ node }) => node);
+function nodeLanes({ events }: ScenarioRecord, axis: TimeAxis): ChartLane[] {
+  const nodes = groupBy(eventsOfType(events, 'node'), ({ node }) => node);
   return [...nodes].map(([node, conditions]) => {
-    const changes = conditions.map(({ atMs, ready, reason = '', deleted }): StateChange => {
+    const changes = conditions.map(({ atMs, ready, reason = '', deleted }): LaneStateChange => {
       if (deleted) return { atMs };
       return ready === 'True'
         ? { atMs, kind: 'good', label: 'Ready' }
         : { atMs, kind: 'bad', label: `not Ready: ${reason}` };
     });
-    return { name: `node ${node}`, spans: spansOf(axis, changes) };
+    return { name: `node ${node}`, spans: spansFromStateChanges(axis, changes) };
   });
 }
 
-function podLanes({ events, run }: ScenarioRecord, axis: Axis): Lane[] {
-  return [...groupedBy(eventsOfType(events, 'pod'), ownerOf)].map(([owner, pods]) => ({
+function podLanes({ events, run }: ScenarioRecord, axis: TimeAxis): ChartLane[] {
+  return [...groupBy(eventsOfType(events, 'pod'), workloadNameOfPod)].map(([owner, pods]) => ({
     // A static pod is named after its host, so its lane shows a single pod rather than a group.
     name: run.topology.hosts.some((host) => owner.endsWith(`-${host.name}`)) ? owner : `pods of ${owner}`,
-    spans: spansOf(axis, readyChanges(pods)),
+    spans: spansFromStateChanges(axis, podReadinessChanges(pods)),
   }));
 }
 
 /** Matches the random suffixes in the names of ReplicaSets and pods. They contain no vowels (apimachinery, util/rand). */
-const GENERATED = /(-[bcdfghjklmnpqrstvwxz2456789]{8,10})?-[bcdfghjklmnpqrstvwxz2456789]{5}$/;
+const GENERATED_NAME_SUFFIX = /(-[bcdfghjklmnpqrstvwxz2456789]{8,10})?-[bcdfghjklmnpqrstvwxz2456789]{5}$/;
 
 /** Derives the workload from a pod name. For example, "default/logapi-7f4c76f4d6-2gqqn" yields "logapi". */
-function ownerOf({ pod }: PodState): string {
-  return pod.slice(pod.indexOf('/') + 1).replace(GENERATED, '');
+function workloadNameOfPod({ pod }: PodStateEvent): string {
+  return pod.slice(pod.indexOf('/') + 1).replace(GENERATED_NAME_SUFFIX, '');
 }
 
-function readyChanges(seen: readonly PodState[]): StateChange[] {
-  const pods = new Map<string, PodState>();
+function podReadinessChanges(seen: readonly PodStateEvent[]): LaneStateChange[] {
+  const pods = new Map<string, PodStateEvent>();
   return seen.map((event) => {
     if (event.deleted === 'gone') pods.delete(event.pod);
     else pods.set(event.pod, event);
@@ -98,14 +101,14 @@ function readyChanges(seen: readonly PodState[]): StateChange[] {
 }
 
 /** Returns spans that show when holdfast's watch of the Kubernetes API was open, and when it was lost. */
-function watchSpans({ events }: ScenarioRecord, axis: Axis): LaneSpan[] {
+function apiWatchSpans({ events }: ScenarioRecord, axis: TimeAxis): LaneSpan[] {
   const seen = eventsOfType(events, 'cluster.watch');
-  const changes = seen.map(({ atMs, change, host }): StateChange =>
+  const changes = seen.map(({ atMs, change, host }): LaneStateChange =>
     change === 'opened'
       ? { atMs, kind: 'info', label: `through ${host}` }
       : { atMs, kind: 'unsure', label: 'lost' },
   );
-  const spans = spansOf(axis, changes);
+  const spans = spansFromStateChanges(axis, changes);
   if (seen[0]?.change !== 'opened') return spans;
-  return [span(axis, axis.startMs, seen[0].atMs, 'unsure', 'not open yet'), ...spans];
+  return [createSpan(axis, axis.startMs, seen[0].atMs, 'unsure', 'not open yet'), ...spans];
 }

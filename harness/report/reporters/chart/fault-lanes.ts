@@ -1,38 +1,44 @@
 // Builds the chart lanes for failed checks, faults, power state, required states and steady-state checks.
 import type { CheckResult } from '../../../judge/result.ts';
-import { eventsOfType, faultCourses } from '../../../judge/scenario-view.ts';
+import { eventsOfType, faultLifecycles } from '../../../judge/scenario-view.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
-import { groupedBy } from '../../../util/grouped.ts';
-import type { Lane } from '../../chart.ts';
-import { type Axis, type StateChange, span, spansOf } from './axis.ts';
+import { groupBy } from '../../../util/grouped.ts';
+import type { ChartLane } from '../../chart.ts';
+import { type TimeAxis, type LaneStateChange, createSpan, spansFromStateChanges } from './axis.ts';
 
 /** Builds one lane for each fault, from its injection until it was healed or the record ends. */
-export function injectionLanes(record: ScenarioRecord, axis: Axis): Lane[] {
-  return faultCourses(record).flatMap(({ prepared, injected, healed, healedAfterwards }) => {
+export function injectionLanes(record: ScenarioRecord, axis: TimeAxis): ChartLane[] {
+  return faultLifecycles(record).flatMap(({ prepared, injected, healed, healedAfterwards }) => {
     if (!injected) return [];
     const { kind, target } = prepared;
     const label = `${kind} on ${target}${(healed ?? healedAfterwards) ? '' : ', no record of healing'}`;
-    return { name: kind, spans: [span(axis, injected.fromMs, healed?.atMs ?? axis.endMs, 'fault', label)] };
+    return {
+      name: kind,
+      spans: [createSpan(axis, injected.fromMs, healed?.atMs ?? axis.endMs, 'fault', label)],
+    };
   });
 }
 
 /** Builds a lane for each check that failed or was undecided during a particular period. */
-export function checkLanes(checks: readonly CheckResult[], axis: Axis): Lane[] {
+export function unmetCheckLanes(checks: readonly CheckResult[], axis: TimeAxis): ChartLane[] {
   return checks.flatMap(({ name, verdict, explanation, moment }) => {
     if (!moment) return [];
     const { fromMs, toMs = axis.endMs } = moment;
-    return { name, spans: [span(axis, fromMs, toMs, verdict === 'fail' ? 'bad' : 'unsure', explanation)] };
+    return {
+      name,
+      spans: [createSpan(axis, fromMs, toMs, verdict === 'fail' ? 'bad' : 'unsure', explanation)],
+    };
   });
 }
 
-export function conditionLanes({ events }: ScenarioRecord, axis: Axis): Lane[] {
-  const power = groupedBy(eventsOfType(events, 'power'), ({ host }) => host);
+export function powerAndSteadyStateLanes({ events }: ScenarioRecord, axis: TimeAxis): ChartLane[] {
+  const power = groupBy(eventsOfType(events, 'power'), ({ host }) => host);
   return [
     ...[...power].map(([host, changes]) => ({
       name: `power ${host}`,
-      spans: spansOf(
+      spans: spansFromStateChanges(
         axis,
-        changes.map(({ atMs, state }): StateChange =>
+        changes.map(({ atMs, state }): LaneStateChange =>
           state === 'off' ? { atMs, kind: 'bad', label: `${host} is powered off` } : { atMs },
         ),
       ),
@@ -40,13 +46,13 @@ export function conditionLanes({ events }: ScenarioRecord, axis: Axis): Lane[] {
     {
       name: 'required states',
       spans: eventsOfType(events, 'demand').map(({ fromMs, atMs, what, kept, found }) =>
-        span(axis, fromMs, atMs, kept ? 'info' : 'bad', kept ? what : `${what}: not reached, ${found}`),
+        createSpan(axis, fromMs, atMs, kept ? 'info' : 'bad', kept ? what : `${what}: not reached, ${found}`),
       ),
     },
     {
       name: 'steady state',
       spans: eventsOfType(events, 'steady').map(({ atMs, when, ok }) =>
-        span(axis, atMs, atMs, ok ? 'good' : 'bad', `${ok ? 'steady' : 'not steady'} ${when}`),
+        createSpan(axis, atMs, atMs, ok ? 'good' : 'bad', `${ok ? 'steady' : 'not steady'} ${when}`),
       ),
     },
   ];

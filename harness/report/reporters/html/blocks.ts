@@ -1,15 +1,22 @@
 // Renders the blocks of a report as HTML.
-import { readableTime } from '../../../util/text.ts';
-import { type BarPart, type Block, isEmpty, type Section, slug, type Text } from '../sections/blocks.ts';
-import { costsHtml } from './costs.ts';
-import { html, type Html, jsonScript } from './markup.ts';
+import { formatRoundedTime } from '../../../util/text.ts';
+import {
+  type BarSegment,
+  type ReportBlock,
+  isEmptyBlock,
+  type SectionBlock,
+  toElementId,
+  type ReportText,
+} from '../sections/blocks.ts';
+import { outageTableHtml } from './costs.ts';
+import { html, type Html, jsonScriptElement } from './markup.ts';
 
 /** Renders a list of blocks, and leaves out those that have no content. */
-export function blocksHtml(blocks: readonly Block[], depth = 2): Html[] {
-  return blocks.flatMap((block) => (isEmpty(block) ? [] : (blockHtml(block, depth) ?? [])));
+export function blocksHtml(blocks: readonly ReportBlock[], depth = 2): Html[] {
+  return blocks.flatMap((block) => (isEmptyBlock(block) ? [] : (blockHtml(block, depth) ?? [])));
 }
 
-function blockHtml(block: Block, depth: number): Html | undefined {
+function blockHtml(block: ReportBlock, depth: number): Html | undefined {
   switch (block.kind) {
     case 'paragraph':
       return html`<p>${block.texts.map((text) => html`${textHtml(text)} `)}</p>`;
@@ -51,13 +58,13 @@ function blockHtml(block: Block, depth: number): Html | undefined {
         </table>
       </div>`;
     case 'bars':
-      return barsHtml(block.bars);
+      return stackedBarsHtml(block.bars);
     case 'costs':
-      return costsHtml(block);
+      return outageTableHtml(block);
     case 'figure':
       if (!block.chart) return undefined;
       return html`<div class="chart">
-        ${jsonScript(block.chart)}
+        ${jsonScriptElement(block.chart)}
         <noscript>The chart needs JavaScript.</noscript>
       </div>`;
     case 'section':
@@ -65,19 +72,19 @@ function blockHtml(block: Block, depth: number): Html | undefined {
   }
 }
 
-function sectionHtml(section: Section, depth: number): Html | undefined {
+function sectionHtml(section: SectionBlock, depth: number): Html | undefined {
   const { title, marks, blocks, isFolded } = section;
   const content = blocksHtml(blocks, depth + 1);
   if (content.length === 0) return undefined;
   const heading = depth === 2 ? html`<h2>${title}</h2>` : html`<h3>${title}</h3>`;
   if (!marks && !isFolded) return html`<section>${heading} ${content}</section>`;
-  return html`<details id="${depth === 2 ? slug(title) : undefined}" ${isFolded ? undefined : 'open'}>
+  return html`<details id="${depth === 2 ? toElementId(title) : undefined}" ${isFolded ? undefined : 'open'}>
     <summary>${heading} ${marks?.map(textHtml)}</summary>
     ${content}
   </details>`;
 }
 
-function textHtml(text: Text): Html | string {
+function textHtml(text: ReportText): Html | string {
   if (typeof text === 'string') return text;
   const { badge, tone, href, note, tooltip } = text;
   const content = html`${text.text}${note === undefined ? undefined : html`<small>[${note}]</small>`}`;
@@ -86,12 +93,12 @@ function textHtml(text: Text): Html | string {
   return html`<span class="${badge ? `verdict ${badge}` : tone}">${content}</span>`;
 }
 
-function barsHtml(bars: Readonly<Record<string, readonly BarPart[]>>): Html {
-  const total = (parts: readonly BarPart[]): number => parts.reduce((sum, part) => sum + part.ms, 0);
+function stackedBarsHtml(bars: Readonly<Record<string, readonly BarSegment[]>>): Html {
+  const total = (parts: readonly BarSegment[]): number => parts.reduce((sum, part) => sum + part.ms, 0);
   const wholeMs = Math.max(1, ...Object.values(bars).map(total));
   return html`${Object.entries(bars).map(([label, parts]) => {
-    const names = parts.map((part) => `${part.name} ${readableTime(part.ms)}`);
-    return html`<div class="soft">${label}: ${readableTime(total(parts))}</div>
+    const names = parts.map((part) => `${part.name} ${formatRoundedTime(part.ms)}`);
+    return html`<div class="soft">${label}: ${formatRoundedTime(total(parts))}</div>
       <div class="terms" role="img" aria-label="${label}: ${names.join(', ')}">
         ${parts.map(
           ({ overran, ms: partMs }, index) =>

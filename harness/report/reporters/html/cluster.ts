@@ -1,25 +1,28 @@
 // Renders a small diagram of the cluster: its address, the control plane, and the other hosts.
 import type { Description, HostPlan } from '../../../domain/description.ts';
-import { count } from '../../../util/text.ts';
+import { pluralize } from '../../../util/text.ts';
 import { html, type Html } from './markup.ts';
 
 /** One line of the diagram shows at most this many hosts. */
-const HOSTS_MAX = 5;
+const MAX_HOSTS_PER_TIER = 5;
 
-const TIERS = [
+const DIAGRAM_TIERS = [
   ['balancer', 'load balancer'],
   ['master', 'control plane'],
   ['node', 'workers'],
   ['etcd', 'etcd'],
 ] as const;
 
-export function clusterHtml({ vip, hosts, cluster }: Description): Html {
+export function clusterDiagramHtml({ vip, hosts, cluster }: Description): Html {
   const { by } = cluster.vip;
   const address = cluster.endpointName ?? vip.address;
   const tierOf = ({ roles }: HostPlan): string | undefined =>
-    TIERS.find(([role]) => roles.includes(role))?.[0];
-  const tiers = TIERS.map(([role, title]) => ({ title, own: hosts.filter((host) => tierOf(host) === role) }));
-  return html`<figure class="cluster" aria-label="the cluster, with ${count(hosts.length, 'host')}">
+    DIAGRAM_TIERS.find(([role]) => roles.includes(role))?.[0];
+  const tiers = DIAGRAM_TIERS.map(([role, title]) => ({
+    title,
+    own: hosts.filter((host) => tierOf(host) === role),
+  }));
+  return html`<figure class="cluster" aria-label="the cluster, with ${pluralize(hosts.length, 'host')}">
     <span>${by === 'other' ? 'endpoint' : 'VIP'}</span>
     <div><b class="address">${address}${by === 'other' ? '' : ` · ${by}`}</b></div>
     ${tiers
@@ -28,14 +31,14 @@ export function clusterHtml({ vip, hosts, cluster }: Description): Html {
         ({ title, own }) =>
           html`<span>${title}</span>
             <div>
-              ${own.slice(0, own.length > HOSTS_MAX ? HOSTS_MAX - 1 : HOSTS_MAX).map((host) => hostHtml(host, hosts))}
-              ${own.length > HOSTS_MAX ? html`<b>+${own.length - HOSTS_MAX + 1}</b>` : undefined}
+              ${own.slice(0, own.length > MAX_HOSTS_PER_TIER ? MAX_HOSTS_PER_TIER - 1 : MAX_HOSTS_PER_TIER).map((host) => hostBoxHtml(host, hosts))}
+              ${own.length > MAX_HOSTS_PER_TIER ? html`<b>+${own.length - MAX_HOSTS_PER_TIER + 1}</b>` : undefined}
             </div>`,
       )}
   </figure>`;
 }
 
-function hostHtml({ name, address, roles, zone }: HostPlan, all: readonly HostPlan[]): Html {
+function hostBoxHtml({ name, address, roles, zone }: HostPlan, all: readonly HostPlan[]): Html {
   const hasEtcd = roles.includes('etcd') && roles.length > 1;
   // Long host names, as cloud providers assign them, do not fit, so the last part of the address is shown instead.
   const isShort = all.every((host) => host.name.length <= 8);

@@ -1,16 +1,22 @@
 // Renders the summary table of a report as HTML, with a bar for each outage and a mark at its limit.
-import { type CostCell, type CostColumn, costColumns, type CostRow, type Costs } from '../sections/blocks.ts';
+import {
+  type OutageTableCell,
+  type OutageTableColumn,
+  outageTableColumns,
+  type OutageTableRow,
+  type OutageTable,
+} from '../sections/blocks.ts';
 import { html, type Html } from './markup.ts';
 
 /** A limit that exceeds the longest outage by more than this factor gets no mark, because fitting the mark would shrink all bars. */
-const LIMIT_IN_SIGHT = 2;
+const MAX_LIMIT_TO_OUTAGE_RATIO = 2;
 
-export function costsHtml(costs: Costs): Html {
+export function outageTableHtml(costs: OutageTable): Html {
   const { head, rows } = costs;
-  const columns = costColumns(costs);
+  const columns = outageTableColumns(costs);
   const scalesMs = head
     .slice(1)
-    .map((_, client) => scaleOf(rows.flatMap(({ cells }) => cells[client] ?? [])));
+    .map((_, client) => barScaleMs(rows.flatMap(({ cells }) => cells[client] ?? [])));
   const cells = rows.flatMap((row) => row.cells);
   const hints = [
     ...(cells.some((cell) => cell?.ms) ? ['Bar: the longest outage. Mark: its limit.'] : []),
@@ -29,19 +35,25 @@ export function costsHtml(costs: Costs): Html {
       </tr>
     </thead>
     <tbody>
-      ${rows.map((row) => rowHtml(row, columns, scalesMs))}
+      ${rows.map((row) => outageRowHtml(row, columns, scalesMs))}
     </tbody>
   </table>`;
 }
 
-function scaleOf(cells: readonly CostCell[]): number {
+function barScaleMs(cells: readonly OutageTableCell[]): number {
   const bars = cells.filter(({ ms }) => ms !== undefined);
   const longestMs = Math.max(1000, ...bars.map(({ ms = 0 }) => ms));
-  const limits = bars.flatMap(({ limitMs = 0 }) => (limitMs <= LIMIT_IN_SIGHT * longestMs ? limitMs : []));
+  const limits = bars.flatMap(({ limitMs = 0 }) =>
+    limitMs <= MAX_LIMIT_TO_OUTAGE_RATIO * longestMs ? limitMs : [],
+  );
   return Math.max(longestMs, ...limits);
 }
 
-function rowHtml(row: CostRow, columns: readonly CostColumn[], scalesMs: readonly number[]): Html {
+function outageRowHtml(
+  row: OutageTableRow,
+  columns: readonly OutageTableColumn[],
+  scalesMs: readonly number[],
+): Html {
   const { answer, label, href, notes = [], cells } = row;
   const values = columns.map(({ title, client, isFigure, textOf }) => {
     const cell = cells[client];
@@ -51,7 +63,7 @@ function rowHtml(row: CostRow, columns: readonly CostColumn[], scalesMs: readonl
     const isQuiet = cell.ms === 0 ? ' quiet' : '';
     if (!isFigure) return html`<td class="beside${isQuiet}" data-title="${title}">${text}</td>`;
     return html`<td class="figure${isQuiet}" data-title="${title}">
-      <div>${barHtml(cell, scalesMs[client] ?? 1)}<span>${text}</span></div>
+      <div>${outageBarHtml(cell, scalesMs[client] ?? 1)}<span>${text}</span></div>
     </td>`;
   });
   return html`<tr>
@@ -69,7 +81,7 @@ function rowHtml(row: CostRow, columns: readonly CostColumn[], scalesMs: readonl
     }`;
 }
 
-function barHtml({ ms, isOpen, limitMs }: CostCell, scaleMs: number): Html {
+function outageBarHtml({ ms, isOpen, limitMs }: OutageTableCell, scaleMs: number): Html {
   const percent = (value: number): string => `${((100 * value) / scaleMs).toFixed(1)}%`;
   const hasMark = ms !== undefined && ms > 0 && limitMs !== undefined && limitMs <= scaleMs;
   const isOver = ms !== undefined && ms > (limitMs ?? Infinity);

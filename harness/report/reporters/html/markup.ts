@@ -8,28 +8,28 @@ export class Html {
   }
 }
 
-type Part = Html | string | number | undefined | readonly Part[];
+type HtmlTemplateValue = Html | string | number | undefined | readonly HtmlTemplateValue[];
 
 /** A template tag for HTML, used as html`<p>${value}</p>`. It escapes strings, joins lists, and skips undefined. */
-export function html(strings: TemplateStringsArray, ...parts: readonly Part[]): Html {
-  const texts = strings.map((text) => text.replaceAll(INDENTATION, ''));
-  return new Html(texts.map((text, index) => text + written(parts[index])).join(''));
+export function html(strings: TemplateStringsArray, ...parts: readonly HtmlTemplateValue[]): Html {
+  const texts = strings.map((text) => text.replaceAll(WHITESPACE_BETWEEN_TAGS, ''));
+  return new Html(texts.map((text, index) => text + templateValueToHtml(parts[index])).join(''));
 }
 
 /**
  * Matches the line breaks and indentation between the tags of a template. They are removed, because browsers would create a text node for
  * each.
  */
-const INDENTATION = /(?<=^|>)\n\s*|\n\s*(?=<|$)/g;
+const WHITESPACE_BETWEEN_TAGS = /(?<=^|>)\n\s*|\n\s*(?=<|$)/g;
 
-function written(part: Part): string {
+function templateValueToHtml(part: HtmlTemplateValue): string {
   if (part === undefined) return '';
   if (part instanceof Html) return part.text;
-  if (typeof part === 'object') return part.map(written).join('');
+  if (typeof part === 'object') return part.map(templateValueToHtml).join('');
   return escapeHtml(String(part));
 }
 
-const ENTITIES: Readonly<Record<string, string>> = {
+const HTML_ENTITIES: Readonly<Record<string, string>> = {
   '&': '&amp;',
   '<': '&lt;',
   '>': '&gt;',
@@ -38,11 +38,11 @@ const ENTITIES: Readonly<Record<string, string>> = {
 };
 
 export function escapeHtml(text: string): string {
-  return text.replaceAll(/[&<>"']/g, (character) => ENTITIES[character] ?? '');
+  return text.replaceAll(/[&<>"']/g, (character) => HTML_ENTITIES[character] ?? '');
 }
 
 /** Embeds JSON data in a script element. "<" is escaped, because it could end the element or begin a comment. */
-export function jsonScript(data: unknown): Html {
+export function jsonScriptElement(data: unknown): Html {
   const json = JSON.stringify(data).replaceAll('<', '\\u003c');
   return new Html(`<script type="application/json">${json}</script>`);
 }

@@ -1,9 +1,9 @@
 // Renders report.html, a self-contained page. Texts and tables are plain HTML, and a script draws the charts.
 import type { PageAssets, RunReport } from '../../report.ts';
-import { type Block, paragraph, section, table } from '../sections/blocks.ts';
-import { sectionsOf } from '../sections/run.ts';
+import { type ReportBlock, paragraphBlock, sectionBlock, tableBlock } from '../sections/blocks.ts';
+import { getReportSections } from '../sections/run.ts';
 import { blocksHtml } from './blocks.ts';
-import { clusterHtml } from './cluster.ts';
+import { clusterDiagramHtml } from './cluster.ts';
 import { html, pageHtml } from './markup.ts';
 
 /** @param files the names of the files in the run folder, to which the page may link */
@@ -12,23 +12,23 @@ export function reportHtml(
   { script, style }: PageAssets,
   files: readonly string[] = [],
 ): string {
-  const { verdict, headline, about, action, summary, scenarios, run } = sectionsOf(report);
+  const { verdict, headline, about, action, summary, scenarios, run } = getReportSections(report);
   const body = html`<main>
     <header class="${verdict}">
       <div>
         <h1><strong>${verdict.toUpperCase()}</strong> ${headline}</h1>
-        ${blocksHtml([paragraph(...about)])}
+        ${blocksHtml([paragraphBlock(...about)])}
         ${action && html`<p class="action"><strong>Do first.</strong> ${action.why}. ${action.what}</p>`}
       </div>
-      ${clusterHtml(report.topology)}
+      ${clusterDiagramHtml(report.topology)}
     </header>
-    ${blocksHtml([...summary, ...scenarios, ...run, filesSection(files)])}
+    ${blocksHtml([...summary, ...scenarios, ...run, otherFilesSection(files)])}
   </main>`;
   return pageHtml(`${verdict.toUpperCase()} · holdfast ${report.result.run.id}`, style, body, script);
 }
 
 /** The files that the page links to, if they exist in the run folder. */
-const FILES: readonly (readonly [file: string, what: string])[] = [
+const RUN_FILE_DESCRIPTIONS: readonly (readonly [file: string, what: string])[] = [
   ['journal.jsonl', 'all recorded events, one per line; every report is computed from this file'],
   ['result.json', 'the results as JSON, for scripts'],
   ['junit.xml', 'one test case per check, for CI'],
@@ -38,12 +38,12 @@ const FILES: readonly (readonly [file: string, what: string])[] = [
   ['hosts/', 'logs of every host'],
 ];
 
-function filesSection(files: readonly string[]): Block {
-  return section(
+function otherFilesSection(files: readonly string[]): ReportBlock {
+  return sectionBlock(
     'Other files of this run',
-    table(
+    tableBlock(
       ['file', 'content'],
-      FILES.filter(([file]) => files.includes(file.replace('/', ''))).map(([file, what]) => [
+      RUN_FILE_DESCRIPTIONS.filter(([file]) => files.includes(file.replace('/', ''))).map(([file, what]) => [
         { text: file, href: file },
         what,
       ]),

@@ -2,21 +2,21 @@
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { lintTopology } from '../../../lint/cluster/topology.ts';
 import { isAccepted } from '../../../judge/violations/violations.ts';
-import { bySeverity } from '../../../domain/finding.ts';
-import { capitalized } from '../../../util/text.ts';
+import { mergeAndSortFindings } from '../../../domain/finding.ts';
+import { capitalize } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
-import { nameOf, reasonIn, reproduceCommand } from '../digest.ts';
+import { scenarioDisplayName, shortenExplanation, reproduceCommand } from '../digest.ts';
 import type { FailureRow } from '../failure-rows.ts';
-import { repeatCommand } from '../repeat-command.ts';
-import { violationsOf } from '../worst-news.ts';
-import type { Action } from './blocks.ts';
+import { commandToRerunUndecided } from '../repeat-command.ts';
+import { violationsBySeverity } from '../worst-news.ts';
+import type { RecommendedAction } from './blocks.ts';
 
 /** Returns the advice for lost or wrong data, or undefined if no data was harmed. */
-export function graveAction(results: readonly ScenarioResult[]): Action | undefined {
-  const [gravest] = violationsOf(results);
+export function dataLossAdvice(results: readonly ScenarioResult[]): RecommendedAction | undefined {
+  const [gravest] = violationsBySeverity(results);
   if (gravest?.harm !== 'data') return undefined;
   return {
-    why: `Data was lost or wrong in ${nameOf(gravest.scenario)}. ${reasonIn(gravest)}`,
+    why: `Data was lost or wrong in ${scenarioDisplayName(gravest.scenario)}. ${shortenExplanation(gravest)}`,
     what: "No outage explains that. Keep etcd's data and logs, and compare its members with etcdctl endpoint hashkv --cluster.",
   };
 }
@@ -25,12 +25,12 @@ export function graveAction(results: readonly ScenarioResult[]): Action | undefi
  * Returns the most urgent advice for the reader, or undefined if there is nothing to do.
  * @param rows the rows of the summary table, worst first
  */
-export function actionOf(
+export function mostUrgentAdvice(
   { result, topology, plan }: RunReport,
   rows: readonly FailureRow[],
-): Action | undefined {
+): RecommendedAction | undefined {
   const { verdict, cleanliness, causes = [] } = result;
-  const aboutData = graveAction(result.scenarios);
+  const aboutData = dataLossAdvice(result.scenarios);
   if (aboutData) return aboutData;
   if (cleanliness === 'dirty')
     return {
@@ -38,20 +38,20 @@ export function actionOf(
       what: 'See what is left with holdfast status, and undo it with holdfast heal.',
     };
   if (result.cleanupFailures) return { why: 'The cleanup failed', what: 'Finish it with the command below.' };
-  const gravest = violationsOf(result.scenarios).find((one) => !isAccepted(one));
+  const gravest = violationsBySeverity(result.scenarios).find((one) => !isAccepted(one));
   const cause = causes.find(({ name }) => gravest?.causes?.includes(name));
   if (cause) return { why: cause.title, what: cause.remedy };
   const failed = gravest?.scenario;
   if (failed?.checks.every(({ name, verdict: own }) => own !== 'fail' || name === 'limits-kept'))
     return {
-      why: `${nameOf(failed)} kept the promises of the design, but not your limit`,
+      why: `${scenarioDisplayName(failed)} kept the promises of the design, but not your limit`,
       what: 'Change the design, or raise the limit. For a failover, holdfast predict shows what other timers would gain.',
     };
   if (failed)
     return {
       why: failed.causes
-        ? `No known cause explains the worst violation in ${nameOf(failed)}`
-        : `${nameOf(failed)} failed without a known cause`,
+        ? `No known cause explains the worst violation in ${scenarioDisplayName(failed)}`
+        : `${scenarioDisplayName(failed)} failed without a known cause`,
       what: 'Read its timeline in the report.',
     };
   if (result.run.interrupted !== undefined)
@@ -62,11 +62,13 @@ export function actionOf(
   if (verdict !== 'pass')
     return {
       why: 'The run has no clear result',
-      what: `Remove the reason that the table names, and run it again: ${repeatCommand(result, plan)}`,
+      what: `Remove the reason that the table names, and run it again: ${commandToRerunUndecided(result, plan)}`,
     };
-  const [finding] = bySeverity(lintTopology(topology)).filter(({ severity }) => severity !== 'note');
+  const [finding] = mergeAndSortFindings(lintTopology(topology)).filter(
+    ({ severity }) => severity !== 'note',
+  );
   if (!finding || !rows.some(({ outcome, violations }) => outcome === 'weakness' && violations.length === 0))
     return undefined;
   const { what, remedy } = finding;
-  return { why: what, what: `${capitalized(remedy)}.` };
+  return { why: what, what: `${capitalize(remedy)}.` };
 }

@@ -1,11 +1,11 @@
 // Defines the building blocks of a report. Sections are plain data, so the terminal, Markdown and HTML all render the same content.
 import type { Cleanliness, Verdict } from '../../../judge/verdict.ts';
-import { readableTime } from '../../../util/text.ts';
+import { formatRoundedTime } from '../../../util/text.ts';
 import type { Chart } from '../../chart.ts';
 
-export type Text = string | MarkedText;
+export type ReportText = string | StyledText;
 
-export interface MarkedText {
+export interface StyledText {
   readonly text: string;
   /** Highlights the text in the colour of this verdict or cleanliness. */
   readonly badge?: Verdict | Cleanliness;
@@ -19,18 +19,18 @@ export interface MarkedText {
   readonly tooltip?: string;
 }
 
-export type Fact = readonly [label: string, text: string, ...more: string[]];
+export type LabelledFact = readonly [label: string, text: string, ...more: string[]];
 
-export interface Table {
+export interface TableBlock {
   readonly kind: 'table';
   readonly head: readonly string[];
-  readonly rows: readonly (readonly Text[])[];
+  readonly rows: readonly (readonly ReportText[])[];
   /** Whether the last column explains each row. The terminal shows that column only for rows with a badge other than "pass". */
   readonly isExplained?: boolean;
 }
 
 /** A block of log lines, which only the HTML report shows. */
-export interface HostLog {
+export interface LogBlock {
   readonly kind: 'log';
   /** The file in the run folder from which the lines were taken. */
   readonly file?: string;
@@ -38,34 +38,34 @@ export interface HostLog {
 }
 
 /** One segment of a stacked bar. Its length is proportional to `ms`. */
-export interface BarPart {
+export interface BarSegment {
   readonly name: string;
   readonly ms: number;
   readonly overran?: boolean;
 }
 
 /** The summary table at the top of a report, which lists the outages that clients saw. */
-export interface Costs {
+export interface OutageTable {
   readonly kind: 'costs';
   /** The column headings: first the heading of the labels, then one for each kind of client. */
   readonly head: readonly [string, ...string[]];
-  readonly rows: readonly CostRow[];
+  readonly rows: readonly OutageTableRow[];
 }
 
-export interface CostRow {
+export interface OutageTableRow {
   readonly label: string;
   /** The label of each fault, if the row is about a combination. */
   readonly parts?: readonly string[] | undefined;
   /** A link to the timeline of the scenario. */
   readonly href?: string | undefined;
-  readonly answer?: MarkedText | undefined;
+  readonly answer?: StyledText | undefined;
   /** Lines below the row that give the reason or the circumstances. */
   readonly notes?: readonly string[];
   /** One cell for each kind of client. A cell is undefined if that client was not measured. */
-  readonly cells: readonly (CostCell | undefined)[];
+  readonly cells: readonly (OutageTableCell | undefined)[];
 }
 
-export interface CostCell {
+export interface OutageTableCell {
   readonly text: string;
   /** The length of the bar. Absent if the outage has no comparable length, or if the failure was not tested. */
   readonly ms?: number | undefined;
@@ -77,33 +77,33 @@ export interface CostCell {
   readonly isWorse?: boolean;
 }
 
-export interface Section {
+export interface SectionBlock {
   readonly kind: 'section';
   readonly title: string;
   /** Labels after the title: the verdict, the cleanliness and a short phrase. The terminal omits labels with the tone "soft". */
-  readonly marks?: readonly MarkedText[];
-  readonly blocks: readonly Block[];
+  readonly marks?: readonly StyledText[];
+  readonly blocks: readonly ReportBlock[];
   /** Whether the section is collapsed in Markdown and HTML. */
   readonly isFolded?: boolean;
   /** Whether the terminal omits the section. */
   readonly isExtra?: boolean;
 }
 
-export type Block =
-  | { readonly kind: 'paragraph'; readonly texts: readonly Text[] }
-  | { readonly kind: 'list'; readonly items: readonly (readonly Text[])[] }
+export type ReportBlock =
+  | { readonly kind: 'paragraph'; readonly texts: readonly ReportText[] }
+  | { readonly kind: 'list'; readonly items: readonly (readonly ReportText[])[] }
   | { readonly kind: 'code'; readonly text: string }
-  | { readonly kind: 'facts'; readonly facts: readonly Fact[] }
+  | { readonly kind: 'facts'; readonly facts: readonly LabelledFact[] }
   /** Stacked bars on a common scale, which only the HTML report shows. */
-  | { readonly kind: 'bars'; readonly bars: Readonly<Record<string, readonly BarPart[]>> }
-  | Costs
-  | HostLog
+  | { readonly kind: 'bars'; readonly bars: Readonly<Record<string, readonly BarSegment[]>> }
+  | OutageTable
+  | LogBlock
   /** A figure, which is an interactive chart in HTML and a Mermaid diagram in Markdown. */
   | { readonly kind: 'figure'; readonly title: string; readonly chart?: Chart; readonly diagram: string }
-  | Table
-  | Section;
+  | TableBlock
+  | SectionBlock;
 
-export interface Action {
+export interface RecommendedAction {
   readonly why: string;
   readonly what: string;
 }
@@ -113,34 +113,34 @@ export interface ReportSections {
   readonly verdict: Verdict | 'watched';
   readonly headline: string;
   /** The line directly below the headline, with facts such as the cluster and the date. */
-  readonly about: readonly Text[];
+  readonly about: readonly ReportText[];
   /** The one thing to do first, and why. */
-  readonly action?: Action | undefined;
+  readonly action?: RecommendedAction | undefined;
   /** The blocks that a reader should see first. The terminal prints them last, where they stay on screen. */
-  readonly summary: readonly Block[];
+  readonly summary: readonly ReportBlock[];
   /** The short form of the report, which the terminal prints instead of all other blocks unless --verbose is given. */
-  readonly brief: readonly Block[];
-  readonly scenarios: readonly Section[];
-  readonly run: readonly Section[];
+  readonly brief: readonly ReportBlock[];
+  readonly scenarios: readonly SectionBlock[];
+  readonly run: readonly SectionBlock[];
 }
 
 /** The parts of a report that differ between a run with holdfast's own faults and a watch of changes made by others. */
-export interface Opening extends Pick<
+export interface ReportOpening extends Pick<
   ReportSections,
   'verdict' | 'headline' | 'action' | 'summary' | 'brief'
 > {
-  readonly about?: readonly Text[];
+  readonly about?: readonly ReportText[];
   /** The random seed of the run. */
   readonly seed?: string;
-  readonly appendices?: readonly Section[];
+  readonly appendices?: readonly SectionBlock[];
 }
 
-export function verdictMark(verdict: ReportSections['verdict']): MarkedText {
+export function verdictBadge(verdict: ReportSections['verdict']): StyledText {
   return verdict === 'watched' ? { text: verdict } : { text: verdict, badge: verdict };
 }
 
 /** Renderers leave out empty blocks, and sections without content. */
-export function isEmpty(block: Block): boolean {
+export function isEmptyBlock(block: ReportBlock): boolean {
   switch (block.kind) {
     case 'paragraph':
       return block.texts.length === 0;
@@ -159,18 +159,22 @@ export function isEmpty(block: Block): boolean {
   }
 }
 
-export function section(title: string, ...blocks: readonly Block[]): Section {
+export function sectionBlock(title: string, ...blocks: readonly ReportBlock[]): SectionBlock {
   return { kind: 'section', title, blocks };
 }
 
 /** Creates a collapsed section with detailed data, which the terminal omits. */
-export function appendix(title: string, ...blocks: readonly Block[]): Section {
-  return { ...section(title, ...blocks), isFolded: true, isExtra: true };
+export function appendixSection(title: string, ...blocks: readonly ReportBlock[]): SectionBlock {
+  return { ...sectionBlock(title, ...blocks), isFolded: true, isExtra: true };
 }
 
 /** Creates a table block, and drops the columns that have no values. */
-export function table(head: readonly string[], rows: Table['rows'], isExplained = false): Table {
-  const isKept = head.map((_, column) => rows.some((cells) => hasValue(cells[column])));
+export function tableBlock(
+  head: readonly string[],
+  rows: TableBlock['rows'],
+  isExplained = false,
+): TableBlock {
+  const isKept = head.map((_, column) => rows.some((cells) => cellHasValue(cells[column])));
   const kept = <Cell>(cells: readonly Cell[]): Cell[] => cells.filter((_, column) => isKept[column]);
   return {
     kind: 'table',
@@ -184,13 +188,13 @@ export function table(head: readonly string[], rows: Table['rows'], isExplained 
  * Returns the columns of the summary table that have any value. Each kind of client can have three: its outage, the limit, and the previous
  * run.
  */
-export function costColumns({ head: [, ...clients], rows }: Costs): CostColumn[] {
-  const columns = clients.flatMap((client, index): CostColumn[] => [
+export function outageTableColumns({ head: [, ...clients], rows }: OutageTable): OutageTableColumn[] {
+  const columns = clients.flatMap((client, index): OutageTableColumn[] => [
     { title: client, client: index, isFigure: true, textOf: ({ text }) => text },
     {
       title: 'limit',
       client: index,
-      textOf: ({ limitMs }) => (limitMs === undefined ? undefined : readableTime(limitMs)),
+      textOf: ({ limitMs }) => (limitMs === undefined ? undefined : formatRoundedTime(limitMs)),
     },
     { title: 'last run', client: index, textOf: ({ previous }) => previous },
   ]);
@@ -199,18 +203,18 @@ export function costColumns({ head: [, ...clients], rows }: Costs): CostColumn[]
   );
 }
 
-export interface CostColumn {
+export interface OutageTableColumn {
   readonly title: string;
   /** The index of this column's client in the `cells` of a row. */
   readonly client: number;
   readonly isFigure?: true;
-  readonly textOf: (cell: CostCell) => string | undefined;
+  readonly textOf: (cell: OutageTableCell) => string | undefined;
 }
 
 /** Converts the summary table to a plain table without bars. The notes go into the last column. */
-export function costsAsTable(costs: Costs): Table {
-  const columns = costColumns(costs);
-  return table(
+export function toPlainOutageTable(costs: OutageTable): TableBlock {
+  const columns = outageTableColumns(costs);
+  return tableBlock(
     ['result', costs.head[0], ...columns.map(({ title }) => title), 'note'],
     costs.rows.map(({ answer = '', label, notes = [], cells }) => [
       answer,
@@ -224,13 +228,13 @@ export function costsAsTable(costs: Costs): Table {
   );
 }
 
-function hasValue(cell: Text = ''): boolean {
+function cellHasValue(cell: ReportText = ''): boolean {
   if (typeof cell === 'string') return cell !== '' && cell !== '–';
-  return cell.tone !== 'unmeasured' && hasValue(cell.text);
+  return cell.tone !== 'unmeasured' && cellHasValue(cell.text);
 }
 
 /** Creates a block of labelled facts, and drops the facts that have no text. */
-export function facts(...list: readonly (readonly (string | undefined)[])[]): Block {
+export function factsBlock(...list: readonly (readonly (string | undefined)[])[]): ReportBlock {
   const known = list.filter(([, text]) => text !== undefined);
   return {
     kind: 'facts',
@@ -239,21 +243,21 @@ export function facts(...list: readonly (readonly (string | undefined)[])[]): Bl
 }
 
 /** Creates a preformatted block, for program output or shell commands. */
-export function code(text = ''): Block {
+export function codeBlock(text = ''): ReportBlock {
   return { kind: 'code', text };
 }
 
-export function paragraph(...texts: readonly Text[]): Block {
+export function paragraphBlock(...texts: readonly ReportText[]): ReportBlock {
   return { kind: 'paragraph', texts };
 }
 
-export function plain(text: Text): string {
+export function toPlainText(text: ReportText): string {
   if (typeof text === 'string') return text;
   return text.note === undefined ? text.text : `${text.text} [${text.note}]`;
 }
 
 /** Converts a name to an HTML element id that links can refer to. */
-export function slug(name: string): string {
+export function toElementId(name: string): string {
   return name
     .toLowerCase()
     .replaceAll(/[^a-z0-9]+/g, '-')

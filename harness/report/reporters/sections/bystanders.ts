@@ -1,20 +1,21 @@
 // Reports what workloads lost, which bystanders were harmed, and how long applications kept working without the API.
 import { applicationText } from '../../../judge/bystanders/applications.ts';
-import { bystanderText, worstFirst } from '../../../judge/bystanders/bystanders.ts';
-import { lossText, worstLossFirst } from '../../../judge/bystanders/losses.ts';
+import { bystanderText, byWorstBystander } from '../../../judge/bystanders/bystanders.ts';
+import { workloadLossText, worstLossFirst } from '../../../judge/bystanders/losses.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
-import { groupedBy } from '../../../util/grouped.ts';
-import { type Block, facts } from './blocks.ts';
-import { nameOf } from '../digest.ts';
+import { groupBy } from '../../../util/grouped.ts';
+import { type ReportBlock, factsBlock } from './blocks.ts';
+import { scenarioDisplayName } from '../digest.ts';
 
-const SHOWN_MAX = 5;
+const MAX_LISTED_WORKLOADS = 5;
 
 /**
  * Lists each workload once, with its worst scenario. result.json has all scenarios.
  * @param includeServing whether to include workloads that lost pods but kept serving
  */
-export function bystanderFacts(results: readonly ScenarioResult[], isWhole = true): Block {
-  const where = (result: ScenarioResult): string => (results.length > 1 ? ` in ${nameOf(result)}` : '');
+export function bystanderFacts(results: readonly ScenarioResult[], includeServing = true): ReportBlock {
+  const where = (result: ScenarioResult): string =>
+    results.length > 1 ? ` in ${scenarioDisplayName(result)}` : '';
   const worstOfEach = <One extends { readonly workload: string }>(
     of: (result: ScenarioResult) => readonly One[] | undefined,
     order: (one: One, other: One) => number,
@@ -23,22 +24,22 @@ export function bystanderFacts(results: readonly ScenarioResult[], isWhole = tru
     const all = results
       .flatMap((result) => (of(result) ?? []).map((one) => ({ ...one, result })))
       .sort(order);
-    const found = [...groupedBy(all, ({ workload }) => workload).values()].flatMap(([worst, ...others]) =>
+    const found = [...groupBy(all, ({ workload }) => workload).values()].flatMap(([worst, ...others]) =>
       worst
         ? `${text(worst)}${where(worst.result)}${others.length > 0 ? ` and ${others.length} more` : ''}`
         : [],
     );
-    const rest = found.length - SHOWN_MAX;
-    return rest > 0 ? [...found.slice(0, SHOWN_MAX), `and ${rest} more, in result.json`] : found;
+    const rest = found.length - MAX_LISTED_WORKLOADS;
+    return rest > 0 ? [...found.slice(0, MAX_LISTED_WORKLOADS), `and ${rest} more, in result.json`] : found;
   };
   const lost = worstOfEach(
-    ({ workloads }) => workloads?.filter(({ fewestReady }) => isWhole || fewestReady === 0),
+    ({ workloads }) => workloads?.filter(({ fewestReady }) => includeServing || fewestReady === 0),
     worstLossFirst,
-    lossText,
+    workloadLossText,
   );
-  const lines = worstOfEach(({ bystanders }) => bystanders, worstFirst, bystanderText);
+  const lines = worstOfEach(({ bystanders }) => bystanders, byWorstBystander, bystanderText);
   if (lines.length === 0 && results.some(({ bystanders }) => bystanders)) lines.push('none got hurt');
-  return facts(
+  return factsBlock(
     [
       'Without the API',
       ...results.flatMap((result) =>

@@ -3,14 +3,14 @@ import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { goodRun, MOMENTS } from '../../../../test/fixtures/runs/good-run.ts';
 import { parseRun, reportOf } from '../../../../test/fixtures/runs/record-of.ts';
-import { logged } from '../../../judge/causes/cause.ts';
+import { logLineStep } from '../../../judge/causes/cause.ts';
 import type { LogLine } from '../../../record/events.ts';
-import { badNews } from '../chat.ts';
+import { notificationProblemLines } from '../chat.ts';
 import { reportHtml } from '../html/page.ts';
-import { junitXml } from '../junit.ts';
-import { reportMd } from '../markdown.ts';
-import { blocksText, renderTerminal } from '../terminal.ts';
-import { causesSection } from './causes.ts';
+import { renderJunitXml } from '../junit.ts';
+import { renderReportMarkdown } from '../markdown.ts';
+import { renderBlocksAsText, renderTerminal } from '../terminal.ts';
+import { failureCausesSection } from './causes.ts';
 import { logExcerpts } from './logs.ts';
 
 const FILE = new URL(
@@ -20,15 +20,18 @@ const FILE = new URL(
 
 test('failures are grouped by cause, each with its remedy and what happened', () => {
   const { result, scenarios } = reportOf(parseRun(gunzipSync(readFileSync(FILE)).toString('utf8')).events);
-  const text = blocksText([causesSection(result, scenarios)]);
+  const text = renderBlocksAsText([failureCausesSection(result, scenarios)]);
   expect(text).toMatch(/Two hosts have the VIP[^]*vip_renewdeadline=11[^]*flap-vip-holder-link \(14\.0 s\)/);
   expect(text).toMatch(
     /while etcd elects a leader[^]*--election-timeout=1000[^]*power-off-master2 \(3\.7 s\)/,
   );
   expect(text).toMatch(/\+16\.12 s +cp-a takes the VIP, which cp-b still has/);
   expect(text).not.toContain('Unexplained');
-  const unexplained = causesSection({ ...result, causes: undefined, unexplained: ['isolate-master'] }, []);
-  expect(blocksText([unexplained])).toContain('Unexplained: isolate-master.');
+  const unexplained = failureCausesSection(
+    { ...result, causes: undefined, unexplained: ['isolate-master'] },
+    [],
+  );
+  expect(renderBlocksAsText([unexplained])).toContain('Unexplained: isolate-master.');
 });
 
 test('an unexplained failure shows what the cluster logged, but not on the terminal', () => {
@@ -47,7 +50,7 @@ test('an unexplained failure shows what the cluster logged, but not on the termi
   };
   const report = { ...reportOf(goodRun()), scenarios: [{ ...scenario, result, logs, account }] };
   const unexplained = { ...report, result: { ...report.result, unexplained: [result.name] } };
-  const markdown = reportMd(unexplained);
+  const markdown = renderReportMarkdown(unexplained);
   expect(markdown).toContain('What the cluster logged in power-off-vip-holder');
   expect(markdown).toContain('+0.00 s  cp-a  etcd (12 times): lost leader 0');
   expect(markdown.match(/lost leader/g)).toHaveLength(48);
@@ -81,13 +84,13 @@ test('a step can be a log line', () => {
   const [scenario] = reportOf(goodRun()).scenarios;
   if (!scenario) throw new Error('no scenario');
   const steps = [
-    logged({ atMs: MOMENTS.takenOverMs, host: 'cp-a', program: 'kube-vip', text: 'lost lease' }),
+    logLineStep({ atMs: MOMENTS.takenOverMs, host: 'cp-a', program: 'kube-vip', text: 'lost lease' }),
   ];
   const cause = { name: 'one', title: 'One', explanation: '', remedy: '', effectMs: 1, steps };
   const result = { ...scenario.result, causes: [cause] };
   const causes = [{ ...cause, scenarios: [result.name] }];
-  const text = blocksText([
-    causesSection({ ...reportOf(goodRun()).result, causes }, [{ ...scenario, result }]),
+  const text = renderBlocksAsText([
+    failureCausesSection({ ...reportOf(goodRun()).result, causes }, [{ ...scenario, result }]),
   ]);
   expect(text).toMatch(/\+3\.48 s +kube-vip on cp-a logs: lost lease/);
 });
@@ -98,10 +101,10 @@ test('page, Markdown, terminal, JUnit and chat say why scenarios failed and what
   expect(causes).toHaveLength(2);
   const versions = {
     page: reportHtml(report, { script: '', style: '' }),
-    markdown: reportMd(report).replaceAll('\\', ''),
+    markdown: renderReportMarkdown(report).replaceAll('\\', ''),
     terminal: renderTerminal(report),
-    junit: junitXml(report),
-    chat: badNews(report).join('\n'),
+    junit: renderJunitXml(report),
+    chat: notificationProblemLines(report).join('\n'),
   };
   for (const [version, text] of Object.entries(versions))
     for (const { title, remedy } of causes) {
@@ -112,5 +115,5 @@ test('page, Markdown, terminal, JUnit and chat say why scenarios failed and what
 
 test('a run that passed has no such section', () => {
   const { result, scenarios } = reportOf(goodRun());
-  expect(blocksText([causesSection(result, scenarios)])).toBe('');
+  expect(renderBlocksAsText([failureCausesSection(result, scenarios)])).toBe('');
 });

@@ -3,82 +3,94 @@
 import type { RunCause } from '../../../judge/causes/schema.ts';
 import type { RunResultFile } from '../../../judge/result.ts';
 import { acceptableLengthMs } from '../../../judge/violations/acceptance.ts';
-import { byGravity, isAccepted, unexplainedIn } from '../../../judge/violations/violations.ts';
-import { groupedBy } from '../../../util/grouped.ts';
-import { readableTime } from '../../../util/text.ts';
+import {
+  byViolationSeverity,
+  isAccepted,
+  unexplainedViolations,
+} from '../../../judge/violations/violations.ts';
+import { groupBy } from '../../../util/grouped.ts';
+import { formatRoundedTime } from '../../../util/text.ts';
 import type { ScenarioReport } from '../../report.ts';
-import { nameOf, relativeTime, sinceOrigin } from '../digest.ts';
-import { violationsOf } from '../worst-news.ts';
-import { code, paragraph, section, type Section, table } from './blocks.ts';
+import { scenarioDisplayName, formatScenarioTime, timeColumnHeading } from '../digest.ts';
+import { violationsBySeverity } from '../worst-news.ts';
+import { codeBlock, paragraphBlock, sectionBlock, type SectionBlock, tableBlock } from './blocks.ts';
 import { logExcerpts } from './logs.ts';
-import { linkTo } from './scenario.ts';
+import { scenarioLink } from './scenario.ts';
 
 /**
  * Only this many unexplained failures are described, so that the report fits into a pull-request comment. Each scenario's own section lists
  * its events too.
  */
-const ACCOUNTS_MAX = 6;
-const ACCOUNT_LINES_MAX = 20;
+const MAX_UNEXPLAINED_FAILURES = 6;
+const MAX_EVENTS_PER_FAILURE = 20;
 
 /** Builds the section about causes, which is empty if nothing failed. */
-export function causesSection(
+export function failureCausesSection(
   { causes = [], unexplained = [] }: RunResultFile,
   scenarios: readonly ScenarioReport[],
-): Section {
-  const violations = violationsOf(scenarios.map(({ result }) => result));
+): SectionBlock {
+  const violations = violationsBySeverity(scenarios.map(({ result }) => result));
   const placeOf = ({ name }: RunCause): number => violations.findIndex((one) => one.causes?.includes(name));
   const known = causes
     .toSorted((one, other) => placeOf(one) - placeOf(other))
-    .map((cause) => causeSection(cause, scenarios));
+    .map((cause) => knownCauseSection(cause, scenarios));
   const accounts = scenarios
     .filter(({ account }) => account !== undefined)
-    .toSorted((one, other) => byGravity(unexplainedIn(one.result)[0], unexplainedIn(other.result)[0]));
+    .toSorted((one, other) =>
+      byViolationSeverity(unexplainedViolations(one.result)[0], unexplainedViolations(other.result)[0]),
+    );
   const unknown = [
-    paragraph(...(unexplained.length === 0 ? [] : [`Unexplained: ${unexplained.join(', ')}.`])),
-    ...accounts.slice(0, ACCOUNTS_MAX).flatMap(accountSection),
+    paragraphBlock(...(unexplained.length === 0 ? [] : [`Unexplained: ${unexplained.join(', ')}.`])),
+    ...accounts.slice(0, MAX_UNEXPLAINED_FAILURES).flatMap(unexplainedFailureSection),
   ];
-  return section(
+  return sectionBlock(
     violations.every(isAccepted) ? 'Accepted weaknesses, and what helps' : 'Why it failed, and what helps',
     ...(violations[0]?.causes ? [...known, ...unknown] : [...unknown, ...known]),
     ...logExcerpts(accounts),
   );
 }
 
-function causeSection(
+function knownCauseSection(
   { name, title, explanation, remedy }: RunCause,
   scenarios: readonly ScenarioReport[],
-): Section {
+): SectionBlock {
   const explained = scenarios
     .flatMap(({ result }) =>
       (result.causes ?? []).filter((cause) => cause.name === name).map((cause) => ({ result, ...cause })),
     )
     .toSorted((one, other) => other.effectMs - one.effectMs);
-  const steps = explained.slice(0, 1).map(({ result, steps: events }): Section => ({
-    ...section(
-      `What happened in ${nameOf(result)}`,
-      paragraph(explanation),
-      table(
-        [sinceOrigin(result), 'event'],
+  const steps = explained.slice(0, 1).map(({ result, steps: events }): SectionBlock => ({
+    ...sectionBlock(
+      `What happened in ${scenarioDisplayName(result)}`,
+      paragraphBlock(explanation),
+      tableBlock(
+        [timeColumnHeading(result), 'event'],
         events.map(({ atMs, text, log }) => [
-          relativeTime(atMs, result),
+          formatScenarioTime(atMs, result),
           log ? `${log.program} on ${log.host} logs: ${text}` : text,
         ]),
       ),
     ),
     isFolded: true,
   }));
-  return section(
+  return sectionBlock(
     title,
-    paragraph(remedy),
-    paragraph(
+    paragraphBlock(remedy),
+    paragraphBlock(
       'Explains',
       ...explained.flatMap(({ result, effectMs }, index) => [
-        linkTo(result),
-        `(${readableTime(effectMs)})${index < explained.length - 1 ? ',' : '.'}`,
+        scenarioLink(result),
+        `(${formatRoundedTime(effectMs)})${index < explained.length - 1 ? ',' : '.'}`,
       ]),
     ),
     ...steps,
-    { ...section('To accept it, add to holdfast.yaml', code(entriesFor(name, scenarios))), isFolded: true },
+    {
+      ...sectionBlock(
+        'To accept it, add to holdfast.yaml',
+        codeBlock(acceptanceYamlForCause(name, scenarios)),
+      ),
+      isFolded: true,
+    },
   );
 }
 
@@ -86,11 +98,11 @@ function causeSection(
  * Returns the `accept` entries for holdfast.yaml that would accept the violations with this cause, or an empty string if there are none to
  * accept.
  */
-function entriesFor(cause: string, scenarios: readonly ScenarioReport[]): string {
-  const open = violationsOf(scenarios.map(({ result }) => result)).filter(
+function acceptanceYamlForCause(cause: string, scenarios: readonly ScenarioReport[]): string {
+  const open = violationsBySeverity(scenarios.map(({ result }) => result)).filter(
     (one) => one.causes?.includes(cause) && !isAccepted(one),
   );
-  const entries = [...groupedBy(open, ({ scenario }) => scenario.name)].flatMap(([name, same]) => {
+  const entries = [...groupBy(open, ({ scenario }) => scenario.name)].flatMap(([name, same]) => {
     const longestMs = Math.max(...same.map((one) => acceptableLengthMs(one, one.scenario) ?? Infinity));
     if (longestMs === Infinity) return [];
     return `  - { scenario: ${JSON.stringify(name)}, cause: ${cause}, upTo: ${Math.floor(longestMs / 1000) + 1}s, reason: "" }`;
@@ -98,16 +110,16 @@ function entriesFor(cause: string, scenarios: readonly ScenarioReport[]): string
   return entries.length === 0 ? '' : ['accept:', ...entries].join('\n');
 }
 
-function accountSection({ result, account }: ScenarioReport): Section[] {
+function unexplainedFailureSection({ result, account }: ScenarioReport): SectionBlock[] {
   if (!account) return [];
   const rows = account.lines
-    .slice(0, ACCOUNT_LINES_MAX)
-    .map(({ atMs, text }) => [relativeTime(atMs, result), text]);
+    .slice(0, MAX_EVENTS_PER_FAILURE)
+    .map(({ atMs, text }) => [formatScenarioTime(atMs, result), text]);
   return [
-    section(
-      `What happened in ${nameOf(result)}`,
-      paragraph(account.deviation),
-      table([sinceOrigin(result), 'event'], rows),
+    sectionBlock(
+      `What happened in ${scenarioDisplayName(result)}`,
+      paragraphBlock(account.deviation),
+      tableBlock([timeColumnHeading(result), 'event'], rows),
     ),
   ];
 }

@@ -1,28 +1,48 @@
 // Builds the opening of a report for `holdfast watch`, where others change the cluster. It shows how long clients could not use the
 // cluster.
 import { outageLimitMs } from '../../../judge/limits.ts';
-import type { Condition } from '../../../judge/outage-schema.ts';
+import type { ApiDegradation } from '../../../judge/outage-schema.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
-import { circumstancesOf, noteAt } from '../../../judge/results/cluster-changes.ts';
-import { partialShare } from '../../../judge/timelines/disruptions.ts';
-import { longestOf } from '../../../judge/timelines/series.ts';
-import { APISERVER } from '../../../record/cluster-changes.ts';
-import { count, readableBounds, readableTime, utcTime, withoutFullStop } from '../../../util/text.ts';
+import { findChangesNearOutage, noteBeforeOutageEnd } from '../../../judge/results/cluster-changes.ts';
+import { partialFailureShare } from '../../../judge/timelines/disruptions.ts';
+import { longestOutageOf } from '../../../judge/timelines/series.ts';
+import { APISERVER_PROGRAM } from '../../../record/cluster-changes.ts';
+import {
+  pluralize,
+  formatRoundedTimeRange,
+  formatRoundedTime,
+  formatUtcTime,
+  withoutFullStop,
+} from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
-import { changeText } from '../cluster-change-text.ts';
-import { apiImpact, apiProbes, isJudged, shareText, writesSummary } from '../digest.ts';
-import { costText } from '../failures.ts';
-import { graveNews } from '../worst-news.ts';
-import { graveAction } from './action.ts';
-import { type Action, type Block, type CostRow, facts, type Opening, paragraph, section } from './blocks.ts';
-import { FEW, howItEnded, shortList } from './brief.ts';
+import { describeClusterChange } from '../cluster-change-text.ts';
+import {
+  describeApiImpact,
+  apiProbes,
+  hasSubstantiveChecks,
+  describePartialOutage,
+  writesSummary,
+} from '../digest.ts';
+import { describeClientOutage } from '../failures.ts';
+import { criticalViolationHeadlines } from '../worst-news.ts';
+import { dataLossAdvice } from './action.ts';
+import {
+  type RecommendedAction,
+  type ReportBlock,
+  type OutageTableRow,
+  factsBlock,
+  type ReportOpening,
+  paragraphBlock,
+  sectionBlock,
+} from './blocks.ts';
+import { MAX_BRIEF_OUTAGE_LINES, abnormalEndSections, truncatedList } from './brief.ts';
 import { bystanderFacts } from './bystanders.ts';
-import { findings } from './findings.ts';
-import { type Interruption, interruptions, isDeciding } from './interruptions.ts';
-import { notedSteps } from './steps.ts';
+import { observationsSection } from './findings.ts';
+import { type ClientInterruption, findClientInterruptions, mayHaveBrokenLimit } from './interruptions.ts';
+import { stepTableFromNotes } from './steps.ts';
 
 /** The summary lists at most this many outages. The table of outages in the details has all of them. */
-const SHOWN_MAX = 10;
+const MAX_LISTED_OUTAGES = 10;
 
 /** If a watch lasts longer than a day, the time of each outage includes the date. */
 const DAY_MS = 24 * 3_600_000;
@@ -31,61 +51,65 @@ const DAY_MS = 24 * 3_600_000;
  * Returns the opening for a watch, or undefined if only holdfast changed the cluster.
  * @param shared the observations that all scenarios have in common
  */
-export function openingOfChanges(report: RunReport, shared: readonly string[]): Opening | undefined {
+export function watchReportOpening(report: RunReport, shared: readonly string[]): ReportOpening | undefined {
   const { scenarios, run, verdict } = report.result;
   const result = scenarios.find(({ changes }) => changes);
   if (!result) return undefined;
   const { exitCode = 0 } = result.command ?? {};
-  const common = [bystanderFacts([result]), ...howItEnded(report)];
-  const [outages = paragraph(), ...details] = outageBlocks(result);
-  const isTabled = interruptions(result).length > 0;
+  const common = [bystanderFacts([result]), ...abnormalEndSections(report)];
+  const [outages = paragraphBlock(), ...details] = outageBlocks(result);
+  const isTabled = findClientInterruptions(result).length > 0;
   const others = result.checks.filter((one) => one.verdict !== 'pass' && one.name !== 'limits-kept');
   const remarks = [...others.map(({ explanation }) => explanation), ...result.findings];
   return {
-    verdict: !isJudged(result) || (exitCode !== 0 && verdict === 'pass') ? 'watched' : verdict,
+    verdict: !hasSubstantiveChecks(result) || (exitCode !== 0 && verdict === 'pass') ? 'watched' : verdict,
     headline: [
-      ...graveNews([result]),
-      `${run.topology}: ${mainFinding(result)}`,
+      ...criticalViolationHeadlines([result]),
+      `${run.topology}: ${watchHeadline(result)}`,
       ...(exitCode === 0 ? [] : [`the command failed with exit code ${exitCode}`]),
     ].join('; '),
     brief: [
-      ...outageBlocks(result, FEW).filter(({ kind }) => kind !== 'table'),
+      ...outageBlocks(result, MAX_BRIEF_OUTAGE_LINES).filter(({ kind }) => kind !== 'table'),
       ...common,
-      shortList(remarks.map((one) => [one])),
+      truncatedList(remarks.map((one) => [one])),
     ],
-    action: graveAction([result]) ?? actionOf(result),
+    action: dataLossAdvice([result]) ?? brokenLimitAdvice(result),
     summary: [
-      costs(result),
-      { ...section('Outages in detail', outages), isFolded: isTabled },
+      watchOutageTable(result),
+      { ...sectionBlock('Outages in detail', outages), isFolded: isTabled },
       ...details,
       ...common,
-      ...findings([result], shared),
+      ...observationsSection([result], shared),
     ],
   };
 }
 
 /** Returns advice if an outage broke a limit, and otherwise undefined. */
-function actionOf(result: ScenarioResult): Action | undefined {
-  const outage = byWeight(interruptions(result), result).find((one) => isDeciding(one, result));
+function brokenLimitAdvice(result: ScenarioResult): RecommendedAction | undefined {
+  const outage = sortOutagesByImportance(findClientInterruptions(result), result).find((one) =>
+    mayHaveBrokenLimit(one, result),
+  );
   if (!outage || result.verdict !== 'fail') return undefined;
-  const [change] = around(outage, result)?.changes ?? [];
+  const [change] = changesAroundOutage(outage, result)?.changes ?? [];
   return {
-    why: `The outage at ${timeOf(outage, result)} broke your limit`,
-    what: change ? `Look into this change: ${changeText(change)}.` : 'Look at the logs of that moment.',
+    why: `The outage at ${formatWallClockTime(outage, result)} broke your limit`,
+    what: change
+      ? `Look into this change: ${describeClusterChange(change)}.`
+      : 'Look at the logs of that moment.',
   };
 }
 
-function mainFinding(result: ScenarioResult): string {
-  const all = interruptions(result);
-  const longest = longestOf(all);
-  const share = longest && partialShare(longest);
+function watchHeadline(result: ScenarioResult): string {
+  const all = findClientInterruptions(result);
+  const longest = longestOutageOf(all);
+  const share = longest && partialFailureShare(longest);
   const stopped = (result.workloads ?? []).filter(({ fewestReady }) => fewestReady === 0).length;
   const partly = share === undefined ? '' : ` (${Math.round(100 * share)} % of the requests)`;
-  const length = longest ? `${readableTime(longest.upperMs ?? longest.lowerMs)}${partly}` : '';
+  const length = longest ? `${formatRoundedTime(longest.upperMs ?? longest.lowerMs)}${partly}` : '';
   const outages = all.length === 1 ? `1 outage of ${length}` : `${all.length} outages, up to ${length}`;
   const found = [
     ...(all.length > 0 ? [outages] : []),
-    ...(stopped > 0 ? [`${count(stopped, 'workload')} stopped`] : []),
+    ...(stopped > 0 ? [`${pluralize(stopped, 'workload')} stopped`] : []),
   ];
   return (
     found.join('; ') ||
@@ -93,25 +117,27 @@ function mainFinding(result: ScenarioResult): string {
   );
 }
 
-function outageBlocks(result: ScenarioResult, most = SHOWN_MAX): Block[] {
-  const all = interruptions(result);
-  const longest = byWeight(all, result).slice(0, most);
-  const deciding = longest.filter((one) => isDeciding(one, result));
+function outageBlocks(result: ScenarioResult, most = MAX_LISTED_OUTAGES): ReportBlock[] {
+  const all = findClientInterruptions(result);
+  const longest = sortOutagesByImportance(all, result).slice(0, most);
+  const deciding = longest.filter((one) => mayHaveBrokenLimit(one, result));
   const others = all.filter((one) => longest.includes(one) && !deciding.includes(one));
-  const lines = [...deciding, ...others].map((one) => [inWords(one, result)]);
+  const lines = [...deciding, ...others].map((one) => [describeInterruption(one, result)]);
   if (all.length === 0) lines.push(['Clients saw no outage.']);
-  if (all.length > most) lines.push([`And ${count(all.length - most, 'shorter one')}.`]);
+  if (all.length > most) lines.push([`And ${pluralize(all.length - most, 'shorter one')}.`]);
   const conditions = (result.conditions ?? [])
     .toSorted((one, other) => other.lengthMs - one.lengthMs)
     .slice(0, most);
-  lines.push(...conditions.map((one) => [`${timeOf(one, result)}: ${conditionText(one)}.`]));
+  lines.push(
+    ...conditions.map((one) => [`${formatWallClockTime(one, result)}: ${describeApiCondition(one)}.`]),
+  );
   const limits = result.checks.find(({ name }) => name === 'limits-kept');
   const { line, exitCode } = result.command ?? {};
   return [
     { kind: 'list', items: lines },
-    notedSteps(result),
-    facts(
-      ['Impact on API clients', apiImpact(result)],
+    stepTableFromNotes(result),
+    factsBlock(
+      ['Impact on API clients', describeApiImpact(result)],
       ['Writes', result.writes && writesSummary(result.writes)],
       ['Limits', limits?.explanation],
       ['Command', line, ...(exitCode === undefined ? [] : [`exit code ${exitCode}`])],
@@ -120,40 +146,40 @@ function outageBlocks(result: ScenarioResult, most = SHOWN_MAX): Block[] {
 }
 
 /** Returns a sentence such as "12:04:31 UTC: the API was down for 9.1–9.3 s while kube-apiserver on cp-1 went from v1.33.4 to v1.34.3." */
-function inWords(outage: Interruption, result: ScenarioResult): string {
+function describeInterruption(outage: ClientInterruption, result: ScenarioResult): string {
   const { what, reason, lowerMs, upperMs } = outage;
   const all = result.changes ?? [];
 
-  const { when, changes = [] } = around(outage, result) ?? {};
-  const note = noteAt(outage, all);
+  const { when, changes = [] } = changesAroundOutage(outage, result) ?? {};
+  const note = noteBeforeOutageEnd(outage, all);
   const last = note === undefined ? '' : ` Last note: ${note}.`;
-  const meanwhile = when === undefined ? '' : ` ${when} ${changes.map(changeText).join(' and ')}`;
-  const share = shareText(outage);
-  const length = share === undefined ? `for ${readableBounds(lowerMs, upperMs)}` : 'again and again';
+  const meanwhile = when === undefined ? '' : ` ${when} ${changes.map(describeClusterChange).join(' and ')}`;
+  const share = describePartialOutage(outage);
+  const length = share === undefined ? `for ${formatRoundedTimeRange(lowerMs, upperMs)}` : 'again and again';
   const details = share === undefined ? '' : `: ${share}`;
-  return `${timeOf(outage, result)}: ${what} ${length}${meanwhile}${details}.${reason ? ` Reason: ${withoutFullStop(reason)}.` : ''}${last}`;
+  return `${formatWallClockTime(outage, result)}: ${what} ${length}${meanwhile}${details}.${reason ? ` Reason: ${withoutFullStop(reason)}.` : ''}${last}`;
 }
 
 /** Builds the table of the longest outages, each next to the limit for its probe. */
-function costs(result: ScenarioResult): Block {
-  const rows = byWeight(interruptions(result), result)
-    .slice(0, SHOWN_MAX)
-    .map((one): CostRow => {
-      const { when = '', changes = [] } = around(one, result) ?? {};
+function watchOutageTable(result: ScenarioResult): ReportBlock {
+  const rows = sortOutagesByImportance(findClientInterruptions(result), result)
+    .slice(0, MAX_LISTED_OUTAGES)
+    .map((one): OutageTableRow => {
+      const { when = '', changes = [] } = changesAroundOutage(one, result) ?? {};
       const series = result.probes.find(({ name }) => name === one.probe);
       const limitMs = series && outageLimitMs(result.limits ?? [], series);
       const { lowerMs, upperMs } = one;
-      const failedShare = partialShare(one);
-      const text = costText({
+      const failedShare = partialFailureShare(one);
+      const text = describeClientOutage({
         kind: failedShare === undefined ? 'outage' : 'partial',
         lowerMs,
         upperMs,
         failedShare,
       });
       return {
-        label: `${timeOf(one, result)}: ${one.kind}`,
+        label: `${formatWallClockTime(one, result)}: ${one.kind}`,
         answer: lowerMs > (limitMs ?? Infinity) ? { text: 'Too long', badge: 'fail' } : undefined,
-        notes: changes.slice(0, 1).map((change) => `${when} ${changeText(change)}`),
+        notes: changes.slice(0, 1).map((change) => `${when} ${describeClusterChange(change)}`),
         cells: [{ text, ms: upperMs ?? lowerMs, limitMs }],
       };
     });
@@ -161,10 +187,14 @@ function costs(result: ScenarioResult): Block {
 }
 
 /** Sorts the outages that decided the verdict first, and the rest by length. */
-function byWeight(all: readonly Interruption[], result: ScenarioResult): Interruption[] {
+function sortOutagesByImportance(
+  all: readonly ClientInterruption[],
+  result: ScenarioResult,
+): ClientInterruption[] {
   return all.toSorted(
     (one, other) =>
-      Number(isDeciding(other, result)) - Number(isDeciding(one, result)) || other.lowerMs - one.lowerMs,
+      Number(mayHaveBrokenLimit(other, result)) - Number(mayHaveBrokenLimit(one, result)) ||
+      other.lowerMs - one.lowerMs,
   );
 }
 
@@ -172,25 +202,28 @@ function byWeight(all: readonly Interruption[], result: ScenarioResult): Interru
  * Finds the cluster changes around an outage. Changes of an apiserver are ignored for the outage of a service, because they cannot explain
  * it.
  */
-function around(outage: Interruption, { changes = [] }: ScenarioResult): ReturnType<typeof circumstancesOf> {
-  return circumstancesOf(
+function changesAroundOutage(
+  outage: ClientInterruption,
+  { changes = [] }: ScenarioResult,
+): ReturnType<typeof findChangesNearOutage> {
+  return findChangesNearOutage(
     outage,
-    changes.filter(({ program }) => !outage.isService || program !== APISERVER),
+    changes.filter(({ program }) => !outage.isService || program !== APISERVER_PROGRAM),
   );
 }
 
-function timeOf(
+function formatWallClockTime(
   { startMs }: { readonly startMs: number },
   { startedAt, startedAtMs, finishedAtMs = Infinity }: ScenarioResult,
 ): string {
-  const at = utcTime(Date.parse(startedAt) + startMs - startedAtMs);
+  const at = formatUtcTime(Date.parse(startedAt) + startMs - startedAtMs);
   return finishedAtMs - startedAtMs < DAY_MS ? at.slice(11) : at;
 }
 
-export function conditionText({ kind, lengthMs, hosts, requests, reason }: Condition): string {
-  const time = readableTime(lengthMs);
+export function describeApiCondition({ kind, lengthMs, hosts, requests, reason }: ApiDegradation): string {
+  const time = formatRoundedTime(lengthMs);
   if (kind === 'throttled' || kind === 'slow')
-    return `${count(requests, 'request')} ${requests === 1 ? `was ${kind}` : `were ${kind} within ${time}`} (${reason})`;
+    return `${pluralize(requests, 'request')} ${requests === 1 ? `was ${kind}` : `were ${kind} within ${time}`} (${reason})`;
   const who = hosts.length === 0 ? 'an apiserver' : `the apiserver on ${hosts.join(', ')}`;
   return `${who} was ${kind.replace('-', ' ')}${lengthMs > 0 ? ` for at least ${time}` : ''} (${reason})`;
 }

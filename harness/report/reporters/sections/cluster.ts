@@ -1,23 +1,27 @@
 // Builds the sections about the cluster: what holdfast could not determine, the timers that limits depend on, and the setup time.
 import type { RunResultFile } from '../../../judge/result.ts';
-import { readableTime } from '../../../util/text.ts';
-import { appendix, paragraph, section, type Section, table } from './blocks.ts';
+import { formatRoundedTime } from '../../../util/text.ts';
+import { appendixSection, paragraphBlock, sectionBlock, type SectionBlock, tableBlock } from './blocks.ts';
 
-export function clusterSections({ provision, timers = [], unknown = [] }: RunResultFile): readonly Section[] {
+export function clusterSections({
+  provision,
+  timers = [],
+  unknown = [],
+}: RunResultFile): readonly SectionBlock[] {
   return [
-    section('Unknown', paragraph(...unknown.map((one) => `Nothing is judged by this: ${one}.`))),
-    appendix(
+    sectionBlock('Unknown', paragraphBlock(...unknown.map((one) => `Nothing is judged by this: ${one}.`))),
+    appendixSection(
       'Timers that limits depend on',
-      table(
+      tableBlock(
         ['timer', 'value', 'source'],
-        timers.map(({ name, ms, from }) => [name, ms === undefined ? 'never' : readableTime(ms), from]),
+        timers.map(({ name, ms, from }) => [name, ms === undefined ? 'never' : formatRoundedTime(ms), from]),
       ),
     ),
-    appendix(
-      `Setup took ${readableTime(provision.totalMs)}`,
-      table(
+    appendixSection(
+      `Setup took ${formatRoundedTime(provision.totalMs)}`,
+      tableBlock(
         ['step', 'time'],
-        provision.steps.map((step) => [step.name, readableTime(step.ms)]),
+        provision.steps.map((step) => [step.name, formatRoundedTime(step.ms)]),
       ),
     ),
   ];

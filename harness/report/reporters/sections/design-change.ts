@@ -1,10 +1,10 @@
 // Builds the section that compares the measured gain of a design change with the predicted gain.
-import type { ChangedOutage } from '../../../judge/design-change-schema.ts';
+import type { OutageBeforeAndAfter } from '../../../judge/design-change-schema.ts';
 import type { RunResultFile } from '../../../judge/result.ts';
-import { count, readableBounds } from '../../../util/text.ts';
-import { paragraph, section, type Section, table } from './blocks.ts';
+import { pluralize, formatRoundedTimeRange } from '../../../util/text.ts';
+import { paragraphBlock, sectionBlock, type SectionBlock, tableBlock } from './blocks.ts';
 
-const NAMES: Readonly<Record<ChangedOutage['capability'], string>> = {
+const CAPABILITY_LABELS: Readonly<Record<OutageBeforeAndAfter['capability'], string>> = {
   api: 'API',
   'api-read': 'API reads',
   'api-write': 'API writes',
@@ -12,51 +12,51 @@ const NAMES: Readonly<Record<ChangedOutage['capability'], string>> = {
 };
 
 /** Builds the section about the design change, which is empty unless the run tried a change. */
-export function designChangeSection({ change, scenarios }: RunResultFile): Section {
-  if (!change) return section('');
+export function designChangeSection({ change, scenarios }: RunResultFile): SectionBlock {
+  if (!change) return sectionBlock('');
   const { settings, before, outages } = change;
   const times = Math.max(0, ...scenarios.map(({ iteration }) => iteration));
-  return section(
+  return sectionBlock(
     `Effect of ${settings.join(', ')}`,
-    table(
+    tableBlock(
       ['scenario', 'outage of', 'before', 'after', 'predicted maximum'],
       outages
-        .filter((one) => one.capability === 'api' || hasChanged(one))
+        .filter((one) => one.capability === 'api' || hasOutageChanged(one))
         .map((one) => [
           one.scenario,
-          NAMES[one.capability],
-          rangeText(one.before),
-          rangeText(one.after),
-          predictedText(one),
+          CAPABILITY_LABELS[one.capability],
+          describeOutageRange(one.before),
+          describeOutageRange(one.after),
+          describePredictedChange(one),
         ]),
     ),
-    paragraph({
-      text: `Longest outages, in ${count(times, 'repetition')}. Run ${before} measured the cluster without the change.`,
+    paragraphBlock({
+      text: `Longest outages, in ${pluralize(times, 'repetition')}. Run ${before} measured the cluster without the change.`,
       tone: 'soft',
     }),
   );
 }
 
-type Range = NonNullable<ChangedOutage['before']>;
+type MeasuredOutageRange = NonNullable<OutageBeforeAndAfter['before']>;
 
-function rangeText(range: Range | undefined): string {
+function describeOutageRange(range: MeasuredOutageRange | undefined): string {
   if (!range) return 'not measured';
-  return range.upperMs === 0 ? 'none' : readableBounds(range.lowerMs, range.upperMs);
+  return range.upperMs === 0 ? 'none' : formatRoundedTimeRange(range.lowerMs, range.upperMs);
 }
 
-function predictedText({ predicted }: ChangedOutage): string {
+function describePredictedChange({ predicted }: OutageBeforeAndAfter): string {
   if (!predicted) return '–';
   const { before, after } = predicted;
   return before === after ? before : `${before}, then ${after}`;
 }
 
 /** Differences shorter than the sampling interval mean nothing. */
-const NOTICEABLE_MS = 100;
+const MIN_MEASURABLE_DIFFERENCE_MS = 100;
 
 /** Whether the ranges are so far apart that chance does not explain the difference. */
-function hasChanged({ before, after }: ChangedOutage): boolean {
+function hasOutageChanged({ before, after }: OutageBeforeAndAfter): boolean {
   if (!before || !after) return false;
-  const isBelow = (one: Range, other: Range): boolean =>
-    (one.upperMs ?? Infinity) + NOTICEABLE_MS < other.lowerMs;
+  const isBelow = (one: MeasuredOutageRange, other: MeasuredOutageRange): boolean =>
+    (one.upperMs ?? Infinity) + MIN_MEASURABLE_DIFFERENCE_MS < other.lowerMs;
   return isBelow(before, after) || isBelow(after, before);
 }

@@ -1,18 +1,24 @@
 // Builds the summary table of a report: the outage that each kind of failure caused, next to the limit and the previous run.
-import type { Cost, Failure } from '../../../judge/failure-schema.ts';
+import type { FailureCost, FailureResult } from '../../../judge/failure-schema.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
-import { readableTime } from '../../../util/text.ts';
+import { formatRoundedTime } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
-import { sinceLastTime } from '../../trend/last-time.ts';
-import { type Measure, nightOf } from '../../trend/measures.ts';
-import { columnOf, subjectName } from '../clients.ts';
-import { nameOf } from '../digest.ts';
-import { type FailureRow, isMerelyUntold, lastTime, rowsOf, untriedRows } from '../failure-rows.ts';
-import { costText, costWithLimit } from '../failures.ts';
+import { checkRunForRegressions } from '../../trend/last-time.ts';
+import { type TrendMeasure, toTrendRun } from '../../trend/measures.ts';
+import { summaryColumnOfViolation, violationSubjectName } from '../clients.ts';
+import { scenarioDisplayName } from '../digest.ts';
+import {
+  type FailureRow,
+  isPassedButInconclusive,
+  outagesInPreviousRun,
+  buildFailureRows,
+  untestedWeaknessRows,
+} from '../failure-rows.ts';
+import { describeClientOutage, describeOutageWithLimit } from '../failures.ts';
 import { violationLines } from '../worst-news.ts';
-import { type CostCell, type Costs, type MarkedText, slug } from './blocks.ts';
+import { type OutageTableCell, type OutageTable, type StyledText, toElementId } from './blocks.ts';
 
-const ANSWERS: Readonly<Record<Failure['outcome'], MarkedText>> = {
+const OUTCOME_BADGES: Readonly<Record<FailureResult['outcome'], StyledText>> = {
   fails: { text: 'Fails', badge: 'fail' },
   weakness: { text: 'Known weakness', badge: 'inconclusive' },
   impaired: { text: 'Impaired', badge: 'inconclusive' },
@@ -22,37 +28,39 @@ const ANSWERS: Readonly<Record<Failure['outcome'], MarkedText>> = {
 };
 
 /** Returns the rows for measured failures, followed by the rows for known weaknesses that no scenario tested. */
-export function allRows({ result, topology, scenarios }: RunReport): FailureRow[] {
-  const measured = rowsOf(result.scenarios);
-  return measured.length === 0 ? [] : [...measured, ...untriedRows(result.design ?? [], topology, scenarios)];
+export function measuredAndUntestedRows({ result, topology, scenarios }: RunReport): FailureRow[] {
+  const measured = buildFailureRows(result.scenarios);
+  return measured.length === 0
+    ? []
+    : [...measured, ...untestedWeaknessRows(result.design ?? [], topology, scenarios)];
 }
 
 export function failureTable(
   rows: readonly FailureRow[],
   { result, earlier = [], baseline }: RunReport,
-): Costs {
-  const { regressions } = sinceLastTime(nightOf(result), earlier, baseline);
+): OutageTable {
+  const { regressions } = checkRunForRegressions(toTrendRun(result), earlier, baseline);
   return {
     kind: 'costs',
     head: ['failure', 'API outage', 'application outage'],
     rows: rows.map((row) => {
       const { scenario, api, application } = row;
-      const last = lastTime(row, earlier);
-      const worseThanMs = (...measures: (Measure | undefined)[]): number | undefined =>
+      const last = outagesInPreviousRun(row, earlier);
+      const worseThanMs = (...measures: (TrendMeasure | undefined)[]): number | undefined =>
         regressions.find(
           (one) =>
             one.run === result.run.id && one.scenario === scenario?.name && measures.includes(one.measure),
         )?.referenceMs;
       return {
-        label: labelText(row),
+        label: failureRowLabel(row),
         parts: isSummarized(row) ? undefined : row.parts,
-        href: scenario && `#${slug(nameOf(scenario))}`,
-        answer: answerOf(row),
-        notes: notesOf(row),
+        href: scenario && `#${toElementId(scenarioDisplayName(scenario))}`,
+        answer: rowOutcomeBadge(row),
+        notes: failureRowNotes(row),
         cells: scenario
           ? [
-              api && cellOf(api, last.api, worseThanMs('API outage', 'API write outage')),
-              application && cellOf(application, last.application, worseThanMs('service outage')),
+              api && buildOutageCell(api, last.api, worseThanMs('API outage', 'API write outage')),
+              application && buildOutageCell(application, last.application, worseThanMs('service outage')),
             ]
           : [{ text: 'not tried' }, undefined],
       };
@@ -60,34 +68,35 @@ export function failureTable(
   };
 }
 
-function answerOf({ outcome, scenario, violations }: FailureRow): MarkedText {
+function rowOutcomeBadge({ outcome, scenario, violations }: FailureRow): StyledText {
   if (outcome === 'weakness' && violations.length > 0) return { text: 'Accepted', badge: 'inconclusive' };
   const verdict = scenario?.verdict;
   if (verdict === 'invalid') return { text: 'Invalid', badge: verdict };
-  return verdict === 'inconclusive' ? { text: 'Inconclusive', badge: verdict } : ANSWERS[outcome];
+  return verdict === 'inconclusive' ? { text: 'Inconclusive', badge: verdict } : OUTCOME_BADGES[outcome];
 }
 
 function isSummarized({ labels, outcome }: FailureRow): boolean {
   return labels.length > 1 && outcome === 'survives';
 }
 
-function labelText(row: FailureRow): string {
+function failureRowLabel(row: FailureRow): string {
   return isSummarized(row) ? `${row.labels.length} combinations of faults` : row.label;
 }
 
-function notesOf(row: FailureRow): string[] {
-  const broken = row.violations.map((one) => subjectName(one, one.scenario));
+function failureRowNotes(row: FailureRow): string[] {
+  const broken = row.violations.map((one) => violationSubjectName(one, one.scenario));
   const others = (row.others ?? []).flatMap(({ of = '', ...cost }) =>
-    broken.includes(of) ? [] : costWithLimit(of, cost),
+    broken.includes(of) ? [] : describeOutageWithLimit(of, cost),
   );
-  return [...reasonsOf(row), ...(others.length === 0 ? [] : [others.join('. ')])];
+  return [...failureRowReasons(row), ...(others.length === 0 ? [] : [others.join('. ')])];
 }
 
-function reasonsOf(row: FailureRow): string[] {
+function failureRowReasons(row: FailureRow): string[] {
   const { outcome, because, share, labels, violations, scenario, api } = row;
   const others = labels.slice(1);
   if (outcome === 'survives' || outcome === 'expected') return [];
-  if (isMerelyUntold(row)) return [because === undefined ? 'repaired too early to tell' : 'no limit applies'];
+  if (isPassedButInconclusive(row))
+    return [because === undefined ? 'repaired too early to tell' : 'no limit applies'];
   const lines = violationLines(violations, api && scenario);
   const [first, ...more] =
     lines.length === 0 || outcome === 'unclear' ? [because ?? [], lines].flat() : lines;
@@ -99,46 +108,57 @@ function reasonsOf(row: FailureRow): string[] {
 }
 
 /** @param worseThanMs if the outage is a regression, the reference value; it replaces the previous run, which may have been just as bad */
-function cellOf(cost: Cost, previous: Cost | undefined, worseThanMs: number | undefined): CostCell {
+function buildOutageCell(
+  cost: FailureCost,
+  previous: FailureCost | undefined,
+  worseThanMs: number | undefined,
+): OutageTableCell {
   const { kind, lowerMs, upperMs = lowerMs, limitMs, judged } = cost;
   const isWorse = worseThanMs !== undefined && (cost.upperMs ?? Infinity) > 0;
   return {
-    text: costText(cost),
+    text: describeClientOutage(cost),
     ...(kind === 'until repair' || kind === 'no recovery' || cost.lastsUntilRepair
       ? { isOpen: true }
       : { ms: judged?.lowerMs ?? upperMs }),
     limitMs: upperMs === 0 ? undefined : limitMs,
-    previous: isWorse ? `${readableTime(worseThanMs)}, now worse` : previous && previousText(previous, cost),
+    previous: isWorse
+      ? `${formatRoundedTime(worseThanMs)}, now worse`
+      : previous && describePreviousOutage(previous, cost),
     isWorse,
   };
 }
 
 /** Describes the outage in the previous run. If that outage is of the same kind as the current one, only its length is shown. */
-function previousText(previous: Cost, { kind }: Cost): string {
+function describePreviousOutage(previous: FailureCost, { kind }: FailureCost): string {
   const { upperMs } = previous;
   if (previous.kind !== kind || kind === 'partial' || !upperMs)
-    return costText({ ...previous, of: undefined, judged: undefined, lastsUntilRepair: undefined });
-  return `${kind === 'until repair' ? '+ ' : ''}${readableTime(upperMs)}`;
+    return describeClientOutage({
+      ...previous,
+      of: undefined,
+      judged: undefined,
+      lastsUntilRepair: undefined,
+    });
+  return `${kind === 'until repair' ? '+ ' : ''}${formatRoundedTime(upperMs)}`;
 }
 
 /** Returns one line for each row, such as "Survives – VIP holder: power off (API outage: 2.9–3.1 s)". */
-export function rowLines(rows: readonly FailureRow[]): string[] {
+export function failureRowLines(rows: readonly FailureRow[]): string[] {
   return rows.map((row) => {
     const { api, application, violations } = row;
-    const figure = (column: 'api' | 'application', name: string, cost: Cost): string =>
-      violations.some((one) => columnOf(one) === column)
-        ? costWithLimit(cost.of === undefined ? name : `${name} (${cost.of})`, cost)
-        : `${name}: ${costText(cost)}`;
-    const isHarmed = application && violations.some((one) => columnOf(one) === 'application');
+    const figure = (column: 'api' | 'application', name: string, cost: FailureCost): string =>
+      violations.some((one) => summaryColumnOfViolation(one) === column)
+        ? describeOutageWithLimit(cost.of === undefined ? name : `${name} (${cost.of})`, cost)
+        : `${name}: ${describeClientOutage(cost)}`;
+    const isHarmed = application && violations.some((one) => summaryColumnOfViolation(one) === 'application');
     const details = [
       ...(api ? [figure('api', 'API outage', api)] : []),
       ...(isHarmed ? [figure('application', 'application outage', application)] : []),
-      ...notesOf(row),
+      ...failureRowNotes(row),
     ];
-    return `${answerOf(row).text} – ${labelText(row)}${details.length === 0 ? '' : ` (${details.join('; ')})`}`;
+    return `${rowOutcomeBadge(row).text} – ${failureRowLabel(row)}${details.length === 0 ? '' : ` (${details.join('; ')})`}`;
   });
 }
 
-export function scenarioLines(result: ScenarioResult): string[] {
-  return rowLines(rowsOf([result]));
+export function scenarioFailureLines(result: ScenarioResult): string[] {
+  return failureRowLines(buildFailureRows([result]));
 }

@@ -1,85 +1,92 @@
 // Builds the opening of a report for `holdfast run`: the outage that each kind of failure caused, and why scenarios failed.
 import { FAILOVERS } from '../../../judge/failure-schema.ts';
-import { counts, type ScenarioResult } from '../../../judge/result.ts';
+import { countsTowardsVerdict, type ScenarioResult } from '../../../judge/result.ts';
 import { isUndecided, type Verdict } from '../../../judge/verdict.ts';
-import type { Capability } from '../../../record/capabilities.ts';
-import { count, readableTime } from '../../../util/text.ts';
+import type { ProbedCapability } from '../../../record/capabilities.ts';
+import { pluralize, formatRoundedTime } from '../../../util/text.ts';
 import type { RunReport, ScenarioReport } from '../../report.ts';
-import { sinceLastTime } from '../../trend/last-time.ts';
-import { nightOf } from '../../trend/measures.ts';
-import { nameOf, reproduceCommand, takeoverOf } from '../digest.ts';
+import { checkRunForRegressions } from '../../trend/last-time.ts';
+import { toTrendRun } from '../../trend/measures.ts';
+import { scenarioDisplayName, reproduceCommand, measureVipTakeover } from '../digest.ts';
 import type { FailureRow } from '../failure-rows.ts';
-import { runDiagram, topologyDiagram } from '../mermaid.ts';
-import { CAPABILITIES } from '../tolerance.ts';
-import { graveNews, longestViolation } from '../worst-news.ts';
-import { actionOf } from './action.ts';
+import { runGanttDiagram, topologyDiagram } from '../mermaid.ts';
+import { TOLERANCE_COLUMNS } from '../tolerance.ts';
+import { criticalViolationHeadlines, describeWorstOutageViolation } from '../worst-news.ts';
+import { mostUrgentAdvice } from './action.ts';
 import {
-  appendix,
-  type Block,
-  code,
-  type Costs,
-  facts,
-  type Opening,
-  paragraph,
-  type Section,
-  section,
-  table,
-  type Text,
+  appendixSection,
+  type ReportBlock,
+  codeBlock,
+  type OutageTable,
+  factsBlock,
+  type ReportOpening,
+  paragraphBlock,
+  type SectionBlock,
+  sectionBlock,
+  tableBlock,
+  type ReportText,
 } from './blocks.ts';
-import { briefOf, howItEnded } from './brief.ts';
+import { briefReportBlocks, abnormalEndSections } from './brief.ts';
 import { bystanderFacts } from './bystanders.ts';
-import { causesSection } from './causes.ts';
+import { failureCausesSection } from './causes.ts';
 import { designChangeSection } from './design-change.ts';
-import { allRows, failureTable } from './failure-table.ts';
-import { findings } from './findings.ts';
+import { measuredAndUntestedRows, failureTable } from './failure-table.ts';
+import { observationsSection } from './findings.ts';
 import { notJudgedFacts, notJudgedSubjects } from './not-judged.ts';
-import { linkTo } from './scenario.ts';
+import { scenarioLink } from './scenario.ts';
 
-const RESTORED = {
+const CLEANLINESS_MESSAGES = {
   clean: 'The cluster was restored.',
   dirty: { text: 'dirty: the cluster was not fully restored.', badge: 'dirty' },
   unknown: { text: 'It was not verified whether the cluster was restored.', badge: 'unknown' },
 } as const;
 
 /** The headline names these if they were not judged. */
-const MAIN_CAPABILITIES: readonly (Capability | undefined)[] = ['api', 'api-read', 'api-write'];
+const MAIN_CAPABILITIES: readonly (ProbedCapability | undefined)[] = ['api', 'api-read', 'api-write'];
 
 /** @param shared the observations that all scenarios have in common */
-export function openingOfFaults(report: RunReport, shared: readonly string[]): Opening {
+export function runReportOpening(report: RunReport, shared: readonly string[]): ReportOpening {
   const { result, scenarios } = report;
   const { run, verdict, cleanliness } = result;
-  const rows = allRows(report);
+  const rows = measuredAndUntestedRows(report);
   const costs = failureTable(rows, report);
-  const counting = scenarios.filter((scenario) => counts(scenario.result));
+  const counting = scenarios.filter((scenario) => countsTowardsVerdict(scenario.result));
   const results = counting.map((scenario) => scenario.result);
   return {
     verdict,
-    headline: [...graveNews(results), tally(report), ...mainFindings(rows, results)].join('; '),
-    about: [RESTORED[cleanliness], ...comparison(report, costs)],
-    action: actionOf(report, rows),
-    brief: briefOf(report, costs),
+    headline: [
+      ...criticalViolationHeadlines(results),
+      describeScenarioCount(report),
+      ...headlineFacts(rows, results),
+    ].join('; '),
+    about: [CLEANLINESS_MESSAGES[cleanliness], ...comparisonWithEarlierRuns(report, costs)],
+    action: mostUrgentAdvice(report, rows),
+    brief: briefReportBlocks(report, costs),
     summary: [
       designChangeSection(result),
       costs,
-      ...howItEnded(report),
-      causesSection(result, scenarios),
+      ...abnormalEndSections(report),
+      failureCausesSection(result, scenarios),
       notJudgedFacts(results),
-      unavailableFacts(result.scenarios),
+      unavailableScenarioFacts(result.scenarios),
       bystanderFacts(results),
-      ...findings(results, shared),
-      ...(counting.length > 1 ? [overview(counting)] : []),
+      ...observationsSection(results, shared),
+      ...(counting.length > 1 ? [allScenariosAppendix(counting)] : []),
     ],
     seed: String(run.seed),
     appendices: [
-      { ...section('Reproduce this run', code(reproduceCommand(result))), isFolded: true },
-      diagrams(report),
+      { ...sectionBlock('Reproduce this run', codeBlock(reproduceCommand(result))), isFolded: true },
+      diagramsAppendix(report),
     ],
   };
 }
 
 /** Says whether the run is worse than earlier runs, by the same rule as `holdfast trend --gate`. */
-function comparison({ result, earlier, baseline, plan }: RunReport, { rows }: Costs): readonly Text[] {
-  const { isWorse, texts } = sinceLastTime(nightOf(result), earlier, baseline);
+function comparisonWithEarlierRuns(
+  { result, earlier, baseline, plan }: RunReport,
+  { rows }: OutageTable,
+): readonly ReportText[] {
+  const { isWorse, texts } = checkRunForRegressions(toTrendRun(result), earlier, baseline);
   if (isWorse) return [{ text: 'Worse than last time:', badge: 'fail' }, ...texts.slice(1)];
   // An inconclusive or invalid run must not be described as being as good as the previous run.
   if (isUndecided(result.verdict)) return [];
@@ -88,20 +95,20 @@ function comparison({ result, earlier, baseline, plan }: RunReport, { rows }: Co
     : texts;
 }
 
-function diagrams({ topology, result }: RunReport): Section {
-  return appendix(
+function diagramsAppendix({ topology, result }: RunReport): SectionBlock {
+  return appendixSection(
     'Diagrams',
     { kind: 'figure', title: 'Topology', diagram: topologyDiagram(topology) },
-    { kind: 'figure', title: 'Schedule', diagram: runDiagram(result) },
+    { kind: 'figure', title: 'Schedule', diagram: runGanttDiagram(result) },
   );
 }
 
-function tally({ scenarios, plan }: RunReport): string {
-  const counting = scenarios.filter(({ result }) => counts(result));
+function describeScenarioCount({ scenarios, plan }: RunReport): string {
+  const counting = scenarios.filter(({ result }) => countsTowardsVerdict(result));
   const [only, ...others] = counting;
   if (!only) return 'no scenario ran';
-  if (others.length === 0 && plan.length === 1) return nameOf(only.result);
-  const total = count(Math.max(plan.length, counting.length), 'scenario');
+  if (others.length === 0 && plan.length === 1) return scenarioDisplayName(only.result);
+  const total = pluralize(Math.max(plan.length, counting.length), 'scenario');
   const number = (verdict: Verdict): number =>
     counting.filter(({ result }) => result.verdict === verdict).length;
   return number('fail') > 0 ? `${number('fail')} of ${total} failed` : `${number('pass')} of ${total} passed`;
@@ -111,14 +118,14 @@ function tally({ scenarios, plan }: RunReport): string {
  * Returns the key facts for the headline: the longest outage over a limit, or else the failover time; the number of weaknesses; and API
  * subjects that were not judged.
  */
-function mainFindings(rows: readonly FailureRow[], results: readonly ScenarioResult[]): string[] {
+function headlineFacts(rows: readonly FailureRow[], results: readonly ScenarioResult[]): string[] {
   const failovers = FAILOVERS.flatMap((failover) => {
     const { api, outcome } = rows.find((row) => row.failover === failover) ?? {};
     if (outcome !== 'survives' || !api?.upperMs || (api.kind !== 'outage' && api.kind !== 'partial'))
       return [];
     const share =
       api.failedShare === undefined ? '' : ` (${Math.round(100 * api.failedShare)} % of the requests failed)`;
-    return `failover in ${readableTime(api.kind === 'partial' ? api.lowerMs : api.upperMs)}${share}`;
+    return `failover in ${formatRoundedTime(api.kind === 'partial' ? api.lowerMs : api.upperMs)}${share}`;
   });
   const weak = rows.filter(({ outcome, scenario }) => outcome === 'weakness' && scenario);
   const accepted = weak.filter(({ violations }) => violations.length > 0).length;
@@ -126,7 +133,7 @@ function mainFindings(rows: readonly FailureRow[], results: readonly ScenarioRes
     number === 0 ? [] : [`${number} ${kind} ${number === 1 ? 'weakness' : 'weaknesses'}`];
   const open = notJudgedSubjects(results, ({ capability }) => MAIN_CAPABILITIES.includes(capability));
   return [
-    ...[...longestViolation(results), ...failovers].slice(0, 1),
+    ...[...describeWorstOutageViolation(results), ...failovers].slice(0, 1),
     ...weaknesses(accepted, 'accepted'),
     ...weaknesses(weak.length - accepted, 'known'),
     ...(open.length === 0 ? [] : [`not judged: ${open.join(', ')}`]),
@@ -134,17 +141,17 @@ function mainFindings(rows: readonly FailureRow[], results: readonly ScenarioRes
 }
 
 /** Lists the scenarios that cannot run on this cluster. The total in the headline counts them, but no other figure does. */
-function unavailableFacts(results: readonly ScenarioResult[]): Block {
+function unavailableScenarioFacts(results: readonly ScenarioResult[]): ReportBlock {
   const lines = results.flatMap(({ name, unavailable }) =>
     unavailable === undefined ? [] : `${name}: ${unavailable}`,
   );
-  return facts(['Unavailable here', ...new Set(lines)]);
+  return factsBlock(['Unavailable here', ...new Set(lines)]);
 }
 
-function overview(scenarios: readonly ScenarioReport[]): Section {
-  return appendix(
+function allScenariosAppendix(scenarios: readonly ScenarioReport[]): SectionBlock {
+  return appendixSection(
     'All scenarios in one table',
-    paragraph({
+    paragraphBlock({
       text: 'Takeover time and longest outages [expected]. API read: reads that need an etcd quorum. Service: the node with the longest outage.',
       tone: 'soft',
     }),
@@ -153,23 +160,24 @@ function overview(scenarios: readonly ScenarioReport[]): Section {
 }
 
 /** Builds the tolerance matrix, with the verdict and cleanliness of each scenario. */
-export function toleranceTable(scenarios: readonly ScenarioReport[]): Block {
-  return table(
-    ['scenario', 'verdict', 'cluster', 'takeover', ...CAPABILITIES],
+export function toleranceTable(scenarios: readonly ScenarioReport[]): ReportBlock {
+  return tableBlock(
+    ['scenario', 'verdict', 'cluster', 'takeover', ...TOLERANCE_COLUMNS],
     scenarios.map((scenario) => {
       const { verdict, cleanliness } = scenario.result;
-      const takeover = takeoverOf(scenario.result);
+      const takeover = measureVipTakeover(scenario.result);
       return [
-        linkTo(scenario.result),
+        scenarioLink(scenario.result),
         { text: verdict, badge: verdict },
         { text: cleanliness, badge: cleanliness },
         takeover
           ? {
-              text: readableTime(takeover.ms),
-              note: takeover.allowedMs === undefined ? undefined : `≤ ${readableTime(takeover.allowedMs)}`,
+              text: formatRoundedTime(takeover.ms),
+              note:
+                takeover.allowedMs === undefined ? undefined : `≤ ${formatRoundedTime(takeover.allowedMs)}`,
             }
           : '–',
-        ...CAPABILITIES.map((capability) => scenario.tolerance[capability]),
+        ...TOLERANCE_COLUMNS.map((capability) => scenario.tolerance[capability]),
       ];
     }),
   );

@@ -1,23 +1,26 @@
 // Collects the observations of all scenarios (`findings` in result.json) for the summary of a report.
 import type { ScenarioResult } from '../../../judge/result.ts';
-import { byVerdict } from '../../../judge/verdict.ts';
-import { groupedBy } from '../../../util/grouped.ts';
-import { nameOf } from '../digest.ts';
-import { type Block, section } from './blocks.ts';
+import { byWorstVerdict } from '../../../judge/verdict.ts';
+import { groupBy } from '../../../util/grouped.ts';
+import { scenarioDisplayName } from '../digest.ts';
+import { type ReportBlock, sectionBlock } from './blocks.ts';
 
 /** Returns the observations that every scenario has in common, such as weaknesses of the design. */
-export function findingsOfAll([first, ...others]: readonly ScenarioResult[]): readonly string[] {
+export function sharedObservations([first, ...others]: readonly ScenarioResult[]): readonly string[] {
   if (!first) return [];
   return first.findings.filter((finding) => others.every(({ findings }) => findings.includes(finding)));
 }
 
 /** Lists the first observation of each scenario, then the second of each, and so on. Observations that all scenarios share come last. */
-export function findings(results: readonly ScenarioResult[], shared: readonly string[]): Block[] {
-  const own = results.toSorted(byVerdict).flatMap((result) => {
+export function observationsSection(
+  results: readonly ScenarioResult[],
+  shared: readonly string[],
+): ReportBlock[] {
+  const own = results.toSorted(byWorstVerdict).flatMap((result) => {
     const notShared = result.findings.filter((finding) => !shared.includes(finding));
-    return notShared.map((finding, rank) => ({ rank, finding, name: nameOf(result) }));
+    return notShared.map((finding, rank) => ({ rank, finding, name: scenarioDisplayName(result) }));
   });
-  const equal = groupedBy(
+  const equal = groupBy(
     own.toSorted((one, other) => one.rank - other.rank),
     ({ finding }) => finding,
   );
@@ -25,5 +28,5 @@ export function findings(results: readonly ScenarioResult[], shared: readonly st
     return `${first?.name ?? ''}${others.length === 0 ? '' : ` and ${others.length} more`}: ${finding}`;
   });
   const items = [...ranked, ...shared].map((finding) => [finding]);
-  return [{ ...section(`Findings (${items.length})`, { kind: 'list', items }), isFolded: true }];
+  return [{ ...sectionBlock(`Findings (${items.length})`, { kind: 'list', items }), isFolded: true }];
 }

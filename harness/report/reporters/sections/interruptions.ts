@@ -1,37 +1,40 @@
 // Describes the interruptions that clients saw. Outages of several probes with the same cause count as one interruption.
 import type { DisruptionResult } from '../../../judge/outage-schema.ts';
 import type { OutageResult, ProbeResult, ScenarioResult } from '../../../judge/result.ts';
-import { disruptionsIn } from '../../../judge/results/outage-results.ts';
-import { longestOf } from '../../../judge/timelines/series.ts';
-import { API_CLIENTS } from '../../../record/live-state.ts';
+import { disruptionsOfResult } from '../../../judge/results/outage-results.ts';
+import { longestOutageOf } from '../../../judge/timelines/series.ts';
+import { API_CLIENT_SERIES_FILTERS } from '../../../record/live-state.ts';
 import { isUnanswered } from '../digest.ts';
 
 /**
  * The description of an outage for each kind of probe. Probes that are not listed serve to explain outages, and do not represent clients.
  */
-const CLIENTS: readonly (readonly [isIncluded: (probe: ProbeResult) => boolean, what: string])[] = [
-  [API_CLIENTS.api, 'the API was down'],
+const OUTAGE_TEXT_BY_PROBE: readonly (readonly [
+  isIncluded: (probe: ProbeResult) => boolean,
+  what: string,
+])[] = [
+  [API_CLIENT_SERIES_FILTERS.api, 'the API was down'],
   [({ capability, connection }) => capability === 'api' && connection === 'new', 'HTTP/2 connections failed'],
   [({ capability }) => capability === 'api', 'kept connections failed'],
   // This entry also covers reads on persistent connections.
-  [API_CLIENTS['api-read'], 'reads from etcd failed'],
+  [API_CLIENT_SERIES_FILTERS['api-read'], 'reads from etcd failed'],
   [({ capability }) => capability === 'api-read', "reads from the apiserver's cache failed"],
-  [API_CLIENTS['api-write'], 'writes failed'],
+  [API_CLIENT_SERIES_FILTERS['api-write'], 'writes failed'],
   [({ capability }) => capability === 'api-watch', 'watches were interrupted'],
   [({ capability }) => capability === 'scheduling', 'new pods did not start'],
 ];
 
 /** Outages of different clients belong to the same interruption if they are at most this far apart, which is one request timeout. */
-const APART_MS = 1_000;
+const SAME_INTERRUPTION_GAP_MS = 1_000;
 /**
  * Outages of pods that are at most this far apart count as one. Each new connection can reach a different endpoint, so pods fail
  * intermittently until all endpoints are healthy.
  */
-const PODS_APART_MS = 10_000;
-const KUBERNETES = 'kubernetes-from-';
+const SAME_POD_INTERRUPTION_GAP_MS = 10_000;
+const POD_API_PROBE_PREFIX = 'kubernetes-from-';
 /** The name prefix of each probe that runs in pods, and the description of its outages. The node name follows the prefix. */
-const INSIDE = [
-  [KUBERNETES, 'could not reach the API'],
+const POD_PROBE_OUTAGE_TEXTS = [
+  [POD_API_PROBE_PREFIX, 'could not reach the API'],
   ['dns-from-', 'got no answer from the cluster DNS'],
   ['service-from-', 'could not reach a Service'],
 ] as const;
@@ -39,7 +42,7 @@ const INSIDE = [
 /** Wrong credentials, missing rights, and throttling. */
 const REJECTIONS: readonly (number | undefined)[] = [401, 403, 429];
 
-export interface Interruption extends DisruptionResult {
+export interface ClientInterruption extends DisruptionResult {
   /** A description such as "the API was down" or "pods on cp-1 could not reach the API". */
   readonly what: string;
   /** The description without node names, by which interruptions are grouped. */
@@ -52,20 +55,24 @@ export interface Interruption extends DisruptionResult {
  * Returns the interruptions in order of time. If new connections to the API failed, simultaneous outages of other API clients are not
  * listed separately.
  */
-export function interruptions(result: ScenarioResult): Interruption[] {
+export function findClientInterruptions(result: ScenarioResult): ClientInterruption[] {
   const { probes } = result;
-  const outages = disruptionsIn(result);
-  const found: Interruption[] = [];
-  for (const [isIncluded, what] of CLIENTS) {
+  const outages = disruptionsOfResult(result);
+  const found: ClientInterruption[] = [];
+  for (const [isIncluded, what] of OUTAGE_TEXT_BY_PROBE) {
     const names = probes.filter(isIncluded).map(({ name }) => name);
     const own = outages.filter(({ probe }) => names.includes(probe));
     for (const outage of own)
       if (
-        !found.some((one) => isSame(one, outage) && (isDeciding(one, result) || !isDeciding(outage, result)))
+        !found.some(
+          (one) =>
+            isSameInterruption(one, outage) &&
+            (mayHaveBrokenLimit(one, result) || !mayHaveBrokenLimit(outage, result)),
+        )
       )
         found.push({
           ...outage,
-          what: isIncluded === API_CLIENTS.api ? wording(what, outage) : what,
+          what: isIncluded === API_CLIENT_SERIES_FILTERS.api ? refineOutageText(what, outage) : what,
           kind: what,
         });
   }
@@ -76,33 +83,44 @@ export function interruptions(result: ScenarioResult): Interruption[] {
     const what = `${outage.probe} was down`;
     return { ...outage, what, kind: what, isService } as const;
   });
-  const inside = INSIDE.flatMap(([series, what]) => inPods(outages, series, what));
+  const inside = POD_PROBE_OUTAGE_TEXTS.flatMap(([series, what]) =>
+    interruptionsSeenByPods(outages, series, what),
+  );
   return [...found, ...down, ...inside].toSorted((one, other) => one.startMs - other.startMs);
 }
 
 /** Groups the outages that pods on different nodes saw at about the same time. The longest outage represents each group. */
-function inPods(outages: readonly DisruptionResult[], series: string, what: string): Interruption[] {
+function interruptionsSeenByPods(
+  outages: readonly DisruptionResult[],
+  series: string,
+  what: string,
+): ClientInterruption[] {
   const groups: DisruptionResult[][] = [];
   let untilMs = -Infinity;
   for (const outage of outages.toSorted((one, other) => one.startMs - other.startMs)) {
     if (!outage.probe.startsWith(series)) continue;
-    if (outage.startMs > untilMs + PODS_APART_MS) groups.push([]);
+    if (outage.startMs > untilMs + SAME_POD_INTERRUPTION_GAP_MS) groups.push([]);
     groups.at(-1)?.push(outage);
     untilMs = Math.max(untilMs, outage.endMs ?? Infinity);
   }
   return groups.flatMap((group) => {
-    const longest = longestOf(group);
+    const longest = longestOutageOf(group);
     if (!longest) return [];
     const node = longest.probe.slice(series.length);
     const nodes = new Set(group.map(({ probe }) => probe)).size;
     const text = nodes === 1 ? `pods on ${node} ${what}` : `pods on ${nodes} nodes ${what}, on ${node}`;
     const kind = `pods ${what}`;
-    return [{ ...longest, what: text, kind, ...(series !== KUBERNETES && { isService: true as const }) }];
+    return [
+      { ...longest, what: text, kind, ...(series !== POD_API_PROBE_PREFIX && { isService: true as const }) },
+    ];
   });
 }
 
 /** Whether the disruption broke one of the user's limits, or may have broken it. */
-export function isDeciding(disruption: DisruptionResult, { violations, undecided }: ScenarioResult): boolean {
+export function mayHaveBrokenLimit(
+  disruption: DisruptionResult,
+  { violations, undecided }: ScenarioResult,
+): boolean {
   return (violations ?? undecided ?? []).some(
     ({ check, probe, moment, measured }) =>
       check === 'limits-kept' &&
@@ -115,13 +133,20 @@ export function isDeciding(disruption: DisruptionResult, { violations, undecided
 /**
  * Replaces "was down" with a more precise phrase if the API only timed out or rejected requests, because it is then not known to be down.
  */
-function wording(otherwise: string, outage: DisruptionResult): string {
+function refineOutageText(otherwise: string, outage: DisruptionResult): string {
   if (isUnanswered(outage) && !outage.failureKinds?.includes('refused')) return 'the API did not answer';
   return REJECTIONS.includes(outage.status) ? 'the API refused requests' : otherwise;
 }
 
 /** Whether two outages overlap closely enough to be one interruption. A much longer outage counts as a separate interruption. */
-function isSame(one: OutageResult, { startMs, endMs = Infinity, lowerMs }: OutageResult): boolean {
-  const isLonger = lowerMs > (one.upperMs ?? Infinity) + 2 * APART_MS;
-  return !isLonger && one.startMs <= endMs + APART_MS && startMs <= (one.endMs ?? Infinity) + APART_MS;
+function isSameInterruption(
+  one: OutageResult,
+  { startMs, endMs = Infinity, lowerMs }: OutageResult,
+): boolean {
+  const isLonger = lowerMs > (one.upperMs ?? Infinity) + 2 * SAME_INTERRUPTION_GAP_MS;
+  return (
+    !isLonger &&
+    one.startMs <= endMs + SAME_INTERRUPTION_GAP_MS &&
+    startMs <= (one.endMs ?? Infinity) + SAME_INTERRUPTION_GAP_MS
+  );
 }

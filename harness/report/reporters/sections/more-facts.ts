@@ -1,7 +1,7 @@
 // Builds the facts at the top of a scenario's section that do not concern its fault: writes, slow answers, new pods and load.
 import type { ScenarioResult } from '../../../judge/result.ts';
-import { longestOf } from '../../../judge/timelines/series.ts';
-import { count, readableBounds, readableTime } from '../../../util/text.ts';
+import { longestOutageOf } from '../../../judge/timelines/series.ts';
+import { pluralize, formatRoundedTimeRange, formatRoundedTime } from '../../../util/text.ts';
 import { writesSummary } from '../digest.ts';
 
 /** Describes the generated load, for example as "busy: 47 of 50 requests/s; 12 of 1410 failed", followed by its latency and CPU cost. */
@@ -9,13 +9,13 @@ function loadFacts({ load }: ScenarioResult): (string | undefined)[] {
   if (!load) return [];
   const { level, perS, wantedPerS, requests, failures, objects, latencyMs, cores, heldBackToPerS } = load;
   const seen =
-    latencyMs && `latency p50 / p99 / max: ${latencies(latencyMs.p50, latencyMs.p99, latencyMs.max)}`;
+    latencyMs && `latency p50 / p99 / max: ${formatLatencies(latencyMs.p50, latencyMs.p99, latencyMs.max)}`;
   return [
     `${level}: ${perS} of ${wantedPerS} requests/s; ${failures} of ${requests} failed`,
     load.longestOutageMs === undefined
       ? undefined
-      : `longest outage: about ${readableTime(load.longestOutageMs)}`,
-    objects === undefined ? undefined : count(objects, 'object'),
+      : `longest outage: about ${formatRoundedTime(load.longestOutageMs)}`,
+    objects === undefined ? undefined : pluralize(objects, 'object'),
     seen,
     `cost: ${cores} cores for the clients`,
     heldBackToPerS === undefined
@@ -31,48 +31,51 @@ function newPodFacts({ probes }: ScenarioResult): (string | undefined)[] {
   const { samples, failures, latencyMs, pendingMs } = series;
   const pending =
     pendingMs &&
-    `${pendingMs.length} more still pending at the end, for up to ${readableTime(Math.max(...pendingMs))}`;
+    `${pendingMs.length} more still pending at the end, for up to ${formatRoundedTime(Math.max(...pendingMs))}`;
   const times =
     latencyMs &&
-    `time until they ran, p50 / p99 / max: ${latencies(latencyMs.p50, latencyMs.p99, latencyMs.max)}`;
+    `time until they ran, p50 / p99 / max: ${formatLatencies(latencyMs.p50, latencyMs.p99, latencyMs.max)}`;
   return [`${samples - failures} of ${samples} started`, times, pending];
 }
 
 /** Describes the periods of slow API answers. Returns no lines if all answers came in time. */
-function slowFacts({ probes, outages }: ScenarioResult): (string | undefined)[] {
+function slowAnswerFacts({ probes, outages }: ScenarioResult): (string | undefined)[] {
   const series = probes.find(({ capability }) => capability === 'api-latency');
   const slow = outages.filter(({ probe }) => probe === series?.name);
-  const longest = longestOf(slow);
+  const longest = longestOutageOf(slow);
   if (!longest || !series?.latencyMs) return [];
-  const length = readableBounds(longest.lowerMs, longest.upperMs);
+  const length = formatRoundedTimeRange(longest.lowerMs, longest.upperMs);
   return [
-    `${count(slow.length, 'period')} in which requests succeeded later than clients wait`,
+    `${pluralize(slow.length, 'period')} in which requests succeeded later than clients wait`,
     `longest period: ${length}`,
-    `slowest answer: ${readableTime(series.latencyMs.max)}`,
+    `slowest answer: ${formatRoundedTime(series.latencyMs.max)}`,
   ];
 }
 
 /** Describes the API outages that kubelets or pods saw on each worker. Returns no lines if they were not measured. */
-function insideFacts({ probes, outages }: ScenarioResult, capability: 'node-api' | 'pod-api'): string[] {
+function inClusterApiFacts(
+  { probes, outages }: ScenarioResult,
+  capability: 'node-api' | 'pod-api',
+): string[] {
   const nodes = probes
     .filter((series) => series.capability === capability)
     .toSorted((one, other) => one.name.localeCompare(other.name))
     .map(({ name, host = name, samples, failures }) => {
-      const longest = longestOf(outages.filter(({ probe }) => probe === name));
+      const longest = longestOutageOf(outages.filter(({ probe }) => probe === name));
       if (!longest) return `${host}: no outage`;
-      const length = readableBounds(longest.lowerMs, longest.upperMs);
+      const length = formatRoundedTimeRange(longest.lowerMs, longest.upperMs);
       return `${host}: longest outage ${length}, ${failures} of ${samples} requests failed`;
     });
-  return nodes.length === 0 ? [] : [`measured from ${count(nodes.length, 'worker')}`, ...nodes];
+  return nodes.length === 0 ? [] : [`measured from ${pluralize(nodes.length, 'worker')}`, ...nodes];
 }
 
-export function moreFacts(result: ScenarioResult): (string | undefined)[][] {
+export function additionalScenarioFacts(result: ScenarioResult): (string | undefined)[][] {
   const { budget, writes, findings } = result;
-  const limit = budget?.terms.map((term) => `${term.name} ${readableTime(term.ms)}`).join(' + ');
+  const limit = budget?.terms.map((term) => `${term.name} ${formatRoundedTime(term.ms)}`).join(' + ');
   const list = (label: string, records: readonly string[] = []): string[] =>
     records.length === 0 ? [] : [`${label}: ${records.join(', ')}`];
   return [
-    ['Takeover limit', budget && `${limit ?? ''} = ${readableTime(budget.totalMs)}`],
+    ['Takeover limit', budget && `${limit ?? ''} = ${formatRoundedTime(budget.totalMs)}`],
     [
       'Writes',
       writes && writesSummary(writes),
@@ -80,20 +83,20 @@ export function moreFacts(result: ScenarioResult): (string | undefined)[][] {
       ...list('Duplicated', writes?.duplicated),
       ...list('Out of order', writes?.reordered),
     ],
-    ['Slow answers', ...slowFacts(result)],
-    ['API for kubelets', ...insideFacts(result, 'node-api')],
-    ['API for pods', ...insideFacts(result, 'pod-api')],
+    ['Slow answers', ...slowAnswerFacts(result)],
+    ['API for kubelets', ...inClusterApiFacts(result, 'node-api')],
+    ['API for pods', ...inClusterApiFacts(result, 'pod-api')],
     ['New pods', ...newPodFacts(result)],
     ['Load', ...loadFacts(result)],
     ['Findings', ...findings],
   ];
 }
 
-export function latencies(...valuesMs: readonly number[]): string {
+export function formatLatencies(...valuesMs: readonly number[]): string {
   // Of several values in milliseconds, only the last has the unit.
   return valuesMs
     .map((valueMs, index) => {
-      if (valueMs >= 995) return readableTime(valueMs);
+      if (valueMs >= 995) return formatRoundedTime(valueMs);
       const number = valueMs < 99.5 ? valueMs.toFixed(1) : String(Math.round(valueMs / 10) * 10);
       return (valuesMs[index + 1] ?? Infinity) < 995 ? number : `${number} ms`;
     })

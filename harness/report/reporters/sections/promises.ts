@@ -1,86 +1,103 @@
 // Builds the tables that show the outage after each fault and each healing, next to the limit that judged it.
-import { exactSeconds, sumOf, termsText } from '../../../model/budget.ts';
+import { formatExactSeconds, sumOfTermsMs, describeTerms } from '../../../model/time-limit.ts';
 import type { PromiseResult } from '../../../judge/promises/schema.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
-import { API_CLIENTS } from '../../../record/live-state.ts';
-import { groupedBy } from '../../../util/grouped.ts';
-import { readableTime } from '../../../util/text.ts';
-import { reasonIn, relativeTime, sinceOrigin } from '../digest.ts';
-import { isMaintenance } from '../loss.ts';
+import { API_CLIENT_SERIES_FILTERS } from '../../../record/live-state.ts';
+import { groupBy } from '../../../util/grouped.ts';
+import { formatRoundedTime } from '../../../util/text.ts';
+import { shortenExplanation, formatScenarioTime, timeColumnHeading } from '../digest.ts';
+import { isMaintenanceStep } from '../failure-label.ts';
 import { promiseCell } from '../tolerance.ts';
-import { acceptanceText, causeTitles, distinct, figureText, violationsOf } from '../worst-news.ts';
-import { type Block, table } from './blocks.ts';
+import {
+  describeViolationAcceptance,
+  causeTitles,
+  deduplicateViolations,
+  describeViolationOutage,
+  violationsBySeverity,
+} from '../worst-news.ts';
+import { type ReportBlock, tableBlock } from './blocks.ts';
 
-const KEPT = { pass: 'kept', fail: 'broken', inconclusive: 'undecided', invalid: 'broken before the fault' };
+const PROMISE_VERDICT_LABELS = {
+  pass: 'kept',
+  fail: 'broken',
+  inconclusive: 'undecided',
+  invalid: 'broken before the fault',
+};
 
 /** Builds the table of promises. It has all promises for API probes, and for other probes only the outages that did not pass. */
-export function promiseTable(result: ScenarioResult): Block {
+export function promiseTable(result: ScenarioResult): ReportBlock {
   const { promises = [], probes } = result;
-  const clients = probes.filter((probe) => Object.values(API_CLIENTS).some((isOne) => isOne(probe)));
+  const clients = probes.filter((probe) =>
+    Object.values(API_CLIENT_SERIES_FILTERS).some((isOne) => isOne(probe)),
+  );
   const shown = promises
     .filter(
       ({ probe, verdict, outage }) =>
         clients.some(({ name }) => name === probe) || (outage && verdict !== 'pass'),
     )
     .toSorted((one, other) => one.fromMs - other.fromMs);
-  return table(
-    ['phase', sinceOrigin(result), 'probe', 'outage [limit]', 'limit for the sum', 'promise'],
+  return tableBlock(
+    ['phase', timeColumnHeading(result), 'probe', 'outage [limit]', 'limit for the sum', 'promise'],
     shown.map((promise) => [
-      phaseText(promise, result),
-      relativeTime(promise.fromMs, result),
+      describePromisePhase(promise, result),
+      formatScenarioTime(promise.fromMs, result),
       promise.probe,
       promiseCell(promise),
-      promise.totalMs === undefined ? '–' : readableTime(promise.totalMs),
-      promise.verdict ? KEPT[promise.verdict] : 'not judged',
+      promise.totalMs === undefined ? '–' : formatRoundedTime(promise.totalMs),
+      promise.verdict ? PROMISE_VERDICT_LABELS[promise.verdict] : 'not judged',
     ]),
   );
 }
 
 /** Builds the table that breaks each limit down into its terms. It covers only the promises under which an outage occurred. */
-export function termTable(result: ScenarioResult): Block {
+export function limitTermsTable(result: ScenarioResult): ReportBlock {
   const rows = (result.promises ?? []).flatMap((promise) => {
     const { terms, outage, probe } = promise;
     if (!terms || !outage) return [];
-    return LIMITS.flatMap(([key, name]) => {
+    return PROMISE_LIMIT_LABELS.flatMap(([key, name]) => {
       const parts = terms[key];
       return parts
         ? {
             probe,
-            cells: [phaseText(promise, result), name, `${exactSeconds(sumOf(parts))} = ${termsText(parts)}`],
+            cells: [
+              describePromisePhase(promise, result),
+              name,
+              `${formatExactSeconds(sumOfTermsMs(parts))} = ${describeTerms(parts)}`,
+            ],
           }
         : [];
     });
   });
-  return table(
+  return tableBlock(
     ['probes', 'phase', 'limit', 'terms'],
-    [...groupedBy(rows, ({ cells }) => cells.join()).values()].map((same) => [
+    [...groupBy(rows, ({ cells }) => cells.join()).values()].map((same) => [
       [...new Set(same.map(({ probe }) => probe))].join(', '),
       ...(same[0]?.cells ?? []),
     ]),
   );
 }
 
-const LIMITS = [
+const PROMISE_LIMIT_LABELS = [
   ['withinMs', 'recovery'],
   ['longestMs', 'each other outage'],
   ['totalMs', 'their sum'],
 ] as const;
 
 /** Builds the table of violations, with one row for each subject and cause, the most severe first. */
-export function violationTable(result: ScenarioResult): Block {
-  return table(
+export function violationTable(result: ScenarioResult): ReportBlock {
+  return tableBlock(
     ['violation', 'check', 'cause', 'terms of the limit'],
-    distinct(violationsOf([result])).map((one) => [
-      figureText(one) ?? one.summary ?? reasonIn(one),
+    deduplicateViolations(violationsBySeverity([result])).map((one) => [
+      describeViolationOutage(one) ?? one.summary ?? shortenExplanation(one),
       one.check,
-      [causeTitles(one), acceptanceText(one) ?? []].flat().join('; ') || 'unexplained',
-      termsText(one.measured?.terms ?? []),
+      [causeTitles(one), describeViolationAcceptance(one) ?? []].flat().join('; ') || 'unexplained',
+      describeTerms(one.measured?.terms ?? []),
     ]),
   );
 }
 
-function phaseText({ phase, fault: index }: PromiseResult, { faults }: ScenarioResult): string {
+function describePromisePhase({ phase, fault: index }: PromiseResult, { faults }: ScenarioResult): string {
   const fault = index === undefined ? undefined : faults[index];
   if (!fault) return phase === 'baseline' ? 'baseline' : 'scenario';
-  return `${fault.kind} on ${fault.target}${phase === 'return' ? (isMaintenance(fault.kind) ? ' done' : ' healed') : ''}`;
+  return `${fault.kind} on ${fault.target}${phase === 'return' ? (isMaintenanceStep(fault.kind) ? ' done' : ' healed') : ''}`;
 }

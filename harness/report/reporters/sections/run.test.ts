@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { reportOfText } from '../../../../test/fixtures/runs/record-of.ts';
 import { storedText } from '../../../../test/journals/stored.ts';
 import type { RunReport } from '../../report.ts';
-import { reportMd } from '../markdown.ts';
+import { renderReportMarkdown } from '../markdown.ts';
 
 /** As if the recorded scenarios had been one run. */
 function reportOfAll(first: string, ...others: readonly string[]): RunReport {
@@ -18,8 +18,10 @@ function reportOfAll(first: string, ...others: readonly string[]): RunReport {
 }
 
 test('a takeover that passed is not shown over a limit', () => {
-  expect(reportMd(reportOfAll('power-off-vip-holder'))).toMatch(/VIP takeover:.* after the fault \(limit /);
-  const unjudged = reportMd(reportOfAll('slow-disk-of-etcd-leader'));
+  expect(renderReportMarkdown(reportOfAll('power-off-vip-holder'))).toMatch(
+    /VIP takeover:.* after the fault \(limit /,
+  );
+  const unjudged = renderReportMarkdown(reportOfAll('slow-disk-of-etcd-leader'));
   expect(unjudged).toMatch(/VIP takeover:.* after the fault$/m);
   expect(unjudged).toContain('They did not judge this takeover.');
 });
@@ -27,17 +29,19 @@ test('a takeover that passed is not shown over a limit', () => {
 test('a failover that was neither due nor seen has no steps', () => {
   const report = reportOfAll('cpu-overload-on-vip-holder');
   expect(report.scenarios[0]?.result.decomposition).toBeDefined();
-  expect(reportMd(report)).not.toContain('Failover step by step');
+  expect(renderReportMarkdown(report)).not.toContain('Failover step by step');
 });
 
 test('many short gaps weigh more than the longest of them', () => {
-  const markdown = reportMd(reportOfAll('packet-loss-on-vip-holder', 'cpu-overload-on-vip-holder'));
+  const markdown = renderReportMarkdown(
+    reportOfAll('packet-loss-on-vip-holder', 'cpu-overload-on-vip-holder'),
+  );
   expect(markdown).toMatch(/^\| \*\*Impaired\*\* \| VIP holder: packet loss .* \| \d+ % for /m);
   expect(markdown).toMatch(/^\| packet-loss-on-vip-holder .* \d+ % for /m);
 });
 
 test('a check shows an exact value as such', () => {
-  const markdown = reportMd(reportOfAll('power-off-vip-holder'));
+  const markdown = renderReportMarkdown(reportOfAll('power-off-vip-holder'));
   expect(markdown).toContain('| vip-held-once | **pass** | 0 ms |');
 });
 
@@ -48,5 +52,7 @@ test('the summary says why a scenario was unavailable', () => {
     result: { ...one.result, unavailable: 'no etcdctl' },
   }));
   const result = { ...report.result, scenarios: scenarios.map((one) => one.result) };
-  expect(reportMd({ ...report, result, scenarios })).toContain('**Unavailable here:** etcd-full: no etcdctl');
+  expect(renderReportMarkdown({ ...report, result, scenarios })).toContain(
+    '**Unavailable here:** etcd-full: no etcdctl',
+  );
 });

@@ -1,34 +1,40 @@
 // Assembles all sections of a report: its opening, one section for each scenario, and the details of the run.
-import { counts } from '../../../judge/result.ts';
-import { isFullPace, paceInWords } from '../../../domain/pace.ts';
-import { memoize } from '../../../util/remembered.ts';
-import { count, minute } from '../../../util/text.ts';
+import { countsTowardsVerdict } from '../../../judge/result.ts';
+import { isFullProbePace, describeProbePace } from '../../../domain/pace.ts';
+import { memoize } from '../../../util/memoize.ts';
+import { pluralize, formatIsoToMinute } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
-import { appendix, facts, type ReportSections, section, type Section } from './blocks.ts';
-import { openingOfChanges } from './cluster-changes.ts';
+import {
+  appendixSection,
+  factsBlock,
+  type ReportSections,
+  sectionBlock,
+  type SectionBlock,
+} from './blocks.ts';
+import { watchReportOpening } from './cluster-changes.ts';
 import { clusterSections } from './cluster.ts';
-import { openingOfFaults } from './faults.ts';
-import { findingsOfAll } from './findings.ts';
+import { runReportOpening } from './faults.ts';
+import { sharedObservations } from './findings.ts';
 import { measurementQuality } from './quality.ts';
-import { scenarioSection, timelineOf } from './scenario.ts';
+import { scenarioSection, timelineFigure } from './scenario.ts';
 
 /** Returns the sections of a report. The result is cached, because the terminal, Markdown and HTML all need it. */
-export const sectionsOf = memoize(computeSections, ({ scenarios }) => scenarios.length);
+export const getReportSections = memoize(computeReportSections, ({ scenarios }) => scenarios.length);
 
-function computeSections(report: RunReport): ReportSections {
+function computeReportSections(report: RunReport): ReportSections {
   const { result, scenarios, topology } = report;
   const { run, pace } = result;
-  const shared = findingsOfAll(result.scenarios.filter(counts));
-  const opening = openingOfChanges(report, shared) ?? openingOfFaults(report, shared);
+  const shared = sharedObservations(result.scenarios.filter(countsTowardsVerdict));
+  const opening = watchReportOpening(report, shared) ?? runReportOpening(report, shared);
   const { about = [], seed, appendices = [], ...first } = opening;
   // A run of one scenario opens with the timeline of its last attempt.
   const only = report.plan.length <= 1 ? scenarios.at(-1) : undefined;
   return {
     ...first,
-    summary: [...(only ? [timelineOf(only)] : []), ...first.summary],
+    summary: [...(only ? [timelineFigure(only)] : []), ...first.summary],
     about: [
-      `Cluster ${run.topology}, Kubernetes ${topology.cluster.kubernetesVersion}, ${minute(run.startedAt)} UTC.`,
-      ...(pace && !isFullPace(pace) ? [`Pace: ${paceInWords(pace)}.`] : []),
+      `Cluster ${run.topology}, Kubernetes ${topology.cluster.kubernetesVersion}, ${formatIsoToMinute(run.startedAt)} UTC.`,
+      ...(pace && !isFullProbePace(pace) ? [`Pace: ${describeProbePace(pace)}.`] : []),
       ...about,
     ],
     scenarios: scenarios.map((scenario) => {
@@ -36,27 +42,27 @@ function computeSections(report: RunReport): ReportSections {
       return scenarioSection({ ...scenario, result: { ...scenario.result, findings } }, scenario === only);
     }),
     run: [
-      { ...section('Measurement quality', measurementQuality(report)), isFolded: true },
-      runDetails(report, seed),
+      { ...sectionBlock('Measurement quality', measurementQuality(report)), isFolded: true },
+      runDetailsAppendix(report, seed),
       ...clusterSections(result),
       ...appendices,
     ],
   };
 }
 
-function runDetails({ result }: RunReport, seed: string | undefined): Section {
+function runDetailsAppendix({ result }: RunReport, seed: string | undefined): SectionBlock {
   const { run } = result;
   const merged = run.shards?.filter((shard) => shard.run !== undefined).length;
-  return appendix(
+  return appendixSection(
     'Run details',
-    facts(
-      ['Run', run.id, run.shards && `merged from ${merged} of ${count(run.shards.length, 'shard')}`],
+    factsBlock(
+      ['Run', run.id, run.shards && `merged from ${merged} of ${pluralize(run.shards.length, 'shard')}`],
       ['Command', ...run.command.split('\n')],
       ['Seed', seed],
       ['Started', run.startedAt],
       ['Finished', run.finishedAt ?? 'not finished'],
       ['holdfast', run.holdfast],
-      ['Pace', result.pace && paceInWords(result.pace)],
+      ['Pace', result.pace && describeProbePace(result.pace)],
       ['Provider', run.provider],
       ['Kubernetes release', run.profileReason],
     ),

@@ -1,45 +1,56 @@
 // Builds the report section of one scenario.
-import type { Decomposition, ProbeResult, ProbeWindow, ScenarioResult } from '../../../judge/result.ts';
-import { unexplainedIn } from '../../../judge/violations/violations.ts';
-import { count, percent, readableBounds, readableMeasure, readableTime } from '../../../util/text.ts';
+import type {
+  FailoverDecomposition,
+  ProbeResult,
+  ProbeWindow,
+  ScenarioResult,
+} from '../../../judge/result.ts';
+import { unexplainedViolations } from '../../../judge/violations/violations.ts';
+import {
+  pluralize,
+  formatPercent,
+  formatRoundedTimeRange,
+  readableMeasure,
+  formatRoundedTime,
+} from '../../../util/text.ts';
 import type { ScenarioReport } from '../../report.ts';
 import {
-  apiImpact,
+  describeApiImpact,
   faultSummary,
-  isJudged,
-  nameOf,
-  notJudgedText,
-  relativeTime,
-  sinceOrigin,
-  takeoverOf,
-  takeoverSummary,
+  hasSubstantiveChecks,
+  scenarioDisplayName,
+  describeNotJudged,
+  formatScenarioTime,
+  timeColumnHeading,
+  measureVipTakeover,
+  describeVipTakeover,
   verdictText,
 } from '../digest.ts';
 import { sequenceDiagram } from '../mermaid.ts';
 import {
-  appendix,
-  type BarPart,
-  type Block,
-  facts,
-  paragraph,
-  section,
-  type Section,
-  slug,
-  table,
-  type Text,
+  appendixSection,
+  type BarSegment,
+  type ReportBlock,
+  factsBlock,
+  paragraphBlock,
+  sectionBlock,
+  type SectionBlock,
+  toElementId,
+  tableBlock,
+  type ReportText,
 } from './blocks.ts';
-import { conditionText } from './cluster-changes.ts';
-import { allLogs } from './logs.ts';
-import { latencies, moreFacts } from './more-facts.ts';
-import { promiseTable, termTable, violationTable } from './promises.ts';
-import { betterOrder, faultSteps } from './steps.ts';
+import { describeApiCondition } from './cluster-changes.ts';
+import { fullLogBlocks } from './logs.ts';
+import { formatLatencies, additionalScenarioFacts } from './more-facts.ts';
+import { promiseTable, limitTermsTable, violationTable } from './promises.ts';
+import { betterStepOrderAdvice, stepTableFromFaults } from './steps.ts';
 
-const PROBE_NAMES = paragraph({
+const PROBE_NAME_LEGEND = paragraphBlock({
   text: 'Probe names: "new" opens a connection for each request, "reused" keeps one open, "h2" uses HTTP/2.',
   tone: 'soft',
 });
 
-export function timelineOf(scenario: ScenarioReport): Block {
+export function timelineFigure(scenario: ScenarioReport): ReportBlock {
   return {
     kind: 'figure',
     title: 'Sequence diagram',
@@ -52,53 +63,54 @@ export function timelineOf(scenario: ScenarioReport): Block {
  * @param isOnlyScenario whether the run has only this scenario; the top of the report then already shows its timeline and what was not
  * judged
  */
-export function scenarioSection(scenario: ScenarioReport, isAlone: boolean): Section {
+export function scenarioSection(scenario: ScenarioReport, isOnlyScenario: boolean): SectionBlock {
   const { result, story, excerpts = [] } = scenario;
-  const impact = apiImpact(result);
-  const notJudged = ['Not judged', ...(result.notJudged ?? []).map(notJudgedText)];
+  const impact = describeApiImpact(result);
+  const notJudged = ['Not judged', ...(result.notJudged ?? []).map(describeNotJudged)];
   // The summary already explains failures with a known cause.
-  const isExplained = result.verdict !== 'fail' || (!isAlone && unexplainedIn(result).length === 0);
+  const isExplained =
+    result.verdict !== 'fail' || (!isOnlyScenario && unexplainedViolations(result).length === 0);
   const isFolded = isExplained && !result.changes;
-  const checks = isJudged(result) ? result.checks : [];
+  const checks = hasSubstantiveChecks(result) ? result.checks : [];
   const passed = checks.filter(({ verdict }) => verdict === 'pass');
   return {
-    ...section(
-      nameOf(result),
-      ...(isAlone ? [] : [timelineOf(scenario)]),
-      paragraph(result.hypothesis),
-      facts(
-        ...(result.changes ? [] : mainFacts(scenario)),
-        ...(isAlone ? [] : [notJudged]),
-        ...moreFacts(result),
-        mispredicted(result),
-        ['Beside outages', ...(result.changes ? [] : (result.conditions ?? []).map(conditionText))],
+    ...sectionBlock(
+      scenarioDisplayName(result),
+      ...(isOnlyScenario ? [] : [timelineFigure(scenario)]),
+      paragraphBlock(result.hypothesis),
+      factsBlock(
+        ...(result.changes ? [] : mainScenarioFacts(scenario)),
+        ...(isOnlyScenario ? [] : [notJudged]),
+        ...additionalScenarioFacts(result),
+        mispredictionFacts(result),
+        ['Beside outages', ...(result.changes ? [] : (result.conditions ?? []).map(describeApiCondition))],
       ),
-      { ...section('Violations', violationTable(result)), isExtra: true },
-      section('Checks not passed', checkTable(checks.filter((check) => !passed.includes(check)))),
-      { ...section(`Passed checks (${passed.length})`, checkTable(passed)), isFolded: true },
-      section('Steps', faultSteps(result), betterOrder(result)),
-      ...failover(result),
-      section(
+      { ...sectionBlock('Violations', violationTable(result)), isExtra: true },
+      sectionBlock('Checks not passed', checkTable(checks.filter((check) => !passed.includes(check)))),
+      { ...sectionBlock(`Passed checks (${passed.length})`, checkTable(passed)), isFolded: true },
+      sectionBlock('Steps', stepTableFromFaults(result), betterStepOrderAdvice(result)),
+      ...failoverStepsSections(result),
+      sectionBlock(
         'Events',
-        table(
-          [sinceOrigin(result), 'event'],
-          story.map((line) => [relativeTime(line.atMs, result), line.text]),
+        tableBlock(
+          [timeColumnHeading(result), 'event'],
+          story.map((line) => [formatScenarioTime(line.atMs, result), line.text]),
         ),
       ),
-      appendix('Logs around the fault', ...allLogs(scenario), ...excerpts),
-      appendix('Evidence that the faults took effect', evidenceTable(result)),
-      appendix('What the design promises', expectationTable(result)),
-      appendix('Limits and outages, phase by phase', promiseTable(result)),
-      appendix('Limits, term by term', termTable(result)),
-      appendix(
+      appendixSection('Logs around the fault', ...fullLogBlocks(scenario), ...excerpts),
+      appendixSection('Evidence that the faults took effect', evidenceTable(result)),
+      appendixSection('What the design promises', expectationTable(result)),
+      appendixSection('Limits and outages, phase by phase', promiseTable(result)),
+      appendixSection('Limits, term by term', limitTermsTable(result)),
+      appendixSection(
         'Availability and latency',
-        ...(result.probes.length > 0 ? [PROBE_NAMES] : []),
+        ...(result.probes.length > 0 ? [PROBE_NAME_LEGEND] : []),
         probeTable(result),
       ),
-      appendix('Outages', ...outages(scenario)),
+      appendixSection('Outages', ...scenarioOutageBlocks(scenario)),
     ),
     marks: [
-      ...(isJudged(result) ? [{ text: verdictText(result), badge: result.verdict }] : []),
+      ...(hasSubstantiveChecks(result) ? [{ text: verdictText(result), badge: result.verdict }] : []),
       ...(result.changes ? [] : [{ text: result.cleanliness, badge: result.cleanliness }]),
       ...(result.unavailable === undefined ? [] : [{ text: result.unavailable }]),
       ...(isFolded && impact !== undefined ? [{ text: impact, tone: 'soft' as const }] : []),
@@ -107,26 +119,26 @@ export function scenarioSection(scenario: ScenarioReport, isAlone: boolean): Sec
   };
 }
 
-function mispredicted({ mispredicted: sentences = [] }: ScenarioResult): string[] {
+function mispredictionFacts({ mispredicted: sentences = [] }: ScenarioResult): string[] {
   return ['Otherwise than predicted, without effect on the verdict', ...sentences];
 }
 
 /** Returns a link to the section of a scenario. */
-export function linkTo(result: ScenarioResult): Text {
-  return { text: nameOf(result), href: `#${slug(nameOf(result))}` };
+export function scenarioLink(result: ScenarioResult): ReportText {
+  return { text: scenarioDisplayName(result), href: `#${toElementId(scenarioDisplayName(result))}` };
 }
 
 /** Returns the main facts of a scenario: the fault, its impact on API clients, and the VIP takeover. */
-function mainFacts({ result, isVipMonitored }: ScenarioReport): string[][] {
+function mainScenarioFacts({ result, isVipMonitored }: ScenarioReport): string[][] {
   return [
     ['Fault', faultSummary(result)],
-    ['Impact on API clients', apiImpact(result) ?? 'not measured'],
-    ['VIP takeover', isVipMonitored ? takeoverSummary(result) : 'not measured'],
+    ['Impact on API clients', describeApiImpact(result) ?? 'not measured'],
+    ['VIP takeover', isVipMonitored ? describeVipTakeover(result) : 'not measured'],
   ];
 }
 
-function checkTable(checks: ScenarioResult['checks']): Block {
-  return table(
+function checkTable(checks: ScenarioResult['checks']): ReportBlock {
+  return tableBlock(
     ['check', 'verdict', 'measured', 'required', 'explanation'],
     checks.map(({ name, verdict, measured, limit, explanation, accepted }) => [
       name,
@@ -139,52 +151,55 @@ function checkTable(checks: ScenarioResult['checks']): Block {
   );
 }
 
-function failover(result: ScenarioResult): Section[] {
+function failoverStepsSections(result: ScenarioResult): SectionBlock[] {
   const { decomposition, budget, verdict } = result;
-  const takeover = takeoverOf(result);
+  const takeover = measureVipTakeover(result);
   if (!decomposition || (verdict === 'pass' && !takeover)) return [];
   const isUnbound = budget && takeover && takeover.allowedMs === undefined;
   const { terms, overrun } = decomposition;
   const since = (time: (typeof terms)[number]['sinceFault'], otherwise: string): string =>
-    time ? readableBounds(time.lowerMs, time.upperMs) : otherwise;
+    time ? formatRoundedTimeRange(time.lowerMs, time.upperMs) : otherwise;
   const rows = terms.map(({ name, sinceFault, sincePrevious, allowedMs, overran, detail }) => [
     name,
     since(sinceFault, 'not seen'),
     since(sincePrevious, '–'),
     overran
-      ? { text: `over ${readableTime(allowedMs ?? 0)}`, badge: 'fail' as const }
+      ? { text: `over ${formatRoundedTime(allowedMs ?? 0)}`, badge: 'fail' as const }
       : allowedMs === undefined
         ? '–'
-        : readableTime(allowedMs),
+        : formatRoundedTime(allowedMs),
     detail,
   ]);
   return [
-    section(
+    sectionBlock(
       'Failover step by step',
       ...(isUnbound
         ? [
-            paragraph(
+            paragraphBlock(
               'These limits are those of a sudden loss of the holder. They did not judge this takeover.',
             ),
           ]
         : []),
-      ...(overrun === undefined ? [] : [paragraph(`Furthest over its limit: ${overrun}.`)]),
-      { kind: 'bars', bars: { measured: untilClientsRecover(decomposition), limit: budget?.terms ?? [] } },
-      table(['step', 'since the fault', 'since the previous step', 'limit', ''], rows, true),
+      ...(overrun === undefined ? [] : [paragraphBlock(`Furthest over its limit: ${overrun}.`)]),
+      {
+        kind: 'bars',
+        bars: { measured: stepsUntilClientsRecover(decomposition), limit: budget?.terms ?? [] },
+      },
+      tableBlock(['step', 'since the fault', 'since the previous step', 'limit', ''], rows, true),
     ),
   ];
 }
 
 /** Returns the failover steps up to the recovery of clients. Later steps take minutes and would dwarf the others in the bar. */
-function untilClientsRecover({ terms }: Decomposition): BarPart[] {
+function stepsUntilClientsRecover({ terms }: FailoverDecomposition): BarSegment[] {
   const seen = terms.filter(({ sincePrevious }) => sincePrevious);
   return seen
     .slice(0, Math.max(1, seen.findIndex(({ client }) => client) + 1))
     .map(({ name, sincePrevious, overran }) => ({ name, ms: sincePrevious?.lowerMs ?? 0, overran }));
 }
 
-function evidenceTable({ faults }: ScenarioResult): Block {
-  return table(
+function evidenceTable({ faults }: ScenarioResult): ReportBlock {
+  return tableBlock(
     ['fault', 'witness', 'confirmed', 'detail'],
     faults.flatMap(({ kind, target, evidence, evidenceAtEnd = [] }) =>
       [...evidence, ...evidenceAtEnd].map(({ witness, holds, detail }, index) => [
@@ -197,8 +212,8 @@ function evidenceTable({ faults }: ScenarioResult): Block {
   );
 }
 
-function expectationTable({ expectations = [] }: ScenarioResult): Block {
-  return table(
+function expectationTable({ expectations = [] }: ScenarioResult): ReportBlock {
+  return tableBlock(
     ['capability', 'expected', 'reason'],
     expectations.map(({ capability, expected, reason }) => [
       capability,
@@ -208,8 +223,8 @@ function expectationTable({ expectations = [] }: ScenarioResult): Block {
   );
 }
 
-function probeTable({ probes }: ScenarioResult): Block {
-  return table(
+function probeTable({ probes }: ScenarioResult): ReportBlock {
+  return tableBlock(
     [
       'probe',
       'samples',
@@ -227,56 +242,58 @@ function probeTable({ probes }: ScenarioResult): Block {
       name,
       String(samples),
       String(failures),
-      percent(availability),
-      available ? `${percent(available.lower)} – ${percent(available.upper)}` : '–',
-      latencyMs ? latencies(latencyMs.p50, latencyMs.p95, latencyMs.p99, latencyMs.max) : '–',
-      windowText(windows?.before),
-      windowText(windows?.during),
-      windowText(windows?.after),
+      formatPercent(availability),
+      available ? `${formatPercent(available.lower)} – ${formatPercent(available.upper)}` : '–',
+      latencyMs ? formatLatencies(latencyMs.p50, latencyMs.p95, latencyMs.p99, latencyMs.max) : '–',
+      describeProbeWindow(windows?.before),
+      describeProbeWindow(windows?.during),
+      describeProbeWindow(windows?.after),
       probe.perSecond
-        ? `${probe.perSecond.disruptedS} s in ${count(probe.perSecond.disruptions, 'disruption')}`
+        ? `${probe.perSecond.disruptedS} s in ${pluralize(probe.perSecond.disruptions, 'disruption')}`
         : '–',
-      servers(probe),
+      describeAnsweringHosts(probe),
     ]),
   );
 }
 
-function windowText(window: ProbeWindow | undefined): string {
-  const share = percent(window?.availability);
+function describeProbeWindow(window: ProbeWindow | undefined): string {
+  const share = formatPercent(window?.availability);
   if (!window?.latencyMs) return share;
   const { p50, p99, max } = window.latencyMs;
-  return `${share}, ${latencies(p50, p99, max)}`;
+  return `${share}, ${formatLatencies(p50, p99, max)}`;
 }
 
-function servers({ answeredBy = {} }: Pick<ProbeResult, 'answeredBy'>): string {
+function describeAnsweringHosts({ answeredBy = {} }: Pick<ProbeResult, 'answeredBy'>): string {
   const hosts = Object.entries(answeredBy).map(([host, answers]) => `${host} (${answers})`);
   return hosts.join(', ') || '–';
 }
 
-function outages({ result, isVipMonitored }: ScenarioReport): Block[] {
+function scenarioOutageBlocks({ result, isVipMonitored }: ScenarioReport): ReportBlock[] {
   const { outages, vip } = result;
   const adverts = Object.entries(vip.adverts ?? {}).map(([host, number]) => `${number} from ${host}`);
   return [
-    paragraph(
-      outages.length === 0 ? 'No probe saw an outage.' : `The probes saw ${count(outages.length, 'outage')}.`,
+    paragraphBlock(
+      outages.length === 0
+        ? 'No probe saw an outage.'
+        : `The probes saw ${pluralize(outages.length, 'outage')}.`,
       ...(isVipMonitored
         ? [
-            `The VIP had no holder for ${readableTime(vip.noHolderMs)} and more than one for ${readableTime(vip.dualHolderMs)}.`,
+            `The VIP had no holder for ${formatRoundedTime(vip.noHolderMs)} and more than one for ${formatRoundedTime(vip.dualHolderMs)}.`,
           ]
         : []),
       ...(vip.staleArpMs === undefined
         ? []
         : [
-            `The observer's ARP entry pointed to a host without the VIP for ${readableTime(vip.staleArpMs)}.`,
+            `The observer's ARP entry pointed to a host without the VIP for ${formatRoundedTime(vip.staleArpMs)}.`,
           ]),
       ...(adverts.length === 0 ? [] : [`VRRP adverts on the wire: ${adverts.join(', ')}.`]),
     ),
-    table(
-      ['probe', sinceOrigin(result), 'duration', 'failures'],
+    tableBlock(
+      ['probe', timeColumnHeading(result), 'duration', 'failures'],
       outages.map(({ probe, startMs, lowerMs, upperMs, cause = '–' }) => [
         probe,
-        relativeTime(startMs, result),
-        readableBounds(lowerMs, upperMs),
+        formatScenarioTime(startMs, result),
+        formatRoundedTimeRange(lowerMs, upperMs),
         cause,
       ]),
     ),

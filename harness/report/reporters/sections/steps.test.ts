@@ -3,14 +3,14 @@ import { expect, test } from 'vitest';
 import { recordedText } from '../../../../test/fixtures/runs/recorded/read.ts';
 import { reportOfText } from '../../../../test/fixtures/runs/record-of.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
-import { blocksText } from '../terminal.ts';
-import { faultSteps } from './steps.ts';
+import { renderBlocksAsText } from '../terminal.ts';
+import { stepTableFromFaults } from './steps.ts';
 
 const { scenarios } = reportOfText(recordedText('v1.34.3-kube-vip-failures'));
 
 function stepsOf(scenario: string): string[] {
   const result = scenarios.find(({ result: { name } }) => name === scenario)?.result;
-  return blocksText([faultSteps(result as ScenarioResult)]).split('\n');
+  return renderBlocksAsText([stepTableFromFaults(result as ScenarioResult)]).split('\n');
 }
 
 test('a scenario with many faults lists what each cost, in order', () => {

@@ -7,7 +7,7 @@ import type { Host } from '../../../hosts/host.ts';
 import { type Description, hostsWithRole } from '../../../domain/description.ts';
 import { endpointPort } from '../../../domain/facts.ts';
 
-export const LOOPBACK = '127.0.0.1';
+export const LOOPBACK_ADDRESS = '127.0.0.1';
 
 /** @param observer the host that opens the connections, so that they take the same network path as any other client of the lab */
 export async function startApiProxy(topology: Description, observer: Pick<Host, 'dial'>): Promise<Server> {
@@ -26,15 +26,15 @@ export async function startApiProxy(topology: Description, observer: Pick<Host, 
       return;
     }
     observer.dial(target.address, target.port).then(
-      (apiserver) => join(client, apiserver, head),
+      (apiserver) => pipeClientToApiserver(client, apiserver, head),
       () => refuse('502 The API of the lab does not answer'),
     );
   });
-  await once(server.listen(0, LOOPBACK), 'listening');
+  await once(server.listen(0, LOOPBACK_ADDRESS), 'listening');
   return server;
 }
 
-function join(client: Duplex, apiserver: Duplex, head: Buffer): void {
+function pipeClientToApiserver(client: Duplex, apiserver: Duplex, head: Buffer): void {
   client.write('HTTP/1.1 200 Connection established\r\n\r\n');
   if (head.length > 0) apiserver.write(head);
   // The connection to the apiserver is destroyed here, because a host that has lost power never closes its side.

@@ -4,37 +4,37 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { stringify } from 'yaml';
-import { readAnyCredentials } from '../../../cluster/host-credentials.ts';
-import { identityOf, isAlive, type ProcessIdentity } from '../../../hosts/processes.ts';
+import { readCredentialsFromAnyHost } from '../../../cluster/host-credentials.ts';
+import { readProcessIdentity, isProcessAlive, type ProcessIdentity } from '../../../hosts/processes.ts';
 import type { Testbed } from '../../../hosts/provider.ts';
 import { stateDirectory } from '../../../hosts/state-directory.ts';
 import type { KubeCredentials } from '../../../kube/client.ts';
 import { type Description, hostsWithRole, type TestbedDescriptor } from '../../../domain/description.ts';
-import { endpointUrl, serverNameOf } from '../../../domain/facts.ts';
+import { endpointUrl, tlsServerNameOf } from '../../../domain/facts.ts';
 import { EnvironmentError } from '../../../util/errors.ts';
-import { startOwnProcess } from '../../../util/processes/own-process.ts';
+import { forkHoldfastProcess } from '../../../util/processes/own-process.ts';
 import { waitFor, withTimeout } from '../../../util/wait.ts';
-import { LOOPBACK } from './api-proxy.ts';
+import { LOOPBACK_ADDRESS } from './api-proxy.ts';
 
-const [KUBECONFIG, PROCESS] = ['kubeconfig', 'proxy.json'];
-const START_TIMEOUT_MS = 60_000;
-const END_TIMEOUT_MS = 10_000;
+const [KUBECONFIG_FILE, PROXY_PROCESS_FILE] = ['kubeconfig', 'proxy.json'];
+const PROXY_START_TIMEOUT_MS = 60_000;
+const PROXY_EXIT_TIMEOUT_MS = 10_000;
 
-export interface ProxyOrder {
+export interface ProxyStartMessage {
   readonly descriptor: TestbedDescriptor;
   /** The folder that contains the kubeconfig. The proxy exits when the folder is deleted. */
   readonly folder: string;
 }
 
-export type ProxyAnswer = { readonly port: number } | { readonly error: string };
+export type ProxyStartReply = { readonly port: number } | { readonly error: string };
 
-function accessFolder(runId = ''): string {
+function labKubeconfigFolder(runId = ''): string {
   return resolve(stateDirectory(), 'access', runId);
 }
 
 /** Returns the path of the lab's kubeconfig, or undefined if `holdfast up` has not written one. */
 export function findKubeconfig(runId: string): string | undefined {
-  const path = join(accessFolder(runId), KUBECONFIG);
+  const path = join(labKubeconfigFolder(runId), KUBECONFIG_FILE);
   return existsSync(path) ? path : undefined;
 }
 
@@ -42,23 +42,23 @@ export function findKubeconfig(runId: string): string | undefined {
  * Starts the lab's proxy, and writes a kubeconfig that uses the proxy.
  * @returns the path of the kubeconfig
  */
-export async function openAccess(lab: Testbed): Promise<string> {
+export async function openLabAccess(lab: Testbed): Promise<string> {
   const { descriptor } = lab;
   const { runId, topology } = descriptor;
-  const folder = accessFolder(runId);
-  await mkdir(accessFolder(), { recursive: true });
+  const folder = labKubeconfigFolder(runId);
+  await mkdir(labKubeconfigFolder(), { recursive: true });
   await mkdir(folder, { mode: 0o700 });
   try {
     const masters = hostsWithRole(topology, 'master').map(({ name }) => lab.host(name));
     const [credentials, port] = await Promise.all([
-      readAnyCredentials(masters),
+      readCredentialsFromAnyHost(masters),
       startProxy({ descriptor, folder }),
     ]);
-    const path = join(folder, KUBECONFIG);
-    await writeFile(path, kubeconfigOf(topology, credentials, port), { mode: 0o600 });
+    const path = join(folder, KUBECONFIG_FILE);
+    await writeFile(path, renderLabKubeconfig(topology, credentials, port), { mode: 0o600 });
     return path;
   } catch (thrown) {
-    await closeAccess(runId);
+    await closeLabAccess(runId);
     throw new EnvironmentError(`the lab ${runId} is running, but has no kubeconfig`, {
       cause: thrown,
       hint: 'use holdfast exec master1 -- kubectl, or remove the lab with holdfast down',
@@ -66,17 +66,20 @@ export async function openAccess(lab: Testbed): Promise<string> {
   }
 }
 
-async function startProxy(order: ProxyOrder): Promise<number> {
-  const child = startOwnProcess('proxy', ['ignore', 'ignore', 'ignore', 'ipc']);
+async function startProxy(order: ProxyStartMessage): Promise<number> {
+  const child = forkHoldfastProcess('proxy', ['ignore', 'ignore', 'ignore', 'ipc']);
   try {
-    const answered = new Promise<ProxyAnswer>((done, fail) => {
+    const answered = new Promise<ProxyStartReply>((done, fail) => {
       child.once('message', done).once('error', fail);
       child.once('exit', () => fail(new Error('its proxy has ended')));
     });
     child.send(order);
-    const answer = await withTimeout('starting its proxy', START_TIMEOUT_MS, answered);
+    const answer = await withTimeout('starting its proxy', PROXY_START_TIMEOUT_MS, answered);
     if ('error' in answer) throw new Error(answer.error);
-    await writeFile(join(order.folder, PROCESS), JSON.stringify((await identityOf(child.pid ?? 0)) ?? null));
+    await writeFile(
+      join(order.folder, PROXY_PROCESS_FILE),
+      JSON.stringify((await readProcessIdentity(child.pid ?? 0)) ?? null),
+    );
     return answer.port;
   } finally {
     if (child.connected) child.disconnect();
@@ -84,13 +87,13 @@ async function startProxy(order: ProxyOrder): Promise<number> {
   }
 }
 
-function kubeconfigOf(topology: Description, credentials: KubeCredentials, port: number): string {
+function renderLabKubeconfig(topology: Description, credentials: KubeCredentials, port: number): string {
   const name = `holdfast-${topology.name}`;
   const data = (pem: string): string => Buffer.from(pem).toString('base64');
   const cluster = {
     server: endpointUrl(topology),
-    'proxy-url': `http://${LOOPBACK}:${port}`,
-    'tls-server-name': serverNameOf(topology),
+    'proxy-url': `http://${LOOPBACK_ADDRESS}:${port}`,
+    'tls-server-name': tlsServerNameOf(topology),
     'certificate-authority-data': data(credentials.caPem),
   };
   const user = {
@@ -111,20 +114,20 @@ function kubeconfigOf(topology: Description, credentials: KubeCredentials, port:
  * Deletes the kubeconfig of one lab, or of all labs if `runId` is undefined, and waits until the proxy has exited. A second call does
  * nothing.
  */
-export async function closeAccess(runId?: string): Promise<void> {
-  const all = await readdir(accessFolder()).catch((thrown: unknown) => {
+export async function closeLabAccess(runId?: string): Promise<void> {
+  const all = await readdir(labKubeconfigFolder()).catch((thrown: unknown) => {
     if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') return [];
     throw thrown;
   });
-  for (const folder of all.filter((one) => one === (runId ?? one)).map((one) => accessFolder(one))) {
-    const proxy = await readFile(join(folder, PROCESS), 'utf8')
+  for (const folder of all.filter((one) => one === (runId ?? one)).map((one) => labKubeconfigFolder(one))) {
+    const proxy = await readFile(join(folder, PROXY_PROCESS_FILE), 'utf8')
       .then((text) => JSON.parse(text) as ProcessIdentity | null)
       .catch(() => null);
     await rm(folder, { recursive: true, force: true });
     if (!proxy) continue;
-    const limit = { timeoutMs: END_TIMEOUT_MS, intervalMs: 50 };
+    const limit = { timeoutMs: PROXY_EXIT_TIMEOUT_MS, intervalMs: 50 };
     await waitFor("the end of the lab's proxy", limit, async () =>
-      (await isAlive(proxy)) ? { missing: `process ${proxy.pid} still runs` } : { done: undefined },
+      (await isProcessAlive(proxy)) ? { missing: `process ${proxy.pid} still runs` } : { done: undefined },
     );
   }
 }

@@ -1,17 +1,17 @@
 // The steps of chapters 3.3.7 to 3.3.9 of the design document: kube-dns and kube-discovery on the control-plane nodes, and leader election.
-import { chapter, command } from '../row.ts';
+import { stepsOfChapter, commandAction } from '../row.ts';
 
-const KUBE_DNS = 'deployment kube-dns -n kube-system';
-const ON_MASTERS = `kubectl get ${KUBE_DNS} -o yaml | grep -q 'kubeadm.alpha.kubernetes.io/role: master'`;
+const KUBE_DNS_DEPLOYMENT_ARGS = 'deployment kube-dns -n kube-system';
+const IS_DNS_ON_MASTERS_COMMAND = `kubectl get ${KUBE_DNS_DEPLOYMENT_ARGS} -o yaml | grep -q 'kubeadm.alpha.kubernetes.io/role: master'`;
 
-const AS_DEPLOYMENT = chapter('3.3.7', [
+const DNS_DEPLOYMENT_STEPS = stepsOfChapter('3.3.7', [
   {
     id: 'dns-deployment-export',
-    seed: [`kubectl get ${KUBE_DNS} -o yaml > kube-dns-deployment.yaml`],
+    seed: [`kubectl get ${KUBE_DNS_DEPLOYMENT_ARGS} -o yaml > kube-dns-deployment.yaml`],
     on: 'first master',
     when: { dns: 'deployment' },
     actions: [
-      command(`cd ~\nkubectl get ${KUBE_DNS} -o yaml > kube-dns-deployment.yaml`, {
+      commandAction(`cd ~\nkubectl get ${KUBE_DNS_DEPLOYMENT_ARGS} -o yaml > kube-dns-deployment.yaml`, {
         unless: 'test -s ~/kube-dns-deployment.yaml',
       }),
     ],
@@ -27,30 +27,32 @@ const AS_DEPLOYMENT = chapter('3.3.7', [
   {
     id: 'dns-deployment-exchange',
     seed: [
-      `kubectl delete ${KUBE_DNS}`,
+      `kubectl delete ${KUBE_DNS_DEPLOYMENT_ARGS}`,
       'kubectl apply -f kube-dns-deployment.yaml',
-      `kubectl scale ${KUBE_DNS} --replicas=3`,
+      `kubectl scale ${KUBE_DNS_DEPLOYMENT_ARGS} --replicas=3`,
     ],
     on: 'first master',
     when: { dns: 'deployment' },
     actions: [
-      command(`kubectl delete ${KUBE_DNS}`, { unless: `! kubectl get ${KUBE_DNS} || ${ON_MASTERS}` }),
-      command('cd ~\nkubectl apply -f kube-dns-deployment.yaml'),
-      command(`kubectl scale ${KUBE_DNS} --replicas={{masterCount}}`),
+      commandAction(`kubectl delete ${KUBE_DNS_DEPLOYMENT_ARGS}`, {
+        unless: `! kubectl get ${KUBE_DNS_DEPLOYMENT_ARGS} || ${IS_DNS_ON_MASTERS_COMMAND}`,
+      }),
+      commandAction('cd ~\nkubectl apply -f kube-dns-deployment.yaml'),
+      commandAction(`kubectl scale ${KUBE_DNS_DEPLOYMENT_ARGS} --replicas={{masterCount}}`),
     ],
     finding:
       'The cluster has no DNS between delete and apply. Nothing ensures that the three replicas run on different masters.',
   },
 ]);
 
-const AS_DAEMONSET = chapter('3.3.7', [
+const DNS_DAEMONSET_STEPS = stepsOfChapter('3.3.7', [
   {
     id: 'dns-daemonset-export',
-    seed: [`kubectl get ${KUBE_DNS} -o yaml > kube-dns-daemonset.yaml`],
+    seed: [`kubectl get ${KUBE_DNS_DEPLOYMENT_ARGS} -o yaml > kube-dns-daemonset.yaml`],
     on: 'first master',
     when: { dns: 'daemonset' },
     actions: [
-      command(`cd ~\nkubectl get ${KUBE_DNS} -o yaml > kube-dns-daemonset.yaml`, {
+      commandAction(`cd ~\nkubectl get ${KUBE_DNS_DEPLOYMENT_ARGS} -o yaml > kube-dns-daemonset.yaml`, {
         unless: 'test -s ~/kube-dns-daemonset.yaml',
       }),
     ],
@@ -65,10 +67,14 @@ const AS_DAEMONSET = chapter('3.3.7', [
   },
   {
     id: 'dns-daemonset-exchange',
-    seed: [`kubectl delete ${KUBE_DNS}`],
+    seed: [`kubectl delete ${KUBE_DNS_DEPLOYMENT_ARGS}`],
     on: 'first master',
     when: { dns: 'daemonset' },
-    actions: [command(`kubectl delete ${KUBE_DNS}`, { unless: `! kubectl get ${KUBE_DNS}` })],
+    actions: [
+      commandAction(`kubectl delete ${KUBE_DNS_DEPLOYMENT_ARGS}`, {
+        unless: `! kubectl get ${KUBE_DNS_DEPLOYMENT_ARGS}`,
+      }),
+    ],
   },
   {
     id: 'dns-daemonset-apply',
@@ -76,22 +82,24 @@ const AS_DAEMONSET = chapter('3.3.7', [
     on: 'first master',
     fate: 'mended',
     when: { dns: 'daemonset' },
-    actions: [command('cd ~\nkubectl apply -f kube-dns-daemonset.yaml')],
+    actions: [commandAction('cd ~\nkubectl apply -f kube-dns-daemonset.yaml')],
     finding: 'Only the file name is given; "kubectl apply -f" is missing.',
   },
 ]);
 
-const DISCOVERY = chapter('3.3.8', [
+const KUBE_DISCOVERY_STEPS = stepsOfChapter('3.3.8', [
   {
     id: 'discovery-scale',
     seed: ['对其扩容，指定replicas=3'],
     on: 'first master',
-    actions: [command('kubectl scale deployment kube-discovery -n kube-system --replicas={{masterCount}}')],
+    actions: [
+      commandAction('kubectl scale deployment kube-discovery -n kube-system --replicas={{masterCount}}'),
+    ],
     note: 'The document describes this without a command. The deployment already has an affinity to the masters.',
   },
 ]);
 
-const LEADER_ELECTION = chapter('3.3.9', [
+const LEADER_ELECTION_STEPS = stepsOfChapter('3.3.9', [
   {
     id: 'controller-manager-manifest',
     seed: ['vi /etc/kubernetes/manifests/kube-controller-manager.json'],
@@ -113,4 +121,9 @@ const LEADER_ELECTION = chapter('3.3.9', [
   },
 ]);
 
-export const COMPONENT_ROWS = [...AS_DEPLOYMENT, ...AS_DAEMONSET, ...DISCOVERY, ...LEADER_ELECTION];
+export const COMPONENT_INSTALL_STEPS = [
+  ...DNS_DEPLOYMENT_STEPS,
+  ...DNS_DAEMONSET_STEPS,
+  ...KUBE_DISCOVERY_STEPS,
+  ...LEADER_ELECTION_STEPS,
+];

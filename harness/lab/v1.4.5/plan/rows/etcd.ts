@@ -1,17 +1,17 @@
 // The steps of chapter 3.2 of the design document, which installs the external etcd.
-import { chapter, command } from '../row.ts';
+import { stepsOfChapter, commandAction } from '../row.ts';
 
 /** This command succeeds on a host without firewalld, where the steps that stop firewalld are skipped. */
-export const NO_FIREWALLD = '! systemctl cat firewalld.service';
+export const HAS_NO_FIREWALLD_COMMAND = '! systemctl cat firewalld.service';
 
-export const ETCD_ROWS = chapter('3.2', [
+export const ETCD_INSTALL_STEPS = stepsOfChapter('3.2', [
   {
     id: 'etcd-bring',
     on: 'etcd hosts',
     when: { etcd: 'rpm' },
     actions: [
       { kind: 'bring', from: 'etcd', to: '/root' },
-      command('cd ~\nyum localinstall etcd-*.rpm -y', { unless: 'rpm -q etcd', timeoutS: 300 }),
+      commandAction('cd ~\nyum localinstall etcd-*.rpm -y', { unless: 'rpm -q etcd', timeoutS: 300 }),
     ],
     note: 'For hosts without access to a repository. The document assumes that etcd is installed.',
   },
@@ -19,7 +19,7 @@ export const ETCD_ROWS = chapter('3.2', [
     id: 'etcd-install',
     on: 'etcd hosts',
     when: { etcd: 'repository' },
-    actions: [command('yum install -y etcd', { unless: 'rpm -q etcd', timeoutS: 300 })],
+    actions: [commandAction('yum install -y etcd', { unless: 'rpm -q etcd', timeoutS: 300 })],
     note: 'The document assumes that etcd is installed.',
   },
   {
@@ -35,8 +35,8 @@ export const ETCD_ROWS = chapter('3.2', [
     on: 'etcd hosts',
     fate: 'replaced',
     actions: [
-      command('systemctl stop firewalld', { unless: NO_FIREWALLD }),
-      command('systemctl disable firewalld', { unless: NO_FIREWALLD }),
+      commandAction('systemctl stop firewalld', { unless: HAS_NO_FIREWALLD_COMMAND }),
+      commandAction('systemctl disable firewalld', { unless: HAS_NO_FIREWALLD_COMMAND }),
     ],
     finding:
       'Flushing the table also deletes the rules of kube-proxy, Docker and the pod network, and firewalld restores its own at the next start.',
@@ -46,14 +46,17 @@ export const ETCD_ROWS = chapter('3.2', [
     id: 'etcd-restart',
     seed: ['systemctl restart etcd'],
     on: 'etcd hosts',
-    actions: [command('systemctl restart etcd', { timeoutS: 120 }), command('systemctl enable etcd')],
+    actions: [
+      commandAction('systemctl restart etcd', { timeoutS: 120 }),
+      commandAction('systemctl enable etcd'),
+    ],
     note: 'All members start together, because the first one waits for a majority. holdfast also enables the unit, which the document omits; otherwise etcd would not start after a reboot.',
   },
   {
     id: 'etcd-members',
     seed: ['etcdctl member list'],
     on: 'first etcd host',
-    actions: [command('etcdctl member list', { expect: '{{etcdMembers}}', repeated: true })],
+    actions: [commandAction('etcdctl member list', { expect: '{{etcdMembers}}', repeated: true })],
     finding: 'Two members tolerate no failure: if one is down, the API cannot write (see holdfast lint).',
   },
 ]);

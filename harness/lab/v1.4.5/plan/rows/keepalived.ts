@@ -1,14 +1,14 @@
 // The steps of chapter 3.3.10 of the design document (keepalived), and of the installation chapters that have no number.
-import { HAS_VIP } from '../names.ts';
-import { chapter, command } from '../row.ts';
+import { HAS_VIP_COMMAND } from '../names.ts';
+import { stepsOfChapter, commandAction } from '../row.ts';
 
-const HEALTH = 'curl -k http://127.0.0.1:8080/healthz';
+const HEALTH_CHECK_COMMAND = 'curl -k http://127.0.0.1:8080/healthz';
 
-const KEEPALIVED = chapter('3.3.10', [
+const KEEPALIVED_SETUP_STEPS = stepsOfChapter('3.3.10', [
   {
     id: 'health',
     on: 'masters',
-    actions: [command(HEALTH, { expect: 'ok', repeated: true, timeoutS: 120 })],
+    actions: [commandAction(HEALTH_CHECK_COMMAND, { expect: 'ok', repeated: true, timeoutS: 120 })],
     note: 'Runs the health check once before keepalived depends on it.',
   },
   {
@@ -16,7 +16,7 @@ const KEEPALIVED = chapter('3.3.10', [
     seed: ['yum install -y keepalived'],
     on: 'masters',
     when: { keepalived: 'repository' },
-    actions: [command('yum install -y keepalived', { unless: 'rpm -q keepalived', timeoutS: 300 })],
+    actions: [commandAction('yum install -y keepalived', { unless: 'rpm -q keepalived', timeoutS: 300 })],
   },
   {
     id: 'keepalived-localinstall',
@@ -24,7 +24,10 @@ const KEEPALIVED = chapter('3.3.10', [
     when: { keepalived: 'rpm' },
     actions: [
       { kind: 'bring', from: 'keepalived', to: '/root' },
-      command('cd ~\nyum localinstall keepalived-*.rpm -y', { unless: 'rpm -q keepalived', timeoutS: 300 }),
+      commandAction('cd ~\nyum localinstall keepalived-*.rpm -y', {
+        unless: 'rpm -q keepalived',
+        timeoutS: 300,
+      }),
     ],
     note: 'For hosts without access to a repository. The document only uses "yum install".',
   },
@@ -33,39 +36,41 @@ const KEEPALIVED = chapter('3.3.10', [
     seed: ['vi /etc/keepalived/keepalived.conf', '2个从节点参考主节点相应配置即可'],
     on: 'masters',
     actions: [{ kind: 'write', path: '/etc/keepalived/keepalived.conf', file: 'keepalived.conf' }],
-    finding: `The check "${HEALTH}" lacks -f, so an apiserver that answers HTTP 500 counts as healthy, and -m, so a hanging apiserver blocks the check. This profile keeps both errors; the embedded one corrects them.`,
+    finding: `The check "${HEALTH_CHECK_COMMAND}" lacks -f, so an apiserver that answers HTTP 500 counts as healthy, and -m, so a hanging apiserver blocks the check. This profile keeps both errors; the embedded one corrects them.`,
     note: 'The other masters get state BACKUP and their own priority.',
   },
   {
     id: 'keepalived-start',
     seed: ['systemctl restart keepalived', 'systemctl enable keepalived'],
     on: 'masters',
-    actions: [command('systemctl restart keepalived'), command('systemctl enable keepalived')],
+    actions: [commandAction('systemctl restart keepalived'), commandAction('systemctl enable keepalived')],
   },
   {
     id: 'nodes-ready-again',
     seed: ['kubectl get nodes'],
     on: 'first master',
-    actions: [command('kubectl get nodes', { expect: '{{everyoneReady}}', repeated: true, timeoutS: 120 })],
+    actions: [
+      commandAction('kubectl get nodes', { expect: '{{everyoneReady}}', repeated: true, timeoutS: 120 }),
+    ],
   },
 ]);
 
-const SETTINGS = chapter('其他的一些设置', [
+const KUBELET_DNS_STEPS = stepsOfChapter('其他的一些设置', [
   {
     id: 'kubelet-dns',
     seed: ['vi /etc/systemd/system/kubelet.service.d/10-kubeadm.conf'],
     on: 'every host',
     actions: [
       { kind: 'edit', path: '/etc/systemd/system/kubelet.service.d/10-kubeadm.conf', edit: 'cluster-dns' },
-      command('systemctl daemon-reload'),
-      command('systemctl restart kubelet'),
+      commandAction('systemctl daemon-reload'),
+      commandAction('systemctl restart kubelet'),
     ],
     finding:
       'The document omits daemon-reload and the restart of kubelet, without which the change has no effect.',
   },
 ]);
 
-const ETCD_REPAIR = chapter('etcd排错', [
+const ETCD_TROUBLESHOOTING_STEPS = stepsOfChapter('etcd排错', [
   {
     id: 'etcd-wipe',
     seed: ['删除每一个节点的/var/lib/etcd/etcd0x ...等目录', 'systemctl restart etcd', 'etcdctl member list'],
@@ -77,7 +82,7 @@ const ETCD_REPAIR = chapter('etcd排错', [
   },
 ]);
 
-const LOG = chapter('keepalived日志重定向', [
+const KEEPALIVED_LOGGING_STEPS = stepsOfChapter('keepalived日志重定向', [
   {
     id: 'keepalived-options',
     seed: ['修改 /etc/sysconfig/keepalived'],
@@ -88,7 +93,7 @@ const LOG = chapter('keepalived日志重定向', [
     id: 'keepalived-again',
     seed: ['service keepalived restart'],
     on: 'masters',
-    actions: [command('service keepalived restart')],
+    actions: [commandAction('service keepalived restart')],
   },
   {
     id: 'keepalived-syslog',
@@ -97,26 +102,33 @@ const LOG = chapter('keepalived日志重定向', [
     fate: 'mended',
     actions: [
       { kind: 'write', path: '/etc/rsyslog.d/keepalived.conf', file: 'keepalived-syslog.conf' },
-      command('systemctl restart rsyslog'),
+      commandAction('systemctl restart rsyslog'),
     ],
     finding: 'CentOS 7 uses rsyslog, which does not read /etc/syslog.conf and needs a restart after changes.',
   },
   {
     id: 'vip-returned',
     on: 'first master',
-    actions: [command(`for _ in $(seq 20) ; do if ${HAS_VIP} ; then break ; fi ; sleep 1 ; done`)],
+    actions: [
+      commandAction(`for _ in $(seq 20) ; do if ${HAS_VIP_COMMAND} ; then break ; fi ; sleep 1 ; done`),
+    ],
     note: 'After the restart of keepalived, another master can hold the VIP for a moment. With nopreempt it keeps it.',
   },
   {
     id: 'kubelet-reconnect',
     on: 'masters',
     actions: [
-      command('systemctl restart kubelet', {
-        unless: `${HAS_VIP} || ! ss -tnp src {{vip}} | grep -q kubelet`,
+      commandAction('systemctl restart kubelet', {
+        unless: `${HAS_VIP_COMMAND} || ! ss -tnp src {{vip}} | grep -q kubelet`,
       }),
     ],
     note: 'A kubelet that connected in that moment did so from the VIP. No answer reaches it, and its node would be NotReady for minutes.',
   },
 ]);
 
-export const KEEPALIVED_ROWS = [...KEEPALIVED, ...SETTINGS, ...ETCD_REPAIR, ...LOG];
+export const KEEPALIVED_INSTALL_STEPS = [
+  ...KEEPALIVED_SETUP_STEPS,
+  ...KUBELET_DNS_STEPS,
+  ...ETCD_TROUBLESHOOTING_STEPS,
+  ...KEEPALIVED_LOGGING_STEPS,
+];

@@ -1,35 +1,39 @@
 // The steps of chapters 3.3.2 to 3.3.4 of the design document: the VIP, kubeadm init and its errors, the other control-plane nodes, and the
 // pod network.
-import { HAS_VIP, INIT_LOG, VERSION } from '../names.ts';
-import { chapter, command } from '../row.ts';
+import { HAS_VIP_COMMAND, KUBEADM_INIT_LOG, V145_VERSION } from '../names.ts';
+import { stepsOfChapter, commandAction } from '../row.ts';
 
-const INIT = `kubeadm init --api-advertise-addresses={{vip}} --external-etcd-endpoints={{etcdEndpoints}} --use-kubernetes-version ${VERSION}`;
-const SEEDS_INIT = `kubeadm init --api-advertise-addresses=10.10.102.21 --external-etcd-endpoints=http://10.10.103.96:2379,http://10.10.103.97:2379 --use-kubernetes-version ${VERSION}`;
-const ETCD_IMAGE = 'docker images -q gcr.io/google_containers/etcd-amd64';
-const SUCCESS = 'Kubernetes master initialised successfully!';
+const KUBEADM_INIT_COMMAND = `kubeadm init --api-advertise-addresses={{vip}} --external-etcd-endpoints={{etcdEndpoints}} --use-kubernetes-version ${V145_VERSION}`;
+const DOCUMENTED_INIT_COMMAND = `kubeadm init --api-advertise-addresses=10.10.102.21 --external-etcd-endpoints=http://10.10.103.96:2379,http://10.10.103.97:2379 --use-kubernetes-version ${V145_VERSION}`;
+const PRINT_ETCD_IMAGE_ID = 'docker images -q gcr.io/google_containers/etcd-amd64';
+const INIT_SUCCESS_MESSAGE = 'Kubernetes master initialised successfully!';
 /** This archive of /etc/kubernetes contains private keys, so it is deleted after the copy. */
-const PACKED = '/root/etc-kubernetes.tar.gz';
+const ETC_KUBERNETES_ARCHIVE = '/root/etc-kubernetes.tar.gz';
 
 /** This command succeeds if the host has the VIP, or if keepalived already manages the VIP. */
-const HELD = `${HAS_VIP} || systemctl --quiet is-active keepalived`;
+const IS_VIP_SET_UP_COMMAND = `${HAS_VIP_COMMAND} || systemctl --quiet is-active keepalived`;
 
-const KUBE_PROXY = 'daemonset kube-proxy-amd64 -n kube-system';
-const NO_LIMIT = '--conntrack-max-per-core=0';
+const KUBE_PROXY_DAEMONSET_ARGS = 'daemonset kube-proxy-amd64 -n kube-system';
+const NO_CONNTRACK_LIMIT_FLAG = '--conntrack-max-per-core=0';
 
-const FIRST_MASTER = chapter('3.3.2', [
+const FIRST_MASTER_STEPS = stepsOfChapter('3.3.2', [
   {
     id: 'vip-ip',
     seed: ['ip addr add 10.10.102.21/24 dev eth0'],
     on: 'first master',
     when: { vip: 'ip' },
-    actions: [command('ip addr add {{vipCidr}} dev {{interface}}', { unless: HELD })],
+    actions: [commandAction('ip addr add {{vipCidr}} dev {{interface}}', { unless: IS_VIP_SET_UP_COMMAND })],
   },
   {
     id: 'vip-ifconfig',
     seed: ['ifconfig eth0:0 10.10.102.21 netmask 255.255.255.0 up'],
     on: 'first master',
     when: { vip: 'ifconfig' },
-    actions: [command('ifconfig {{interface}}:0 {{vip}} netmask {{vipNetmask}} up', { unless: HELD })],
+    actions: [
+      commandAction('ifconfig {{interface}}:0 {{vip}} netmask {{vipNetmask}} up', {
+        unless: IS_VIP_SET_UP_COMMAND,
+      }),
+    ],
   },
   {
     id: 'vip-down',
@@ -40,14 +44,14 @@ const FIRST_MASTER = chapter('3.3.2', [
   },
   {
     id: 'init',
-    seed: [SEEDS_INIT],
+    seed: [DOCUMENTED_INIT_COMMAND],
     on: 'first master',
     actions: [
-      command(INIT, {
-        unless: `grep -q '${SUCCESS}' ${INIT_LOG}`,
-        expect: `${SUCCESS}[\\s\\S]*kubeadm join --token=\\w+\\.\\w+ {{vip}}`,
+      commandAction(KUBEADM_INIT_COMMAND, {
+        unless: `grep -q '${INIT_SUCCESS_MESSAGE}' ${KUBEADM_INIT_LOG}`,
+        expect: `${INIT_SUCCESS_MESSAGE}[\\s\\S]*kubeadm join --token=\\w+\\.\\w+ {{vip}}`,
         timeoutS: 600,
-        keepIn: INIT_LOG,
+        keepIn: KUBEADM_INIT_LOG,
       }),
     ],
     note: 'holdfast reads the token from the output and keeps it in a file on the host that only root can read, because the document says to note it ("记录token").',
@@ -58,7 +62,7 @@ const FIRST_MASTER = chapter('3.3.2', [
     on: 'first master',
     fate: 'repair',
     error: { during: 'init', message: /\/etc\/kubernetes is not empty/ },
-    actions: [command('rm -rf /etc/kubernetes')],
+    actions: [commandAction('rm -rf /etc/kubernetes')],
     note: 'If kubeadm init reports "/etc/kubernetes is not empty".',
   },
   {
@@ -67,7 +71,7 @@ const FIRST_MASTER = chapter('3.3.2', [
     on: 'first master',
     fate: 'repair',
     error: { during: 'init', message: /\/var\/lib\/etcd is not empty/, deletesEtcdData: true },
-    actions: [command('rm -rf /var/lib/etcd')],
+    actions: [commandAction('rm -rf /var/lib/etcd')],
     note: 'If kubeadm init reports "/var/lib/etcd is not empty". holdfast refuses this on hosts that run an etcd member.',
   },
   {
@@ -77,8 +81,8 @@ const FIRST_MASTER = chapter('3.3.2', [
     fate: 'repair',
     error: { during: 'init', message: /Port 2379 is in use/ },
     actions: [
-      command(`docker ps -aq --filter ancestor=$(${ETCD_IMAGE}) | xargs -r docker rm -f`),
-      command(`docker rmi $(${ETCD_IMAGE})`),
+      commandAction(`docker ps -aq --filter ancestor=$(${PRINT_ETCD_IMAGE_ID}) | xargs -r docker rm -f`),
+      commandAction(`docker rmi $(${PRINT_ETCD_IMAGE_ID})`),
     ],
     finding:
       'The port is in use because a container of the image runs. Docker refuses to remove an image whose container runs.',
@@ -86,7 +90,7 @@ const FIRST_MASTER = chapter('3.3.2', [
   },
   {
     id: 'init-log',
-    seed: [SEEDS_INIT],
+    seed: [DOCUMENTED_INIT_COMMAND],
     on: 'first master',
     note: 'The document repeats the command with its output, which holdfast compares.',
   },
@@ -94,12 +98,12 @@ const FIRST_MASTER = chapter('3.3.2', [
     id: 'kube-proxy-limit',
     on: 'first master',
     actions: [
-      command(
+      commandAction(
         `cd ~
-kubectl get ${KUBE_PROXY} -o yaml --export | sed 's|^\\( *- \\)--kubeconfig=.*|&\\n\\1${NO_LIMIT}|' > kube-proxy.yaml
+kubectl get ${KUBE_PROXY_DAEMONSET_ARGS} -o yaml --export | sed 's|^\\( *- \\)--kubeconfig=.*|&\\n\\1${NO_CONNTRACK_LIMIT_FLAG}|' > kube-proxy.yaml
 kubectl replace --force --cascade -f kube-proxy.yaml -n kube-system`,
         {
-          unless: `test -w /proc/sys/net/netfilter/nf_conntrack_max || kubectl get ${KUBE_PROXY} -o yaml | grep -q -e ${NO_LIMIT}`,
+          unless: `test -w /proc/sys/net/netfilter/nf_conntrack_max || kubectl get ${KUBE_PROXY_DAEMONSET_ARGS} -o yaml | grep -q -e ${NO_CONNTRACK_LIMIT_FLAG}`,
         },
       ),
     ],
@@ -107,7 +111,7 @@ kubectl replace --force --cascade -f kube-proxy.yaml -n kube-system`,
   },
 ]);
 
-const OTHER_MASTERS = chapter('3.3.3', [
+const OTHER_MASTER_STEPS = stepsOfChapter('3.3.3', [
   {
     id: 'masters-in-order',
     seed: ['按照以上顺序安装master2节点以及master3节点'],
@@ -117,7 +121,7 @@ const OTHER_MASTERS = chapter('3.3.3', [
   {
     id: 'masters-pack',
     on: 'first master',
-    actions: [command(`umask 077\ntar -C /etc/kubernetes -czf ${PACKED} .`)],
+    actions: [commandAction(`umask 077\ntar -C /etc/kubernetes -czf ${ETC_KUBERNETES_ARCHIVE} .`)],
     note: 'Prepares the next step.',
   },
   {
@@ -130,12 +134,12 @@ const OTHER_MASTERS = chapter('3.3.3', [
     on: 'other masters',
     fate: 'replaced',
     actions: [
-      { kind: 'hand-over', path: PACKED },
-      command(`mkdir -p /etc/kubernetes\ntar -C /etc/kubernetes -xzf ${PACKED}`, {
+      { kind: 'hand-over', path: ETC_KUBERNETES_ARCHIVE },
+      commandAction(`mkdir -p /etc/kubernetes\ntar -C /etc/kubernetes -xzf ${ETC_KUBERNETES_ARCHIVE}`, {
         unless: 'test -s /etc/kubernetes/admin.conf',
       }),
-      command(`rm -f ${PACKED}`),
-      command('systemctl start kubelet'),
+      commandAction(`rm -f ${ETC_KUBERNETES_ARCHIVE}`),
+      commandAction('systemctl start kubelet'),
     ],
     finding:
       "All masters share master1's keys and certificates, including those of its kubelet. If one master is compromised, all are.",
@@ -144,18 +148,18 @@ const OTHER_MASTERS = chapter('3.3.3', [
   {
     id: 'masters-unpack',
     on: 'first master',
-    actions: [command(`rm -f ${PACKED}`)],
+    actions: [commandAction(`rm -f ${ETC_KUBERNETES_ARCHIVE}`)],
     note: 'Deletes the copied keys.',
   },
 ]);
 
-const NETWORK = chapter('3.3.4', [
+const POD_NETWORK_STEPS = stepsOfChapter('3.3.4', [
   {
     id: 'network-images',
     on: 'every host',
     actions: [
       { kind: 'bring', from: 'network', to: '/root' },
-      command(
+      commandAction(
         'cd ~\nfor tar in network/*.tar ; do\n  if test -e $tar ; then docker load -i $tar ; fi\ndone',
         { timeoutS: 300 },
       ),
@@ -167,10 +171,10 @@ const NETWORK = chapter('3.3.4', [
     seed: ['部署网络方案'],
     on: 'first master',
     fate: 'mended',
-    actions: [command('cd ~\nkubectl apply -f network')],
+    actions: [commandAction('cd ~\nkubectl apply -f network')],
     finding: 'The chapter has no commands. A later list of pods shows weave-net.',
     note: 'holdfast applies the manifests of the bundle, of weave or another pod network.',
   },
 ]);
 
-export const MASTER_ROWS = [...FIRST_MASTER, ...OTHER_MASTERS, ...NETWORK];
+export const MASTER_INSTALL_STEPS = [...FIRST_MASTER_STEPS, ...OTHER_MASTER_STEPS, ...POD_NETWORK_STEPS];

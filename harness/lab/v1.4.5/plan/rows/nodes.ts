@@ -1,17 +1,17 @@
 // The steps of chapters 3.3.5 and 3.3.6 of the design document, which join the workers and label all nodes.
-import { chapter, command } from '../row.ts';
-import { NO_FIREWALLD } from './etcd.ts';
+import { stepsOfChapter, commandAction } from '../row.ts';
+import { HAS_NO_FIREWALLD_COMMAND } from './etcd.ts';
 
-const ROLE = 'kubeadm.alpha.kubernetes.io/role';
-const SEEDS_JOIN = 'kubeadm join --token=6c7750.6c759069627a3c78 10.10.102.21';
+const NODE_ROLE_LABEL = 'kubeadm.alpha.kubernetes.io/role';
+const DOCUMENTED_JOIN_COMMAND = 'kubeadm join --token=6c7750.6c759069627a3c78 10.10.102.21';
 
-const JOIN = chapter('3.3.5', [
+const NODE_JOIN_STEPS = stepsOfChapter('3.3.5', [
   {
     id: 'join',
-    seed: [SEEDS_JOIN],
+    seed: [DOCUMENTED_JOIN_COMMAND],
     on: 'nodes',
     actions: [
-      command('kubeadm join --token={{token}} {{vip}}', {
+      commandAction('kubeadm join --token={{token}} {{vip}}', {
         unless: 'test -s /etc/kubernetes/kubelet.conf',
         expect: 'Node join complete:',
         timeoutS: 300,
@@ -26,9 +26,9 @@ const JOIN = chapter('3.3.5', [
     fate: 'repair',
     error: { during: 'join', message: /failed to request cluster info.*: no route to host/, isRetried: true },
     actions: [
-      command('setenforce 0', { acceptExitCodes: [0, 1, 127] }),
-      command('systemctl stop firewalld', { unless: NO_FIREWALLD }),
-      command('systemctl disable firewalld', { unless: NO_FIREWALLD }),
+      commandAction('setenforce 0', { acceptExitCodes: [0, 1, 127] }),
+      commandAction('systemctl stop firewalld', { unless: HAS_NO_FIREWALLD_COMMAND }),
+      commandAction('systemctl disable firewalld', { unless: HAS_NO_FIREWALLD_COMMAND }),
     ],
     finding:
       'The cause is the firewall of the master. SELinux is not involved, and setenforce only lasts until the next reboot.',
@@ -36,7 +36,7 @@ const JOIN = chapter('3.3.5', [
   },
   {
     id: 'join-log',
-    seed: [SEEDS_JOIN],
+    seed: [DOCUMENTED_JOIN_COMMAND],
     on: 'nodes',
     note: 'The document repeats the command with its output. The running join continues once the firewall is stopped.',
   },
@@ -45,8 +45,8 @@ const JOIN = chapter('3.3.5', [
     seed: ['kubectl get nodes', 'kubectl get pods -n kube-system'],
     on: 'first master',
     actions: [
-      command('kubectl get nodes', { expect: '{{everyoneReady}}', repeated: true, timeoutS: 300 }),
-      command('kubectl get pods -n kube-system', {
+      commandAction('kubectl get nodes', { expect: '{{everyoneReady}}', repeated: true, timeoutS: 300 }),
+      commandAction('kubectl get pods -n kube-system', {
         expect: 'kube-apiserver-[\\s\\S]*kube-discovery-[\\s\\S]*kube-dns-',
       }),
     ],
@@ -57,24 +57,24 @@ const JOIN = chapter('3.3.5', [
  * Returns a command that succeeds if the node already has the role label. The check is needed because `kubectl label` fails if the label
  * exists, and kubeadm already labels the first control-plane node.
  */
-function labelled(role: string): string {
-  return `kubectl get nodes -l ${ROLE}=${role} | grep -q '^{{each}} '`;
+function hasRoleLabelCommand(role: string): string {
+  return `kubectl get nodes -l ${NODE_ROLE_LABEL}=${role} | grep -q '^{{each}} '`;
 }
 
-const LABELS = chapter('3.3.6', [
+const NODE_LABEL_STEPS = stepsOfChapter('3.3.6', [
   {
     id: 'label-masters',
     seed: [
-      `kubectl label node 10-10-102-91.node ${ROLE}=master`,
-      `kubectl label node 10-10-102-92.node ${ROLE}=master`,
-      `kubectl label node 10-10-102-93.node ${ROLE}=master`,
+      `kubectl label node 10-10-102-91.node ${NODE_ROLE_LABEL}=master`,
+      `kubectl label node 10-10-102-92.node ${NODE_ROLE_LABEL}=master`,
+      `kubectl label node 10-10-102-93.node ${NODE_ROLE_LABEL}=master`,
     ],
     on: 'first master',
     fate: 'mended',
     actions: [
-      command(`kubectl label node {{each}} ${ROLE}=master`, {
+      commandAction(`kubectl label node {{each}} ${NODE_ROLE_LABEL}=master`, {
         forEach: 'masters',
-        unless: labelled('master'),
+        unless: hasRoleLabelCommand('master'),
       }),
     ],
     finding: 'The masters are named 10-10-102-91.master and so on; a node 10-10-102-91.node does not exist.',
@@ -82,14 +82,17 @@ const LABELS = chapter('3.3.6', [
   {
     id: 'label-nodes',
     seed: [
-      `kubectl label node 10-10-103-96.node ${ROLE}=node`,
-      `kubectl label node 10-10-103-97.node ${ROLE}=node`,
+      `kubectl label node 10-10-103-96.node ${NODE_ROLE_LABEL}=node`,
+      `kubectl label node 10-10-103-97.node ${NODE_ROLE_LABEL}=node`,
     ],
     on: 'first master',
     actions: [
-      command(`kubectl label node {{each}} ${ROLE}=node`, { forEach: 'nodes', unless: labelled('node') }),
+      commandAction(`kubectl label node {{each}} ${NODE_ROLE_LABEL}=node`, {
+        forEach: 'nodes',
+        unless: hasRoleLabelCommand('node'),
+      }),
     ],
   },
 ]);
 
-export const NODE_ROWS = [...JOIN, ...LABELS];
+export const NODE_INSTALL_STEPS = [...NODE_JOIN_STEPS, ...NODE_LABEL_STEPS];

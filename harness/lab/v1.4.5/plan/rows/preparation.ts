@@ -1,14 +1,14 @@
 // The steps of chapter 3.3.1 of the design document, which prepares every host: host names, packages, Docker, images and kubelet.
-import { IMAGES } from '../bundle.ts';
+import { EXPECTED_IMAGES } from '../bundle.ts';
 import { BUNDLE_FILES, IMAGE_FOLDER, RPM_FOLDER } from '../names.ts';
-import { chapter, command } from '../row.ts';
+import { stepsOfChapter, commandAction } from '../row.ts';
 
-const RPMS_FILE = BUNDLE_FILES.rpms.pattern;
-const DOCKER_FILE = BUNDLE_FILES.docker.pattern;
-const IMAGES_FILE = BUNDLE_FILES.images.pattern;
-const PACKAGES = 'socat kubelet kubeadm kubectl kubernetes-cni';
+const RPM_ARCHIVE_FILE = BUNDLE_FILES.rpms.pattern;
+const DOCKER_RPM_FILE = BUNDLE_FILES.docker.pattern;
+const IMAGE_ARCHIVE_FILE = BUNDLE_FILES.images.pattern;
+const KUBERNETES_PACKAGES = 'socat kubelet kubeadm kubectl kubernetes-cni';
 
-const REPOSITORY = `cat <<EOF> /etc/yum.repos.d/k8s.repo
+const ADD_KUBERNETES_REPO_COMMAND = `cat <<EOF> /etc/yum.repos.d/k8s.repo
 [kubelet]
 name=kubelet
 baseurl=http://files.rm-rf.ca/rpms/kubelet/
@@ -16,7 +16,7 @@ enabled=1
 gpgcheck=0
 EOF`;
 
-const DOCKER_REPOSITORY = `tee /etc/yum.repos.d/docker.repo <<-'EOF'
+const ADD_DOCKER_REPO_COMMAND = `tee /etc/yum.repos.d/docker.repo <<-'EOF'
 [dockerrepo]
 name=Docker Repository
 baseurl=https://yum.dockerproject.org/repo/main/centos/7/
@@ -25,12 +25,12 @@ gpgcheck=1
 gpgkey=https://yum.dockerproject.org/gpg
 EOF`;
 
-const LOAD = `tars=(etcd-amd64.tar exechealthz-amd64.tar  kube-discovery-amd64.tar kubedns-amd64.tar kube-dnsmasq-amd64.tar kube-proxy-amd64.tar  pause-amd64.tar kube-apiserver-amd64.tar kube-controller-manager-amd64.tar kube-scheduler-amd64.tar kubernetes-dashboard-amd64.tar)
+const LOAD_IMAGES_SCRIPT = `tars=(etcd-amd64.tar exechealthz-amd64.tar  kube-discovery-amd64.tar kubedns-amd64.tar kube-dnsmasq-amd64.tar kube-proxy-amd64.tar  pause-amd64.tar kube-apiserver-amd64.tar kube-controller-manager-amd64.tar kube-scheduler-amd64.tar kubernetes-dashboard-amd64.tar)
 for tar in \${tars[@]} ; do
   docker load -i $tar
 done`;
 
-export const PREPARATION_ROWS = chapter('3.3.1', [
+export const HOST_PREPARATION_STEPS = stepsOfChapter('3.3.1', [
   {
     id: 'host-names',
     seed: [
@@ -42,7 +42,9 @@ export const PREPARATION_ROWS = chapter('3.3.1', [
     ],
     on: 'every host',
     actions: [
-      command('hostnamectl --static set-hostname  {{host}}', { unless: 'test "$(hostname)" = {{host}}' }),
+      commandAction('hostnamectl --static set-hostname  {{host}}', {
+        unless: 'test "$(hostname)" = {{host}}',
+      }),
     ],
   },
   {
@@ -56,7 +58,7 @@ export const PREPARATION_ROWS = chapter('3.3.1', [
     ],
     on: 'every host',
     actions: [
-      command(`echo '{{hostsLines}}'>> /etc/hosts`, {
+      commandAction(`echo '{{hostsLines}}'>> /etc/hosts`, {
         unless: `grep -qxF '{{address}} {{host}}' /etc/hosts`,
       }),
     ],
@@ -72,10 +74,10 @@ export const PREPARATION_ROWS = chapter('3.3.1', [
   },
   {
     id: 'kubernetes-repository',
-    seed: [REPOSITORY],
+    seed: [ADD_KUBERNETES_REPO_COMMAND],
     on: 'every host',
     when: { packages: 'repositories' },
-    actions: [command(REPOSITORY)],
+    actions: [commandAction(ADD_KUBERNETES_REPO_COMMAND)],
     finding: 'The packages are unsigned and come from a private server over plain HTTP.',
   },
   {
@@ -84,13 +86,16 @@ export const PREPARATION_ROWS = chapter('3.3.1', [
     on: 'every host',
     when: { packages: 'repositories' },
     actions: [
-      command('yum makecache', { timeoutS: 300 }),
-      command(`yum install -y ${PACKAGES}`, { unless: `rpm -q ${PACKAGES}`, timeoutS: 600 }),
+      commandAction('yum makecache', { timeoutS: 300 }),
+      commandAction(`yum install -y ${KUBERNETES_PACKAGES}`, {
+        unless: `rpm -q ${KUBERNETES_PACKAGES}`,
+        timeoutS: 600,
+      }),
     ],
   },
   {
     id: 'kubernetes-bring',
-    seed: [`scp ${RPMS_FILE} root@10.10.102.91:/root/`],
+    seed: [`scp ${RPM_ARCHIVE_FILE} root@10.10.102.91:/root/`],
     on: 'every host',
     fate: 'replaced',
     when: { packages: 'rpms' },
@@ -103,8 +108,8 @@ export const PREPARATION_ROWS = chapter('3.3.1', [
     on: 'every host',
     when: { packages: 'rpms' },
     actions: [
-      command(`cd ~\ntar zxvf ${RPMS_FILE}\ncd ${RPM_FOLDER}\nyum localinstall *.rpm -y`, {
-        unless: `rpm -q ${PACKAGES}`,
+      commandAction(`cd ~\ntar zxvf ${RPM_ARCHIVE_FILE}\ncd ${RPM_FOLDER}\nyum localinstall *.rpm -y`, {
+        unless: `rpm -q ${KUBERNETES_PACKAGES}`,
         timeoutS: 600,
       }),
     ],
@@ -112,22 +117,24 @@ export const PREPARATION_ROWS = chapter('3.3.1', [
   },
   {
     id: 'docker-repository',
-    seed: [DOCKER_REPOSITORY],
+    seed: [ADD_DOCKER_REPO_COMMAND],
     on: 'every host',
     when: { packages: 'repositories' },
-    actions: [command(DOCKER_REPOSITORY)],
+    actions: [commandAction(ADD_DOCKER_REPO_COMMAND)],
   },
   {
     id: 'docker-install',
     seed: ['yum install docker-engine -y'],
     on: 'every host',
     when: { packages: 'repositories' },
-    actions: [command('yum install docker-engine -y', { unless: 'rpm -q docker-engine', timeoutS: 600 })],
+    actions: [
+      commandAction('yum install docker-engine -y', { unless: 'rpm -q docker-engine', timeoutS: 600 }),
+    ],
     finding: 'This installs the latest version, which can differ from version 1.12.4 of the rpm.',
   },
   {
     id: 'docker-bring',
-    seed: [`scp ${DOCKER_FILE}  root@10.10.102.91:/root/`],
+    seed: [`scp ${DOCKER_RPM_FILE}  root@10.10.102.91:/root/`],
     on: 'every host',
     fate: 'replaced',
     when: { packages: 'rpms' },
@@ -140,7 +147,7 @@ export const PREPARATION_ROWS = chapter('3.3.1', [
     when: { packages: 'rpms' },
     actions: [
       { kind: 'bring', from: 'docker-selinux', to: '/root' },
-      command('cd ~\nyum localinstall docker-engine-selinux-*.rpm -y', {
+      commandAction('cd ~\nyum localinstall docker-engine-selinux-*.rpm -y', {
         unless: 'rpm -q docker-engine-selinux || ! ls ~/docker-engine-selinux-*.rpm',
         timeoutS: 300,
       }),
@@ -149,11 +156,11 @@ export const PREPARATION_ROWS = chapter('3.3.1', [
   },
   {
     id: 'docker-localinstall',
-    seed: ['cd ~', `yum localinstall ${DOCKER_FILE} -y`],
+    seed: ['cd ~', `yum localinstall ${DOCKER_RPM_FILE} -y`],
     on: 'every host',
     when: { packages: 'rpms' },
     actions: [
-      command(`cd ~\nyum localinstall ${DOCKER_FILE} -y`, {
+      commandAction(`cd ~\nyum localinstall ${DOCKER_RPM_FILE} -y`, {
         unless: 'rpm -q docker-engine',
         timeoutS: 600,
       }),
@@ -164,20 +171,20 @@ export const PREPARATION_ROWS = chapter('3.3.1', [
     seed: ['systemctl enable docker', 'systemctl start docker', 'systemctl status docker'],
     on: 'every host',
     actions: [
-      command('systemctl enable docker'),
-      command('systemctl start docker', { timeoutS: 120 }),
-      command('systemctl status docker', { expect: 'Active: active \\(running\\)' }),
+      commandAction('systemctl enable docker'),
+      commandAction('systemctl start docker', { timeoutS: 120 }),
+      commandAction('systemctl status docker', { expect: 'Active: active \\(running\\)' }),
     ],
   },
   {
     id: 'images-unpack',
-    seed: [`tar zcvf ${IMAGES_FILE} ${IMAGE_FOLDER}/`],
+    seed: [`tar zcvf ${IMAGE_ARCHIVE_FILE} ${IMAGE_FOLDER}/`],
     on: 'every host',
     fate: 'mended',
     actions: [
       { kind: 'bring', from: 'images', to: '/root' },
-      command(`cd ~\ntar zxvf ${IMAGES_FILE} ${IMAGE_FOLDER}/`, {
-        unless: `test -e ~/${IMAGE_FOLDER}/${IMAGES.at(-1)?.file ?? ''}`,
+      commandAction(`cd ~\ntar zxvf ${IMAGE_ARCHIVE_FILE} ${IMAGE_FOLDER}/`, {
+        unless: `test -e ~/${IMAGE_FOLDER}/${EXPECTED_IMAGES.at(-1)?.file ?? ''}`,
         timeoutS: 600,
       }),
     ],
@@ -186,15 +193,15 @@ export const PREPARATION_ROWS = chapter('3.3.1', [
   },
   {
     id: 'images-load',
-    seed: [`cd ${IMAGE_FOLDER}`, LOAD],
+    seed: [`cd ${IMAGE_FOLDER}`, LOAD_IMAGES_SCRIPT],
     on: 'every host',
-    actions: [command(`cd ~\ncd ${IMAGE_FOLDER}\n${LOAD}`, { timeoutS: 900 })],
+    actions: [commandAction(`cd ~\ncd ${IMAGE_FOLDER}\n${LOAD_IMAGES_SCRIPT}`, { timeoutS: 900 })],
     note: 'Loads eleven images. Loading them again has no effect.',
   },
   {
     id: 'kubelet-start',
     seed: ['systemctl enable kubelet', 'systemctl start kubelet'],
     on: 'every host',
-    actions: [command('systemctl enable kubelet'), command('systemctl start kubelet')],
+    actions: [commandAction('systemctl enable kubelet'), commandAction('systemctl start kubelet')],
   },
 ]);

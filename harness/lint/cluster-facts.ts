@@ -1,0 +1,62 @@
+// The facts that rules know about the cluster that a file belongs to, and the remedies that depend on those facts.
+import type { Description, DistributionName } from '../domain/description.ts';
+import { healthNeedsClientCertificate, clusterTimerOf } from '../domain/facts.ts';
+import type { KnownClusterFacts, Snapshot } from '../domain/snapshot.ts';
+
+/** These distributions run their apiservers with --anonymous-auth=false, and with certificates that contain 127.0.0.1. */
+const NO_ANONYMOUS_DISTRIBUTIONS: readonly DistributionName[] = ['RKE2', 'k3s', 'k0s', 'Talos'];
+export const NO_ANONYMOUS_DISTRIBUTIONS_TEXT = 'RKE2, k3s, k0s and Talos';
+/** etcd's election timeout in RKE2, k3s and kubespray. */
+export const LONG_ETCD_ELECTION_TIMEOUT_MS = 5_000;
+
+export function clusterFactsOfSnapshot({ known, design }: Snapshot): KnownClusterFacts {
+  return known ?? (design ? clusterFactsOfDescription(design) : {});
+}
+
+export function clusterFactsOfDescription(description: Description): KnownClusterFacts {
+  return {
+    distribution: description.cluster.distribution,
+    isHealthPublic: !healthNeedsClientCertificate(description),
+    electionMs: clusterTimerOf(description, 'etcdElection')?.value,
+    apiPort: description.cluster.apiPort,
+  };
+}
+
+/** Returns the facts that follow from a distribution's default settings. */
+export function clusterFactsOfDistribution(distribution: DistributionName | undefined): KnownClusterFacts {
+  if (distribution === undefined) return {};
+  const isLong = ['RKE2', 'k3s', 'kubespray'].includes(distribution);
+  return {
+    distribution,
+    isHealthPublic: !NO_ANONYMOUS_DISTRIBUTIONS.includes(distribution),
+    electionMs: isLong ? LONG_ETCD_ELECTION_TIMEOUT_MS : undefined,
+  };
+}
+
+/**
+ * Adds advice about a client certificate to a remedy that requests /readyz, unless the health endpoints are known to be public.
+ * @param certificate how to make the checking program present a client certificate
+ */
+export function withClientCertificateAdvice(
+  remedy: string,
+  certificate: string,
+  { isHealthPublic, distribution }: KnownClusterFacts,
+): string {
+  if (isHealthPublic) return remedy;
+  if (isHealthPublic === false)
+    return `${remedy}, together with a client certificate (${certificate}): ${distribution ?? 'this cluster'} answers 401 without one`;
+  return `${remedy}. If the apiservers answer 401 without credentials, as in ${NO_ANONYMOUS_DISTRIBUTIONS_TEXT}, every check then fails unless you also add a client certificate (${certificate})`;
+}
+
+/** Whether Kubernetes lets clients without credentials read this path (ClusterRole system:public-info-viewer). */
+export function isPublicPath(path: string): boolean {
+  return /^\/(healthz|livez|readyz|version\/?)(\?|$)/.test(path);
+}
+
+export const HEALTH_ACCESS_UNKNOWN_TEXT = `whether the apiservers answer health checks without credentials; ${NO_ANONYMOUS_DISTRIBUTIONS_TEXT} do not`;
+
+/**
+ * A check is slow if it needs longer than the lease of controller-manager and scheduler. After a shorter outage, neither has to be
+ * replaced.
+ */
+export const SLOW_CHECK_THRESHOLD_MS = 15_000;

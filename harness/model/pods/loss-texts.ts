@@ -1,0 +1,33 @@
+// Describes a workload's loss for lint, the preview and reports.
+import { pluralize } from '../../util/text.ts';
+import type { WorkloadLoss } from './workloads.ts';
+
+/** The time is rounded down, because the predicted limit already includes allowances. */
+function formatApproximateTime(ms: number): string {
+  return ms < 120_000 ? `about ${10 * Math.floor(ms / 10_000)} s` : `about ${Math.floor(ms / 60_000)} min`;
+}
+
+/**
+ * Returns a text such as "down for about 6 min".
+ * @param until the words that complete "down until …"
+ */
+export function describeWorkloadOutage(
+  { ready, left, returns, withinMs = 0 }: Pick<WorkloadLoss, 'ready' | 'left' | 'returns' | 'withinMs'>,
+  until: string,
+): string {
+  const state = left === 0 ? 'down' : `${left} of ${pluralize(ready, 'pod')}`;
+  if (returns === undefined) return `${state}; cannot tell for how long`;
+  return `${state} ${returns ? `for ${formatApproximateTime(withinMs)}` : `until ${until}`}`;
+}
+
+export function describeWorkloadLossReason({ ready, left, because, budget }: WorkloadLoss): string {
+  if (budget !== undefined) return `its disruption budget ${budget}`;
+  if (because !== undefined || left > 0) return because ?? '';
+  return `${['its only pod runs', 'both pods run'][ready - 1] ?? `all ${ready} pods run`} there`;
+}
+
+/** Advises draining the hosts first, or returns an empty string if a drain would not help. */
+export function describeDrainAdvice({ ready, left, drained }: WorkloadLoss, hosts: number): string {
+  if (!drained.returns) return '';
+  return `drain ${hosts === 1 ? 'it' : 'them'} first${left === 0 && ready > 1 ? ', and spread the pods' : ''}`;
+}

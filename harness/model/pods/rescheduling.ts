@@ -1,0 +1,282 @@
+// Simulates one possible way in which the controllers and the scheduler replace the pods of lost nodes.
+import {
+  type ClusterPods,
+  CORDON_TAINT,
+  namespaceOf,
+  type PodFacts,
+  type PodNode,
+  type PodSpec,
+  type PodWebhook,
+  UNREACHABLE_TAINT_KEY,
+  type PodVolume,
+  type WorkloadFacts,
+} from '../../domain/pods.ts';
+import { matchesSelector } from '../../domain/selectors.ts';
+import { valueIfRead, isUnread } from '../../domain/snapshot.ts';
+import { groupBy } from '../../util/grouped.ts';
+import { POD_START_MS } from '../timers.ts';
+import {
+  SchedulerState,
+  type PodToSchedule,
+  type SchedulingObstacle,
+  type AffinityMatchCache,
+  type PlacedPod,
+} from './scheduler.ts';
+import { evictionDelays, hasCustomController, unreachableTolerationMs, whyNotReplaced } from './eviction.ts';
+
+export interface ReschedulingInput {
+  readonly pods: ClusterPods;
+  readonly relations: AffinityMatchCache;
+  /** The lost nodes, including the nodes that were already down. */
+  readonly lost: ReadonlySet<string>;
+  /** The lost nodes that are drained first, so that their pods are evicted and terminate properly. */
+  readonly drained: ReadonlySet<string>;
+}
+
+/**
+ * One set of assumptions about what cannot be predicted: the order in which pods reach the scheduler, and which fitting node it chooses.
+ */
+export interface SchedulingVariant {
+  readonly isReversed: boolean;
+  readonly packs: boolean;
+}
+
+/** The simulated result for one pod on a lost node. */
+export interface PodReplacement {
+  /** The time from the first taint until the pod's replacement is ready. Absent if the pod gets no replacement. */
+  readonly readyMs?: number;
+  readonly because?: string;
+  /** If the result is uncertain, the reason why the opposite may happen. */
+  readonly doubt?: string | undefined;
+  /** Set if the pod's replacement may preempt pods on other nodes. */
+  readonly preempts?: true;
+}
+
+interface DisplacedPod extends PodToSchedule {
+  readonly pod: PodFacts;
+  readonly workload: WorkloadFacts;
+  readonly resident: PlacedPod;
+  readonly isDrained: boolean;
+  readonly evictedMs: number;
+}
+
+const OBSTACLE_TEXTS: Readonly<Record<SchedulingObstacle, string>> = {
+  nodes: 'no other node is left',
+  volume: 'its volume is local',
+  selector: 'no other node matches its selector',
+  taints: 'the other nodes are tainted or cordoned',
+  'anti-affinity': 'an anti-affinity rules out the other nodes',
+  affinity: 'its affinity rules out the other nodes',
+  spread: 'its spread constraint rules out the other nodes',
+  ports: 'its host port is taken on the other nodes',
+  room: 'no other node has room for it',
+};
+
+export function simulateRescheduling(
+  loss: ReschedulingInput,
+  variant: SchedulingVariant,
+): ReadonlyMap<PodFacts, PodReplacement> {
+  return new ReschedulingSimulation(loss, variant).play();
+}
+
+class ReschedulingSimulation {
+  readonly #input: ReschedulingInput;
+  readonly #variant: SchedulingVariant;
+  readonly #scheduler: SchedulerState;
+  /**
+   * A scheduler state that offers only the lost nodes, without their pods. It shows whether a pod could be scheduled back to a lost node.
+   */
+  readonly #lostNodesScheduler: SchedulerState;
+  readonly #displaced: DisplacedPod[] = [];
+  readonly #replacements = new Map<PodFacts, PodReplacement>();
+  /** Maps each webhook to the displaced pods that serve it. A webhook has no entry if one of its pods keeps running. */
+  readonly #displacedBackends = new Map<PodWebhook, readonly PodFacts[]>();
+
+  constructor(loss: ReschedulingInput, variant: SchedulingVariant) {
+    const { pods, relations, lost, drained } = loss;
+    [this.#input, this.#variant] = [loss, variant];
+    const nodes = new Map(pods.nodes.map((node) => [node.name, withLossTaints(node, loss)]));
+    const delays = evictionDelays(pods.nodes, lost);
+    const residents: PlacedPod[] = [];
+    for (const workload of pods.workloads)
+      for (const pod of workload.pods) {
+        const [node, spec] = [nodes.get(pod.node ?? ''), pods.specs[pod.spec]];
+        if (!node || !spec) continue;
+        const resident = { spec, node, isEnding: pod.isEnding === true };
+        const isDrained = drained.has(node.name);
+        if (!isDrained) residents.push(resident);
+        if (!lost.has(node.name) || pod.isEnding) continue;
+        const evictedMs = isDrained ? 0 : (delays.get(node.name) ?? 0) + unreachableTolerationMs(spec);
+        const { nodeName } = workload;
+        this.#displaced.push({
+          pod,
+          workload,
+          spec,
+          nodeName,
+          volumes: pod.volumes,
+          resident,
+          isDrained,
+          evictedMs,
+        });
+      }
+    const all = [...nodes.values()];
+    this.#scheduler = new SchedulerState(all, relations, residents, ({ name }) => !lost.has(name));
+    this.#lostNodesScheduler = new SchedulerState(all, relations, [], ({ name }) => lost.has(name));
+    for (const webhook of valueIfRead(pods.webhooks) ?? []) this.#recordDisplacedBackends(webhook);
+  }
+
+  #recordDisplacedBackends(webhook: PodWebhook): void {
+    const { backends } = webhook;
+    const own = this.#displaced.filter(({ workload, pod }) =>
+      backends?.includes(`${namespaceOf(workload.name)}/${pod.name}`),
+    );
+    if (own.length === backends?.length)
+      this.#displacedBackends.set(
+        webhook,
+        own.map(({ pod }) => pod),
+      );
+  }
+
+  play(): ReadonlyMap<PodFacts, PodReplacement> {
+    const ordered = this.#variant.isReversed ? this.#displaced.toReversed() : this.#displaced;
+    const waves = [...groupBy(ordered, ({ evictedMs }) => evictedMs)].sort(([one], [other]) => one - other);
+    let waiting: readonly DisplacedPod[] = [];
+    for (const [atMs, wave] of waves) {
+      for (const { resident } of wave) resident.isEnding = atMs < Infinity;
+      waiting = [...waiting, ...wave.filter((one) => this.#willBeReplaced(one))];
+      // Repeat until no further pod can be placed, because a placed pod may satisfy another pod's affinity or serve the webhook that admits
+      // it.
+      for (let before = Infinity; waiting.length < before && atMs < Infinity;) {
+        before = waiting.length;
+        waiting = waiting.filter((one) => !this.#place(one, atMs));
+      }
+    }
+    this.#recordPreemptions(waiting);
+    return this.#replacements;
+  }
+
+  #willBeReplaced(one: DisplacedPod): boolean {
+    const { pod, workload, spec, volumes = [], isDrained, evictedMs } = one;
+    const neverEvicted =
+      unreachableTolerationMs(spec) === Infinity
+        ? 'it tolerates a dead node for ever'
+        : 'Kubernetes evicts nothing while most nodes of a zone are down';
+    const because =
+      whyNotReplaced(workload, isDrained) ??
+      (evictedMs === Infinity ? neverEvicted : undefined) ??
+      (!isDrained && volumes.some(({ isExclusive }) => isExclusive)
+        ? 'its volume stays attached to the dead node'
+        : undefined);
+    if (because !== undefined)
+      this.#replacements.set(pod, { because, doubt: customControllerCaveat(workload) });
+    return because === undefined;
+  }
+
+  /** @returns whether the pod's replacement was placed on a node */
+  #place(one: DisplacedPod, atMs: number): boolean {
+    const { pod, spec, volumes = [] } = one;
+    const admission = this.#predictAdmission(spec, atMs);
+    const doubt = this.#uncertaintyAbout(one) ?? admission.doubt;
+    if (admission.because !== undefined) {
+      this.#replacements.set(pod, admission);
+      return false;
+    }
+    const nodes = this.#scheduler.nodesFor(one);
+    if (typeof nodes === 'string') {
+      const isZonal = nodes === 'volume' && volumes.some(isZonalVolume);
+      const because = isZonal ? 'its volume is bound to that zone' : OBSTACLE_TEXTS[nodes];
+      // A volume obstacle is certain, because neither another scheduler nor an operator can move a volume.
+      this.#replacements.set(pod, {
+        because,
+        doubt: nodes === 'volume' ? undefined : (spec.unsupported ?? customControllerCaveat(one.workload)),
+      });
+      return false;
+    }
+    const scores = nodes.map((node) => (this.#variant.packs ? 1 : -1) * this.#scheduler.loadOf(node));
+    const best = scores.indexOf(Math.max(...scores));
+    const node = nodes.reduce((first, other, index) => (index === best ? other : first));
+    this.#scheduler.add({ spec, node, isEnding: false });
+    this.#replacements.set(pod, {
+      readyMs: (admission.readyMs ?? atMs) + POD_START_MS + spec.delayMs,
+      doubt,
+    });
+    return true;
+  }
+
+  #uncertaintyAbout(one: DisplacedPod): string | undefined {
+    const { workload, spec, volumes = [] } = one;
+    const mayStay = typeof this.#lostNodesScheduler.nodesFor(one, 'affinity') !== 'string';
+    return (
+      customControllerCaveat(workload) ??
+      workload.unreadTemplate ??
+      spec.unsupported ??
+      volumes.find(({ unread }) => unread)?.unread ??
+      (mayStay ? 'it tolerates so much that it may be scheduled to the same node again' : undefined)
+    );
+  }
+
+  /**
+   * Predicts whether the webhooks admit a pod. In the result, `readyMs` is when the pod is created. The wait for a webhook counts twice,
+   * because a ReplicaSet doubles its back-off after each rejection.
+   */
+  #predictAdmission({ namespace, labels }: PodSpec, atMs: number): PodReplacement {
+    const { webhooks } = this.#input.pods;
+    if (isUnread(webhooks)) return { doubt: webhooks.unread };
+    let fate: PodReplacement = { readyMs: atMs };
+    for (const webhook of webhooks) {
+      const { name, namespaces, selector, isConditional, backends } = webhook;
+      if (namespaces?.includes(namespace) === false || !matchesSelector(selector, labels)) continue;
+      const silent = this.#displacedBackends.get(webhook)?.map((pod) => this.#replacements.get(pod) ?? {});
+      if (!backends || (silent && (isConditional || !namespaces)))
+        fate = { ...fate, doubt: `the webhook ${name} may reject it` };
+      else if (silent) {
+        const backMs = Math.min(...silent.map(({ readyMs = Infinity }) => readyMs));
+        const doubt = silent.some((one) => one.doubt)
+          ? `it needs the webhook ${name}, whose return is unknown`
+          : fate.doubt;
+        if (backMs === Infinity)
+          return { because: `the webhook ${name} has no pod, so the API rejects its new pods`, doubt };
+        fate = { readyMs: Math.max(fate.readyMs ?? 0, atMs + 2 * (backMs - atMs)), doubt };
+      }
+    }
+    return fate;
+  }
+
+  #recordPreemptions(waiting: readonly DisplacedPod[]): void {
+    const lowest = this.#input.pods.specs.reduce(
+      (least, { priority }) => Math.min(least, priority),
+      Infinity,
+    );
+    const able = waiting.filter(({ spec }) => spec.preempts && spec.priority > lowest);
+    for (const [priority, same] of groupBy(able, ({ spec }) => spec.priority)) {
+      const emptied = this.#scheduler.from(priority);
+      for (const one of same) {
+        const isBlocked = typeof this.#scheduler.nodesFor(one) === 'string';
+        if (isBlocked && typeof emptied.nodesFor(one, 'affinity') !== 'string')
+          this.#replacements.set(one.pod, {
+            doubt: 'it may preempt pods with a lower priority',
+            preempts: true,
+          });
+      }
+    }
+  }
+}
+
+/** Each storage driver has its own label for the zone, such as topology.ebs.csi.aws.com/zone. */
+function isZonalVolume({ nodeTerms = [] }: PodVolume): boolean {
+  return nodeTerms.some(({ matchExpressions = [] }) =>
+    matchExpressions.some(({ key }) => key.endsWith('zone')),
+  );
+}
+
+function customControllerCaveat(workload: WorkloadFacts): string | undefined {
+  return hasCustomController(workload) ? `the controller of ${workload.kind} decides` : undefined;
+}
+
+function withLossTaints(node: PodNode, { lost, drained }: ReschedulingInput): PodNode {
+  if (!lost.has(node.name)) return node;
+  const added = drained.has(node.name)
+    ? [CORDON_TAINT]
+    : ['NoSchedule', 'NoExecute'].map((effect) => ({ key: UNREACHABLE_TAINT_KEY, effect }));
+  return { ...node, taints: [...node.taints, ...added] };
+}

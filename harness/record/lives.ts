@@ -1,8 +1,0 @@
-// Keys in the vitals of a host that have a special meaning. Older records contain them too, so they must not change.
-
-/** The key whose value tells when the host booted. */
-export const BOOT = 'boot';
-/** The key whose value is the number of processes that were killed because memory ran out. */
-export const OOM_KILLS = 'OOM kills';
-/** The word that precedes the start time of a running process. */
-export const SINCE = 'since';

@@ -1,0 +1,165 @@
+// Chooses how a new cluster is built: from a profile and its images, or from the bundle of Kubernetes v1.4.5.
+import type { Provider } from '../../hosts/provider.ts';
+import {
+  type ClusterBuilder,
+  makeCluster,
+  type NewCluster,
+  type NewClusterOptions,
+} from '../../lab/build/make-cluster.ts';
+import {
+  type EnsureImagesOptions,
+  haproxyArchive,
+  imageRegistry,
+  kubeVipArchive,
+  logapiImageArchives,
+} from '../../lab/images/index.ts';
+import { DEFAULT_PROFILE } from '../../lab/images/profiles/index.ts';
+import { ensureEngine } from '../../lab/providers/engine/engine.ts';
+import { requireLabMachine, requireLabSystem } from '../../lab/providers/engine/requirements.ts';
+import type { ProviderDefinition } from '../../lab/providers/providers.ts';
+import { type BundleFolder, openBundle, withAddedImages } from '../../lab/v1.4.5/install/bundle-folder.ts';
+import { makeV145Cluster } from '../../lab/v1.4.5/install/create.ts';
+import type { AppliedRepair } from '../../lab/v1.4.5/install/repairs.ts';
+import { V145_PROFILE } from '../../lab/v1.4.5/plan/index.ts';
+import type { InstallChoices } from '../../lab/v1.4.5/plan/row.ts';
+import { UsageError } from '../../util/errors.ts';
+import type { PhaseRunner, ProgressListener } from '../../util/progress.ts';
+import type { LabBuildFlags } from '../options/options.ts';
+import { profileNotes, profileFromFlags, refuseReleaseFlags } from './choose-profile.ts';
+import { hostFilesOpener, imageLogFolder, prepareVmBox, prepareImages } from './prepare-images.ts';
+
+export interface ClusterBuildMethod extends ClusterBuilder {
+  /** Notes that the user sees before the cluster is created. */
+  readonly notes: readonly string[];
+  /** Prepares what the provider needs, such as images, and then opens the provider. */
+  openProvider(phase: PhaseRunner, signal: AbortSignal): Promise<Provider>;
+  make(options: NewClusterOptions): Promise<NewCluster & { readonly repairs?: readonly AppliedRepair[] }>;
+}
+
+/**
+ * @param willCreateCluster false if no cluster is going to be created, which skips the checks of this machine
+ * @throws UsageError for contradictory choices
+ */
+export async function chooseClusterBuildMethod(
+  choice: LabBuildFlags,
+  kind: ProviderDefinition,
+  willCreateCluster = true,
+): Promise<ClusterBuildMethod> {
+  if (kind.needsImages && willCreateCluster) requireLabSystem();
+  if (choice.profile === V145_PROFILE.name) {
+    refuseReleaseFlags(choice);
+    // The bundle is opened now, so that a missing bundle fails before anything is changed.
+    if (willCreateCluster) await openRequiredBundle(choice);
+    return bundleBuildMethod(choice, kind);
+  }
+  refuseBundleOnlyFlags(choice);
+  const profile = await profileFromFlags(choice, kind.needsImages && willCreateCluster);
+  const { name, kubernetesVersion, reason } = profile;
+  return {
+    name,
+    kubernetesVersion,
+    ...(reason !== undefined && { reason }),
+    notes: profileNotes(profile),
+    openProvider: async (phase, signal) => {
+      const { mirror } = choice;
+      if (kind.needsImages) {
+        await requireLabMachine(signal);
+        return kind.open(await prepareImages(profile, phase, signal, { mirror }));
+      }
+      const provider = await kind.open();
+      if (!(await provider.needsBox?.())) return provider;
+      return kind.open(undefined, await prepareVmBox(profile, phase, signal, mirror));
+    },
+    make: async (options) => {
+      const endpointImage = await loadBalancerImageArchive(options);
+      const openFiles = hostFilesOpener(profile, choice.mirror);
+      return makeCluster({ ...options, profile, openFiles, endpointImage });
+    },
+  };
+}
+
+async function loadBalancerImageArchive({
+  topology,
+  progress,
+  signal,
+}: NewClusterOptions): Promise<Buffer | undefined> {
+  const openEngine = (): ReturnType<typeof ensureEngine> => ensureEngine({ progress, signal });
+  if (topology.kubeVip) return kubeVipArchive(topology.kubeVip, openEngine, signal);
+  return topology.haproxy && haproxyArchive(await helperImageBuildOptions(progress, signal));
+}
+
+/** Returns the options for building holdfast's own images, which are the same for every Kubernetes release. */
+async function helperImageBuildOptions(
+  progress: ProgressListener,
+  signal: AbortSignal,
+): Promise<EnsureImagesOptions> {
+  const docker = await ensureEngine({ progress, signal });
+  return {
+    docker,
+    profile: DEFAULT_PROFILE,
+    logDir: imageLogFolder(),
+    registry: imageRegistry(),
+    progress,
+    signal,
+  };
+}
+
+function bundleBuildMethod(choice: LabBuildFlags, kind: ProviderDefinition): ClusterBuildMethod {
+  return {
+    name: V145_PROFILE.name,
+    kubernetesVersion: V145_PROFILE.name,
+    notes: [],
+    openProvider: async (phase, signal) => {
+      if (!kind.needsImages) return kind.open();
+      await requireLabMachine(signal);
+      const images = await prepareImages(DEFAULT_PROFILE, phase, signal, { host: 'rpm-host' });
+      return kind.open({ ...images, host: choice.image ?? images.host });
+    },
+    make: async (options) => {
+      const { topology, progress, signal } = options;
+      if (topology.kubeVip ?? topology.balancer) {
+        const what = topology.kubeVip ? 'kube-vip' : 'balancer';
+        throw new UsageError(`${what} does not work with --profile ${V145_PROFILE.name}`, {
+          hint: `choose another profile, or a topology without ${what}`,
+        });
+      }
+      const images = await logapiImageArchives(await helperImageBuildOptions(progress, signal));
+      const bundle = withAddedImages(await openRequiredBundle(choice), images);
+      return makeV145Cluster({ ...options, bundle, choices: bundleInstallChoices(choice) });
+    },
+  };
+}
+
+const BUNDLE_ONLY_FLAGS = {
+  bundle: '--bundle',
+  packages: '--packages',
+  bindVip: '--bind-vip',
+  image: '--image',
+} as const;
+
+/** @throws UsageError if a flag that only the profile v1.4.5 supports is used with another profile */
+function refuseBundleOnlyFlags(choice: {
+  readonly [Name in keyof typeof BUNDLE_ONLY_FLAGS]?: unknown;
+}): void {
+  for (const [name, flag] of Object.entries(BUNDLE_ONLY_FLAGS)) {
+    if (choice[name as keyof typeof BUNDLE_ONLY_FLAGS] === undefined) continue;
+    throw new UsageError(`${flag} requires --profile ${V145_PROFILE.name}`);
+  }
+}
+
+export function bundleInstallChoices({
+  packages,
+  bindVip,
+}: Pick<LabBuildFlags, 'packages' | 'bindVip'>): Partial<InstallChoices> {
+  return { ...(packages && { packages }), ...(bindVip && { vip: bindVip }) };
+}
+
+export async function openRequiredBundle({ bundle }: Pick<LabBuildFlags, 'bundle'>): Promise<BundleFolder> {
+  if (bundle !== undefined) return openBundle(bundle);
+  throw new UsageError(
+    `--profile ${V145_PROFILE.name} requires --bundle <dir>, a directory with its rpms and images`,
+    {
+      hint: 'see docs/seed-v1.4.5.md for its contents, or use --dry-run to preview the installation without it',
+    },
+  );
+}
