@@ -3,6 +3,7 @@
 import { distributionNamedIn } from '../domain/distributions.ts';
 import type { InstallerFile } from '../domain/installer.ts';
 import { API_PORT } from '../domain/ports.ts';
+import { isGoFalse, isGoTrue } from './kube-vip/settings.ts';
 import { valueAtPath } from './located-yaml.ts';
 import { isPlaceholderValue } from './placeholders.ts';
 import { isMapping } from './yaml-documents.ts';
@@ -142,7 +143,7 @@ function componentsWithoutElection(
 ): readonly string[] {
   const programs = { controllerManager: 'kube-controller-manager', scheduler: 'kube-scheduler' };
   return Object.entries(programs).flatMap(([key, program]) =>
-    valueFor(key, program) === 'false' ? program : [],
+    isGoFalse(valueFor(key, program)) ? program : [],
   );
 }
 
@@ -153,7 +154,8 @@ function parseTalosSettings(
   const main = documents.find((one) => 'machine' in one || 'cluster' in one);
   const interfaces = [valueAtPath(main, ['machine', 'network', 'interfaces']) ?? []].flat();
   const address = hostOfEndpoint(read.one(main, 'cluster.controlPlane.endpoint'));
-  const isControlPlane = /^(controlplane|init)$/.test(read.one(main, 'machine.type') ?? '');
+  // Talos ignores the case of the machine type.
+  const isControlPlane = /^(controlplane|init)$/i.test(read.one(main, 'machine.type') ?? '');
   const vips = [
     ...interfaces.flatMap((one) => read.all(one, 'vip.ip')),
     ...documents.flatMap((one) => (one['kind'] === 'Layer2VIPConfig' ? read.all(one, 'name') : [])),
@@ -210,7 +212,7 @@ function parseRancherSettings(
     // k3s is a safe fallback, because the lint rules treat k3s and RKE2 alike.
     distribution: named ?? 'k3s',
     isControlPlane,
-    startsCluster: read.one(config, 'cluster-init') === 'true' && !('server' in config),
+    startsCluster: isGoTrue(read.one(config, 'cluster-init')) && !('server' in config),
     joinAddress: hostOfEndpoint(read.one(config, 'server')),
     ownAddresses: list('node-ip'),
     advertised: isControlPlane && address !== undefined ? { key, address, isForAll: false } : undefined,

@@ -53,12 +53,18 @@ const [GO_TRUE_PATTERN, GO_FALSE_PATTERN] = [/^(1|t|T|true|True|TRUE)$/, /^(0|f|
 export function parseKubeVipSettings(words: readonly string[], env: KubeVipSettings): KubeVipSettings {
   const flags = words.flatMap((word, at) => {
     const [, flag = '', value] = /^--([\w-]+)(?:=(.*))?$/s.exec(word) ?? [];
-    const name = BOOLEAN_FLAG_VARIABLES[flag] ?? NUMERIC_FLAG_VARIABLES[flag] ?? STRING_FLAG_VARIABLES[flag];
+    const name = [BOOLEAN_FLAG_VARIABLES, NUMERIC_FLAG_VARIABLES, STRING_FLAG_VARIABLES].find((variables) =>
+      Object.hasOwn(variables, flag),
+    )?.[flag];
     return name === undefined
       ? []
       : [[name, value ?? (flag in BOOLEAN_FLAG_VARIABLES ? 'true' : (words[at + 1] ?? ''))] as const];
   });
   return Object.fromEntries([...flags, ...Object.entries(env)].filter(([, value]) => value !== ''));
+}
+
+export function isGoFalse(value = ''): boolean {
+  return GO_FALSE_PATTERN.test(value);
 }
 
 export function isGoTrue(value = ''): boolean {
@@ -85,7 +91,7 @@ export function findUnparsableVariables(
     if (
       Object.values(BOOLEAN_FLAG_VARIABLES).includes(name) &&
       !GO_TRUE_PATTERN.test(value) &&
-      !GO_FALSE_PATTERN.test(value)
+      !isGoFalse(value)
     )
       return [[name, '"true" or "false"']];
     return Object.values(NUMERIC_FLAG_VARIABLES).includes(name) && !/^[+-]?\d+$/.test(value)
