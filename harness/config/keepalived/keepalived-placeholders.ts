@@ -47,7 +47,9 @@ export function substitutePlaceholders(
       !/^(track_interface|notification_email|virtual_\w+address|global_defs)/.test(block)
     )
       open.add(WHOLE_LINE_PLACEHOLDER_KEY);
-    const harmless = NEUTRAL_SUBSTITUTE_VALUES[keyword];
+    const harmless = Object.hasOwn(NEUTRAL_SUBSTITUTE_VALUES, keyword)
+      ? NEUTRAL_SUBSTITUTE_VALUES[keyword]
+      : undefined;
     const isJudged = harmless !== undefined || DROPPED_IF_PLACEHOLDER.test(keyword) || keyword === block;
     const hasPlaceholder = isJudged
       ? isPlaceholderValue(value) || SED_MARKER_PATTERN.test(value)

@@ -3,11 +3,11 @@ import { unknownNameError } from '../../util/suggest.ts';
 import { type Description, type HostRole, hostsWithRole } from '../description.ts';
 import { hostAliases } from './host-names.ts';
 
-const ROLE_BY_GROUP_NAME: Readonly<Record<string, HostRole>> = {
-  masters: 'master',
-  nodes: 'node',
-  etcd: 'etcd',
-};
+const ROLE_BY_GROUP_NAME: ReadonlyMap<string, HostRole> = new Map([
+  ['masters', 'master'],
+  ['nodes', 'node'],
+  ['etcd', 'etcd'],
+]);
 const ALL_HOSTS_KEYWORD = 'all';
 
 /**
@@ -20,13 +20,13 @@ export function resolveHostList(topology: Description, text: string): readonly s
   const hosts = text.split(',').flatMap((part) => {
     const name = part.trim();
     if (name === ALL_HOSTS_KEYWORD) return topology.hosts.map((host) => host.name);
-    const role = ROLE_BY_GROUP_NAME[name];
+    const role = ROLE_BY_GROUP_NAME.get(name);
     if (role !== undefined) return hostsWithRole(topology, role).map((host) => host.name);
     const host = aliases.get(name);
     if (host === undefined)
       throw unknownNameError('host', name, [
         ...aliases.keys(),
-        ...Object.keys(ROLE_BY_GROUP_NAME),
+        ...ROLE_BY_GROUP_NAME.keys(),
         ALL_HOSTS_KEYWORD,
       ]);
     return [host];
