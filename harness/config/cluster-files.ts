@@ -23,7 +23,7 @@ import { SUPPORTED_FILES_HINT, type UnsupportedFile, identifyUnsupportedFile } f
 import type { DescribedTopology } from '../domain/topology/topology.ts';
 import { findTemplateControlLine, RENDER_TEMPLATE_HINT, markPlaceholders } from './placeholders.ts';
 import { listTopologies, loadTopology, parseTopology } from './read-topology.ts';
-import { readUserFile } from './user-file.ts';
+import { readUserFile, rejectUnusualSpaces, UNUSUAL_SPACE_PATTERN } from './user-file.ts';
 import { isMapping } from './yaml-documents.ts';
 
 export interface TextFile {
@@ -74,16 +74,9 @@ export function readClusterFiles(given: readonly string[]): ClusterFiles {
     ),
   ];
   const { others, leaveOut, tolerant } = createSkippedFileTracker(given);
-  const files = names.filter(refersToFile).flatMap((file) =>
-    tolerant(file, () => {
-      const text = readUserFile(file);
-      return { file, text, syntax: detectFileSyntax({ file, text }) };
-    }),
-  );
+  const files = names.filter(refersToFile).flatMap((file) => tolerant(file, () => readFileWithSyntax(file)));
   const { scripts = [], yaml = [], ...plain } = Object.fromEntries(groupBy(files, ({ syntax }) => syntax));
-  const parsed = yaml.flatMap((one) =>
-    tolerant(one.file, () => ({ ...one, documents: parseYamlDocumentsOfFile(one) })),
-  );
+  const parsed = yaml.flatMap((one) => tolerant(one.file, () => parseYamlFile(one)));
   const textsOf = (syntax: string, name: string): readonly TextFile[] => [
     ...(plain[syntax] ?? []),
     ...parsed.flatMap(({ file, documents }) =>
@@ -132,6 +125,21 @@ export function readClusterFiles(given: readonly string[]): ClusterFiles {
   if ([topologies, keepalived, balancers, kubeVip, k0s, installers].every(({ length }) => length === 0))
     throw noUsableFileError(given, others);
   return { names, topologies, keepalived, scripts: checks, balancers, kubeVip, k0s, installers, others };
+}
+
+function readFileWithSyntax(file: string): TextFile & { readonly syntax: string } {
+  const text = readUserFile(file);
+  const syntax = detectFileSyntax({ file, text });
+  // holdfast's parsers would skip such a character, but keepalived, HAProxy and nginx read it as part of a word.
+  if (syntax !== 'yaml' && syntax !== 'scripts') rejectUnusualSpaces(text, file);
+  return { file, text, syntax };
+}
+
+function parseYamlFile({ file, text }: TextFile): TextFile & YamlFile {
+  const documents = parseYamlDocumentsOfFile({ file, text });
+  if (!DOCUMENTATION_FILE_PATTERN.test(file) && documents.some(hasUnusualSpaceAtTopLevel))
+    rejectUnusualSpaces(text, file);
+  return { file, text, documents };
 }
 
 interface SkippedFileTracker {
@@ -186,6 +194,11 @@ function isKeepalivedCheckScript(
   return keepalived.some(
     ({ text }) => given.includes(file) || text.includes(stripTemplateExtension(basename(file))),
   );
+}
+
+/** A line that is indented with no-break spaces is valid YAML, but becomes a top-level key, so its setting would be missed. */
+function hasUnusualSpaceAtTopLevel({ value }: LocatedYaml): boolean {
+  return isMapping(value) && Object.keys(value).some((key) => UNUSUAL_SPACE_PATTERN.test(key));
 }
 
 function documentValues(documents: readonly LocatedYaml[]): readonly unknown[] {

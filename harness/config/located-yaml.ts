@@ -5,6 +5,7 @@ import { formatKeyPath, type TopologyProblem } from '../domain/topology/rules.ts
 import { UsageError } from '../util/errors.ts';
 import { nearestName } from '../util/suggest.ts';
 import { pluralize, truncateMiddle } from '../util/text.ts';
+import { describeUnusualSpace, UNUSUAL_SPACE_HINT } from './user-file.ts';
 import { isMapping, parseYaml, type YamlDocument } from './yaml-documents.ts';
 
 type YamlKeyPath = TopologyProblem['path'];
@@ -24,6 +25,7 @@ interface YamlErrorContext {
 export class LocatedYaml {
   readonly value: unknown;
   readonly #fileName: string;
+  readonly #source: string;
   readonly #kind: YamlErrorContext;
   readonly #lines: LineCounter;
   readonly #contents: ParsedNode | null;
@@ -44,11 +46,12 @@ export class LocatedYaml {
     this.#kind = kind;
     const [first, second] =
       typeof text === 'string' ? parseDocumentsOrThrow(text, fileName, kind, false) : [text];
+    this.#source = first?.source ?? '';
     this.#lines = first?.lines ?? new LineCounter();
     this.#contents = first?.contents ?? null;
     this.value = first?.value ?? {};
     if (second)
-      throw invalidFileError(fileName, kind, [
+      throw invalidFileError(fileName, this.#source, kind, [
         `${this.#place(second.contents?.range[0] ?? 0)}: found a second document, expected one`,
       ]);
   }
@@ -80,6 +83,7 @@ export class LocatedYaml {
       .sort((a, b) => a.offset - b.offset);
     return invalidFileError(
       this.#fileName,
+      this.#source,
       this.#kind,
       placed.map(({ path, text, offset }) => {
         const subject = path.length === 0 ? '' : `${formatKeyPath(path)}: `;
@@ -105,6 +109,7 @@ function parseDocumentsOrThrow(
   if (mistakes.length > 0)
     throw invalidFileError(
       fileName,
+      text,
       kind,
       mistakes.map((one) => `${fileName}:${one}`),
     );
@@ -113,6 +118,7 @@ function parseDocumentsOrThrow(
 
 function invalidFileError(
   fileName: string,
+  source: string,
   { what, hint }: YamlErrorContext,
   problems: readonly string[],
 ): UsageError {
@@ -120,6 +126,8 @@ function invalidFileError(
     .slice(0, MAX_PROBLEMS_SHOWN)
     .map((problem) => truncateMiddle(problem, MAX_PROBLEM_LENGTH));
   if (problems.length > shown.length) shown.push(`and ${problems.length - shown.length} more`);
+  const unusualSpace = describeUnusualSpace(source, fileName);
+  if (unusualSpace !== undefined) shown.push(`${unusualSpace}; ${UNUSUAL_SPACE_HINT}`);
   return new UsageError(
     `invalid ${what} ${fileName}, ${pluralize(problems.length, 'problem')}:\n${shown.join('\n')}`,
     { hint },

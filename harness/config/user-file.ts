@@ -51,3 +51,26 @@ export function inputTooLargeError(place: string, found: string): UsageError {
     hint: 'correct this line, or pass a copy with only the part for the Kubernetes API',
   });
 }
+
+/** Matches characters that look like a space or are invisible. Text that is copied from a web page or a chat often contains them. */
+export const UNUSUAL_SPACE_PATTERN = /[\u00a0\u2000-\u200b\u202f\u205f\u2060\u3000]/;
+
+/** Describes the first unusual space that precedes any comment or quote on its line. Returns undefined if the text has none. */
+export function describeUnusualSpace(text: string, file: string): string | undefined {
+  for (const [index, line] of text.split('\n').entries()) {
+    const found = UNUSUAL_SPACE_PATTERN.exec(line);
+    if (!found || /[#!"']/.test(line.slice(0, found.index))) continue;
+    const code = found[0].charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
+    const name = found[0] === '\u00a0' ? 'a no-break space' : 'a Unicode space';
+    return `${file}:${index + 1}:${found.index + 1}: found ${name} (U+${code}), which does not count as a space`;
+  }
+  return undefined;
+}
+
+export const UNUSUAL_SPACE_HINT = 'replace each such character with a plain space';
+
+/** @throws UsageError if the text has an unusual space outside comments and quotes */
+export function rejectUnusualSpaces(text: string, file: string): void {
+  const problem = describeUnusualSpace(text, file);
+  if (problem !== undefined) throw new UsageError(problem, { hint: UNUSUAL_SPACE_HINT });
+}

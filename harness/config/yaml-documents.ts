@@ -44,6 +44,8 @@ export interface YamlDocument {
   readonly value: unknown;
   readonly contents: ParsedNode | null;
   readonly lines: LineCounter;
+  /** The text of the whole file. */
+  readonly source: string;
 }
 
 export interface ParsedYaml {
@@ -73,7 +75,7 @@ export function parseYaml(text: string, isForeign = false): ParsedYaml {
       mistake(pos[0], code === 'RESOURCE_EXHAUSTION' ? TOO_DEEP_MESSAGE : message);
     try {
       const value = errors.length > 0 ? null : expansion.valueOfDocument(contents);
-      if (value !== null) documents.push({ value, contents, lines });
+      if (value !== null) documents.push({ value, contents, lines, source: text });
     } catch (thrown) {
       if (thrown instanceof YamlSizeLimitError) return tooLargeResult(text, thrown.offset, thrown.message);
       if (!(thrown instanceof YamlContentError)) throw thrown;
