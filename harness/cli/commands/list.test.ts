@@ -42,6 +42,11 @@ describe('the catalogue', () => {
     );
   });
 
+  it('reads only the requested kinds', async () => {
+    const readers = { scenarios: () => expect.unreachable(), faults: () => [] };
+    expect(await readCatalogue(['faults'], readers)).toEqual({ faults: [] });
+  });
+
   it('is shown by kind, with faults and parameters', () => {
     const parameters = { shape: { summary: '', default: 'b', values: ['a', 'b'] }, to: { summary: '' } };
     const catalogue = {

@@ -43,15 +43,11 @@ export function defineCommand(command: Command): void {
     .addOption(jsonFlag('print JSON: one list of {name, summary} for each kind'))
     .addHelpText('after', LIST_HELP)
     .action(async (kinds: readonly string[], { output }: { output?: OutputFormat }) => {
-      const catalogue = filterCatalogueByKinds(await readCatalogue(), kinds);
-      printResult(
-        output,
-        catalogue,
-        (kinds.length > 0 ? renderCatalogue : renderCatalogueOverview)(
-          catalogue,
-          process.stdout.columns || DEFAULT_TERMINAL_COLUMNS,
-        ),
-      );
+      const columns = process.stdout.columns || DEFAULT_TERMINAL_COLUMNS;
+      const render = kinds.length > 0 ? renderCatalogue : renderCatalogueOverview;
+      const isOverview = kinds.length === 0 && output === undefined;
+      const catalogue = await readCatalogue(kinds, isOverview ? OVERVIEW_READERS : CATALOGUE_READERS);
+      printResult(output, catalogue, render(catalogue, columns));
     });
 }
 
@@ -70,42 +66,64 @@ export function filterCatalogueByKinds<T>(
   );
 }
 
-export async function readCatalogue(): Promise<Readonly<Record<string, readonly CatalogueEntry[]>>> {
-  return {
-    scenarios: await scenarioEntries(),
-    suites: Object.entries(SUITES).map(([name, scenarios]) => ({
+type CatalogueReaders = Readonly<
+  Record<string, () => readonly CatalogueEntry[] | Promise<readonly CatalogueEntry[]>>
+>;
+
+const CATALOGUE_READERS: CatalogueReaders = {
+  scenarios: scenarioEntries,
+  suites: () =>
+    Object.entries(SUITES).map(([name, scenarios]) => ({
       name,
       summary: `${scenarios.join(', ')}${name === DEFAULT_SUITE ? ' (the default)' : ''}`,
     })),
-    faults: FAULTS.map(faultEntry),
-    targets: TARGET_SUMMARIES,
-    probes: probes.map(({ name, summary }) => ({ name, summary })),
-    checks: [...CHECKS_BY_NAME].map(([name, check]) => ({
+  faults: () => FAULTS.map(faultEntry),
+  targets: () => TARGET_SUMMARIES,
+  probes: () => probes.map(({ name, summary }) => ({ name, summary })),
+  checks: () =>
+    [...CHECKS_BY_NAME].map(([name, check]) => ({
       name,
       summary: name === check.name ? check.question : `former name of ${check.name}`,
     })),
-    rules: [...LINT_RULES.values()].map(({ id, severity, summary, remedy, needs }) => ({
+  rules: () =>
+    [...LINT_RULES.values()].map(({ id, severity, summary, remedy, needs }) => ({
       name: id,
       summary,
       severity,
       remedy,
       needs,
     })),
-    reporters: REPORTERS.map(({ name, summary }) => ({ name, summary })),
-    topologies: listTopologies().map((name) => ({ name, summary: topologySummary(name) })),
-    profiles: [
-      ...PROFILES.map(({ name, summary, kubernetesVersion }) => ({
-        name,
-        summary: `Kubernetes ${kubernetesVersion}, ${summary}`,
-      })),
-      {
-        name: RELEASE_PROFILE_NAME,
-        summary: 'the official release that --kubernetes selects',
-      },
-      { name: V145_PROFILE.name, summary: V145_PROFILE.summary },
-    ],
-    providers: PROVIDERS.map(({ name, summary }) => ({ name, summary })),
-  };
+  reporters: () => REPORTERS.map(({ name, summary }) => ({ name, summary })),
+  topologies: () => listTopologies().map((name) => ({ name, summary: topologySummary(name) })),
+  profiles: () => [
+    ...PROFILES.map(({ name, summary, kubernetesVersion }) => ({
+      name,
+      summary: `Kubernetes ${kubernetesVersion}, ${summary}`,
+    })),
+    {
+      name: RELEASE_PROFILE_NAME,
+      summary: 'the official release that --kubernetes selects',
+    },
+    { name: V145_PROFILE.name, summary: V145_PROFILE.summary },
+  ],
+  providers: () => PROVIDERS.map(({ name, summary }) => ({ name, summary })),
+};
+
+/** The overview shows only names, so it skips loading the scenarios and topologies, which would take most of the command's time. */
+const OVERVIEW_READERS: CatalogueReaders = {
+  ...CATALOGUE_READERS,
+  scenarios: () => builtInScenarioNames().map((name) => ({ name, summary: '' })),
+  topologies: () => listTopologies().map((name) => ({ name, summary: '' })),
+};
+
+export async function readCatalogue(
+  kinds: readonly string[] = [],
+  readers = CATALOGUE_READERS,
+): Promise<Catalogue> {
+  const reading = Object.entries(filterCatalogueByKinds(readers, kinds)).map(
+    async ([kind, read]) => [kind, await read()] as const,
+  );
+  return Object.fromEntries(await Promise.all(reading));
 }
 
 function faultEntry({ name, summary, parameters }: Fault): CatalogueEntry {
