@@ -14,6 +14,7 @@ import {
   mergeAndSortFindings,
   isAcceptedBy,
   type LintFinding,
+  locationsOf,
 } from '../domain/finding.ts';
 import type { ClusterPods } from '../domain/pods.ts';
 import { type SnapshotWithDesign, valueIfRead } from '../domain/snapshot.ts';
@@ -112,7 +113,7 @@ export function withUnmatchedAcceptances(
     // A skipped rule might have reported the accepted finding.
     reports.some(({ skippedRules }) => skippedRules?.includes(entry.id)) ||
     accepted.some((one) =>
-      [one.where, ...one.where.split(', ')].some((where) => isAcceptedBy({ ...one, where }, entry)),
+      [one.where, ...locationsOf(one)].some((where) => isAcceptedBy({ id: one.id, where }, entry)),
     );
   const unmatchedAcceptances = accept.filter((entry) => !isMatched(entry));
   return reports.map((one, index) =>

@@ -10,6 +10,8 @@ export interface LintFinding {
   readonly severity: Severity;
   /** The location of the finding: a path in the topology, a host, or "file:line". */
   readonly where: string;
+  /** The separate locations, if `where` lists several. */
+  readonly locations?: readonly string[];
   readonly what: string;
   readonly consequence: string;
   readonly remedy: string;
@@ -34,6 +36,18 @@ export interface DefectTrigger {
   readonly program?: string | undefined;
 }
 
+export type FindingLocation = Pick<LintFinding, 'where' | 'locations'>;
+
+/** Returns the `where` and `locations` of a finding, with each location listed once. */
+export function atLocations(all: readonly string[]): FindingLocation {
+  const locations = [...new Set(all)];
+  return { where: locations.join(', '), ...(locations.length > 1 && { locations }) };
+}
+
+export function locationsOf({ where, locations = [where] }: FindingLocation): readonly string[] {
+  return locations;
+}
+
 const SEVERITY_ORDER: readonly Severity[] = ['mistake', 'weakness', 'note'];
 
 /** Sorts findings with the most severe first, and merges identical findings into one that lists all their locations. */
@@ -44,8 +58,7 @@ export function mergeAndSortFindings<AnyFinding extends LintFinding>(
   for (const finding of findings) {
     const key = `${finding.id} ${finding.what} ${finding.remedy}`;
     const known = merged.get(key);
-    const where = known && known.where !== finding.where ? `${known.where}, ${finding.where}` : finding.where;
-    merged.set(key, { ...finding, where });
+    merged.set(key, known ? { ...finding, ...atLocations([known, finding].flatMap(locationsOf)) } : finding);
   }
   return [...merged.values()].toSorted(
     (one, other) => SEVERITY_ORDER.indexOf(one.severity) - SEVERITY_ORDER.indexOf(other.severity),
@@ -62,13 +75,13 @@ export interface AcceptedFinding {
 
 /** A finding with several locations is accepted only if the entry covers all of its locations. */
 export function isAcceptedBy(
-  { id, where }: Pick<LintFinding, 'id' | 'where'>,
+  finding: Pick<LintFinding, 'id'> & FindingLocation,
   entry: AcceptedFinding,
 ): boolean {
-  if (id !== entry.id) return false;
+  if (finding.id !== entry.id) return false;
   const covers = (place: string): boolean =>
     [entry.where, ...entry.where.split(', ')].some((pattern) =>
       [place, place.replace(/:\d+$/, '')].some((one) => matchesWildcard(one, pattern)),
     );
-  return where === entry.where || where.split(', ').every(covers);
+  return finding.where === entry.where || locationsOf(finding).every(covers);
 }

@@ -1,5 +1,5 @@
 // Finds problems in the status that a running etcd reports.
-import type { LintFinding } from '../../domain/finding.ts';
+import { atLocations, type LintFinding } from '../../domain/finding.ts';
 import type { EtcdMemberState, EtcdStatus } from '../../domain/inspection.ts';
 import { pluralize } from '../../util/text.ts';
 import { mistakeRule, defineRuleSet, weaknessRule } from '../rule.ts';
@@ -41,7 +41,7 @@ export function lintEtcd({ members, alarms, database }: EtcdStatus): readonly Li
   const differ: LintFinding = {
     id: 'etcd-versions-differ',
     severity: 'weakness',
-    where: members.map(({ host }) => host).join(', '),
+    ...atLocations(members.map(({ host }) => host)),
     what: `etcd's members have versions ${versions.join(' and ')}`,
     consequence: 'a member that restarts during an unfinished upgrade may not join again',
     remedy: 'finish the upgrade',

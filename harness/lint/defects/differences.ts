@@ -1,6 +1,6 @@
 // Compares the programs on the control-plane nodes: their flags, the files that the flags refer to, and their versions.
 import { CONTROL_PLANE_PROGRAMS } from '../../domain/control-plane-pods.ts';
-import type { Defect } from '../../domain/finding.ts';
+import { atLocations, type Defect } from '../../domain/finding.ts';
 import type { ProgramFacts } from '../../domain/inspection.ts';
 import { minorVersionOf } from '../../domain/versions.ts';
 import { groupBy } from '../../util/grouped.ts';
@@ -179,7 +179,7 @@ function flagDifferenceDefect(inspected: InspectedCluster, difference: FlagDiffe
   return {
     id: 'settings-differ',
     severity: isUpgrade ? 'note' : 'weakness',
-    where: odd.join(', '),
+    ...atLocations(odd),
     what: `${program} on ${formatNameList(odd)} is not configured like the others: ${describeDifferenceOnHost(difference, odd[0] ?? '')}`,
     consequence: effect ?? 'the cluster behaves differently after a failover',
     proof: describeValuesByHost(difference),

@@ -1,5 +1,5 @@
 // Finds flags that were added to static pod manifests by hand, and that kubeadm would drop when it rewrites the manifests.
-import type { Defect } from '../../domain/finding.ts';
+import { atLocations, type Defect } from '../../domain/finding.ts';
 import { type LostFlag, describeLostFlag } from '../../domain/kubeadm-flags.ts';
 import { groupBy } from '../../util/grouped.ts';
 import { formatNameList } from '../../util/text.ts';
@@ -35,7 +35,7 @@ function lostFlagDefects(lostFlags: readonly LostFlag[]): readonly Defect[] {
     return {
       id: 'flags-not-in-kubeadm-config',
       severity: harms.length > 0 ? 'weakness' : 'note',
-      where: hosts.join(', '),
+      ...atLocations(hosts),
       what: `${program} on ${formatNameList(hosts)} would lose ${formatNameList([...harmful, ...lost].map(describeLostFlag))} in an upgrade`,
       consequence: harms.length > 0 ? `${when}; then ${harms.join('; ')}` : when,
       proof: `kubeadm-config lacks ${[...new Set(lost.map(describeLostFlag))].join(', ')}`,

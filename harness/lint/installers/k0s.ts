@@ -4,11 +4,11 @@ import { hasK0sProxy, k0sVrrpInstances, k0sKeepalivedSettings } from '../../conf
 import { isPlaceholderValue } from '../../config/placeholders.ts';
 import { isMapping } from '../../config/yaml-documents.ts';
 import { DISTRIBUTIONS } from '../../domain/distributions.ts';
-import type { LintFinding } from '../../domain/finding.ts';
+import { atLocations, type LintFinding } from '../../domain/finding.ts';
 import type { K0sConfig, K0sHost } from '../../domain/k0s.ts';
 import { lintEtcdMemberCount } from '../cluster/topology.ts';
 import { pluralize } from '../../util/text.ts';
-import { lintVrrpPeers } from '../keepalived/peers.ts';
+import { lintVrrpPeers, type VrrpSettingNames } from '../keepalived/peers.ts';
 import { fatalRule, type RuleSetResult, defineRuleSet, weaknessRule } from '../rule.ts';
 
 export const K0S_RULES = defineRuleSet({
@@ -65,6 +65,15 @@ export const K0S_RULES = defineRuleSet({
 
 type UnlocatedK0sFinding = Omit<LintFinding, 'where'>;
 
+const K0S_SETTING_NAMES: VrrpSettingNames = {
+  routerId: 'virtualRouterID',
+  advertInterval: 'advertIntervalSeconds',
+  password: 'authPass',
+  addresses: 'virtualIPs',
+  unicastPeers: 'unicastPeers',
+  unicastSource: 'unicastSourceIP',
+};
+
 const CLEAR_API_ADDRESS_REMEDY = 'set spec.api.address to "", so that each controller uses its own';
 
 /** @param configs one configuration for each controller, or a single configuration for all controllers */
@@ -74,13 +83,12 @@ function lintK0s(configs: readonly K0sConfig[]): RuleSetResult {
   const mistakes = lintVrrpPeers(
     ofControllers.flatMap((one) => k0sVrrpInstances(one, one.files.join())),
     ({ host }) => host,
-  )
-    .filter(({ severity }) => severity !== 'note')
-    .map((finding) => ({ ...finding, remedy: translateToK0sKeys(finding.remedy) }));
+    K0S_SETTING_NAMES,
+  ).filter(({ severity }) => severity !== 'note');
   const own = configs.flatMap((one) =>
     [...lintK0sController(one), ...lintK0sVrrp(one), ...lintK0sctlHosts(one)].map((finding) => ({
       ...finding,
-      where: one.files.join(', '),
+      ...atLocations(one.files),
     })),
   );
   return {
@@ -221,7 +229,7 @@ function lintK0sctlHosts(config: K0sConfig): readonly UnlocatedK0sFinding[] {
   const findings: UnlocatedK0sFinding[] = hasOwnEtcd
     ? lintEtcdMemberCount(controllers.length).map((one) => ({
         ...one,
-        remedy: one.remedy.replace('members', 'controllers'),
+        remedy: `run ${Math.max(3, controllers.length + 1)} controllers, on hosts that fail independently`,
       }))
     : [];
   if (controllers.length < 2) return findings;
@@ -259,21 +267,4 @@ function lintK0sctlHosts(config: K0sConfig): readonly UnlocatedK0sFinding[] {
     });
   }
   return findings;
-}
-
-/** Maps keywords of keepalived.conf to the corresponding keys of k0s.yaml. */
-const K0S_KEY_BY_KEEPALIVED_KEYWORD: Readonly<Record<string, string>> = {
-  virtual_router_id: 'virtualRouterID',
-  advert_int: 'advertIntervalSeconds',
-  authentication: 'authPass',
-  virtual_ipaddress: 'virtualIPs',
-  unicast_peer: 'unicastPeers',
-  unicast_src_ip: 'unicastSourceIP',
-};
-
-function translateToK0sKeys(remedy: string): string {
-  return remedy.replaceAll(
-    new RegExp(Object.keys(K0S_KEY_BY_KEEPALIVED_KEYWORD).join('|'), 'g'),
-    (keyword) => K0S_KEY_BY_KEEPALIVED_KEYWORD[keyword] ?? keyword,
-  );
 }

@@ -1,6 +1,6 @@
 // Checks the settings of kubeadm, k3s, RKE2 and Talos that affect availability. It finds the same defects as on a running cluster, but
 // before the cluster is built.
-import type { LintFinding } from '../../domain/finding.ts';
+import { atLocations, type LintFinding } from '../../domain/finding.ts';
 import type { InstallerFile } from '../../domain/installer.ts';
 import type { KnownClusterFacts } from '../../domain/snapshot.ts';
 import { formatNameList } from '../../util/text.ts';
@@ -139,7 +139,6 @@ function lintCertificateNames(
 /** Compares the files of several control-plane nodes with each other. */
 function lintServerConsistency(all: readonly InstallerFile[]): LintFinding[] {
   const servers = all.filter(({ isControlPlane, shared }) => isControlPlane && shared);
-  const where = servers.map(({ file }) => file).join(', ');
   const keys = [...new Set(servers.flatMap(({ shared = {} }) => Object.keys(shared)))];
   const differing = keys.filter(
     (key) =>
@@ -149,7 +148,7 @@ function lintServerConsistency(all: readonly InstallerFile[]): LintFinding[] {
   const findings = differing.map((key): LintFinding => ({
     id: 'settings-differ',
     severity: 'mistake',
-    where,
+    ...atLocations(servers.map(({ file }) => file)),
     what: `${key} differs between the servers: ${servers.map(({ file, shared }) => `${shared?.[key] ?? 'not set'} in ${file}`).join('; ')}`,
     consequence: 'a server with another value cannot join, or changes the cluster when it takes over',
     remedy: `set the same ${key} on every server`,
@@ -161,7 +160,7 @@ function lintServerConsistency(all: readonly InstallerFile[]): LintFinding[] {
     {
       id: 'several-first-servers',
       severity: 'mistake',
-      where: first.join(', '),
+      ...atLocations(first),
       what: `${formatNameList(first)} each start a cluster`,
       consequence: 'new hosts with these files form separate clusters',
       remedy: 'keep cluster-init on one server, and give the others its address as server',

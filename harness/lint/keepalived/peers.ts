@@ -1,6 +1,6 @@
 // Finds contradictions between the keepalived instances of different hosts.
 import ipaddr from 'ipaddr.js';
-import type { LintFinding } from '../../domain/finding.ts';
+import { atLocations, type LintFinding } from '../../domain/finding.ts';
 import { effectivePriority, isIpv6, type VrrpInstance } from '../../domain/vrrp.ts';
 import { groupBy } from '../../util/grouped.ts';
 import { fatalRule, mistakeRule, noteRule, defineRuleSet } from '../rule.ts';
@@ -46,6 +46,17 @@ export const VRRP_PEER_RULES = defineRuleSet({
 type VrrpPeers = readonly VrrpInstance[];
 type ReportPeerFinding = (peers: VrrpPeers, finding: Omit<LintFinding, 'where'>) => void;
 
+const KEEPALIVED_SETTING_NAMES = {
+  routerId: 'virtual_router_id',
+  advertInterval: 'advert_int',
+  password: 'authentication',
+  addresses: 'virtual_ipaddress',
+  unicastPeers: 'unicast_peer',
+  unicastSource: 'unicast_src_ip',
+};
+/** The names that remedies use for VRRP settings, which depend on the file that the user has to edit. */
+export type VrrpSettingNames = Readonly<typeof KEEPALIVED_SETTING_NAMES>;
+
 const SEVERAL_HOLDERS_CONSEQUENCE = 'hosts ignore the adverts of the others, so several hold the VIP';
 /** In this incident, a host whose adverts did not reach the other hosts claimed the VIP as well. */
 const SPLIT_BRAIN_INCIDENT_URLS = ['https://github.com/openshift/machine-config-operator/pull/3342'];
@@ -63,22 +74,25 @@ export function groupByVirtualRouter(instances: VrrpPeers): readonly VrrpPeers[]
   });
 }
 
-export function lintVrrpPeers(all: VrrpPeers, placeOf: (instance: VrrpInstance) => string): LintFinding[] {
+export function lintVrrpPeers(
+  all: VrrpPeers,
+  placeOf: (instance: VrrpInstance) => string,
+  names: VrrpSettingNames = KEEPALIVED_SETTING_NAMES,
+): LintFinding[] {
   const instances = all.filter(({ incomplete = false, placeholders }) => !incomplete && !placeholders);
   const findings: LintFinding[] = [];
   const report: ReportPeerFinding = (peers, finding) => {
-    const where = [...new Set(peers.map((peer) => placeOf(peer)))].join(', ');
     findings.push({
       ...finding,
-      where,
+      ...atLocations(peers.map((peer) => placeOf(peer))),
       ...(finding.severity === 'mistake' && { seenIn: SPLIT_BRAIN_INCIDENT_URLS }),
     });
   };
   for (const peers of groupByVirtualRouter(instances)) {
-    if (lintDuplicateRouterIds(peers, report)) continue;
+    if (lintDuplicateRouterIds(peers, report, names)) continue;
     lintElectionTies(peers, report);
-    lintAdvertCompatibility(peers, report);
-    lintUnicast(peers, report);
+    lintAdvertCompatibility(peers, report, names);
+    lintUnicast(peers, report, names);
   }
   for (const [addresses, peers] of groupBy(instances, virtualAddressesText)) {
     const ids = [...new Set(peers.map(({ virtualRouterId }) => virtualRouterId))];
@@ -89,14 +103,18 @@ export function lintVrrpPeers(all: VrrpPeers, placeOf: (instance: VrrpInstance) 
       what: `${addresses} belongs to virtual routers ${ids.join(' and ')}`,
       consequence:
         'hosts of different virtual routers ignore each other, so each router elects its own holder of the VIP',
-      remedy: 'set the same virtual_router_id on every host',
+      remedy: `set the same ${names.routerId} on every host`,
     });
   }
   return findings;
 }
 
 /** @returns whether a host has several instances in the same virtual router */
-function lintDuplicateRouterIds(peers: VrrpPeers, report: ReportPeerFinding): boolean {
+function lintDuplicateRouterIds(
+  peers: VrrpPeers,
+  report: ReportPeerFinding,
+  names: VrrpSettingNames,
+): boolean {
   const hosts = [...groupBy(peers, (peer) => peer.host)].filter(([, own]) => own.length > 1);
   for (const [host, own] of hosts) {
     report(own, {
@@ -104,7 +122,7 @@ function lintDuplicateRouterIds(peers: VrrpPeers, report: ReportPeerFinding): bo
       severity: 'mistake',
       what: `${own.map(({ name }) => name).join(' and ')} of ${host} have the same virtual_router_id ${own[0]?.virtualRouterId ?? ''}`,
       consequence: 'keepalived does not start',
-      remedy: 'give each instance on an interface its own virtual_router_id',
+      remedy: `give each instance on an interface its own ${names.routerId}`,
     });
   }
   return hosts.length > 0;
@@ -137,7 +155,7 @@ function lintElectionTies(peers: VrrpPeers, report: ReportPeerFinding): void {
 }
 
 /** Finds settings that make a host discard another host's adverts (vrrp_check_packet in keepalived's vrrp.c; RFC 3768, section 7.1). */
-function lintAdvertCompatibility(peers: VrrpPeers, report: ReportPeerFinding): void {
+function lintAdvertCompatibility(peers: VrrpPeers, report: ReportPeerFinding, names: VrrpSettingNames): void {
   const id = peers[0]?.virtualRouterId ?? 0;
   const differ = (findingId: string, values: readonly string[], what: string, setting: string): void => {
     if (new Set(values).size < 2) return;
@@ -158,21 +176,21 @@ function lintAdvertCompatibility(peers: VrrpPeers, report: ReportPeerFinding): v
     'advert-intervals-differ',
     intervals,
     `advertise every ${joinDistinctValues(intervals)}`,
-    'advert_int',
+    names.advertInterval,
   );
   const passwords = ofVersion2.map(({ authentication = '' }) => authentication);
   differ(
     'passwords-differ',
     passwords,
     'have different passwords or types of authentication',
-    'authentication',
+    names.password,
   );
   const addresses = peers.map((peer) => virtualAddressesText(peer));
   differ(
     'addresses-differ',
     addresses,
     `have different addresses: ${joinDistinctValues(addresses)}`,
-    'virtual_ipaddress',
+    names.addresses,
   );
   const masks = [
     ...new Set(peers.map(({ virtualAddresses }) => virtualAddresses.map(withPrefixLength).sort().join(', '))),
@@ -183,13 +201,13 @@ function lintAdvertCompatibility(peers: VrrpPeers, report: ReportPeerFinding): v
       severity: 'note',
       what: `the hosts of virtual router ${id} have the VIP with different prefix lengths: ${masks.join(' and ')}`,
       consequence: 'the routes of the holder depend on which host it is',
-      remedy: 'set the same virtual_ipaddress on every host',
+      remedy: `set the same ${names.addresses} on every host`,
     });
   }
 }
 
 /** With unicast, adverts reach only the hosts in unicast_peer, so every host has to list all the others. */
-function lintUnicast(peers: VrrpPeers, report: ReportPeerFinding): void {
+function lintUnicast(peers: VrrpPeers, report: ReportPeerFinding, names: VrrpSettingNames): void {
   const unicast = peers.filter(({ unicastPeers }) => unicastPeers);
   if (unicast.length > 0 && unicast.length < peers.length) {
     report(peers, {
@@ -197,7 +215,7 @@ function lintUnicast(peers: VrrpPeers, report: ReportPeerFinding): void {
       severity: 'mistake',
       what: `${distinctHostsOf(unicast).join(' and ')} send adverts to unicast_peer only, the other hosts to all`,
       consequence: SEVERAL_HOLDERS_CONSEQUENCE,
-      remedy: 'list the other hosts in unicast_peer on every host',
+      remedy: `list the other hosts in ${names.unicastPeers} on every host`,
     });
     return;
   }
@@ -215,7 +233,7 @@ function lintUnicast(peers: VrrpPeers, report: ReportPeerFinding): void {
       severity: 'mistake',
       what: `${sender.host} sends no adverts to ${missing.map(({ host, sourceAddress }) => `${host} (${sourceAddress ?? ''})`).join(' and ')}`,
       consequence: `that host takes the VIP while ${sender.host} holds it`,
-      remedy: 'list the unicast_src_ip of all other hosts in unicast_peer',
+      remedy: `list the ${names.unicastSource} of all other hosts in ${names.unicastPeers}`,
     });
   }
 }

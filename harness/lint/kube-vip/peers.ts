@@ -2,7 +2,7 @@
 import { OWN_HOST_MARKER } from '../../config/kube-vip/manifests.ts';
 import { isGoTrue, vipFromSettings } from '../../config/kube-vip/settings.ts';
 import { isPlaceholderValue } from '../../config/placeholders.ts';
-import type { LintFinding } from '../../domain/finding.ts';
+import { atLocations, type FindingLocation, type LintFinding } from '../../domain/finding.ts';
 import { KUBE_VIP_LEASE_NAME, type KubeVipManifest } from '../../domain/kube-vip.ts';
 import { groupBy } from '../../util/grouped.ts';
 import { fatalRule, defineRuleSet } from '../rule.ts';
@@ -41,7 +41,7 @@ function lintKubeVipPeers(manifests: readonly KubeVipManifest[]): readonly LintF
   const findings = groups.flatMap(([vip, peers]) => {
     const twoHolders = {
       severity: 'mistake',
-      where: manifestLocations(peers),
+      ...atManifests(peers),
       consequence: 'several hosts hold the VIP',
     } as const;
     const leases = Object.entries({
@@ -65,17 +65,9 @@ function lintKubeVipPeers(manifests: readonly KubeVipManifest[]): readonly LintF
     const names = valuesOf([...peers, ...peers.filter(({ isStatic }) => !isStatic)], 'vip_nodename');
     const twice = names.find((name, index) => name !== OWN_HOST_MARKER && names.indexOf(name) < index);
     const remedy = 'set vip_nodename from the field spec.nodeName';
-    return twice === undefined
-      ? leases
-      : [
-          ...leases,
-          {
-            id: 'kube-vip-same-name',
-            ...twoHolders,
-            what: `several hosts take the lease as ${twice}`,
-            remedy,
-          },
-        ];
+    if (twice === undefined) return leases;
+    const what = `several hosts take the lease as ${twice}`;
+    return [...leases, { id: 'kube-vip-same-name', ...twoHolders, what, remedy }];
   });
   const staticPodGroups = groups.filter(([, peers]) => peers.some(({ isStatic }) => isStatic));
   if (staticPodGroups.length < 2) return findings;
@@ -83,7 +75,7 @@ function lintKubeVipPeers(manifests: readonly KubeVipManifest[]): readonly LintF
     ...{
       id: 'addresses-differ',
       severity: 'weakness',
-      where: manifestLocations(staticPodGroups.flatMap(([, peers]) => peers)),
+      ...atManifests(staticPodGroups.flatMap(([, peers]) => peers)),
     },
     what: `the static pods have different addresses: ${staticPodGroups.map(([vip]) => vip).join(' and ')}`,
     consequence: 'in one cluster, the address of the API is gone after a failover',
@@ -92,6 +84,6 @@ function lintKubeVipPeers(manifests: readonly KubeVipManifest[]): readonly LintF
   return [...findings, differ];
 }
 
-function manifestLocations(manifests: readonly KubeVipManifest[]): string {
-  return manifests.map(({ file, line }) => `${file}:${line}`).join(', ');
+function atManifests(manifests: readonly KubeVipManifest[]): FindingLocation {
+  return atLocations(manifests.map(({ file, line }) => `${file}:${line}`));
 }
