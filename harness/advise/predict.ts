@@ -149,6 +149,10 @@ export interface WorstOutage {
   readonly scenario: string;
   /** The outage as a text such as "none", "3.88 s", "may fail" or "until healed". */
   readonly outage: string;
+  /** The longest possible outage. Absent if the design sets no limit. */
+  readonly limitMs?: number;
+  /** Whether the outage is certain to last until the fault is healed. */
+  readonly isLost: boolean;
 }
 
 /** Returns the longest API outage that the design allows in any of the scenarios, or undefined if no scenario has predictable faults. */
@@ -161,7 +165,14 @@ export async function predictWorstApiOutage(
       predictions.map((one) => ({ scenario, worst: isComplete ? one : { ...one, limitMs: Infinity } })),
   );
   const [first] = rows.sort((one, other) => byWorstOutage(one.worst, other.worst));
-  return first && { scenario: first.scenario, outage: describePredictedOutage(first.worst) };
+  if (!first) return undefined;
+  const { limitMs, isLost } = first.worst;
+  return {
+    scenario: first.scenario,
+    outage: describePredictedOutage(first.worst),
+    ...(limitMs < Infinity && { limitMs }),
+    isLost,
+  };
 }
 
 interface RehearsedScenario {

@@ -145,7 +145,7 @@ export interface FileFacts {
 
 /** A place where a client of the API is configured. */
 export interface ApiClientConfig {
-  /** The client, such as "kubelet on worker-2". */
+  /** The name of the program or API object, such as "kubelet". */
   readonly who: string;
   /** The file or API object that configures the client. */
   readonly where: string;
@@ -157,9 +157,9 @@ export interface ApiClientConfig {
 
 /** A workload that can run on only one node. */
 export interface SingleNodeWorkload {
+  readonly kind: string;
+  readonly namespace: string;
   readonly name: string;
-  /** The workload's kind, namespace and name, such as "Deployment kube-system/ingress". */
-  readonly where: string;
   readonly node: string;
   /** Whether the workload is in the namespace kube-system. */
   readonly isAddOn: boolean;

@@ -151,8 +151,14 @@ export interface SnapshotGap {
 
 export type { SnapshotSection, UnreadReason };
 
-/** The text in `broken` is a clause without a subject, such as "does not answer". */
-export type Health = 'healthy' | { readonly broken: string } | UnreadReason;
+export type Health = 'healthy' | BrokenHealth | UnreadReason;
+
+interface BrokenHealth {
+  /** A clause without a subject, such as "does not answer". */
+  readonly broken: string;
+  /** Set for the failures of etcd members that lint treats differently. Absent in older journals, which lint does not read. */
+  readonly cause?: 'never-started' | 'reports-unhealthy';
+}
 
 export interface EtcdMember {
   /** The member ID in decimal, as etcd's JSON gateway writes it. */
@@ -193,8 +199,12 @@ export function isUnread(value: object | string): value is UnreadReason {
   return typeof value === 'object' && 'unread' in value;
 }
 
-export function isBroken(health: Health): health is { readonly broken: string } {
+export function isBroken(health: Health): health is BrokenHealth {
   return typeof health === 'object' && 'broken' in health;
+}
+
+export function hasNeverStarted(health: Health): boolean {
+  return isBroken(health) && health.cause === 'never-started';
 }
 
 /** Returns the value of a section, or undefined if the section is absent or could not be read. */

@@ -16,7 +16,9 @@ import {
   describeSurvivedLoss,
 } from './losses.ts';
 import { WORKLOAD_ON_ONE_NODE_ID } from './cluster/applications.ts';
-import { type AppliedRulesResult, LINT_RULES } from './index.ts';
+import { DNS_RULES } from './cluster/dns.ts';
+import { WEBHOOK_RULES } from './cluster/webhooks.ts';
+import type { AppliedRulesResult } from './index.ts';
 
 export interface HostRemovalReport {
   readonly subject: string;
@@ -213,7 +215,7 @@ function assessClusterImpact(
       isAffected &&
       one.severity === 'mistake' &&
       !one.shows &&
-      !['DNS', 'Admission webhooks'].includes(LINT_RULES.get(one.id)?.subject ?? ''),
+      ![DNS_RULES, WEBHOOK_RULES].some(({ rules }) => one.id in rules),
   );
   return {
     costs: [

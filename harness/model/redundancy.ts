@@ -257,20 +257,23 @@ const ALREADY_MODELLED_RULE_IDS = ['apiserver-not-ready', 'dns-on-one-node'];
 function hiddenDefectsOutcome(situation: FailureSituation): CapabilityOutcome {
   const { defects = [], gaps = [], holders } = situation.snapshot;
   const down = situation.present.damage.hostsDown ?? [];
-  const byCondition = groupBy(
-    defects.filter(({ id }) => !ALREADY_MODELLED_RULE_IDS.includes(id)),
-    (defect) => defectTriggerCondition(situation, defect),
-  );
-  const triggered = [...byCondition].flatMap(([condition, same]) =>
-    condition === undefined ? [] : { condition, same },
-  );
-  const costs = triggered
-    .toSorted((one, other) => Number(one.condition !== '') - Number(other.condition !== ''))
-    .map(
-      ({ condition, same }) => `${condition}${formatNameList(same.map(({ consequence }) => consequence))}`,
-    );
-  const dependsOnHolder =
-    holders !== undefined && isUnread(holders) && triggered.every(({ condition }) => condition !== '');
+  const exposed = defects.flatMap((defect) => {
+    const takers = ALREADY_MODELLED_RULE_IDS.includes(defect.id)
+      ? undefined
+      : hostsWhoseTakeoverExposes(situation, defect);
+    return takers ? { takers, consequence: defect.consequence } : [];
+  });
+  const certain = exposed.filter(({ takers }) => takers.length === 0);
+  const conditional = exposed.filter(({ takers }) => takers.length > 0);
+  const listConsequences = (some: typeof exposed): string =>
+    formatNameList(some.map(({ consequence }) => consequence));
+  const costs = [
+    ...(certain.length > 0 ? [listConsequences(certain)] : []),
+    ...[...groupBy(conditional, ({ takers }) => takers.join(' or '))].map(
+      ([hosts, same]) => `if ${hosts} takes over, ${listConsequences(same)}`,
+    ),
+  ];
+  const dependsOnHolder = holders !== undefined && isUnread(holders) && certain.length === 0;
   if (costs.length > 0) return createOutcome(dependsOnHolder ? undefined : false, costs);
   const open = gaps.filter(
     ({ section, host = '' }) => SECTIONS_WITH_DEFECTS.includes(section) && !down.includes(host),
@@ -281,23 +284,23 @@ function hiddenDefectsOutcome(situation: FailureSituation): CapabilityOutcome {
 }
 
 /**
- * Returns the condition under which the failure exposes a defect, such as "if cp-b takes over, ". Returns an empty string if it always
- * does, and undefined if it never does.
+ * Returns the hosts that expose the defect if they take over. Returns an empty list if the failure exposes the defect without a takeover,
+ * and undefined if it never does.
  */
-function defectTriggerCondition(
+function hostsWhoseTakeoverExposes(
   { snapshot, plane, failed }: FailureSituation,
   { shows }: Defect,
-): string | undefined {
+): readonly string[] | undefined {
   if (!shows || shows.when === 'boot') return undefined;
   const { damage } = failed();
-  if (shows.when === 'loss') return shows.hosts.some((host) => !damage.runs(host)) ? '' : undefined;
+  if (shows.when === 'loss') return shows.hosts.some((host) => !damage.runs(host)) ? [] : undefined;
   const holding = (valueIfRead(snapshot.holders) ?? []).flatMap(({ host, holds }) => (holds ? host : []));
   // Every control-plane node counts if the program elects a leader, which may be on any host, or if a balancer sends clients to all nodes.
   const isShared = holding.length === 0 || isLeaderElectedProgram(shows.program);
   const serving = isShared ? controlPlaneNodeNames(snapshot.design) : holding;
   const takers = shows.hosts.filter((host) => plane.damage.runs(host));
   const isHit = serving.some((host) => !damage.runs(host));
-  return isHit && takers.length > 0 ? `if ${takers.join(' or ')} takes over, ` : undefined;
+  return isHit && takers.length > 0 ? takers : undefined;
 }
 
 export function isLeaderElectedProgram(program: string | undefined): boolean {

@@ -1,5 +1,6 @@
 // holdfast run --dry-run: previews scenarios on the running cluster, or from the topology if there is none.
 import type { RunDuration } from '../../advise/duration.ts';
+import type { WorstOutage } from '../../advise/predict.ts';
 import type { RunPreview } from '../../advise/preview.ts';
 import { valueIfRead, isUnread } from '../../domain/snapshot.ts';
 import { whyScenarioCannotRun } from '../../run/possible-scenarios.ts';
@@ -115,7 +116,7 @@ function describeWorstCase({ worst, scenarios }: RunPreview): string {
   const unknown = scenarios.filter((one) => !one.unavailable && (one.lastingChanges ?? one.undecided));
   const unplayed = scenarios.flatMap((one) => (one.unplayed ? one.scenario : []));
   return [
-    ...(worst ? [`${describeApiOutage(worst.outage)} (${worst.scenario})`] : []),
+    ...(worst ? [`${describeApiOutage(worst)} (${worst.scenario})`] : []),
     ...(unknown.length > 0
       ? [`unknown in ${abbreviateNameList(unknown.map(({ scenario }) => scenario))}`]
       : []),
@@ -143,17 +144,11 @@ function abbreviateNameList(names: readonly string[]): string {
   return others > 0 ? `${display} and ${others} more` : display;
 }
 
-function describeApiOutage(outage: string): string {
-  switch (outage) {
-    case 'none':
-      return 'clients of the API notice nothing';
-    case 'may fail':
-      return 'the API may fail until the fault is healed';
-    case 'until healed':
-      return 'the API fails until the fault is healed';
-    default:
-      return `the API fails for up to ${outage}`;
-  }
+function describeApiOutage({ limitMs, isLost }: WorstOutage): string {
+  if (limitMs === undefined) return `the API ${isLost ? 'fails' : 'may fail'} until the fault is healed`;
+  return limitMs === 0
+    ? 'clients of the API notice nothing'
+    : `the API fails for up to ${formatDuration(limitMs)}`;
 }
 
 function uniqueStrings(words: readonly string[]): readonly string[] {

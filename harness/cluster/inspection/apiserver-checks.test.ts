@@ -38,3 +38,19 @@ test('Secrets are requested only as a table without objects, by a client that na
 test.each(['v1.4.5', 'unknown'])('an apiserver of version %s is not asked for Secrets', async (version) => {
   expect((await requestsFor(version)).map(({ url }) => url)).toEqual(['/version']);
 });
+
+test.each(['/no-headers', '/no-end'])('a timeout of %s names the request once', async (path) => {
+  const certificate = await makeCertificate(workbench().folder, 'api');
+  const server = createServer(certificate, ({ url }, response) => {
+    if (url === '/no-end') response.write('{');
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  onTestFinished(() => void server.close());
+  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const client = new KubeClient({ url, caPem: certificate.cert, client: {}, timeoutMs: 300 });
+  onTestFinished(() => client.close());
+  expect(await runApiserverCheck(client, { kind: 'ready', about: '', path })).toMatchObject({
+    outcome: 'silent',
+    detail: `GET ${path}: no answer from 127.0.0.1 within 300 ms`,
+  });
+});

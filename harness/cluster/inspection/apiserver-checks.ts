@@ -11,7 +11,7 @@ import {
 import type { KubeApi, KubeApiResponse, KubeClient } from '../../kube/client.ts';
 import type { ApiserverTestResult } from '../../domain/inspection.ts';
 import { minorVersionOf } from '../../domain/versions.ts';
-import { asError } from '../../util/errors.ts';
+import { asError, HoldfastError } from '../../util/errors.ts';
 import { sleepFor } from '../../util/wait.ts';
 import { hasReadyCondition } from '../state/readiness.ts';
 import { evenlySpacedSample } from './coverage.ts';
@@ -89,10 +89,19 @@ export async function runApiserverCheck(
     if (wrong === undefined) return { kind, about, outcome: 'ok' };
     return { kind, about, outcome: isForbidden ? 'forbidden' : 'failed', detail: `${request}: ${wrong}` };
   } catch (thrown) {
-    const [reason = ''] = asError(thrown).message.replace(`${request}: `, '').split('\n');
+    const [reason = ''] = asError(thrown).message.split('\n');
+    // The message of a timeout already names the request.
+    if (isRequestTimeout(thrown)) return { kind, about, outcome: 'silent', detail: reason };
     const outcome = /certificate|altnames/i.test(reason) ? 'failed' : 'silent';
     return { kind, about, outcome, detail: `${request}: ${reason}` };
   }
+}
+
+/** The client aborts a request at its timeout. Node.js reports that as ABORT_ERR, or as ECONNRESET if the response has begun. */
+function isRequestTimeout(thrown: unknown): boolean {
+  if (!(thrown instanceof HoldfastError)) return false;
+  const { code } = asError(thrown.cause) as NodeJS.ErrnoException;
+  return code === 'ABORT_ERR' || code === 'ECONNRESET';
 }
 
 function httpStatusProblem(answer: KubeApiResponse): string | undefined {

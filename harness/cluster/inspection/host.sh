@@ -128,7 +128,7 @@ KEY
     0:401) fact login "$name" "$1" "$server answers its certificate with HTTP 401" ;;
     0:403) fact forbidden "$name" "$1" ;;
     6:*) fact login "$name" "$1" "the name in $server is unknown" ;;
-    7:*) fact login "$name" "$1" "$server refuses the connection" ;;
+    7:*) fact login "$name" "$1" "$server refuses the connection" connection-refused ;;
     60:*) grep -q tls-server-name "$conf" || fact login "$name" "$1" "it does not trust the certificate of $server" ;;
   esac
 }

@@ -31,6 +31,6 @@ export function findSingleNodeWorkloads(
     if (!pod || nodes.length < 2 || replicas < (isAddOn ? 1 : 2)) return [];
     const [only, other] = nodes.filter((node) => matchesNodeConstraints(pod, node));
     if (!only || other) return [];
-    return { name, where: `${kind} ${namespace}/${name}`, node: only.metadata?.name ?? '', isAddOn };
+    return { kind, namespace, name, node: only.metadata?.name ?? '', isAddOn };
   });
 }

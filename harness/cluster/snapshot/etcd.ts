@@ -66,7 +66,7 @@ export async function readEtcdMembers(
         peer: (member.peerURLs?.[0] ?? '').replace(/^\w+:\/\//, ''),
         health: answer
           ? effectiveMemberHealth(answer, listed)
-          : { broken: 'was added to etcd, but has never started' },
+          : { broken: 'was added to etcd, but has never started', cause: 'never-started' },
       };
     }),
   );
@@ -205,7 +205,8 @@ function parseEtcdHealth(text: string, metricsHealth = ''): Health {
   const [, verdict] = /"health"\s*:\s*"?(true|false)/.exec(`${text}${metricsHealth}`) ?? [];
   if (verdict === 'true') return 'healthy';
   const [, reason] = /"reason"\s*:\s*"([^"]+)"/.exec(`${text}${metricsHealth}`) ?? [];
-  if (verdict === 'false') return { broken: `is not healthy${reason ? ` (${reason})` : ''}` };
+  if (verdict === 'false')
+    return { broken: `is not healthy${reason ? ` (${reason})` : ''}`, cause: 'reports-unhealthy' };
   if (CURL_NO_RESPONSE_PATTERN.test(text)) return { broken: 'does not answer' };
   return { unread: /^curl: .*/m.exec(text)?.[0] ?? 'its answer is not that of etcd' };
 }

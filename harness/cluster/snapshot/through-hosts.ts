@@ -23,6 +23,7 @@ import {
   type ClusterState,
   type SnapshotWithDesign,
   valueIfRead,
+  hasNeverStarted,
   isUnread,
   type Snapshot,
 } from '../../domain/snapshot.ts';
@@ -119,11 +120,7 @@ async function readHostSections(
   { maxWorkers = Infinity, surveyOf = surveyHost }: HostSnapshotOptions,
 ): Promise<Pick<Snapshot, 'hosts' | 'paths' | 'unreachable' | 'vrrp' | 'keepalivedFiles' | 'balancers'>> {
   const { testbed, topology } = cluster;
-  const workers = topology.hosts.filter(({ roles }) => roles.every((role) => role === 'node'));
-  const chosen = [
-    ...topology.hosts.filter((plan) => !workers.includes(plan)),
-    ...evenlySpacedSample(workers, maxWorkers),
-  ];
+  const chosen = hostsToInspect(topology, maxWorkers);
   const surveyed = await Promise.all(
     chosen.map(({ name }) =>
       coverage.of('hosts', name).readOptional(`the files of ${name}`, () => surveyOf(testbed.host(name))),
@@ -174,11 +171,16 @@ async function readHostSections(
   };
 }
 
+function hostsToInspect({ hosts }: Description, maxWorkers: number): readonly HostPlan[] {
+  const workers = hosts.filter(({ roles }) => roles.every((role) => role === 'node'));
+  return [...hosts.filter((plan) => !workers.includes(plan)), ...evenlySpacedSample(workers, maxWorkers)];
+}
+
 /** Returns the peer "address:port" of each voting etcd member, by host name. */
 function etcdPeerAddresses({ etcd }: ClusterState): ReadonlyMap<string, string> {
   return new Map(
-    (valueIfRead(etcd) ?? []).flatMap(({ host, peer, isVoter, name }) =>
-      host && peer && isVoter && !name.includes('://') ? [[host, peer] as const] : [],
+    (valueIfRead(etcd) ?? []).flatMap(({ host, peer, isVoter, health }) =>
+      host && peer && isVoter && !hasNeverStarted(health) ? [[host, peer] as const] : [],
     ),
   );
 }

@@ -66,6 +66,8 @@ function isCoveredByOtherRule({ kind, name, pods }: WorkloadFacts, snapshot: Sna
     /^kube-system\/(kube-dns|(rke2-)*coredns(-rke2-coredns)?)$/.test(name) ||
     (name === 'default/logapi' && snapshot.design?.cluster.hasWorkload === true) ||
     pods.some((pod) => backends.includes(`${namespaceOf(name)}/${pod.name}`)) ||
-    (valueIfRead(snapshot.clients)?.tied ?? []).some(({ where }) => where === `${kind} ${name}`)
+    (valueIfRead(snapshot.clients)?.tied ?? []).some(
+      (tied) => tied.kind === kind && `${tied.namespace}/${tied.name}` === name,
+    )
   );
 }

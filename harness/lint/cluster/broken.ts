@@ -1,10 +1,11 @@
 // Finds what has already failed. Each cause gives one finding: a host that is down is reported once, and its etcd member, apiserver and
 // network paths are not reported separately.
 import { downHosts } from '../../domain/down-hosts.ts';
-import type { Defect } from '../../domain/finding.ts';
+import { atLocations, type Defect } from '../../domain/finding.ts';
 import {
   type EtcdMember,
   valueIfRead,
+  hasNeverStarted,
   isBroken,
   describeHealthProblem,
   type Snapshot,
@@ -53,7 +54,7 @@ function lintDownHosts(snapshot: Snapshot): readonly RuleFinding[] {
   const notReadyFinding: RuleFinding = {
     id: 'node-not-ready',
     severity: 'note',
-    where: others.join(', '),
+    ...atLocations(others),
     what: `${formatNameList(others)} ${others.length === 1 ? 'is' : 'are'} not Ready`,
     consequence: 'pods there do not count',
     remedy: 'check the host and its kubelet, or delete the node if it is gone for good',
@@ -85,7 +86,7 @@ function lintMissingEtcdMembers(members: readonly EtcdMember[]): readonly Defect
       proof: describeHealthProblem(`the member ${name}`, health) ?? `etcd lists ${name} as a learner`,
       remedy,
     });
-    if (isBroken(health) && health.broken.includes('never started'))
+    if (hasNeverStarted(health))
       return found(
         name,
         'an etcd member was added, but never started',
@@ -97,8 +98,7 @@ function lintMissingEtcdMembers(members: readonly EtcdMember[]): readonly Defect
         'an etcd member is a learner, which does not vote',
         'promote it with etcdctl member promote',
       );
-    if (!isBroken(health) || (isEveryMemberUnhealthy && health.broken.startsWith('is not healthy')))
-      return [];
+    if (!isBroken(health) || (isEveryMemberUnhealthy && health.cause === 'reports-unhealthy')) return [];
     return found(host ?? name, `the etcd member ${health.broken}`, 'start it, or replace it');
   });
 }

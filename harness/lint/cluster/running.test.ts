@@ -116,14 +116,23 @@ describe('what is broken now', () => {
     health: 'healthy',
     ...more,
   });
-  const [DOWN, NO_LEADER] = [{ broken: 'does not answer' }, { broken: 'is not healthy (RAFT NO LEADER)' }];
+  const [DOWN, NO_LEADER] = [
+    { broken: 'does not answer' },
+    { broken: 'is not healthy (RAFT NO LEADER)', cause: 'reports-unhealthy' },
+  ] as const;
 
   test.each<[string, readonly EtcdMember[], string[]]>([
     ['a member that is down', [member('a'), member('b', { health: DOWN })], ['b']],
     ['a learner', [member('a'), member('b', { isVoter: false })], ['b']],
     [
       'a member that never started',
-      [member('a'), member('a', { name: 'https://d:2380', health: { broken: 'has never started' } })],
+      [
+        member('a'),
+        member('a', {
+          name: 'https://d:2380',
+          health: { broken: 'has never started', cause: 'never-started' },
+        }),
+      ],
       ['https://d:2380'],
     ],
     [

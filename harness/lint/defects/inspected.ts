@@ -52,8 +52,8 @@ export function inspectedClusterOf(snapshot: Snapshot): InspectedCluster {
   const withoutApiserver = (valueIfRead(snapshot.apiservers) ?? []).flatMap(({ host, health }) =>
     isBroken(health) ? host : [],
   );
-  const isOfDeadApiserver = (host: string, [kind, , , reason = '']: HostFact): boolean =>
-    kind === 'login' && withoutApiserver.includes(host) && reason.endsWith('refuses the connection');
+  const isOfDeadApiserver = (host: string, [kind, , , , cause]: HostFact): boolean =>
+    kind === 'login' && withoutApiserver.includes(host) && cause === 'connection-refused';
   const hasTarget = ({ kind, to }: NetworkPath): boolean =>
     !down.includes(to) && !(kind.startsWith('etcd-') && withoutMember.includes(to));
   const withoutPod = (valueIfRead(snapshot.webhooks)?.required ?? []).filter(

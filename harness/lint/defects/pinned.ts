@@ -32,21 +32,21 @@ export const SINGLE_HOST_DEPENDENCY_RULES = defineRuleSet({
   check: (snapshot) => singleHostDependencyDefects(inspectedClusterOf(snapshot)),
 });
 
-/** What happens when a client loses the API, by the first word of the client's name. */
-const API_LOSS_EFFECT_BY_CLIENT: Readonly<Record<string, string>> = {
-  kubelet: 'other nodes become NotReady',
-  'kube-proxy': 'Services are no longer updated',
-  'cluster-info': 'no node can join',
-  'kubeadm-config': 'kubeadm can neither join nor upgrade nodes',
-  keepalived: 'the check of a healthy standby fails',
-};
+/** What happens when a client loses the API. */
+const API_LOSS_EFFECT_BY_CLIENT: ReadonlyMap<string, string> = new Map([
+  ['kubelet', 'other nodes become NotReady'],
+  ['kube-proxy', 'Services are no longer updated'],
+  ['cluster-info', 'no node can join'],
+  ['kubeadm-config', 'kubeadm can neither join nor upgrade nodes'],
+  ['keepalived', 'the check of a healthy standby fails'],
+]);
 const LIST_ALL_APISERVERS_REMEDY = 'list all apiservers there, and reload it';
 /** The remedies for clients that must not use the VIP. All other clients are advised to use the cluster's endpoint. */
-const REMEDY_BY_CLIENT: Readonly<Record<string, string>> = {
-  haproxy: LIST_ALL_APISERVERS_REMEDY,
-  nginx: LIST_ALL_APISERVERS_REMEDY,
-  keepalived: 'let the check ask the apiserver of its own host',
-};
+const REMEDY_BY_CLIENT: ReadonlyMap<string, string> = new Map([
+  ['haproxy', LIST_ALL_APISERVERS_REMEDY],
+  ['nginx', LIST_ALL_APISERVERS_REMEDY],
+  ['keepalived', 'let the check ask the apiserver of its own host'],
+]);
 
 function singleHostDependencyDefects(inspected: InspectedCluster): readonly Defect[] {
   const clients =
@@ -62,7 +62,9 @@ function singleHostDependencyDefects(inspected: InspectedCluster): readonly Defe
 
 function apiClientsOnHosts(inspected: InspectedCluster): readonly ApiClientConfig[] {
   const userOf = (host: string, program: string, path: string, servers: string): ApiClientConfig => ({
-    ...{ who: `${program} on ${host}`, where: `${host}:${path}`, host },
+    who: program,
+    where: `${host}:${path}`,
+    host,
     servers: servers.split(' '),
   });
   return [
@@ -116,21 +118,21 @@ function pinnedClientDefects(
 ): Defect[] {
   const only = soleApiserverAmong(inspected, servers);
   if (!only || only.host === host) return [];
-  const [program = ''] = who.split(' ');
+  const client = host === undefined ? who : `${who} on ${host}`;
   const address =
     pinnedKubeconfigDefects(inspected).length > 0
       ? 'an address that leads to all apiservers, and is in their certificates'
       : inspected.endpoint;
-  const restart = ['cluster-info', 'kubeadm-config', 'kubectl'].includes(program)
+  const restart = ['cluster-info', 'kubeadm-config', 'kubectl'].includes(who)
     ? ''
     : ', then restart what reads it';
   return [
     {
       ...{ id: 'pinned-to-one-apiserver', severity: 'weakness', where },
-      what: `${who} depends on ${only.host} alone`,
-      consequence: API_LOSS_EFFECT_BY_CLIENT[program] ?? `${who} loses the API`,
+      what: `${client} depends on ${only.host} alone`,
+      consequence: API_LOSS_EFFECT_BY_CLIENT.get(who) ?? `${client} loses the API`,
       proof: `${where} leads to ${only.server}`,
-      remedy: REMEDY_BY_CLIENT[program] ?? `let it use ${address}${restart}`,
+      remedy: REMEDY_BY_CLIENT.get(who) ?? `let it use ${address}${restart}`,
       shows: { when: 'loss', hosts: [only.host], program: 'kube-apiserver' },
     },
   ];
