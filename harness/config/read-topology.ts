@@ -79,7 +79,7 @@ export function parseTopology(
 ): LoadedTopology {
   const file = new LocatedYaml(text, fileName, {
     what: 'topology',
-    hint: 'see docs/topology.md for all keys and fixtures/topologies/reference.yaml for a complete example',
+    hint: 'see docs/topology-reference.md for all keys and fixtures/topologies/reference.yaml for a complete example',
     leftOut: ' (default value: this file does not set it)',
   });
   const defaults = {

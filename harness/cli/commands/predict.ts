@@ -9,7 +9,7 @@ import { loadDesigns } from '../../advise/designs.ts';
 const PREDICT_HELP = `
 Each value is the longest outage that the design allows when a scenario injects its faults. "may fail" means that the design sets no
 limit, and "until healed" that it does not recover by itself. The values follow from the topology and the configuration of
-keepalived, HAProxy, kube-vip or k0s (see docs/measuring.md). Pass these files after the topology to use them instead of its settings. A run
+keepalived, HAProxy, kube-vip or k0s (see docs/expectations.md). Pass these files after the topology to use them instead of its settings. A run
 shows its measurements next to them, in tolerance.md.
 
 With several topologies, or with --changes, only the outage of the API is shown, to compare them. holdfast run --change tries a change

@@ -1,4 +1,4 @@
-// Recognises the backends of an haproxy.cfg that serve the Kubernetes API (docs/measuring.md).
+// Recognises the backends of an haproxy.cfg that serve the Kubernetes API.
 import type { BalancerBackend, BalancerFile } from '../../domain/balancer.ts';
 import type { DistributionName } from '../../domain/description.ts';
 import { distributionNamedIn } from '../../domain/distributions.ts';
