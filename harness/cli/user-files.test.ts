@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { written } from '../../test/advice/files.ts';
+import { ROOT } from '../../test/support/manual.ts';
 import { predict } from '../advise/predict.ts';
 import { preview } from '../advise/preview.ts';
 import { lint } from '../advise/lint-files.ts';
@@ -165,7 +166,7 @@ describe('predict', () => {
 
   test('takes the lease from a manifest of kube-vip', async () => {
     const same = written({
-      'same.yaml': readFileSync(input('../../topologies/kube-vip.yaml'), 'utf8').replace(
+      'same.yaml': readFileSync(join(ROOT, 'fixtures/topologies/kube-vip.yaml'), 'utf8').replace(
         /^vip:.*(\n .*)*/m,
         'vip: { by: kube-vip, leaseDurationS: 5, renewDeadlineS: 3, retryPeriodS: 1 }',
       ),
