@@ -15,7 +15,7 @@ test('returns exit code and output, and reports lines as they arrive', async () 
 
 test('a failed command throws with its command line and output', async () => {
   await expect(runLocal(['sh', '-c', 'echo broken >&2; exit 1'])).rejects.toThrow(
-    /this machine: exit code 1 after \d+ ms: sh -c 'echo broken >&2; exit 1'\nbroken/,
+    /this machine: exit code 1 after [\d.]+ m?s: sh -c 'echo broken >&2; exit 1'\nbroken/,
   );
 });
 

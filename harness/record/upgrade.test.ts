@@ -46,3 +46,25 @@ test('a power cut gets its effect', () => {
   const other = { ...powerOff, kind: 'something' };
   expect([own, other].map(upgradeStoredEvent)).toEqual([own, other]);
 });
+
+test.each([
+  ['timed out after 15000 ms waiting for 250 ms', 'timed out after 15.0 s waiting for 250 ms'],
+  ['timed out (limit 210000 ms)', 'timed out (limit 3 min 30 s)'],
+  ['900–1100 ms, 50 ± 1000 ms', '900–1100 ms, 50 ± 1000 ms'],
+])('the stored text "%s" is read as "%s"', (stored, read) => {
+  const evidence = [{ witness: 'disk', holds: true, detail: stored }];
+  expect(upgradeStoredEvent({ type: 'note', atMs: 1, text: stored })).toMatchObject({ text: read });
+  expect(upgradeStoredEvent({ type: 'fault.evidence', atMs: 1, id: 'f1', evidence })).toMatchObject({
+    evidence: [{ detail: read }],
+  });
+});
+
+test("times in the user's notes, in log lines and in responses stay as they are", () => {
+  const text = 'took 15000 ms';
+  for (const event of [
+    { type: 'note', atMs: 1, text, by: 'user' },
+    { type: 'logs.collected', atMs: 1, lines: [{ text }], missing: [] },
+    { type: 'sample', atMs: 1, ok: false, status: 500, detail: text },
+  ])
+    expect(upgradeStoredEvent(event as never)).toMatchObject(event);
+});

@@ -13,6 +13,7 @@ import { DEFAULT_TIMERS_MS } from '../domain/facts.ts';
 import { releaseFacts } from '../domain/release-facts.ts';
 import { resolveHostList } from '../domain/topology/host-lists.ts';
 import { describePlan, type Topology } from '../domain/topology/topology.ts';
+import { timeText } from '../util/text.ts';
 import type { FaultHealed, FaultPrepared, JournalEvent } from './events.ts';
 import type { ProbeDefinition } from './observations.ts';
 
@@ -116,6 +117,67 @@ const LEGACY_FAULT_LIMIT_MS = 300_000;
 const ASSUMED_HEALING_DURATION_MS = 3_000;
 
 export function upgradeStoredEvent(event: JournalEvent): JournalEvent {
+  return withCurrentFields(withReadableTimes(event));
+}
+
+/** Earlier versions wrote all times in milliseconds. The pattern leaves out the second number of "900–1100 ms" and "50 ± 1000 ms". */
+const LEGACY_LONG_TIME_PATTERN = /(?<![\w.–]|± )(\d{4,}(?:\.\d+)?) ms\b/g;
+
+function convertLongTimes(text: string): string {
+  return text.replace(LEGACY_LONG_TIME_PATTERN, (_, durationMs: string) => timeText(Number(durationMs)));
+}
+
+function convertLongTimesIn<Key extends string, T extends Partial<Record<Key, string | undefined>>>(
+  object: T,
+  key: Key,
+): T {
+  const text = object[key];
+  return text?.includes(' ms') ? { ...object, [key]: convertLongTimes(text) } : object;
+}
+
+/**
+ * Turns "15000 ms" into "15.0 s" in the sentences that holdfast wrote. The user's notes, log lines and the responses of servers stay as
+ * they are.
+ */
+function withReadableTimes(event: JournalEvent): JournalEvent {
+  switch (event.type) {
+    case 'sample':
+      return event.status === undefined ? convertLongTimesIn(event, 'detail') : event;
+    case 'watch':
+    case 'cluster.watch':
+    case 'safety.abort':
+      return convertLongTimesIn(event, 'detail');
+    case 'note':
+      return event.by === 'user' ? event : convertLongTimesIn(event, 'text');
+    case 'step.failed':
+    case 'scenario.finished':
+      return convertLongTimesIn(event, 'error');
+    case 'probes.stopped':
+    case 'cleanup.failed':
+    case 'fault.refused':
+    case 'healing.failed':
+      return convertLongTimesIn(event, 'reason');
+    case 'demand':
+      return convertLongTimesIn(event, 'found');
+    case 'fault.evidence':
+      return { ...event, evidence: event.evidence.map((one) => convertLongTimesIn(one, 'detail')) };
+    case 'fault.remained':
+      return {
+        ...convertLongTimesIn(event, 'unread'),
+        evidence: event.evidence.map((one) => convertLongTimesIn(one, 'detail')),
+      };
+    case 'survivor.asked':
+      return { ...event, answers: event.answers.map((one) => convertLongTimesIn(one, 'detail')) };
+    case 'steady':
+      return { ...event, findings: event.findings.map(convertLongTimes) };
+    case 'logs.collected':
+      return { ...event, missing: event.missing.map(convertLongTimes) };
+    default:
+      return event;
+  }
+}
+
+function withCurrentFields(event: JournalEvent): JournalEvent {
   switch (event.type) {
     case 'run.started':
       return { ...event, topology: upgradeStoredDescription(event.topology) };

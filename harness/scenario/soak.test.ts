@@ -54,7 +54,7 @@ describe('the schedule of a soak', () => {
   });
 
   it('is an error if the duration is too short', () => {
-    expect(() => schedule(7, 5_000)).toThrow('5000 ms is too short');
+    expect(() => schedule(7, 5_000)).toThrow('5.0 s is too short');
   });
 });
 

@@ -53,21 +53,30 @@ export function formatRoundedTimeRange(lowerMs: number, upperMs: number | undefi
   return numberOf(lowerMs) === numberOf(upperMs) ? upper : `${numberOf(lowerMs)}–${upper}`;
 }
 
-/** "252 ms", "3.1 s": for the sentences of a verdict. Times below a second stay exact. */
+/**
+ * Formats a time for a sentence, such as "252 ms" or "3.1 s". Unlike `formatRoundedTime`, it keeps every millisecond below one second, so
+ * that 252 ms does not look equal to a limit of 250 ms. It also accepts negative times.
+ */
 export function timeText(durationMs: number, decimals = 1): string {
   const wholeMs = Math.round(durationMs);
   if (wholeMs < 0) return `-${timeText(-wholeMs, decimals)}`;
   return wholeMs < 995 ? formatMs(wholeMs) : formatRoundedTime(wholeMs, decimals);
 }
 
-/** "0–199 ms", "3.1–3.3 s", or "≥ 3.4 s" without an upper bound: like `timeText`. */
+/**
+ * Formats a range for a sentence, such as "0–199 ms", "3.1–3.3 s", or "≥ 3.4 s" if there is no upper bound. Unlike
+ * `formatRoundedTimeRange`, it keeps every millisecond if the range ends below one second.
+ */
 export function boundsText(lowerMs: number, upperMs: number | undefined, decimals = 1): string {
   if (upperMs === undefined) return `≥ ${timeText(lowerMs, decimals)}`;
   const [fromMs, toMs] = [Math.round(lowerMs), Math.round(upperMs)];
   return toMs < 995 ? formatMsRange(fromMs, toMs) : formatRoundedTimeRange(fromMs, toMs, decimals);
 }
 
-/** The decimals for a limit and the times that are compared with it: two if a time would otherwise look the same as the limit. */
+/**
+ * Returns the `decimals` to pass to `timeText` for a limit and the times that are compared with it. The result is 2 if a time would
+ * otherwise look equal to the limit, such as 3.04 s and 3.00 s, and 1 in all other cases.
+ */
 export function decimalsBeside(limitMs: number, ...timesMs: readonly (number | undefined)[]): number {
   const isClose = timesMs.some(
     (timeMs = limitMs) =>
@@ -98,7 +107,7 @@ export function formatMeasuredValue(measured: MeasuredCheckValue | undefined): s
   return value === undefined ? '–' : `${value} ${value === 1 ? (SINGULAR_BY_UNIT[unit] ?? unit) : unit}`;
 }
 
-/** Like `measure`, with times as in the sentences of a verdict. */
+/** Formats the measured value of a check like `formatMeasuredValue`, but shows long times in seconds or minutes. */
 export function readableMeasure(measured: MeasuredCheckValue | undefined): string {
   const { lowerMs, upperMs, value = 0, unit } = measured ?? {};
   if (lowerMs !== undefined) return lowerMs === upperMs ? timeText(lowerMs) : boundsText(lowerMs, upperMs);

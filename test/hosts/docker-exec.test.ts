@@ -81,7 +81,7 @@ describe('a container as a host', () => {
     expect(await lines.next()).toMatchObject({ done: true });
     expect(await stream.done).toMatchObject({ exitCode: undefined, reason: 'host powered off' });
     await expect(host.run(['true'])).rejects.toThrow(
-      /one: host powered off after \d+ ms: docker exec holdfast-test-/,
+      /one: host powered off after [\d.]+ m?s: docker exec holdfast-test-/,
     );
     await stream.close();
   });

@@ -6,6 +6,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientIdentity } from '../../kube/client.ts';
 import type { ProbesStopped } from '../../record/events.ts';
+import { timeText } from '../../util/text.ts';
 import type { ScenarioBoundaryMark, ProberConfig } from '../probes/protocol.ts';
 import { WATCH_ONLY_FLAG, runClusterWatchProcess } from './cluster/watch-process.ts';
 import { LineWriter } from './line-writer.ts';
@@ -23,7 +24,10 @@ async function main(): Promise<void> {
   const input = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
   const config = JSON.parse(String((await input.next()).value)) as ProberConfig;
   const { maxDurationMs } = config;
-  const limit = setTimeout(() => stop(`maximum duration of ${maxDurationMs} ms reached`), maxDurationMs);
+  const limit = setTimeout(
+    () => stop(`maximum duration of ${timeText(maxDurationMs)} reached`),
+    maxDurationMs,
+  );
   const output = new LineWriter(1, () => stop('standard output closed'));
   const probing = await startProbing(config, output);
   const readCommands = async (): Promise<void> => {

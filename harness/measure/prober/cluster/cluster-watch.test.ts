@@ -64,7 +64,7 @@ describe('the watch on the cluster', () => {
         type: 'cluster.watch',
         host: 'm2',
         change: 'opened',
-        detail: expect.stringMatching(/^after a gap of \d+ ms/) as string,
+        detail: expect.stringMatching(/^after a gap of [\d.]+ m?s/) as string,
       },
     ]);
   });

@@ -85,7 +85,7 @@ describe("the ledger's watch", () => {
       expect(await during).not.toHaveProperty('f');
       expect(bench.seen.map(({ change }) => change)).toEqual(['opened', 'closed', 'opened']);
       expect(bench.seen[1]?.detail).toBe(how === 'end' ? 'ended by the server' : 'ECONNRESET');
-      expect(bench.seen[2]?.detail).toMatch(/^after a gap of \d+ ms; attempts: \d+/);
+      expect(bench.seen[2]?.detail).toMatch(/^after a gap of [\d.]+ m?s; attempts: \d+/);
       expect(bench.api.urls.at(-1)).toContain(`resourceVersion=${bench.revisionOf(1)}`);
       await deliver(bench);
     },
