@@ -160,7 +160,8 @@ function visitObject(place: Place): void {
   if (seen !== undefined && members.length > 0) {
     fits(`${seen}_keys`, `keyof ${code}`);
     if (direction === 'given') fits(code, `Pick<${seen}, ${seen}_keys>`);
-    else fits(`Pick<${seen}, ${seen}_keys>`, code);
+    // An instance of a class has private members, so no selection of its keys can stand for it.
+    else fits(type.isClass() ? seen : `Pick<${seen}, ${seen}_keys>`, code);
     return;
   }
   if (members.length === 0) return visitCalls(place);

@@ -53,7 +53,7 @@ test('the scenarios of each release, and a use of each of its members, compile a
   await installTypes();
   cpSync(RELEASED, project, { recursive: true });
   const releases = readdirSync(RELEASED);
-  expect(releases).toEqual(expect.arrayContaining(['9dfe5763', '6468805d']));
+  expect(releases).toEqual(expect.arrayContaining(['9dfe5763', '6468805d', 'bbba80b7']));
   for (const release of releases) {
     // holdfast's own scenarios import the package by this path.
     mkdirSync(join(project, release, 'harness'));

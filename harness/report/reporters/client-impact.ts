@@ -48,14 +48,14 @@ export interface ClientImpact extends OutageWithLimit {
   /** What was unavailable, such as "API", "API reads and writes" or "new pods". */
   readonly client: string;
   readonly capability: ProbedCapability;
-  /** What was unavailable, if not all that its column stands for: "reads". */
+  /** The unavailable part, such as "reads", if the rest of its column in the table worked. */
   readonly part?: string | undefined;
   /** The reason for the outcome `lost`, `failed` or `unclear`, if it is known. */
   readonly because?: string | undefined;
   /** The other clients that recovered only with the repair. */
   readonly also?: readonly string[];
-  /** The longest time without it after the repair had begun, if clients noticed one. `of`: who noticed it; default: this client. */
-  readonly repair?: (OutageWithLimit & { readonly of?: Pick<ClientImpact, 'part'> }) | undefined;
+  /** The longest noticeable outage after the repair had begun. Its `client` is empty if that is the client of this impact. */
+  readonly repair?: (OutageWithLimit & Pick<ClientImpact, 'client' | 'part'>) | undefined;
   /** Set if not even the repair ended the outage. */
   readonly isEndless?: true;
   /** Whether the design promises nothing better, and the scenario passed. */
@@ -132,7 +132,7 @@ export function measureClientImpact(
     ...(longest
       ? pairDisruptionWithLimit(series, longest, promises, record)
       : { lowerMs: 0, upperMs: 0, allowed: last && strictestOutageLimit(last, record) }),
-    repair: repair && pairDisruptionWithLimit(series, repair, promises, record),
+    repair: repair && { client: '', ...pairDisruptionWithLimit(series, repair, promises, record) },
   };
 }
 
@@ -175,7 +175,7 @@ function impactIfDownAtRepair(
   const repair =
     lowerMs < MIN_NOTICEABLE_OUTAGE_MS
       ? undefined
-      : { lowerMs, upperMs, allowed: limitSetByDesign(longestOutageOf(figures)?.limitMs) };
+      : { client: '', lowerMs, upperMs, allowed: limitSetByDesign(longestOutageOf(figures)?.limitMs) };
   if (!didOutageNeedRepair(last, downMs, record)) {
     // The repair came too early to tell whether it was needed, but clients were down for at least this long.
     return {

@@ -184,7 +184,7 @@ function outageOfClientWait(wait: ClientImpact): FailureCost {
   if (isEndless) return { kind: 'no recovery', lowerMs, of };
   if (outcome === 'lost') return { ...outageAfterRepair(repair), kind: 'until repair', of };
   if (repair && upperMs !== undefined && repair.lowerMs >= upperMs + OUTAGE_LENGTH_TOLERANCE_MS)
-    return { ...outageAfterRepair(repair), of: (repair.of ?? wait).part };
+    return { ...outageAfterRepair(repair), of: (repair.client === '' ? wait : repair).part };
   const figure = { ...outageTimesAndLimit(wait), of: upperMs === 0 ? undefined : of };
   if (!wait.stretch) return { kind: 'outage', ...figure };
   return {

@@ -232,7 +232,7 @@ function representativeImpact(
     ofApi.find(({ outcome, lowerMs }) => outcome === 'unclear' && lowerMs > 0) ??
     ofApi.find(({ lowerMs }) => lowerMs > 0) ??
     api;
-  const repairs = ofApi.flatMap(({ part, repair: cost }) => (cost ? { ...cost, of: { part } } : []));
+  const repairs = ofApi.flatMap(({ client, part, repair: cost }) => (cost ? { ...cost, client, part } : []));
   const repair = repairs.find(({ lowerMs }) =>
     repairs.every((one) => one.lowerMs <= lowerMs + SIGNIFICANT_OUTAGE_DIFF_MS),
   );
