@@ -74,8 +74,7 @@ function promiseForPhase(
   }
   if (works === false) {
     // In a phase that starts with the healing of another fault, it is uncertain from when requests must fail.
-    const fromMs =
-      phase.kind === 'fault' ? phase.since.toMs + transitionMs + lossDetectionMs(series) : Infinity;
+    const fromMs = phase.kind === 'fault' ? phase.since.toMs + transitionMs : Infinity;
     return { kind: 'loss', fromMs, untilMs: mustFailUntilMs(subject), because };
   }
   if (works === undefined && !atWorst && mayBeLost !== undefined) {
@@ -114,14 +113,6 @@ function promiseForPhase(
     allowances,
     phase.kind === 'fault' ? because : undefined,
   );
-}
-
-/**
- * Returns how long health probes may still succeed after a loss. An apiserver checks etcd only on request, so its last good result lasts
- * until the next request (test/fixtures/runs/cases/livez-without-quorum.jsonl.gz: /livez answered 3.4 s after the loss of the quorum).
- */
-function lossDetectionMs({ definition: { capability, intervalMs } }: ProbeSeries): number {
-  return capability === 'api' || capability === 'apiserver' ? 2 * intervalMs : 0;
 }
 
 function allowancesDuringFault(subject: PromiseContext): readonly OutageAllowance[] {
