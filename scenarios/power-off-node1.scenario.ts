@@ -9,11 +9,8 @@ export default scenario({
   losesQuorum: true,
   // Pods stay on a lost node for 5 minutes, unless they say otherwise.
   bodyTimeoutMs: 600_000,
-  async body({ cluster: { topology }, hosts, inject, kubernetesReacts, observe }) {
-    const [node1] = await hosts('node1');
-    const members = topology.hosts.filter(({ roles }) => roles.includes('etcd'));
-    const keepsQuorum = members.length > 2 || members.every(({ name }) => name !== node1);
+  async body({ inject, isQuorumLost, kubernetesReacts, observe }) {
     await inject('powerCut');
-    await (keepsQuorum ? kubernetesReacts() : observe(15_000));
+    await (isQuorumLost() ? observe(15_000) : kubernetesReacts());
   },
 });

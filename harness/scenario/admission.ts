@@ -42,6 +42,7 @@ export class FaultAdmission {
   readonly #safety: AdmissionOptions;
   /** The faults that are active or are being injected, by id. */
   readonly #activeFaults = new Map<string, PlannedFault>();
+  #firstState: ClusterState | undefined;
 
   constructor(testbed: Testbed, recorder: JournalWriter, clock: RunClock, safety: AdmissionOptions) {
     this.#testbed = testbed;
@@ -79,6 +80,11 @@ export class FaultAdmission {
     }
   }
 
+  /** The state of the cluster before the first fault, as the judge finds it in the journal. */
+  get firstState(): ClusterState | undefined {
+    return this.#firstState;
+  }
+
   end(id: string): void {
     this.#activeFaults.delete(id);
   }
@@ -108,6 +114,7 @@ export class FaultAdmission {
       const maySettle = refusals.length > 0 && refusals.every(({ isOfState }) => isOfState);
       if (!maySettle || this.#clock.now() >= untilMs || !this.#safety.cluster) {
         if (snapshot) this.#recorder.append({ type: 'snapshot', atMs: this.#clock.now(), snapshot });
+        this.#firstState ??= snapshot;
         requireAllowed(intended, circumstances);
         this.#activeFaults.set(id, intended);
         return;

@@ -117,6 +117,8 @@ export interface Stage<FaultName extends string = string> {
    * fault's duration.
    */
   readonly kubernetesReacts: () => Promise<void>;
+  /** Whether the active faults leave etcd without a quorum, according to the model. */
+  readonly isQuorumLost: () => boolean;
   /** Waits for steady state, by default for up to three minutes. */
   readonly steadyAgain: (timeoutMs?: number) => Promise<void>;
   /**

@@ -123,6 +123,10 @@ export class FaultInjector {
     return { id, targets, leadMs: effectMs - askedMs, heal };
   }
 
+  get stateBeforeFaults(): FaultAdmission['firstState'] {
+    return this.#admission.firstState;
+  }
+
   /** The active faults, in the order of their injection. */
   get inForce(): readonly TrackedInjection[] {
     return this.#injected.filter(({ call }) => !this.#healingStarted.has(call.id));

@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { BALANCED, FOUND, STACKED } from '../../test/fixtures/runs/found-topology.ts';
+import type { SnapshotWithDesign } from '../domain/snapshot.ts';
 import type { DescribedTopology } from '../domain/topology/topology.ts';
+import { steadyCluster } from '../model/steady-cluster.ts';
 import type { FaultEffect, ProbeDefinition } from '../record/events.ts';
 import { type LiveFault, LiveState } from '../record/live-state.ts';
 import { awaitVipMove, waitForOutageToEnd, waitForNewPodsToRun } from './observing.ts';
@@ -30,6 +32,7 @@ describe('a fault stays in force', () => {
     fromMs: number,
     failingUntilMs: number,
     injectionMs = 0,
+    cluster: SnapshotWithDesign = { design: BALANCED },
   ): Promise<number> {
     let nowMs = fromMs;
     const live = {
@@ -39,7 +42,7 @@ describe('a fault stays in force', () => {
         return Math.min(nowMs, failingUntilMs);
       },
     };
-    await waitForOutageToEnd({ live, signal, topology: BALANCED }, () => (nowMs += 1_000));
+    await waitForOutageToEnd({ live, signal }, cluster, () => (nowMs += 1_000));
     return nowMs;
   }
 
@@ -53,6 +56,14 @@ describe('a fault stays in force', () => {
 
   test('longer by the time of its injection, which the judge does not count', async () => {
     expect(await lastedMs({ hostsDown: ['cp-1'] }, 103_000, 106_000, 9_000)).toBe(109_000);
+  });
+
+  test('not at all if it takes the quorum because a member is only a learner', async () => {
+    const etcd = ['cp-1', 'cp-2', 'cp-3'].map(
+      (host) => ({ id: host, name: host, host, isVoter: host !== 'cp-3', health: 'healthy' }) as const,
+    );
+    const cluster = steadyCluster(BALANCED, { etcd });
+    expect(await lastedMs({ hostsDown: ['cp-1'] }, 15_000, Infinity, 0, cluster)).toBe(16_000);
   });
 
   test('not at all if the design promises clients nothing', async () => {

@@ -1,4 +1,5 @@
 // The waits that decide how long a fault lasts. A fault that is healed before the cluster had time to react would prove nothing.
+import type { SnapshotWithDesign } from '../domain/snapshot.ts';
 import { impact } from '../model/impact.ts';
 import { leaseTakeoverMs } from '../model/lease-election.ts';
 import {
@@ -44,14 +45,15 @@ export interface LiveWaitContext<Known extends keyof LiveState> {
  * @param now returns the current time on the run's clock
  */
 export async function waitForOutageToEnd(
-  { live, topology, signal }: LiveWaitContext<'clientFailedMs' | 'faults' | 'instances'>,
+  { live, signal }: Omit<LiveWaitContext<'clientFailedMs' | 'faults' | 'instances'>, 'topology'>,
+  cluster: SnapshotWithDesign,
   now: () => number,
 ): Promise<void> {
   const faults = [...live.faults.values()].filter(({ injectedMs }) => injectedMs !== undefined);
   const { injectedMs, injectionMs = 0, holder } = faults.at(-1) ?? {};
   if (injectedMs === undefined) return;
   const effects = faults.flatMap(({ effect }) => effect ?? []);
-  const [writes] = impact({ design: topology, vrrp: live.instances, holder }, effects, ['api-write']);
+  const [writes] = impact({ ...cluster, vrrp: live.instances, holder }, effects, ['api-write']);
   const limitMs = (writes && allowedOutageMs(writes)) ?? 0;
   const timeoutMs = injectedMs + injectionMs + limitMs + CLIENT_NOTICE_MARGIN_MS - now();
   if (limitMs === 0 || timeoutMs <= 0) return;

@@ -64,6 +64,25 @@ function lengthMs(events: readonly JournalEvent[]): number {
   return (healed?.atMs ?? NaN) - (injected?.atMs ?? NaN);
 }
 
+test('the body learns from the model whether its faults take the quorum', async () => {
+  const answers: boolean[] = [];
+  const definition = scenario({
+    hypothesis: '',
+    faults: {
+      standby: { fault: 'power-off', target: 'master2' },
+      member: { fault: 'power-off', target: 'node1' },
+    },
+    async body({ inject, isQuorumLost }) {
+      for (const fault of ['standby', 'member'] as const) {
+        await inject(fault);
+        answers.push(isQuorumLost());
+      }
+    },
+  });
+  await eventsOf(definition);
+  expect(answers).toEqual([false, true]);
+});
+
 describe('--for', () => {
   test('prolongs a fault, whether the body or its end heals it', async () => {
     for (const body of [

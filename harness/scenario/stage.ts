@@ -1,6 +1,9 @@
 // Implements the operations that the body of a scenario can use, and decides when its faults may be healed.
 import { type Cluster, asPublicCluster } from '../cluster/cluster.ts';
+import type { SnapshotWithDesign } from '../domain/snapshot.ts';
 import { hostsDownOrFrozen } from '../model/damage.ts';
+import { controlPlaneUnderEffects } from '../model/impact.ts';
+import { steadyCluster } from '../model/steady-cluster.ts';
 import type { LiveState } from '../record/live-state.ts';
 import { seededRandom, deriveSeed } from '../util/random.ts';
 import { sleepFor } from '../util/wait.ts';
@@ -88,7 +91,7 @@ export class ScenarioBodyRunner {
   }
 
   #waitForOutageToEnd(): Promise<void> {
-    return waitForOutageToEnd(this.#waitContext, () => this.#options.clock.now());
+    return waitForOutageToEnd(this.#waitContext, this.#modelInput, () => this.#options.clock.now());
   }
 
   #createStage(): Stage {
@@ -125,6 +128,7 @@ export class ScenarioBodyRunner {
         if (missing !== undefined) note(missing);
       },
       kubernetesReacts: () => this.#awaitKubernetes(note),
+      isQuorumLost: () => this.#isQuorumLost(),
       steadyAgain: async (timeoutMs = STEADY_AGAIN_TIMEOUT_MS) => {
         await injections.settle(signal);
         await waitAndRecordSteadyState(options, cluster, 'between', timeoutMs);
@@ -139,6 +143,15 @@ export class ScenarioBodyRunner {
         return advertisedMs === undefined ? undefined : clock.now() - advertisedMs;
       },
     };
+  }
+
+  get #modelInput(): SnapshotWithDesign {
+    return steadyCluster(this.#cluster.topology, this.#injections.stateBeforeFaults);
+  }
+
+  #isQuorumLost(): boolean {
+    const effects = this.#injections.inForce.flatMap(({ effect }) => effect ?? []);
+    return controlPlaneUnderEffects(this.#modelInput, effects).quorum.state === 'lost';
   }
 
   async #awaitKubernetes(note: Stage['note']): Promise<void> {

@@ -53,7 +53,7 @@ const SCENARIO_KEYS = {
 const STAGE_MEMBERS = {
   ...{ cluster: true, signal: true, inject: true, hosts: true, random: true, observe: true, vipLeaves: true },
   ...{ steadyAgain: true, demand: true, logapi: true, durationMs: true, sinceAdvertMs: true, note: true },
-  ...{ vipHolder: true, perform: true, kubernetesReacts: true },
+  ...{ vipHolder: true, perform: true, kubernetesReacts: true, isQuorumLost: true },
 } satisfies KeySetOf<Stage & { vipHolder: unknown }>;
 const INJECTION_MEMBERS = { id: true, targets: true, leadMs: true, heal: true } satisfies KeySetOf<Injection>;
 const DECLARED_FAULT_KEYS = { fault: true, target: true, oneOf: true, params: true };
@@ -190,10 +190,8 @@ function stringLiteralProblems(
     check(text);
     return [];
   } catch (thrown) {
-    const { message, hint } = thrown as HoldfastError;
-    return [
-      { node, text: hint === undefined ? message : `${message.replace(/; available: .*/s, '')}; ${hint}` },
-    ];
+    const { message, shortMessage = message, hint } = thrown as HoldfastError;
+    return [{ node, text: hint === undefined ? message : `${shortMessage}; ${hint}` }];
   }
 }
 

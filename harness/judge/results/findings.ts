@@ -9,6 +9,7 @@ import { boundsText, formatDuration, timeText } from '../../util/text.ts';
 import { type FaultSpan, faultSpans } from '../expectations/fault-spans.ts';
 import { clusterFactsOfDescription } from '../../lint/cluster-facts.ts';
 import { applyAllVrrpRules } from '../../lint/keepalived/instances.ts';
+import { recordedCluster } from '../expectations/recorded-cluster.ts';
 import { latestVrrpInstances, probeSeriesOf } from '../scenario-view.ts';
 import { longestOutageOf, type Outage } from '../timelines/series.ts';
 import { clipSpans, totalSpanMs } from '../timelines/span.ts';
@@ -49,7 +50,7 @@ function describeLintFindings({ run, events }: ScenarioRecord): string[] {
   const { hasInsecurePort } = releaseFactsOf(run.topology);
   const instances = latestVrrpInstances(events);
   return mergeAndSortFindings([
-    ...lintTopology(run.topology),
+    ...lintTopology(run.topology, recordedCluster({ run, events }).etcd),
     ...applyAllVrrpRules(instances, undefined, clusterFactsOfDescription(run.topology)),
   ])
     .filter(({ severity, id }) => severity !== 'note' && !(hasInsecurePort && id === 'check-insecure-port'))

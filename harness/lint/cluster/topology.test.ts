@@ -30,6 +30,13 @@ describe('lintTopology', () => {
     });
   });
 
+  test('counts only the voters among the members of etcd', () => {
+    const members = ['a', 'b', 'c'].map(
+      (id) => ({ id, name: id, isVoter: id !== 'c', health: 'healthy' }) as const,
+    );
+    expect(lintTopology(goodTopology(), members)).toMatchObject([{ id: 'etcd-tolerates-nothing' }]);
+  });
+
   test('reports nothing for a topology without weaknesses', () => {
     expect(lintTopology(goodTopology())).toEqual([]);
   });

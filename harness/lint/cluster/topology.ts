@@ -1,8 +1,9 @@
-// Finds weaknesses of a design from its topology alone.
+// Finds weaknesses of a design from its topology and etcd's voters.
 import { toleratedFailures, describeEtcdSizeWeakness } from '../../domain/quorum.ts';
-import { isUnread } from '../../domain/snapshot.ts';
-import { type Description, type HostRole, hostsWithRole } from '../../domain/description.ts';
+import { isUnread, type SnapshotWithDesign } from '../../domain/snapshot.ts';
+import type { Description, HostRole } from '../../domain/description.ts';
 import type { LintFinding } from '../../domain/finding.ts';
+import { quorumIfOtherwiseHealthy } from '../../model/impact.ts';
 import { noteRule, defineRuleSet, weaknessRule } from '../rule.ts';
 
 export const TOPOLOGY_RULES = defineRuleSet({
@@ -31,18 +32,20 @@ export const TOPOLOGY_RULES = defineRuleSet({
     ),
   },
   check: ({ design, etcd, apiservers, access }) => {
-    if (access !== 'kubeconfig') return lintTopology(design);
+    if (access !== 'kubeconfig') return lintTopology(design, etcd);
     // The API shows neither which nodes may run applications nor the hosts of an external etcd, so only the rules that count apiservers and
     // etcd members apply.
     const apiserverRuleIds = apiservers && !isUnread(apiservers) ? ['one-master', 'two-masters'] : [];
     const etcdRuleIds = etcd && !isUnread(etcd) ? ['etcd-tolerates-nothing', 'etcd-even'] : [];
-    return lintTopology(design).filter(({ id }) => [...apiserverRuleIds, ...etcdRuleIds].includes(id));
+    return lintTopology(design, etcd).filter(({ id }) => [...apiserverRuleIds, ...etcdRuleIds].includes(id));
   },
 });
 
-export function lintTopology(topology: Description): LintFinding[] {
+/** @param etcd the members that were read; without them, every host with the role etcd counts as a voter */
+export function lintTopology(topology: Description, etcd?: SnapshotWithDesign['etcd']): LintFinding[] {
   const { hosts } = topology;
-  const findings = lintEtcdMemberCount(hostsWithRole(topology, 'etcd').length);
+  const { members: voters } = quorumIfOtherwiseHealthy({ design: topology, ...(etcd && { etcd }) }, []);
+  const findings = lintEtcdMemberCount(voters.length);
   const withRoles = (...roles: readonly HostRole[]): string[] =>
     hosts.filter((host) => roles.every((role) => host.roles.includes(role))).map(({ name }) => name);
   const [masters, nodes] = [withRoles('master'), withRoles('node')];
