@@ -1,6 +1,6 @@
 // Finds and loads scenarios: built-in scenarios by name, and the user's scenarios by file path.
 import { existsSync, readdirSync } from 'node:fs';
-import { basename, resolve } from 'node:path';
+import { basename, extname, resolve } from 'node:path';
 import { SUITES } from '../../scenarios/suites.ts';
 import { pasteableCommand } from '../hosts/host.ts';
 import { resolveFormerName } from '../domain/former-names.ts';
@@ -9,7 +9,7 @@ import type { ScenarioDefinition } from './definition.ts';
 
 const BUILT_IN_SCENARIO_FOLDER = new URL('../../scenarios/', import.meta.url);
 const SCENARIO_COMPILER_URL = new URL('../../bin/compile.mjs', import.meta.url).href;
-const SCENARIO_FILE_SUFFIX = /\.scenario\.(ts|ya?ml)$/;
+const SCENARIO_FILE_SUFFIX = /\.scenario\.(ts|ya?ml)$/i;
 
 /** Returns the names of the built-in scenarios. They are read from the folder, so a new scenario needs no registration. */
 export function builtInScenarioNames(): readonly string[] {
@@ -29,9 +29,10 @@ export function scenariosOfSuite(suite: string): readonly string[] | undefined {
  * @throws UsageError if the file does not exist or has the wrong extension
  */
 export function resolveScenarioFile(given: string): string | undefined {
-  if (!/\.(ts|ya?ml)$/.test(given)) return undefined;
-  if (!SCENARIO_FILE_SUFFIX.test(given)) {
-    const wanted = given.replace(/\.(\w+)$/, '.scenario.$1');
+  if (!/\.(ts|ya?ml)$/i.test(given)) return undefined;
+  // The TypeScript tools do not recognize ".TS".
+  if (!SCENARIO_FILE_SUFFIX.test(given) || /\.(TS|Ts|tS)$/.test(given)) {
+    const wanted = given.replace(/(\.scenario)?\.\w+$/i, `.scenario${extname(given).toLowerCase()}`);
     throw new UsageError(`${given}: expected a file name that ends with .scenario.ts or .scenario.yaml`, {
       hint: existsSync(wanted)
         ? `did you mean ${wanted}?`
@@ -50,7 +51,7 @@ export function scenarioName(nameOrPath: string): string {
 
 /** @throws UsageError if the file is not a valid scenario */
 export async function loadScenario(nameOrPath: string): Promise<ScenarioDefinition> {
-  if (/\.ya?ml$/.test(nameOrPath)) return (await import('./yaml-scenario.ts')).readYamlScenario(nameOrPath);
+  if (/\.ya?ml$/i.test(nameOrPath)) return (await import('./yaml-scenario.ts')).readYamlScenario(nameOrPath);
   try {
     const { default: definition } = (await (SCENARIO_FILE_SUFFIX.test(nameOrPath)
       ? importUserScenario(nameOrPath)

@@ -72,7 +72,7 @@ const yamlScenarioSchema = z.strictObject(
 
 /** @throws UsageError that lists every problem with its file, line and column */
 export function readYamlScenario(path: string): ScenarioDefinition {
-  const name = basename(path).replace(/\.scenario\.ya?ml$/, '');
+  const name = basename(path).replace(/\.scenario\.ya?ml$/i, '');
   const file = new LocatedYaml(readUserFile(path, 'scenario'), path, {
     what: 'scenario',
     hint: 'see docs/scenarios.md, or create an example with holdfast init',

@@ -19,7 +19,7 @@ export function commandToRerunUndecided(result: RunResultFile, plan: readonly st
   const [program, command, ...words] = whole.match(SHELL_WORD_PATTERN) ?? [];
   if (command !== 'run' || whole.includes('\n') || names.size === 0 || names.size === new Set(plan).size)
     return whole;
-  const scenarioOf = (word: string): string | undefined => /([^/']+)\.scenario\.\w+'?$/.exec(word)?.[1];
+  const scenarioOf = (word: string): string | undefined => /([^/']+)\.scenario\.\w+'?$/i.exec(word)?.[1];
   const firstFlag = words.findIndex((word) => word.startsWith('-'));
   const flags = words.slice(firstFlag).filter((word, index, all) => {
     const isValue = SELECTION_FLAG_PATTERN.exec(all[index - 1] ?? '')?.[2] === '';

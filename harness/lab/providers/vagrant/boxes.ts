@@ -53,7 +53,7 @@ export interface BoxRequest {
 export async function chooseBox(wanted: BoxRequest, publishers = BOX_PUBLISHERS): Promise<VagrantBox> {
   const { needs, asked = needs ? ROCKY_9_BOX : CENTOS_7_BOX } = wanted;
   const isUrl = /^https?:\/\//.test(asked);
-  const isFile = !isUrl && asked.endsWith('.box');
+  const isFile = !isUrl && /\.box$/i.test(asked);
   const refusal = incompatibleBoxError(
     isUrl || isFile ? basename(asked.replace(/#.*/, '')) : asked,
     needs,
