@@ -1,11 +1,14 @@
 // Defines how tasks report their progress. terminal-progress.ts displays that progress.
 import { asError } from './errors.ts';
-import { formatDuration } from './text.ts';
+import { formatDuration, formatNameList } from './text.ts';
 
 /** Each task prints at most one line of its output in this interval, so that builds do not flood the log. */
 const TASK_OUTPUT_INTERVAL_MS = 10_000;
 
 const SLOW_PHASE_THRESHOLD_MS = 1_000;
+
+/** A log gets a line after this much silence, so that slow work does not look stuck. */
+export const HEARTBEAT_INTERVAL_MS = 25_000;
 
 export interface ProgressListener {
   started(task: string): void;
@@ -45,11 +48,20 @@ export async function trackTask<T>(
 
 /**
  * Returns a phase runner that reports each task as plain lines of text.
- * @param isBrief whether to report only failed tasks and slow phases
+ * @param isBrief whether to report only failed tasks and slow phases, with their running tasks at each heartbeat
  */
-export function plainTextPhaseRunner(note: (text: string) => void, isBrief = false): PhaseRunner {
+export function plainTextPhaseRunner(print: (text: string) => void, isBrief = false): PhaseRunner {
   return async (title, work) => {
     const startedAtMs = performance.now();
+    const running = new Set<string>();
+    const heartbeat = setInterval(() => {
+      const tasks = running.size > 0 ? ` (${formatNameList([...running])})` : '';
+      print(`${title}: still running after ${formatElapsedSince(startedAtMs)}${tasks}`);
+    }, HEARTBEAT_INTERVAL_MS).unref();
+    const note = (text: string): void => {
+      heartbeat.refresh();
+      print(text);
+    };
     const shownAtMs = new Map<string, number>();
     const show = (name: string, text: string): void => {
       shownAtMs.set(name, performance.now());
@@ -60,14 +72,22 @@ export function plainTextPhaseRunner(note: (text: string) => void, isBrief = fal
     if (!isBrief) announce();
     try {
       const value = await work({
-        started: (name) => show(name, 'started'),
+        started: (name) => {
+          running.add(name);
+          show(name, 'started');
+        },
         output: (name, line) => {
           if (performance.now() - (shownAtMs.get(name) ?? 0) >= TASK_OUTPUT_INTERVAL_MS)
             show(name, line.trimEnd());
         },
-        finished: (name, durationMs, detail) =>
-          show(name, `done in ${formatDuration(durationMs)}${detail ? ` (${detail})` : ''}`),
-        failed: (name, durationMs, error) => note(`${name}: ${describeTaskFailure(durationMs, error)}`),
+        finished: (name, durationMs, detail) => {
+          running.delete(name);
+          show(name, `done in ${formatDuration(durationMs)}${detail ? ` (${detail})` : ''}`);
+        },
+        failed: (name, durationMs, error) => {
+          running.delete(name);
+          note(`${name}: ${describeTaskFailure(durationMs, error)}`);
+        },
       });
       if (!isBrief) note(`${title}: done in ${formatElapsedSince(startedAtMs)}`);
       return value;
@@ -76,6 +96,7 @@ export function plainTextPhaseRunner(note: (text: string) => void, isBrief = fal
       throw thrown;
     } finally {
       clearTimeout(timer);
+      clearInterval(heartbeat);
     }
   };
 }

@@ -65,6 +65,39 @@ describe('progress in a log', () => {
   });
 });
 
+describe('long work in a log', () => {
+  beforeEach(() => void vi.useFakeTimers());
+  afterEach(() => void vi.useRealTimers());
+
+  async function logOfSlowWork(options: { isBrief?: boolean; quiet?: boolean }): Promise<string[]> {
+    const { stream, text } = screen();
+    const progress = new TerminalProgress({ stream, ...options });
+    const minute = (): Promise<unknown> => vi.advanceTimersByTimeAsync(60_000);
+    await progress.phase('images', (listener) => {
+      listener.started('base');
+      listener.finished('base', 0);
+      listener.started('host');
+      return minute();
+    });
+    await progress.withLiveLines(() => [], minute);
+    await minute();
+    return text().match(/(?<=\] ).*still running.*/g) ?? [];
+  }
+
+  it.each([true, false])('prints a heartbeat until it ends (brief: %s)', async (isBrief) => {
+    expect(await logOfSlowWork({ isBrief })).toEqual([
+      expect.stringMatching(/^images: still running after 2\d\.0 s \(host\)$/),
+      expect.stringMatching(/^images: still running after 5\d\.0 s \(host\)$/),
+      'still running after 25.0 s',
+      'still running after 50.0 s',
+    ]);
+  });
+
+  it('prints no heartbeat with --quiet', async () => {
+    expect(await logOfSlowWork({ quiet: true })).toEqual([]);
+  });
+});
+
 describe('progress on a terminal', () => {
   // The test may itself run where CI is set, which would switch the list off.
   beforeEach(() => void vi.stubEnv('CI', undefined));

@@ -4,6 +4,7 @@ import { stripControlCharacters } from './escape.ts';
 import {
   formatElapsedSince,
   describeTaskFailure,
+  HEARTBEAT_INTERVAL_MS,
   plainTextPhaseRunner,
   type ProgressListener,
 } from './progress.ts';
@@ -37,6 +38,7 @@ export class TerminalProgress {
   /** Redraws the live lines. It is undefined if only plain lines are printed. */
   readonly #redraw: ReturnType<typeof createLogUpdate> | undefined;
   readonly #live = new Set<LiveLinesRenderer>();
+  #heartbeat: NodeJS.Timeout | undefined;
 
   constructor({
     output,
@@ -56,6 +58,7 @@ export class TerminalProgress {
   /** Prints a line, such as a warning. */
   note(text: string): void {
     if (this.#isQuiet) return;
+    this.#heartbeat?.refresh();
     const elapsedS = ((performance.now() - this.#startedAtMs) / 1000).toFixed(1).padStart(6);
     ignoreDisplayErrors(() => {
       this.#redraw?.clear();
@@ -64,9 +67,9 @@ export class TerminalProgress {
     this.#draw();
   }
 
-  /** Shows live lines below the log while the work runs. Without a terminal, only runs the work. */
+  /** Shows live lines below the log while the work runs. Without a terminal, prints a line whenever the log has been silent for long. */
   async withLiveLines<T>(render: LiveLinesRenderer, work: () => Promise<T>): Promise<T> {
-    if (!this.#redraw) return work();
+    if (!this.#redraw) return this.#withHeartbeat(work);
     const timer = setInterval(() => this.#draw(), REDRAW_INTERVAL_MS);
     this.#live.add(render);
     this.#draw();
@@ -80,6 +83,19 @@ export class TerminalProgress {
         this.#redraw?.done();
       });
       this.#draw();
+    }
+  }
+
+  async #withHeartbeat<T>(work: () => Promise<T>): Promise<T> {
+    const startedAtMs = performance.now();
+    const beat = (): void => this.note(`still running after ${formatElapsedSince(startedAtMs)}`);
+    const heartbeat = setInterval(beat, HEARTBEAT_INTERVAL_MS).unref();
+    this.#heartbeat = heartbeat;
+    try {
+      return await work();
+    } finally {
+      clearInterval(heartbeat);
+      this.#heartbeat = undefined;
     }
   }
 
