@@ -76,7 +76,7 @@ export async function discoverWatchedCluster(
       },
     );
   }
-  const { clusterWatch, note } = await planClusterWatch(access, topology, definitions);
+  const { clusterWatch, notes } = await planClusterWatch(access, topology, definitions);
   return {
     topology,
     definitions,
@@ -86,7 +86,7 @@ export async function discoverWatchedCluster(
       ...tried.flatMap(({ definition: { name }, problem }) =>
         problem && !name.endsWith('-livez') ? [`not measured: ${name}: ${problem}`] : [],
       ),
-      ...(note === undefined ? [] : [note]),
+      ...notes,
     ],
   };
 }
@@ -245,11 +245,11 @@ export function describeThroughApi(
  * Configures the cluster watch. It connects directly to the reachable apiservers, because the endpoint is under test. The endpoint is the
  * last resort, because an upgrade may replace all apiservers.
  */
-async function planClusterWatch(
+export async function planClusterWatch(
   { client, server: { url, serverName } }: KubeconfigConnection,
   topology: Description,
   definitions: readonly ProbeDefinition[],
-): Promise<{ readonly clusterWatch: ClusterWatchConfig | undefined; readonly note?: string }> {
+): Promise<Pick<WatchedCluster, 'clusterWatch' | 'notes'>> {
   const { elections } = releaseFactsOf(topology);
   const paths = ['/api/v1/nodes', SYSTEM_PODS_PATH, elections];
   const watchable = areWatchable(client, Object.values(REPLICATED_WORKLOAD_PATHS));
@@ -260,7 +260,7 @@ async function planClusterWatch(
   const speaksHttp2 = definitions.some(({ httpVersion }) => httpVersion === '2');
   if (refused !== undefined || !speaksHttp2) {
     const why = refused === undefined ? 'the server does not support HTTP/2' : `${refused} is not readable`;
-    return { clusterWatch: undefined, note: `what happens on the cluster is not recorded: ${why}` };
+    return { clusterWatch: undefined, notes: [`what happens on the cluster is not recorded: ${why}`] };
   }
   const direct = topology.hosts
     .filter(({ name }) => definitions.some((one) => one.name === `apiserver-${name}`))
@@ -280,11 +280,17 @@ async function planClusterWatch(
       withReplicas,
       withVersion: true,
     },
-    ...(!withReplicas && {
-      note: 'scaling may be reported as an outage: telling them apart needs the right to list and watch deployments and statefulsets',
-    }),
-    ...(!(seesAll && withLeases) && {
-      note: 'not all bystanders are recorded: that needs the right to list and watch pods and leases in all namespaces',
-    }),
+    notes: [
+      ...(withReplicas
+        ? []
+        : [
+            'scaling may be reported as an outage: telling them apart needs the right to list and watch deployments and statefulsets',
+          ]),
+      ...(seesAll && withLeases
+        ? []
+        : [
+            'not all bystanders are recorded: that needs the right to list and watch pods and leases in all namespaces',
+          ]),
+    ],
   };
 }
