@@ -122,6 +122,8 @@ export interface SteadyStateEvent {
   readonly ok: boolean;
   /** One line per requirement, with what was found. */
   readonly findings: readonly string[];
+  /** The findings of the conditions that do not hold. The field is absent if `ok` is true. */
+  readonly unmet?: readonly string[];
   /** How many milliseconds were spent waiting for each condition. Older records lack this field. */
   readonly waitedMs?: Readonly<Record<string, number>>;
 }

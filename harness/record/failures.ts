@@ -27,6 +27,11 @@ export function isSlowSample({ usualMs, timeoutMs }: ProbeDefinition, { ok, dura
   return ok && usualMs !== undefined && durationMs > (usualMs + timeoutMs) / 2;
 }
 
+/** Returns a text such as "HTTP 500: [-]etcd failed", without the "reason withheld" that an apiserver appends to a failed check. */
+export function describeHttpStatus({ status, detail }: Pick<Sample, 'status' | 'detail'>): string {
+  return `HTTP ${String(status)}${detail ? `: ${detail.replace(': reason withheld', '')}` : ''}`;
+}
+
 /** Returns a text such as "throttled, HTTP 429: Too many requests" or "no answer within 1.0 s". */
 export function describeSampleFailure(
   sample: Pick<Sample, 'failure' | 'status' | 'detail'>,
@@ -35,7 +40,7 @@ export function describeSampleFailure(
   const { failure = 'other', status, detail } = sample;
   if (status !== undefined) {
     const name = isApiserverDraining(sample) ? 'draining' : FAILURE_TEXT_BY_STATUS[status];
-    return `${name ? `${name}, ` : ''}HTTP ${status}${detail ? `: ${detail.replace(': reason withheld', '')}` : ''}`;
+    return `${name ? `${name}, ` : ''}${describeHttpStatus(sample)}`;
   }
   if (failure === 'timeout') return `no answer within ${formatRoundedTime(timeoutMs)}`;
   if (/no application protocol|ALPN|NO_APPLICATION_PROTOCOL/.test(detail ?? ''))

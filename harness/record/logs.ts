@@ -13,6 +13,16 @@ export interface LogsCollected {
   readonly lines: readonly LogLine[];
   /** The logs that could not be collected, each with the reason, such as "cp-a: no answer". */
   readonly missing: readonly string[];
+  /** The logs in `missing` whose host did answer. */
+  readonly incomplete?: readonly IncompleteLog[];
+}
+
+export type LogName = LoggingProgram | 'system journal';
+
+/** A log that was not found, was cut short, or begins after the fault. */
+export interface IncompleteLog {
+  readonly host: string;
+  readonly log: LogName;
 }
 
 /** One log line. Its timestamp is the time at which the program logged it, converted to run time. */

@@ -68,3 +68,15 @@ test("times in the user's notes, in log lines and in responses stay as they are"
   ])
     expect(upgradeStoredEvent(event as never)).toMatchObject(event);
 });
+
+test('a failed steady state gets its unmet conditions, without those that were not checked', () => {
+  const findings = ['a: yes', 'b: not checked, no pods', 'c: no, not on cp-a'];
+  const event = upgradeStoredEvent({ type: 'steady', atMs: 1, when: 'after', ok: false, findings });
+  expect(event).toMatchObject({ unmet: ['c: no, not on cp-a'] });
+});
+
+test('collected logs get the host and name of each incomplete log', () => {
+  const missing = ['cp-a, kube-vip: it logged more than 1 MiB', 'cp-b: exit code 1, sh: failed'];
+  const event = upgradeStoredEvent({ type: 'logs.collected', atMs: 1, lines: [], missing });
+  expect(event).toMatchObject({ incomplete: [{ host: 'cp-a', log: 'kube-vip' }] });
+});

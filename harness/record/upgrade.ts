@@ -14,7 +14,7 @@ import { releaseFacts } from '../domain/release-facts.ts';
 import { resolveHostList } from '../domain/topology/host-lists.ts';
 import { describePlan, type Topology } from '../domain/topology/topology.ts';
 import { timeText } from '../util/text.ts';
-import type { FaultHealed, FaultPrepared, JournalEvent } from './events.ts';
+import type { FaultHealed, FaultPrepared, IncompleteLog, JournalEvent, LogName } from './events.ts';
 import type { ProbeDefinition } from './observations.ts';
 
 // Cluster records. In the old format, a lab had only a topology, and an attached cluster had its description under `found`.
@@ -117,7 +117,24 @@ const LEGACY_FAULT_LIMIT_MS = 300_000;
 const ASSUMED_HEALING_DURATION_MS = 3_000;
 
 export function upgradeStoredEvent(event: JournalEvent): JournalEvent {
-  return withCurrentFields(withReadableTimes(event));
+  return withCurrentFields(upgradeSentences(event));
+}
+
+function upgradeSentences(event: JournalEvent): JournalEvent {
+  try {
+    return withFieldsFromSentences(withReadableTimes(event));
+  } catch {
+    // A malformed event is kept, so that the checks that need it are invalid instead of passing without it.
+    return event;
+  }
+}
+
+function withFieldsFromSentences(event: JournalEvent): JournalEvent {
+  if (event.type === 'steady' && !event.ok)
+    return { unmet: event.findings.filter(isLegacyUnmetFinding), ...event };
+  if (event.type === 'logs.collected')
+    return { incomplete: event.missing.flatMap(parseLegacyMissingLog), ...event };
+  return event;
 }
 
 /** Earlier versions wrote all times in milliseconds. The pattern leaves out the second number of "900–1100 ms" and "50 ± 1000 ms". */
@@ -207,6 +224,16 @@ function withCurrentFields(event: JournalEvent): JournalEvent {
         ? ({ ...event, type: 'connections.ended' } as JournalEvent)
         : event;
   }
+}
+
+function isLegacyUnmetFinding(finding: string): boolean {
+  return !finding.endsWith(': yes') && !finding.includes(': not checked, ');
+}
+
+/** Old journals name an incomplete log only in a text such as "cp-a, kube-vip: its containers have no log files". */
+function parseLegacyMissingLog(text: string): IncompleteLog[] {
+  const [, host, log] = /^(\S+), ([\w-]+|system journal): /.exec(text) ?? [];
+  return host && log ? [{ host, log: log as LogName }] : [];
 }
 
 function upgradeStoredProbe(probe: ProbeDefinition): ProbeDefinition {

@@ -6,3 +6,8 @@ export const VITALS_BOOT_KEY = 'boot';
 export const VITALS_OOM_KILLS_KEY = 'OOM kills';
 /** The word that precedes the start time of a running process. */
 export const VITALS_START_TIME_PREFIX = 'since';
+
+/** Whether the value of a unit or process has a start time. Any other value is the state of a systemd unit, such as "failed". */
+export function isRunningInVitals(value: string | undefined): boolean {
+  return value?.includes(VITALS_START_TIME_PREFIX) === true;
+}

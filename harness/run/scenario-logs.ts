@@ -1,11 +1,11 @@
 // Collects what the cluster's programs logged during a scenario that did not pass.
-import { type ProgramLogs, readProgramLogs } from '../cluster/state/program-logs.ts';
+import { type MissingLog, type ProgramLogs, readProgramLogs } from '../cluster/state/program-logs.ts';
 import type { Host } from '../hosts/host.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import { linesClosestToKeyEvents, collapseRepeatedLines, isRelevantLogLine } from '../judge/log-lines.ts';
 import type { ScenarioResult } from '../judge/result.ts';
 import { type HostClock, MeasuredClocks } from '../measure/clock/host-clocks.ts';
-import type { LogLine, LogsCollected } from '../record/events.ts';
+import type { IncompleteLog, LogLine, LogsCollected } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError, CommandError } from '../util/errors.ts';
 import { toSingleLine } from '../util/escape.ts';
@@ -38,6 +38,7 @@ export async function collectScenarioLogs(
         readHostLogLines(host, testbed, period, { clock, clocks }),
       ).catch((thrown: unknown): HostLogLines => ({
         lines: [],
+        incomplete: [],
         missing: [`${host.name}: ${shortErrorReason(thrown)}`],
       })),
     ),
@@ -54,6 +55,7 @@ export async function collectScenarioLogs(
     atMs: clock.now(),
     lines: linesClosestToKeyEvents(lines, result, MAX_LOGS_PER_SCENARIO),
     missing: found.flatMap(({ missing }) => missing),
+    incomplete: found.flatMap(({ incomplete }) => incomplete),
   };
 }
 
@@ -68,6 +70,7 @@ interface HostLogLines {
   /** These lines are not masked yet, and may contain secrets. */
   readonly lines: readonly LogLine[];
   readonly missing: readonly string[];
+  readonly incomplete: readonly IncompleteLog[];
 }
 
 interface LogPeriod {
@@ -110,26 +113,30 @@ async function readHostLogLines(
       return { ...hostClock.fromEpochMs(epochMs), host: host.name, program, text };
     })
     .filter(({ atMs }) => atMs >= fromMs && atMs <= toMs);
-  return { lines, missing: describeMissingLogs(host, logs, hostClock, faultMs) };
+  const missing = findMissingLogs(logs, hostClock, faultMs);
+  return {
+    lines,
+    missing: missing.map(({ log, reason }) => `${host.name}, ${log}: ${reason}`),
+    incomplete: missing.map(({ log }) => ({ host: host.name, log })),
+  };
 }
 
 /**
  * Lists the logs that are missing or begin after the fault. kubelet deletes the log of a container that was replaced twice, and some hosts
  * lose their systemd journal when they are switched off.
  */
-function describeMissingLogs(
-  { name }: Host,
+function findMissingLogs(
   { begins, missing }: ProgramLogs,
   hostClock: HostClock,
   faultMs: number,
-): readonly string[] {
+): readonly MissingLog[] {
   return [
-    ...missing.map((text) => `${name}, ${text}`),
+    ...missing,
     ...[...begins].flatMap(([log, epochMs]) => {
       const lateMs = hostClock.fromEpochMs(epochMs).atMs - faultMs;
       return lateMs <= 0
         ? []
-        : [`${name}, ${log}: no lines before ${formatDuration(lateMs)} after the fault`];
+        : [{ log, reason: `no lines before ${formatDuration(lateMs)} after the fault` }];
     }),
   ];
 }

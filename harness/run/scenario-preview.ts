@@ -329,9 +329,12 @@ export async function requirePowerCommands(
  * refusal for each host that would not come back.
  */
 export function uniqueRefusals(refusals: readonly SafetyRefusal[]): readonly SafetyRefusal[] {
-  const groups = groupBy(refusals, ({ host, flag, reason }) => host ?? flag?.split(' ')[0] ?? reason);
-  const valueOf = ({ flag }: SafetyRefusal): number => Number(flag?.split(' ')[1] ?? 0);
+  const groups = groupBy(
+    refusals,
+    ({ host, hostCount, flag, reason }) =>
+      host ?? (hostCount === undefined ? (flag ?? reason) : '--allow-hosts'),
+  );
   return [...groups.values()].flatMap((group) =>
-    group.toSorted((one, other) => valueOf(one) - valueOf(other)).slice(-1),
+    group.toSorted((one, other) => (one.hostCount ?? 0) - (other.hostCount ?? 0)).slice(-1),
   );
 }

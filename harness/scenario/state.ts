@@ -75,8 +75,9 @@ export async function waitAndRecordSteadyState(
     return hosts;
   } catch (thrown) {
     signal.throwIfAborted();
-    const { findings } = await inspectSteadyState(cluster);
-    recorder.append({ type: 'steady', atMs: clock.now(), when, ok: false, findings, waitedMs });
+    const { findings, broken } = await inspectSteadyState(cluster);
+    const unmet = broken.map(({ line }) => line);
+    recorder.append({ type: 'steady', atMs: clock.now(), when, ok: false, findings, unmet, waitedMs });
     throw thrown;
   } finally {
     if (!signal.aborted) await recordNodeStates(options, cluster);

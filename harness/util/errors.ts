@@ -17,17 +17,21 @@ export type ExitCode = (typeof EXIT_CODES)[keyof typeof EXIT_CODES];
 export interface HoldfastErrorOptions extends ErrorOptions {
   /** Advice that tells the user how to fix the problem. */
   readonly hint?: string;
+  /** The message without its list of alternatives, for places that show several problems at once. */
+  readonly shortMessage?: string;
 }
 
 /** An error with a message for the user. */
 export class HoldfastError extends Error {
   readonly exitCode: ExitCode = EXIT_CODES.inconclusive;
   readonly hint: string | undefined;
+  readonly shortMessage: string | undefined;
 
   constructor(message: string, options: HoldfastErrorOptions = {}) {
     super(message, options);
     this.name = new.target.name;
     this.hint = options.hint;
+    this.shortMessage = options.shortMessage;
   }
 }
 

@@ -4,7 +4,9 @@ import { UsageError } from './errors.ts';
 /** Returns an error such as `unknown check "x"; available: a, b`. Its hint suggests the nearest name. */
 export function unknownNameError(kind: string, name: string, known: readonly string[]): UsageError {
   const meant = nearestName(name, known);
-  return new UsageError(`unknown ${kind} "${name}"; available: ${known.join(', ')}`, {
+  const shortMessage = `unknown ${kind} "${name}"`;
+  return new UsageError(`${shortMessage}; available: ${known.join(', ')}`, {
+    shortMessage,
     ...(meant !== undefined && { hint: `did you mean ${meant}?` }),
   });
 }

@@ -141,7 +141,7 @@ test('the logs of units and of all containers are read, as far as they are from 
     ['kube-proxy', 50],
   ]);
   expect(begins.get('system journal')).toBe(1_000_500);
-  expect(missing).toEqual(['kube-vip: its containers have no log files']);
+  expect(missing).toEqual([{ log: 'kube-vip', reason: 'its containers have no log files' }]);
 });
 
 test('a log is read once, with or without a link to it, and an empty one is not missing', async () => {

@@ -3,7 +3,7 @@
 import type { Host } from '../../hosts/host.ts';
 import type { Description } from '../../domain/description.ts';
 import { distributionLayoutOf } from '../../domain/facts.ts';
-import type { LoggingProgram } from '../../record/events.ts';
+import type { LoggingProgram, LogName } from '../../record/events.ts';
 import { stripControlCharacters } from '../../util/escape.ts';
 import { parseOutputSections } from '../sections.ts';
 
@@ -29,9 +29,14 @@ export interface ProgramLogs {
   /** The lines of the period, plus the first line of each container's log, which can be older. */
   readonly lines: readonly ProgramLogLine[];
   /** For each log, the time of the oldest line that the host still has. */
-  readonly begins: ReadonlyMap<LoggingProgram | 'system journal', number>;
+  readonly begins: ReadonlyMap<LogName, number>;
   /** Programs whose log could not be found or read completely, with the reason. */
-  readonly missing: readonly string[];
+  readonly missing: readonly MissingLog[];
+}
+
+export interface MissingLog {
+  readonly log: LogName;
+  readonly reason: string;
 }
 
 const READ_LOGS_TIMEOUT_MS = 10_000;
@@ -106,21 +111,22 @@ export async function readProgramLogs(
   ];
   const { stdout } = await host.run([...argv, ...new Set(places)], { timeoutMs: READ_LOGS_TIMEOUT_MS });
   const sections = parseOutputSections(stdout);
-  const begins = new Map<LoggingProgram | 'system journal', number>();
+  const begins = new Map<LogName, number>();
   const journalBegins = parseLogLine(sections.get('system journal') ?? '')?.epochMs;
   if (journalBegins !== undefined) begins.set('system journal', journalBegins);
-  const missing = journalBegins === undefined ? ['system journal: it could not be read'] : [];
+  const missing: MissingLog[] =
+    journalBegins === undefined ? [{ log: 'system journal', reason: 'it could not be read' }] : [];
   const lines = sources.flatMap(({ program, place, isOptional, isChild = false }) => {
     const text = sections.get(place) ?? '';
     const all = text.split('\n').flatMap((line) => parseLogLine(line) ?? []);
     const found = isChild ? all.flatMap((line) => parseK0sChildLine(line, program) ?? []) : all;
-    if (text.length >= MAX_BYTES_PER_LOG) missing.push(`${program}: it logged more than 1 MiB`);
+    if (text.length >= MAX_BYTES_PER_LOG) missing.push({ log: program, reason: 'it logged more than 1 MiB' });
     if (place.startsWith('pod=')) {
       const firstMs = found.reduce((least, { epochMs }) => Math.min(least, epochMs), Infinity);
       if (found.length > 0) begins.set(program, firstMs);
       // The script lists file names even for empty logs (as after a rotation), so no output at all means that there are no files.
       else if (!isOptional && text.trim() === '')
-        missing.push(`${program}: its containers have no log files`);
+        missing.push({ log: program, reason: 'its containers have no log files' });
     }
     return found.map((line) => ({ program, ...line }));
   });

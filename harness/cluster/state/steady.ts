@@ -15,6 +15,7 @@ import {
 } from '../../domain/facts.ts';
 import { ETCD_PEER_PORT } from '../../domain/ports.ts';
 import { effectivePriority, electVrrpMaster } from '../../domain/vrrp.ts';
+import { isRunningInVitals } from '../../record/vitals-keys.ts';
 import { asError } from '../../util/errors.ts';
 import type { PollResult } from '../../util/wait.ts';
 import type { Cluster } from '../cluster.ts';
@@ -194,7 +195,7 @@ function processRunningCheck(process: 'keepalived' | 'kube-vip'): SteadyStateCon
     const isUnit = supervisorOf(process, topology) === 'systemd';
     const silent = hostsWithRole(topology, 'master').filter(({ name }) => {
       const lives = hosts.get(name)?.lives ?? {};
-      return isUnit ? !lives[`${process}.service`]?.startsWith('active') : lives[process] === undefined;
+      return !isRunningInVitals(lives[isUnit ? `${process}.service` : process]);
     });
     return problemListing('not on', hostNames(silent));
   };

@@ -1,10 +1,16 @@
 // Finds bystanders: workloads that were harmed although no fault or drain was aimed at them.
-import type { ScenarioRecord } from '../../record/events.ts';
+import type { PodStateEvent, ScenarioRecord } from '../../record/events.ts';
 import { groupBy } from '../../util/grouped.ts';
 import { formatRoundedTime } from '../../util/text.ts';
 import { eventsOfType, faultLifecycles, injectedFaults, recordEndMs } from '../scenario-view.ts';
 import { apiOutages } from './applications.ts';
-import { REASON_POD_DELETED, type WorkloadHarm, findWorkloadHarms, REASON_NEW_REVISION } from './harms.ts';
+import {
+  REASON_POD_DELETED,
+  type WorkloadHarm,
+  findWorkloadHarms,
+  REASON_NEW_REVISION,
+  workloadOf,
+} from './harms.ts';
 import { worstPodShortages } from './losses.ts';
 import { withPredictedLosses } from './predicted.ts';
 import { type Bystander, WORKLOAD_HARM_KINDS, type MeasuredWorkloadLoss } from './schema.ts';
@@ -13,8 +19,14 @@ import { type Bystander, WORKLOAD_HARM_KINDS, type MeasuredWorkloadLoss } from '
 const MAX_REPORT_DELAY_MS = 60_000;
 /** A change of a node and the resulting changes of its pods are recorded at most this far apart. */
 const NODE_TO_POD_DELAY_MS = 5_000;
+
 /** Scenarios roll out, scale and delete these workloads on purpose. */
-const LAB_WORKLOAD_PATTERN = /^(Deployment default\/logapi|\w+ kube-system\/kube-dns)$/;
+function isLabWorkloadPod(pod: PodStateEvent): boolean {
+  const { kind, namespace, name } = workloadOf(pod);
+  return namespace === 'kube-system'
+    ? name === 'kube-dns'
+    : kind === 'Deployment' && namespace === 'default' && name === 'logapi';
+}
 
 /** Returns the harms since the first fault. Leaves out pods that were already restarting, and pods that scenarios replace on purpose. */
 function harmsSinceFirstFault(record: ScenarioRecord): readonly WorkloadHarm[] {
@@ -26,9 +38,10 @@ function harmsSinceFirstFault(record: ScenarioRecord): readonly WorkloadHarm[] {
   );
   const wasRestarting = ({ pod }: WorkloadHarm): boolean =>
     pod !== undefined && (restarting.has(pod) || Date.parse(pod.loopedAt ?? '') < Date.parse(run.startedAt));
-  const isIntended = ({ workload, why }: WorkloadHarm): boolean =>
+  const isIntended = ({ pod, why }: WorkloadHarm): boolean =>
     run.topology.cluster.hasWorkload &&
-    LAB_WORKLOAD_PATTERN.test(workload) &&
+    pod !== undefined &&
+    isLabWorkloadPod(pod) &&
     (why === REASON_POD_DELETED || why === REASON_NEW_REVISION);
   return all.filter((harm) => harm.atMs >= beganMs && !wasRestarting(harm) && !isIntended(harm));
 }

@@ -1,5 +1,6 @@
 // Finds all harm to the pods and leases of workloads, whatever its cause.
 import { hostnameOfHolder } from '../../domain/heartbeats.ts';
+import { namespaceOf } from '../../domain/pods.ts';
 import type { JournalEvent, PodStateEvent } from '../../record/events.ts';
 import type { WorkloadLeaseEvent } from '../../record/workloads.ts';
 import { groupBy } from '../../util/grouped.ts';
@@ -57,6 +58,15 @@ export function podHistories(events: readonly JournalEvent[]): readonly PodHisto
     else present.set(state.pod, history);
   }
   return histories;
+}
+
+/** Returns the workload that owns a pod. The journal stores an owner as "<kind>/<name>". */
+export function workloadOf({
+  pod,
+  owner = '',
+}: PodStateEvent): Readonly<Record<'kind' | 'namespace' | 'name', string>> {
+  const [kind = '', name = ''] = owner.split('/');
+  return { kind, namespace: namespaceOf(pod), name };
 }
 
 /** Returns a name such as "Deployment shop/checkout". */
@@ -207,8 +217,6 @@ function findLeaseHolderPod(
   return (
     histories.findLast(([{ pod }]) => pod === `${namespace}/${hostname}`) ??
     histories.findLast(([{ pod }]) => pod.endsWith(`/${hostname}`)) ??
-    histories.findLast(
-      ([{ node, owner = '' }]) => node === hostname && name.includes(owner.slice(owner.indexOf('/') + 1)),
-    )
+    histories.findLast(([first]) => first.node === hostname && name.includes(workloadOf(first).name))
   );
 }

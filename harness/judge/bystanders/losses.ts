@@ -5,7 +5,7 @@ import { groupBy } from '../../util/grouped.ts';
 import { formatRoundedTime } from '../../util/text.ts';
 import { hostsDownOrFrozen } from '../../model/damage.ts';
 import { type InjectedFault, injectedFaults, recordEndMs } from '../scenario-view.ts';
-import { type WorkloadHarm, type PodHistory, podHistories, workloadName } from './harms.ts';
+import { type WorkloadHarm, type PodHistory, podHistories, workloadName, workloadOf } from './harms.ts';
 import type { MeasuredWorkloadLoss } from './schema.ts';
 import { DesiredReplicas } from './desired-replicas.ts';
 
@@ -43,12 +43,13 @@ export function worstPodShortages(
         servingChangesOf(history, faults, byPod.has(history[0])),
       );
       if (!changes.some(({ lostOn }) => lostOn !== undefined)) return [];
+      const isPerNode = histories.some(([first]) => isPerNodeKind(workloadOf(first).kind));
       const replicaChanges = wanted.timesOf(workload).map((atMs) => ({ atMs, by: 0 }));
       const inOrder = [...changes, ...replicaChanges].sort(
         (one, other) => one.atMs - other.atMs || other.by - one.by,
       );
       return findPodShortages(inOrder, { workload, wanted, fromMs, endMs: recordEndMs(record) })
-        .filter(({ fewestReady }) => fewestReady === 0 || !isPerNodeKind(workload.split(' ', 1)[0] ?? ''))
+        .filter(({ fewestReady }) => fewestReady === 0 || !isPerNode)
         .sort(worstLossFirst)
         .slice(0, 1);
     })

@@ -1,6 +1,6 @@
 // Detects hosts and processes that restarted or exited during the scenario without a fault that explains it.
 import type { HostVitalsEvent } from '../../record/events.ts';
-import { VITALS_BOOT_KEY, VITALS_OOM_KILLS_KEY, VITALS_START_TIME_PREFIX } from '../../record/vitals-keys.ts';
+import { isRunningInVitals, VITALS_BOOT_KEY, VITALS_OOM_KILLS_KEY } from '../../record/vitals-keys.ts';
 import { pluralize } from '../../util/text.ts';
 import { type Check, inconclusive, invalid, listing, pass } from '../check.ts';
 import { eventsOfType } from '../scenario-view.ts';
@@ -103,7 +103,7 @@ function describeVitalsChange(
 ): string {
   if (was === undefined) return `${what} appeared on ${host}`;
   if (is === undefined) return `${what} on ${host} is gone`;
-  const isAlive = (life: string): boolean => life.includes(VITALS_START_TIME_PREFIX);
-  if (isAlive(was) && isAlive(is)) return `${what} on ${host} restarted`;
-  return `${what} on ${host} changed from ${was.split(' ')[0]} to ${is.split(' ')[0]}`;
+  if (isRunningInVitals(was) && isRunningInVitals(is)) return `${what} on ${host} restarted`;
+  const stateOf = (value: string): string => (isRunningInVitals(value) ? 'active' : value);
+  return `${what} on ${host} changed from ${stateOf(was)} to ${stateOf(is)}`;
 }

@@ -74,7 +74,7 @@ function changedParts(
 function describeUnsteadyState({ events }: ScenarioRecord, most = Infinity): string[] {
   const last = eventsOfType(events, 'steady').findLast(({ when }) => when !== 'before');
   if (!last || last.ok) return [];
-  const unmet = last.findings.filter((finding) => !finding.endsWith(': yes'));
+  const { unmet = [] } = last;
   return [`Not restored: the cluster did not become steady again (${unmet.slice(0, most).join('; ')}).`];
 }
 

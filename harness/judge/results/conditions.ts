@@ -1,7 +1,7 @@
 // Finds periods in which the API was degraded but not down: draining, failed readiness checks, throttling and slow answers.
 import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { isApiserverDraining, isSlowSample } from '../../record/failures.ts';
+import { describeHttpStatus, isApiserverDraining, isSlowSample } from '../../record/failures.ts';
 import { representedSampleCount } from '../../record/folding.ts';
 import { isApiClientSeries } from '../../record/live-state.ts';
 import type { ProbeDefinition, Sample } from '../../record/observations.ts';
@@ -56,14 +56,9 @@ export function findApiDegradations(record: ScenarioRecord): readonly ApiDegrada
           lengthMs: last.atMs - first.atMs,
           hosts: [...new Set(period.flatMap(({ definition }) => definition.host ?? []))],
           requests: period.reduce((sum, one) => sum + representedSampleCount(one), 0),
-          reason: kind === 'slow' ? `up to ${formatRoundedTime(slowestMs)}` : statusText(first),
+          reason: kind === 'slow' ? `up to ${formatRoundedTime(slowestMs)}` : describeHttpStatus(first),
         },
       ];
     });
   });
-}
-
-/** "HTTP 500: [-]etcd failed". An apiserver appends "reason withheld" to each failed check. */
-function statusText({ status, detail }: Sample): string {
-  return `HTTP ${String(status)}${detail ? `: ${detail.replace(': reason withheld', '')}` : ''}`;
 }

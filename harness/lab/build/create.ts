@@ -92,6 +92,9 @@ const KUBE_VIP_STEP_DEPENDENCIES: Readonly<Record<string, string>> = {
   'keepalived on the other masters': 'kube-vip on the other masters',
 };
 
+/** These steps are left out for a cluster with kube-vip. */
+const KEEPALIVED_STEP_NAMES = ['keepalived on the first master', 'keepalived on the other masters'];
+
 /** Each of these steps is inserted into the list after its first dependency. */
 const KUBE_VIP_STEPS: readonly ClusterStep[] = [
   defineStep('kube-vip on the first master', ['first master initialized'], 120, kubeVip.startFirstKubeVip),
@@ -121,7 +124,7 @@ function stepsWithLateKeepalived(): readonly ClusterStep[] {
 function stepsForVipManager(topology: DescribedTopology): readonly ClusterStep[] {
   if (controlPlane.startsKeepalivedLate(topology)) return stepsWithLateKeepalived();
   if (!topology.kubeVip) return CLUSTER_STEPS;
-  const common = CLUSTER_STEPS.filter(({ name }) => !name.startsWith('keepalived '));
+  const common = CLUSTER_STEPS.filter(({ name }) => !KEEPALIVED_STEP_NAMES.includes(name));
   return common.flatMap((one) => [
     { ...one, needs: one.needs.map((name) => KUBE_VIP_STEP_DEPENDENCIES[name] ?? name) },
     ...KUBE_VIP_STEPS.filter(({ needs: [first] }) => first === one.name),

@@ -99,7 +99,11 @@ describe('the number of affected hosts', () => {
   it('is limited to one on attached clusters, and to --allow-hosts everywhere', () => {
     const one = planned('kill-process', ['n1', 'n2'], { process: 'kubelet' });
     expect(applySafetyRules(one, onAttached(STACKED))).toEqual([
-      { reason: 'it would affect 2 hosts at once (n1, n2); the limit is 1', flag: '--allow-hosts 2' },
+      {
+        reason: 'it would affect 2 hosts at once (n1, n2); the limit is 1',
+        flag: '--allow-hosts 2',
+        hostCount: 2,
+      },
     ]);
     expect(applySafetyRules(one, onAttached(STACKED, { policy: { allowHosts: 2 } }))).toEqual([]);
     expect(applySafetyRules(one, onLab(STACKED))).toEqual([]);
@@ -122,7 +126,7 @@ it('is every host if none can start new pods', () => {
   const silence = planned('webhook-silent', ['m1']);
   expect(applySafetyRules(silence, onLab(STACKED))).toEqual([]);
   expect(applySafetyRules(silence, onAttached(STACKED))).toEqual([
-    { reason: 'the API would reject new pods for all hosts', flag: '--allow-hosts 5' },
+    { reason: 'the API would reject new pods for all hosts', flag: '--allow-hosts 5', hostCount: 5 },
   ]);
   expect(applySafetyRules(silence, onAttached(STACKED, { policy: { allowHosts: 5 } }))).toEqual([]);
 });

@@ -72,6 +72,8 @@ export interface SafetyRefusal {
   readonly reason: string;
   /** The flag that allows the fault, if there is one. */
   readonly flag?: string;
+  /** The value that --allow-hosts needs, if that is the flag. */
+  readonly hostCount?: number;
   /** The host that would not come back after the fault. */
   readonly host?: string;
   /** Set if the reason is the cluster's current state, and not its design. */
@@ -135,6 +137,7 @@ function refuseTooManyHosts(
   return {
     reason: `it would affect ${affected.length} hosts at once (${affected.join(', ')})${others}; the limit is ${limit}`,
     flag: `--allow-hosts ${affected.length}`,
+    hostCount: affected.length,
   };
 }
 
@@ -145,7 +148,11 @@ function refuseBlockingAllPods(
 ): SafetyRefusal | undefined {
   const hosts = clusterRecord.topology.hosts.length;
   if (!effect.podsRefused || maxAffectedHosts(clusterRecord, policy) >= hosts) return undefined;
-  return { reason: 'the API would reject new pods for all hosts', flag: `--allow-hosts ${hosts}` };
+  return {
+    reason: 'the API would reject new pods for all hosts',
+    flag: `--allow-hosts ${hosts}`,
+    hostCount: hosts,
+  };
 }
 
 /** On attached clusters, every fault must end even if holdfast is killed or loses its connection. */

@@ -78,7 +78,7 @@ function evidenceOfHungRenewal(
   const lines = (logs?.lines ?? []).filter(
     (one) => one.host === host && one.program === 'kube-vip' && Math.abs(one.atMs - atMs) < VIP_REMOVAL_MS,
   );
-  if (lines.length > 0 || !logs?.missing.some((text) => text.startsWith(`${host}, kube-vip`))) {
+  if (lines.length > 0 || !logs?.incomplete?.some((one) => one.host === host && one.log === 'kube-vip')) {
     const line = lines.find(({ text }) => /failed to renew lease.*deadline exceeded/i.test(text));
     return line && logLineStep(line);
   }

@@ -153,7 +153,7 @@ class AnswerCheckClient {
   #handleWatchEvent(session: H2Session, { type, object }: WatchEvent): void {
     if (type === 'BOOKMARK') return;
     if (type === 'ERROR') {
-      session.end(`HTTP status ${object.code ?? ''}`);
+      session.end(`HTTP status ${object.code ?? ''}`, object.code);
       return;
     }
     const change =
@@ -168,12 +168,12 @@ class AnswerCheckClient {
     const { tls, timeoutMs } = this.#shared;
     const limits = { connectTimeoutMs: timeoutMs, pingIntervalMs: 2 * timeoutMs, pingTimeoutMs: timeoutMs };
     const session = new H2Session({ ...this.server, tls, ...limits });
-    void session.ended.then((reason) => {
+    void session.ended.then(() => {
       this.#session = undefined;
       this.#isWatching = false;
       this.account?.afterRead(undefined);
       // The server has answered that it does not have the revision. Like any client, start again with a list.
-      if (/HTTP status (410|504)/.test(reason)) this.account = undefined;
+      if (session.endStatus === 410 || session.endStatus === 504) this.account = undefined;
     });
     return (this.#session = session);
   }

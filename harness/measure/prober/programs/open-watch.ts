@@ -26,7 +26,7 @@ export class OpenWatchProgram implements SeriesProgram {
   readonly #setting: SeriesProgramInputs;
   #watch: WatchConnection | undefined;
   #attemptNs = 0n;
-  #lastEnd = 'not opened yet';
+  #lastEnd: { readonly reason: string; readonly status?: number | undefined } = { reason: 'not opened yet' };
 
   constructor(setting: SeriesProgramInputs) {
     this.#setting = setting;
@@ -46,13 +46,13 @@ export class OpenWatchProgram implements SeriesProgram {
         session.end(`no answer after ${timeText(timeoutMs)}`);
       }
       if (outcome === 'late' || watch.isSilent) {
-        const detail = `the watch is not open: ${this.#lastEnd}`;
-        const [, status] = /HTTP status (\d+)/.exec(this.#lastEnd) ?? [];
+        const { reason, status } = this.#lastEnd;
+        const detail = `the watch is not open: ${reason}`;
         return {
           durationMs: msSince(startNs),
           failure: watch.isSilent ? 'timeout' : 'other',
           detail,
-          ...(status && { failure: 'status', status: Number(status) }),
+          ...(status !== undefined && { failure: 'status', status }),
         };
       }
       await Promise.race([sleep(MIN_REOPEN_INTERVAL_MS), late]);
@@ -81,7 +81,7 @@ export class OpenWatchProgram implements SeriesProgram {
     const watch: WatchConnection = { session, opened, isSilent: false, isOver: false };
     void session.ended.then((reason) => {
       watch.isOver = true;
-      this.#lastEnd = reason;
+      this.#lastEnd = { reason, status: session.endStatus };
     });
     this.#watch = watch;
     return watch;

@@ -35,6 +35,8 @@ export class H2Session {
   isConnected = false;
   /** The delay that the server requested with Retry-After in its last response. */
   retryAfterMs: number | undefined;
+  /** The HTTP status with which the server ended the session, if it refused or aborted a watch. */
+  endStatus: number | undefined;
   readonly #session: ClientHttp2Session;
   readonly #options: H2SessionOptions;
   readonly #timers = new Set<NodeJS.Timeout>();
@@ -69,7 +71,8 @@ export class H2Session {
   }
 
   /** Closes the connection and all its streams. If it is called several times, the first reason is kept. */
-  end(reason: string): void {
+  end(reason: string, status?: number): void {
+    if (!this.#hasEnded) this.endStatus = status;
     this.#hasEnded = true;
     this.#settleEnd(reason);
     for (const timer of this.#timers) clearTimeout(timer);
@@ -124,7 +127,7 @@ export class H2Session {
     stream.setEncoding('utf8');
     stream.once('response', ({ ':status': status }) => {
       if (status === 200) onOpened?.();
-      else this.end(`${path}: HTTP status ${status ?? 'missing'}`);
+      else this.end(`${path}: HTTP status ${status ?? 'missing'}`, status);
     });
     stream.on('data', (chunk: string) => {
       if (this.#hasEnded) return;
