@@ -104,6 +104,10 @@ function probePodHostOf({ definitions }: ProbesOptions): string | undefined {
   return definitions[0]?.from;
 }
 
+function slowestSampleMs(definitions: readonly ProbeDefinition[]): number {
+  return Math.max(0, ...definitions.map((one) => one.intervalMs + one.timeoutMs));
+}
+
 /** One running prober process, with the stream to it. */
 class ProberProcess {
   /** Resolves with the reason why the prober ended, once that is in the journal. Rejects if the journal cannot be written. */
@@ -114,8 +118,8 @@ class ProberProcess {
   /** Emits "settled" and "sampled all". */
   readonly #events = new EventEmitter();
   readonly #probesWithoutSample: Set<string>;
-  /** The longest time that a sample can take, from the end of the previous one. */
-  readonly #slowestMs: number;
+  /** The longest time that a sample can take, from the end of the previous one. It covers all series that have run so far. */
+  #slowestMs: number;
   #isAnnounced = false;
 
   static async launch(options: ProbesOptions, bundle: string): Promise<ProberProcess> {
@@ -154,7 +158,7 @@ class ProberProcess {
     this.#hostClock = hostClock;
     const quick = definitions.filter(({ task }) => task !== 'new-pod');
     this.#probesWithoutSample = new Set((quick.length > 0 ? quick : definitions).map(({ name }) => name));
-    this.#slowestMs = Math.max(...definitions.map((one) => one.intervalMs + one.timeoutMs));
+    this.#slowestMs = slowestSampleMs(definitions);
     const tls = { caPem, client, connect, etcd, servers };
     const config: ProberConfig = { probes, ...tls, ledger, newPods, clusterWatch, maxDurationMs };
     stream.write(`${JSON.stringify(config)}\n`);
@@ -202,6 +206,8 @@ class ProberProcess {
     const settled = Promise.race([once(this.#events, 'settled'), this.ended]);
     const probes = mark.probes && (await Promise.all(mark.probes.map(resolveProbeSecrets)));
     this.#stream.write(`mark ${JSON.stringify({ ...mark, probes })}\n`);
+    // The prober warms up new series before it switches to them, so their timeouts already count here.
+    this.#slowestMs = Math.max(this.#slowestMs, slowestSampleMs(mark.probes ?? []));
     const limitMs = this.#slowestMs + STOP_ALLOWANCE_MS;
     const outcome = await withTimeout('the last samples of a scenario', limitMs, settled).catch(
       () => undefined,
