@@ -79,11 +79,6 @@ export type { MergeRequest } from './run/shards/merge.ts';
 export type { WithoutRequest } from './advise/without.ts';
 export type { HostRemovalReport as WithoutReport } from './lint/without.ts';
 export type { RunPreview } from './advise/preview.ts';
-export type {
-  ChangeRequest,
-  CreateRequest,
-  InjectRequest,
-  RunRequest,
-  WatchRequest,
-} from './run/options/options.ts';
+export type { ChangeRequest, CreateRequest, RunRequest, WatchRequest } from './run/options/options.ts';
+export type { InjectRequest } from './run/options/inject-options.ts';
 export type { CallerHooks as Watching } from './run/caller.ts';

@@ -1,5 +1,4 @@
 // Queries the state of a running cluster (VIP holders, nodes, etcd, workload) without depending on the VIP.
-import { X509Certificate } from 'node:crypto';
 import type * as k8s from '@kubernetes/client-node';
 import type { Host } from '../hosts/host.ts';
 import type { Testbed } from '../hosts/provider.ts';
@@ -40,6 +39,7 @@ import { filterAsync } from '../util/filter-async.ts';
 import { USER_AGENT } from '../util/user-agent.ts';
 import { readCredentialsFromAnyHost } from './host-credentials.ts';
 import { findEtcdLeader, healthyEtcdEndpoints } from './state/etcd-members.ts';
+import { readApiserverFingerprints, readHostnames } from './state/host-identities.ts';
 import type { HostStates } from './state/host-state.ts';
 import { containerIds, isPodReady, hasReadyCondition } from './state/readiness.ts';
 import { findVipHolders } from './state/vip.ts';
@@ -272,16 +272,7 @@ export class Cluster {
    * apiservers share a certificate, or if a certificate cannot be read.
    */
   async apiserverFingerprints(): Promise<Readonly<Record<string, string>> | undefined> {
-    const { hosts: plans } = this.topology;
-    const entries = this.masters.map(async (host) => {
-      const path = plans.find(({ name }) => name === host.name)?.apiserverCertificate;
-      const text = await host.download(path ?? this.#release.certificate).catch(() => undefined);
-      if (!text) return [];
-      const certificate = new X509Certificate(text);
-      return [[certificate.fingerprint256.replaceAll(':', '').toLowerCase(), host.name] as const];
-    });
-    const hosts = new Map((await Promise.all(entries)).flat());
-    return hosts.size === this.masters.length ? Object.fromEntries(hosts) : undefined;
+    return readApiserverFingerprints(this.masters, this.topology, this.#release.certificate);
   }
 
   /** Returns the cluster IP of a Service, or undefined if the Service does not exist. */
@@ -386,17 +377,4 @@ export type PublicCluster = Cluster &
 /** The cast is safe: a cluster with hosts is a lab or an attached cluster, and the descriptors of both contain the whole topology. */
 export function asPublicCluster(cluster: Cluster): PublicCluster {
   return cluster as PublicCluster;
-}
-
-/** Maps each hostname (`uname -n`) to the host's name in the topology. Unreachable hosts are left out. */
-async function readHostnames(hosts: readonly Host[]): Promise<Readonly<Record<string, string>>> {
-  const entries = hosts.map(async (host) => {
-    try {
-      const { stdout } = await host.run(['uname', '-n'], { timeoutMs: 5_000 });
-      return [[stdout.trim(), host.name] as const];
-    } catch {
-      return [];
-    }
-  });
-  return Object.fromEntries((await Promise.all(entries)).flat());
 }

@@ -29,6 +29,7 @@ import { promiseResultFields } from './promises/schema.ts';
 import { timerResultSchema } from './run-timers.ts';
 import { VERDICTS } from './verdict.ts';
 import { reasonSchema, violationResultFields } from './violations/schema.ts';
+import { writesSchema } from './writes-schema.ts';
 
 export const RESULT_SCHEMA_VERSION = 1;
 
@@ -166,18 +167,6 @@ const decompositionSchema = readonlyObject({
   terms: readonlyArray(failoverStepSchema),
   overrun: z.string().optional().describe('the term that exceeded its limit by the most'),
 }).describe('one failover step by step, from the fault to the last rescheduled pod');
-
-const writesSchema = readonlyObject({
-  acknowledged: countSchema,
-  refused: countSchema,
-  indeterminate: countSchema,
-  indeterminateKept: countSchema.describe('indeterminate writes that were found afterwards'),
-  lost: readonlyArray(z.string()).describe('acknowledged writes that were missing when they were read back'),
-  duplicated: readonlyArray(z.string()).describe('stored more than once'),
-  reordered: readonlyArray(z.string()).describe(
-    'stored before an earlier acknowledged record, or at another revision than acknowledged',
-  ),
-});
 
 const scenarioResultSchema = readonlyObject({
   name: z.string(),

@@ -166,11 +166,9 @@ export function restoreEtcd(
       // cluster.
       await Promise.all(
         plans.map((plan) =>
-          testbed
-            .host(plan.name)
-            .run(['sh', '-euc', restoreSnapshotScript(plan, members, bump)], {
-              timeoutMs: SCRIPT_TIMEOUT_MS,
-            }),
+          testbed.host(plan.name).run(['sh', '-euc', restoreSnapshotScript(plan, members, bump)], {
+            timeoutMs: SCRIPT_TIMEOUT_MS,
+          }),
         ),
       );
       const fromNs = process.hrtime.bigint();

@@ -30,12 +30,8 @@ import {
 import { withDefaultHooks, type CallerHooks } from './caller.ts';
 import { describeClusterWithDefects } from './defects.ts';
 import { requireReachable } from './healing/leftovers.ts';
-import {
-  INJECT_OPTIONS,
-  type InjectRequest,
-  DEFAULT_REPORTS_FOLDER,
-  SAFETY_OPTIONS,
-} from './options/options.ts';
+import { INJECT_OPTIONS, type InjectRequest } from './options/inject-options.ts';
+import { DEFAULT_REPORTS_FOLDER, SAFETY_OPTIONS } from './options/options.ts';
 import { equivalentCommandLine, pickOptions, requireValidOptions } from './options/request.ts';
 import { readLiveClusterState } from './live-cluster-state.ts';
 import { previewScenarioDefinition, type PreviewRequest } from './scenario-preview.ts';

@@ -86,7 +86,8 @@ export async function startLoad(loaded: LoadRunContext): Promise<() => Promise<v
       ...work,
       url: endpointUrl(cluster.topology),
       serverName: cluster.topology.cluster.endpointName,
-      ...{ caPem, client },
+      caPem,
+      client,
       namespace: namespace.name,
       maxDurationMs: MAX_LOAD_DURATION_MS,
     };
@@ -98,23 +99,32 @@ export async function startLoad(loaded: LoadRunContext): Promise<() => Promise<v
       if (!ending.signal.aborted) note(`the clients of --load ended by themselves: ${reason}`);
     });
     void stopLoadOnAbort(loaded, following.signal, endClients);
-    const limit = {
-      timeoutMs: FILL_BASE_TIMEOUT_MS + FILL_TIMEOUT_PER_OBJECT_MS * objects,
-      intervalMs: 500,
-      signal,
-    };
-    await waitFor(`${objects} objects of --load`, limit, () => {
-      // The first requests show that all objects were created. The object count cannot show that, because the clients then keep replacing
-      // objects.
-      const { requests = 0, objects: exist = 0 } = reports.at(-1) ?? {};
-      return Promise.resolve(requests > 0 ? { done: true } : { missing: `${exist} exist` });
-    }).catch((thrown: unknown) => note(explainError(thrown)));
+    await waitForLoadObjects(objects, reports, signal).catch((thrown: unknown) => note(explainError(thrown)));
     signal.throwIfAborted();
   } catch (thrown) {
     await stop();
     throw thrown;
   }
   return stop;
+}
+
+/** @param reports the reports of the clients, to which new reports are appended during the wait */
+async function waitForLoadObjects(
+  objects: number,
+  reports: readonly LoadReport[],
+  signal: AbortSignal,
+): Promise<void> {
+  const limit = {
+    timeoutMs: FILL_BASE_TIMEOUT_MS + FILL_TIMEOUT_PER_OBJECT_MS * objects,
+    intervalMs: 500,
+    signal,
+  };
+  await waitFor(`${objects} objects of --load`, limit, () => {
+    // The first requests show that all objects were created. The object count cannot show that, because the clients then keep replacing
+    // objects.
+    const { requests = 0, objects: exist = 0 } = reports.at(-1) ?? {};
+    return Promise.resolve(requests > 0 ? { done: true } : { missing: `${exist} exist` });
+  });
 }
 
 /** Refuses a load that would nearly fill etcd, because a full etcd rejects the writes of all clients. */

@@ -3,21 +3,18 @@ import { join } from 'node:path';
 import { ClusterLock } from '../cluster/lock/cluster-lock.ts';
 import { collectHostLogs } from '../cluster/state/host-logs.ts';
 import type { Testbed } from '../hosts/provider.ts';
-import type { ScenarioResult } from '../judge/result.ts';
-import { isUndecided, type Verdict } from '../judge/verdict.ts';
 import type { Application } from '../lab/application/application.ts';
 import { describeLoad } from '../measure/load/levels.ts';
 import { type RecorderProcessConfig, RecorderProcess } from '../measure/recorder/connection.ts';
 import { removeLedgerNamespace } from '../measure/workload/ledger.ts';
-import type { JournalEvent } from '../record/events.ts';
-import { readEvents, fileSizeBytes } from '../record/journal.ts';
+import { fileSizeBytes } from '../record/journal.ts';
 import { makeRunFolder, newRunId, type RunFolder } from '../record/run-folder.ts';
 import { serveLiveReport } from '../report/live.ts';
 import type { RunningReportServer } from '../report/serve.ts';
 import type { RunScenarioMessage } from '../scenario/context.ts';
 import { loadScenario, scenarioName } from '../scenario/files.ts';
 import { needsConsent, requireConsent } from '../scenario/safety/policy.ts';
-import { asError, explainError, HoldfastError } from '../util/errors.ts';
+import { explainError, HoldfastError } from '../util/errors.ts';
 import { withDefaultHooks, type CallerHooks } from './caller.ts';
 import {
   runExperiment,
@@ -25,6 +22,7 @@ import {
   registerHealingCleanup,
   type ExperimentOutcome,
 } from './experiment.ts';
+import { finishAndJudgeScenario } from './finish-scenario.ts';
 import {
   describeHealing,
   healLeftovers,
@@ -33,7 +31,6 @@ import {
 } from './healing/leftovers.ts';
 import { removeLeftoverLoadNamespaces } from './healing/load-remains.ts';
 import { listRegisteredRuns } from './healing/registered-runs.ts';
-import { healRecordedFaults, unhealedFaults } from './healing/recorded-faults.ts';
 import { loadTopologyApplication, installApplicationInLab } from './labs/application.ts';
 import { withDockerEngine } from './labs/prepare-images.ts';
 import { startLoad } from './load.ts';
@@ -46,7 +43,6 @@ import {
 } from './options/complete-request.ts';
 import type { RunRequest } from './options/options.ts';
 import { progressLine } from './progress-line.ts';
-import { collectScenarioLogs } from './scenario-logs.ts';
 import { requirePowerCommands } from './scenario-preview.ts';
 import { ScenarioProcess } from './scenario-process.ts';
 import { parallelLabCount, runOnParallelLabs } from './shards/parallel-labs.ts';
@@ -317,51 +313,4 @@ async function startLoadIfRequested(
   if (load === undefined) return undefined;
   const loaded = { testbed, load, journal, path: folder.journal, clock, signal, say: caller.note };
   return phase(`load (${describeLoad(load)})`, () => startLoad(loaded));
-}
-
-/**
- * Heals the faults that the scenario left, collects logs if the scenario did not pass, and updates the reports.
- * @param fromByte the offset at which the scenario begins in the journal
- * @returns an `outcome` that is the verdict if a retry may change it, "stopped" if the run must not inject more faults, and otherwise
- * "done"
- */
-async function finishAndJudgeScenario(
-  { caller, signal, folder, journal, clock, reports, interrupt }: RunContext,
-  testbed: Testbed,
-  scenario: string,
-  fromByte: number,
-): Promise<{ readonly outcome: Verdict | 'done' | 'stopped'; readonly result?: ScenarioResult | undefined }> {
-  const events = readEvents(folder.journal, fromByte);
-  const unhealed = unhealedFaults(events);
-  await healRecordedFaults(testbed, unhealed, journal, clock);
-  const started = events.find((event) => event.type === 'scenario.started');
-  const hasStarted = started !== undefined;
-  // An interrupted scenario process is killed if its last measurements take too long, so the run records the end of the scenario instead.
-  const lacksOnlyEnd = unhealed.length === 0 && !events.some(({ type }) => type === 'scenario.finished');
-  if (started && signal.aborted && lacksOnlyEnd) {
-    const { iteration } = started;
-    const error = asError(signal.reason).message;
-    journal.append({ type: 'scenario.finished', atMs: clock.now(), scenario, iteration, error });
-  }
-  const judged = reports.judge();
-  const last = hasStarted ? judged.result.scenarios.at(-1) : undefined;
-  const isFinal = last?.unavailable !== undefined || events.some(rulesOutRetry);
-  const needsLogs = last && (last.verdict !== 'pass' || last.violations) && !isFinal && !signal.aborted;
-  if (needsLogs) journal.append(await collectScenarioLogs(testbed, last, clock));
-  reports.update(needsLogs ? reports.judge() : judged);
-  signal.throwIfAborted();
-  const abort = events.find((event) => event.type === 'safety.abort');
-  if (abort) {
-    const reason = `stopped by --abort-when "${abort.condition}" in ${scenario}: ${abort.detail}`;
-    interrupt(reason);
-    caller.note(reason);
-    return { outcome: 'stopped' };
-  }
-  const verdict = last?.verdict ?? 'invalid';
-  return { outcome: isFinal || !isUndecided(verdict) ? 'done' : verdict, result: last };
-}
-
-/** A retry is pointless after a refused fault, which would be refused again, and after a maintenance step, which cannot be repeated. */
-function rulesOutRetry(event: JournalEvent): boolean {
-  return event.type === 'fault.refused' || (event.type === 'fault.prepared' && event.changes !== undefined);
 }

@@ -150,7 +150,7 @@ export class ScenarioBodyRunner {
   }
 
   #isQuorumLost(): boolean {
-    const effects = this.#injections.inForce.flatMap(({ effect }) => effect ?? []);
+    const effects = this.#injections.inForce.map(({ effect }) => effect);
     return controlPlaneUnderEffects(this.#modelInput, effects).quorum.state === 'lost';
   }
 

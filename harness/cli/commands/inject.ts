@@ -3,7 +3,7 @@
 import { type Command } from 'commander';
 import type { Evidence } from '../../record/events.ts';
 import { injectSingleFault, type InjectionOutcome, previewInjection } from '../../run/inject.ts';
-import { INJECT_OPTIONS } from '../../run/options/options.ts';
+import { INJECT_OPTIONS } from '../../run/options/inject-options.ts';
 import { renderFaultPreview } from '../../scenario/safety/preview.ts';
 import { UsageError } from '../../util/errors.ts';
 import { runInterruptibly } from '../../util/processes/interruptible.ts';

@@ -63,19 +63,7 @@ export async function checkApiservers(
         }),
   );
   try {
-    const issued = handshakes.map(async ({ server, serverName }) => {
-      if (serverName === undefined) return [];
-      const client = access.clientOf(server, { serverName });
-      const question = await coverage.readOptional(`tokens from ${server.host}`, () =>
-        createTokenCheck(server.host, client).catch(async (thrown: unknown) => {
-          // An apiserver that is not ready cannot issue a token. That state is reported separately, so the error is dropped.
-          if ((await runApiserverCheck(client, READINESS_CHECK)).outcome !== 'failed') throw thrown;
-          return undefined;
-        }),
-      );
-      client.close();
-      return question ?? [];
-    });
+    const issued = handshakes.map((one) => tokenChecks(access, one, coverage));
     const kubelets = kubeletProxyChecks(nodes, MAX_KUBELETS_CHECKED);
     const questions = [
       READINESS_CHECK,
@@ -105,6 +93,25 @@ export async function checkApiservers(
   } finally {
     for (const client of clients) client?.close();
   }
+}
+
+/** Requests a token from one apiserver, and returns the check that presents the token to an apiserver. */
+async function tokenChecks(
+  access: ApiserverAccess,
+  { server, serverName }: ApiserverHandshakes,
+  coverage: InspectionCoverage,
+): Promise<readonly ApiserverCheck[]> {
+  if (serverName === undefined) return [];
+  const client = access.clientOf(server, { serverName });
+  const question = await coverage.readOptional(`tokens from ${server.host}`, () =>
+    createTokenCheck(server.host, client).catch(async (thrown: unknown) => {
+      // An apiserver that is not ready cannot issue a token. That state is reported separately, so the error is dropped.
+      if ((await runApiserverCheck(client, READINESS_CHECK)).outcome !== 'failed') throw thrown;
+      return undefined;
+    }),
+  );
+  client.close();
+  return question ? [question] : [];
 }
 
 async function secretChecks(api: KubeApi, coverage: InspectionCoverage): Promise<readonly ApiserverCheck[]> {

@@ -46,45 +46,11 @@ export function readNginxFile({
     ? directives
     : directivesNamed(directives, 'stream').flatMap(({ inside }) => inside);
   const review = validateNginxConf(directives, isFragment);
-  const upstreams = directivesNamed(stream, 'upstream');
   const servers = directivesNamed(stream, 'server').filter(
     ({ inside }) => directivesNamed(inside, 'proxy_pass').length > 0,
   );
-  const valueIn = ({ inside }: NginxDirective, name: string): string | undefined =>
-    (directivesNamed(inside, name).at(-1) ?? directivesNamed(stream, name).at(-1))?.words[1];
-  const backends = servers.flatMap((server): BalancerBackend[] => {
-    const target = valueIn(server, 'proxy_pass') ?? '';
-    const upstream = upstreams.find(({ words }) => words[1] === target);
-    if (!upstream && !/[:$«]/.test(target) && directivesNamed(stream, 'include').length === 0 && !isFragment)
-      refusals.push({
-        line: server.line,
-        what: `proxy_pass names the upstream ${target}, which does not exist`,
-        remedy: 'add that upstream, or correct its name',
-      });
-    const lines = upstream
-      ? directivesNamed(upstream.inside, 'server')
-      : target.includes(':')
-        ? [{ ...server, words: ['server', target] }]
-        : [];
-    const connectMs =
-      parseNginxDurationMs(valueIn(server, 'proxy_connect_timeout')) ?? DEFAULT_CONNECT_TIMEOUT_MS;
-    const sendsProxyHeader = valueIn(server, 'proxy_protocol') === 'on';
-    const backend: BalancerBackend = {
-      name: target,
-      line: (upstream ?? server).line,
-      mode: 'tcp',
-      servers: lines
-        .filter(({ words }) => !words.includes('down'))
-        .map((one) => ({
-          ...parseUpstreamServer(one, connectMs, templateLine !== undefined),
-          sendsProxyHeader,
-        })),
-      check: { kind: 'passive', accepts: [] },
-      frontends: [frontendFromListens(target, directivesNamed(server.inside, 'listen'))],
-      idleMs: parseNginxDurationMs(valueIn(server, 'proxy_timeout')) ?? DEFAULT_PROXY_TIMEOUT_MS,
-    };
-    return backend.servers.length > 0 ? [backend] : [];
-  });
+  if (!isFragment) refusals.push(...servers.flatMap((server) => refuseMissingUpstream(server, stream)));
+  const backends = servers.flatMap((server) => readBackend(server, stream, templateLine !== undefined));
   return {
     file,
     program: 'nginx',
@@ -99,6 +65,71 @@ export function readNginxFile({
     ...(templateLine !== undefined && { templateLine }),
     refusals: templateLine !== undefined ? [] : refusals.length > 0 ? refusals : review.refusals,
   };
+}
+
+/** Returns the value of a directive in a server block, or else in the enclosing stream block. */
+function inheritedValue(
+  { inside }: NginxDirective,
+  stream: readonly NginxDirective[],
+  name: string,
+): string | undefined {
+  return (directivesNamed(inside, name).at(-1) ?? directivesNamed(stream, name).at(-1))?.words[1];
+}
+
+function resolveProxyPass(
+  server: NginxDirective,
+  stream: readonly NginxDirective[],
+): { readonly target: string; readonly upstream: NginxDirective | undefined } {
+  const target = inheritedValue(server, stream, 'proxy_pass') ?? '';
+  return { target, upstream: directivesNamed(stream, 'upstream').find(({ words }) => words[1] === target) };
+}
+
+function refuseMissingUpstream(
+  server: NginxDirective,
+  stream: readonly NginxDirective[],
+): BalancerFile['refusals'] {
+  const { target, upstream } = resolveProxyPass(server, stream);
+  if (upstream || /[:$«]/.test(target) || directivesNamed(stream, 'include').length > 0) return [];
+  return [
+    {
+      line: server.line,
+      what: `proxy_pass names the upstream ${target}, which does not exist`,
+      remedy: 'add that upstream, or correct its name',
+    },
+  ];
+}
+
+/** Returns the backend of a server block, or an empty list if the backend has no servers. */
+function readBackend(
+  server: NginxDirective,
+  stream: readonly NginxDirective[],
+  isTemplate: boolean,
+): BalancerBackend[] {
+  const { target, upstream } = resolveProxyPass(server, stream);
+  const lines = upstream
+    ? directivesNamed(upstream.inside, 'server')
+    : target.includes(':')
+      ? [{ ...server, words: ['server', target] }]
+      : [];
+  const connectMs =
+    parseNginxDurationMs(inheritedValue(server, stream, 'proxy_connect_timeout')) ??
+    DEFAULT_CONNECT_TIMEOUT_MS;
+  const sendsProxyHeader = inheritedValue(server, stream, 'proxy_protocol') === 'on';
+  const backend: BalancerBackend = {
+    name: target,
+    line: (upstream ?? server).line,
+    mode: 'tcp',
+    servers: lines
+      .filter(({ words }) => !words.includes('down'))
+      .map((one) => ({
+        ...parseUpstreamServer(one, connectMs, isTemplate),
+        sendsProxyHeader,
+      })),
+    check: { kind: 'passive', accepts: [] },
+    frontends: [frontendFromListens(target, directivesNamed(server.inside, 'listen'))],
+    idleMs: parseNginxDurationMs(inheritedValue(server, stream, 'proxy_timeout')) ?? DEFAULT_PROXY_TIMEOUT_MS,
+  };
+  return backend.servers.length > 0 ? [backend] : [];
 }
 
 function listUncheckedDirectives(

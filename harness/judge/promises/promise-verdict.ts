@@ -1,7 +1,7 @@
 // Judges whether the samples of one series keep the promise of one phase.
 import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
 import type { FailureKind, Sample } from '../../record/events.ts';
-import { boundsText, pluralize, decimalsBeside, timeText } from '../../util/text.ts';
+import { boundsText, decimalsBeside, timeText } from '../../util/text.ts';
 import { describeTerms } from '../../model/time-limit.ts';
 import { type ExpectationResult, unexpected } from '../expectations/comparison-of-states.ts';
 import { type BusyCpuPeriod, inconclusiveIfOverloaded } from '../measurement/machine.ts';
@@ -9,15 +9,10 @@ import { disruptionsOf } from '../timelines/disruptions.ts';
 import { longestOutageOf, OUTAGE_MERGE_GAP_MS, type Outage } from '../timelines/series.ts';
 import { spansOverlap, type Span } from '../timelines/span.ts';
 import { type DurationBounds, judgeAgainstLimit, VERDICTS } from '../verdict.ts';
+import { judgeExpectedLoss } from './expected-loss.ts';
 import type { SeriesInPhase } from './series-in-phase.ts';
 import type { ScenarioPhase } from './phases.ts';
-import {
-  type RecoveryDeadline,
-  deadlineEndMs,
-  type LimitsPromise,
-  type LossPromise,
-  type DesignPromise,
-} from './promise.ts';
+import { type RecoveryDeadline, deadlineEndMs, type LimitsPromise, type DesignPromise } from './promise.ts';
 import type { JudgedOutage } from './schema.ts';
 
 export interface PromiseVerdict extends ExpectationResult {
@@ -54,31 +49,6 @@ function toJudgedOutage(
     lowerMs: Math.min(outage.lowerMs, most?.lowerMs ?? Infinity),
     upperMs: outage === open ? undefined : Math.min(outage.upperMs ?? Infinity, most?.upperMs ?? Infinity),
     limitMs,
-  };
-}
-
-/** Checks that all requests failed, as predicted. A successful request means that the probe, the fault or the prediction is wrong. */
-function judgeExpectedLoss(
-  { definition, samples, phase }: SeriesInPhase,
-  { fromMs, untilMs, because }: LossPromise,
-): ExpectationResult {
-  const { name } = definition;
-  const judged = samples.filter(
-    ({ atMs, durationMs, uncertaintyMs = 0 }) =>
-      atMs - uncertaintyMs >= fromMs && atMs + durationMs + uncertaintyMs <= untilMs,
-  );
-  if (judged.length === 0 && definition.from === undefined) {
-    return { verdict: undefined, text: `${name} has no samples from when it had to fail` };
-  }
-  const good = judged.filter(({ ok }) => ok);
-  const [first] = good;
-  if (!first) return { verdict: 'pass', text: `${name} failed as expected` };
-  const what = definition.task === 'append' ? 'acknowledged a write' : 'answered';
-  const times = good.length > 1 ? ` (and ${pluralize(good.length - 1, 'more time')})` : '';
-  return {
-    verdict: 'fail',
-    text: `${name} ${what} ${timeText(first.atMs - phase.since.toMs)} after the fault${times} but should have failed: ${because}`,
-    moment: { fromMs: first.atMs, toMs: good.at(-1)?.atMs },
   };
 }
 

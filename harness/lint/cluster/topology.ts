@@ -43,34 +43,9 @@ export const TOPOLOGY_RULES = defineRuleSet({
 
 /** @param etcd the members that were read; without them, every host with the role etcd counts as a voter */
 export function lintTopology(topology: Description, etcd?: SnapshotWithDesign['etcd']): LintFinding[] {
-  const { hosts } = topology;
   const { members: voters } = quorumIfOtherwiseHealthy({ design: topology, ...(etcd && { etcd }) }, []);
-  const findings = lintEtcdMemberCount(voters.length);
-  const withRoles = (...roles: readonly HostRole[]): string[] =>
-    hosts.filter((host) => roles.every((role) => host.roles.includes(role))).map(({ name }) => name);
-  const [masters, nodes] = [withRoles('master'), withRoles('node')];
-  const onNodes = withRoles('node', 'etcd').join(', ');
-  const onMasters = withRoles('master', 'etcd').join(', ');
-  if (onNodes) {
-    findings.push({
-      id: 'etcd-on-nodes',
-      severity: 'weakness',
-      where: 'hosts',
-      what: `etcd shares ${onNodes} with the workload`,
-      consequence: 'a node that fails, runs out of disk space or is overloaded takes an etcd member with it',
-      remedy: 'move etcd to dedicated hosts or to the control-plane nodes',
-    });
-  }
-  if (onMasters) {
-    findings.push({
-      id: 'etcd-on-masters',
-      severity: 'note',
-      where: 'hosts',
-      what: `etcd shares ${onMasters} with the control plane`,
-      consequence: 'a control-plane node that fails takes an etcd member with it',
-      remedy: 'plan for the loss of an etcd member with every control-plane node',
-    });
-  }
+  const findings = [...lintEtcdMemberCount(voters.length), ...lintEtcdPlacement(topology)];
+  const [masters, nodes] = [namesWithRoles(topology, 'master'), namesWithRoles(topology, 'node')];
   if (masters.length === 1) {
     findings.push({
       id: 'one-master',
@@ -104,8 +79,42 @@ export function lintTopology(topology: Description, etcd?: SnapshotWithDesign['e
   return [...findings, ...lintVipMask(topology)];
 }
 
-/** A count of 0 gives no finding: it means that etcd runs elsewhere, or that the cluster uses another datastore. */
-export function lintEtcdMemberCount(members: number): LintFinding[] {
+function namesWithRoles({ hosts }: Description, ...roles: readonly HostRole[]): string[] {
+  return hosts.filter((host) => roles.every((role) => host.roles.includes(role))).map(({ name }) => name);
+}
+
+function lintEtcdPlacement(topology: Description): LintFinding[] {
+  const findings: LintFinding[] = [];
+  const onNodes = namesWithRoles(topology, 'node', 'etcd').join(', ');
+  const onMasters = namesWithRoles(topology, 'master', 'etcd').join(', ');
+  if (onNodes) {
+    findings.push({
+      id: 'etcd-on-nodes',
+      severity: 'weakness',
+      where: 'hosts',
+      what: `etcd shares ${onNodes} with the workload`,
+      consequence: 'a node that fails, runs out of disk space or is overloaded takes an etcd member with it',
+      remedy: 'move etcd to dedicated hosts or to the control-plane nodes',
+    });
+  }
+  if (onMasters) {
+    findings.push({
+      id: 'etcd-on-masters',
+      severity: 'note',
+      where: 'hosts',
+      what: `etcd shares ${onMasters} with the control plane`,
+      consequence: 'a control-plane node that fails takes an etcd member with it',
+      remedy: 'plan for the loss of an etcd member with every control-plane node',
+    });
+  }
+  return findings;
+}
+
+/**
+ * A count of 0 gives no finding: it means that etcd runs elsewhere, or that the cluster uses another datastore.
+ * @param pluralNoun the remedy's word for the members, such as "controllers" for k0s
+ */
+export function lintEtcdMemberCount(members: number, pluralNoun = 'members'): LintFinding[] {
   const what = describeEtcdSizeWeakness(members);
   if (what === undefined) return [];
   const isFragile = toleratedFailures(members) === 0;
@@ -118,7 +127,7 @@ export function lintEtcdMemberCount(members: number): LintFinding[] {
       consequence: isFragile
         ? 'if any member fails, the API serves no writes and no consistent reads'
         : 'the extra member can fail but does not make etcd more fault-tolerant',
-      remedy: `run ${members < 3 ? 3 : members + 1} members, on hosts that fail independently`,
+      remedy: `run ${members < 3 ? 3 : members + 1} ${pluralNoun}, on hosts that fail independently`,
     },
   ];
 }

@@ -227,10 +227,7 @@ function lintK0sctlHosts(config: K0sConfig): readonly UnlocatedK0sFinding[] {
   const hasOwnEtcd =
     controllers.length > 0 && (storage?.type ?? 'etcd') === 'etcd' && !storage?.etcd?.externalCluster;
   const findings: UnlocatedK0sFinding[] = hasOwnEtcd
-    ? lintEtcdMemberCount(controllers.length).map((one) => ({
-        ...one,
-        remedy: `run ${Math.max(3, controllers.length + 1)} controllers, on hosts that fail independently`,
-      }))
+    ? lintEtcdMemberCount(controllers.length, 'controllers')
     : [];
   if (controllers.length < 2) return findings;
   if (controllers.some(({ addresses }) => addresses.includes(api?.externalAddress ?? ''))) {

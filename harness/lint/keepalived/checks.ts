@@ -116,7 +116,7 @@ function lintTrackScript(
   instance: VrrpInstance,
   known: KnownClusterFacts,
 ): UnlocatedScriptFinding[] {
-  const { name, intervalS, timeoutS, weight, reverse = false } = script;
+  const { name, weight, reverse = false } = script;
   const requests = curlCommandsOf(script);
   const asksForHealth = requests.some((request) => HEALTH_PATH_PATTERN.test(request));
   const findings = [
@@ -150,18 +150,7 @@ function lintTrackScript(
       remedy: 'remove reverse if the script succeeds on a healthy host',
     });
   }
-  const hasTimeout = requests.every((request) =>
-    /\s(--max-time|-[A-Za-z]*m)(\s|=|\d)|\btimeout\b/.test(request),
-  );
-  if (!hasTimeout && timeoutS >= intervalS) {
-    addFinding({
-      id: 'check-may-hang',
-      severity: 'note',
-      what: `vrrp_script ${name} sets no timeout for curl, and its timeout in keepalived (${timeoutS} s) is not shorter than its interval (${intervalS} s)`,
-      consequence: `an apiserver that hangs is detected up to ${timeoutS} s later than one that is down`,
-      remedy: 'add -m 1 to curl, or set a timeout below the interval',
-    });
-  }
+  findings.push(...lintCurlTimeout(script, requests));
   // Only a check that sends a health request, now or after its remedy, can fail on all hosts at once. A process or port check cannot.
   const willRequestHealth = findings.some(({ id }) =>
     /^check-(ignores-errors|refused|proves-little)$/.test(id),
@@ -177,6 +166,26 @@ function lintTrackScript(
     });
   }
   return findings;
+}
+
+function lintCurlTimeout(
+  { name, intervalS, timeoutS }: TrackScript,
+  requests: readonly string[],
+): UnlocatedScriptFinding[] {
+  const hasTimeout = requests.every((request) =>
+    /\s(--max-time|-[A-Za-z]*m)(\s|=|\d)|\btimeout\b/.test(request),
+  );
+  const mayHang = !hasTimeout && timeoutS >= intervalS;
+  if (!mayHang) return [];
+  return [
+    {
+      id: 'check-may-hang',
+      severity: 'note',
+      what: `vrrp_script ${name} sets no timeout for curl, and its timeout in keepalived (${timeoutS} s) is not shorter than its interval (${intervalS} s)`,
+      consequence: `an apiserver that hangs is detected up to ${timeoutS} s later than one that is down`,
+      remedy: 'add -m 1 to curl, or set a timeout below the interval',
+    },
+  ];
 }
 
 /**

@@ -67,10 +67,7 @@ export function lintKubeVipApiRoute(
   where: string,
   known: KnownClusterFacts & { readonly port: number },
 ): readonly LintFinding[] {
-  const remedy =
-    variable === 'kubernetes_addr'
-      ? `set kubernetes_addr=https://kubernetes:${known.port}, and ${ADD_HOST_ALIAS_REMEDY}`
-      : `set ${describeLocalApiserverSettings(known.port)}`;
+  const remedy = apiRouteRemedy(variable, known.port);
   const findingsWith = (
     id: string,
     severity: Severity,
@@ -123,6 +120,12 @@ export function lintKubeVipApiRoute(
     default:
       return [];
   }
+}
+
+function apiRouteRemedy(variable: KubeVipApiRoute['variable'], port: number): string {
+  return variable === 'kubernetes_addr'
+    ? `set kubernetes_addr=https://kubernetes:${port}, and ${ADD_HOST_ALIAS_REMEDY}`
+    : `set ${describeLocalApiserverSettings(port)}`;
 }
 
 export function lintLeaseTimes(

@@ -33,22 +33,12 @@ export async function startProbing(config: ProberConfig, output: LineWriter): Pr
   const watching = clusterWatch && startClusterWatch(config, output);
   const noise = new NoiseMeter();
   const inFlight = new InFlightSamples();
-  const startCadences = (series: readonly PreparedSeries[]): readonly (() => void)[] => {
-    const startNs = process.hrtime.bigint();
-    return series.map(({ definition, program }, index) =>
-      startFixedRateTimer(startNs + startOffsetNs(series, index), definition.intervalMs, (tick) => {
-        noise.observe(tick.lateMs, tick.lost);
-        const taking = takeSample(definition.name, program, tick);
-        inFlight.add({ definition, startNs: tick.startNs }, taking, (line) => output.write(line));
-      }),
-    );
-  };
-  let cadences = startCadences(first);
+  let cadences = startCadences(first, noise, inFlight, output);
   let switching = Promise.resolve();
   const switchTo = async (probes: readonly ProbeDefinition[]): Promise<void> => {
     const series = await programs.prepare(probes);
     for (const end of cadences) end();
-    cadences = startCadences(series);
+    cadences = startCadences(series, noise, inFlight, output);
   };
   const window = setInterval(() => output.write(noise.take()), NOISE_WINDOW_MS);
 
@@ -84,6 +74,23 @@ export async function startProbing(config: ProberConfig, output: LineWriter): Pr
       output.write(noise.take());
     },
   };
+}
+
+/** Starts a timer for each series, and returns the functions that stop the timers. */
+function startCadences(
+  series: readonly PreparedSeries[],
+  noise: NoiseMeter,
+  inFlight: InFlightSamples,
+  output: LineWriter,
+): readonly (() => void)[] {
+  const startNs = process.hrtime.bigint();
+  return series.map(({ definition, program }, index) =>
+    startFixedRateTimer(startNs + startOffsetNs(series, index), definition.intervalMs, (tick) => {
+      noise.observe(tick.lateMs, tick.lost);
+      const taking = takeSample(definition.name, program, tick);
+      inFlight.add({ definition, startNs: tick.startNs }, taking, (line) => output.write(line));
+    }),
+  );
 }
 
 /**

@@ -53,16 +53,7 @@ export async function startWatchProbing(
   const live = new LiveState();
   const lost = new AbortController();
   const programs = mkdtempSync(join(tmpdir(), 'holdfast-watch-'));
-  const renewal = new CredentialRenewer({
-    choice,
-    first: access.credentials,
-    onRenewed: (client) => {
-      journal.append({ type: 'login.renewed', atMs: clock.now() });
-      access.client.identity = client;
-      recorder.renew(client);
-    },
-    onProblem: (text) => journal.append({ type: 'note', atMs: clock.now(), text }),
-  });
+  const renewal = startCredentialRenewal({ choice, access }, recorder, journal, clock);
   const withLogin = namesOfMatchingSeries(definitions, ({ loginExpires }) => loginExpires === true);
   const all = [...definitions, ...inside.inPods];
   const clients = namesOfMatchingSeries(
@@ -106,6 +97,24 @@ export async function startWatchProbing(
   }
   const failing = (): string[] => live.failingSeries.filter((one) => clients.has(one)).concat(live.hurtPods);
   return { lost: lost.signal, failing, stop };
+}
+
+function startCredentialRenewal(
+  { choice, access }: Pick<WatchProbingInputs, 'choice' | 'access'>,
+  recorder: Recorder,
+  journal: JournalWriter,
+  clock: SleepAwareClock,
+): CredentialRenewer {
+  return new CredentialRenewer({
+    choice,
+    first: access.credentials,
+    onRenewed: (client) => {
+      journal.append({ type: 'login.renewed', atMs: clock.now() });
+      access.client.identity = client;
+      recorder.renew(client);
+    },
+    onProblem: (text) => journal.append({ type: 'note', atMs: clock.now(), text }),
+  });
 }
 
 /** @param programs the folder to which the prober is copied */

@@ -18,7 +18,6 @@ import {
   integerValueInRange,
   LAB_COUNT_VALUE,
   listOf,
-  NAME_VALUE_PAIRS,
   NON_NEGATIVE_NUMBER,
   oneOf,
   SHARD_VALUE,
@@ -113,7 +112,7 @@ export const CREATE_OPTIONS = {
   ),
 };
 
-const CONSENT_OPTIONS = {
+export const CONSENT_OPTIONS = {
   yesBreak: defineOption(
     '--yes-break <cluster>',
     TEXT_VALUE,
@@ -291,50 +290,9 @@ export const WATCH_OPTIONS = {
   ...OUTPUT_OPTIONS,
 };
 
-export const INJECT_OPTIONS = {
-  fault: { ...TEXT_VALUE, isRequired: true },
-  /** A host name, an alias or a role, or a comma-separated list of those. */
-  target: { ...TEXT_VALUE, isRequired: true },
-  durationMs: {
-    ...defineOption(
-      '--for <duration>',
-      durationUpTo('1h'),
-      'duration of the fault: 500ms, 30s, 2m (maximum: 1h)',
-    ),
-    isRequired: true,
-  },
-  params: defineOption(
-    '--param <name=value>',
-    NAME_VALUE_PAIRS,
-    'fault parameter, see holdfast list (repeatable)',
-  ),
-  limitMs: defineOption(
-    '--limit <duration>',
-    durationUpTo('2h'),
-    'time after which the fault ends without holdfast (default: --for plus 30s)',
-  ),
-  cluster: defineOption(
-    '--cluster <name>',
-    TEXT_VALUE,
-    'name or run ID of the cluster, if there are several',
-  ),
-  force: defineOption(
-    '--force',
-    BOOLEAN_VALUE,
-    'inject into a lab that another holdfast process is using; not for attached clusters',
-  ),
-  ...CONSENT_OPTIONS,
-  ...OUTPUT_OPTIONS,
-};
-
 export type ProfileFlags = RequestOf<typeof PROFILE_OPTIONS>;
 export type LabBuildFlags = RequestOf<typeof LAB_OPTIONS>;
 export type CreateRequest = RequestOf<typeof CREATE_OPTIONS>;
 export type RunRequest = RequestOf<typeof RUN_OPTIONS>;
 export type WatchRequest = RequestOf<typeof WATCH_OPTIONS>;
 export type ChangeRequest = RunRequest & { readonly changes: readonly string[] };
-export type InjectRequest = RequestOf<typeof INJECT_OPTIONS> & {
-  readonly fault: string;
-  readonly target: string;
-  readonly durationMs: number;
-};

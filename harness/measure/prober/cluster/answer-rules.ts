@@ -90,11 +90,9 @@ export class WatchDeliveryTracker {
     const missed = [...this.#expected].filter((one) => one < change);
     for (const one of missed) this.#expected.delete(one);
     const more = missed.length > 1 ? ` and ${missed.length - 1} more` : '';
-    return missed
-      .slice(0, 1)
-      .map((first) => ({
-        rule: 'missed change',
-        detail: `${describeObjectChange(first)}${more} did not arrive ${when}`,
-      }));
+    return missed.slice(0, 1).map((first) => ({
+      rule: 'missed change',
+      detail: `${describeObjectChange(first)}${more} did not arrive ${when}`,
+    }));
   }
 }

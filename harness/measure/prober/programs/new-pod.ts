@@ -57,22 +57,6 @@ export function newPodProgram(setting: SeriesProgramInputs): SeriesProgram {
     const { failure, status } = await send(ask, `${pathname}/${name}`, 'DELETE');
     if (failure === undefined || status === 404) undeletedPods.delete(name);
   };
-  const untilItRuns = async (
-    ask: RequestSender,
-    name: string,
-    startNs: bigint,
-  ): Promise<Partial<ProbeReading>> => {
-    let phase = 'Pending';
-    while (msSince(startNs) < definition.timeoutMs) {
-      await sleep(POLL_INTERVAL_MS);
-      const { status = {} } = parsePodStatus(await send(ask, `${pathname}/${name}`, 'GET'));
-      phase = status.phase ?? phase;
-      // A pod whose program has already exited successfully has started too.
-      if (phase === 'Running' || phase === 'Succeeded') return {};
-      if (phase === 'Failed') return { failure: 'other', detail: status.message ?? 'the pod failed' };
-    }
-    return { failure: 'timeout', detail: `the pod is ${phase}` };
-  };
 
   return {
     take: async ({ startNs }) => {
@@ -87,7 +71,8 @@ export function newPodProgram(setting: SeriesProgramInputs): SeriesProgram {
         newPodManifest(name, newPods),
       );
       const refused = failure && { failure, ...(status !== undefined && { status }), detail };
-      const outcome = refused ?? (await untilItRuns(ask, name, startNs));
+      const getPod = (): Promise<ProbeReading> => send(ask, `${pathname}/${name}`, 'GET');
+      const outcome = refused ?? (await waitForPodStart(getPod, startNs, definition.timeoutMs));
       const reading = { durationMs: msSince(startNs), answeredBy, ...outcome };
       void remove(name, ask);
       return reading;
@@ -98,6 +83,24 @@ export function newPodProgram(setting: SeriesProgramInputs): SeriesProgram {
       await Promise.all([...undeletedPods].map((name) => remove(name)));
     },
   };
+}
+
+/** Polls a pod until it has started. The result is empty on success, and otherwise describes the failure. */
+async function waitForPodStart(
+  getPod: () => Promise<ProbeReading>,
+  startNs: bigint,
+  timeoutMs: number,
+): Promise<Partial<ProbeReading>> {
+  let phase = 'Pending';
+  while (msSince(startNs) < timeoutMs) {
+    await sleep(POLL_INTERVAL_MS);
+    const { status = {} } = parsePodStatus(await getPod());
+    phase = status.phase ?? phase;
+    // A pod whose program has already exited successfully has started too.
+    if (phase === 'Running' || phase === 'Succeeded') return {};
+    if (phase === 'Failed') return { failure: 'other', detail: status.message ?? 'the pod failed' };
+  }
+  return { failure: 'timeout', detail: `the pod is ${phase}` };
 }
 
 function parsePodStatus({ failure, body }: ProbeReading): NewPodStatus {
