@@ -43,9 +43,7 @@ async function forwardCommandToPod(record: PodsRecord, command: Command): Promis
   const named = command.name() === 'run' ? [...command.args, settings ?? settingsFile() ?? []].flat() : [];
   const paths = named.filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile());
   const files = Object.fromEntries(paths.map((path) => [resolve(path), readFileSync(path)]));
-  const referenced = paths.flatMap((path) =>
-    /\.ya?ml$/.test(path) ? referencedVariables(readFileSync(path, 'utf8')) : [],
-  );
+  const referenced = variablesInYamlFiles(paths);
   const isWanted = (name: string): boolean =>
     referenced.includes(name) || /^HOLDFAST_(?!STATE_DIR$)\w+$/.test(name);
   const variables = Object.entries(process.env).flatMap(([name, value = '']) =>
@@ -62,6 +60,13 @@ async function forwardCommandToPod(record: PodsRecord, command: Command): Promis
       ...TERMINAL_WRITERS,
     });
   process.exitCode = await runInterruptibly(progress, work, 'telling the pod, as soon as the API answers');
+}
+
+/** Returns the names of the environment variables that the YAML files among the paths refer to. */
+export function variablesInYamlFiles(paths: readonly string[]): readonly string[] {
+  return paths.flatMap((path) =>
+    /\.ya?ml$/i.test(path) ? referencedVariables(readFileSync(path, 'utf8')) : [],
+  );
 }
 
 export const TERMINAL_WRITERS = {

@@ -210,7 +210,7 @@ function documentValues(documents: readonly LocatedYaml[]): readonly unknown[] {
  * a manifest, like the kube-vip binary.
  */
 function refersToFile(name: string): boolean {
-  if (!listTopologies().includes(name)) return existsSync(name) || /\.(conf|cfg|sh)$/.test(name);
+  if (!listTopologies().includes(name)) return existsSync(name) || /\.(conf|cfg|sh)$/i.test(name);
   const found = statSync(name, { throwIfNoEntry: false });
   return found?.isFile() === true && found.size < 1_000_000;
 }
@@ -218,7 +218,7 @@ function refersToFile(name: string): boolean {
 function detectFileSyntax({ file, text }: TextFile): 'keepalived' | 'haproxy' | 'nginx' | 'scripts' | 'yaml' {
   const lines = text.split('\n').filter((line) => /^\s*[^\s#!]/.test(line));
   if (lines.length === 0) throw new UsageError(`${file} is empty`, { hint: SUPPORTED_FILES_HINT });
-  if (/^#! ?\/\S*bin\//.test(text) || file.endsWith('.sh')) return 'scripts';
+  if (/^#! ?\/\S*bin\//.test(text) || /\.sh$/i.test(file)) return 'scripts';
   // Documentation quotes configurations, so it must not be classified by its content.
   if (DOCUMENTATION_FILE_PATTERN.test(file)) return 'yaml';
   // The first statement of an haproxy.cfg starts a section, apart from directives such as ".if".
@@ -243,7 +243,7 @@ function parseYamlDocumentsOfFile({ file, text }: TextFile): readonly LocatedYam
       throw new UsageError(`${file}:${line}: this is a template with conditions or loops`, {
         hint: RENDER_TEMPLATE_HINT,
       });
-    if (/\.(ya?ml|json)$/.test(file) || /^(apiVersion|kind):/m.test(text)) throw thrown;
+    if (/\.(ya?ml|json)$/i.test(file) || /^(apiVersion|kind):/m.test(text)) throw thrown;
     return [];
   }
 }

@@ -67,6 +67,7 @@ const POD_SPEC_PATH_BY_KIND: Readonly<Record<string, ManifestKeyPath>> = {
  */
 export function readManifests(paths: readonly string[]): readonly ApplicationManifest[] {
   return paths.flatMap((path) => {
+    // Like kubectl, holdfast reads only files with a lower-case extension from a folder.
     const files = isFolder(path)
       ? listFilesRecursively(path).filter((file) => /\.(ya?ml|json)$/.test(file))
       : [path];

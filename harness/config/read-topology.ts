@@ -53,7 +53,7 @@ export function loadTopology(
   nameOrPath = 'reference',
   purpose: TopologyPurpose = 'analysis',
 ): LoadedTopology {
-  const isPath = /[\\/]|\.(ya?ml|json)$/.test(nameOrPath);
+  const isPath = /[\\/]|\.(ya?ml|json)$/i.test(nameOrPath);
   const name = resolveFormerName(nameOrPath);
   if (!isPath && !listTopologies().includes(name)) throw unknownTopologyError(nameOrPath);
   const path = isPath ? nameOrPath : join(BUILT_IN_TOPOLOGY_DIR, `${name}.yaml`);

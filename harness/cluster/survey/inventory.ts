@@ -86,7 +86,7 @@ const LOCAL_OBSERVER: Inventory['observer'] = { name: 'this-machine', address: '
  */
 export function loadInventory(path: string): Inventory {
   const text = readUserFile(path, 'inventory');
-  const isYaml = /\.(ya?ml|json)$/.test(path) || /^[ \t]*(\{|hosts:)/m.test(text);
+  const isYaml = /\.(ya?ml|json)$/i.test(path) || /^[ \t]*(\{|hosts:)/m.test(text);
   return isYaml ? parseInventory(text, path) : inventoryOfSshConfig(path);
 }
 
@@ -100,7 +100,7 @@ export function parseInventory(text: string, fileName: string): Inventory {
   if (problems.length > 0) throw file.unusable(problems);
   return inventoryFromFileData(
     data,
-    basename(fileName).replace(/\.(ya?ml|json)$/, ''),
+    basename(fileName).replace(/\.(ya?ml|json)$/i, ''),
     dirname(resolve(fileName)),
   );
 }
