@@ -171,7 +171,7 @@ describe('the clock offset during one boot', () => {
   });
 });
 
-test('contradictionMs is the difference that neither uncertainty nor drift explains', () => {
+test('offsetContradictionMs is the difference that neither uncertainty nor drift explains', () => {
   const one = { atMs: 0, offsetMs: 100, uncertaintyMs: 2 };
   expect(offsetContradictionMs(one, { atMs: 10_000, offsetMs: 108, uncertaintyMs: 2 })).toBe(0);
   expect(offsetContradictionMs(one, { atMs: 10_000, offsetMs: 150, uncertaintyMs: 2 })).toBe(41);

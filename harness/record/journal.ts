@@ -25,7 +25,7 @@ export interface Journal extends JournalWriter {
 /**
  * Opens a journal for appending, and creates it if it does not exist. Several processes may append to one journal, because each event is a
  * single write with O_APPEND, which the kernel does not interleave with other writes.
- * @param cluster the cluster whose secrets are masked in addition to the secrets of `secretMask`; by default, it is taken from the events
+ * @param cluster the cluster whose secrets are masked in addition to the secrets of `createSecretMasker`; by default, it is taken from the events
  * written so far
  * @throws HoldfastError if the file cannot be opened, or (from `append`) written
  */

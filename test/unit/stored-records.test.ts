@@ -46,7 +46,7 @@ function recordIn(events: readonly JournalEvent[]): TestbedDescriptor {
 const SEED = eventsOf('v1.36.2-power-off-vip-holder');
 const [INSTANCES = []] = SEED.flatMap((event) => (event.type === 'vrrp.configured' ? [event.instances] : []));
 
-/** As LabNotes opens it. */
+/** As TestbedRecordStore opens it. */
 function attachedRecord(): TestbedDescriptor {
   const record = JSON.parse(readFileSync(ATTACHED, 'utf8')) as TestbedDescriptor;
   return upgradeStoredTestbed(record);

@@ -107,7 +107,7 @@ describe('rule violations', () => {
       expect.stringMatching(/^lab\.yaml:1:1: vip/),
       expect.stringMatching(/^lab\.yaml:4:7: hosts\[1\]\.name/),
       expect.stringMatching(/^lab\.yaml:4:17: hosts\[1\]\.address/),
-      expect.stringMatching(/^→ see docs\/topology\.md/),
+      expect.stringMatching(/^→ see docs\/topology-reference\.md/),
     ]);
   });
 

@@ -66,7 +66,7 @@ describe('the chains of a fault', () => {
   });
 });
 
-test('findDevice fails if no interface has the address', () => {
+test('requireDeviceScript fails if no interface has the address', () => {
   const { program, shell } = workbench();
   program('ip', '');
   expect(shell(requireDeviceScript('10.10.102.91')).status).toBe(1);

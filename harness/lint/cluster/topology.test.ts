@@ -187,7 +187,7 @@ vrrp_instance VI_1 {
   });
 });
 
-test('bySeverity lists the most severe findings first', () => {
+test('mergeAndSortFindings lists the most severe findings first', () => {
   const found = mergeAndSortFindings([
     ...lintTopology(TOPOLOGY),
     ...applyAllVrrpRules(withCheck({ weight: -4 })),

@@ -79,6 +79,6 @@ describe('parseTcpdumpLine', () => {
   });
 });
 
-it('wireFilter accepts only adverts and gratuitous ARP for the VIP', () => {
+it('tcpdumpFilter accepts only adverts and gratuitous ARP for the VIP', () => {
   expect(tcpdumpFilter(VIP)).toBe('vrrp or (arp[14:4] = 0x0a0a6615 and arp[24:4] = 0x0a0a6615)');
 });

@@ -41,7 +41,7 @@ export interface Probe {
   readonly name: string;
   /** A one-sentence description, which `holdfast list` prints. */
   readonly summary: string;
-  /** The probe's interval and timeout. The default is FULL_PACE. */
+  /** The probe's interval and timeout. The default is FULL_PROBE_PACE. */
   readonly cadence?: ProbeCadence;
   series(context: ProbeContext): readonly SeriesRequest[];
 }

@@ -111,7 +111,7 @@ test('deleted pods are not repeated at the start of a window', () => {
   expect(journal).toEqual([]);
 });
 
-test('calmSinceMs restarts after failed samples and VIP moves', () => {
+test('quietSinceMs restarts after failed samples and VIP moves', () => {
   const { windows } = measuring(vipAddress(10, 'master1', true, 'snapshot'), sampleAt(20));
   expect(windows.quietSinceMs).toBe(-Infinity);
   windows.append(sampleAt(30, false));

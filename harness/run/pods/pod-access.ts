@@ -163,7 +163,7 @@ export class PodAccess {
 
   /**
    * Creates the pods, and resolves when all nodes accept holdfast's key. The nodes remove the access after five minutes, unless
-   * `keepAccess` is called.
+   * `makePodAccessPermanent` is called.
    * @throws EnvironmentError with the reason for each node that could not be opened
    */
   async open(signal: AbortSignal): Promise<void> {

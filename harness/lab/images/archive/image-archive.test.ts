@@ -175,7 +175,7 @@ test('rejects archives that are truncated anywhere', async () => {
   for (let at = 0; at < form.length; at += 512) await refusalOf(form.subarray(0, at));
 });
 
-test('changed bytes cause a BundleRefusal, or a result of about the same length', async () => {
+test('changed bytes cause a InvalidArchiveError, or a result of about the same length', async () => {
   const whole = new Map(
     await Promise.all(forms.map(async (form) => [form, JSON.stringify(await read(form))] as const)),
   );
