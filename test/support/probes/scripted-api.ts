@@ -290,6 +290,11 @@ export class ScriptedApi {
     if (!this.mute) missed.forEach((event) => response.write(`${JSON.stringify(event)}\n`));
     const watch = { path, response };
     this.#watches.add(watch);
-    response.once('close', () => this.#watches.delete(watch));
+    const timeoutS = url.searchParams.get('timeoutSeconds');
+    const timer = timeoutS === null ? undefined : setTimeout(() => response.end(), 1000 * Number(timeoutS));
+    response.once('close', () => {
+      clearTimeout(timer);
+      this.#watches.delete(watch);
+    });
   }
 }
