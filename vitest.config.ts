@@ -33,19 +33,44 @@ const TIMED = [
   'harness/scenario/observing.test.ts',
   'harness/util/{steps,wait}.test.ts',
   'test/support/probes/*.test.ts',
-  'test/unit/{unreachable-hosts,watch,watch-inside}.test.ts',
+  'test/programs/{unreachable-hosts,watch,watch-inside}.test.ts',
 ];
 /** It needs the engine too, so it runs with the day, one file at a time. */
 const TIMED_ON_HOSTS = 'test/hosts/clocks.test.ts';
 
+/** These start the command holdfast, or need other programs than Node.js and a shell. */
+const WITH_PROGRAMS = [
+  'test/{programs,compatibility}/*.test.ts',
+  'harness/cli/{main,manual,commands/lint}.test.ts',
+  'harness/lab/{images/release/release,providers/lab-notes}.test.ts',
+  'harness/util/proxy.test.ts',
+  // openssl
+  'harness/cluster/{found,inspection/apiserver-checks,survey/k0s}.test.ts',
+  'harness/kube/{namespace,login/kubeconfig}.test.ts',
+  'harness/faults/api/expired-certs.test.ts',
+  // ssh and pgrep
+  'harness/{hosts/ssh/resolve,lab/providers/vagrant/machine-lab,config/static-pods}.test.ts',
+];
+/** These judge or render many whole runs each, which takes too long for `npm run test:fast`. */
+const ON_JOURNALS = [
+  'test/{journals,drawn}/*.test.ts',
+  'test/fixtures/runs/cases/*.test.ts',
+  'test/unit/example.test.ts',
+  'harness/judge/results/judge.test.ts',
+  'harness/report/reporters/totals.test.ts',
+];
+
 const WITHOUT_HOSTS = {
-  globalSetup: ['test/compiled.mjs'],
   setupFiles: ['test/properties.ts'],
   // Labs are found through the engine: those of this machine must be out of sight, and out of reach.
   env: { DOCKER_HOST: 'unix:///nowhere.sock' },
   // Loading the modules again for every file would take a third of the time.
   isolate: false,
+  // These limits only end tests that hang. No test is about speed.
+  testTimeout: 120_000,
+  hookTimeout: 120_000,
 };
+const WITH_COMMAND = { ...WITHOUT_HOSTS, globalSetup: ['test/compiled.mjs'] };
 
 const ON_HOSTS = {
   globalSetup: ['test/hosts/global-setup.ts'],
@@ -72,25 +97,28 @@ export default defineConfig({
     // One more than there are cores, because many tests wait for processes that they started.
     maxWorkers: availableParallelism() + 1,
     experimental: { fsModuleCache: true },
+    tags: [
+      {
+        name: 'night',
+        description: 'Too slow for npm test. The parts slow-tests and day run it every night.',
+      },
+    ],
     projects: [
       project('unit', {
         ...WITHOUT_HOSTS,
         include: [
           '{harness,fixtures}/**/*.test.ts',
-          'test/{unit,fixtures,journals,undo,support,runner,compatibility,distributions,drawn,snapshots}/**/*.test.ts',
+          'test/{unit,fixtures,undo,support,runner,distributions,snapshots}/**/*.test.ts',
           'test/advice/*.test.ts',
           'test/night/{parts,shared-lab}.test.ts',
         ],
-        exclude: TIMED,
-        // Only against tests that hang: none of these is about speed.
-        testTimeout: 120_000,
-        hookTimeout: 120_000,
+        exclude: [...TIMED, ...WITH_PROGRAMS, ...ON_JOURNALS],
       }),
+      project('journals', { ...WITHOUT_HOSTS, include: ON_JOURNALS }),
+      project('programs', { ...WITH_COMMAND, include: WITH_PROGRAMS, exclude: TIMED }),
       project('timed', {
-        ...WITHOUT_HOSTS,
+        ...WITH_COMMAND,
         include: TIMED,
-        // A core for each.
-        maxWorkers: availableParallelism(),
         sequence: { groupOrder: 1 },
         testTimeout: 20_000,
       }),
@@ -100,7 +128,7 @@ export default defineConfig({
         hookTimeout: 600_000,
       }),
       project('hosts', { ...ON_HOSTS, exclude: [TIMED_ON_HOSTS] }),
-      project('day', { ...WITH_PACKAGE, include: ['test/day/*.test.ts', TIMED_ON_HOSTS] }),
+      project('day', { ...ON_CLUSTERS, include: ['test/day/*.test.ts', TIMED_ON_HOSTS] }),
       project('clusters', { ...ON_CLUSTERS, include: ['test/{clusters,ssh,bugs}/*.test.ts'] }),
       project('release', WITH_PACKAGE),
       project('legacy', { ...ON_CLUSTERS, globalSetup: ['test/legacy/global-setup.ts'] }),

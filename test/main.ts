@@ -7,30 +7,47 @@ import { chosen, runStages } from './runner/stages.ts';
 import { ensurePackages, ensureProgram } from './support/debian-packages.ts';
 import { runProgram } from './support/program.ts';
 
-const project = (name: string): Part => ({ name, argv: vitest(name) });
+const project = (name: string): Part => ({ name, argv: vitest(name, '--tags-filter', '!night') });
+const script = (name: string, npmScript: string): Part => ({
+  name,
+  argv: ['npm', 'run', '--silent', npmScript],
+});
+/** The part gets only the CPU time that the others leave, because commands on hosts have timeouts. */
+const inBackground = (part: Part): Part => ({ ...part, argv: ['nice', '-n', '19', ...part.argv] });
 
 /**
- * What finds most defects soonest comes first. Each of the first two rows pairs a part that computes with one that mostly waits. The last
- * two depend on real time, and run alone.
+ * What finds most defects soonest comes first. The second and third row each combine parts that compute with one that mostly waits. The
+ * last two depend on real time, and run alone.
  */
 const STAGES: readonly (readonly Part[])[] = [
-  [project('unit'), { name: 'images', argv: program('test/hosts/build-images.ts') }],
+  [script('types', 'check:types')],
+  [
+    project('unit'),
+    script('check', 'check:lint'),
+    { name: 'images', argv: program('test/hosts/build-images.ts') },
+  ],
   [
     project('hosts'),
     project('browser'),
-    // Takes only the CPU time that the others leave, because commands on hosts have timeouts.
-    { name: 'check', argv: ['nice', '-n', '19', 'npm', 'run', '--silent', 'check'] },
+    inBackground(project('journals')),
+    inBackground(project('programs')),
   ],
   [project('timed')],
   [project('day')],
 ];
+const WITH_ENGINE = ['images', 'hosts', 'day'];
 
 await runProgram(async ({ signal }) => {
   const parts = chosen(STAGES.flat(), parseArgs({ allowPositionals: true }).positionals);
   const stages = STAGES.map((stage) => stage.filter((part) => parts.includes(part)));
-  // Now, because apt-get cannot install for two parts at once.
-  await ensureProgram('shellcheck');
-  await ensureChromium();
-  if (parts.some(({ name }) => name === 'unit')) await ensurePackages(['tinyproxy-bin']);
-  return runStages(stages, { signal, print: console.log, stopsAtFailure: true, cleanUp: removeLabsSince });
+  const isChosen = (wanted: string): boolean => parts.some(({ name }) => name === wanted);
+  // Programs are installed now, because apt-get cannot install for two parts at once.
+  if (isChosen('browser')) await ensureChromium();
+  if (isChosen('programs')) {
+    await ensureProgram('shellcheck');
+    await ensurePackages(['tinyproxy-bin']);
+  }
+  // Without parts that use the engine, the labs on this machine are the user's.
+  const cleanUp = WITH_ENGINE.some(isChosen) ? removeLabsSince : () => Promise.resolve([]);
+  return runStages(stages, { signal, print: console.log, stopsAtFailure: true, cleanUp });
 });

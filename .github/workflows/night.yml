@@ -12,22 +12,7 @@ permissions: { contents: read }
 
 jobs:
   test:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 90
-    steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
-        with: { node-version: 20 }
-      - run: sudo --preserve-env env "PATH=$PATH" .ci/run
-      - if: failure()
-        run: sudo chmod -R a+rX reports
-      - if: failure()
-        uses: actions/upload-artifact@v4
-        with:
-          name: test
-          path: |
-            reports/tests/**/*.log
-            reports/tests/**/*.jsonl
+    uses: ./.github/workflows/test.yml
 
   macos:
     runs-on: macos-15
@@ -37,7 +22,7 @@ jobs:
       - uses: actions/setup-node@v4
         with: { node-version: 22 }
       - run: npm ci
-      - run: npx vitest run test/unit/macos.test.ts test/unit/watch.test.ts harness/hosts/leases.test.ts
+      - run: npx vitest run test/programs/macos.test.ts test/programs/watch.test.ts harness/hosts/leases.test.ts
 
   # The maker's box of a successor of CentOS, which the other jobs only have stand-ins for.
   rocky:

@@ -188,15 +188,19 @@ describe('report.html from disk', () => {
     { width: 390, dark: false },
     { width: 390, dark: true },
     { width: 1280, dark: true },
-  ])('fits a window of $width pixels, dark: $dark', async ({ width, dark }, { open }) => {
-    const { page, problems } = await open(good, { width, dark });
-    await scrollToChart(page);
-    await saveScreenshot(page, `good-${width}${dark ? '-dark' : ''}`);
-    const overflow = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
-    expect(overflow).toBeLessThanOrEqual(0);
-    expect(problems).toEqual([]);
-    await page.close();
-  });
+  ])(
+    'fits a window of $width pixels, dark: $dark',
+    { tags: ['night'] },
+    async ({ width, dark }, { open }) => {
+      const { page, problems } = await open(good, { width, dark });
+      await scrollToChart(page);
+      await saveScreenshot(page, `good-${width}${dark ? '-dark' : ''}`);
+      const overflow = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
+      expect(overflow).toBeLessThanOrEqual(0);
+      expect(problems).toEqual([]);
+      await page.close();
+    },
+  );
 
   test('opens nothing but failures', async ({ open }) => {
     const passed = await open(good);
@@ -211,6 +215,7 @@ describe('report.html from disk', () => {
 
   test.for([1280, 400])(
     'shows on the first screen of %d pixels what failed in a night, how bad it was, why, and what helps',
+    { tags: ['night'] },
     async (width, { open }) => {
       const { page } = await open(night, { width });
       // The cause of the longest outage comes first, although the other cause had more effect in all.
@@ -246,7 +251,7 @@ describe('report.html from disk', () => {
     await page.close();
   });
 
-  test('prints tables as wide as the paper', async ({ open }) => {
+  test('prints tables as wide as the paper', { tags: ['night'] }, async ({ open }) => {
     // A4 without its margins.
     const { page } = await open(night, { width: 718 });
     await page.emulateMedia({ media: 'print' });
@@ -257,7 +262,7 @@ describe('report.html from disk', () => {
     await page.close();
   });
 
-  test('prints what is open, with its chart', async ({ open }) => {
+  test('prints what is open, with its chart', { tags: ['night'] }, async ({ open }) => {
     const { page } = await open(reportOf(badRun('the API never came back')));
     await page.evaluate(() => dispatchEvent(new Event('beforeprint')));
     expect(await page.locator('.timeline svg').count()).toBe(1);

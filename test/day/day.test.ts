@@ -1,4 +1,5 @@
-// A user's day on one real cluster, with the command line. Each test builds on those before it.
+// A user's day on one real cluster, with the command line. Each test builds on those before it. `npm test` leaves out the tests
+// with the tag night.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
@@ -66,9 +67,15 @@ describe("a user's day", () => {
     expect(nodes.match(/ Ready /g)).toHaveLength(5);
   });
 
-  test('run passes the default suite, measures the failover, and leaves no fault', async () => {
-    const ended = await run().ended;
-    const { verdict, scenarios } = expectPassed(ended, reports, SUITES['quick'] ?? []);
+  test('run without names passes the default suite', { tags: ['night'] }, async () => {
+    expectPassed(await run().ended, reports, SUITES['quick'] ?? []);
+    await expectNothingOnHosts();
+  });
+
+  test('run passes two failovers, measures them, and leaves no fault', async () => {
+    const failovers = ['kill-apiserver-on-vip-holder', 'power-off-vip-holder'];
+    const ended = await run(...failovers).ended;
+    const { verdict, scenarios } = expectPassed(ended, reports, failovers);
     expect(ended.stdout).toMatch(new RegExp(`^${verdict.toUpperCase()} `, 'm'));
     const powerCut = scenarios.find(({ name }) => name === 'power-off-vip-holder');
     expect(powerCut?.vip.moves.slice(0, 1)).toMatchObject([{ from: MASTER1, to: MASTER2 }]);
@@ -111,100 +118,104 @@ describe("a user's day", () => {
     expect(resultBeside(journal)).toMatchObject({ verdict: 'inconclusive', cleanliness: 'unknown' });
   });
 
-  describe('as a stranger, with the npm package and SSH, but without root or Docker', () => {
-    const CLUSTER = ['--cluster', 'reference'];
-    let stranger: Stranger;
-    let unattached: Awaited<ReturnType<typeof stateOf>>;
+  describe(
+    'as a stranger, with the npm package and SSH, but without root or Docker',
+    { tags: ['night'] },
+    () => {
+      const CLUSTER = ['--cluster', 'reference'];
+      let stranger: Stranger;
+      let unattached: Awaited<ReturnType<typeof stateOf>>;
 
-    test('attach describes the cluster', async () => {
-      await openToSsh(lab);
-      stranger = await settleStranger(lab, await succeed(start('attach', '--print-access').ended));
-      const cluster = await Cluster.attach(lab);
-      await waitFor(
-        'steady state',
-        { timeoutMs: 210_000, intervalMs: 1_000 },
-        createSteadyStatePoller(cluster),
-      );
-      cluster.close();
-      unattached = await stateOf(lab);
-      const found = await succeed(stranger.holdfast('attach', stranger.inventory, '--json'));
-      const { hosts, vip } = lab.descriptor.topology;
-      expect(JSON.parse(found)).toMatchObject({
-        topology: { vip, hosts: hosts.map(({ name, address, roles }) => ({ name, address, roles })) },
+      test('attach describes the cluster', async () => {
+        await openToSsh(lab);
+        stranger = await settleStranger(lab, await succeed(start('attach', '--print-access').ended));
+        const cluster = await Cluster.attach(lab);
+        await waitFor(
+          'steady state',
+          { timeoutMs: 210_000, intervalMs: 1_000 },
+          createSteadyStatePoller(cluster),
+        );
+        cluster.close();
+        unattached = await stateOf(lab);
+        const found = await succeed(stranger.holdfast('attach', stranger.inventory, '--json'));
+        const { hosts, vip } = lab.descriptor.topology;
+        expect(JSON.parse(found)).toMatchObject({
+          topology: { vip, hosts: hosts.map(({ name, address, roles }) => ({ name, address, roles })) },
+        });
       });
-    });
 
-    test('a fault needs consent', async () => {
-      const fault = [
-        'inject',
-        'pause-process',
-        MASTER2,
-        '--param',
-        'process=kubelet',
-        '--for',
-        '1s',
-        ...CLUSTER,
-      ];
-      const refused = await stranger.holdfast(...fault);
-      expect([refused.exitCode, refused.stderr]).toEqual([
-        3,
-        expect.stringContaining('--yes-break reference'),
-      ]);
-      await succeed(stranger.holdfast(...fault, '--yes-break', 'reference'));
-      expect(await faultsOn(lab)).toEqual([]);
-    });
+      test('a fault needs consent', async () => {
+        const fault = [
+          'inject',
+          'pause-process',
+          MASTER2,
+          '--param',
+          'process=kubelet',
+          '--for',
+          '1s',
+          ...CLUSTER,
+        ];
+        const refused = await stranger.holdfast(...fault);
+        expect([refused.exitCode, refused.stderr]).toEqual([
+          3,
+          expect.stringContaining('--yes-break reference'),
+        ]);
+        await succeed(stranger.holdfast(...fault, '--yes-break', 'reference'));
+        expect(await faultsOn(lab)).toEqual([]);
+      });
 
-    test('lint finds that two etcd members tolerate no failure, and the one hidden defect', async () => {
-      const [, second, third] = lab.hosts;
-      const rule = (verb: string) =>
-        third?.run(`iptables ${verb} INPUT -s ${second?.address} -p 112 -j DROP`.split(' '));
-      await rule('-I');
-      const { exitCode, stdout, stderr } = await stranger
-        .holdfast('lint', ...CLUSTER, '--json')
-        .finally(() => rule('-D'));
-      expect(exitCode, stderr).toBe(1);
-      const [report] = JSON.parse(stdout) as LintReport[];
-      expect(report?.notChecked).toEqual([]);
-      expect(JSON.stringify(report?.findings)).toContain('tolerates no failure');
-      expect(report?.findings.filter(({ proof }) => proof).map(({ what }) => what)).toEqual([
-        `${third?.name} does not hear VRRP from ${second?.name}`,
-      ]);
-      expect(report?.checked).toContain(
-        '3 apiservers, each directly: readiness, certificates, your login, tokens of pods',
-      );
-    });
+      test('lint finds that two etcd members tolerate no failure, and the one hidden defect', async () => {
+        const [, second, third] = lab.hosts;
+        const rule = (verb: string) =>
+          third?.run(`iptables ${verb} INPUT -s ${second?.address} -p 112 -j DROP`.split(' '));
+        await rule('-I');
+        const { exitCode, stdout, stderr } = await stranger
+          .holdfast('lint', ...CLUSTER, '--json')
+          .finally(() => rule('-D'));
+        expect(exitCode, stderr).toBe(1);
+        const [report] = JSON.parse(stdout) as LintReport[];
+        expect(report?.notChecked).toEqual([]);
+        expect(JSON.stringify(report?.findings)).toContain('tolerates no failure');
+        expect(report?.findings.filter(({ proof }) => proof).map(({ what }) => what)).toEqual([
+          `${third?.name} does not hear VRRP from ${second?.name}`,
+        ]);
+        expect(report?.checked).toContain(
+          '3 apiservers, each directly: readiness, certificates, your login, tokens of pods',
+        );
+      });
 
-    test('down detaches, and leaves the cluster as it was', async () => {
-      await succeed(stranger.holdfast('down', ...CLUSTER));
-      // The empty folder of the lab's own faults is removed too.
-      const former = Object.entries(unattached).map(([place, lines]) => [
-        place,
-        lines.filter((line) => line !== '/var/lib/holdfast'),
-      ]);
-      expect(await stateOf(lab)).toEqual(Object.fromEntries(former));
-    });
+      test('down detaches, and leaves the cluster as it was', async () => {
+        await succeed(stranger.holdfast('down', ...CLUSTER));
+        // The empty folder of the lab's own faults is removed too.
+        const former = Object.entries(unattached).map(([place, lines]) => [
+          place,
+          lines.filter((line) => line !== '/var/lib/holdfast'),
+        ]);
+        expect(await stateOf(lab)).toEqual(Object.fromEntries(former));
+      });
 
-    test('watch measures an outage of known length, and fails its limit', async () => {
-      const config = '/tmp/prod.conf';
-      await lab.observer.upload(config, await lab.host(MASTER1).download('/etc/kubernetes/admin.conf'));
-      // Only the observer is refused, so the VIP stays where it is.
-      const rule = `INPUT -s ${lab.observer.address} -p tcp --dport 6443 -j REJECT --reject-with tcp-reset`;
-      const refuse = `sudo sh -c 'iptables -I ${rule}; sleep 2; iptables -D ${rule}'`;
-      const { exitCode, stderr } = await stranger.holdfast(
-        ...['watch', '--kubeconfig', config, '--limit', 'api outage 1s'],
-        ...['--', 'ssh', lab.host(MASTER1).address, refuse],
-      );
-      const journal = join(reports, 'watch.jsonl');
-      writeFileSync(journal, await stranger.report('journal.jsonl'));
-      expect(exitCode, `${stderr}\n${journal}`).toBe(1);
-      const [scenario] = runResultSchema.parse(JSON.parse(await stranger.report('result.json'))).scenarios;
-      const outage = scenario?.outages.find(({ probe }) => probe === 'api-vip-new');
-      expect(outage?.upperMs, journal).toBeGreaterThanOrEqual(2_000);
-      expect(scenario?.checks, journal).toContainEqual(
-        expect.objectContaining({ name: 'limits-kept', verdict: 'fail' }),
-      );
-    });
-  });
+      test('watch measures an outage of known length, and fails its limit', async () => {
+        const config = '/tmp/prod.conf';
+        await lab.observer.upload(config, await lab.host(MASTER1).download('/etc/kubernetes/admin.conf'));
+        // Only the observer is refused, so the VIP stays where it is.
+        const rule = `INPUT -s ${lab.observer.address} -p tcp --dport 6443 -j REJECT --reject-with tcp-reset`;
+        const refuse = `sudo sh -c 'iptables -I ${rule}; sleep 2; iptables -D ${rule}'`;
+        const { exitCode, stderr } = await stranger.holdfast(
+          ...['watch', '--kubeconfig', config, '--limit', 'api outage 1s'],
+          ...['--', 'ssh', lab.host(MASTER1).address, refuse],
+        );
+        const journal = join(reports, 'watch.jsonl');
+        writeFileSync(journal, await stranger.report('journal.jsonl'));
+        expect(exitCode, `${stderr}\n${journal}`).toBe(1);
+        const [scenario] = runResultSchema.parse(JSON.parse(await stranger.report('result.json'))).scenarios;
+        const outage = scenario?.outages.find(({ probe }) => probe === 'api-vip-new');
+        expect(outage?.upperMs, journal).toBeGreaterThanOrEqual(2_000);
+        expect(scenario?.checks, journal).toContainEqual(
+          expect.objectContaining({ name: 'limits-kept', verdict: 'fail' }),
+        );
+      });
+    },
+  );
 
   test('down removes everything in one call', async () => {
     await succeed(start('down').ended);

@@ -22,21 +22,25 @@ async function drawMany(design: Design, count: number, seed = 1): Promise<readon
 }
 
 describe.each(DESIGNS)('scenarios for $name', (design) => {
-  test('have every fault of the registry, each parameter, short and long faults, and now and then two', async () => {
-    const drawn = await drawMany(design, 1_000);
-    const faults = drawn.map(({ first }) => first);
-    for (const { name, parameters = {} } of FAULTS) {
-      const own = faults.filter(({ fault }) => fault === name);
-      expect(own.length, name).toBeGreaterThan(10);
-      // The shapes of a partition choose its sides.
-      const drawable = Object.keys(parameters).filter((parameter) => parameter !== 'sides');
-      expect(new Set(own.flatMap(({ params }) => Object.keys(params))), name).toEqual(new Set(drawable));
-    }
-    const shareOf = (holds: (one: Drawn) => boolean): number => drawn.filter(holds).length / drawn.length;
-    expect(shareOf(({ forS }) => forS < 10)).toBeGreaterThan(0.15);
-    expect(shareOf(({ forS }) => forS * 1000 > nodeGraceMs(topologyOf(design)))).toBeGreaterThan(0.15);
-    expect(shareOf(({ second }) => second !== undefined)).toBeCloseTo(0.2, 1);
-  });
+  test(
+    'have every fault of the registry, each parameter, short and long faults, and now and then two',
+    { tags: ['night'] },
+    async () => {
+      const drawn = await drawMany(design, 1_000);
+      const faults = drawn.map(({ first }) => first);
+      for (const { name, parameters = {} } of FAULTS) {
+        const own = faults.filter(({ fault }) => fault === name);
+        expect(own.length, name).toBeGreaterThan(10);
+        // The shapes of a partition choose its sides.
+        const drawable = Object.keys(parameters).filter((parameter) => parameter !== 'sides');
+        expect(new Set(own.flatMap(({ params }) => Object.keys(params))), name).toEqual(new Set(drawable));
+      }
+      const shareOf = (holds: (one: Drawn) => boolean): number => drawn.filter(holds).length / drawn.length;
+      expect(shareOf(({ forS }) => forS < 10)).toBeGreaterThan(0.15);
+      expect(shareOf(({ forS }) => forS * 1000 > nodeGraceMs(topologyOf(design)))).toBeGreaterThan(0.15);
+      expect(shareOf(({ second }) => second !== undefined)).toBeCloseTo(0.2, 1);
+    },
+  );
 
   test('depend on the seed alone', async () => {
     expect(await drawMany(design, 5)).toEqual(await drawMany(design, 5));

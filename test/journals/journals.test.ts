@@ -1,10 +1,11 @@
 // Judges the recorded journal of every scenario: as it is, and with edits that take the API from its clients.
-import { describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, test } from 'vitest';
 import { SECRET } from '../fixtures/runs/recorded/read.ts';
 import { resolveCheckNames } from '../../harness/judge/checks/index.ts';
 import { overloadPeriods } from '../../harness/judge/measurement/machine.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
 import { judgeScenario } from '../../harness/judge/results/judge.ts';
+import type { ScenarioRecord } from '../../harness/record/events.ts';
 import { loadScenario, builtInScenarioNames } from '../../harness/scenario/files.ts';
 import { examine } from '../support/verdicts.ts';
 import { edited, type EditName, EDITS, interrupted } from './edits.ts';
@@ -29,8 +30,12 @@ function expectsLoss({ promises = [], notJudged = [] }: ScenarioResult): boolean
 }
 
 describe.each(storedScenarios())('the journal of %s', (scenario) => {
+  let record: ScenarioRecord;
+  beforeAll(() => {
+    record = storedRecord(scenario);
+  });
+
   test('passes, with evidence, a clean cluster, true figures and no secrets', async () => {
-    const record = storedRecord(scenario);
     const { result, problems } = examine(record);
     expect([result.verdict, ...problems]).toEqual(['pass']);
     expectCovered(record);
@@ -43,12 +48,11 @@ describe.each(storedScenarios())('the journal of %s', (scenario) => {
   });
 
   test('does not fail if it is interrupted', () => {
-    const checks = interrupted(storedRecord(scenario)).flatMap((record) => judgeScenario(record).checks);
+    const checks = interrupted(record).flatMap((record) => judgeScenario(record).checks);
     expect(checks.filter(({ verdict }) => verdict === 'fail').map((one) => one.explanation)).toEqual([]);
   });
 
   test('does not pass after any edit', () => {
-    const record = storedRecord(scenario);
     for (const name of Object.keys(EDITS) as EditName[]) {
       const changed = edited(record, name);
       const result = judgeScenario(changed);

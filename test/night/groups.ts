@@ -56,7 +56,7 @@ export const GROUPS: readonly Group[] = [
   upgrade('upgrade-interrupted', 8),
 ];
 
-/** The fixed regressions of every night: kinds of failure that the suite quick in `npm test` leaves out. */
+/** The fixed regressions of every night: kinds of failure that the suite quick leaves out. */
 export const CORE: Group = {
   name: 'core',
   scenarios: [

@@ -42,8 +42,16 @@ test('no night is planned for more than two hours', () => {
   expect(Math.max(...SEEDS.map(minutesOf))).toBeLessThanOrEqual(MAX_MINUTES);
 });
 
-test('in any two weeks, the core runs every night and each other part once', () => {
-  const core = ['scenarios/core', 'undo/turn-on-lab', 'undo/turn-on-attached', 'drawn', 'power'];
+test('in any full rotation, the core runs every night and each other part once', () => {
+  const core = [
+    'scenarios/core',
+    'undo/turn-on-lab',
+    'undo/turn-on-attached',
+    'drawn',
+    'slow-tests',
+    'day',
+    'power',
+  ];
   const others = namesOf(PARTS).filter((name) => !core.includes(name) && !name.startsWith('undo/'));
   for (const first of SEEDS.slice(0, NIGHTS)) {
     const nights = Array.from({ length: NIGHTS }, (_, index) => namesOf(nightOf(first + index)));
@@ -82,6 +90,15 @@ interface Workflow {
   readonly on: Readonly<Record<string, unknown>>;
   readonly jobs: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
 }
+
+test('pull requests and the night run the tests of every change', () => {
+  const [tests, night] = ['test', 'night'].map(
+    (name) => parse(readFileSync(join(ROOT, `.github/workflows/${name}.yml`), 'utf8')) as Workflow,
+  );
+  expect(Object.keys(tests?.on ?? {})).toEqual(['pull_request', 'workflow_call']);
+  expect(JSON.stringify(tests?.jobs)).toMatch(/npm run test:fast.*\.ci\/run/);
+  expect(night?.jobs['test']).toEqual({ uses: './.github/workflows/test.yml' });
+});
 
 test('the night is scheduled with all its shards, and a release needs every part', () => {
   const textOf = (name: string): string => readFileSync(join(ROOT, `.github/workflows/${name}.yml`), 'utf8');

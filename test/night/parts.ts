@@ -14,7 +14,7 @@ import { programPath, whyNotWith } from './programs.ts';
 export interface NightPart extends Part {
   /** About how long it takes on two cores; nights and shards are cut by it. */
   readonly minutes: number;
-  /** Default: once in two weeks. A part on request runs by its name or with --all, because other parts cover it in turns. */
+  /** Default: once in each rotation of the nights. A part on request runs by its name or with --all, because other parts cover it in turns. */
   readonly when?: 'every night' | 'on request';
   /** It uses the default lab and leaves it as it was. */
   readonly sharesLab?: true;
@@ -99,7 +99,21 @@ const onCluster = (name: string, minutes: number, ...files: readonly string[]): 
 const OWN_KERNEL = ['user-mode-linux', 'e2fsprogs'];
 
 const OTHERS: readonly NightPart[] = [
-  { name: 'random', minutes: 6, argv: vitest('unit'), env: { HOLDFAST_TEST_SEED: 'new' } },
+  {
+    name: 'random',
+    minutes: 6,
+    argv: vitest(['unit', 'journals', 'programs']),
+    env: { HOLDFAST_TEST_SEED: 'new' },
+    packages: ['shellcheck', 'tinyproxy-bin'],
+  },
+  // Together, these two run every test with the tag night.
+  {
+    name: 'slow-tests',
+    minutes: 1,
+    argv: vitest(['journals', 'programs', 'browser'], '--tags-filter', 'night'),
+    when: 'every night',
+  },
+  { name: 'day', minutes: 7, argv: vitest('day'), when: 'every night' },
   { name: 'diagrams', minutes: 4, argv: vitest('diagrams') },
   { name: 'packaging', minutes: 9, argv: vitest('release') },
   {
@@ -115,7 +129,7 @@ const OTHERS: readonly NightPart[] = [
   onCluster('working-in-a-lab', 7, 'clusters/working-in-a-lab'),
   onCluster('layouts', 7, 'clusters/layouts'),
   onCluster('attach', 18, 'clusters/attach'),
-  onCluster('guard', 35, 'clusters/guard'),
+  onCluster('safety', 35, 'clusters/safety'),
   onCluster('bare-hosts', 18, 'clusters/provision', 'ssh/provision'),
   onCluster('centos', 10, 'clusters/centos'),
   onCluster('pods', 11, 'clusters/talos'),

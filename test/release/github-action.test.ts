@@ -62,7 +62,7 @@ async function runSteps(cwd: string, chosen: Readonly<Record<string, string>>): 
     withInputs(text, /\$\{\{ (?:inputs|runner)\.(\w+) \}\}/g, action.inputs, { ...chosen, temp });
   const said: string[] = [];
   for (const { id, run, env = {} } of action.runs.steps) {
-    // test/unit/watch.test.ts and test/unit/lint-in-ci.test.ts
+    // test/programs/watch.test.ts and test/programs/lint-in-ci.test.ts
     if (run === undefined || id === 'watch' || id === 'lint') continue;
     const ended = bash(
       run,

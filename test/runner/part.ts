@@ -29,8 +29,10 @@ export interface Outcome {
   readonly detail: string;
 }
 
-export function vitest(project: string, ...files: readonly string[]): readonly string[] {
-  return [process.execPath, 'node_modules/vitest/vitest.mjs', 'run', '--project', project, ...files];
+/** @param words names of files, and further flags of vitest */
+export function vitest(projects: string | readonly string[], ...words: readonly string[]): readonly string[] {
+  const flags = [projects].flat().flatMap((project) => ['--project', project]);
+  return [process.execPath, 'node_modules/vitest/vitest.mjs', 'run', ...flags, ...words];
 }
 
 export function program(file: string, ...words: readonly string[]): readonly string[] {

@@ -100,7 +100,8 @@ const EXAMPLES: readonly Example[] = [
 ];
 
 describe.each<Output>(['terminal', 'pipe', 'closed pipe'])('with its output to a %s', (output) => {
-  it.concurrent.each(EXAMPLES)('holdfast $argv exits with $code', LIMIT, async ({ argv, code }) => {
+  const options = { ...LIMIT, tags: output === 'pipe' ? [] : ['night'] };
+  it.concurrent.each(EXAMPLES)('holdfast $argv exits with $code', options, async ({ argv, code }) => {
     expect(await exitCode(argv, output)).toBe(code);
   });
 });
