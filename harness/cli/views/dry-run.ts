@@ -113,6 +113,7 @@ function describeRunDuration({ aboutMs, atMostMs }: RunDuration): string {
  * faults or an unknown order of faults.
  */
 function describeWorstCase({ worst, scenarios }: RunPreview): string {
+  if (!scenarios.some(canRunWithFlags)) return '';
   const unknown = scenarios.filter((one) => !one.unavailable && (one.lastingChanges ?? one.undecided));
   const unplayed = scenarios.flatMap((one) => (one.unplayed ? one.scenario : []));
   return [
@@ -122,6 +123,12 @@ function describeWorstCase({ worst, scenarios }: RunPreview): string {
       : []),
     ...(unplayed.length > 0 ? [`the order of faults is unknown in ${abbreviateNameList(unplayed)}`] : []),
   ].join('; ');
+}
+
+/** Whether the scenario can run, if necessary with the flags that lift its refusals. */
+function canRunWithFlags({ unavailable, refused = [], faults }: RunPreview['scenarios'][number]): boolean {
+  const refusals = [...refused, ...faults.flatMap((one) => ('preview' in one ? one.preview.refused : []))];
+  return unavailable === undefined && refusals.every(({ flag }) => flag !== undefined);
 }
 
 function describeStoppedApplications(scenarios: RunPreview['scenarios']): string {
