@@ -22,10 +22,14 @@ const secondsOrNeverSchema = z.union(
 const acceptableCheckSchema = z.string().refine((name) => !DATA_CHECK_NAMES.includes(name), {
   error: 'another check: lost or wrong data cannot be accepted',
 });
+const acceptableViolationSchema = z.string().refine((kind) => kind !== 'data', {
+  error: 'another violation: lost or wrong data cannot be accepted',
+});
 const baselineFileSchema = z.record(
   z.string(),
   z.strictObject({
     failedChecks: z.record(z.string(), z.array(acceptableCheckSchema)),
+    violations: z.record(z.string(), z.array(acceptableViolationSchema)).optional(),
     seconds: z.record(z.string(), z.record(z.string(), secondsOrNeverSchema)),
   }),
 );
@@ -40,8 +44,8 @@ export function readBaselines(): Baselines {
     what: 'baseline',
     hint: 'correct the file, or delete it and run holdfast trend --accept',
   });
-  return mapValues(file.parse(baselineFileSchema), ({ failedChecks, seconds }) => ({
-    failedChecks,
+  return mapValues(file.parse(baselineFileSchema), ({ seconds, ...outcomes }) => ({
+    ...outcomes,
     timesMs: mapValues(seconds, (group) =>
       mapValues(group, (one) => (one === 'never' ? Infinity : one * 1000)),
     ),
@@ -59,8 +63,8 @@ export function readBaselinesOrEmpty(): Baselines {
 }
 
 export function renderBaselinesYaml(baselines: Baselines): string {
-  const content = mapValues(baselines, ({ failedChecks, timesMs }) => ({
-    failedChecks,
+  const content = mapValues(baselines, ({ timesMs, ...outcomes }) => ({
+    ...outcomes,
     seconds: mapValues(timesMs, (group) =>
       mapValues(group, (ms) => (ms === Infinity ? 'never' : Math.ceil(Math.round(ms) / 100) / 10)),
     ),

@@ -39,7 +39,9 @@ describe('readRunHistory', () => {
     ]);
   });
 
-  test('older results, which only name their probes, give the same measures', ({ reports }) => {
+  test('older results, which only name their probes, give the same measures, except for reads', ({
+    reports,
+  }) => {
     const { result } = reportOf(goodRun());
     const scenarios = result.scenarios.map((scenario) => ({
       ...scenario,
@@ -47,7 +49,14 @@ describe('readRunHistory', () => {
     }));
     write(reports, '20260201-020000-0001', JSON.stringify({ ...result, scenarios }));
     const [read] = readRunHistory(reports).results;
-    expect(read && toTrendRun(read)).toEqual(toTrendRun(result));
+    const expected = toTrendRun(result);
+    expect(read && toTrendRun(read)).toEqual({
+      ...expected,
+      scenarios: expected.scenarios.map((one) => ({
+        ...one,
+        measures: { ...one.measures, 'API read outage': undefined },
+      })),
+    });
   });
 
   test('fails if the folder does not exist', ({ reports }) => {

@@ -37,6 +37,7 @@ const referenceRunsSchema: z.ZodType<TrendRun[]> = z.array(
         measures: z.record(z.string(), z.number()),
         failures: failureResultsSchema,
         failedChecks: z.array(z.string()),
+        violations: z.array(z.string()).optional(),
         predicted: z.enum(API_PREDICTION_KINDS),
       }),
     ),

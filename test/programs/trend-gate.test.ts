@@ -19,7 +19,10 @@ beforeEach(() => {
 afterEach(() => rmSync(cwd, { recursive: true }));
 
 /** @returns the path of its result */
-function addNight(day: number, { longerMs = 0, failed = '', profile = result.run.profile } = {}): string {
+function addNight(
+  day: number,
+  { longerMs = 0, failed = '', harm = '', profile = result.run.profile } = {},
+): string {
   const id = `2026010${day}-020000-0001`;
   const run = { ...result.run, id, profile, startedAt: `2026-01-0${day}T02:00:00.000Z` };
   const scenarios = result.scenarios.map((one) => ({
@@ -29,6 +32,7 @@ function addNight(day: number, { longerMs = 0, failed = '', profile = result.run
       verdict: 'fail',
       checks: [{ name: failed, verdict: 'fail', limit: '', explanation: '' }],
     }),
+    ...(harm && { violations: [{ check: failed, harm, subject: 'api', explanation: '' }] }),
   }));
   mkdirSync(join(cwd, 'reports', id), { recursive: true });
   const path = join(cwd, 'reports', id, 'result.json');
@@ -73,6 +77,17 @@ test.each(['acknowledged-writes-kept', 'answers-right'])(
     expectTrend('--gate', 3, /holdfast-baseline\.yaml:2:\d+.*cannot be accepted.*correct the file/);
   },
 );
+
+test('a failing scenario that no longer recovers is a regression, until it is accepted', LIMIT, () => {
+  const failed = 'outcome-as-expected';
+  const first = addNight(1, { failed, harm: 'outage' });
+  expectTrend('--gate', 0, /Nothing was compared/);
+  rmSync(join(first, '..'), { recursive: true });
+  addNight(2, { failed, harm: 'recovery' });
+  expectTrend('--gate', 1, /has a new violation \(no recovery of api\)/);
+  expectTrend('--accept', 0, /Accepted/);
+  expectTrend('--gate', 0, /No regression/);
+});
 
 test('damaged files do not pass the gate', LIMIT, () => {
   addNight(1);

@@ -26,9 +26,10 @@ import { type OutputFormat, printResult } from '../terminal/outputs.ts';
 const PROPOSED_BASELINE_FILE = 'proposed-baseline.yaml';
 
 const TREND_HELP = `
-A run is worse if a scenario newly fails, data is lost, the design promises less, or an outage is clearly longer than in the
-reference run. One earlier run is enough. A worse run never becomes the reference: a regression is reported until a run shows
-that it is gone, or until --accept records it in ${BASELINE_FILE}. Commit that file. Lost data cannot be accepted.
+A run is worse if a scenario newly fails or has a new kind of violation, data is lost, the design promises less, or an outage is
+clearly longer than in the reference run. One earlier run is enough. A worse run never becomes the reference: a regression is
+reported until a run shows that it is gone, or until --accept records it in ${BASELINE_FILE}. Commit that file. Lost
+data cannot be accepted.
 
 Only runs with the same topology, Kubernetes version and provider are compared. The command also updates index.html and
 reference-runs.json in the reports directory.

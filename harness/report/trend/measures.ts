@@ -6,15 +6,23 @@ import {
   type ScenarioResult,
 } from '../../judge/result.ts';
 import { disruptionsOfResult } from '../../judge/results/outage-results.ts';
+import { HARM_BY_SUBJECT } from '../../judge/violations/schema.ts';
+import { isAccepted } from '../../judge/violations/violations.ts';
 import { resolveFormerName } from '../../domain/former-names.ts';
 import { isApiClientSeries } from '../../record/live-state.ts';
 import { measureVipTakeover } from '../reporters/digest.ts';
 
+/** This scenario picks different faults in every run, so its times and the subjects of its outages cannot be compared. */
+export const RANDOM_FAULTS_SCENARIO = 'soak';
+
+/** New pods and DNS have no measure, because their outages depend on which hosts happen to run the leaders and the DNS pods. */
 export const TREND_MEASURES = [
   'takeover',
   'API outage',
   'API write outage',
+  'API read outage',
   'service outage',
+  'own probe outage',
   'time down',
 ] as const;
 export type TrendMeasure = (typeof TREND_MEASURES)[number];
@@ -23,6 +31,8 @@ export const TREND_MEASURE_DESCRIPTIONS: Readonly<Record<TrendMeasure, string>> 
   takeover: 'time from the fault until another host held the VIP',
   'API outage': 'longest outage of new connections through the VIP after the fault (lower bound)',
   'API write outage': 'longest outage of writes through the VIP after the fault (lower bound)',
+  'API read outage': 'longest outage of reads through the VIP after the fault (lower bound)',
+  'own probe outage': 'longest outage of any of your own probes after the fault (lower bound)',
   'service outage': 'longest outage of the service on any single node after the fault (lower bound)',
   'time down':
     'sum of all outages of new connections through the VIP after the fault, each times the share of requests that failed',
@@ -32,6 +42,8 @@ export const TREND_MEASURE_DESCRIPTIONS: Readonly<Record<TrendMeasure, string>> 
 const PROBE_FILTER_BY_MEASURE: Readonly<Partial<Record<TrendMeasure, (probe: ProbeResult) => boolean>>> = {
   'API outage': isApiClientSeries,
   'API write outage': ({ capability }) => capability === 'api-write',
+  'API read outage': ({ capability }) => capability === 'api-read',
+  'own probe outage': ({ capability }) => capability === 'own',
   'service outage': ({ capability }) => capability === 'service',
   'time down': isApiClientSeries,
 };
@@ -68,6 +80,8 @@ export interface TrendRun {
     readonly measures: ScenarioMeasures;
     readonly failures?: ScenarioResult['failures'];
     readonly failedChecks?: readonly string[];
+    /** The kinds of violations that are not accepted, such as "dns" or "no recovery of api". Absent if the result lists no violations. */
+    readonly violations?: readonly string[] | undefined;
     /** What the design predicted for the API. Times are compared only between runs with the same prediction. */
     readonly predicted?: ApiPredictionKind;
   }[];
@@ -94,6 +108,21 @@ function apiPredictionKindOf({ budget, expectations = [] }: ScenarioResult): Api
   const writes = expectations.find(({ capability }) => capability === 'api-write');
   if (writes?.expected === 'must-not-fail') return 'no outage';
   return budget ? 'failover' : 'outage';
+}
+
+/** Names the subject of each violation, and each failure to recover. Do not change these names, because baseline files contain them. */
+function violationKindsOf({ name, violations }: ScenarioResult): string[] | undefined {
+  const kinds = violations?.flatMap((violation) => {
+    const { harm, subject } = violation;
+    // Lost data is compared by the name of its check, which no baseline can accept.
+    if (harm === 'data' || isAccepted(violation)) return [];
+    return [
+      ...(harm === 'recovery' ? [`no recovery of ${subject}`] : []),
+      // A failure to recover also counts as an outage, so that a later outage that ends is not new.
+      ...(HARM_BY_SUBJECT[subject] === 'recovery' || name === RANDOM_FAULTS_SCENARIO ? [] : [subject]),
+    ];
+  });
+  return kinds && [...new Set(kinds)];
 }
 
 export function toTrendRun({
@@ -131,6 +160,7 @@ export function toTrendRun({
       failedChecks: scenario.checks
         .filter((check) => check.verdict === 'fail' && !check.accepted)
         .map(({ name }) => name),
+      violations: violationKindsOf(scenario),
       predicted: apiPredictionKindOf(scenario),
     })),
   };
@@ -156,10 +186,13 @@ function extractScenarioMeasures(scenario: ScenarioResult): ScenarioMeasures {
   const takeover = measureVipTakeover(scenario);
   const faultMs = scenario.faults.find(({ injectedAtMs }) => injectedAtMs !== undefined)?.injectedAtMs ?? 0;
   const sinceFault = disruptionsOfResult(scenario).filter(({ endMs = Infinity }) => endMs > faultMs);
+  // As for limits, an own probe that runs on a fault's target does not show whether the application works.
+  const targets = scenario.faults.flatMap(({ target }) => target.split(','));
+  const probes = scenario.probes.filter(
+    ({ samples, capability, from = '' }) => samples > 0 && !(capability === 'own' && targets.includes(from)),
+  );
   const outages = Object.entries(PROBE_FILTER_BY_MEASURE).flatMap(([measure, isCounted]) => {
-    const names = scenario.probes
-      .filter((probe) => probe.samples > 0 && isCounted(probe))
-      .map(({ name }) => name);
+    const names = probes.filter(isCounted).map(({ name }) => name);
     if (names.length === 0) return [];
     const ofProbes = names.map((name) => {
       const own = sinceFault.filter(({ probe }) => probe === name);

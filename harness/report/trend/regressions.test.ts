@@ -53,6 +53,39 @@ test('a new failure stays worse, and so does a further failed check', () => {
   expect(gate([failing('a'), failing('a'), failing('a', 'b'), night(3), failing('a')])).toBe('..X.X');
 });
 
+const violating = (...violations: string[]): TrendRun =>
+  night(3, { verdict: 'fail', failedChecks: ['a'], violations });
+const [OUTAGE, ENDLESS, DNS_TOO] = [
+  violating('api'),
+  violating('api', 'no recovery of api'),
+  violating('api', 'dns'),
+];
+
+test('a new kind of violation in a check that failed before is worse, until it is accepted', () => {
+  expect(gate([OUTAGE, ENDLESS, ENDLESS, DNS_TOO, OUTAGE])).toBe('.XXX.');
+  expect(gate([ENDLESS, OUTAGE])).toBe('..');
+  const baseline = baselineFromComparison(compareRunHistory([OUTAGE, ENDLESS]));
+  expect(gate([DNS_TOO, ENDLESS, OUTAGE], baseline)).toBe('X..');
+  expect(
+    baselineFromComparison(compareRunHistory([night(3)], baseline), baseline).violations,
+  ).toBeUndefined();
+});
+
+test('with results or a baseline that list no violations, the first run that lists them is the reference', () => {
+  expect(gate([failing('a'), DNS_TOO, failing('a'), ENDLESS])).toBe('...X');
+  const old = { failedChecks: baselineFromComparison(compareRunHistory([OUTAGE])).failedChecks, timesMs: {} };
+  expect(gate([night(3), OUTAGE, OUTAGE, ENDLESS], old)).toBe('...X');
+  expect(compareRunHistory([night(3), OUTAGE, ENDLESS]).outcomes[0]?.decisive).toContain(OUTAGE);
+});
+
+test('reads are worse if they wait clearly longer than before, and than other clients', () => {
+  const reads = (seconds: number): TrendRun =>
+    night(3, {
+      measures: { 'API outage': 3000, 'API write outage': 5000, 'API read outage': 1000 * seconds },
+    });
+  expect(gate([0, 5.8, 20].map(reads))).toBe('..X');
+});
+
 test.each([
   ['is inconclusive', night(3, { verdict: 'inconclusive' })],
   ['is missing', { ...GOOD, scenarios: [] }],

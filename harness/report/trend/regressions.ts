@@ -27,6 +27,8 @@ const LONG_HISTORY_TOLERANCE = { runs: 10, share: 0.2, leastMs: 1000 };
 export interface AcceptedBaseline {
   /** The accepted failed checks of each scenario. The list is empty for a scenario that passes. */
   readonly failedChecks: Readonly<Record<string, readonly string[]>>;
+  /** The accepted kinds of violations of each failing scenario. Older baseline files have none. */
+  readonly violations?: Readonly<Record<string, readonly string[]>> | undefined;
   /** The accepted times, keyed by the group and then by the name of their series. */
   readonly timesMs: Readonly<Record<string, Readonly<Record<string, number>>>>;
 }
@@ -52,6 +54,7 @@ export interface TimeSeriesComparison extends SeriesComparison<TrendTimePoint>, 
 export interface OutcomeSeriesComparison extends SeriesComparison<TrendOutcomePoint> {
   readonly scenario: string;
   readonly newlyFailed: readonly string[];
+  readonly newViolations: readonly string[];
   readonly losesData: boolean;
 }
 
@@ -70,8 +73,7 @@ export function compareRunHistory(
 ): TrendComparison {
   return {
     outcomes: [...buildOutcomeSeries(trendRuns)].flatMap(
-      ([scenario, outcomes]) =>
-        compareOutcomeSeries(scenario, outcomes, baseline?.failedChecks[scenario]) ?? [],
+      ([scenario, outcomes]) => compareOutcomeSeries(scenario, outcomes, baseline) ?? [],
     ),
     times: buildTimeSeries(trendRuns).flatMap(
       ({ subject, times }) =>
@@ -83,10 +85,11 @@ export function compareRunHistory(
 function compareOutcomeSeries(
   scenario: string,
   outcomes: readonly TrendOutcomePoint[],
-  accepted: readonly string[] | undefined,
+  baseline: AcceptedBaseline | undefined,
 ): OutcomeSeriesComparison | undefined {
   const [first, last] = [outcomes[0], outcomes.at(-1)];
   if (!first || !last) return undefined;
+  const accepted = baseline?.failedChecks[scenario];
   // A scenario that has passed once must keep passing.
   const reference = outcomes.find(({ failedChecks }) => failedChecks.length === 0) ?? first;
   const known = accepted ?? reference.failedChecks;
@@ -94,18 +97,26 @@ function compareOutcomeSeries(
   const newlyFailed = last.failedChecks.filter(
     (check) => DATA_CHECK_NAMES.includes(check) || !known.includes(check),
   );
+  // Older results and baselines name only checks. The first failure that lists its violations then shows what these checks stood for.
+  const firstListed = outcomes.find(({ failedChecks, violations }) => failedChecks.length > 0 && violations);
+  const acceptedViolations = accepted && baseline.violations?.[scenario];
+  const knownViolations = known.length === 0 ? [] : (acceptedViolations ?? firstListed?.violations ?? []);
+  const newViolations = (last.violations ?? []).filter((kind) => !knownViolations.includes(kind));
+  const isWorseThanFirstListed = newlyFailed.length === 0 && newViolations.length > 0 && !acceptedViolations;
+  const referenceNight = accepted ? undefined : reference.night;
   return {
     scenario,
     state: comparisonState({
-      isWorse: newlyFailed.length > 0,
+      isWorse: newlyFailed.length > 0 || newViolations.length > 0,
       isNew: !accepted && first === last,
       isBetter: known.length > 0 && last.failedChecks.length === 0,
     }),
     last,
     newlyFailed,
+    newViolations,
     losesData: newlyFailed.some((check) => DATA_CHECK_NAMES.includes(check)),
-    referenceNight: accepted ? undefined : reference.night,
-    decisive: [reference.night, last.night],
+    referenceNight: isWorseThanFirstListed ? firstListed?.night : referenceNight,
+    decisive: [reference, firstListed ?? reference, last].map(({ night }) => night),
   };
 }
 
@@ -193,11 +204,22 @@ export function baselineFromComparison(
   former?: AcceptedBaseline,
 ): AcceptedBaseline {
   const [failedChecks, timesMs] = [{ ...former?.failedChecks }, { ...former?.timesMs }];
+  const violations = new Map(Object.entries(former?.violations ?? {}));
   for (const { scenario, state, last } of outcomes) {
     const kept = state === 'better' ? [] : (failedChecks[scenario] ?? []);
     failedChecks[scenario] = [...new Set([...kept, ...last.failedChecks])].sort();
+    if (kept.length === 0) violations.delete(scenario);
+    if (last.failedChecks.length > 0 && last.violations)
+      violations.set(
+        scenario,
+        [...new Set([...(violations.get(scenario) ?? []), ...last.violations])].sort(),
+      );
   }
   for (const { group, name, state, last, referenceMs } of times)
     timesMs[group] = { ...timesMs[group], [name]: state === 'steady' ? referenceMs : last.ms };
-  return { failedChecks, timesMs };
+  return {
+    failedChecks,
+    ...(violations.size > 0 && { violations: Object.fromEntries(violations) }),
+    timesMs,
+  };
 }

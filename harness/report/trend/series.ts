@@ -1,10 +1,19 @@
 // Turns the runs of one cluster into series of values that can be compared from run to run.
 import { groupBy } from '../../util/grouped.ts';
-import { type TrendMeasure, TREND_MEASURES, type TrendRun, takeoverPromiseKey } from './measures.ts';
+import {
+  RANDOM_FAULTS_SCENARIO,
+  type TrendMeasure,
+  TREND_MEASURES,
+  type TrendRun,
+  takeoverPromiseKey,
+} from './measures.ts';
 import { median } from './statistics.ts';
 
-/** This scenario picks different faults in every run, so only its checks can be compared, not its times. */
-const RANDOM_FAULTS_SCENARIO = 'soak';
+/** The measures whose length another measure may reach by chance. Reads also wait for etcd whenever writes do. */
+const CHANCE_BOUNDS: Readonly<Partial<Record<TrendMeasure, readonly TrendMeasure[]>>> = {
+  'API write outage': ['API outage'],
+  'API read outage': ['API outage', 'API write outage'],
+};
 
 export interface TrendSeriesId {
   /** Together with `name`, the group identifies the series, here and in the baseline file. */
@@ -24,8 +33,8 @@ export interface TrendTimePoint {
   /** Whether the scenario failed. It may then have ended early, so a short time does not prove an improvement. */
   readonly hasFailed?: boolean;
   /**
-   * A write outage up to this length, the outage of new connections, is not a regression. Behind a load balancer, chance decides whether
-   * the writer is connected to the lost server.
+   * An outage of writes or reads up to this length is not a regression. Behind a load balancer, chance decides whether their connection
+   * leads to the lost server.
    */
   readonly byChanceMs?: number;
 }
@@ -33,6 +42,8 @@ export interface TrendTimePoint {
 export interface TrendOutcomePoint {
   readonly night: TrendRun;
   readonly failedChecks: readonly string[];
+  /** The kinds of violations. Undefined if the scenario failed under a version of holdfast that did not record them. */
+  readonly violations: readonly string[] | undefined;
 }
 
 type TrendScenarioResult = TrendRun['scenarios'][number];
@@ -52,7 +63,7 @@ export function buildTimeSeries(
 }
 
 /**
- * Returns the failed checks of each scenario in each run, keyed by scenario.
+ * Returns the failed checks and violations of each scenario in each run, keyed by scenario.
  * @param runs the runs, oldest first
  */
 export function buildOutcomeSeries(
@@ -63,6 +74,9 @@ export function buildOutcomeSeries(
       scenario,
       night,
       failedChecks: [...new Set(repeats.flatMap(failedChecksOf))].sort(),
+      violations: repeats.some(({ verdict, violations }) => verdict === 'fail' && !violations)
+        ? undefined
+        : [...new Set(repeats.flatMap(({ violations = [] }) => violations))].sort(),
     })),
   );
   return groupBy(all, ({ scenario }) => scenario);
@@ -101,14 +115,17 @@ function measuredTimePoints(night: TrendRun): (TrendTimePoint & { subject: Trend
       // Skip the takeover time of a VIP holder that is merely slow, because it loses the VIP at a random time or never.
       const isChance = measure === 'takeover' && (includesRepair || isImpaired);
       if (values.length === 0 || isChance) return [];
+      const bounds = CHANCE_BOUNDS[measure];
       return {
         subject: { group, name: measure, scenario, measure },
         night,
         ms: median(values),
         includesRepair,
         hasFailed,
-        ...(measure === 'API write outage' && {
-          byChanceMs: median(repeats.map(({ measures }) => measures['API outage'] ?? 0)),
+        ...(bounds && {
+          byChanceMs: median(
+            repeats.map(({ measures }) => Math.max(...bounds.map((one) => measures[one] ?? 0))),
+          ),
         }),
       };
     });

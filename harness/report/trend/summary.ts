@@ -69,8 +69,11 @@ function regressionRunIds({
 }
 
 function newFailureRegression(outcome: OutcomeSeriesComparison): Regression {
-  const { scenario, newlyFailed, losesData } = outcome;
-  const text = `${scenario} ${losesData ? 'has lost or wrong data' : 'has a new failure'} (${newlyFailed.join(', ')}).`;
+  const { scenario, newlyFailed, newViolations, losesData } = outcome;
+  const text =
+    newlyFailed.length > 0
+      ? `${scenario} ${losesData ? 'has lost or wrong data' : 'has a new failure'} (${newlyFailed.join(', ')}).`
+      : `${scenario} has a new violation (${newViolations.join(', ')}).`;
   return { kind: losesData ? 'data' : 'failure', scenario, ...regressionRunIds(outcome), text };
 }
 

@@ -59,8 +59,18 @@ export function failureTable(
         notes: failureRowNotes(row),
         cells: scenario
           ? [
-              api && buildOutageCell(api, last.api, worseThanMs('API outage', 'API write outage')),
-              application && buildOutageCell(application, last.application, worseThanMs('service outage')),
+              api &&
+                buildOutageCell(
+                  api,
+                  last.api,
+                  worseThanMs('API outage', 'API write outage', 'API read outage'),
+                ),
+              application &&
+                buildOutageCell(
+                  application,
+                  last.application,
+                  worseThanMs('service outage', 'own probe outage'),
+                ),
             ]
           : [{ text: 'not tried' }, undefined],
       };
