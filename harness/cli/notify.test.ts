@@ -61,6 +61,23 @@ test('a notification about problems is only sent if there are some', async () =>
   expect(message).toMatchObject({ verdict: 'fail', cluster: 'seed', scenarios: [{ verdict: 'fail' }] });
 });
 
+test('the gravest failure comes first, whichever scenario ran first', async () => {
+  const report = failed();
+  const scenarios = (['outage', 'recovery'] as const).flatMap((harm) =>
+    report.result.scenarios.map((one) => ({
+      ...one,
+      name: harm,
+      violations: [{ check: 'outcome-as-expected', harm, subject: 'api', explanation: 'Down.' } as const],
+    })),
+  );
+  const { url, bodies } = await receiver();
+  await sendNotifications([{ url, format: 'slack', when: 'problem' }], {
+    ...report,
+    result: { ...report.result, scenarios },
+  });
+  expect(bodies[0]).toMatch(/• recovery: fail.*• outage: fail/);
+});
+
 test('an error does not show the URL', async () => {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');

@@ -1,7 +1,7 @@
 // Sends the summary of a run to the URLs in holdfast.yaml.
 import pRetry from 'p-retry';
 import { countsTowardsVerdict, exitCodeOf } from '../judge/result.ts';
-import { unexplainedViolations } from '../judge/violations/violations.ts';
+import { byViolationSeverity, unexplainedViolations } from '../judge/violations/violations.ts';
 import type { RunReport } from '../report/report.ts';
 import { notificationProblemLines } from '../report/reporters/chat.ts';
 import { shortenExplanation } from '../report/reporters/digest.ts';
@@ -68,6 +68,9 @@ function buildNotification(report: RunReport): { readonly text: string } & Reado
       (scenario) =>
         scenario.verdict !== 'pass' &&
         (scenario.verdict !== 'fail' || unexplainedViolations(scenario).length > 0),
+    )
+    .toSorted((one, other) =>
+      byViolationSeverity(unexplainedViolations(one)[0], unexplainedViolations(other)[0]),
     )
     .map(({ name, verdict: shown, checks, violations }) => {
       const worst =

@@ -7,8 +7,13 @@ import { reportOfText } from '../fixtures/runs/record-of.ts';
 import { recordedText } from '../fixtures/runs/recorded/read.ts';
 import { getReportSections } from '../../harness/report/reporters/sections/run.ts';
 import { renderTerminal } from '../../harness/report/reporters/terminal.ts';
+import { renderJunitXml } from '../../harness/report/reporters/junit.ts';
+import { checkRunForRegressions } from '../../harness/report/trend/last-time.ts';
+import { toTrendRun } from '../../harness/report/trend/measures.ts';
+import type { ScenarioRecord } from '../../harness/record/events.ts';
 import { commandsOn } from '../support/manual.ts';
-import { storedText } from './stored.ts';
+import { caseRecord, reportOfRecord, storedRecord, storedText } from './stored.ts';
+import { type Failures, withLimit, worsened } from './worsen.ts';
 
 const brief = (journal: string): string => renderTerminal(reportOfText(journal), { isBrief: true });
 const picture = (journal: string) =>
@@ -81,4 +86,62 @@ test('the timeline of a failover opens with four lanes, whose figures are those 
 test('a worker without power is no outage of the application, but the loss of all workers is', () => {
   expect(lanesOf(storedText('power-off-node1'))).toContainEqual(['Application']);
   expect(lanesOf(storedText('cold-boot-cluster')).at(-1)?.[1]).toMatch(/^down for /);
+});
+
+const screenOf = (record: ScenarioRecord): string =>
+  renderTerminal(reportOfRecord(record), { isBrief: true }).trim();
+
+function down(
+  record: ScenarioRecord,
+  harm: Pick<Failures, 'capabilities' | 'from' | 'forMs'>,
+): ScenarioRecord {
+  const idle = { ...record, events: record.events.filter(({ type }) => type !== 'machine') };
+  return worsened(idle, { kind: 'failures', burst: 1, period: 1, failure: 'reset', ...harm }).record;
+}
+
+test.each(['failover-behind-haproxy', 'haproxy-checks-every-10s'])(
+  'a broken availability limit is in the headline and the row of %s',
+  (name) => {
+    const [headline, ...rows] = screenOf(withLimit(caseRecord(name), 'api availability 99.999%')).split(
+      '\n\n',
+    );
+    const figure = /api-vip-\w+: at most [\d.]+ % available, limit 99\.999 %/;
+    expect(headline?.replaceAll(/\s+/g, ' ')).toMatch(figure);
+    expect(rows.join(' ').replaceAll(/\s+/g, ' ')).toMatch(figure);
+  },
+);
+
+test('failed requests of a rolling update and lost nodes are in the headline', () => {
+  const rollout = storedRecord('roll-logapi-while-master2-down');
+  expect(screenOf(down(rollout, { capabilities: ['service'], from: 0.5, forMs: 500 }))).toMatch(
+    /^FAIL service: \d+ of \d+ requests failed, limit 0;/,
+  );
+  expect(screenOf(caseRecord('workers-of-rke2-not-ready'))).toMatch(
+    /^FAIL \d other nodes? not Ready, limit 0;/,
+  );
+});
+
+test('what did not recover leads the JUnit message, and is worse than an outage in the same check', () => {
+  const failing = caseRecord('keepalived-without-check');
+  const report = reportOfRecord(down(failing, { capabilities: ['service'], from: 0.5, forMs: Infinity }));
+  expect(/<failure message="([^"]*)"/.exec(renderJunitXml(report))?.[1]).toMatch(
+    /^logapi\S+ did not recover: /,
+  );
+  const before = toTrendRun(reportOfRecord(failing).result);
+  expect(checkRunForRegressions(toTrendRun(report.result), [before]).regressions[0]?.text).toContain(
+    'has a new violation (no recovery of service, service)',
+  );
+});
+
+test.each([
+  ['own', ['own probe outage']],
+  ['api-read', ['API read outage']],
+  ['scheduling', []],
+] as const)('a longer outage of the capability %s is a regression of %j', (capability, measures) => {
+  const healthy = caseRecord('dns-lost-with-the-holder');
+  const [before, after] = [healthy, down(healthy, { capabilities: [capability], from: 0, forMs: 30_000 })];
+  const { regressions } = checkRunForRegressions(toTrendRun(reportOfRecord(after).result), [
+    toTrendRun(reportOfRecord(before).result),
+  ]);
+  expect(regressions.flatMap(({ measure }) => measure ?? [])).toEqual(measures);
 });

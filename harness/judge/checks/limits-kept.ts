@@ -193,8 +193,11 @@ function judgeAvailability(
   const downMs = disruptions.reduce((sum, one) => sum + failedRequestTimeMs(one, intervalMs), 0);
   const upper = Math.max(lower, Math.min(available.upper, 1 - downMs / watchedMs));
   const decided = lower >= minAvailability ? 'pass' : 'inconclusive';
+  // The limit keeps all its digits, because 99.999 % would otherwise look the same as a figure that breaks it.
+  const limit = `${Number((100 * minAvailability).toFixed(8))} %`;
   return {
     verdict: upper < minAvailability ? 'fail' : decided,
+    summary: `${name}: at most ${formatPercent(upper)} available, limit ${limit}`,
     explanation: `${name} was available for ${formatPercent(lower)} to ${formatPercent(upper)} of the time; the limit is ${formatPercent(minAvailability)}.`,
     moment: disruptions[0] && { fromMs: disruptions[0].startMs, toMs: disruptions.at(-1)?.endMs },
   };

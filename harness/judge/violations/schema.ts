@@ -68,7 +68,9 @@ const violationSchema = z
     summary: z
       .string()
       .optional()
-      .describe('a few words for a headline; set if data was harmed, or something did not recover'),
+      .describe(
+        'a few words for a headline; set if data was harmed, something did not recover, or a limit that is not a time was broken',
+      ),
     explanation: z.string().describe('what happened, and what was required'),
     reason: reasonSchema,
     moment: z

@@ -4,11 +4,16 @@ import { type CheckResult, countsTowardsVerdict, type ScenarioResult } from '../
 import { isUndecided } from '../../judge/verdict.ts';
 import type { Violation } from '../../judge/violations/schema.ts';
 import { byViolationSeverity } from '../../judge/violations/violations.ts';
-import { readableMeasure } from '../../util/text.ts';
+import { joinAsSentences, readableMeasure, withoutFullStop } from '../../util/text.ts';
 import type { RunReport, ScenarioReport } from '../report.ts';
 import { scenarioDisplayName, describeNotJudged, scenariosNotStarted } from './digest.ts';
 import { scenarioFailureLines } from './sections/failure-table.ts';
-import { violationLines, violationsBySeverity } from './worst-news.ts';
+import {
+  deduplicateViolations,
+  violationLines,
+  violationsBySeverity,
+  type ViolationWithScenario,
+} from './worst-news.ts';
 
 type XmlAttributes = Readonly<Record<string, string | number | undefined>>;
 
@@ -132,8 +137,9 @@ function testCaseOfCheck(classname: string, check: CheckResult, scenario: Scenar
   );
   const failed = (scenario.superseded ?? check.accepted) ? 'skipped' : 'failure';
   const outcome = verdict === 'fail' ? failed : isUndecided(verdict) ? undecided : 'passed';
+  const message = failureMessage(check, violations);
   const text = [
-    explanation,
+    ...new Set([message, explanation]),
     `measured: ${readableMeasure(measured)}`,
     `required: ${limit}`,
     ...violationLines(violations).map((line) => `violation: ${line}`),
@@ -148,11 +154,23 @@ function testCaseOfCheck(classname: string, check: CheckResult, scenario: Scenar
       upperMs: measured?.upperMs,
       value: measured?.value === undefined ? undefined : `${measured.value} ${measured.unit}`,
     }),
-    ...(outcome === 'passed'
-      ? []
-      : [xmlElement(outcome, { message: explanation, type: verdict }, [escapeXml(text)])]),
+    ...(outcome === 'passed' ? [] : [xmlElement(outcome, { message, type: verdict }, [escapeXml(text)])]),
   ]);
   return { outcome, xml };
+}
+
+/**
+ * Describes the violations of a check, the most severe first. The explanation of a check lists only its earliest findings, so it may lack
+ * the worst.
+ */
+function failureMessage({ explanation }: CheckResult, violations: readonly ViolationWithScenario[]): string {
+  if (violations.length <= 1 && violations[0]?.harm !== 'recovery') return explanation;
+  return joinAsSentences(
+    deduplicateViolations(violations).map(({ harm, summary, explanation: whole, reason = whole }) => {
+      const lead = harm === 'recovery' && summary !== undefined ? `${summary}: ` : '';
+      return `${lead}${withoutFullStop(violations.length > 1 ? reason : whole)}`;
+    }),
+  );
 }
 
 /** Returns a list with one suite for the errors, or an empty list if there are no errors. */

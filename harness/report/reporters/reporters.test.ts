@@ -46,7 +46,9 @@ describe('junit.xml', () => {
     const report = judged(badRun('the API never came back'));
     const failed = renderJunitXml(report);
     expect(failed).toContain(`tests="${casesIn(report.result)}" failures="1" errors="0"`);
-    expect(failed).toMatch(/<failure message="api-vip-new had not recovered [^>]* type="fail">/);
+    expect(failed).toMatch(
+      /<failure message="the API did not recover: api-vip-new was down .*" type="fail">/,
+    );
     const stalledRun = judged(badRun('the sampler stood still'));
     const text = renderJunitXml(stalledRun);
     expect(text).toContain('failures="0" errors="1"');

@@ -20,7 +20,7 @@ export function violationsBySeverity(results: readonly ScenarioResult[]): Violat
     .toSorted(byViolationSeverity);
 }
 
-/** Returns the phrases that start a headline: lost or wrong data, and the first thing that did not recover. */
+/** Returns the phrases that start a headline: lost or wrong data, the first thing that did not recover, and a broken limit that is not a time. */
 export function criticalViolationHeadlines(results: readonly ScenarioResult[]): string[] {
   const grave = violationsBySeverity(results).filter((one) => one.summary !== undefined && !isAccepted(one));
   return [...groupBy(grave, ({ harm, check }) => (harm === 'data' ? check : harm)).values()].map((same) => {
@@ -52,7 +52,7 @@ export function deduplicateViolations(violations: readonly ViolationWithScenario
     [
       one.harm,
       one.subject,
-      one.summary !== undefined && !one.disruption && one.check,
+      one.summary !== undefined && (!one.disruption || isSummaryTheFigure(one)) && one.check,
       one.subject === 'own' && one.probe,
       one.causes,
       isAccepted(one),
@@ -65,7 +65,13 @@ export function deduplicateViolations(violations: readonly ViolationWithScenario
   );
 }
 
+/** Whether the violation broke a limit that is not a time, such as an availability. Its summary then has the figure and the limit. */
+function isSummaryTheFigure({ harm, summary }: Violation): boolean {
+  return harm === 'outage' && summary !== undefined;
+}
+
 export function describeViolationOutage(violation: ViolationWithScenario): string | undefined {
+  if (isSummaryTheFigure(violation)) return violation.summary;
   const cost = outageOfViolation(violation);
   return cost && describeOutageWithLimit(violationSubjectName(violation, violation.scenario), cost);
 }
@@ -94,6 +100,7 @@ export function violationLines(
   const all = deduplicateViolations(violations);
   const isInColumn = (one: ViolationWithScenario): boolean =>
     one.scenario === shown &&
+    !isSummaryTheFigure(one) &&
     summaryColumnOfViolation(one) !== undefined &&
     all.find((other) => summaryColumnOfViolation(other) === summaryColumnOfViolation(one)) === one;
   const hasCause = all.some(({ causes }) => causes);
@@ -104,7 +111,7 @@ export function violationLines(
     if (!first) return [];
     if (!first.causes) {
       const figure =
-        first.measured && first.subject !== 'bystanders' && !isInColumn(first)
+        (first.measured ?? isSummaryTheFigure(first)) && first.subject !== 'bystanders' && !isInColumn(first)
           ? describeViolationOutage(first)
           : undefined;
       return `${hasCause ? 'Unexplained: ' : ''}${figure ?? shortenExplanation(first)}`;
