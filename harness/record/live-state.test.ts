@@ -22,3 +22,12 @@ test('a series is failing from a failed sample until the next good one', () => {
   live.see(sampleAt(1, true, 1, 'a'));
   expect(live.failingSeries).toEqual([]);
 });
+
+test('a series that lost a share of its requests is failing until the pause that ends the disruption', () => {
+  const live = new LiveState();
+  live.see({ type: 'probes.started', atMs: 0, probes: [series('a')] });
+  for (let index = 0; index < 30; index += 1) live.see(sampleAt(100 * index, index % 3 !== 0, 1, 'a'));
+  expect([live.failingSeries, live.isRecovering]).toEqual([['a'], true]);
+  for (let index = 30; index < 42; index += 1) live.see(sampleAt(100 * index, true, 1, 'a'));
+  expect([live.failingSeries, live.isRecovering]).toEqual([[], false]);
+});

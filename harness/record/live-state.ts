@@ -11,6 +11,7 @@ import type {
 } from './events.ts';
 import { isApiserverDraining } from './failures.ts';
 import type { PodStateEvent } from './observations.ts';
+import { RecentSamples } from './recent-samples.ts';
 
 /** The fields that describe a series' requests. Both probe definitions and probe results have them. */
 type SeriesRequestFields = {
@@ -47,6 +48,7 @@ export interface LiveSeries {
 
 interface SeriesState extends LiveSeries {
   readonly loginExpires: boolean;
+  readonly recent: RecentSamples;
   isFailing: boolean;
   newestMs: number;
   failingSinceMs?: number | undefined;
@@ -92,15 +94,7 @@ export class LiveState {
   see(event: JournalEvent): void {
     switch (event.type) {
       case 'probes.started':
-        for (const definition of event.probes) {
-          const { name, capability, loginExpires = false } = definition;
-          const series = { capability, loginExpires, isFailing: false, newestMs: 0 };
-          this.#series.set(name, series);
-          if (isApiClientSeries(definition)) this.#apiClient = series;
-          if (definition.task === 'new-pod') this.#newPods = definition;
-          // The time without answers is counted from the start of the probes, because no answer could come earlier.
-          if (!this.#answeredMs.has(capability)) this.#answeredMs.set(capability, event.atMs);
-        }
+        for (const definition of event.probes) this.#startSeries(definition, event.atMs);
         return;
       case 'sample':
         this.#seeSample(event);
@@ -150,6 +144,22 @@ export class LiveState {
     }
   }
 
+  #startSeries(definition: ProbeDefinition, atMs: number): void {
+    const { name, capability, loginExpires = false } = definition;
+    const series = {
+      capability,
+      loginExpires,
+      recent: new RecentSamples(definition),
+      isFailing: false,
+      newestMs: 0,
+    };
+    this.#series.set(name, series);
+    if (isApiClientSeries(definition)) this.#apiClient = series;
+    if (definition.task === 'new-pod') this.#newPods = definition;
+    // The time without answers is counted from the start of the probes, because no answer could come earlier.
+    if (!this.#answeredMs.has(capability)) this.#answeredMs.set(capability, atMs);
+  }
+
   #seeLease({ lease, holder, atMs }: LeaderLeaseEvent): void {
     if (lease !== 'kube-controller-manager') return;
     const before = this.#nodeController;
@@ -181,6 +191,7 @@ export class LiveState {
     if (!series || (series.loginExpires && status === 401)) return;
     const ok = sample.ok || (series.capability !== 'apiserver' && isApiserverDraining(sample));
     series.isFailing = !ok;
+    series.recent.add(sample, ok);
     if (!ok && CAPABILITIES_THROUGH_VIP.has(series.capability)) {
       this.#clientFailedMs = Math.max(this.#clientFailedMs ?? -Infinity, atMs + durationMs);
     }
@@ -196,9 +207,16 @@ export class LiveState {
     this.#answeredMs.set(series.capability, Math.max(before, atMs + durationMs));
   }
 
-  /** Names of the series whose last sample failed. */
+  /** Names of the series whose last sample failed, or that are still recovering. */
   get failingSeries(): readonly string[] {
-    return [...this.#series].filter(([, { isFailing }]) => isFailing).map(([name]) => name);
+    return [...this.#series]
+      .filter(([, { isFailing, recent }]) => isFailing || recent.isRecovering)
+      .map(([name]) => name);
+  }
+
+  /** Whether a series succeeds again, but not yet for long enough to end its disruption. */
+  get isRecovering(): boolean {
+    return [...this.#series.values()].some(({ recent }) => recent.isRecovering);
   }
 
   /** The series of the probe `new-pod`, if it is running. */

@@ -14,6 +14,7 @@ import { probeDetectionMs } from '../judge/scenario-view.ts';
 import type { Description } from '../domain/description.ts';
 import { vipHolderLease, nodeGraceMs } from '../domain/facts.ts';
 import { BYSTANDERS_LIMIT_SUBJECT } from '../record/capabilities.ts';
+import { MAX_PAUSE_MS } from '../record/failure-groups.ts';
 import type { LiveState } from '../record/live-state.ts';
 import { asError } from '../util/errors.ts';
 import { sleepFor, waitFor } from '../util/wait.ts';
@@ -86,7 +87,7 @@ export async function waitForNodeGracePeriod(
   }
 }
 
-/** Waits until every probe succeeds and every pod is Ready again. A timeout does not throw. */
+/** Waits until the disruption of every probe is over and every pod is Ready again. A timeout does not throw. */
 export async function waitForProbesToSucceed(
   live: LiveState,
   signal: AbortSignal,
@@ -97,6 +98,10 @@ export async function waitForProbesToSucceed(
     const [failing] = [...live.failingSeries, ...live.hurtPods];
     return Promise.resolve(failing === undefined ? { done: undefined } : { missing: `${failing} fails` });
   }).catch(() => signal.throwIfAborted());
+  // Failures that stopped just before the timeout still need the pause that ends their disruption.
+  await waitFor('end of every disruption', { ...limit, timeoutMs: MAX_PAUSE_MS + QUIET_PERIOD_MS }, () =>
+    Promise.resolve(live.isRecovering ? { missing: 'some probes failed recently' } : { done: undefined }),
+  ).catch(() => signal.throwIfAborted());
 }
 
 /**

@@ -72,7 +72,10 @@ export function expectTrueFigures(record: ScenarioRecord, result: ScenarioResult
     ...[...(result.stretches ?? []), ...(result.disruptions ?? [])]
       .filter(isOfFailures)
       .filter(({ probe, startMs, endMs, samples, failures }) => {
-        const [, failed, all] = seen(probe, startMs, endMs);
+        // Good samples can follow the last failure of an open disruption.
+        const own = series.get(probe)?.samples ?? [];
+        const untilMs = endMs ?? own[own.findLastIndex(({ ok }) => !ok) + 1]?.atMs;
+        const [, failed, all] = seen(probe, startMs, untilMs);
         return failed !== failures || all !== samples;
       }),
     ...(result.promises ?? []).filter(({ probe, fromMs, untilMs, outage, verdict }) => {

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { apiClientSamples } from '../../harness/judge/causes/cause.ts';
 import { exitCodeOf } from '../../harness/judge/result.ts';
 import { judgeScenario } from '../../harness/judge/results/judge.ts';
 import { disruptionsOfResult } from '../../harness/judge/results/outage-results.ts';
@@ -19,7 +20,7 @@ import { toTrendRun } from '../../harness/report/trend/measures.ts';
 import { loadAcceptedFindings, loadAcceptedWeaknesses } from '../../harness/run/options/accepted-findings.ts';
 import { parseSettings } from '../../harness/run/options/settings-file.ts';
 import { weakness } from '../support/verdicts.ts';
-import { edited } from './edits.ts';
+import { edited, failed } from './edits.ts';
 import { caseRecord, caseText, reportOfRecord, storedRecord } from './stored.ts';
 import { type Failures, withLimit, worsened } from './worsen.ts';
 
@@ -76,6 +77,45 @@ test.each([
   expect(screenOf(record)).toMatch(/^PASS /);
   expect(screenOf(down(record, harm))).toMatch(/^FAIL /);
   expect(screenOf(down(record, harm))).toMatch(shown);
+});
+
+test.each([0, 100, 200])(
+  'a share of failures to the end cannot be accepted, also if it starts %i ms later',
+  (laterMs) => {
+    const limited = withLimit(caseRecord('haproxy-checks-every-10s'), 'api outage 5s');
+    const record = accepting(limited, 90, '*', 'balancer-keeps-lost-server');
+    const samples = apiClientSamples(record);
+    const fromMs = (samples.findLast(({ ok }) => !ok)?.atMs ?? 0) + laterMs;
+    const lost = new Set(samples.filter(({ atMs }) => atMs > fromMs).filter((_, index) => index % 3 === 0));
+    const events = record.events.map((one) =>
+      one.type === 'sample' && lost.has(one) ? failed(one, 'reset') : one,
+    );
+    expect(screenOf(record)).toMatch(/^PASS /);
+    expect(screenOf({ ...record, events })).toMatch(/^FAIL the API did not recover/);
+  },
+);
+
+test('a cause does not explain failures that continue after its mechanism has ended', () => {
+  const harm = {
+    capabilities: ['api', 'api-read', 'api-write'],
+    from: 'end of the outage',
+    forMs: Infinity,
+  } as const;
+  const { record } = worsened(KNOWN, { ...harm, kind: 'failures', burst: 1, period: 3, failure: 'reset' });
+  const [gravest] = judgeScenario(record).violations ?? [];
+  expect(gravest?.harm).toBe('recovery');
+  expect(gravest?.causes).toBeUndefined();
+});
+
+test('a cause that ends with the healing does not explain an outage that lasts 20 s longer', () => {
+  const causesOf = (record: ScenarioRecord): unknown =>
+    judgeScenario(record)
+      .violations?.filter(({ probe }) => probe === 'api-vip-new')
+      .map(({ causes }) => causes);
+  const record = withLimit(caseRecord('only-one-master'), 'api outage 1s');
+  const longer = down(record, { capabilities: ['api'], from: 'end of the outage', forMs: 20_000 });
+  expect(causesOf(record)).toEqual([['no-other-master']]);
+  expect(causesOf(longer)).toContain(undefined);
 });
 
 test('a watch without limits judges nothing, but fails if writes are lost', () => {

@@ -47,6 +47,7 @@ export const allPodsOnOneNode: Cause = {
         ].toSorted((one, other) => one.atMs - other.atMs),
         remedy: `Spread the pods with topologySpreadConstraints on kubernetes.io/hostname, and restart the Deployment after a node has returned. The Service was down for ${formatDuration(outage.lowerMs)}.`,
         effectMs: outage.lowerMs,
+        untilMs: fault.healed?.atMs,
       };
     });
     return proof;

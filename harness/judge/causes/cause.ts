@@ -29,6 +29,11 @@ import type { ScenarioCause } from './schema.ts';
 export interface CauseProof extends Pick<ScenarioCause, 'steps' | 'remedy' | 'effectMs'> {
   /** When the effect of the cause began. Defaults to the time of the first step. */
   readonly sinceMs?: number;
+  /**
+   * When the mechanism ended, for example with a move of the VIP or a healing. A proof that takes its last step or its effect from an
+   * outage must set this, or it would cover that outage however long it lasts.
+   */
+  readonly untilMs?: number | undefined;
 }
 
 export type ProofStep = CauseProof['steps'][number];
@@ -82,6 +87,11 @@ export function injectionStep({ prepared, injected }: InjectedFault, consequence
   return { atMs: injected.fromMs, text: consequence === undefined ? fault : `${fault}: ${consequence}` };
 }
 
+/** Returns the step in which an outage of the API ends. Empty if the outage did not end. */
+export function apiRecoverySteps(endMs: number | undefined): ProofStep[] {
+  return endMs === undefined ? [] : [{ atMs: endMs, text: 'clients reach the API again' }];
+}
+
 export function logLineStep({ atMs, host, program, text }: LogLine): ProofStep {
   return { atMs, text, log: { host, program } };
 }
@@ -104,11 +114,11 @@ export function damageDuring(record: ScenarioRecord, time: Span): ReturnType<typ
   return damageFromFaults(...faultsDuring(record, time));
 }
 
-/** Returns the time that a proof covers: from the start of the cause's effect until that effect and all steps are over. */
-export function proofSpan({ steps, effectMs, sinceMs }: CauseProof): Span {
+/** Returns the time that a proof covers: from the start of the cause's effect until that effect and all steps are over, or its mechanism has ended. */
+export function proofSpan({ steps, effectMs, sinceMs, untilMs = Infinity }: CauseProof): Span {
   const timesMs = steps.map(({ atMs }) => atMs);
   const fromMs = sinceMs ?? Math.min(...timesMs);
-  return { fromMs, toMs: Math.max(...timesMs, fromMs + effectMs) };
+  return { fromMs, toMs: Math.min(untilMs, Math.max(...timesMs, fromMs + effectMs)) };
 }
 
 /** Returns when Kubernetes first marked the node as NotReady during the fault, or undefined if the node stayed Ready. */

@@ -36,6 +36,7 @@ export const noOtherMaster: Cause = {
         ],
         remedy: 'Add two control-plane nodes, on hosts that fail independently.',
         effectMs: outage.lowerMs,
+        untilMs: fault.healed?.atMs,
       };
     }
     return undefined;

@@ -48,6 +48,11 @@ export const unreachableWebhook: Cause = {
       ].toSorted((one, other) => one.atMs - other.atMs),
       remedy: `Run at least two replicas of the webhook ${call.webhook} on different hosts: the loss of one then does not stop writes, which failed for ${formatDuration(effectMs)}.`,
       effectMs,
+      // A request that times out does not name the webhook, so the webhook may be unreachable until the healing.
+      untilMs: Math.max(
+        ...injectedFaults(record).map(({ healed }) => healed?.atMs ?? Infinity),
+        calls.reduce((lastMs, { step }) => Math.max(lastMs, step.atMs), -Infinity),
+      ),
     };
   },
 };

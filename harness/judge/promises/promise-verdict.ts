@@ -5,7 +5,7 @@ import { boundsText, decimalsBeside, timeText } from '../../util/text.ts';
 import { describeTerms } from '../../model/time-limit.ts';
 import { type ExpectationResult, unexpected } from '../expectations/comparison-of-states.ts';
 import { type BusyCpuPeriod, inconclusiveIfOverloaded } from '../measurement/machine.ts';
-import { disruptionsOf } from '../timelines/disruptions.ts';
+import { disruptionsWithin } from '../timelines/disruptions.ts';
 import { longestOutageOf, OUTAGE_MERGE_GAP_MS, type Outage } from '../timelines/series.ts';
 import { spansOverlap, type Span } from '../timelines/span.ts';
 import { type DurationBounds, judgeAgainstLimit, VERDICTS } from '../verdict.ts';
@@ -315,10 +315,7 @@ function judgeTotalOutage(
 /** Narrows a time span to its large disruptions, if the remaining stray failures alone would have met the limit. */
 function trimStrayFailures({ samples, definition }: SeriesInPhase, time: Span, limitMs: number): Span {
   const { intervalMs, timeoutMs } = definition;
-  const all = disruptionsOf(
-    samples.filter(({ atMs }) => atMs >= time.fromMs && atMs <= time.toMs),
-    definition,
-  );
+  const all = disruptionsWithin(samples, definition, time);
   const large = all.filter(({ failures }) => failures * intervalMs > timeoutMs);
   const straysMs = all.reduce((sum, one) => sum + (large.includes(one) ? 0 : one.failures * intervalMs), 0);
   const [first, last] = [large[0], large.at(-1)];

@@ -1,13 +1,13 @@
 // Computes the outages, disruptions and clusters of outages (`stretches`) for result.json.
 import { FULL_PROBE_PACE } from '../../domain/pace.ts';
 import type { FailureKind, ScenarioRecord } from '../../record/events.ts';
+import { groupIntoDisruptions } from '../../record/failure-groups.ts';
 import { describeSampleFailure } from '../../record/failures.ts';
 import { representedSampleCount } from '../../record/folding.ts';
 import { groupBy } from '../../util/grouped.ts';
 import type { DisruptionResult } from '../outage-schema.ts';
 import type { OutageResult, ScenarioResult, OutageClusterResult } from '../result.ts';
 import { type ProbeSeries, probeSeriesOf } from '../scenario-view.ts';
-import { groupIntoDisruptions } from '../timelines/disruptions.ts';
 import type { Outage } from '../timelines/series.ts';
 
 export function outageResults(record: ScenarioRecord): OutageResult[] {

@@ -5,7 +5,15 @@ import { type Disruption, disruptionsOf } from './disruptions.ts';
 
 /** @param pattern one character for each request: X failed */
 function disruptionsIn(pattern: string, intervalMs = 100, actionsMs: readonly number[] = []): Disruption[] {
-  const samples = `.${pattern}.`.split('').map((mark, index) => sampleAt(index * intervalMs, mark !== 'X'));
+  return disruptionsAtEnd(pattern + '.'.repeat(100), intervalMs, actionsMs);
+}
+
+function disruptionsAtEnd(
+  pattern: string,
+  intervalMs = 100,
+  actionsMs: readonly number[] = [],
+): Disruption[] {
+  const samples = `.${pattern}`.split('').map((mark, index) => sampleAt(index * intervalMs, mark !== 'X'));
   return disruptionsOf(samples, { intervalMs, timeoutMs: 1_000 }, actionsMs);
 }
 
@@ -35,6 +43,18 @@ test('a failover and the return of the VIP after the healing are two disruptions
   const pattern = burst(36, 40) + burst(11, 0);
   expect(lengthsOf(disruptionsIn(pattern, 100, [7_000]))).toEqual([3_500, 1_000]);
   expect(lengthsOf(disruptionsIn(pattern))).toEqual([8_600]);
+});
+
+test.each([
+  ['every third request fails', burst(1, 2).repeat(20), true],
+  ['a third fails, in bursts', burst(20, 40).repeat(3), true],
+  ['only the last request succeeds', burst(40, 1), true],
+  ['a share failed until two seconds ago', burst(1, 2).repeat(20) + burst(0, 20), false],
+  ['an outage ended just now', burst(40, 2), false],
+  ['a single failure follows an outage', burst(40, 5) + burst(1, 20), false],
+  ['single requests fail', burst(1, 19).repeat(9) + burst(1, 1), false],
+])('only enough good requests end the last disruption: %s', (_, pattern, isOpen) => {
+  expect(disruptionsAtEnd(pattern).at(-1)?.endMs === undefined).toBe(isOpen);
 });
 
 test('a further failure never shortens or divides a disruption', () => {

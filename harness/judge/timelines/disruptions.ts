@@ -1,33 +1,18 @@
 // A disruption is a period in which all requests of one probe failed, or a share of them. Limits, reports and the trend all use this
-// measure.
-//
-// Failures belong to one disruption if the pause between them is short compared with the failures on both sides. A round-robin balancer
-// therefore causes the same disruption as a balancer that fails in bursts, and a stray failure does not lengthen an outage. Additional
-// failures can only merge and lengthen disruptions.
-import type { ProbeDefinition, Sample } from '../../record/events.ts';
+// measure. record/failure-groups.ts decides which failures belong together.
+import type { Sample } from '../../record/events.ts';
+import { groupIntoDisruptions, mayContinue, type ProbeTiming } from '../../record/failure-groups.ts';
 import { representedSampleCount } from '../../record/folding.ts';
 import { mergeOutages, type Outage, outageClustersOf } from './series.ts';
+import type { Span } from './span.ts';
 
 export interface Disruption extends Outage {
   /** The number of requests from the first failure to the last. */
   readonly samples: number;
 }
 
-/** Clients retry after about a second, so a shorter pause between failures does not help them. */
-const ALWAYS_MERGED_PAUSE_MS = 1_000;
-/** With one of five servers lost, four requests succeed for each that fails. */
-const SUCCESSES_PER_FAILURE = 4;
-/** A longer pause between failures always ends a disruption, however long the disruption has lasted. */
-const MAX_PAUSE_MS = 8_000;
-/** If a fault is injected or healed during a longer pause, the failures after that pause are a new disruption. */
-const MAX_PAUSE_AT_ACTION_MS = 2_000;
-/** With fewer failures than this, separate outages are not merged, because their share of the requests would mean nothing. */
-const MIN_FAILURES_TO_MERGE = 4;
-
-type ProbeTiming = Pick<ProbeDefinition, 'intervalMs' | 'timeoutMs'>;
-type FailureGroup = Pick<Outage, 'startMs' | 'endMs' | 'failures'>;
-
 /**
+ * The last disruption is open, and has no `endMs`, unless enough good requests follow it.
  * @param samples the samples of one series, in order of time
  * @param actionsMs when faults were injected and healed
  */
@@ -36,9 +21,14 @@ export function disruptionsOf(
   pace: ProbeTiming,
   actionsMs: readonly number[] = [],
 ): Disruption[] {
+  const groups = groupIntoDisruptions(outageClustersOf(samples, 0), pace, actionsMs);
+  const open = groups.findIndex((group) =>
+    mayContinue(group, samples.at(-1)?.atMs ?? Infinity, pace, actionsMs),
+  );
+  const wholes = groups.map((group) => group.reduce(mergeOutages));
+  if (open !== -1) wholes.push(withoutEnd(wholes.splice(open).reduce(mergeOutages)));
   let next = 0;
-  return groupIntoDisruptions(outageClustersOf(samples, 0), pace, actionsMs).map((group) => {
-    const whole = group.reduce(mergeOutages);
+  return wholes.map((whole) => {
     let count = 0;
     for (let sample = samples[next]; sample && sample.atMs <= whole.lastFailedMs; sample = samples[++next]) {
       if (sample.atMs >= whole.startMs) count += representedSampleCount(sample);
@@ -47,58 +37,16 @@ export function disruptionsOf(
   });
 }
 
-/**
- * Groups the outages of one series into disruptions.
- * @param outages outages in order of time
- */
-export function groupIntoDisruptions<One extends FailureGroup>(
-  outages: readonly One[],
-  pace: ProbeTiming,
-  actionsMs: readonly number[],
-): (readonly One[])[] {
-  const groups: (FailureGroup & { readonly first: number })[] = [];
-  for (const [first, { startMs, endMs, failures }] of outages.entries()) {
-    let group = { first, startMs, endMs, failures };
-    for (let index = groups.length - 1; index >= 0; index -= 1) {
-      const earlier = groups[index];
-      if (!earlier || pauseBetweenFailuresMs(earlier, group, pace) > MAX_PAUSE_MS) break;
-      if (!belongToSameDisruption(earlier, group, pace, actionsMs)) continue;
-      const inAll = groups.splice(index).reduce((sum, one) => sum + one.failures, group.failures);
-      group = { ...earlier, endMs, failures: inAll };
-    }
-    groups.push(group);
-  }
-  return groups.flatMap(({ first, failures }, index) => {
-    const own = outages.slice(first, groups[index + 1]?.first);
-    return failures >= MIN_FAILURES_TO_MERGE ? [own] : own.map((one) => [one]);
-  });
+/** Returns the disruptions in a part of a series. The series goes on after that part, so a short pause at its end leaves no disruption open. */
+export function disruptionsWithin(samples: readonly Sample[], pace: ProbeTiming, time: Span): Outage[] {
+  const within = samples.filter(({ atMs }) => atMs >= time.fromMs && atMs <= time.toMs);
+  return groupIntoDisruptions(outageClustersOf(within, 0), pace, []).map((group) =>
+    group.reduce(mergeOutages),
+  );
 }
 
-/** Returns the pause between two outages, rounded to whole probe intervals so that a slightly late request does not change the result. */
-function pauseBetweenFailuresMs(
-  { endMs = Infinity }: FailureGroup,
-  { startMs }: FailureGroup,
-  { intervalMs }: ProbeTiming,
-): number {
-  return Math.round((startMs - endMs) / intervalMs) * intervalMs;
-}
-
-function belongToSameDisruption(
-  earlier: FailureGroup,
-  later: FailureGroup,
-  pace: ProbeTiming,
-  actionsMs: readonly number[],
-): boolean {
-  const failedMs = Math.min(earlier.failures, later.failures) * pace.intervalMs;
-  // An injection or healing also breaks requests in flight, so the failures can start up to one timeout before it.
-  const hasAction = actionsMs.some(
-    (atMs) => atMs >= (earlier.endMs ?? Infinity) && atMs <= later.startMs + pace.timeoutMs,
-  );
-  const maxMs = hasAction ? MAX_PAUSE_AT_ACTION_MS : MAX_PAUSE_MS;
-  return (
-    pauseBetweenFailuresMs(earlier, later, pace) <=
-    Math.min(maxMs, ALWAYS_MERGED_PAUSE_MS + SUCCESSES_PER_FAILURE * failedMs)
-  );
+export function withoutEnd<One extends Outage>(outage: One): One {
+  return { ...outage, endMs: undefined, upperMs: undefined };
 }
 
 /** From this share of failed requests, a disruption counts as a complete outage with a few successes at its edges. */

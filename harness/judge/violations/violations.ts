@@ -3,7 +3,12 @@ import type { ProbedCapability, ScenarioRecord } from '../../record/events.ts';
 import type { RequirementVerdict } from '../check.ts';
 import type { ScenarioResult } from '../result.ts';
 import { probeSeriesOf } from '../scenario-view.ts';
-import { type Disruption, disruptionBetween, partialFailureShare } from '../timelines/disruptions.ts';
+import {
+  type Disruption,
+  disruptionBetween,
+  partialFailureShare,
+  withoutEnd,
+} from '../timelines/disruptions.ts';
 import type { Span } from '../timelines/span.ts';
 import { HARMS_BY_SEVERITY, HARM_BY_SUBJECT, type Violation, type ViolationSubject } from './schema.ts';
 
@@ -53,9 +58,9 @@ function disruptionOfViolation(record: ScenarioRecord, violation: Violation): Di
     series?.disruptions.filter(({ startMs, lastFailedMs }) => startMs <= toMs && lastFailedMs >= fromMs) ??
     [];
   const last = later.at(-1);
-  return series && first && last
-    ? disruptionBetween(series.samples, first.startMs, last.lastFailedMs)
-    : first;
+  if (!series || !first || !last) return first;
+  const whole = disruptionBetween(series.samples, first.startMs, last.lastFailedMs);
+  return whole && last.endMs === undefined ? withoutEnd(whole) : whole;
 }
 
 /** Returns the time span of a violation. An unknown start or end is unbounded. */

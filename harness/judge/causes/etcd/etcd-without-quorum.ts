@@ -33,6 +33,7 @@ export const etcdWithoutQuorum: Cause = {
       ],
       remedy: `Run ${needed} etcd members (now ${members}) on hosts that fail independently: the loss of ${lost.join(' and ')} then stops writes for ${gain} instead of ${formatDuration(effectMs)}.`,
       effectMs,
+      untilMs: fault.healed?.atMs,
     };
   },
 };

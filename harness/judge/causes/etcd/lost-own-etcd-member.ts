@@ -12,6 +12,7 @@ import type { OutageResult, ScenarioResult } from '../../result.ts';
 import { type InjectedFault, injectedFaults, vrrpInstancesAt } from '../../scenario-view.ts';
 import { vipHoldersAt } from '../../timelines/vip-view.ts';
 import {
+  apiRecoverySteps,
   type Cause,
   faultsDuring,
   outagesOverUserLimit,
@@ -35,14 +36,16 @@ export const lostOwnEtcdMember: Cause = {
     if (!remedy) return undefined;
     const { fault, host, outage } = loss;
     const { startMs, endMs = startMs + outage.lowerMs } = outage;
+    const moved = result.vip.moves.find(({ to, atMs }) => atMs > startMs && to !== undefined && to !== host);
     return {
       steps: [
         injectionStep(fault, 'etcd keeps its quorum'),
         { atMs: startMs, text: `the apiserver on ${host}, which has the VIP, fails` },
-        { atMs: endMs, text: 'clients reach the API again' },
+        ...apiRecoverySteps(outage.endMs),
       ],
       remedy,
       effectMs: endMs - startMs,
+      untilMs: Math.min(moved?.atMs ?? Infinity, fault.healed?.atMs ?? Infinity),
     };
   },
 };

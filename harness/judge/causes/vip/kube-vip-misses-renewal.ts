@@ -17,6 +17,7 @@ import type { ScenarioResult } from '../../result.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, recordEndMs } from '../../scenario-view.ts';
 import { vipHoldersAt } from '../../timelines/vip-view.ts';
 import {
+  apiRecoverySteps,
   type Cause,
   apiClientOutages,
   hasViolationDuring,
@@ -35,12 +36,12 @@ export const kubeVipMissesRenewal: Cause = {
   explains: VIP_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const times = vipReleasesInElections(record)
-      .map((loss) => ({ ...loss, backMs: apiRecoveredAtMs(record, result, loss.released) }))
+      .map((loss) => ({ ...loss, ...recoveryAfter(record, result, loss.released) }))
       .filter(({ released, backMs }) => hasViolationDuring(result, { fromMs: released.atMs, toMs: backMs }));
     const remedy = missedRenewalRemedy(record);
     if (times.length === 0 || remedy === undefined) return undefined;
     return {
-      steps: times.flatMap(({ fault, leader, elected, released, backMs }) => [
+      steps: times.flatMap(({ fault, leader, elected, released, backMs, isBack }) => [
         injectionStep(fault, 'etcd loses its leader'),
         // With a short renew deadline, the holder gives up the VIP before the election ends.
         ...[
@@ -50,10 +51,11 @@ export const kubeVipMissesRenewal: Cause = {
             text: `${released.host} gives up the VIP, although ${targetsHost(fault, released.host) ? 'its apiserver runs' : 'no fault affects it'}`,
           },
         ].toSorted((one, other) => one.atMs - other.atMs),
-        { atMs: backMs, text: 'clients reach the API again' },
+        ...apiRecoverySteps(isBack ? backMs : undefined),
       ]),
       remedy,
       effectMs: times.reduce((sum, { released, backMs }) => sum + backMs - released.atMs, 0),
+      untilMs: Math.max(...times.flatMap(({ elected, takenMs }) => [elected.atMs, takenMs])),
     };
   },
 };
@@ -133,13 +135,30 @@ function etcdElectionAfter(
 /** Clients notice the loss of the VIP within this time. */
 const VIP_LOSS_DETECTION_MS = 1_000;
 
-/** Returns when clients reached the API again. If no outage was measured, returns when a host next took the VIP. */
-function apiRecoveredAtMs(record: ScenarioRecord, result: ScenarioResult, { atMs }: VipAddressEvent): number {
+interface RecoveryAfterRelease {
+  /** Since when a host has had the VIP again, or the end of the record. */
+  readonly takenMs: number;
+  /** When clients reached the API again. If no end of an outage was measured, when a host next took the VIP. */
+  readonly backMs: number;
+  readonly isBack: boolean;
+}
+
+function recoveryAfter(
+  record: ScenarioRecord,
+  result: ScenarioResult,
+  { atMs }: VipAddressEvent,
+): RecoveryAfterRelease {
   const outage = apiClientOutages(result).find(
     ({ startMs, endMs = Infinity }) => startMs < atMs + VIP_LOSS_DETECTION_MS && endMs > atMs,
   );
   const taken = eventsOfType(record.events, 'vip.address').find((one) => one.present && one.atMs > atMs);
-  return outage?.endMs ?? taken?.atMs ?? recordEndMs(record);
+  // A host that took the VIP before the release already has it.
+  const takenMs = vipHoldersAt(record, atMs + 1).length > 0 ? atMs : (taken?.atMs ?? recordEndMs(record));
+  return {
+    takenMs,
+    backMs: outage?.endMs ?? taken?.atMs ?? recordEndMs(record),
+    isBack: !outage || outage.endMs !== undefined,
+  };
 }
 
 function missedRenewalRemedy({ run: { topology } }: ScenarioRecord): string | undefined {

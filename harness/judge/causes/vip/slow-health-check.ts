@@ -18,6 +18,7 @@ import { impact } from '../../../model/impact.ts';
 import type { OutageResult, ScenarioResult, VipMove } from '../../result.ts';
 import { eventsOfType, vrrpInstancesAt } from '../../scenario-view.ts';
 import {
+  apiRecoverySteps,
   type Cause,
   damageDuring,
   hasViolationDuring,
@@ -53,10 +54,11 @@ export const slowHealthCheck: Cause = {
           text: `its health check has failed: ${from} lowers its priority to ${lowered.priority}`,
         },
         { atMs: movedMs, text: `${to} takes the VIP` },
-        { atMs: endMs, text: 'clients reach the API again' },
+        ...apiRecoverySteps(outage.endMs),
       ],
       remedy,
       effectMs: endMs - startMs,
+      untilMs: movedMs,
     };
   },
 };

@@ -6,6 +6,7 @@ import { TAKEOVER_ALLOWANCE_MS } from '../../../domain/vrrp.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { leaseTakeoverMs } from '../../../model/lease-election.ts';
 import {
+  apiRecoverySteps,
   type Cause,
   outagesOverUserLimit,
   targetsHost,
@@ -47,10 +48,11 @@ export const vipWaitsForLease: Cause = {
           `${from}, which has the VIP, no longer renews its lease of ${lease.durationS} s`,
         ),
         { atMs: Math.min(atMs, endMs), text: `the lease has expired, and ${to} takes the VIP` },
-        { atMs: endMs, text: 'clients reach the API again' },
+        ...apiRecoverySteps(outage.endMs),
       ],
       remedy: `Let keepalived manage the VIP: with its defaults, another host takes it within ${formatDuration(KEEPALIVED_TAKEOVER_MS)} instead of ${formatDuration(leaseTakeoverMs(lease))}.`,
       effectMs: endMs - startMs,
+      untilMs: atMs,
     };
   },
 };

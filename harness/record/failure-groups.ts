@@ -1,0 +1,114 @@
+// Decides which failures of a series form one disruption, and when it is over. The judge and the running scenario share these rules, so
+// that a run measures for as long as the judge needs.
+//
+// Failures belong to one disruption if the pause between them is short compared with the failures on both sides. A round-robin balancer
+// therefore causes the same disruption as a balancer that fails in bursts, and a stray failure does not lengthen an outage. Additional
+// failures can only merge and lengthen disruptions.
+import type { ProbeDefinition } from './events.ts';
+
+/** Clients retry after about a second, so a shorter pause between failures does not help them. */
+const ALWAYS_MERGED_PAUSE_MS = 1_000;
+/** With one of five servers lost, four requests succeed for each that fails. */
+const SUCCESSES_PER_FAILURE = 4;
+/** A longer pause between failures always ends a disruption, however long the disruption has lasted. */
+export const MAX_PAUSE_MS = 8_000;
+/** If a fault is injected or healed during a longer pause, the failures after that pause are a new disruption. */
+const MAX_PAUSE_AT_ACTION_MS = 2_000;
+/** With fewer failures than this, separate outages are not merged, because their share of the requests would mean nothing. */
+const MIN_FAILURES_TO_MERGE = 4;
+/** The failures in this last part of a disruption show how it would continue. */
+export const RECENT_FAILURES_MS = 30_000;
+
+export type ProbeTiming = Pick<ProbeDefinition, 'intervalMs' | 'timeoutMs'>;
+
+export interface FailureGroup {
+  readonly startMs: number;
+  /** The start of the first good request after the failures, or undefined if there is none. */
+  readonly endMs?: number | undefined;
+  readonly failures: number;
+}
+
+/**
+ * Groups the outages of one series into disruptions.
+ * @param outages outages in order of time
+ */
+export function groupIntoDisruptions<One extends FailureGroup>(
+  outages: readonly One[],
+  pace: ProbeTiming,
+  actionsMs: readonly number[],
+): (readonly One[])[] {
+  const groups: (FailureGroup & { readonly first: number })[] = [];
+  for (const [first, { startMs, endMs, failures }] of outages.entries()) {
+    let group = { first, startMs, endMs, failures };
+    for (let index = groups.length - 1; index >= 0; index -= 1) {
+      const earlier = groups[index];
+      if (!earlier || pauseBetweenFailuresMs(earlier, group, pace) > MAX_PAUSE_MS) break;
+      if (!belongToSameDisruption(earlier, group, pace, actionsMs)) continue;
+      const inAll = groups.splice(index).reduce((sum, one) => sum + one.failures, group.failures);
+      group = { ...earlier, endMs, failures: inAll };
+    }
+    groups.push(group);
+  }
+  return groups.flatMap(({ first, failures }, index) => {
+    const own = outages.slice(first, groups[index + 1]?.first);
+    return failures >= MIN_FAILURES_TO_MERGE ? [own] : own.map((one) => [one]);
+  });
+}
+
+/** Returns the pause between two outages, rounded to whole probe intervals so that a slightly late request does not change the result. */
+function pauseBetweenFailuresMs(
+  { endMs = Infinity }: FailureGroup,
+  { startMs }: FailureGroup,
+  { intervalMs }: ProbeTiming,
+): number {
+  return Math.round((startMs - endMs) / intervalMs) * intervalMs;
+}
+
+function belongToSameDisruption(
+  earlier: FailureGroup,
+  later: FailureGroup,
+  pace: ProbeTiming,
+  actionsMs: readonly number[],
+): boolean {
+  const failedMs = Math.min(earlier.failures, later.failures) * pace.intervalMs;
+  // An injection or healing also breaks requests in flight, so the failures can start up to one timeout before it.
+  const hasAction = actionsMs.some(
+    (atMs) => atMs >= (earlier.endMs ?? Infinity) && atMs <= later.startMs + pace.timeoutMs,
+  );
+  const maxMs = hasAction ? MAX_PAUSE_AT_ACTION_MS : MAX_PAUSE_MS;
+  return (
+    pauseBetweenFailuresMs(earlier, later, pace) <=
+    Math.min(maxMs, ALWAYS_MERGED_PAUSE_MS + SUCCESSES_PER_FAILURE * failedMs)
+  );
+}
+
+/**
+ * Whether the good requests after a disruption are too few to end it, because failures like its recent ones could still follow and would be
+ * merged with it. A single run of failures ends with the second good request.
+ * @param outages the runs of consecutive failures in one disruption
+ * @param lastSampleMs the start of the last request of the series
+ */
+export function mayContinue(
+  outages: readonly FailureGroup[],
+  lastSampleMs: number,
+  pace: ProbeTiming,
+  actionsMs: readonly number[],
+): boolean {
+  const last = outages.at(-1);
+  if (last?.endMs === undefined) return last !== undefined;
+  if (outages.reduce((sum, { failures }) => sum + failures, 0) < MIN_FAILURES_TO_MERGE) return false;
+  const sinceMs = last.endMs - RECENT_FAILURES_MS;
+  const recent = outages.filter(({ endMs = Infinity }) => endMs >= sinceMs);
+  const pausesMs = recent.flatMap((one, index) => {
+    const later = recent[index + 1];
+    return later ? pauseBetweenFailuresMs(one, later, pace) : [];
+  });
+  const usualPauseMs = pausesMs.length > 0 ? Math.max(...pausesMs) + ALWAYS_MERGED_PAUSE_MS : pace.intervalMs;
+  // The next run of failures is assumed to be of a length that has occurred twice.
+  const [, repeated = 0] = recent.map(({ failures }) => failures).toSorted((one, other) => other - one);
+  const next = { startMs: lastSampleMs + pace.intervalMs, failures: repeated };
+  return (
+    pauseBetweenFailuresMs(last, next, pace) <= usualPauseMs &&
+    belongToSameDisruption({ ...last, failures: repeated }, next, pace, actionsMs)
+  );
+}
