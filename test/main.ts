@@ -1,4 +1,5 @@
 // npm test [-- part…]: what every change must pass. test/night has the rest.
+import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { ensureChromium } from './browser/chromium.ts';
 import { removeLabsSince } from './runner/leftovers.ts';
@@ -7,7 +8,10 @@ import { chosen, runStages } from './runner/stages.ts';
 import { ensurePackages, ensureProgram } from './support/debian-packages.ts';
 import { runProgram } from './support/program.ts';
 
-const project = (name: string): Part => ({ name, argv: vitest(name, '--tags-filter', '!night') });
+const project = (name: string, ...flags: readonly string[]): Part => ({
+  name,
+  argv: vitest(name, '--tags-filter', '!night', ...flags),
+});
 const script = (name: string, npmScript: string): Part => ({
   name,
   argv: ['npm', 'run', '--silent', npmScript],
@@ -16,20 +20,21 @@ const script = (name: string, npmScript: string): Part => ({
 const inBackground = (part: Part): Part => ({ ...part, argv: ['nice', '-n', '19', ...part.argv] });
 
 /**
- * What finds most defects soonest comes first. The second and third row each combine parts that compute with one that mostly waits. The
- * last two depend on real time, and run alone.
+ * What finds most defects soonest comes first. The third row pairs parts that compute with `hosts`, which mostly waits. The last two rows
+ * depend on real time, and run alone.
  */
 const STAGES: readonly (readonly Part[])[] = [
   [script('types', 'check:types')],
   [
     project('unit'),
+    // Each further worker would load all modules again.
+    project('journals', '--maxWorkers=50%'),
     script('check', 'check:lint'),
     { name: 'images', argv: program('test/hosts/build-images.ts') },
   ],
   [
-    project('hosts'),
+    project('hosts', `--maxWorkers=${availableParallelism() + 2}`),
     project('browser'),
-    inBackground(project('journals')),
     inBackground(project('programs')),
   ],
   [project('timed')],

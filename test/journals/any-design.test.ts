@@ -102,6 +102,7 @@ const answers = fc
 
 test.each(DESIGNS)(
   'on $topology.name, every moment has a promise, and every figure is true',
+  { tags: ['night'] },
   async (design) => {
     const definitions = await Promise.all(builtInScenarioNames().map((name) => loadScenario(name)));
     const possible = definitions.filter(

@@ -47,7 +47,7 @@ describe.each(storedScenarios())('the journal of %s', (scenario) => {
     expect(storedText(scenario)).not.toMatch(SECRET);
   });
 
-  test('does not fail if it is interrupted', () => {
+  test('does not fail if it is interrupted', { tags: ['night'] }, () => {
     const checks = interrupted(record).flatMap((record) => judgeScenario(record).checks);
     expect(checks.filter(({ verdict }) => verdict === 'fail').map((one) => one.explanation)).toEqual([]);
   });

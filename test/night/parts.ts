@@ -109,8 +109,8 @@ const OTHERS: readonly NightPart[] = [
   // Together, these two run every test with the tag night.
   {
     name: 'slow-tests',
-    minutes: 1,
-    argv: vitest(['journals', 'programs', 'browser'], '--tags-filter', 'night'),
+    minutes: 2,
+    argv: vitest(['journals', 'programs', 'browser', 'timed'], '--tags-filter', 'night'),
     when: 'every night',
   },
   { name: 'day', minutes: 7, argv: vitest('day'), when: 'every night' },

@@ -96,7 +96,7 @@ function merge(folder: string, ...shards: readonly string[]): { code: number | n
   return { code, result: JSON.parse(out) as RunResultFile };
 }
 
-describe('the merged run', () => {
+describe('the merged run', { tags: ['night'] }, () => {
   test('has the results of the undivided run', LIMIT, ({ folder }) => {
     recordShards(join(folder, 'shards'), SCENARIOS, 4);
     const whole = JSON.parse(

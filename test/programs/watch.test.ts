@@ -188,20 +188,24 @@ const JOBS = {
 };
 const ARGUMENTS = '--limit "api outage 5s"';
 
-test.each(Object.entries(JOBS))('measures the commands of a job on %s', LIMIT, async (_, scriptOf) => {
-  const certificate = await makeCertificate(folder, 'api');
-  const api = await startWatchedApi(certificate);
-  onTestFinished(() => api.close());
-  const cwd = mkdtempSync(join(folder, 'job-'));
-  const env = {
-    ...{ ...process.env, ARGUMENTS, HOME: cwd, HOLDFAST_REPORTS: 'holdfast-reports' },
-    ...{ KUBECONFIG: await writeKubeconfig(folder, api.url, certificate), COMMANDS: 'echo "a  b"; exit 7' },
-    ...{ GITHUB_ACTION_PATH: CHECKOUT, GITHUB_OUTPUT: join(cwd, 'output') },
-  };
-  const child = spawn('bash', ['-eo', 'pipefail', '-c', scriptOf()], { cwd, env });
-  const [out, [code]] = await Promise.all([text(child.stdout), once(child, 'exit') as Promise<unknown[]>]);
-  expect(out).toMatch(/^a {2}b$/m);
-  expect(out).toMatch(/^[A-Z]+ prod: no outage; the command failed with exit code 7$/m);
-  expect(code).toBe(7);
-  expect(existsSync(join(cwd, 'holdfast-reports/latest/report.html'))).toBe(true);
-});
+test.each(Object.entries(JOBS))(
+  'measures the commands of a job on %s',
+  { ...LIMIT, tags: ['night'] },
+  async (_, scriptOf) => {
+    const certificate = await makeCertificate(folder, 'api');
+    const api = await startWatchedApi(certificate);
+    onTestFinished(() => api.close());
+    const cwd = mkdtempSync(join(folder, 'job-'));
+    const env = {
+      ...{ ...process.env, ARGUMENTS, HOME: cwd, HOLDFAST_REPORTS: 'holdfast-reports' },
+      ...{ KUBECONFIG: await writeKubeconfig(folder, api.url, certificate), COMMANDS: 'echo "a  b"; exit 7' },
+      ...{ GITHUB_ACTION_PATH: CHECKOUT, GITHUB_OUTPUT: join(cwd, 'output') },
+    };
+    const child = spawn('bash', ['-eo', 'pipefail', '-c', scriptOf()], { cwd, env });
+    const [out, [code]] = await Promise.all([text(child.stdout), once(child, 'exit') as Promise<unknown[]>]);
+    expect(out).toMatch(/^a {2}b$/m);
+    expect(out).toMatch(/^[A-Z]+ prod: no outage; the command failed with exit code 7$/m);
+    expect(code).toBe(7);
+    expect(existsSync(join(cwd, 'holdfast-reports/latest/report.html'))).toBe(true);
+  },
+);

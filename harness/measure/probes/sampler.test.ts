@@ -273,14 +273,18 @@ it('a mark changes the series of a running prober', async () => {
   expect(bench.host.pids).toHaveLength(1);
 });
 
-it('waits for the last sample of a slower series that a mark has added', { timeout: 30_000 }, async () => {
-  const bench = await ProbeBench.make();
-  const [quick, hanging] = [await bench.server(), await bench.server()];
-  hanging.behaviour = 'hanging';
-  const probes = await bench.start([series('quick', quick)]);
-  await probes.mark({ ledger: 'next', probes: [series('slow', hanging, { timeoutMs: 6000 })] });
-  await sleep(500);
-  await probes.stop();
-  expect(bench.samples('slow').at(-1)?.failure).toBe('timeout');
-  expect(bench.events.at(-1)).toMatchObject({ type: 'probes.stopped', ordered: true });
-});
+it(
+  'waits for the last sample of a slower series that a mark has added',
+  { timeout: 30_000, tags: ['night'] },
+  async () => {
+    const bench = await ProbeBench.make();
+    const [quick, hanging] = [await bench.server(), await bench.server()];
+    hanging.behaviour = 'hanging';
+    const probes = await bench.start([series('quick', quick)]);
+    await probes.mark({ ledger: 'next', probes: [series('slow', hanging, { timeoutMs: 6000 })] });
+    await sleep(500);
+    await probes.stop();
+    expect(bench.samples('slow').at(-1)?.failure).toBe('timeout');
+    expect(bench.events.at(-1)).toMatchObject({ type: 'probes.stopped', ordered: true });
+  },
+);
