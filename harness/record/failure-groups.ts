@@ -103,12 +103,17 @@ export function mayContinue(
     const later = recent[index + 1];
     return later ? pauseBetweenFailuresMs(one, later, pace) : [];
   });
-  const usualPauseMs = pausesMs.length > 0 ? Math.max(...pausesMs) + ALWAYS_MERGED_PAUSE_MS : pace.intervalMs;
-  // The next run of failures is assumed to be of a length that has occurred twice.
-  const [, repeated = 0] = recent.map(({ failures }) => failures).toSorted((one, other) => other - one);
+  // Only a pause or a run of failures that has occurred twice is expected again
+  // (test/fixtures/runs/scenarios/slow-disk-of-etcd-leader.jsonl.gz).
+  const usualPauseMs = pausesMs.length > 1 ? secondLargest(pausesMs) + 2 * pace.intervalMs : pace.intervalMs;
+  const repeated = secondLargest(recent.map(({ failures }) => failures));
   const next = { startMs: lastSampleMs + pace.intervalMs, failures: repeated };
   return (
     pauseBetweenFailuresMs(last, next, pace) <= usualPauseMs &&
     belongToSameDisruption({ ...last, failures: repeated }, next, pace, actionsMs)
   );
+}
+
+function secondLargest(values: readonly number[]): number {
+  return values.toSorted((one, other) => other - one)[1] ?? 0;
 }
