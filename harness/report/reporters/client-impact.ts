@@ -12,6 +12,7 @@ import {
   type Disruption,
   disruptionBetween,
   partialFailureShare,
+  withoutEnd,
 } from '../../judge/timelines/disruptions.ts';
 import { longestOutageOf } from '../../judge/timelines/series.ts';
 import type { Span } from '../../judge/timelines/span.ts';
@@ -88,11 +89,12 @@ export function measureClientImpact(
   const disruptions = series.disruptions
     .filter(({ startMs, endMs = Infinity }) => startMs < time.toMs && endMs > time.fromMs)
     // Cut off the part that earlier faults caused, but allow a margin: a request that was sent just before this fault can fail too.
-    .flatMap((one) =>
-      one.startMs < time.fromMs - MIN_NOTICEABLE_OUTAGE_MS
-        ? (disruptionBetween(samples, time.fromMs, one.lastFailedMs) ?? [])
-        : one,
-    );
+    .flatMap((one) => {
+      if (one.startMs >= time.fromMs - MIN_NOTICEABLE_OUTAGE_MS) return one;
+      const rest = disruptionBetween(samples, time.fromMs, one.lastFailedMs);
+      if (!rest) return [];
+      return one.endMs === undefined ? withoutEnd(rest) : rest;
+    });
   const mended = disruptions.find(({ startMs, endMs = Infinity }) =>
     eventsOfType(record.events, 'vip.misled').some(
       ({ atMs }) => startMs < atMs && endMs > atMs - MIN_NOTICEABLE_OUTAGE_MS,
