@@ -1,7 +1,7 @@
 // Finds faults that ended before they were healed. The cluster's later behaviour proves nothing about such faults.
 import type { ProcessName } from '../domain/description.ts';
 import type { ProbedCapability, ScenarioRecord } from '../record/events.ts';
-import { timeText } from '../util/text.ts';
+import { formatVerdictTime } from '../util/text.ts';
 import { damageFromFaults } from '../model/damage.ts';
 import { judgedPromises } from './promises/judged.ts';
 import { type InjectedFault, injectedFaults } from './scenario-view.ts';
@@ -58,7 +58,7 @@ function answersFromLostPrograms(
     const program = PROGRAM_BY_CAPABILITY[capability];
     const hasAnswered = phase.fault === fault && promised.kind === 'loss' && verdict === 'fail';
     return hasAnswered && moment && program && isGone(host, program)
-      ? `the probe ${name}: it was answered ${timeText(moment.fromMs - phase.since.toMs)} after the fault`
+      ? `the probe ${name}: it was answered ${formatVerdictTime(moment.fromMs - phase.since.toMs)} after the fault`
       : [];
   });
 }

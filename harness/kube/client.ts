@@ -14,7 +14,7 @@ import { bracketIfIpv6 } from '../domain/facts.ts';
 import { backOffDelayMs, retryAfterMs } from '../util/back-off.ts';
 import { asError, HoldfastError } from '../util/errors.ts';
 import { hostnameOfUrl } from '../util/host-of-url.ts';
-import { timeText } from '../util/text.ts';
+import { formatVerdictTime } from '../util/text.ts';
 import { scaleTimeout } from '../util/timeout-scale.ts';
 import { USER_AGENT } from '../util/user-agent.ts';
 import { sleepFor } from '../util/wait.ts';
@@ -179,7 +179,7 @@ export class KubeClient implements KubeApi {
     } catch (cause) {
       if (!signal.aborted) throw cause;
       throw new HoldfastError(
-        `${method} ${path}: no answer from ${this.#server.host} within ${timeText(timeoutMs)}`,
+        `${method} ${path}: no answer from ${this.#server.host} within ${formatVerdictTime(timeoutMs)}`,
         { cause },
       );
     }

@@ -13,7 +13,7 @@ const KUBELET = 'kind: KubeletConfiguration\ncgroupDriver: systemd\n';
 type Edit = readonly [from: string, to: string];
 
 interface Node {
-  /** Of all manifests, and of the ClusterConfiguration. */
+  /** Edits of all manifests and of the ClusterConfiguration. */
   readonly manifests?: readonly Edit[];
   readonly config?: Edit;
   readonly kubelet?: string;

@@ -1,6 +1,6 @@
 // The model's prediction for one capability, and how it maps to probes and to result.json.
 import type { ProbeDefinition } from '../record/events.ts';
-import { timeText } from '../util/text.ts';
+import { formatVerdictTime } from '../util/text.ts';
 import { slowestTerms, sumOfTermsMs, limitTerm } from './time-limit.ts';
 import { unanimousAnswer, type CapabilityOutcome } from './control-plane.ts';
 import type { Expectation } from './schema.ts';
@@ -83,7 +83,7 @@ export function predictionToExpectation({
 }: CapabilityPrediction): Expectation {
   if (expected !== 'may-fail') return { capability, expected, reason: `${because}.` };
   if (atWorst) {
-    const reason = `For at most ${timeText(atWorst.ms)}, because ${atWorst.because}: ${because}.`;
+    const reason = `For at most ${formatVerdictTime(atWorst.ms)}, because ${atWorst.because}: ${because}.`;
     return { capability, expected, withinMs: atWorst.ms, reason };
   }
   return works === true
@@ -91,7 +91,7 @@ export function predictionToExpectation({
         capability,
         expected,
         withinMs: transitionMs,
-        reason: `For at most ${timeText(transitionMs)}: ${because}.`,
+        reason: `For at most ${formatVerdictTime(transitionMs)}: ${because}.`,
       }
     : { capability, expected, reason: `Until healed: ${because}.` };
 }

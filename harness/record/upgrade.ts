@@ -13,7 +13,7 @@ import { DEFAULT_TIMERS_MS } from '../domain/facts.ts';
 import { releaseFacts } from '../domain/release-facts.ts';
 import { resolveHostList } from '../domain/topology/host-lists.ts';
 import { describePlan, type Topology } from '../domain/topology/topology.ts';
-import { timeText } from '../util/text.ts';
+import { formatVerdictTime } from '../util/text.ts';
 import type { FaultHealed, FaultPrepared, IncompleteLog, JournalEvent, LogName } from './events.ts';
 import type { ProbeDefinition } from './observations.ts';
 
@@ -141,7 +141,9 @@ function withFieldsFromSentences(event: JournalEvent): JournalEvent {
 const LEGACY_LONG_TIME_PATTERN = /(?<![\w.–]|± )(\d{4,}(?:\.\d+)?) ms\b/g;
 
 function convertLongTimes(text: string): string {
-  return text.replace(LEGACY_LONG_TIME_PATTERN, (_, durationMs: string) => timeText(Number(durationMs)));
+  return text.replace(LEGACY_LONG_TIME_PATTERN, (_, durationMs: string) =>
+    formatVerdictTime(Number(durationMs)),
+  );
 }
 
 function convertLongTimesIn<Key extends string, T extends Partial<Record<Key, string | undefined>>>(

@@ -5,7 +5,7 @@ import type { JournalEvent } from '../record/events.ts';
 import { describeSampleFailure, isApiserverDraining } from '../record/failures.ts';
 import { LiveState } from '../record/live-state.ts';
 import type { Sample } from '../record/observations.ts';
-import { timeText } from '../util/text.ts';
+import { formatVerdictTime } from '../util/text.ts';
 import { describeClusterChange, describeCommandEvent } from './reporters/cluster-change-text.ts';
 import { isMaintenanceStep } from './reporters/failure-label.ts';
 
@@ -88,7 +88,7 @@ export class ProgressLineFormatter {
         if (isFailing === (wasFailingSinceMs !== undefined)) return remark;
         if (isFailing) this.#isThrottled = event.status === 429;
         if (this.#isThrottled) return remark;
-        return `${this.#apiLabel}: ${isFailing ? (event.status === undefined ? (event.failure ?? 'failing') : describeSampleFailure(event, 0)) : `back after about ${timeText(event.atMs - (wasFailingSinceMs ?? 0))}`}`;
+        return `${this.#apiLabel}: ${isFailing ? (event.status === undefined ? (event.failure ?? 'failing') : describeSampleFailure(event, 0)) : `back after about ${formatVerdictTime(event.atMs - (wasFailingSinceMs ?? 0))}`}`;
       }
       case 'command':
         return describeCommandEvent(event);

@@ -1,7 +1,7 @@
 // Computes a schedule of random, overlapping faults from the seed, and runs the schedule.
 import type { FaultParams } from '../faults/fault.ts';
 import { asError } from '../util/errors.ts';
-import { timeText } from '../util/text.ts';
+import { formatVerdictTime } from '../util/text.ts';
 import type { Stage } from './definition.ts';
 import type { Injection } from './injections.ts';
 import type { RandomSource } from './targets.ts';
@@ -61,7 +61,7 @@ export function soakSchedule(
     if (drawn && activeFaults.length < MAX_CONCURRENT_FAULTS) schedule.push({ ...drawn, fromMs, untilMs });
   }
   if (schedule.length === 0)
-    throw new RangeError(`a duration of ${timeText(durationMs)} is too short for a single fault`);
+    throw new RangeError(`a duration of ${formatVerdictTime(durationMs)} is too short for a single fault`);
   return schedule;
 }
 

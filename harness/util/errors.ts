@@ -1,6 +1,6 @@
 // Errors with an exit code and an optional hint for the user.
 import { createSecretMasker } from './secrets.ts';
-import { timeText } from './text.ts';
+import { formatVerdictTime } from './text.ts';
 
 /** The exit codes of the CLI (docs/cli.md). After a signal, the code is 128 plus the number of the signal. */
 export const EXIT_CODES = {
@@ -86,7 +86,7 @@ export class CommandError extends HoldfastError {
 function describeCommandFailure(failure: CommandFailure): string {
   const outcome = failure.reason ?? `exit code ${failure.exitCode ?? 'unknown'}`;
   const output = [failure.stderr, failure.stdout].map(tailOfOutput).filter(Boolean).join('\n');
-  const head = `${failure.host}: ${outcome} after ${timeText(failure.durationMs)}: ${failure.commandLine}`;
+  const head = `${failure.host}: ${outcome} after ${formatVerdictTime(failure.durationMs)}: ${failure.commandLine}`;
   // Mask secrets in the output, because an interrupted command may just have printed a file such as keepalived.conf, which contains a
   // password.
   return output === '' ? head : `${head}\n${createSecretMasker()(output)}`;

@@ -1,5 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { boundsText, decimalsBeside, formatRoundedTimeRange, formatRoundedTime, timeText } from './text.ts';
+import {
+  formatVerdictTimeRange,
+  decimalsToTellFromLimit,
+  formatRoundedTimeRange,
+  formatRoundedTime,
+  formatVerdictTime,
+} from './text.ts';
 
 test.each([
   [0, '0 ms'],
@@ -31,22 +37,26 @@ test.each([
 
 describe('the sentence of a verdict', () => {
   test('has readable times', () => {
-    expect(decimalsBeside(10_200, 10_323, 11_336)).toBe(1);
-    expect(boundsText(10_323, 11_336)).toBe('10.3–11.3 s');
-    expect(timeText(10_200)).toBe('10.2 s');
-    expect(timeText(26_000)).toBe('26.0 s');
-    expect(timeText(-3000)).toBe('-3.0 s');
-    expect(boundsText(3400, undefined)).toBe('≥ 3.4 s');
+    expect(decimalsToTellFromLimit(10_200, 10_323, 11_336)).toBe(1);
+    expect(formatVerdictTimeRange(10_323, 11_336)).toBe('10.3–11.3 s');
+    expect(formatVerdictTime(10_200)).toBe('10.2 s');
+    expect(formatVerdictTime(26_000)).toBe('26.0 s');
+    expect(formatVerdictTime(-3000)).toBe('-3.0 s');
+    expect(formatVerdictTimeRange(3400, undefined)).toBe('≥ 3.4 s');
   });
 
   test('keeps a time and its limit apart', () => {
-    const decimals = decimalsBeside(3879, 3899, 3990);
-    expect(boundsText(3899, 3990, decimals)).toBe('3.90–3.99 s');
-    expect(timeText(3879, decimals)).toBe('3.88 s');
-    expect(decimalsBeside(3879, 3879, undefined)).toBe(1);
+    const decimals = decimalsToTellFromLimit(3879, 3899, 3990);
+    expect(formatVerdictTimeRange(3899, 3990, decimals)).toBe('3.90–3.99 s');
+    expect(formatVerdictTime(3879, decimals)).toBe('3.88 s');
+    expect(decimalsToTellFromLimit(3879, 3879, undefined)).toBe(1);
   });
 
   test('keeps short times exact', () => {
-    expect([timeText(252), timeText(250), boundsText(0, 199)]).toEqual(['252 ms', '250 ms', '0–199 ms']);
+    expect([formatVerdictTime(252), formatVerdictTime(250), formatVerdictTimeRange(0, 199)]).toEqual([
+      '252 ms',
+      '250 ms',
+      '0–199 ms',
+    ]);
   });
 });

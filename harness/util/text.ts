@@ -57,9 +57,9 @@ export function formatRoundedTimeRange(lowerMs: number, upperMs: number | undefi
  * Formats a time for a sentence, such as "252 ms" or "3.1 s". Unlike `formatRoundedTime`, it keeps every millisecond below one second, so
  * that 252 ms does not look equal to a limit of 250 ms. It also accepts negative times.
  */
-export function timeText(durationMs: number, decimals = 1): string {
+export function formatVerdictTime(durationMs: number, decimals = 1): string {
   const wholeMs = Math.round(durationMs);
-  if (wholeMs < 0) return `-${timeText(-wholeMs, decimals)}`;
+  if (wholeMs < 0) return `-${formatVerdictTime(-wholeMs, decimals)}`;
   return wholeMs < 995 ? formatMs(wholeMs) : formatRoundedTime(wholeMs, decimals);
 }
 
@@ -67,20 +67,23 @@ export function timeText(durationMs: number, decimals = 1): string {
  * Formats a range for a sentence, such as "0–199 ms", "3.1–3.3 s", or "≥ 3.4 s" if there is no upper bound. Unlike
  * `formatRoundedTimeRange`, it keeps every millisecond if the range ends below one second.
  */
-export function boundsText(lowerMs: number, upperMs: number | undefined, decimals = 1): string {
-  if (upperMs === undefined) return `≥ ${timeText(lowerMs, decimals)}`;
+export function formatVerdictTimeRange(lowerMs: number, upperMs: number | undefined, decimals = 1): string {
+  if (upperMs === undefined) return `≥ ${formatVerdictTime(lowerMs, decimals)}`;
   const [fromMs, toMs] = [Math.round(lowerMs), Math.round(upperMs)];
   return toMs < 995 ? formatMsRange(fromMs, toMs) : formatRoundedTimeRange(fromMs, toMs, decimals);
 }
 
 /**
- * Returns the `decimals` to pass to `timeText` for a limit and the times that are compared with it. The result is 2 if a time would
+ * Returns the `decimals` to pass to `formatVerdictTime` for a limit and the times that are compared with it. The result is 2 if a time would
  * otherwise look equal to the limit, such as 3.04 s and 3.00 s, and 1 in all other cases.
  */
-export function decimalsBeside(limitMs: number, ...timesMs: readonly (number | undefined)[]): number {
+export function decimalsToTellFromLimit(
+  limitMs: number,
+  ...timesMs: readonly (number | undefined)[]
+): number {
   const isClose = timesMs.some(
     (timeMs = limitMs) =>
-      Math.round(timeMs) !== Math.round(limitMs) && timeText(timeMs) === timeText(limitMs),
+      Math.round(timeMs) !== Math.round(limitMs) && formatVerdictTime(timeMs) === formatVerdictTime(limitMs),
   );
   return isClose ? 2 : 1;
 }
@@ -108,10 +111,11 @@ export function formatMeasuredValue(measured: MeasuredCheckValue | undefined): s
 }
 
 /** Formats the measured value of a check like `formatMeasuredValue`, but shows long times in seconds or minutes. */
-export function readableMeasure(measured: MeasuredCheckValue | undefined): string {
+export function formatRoundedMeasuredValue(measured: MeasuredCheckValue | undefined): string {
   const { lowerMs, upperMs, value = 0, unit } = measured ?? {};
-  if (lowerMs !== undefined) return lowerMs === upperMs ? timeText(lowerMs) : boundsText(lowerMs, upperMs);
-  return unit === 'ms' && value >= 995 ? timeText(value) : formatMeasuredValue(measured);
+  if (lowerMs !== undefined)
+    return lowerMs === upperMs ? formatVerdictTime(lowerMs) : formatVerdictTimeRange(lowerMs, upperMs);
+  return unit === 'ms' && value >= 995 ? formatVerdictTime(value) : formatMeasuredValue(measured);
 }
 
 /** Formats a share as a percentage, such as "99.47 %". It rounds down, so that 100 % means that nothing failed. */

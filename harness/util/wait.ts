@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { asError, WaitTimeoutError } from './errors.ts';
 import { scaleTimeout } from './timeout-scale.ts';
-import { timeText } from './text.ts';
+import { formatVerdictTime } from './text.ts';
 
 export interface WaitOptions {
   readonly timeoutMs: number;
@@ -46,7 +46,7 @@ export async function waitFor<T>(
   parent?.throwIfAborted();
   const { text, ...cause } = last;
   throw new WaitTimeoutError(
-    `timed out after ${timeText(scaleTimeout(timeoutMs))} waiting for ${what}: ${text}`,
+    `timed out after ${formatVerdictTime(scaleTimeout(timeoutMs))} waiting for ${what}: ${text}`,
     cause,
   );
 }
@@ -79,7 +79,7 @@ export async function withTimeoutSignal<T>(
 /** The reason with which a signal is aborted when its timeout expires. */
 export class TimeoutAbortReason extends Error {
   constructor(timeoutMs: number) {
-    super(`timed out (limit ${timeText(timeoutMs)})`);
+    super(`timed out (limit ${formatVerdictTime(timeoutMs)})`);
   }
 }
 
@@ -116,7 +116,7 @@ export async function withTimeout<T>(what: string, timeoutMs: number, work: Prom
   const done = new AbortController();
   const limit = sleep(scaleTimeout(timeoutMs), undefined, { signal: done.signal, ref: false }).then(
     () => {
-      throw new WaitTimeoutError(`${what} timed out after ${timeText(scaleTimeout(timeoutMs))}`);
+      throw new WaitTimeoutError(`${what} timed out after ${formatVerdictTime(scaleTimeout(timeoutMs))}`);
     },
     () => undefined as never,
   );

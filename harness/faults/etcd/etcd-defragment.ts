@@ -3,7 +3,7 @@
 import { queryEtcdGateway } from '../../kube/etcd.ts';
 import { etcdCurlCommand } from '../../domain/etcd-shell.ts';
 import type { Evidence } from '../../record/events.ts';
-import { timeText } from '../../util/text.ts';
+import { formatVerdictTime } from '../../util/text.ts';
 import { type FaultCall, firstUnavailableReason, impairedEffect, checkEachTarget } from '../fault.ts';
 import { checkHogIsRunning, startHogScript, stopHogScript } from '../machine/resources.ts';
 import { defineHostFault } from '../undo/on-host.ts';
@@ -78,7 +78,7 @@ echo "$now"`;
     holds: finished > 0,
     detail:
       finished > 0
-        ? `a defragmentation takes ${timeText((1000 * (sum1 - sum0)) / finished)}`
+        ? `a defragmentation takes ${formatVerdictTime((1000 * (sum1 - sum0)) / finished)}`
         : `no defragmentation ended within ${EVIDENCE_TIMEOUT_S} s`,
   };
 }

@@ -3,7 +3,7 @@
 import { etcdCurlCommand } from '../../domain/etcd-shell.ts';
 import { supervisorOf } from '../../domain/facts.ts';
 import type { Evidence } from '../../record/events.ts';
-import { timeText } from '../../util/text.ts';
+import { formatVerdictTime } from '../../util/text.ts';
 import {
   type FaultCall,
   type FaultPlan,
@@ -136,7 +136,7 @@ date +%s%N; dd if=/dev/zero of=${file} bs=4k count=${TEST_WRITE_COUNT} oflag=dsy
   return {
     witness: `writes on ${target}`,
     holds: writeMs >= 0.5 * throttledWriteIntervalMs(call),
-    detail: `one write takes ${timeText(writeMs)}`,
+    detail: `one write takes ${formatVerdictTime(writeMs)}`,
   };
 }
 
@@ -159,6 +159,6 @@ async function checkFsyncMetric(call: FaultCall, target: string): Promise<Eviden
     detail:
       syncs === 0
         ? `no write finished in ${FSYNC_MEASUREMENT_S} s`
-        : `fsync of its log takes ${timeText(meanMs)}`,
+        : `fsync of its log takes ${formatVerdictTime(meanMs)}`,
   };
 }

@@ -1,6 +1,6 @@
 // This fault limits a host's outgoing bandwidth with a token bucket filter on its interface (tc-tbf(8)).
 import type { Evidence } from '../../record/events.ts';
-import { timeText } from '../../util/text.ts';
+import { formatVerdictTime } from '../../util/text.ts';
 import { type FaultCall, type FaultPlan, impairedEffect, checkEachTarget } from '../fault.ts';
 import { defineHostFault } from '../undo/on-host.ts';
 import { measurePingTimes, whyNetworkFaultUnsupported } from './network-evidence.ts';
@@ -83,6 +83,6 @@ async function checkLargePingIsSlow(call: FaultCall, host: string): Promise<Evid
     holds: Number.isNaN(tookMs) || tookMs >= leastMs * 0.9,
     detail: Number.isNaN(tookMs)
       ? `${bytes} bytes: no answer within 2 s`
-      : `${bytes} bytes took ${timeText(tookMs)}; expected at least ${timeText(leastMs)} at ${rate} kbit/s`,
+      : `${bytes} bytes took ${formatVerdictTime(tookMs)}; expected at least ${formatVerdictTime(leastMs)} at ${rate} kbit/s`,
   };
 }

@@ -1,6 +1,6 @@
 // This fault delays the packets that a host sends (tc-netem(8)). Not every kernel has netem.
 import type { Evidence } from '../../record/events.ts';
-import { timeText } from '../../util/text.ts';
+import { formatVerdictTime } from '../../util/text.ts';
 import { type FaultCall, type FaultPlan, impairedEffect, checkEachTarget } from '../fault.ts';
 import { defineHostFault } from '../undo/on-host.ts';
 import { measurePingTimes, whyNetworkFaultUnsupported } from './network-evidence.ts';
@@ -63,6 +63,6 @@ async function checkPingsAreDelayed(call: FaultCall, host: string): Promise<Evid
   return {
     witness: `${PING_COUNT} pings from ${observer.name}`,
     holds: leastMs >= Math.max(0, delayMs - jitterMs) && meanMs >= delayMs / 2,
-    detail: `${host} answered after ${timeText(meanMs)} on average, at least ${timeText(leastMs)}`,
+    detail: `${host} answered after ${formatVerdictTime(meanMs)} on average, at least ${formatVerdictTime(leastMs)}`,
   };
 }

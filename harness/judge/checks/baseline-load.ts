@@ -1,6 +1,6 @@
 // Checks that there is a baseline: without samples and writes from before the fault, the fault's effect cannot be measured.
 import type { Sample } from '../../record/events.ts';
-import { pluralize, timeText } from '../../util/text.ts';
+import { pluralize, formatVerdictTime } from '../../util/text.ts';
 import { type Check, inconclusive, listing, pass } from '../check.ts';
 import { baselineEndMs, type ProbeSeries, probeSeriesOf } from '../scenario-view.ts';
 
@@ -61,6 +61,6 @@ function tooFewWritesProblems(series: ProbeSeries, faultMs: number): string[] {
   const acknowledged = writesAcknowledgedBefore(series, faultMs).length;
   if (acknowledged >= MIN_BASELINE_WRITES && acknowledged >= MIN_ACKNOWLEDGED_SHARE * due) return [];
   return [
-    `${name} had ${pluralize(acknowledged, 'write')} acknowledged in the ${timeText(faultMs - firstMs)} before the fault, but ${due} were due`,
+    `${name} had ${pluralize(acknowledged, 'write')} acknowledged in the ${formatVerdictTime(faultMs - firstMs)} before the fault, but ${due} were due`,
   ];
 }

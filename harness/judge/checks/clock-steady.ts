@@ -4,7 +4,7 @@
 import { offsetContradictionMs } from '../../record/clock-offset.ts';
 import type { ClockMeasured, ProberNoise, ScenarioRecord } from '../../record/events.ts';
 import { groupBy } from '../../util/grouped.ts';
-import { timeText } from '../../util/text.ts';
+import { formatVerdictTime } from '../../util/text.ts';
 import { type Check, inconclusive, pass } from '../check.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import type { Span } from '../timelines/span.ts';
@@ -29,7 +29,7 @@ export const clockSteady = {
     if (jump) {
       const { clock, byMs, fromMs, toMs } = jump;
       return inconclusive(
-        `The ${clock} jumped by ${timeText(byMs)} between ${timeText(fromMs)} and ${timeText(toMs)} into the run, so events timestamped by it are misplaced.`,
+        `The ${clock} jumped by ${formatVerdictTime(byMs)} between ${formatVerdictTime(fromMs)} and ${formatVerdictTime(toMs)} into the run, so events timestamped by it are misplaced.`,
         { value: Math.abs(byMs), unit: 'ms' },
       );
     }
@@ -39,7 +39,7 @@ export const clockSteady = {
     );
     if (missing !== undefined) return inconclusive(missing);
     return pass(
-      `The wall clock moved by at most ${timeText(wallClockJumpMs(worst))} against the monotonic clock in any of ${windows.length} windows.`,
+      `The wall clock moved by at most ${formatVerdictTime(wallClockJumpMs(worst))} against the monotonic clock in any of ${windows.length} windows.`,
       worst && { value: wallClockJumpMs(worst), unit: 'ms' },
     );
   },
@@ -107,6 +107,6 @@ function whyDriftWasNotMeasured(
   const unwatchedMs = stoppedMs - startedMs - compared.reduce((sum, { windowMs }) => sum + windowMs, 0);
   const windowMs = Math.max(...compared.map((window) => window.windowMs));
   return unwatchedMs > windowMs
-    ? `Clock drift was not measured for ${timeText(unwatchedMs)} of the scenario.`
+    ? `Clock drift was not measured for ${formatVerdictTime(unwatchedMs)} of the scenario.`
     : undefined;
 }

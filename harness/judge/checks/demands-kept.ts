@@ -1,5 +1,5 @@
 // Checks that the cluster reached, in time, every state that the scenario demanded.
-import { pluralize, joinAsSentences, timeText } from '../../util/text.ts';
+import { pluralize, joinAsSentences, formatVerdictTime } from '../../util/text.ts';
 import { type RequirementVerdict, type Check, invalid, pass, withDetails } from '../check.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import { worstVerdict } from '../verdict.ts';
@@ -24,7 +24,7 @@ export const demandsKept = {
         verdict: limitMs === undefined ? 'fail' : inconclusiveIfOverloaded('fail', starved, { fromMs, toMs }),
         subject: 'demand',
         explanation: joinAsSentences([
-          `${what}: not met${limitMs === undefined ? '' : ` within ${timeText(limitMs)}`}, ${found}`,
+          `${what}: not met${limitMs === undefined ? '' : ` within ${formatVerdictTime(limitMs)}`}, ${found}`,
         ]),
         moment: { fromMs, toMs },
       }));
@@ -39,7 +39,7 @@ export const demandsKept = {
       };
     }
     const kept = demands.map(({ what, atMs, fromMs, limitMs }) =>
-      limitMs === undefined ? what : `${what} after ${timeText(atMs - fromMs)}`,
+      limitMs === undefined ? what : `${what} after ${formatVerdictTime(atMs - fromMs)}`,
     );
     return pass(`${kept.join('; ')}.`, measured);
   },

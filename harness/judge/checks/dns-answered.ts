@@ -1,5 +1,5 @@
 // Judges the cluster DNS as a resolver sees it: a resolver retries single lost queries, so only longer outages count.
-import { boundsText, formatPercent, timeText } from '../../util/text.ts';
+import { formatVerdictTimeRange, formatPercent, formatVerdictTime } from '../../util/text.ts';
 import { type RequirementVerdict, type Check, invalid, judgementOfWorst, pass } from '../check.ts';
 import { probeSeriesOf } from '../scenario-view.ts';
 import { outageClustersOf } from '../timelines/series.ts';
@@ -12,7 +12,7 @@ const RESOLVER_TIMEOUT_MS = 5_000;
 export const dnsAnswered = {
   name: 'dns-answered',
   question: 'Did the cluster DNS answer at least once within every resolver timeout?',
-  limit: `at least one answer every ${timeText(RESOLVER_TIMEOUT_MS)}`,
+  limit: `at least one answer every ${formatVerdictTime(RESOLVER_TIMEOUT_MS)}`,
   judge(record) {
     // Probes that reuse their source port are left out, because their retries go to the same pod. They are judged only by a topology with
     // `dns`, or by a limit.
@@ -39,7 +39,7 @@ export const dnsAnswered = {
             subject: 'dns',
             probe,
             measured: { of: 'length', lowerMs, upperMs, limitMs: RESOLVER_TIMEOUT_MS },
-            explanation: `${probe} had no answer for ${boundsText(lowerMs, upperMs)}; ${overall}`,
+            explanation: `${probe} had no answer for ${formatVerdictTimeRange(lowerMs, upperMs)}; ${overall}`,
             moment: { fromMs: startMs, toMs: endMs },
           };
         },

@@ -1,7 +1,7 @@
 // Judges the measurement itself: missing samples, gaps or a noisy sampler make the scenario inconclusive.
 import type { ScenarioRecord } from '../../record/events.ts';
 import { MAX_SAMPLE_GAP_INTERVALS, representedSampleCount } from '../../record/folding.ts';
-import { formatDuration, timeText, formatUtcTime } from '../../util/text.ts';
+import { formatDuration, formatVerdictTime, formatUtcTime } from '../../util/text.ts';
 import { type Check, inconclusive, invalid, type CheckJudgement, listing, pass } from '../check.ts';
 import { type ProbeSeries, unmeasuredPeriodsOf } from '../scenario-view.ts';
 import { spanLengthMs, type Span, totalSpanMs } from '../timelines/span.ts';
@@ -50,7 +50,10 @@ function judgeSamplers(record: ScenarioRecord, samplers: readonly RecordedSample
   const total = covered.reduce((sum, { coverage }) => sum + coverage.got, 0);
   const longestMs = Math.max(...samplers.map(({ startedMs, dueUntilMs }) => dueUntilMs - startedMs));
   const from = samplers.length > 1 ? ` and ${samplers.length} samplers` : '';
-  return pass(`${total} samples from ${covered.length} series${from} in ${timeText(longestMs)}.`, measured);
+  return pass(
+    `${total} samples from ${covered.length} series${from} in ${formatVerdictTime(longestMs)}.`,
+    measured,
+  );
 }
 
 /** A shorter pause in the measurement cannot hide an outage that matters. */
@@ -118,7 +121,7 @@ function sampleCoverageProblems(
   const doubts: string[] = [];
   if (got < MIN_SAMPLE_SHARE * due) doubts.push(`${name} has ${got} of ${due} expected samples`);
   if (widestHoleMs > MAX_SAMPLE_GAP_INTERVALS * intervalMs) {
-    doubts.push(`${name} has a gap of ${timeText(widestHoleMs)} that could hide an outage`);
+    doubts.push(`${name} has a gap of ${formatVerdictTime(widestHoleMs)} that could hide an outage`);
   }
   return doubts;
 }

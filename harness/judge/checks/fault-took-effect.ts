@@ -1,5 +1,5 @@
 // Requires positive evidence for every fault: without it, a scenario proves nothing.
-import { timeText } from '../../util/text.ts';
+import { formatVerdictTime } from '../../util/text.ts';
 import { type Check, inconclusive, invalid, listing, pass } from '../check.ts';
 import { describeFaultsEndedEarly, describeImpossibleAnswers } from '../ended-early.ts';
 import { type FaultLifecycle, faultLifecycles } from '../scenario-view.ts';
@@ -35,7 +35,7 @@ export const faultTookEffect = {
     const slow = courses.flatMap(({ prepared: { kind, target }, injectionMs = 0 }) =>
       injectionMs < SLOW_INJECTION_MS
         ? []
-        : ` ${kind} on ${target} took ${timeText(injectionMs)} to complete.`,
+        : ` ${kind} on ${target} took ${formatVerdictTime(injectionMs)} to complete.`,
     );
     return pass(`Confirmed by ${confirmations}.${slow.join('')}`, {
       value: allEvidence.length,

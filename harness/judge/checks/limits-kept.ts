@@ -3,7 +3,13 @@ import { FULL_PROBE_PACE } from '../../domain/pace.ts';
 import { BYSTANDERS_LIMIT_SUBJECT } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { WATCH_STOPPED_DETAIL } from '../../record/workloads.ts';
-import { boundsText, pluralize, decimalsBeside, formatPercent, timeText } from '../../util/text.ts';
+import {
+  formatVerdictTimeRange,
+  pluralize,
+  decimalsToTellFromLimit,
+  formatPercent,
+  formatVerdictTime,
+} from '../../util/text.ts';
 import { bystandersOf, bystanderText } from '../bystanders/bystanders.ts';
 import { type RequirementVerdict, type Check, invalid, judgementOfWorst, withDetails } from '../check.ts';
 import { limitAppliesTo, type UserLimit, parseLimit } from '../limits.ts';
@@ -89,7 +95,7 @@ function judgeBystanders(limitMs: number, record: ScenarioRecord): LimitVerdict 
     verdict: over.length > 0 ? 'fail' : isBack ? 'pass' : 'inconclusive',
     measured: { of: 'length', lowerMs: outageMs, ...(isBack && { upperMs: outageMs }), limitMs },
     ...withDetails(
-      `${pluralize(Math.max(over.length, 1), 'bystander')} ${over.length > 0 ? 'broke' : 'came closest to'} the limit of ${timeText(limitMs)}.`,
+      `${pluralize(Math.max(over.length, 1), 'bystander')} ${over.length > 0 ? 'broke' : 'came closest to'} the limit of ${formatVerdictTime(limitMs)}.`,
       `${bystanderText(worst)}.`,
     ),
     moment: { fromMs: seenAtMs, toMs: seenAtMs },
@@ -120,10 +126,10 @@ function whyOutageMayBeMissed({ definition, samples }: ProbeSeries, limitMs: num
     0,
   );
   if (intervalMs > Math.max(limitMs, 5 * FULL_PROBE_PACE.intervalMs))
-    return `${name} has a sample every ${timeText(intervalMs)}, too few for a limit of ${timeText(limitMs)}; lower --interval.`;
-  const decimals = decimalsBeside(limitMs, waitedMs);
+    return `${name} has a sample every ${formatVerdictTime(intervalMs)}, too few for a limit of ${formatVerdictTime(limitMs)}; lower --interval.`;
+  const decimals = decimalsToTellFromLimit(limitMs, waitedMs);
   if (waitedMs > seenMs)
-    return `A request of ${name} took ${timeText(waitedMs, decimals)} longer than usual; the limit is ${timeText(limitMs, decimals)}.`;
+    return `A request of ${name} took ${formatVerdictTime(waitedMs, decimals)} longer than usual; the limit is ${formatVerdictTime(limitMs, decimals)}.`;
   return undefined;
 }
 
@@ -148,8 +154,8 @@ function judgeDisruption(
     partialFailureShare(disruption) === undefined
       ? ''
       : `, in which ${failures} of ${samples} requests failed`;
-  const decimals = decimalsBeside(limitMs, lowerMs, upperMs);
-  const explanation = `${which} outage of ${definition.name} was ${boundsText(lowerMs, upperMs, decimals)}${share}; the limit is ${timeText(limitMs, decimals)}.`;
+  const decimals = decimalsToTellFromLimit(limitMs, lowerMs, upperMs);
+  const explanation = `${which} outage of ${definition.name} was ${formatVerdictTimeRange(lowerMs, upperMs, decimals)}${share}; the limit is ${formatVerdictTime(limitMs, decimals)}.`;
   return {
     verdict: isOpen ? 'inconclusive' : verdict,
     measured: { of: 'length', lowerMs, upperMs, limitMs },

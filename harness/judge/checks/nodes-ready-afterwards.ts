@@ -1,7 +1,7 @@
 // Judges whether the cluster recovers after the fault is healed.
 import { kubernetesNodeHosts } from '../../domain/description.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { pluralize, timeText } from '../../util/text.ts';
+import { pluralize, formatVerdictTime } from '../../util/text.ts';
 import {
   type RequirementVerdict,
   type Check,
@@ -45,7 +45,7 @@ function judgeNodeRecovery(record: ScenarioRecord, expected: readonly string[]):
   if (missing.length > 0) {
     const judged = record.finished ? fail : inconclusive;
     return judged(
-      `Not Ready ${timeText(last.atMs - healedMs)} after healing: ${missing.join(', ')}.`,
+      `Not Ready ${formatVerdictTime(last.atMs - healedMs)} after healing: ${missing.join(', ')}.`,
       measured,
     );
   }
@@ -69,7 +69,7 @@ function judgeNodeRecovery(record: ScenarioRecord, expected: readonly string[]):
     return { ...fail(withDetails('The cluster did not recover by itself.', ...texts), measured), breaches };
   }
   const first = seen.find(({ ready }) => expected.every((node) => ready.includes(node))) ?? last;
-  const afterMs = timeText(first.atMs - healedMs);
+  const afterMs = formatVerdictTime(first.atMs - healedMs);
   return pass(`All nodes were Ready ${afterMs} after healing. Steady state: ${found}.`, measured);
 }
 

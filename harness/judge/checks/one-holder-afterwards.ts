@@ -1,7 +1,7 @@
 // Judges whether exactly one host holds the VIP when the scenario ends.
 import { hasVrrp } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { timeText } from '../../util/text.ts';
+import { formatVerdictTime } from '../../util/text.ts';
 import { type Check, fail, inconclusive, type CheckJudgement, pass, withDetails } from '../check.ts';
 import { advertTimelineOf } from '../results/vip-results.ts';
 import { eventsOfType } from '../scenario-view.ts';
@@ -20,7 +20,7 @@ export const oneHolderAfterwards = {
     if (!last) return inconclusive('The VIP was not watched on any control-plane node.');
     const { holders } = last;
     const measured = { value: holders.length, unit: holders.length === 1 ? 'holder' : 'holders' };
-    const meanwhile = `During the scenario two hosts held it for ${timeText(timeline.dualHolderMs)}, none for ${timeText(timeline.noHolderMs)}.`;
+    const meanwhile = `During the scenario two hosts held it for ${formatVerdictTime(timeline.dualHolderMs)}, none for ${formatVerdictTime(timeline.noHolderMs)}.`;
     const { verdict, explanation } = judgeFinalVipHolders(record, last);
     return {
       verdict,

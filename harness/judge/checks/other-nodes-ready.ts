@@ -1,5 +1,5 @@
 // Judges whether nodes that no fault affects stay Ready.
-import { pluralize, timeText } from '../../util/text.ts';
+import { pluralize, formatVerdictTime } from '../../util/text.ts';
 import { type RequirementVerdict, type Check, listing, pass, withDetails } from '../check.ts';
 import {
   lastedPastNodeGrace,
@@ -54,6 +54,6 @@ function describeLostNode(
   faultMs: number,
 ): string {
   const why = ready === 'Unknown' ? 'its kubelet did not reach the API, but other clients did' : reason;
-  const end = readyAgainMs === undefined ? '' : `, for ${timeText(readyAgainMs - atMs)}`;
-  return `${node} was not Ready ${timeText(atMs - faultMs)} after the fault${end}${why === undefined ? '' : `: ${why}`}`;
+  const end = readyAgainMs === undefined ? '' : `, for ${formatVerdictTime(readyAgainMs - atMs)}`;
+  return `${node} was not Ready ${formatVerdictTime(atMs - faultMs)} after the fault${end}${why === undefined ? '' : `: ${why}`}`;
 }

@@ -3,7 +3,7 @@
 import { vipHolderLease } from '../../domain/facts.ts';
 import { TAKEOVER_ALLOWANCE_MS } from '../../domain/vrrp.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { boundsText, timeText } from '../../util/text.ts';
+import { formatVerdictTimeRange, formatVerdictTime } from '../../util/text.ts';
 import { type RequirementVerdict, type Check, inconclusive, pass } from '../check.ts';
 import { timeLimitFromTerms, formatExactSeconds, limitTerm } from '../../model/time-limit.ts';
 import { faultSpans } from '../expectations/fault-spans.ts';
@@ -73,7 +73,8 @@ export const vipHeldOnce = {
 } as const satisfies Check;
 
 function describeVipSplit({ holders, lowerMs, upperMs, verdict }: JudgedVipSplit): string {
-  const duration = lowerMs === upperMs ? timeText(lowerMs) : boundsText(lowerMs, upperMs);
+  const duration =
+    lowerMs === upperMs ? formatVerdictTime(lowerMs) : formatVerdictTimeRange(lowerMs, upperMs);
   const why =
     verdict === 'inconclusive' ? ': the clock offsets between hosts are too uncertain to decide' : '';
   return `${holders.join(' and ')} held the VIP at the same time for ${duration}${why}.`;

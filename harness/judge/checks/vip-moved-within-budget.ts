@@ -1,7 +1,12 @@
 // Judges which host took over the VIP after each fault, and whether the time matches the VRRP timers, or the lease of kube-vip.
 import { TAKEOVER_ALLOWANCE_MS } from '../../domain/vrrp.ts';
 import type { FaultInjected, ScenarioRecord, VipAddressEvent } from '../../record/events.ts';
-import { boundsText, pluralize, decimalsBeside, timeText } from '../../util/text.ts';
+import {
+  formatVerdictTimeRange,
+  pluralize,
+  decimalsToTellFromLimit,
+  formatVerdictTime,
+} from '../../util/text.ts';
 import {
   type RequirementVerdict,
   type Check,
@@ -92,7 +97,9 @@ function judgementOfWorstFailover(
   const { verdict, measured, explanation, reason, moment } = worst;
   if (worst === best) return { verdict, measured, explanation, reason, moment };
   const times =
-    best.measured?.lowerMs === undefined ? '' : boundsText(best.measured.lowerMs, best.measured.upperMs);
+    best.measured?.lowerMs === undefined
+      ? ''
+      : formatVerdictTimeRange(best.measured.lowerMs, best.measured.upperMs);
   const fastest = times && `; the best took ${times}${describeAdvertTiming(record, best.premise)}`;
   const of = `This was the worst of ${pluralize(failovers.length, 'failover')}${describeAdvertTiming(record, worst.premise)}`;
   return { verdict, measured, ...withDetails(worst, `${of}${fastest}.`), moment };
@@ -109,7 +116,10 @@ function describeAdvertTiming(
   );
   if (!departure || !last) return '';
   const { atMs, uncertaintyMs = 0 } = last;
-  const since = boundsText(Math.max(0, fromMs - atMs - uncertaintyMs), toMs - atMs + uncertaintyMs);
+  const since = formatVerdictTimeRange(
+    Math.max(0, fromMs - atMs - uncertaintyMs),
+    toMs - atMs + uncertaintyMs,
+  );
   return `, with the fault injected ${since} after the last advert`;
 }
 
@@ -135,13 +145,13 @@ function judgeTakeover(
   const { fromMs, toMs } = fault.injected;
   const lowerMs = Math.max(0, atMs - uncertaintyMs - toMs);
   const measured = { lowerMs, upperMs: atMs + uncertaintyMs - fromMs, unit: 'ms' };
-  const decimals = decimalsBeside(budget.totalMs, lowerMs, measured.upperMs);
-  const took = `${taken.host} took over after ${boundsText(lowerMs, measured.upperMs, decimals)}`;
+  const decimals = decimalsToTellFromLimit(budget.totalMs, lowerMs, measured.upperMs);
+  const took = `${taken.host} took over after ${formatVerdictTimeRange(lowerMs, measured.upperMs, decimals)}`;
   const earliestMs = departure ? earliestTakeoverMs(departure) : 0;
   if (measured.upperMs < earliestMs - TAKEOVER_ALLOWANCE_MS) {
     return invalid(
       withDetails(
-        `${took}, but the VRRP timers expire after ${timeText(earliestMs)} at the earliest.`,
+        `${took}, but the VRRP timers expire after ${formatVerdictTime(earliestMs)} at the earliest.`,
         'Something other than the fault must have moved the VIP.',
       ),
       measured,
@@ -208,12 +218,12 @@ function judgeNoTakeover(
   );
   if (!wasUnmonitored && lowerMs > budget.totalMs) {
     return {
-      ...fail(`No host took over the VIP during the ${timeText(lowerMs)} of the fault.`, measured),
+      ...fail(`No host took over the VIP during the ${formatVerdictTime(lowerMs)} of the fault.`, measured),
       moment: { fromMs: injected.fromMs, toMs: healed?.atMs },
     };
   }
   const why = wasUnmonitored
     ? `${takers.join(' or ')} was not watched all the time`
-    : `it lasted only ${timeText(lowerMs)}`;
+    : `it lasted only ${formatVerdictTime(lowerMs)}`;
   return inconclusive(`No takeover was seen during the fault, but ${why}.`, measured);
 }

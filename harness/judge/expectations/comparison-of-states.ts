@@ -1,7 +1,7 @@
 // Compares expectations that no probe series measures: who holds the VIP, and whether leases are renewed.
 import { TAKEOVER_ALLOWANCE_MS } from '../../domain/vrrp.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { boundsText, timeText } from '../../util/text.ts';
+import { formatVerdictTimeRange, formatVerdictTime } from '../../util/text.ts';
 import { leaderElectionTimes } from '../../model/timers.ts';
 import { inconclusiveIfOverloaded } from '../measurement/machine.ts';
 import type { TimeBounds } from '../result.ts';
@@ -76,27 +76,27 @@ export function compareVipHolders(
     return {
       verdict,
       measured,
-      ...unexpected(`${state} for ${timeText(brokenMs)}`, because),
+      ...unexpected(`${state} for ${formatVerdictTime(brokenMs)}`, because),
       ...(moment && { moment }),
     };
   }
   // An expected failure must last the whole time, except for a short moment at the start.
   if (!works && wholeMs - perhapsBrokenMs - unmonitoredMs > TAKEOVER_ALLOWANCE_MS) {
-    const text = `${state} for only ${timeText(brokenMs)} of ${timeText(wholeMs)}, although ${because}`;
+    const text = `${state} for only ${formatVerdictTime(brokenMs)} of ${formatVerdictTime(wholeMs)}, although ${because}`;
     return { verdict: 'fail', text };
   }
   const isUndecidable = works
     ? perhapsBrokenMs > TAKEOVER_ALLOWANCE_MS
     : wholeMs - brokenMs - unmonitoredMs > TAKEOVER_ALLOWANCE_MS;
   if (isUndecidable) {
-    const text = `${state} for ${boundsText(brokenMs, perhapsBrokenMs)} of ${timeText(wholeMs)}: the clock offsets between hosts are too uncertain to decide`;
+    const text = `${state} for ${formatVerdictTimeRange(brokenMs, perhapsBrokenMs)} of ${formatVerdictTime(wholeMs)}: the clock offsets between hosts are too uncertain to decide`;
     return { verdict: 'inconclusive', text };
   }
   if (unmonitoredMs > TAKEOVER_ALLOWANCE_MS) {
-    const text = `The VIP was not watched on every control-plane node for ${timeText(unmonitoredMs)} during the fault`;
+    const text = `The VIP was not watched on every control-plane node for ${formatVerdictTime(unmonitoredMs)} during the fault`;
     return { verdict: 'inconclusive', text };
   }
-  return { verdict: 'pass', text: works ? `${state} for ${timeText(brokenMs)}` : state };
+  return { verdict: 'pass', text: works ? `${state} for ${formatVerdictTime(brokenMs)}` : state };
 }
 
 /** Compares the lease renewals of the scheduler and the controller-manager with the prediction. */

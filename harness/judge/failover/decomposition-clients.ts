@@ -2,7 +2,7 @@
 import { hasVrrp } from '../../domain/facts.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { isApiClientSeries } from '../../record/live-state.ts';
-import { boundsText } from '../../util/text.ts';
+import { formatVerdictTimeRange } from '../../util/text.ts';
 import { probeDetectionMs, type ProbeSeries, probeSeriesOf } from '../scenario-view.ts';
 import { longestOutageOf, type Outage } from '../timelines/series.ts';
 import { unobservedStep, sourceClockOf, type FailoverStep } from './decomposition-term.ts';
@@ -58,7 +58,7 @@ function clientRecoveryStep(
   const { lastFailedMs, endMs } = parts.length > 2 ? stretch : outage;
   const { lowerMs, upperMs } = (parts.length > 2 && longestOutageOf(parts)) || outage;
   const times = parts.length > 2 ? `${parts.length} times, at the longest ` : '';
-  const lasted = `${definition.name} was down ${times}for ${boundsText(lowerMs, upperMs)}`;
+  const lasted = `${definition.name} was down ${times}for ${formatVerdictTimeRange(lowerMs, upperMs)}`;
   const stamped = sourceClockOf(view.observer, outage);
   const detail = endMs === undefined ? `${lasted} and not back at the end of the record` : lasted;
   return { name, moment: { fromMs: lastFailedMs, toMs: endMs }, stamped, detail, allowedMs };

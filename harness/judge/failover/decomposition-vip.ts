@@ -2,7 +2,7 @@
 import { effectivePriority, TAKEOVER_ALLOWANCE_MS } from '../../domain/vrrp.ts';
 import type { VrrpAdvert } from '../../record/events.ts';
 import type { RunTimestamp } from '../../util/clock.ts';
-import { boundsText, timeText } from '../../util/text.ts';
+import { formatVerdictTimeRange, formatVerdictTime } from '../../util/text.ts';
 import { type VrrpFailover, maxTakeoverTimerMs, firstHostsToTakeOver } from '../../model/vrrp-failover.ts';
 import type { TimeBounds } from '../result.ts';
 import { eventsOfType, controlPlaneNodesOf } from '../scenario-view.ts';
@@ -90,7 +90,7 @@ function lastAdvertStep(
       injection,
       widenByUncertainty(exactMoment(finalAdvert.atMs), offMs),
     ).lowerMs;
-    const detail = `priority 0, ${boundsText(sinceMs, finalAdvert.atMs + offMs - injection.fromMs)} after the fault`;
+    const detail = `priority 0, ${formatVerdictTimeRange(sinceMs, finalAdvert.atMs + offMs - injection.fromMs)} after the fault`;
     const dueMs = injection.toMs + noticeMs + TAKEOVER_ALLOWANCE_MS;
     return observedStep(name, finalAdvert, view.observer, { detail, dueMs });
   }
@@ -118,9 +118,9 @@ function lastAdvertStep(
 
 function describeTimeFromFault(atMs: number, injection: FailoverContext['injection']): string {
   if (atMs <= injection.fromMs)
-    return `${boundsText(injection.fromMs - atMs, injection.toMs - atMs)} before the fault`;
+    return `${formatVerdictTimeRange(injection.fromMs - atMs, injection.toMs - atMs)} before the fault`;
   if (atMs <= injection.toMs) return 'while the fault was injected';
-  return `${boundsText(atMs - injection.toMs, atMs - injection.fromMs)} after the fault`;
+  return `${formatVerdictTimeRange(atMs - injection.toMs, atMs - injection.fromMs)} after the fault`;
 }
 
 /** Estimates when the last advert was sent, if it was not captured. */
@@ -159,10 +159,10 @@ function vrrpTimerStep(
   const activityMoment = widenByUncertainty(exactMoment(firstActivity.atMs), firstActivity.uncertaintyMs);
   const activityMs = activityMoment.toMs ?? firstActivity.atMs;
   if (activityMs < fromMs - TIMESTAMP_TOLERANCE_MS) {
-    const detail = `expired ${timeText(fromMs - activityMs)} earlier than the configured ${timeText(timerMs)}`;
+    const detail = `expired ${formatVerdictTime(fromMs - activityMs)} earlier than the configured ${formatVerdictTime(timerMs)}`;
     return { name, moment: activityMoment, detail, allowedMs: timerMs };
   }
-  const detail = `computed: ${timeText(timerMs)} after the ${announced ? 'priority-0 advert' : 'last advert'}`;
+  const detail = `computed: ${formatVerdictTime(timerMs)} after the ${announced ? 'priority-0 advert' : 'last advert'}`;
   return {
     name,
     moment: { fromMs: Math.min(fromMs, activityMs), toMs: Math.min(toMs, activityMs) },

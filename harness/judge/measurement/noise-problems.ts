@@ -1,7 +1,7 @@
 // Finds measurement noise that makes a result unreliable: a sampler that is late or stalls measures its own delays, not the cluster.
 import type { ProberNoise, Sample, ScenarioRecord } from '../../record/events.ts';
 import { isControlSampleDisturbed, representedSampleCount } from '../../record/folding.ts';
-import { capitalize, pluralize, timeText } from '../../util/text.ts';
+import { capitalize, pluralize, formatVerdictTime } from '../../util/text.ts';
 import { type ProbeSeries, probeSeriesOf } from '../scenario-view.ts';
 import { isGapExplained, type RecordedSampler, samplerName } from './samplers.ts';
 
@@ -39,11 +39,11 @@ function samplerTimingProblems(sampler: RecordedSampler): string[] {
   const latenessMs = worst(({ latenessMsP99 }) => latenessMsP99);
   const stallMs = worst(({ eventLoopStallMsMax }) => eventLoopStallMsMax);
   if (latenessMs > MAX_LATENESS_INTERVALS * intervalMs) {
-    doubts.push(`${name} was up to ${timeText(latenessMs)} late (99th percentile)`);
+    doubts.push(`${name} was up to ${formatVerdictTime(latenessMs)} late (99th percentile)`);
   }
   if (stallMs > timeoutMs / 2) {
     doubts.push(
-      `${name} stalled for ${timeText(stallMs)}, long enough for good responses to look like timeouts`,
+      `${name} stalled for ${formatVerdictTime(stallMs)}, long enough for good responses to look like timeouts`,
     );
   }
   if (lost > 0.01 * (lost + sent)) {
@@ -79,10 +79,10 @@ function describeUnreliableOutages(
     );
     const [first] = overlapping;
     if (!first) return [];
-    const how = first.ok ? `took ${timeText(first.durationMs)}` : 'failed';
+    const how = first.ok ? `took ${formatVerdictTime(first.durationMs)}` : 'failed';
     const times = overlapping.length > 1 ? ` (${pluralize(overlapping.length, 'such sample')})` : '';
     return [
-      `The outage of ${definition.name} at ${timeText(startMs)} is doubtful: the control series ${how} at the same time${times}`,
+      `The outage of ${definition.name} at ${formatVerdictTime(startMs)} is doubtful: the control series ${how} at the same time${times}`,
     ];
   });
 }

@@ -1,5 +1,5 @@
 // Judges a series that the design predicts to fail during a phase.
-import { pluralize, timeText } from '../../util/text.ts';
+import { pluralize, formatVerdictTime } from '../../util/text.ts';
 import type { ExpectationResult } from '../expectations/comparison-of-states.ts';
 import type { LossPromise } from './promise.ts';
 import type { SeriesInPhase } from './series-in-phase.ts';
@@ -24,7 +24,7 @@ export function judgeExpectedLoss(
   const times = good.length > 1 ? ` (and ${pluralize(good.length - 1, 'more time')})` : '';
   return {
     verdict: 'fail',
-    text: `${name} ${what} ${timeText(first.atMs - phase.since.toMs)} after the fault${times} but should have failed: ${because}`,
+    text: `${name} ${what} ${formatVerdictTime(first.atMs - phase.since.toMs)} after the fault${times} but should have failed: ${because}`,
     moment: { fromMs: first.atMs, toMs: good.at(-1)?.atMs },
   };
 }

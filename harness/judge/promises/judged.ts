@@ -2,7 +2,7 @@
 import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { memoize } from '../../util/memoize.ts';
-import { timeText } from '../../util/text.ts';
+import { formatVerdictTime } from '../../util/text.ts';
 import { overloadPeriods } from '../measurement/machine.ts';
 import { isGapExplained, samplersOf } from '../measurement/samplers.ts';
 import { faultLifecycles, probeSeriesOf } from '../scenario-view.ts';
@@ -35,7 +35,9 @@ export const judgedPromises = memoize(
         return parts.map((part, index) => {
           const promised = promises[index];
           if (!promised)
-            throw new Error(`no promise for ${part.definition.name} at ${timeText(part.phase.fromMs)}`);
+            throw new Error(
+              `no promise for ${part.definition.name} at ${formatVerdictTime(part.phase.fromMs)}`,
+            );
           const judge = (one: SeriesInPhase): PromiseVerdictWithStalls =>
             judgeIgnoringLabStalls(record, one, promised, starved);
           const promiseVerdict = passIfClientsWereServed(judge(part), servedParts?.[index], judge);
@@ -83,7 +85,7 @@ function discountBaselineFailures(
   }
   if (index === 0 && promiseVerdict.verdict === 'fail') return { ...promiseVerdict, verdict: 'invalid' };
   if (index !== 1 || !open) return promiseVerdict;
-  const text = `${definition.name} was already down ${timeText(phase.untilMs - open.startMs)} before the fault`;
+  const text = `${definition.name} was already down ${formatVerdictTime(phase.untilMs - open.startMs)} before the fault`;
   return { ...promiseVerdict, verdict: 'invalid', text, reason: undefined };
 }
 

@@ -1,6 +1,6 @@
 // Lists what the verdict of a scenario does not cover.
 import type { ProbedCapability, ScenarioRecord } from '../../record/events.ts';
-import { timeText } from '../../util/text.ts';
+import { formatVerdictTime } from '../../util/text.ts';
 import { compareScheduling } from '../expectations/comparison-of-states.ts';
 import { faultSpans } from '../expectations/fault-spans.ts';
 import { unaffectedNodes, notReadyDetectionMs } from '../expectations/other-nodes.ts';
@@ -83,7 +83,13 @@ function unjudgedPromise({ part, promised, verdict, text }: JudgedPromise): Unju
   )?.atWorst;
   const hadFallbackLimit = atWorst?.kind === 'unknown' && capability === 'api' && failedMs > timeoutMs;
   return hadFallbackLimit && verdict === 'pass'
-    ? [{ what: 'speed of the failover', why: `${atWorst.because}, so it had ${timeText(atWorst.ms)}`, limit }]
+    ? [
+        {
+          what: 'speed of the failover',
+          why: `${atWorst.because}, so it had ${formatVerdictTime(atWorst.ms)}`,
+          limit,
+        },
+      ]
     : [];
 }
 
@@ -119,7 +125,8 @@ function unjudgedNodes(record: ScenarioRecord, checks: readonly CheckResult[]): 
   });
   if (!isAtRisk || unaffectedNodes(record).length === 0) return [];
   const neededMs = notReadyDetectionMs(record);
-  const needed = neededMs < Infinity ? `takes a fault of ${timeText(neededMs)}` : 'takes an unknown time';
+  const needed =
+    neededMs < Infinity ? `takes a fault of ${formatVerdictTime(neededMs)}` : 'takes an unknown time';
   return [
     {
       what: 'other nodes',
@@ -146,6 +153,6 @@ function unjudgedSlowAnswers(promises: readonly JudgedPromise[]): UnjudgedSubjec
     stalls.map(({ lowerMs }) => lowerMs + definition.timeoutMs),
   );
   if (lengthsMs.length === 0) return [];
-  const why = `answers were slow for up to ${timeText(Math.max(...lengthsMs))} while the lab kept all cores of its machine busy; use more cores`;
+  const why = `answers were slow for up to ${formatVerdictTime(Math.max(...lengthsMs))} while the lab kept all cores of its machine busy; use more cores`;
   return [{ what: 'slow answers', why }];
 }

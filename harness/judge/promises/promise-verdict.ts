@@ -1,7 +1,7 @@
 // Judges whether the samples of one series keep the promise of one phase.
 import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
 import type { FailureKind, Sample } from '../../record/events.ts';
-import { boundsText, decimalsBeside, timeText } from '../../util/text.ts';
+import { formatVerdictTimeRange, decimalsToTellFromLimit, formatVerdictTime } from '../../util/text.ts';
 import { describeTerms } from '../../model/time-limit.ts';
 import { type ExpectationResult, unexpected } from '../expectations/comparison-of-states.ts';
 import { type BusyCpuPeriod, inconclusiveIfOverloaded } from '../measurement/machine.ts';
@@ -144,10 +144,10 @@ function judgeRecovery(
       return { ...seen, verdict: 'pass', text: 'had recovered, and failed again when the host came back' };
     return { ...seen, ...judgeTruncatedOutage(part, after, part.phase.untilMs - since.toMs, withinMs) };
   }
-  const decimals = decimalsBeside(withinMs, lowerMs, measured.upperMs);
+  const decimals = decimalsToTellFromLimit(withinMs, lowerMs, measured.upperMs);
   const recovery = isOpen
-    ? `had not recovered ${timeText(lowerMs, decimals)}`
-    : `recovered ${boundsText(lowerMs, measured.upperMs, decimals)}`;
+    ? `had not recovered ${formatVerdictTime(lowerMs, decimals)}`
+    : `recovered ${formatVerdictTimeRange(lowerMs, measured.upperMs, decimals)}`;
   const time = { fromMs: Math.min(startMs, since.fromMs), toMs: lastFailedMs };
   return {
     ...seen,
@@ -157,7 +157,7 @@ function judgeRecovery(
       time,
       lowerMs - withinMs,
     ),
-    text: `${recovery} after the ${after} (${describeFailureKinds(failureKinds)}); the limit is ${timeText(withinMs, decimals)}`,
+    text: `${recovery} after the ${after} (${describeFailureKinds(failureKinds)}); the limit is ${formatVerdictTime(withinMs, decimals)}`,
   };
 }
 
@@ -193,9 +193,9 @@ function judgeTruncatedOutage(
   sinceMs: number,
   limitMs: number,
 ): ExpectationResult {
-  const decimals = decimalsBeside(limitMs, sinceMs);
-  const wasDown = `was still down ${timeText(sinceMs, decimals)} after the ${after}, when`;
-  const limit = `the limit is ${timeText(limitMs, decimals)}`;
+  const decimals = decimalsToTellFromLimit(limitMs, sinceMs);
+  const wasDown = `was still down ${formatVerdictTime(sinceMs, decimals)} after the ${after}, when`;
+  const limit = `the limit is ${formatVerdictTime(limitMs, decimals)}`;
   const isOfApi = CAPABILITIES_THROUGH_VIP.has(definition.capability);
   if (phase.endsWith === 'record') {
     return { verdict: isOfApi ? 'inconclusive' : undefined, text: `${wasDown} the record ended; ${limit}` };
@@ -239,7 +239,7 @@ function judgeOutageLength(
     return {
       ...seen,
       verdict: phase.endsWith === 'return' ? undefined : 'pass',
-      text: `was down for the last ${timeText(lowerMs)} of a fault that the design may not survive: ${mayBeLost}`,
+      text: `was down for the last ${formatVerdictTime(lowerMs)} of a fault that the design may not survive: ${mayBeLost}`,
     };
   }
   const isMost = lowerMs > Math.max(definition.timeoutMs, (phase.untilMs - phase.fromMs) / 2);
@@ -250,7 +250,7 @@ function judgeOutageLength(
   // A limit of one request timeout includes no allowance for probe intervals, so it is compared with the lower bound. Otherwise a slower
   // sampling rate would tolerate less (test/fixtures/runs/cases/two-writes-time-out.jsonl.gz).
   const mostMs = longestMs === definition.timeoutMs ? lowerMs : upperMs;
-  const decimals = decimalsBeside(longestMs, lowerMs, figure.upperMs);
+  const decimals = decimalsToTellFromLimit(longestMs, lowerMs, figure.upperMs);
   return {
     ...seen,
     verdict: inconclusiveIfOverloaded(
@@ -259,7 +259,7 @@ function judgeOutageLength(
       time,
       lowerMs - longestMs,
     ),
-    text: `was down for ${boundsText(lowerMs, figure.upperMs, decimals)}, starting ${describeTimeInPhase(phase, startMs)} (${describeFailureKinds(failureKinds)}); the limit is ${timeText(longestMs, decimals)}`,
+    text: `was down for ${formatVerdictTimeRange(lowerMs, figure.upperMs, decimals)}, starting ${describeTimeInPhase(phase, startMs)} (${describeFailureKinds(failureKinds)}); the limit is ${formatVerdictTime(longestMs, decimals)}`,
   };
 }
 
@@ -300,11 +300,11 @@ function judgeTotalOutage(
   const counted = fromMs < startMs ? `the ${failed.length} after it had to be back` : 'together they';
   const sum = { lowerMs: sumOf(failed), upperMs: sumOf(failed), limitMs: totalMs };
   const measured = { ...sum, of: 'sum', terms: terms.totalMs } as const;
-  const decimals = decimalsBeside(totalMs, sum.lowerMs);
+  const decimals = decimalsToTellFromLimit(totalMs, sum.lowerMs);
   return [
     {
       verdict: sumOf(undisturbed) > totalMs ? 'fail' : 'inconclusive',
-      text: `failed in ${all.filter(({ ok }) => !ok).length} of ${all.length} requests within ${timeText(toMs - fromMs)}, starting ${describeTimeInPhase(phase, fromMs)}; ${counted} stand for ${timeText(sum.lowerMs, decimals)}, and the limit is ${timeText(totalMs, decimals)}`,
+      text: `failed in ${all.filter(({ ok }) => !ok).length} of ${all.length} requests within ${formatVerdictTime(toMs - fromMs)}, starting ${describeTimeInPhase(phase, fromMs)}; ${counted} stand for ${formatVerdictTime(sum.lowerMs, decimals)}, and the limit is ${formatVerdictTime(totalMs, decimals)}`,
       moment: trimStrayFailures(part, { fromMs: startMs, toMs }, totalMs),
       figure: { ...sum, isSum: true },
       measured,
@@ -327,9 +327,9 @@ function outageMoment({ open, backMs }: SeriesInPhase, outage: Outage): Expectat
 }
 
 function describeTimeInPhase({ kind, fault, since, untilMs }: ScenarioPhase, atMs: number): string {
-  if (kind === 'baseline') return `${timeText(untilMs - atMs)} before the fault`;
+  if (kind === 'baseline') return `${formatVerdictTime(untilMs - atMs)} before the fault`;
   const event = kind === 'return' ? 'healing began' : fault ? 'fault' : 'start';
-  return `${timeText(Math.abs(atMs - since.fromMs))} ${atMs < since.fromMs ? 'before' : 'after'} the ${event}`;
+  return `${formatVerdictTime(Math.abs(atMs - since.fromMs))} ${atMs < since.fromMs ? 'before' : 'after'} the ${event}`;
 }
 
 function describeFailureKinds(kinds: ReadonlyMap<FailureKind, number>): string {

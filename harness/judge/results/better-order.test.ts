@@ -1,4 +1,4 @@
-// Of a real upgrade, in which the first node to be upgraded held the VIP.
+// Uses the journal of a real upgrade, in which the first node to be upgraded held the VIP.
 import { expect, test } from 'vitest';
 import { recorded } from '../../../test/fixtures/runs/recorded/read.ts';
 import { runOf } from '../../../test/fixtures/runs/record-of.ts';

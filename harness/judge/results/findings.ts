@@ -5,7 +5,7 @@ import { capabilityMeasuredBy, type CapabilityPrediction } from '../../model/pre
 import { lintTopology } from '../../lint/cluster/topology.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { groupBy } from '../../util/grouped.ts';
-import { boundsText, formatDuration, timeText } from '../../util/text.ts';
+import { formatVerdictTimeRange, formatDuration, formatVerdictTime } from '../../util/text.ts';
 import { type FaultSpan, faultSpans } from '../expectations/fault-spans.ts';
 import { clusterFactsOfDescription } from '../../lint/cluster-facts.ts';
 import { applyAllVrrpRules } from '../../lint/keepalived/instances.ts';
@@ -39,7 +39,7 @@ const MIN_STALE_ARP_MS = 2_000;
  */
 function describeMisdirectedClients(record: ScenarioRecord): string[] {
   const lostMs = arpTimelineOf(record)?.misledMs ?? 0;
-  const stale = `For ${timeText(lostMs)} a client kept sending to a host that no longer held the VIP, while another host did: ${explainStaleArpEntry(record).join(' ')}`;
+  const stale = `For ${formatVerdictTime(lostMs)} a client kept sending to a host that no longer held the VIP, while another host did: ${explainStaleArpEntry(record).join(' ')}`;
   return [
     ...(lostMs >= MIN_STALE_ARP_MS ? [stale] : []),
     ...describeRepairs(record).map(({ explanation }) => explanation),
@@ -74,7 +74,7 @@ function describeConfirmedLosses(record: ScenarioRecord, span: FaultSpan): strin
     const outage = what === undefined ? undefined : longestOutageInSpan(record, prediction, span);
     if (!outage) return [];
     return [
-      `${what} failed for ${boundsText(outage.lowerMs, outage.upperMs)}, because ${prediction.because}.`,
+      `${what} failed for ${formatVerdictTimeRange(outage.lowerMs, outage.upperMs)}, because ${prediction.because}.`,
     ];
   });
   return [...findings, ...describeMisleadingHealth(record, broken, span)];
@@ -143,8 +143,8 @@ function describeVipSplits(record: ScenarioRecord, spans: readonly FaultSpan[]):
     const longestMs = Math.max(...timesMs);
     const length =
       same.length === 1
-        ? timeText(longestMs)
-        : `${boundsText(Math.min(...timesMs), longestMs)}, ${same.length} times`;
+        ? formatVerdictTime(longestMs)
+        : `${formatVerdictTimeRange(Math.min(...timesMs), longestMs)}, ${same.length} times`;
     return `Two hosts held the VIP at the same time for ${length}: ${because}.`;
   });
 }

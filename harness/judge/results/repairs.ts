@@ -1,6 +1,6 @@
 // Describes the repairs that holdfast made because the cluster did not recover by itself.
 import type { ScenarioRecord } from '../../record/events.ts';
-import { timeText } from '../../util/text.ts';
+import { formatVerdictTime } from '../../util/text.ts';
 import { eventsOfType, latestVrrpInstances } from '../scenario-view.ts';
 import type { Span } from '../timelines/span.ts';
 import { type Explanation, withDetails } from '../check.ts';
@@ -16,13 +16,13 @@ export function describeRepairs(
   const misled = eventsOfType(record.events, 'vip.misled').map(({ atMs, hosts, holder, forMs }) => {
     const [why, ...advice] = explainStaleArpEntry(record);
     const text =
-      `For at least ${timeText(forMs)} ${hosts.join(', ')} kept sending to a host that no longer held the VIP, although only ${holder} did, ` +
+      `For at least ${formatVerdictTime(forMs)} ${hosts.join(', ')} kept sending to a host that no longer held the VIP, although only ${holder} did, ` +
       `until holdfast cleared the ARP entries: ${why}`;
     return { ...withDetails(text, ...advice), moment: { fromMs: atMs - forMs, toMs: atMs } };
   });
   const ended = eventsOfType(record.events, 'connections.ended').map(({ atMs, hosts, forMs }) => {
     const text =
-      `For at least ${timeText(forMs)} clients on ${hosts.join(', ')}, such as kubelet, did not reach the API, until holdfast ended their ` +
+      `For at least ${formatVerdictTime(forMs)} clients on ${hosts.join(', ')}, such as kubelet, did not reach the API, until holdfast ended their ` +
       'connections: they had opened these from the VIP while their host held it.';
     return {
       ...withDetails(text, 'Such a node becomes NotReady.'),

@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientIdentity } from '../../kube/client.ts';
 import type { ProbesStopped } from '../../record/events.ts';
-import { timeText } from '../../util/text.ts';
+import { formatVerdictTime } from '../../util/text.ts';
 import type { ScenarioBoundaryMark, ProberConfig } from '../probes/protocol.ts';
 import { WATCH_ONLY_FLAG, runClusterWatchProcess } from './cluster/watch-process.ts';
 import { LineWriter } from './line-writer.ts';
@@ -25,7 +25,7 @@ async function main(): Promise<void> {
   const config = JSON.parse(String((await input.next()).value)) as ProberConfig;
   const { maxDurationMs } = config;
   const limit = setTimeout(
-    () => stop(`maximum duration of ${timeText(maxDurationMs)} reached`),
+    () => stop(`maximum duration of ${formatVerdictTime(maxDurationMs)} reached`),
     maxDurationMs,
   );
   const output = new LineWriter(1, () => stop('standard output closed'));

@@ -4,7 +4,7 @@ import { type CheckResult, countsTowardsVerdict, type ScenarioResult } from '../
 import { isUndecided } from '../../judge/verdict.ts';
 import type { Violation } from '../../judge/violations/schema.ts';
 import { byViolationSeverity } from '../../judge/violations/violations.ts';
-import { joinAsSentences, readableMeasure, withoutFullStop } from '../../util/text.ts';
+import { joinAsSentences, formatRoundedMeasuredValue, withoutFullStop } from '../../util/text.ts';
 import type { RunReport, ScenarioReport } from '../report.ts';
 import { scenarioDisplayName, describeNotJudged, scenariosNotStarted } from './digest.ts';
 import { scenarioFailureLines } from './sections/failure-table.ts';
@@ -140,7 +140,7 @@ function testCaseOfCheck(classname: string, check: CheckResult, scenario: Scenar
   const message = failureMessage(check, violations);
   const text = [
     ...new Set([message, explanation]),
-    `measured: ${readableMeasure(measured)}`,
+    `measured: ${formatRoundedMeasuredValue(measured)}`,
     `required: ${limit}`,
     ...violationLines(violations).map((line) => `violation: ${line}`),
     ...causes.flatMap(({ title, remedy }) => [`cause: ${title}`, `what helps: ${remedy}`]),

@@ -11,7 +11,7 @@ import {
   type UploadOptions,
 } from '../../../harness/hosts/host.ts';
 import { readLines } from '../../../harness/hosts/lines.ts';
-import { timeText } from '../../../harness/util/text.ts';
+import { formatVerdictTime } from '../../../harness/util/text.ts';
 
 export interface FakeAnswer {
   readonly exitCode?: number;
@@ -140,7 +140,7 @@ function endOfHangingCommand(options: RunOptions): Promise<string> {
     const { timeoutMs, signal } = options;
     if (timeoutMs !== undefined) {
       setTimeout(() => {
-        resolve(`timed out (limit ${timeText(timeoutMs)})`);
+        resolve(`timed out (limit ${formatVerdictTime(timeoutMs)})`);
       }, timeoutMs);
     }
     signal?.addEventListener('abort', () => {

@@ -13,7 +13,7 @@ import {
 import { WATCH_STOPPED_DETAIL } from '../../../record/workloads.ts';
 import { type BackOffPolicy, backOffDelayMs } from '../../../util/back-off.ts';
 import { asError } from '../../../util/errors.ts';
-import { timeText } from '../../../util/text.ts';
+import { formatVerdictTime } from '../../../util/text.ts';
 import type { ClusterWatchConfig } from '../../probes/protocol.ts';
 import type { EmitProberEvent } from '../series.ts';
 import { msSince } from '../transport/exchange.ts';
@@ -206,7 +206,7 @@ export class ClusterWatcher {
     const failed = this.#failures.splice(0);
     const more =
       failed.length === 0 ? '' : `; ${failed.length} failed attempts, the last one: ${failed.at(-1)}`;
-    const detail = `after a gap of ${timeText(gapMs)}${more}`;
+    const detail = `after a gap of ${formatVerdictTime(gapMs)}${more}`;
     const found = version === undefined ? {} : { version };
     this.#emit({ type: 'cluster.watch', host: server.host, change: 'opened', detail, ...found });
     this.#lastLeaseNs = process.hrtime.bigint();
@@ -258,7 +258,7 @@ export class ClusterWatcher {
         this.#lastLeaseNs = process.hrtime.bigint();
       }
     } catch (thrown) {
-      session.end(`no lease event for ${timeText(leaseSilenceMs)}: ${asError(thrown).message}`);
+      session.end(`no lease event for ${formatVerdictTime(leaseSilenceMs)}: ${asError(thrown).message}`);
     }
   }
 

@@ -6,7 +6,7 @@ import type { AnsweringHostLookup } from '../transport/tls-material.ts';
 import type { WatchEvent } from '../watch-lines.ts';
 import type { LedgerRecordTracker } from './ledger-tracker.ts';
 import { followWatch } from './watch-stream.ts';
-import { timeText } from '../../../util/text.ts';
+import { formatVerdictTime } from '../../../util/text.ts';
 
 /** The minimum time between the starts of two attempts to open the watch. A slow pace makes the time longer. */
 const MIN_REOPEN_INTERVAL_MS = 100;
@@ -131,7 +131,7 @@ export class LedgerWatch implements SeriesProgram {
   #onOpened(answerer: AnsweringHostLookup | undefined): void {
     const gapMs = Math.round(msSince(this.#closedSinceNs));
     const failure = this.#lastFailure === undefined ? '' : `, last error: ${this.#lastFailure}`;
-    const detail = `after a gap of ${timeText(gapMs)}; attempts: ${this.#attempts}${failure}`;
+    const detail = `after a gap of ${formatVerdictTime(gapMs)}; attempts: ${this.#attempts}${failure}`;
     this.#openedNs = process.hrtime.bigint();
     this.#answerer = answerer;
     this.#attempts = 0;
@@ -164,7 +164,7 @@ export class LedgerWatch implements SeriesProgram {
     const { timeoutMs } = this.#setting.definition;
     const record = this.#tracker.overdue(this.#openedNs, nowNs - BigInt(Math.round(timeoutMs * 1e6)));
     if (record !== undefined) {
-      this.#close(`silent: record ${record} was acknowledged more than ${timeText(timeoutMs)} ago`);
+      this.#close(`silent: record ${record} was acknowledged more than ${formatVerdictTime(timeoutMs)} ago`);
     }
   }
 

@@ -12,7 +12,7 @@ import { createSeriesPrograms } from './index.ts';
 class PodApi {
   /** Name → phase. */
   readonly pods = new Map<string, string>();
-  /** Of every pod that was ever created. */
+  /** The name of every pod that was ever created. */
   readonly created: string[] = [];
   phases = ['Pending', 'Pending', 'Running'];
   refuses: string | undefined;

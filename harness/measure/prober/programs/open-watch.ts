@@ -1,6 +1,6 @@
 // Keeps a watch open, as controllers do. Unlike the watch on the ledger, this probe needs no writes.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { timeText } from '../../../util/text.ts';
+import { formatVerdictTime } from '../../../util/text.ts';
 import type { ProbeReading, SeriesProgram, SeriesProgramInputs } from '../series.ts';
 import { remainingTimeoutMs, msSince } from '../transport/exchange.ts';
 import { H2Session } from '../transport/h2-session.ts';
@@ -43,7 +43,7 @@ export class OpenWatchProgram implements SeriesProgram {
       if (outcome === 'answered') return { durationMs: msSince(startNs) };
       if (outcome === 'late' && !watch.isOver) {
         watch.isSilent = true;
-        session.end(`no answer after ${timeText(timeoutMs)}`);
+        session.end(`no answer after ${formatVerdictTime(timeoutMs)}`);
       }
       if (outcome === 'late' || watch.isSilent) {
         const { reason, status } = this.#lastEnd;

@@ -6,7 +6,7 @@ import { TLSSocket } from 'node:tls';
 import type { ProbeDefinition } from '../../../record/events.ts';
 import { retryAfterMs } from '../../../util/back-off.ts';
 import { asError } from '../../../util/errors.ts';
-import { timeText } from '../../../util/text.ts';
+import { formatVerdictTime } from '../../../util/text.ts';
 import { USER_AGENT } from '../../../util/user-agent.ts';
 import { createSocketFactory } from '../transport/target.ts';
 import type { AnsweringHostLookup, TlsMaterial } from '../transport/tls-material.ts';
@@ -42,7 +42,7 @@ export async function followWatch(options: WatchStreamOptions): Promise<WatchEnd
   const request = http.request({ createConnection: () => socket, path, headers, signal }).end();
   // Later errors also reach the response, which is awaited below.
   request.on('error', () => undefined);
-  const notOpened = new Error(`not opened after ${timeText(definition.timeoutMs)}`);
+  const notOpened = new Error(`not opened after ${formatVerdictTime(definition.timeoutMs)}`);
   const limit = setTimeout(() => request.destroy(notOpened), definition.timeoutMs);
   try {
     const [response] = (await once(request, 'response')) as [IncomingMessage];

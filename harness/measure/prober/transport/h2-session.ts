@@ -3,7 +3,7 @@ import http2, { type ClientHttp2Session, type ClientHttp2Stream } from 'node:htt
 import { text } from 'node:stream/consumers';
 import { retryAfterMs } from '../../../util/back-off.ts';
 import { asError } from '../../../util/errors.ts';
-import { timeText } from '../../../util/text.ts';
+import { formatVerdictTime } from '../../../util/text.ts';
 import { USER_AGENT } from '../../../util/user-agent.ts';
 import { type WatchEvent, WatchEventParser } from '../watch-lines.ts';
 import { createSocketFactory } from './target.ts';
@@ -93,7 +93,7 @@ export class H2Session {
   async send(method: string, path: string, timeoutMs: number, object?: object): Promise<unknown> {
     const stream = this.#request(path, method);
     if (object) stream.end(JSON.stringify(object));
-    const late = new Error(`not answered after ${timeText(timeoutMs)}`);
+    const late = new Error(`not answered after ${formatVerdictTime(timeoutMs)}`);
     const limit = setTimeout(() => stream.destroy(late), timeoutMs);
     let status = 0;
     stream.once('response', (headers) => (status = headers[':status'] ?? 0));
@@ -163,7 +163,7 @@ export class H2Session {
   }
 
   #endAfter(timeoutMs: number, what: string): NodeJS.Timeout {
-    const timer = setTimeout(() => this.end(`${what} after ${timeText(timeoutMs)}`), timeoutMs);
+    const timer = setTimeout(() => this.end(`${what} after ${formatVerdictTime(timeoutMs)}`), timeoutMs);
     this.#timers.add(timer);
     return timer;
   }

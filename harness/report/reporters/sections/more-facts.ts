@@ -93,7 +93,7 @@ export function additionalScenarioFacts(result: ScenarioResult): (string | undef
 }
 
 export function formatLatencies(...valuesMs: readonly number[]): string {
-  // Of several values in milliseconds, only the last has the unit.
+  // If several values are in milliseconds, only the last one shows the unit.
   return valuesMs
     .map((valueMs, index) => {
       if (valueMs >= 995) return formatRoundedTime(valueMs);

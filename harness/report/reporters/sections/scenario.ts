@@ -10,7 +10,7 @@ import {
   pluralize,
   formatPercent,
   formatRoundedTimeRange,
-  readableMeasure,
+  formatRoundedMeasuredValue,
   formatRoundedTime,
 } from '../../../util/text.ts';
 import type { ScenarioReport } from '../../report.ts';
@@ -143,7 +143,7 @@ function checkTable(checks: ScenarioResult['checks']): ReportBlock {
     checks.map(({ name, verdict, measured, limit, explanation, accepted }) => [
       name,
       accepted ? { text: 'accepted', badge: 'inconclusive' } : { text: verdict, badge: verdict },
-      readableMeasure(measured),
+      formatRoundedMeasuredValue(measured),
       limit,
       explanation,
     ]),
