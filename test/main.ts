@@ -29,7 +29,8 @@ const STAGES: readonly (readonly Part[])[] = [
     project('unit'),
     // Each further worker would load all modules again.
     project('journals', '--maxWorkers=50%'),
-    script('check', 'check:lint'),
+    script('check/eslint', 'check:eslint'),
+    script('check/tree', 'check:tree'),
     { name: 'images', argv: program('test/hosts/build-images.ts') },
   ],
   [
