@@ -112,19 +112,23 @@ test('a request waits for a busy apiserver as long as that asks', async () => {
   expect(requests).toEqual(['GET /busy', 'GET /busy']);
 });
 
-test('an inspection gets its answer over connections that open too slowly for polling', async () => {
-  const { cluster } = await clusterWithApi();
-  const { observer } = cluster.testbed;
-  const dial = observer.dial.bind(observer);
-  observer.dial = async (address, port) => {
-    if (address === '127.0.0.1') await sleepFor(scaleTimeout(3_500));
-    return dial(address, port);
-  };
-  await Promise.all([
-    expect(cluster.request('GET', '/polled')).rejects.toThrow('no apiserver answered'),
-    expect(cluster.patient.request('GET', '/inspected')).resolves.toMatchObject({ status: 404 }),
-  ]);
-});
+test(
+  'an inspection gets its answer over connections that open too slowly for polling',
+  { tags: ['night'] },
+  async () => {
+    const { cluster } = await clusterWithApi();
+    const { observer } = cluster.testbed;
+    const dial = observer.dial.bind(observer);
+    observer.dial = async (address, port) => {
+      if (address === '127.0.0.1') await sleepFor(scaleTimeout(3_500));
+      return dial(address, port);
+    };
+    await Promise.all([
+      expect(cluster.request('GET', '/polled')).rejects.toThrow('no apiserver answered'),
+      expect(cluster.patient.request('GET', '/inspected')).resolves.toMatchObject({ status: 404 }),
+    ]);
+  },
+);
 
 test('a request without an answer is named in the error', async () => {
   const silent = createTcpServer().listen(0, '127.0.0.1');

@@ -46,7 +46,7 @@ test.each([
   expect(text).toMatch(expected);
 });
 
-test('report works', () => {
+test('report works', { tags: ['night'] }, () => {
   mkdirSync(join(folder, 'run'));
   writeFileSync(
     join(folder, 'run/journal.jsonl'),

@@ -25,7 +25,7 @@ import { scenariosOfShard } from '../../harness/run/shards/shards.ts';
 import { SUITES } from '../../scenarios/suites.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const LIMIT = { timeout: 60_000 };
+const LIMIT = { timeout: 60_000, tags: ['night'] };
 
 /** These were recorded in one run, in this order. */
 const SCENARIOS = ['cut-vip-holder-from-etcd', 'drop-vrrp-only', 'power-off-vip-holder', 'etcd-member-down'];
@@ -96,7 +96,7 @@ function merge(folder: string, ...shards: readonly string[]): { code: number | n
   return { code, result: JSON.parse(out) as RunResultFile };
 }
 
-describe('the merged run', { tags: ['night'] }, () => {
+describe('the merged run', () => {
   test('has the results of the undivided run', LIMIT, ({ folder }) => {
     recordShards(join(folder, 'shards'), SCENARIOS, 4);
     const whole = JSON.parse(

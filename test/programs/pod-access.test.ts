@@ -75,19 +75,23 @@ test('exactly the printed objects are created, and removed when a host is unsuit
   expect(api.objects(NAMESPACES)).toEqual([]);
 });
 
-test('a namespace that cannot be removed does not hide why the access failed', LIMIT, async () => {
-  const { api, attach } = await start();
-  api.refusesDeletes = true;
-  const { ended } = attach('--yes');
-  await expect.poll(() => api.objects(PODS), { timeout: 60_000 }).toHaveLength(1);
-  const terminated = { exitCode: 1, message: 'the host does not run systemd\n' };
-  for (const pod of api.objects(PODS))
-    api.put(PODS, { ...pod, status: { containerStatuses: [{ state: { terminated } }] } });
-  const { exitCode, stderr } = await ended;
-  expect(stderr).toContain('cp-1: the host does not run systemd');
-  expect(stderr).toContain('remove the pods: kubectl delete namespace holdfast-access');
-  expect(exitCode).toBe(4);
-});
+test(
+  'a namespace that cannot be removed does not hide why the access failed',
+  { ...LIMIT, tags: ['night'] },
+  async () => {
+    const { api, attach } = await start();
+    api.refusesDeletes = true;
+    const { ended } = attach('--yes');
+    await expect.poll(() => api.objects(PODS), { timeout: 60_000 }).toHaveLength(1);
+    const terminated = { exitCode: 1, message: 'the host does not run systemd\n' };
+    for (const pod of api.objects(PODS))
+      api.put(PODS, { ...pod, status: { containerStatuses: [{ state: { terminated } }] } });
+    const { exitCode, stderr } = await ended;
+    expect(stderr).toContain('cp-1: the host does not run systemd');
+    expect(stderr).toContain('remove the pods: kubectl delete namespace holdfast-access');
+    expect(exitCode).toBe(4);
+  },
+);
 
 test('pods that stay are refused without what they need', LIMIT, async () => {
   const { api, attach } = await start();

@@ -123,7 +123,7 @@ async function addPod(api: ScriptedApi, node: string): Promise<{ setFailing(isFa
   return { setFailing: (is) => (isFailing = is) };
 }
 
-test('pods show what nodes see, and are removed afterwards', LIMIT, async () => {
+test('pods show what nodes see, and are removed afterwards', { ...LIMIT, tags: ['night'] }, async () => {
   const { api, request } = await start();
   const ending = new AbortController();
   const watching = runWatch({ ...request, fromNodes: true }, { signal: ending.signal });

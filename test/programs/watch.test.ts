@@ -93,34 +93,38 @@ test('an outage during an upgrade is measured, explained and judged', LIMIT, asy
   expect({ code, verdict: scenario?.verdict }).toEqual({ code: 1, verdict: 'fail' });
 });
 
-test('credentials of a plugin are renewed, and Ctrl-C ends the watch', LIMIT, async () => {
-  const certificate = await makeCertificate(folder, 'api');
-  const api = await startWatchedApi(certificate);
-  onTestFinished(() => api.close());
-  const [plugin, token] = [join(folder, 'plugin'), join(folder, 'token')];
-  writeFileSync(plugin, `#!/bin/sh\necho '{"status": {"token": "'$(cat ${token})'"}}'\n`);
-  chmodSync(plugin, 0o755);
-  writeFileSync(token, 'one');
-  api.token = 'one';
-  const exec = { command: './plugin', apiVersion: 'client.authentication.k8s.io/v1' };
-  const { child, ended } = startWatch(await writeKubeconfig(folder, api.url, certificate, { exec }));
-  await measured(api);
-  writeFileSync(token, 'two');
-  api.token = 'two';
-  await waitFor('samples with the new token', { timeoutMs: 60_000 }, async () => {
-    const before = api.unauthorized;
-    await measured(api, 20);
-    const isRenewed = before > 0 && api.unauthorized === before;
-    return isRenewed ? { done: true } : { missing: `${api.unauthorized} requests were rejected` };
-  });
-  child.kill('SIGINT');
-  const { code, out } = await ended;
-  expect(out).toContain('WATCHED prod: no outage\n');
-  expect(out).toContain('Clients saw no outage.');
-  expect(code).toBe(0);
-});
+test(
+  'credentials of a plugin are renewed, and Ctrl-C ends the watch',
+  { ...LIMIT, tags: ['night'] },
+  async () => {
+    const certificate = await makeCertificate(folder, 'api');
+    const api = await startWatchedApi(certificate);
+    onTestFinished(() => api.close());
+    const [plugin, token] = [join(folder, 'plugin'), join(folder, 'token')];
+    writeFileSync(plugin, `#!/bin/sh\necho '{"status": {"token": "'$(cat ${token})'"}}'\n`);
+    chmodSync(plugin, 0o755);
+    writeFileSync(token, 'one');
+    api.token = 'one';
+    const exec = { command: './plugin', apiVersion: 'client.authentication.k8s.io/v1' };
+    const { child, ended } = startWatch(await writeKubeconfig(folder, api.url, certificate, { exec }));
+    await measured(api);
+    writeFileSync(token, 'two');
+    api.token = 'two';
+    await waitFor('samples with the new token', { timeoutMs: 60_000 }, async () => {
+      const before = api.unauthorized;
+      await measured(api, 20);
+      const isRenewed = before > 0 && api.unauthorized === before;
+      return isRenewed ? { done: true } : { missing: `${api.unauthorized} requests were rejected` };
+    });
+    child.kill('SIGINT');
+    const { code, out } = await ended;
+    expect(out).toContain('WATCHED prod: no outage\n');
+    expect(out).toContain('Clients saw no outage.');
+    expect(code).toBe(0);
+  },
+);
 
-test('under nohup, a watch outlives its terminal', LIMIT, async () => {
+test('under nohup, a watch outlives its terminal', { ...LIMIT, tags: ['night'] }, async () => {
   const certificate = await makeCertificate(folder, 'api');
   const api = await startWatchedApi(certificate);
   onTestFinished(() => api.close());
