@@ -109,7 +109,7 @@ const OTHERS: readonly NightPart[] = [
   // Together, these two run every test with the tag night.
   {
     name: 'slow-tests',
-    minutes: 3,
+    minutes: 2,
     argv: vitest(['journals', 'programs', 'browser', 'timed'], '--tags-filter', 'night'),
     when: 'every night',
   },
