@@ -16,7 +16,7 @@ import {
   type LintFinding,
   locationsOf,
 } from '../domain/finding.ts';
-import type { ClusterPods } from '../domain/pods.ts';
+import type { ClusterPods } from '../domain/workloads/pods.ts';
 import { type SnapshotWithDesign, valueIfRead } from '../domain/snapshot.ts';
 import { groupBy } from '../util/grouped.ts';
 

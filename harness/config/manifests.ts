@@ -1,6 +1,6 @@
 // Reads the manifests of the user's application, and checks what can be checked without a cluster.
 import { z } from 'zod';
-import { APPLICATION_LABEL } from '../domain/application.ts';
+import { APPLICATION_LABEL } from '../domain/workloads/application.ts';
 import { UsageError } from '../util/errors.ts';
 import { listFilesRecursively, isFolder } from './folders.ts';
 import { LocatedYaml, valueAtPath } from './located-yaml.ts';

@@ -5,7 +5,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parse } from 'yaml';
 import type { z } from 'zod';
-import { isImageArchive } from '../domain/application.ts';
+import { isImageArchive } from '../domain/workloads/application.ts';
 import {
   type ApplicationPlan,
   hostsWithRole,

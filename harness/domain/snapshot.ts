@@ -21,7 +21,7 @@ import type { InstallerFile } from './installer.ts';
 import type { K0sConfig } from './k0s.ts';
 import type { KubeVipManifest } from './kube-vip.ts';
 import type { LostFlag } from './kubeadm-flags.ts';
-import type { ClusterPods } from './pods.ts';
+import type { ClusterPods } from './workloads/pods.ts';
 import type { SnapshotSection, UnreadReason } from './section.ts';
 import type { KeepalivedFile, VrrpInstance } from './vrrp.ts';
 

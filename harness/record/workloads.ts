@@ -1,5 +1,5 @@
 // Events about the workloads of a cluster, and about the correctness of the API's answers. Part of the journal.
-import type { ClusterPods } from '../domain/pods.ts';
+import type { ClusterPods } from '../domain/workloads/pods.ts';
 import type { RunTimestamp } from '../util/clock.ts';
 
 /** The workload details of a pod that is meant to keep running, and belongs to neither the control plane nor holdfast. */

@@ -4,7 +4,7 @@ import { faultByName } from '../faults/index.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import { resolveChecks } from '../judge/checks/index.ts';
 import { missingRequirement } from '../domain/facts.ts';
-import type { ClusterPods } from '../domain/pods.ts';
+import type { ClusterPods } from '../domain/workloads/pods.ts';
 import { type ClusterState, valueIfRead, type SnapshotSection } from '../domain/snapshot.ts';
 import type { VrrpInstance } from '../domain/vrrp.ts';
 import { describeTarget } from '../scenario/declared-faults.ts';

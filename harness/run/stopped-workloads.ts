@@ -3,7 +3,7 @@ import { predictNodeLoss } from '../model/impact.ts';
 import { effectOnPods } from '../model/pods/nodes.ts';
 import { affectedWorkloads } from '../model/pods/workloads.ts';
 import type { Description } from '../domain/description.ts';
-import type { ClusterPods } from '../domain/pods.ts';
+import type { ClusterPods } from '../domain/workloads/pods.ts';
 import { isUnread, type SnapshotSection } from '../domain/snapshot.ts';
 import type { PlannedFault } from '../scenario/safety/refusals.ts';
 

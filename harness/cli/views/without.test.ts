@@ -10,7 +10,7 @@ import {
   type PodSpec,
   UNREACHABLE_TAINT_KEY,
   type WorkloadFacts,
-} from '../../domain/pods.ts';
+} from '../../domain/workloads/pods.ts';
 import type { SnapshotWithDesign } from '../../domain/snapshot.ts';
 import { applyRules } from '../../lint/index.ts';
 import { assessHostRemoval, awaitsHeartbeats, type HostRemovalQuestion } from '../../lint/without.ts';

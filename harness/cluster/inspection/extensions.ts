@@ -3,7 +3,7 @@ import type * as k8s from '@kubernetes/client-node';
 import { callTypedApi, describeApiResponse, ignoreHttpStatus } from '../../kube/calls.ts';
 import type { KubeApi } from '../../kube/client.ts';
 import { hasPermission, type RequiredPermission } from '../../kube/rights.ts';
-import { matchesSelector } from '../../domain/selectors.ts';
+import { matchesSelector } from '../../domain/workloads/selectors.ts';
 import { type InspectionCoverage, describeSample, evenlySpacedSample } from './coverage.ts';
 import type { ApiserverCheck } from './apiserver-checks.ts';
 import { readServiceEndpoints, hasMatchingRule, listWebhooks, type AdmissionWebhook } from './webhooks.ts';

@@ -1,7 +1,7 @@
 // Finds the workloads whose selectors tie them to one node.
 import type * as k8s from '@kubernetes/client-node';
 import type { SingleNodeWorkload } from '../../domain/inspection.ts';
-import { acceptsNode } from '../../domain/selectors.ts';
+import { acceptsNode } from '../../domain/workloads/selectors.ts';
 
 export interface InspectedWorkload {
   readonly kind: string;

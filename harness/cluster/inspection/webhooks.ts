@@ -3,8 +3,8 @@ import type * as k8s from '@kubernetes/client-node';
 import { callTypedApi, listAllPages, ignoreHttpStatus } from '../../kube/calls.ts';
 import type { KubeApi } from '../../kube/client.ts';
 import type { RequiredWebhook, WebhookSummary } from '../../domain/inspection.ts';
-import type { PodWebhook } from '../../domain/pods.ts';
-import { matchesSelector } from '../../domain/selectors.ts';
+import type { PodWebhook } from '../../domain/workloads/pods.ts';
+import { matchesSelector } from '../../domain/workloads/selectors.ts';
 
 export type AdmissionWebhook = k8s.V1ValidatingWebhook | k8s.V1MutatingWebhook;
 

@@ -3,7 +3,7 @@ import type * as k8s from '@kubernetes/client-node';
 import { listObjectsAtPath, ignoreHttpStatus } from '../../kube/calls.ts';
 import type { KubeApi } from '../../kube/client.ts';
 import { NON_NODE_LEASES_PATH, isWorkloadLease, type LeaseLikeObject } from '../../domain/heartbeats.ts';
-import type { PodDisruptionBudgetFacts } from '../../domain/pods.ts';
+import type { PodDisruptionBudgetFacts } from '../../domain/workloads/pods.ts';
 import type { SnapshotSections, UnreadReason } from '../../domain/snapshot.ts';
 
 interface LeaseObject {

@@ -2,7 +2,11 @@
 import type * as k8s from '@kubernetes/client-node';
 import { listObjectsAtPath, listNodes, ignoreHttpStatus } from '../../kube/calls.ts';
 import type { KubeApi } from '../../kube/client.ts';
-import { isApplicationPod, owningWorkloadOf, REPLICATED_WORKLOAD_PATHS } from '../../domain/owners.ts';
+import {
+  isApplicationPod,
+  owningWorkloadOf,
+  REPLICATED_WORKLOAD_PATHS,
+} from '../../domain/workloads/owners.ts';
 import {
   type ClusterPods,
   CORDON_TAINT,
@@ -11,7 +15,7 @@ import {
   type PodSpec,
   type PodVolume,
   type WorkloadFacts,
-} from '../../domain/pods.ts';
+} from '../../domain/workloads/pods.ts';
 import { isUnread, type SnapshotSection } from '../../domain/snapshot.ts';
 import type { JournalWriter } from '../../record/events.ts';
 import type { RunClock } from '../../util/clock.ts';

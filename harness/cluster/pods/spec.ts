@@ -1,7 +1,12 @@
 // Extracts the fields of a pod that the scheduler considers.
 import type * as k8s from '@kubernetes/client-node';
-import type { PodSpec, PodAffinityTerm, ResourceAmounts, SpreadConstraint } from '../../domain/pods.ts';
-import type { Labels, LabelSelector } from '../../domain/selectors.ts';
+import type {
+  PodSpec,
+  PodAffinityTerm,
+  ResourceAmounts,
+  SpreadConstraint,
+} from '../../domain/workloads/pods.ts';
+import type { Labels, LabelSelector } from '../../domain/workloads/selectors.ts';
 
 const DECIMAL_SUFFIXES = 'n u m  k M G T P E'.split(' ');
 const BINARY_SUFFIXES = ' Ki Mi Gi Ti Pi Ei'.split(' ');

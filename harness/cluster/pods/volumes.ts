@@ -2,8 +2,8 @@
 import type * as k8s from '@kubernetes/client-node';
 import { listObjectsAtPath } from '../../kube/calls.ts';
 import type { KubeApi } from '../../kube/client.ts';
-import type { PodVolume } from '../../domain/pods.ts';
-import type { NodeSelectorTerm } from '../../domain/selectors.ts';
+import type { PodVolume } from '../../domain/workloads/pods.ts';
+import type { NodeSelectorTerm } from '../../domain/workloads/selectors.ts';
 import { ZONE_LABEL } from '../../domain/zones.ts';
 
 /** Returns the volumes, keyed by the "<namespace>/<name>" of their claims. */

@@ -2,7 +2,7 @@
 import type { V1DaemonSetStatus, V1Deployment } from '@kubernetes/client-node';
 import { listObjectsAtPath } from '../../kube/calls.ts';
 import type { KubeApi } from '../../kube/client.ts';
-import { APPLICATION_LABEL } from '../../domain/application.ts';
+import { APPLICATION_LABEL } from '../../domain/workloads/application.ts';
 
 type ApplicationWorkload = Pick<V1Deployment, 'metadata' | 'spec' | 'status'> & {
   readonly status?: Partial<V1DaemonSetStatus>;

@@ -1,6 +1,6 @@
 // The Kubernetes objects that `holdfast attach --context` creates in a cluster.
 import { readFile } from 'node:fs/promises';
-import { affinityForNodes } from '../../domain/node-affinity.ts';
+import { affinityForNodes } from '../../domain/workloads/node-affinity.ts';
 import { shellQuote } from '../host.ts';
 import { ACCESS_PORT } from './host-access.ts';
 

@@ -1,6 +1,6 @@
 // Finds all harm to the pods and leases of workloads, whatever its cause.
 import { hostnameOfHolder } from '../../domain/heartbeats.ts';
-import { namespaceOf } from '../../domain/pods.ts';
+import { namespaceOf } from '../../domain/workloads/pods.ts';
 import type { JournalEvent, PodStateEvent } from '../../record/events.ts';
 import type { WorkloadLeaseEvent } from '../../record/workloads.ts';
 import { groupBy } from '../../util/grouped.ts';

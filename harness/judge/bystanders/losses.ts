@@ -1,5 +1,5 @@
 // Measures how long each workload had no ready pod, and how long it had too few. Pods on broken or drained hosts count too.
-import { isPerNodeKind } from '../../domain/pods.ts';
+import { isPerNodeKind } from '../../domain/workloads/pods.ts';
 import type { PodStateEvent, ScenarioRecord } from '../../record/events.ts';
 import { groupBy } from '../../util/grouped.ts';
 import { formatRoundedTime } from '../../util/text.ts';

@@ -1,5 +1,10 @@
 // Adds the model's prediction to each workload that lost pods. The prediction uses the pods that were recorded before the loss.
-import { type ClusterPods, CORDON_TAINT, type PodNode, type WorkloadFacts } from '../../domain/pods.ts';
+import {
+  type ClusterPods,
+  CORDON_TAINT,
+  type PodNode,
+  type WorkloadFacts,
+} from '../../domain/workloads/pods.ts';
 import type { FaultEffect, PodStateEvent, ScenarioRecord } from '../../record/events.ts';
 import { groupBy } from '../../util/grouped.ts';
 import { impactOnWorkloads } from '../../model/impact.ts';

@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import type Docker from 'dockerode';
-import { isImageArchive } from '../../domain/application.ts';
+import { isImageArchive } from '../../domain/workloads/application.ts';
 import { asError, UsageError } from '../../util/errors.ts';
 import { httpStatusOfError } from '../../util/http-status.ts';
 import { decompressIfGzip } from '../images/archive/decompress.ts';

@@ -1,5 +1,10 @@
 // Finds workloads that would stop serving if a single node failed.
-import { type ClusterPods, isPerNodeKind, namespaceOf, type WorkloadFacts } from '../../domain/pods.ts';
+import {
+  type ClusterPods,
+  isPerNodeKind,
+  namespaceOf,
+  type WorkloadFacts,
+} from '../../domain/workloads/pods.ts';
 import { valueIfRead, type Snapshot } from '../../domain/snapshot.ts';
 import { pluralize } from '../../util/text.ts';
 import { defineRuleSet, weaknessRule } from '../rule.ts';

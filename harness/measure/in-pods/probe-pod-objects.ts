@@ -1,6 +1,6 @@
 // The Kubernetes objects that run the probe pods in the namespace of a `holdfast watch`.
 import type { V1DaemonSet, V1Job } from '@kubernetes/client-node';
-import { affinityForNodes } from '../../domain/node-affinity.ts';
+import { affinityForNodes } from '../../domain/workloads/node-affinity.ts';
 
 export const PROBE_PODS_NAME = 'holdfast-probes';
 /** The name of the ConfigMap that holds the prober program. */

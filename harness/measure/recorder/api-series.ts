@@ -14,7 +14,7 @@ import type { KubeconfigServer } from '../../kube/login/kubeconfig.ts';
 import type { Description, HostPlan } from '../../domain/description.ts';
 import { bracketIfIpv6, releaseFactsOf } from '../../domain/facts.ts';
 import { NON_NODE_LEASES_PATH } from '../../domain/heartbeats.ts';
-import { REPLICATED_WORKLOAD_PATHS } from '../../domain/owners.ts';
+import { REPLICATED_WORKLOAD_PATHS } from '../../domain/workloads/owners.ts';
 import { type ProbePace, type RequestedProbePace } from '../../domain/pace.ts';
 import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ProbeDefinition } from '../../record/events.ts';

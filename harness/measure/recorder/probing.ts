@@ -10,7 +10,7 @@ import type { KubeCredentials } from '../../kube/client.ts';
 import { hostsWithRole } from '../../domain/description.ts';
 import { leaderElectionListPath, releaseFactsOf, tlsServerNameOf } from '../../domain/facts.ts';
 import { NON_NODE_LEASES_PATH } from '../../domain/heartbeats.ts';
-import { REPLICATED_WORKLOAD_PATHS } from '../../domain/owners.ts';
+import { REPLICATED_WORKLOAD_PATHS } from '../../domain/workloads/owners.ts';
 import type { ProbePace } from '../../domain/pace.ts';
 import type { JournalWriter, ProbeDefinition } from '../../record/events.ts';
 import type { RunClock } from '../../util/clock.ts';

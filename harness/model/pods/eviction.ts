@@ -6,7 +6,7 @@ import {
   findToleration,
   UNREACHABLE_TAINT_KEY,
   type WorkloadFacts,
-} from '../../domain/pods.ts';
+} from '../../domain/workloads/pods.ts';
 import { ZONE_LABEL } from '../../domain/zones.ts';
 import { groupBy } from '../../util/grouped.ts';
 

@@ -10,8 +10,8 @@ import {
   UNREACHABLE_TAINT_KEY,
   type PodVolume,
   type WorkloadFacts,
-} from '../../domain/pods.ts';
-import { matchesSelector } from '../../domain/selectors.ts';
+} from '../../domain/workloads/pods.ts';
+import { matchesSelector } from '../../domain/workloads/selectors.ts';
 import { valueIfRead, isUnread } from '../../domain/snapshot.ts';
 import { groupBy } from '../../util/grouped.ts';
 import { POD_START_MS } from '../timers.ts';

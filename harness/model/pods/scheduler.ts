@@ -7,8 +7,8 @@ import {
   type SpreadConstraint,
   findToleration,
   type PodVolume,
-} from '../../domain/pods.ts';
-import { acceptsNode, matchesSelector } from '../../domain/selectors.ts';
+} from '../../domain/workloads/pods.ts';
+import { acceptsNode, matchesSelector } from '../../domain/workloads/selectors.ts';
 
 export interface PlacedPod {
   readonly spec: PodSpec;

@@ -5,8 +5,8 @@ import {
   namespaceOf,
   type PodFacts,
   type WorkloadFacts,
-} from '../../domain/pods.ts';
-import { matchesSelector } from '../../domain/selectors.ts';
+} from '../../domain/workloads/pods.ts';
+import { matchesSelector } from '../../domain/workloads/selectors.ts';
 import { valueIfRead } from '../../domain/snapshot.ts';
 import { unanimousAnswer } from '../control-plane.ts';
 import { AffinityMatchCache } from './scheduler.ts';

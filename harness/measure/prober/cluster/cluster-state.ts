@@ -1,7 +1,7 @@
 // Keeps the last known state of nodes, pods and leader elections, and finds changes.
 import { isDeepStrictEqual } from 'node:util';
 import { parseLeaderElection, isWorkloadLease } from '../../../domain/heartbeats.ts';
-import { isHoldfastNamespace } from '../../../domain/owners.ts';
+import { isHoldfastNamespace } from '../../../domain/workloads/owners.ts';
 import type { PodStateEvent } from '../../../record/events.ts';
 import type { ProberEvent } from '../../probes/protocol.ts';
 import { belongsToNewPodProbe } from '../../workload/new-pod.ts';

@@ -2,7 +2,7 @@
 // failure. It never uses the VIP, because the VIP is under test.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NON_NODE_LEASES_PATH } from '../../../domain/heartbeats.ts';
-import { REPLICATED_WORKLOAD_PATHS } from '../../../domain/owners.ts';
+import { REPLICATED_WORKLOAD_PATHS } from '../../../domain/workloads/owners.ts';
 import {
   type VersionedList,
   type ListPage,

@@ -1,5 +1,5 @@
 // Extracts workload information from a pod: its owner, and how its containers have terminated.
-import { isApplicationPod, type OwnedPod, owningWorkloadOf } from '../../../domain/owners.ts';
+import { isApplicationPod, type OwnedPod, owningWorkloadOf } from '../../../domain/workloads/owners.ts';
 import type { PodWorkloadDetails } from '../../../record/workloads.ts';
 
 interface ContainerTermination {

@@ -1,7 +1,7 @@
 // The pods of a cluster, with the data that determines whether and where they are replaced. This is plain JSON, without images, commands or
 // settings.
 import type { Labels, NodeConstraints, LabelSelector } from './selectors.ts';
-import type { SnapshotSection } from './section.ts';
+import type { SnapshotSection } from '../section.ts';
 
 export interface ClusterPods {
   readonly nodes: readonly PodNode[];
