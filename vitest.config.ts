@@ -19,7 +19,7 @@ const uncachedScenarios: Plugin = {
   },
 };
 
-/** These compare with real time, and can fail beside tests that keep the cores busy. */
+/** These compare with real time, and can fail beside tests that keep the cores busy at the same priority. */
 const TIMED = [
   'fixtures/guard/*.test.ts',
   'harness/kube/client.test.ts',

@@ -16,12 +16,12 @@ const script = (name: string, npmScript: string): Part => ({
   name,
   argv: ['npm', 'run', '--silent', npmScript],
 });
-/** The part gets only the CPU time that the others leave, because commands on hosts have timeouts. */
+/** The part gets only the CPU time that the others leave, because their tests have timeouts. */
 const inBackground = (part: Part): Part => ({ ...part, argv: ['nice', '-n', '19', ...part.argv] });
 
 /**
- * What finds most defects soonest comes first. The third row pairs parts that compute with `hosts`, which mostly waits. The last two rows
- * depend on real time, and run alone.
+ * What finds most defects soonest comes first. The third and the fourth row pair parts that compute with one that mostly waits. `day`
+ * measures a cluster, so it runs alone.
  */
 const STAGES: readonly (readonly Part[])[] = [
   [script('types', 'check:types')],
@@ -30,7 +30,6 @@ const STAGES: readonly (readonly Part[])[] = [
     // Each further worker would load all modules again.
     project('journals', '--maxWorkers=50%'),
     script('check/eslint', 'check:eslint'),
-    script('check/tree', 'check:tree'),
     { name: 'images', argv: program('test/hosts/build-images.ts') },
   ],
   [
@@ -38,7 +37,7 @@ const STAGES: readonly (readonly Part[])[] = [
     project('browser'),
     inBackground(project('programs')),
   ],
-  [project('timed')],
+  [project('timed'), inBackground(script('check/tree', 'check:tree'))],
   [project('day')],
 ];
 const WITH_ENGINE = ['images', 'hosts', 'day'];

@@ -20,7 +20,6 @@ import { launchChromium } from './chromium.ts';
 const SCREENSHOTS = process.env['HOLDFAST_PICTURES'];
 
 const good = reportOf(goodRun());
-const night = recordedReport(NIGHT);
 
 interface Opened {
   readonly page: Page;
@@ -142,47 +141,55 @@ describe('report.html from disk', () => {
     await page.close();
   });
 
-  test('zooms by key, button and drag, and describes what is under the pointer', async ({ open }) => {
-    const { page } = await open(good);
-    const timeline = page.locator('.timeline');
-    const ticks = async (): Promise<string[]> => page.locator('.timeline .tick').allTextContents();
-    await scrollToChart(page);
-    const whole = await ticks();
-    await timeline.focus();
-    await page.keyboard.press('+');
-    const closer = await ticks();
-    expect(closer).not.toEqual(whole);
-    await page.keyboard.press('0');
-    expect(await ticks()).toEqual(whole);
-    await page.getByRole('button', { name: 'fault' }).click();
-    expect(await ticks()).not.toEqual(whole);
-    await page.getByRole('button', { name: 'all', exact: true }).click();
-    const box = await timeline.boundingBox();
-    if (!box) throw new Error('no timeline');
-    await page.mouse.move(box.x + 400, box.y + 60);
-    await page.mouse.down();
-    await page.mouse.move(box.x + 700, box.y + 60, { steps: 5 });
-    expect(await page.locator('.readout').textContent()).toMatch(/^[+−][\d.]+ s · /);
-    await page.mouse.up();
-    expect(await ticks()).not.toEqual(whole);
-    await page.close();
-  });
+  test(
+    'zooms by key, button and drag, and describes what is under the pointer',
+    { tags: ['night'] },
+    async ({ open }) => {
+      const { page } = await open(good);
+      const timeline = page.locator('.timeline');
+      const ticks = async (): Promise<string[]> => page.locator('.timeline .tick').allTextContents();
+      await scrollToChart(page);
+      const whole = await ticks();
+      await timeline.focus();
+      await page.keyboard.press('+');
+      const closer = await ticks();
+      expect(closer).not.toEqual(whole);
+      await page.keyboard.press('0');
+      expect(await ticks()).toEqual(whole);
+      await page.getByRole('button', { name: 'fault' }).click();
+      expect(await ticks()).not.toEqual(whole);
+      await page.getByRole('button', { name: 'all', exact: true }).click();
+      const box = await timeline.boundingBox();
+      if (!box) throw new Error('no timeline');
+      await page.mouse.move(box.x + 400, box.y + 60);
+      await page.mouse.down();
+      await page.mouse.move(box.x + 700, box.y + 60, { steps: 5 });
+      expect(await page.locator('.readout').textContent()).toMatch(/^[+−][\d.]+ s · /);
+      await page.mouse.up();
+      expect(await ticks()).not.toEqual(whole);
+      await page.close();
+    },
+  );
 
-  test('opens with four lanes, and shows the others and the latency with one key', async ({ open }) => {
-    const { page } = await open(good);
-    const lanes = page.locator('.timeline .name');
-    await page.waitForSelector('.timeline svg');
-    expect(await lanes.allTextContents()).toEqual(['Fault', 'VIP holder', 'API', 'Application']);
-    expect(
-      await page.locator('.timeline').evaluate((one) => one.getBoundingClientRect().bottom),
-    ).toBeLessThan(500);
-    await page.getByRole('button', { name: 'more lanes' }).press('Enter');
-    expect(await lanes.count()).toBe(4 + (good.scenarios[0]?.chart.rows.length ?? NaN));
-    expect(await page.locator('.timeline .latency').count()).toBe(1);
-    await page.getByRole('button', { name: 'hide the other lanes' }).click();
-    expect(await lanes.count()).toBe(4);
-    await page.close();
-  });
+  test(
+    'opens with four lanes, and shows the others and the latency with one key',
+    { tags: ['night'] },
+    async ({ open }) => {
+      const { page } = await open(good);
+      const lanes = page.locator('.timeline .name');
+      await page.waitForSelector('.timeline svg');
+      expect(await lanes.allTextContents()).toEqual(['Fault', 'VIP holder', 'API', 'Application']);
+      expect(
+        await page.locator('.timeline').evaluate((one) => one.getBoundingClientRect().bottom),
+      ).toBeLessThan(500);
+      await page.getByRole('button', { name: 'more lanes' }).press('Enter');
+      expect(await lanes.count()).toBe(4 + (good.scenarios[0]?.chart.rows.length ?? NaN));
+      expect(await page.locator('.timeline .latency').count()).toBe(1);
+      await page.getByRole('button', { name: 'hide the other lanes' }).click();
+      expect(await lanes.count()).toBe(4);
+      await page.close();
+    },
+  );
 
   test.for([
     { width: 390, dark: false },
@@ -217,6 +224,7 @@ describe('report.html from disk', () => {
     'shows on the first screen of %d pixels what failed in a night, how bad it was, why, and what helps',
     { tags: ['night'] },
     async (width, { open }) => {
+      const night = recordedReport(NIGHT);
       const { page } = await open(night, { width });
       // The cause of the longest outage comes first, although the other cause had more effect in all.
       const [second, first] = night.result.causes ?? [];
@@ -239,21 +247,25 @@ describe('report.html from disk', () => {
     },
   );
 
-  test('leads from a row of the table to its timeline, with the keyboard', async ({ open }) => {
-    const { page } = await open(night);
-    expect(await page.locator('details[open]').count()).toBe(0);
-    await page.getByRole('link', { name: 'VIP holder: link flaps' }).first().focus();
-    await page.keyboard.press('Enter');
-    await page.waitForSelector('#flap-vip-holder-link[open] .timeline svg');
-    expect(await page.locator('details[open]').count()).toBe(1);
-    const timeline = await page.locator('#flap-vip-holder-link .timeline').boundingBox();
-    expect(timeline?.y).toBeLessThan(100);
-    await page.close();
-  });
+  test(
+    'leads from a row of the table to its timeline, with the keyboard',
+    { tags: ['night'] },
+    async ({ open }) => {
+      const { page } = await open(recordedReport(NIGHT));
+      expect(await page.locator('details[open]').count()).toBe(0);
+      await page.getByRole('link', { name: 'VIP holder: link flaps' }).first().focus();
+      await page.keyboard.press('Enter');
+      await page.waitForSelector('#flap-vip-holder-link[open] .timeline svg');
+      expect(await page.locator('details[open]').count()).toBe(1);
+      const timeline = await page.locator('#flap-vip-holder-link .timeline').boundingBox();
+      expect(timeline?.y).toBeLessThan(100);
+      await page.close();
+    },
+  );
 
   test('prints tables as wide as the paper', { tags: ['night'] }, async ({ open }) => {
     // A4 without its margins.
-    const { page } = await open(night, { width: 718 });
+    const { page } = await open(recordedReport(NIGHT), { width: 718 });
     await page.emulateMedia({ media: 'print' });
     const widest = await page.locator('table:visible').evaluateAll((all) => {
       return Math.max(...all.map((table) => table.getBoundingClientRect().right));

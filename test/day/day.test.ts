@@ -91,7 +91,7 @@ describe("a user's day", () => {
     await expectNothingOnHosts();
   });
 
-  test('SIGINT heals the fault, and leaves a report that says so', async () => {
+  test('SIGINT heals the fault, and leaves a report that says so', { tags: ['night'] }, async () => {
     const { child, ended, journal } = await untilFault(reports, () => run('isolate-standby'));
     expect((await faultsOn(lab)).join('\n')).toMatch(/-j DROP/);
     child.kill('SIGINT');

@@ -30,11 +30,15 @@ function holdfast(...words: readonly string[]): { readonly status: number | null
   return { status, text: `${stdout}${stderr}` };
 }
 
-test.each([['run'], ['up'], ['doctor']])('%s says that labs need Linux, and creates nothing', (command) => {
-  const { status, text } = holdfast(command);
-  expect([status, text]).toEqual([4, expect.stringContaining('labs need Linux on x64, and this is macOS')]);
-  expect(existsSync(join(folder, 'reports'))).toBe(false);
-});
+test.each([['run'], ['up'], ['doctor']])(
+  '%s says that labs need Linux, and creates nothing',
+  { tags: ['night'] },
+  (command) => {
+    const { status, text } = holdfast(command);
+    expect([status, text]).toEqual([4, expect.stringContaining('labs need Linux on x64, and this is macOS')]);
+    expect(existsSync(join(folder, 'reports'))).toBe(false);
+  },
+);
 
 test.each([
   [['lint', 'three-etcd'], /three-etcd/],

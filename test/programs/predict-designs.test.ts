@@ -75,7 +75,7 @@ function apiOutages({ stdout }: Ended): Readonly<Record<string, Readonly<Record<
   );
 }
 
-test('predict is right about ordinary designs', LIMIT, async () => {
+test('predict is right about ordinary designs', { ...LIMIT, tags: ['night'] }, async () => {
   const files = Object.entries(DESIGNS).map(([name, text]) => fileWith(`${name}.yaml`, text));
   const ended = await predict(...files);
   expect(ended.stderr).toBe('');

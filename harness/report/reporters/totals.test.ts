@@ -49,7 +49,7 @@ describe('all renderings of a run', () => {
   ];
 
   // One test for each run, because rendering takes most of the time.
-  test.each(runs)('are complete and agree (defect of the run: $wrong)', ({ events }) => {
+  test.each(runs)('are complete and agree (defect of the run: $wrong)', { tags: ['night'] }, ({ events }) => {
     const report = reportOf(events());
     const files = filesOf(report);
     expect(filesOf(report), 'rendered again').toEqual(files);
