@@ -115,7 +115,10 @@ describe("a user's day", () => {
     await expectNothingOnHosts();
     expect(readRun(journal).events.at(-1)).toMatchObject({ type: 'fault.healed', by: 'harness' });
     await succeed(start('report', dirname(journal)).ended);
-    expect(resultBeside(journal)).toMatchObject({ verdict: 'inconclusive', cleanliness: 'unknown' });
+    const result = resultBeside(journal);
+    const checks = result.scenarios.flatMap((scenario) => scenario.checks);
+    expect(checks.filter(({ verdict }) => verdict === 'invalid' || verdict === 'fail')).toEqual([]);
+    expect(result).toMatchObject({ verdict: 'inconclusive', cleanliness: 'unknown' });
   });
 
   describe(

@@ -40,6 +40,13 @@ describe('a prober on a node', () => {
   });
 });
 
+test('a series without samples is invalid, unless the run was killed while its first sample was pending', () => {
+  const silent = goodRun().filter((event) => event.type !== 'sample' || event.probe !== 'api-write');
+  const killed = silent.filter(({ atMs }) => atMs < MOMENTS.faultFromMs + 1_000);
+  expect(enoughSamples.judge(recordOf(silent)).verdict).toBe('invalid');
+  expect(enoughSamples.judge(recordOf(killed)).verdict).toBe('inconclusive');
+});
+
 describe('the control series', () => {
   test('makes only those outages doubtful during which it was slow or failed', () => {
     const slow = changed('sample', (sample) =>

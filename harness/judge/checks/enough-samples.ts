@@ -18,7 +18,10 @@ export const enoughSamples = {
   judge(record) {
     const samplers = samplersOf(record);
     if (samplers.length === 0) return invalid('No probes were started, so nothing was measured.');
-    const silent = samplers.flatMap(({ series }) => series).filter(({ samples }) => samples.length === 0);
+    // In the record of a killed run, the first sample of a slow series such as new-pod may still be pending.
+    const silent = samplers
+      .flatMap(({ series, stopped }) => (stopped ? series : []))
+      .filter(({ samples }) => samples.length === 0);
     if (silent.length > 0) {
       return invalid(`No samples from ${silent.map(({ definition }) => definition.name).join(', ')}.`);
     }
