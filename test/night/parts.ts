@@ -110,7 +110,7 @@ const OTHERS: readonly NightPart[] = [
   {
     name: 'slow-tests',
     minutes: 2,
-    argv: vitest(['journals', 'programs', 'browser', 'timed'], '--tags-filter', 'night'),
+    argv: vitest(['unit', 'journals', 'programs', 'browser', 'timed', 'hosts'], '--tags-filter', 'night'),
     when: 'every night',
   },
   { name: 'day', minutes: 7, argv: vitest('day'), when: 'every night' },
