@@ -1,6 +1,7 @@
 // The types that describe a cluster, whether it is a lab, an attached cluster or only planned.
 import type { z } from 'zod';
 import type { Defect } from './finding.ts';
+import type { UserFiles } from './topology/user-files.ts';
 import type { powerCommandsSchema, sshSchema, upgradeSchema } from './topology/schema.ts';
 
 /**
@@ -24,6 +25,8 @@ export interface Description {
   readonly dns?: DnsVariant;
   /** The user's own application in a lab. */
   readonly application?: ApplicationPlan;
+  /** The user's files from which a lab was built. Absent if the lab has holdfast's own design. */
+  readonly userFiles?: UserFiles;
   /** The factor by which the cluster's timers are lengthened. Set only for emulated machines, which are slow. */
   readonly slowness?: number;
   /** Hosts that faults must not affect. */
@@ -42,7 +45,7 @@ export interface ApplicationPlan {
   readonly images?: readonly string[];
 }
 
-/** A host with the role "balancer" runs HAProxy and can hold the VIP. */
+/** A host with the role "balancer" runs HAProxy or nginx, and can hold the VIP. */
 export type HostRole = 'master' | 'node' | 'etcd' | 'balancer';
 
 /** The SSH settings of an existing host. Missing settings come from the ssh_config(5) or from OpenSSH's defaults. */

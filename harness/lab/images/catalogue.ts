@@ -79,6 +79,13 @@ export const KUBE_DNS_IMAGE = 'holdfast/kube-dns:lab';
 /** The image of the load balancer behind the VIP, as pod specs name it. */
 export const HAPROXY_IMAGE = 'holdfast/haproxy:lab';
 
+export const ETCD_IMAGE_TAG = 'lab';
+
+/** Returns the image of etcd's static pods, which has the same program as the hosts. */
+export function etcdImageOf({ images }: KubernetesProfile): string {
+  return `${images.repository}/etcd:${ETCD_IMAGE_TAG}`;
+}
+
 /** This name must match the sandbox image in containerd's configuration (fixtures/images/host-system). */
 const SANDBOX_IMAGE = 'k8s.gcr.io/pause:3.2';
 
@@ -120,6 +127,7 @@ export function imageSpecs(
     dockerfileSpec('observer', 'observer', fromBase),
     dockerfileSpec('haproxy', 'haproxy', fromBase),
     dockerfileSpec('host-system', 'host-system', fromBase, suite),
+    dockerfileSpec('etcd', 'etcd', { HOST_SYSTEM_IMAGE: 'host-system' }),
     // This image is built without NEWER_SUITE for every Kubernetes release.
     dockerfileSpec('rpm-host-system', 'host-system', fromBase),
     dockerfileSpec('rpm-host', 'rpm-host', { HOST_SYSTEM_IMAGE: 'rpm-host-system' }),
@@ -129,7 +137,11 @@ export function imageSpecs(
       recipe: {
         kind: 'bake',
         parent: 'host-programs',
-        containerImages: [...kubernetes.containerImages, ...WORKLOAD_IMAGES],
+        containerImages: [
+          ...kubernetes.containerImages,
+          ...WORKLOAD_IMAGES,
+          { from: 'etcd', as: etcdImageOf(profile) },
+        ],
       },
     },
     dockerfileSpec('portable', 'portable', { HOST_IMAGE: 'host' }, { PROGRAMS: HOST_PROGRAMS.join(' ') }),

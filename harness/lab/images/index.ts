@@ -1,5 +1,12 @@
 // The public interface of harness/lab/images.
-export { HAPROXY_IMAGE, KUBE_DNS_IMAGE, LOGAPI_IMAGES, type HostImage } from './catalogue.ts';
+export {
+  ETCD_IMAGE_TAG,
+  etcdImageOf,
+  HAPROXY_IMAGE,
+  KUBE_DNS_IMAGE,
+  LOGAPI_IMAGES,
+  type HostImage,
+} from './catalogue.ts';
 export { ensureImages, missingImages, type EnsureImagesOptions, type LabImageSet } from './ensure-images.ts';
 export { ensureVagrantBox, removeBoxes } from './box.ts';
 export { kubeVipArchive } from './kube-vip-image.ts';

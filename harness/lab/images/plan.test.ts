@@ -79,14 +79,14 @@ test('official images replace the stand-in for pause and the package of CoreDNS'
   ]);
 });
 
-test('Debian packages are installed once, and more only for a balancer, profile v1.4.5 and virtual machines', async () => {
+test('Debian packages are installed once, and more only for profile v1.4.5 and virtual machines', async () => {
   const plan = await planImages(imageSpecs(DEFAULT_PROFILE));
   const installing = [...plan].filter(([, { files }]) =>
     files.some(
       ({ path, content }) => path === 'Dockerfile' && /^RUN .*install-packages /m.test(String(content)),
     ),
   );
-  expect(installing.map(([name]) => name)).toEqual(['base', 'haproxy', 'rpm-host', 'machine']);
+  expect(installing.map(([name]) => name)).toEqual(['base', 'rpm-host', 'machine']);
 });
 
 test('every image of the catalogue is needed for a host, a virtual machine, a balancer or the observer', async () => {

@@ -1,0 +1,26 @@
+// The user's files in a lab: the keys `files` and `kubeadm` of a topology. Records keep only paths and digests, because files can
+// contain secrets.
+
+export interface UserFile {
+  /** The path as messages show it, relative to `UserFiles.folder`, such as "deploy/cp-1/etc/keepalived/keepalived.conf". */
+  readonly source: string;
+  /** A hash of the content, and of the mode or the target of a link. */
+  readonly digest: string;
+}
+
+export interface UserFiles {
+  /** The absolute path of the topology's folder. */
+  readonly folder: string;
+  /** For each host, its files by their absolute paths on that host. */
+  readonly hosts: Readonly<Record<string, Readonly<Record<string, UserFile>>>>;
+  /** The files with kubeadm's documents, in the order in which they are merged. */
+  readonly kubeadm: readonly UserFile[];
+  /** The files of the application that install a pod network. */
+  readonly podNetwork?: readonly UserFile[];
+}
+
+/** Returns each of the user's files once, although several hosts may have it. */
+export function listUserFiles({ hosts, kubeadm, podNetwork = [] }: UserFiles): readonly UserFile[] {
+  const all = [...Object.values(hosts).flatMap((files) => Object.values(files)), ...kubeadm, ...podNetwork];
+  return [...new Map(all.map((file) => [file.source, file])).values()];
+}
