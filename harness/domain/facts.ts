@@ -117,6 +117,11 @@ export function healthNeedsClientCertificate({ cluster }: Description): boolean 
   return cluster.health === 'authenticated';
 }
 
+/** Whether holdfast chose the cluster's whole configuration. A lab with the user's files is disposable too, but its design is the user's. */
+export function hasOwnDesign({ cluster, userFiles }: Description): boolean {
+  return cluster.isLab && userFiles === undefined;
+}
+
 /** Whether keepalived manages the VIP. Expectations about takeovers need keepalived's timers. */
 export function hasVrrp(description: Description): boolean {
   return description.cluster.vip.by === 'keepalived';
@@ -248,17 +253,22 @@ export function usesOnlyLocalEtcdMember(topology: Description, master: string): 
  * What a scenario, fault or check can require of a cluster:
  * - vip: a control-plane node holds the VIP
  * - vip apiserver: clients of the VIP use the apiserver on that node
+ * - vip master: if a host holds the VIP, it is a control-plane node and not a separate balancer
  * - vip limit: the settings determine how long the VIP may take to move
  * - several masters: there is more than one control-plane node
  * - remote etcd: a known etcd member runs on a host other than the VIP holder
  * - master reboots, node reboots: each host with this role can be rebooted cleanly
+ * - separate workers: no control-plane node is a worker too
+ * - worker rejoins: a worker that has left the cluster needs nothing but kubeadm join to come back
  * - own build: holdfast built the cluster
+ * - own design: holdfast built the cluster without any file of the user's
  * - kubeadm: kubeadm alone manages the control plane
  * - upgrade: kubeadm alone manages the control plane, and holdfast can install a newer release
  */
 export type ClusterRequirement =
   | 'vip'
   | 'vip apiserver'
+  | 'vip master'
   | 'vip limit'
   | 'vrrp'
   | 'kube-vip'
@@ -267,7 +277,10 @@ export type ClusterRequirement =
   | 'master reboots'
   | 'node reboots'
   | 'workload'
+  | 'separate workers'
+  | 'worker rejoins'
   | 'own build'
+  | 'own design'
   | 'kubeadm'
   | 'upgrade';
 
@@ -310,10 +323,25 @@ export function missingRequirement(
   if ((needsKubeadm || needs.includes('own build')) && !releaseFactsOf(description).hasOwnSteps)
     return 'this cluster was installed as in the design document, which describes no way to replace its hosts';
   const roles = (['master', 'node'] as const).filter((role) => needs.includes(`${role} reboots`));
-  return whyRebootIsUnsupported(
-    description,
-    roles.flatMap((role) => hostsWithRole(description, role)),
-  );
+  const rebooted = roles.flatMap((role) => hostsWithRole(description, role));
+  return whyLayoutDiffers(description, needs) ?? whyRebootIsUnsupported(description, rebooted);
+}
+
+function whyLayoutDiffers(
+  description: Description,
+  needs: readonly ClusterRequirement[],
+): string | undefined {
+  const isMaster = ({ roles }: HostPlan): boolean => roles.includes('master');
+  if (needs.includes('vip master') && !vipCandidateHosts(description).every(isMaster))
+    return 'separate balancers hold the VIP of this cluster';
+  if (needs.includes('separate workers') && hostsWithRole(description, 'node').some(isMaster))
+    return 'control-plane nodes of this cluster are workers too';
+  // A node that registers again gets a new pod subnet, while plugins such as flannel keep the old subnet on the host's bridge.
+  if (needs.includes('worker rejoins') && description.userFiles?.podNetwork?.length)
+    return 'your pod network may need a cleanup on a worker before the worker joins again';
+  if (needs.includes('own design') && !hasOwnDesign(description))
+    return "it tests holdfast's own design, not your files";
+  return undefined;
 }
 
 function whyRebootIsUnsupported(description: Description, hosts: readonly HostPlan[]): string | undefined {

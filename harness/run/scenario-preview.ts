@@ -3,7 +3,7 @@ import type { PublicCluster } from '../cluster/cluster.ts';
 import { faultByName } from '../faults/index.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import { resolveChecks } from '../judge/checks/index.ts';
-import { missingRequirement } from '../domain/facts.ts';
+import { hasOwnDesign, missingRequirement } from '../domain/facts.ts';
 import type { ClusterPods } from '../domain/workloads/pods.ts';
 import { type ClusterState, valueIfRead, type SnapshotSection } from '../domain/snapshot.ts';
 import type { VrrpInstance } from '../domain/vrrp.ts';
@@ -127,7 +127,7 @@ export async function previewScenarioDefinition(
   resolveChecks(definition.checks ?? []);
   const { hypothesis, limits, lastingChanges } = definition;
   const { topology } = request.clusterRecord;
-  const isRepaired = !topology.cluster.isLab && mayRepairStaleVipState(topology, definition, 'after');
+  const isRepaired = !hasOwnDesign(topology) && mayRepairStaleVipState(topology, definition, 'after');
   const otherChanges = [...(definition.otherChanges ?? []), ...(isRepaired ? [STALE_VIP_REPAIR_NOTE] : [])];
   const declaresNoFault = Object.keys(definition.faults).length === 0;
   const isUndeclared = definition.faultless === false && !lastingChanges && declaresNoFault;

@@ -4,7 +4,7 @@ import { findStaleArpEntries } from '../cluster/state/vip-neighbours.ts';
 import { loadTopology } from '../config/read-topology.ts';
 import type { JournalEvent } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
-import { StaleVipRepair } from './stale-vip-repair.ts';
+import { mayRepairStaleVipState, StaleVipRepair } from './stale-vip-repair.ts';
 
 const { topology } = loadTopology();
 const [HOLDER, LOSER, THIRD] = ['10-10-102-91.master', '10-10-102-92.master', '10-10-102-93.master'] as const;
@@ -96,4 +96,13 @@ test('a former holder that waits for answers to the VIP is recorded, and its con
     commands.some(({ argv }) => argv.join(' ').includes('--kill')),
   );
   expect(ended.map(({ name }) => name)).toEqual([LOSER]);
+});
+
+test("a lab with the user's files is not repaired before a scenario, where no check would notice it", () => {
+  const definition = { faults: { cut: { fault: 'isolate-host', target: 'vip-holder' } } } as const;
+  const withFiles = { ...topology, userFiles: { folder: '/', hosts: {}, kubeadm: [] } };
+  expect([topology, withFiles].map((one) => mayRepairStaleVipState(one, definition, 'before'))).toEqual([
+    true,
+    false,
+  ]);
 });

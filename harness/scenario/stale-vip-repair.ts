@@ -4,7 +4,7 @@ import { killConnectionsFromVip, findHostsWithDeadConnections } from '../cluster
 import { findStaleArpEntries, flushVipArpEntries } from '../cluster/state/vip-neighbours.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import type { Description } from '../domain/description.ts';
-import { hasVipHolder } from '../domain/facts.ts';
+import { hasOwnDesign, hasVipHolder } from '../domain/facts.ts';
 import type { JournalWriter, SteadyStateEvent } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError } from '../util/errors.ts';
@@ -53,14 +53,17 @@ const DEAD_CONNECTIONS: StaleVipProblem = {
     ),
 };
 
-/** On attached clusters, holdfast repairs only damage from the scenario's own faults, so never before the scenario. */
+/**
+ * On attached clusters and in labs with the user's files, holdfast repairs only damage from the scenario's own faults, which fails that
+ * scenario. A repair before the scenario would hide a defect.
+ */
 export function mayRepairStaleVipState(
   topology: Description,
   { faults }: Pick<ScenarioDefinition, 'faults'>,
   when: SteadyStateEvent['when'],
 ): boolean {
   if (!hasVipHolder(topology)) return false;
-  return topology.cluster.isLab || (when !== 'before' && Object.keys(faults).length > 0);
+  return hasOwnDesign(topology) || (when !== 'before' && Object.keys(faults).length > 0);
 }
 
 /** The description of the repair that --dry-run shows. */

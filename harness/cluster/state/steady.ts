@@ -8,6 +8,7 @@ import {
 } from '../../domain/description.ts';
 import { etcdEndpoints } from '../../domain/etcd-shell.ts';
 import {
+  hasOwnDesign,
   missingRequirement,
   type ClusterRequirement,
   releaseFactsOf,
@@ -173,10 +174,10 @@ const STEADY_STATE_CONDITIONS: Readonly<Record<string, SteadyStateCondition>> = 
       return { because: `no connection on port ${ETCD_PEER_PORT} on ${unknown.join(', ')}` };
     },
   },
-  // Apiservers are checked directly, because not all distributions run them as pods with a readiness probe.
+  // Apiservers are checked directly, because another distribution or a user's manifest may run them without a readiness probe.
   'every apiserver is ready': {
     asksApi: true,
-    appliesTo: ({ cluster }) => !cluster.isLab,
+    appliesTo: (topology) => !hasOwnDesign(topology),
     check: async (cluster) => problemListing('not on', await cluster.mastersNotReady()),
   },
   'control-plane pods of every master Ready': {

@@ -15,3 +15,10 @@ test('the capture of the next scenario, which has no adverts yet, does not contr
   );
   expect(oneHolderAfterwards.judge(recordOf(events)).verdict).toBe('pass');
 });
+
+test("adverts that the observer cannot capture, as with unicast_peer, are suspect only in holdfast's own design", () => {
+  const record = recordOf(goodRun().filter(({ type }) => type !== 'vrrp.advert'));
+  const topology = { ...record.run.topology, userFiles: { folder: '/', hosts: {}, kubeadm: [] } };
+  expect(oneHolderAfterwards.judge(record).verdict).toBe('inconclusive');
+  expect(oneHolderAfterwards.judge({ ...record, run: { ...record.run, topology } }).verdict).toBe('pass');
+});

@@ -1,5 +1,5 @@
 // Judges whether exactly one host holds the VIP when the scenario ends.
-import { hasVrrp } from '../../domain/facts.ts';
+import { hasOwnDesign, hasVrrp } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { formatVerdictTime } from '../../util/text.ts';
 import { type Check, fail, inconclusive, type CheckJudgement, pass, withDetails } from '../check.ts';
@@ -69,8 +69,8 @@ function crossCheckWithAdverts(
   const isOurs = (one: { readonly virtualRouterId: number }): boolean =>
     one.virtualRouterId === virtualRouterId;
   const intervalMs = 1000 * advertIntervalS;
-  // The observer cannot capture adverts that are sent with unicast_peer, or in another network. Both are possible outside a lab.
-  if (!record.run.topology.cluster.isLab && !wire.advertisers.some(isOurs)) return undefined;
+  // The observer cannot capture adverts that are sent with unicast_peer, or in another network. holdfast's own design does neither.
+  if (!hasOwnDesign(record.run.topology) && !wire.advertisers.some(isOurs)) return undefined;
 
   const clockUncertaintyMs = eventsOfType(record.events, 'vrrp.advert').at(-1)?.uncertaintyMs ?? 0;
 

@@ -4,6 +4,7 @@ import { Cluster } from '../../cluster/cluster.ts';
 import { killConnectionsFromVip, flushHalfOpenConnections } from '../../cluster/state/dead-connections.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import { kubernetesNodeHosts } from '../../domain/description.ts';
+import { hasOwnDesign } from '../../domain/facts.ts';
 import { FULL_PROBE_PACE, type ProbePace } from '../../domain/pace.ts';
 import type { JournalWriter, ProbeDefinition } from '../../record/events.ts';
 import { LiveState } from '../../record/live-state.ts';
@@ -132,8 +133,8 @@ export class ClusterRecorder implements ScenarioWindowControl {
   }
 
   /**
-   * Removes dead connections of earlier faults, which would cause failures in the next scenario. On an attached cluster, only the probes'
-   * connections are removed.
+   * Removes dead connections of earlier faults, which would cause failures in the next scenario. Unless the design is holdfast's own, only
+   * the probes' connections are removed, because dead connections of the cluster's programs are a weakness that the run must show.
    */
   async #removeDeadConnections(): Promise<void> {
     const { testbed } = this.#options;
@@ -141,6 +142,7 @@ export class ClusterRecorder implements ScenarioWindowControl {
     if (!topology.cluster.hasWorkload) return;
     const hosts = kubernetesNodeHosts(topology).map(({ name }) => testbed.host(name));
     if (!topology.cluster.isLab) return flushHalfOpenConnections(hosts, topology.observer.address);
+    if (!hasOwnDesign(topology)) return flushHalfOpenConnections(hosts);
     await Promise.all([flushHalfOpenConnections(hosts), killConnectionsFromVip(hosts, topology.vip.address)]);
   }
 
