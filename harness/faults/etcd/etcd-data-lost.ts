@@ -11,19 +11,23 @@
 //
 // The data and units of the other members are never touched.
 import { type Description, type HostPlan, hostsWithRole } from '../../domain/description.ts';
-import { missingRequirement } from '../../domain/facts.ts';
-import { ETCD_PEER_PORT } from '../../domain/ports.ts';
-import { toleratedFailures } from '../../domain/quorum.ts';
+import { etcdEndpoint } from '../../domain/etcd-shell.ts';
+import { missingRequirement, supervisorOf } from '../../domain/facts.ts';
 import type { Evidence } from '../../record/events.ts';
 import { type FaultCall, type FaultPlan, type HostFaultScripts, checkEachTarget } from '../fault.ts';
-import { printPidsCommand, startUnitScript } from '../process/processes.ts';
+import {
+  buildProcessScripts,
+  printPidsCommand,
+  sendSignalCommand,
+  startUnitScript,
+} from '../process/processes.ts';
 import { defineHostFault } from '../undo/on-host.ts';
 import { UNDO_FOLDER, durableWriteCommand } from '../undo/undo-script.ts';
+import { catchUpScript, replaceMemberScript } from './replace-member.ts';
 
-const MEMBER_CLIENT_PORT = 2379;
 const ETCD_DROP_IN_FOLDER = '/etc/systemd/system/etcd.service.d';
-/** How long one attempt of the undo waits for etcd to have quorum. A timer retries a failed undo. */
-const QUORUM_TIMEOUT_S = 15;
+/** curl's exit codes for a refused connection and for a timeout. With TLS, any other error comes from a member that listens. */
+const CURL_UNREACHABLE_CODES = [7, 28];
 
 export const etcdDataLost = defineHostFault({
   name: 'etcd-data-lost',
@@ -33,14 +37,19 @@ export const etcdDataLost = defineHostFault({
     processesDown: targets.map((host) => ({ host, process: 'etcd', how: 'killed' })),
   }),
   unavailable: ({ topology, targets }) => Promise.resolve(whyMemberIsIrreplaceable(topology, targets)),
-  scripts: (plan) => plan.targets.map((target) => dataLossScripts(plan, target)),
+  scripts: (plan) =>
+    plan.targets.map((target) =>
+      supervisorOf('etcd', plan.topology, target) === 'static-pod'
+        ? staticPodScripts(plan, target)
+        : unitScripts(plan, target),
+    ),
   evidence: checkEachTarget(checkNoEtcdProcessOrData, checkEtcdUnreachable),
 
   remains: checkEachTarget(checkNoEtcdProcessOrData),
 });
 
 function whyMemberIsIrreplaceable(topology: Description, targets: readonly string[]): string | undefined {
-  // Replacing a member works only with the etcd unit that holdfast writes, which is configured by environment variables and has no TLS.
+  // Replacing a member needs the programs etcd and etcdctl of a lab's hosts, and either holdfast's unit or a static pod.
   const unmetRequirement = missingRequirement(topology, ['own build']);
   if (unmetRequirement !== undefined)
     return `${unmetRequirement}; an etcd member without its data could not be replaced`;
@@ -53,7 +62,7 @@ function whyMemberIsIrreplaceable(topology: Description, targets: readonly strin
     : undefined;
 }
 
-function dataLossScripts(
+function unitScripts(
   { topology, id }: FaultPlan & { readonly id: string },
   target: string,
 ): HostFaultScripts {
@@ -88,28 +97,43 @@ fi`,
 /** Returns an idempotent shell script that makes a host without etcd data a member again. */
 function rejoinMemberScript(topology: Description, plan: HostPlan, id: string): string {
   const { lost, dropIn } = dataLossPaths(plan, id);
-  const othersHaveQuorum = toleratedFailures(hostsWithRole(topology, 'etcd').length) > 0;
-  return `${othersHaveQuorum ? replaceMemberScript(topology, plan) : ''}
+  return `${replaceMemberScript(topology, plan)}
 [ ! -e ${dropIn}.next ] || mv ${dropIn}.next ${dropIn}
 systemctl daemon-reload
 rm -f ${lost}
 ${startUnitScript('etcd')}`;
 }
 
-/**
- * Returns a shell script that removes the etcd member and adds it again. A retry does not remove the new member, because only members
- * listed as "started" are removed.
- */
-function replaceMemberScript(topology: Description, { name, address, etcdName }: HostPlan): string {
-  const others = hostsWithRole(topology, 'etcd').filter((other) => other.name !== name);
-  const endpoints = others.map((other) => `http://${other.address}:${MEMBER_CLIENT_PORT}`).join(',');
-  const etcdctl = `env ETCDCTL_API=3 etcdctl --endpoints=${endpoints} --dial-timeout=2s --command-timeout=3s`;
-  const peer = `http://${address}:${ETCD_PEER_PORT}`;
-  return `for second in $(seq ${QUORUM_TIMEOUT_S}); do ${etcdctl} get holdfast > /dev/null 2>&1 && break || sleep 1; done
-members=$(${etcdctl} member list) || exit 1
-old=$(echo "$members" | awk -F', ' '$2 == "started" && $4 == "${peer}" { print $1 }')
-[ -z "$old" ] || ${etcdctl} member remove $old
-${etcdctl} member list | grep -q ' ${peer},' || ${etcdctl} member add ${etcdName ?? name} --peer-urls=${peer}`;
+/** Without its manifest, kubelet keeps the pod down, even across a reboot. */
+function staticPodScripts(plan: FaultPlan & { readonly id: string }, target: string): HostFaultScripts {
+  const { topology, id } = plan;
+  const host = etcdHostPlan(topology, target);
+  const { member, lost } = dataLossPaths(host, id);
+  const flags = `${UNDO_FOLDER}/${id}.flags`;
+  const shell = buildProcessScripts({ ...plan, params: { process: 'etcd' } }, target);
+  return {
+    host: target,
+    ready: shell.ready,
+    inject: `[ -d ${member} ] || { echo "no data of etcd in ${member}" >&2; exit 1; }
+${shell.recordPids}
+tr '\\0' '\\n' < /proc/$(head -n 1 ${shell.file})/cmdline | tail -n +2 | ${durableWriteCommand(flags)}
+${shell.hideManifest}
+${sendSignalCommand('KILL', shell)}
+for tenth in $(seq 100); do { ${shell.pids}; } 2> /dev/null | grep -q . || break; sleep 0.1; done
+${durableWriteCommand(lost)} < /dev/null
+mv ${member} ${member}.${id}
+rm -rf ${member}.${id}`,
+    undo: `rm -rf ${member}.${id} || true
+if [ -e ${lost} ]; then
+if [ ! -e ${member} ]; then
+${replaceMemberScript(topology, host) || ':'}
+fi
+${catchUpScript(topology, host, flags)}
+fi
+rm -f ${lost} ${flags} ${flags}.log
+${shell.restoreManifest}
+${shell.deletePidFile}`,
+  };
 }
 
 function etcdHostPlan(topology: Description, target: string): HostPlan {
@@ -143,14 +167,15 @@ async function checkNoEtcdProcessOrData({ testbed, topology }: FaultCall, target
 }
 
 async function checkEtcdUnreachable({ testbed, topology }: FaultCall, target: string): Promise<Evidence> {
-  const url = `http://${etcdHostPlan(topology, target).address}:${MEMBER_CLIENT_PORT}/health`;
-  const { exitCode } = await testbed.observer.run(['curl', '-s', '-m', '2', url], {
-    acceptExitCodes: [0, 7, 28, 52, 56],
+  const url = `${etcdEndpoint(topology, etcdHostPlan(topology, target))}/health`;
+  const { exitCode } = await testbed.observer.run(['curl', '-sk', '-m', '2', url], {
+    acceptExitCodes: [0, 7, 16, 28, 35, 52, 55, 56],
     timeoutMs: 5_000,
   });
+  const holds = topology.cluster.etcd.tls ? CURL_UNREACHABLE_CODES.includes(exitCode) : exitCode !== 0;
   return {
     witness: 'request from the observer',
-    holds: exitCode !== 0,
-    detail: `${url} ${exitCode === 0 ? 'answers' : `does not answer (curl ${exitCode})`}`,
+    holds,
+    detail: `${url} ${holds ? `does not answer (curl ${exitCode})` : 'answers'}`,
   };
 }
