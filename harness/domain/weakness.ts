@@ -1,4 +1,4 @@
-// A known failure that the user accepts, under the key `accept` in holdfast.yaml.
+// A known failure that the user accepts under the key `accept` in holdfast.yaml, or that belongs to a design of holdfast.
 
 export interface AcceptedWeakness {
   /** The name of the scenario, in which `*` matches any text. */
@@ -8,4 +8,14 @@ export interface AcceptedWeakness {
   /** The longest accepted duration. A violation that lasts longer still fails. */
   readonly upToMs: number;
   readonly reason: string;
+  /** Set for a weakness of holdfast's own design, which never excuses a limit that the user has set. */
+  readonly isBuiltIn?: true;
+}
+
+/** Replaces the user's entries among the accepted weaknesses of a run. The weaknesses of the lab's design stay accepted. */
+export function replaceUserWeaknesses(
+  recorded: readonly AcceptedWeakness[] | undefined,
+  accept: readonly AcceptedWeakness[],
+): readonly AcceptedWeakness[] {
+  return [...accept, ...(recorded ?? []).filter(({ isBuiltIn }) => isBuiltIn)];
 }

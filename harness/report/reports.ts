@@ -2,7 +2,7 @@
 import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { judgeScenario, buildRunResult } from '../judge/results/judge.ts';
-import type { AcceptedWeakness } from '../domain/weakness.ts';
+import { type AcceptedWeakness, replaceUserWeaknesses } from '../domain/weakness.ts';
 import type { JournalEvent, ScenarioRecord, ScenarioStarted } from '../record/events.ts';
 import { JournalReader, requireRunStarted } from '../record/journal.ts';
 import { ScenarioSplitter } from '../record/scenario-splitter.ts';
@@ -23,7 +23,7 @@ import { splitIntoFaultTrials } from './reporters/trial.ts';
 
 /**
  * Judges a journal and builds its report. In a merged journal, the start event of the whole run precedes the journals of the shards.
- * @param accept the accepted weaknesses to use instead of those that the run recorded
+ * @param accept the accepted weaknesses to use instead of the user's entries that the run recorded
  * @throws UsageError if the journal cannot be read
  */
 export function buildReportFromJournal(path: string, accept?: readonly AcceptedWeakness[]): RunReport {
@@ -34,7 +34,11 @@ export function buildReportFromJournal(path: string, accept?: readonly AcceptedW
   for (const event of reader.readToEnd()) {
     if (event.type === 'run.started' && !isFirst) shards.push(new ReportBuilder(path));
     isFirst = false;
-    (shards.at(-1) ?? whole).add(accept && event.type === 'run.started' ? { ...event, accept } : event);
+    (shards.at(-1) ?? whole).add(
+      accept && event.type === 'run.started'
+        ? { ...event, accept: replaceUserWeaknesses(event.accept, accept) }
+        : event,
+    );
     if (shards.length > 0 && MACHINE_LOAD_EVENT_TYPES.has(event.type)) whole.add(event);
   }
   const report = whole.report(reader.unreadableLines);

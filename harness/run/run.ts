@@ -32,6 +32,7 @@ import {
 import { removeLeftoverLoadNamespaces } from './healing/load-remains.ts';
 import { listRegisteredRuns } from './healing/registered-runs.ts';
 import { loadTopologyApplication, installApplicationInLab } from './labs/application.ts';
+import { builtInWeaknessesOf } from './labs/built-in-weaknesses.ts';
 import { withDockerEngine } from './labs/prepare-images.ts';
 import { startLoad } from './load.ts';
 import {
@@ -80,6 +81,7 @@ export async function runOnOneCluster(
 ): Promise<ExperimentOutcome> {
   const application = await loadTopologyApplication(request.topology, caller);
   const folder = makeRunFolder(request.reports, newRunId(new Date()));
+  const accept = [...(request.accept ?? []), ...builtInWeaknessesOf(request.topology)];
   const details = {
     seed: request.seed,
     command: request.command,
@@ -90,7 +92,7 @@ export async function runOnOneCluster(
     plan: scenariosWithRepeats(request).map(scenarioName),
     ...(request.shard && { shard: request.shard }),
     ...(request.change && { change: request.change }),
-    ...(request.accept?.[0] && { accept: request.accept }),
+    ...(accept.length > 0 && { accept }),
   };
   caller.note(`run ${folder.id} (seed ${request.seed}), output directory: ${folder.path}`);
   const open: OpenRunResources = {};

@@ -11,7 +11,7 @@ import { recordEndMs } from '../../harness/judge/scenario-view.ts';
 import { spansOverlap } from '../../harness/judge/timelines/span.ts';
 import { isUndecided } from '../../harness/judge/verdict.ts';
 import { isAccepted } from '../../harness/judge/violations/violations.ts';
-import type { AcceptedWeakness } from '../../harness/domain/weakness.ts';
+import { type AcceptedWeakness, replaceUserWeaknesses } from '../../harness/domain/weakness.ts';
 import type { ScenarioRecord } from '../../harness/record/events.ts';
 import { readRun } from '../../harness/record/journal.ts';
 
@@ -53,7 +53,8 @@ export interface Examined {
 
 /** @param expected default: every scenario runs and passes */
 export function examine(record: ScenarioRecord, expected: Expected = {}): Examined {
-  const result = judgeScenario({ ...record, run: { ...record.run, accept: expected.accept ?? [] } });
+  const accept = replaceUserWeaknesses(record.run.accept, expected.accept ?? []);
+  const result = judgeScenario({ ...record, run: { ...record.run, accept } });
   if (result.unavailable !== undefined) {
     const isListed = expected.unavailable?.includes(result.name) === true;
     return { result, problems: isListed ? [] : [`${result.name} is unavailable: ${result.unavailable}`] };

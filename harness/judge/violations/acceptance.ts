@@ -58,7 +58,8 @@ function findAcceptance(
   entries: readonly AcceptedWeakness[],
 ): Violation['acceptance'] {
   const { causes = [] } = violation;
-  const matching = causes.flatMap((name) => entries.find(({ cause }) => cause === name) ?? []);
+  const usable = entries.filter(({ isBuiltIn }) => !isBuiltIn || violation.check !== 'limits-kept');
+  const matching = causes.flatMap((name) => usable.find(({ cause }) => cause === name) ?? []);
   const [strictest] = matching.toSorted((one, other) => one.upToMs - other.upToMs);
   const lengthMs = acceptableLengthMs(violation, result);
   if (!strictest || matching.length < causes.length || lengthMs === undefined) return undefined;

@@ -1,0 +1,44 @@
+// The true weaknesses of holdfast's own design (docs/findings.md). They show only with some seeds or timings, so without this list chance
+// would decide whether an unchanged lab passes. A run accepts them like the entries of holdfast.yaml, and its report names them.
+import { hasOwnDesign, hasVrrp } from '../../domain/facts.ts';
+import type { DescribedTopology } from '../../domain/topology/topology.ts';
+import type { AcceptedWeakness } from '../../domain/weakness.ts';
+import { lintVipMask } from '../../lint/cluster/topology.ts';
+
+interface DesignWeakness extends Omit<AcceptedWeakness, 'scenario' | 'isBuiltIn'> {
+  readonly scenarios: readonly string[];
+  /** Whether the lab has the setting that causes the weakness. */
+  readonly isIn: (topology: DescribedTopology) => boolean;
+}
+
+const DESIGN_WEAKNESSES: readonly DesignWeakness[] = [
+  {
+    cause: 'second-holder-cannot-serve',
+    scenarios: ['soak'],
+    upToMs: 60_000,
+    reason: 'a frozen host, or one that hears no adverts, keeps the VIP although it cannot serve',
+    isIn: hasVrrp,
+  },
+  {
+    cause: 'holders-lose-each-other',
+    scenarios: ['soak'],
+    upToMs: 30_000,
+    reason: 'the VIP has a longer prefix than its network',
+    isIn: (topology) => lintVipMask(topology).length > 0,
+  },
+];
+
+/** Returns no weaknesses for an attached cluster or a lab with the user's files, because only the user can accept theirs. */
+export function builtInWeaknessesOf(topology: DescribedTopology): readonly AcceptedWeakness[] {
+  if (!hasOwnDesign(topology)) return [];
+  return DESIGN_WEAKNESSES.filter(({ isIn }) => isIn(topology)).flatMap(
+    ({ scenarios, cause, upToMs, reason }) =>
+      scenarios.map((scenario) => ({
+        scenario,
+        cause,
+        upToMs,
+        reason: `Known weakness of the built-in design: ${reason}.`,
+        isBuiltIn: true as const,
+      })),
+  );
+}
