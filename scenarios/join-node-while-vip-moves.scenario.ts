@@ -7,7 +7,7 @@ export default scenario({
     departure: { fault: 'leave-cluster', target: 'node2' },
     failover: { fault: 'stop-process', target: 'vip-holder', params: { process: 'keepalived' } },
   },
-  needs: ['own build', 'vrrp'],
+  needs: ['own build', 'vrrp', 'separate workers', 'worker rejoins'],
   checks: ['demands-kept'],
   // The node's pods restart when it joins, which probes inside them would report as outages.
   probes: { without: ['service-from-<node>', 'dns-from-<node>', 'dns-from-<node>-reused'] },

@@ -16,7 +16,7 @@ export default scenario({
     'A join with an unknown or expired token is rejected with a clear reason and leaves the host unchanged; ' +
     'a join with a valid token succeeds.',
   faults: { departure: { fault: 'leave-cluster', target: 'node2' } },
-  needs: ['own build'],
+  needs: ['own build', 'separate workers', 'worker rejoins'],
   checks: ['demands-kept'],
   // The node's pods restart when it joins, which probes inside them would report as outages.
   probes: { without: ['service-from-<node>', 'dns-from-<node>', 'dns-from-<node>-reused'] },

@@ -7,6 +7,7 @@ export default scenario({
   faults: {
     crash: { fault: 'kill-process', target: 'standby', params: { process: 'kubelet', stays: true } },
   },
+  needs: ['vip master'],
   async body({ inject, observe }) {
     await inject('crash');
     await observe(12_000);

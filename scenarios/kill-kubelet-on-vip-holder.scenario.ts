@@ -8,7 +8,7 @@ export default scenario({
   faults: {
     crash: { fault: 'kill-process', target: 'vip-holder', params: { process: 'kubelet', stays: true } },
   },
-  needs: ['vip'],
+  needs: ['vip', 'vip master'],
   async body({ inject, observe }) {
     await inject('crash');
     await observe(15_000);

@@ -12,7 +12,7 @@ export default scenario({
     'When a control-plane node that runs a kube-dns pod loses power, DNS clients that retry get an answer, ' +
     'whether kube-dns runs as a Deployment with three replicas or as a DaemonSet.',
   faults: { powerCut: { fault: 'power-off', oneOf: ['standby', 'vip-holder'] } },
-  needs: ['own build'],
+  needs: ['own build', 'own design', 'vip master', 'separate workers'],
   checks: ['dns-answered'],
   setting: {
     prepare: (cluster) => useDns(cluster, LOSSES[0].variant),

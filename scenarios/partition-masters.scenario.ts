@@ -6,7 +6,7 @@ export default scenario({
     'When the control-plane nodes are split into two sides that cannot reach each other, each side elects a ' +
     'VIP holder; once the network is whole again, exactly one node holds the VIP.',
   faults: { partition: { fault: 'partition', target: 'masters' } },
-  needs: ['vrrp', 'several masters'],
+  needs: ['vrrp', 'several masters', 'vip master'],
   async body({ inject, observe }) {
     await inject('partition');
     await observe(12_000);

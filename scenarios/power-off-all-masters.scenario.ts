@@ -6,6 +6,7 @@ export default scenario({
     'When all control-plane nodes lose power, the API is unavailable but the workload on the workers keeps ' +
     'serving; when power returns, the control plane recovers without manual intervention.',
   faults: { powerCut: { fault: 'power-off', target: 'masters' } },
+  needs: ['separate workers'],
   losesQuorum: true,
   async body({ inject, observe }) {
     await inject('powerCut');

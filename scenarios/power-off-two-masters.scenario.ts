@@ -6,7 +6,7 @@ export default scenario({
     'When the VIP holder and the next control-plane node in line lose power at once, the third takes over ' +
     'the VIP, and serves the API alone if etcd keeps its quorum.',
   faults: { powerCut: { fault: 'power-off', target: ['vip-holder', 'standby'] } },
-  needs: ['vip'],
+  needs: ['vip', 'vip master'],
   checks: ['vip-moved-within-budget'],
   losesQuorum: true,
   async body({ inject, observe, vipLeaves }) {

@@ -6,13 +6,13 @@ export default scenario({
     "kubeadm's preflight checks detect leftover files in /etc/kubernetes and /var/lib/etcd and a port in use " +
     'before anything is changed, and they pass after the cleanup steps of the reference document.',
   faults: {},
-  needs: ['own build'],
+  needs: ['own build', 'own design'],
   checks: ['demands-kept'],
   otherChanges: [
-    "kubeadm's preflight checks run on a standby control-plane node, in separate namespaces that contain the pitfalls",
+    "kubeadm's preflight checks run on the last control-plane node, in separate namespaces that contain the pitfalls",
   ],
   async body({ cluster, demand, hosts, observe }) {
-    const [master = ''] = await hosts('standby');
+    const master = (await hosts('masters')).at(-1) ?? '';
     await observe(1_000);
     for (const { what, check, errors } of await reproducePreflightErrors(cluster.testbed.host(master))) {
       const says = (moment: keyof typeof errors, wanted: boolean): (() => Promise<string | undefined>) => {

@@ -5,7 +5,7 @@ import { demandNewService, missingOf, scenario, WORKLOAD_FIRST } from '../harnes
 export default scenario({
   hypothesis: 'While master2 is down, logapi is updated from v1 to v2 without a single failed request.',
   faults: { powerCut: { fault: 'power-off', target: 'master2' } },
-  needs: ['workload'],
+  needs: ['workload', 'separate workers'],
   checks: ['demands-kept', 'service-uninterrupted'],
   probes: WORKLOAD_FIRST,
   bodyTimeoutMs: 300_000,

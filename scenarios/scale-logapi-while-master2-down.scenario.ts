@@ -6,7 +6,7 @@ export default scenario({
     'While master2 is down, logapi scales from 6 to 12, to 3 and back to 6 replicas without a failed ' +
     'request.',
   faults: { powerCut: { fault: 'power-off', target: 'master2' } },
-  needs: ['workload'],
+  needs: ['workload', 'separate workers'],
   checks: ['demands-kept', 'service-uninterrupted'],
   probes: WORKLOAD_FIRST,
   otherChanges: [

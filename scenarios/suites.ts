@@ -75,8 +75,8 @@ const BUSY = [
   'clock-step-on-standby',
 ] as const;
 
-/** Scenarios that are only in the suite `all`. */
-const OTHERS = ['hang-kube-vip-on-vip-holder'] as const;
+/** Scenarios that are only in the suite `all`, or substitutes. */
+const OTHERS = ['hang-kube-vip-on-vip-holder', 'every-standby-takes-over'] as const;
 
 /** What administrators do to a cluster. Some of it cannot be undone. */
 const MAINTENANCE = [
@@ -116,9 +116,17 @@ export const SUITES: Readonly<Record<string, readonly string[]>> = {
 
 export const DEFAULT_SUITE = 'quick';
 
-/** What replaces scenarios of the default suite on a cluster where they cannot run, such as one behind a load balancer. */
+/** These suites adapt to the design of the cluster: a scenario that assumes another design is replaced by its substitute, or left out. */
+export const ADAPTIVE_SUITES: readonly string[] = ['quick', 'nightly'];
+
+/** What replaces a scenario of an adaptive suite on a cluster where it cannot run, such as one behind a load balancer. */
 export const SUBSTITUTES: Readonly<Record<string, string>> = {
   'kill-apiserver-on-vip-holder': 'kill-apiserver',
+  'hang-apiserver-on-vip-holder': 'hang-apiserver',
+  'hang-keepalived-on-vip-holder': 'hang-kube-vip-on-vip-holder',
   'isolate-vip-holder': 'isolate-master',
+  'partition-masters': 'isolate-master',
   'power-off-vip-holder': 'power-off-master',
+  'reboot-vip-holder': 'reboot-master',
+  'every-master-takes-over': 'every-standby-takes-over',
 };

@@ -1,7 +1,7 @@
 // Every scenario, in groups that run on one lab.
 import { SUITES } from '../../scenarios/suites.ts';
 import { NOT_RECORDED } from '../journals/not-recorded.ts';
-import { type Expected, weakness } from '../support/verdicts.ts';
+import type { Expected } from '../support/verdicts.ts';
 
 export interface Group extends Expected {
   readonly name: string;
@@ -9,6 +9,8 @@ export interface Group extends Expected {
   /** About how long it takes on two cores. */
   readonly minutes: number;
   readonly kubernetes?: string;
+  /** The name or the path of a topology. Default: the default lab. */
+  readonly topology?: string;
   readonly hasKubeVip?: true;
   readonly repeat?: number;
   /** It uses the default lab and leaves it as it was, so other parts of the night can use that lab too. */
@@ -24,17 +26,8 @@ const upgrade = (name: string, minutes: number): Group => ({
 });
 
 export const GROUPS: readonly Group[] = [
-  {
-    name: 'nightly',
-    scenarios: suite('nightly'),
-    minutes: 34,
-    sharesLab: true,
-    // soak can give the VIP to two hosts at once.
-    accept: [
-      ...weakness('second-holder-cannot-serve', ['soak'], 60, 'The health check has a weight.'),
-      ...weakness('holders-lose-each-other', ['soak'], 30, 'The VIP is a /24 on a /23 network.'),
-    ],
-  },
+  { name: 'nightly', scenarios: suite('nightly'), minutes: 34, sharesLab: true },
+  { name: 'standbys', scenarios: ['every-standby-takes-over'], minutes: 2, sharesLab: true },
   {
     name: 'any-endpoint',
     scenarios: suite('any-endpoint').filter((name) => !suite('nightly').includes(name)),
@@ -81,5 +74,12 @@ export const QUICK_TEN_TIMES: Group = {
   sharesLab: true,
 };
 
+/** The suite adapts itself to each of these layouts. */
+const NIGHTLY_ON_LAYOUTS: readonly Group[] = [
+  { name: 'nightly-kubeadm', topology: 'kubeadm', minutes: 42 },
+  { name: 'nightly-compact', topology: `${import.meta.dirname}/layouts/compact.yaml`, minutes: 34 },
+  { name: 'nightly-balancers', topology: `${import.meta.dirname}/layouts/balancers.yaml`, minutes: 36 },
+].map((group) => ({ ...group, scenarios: ['nightly'] }));
+
 /** With the groups that repeat scenarios of others. */
-export const ALL_GROUPS: readonly Group[] = [CORE, QUICK_TEN_TIMES, ...GROUPS];
+export const ALL_GROUPS: readonly Group[] = [CORE, QUICK_TEN_TIMES, ...GROUPS, ...NIGHTLY_ON_LAYOUTS];

@@ -22,14 +22,16 @@ export interface NightPart extends Part {
 
 export const DRAWN_EACH_NIGHT = SCENARIOS_PER_CLUSTER;
 
-const SCENARIOS = ALL_GROUPS.map((group): NightPart => ({
-  name: group === QUICK_TEN_TIMES ? group.name : `scenarios/${group.name}`,
-  minutes: group.minutes,
-  argv: program('test/night/scenarios.ts', group.name),
-  ...(group === CORE && { when: 'every night' }),
-  ...(group.sharesLab && { sharesLab: true }),
-  ...(group.hasKubeVip && { whyNot: () => whyNotWith('kube-vip') }),
-}));
+/** Each night draws other targets, and other faults for soak. */
+const scenarioParts = (seed: number): readonly NightPart[] =>
+  ALL_GROUPS.map((group): NightPart => ({
+    name: group === QUICK_TEN_TIMES ? group.name : `scenarios/${group.name}`,
+    minutes: group.minutes,
+    argv: program('test/night/scenarios.ts', group.name, String(seed)),
+    ...(group === CORE && { when: 'every night' }),
+    ...(group.sharesLab && { sharesLab: true }),
+    ...(group.hasKubeVip && { whyNot: () => whyNotWith('kube-vip') }),
+  }));
 
 const undo = (name: string, minutes: number, ...flags: readonly string[]): NightPart => ({
   name: `undo/${name.toLowerCase().replaceAll(/\W+/g, '-')}`,
@@ -70,15 +72,17 @@ function drawnScenarios(seed: number, count: number): NightPart {
   };
 }
 
-const DISTRIBUTIONS = SUBJECTS.map(({ name, program: real, needsProgram }): NightPart => {
-  const path = real && programPath(real);
-  return {
-    name: `distributions/${name}`,
-    minutes: 16,
-    argv: program('test/distributions/main.ts', '--only', name, ...(path ? [`--${real}`, path] : [])),
-    ...(real && needsProgram && { whyNot: () => whyNotWith(real) }),
-  };
-});
+const distributionParts = (seed: number): readonly NightPart[] =>
+  SUBJECTS.map(({ name, program: real, needsProgram }): NightPart => {
+    const path = real && programPath(real);
+    return {
+      name: `distributions/${name}`,
+      minutes: 16,
+      argv: program('test/distributions/main.ts', '--only', name, ...(path ? [`--${real}`, path] : [])),
+      env: { HOLDFAST_SEED: String(seed) },
+      ...(real && needsProgram && { whyNot: () => whyNotWith(real) }),
+    };
+  });
 
 /** The whole catalogue does not fit into a night. */
 const DEFECTS = [0, 1].map((half): NightPart => {
@@ -149,7 +153,6 @@ const OTHERS: readonly NightPart[] = [
     minutes,
     argv: vitest('clusters', 'test/bugs/bugs.test.ts', '-t', `^${name} `),
   })),
-  ...DISTRIBUTIONS,
   { name: 'releases', minutes: 18, argv: program('test/compatibility/main.ts') },
   { name: 'v1.4.5', minutes: 21, argv: vitest('legacy') },
   // Every night, because only this part can step a clock and undo that.
@@ -172,6 +175,13 @@ export function partsWith({
   readonly seed: number;
   readonly drawn: number;
 }): readonly NightPart[] {
-  const parts = [...SCENARIOS, ...undoInTurn(seed), ...UNDO_COLUMNS, drawnScenarios(seed, drawn), ...OTHERS];
+  const parts = [
+    ...scenarioParts(seed),
+    ...undoInTurn(seed),
+    ...UNDO_COLUMNS,
+    drawnScenarios(seed, drawn),
+    ...distributionParts(seed),
+    ...OTHERS,
+  ];
   return [...parts.filter(({ sharesLab }) => sharesLab), ...parts.filter(({ sharesLab }) => !sharesLab)];
 }

@@ -1,4 +1,4 @@
-// A part of the night: `scenarios.ts <group>` runs a group on a real cluster and counts the verdicts. Exit code 1 if one is wrong.
+// A part of the night: `scenarios.ts <group> [seed]` runs a group on a real cluster and counts the verdicts. Exit code 1 if one is wrong.
 import { join } from 'node:path';
 import { readRun } from '../../harness/record/journal.ts';
 import { EXIT_CODES, explainError } from '../../harness/util/errors.ts';
@@ -23,7 +23,7 @@ function summaryOf(examined: readonly Examined[]): string {
 }
 
 await runProgram(async (watching) => {
-  const name = process.argv[2] ?? '';
+  const [name = '', seed] = process.argv.slice(2);
   const group = ALL_GROUPS.find((one) => one.name === name);
   if (!group)
     throw unknownNameError(
@@ -31,10 +31,15 @@ await runProgram(async (watching) => {
       name,
       ALL_GROUPS.map((one) => one.name),
     );
-  const { folder, failure, result } = await runGroup(group, watching);
+  const { folder, failure, result } = await runGroup(
+    group,
+    watching,
+    seed === undefined ? undefined : Number(seed),
+  );
   const journal = join(folder, 'journal.jsonl');
-  const examined = readRun(journal).scenarios.map((record) => examine(record, group));
-  const planned = group.scenarios.length * (group.repeat ?? 1);
+  const { run, scenarios } = readRun(journal);
+  const examined = scenarios.map((record) => examine(record, group));
+  const planned = run.plan.length;
   const problems = [
     ...examined.flatMap((one) => one.problems),
     ...(failure ? [explainError(failure)] : []),

@@ -1,6 +1,5 @@
 // Validates the request for a run and fills in its defaults, before any cluster is changed.
-import { randomInt } from 'node:crypto';
-import { DEFAULT_SUITE, SUBSTITUTES, SUITES } from '../../../scenarios/suites.ts';
+import { ADAPTIVE_SUITES, DEFAULT_SUITE, SUBSTITUTES, SUITES } from '../../../scenarios/suites.ts';
 import { loadTopology } from '../../config/read-topology.ts';
 import { requireMeasuredSubjects } from '../../judge/limits.ts';
 import { findNextRelease, requireValidUpgradePath } from '../../lab/images/next-release.ts';
@@ -30,6 +29,7 @@ import { parseAbortCondition, unobservableReason } from '../../scenario/safety/a
 import { maxLoadPerS, requireConsent, type SafetyPolicy } from '../../scenario/safety/policy.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { unknownNameError } from '../../util/suggest.ts';
+import { adaptScenariosToDesign } from './adapt-suite.ts';
 import { type ClusterBuildMethod, chooseClusterBuildMethod } from '../labs/cluster-builder.ts';
 import { requireScenariosCanRun, selectPossibleScenarios } from '../possible-scenarios.ts';
 import { type PreviewRequest } from '../scenario-preview.ts';
@@ -70,7 +70,6 @@ export interface ResolvedRunRequest extends Omit<RunRequest, 'topology' | 'load'
   readonly warnings: readonly string[];
 }
 
-const RANDOM_SEED_BOUND = 2 ** 31;
 const ALL_SCENARIOS_SUITE = 'all';
 
 /**
@@ -89,7 +88,7 @@ export async function resolveRunRequest(
   const isSelected = attached && (names.length === 0 || names.includes(ALL_SCENARIOS_SUITE));
   const selected = isSelected
     ? await dropImpossibleScenarios(names.length === 0 ? await substituteImpossibleScenarios(whole) : whole)
-    : whole;
+    : await adaptSuites(whole, names);
   if (!shard) return selected;
   const wholePlan = scenariosWithRepeats(selected).map(scenarioName);
   const own = scenariosOfShard(selected.scenarios, shard);
@@ -126,7 +125,7 @@ async function fillRequestDefaults(
     build,
     providerName: kind.name,
     ...(attached && { attached }),
-    seed: request.seed ?? randomInt(RANDOM_SEED_BOUND),
+    seed: request.seed ?? RUN_OPTIONS.seed.default,
     safety: pickOptions(SAFETY_OPTIONS, request),
     limits,
     ownProbes,
@@ -182,6 +181,17 @@ export function previewRequestOf(request: ResolvedRunRequest): PreviewRequest {
     seed,
     durationMs,
   };
+}
+
+/** Adapts the suites that allow it to the cluster's design. A scenario that the user asked for in any other way stays in the run. */
+async function adaptSuites(
+  request: ResolvedRunRequest,
+  names: readonly string[],
+): Promise<ResolvedRunRequest> {
+  const others = names.filter((name) => !ADAPTIVE_SUITES.includes(name));
+  const fixed = others.length > 0 ? resolveScenarioNames(others) : [];
+  const { scenarios, note } = await adaptScenariosToDesign(request.scenarios, request.topology, fixed);
+  return { ...request, scenarios, selection: note === undefined ? [] : [note] };
 }
 
 async function substituteImpossibleScenarios(request: ResolvedRunRequest): Promise<ResolvedRunRequest> {

@@ -199,11 +199,14 @@ export const RUN_OPTIONS = {
     TEXT_VALUE,
     'image of the small pods that show whether new pods start (default: the pause image of the nodes)',
   ),
-  seed: defineOption(
-    '--seed <n>',
-    { ...integerValueInRange(0), ...NON_NEGATIVE_NUMBER },
-    'random seed, for repeatable runs (default: random, printed at start)',
-  ),
+  seed: {
+    ...defineOption(
+      '--seed <n>',
+      { ...integerValueInRange(0), ...NON_NEGATIVE_NUMBER },
+      'seed for random targets and for the faults of soak; another seed gives other experiments',
+    ),
+    default: 1,
+  },
   durationMs: defineOption(
     '--for <duration>',
     durationUpTo('8h'),
