@@ -1,14 +1,13 @@
-// Creates the network of a lab: an internal bridge with addresses that are free on this machine.
-import { networkInterfaces } from 'node:os';
+// Creates the network of a lab: an internal bridge on which the machine has no address. The machine therefore gets no route to the
+// lab, and a lab can have the addresses of a network that the machine reaches.
 import type Docker from 'dockerode';
-import { runLocal } from '../../../hosts/local.ts';
 import type { ProvisionOptions } from '../../../hosts/provider.ts';
 import type { TestbedDescriptor } from '../../../domain/description.ts';
 import { gatewayOf } from '../../../domain/topology/addresses.ts';
 import { requireDescribedTopology } from '../../../domain/topology/topology.ts';
 import { asError, HoldfastError, UsageError } from '../../../util/errors.ts';
 import { runOnEngineMachine } from '../engine/engine-machine.ts';
-import { acceptOnBridgeScript, LOAD_BR_NETFILTER_SCRIPT } from '../engine/firewall.ts';
+import { acceptOnBridgeScript, LOAD_BR_NETFILTER_SCRIPT, sealBridgeScript } from '../engine/firewall.ts';
 import {
   originalInotifyLimitsLabel,
   areInotifyLimitsSufficient,
@@ -50,12 +49,13 @@ export async function createLabNetwork(
 }
 
 /**
- * Prepares the machine for a lab whose network exists: loads br_netfilter, adds the lab's firewall rule, and raises the inotify limits if
+ * Prepares the machine for a lab whose network exists: seals the bridge, loads br_netfilter, adds the lab's firewall rule, and raises the inotify limits if
  * necessary.
  */
 export async function prepareMachine(docker: Docker, image: string, runId: string): Promise<void> {
   const inotify = await readInotifyLimits();
   const steps = [
+    sealBridgeScript(bridgeName(runId)),
     LOAD_BR_NETFILTER_SCRIPT,
     acceptOnBridgeScript({ bridge: bridgeName(runId), runId }),
     ...(areInotifyLimitsSufficient(inotify) ? [] : [setInotifyLimitsScript(raisedInotifyLimits(inotify))]),
@@ -85,7 +85,10 @@ async function createNetworkInFreeRange(
         Internal: true,
         CheckDuplicate: true,
         IPAM: { Driver: 'default', Config: [{ Subnet: network, Gateway: gatewayOf(network) }] },
-        Options: { 'com.docker.network.bridge.name': bridgeName(runId) },
+        Options: {
+          'com.docker.network.bridge.name': bridgeName(runId),
+          'com.docker.network.bridge.inhibit_ipv4': 'true',
+        },
         Labels: { ...networkLabels(descriptor), ...extraLabels },
       });
       return descriptor;
@@ -98,36 +101,13 @@ async function createNetworkInFreeRange(
   throw new HoldfastError(`cannot create the Docker network of run ${runId}`, { cause: lastError });
 }
 
-/** Returns all IPv4 networks that Docker, interfaces or routes use on this machine. */
+/** Docker refuses a network that overlaps another of its networks. */
 async function takenNetworks(docker: Docker): Promise<readonly TakenNetwork[]> {
-  const [networks, routes] = await Promise.all([docker.listNetworks(), routedNetworks()]);
-  const ofDocker = networks.flatMap(({ Name: name, Labels, IPAM }) =>
+  return (await docker.listNetworks()).flatMap(({ Name: name, Labels, IPAM }) =>
     (IPAM?.Config ?? []).flatMap(({ Subnet: cidr }) => {
       const runId = Labels?.[RUN_LABEL];
       const holder = `the Docker network ${name}${runId === undefined ? '' : ` of run ${runId}`}`;
       return cidr === undefined || cidr.includes(':') ? [] : [{ cidr, holder }];
     }),
   );
-  const ofInterfaces = Object.entries(networkInterfaces()).flatMap(([name, addresses]) =>
-    (addresses ?? []).flatMap(({ family, cidr }) =>
-      family === 'IPv4' && cidr !== null ? [{ cidr, holder: `the interface ${name} of this machine` }] : [],
-    ),
-  );
-  // Docker's networks come first. They also appear as routes, but a message that names the run is more helpful.
-  return [...ofDocker, ...ofInterfaces, ...routes];
-}
-
-export async function routedNetworks(): Promise<readonly TakenNetwork[]> {
-  return parseRoutes((await runLocal(['sh', '-c', 'PATH=$PATH:/usr/sbin:/sbin ip -4 -j route'])).stdout);
-}
-
-/** Parses `ip -4 -j route`, without the default route. */
-export function parseRoutes(json: string): readonly TakenNetwork[] {
-  const routes = JSON.parse(json || '[]') as readonly { readonly dst: string; readonly dev?: string }[];
-  return routes
-    .filter(({ dst }) => dst !== 'default')
-    .map(({ dst, dev }) => ({
-      cidr: dst.includes('/') ? dst : `${dst}/32`,
-      holder: `a route of this machine (${dev ?? 'no interface'})`,
-    }));
 }

@@ -21,6 +21,21 @@ function withDockerUserChain(script: string): string {
 done`;
 }
 
+/**
+ * Returns a script that keeps the machine from taking part in the lab's network: it answers no ARP request there, and drops every packet
+ * that is addressed to it or to be routed by it, because the reverse path filter rejects all sources on an interface without an address.
+ * The settings end with the bridge.
+ */
+export function sealBridgeScript(bridge: string): string {
+  return `if ip -4 -oneline address show dev ${bridge} | grep -q .; then
+  echo 'this engine gave the machine an address in the network of the lab; use Docker Engine 20.10 or newer'
+  exit 1
+fi
+ip link set ${bridge} arp off
+echo 1 > /proc/sys/net/ipv4/conf/${bridge}/rp_filter
+[ ! -d /proc/sys/net/ipv6/conf/${bridge} ] || echo 1 > /proc/sys/net/ipv6/conf/${bridge}/disable_ipv6`;
+}
+
 export function acceptOnBridgeScript({ bridge, runId }: LabFirewallRule): string {
   const comment = `-m comment --comment ${RUN_LABEL}=${runId}`;
   return withDockerUserChain(`$iptables -I DOCKER-USER -i ${bridge} -o ${bridge} ${comment} -j ACCEPT`);

@@ -13,7 +13,7 @@ import { setTimeoutScale } from '../../../util/timeout-scale.ts';
 import type { ProgressListener } from '../../../util/progress.ts';
 import { runSteps, type StepWithDependencies } from '../../../util/steps.ts';
 import { instancesToTry, shiftTopologyAddresses } from '../containers/instances.ts';
-import { routedNetworks } from '../containers/lab-network.ts';
+import { routedNetworks } from './routes.ts';
 import { TestbedRecordStore } from '../lab-notes.ts';
 import {
   chooseHypervisor,
