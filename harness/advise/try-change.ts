@@ -47,7 +47,12 @@ export async function tryChange(request: ChangeRequest, hooks: CallerHooks = {})
   const { changes: texts, ...given } = request;
   const changes = parseChanges(texts);
   requireCompatibleOptions(given);
-  const changed = changedTopology(loadTopology(given.topology, 'lab').topology, changes);
+  const { topology } = loadTopology(given.topology, 'lab');
+  if (topology.userFiles)
+    throw new UsageError(`--change does not edit the files of ${topology.name}`, {
+      hint: 'run the scenarios, edit the setting in its file, and run them again: the report compares both runs',
+    });
+  const changed = changedTopology(topology, changes);
   const caller = withDefaultHooks(hooks);
   const command =
     given.command ?? equivalentCommandLine(['run', ...(given.scenarios ?? [])], CHANGE_OPTIONS, request);

@@ -18,6 +18,8 @@ export interface ManifestObjectReference {
 
 export interface ApplicationManifest {
   readonly reference: ManifestObjectReference;
+  /** The absolute path of the object's file. */
+  readonly file: string;
   /**
    * The object to apply. It has the application label, and its containers use the pull policy IfNotPresent, because a lab cannot reach a
    * registry.
@@ -67,14 +69,15 @@ const POD_SPEC_PATH_BY_KIND: Readonly<Record<string, ManifestKeyPath>> = {
  */
 export function readManifests(paths: readonly string[]): readonly ApplicationManifest[] {
   return paths.flatMap((path) => {
-    // Like kubectl, holdfast reads only files with a lower-case extension from a folder.
-    const files = isFolder(path)
-      ? listFilesRecursively(path).filter((file) => /\.(ya?ml|json)$/.test(file))
-      : [path];
-    const manifests = files.flatMap(readManifestFile);
+    const manifests = listManifestFiles(path).flatMap(readManifestFile);
     if (manifests.length > 0) return manifests;
     throw new UsageError(`${path}: found no manifest`, { hint: MANIFEST_ERROR_CONTEXT.hint });
   });
+}
+
+/** Like kubectl, holdfast reads only files with a lower-case extension from a folder. */
+export function listManifestFiles(path: string): readonly string[] {
+  return isFolder(path) ? listFilesRecursively(path).filter((file) => /\.(ya?ml|json)$/.test(file)) : [path];
 }
 
 function readManifestFile(file: string): readonly ApplicationManifest[] {
@@ -85,16 +88,19 @@ function readManifestFile(file: string): readonly ApplicationManifest[] {
   ).flatMap((document) => {
     const placeOf = (path: ManifestKeyPath): string => `${file}:${document.lineOf(path)}`;
     if (valueAtPath(document.value, ['kind']) !== 'List')
-      return prepareManifest(document.parse(kubernetesObjectSchema), placeOf);
+      return { file, ...prepareManifest(document.parse(kubernetesObjectSchema), placeOf) };
     const { items } = document.parse(kubernetesListSchema);
-    return items.map((item, index) => prepareManifest(item, (path) => placeOf(['items', index, ...path])));
+    return items.map((item, index) => ({
+      file,
+      ...prepareManifest(item, (path) => placeOf(['items', index, ...path])),
+    }));
   });
 }
 
 function prepareManifest(
   given: z.infer<typeof kubernetesObjectSchema>,
   placeOf: (path: ManifestKeyPath) => string,
-): ApplicationManifest {
+): Omit<ApplicationManifest, 'file'> {
   const object = structuredClone(given);
   object.metadata.labels = { ...object.metadata.labels, [APPLICATION_LABEL.name]: APPLICATION_LABEL.value };
   const spec = Object.hasOwn(POD_SPEC_PATH_BY_KIND, object.kind)

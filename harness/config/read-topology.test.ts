@@ -109,7 +109,7 @@ describe('a topology file', () => {
       expect.unreachable('the name was accepted');
     } catch (error) {
       expect(explainError(error)).toMatch(
-        /unknown topology referenc\n→ did you mean reference\? built-in topologies: guarded, kube-vip, pair, reference, single, stacked, three-etcd/,
+        /unknown topology referenc\n→ did you mean reference\? built-in topologies: guarded, kube-vip, kubeadm, pair, reference, single, stacked, three-etcd/,
       );
     }
   });

@@ -30,6 +30,8 @@ import { nearestName } from '../util/suggest.ts';
 import { findApiBalancer } from './haproxy/balancer.ts';
 import { parseHaproxyCfg } from './haproxy/haproxy-cfg.ts';
 import { renderHaproxyCfg } from './haproxy/planned.ts';
+import { withSettingsOfUserFiles } from './lab-files/plan.ts';
+import { readUserFiles, type UserFileKeys } from './lab-files/read.ts';
 import { LocatedYaml, valueAtPath } from './located-yaml.ts';
 import { extractTopologyKeys } from './inventory-or-topology.ts';
 import { readUserFile } from './user-file.ts';
@@ -91,8 +93,15 @@ export function parseTopology(
   const data = hasKubeVip
     ? file.parse(kubeVipTopologySchema, deepMerge({ ...defaults, vip: defaultKubeVip(defaults.vip) }, design))
     : file.parse(topologySchema, deepMerge(defaults, design));
-  const planned = applyHostDefaults(data, dirname(resolve(fileName)));
-  const topology = describePlan(withDerivedDefaults(planned, design, purpose));
+  const folder = dirname(resolve(fileName));
+  const planned = withDerivedDefaults(applyHostDefaults(data, folder), design, purpose);
+  const { userFiles, problems: unreadable } = readUserFiles(
+    planned,
+    resolveUserFileKeys(data, folder),
+    folder,
+  );
+  if (unreadable.length > 0) throw file.unusable(unreadable);
+  const topology = describePlan(userFiles ? withSettingsOfUserFiles({ ...planned, userFiles }) : planned);
   const problems = [
     ...findTopologyProblems(topology, purpose),
     ...(purpose === 'analysis' ? [] : kubeVipBinaryProblems(topology)),
@@ -105,8 +114,11 @@ export function parseTopology(
 /** Replaces the defaults of the reference design that do not fit the rest of the file. */
 function withDerivedDefaults(planned: Topology, file: unknown, purpose: TopologyPurpose): Topology {
   const isSet = (...path: readonly string[]): boolean => valueAtPath(file, path) !== undefined;
-  // DNS is enabled by default if there is an application, because most applications need it.
-  const dns = planned.application && !isSet('dns') && ({ dns: 'deployment' } as const);
+  // Most applications need DNS, and every cluster of kubeadm has it.
+  const dns =
+    (planned.application !== undefined || isSet('kubeadm')) &&
+    !isSet('dns') &&
+    ({ dns: 'deployment' } as const);
   const topology = { ...(isSet('vip') ? planned : withSafeVipPrefix(planned)), ...dns };
   // Addresses are derived only for labs. In an existing network, a guessed address could belong to any machine.
   if (purpose !== 'lab') return topology;
@@ -161,13 +173,14 @@ function defaultKubeVip(vip: string): Partial<z.infer<typeof kubeVipSchema>> {
  * @param folder the folder against which relative paths are resolved
  */
 function applyHostDefaults(
-  { ssh: common, balancer, vip, application, ...file }: TopologyFile,
+  { ssh: common, balancer, vip, application, files: _, kubeadm, ...file }: TopologyFile,
   folder: string,
 ): Topology {
   const holders = vipCandidateHosts(file);
   const members = file.hosts.filter(({ roles }) => roles.includes('etcd'));
   const isStacked = file.hosts.every(({ roles }) => roles.includes('master') === roles.includes('etcd'));
   const { etcdServers = isStacked ? 'local' : undefined } = file;
+  const hasEtcdPods = isStacked && kubeadm !== undefined;
   const sshOf = (own: SshSettings | undefined): { readonly ssh?: SshSettings } =>
     common || own ? { ssh: resolveSshPaths({ ...common, ...own }, folder) } : {};
   const { name, address: observedFrom, local, ssh } = file.observer;
@@ -175,13 +188,17 @@ function applyHostDefaults(
     ...file,
     ...planBalancer(file.hosts, balancer),
     ...(etcdServers && { etcdServers }),
+    ...(hasEtcdPods && { hasEtcdPods }),
     ...parseVipSetting(vip, folder),
     ...(application && { application: resolveApplicationPaths(application, folder) }),
     hosts: file.hosts.map((host) => {
       const { etcdName = `etcd${String(members.indexOf(host) + 1).padStart(2, '0')}` } = host;
       return {
         ...(holders.includes(host) && { priority: 100 - 5 * holders.indexOf(host) }),
-        ...(members.includes(host) && { etcdName, etcdDataDir: `/var/lib/etcd/${etcdName}` }),
+        ...(members.includes(host) &&
+          (hasEtcdPods
+            ? { etcdName: host.name, etcdDataDir: '/var/lib/etcd' }
+            : { etcdName, etcdDataDir: `/var/lib/etcd/${etcdName}` })),
         ...host,
         ...sshOf(host.ssh),
       };
@@ -192,6 +209,13 @@ function applyHostDefaults(
 
 function resolveUserPath(folder: string, path: string): string {
   return resolve(folder, path.replace(/^~(?=\/)/, homedir()));
+}
+
+function resolveUserFileKeys({ files = {}, kubeadm = [] }: TopologyFile, folder: string): UserFileKeys {
+  const absolute = (paths: string | readonly string[]): readonly string[] =>
+    [paths].flat().map((path) => resolveUserPath(folder, path));
+  const roots = Object.entries(files).map(([hosts, paths]) => [hosts, absolute(paths)] as const);
+  return { files: Object.fromEntries(roots), kubeadm: absolute(kubeadm) };
 }
 
 function resolveApplicationPaths(

@@ -68,6 +68,10 @@ export interface HostPlan {
   readonly roles: readonly HostRole[];
   /** The host's failure zone. Hosts in the same zone may fail together. */
   readonly zone?: string;
+  /** The name of the interface in a lab, if the user's files name one. Default: the provider's. */
+  readonly interface?: string;
+  /** Further names that resolve on this host of a lab, with their addresses. */
+  readonly names?: Readonly<Record<string, string>>;
   /** etcd's data directory. Set only on etcd hosts. */
   readonly etcdDataDir?: string;
   /** The name of the host's etcd member, such as "etcd01". */
@@ -246,6 +250,8 @@ export type DnsVariant = 'none' | 'deployment' | 'daemonset';
 export interface ObserverPlan {
   readonly name: string;
   readonly address: string;
+  /** Further names that resolve on the observer of a lab, with their addresses. */
+  readonly names?: Readonly<Record<string, string>>;
   /** The observer's SSH settings. Set only if the observer is an existing host. */
   readonly ssh?: SshSettings;
   /** Set if the observer is the machine on which holdfast runs. */

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { Cluster } from '../cluster/cluster.ts';
 import { type Host, shellQuote } from '../hosts/host.ts';
-import { podPatches } from '../lab/build/kubeadm.ts';
+import { podPatches } from '../lab/build/pod-patches.ts';
 import { downloadNextRelease, requireValidUpgradePath } from '../lab/images/next-release.ts';
 import { releaseProfile } from '../lab/images/profiles/index.ts';
 import { releaseStoreFolder } from '../lab/images/release/index.ts';

@@ -6,6 +6,7 @@ import type { HaproxyPlan } from '../../domain/topology/topology.ts';
 export function renderHaproxyCfg(
   { port, intervalS, fall }: HaproxyPlan,
   masters: readonly Pick<HostPlan, 'name' | 'address'>[],
+  apiPort = API_PORT,
 ): string {
   return `global
     maxconn 4000
@@ -24,5 +25,5 @@ listen api
     balance roundrobin
     option httpchk GET /readyz
     default-server check check-ssl verify none inter ${intervalS}s fall ${fall} on-marked-down shutdown-sessions
-${masters.map(({ name, address }) => `    server ${name} ${address}:${API_PORT}\n`).join('')}`;
+${masters.map(({ name, address }) => `    server ${name} ${address}:${apiPort}\n`).join('')}`;
 }

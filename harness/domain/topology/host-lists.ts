@@ -3,10 +3,11 @@ import { unknownNameError } from '../../util/suggest.ts';
 import { type Description, type HostRole, hostsWithRole } from '../description.ts';
 import { hostAliases } from './host-names.ts';
 
-const ROLE_BY_GROUP_NAME: ReadonlyMap<string, HostRole> = new Map([
+export const ROLE_BY_GROUP_NAME: ReadonlyMap<string, HostRole> = new Map([
   ['masters', 'master'],
   ['nodes', 'node'],
   ['etcd', 'etcd'],
+  ['balancers', 'balancer'],
 ]);
 const ALL_HOSTS_KEYWORD = 'all';
 

@@ -51,11 +51,6 @@ describe('rule violations', () => {
       /^lab\.yaml:6:17: hosts\[4\]\.address: .*the network or broadcast address/m,
     ],
     [
-      'a host that is both master and node',
-      hostsWith({ m1: '{ name: m1, address: 10.10.102.91, roles: [master, node] }' }),
-      /^lab\.yaml:2:40: hosts\[0\]\.roles: found master and node/m,
-    ],
-    [
       'a role given twice',
       hostsWith({ n1: '{ name: n1, address: 10.10.103.96, roles: [node, node, etcd] }' }),
       /^lab\.yaml:5:40: hosts\[3\]\.roles: .*expected each role once/m,
@@ -115,7 +110,9 @@ describe('rule violations', () => {
     expect(rejected('balancer: { port: 6443 }')).toMatch(/^lab\.yaml:1:13: balancer\.port: found 6443/m);
     expect(rejected('balancer: {}\nvip: { by: kube-vip }')).toMatch(/balancer: found a balancer beside/);
     const separate = hostsWith({ n2: '{ name: lb, address: 10.10.103.97, roles: [balancer] }' });
-    expect(rejected(separate)).toMatch(/^lab\.yaml:6:\d+: hosts\[4\]\.roles: found balancer/m);
+    expect(() => parseTopology(separate, 'lab.yaml', 'existing hosts')).toThrow(
+      /^lab\.yaml:6:\d+: hosts\[4\]\.roles: found balancer/m,
+    );
   });
 
   it('are reported for local etcd servers where a master has none', () => {
@@ -128,6 +125,11 @@ describe('rule violations', () => {
       'equal priorities',
       hostsWith({ m1: '{ name: m1, address: 10.10.102.91, roles: [master], priority: 95 }' }),
     ],
+    [
+      'a host with both roles',
+      hostsWith({ m1: '{ name: m1, address: 10.10.102.91, roles: [master, node] }' }),
+    ],
+    ['a separate balancer', hostsWith({ n2: '{ name: lb, address: 10.10.102.97, roles: [balancer] }' })],
     ['a VIP as /32', 'vip: 10.10.102.21/32'],
   ])('do not include %s', (_what, text) => {
     expect(() => parseTopology(text, 'lab.yaml', 'lab')).not.toThrow();
@@ -139,6 +141,6 @@ describe('rule violations', () => {
   - { name: lb-1, address: 192.168.7.1, roles: [balancer] }
 `;
     expect(parseTopology(elsewhere, 'prod.yaml').topology.hosts).toHaveLength(2);
-    expect(rejected(elsewhere)).toMatch(/^invalid topology lab\.yaml, \d problems:/);
+    expect(rejected(elsewhere)).toMatch(/vip: found 10\.10\.102\.21, expected an address in network/);
   });
 });

@@ -38,23 +38,36 @@ export function findTopologyProblems(
   checkKubeVip(topology, report);
   checkProtectedHosts(topology.protect, topology.hosts, report);
   checkVip(topology, purpose, report);
-  if (purpose !== 'analysis') checkLabRequirements(topology, report);
+  if (purpose !== 'analysis') checkLabRequirements(topology, purpose, report);
   return problems;
 }
 
 /** Checks the rules that apply only if holdfast builds the cluster. */
-function checkLabRequirements(topology: Topology, report: ReportTopologyProblem): void {
+function checkLabRequirements(
+  topology: Topology,
+  purpose: TopologyPurpose,
+  report: ReportTopologyProblem,
+): void {
   checkAddresses(topology, report);
   checkNetworks(topology, report);
-  for (const [index, host] of topology.hosts.entries()) checkLabHost(host, index, report);
+  for (const [index, { roles }] of topology.hosts.entries()) {
+    if (purpose === 'lab' || !roles.includes('balancer')) continue;
+    report(
+      ['hosts', index, 'roles'],
+      'found balancer, expected master, node or etcd: on existing hosts, the key balancer puts HAProxy on the masters',
+    );
+  }
   checkBalancer(topology, report);
+  if (topology.guard === 'on' && hostsWithRole(topology, 'balancer').length > 0)
+    report(['guard'], 'found on, expected off: the guard runs on masters, but the balancers have the VIP');
 }
 
-/** In a lab, HAProxy runs on the control-plane nodes, so its port must not collide with the cluster's ports. */
-function checkBalancer({ balancer, kubeVip, hosts }: Topology, report: ReportTopologyProblem): void {
-  if (!balancer || hosts.some(({ roles }) => roles.includes('balancer'))) return;
+/** On a control-plane node, the port of holdfast's HAProxy must not collide with the cluster's ports. */
+function checkBalancer(topology: Topology, report: ReportTopologyProblem): void {
+  const { haproxy: balancer, kubeVip, apiPort = API_PORT } = topology;
+  if (!balancer || !vipCandidateHosts(topology).some(({ roles }) => roles.includes('master'))) return;
   if (kubeVip) report(['balancer'], 'found a balancer beside kube-vip, expected one of them in a lab');
-  if ([API_PORT, ETCD_PORT, ETCD_PEER_PORT].includes(balancer.port)) {
+  if ([apiPort, ETCD_PORT, ETCD_PEER_PORT].includes(balancer.port)) {
     report(
       ['balancer', 'port'],
       `found ${balancer.port}, which the cluster needs; expected a free port such as 8443`,
@@ -116,7 +129,7 @@ function checkAddresses(topology: Topology, report: ReportTopologyProblem): void
 function checkVip(topology: Topology, purpose: TopologyPurpose, report: ReportTopologyProblem): void {
   const { address: vip, prefixLength } = topology.vip;
   const holder = hostsAndObserver(topology).find(({ machine }) => machine.address === vip);
-  const outside = hostsWithRole(topology, 'master')
+  const outside = vipCandidateHosts(topology)
     .map((master) => master.address)
     .filter((address) => !networkContains(`${vip}/${prefixLength}`, address));
   if (holder) {
@@ -162,18 +175,6 @@ function checkHost(topology: Topology, host: HostPlan, index: number, report: Re
     if (!roles.includes('etcd') && host[key] !== undefined) {
       at(key, `found ${host[key]} on a host without the role etcd; remove it or add the role`);
     }
-  }
-}
-
-function checkLabHost({ roles }: HostPlan, index: number, report: ReportTopologyProblem): void {
-  const refuse = (text: string): void => report(['hosts', index, 'roles'], text);
-  if (roles.includes('master') && roles.includes('node')) {
-    refuse('found master and node, expected only one of them: a host joins the cluster once');
-  }
-  if (roles.includes('balancer')) {
-    refuse(
-      'found balancer, expected master, node or etcd: in a lab, the key balancer puts HAProxy on the masters',
-    );
   }
 }
 

@@ -27,7 +27,7 @@ export const addressSchema = validatedString(
   'an IPv4 address such as 10.10.102.91',
 );
 
-const networkSchema = validatedString(
+export const networkSchema = validatedString(
   (value) => isCidr(value) && ipaddr.IPv4.networkAddressFromCIDR(value).toString() === value.split('/')[0],
   'an IPv4 network in CIDR notation without host bits, such as 10.10.102.0/23',
 );
@@ -226,6 +226,16 @@ export const topologySchema = z.strictObject(
     etcdServers: z.enum(['local', 'all'], { error: 'local or all' }).exactOptional(),
     guard: z.enum(['on', 'off'], { error: 'on or off' }),
     dns: z.enum(['none', 'deployment', 'daemonset'], { error: 'one of none, deployment, daemonset' }),
+    files: z
+      .record(
+        z.string(),
+        z.union([nonEmptyString, z.array(nonEmptyString)], { error: 'a folder, or a list of folders' }),
+        { error: 'a mapping of roles or hosts to folders, such as { masters: deploy/common }' },
+      )
+      .exactOptional(),
+    kubeadm: z
+      .array(nonEmptyString, { error: 'a list of files, such as [deploy/kubeadm.yaml]' })
+      .exactOptional(),
     application: applicationSchema.exactOptional(),
     ssh: sshSchema.exactOptional(),
     upgrade: z

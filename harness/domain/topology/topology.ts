@@ -2,6 +2,7 @@
 import { HoldfastError } from '../../util/errors.ts';
 import {
   type BalancerTimes,
+  type ClusterComponent,
   type ClusterDescription,
   type ClusterTimers,
   type Description,
@@ -70,6 +71,14 @@ export interface Topology extends Omit<Description, 'cluster'> {
   };
   /** With "local", each apiserver uses only the etcd member on its own host. Default: all. */
   readonly etcdServers?: 'local' | 'all';
+  /** Set if kubeadm runs etcd as static pods, with TLS. Otherwise etcd is a systemd unit. */
+  readonly hasEtcdPods?: true;
+  /** The apiservers' port, if the user's documents for kubeadm change it. */
+  readonly apiPort?: number;
+  /** How the user's documents for kubeadm name the VIP. */
+  readonly endpoint?: { readonly name?: string; readonly port: number };
+  /** The timers that the user's documents for kubeadm set. */
+  readonly timers?: ClusterTimers;
   /** Absent until a Kubernetes version has been chosen for the lab. */
   readonly kubernetesVersion?: string;
 }
@@ -82,6 +91,8 @@ export interface DescribedTopology extends Topology {
 /** Describes the cluster that holdfast would build from a topology. Call this function again after each change to the topology. */
 export function describePlan(topology: Topology): DescribedTopology {
   const { balancer, kubeVip, etcdServers, kubernetesVersion = DEFAULT_KUBERNETES_VERSION } = topology;
+  const { apiPort = API_PORT, endpoint, hasEtcdPods } = topology;
+  const endpointPort = endpoint?.port ?? balancer?.port;
   const { isHealthPublic, runtime } = releaseFacts(kubernetesVersion);
   const [masters = [], members = []] = (['master', 'etcd'] as const).map((role) =>
     hostsWithRole(topology, role).map(({ name }) => name),
@@ -90,23 +101,33 @@ export function describePlan(topology: Topology): DescribedTopology {
     (name) => [name, etcdServers === 'local' && members.includes(name) ? [name] : members] as const,
   );
   const cluster: ClusterDescription = {
-    ...{
-      isLab: true,
-      isPlanned: true,
-      kubernetesVersion,
-      runtime,
-      components: [],
-      unknown: [],
-      apiPort: API_PORT,
-    },
-    ...(balancer && { balancer, endpointPort: balancer.port }),
+    isLab: true,
+    isPlanned: true,
+    kubernetesVersion,
+    runtime,
+    components: hasEtcdPods ? members.map(plannedEtcdPod) : [],
+    unknown: [],
+    apiPort,
+    ...(balancer && { balancer }),
+    ...(endpointPort !== undefined && { endpointPort }),
+    ...(endpoint?.name !== undefined && { endpointName: endpoint.name }),
     ...(!isHealthPublic && { health: 'authenticated' }),
-    etcd: { servers: Object.fromEntries(servers) },
-    timers: plannedClusterTimers(kubernetesVersion, topology.etcd),
+    etcd: { servers: Object.fromEntries(servers), ...(hasEtcdPods && { tls: KUBEADM_ETCD_TLS }) },
+    timers: { ...plannedClusterTimers(kubernetesVersion, topology.etcd), ...topology.timers },
     vip: kubeVip ? { by: 'kube-vip', lease: plannedKubeVipLease(kubeVip) } : { by: 'keepalived' },
     hasWorkload: hostsWithRole(topology, 'node').length > 0,
   };
   return { ...topology, cluster };
+}
+
+const KUBEADM_ETCD_TLS = {
+  ca: '/etc/kubernetes/pki/etcd/ca.crt',
+  cert: '/etc/kubernetes/pki/apiserver-etcd-client.crt',
+  key: '/etc/kubernetes/pki/apiserver-etcd-client.key',
+};
+
+function plannedEtcdPod(host: string): ClusterComponent {
+  return { host, program: 'etcd', supervisor: 'static-pod', pod: `etcd-${host}` };
 }
 
 function plannedKubeVipLease({ durationS, renewDeadlineS, retryPeriodS }: KubeVipPlan): KubeVipLease {

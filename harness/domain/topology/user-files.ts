@@ -6,6 +6,8 @@ export interface UserFile {
   readonly source: string;
   /** A hash of the content, and of the mode or the target of a link. */
   readonly digest: string;
+  /** The target, if the file is a symbolic link on the host. */
+  readonly link?: string;
 }
 
 export interface UserFiles {

@@ -19,9 +19,7 @@ const engine = {
 } as unknown as Docker;
 
 function read(topology: string): Promise<Application> {
-  return readApplication(loadTopology(topology, 'lab').topology.application ?? {}, () =>
-    Promise.resolve(engine),
-  );
+  return readApplication(loadTopology(topology, 'lab').topology, () => Promise.resolve(engine));
 }
 
 function readFiles(

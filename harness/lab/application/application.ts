@@ -1,7 +1,8 @@
 // The manifests and images of the user's application. They are read and validated before the lab is created.
+import { resolve } from 'node:path';
 import type Docker from 'dockerode';
 import { type ApplicationManifest, readManifests } from '../../config/manifests.ts';
-import type { ApplicationPlan } from '../../domain/description.ts';
+import type { Description } from '../../domain/description.ts';
 import { findImageSources, type ImageSource } from './images.ts';
 
 export interface Application {
@@ -9,12 +10,19 @@ export interface Application {
   readonly images: readonly ImageSource[];
 }
 
-/** @throws UsageError if a manifest is invalid or an image is missing */
+/**
+ * @param part the pod network is installed with the cluster, and the rest of the application afterwards
+ * @throws UsageError if a manifest is invalid or an image is missing
+ */
 export async function readApplication(
-  plan: ApplicationPlan,
+  { application: plan = {}, userFiles }: Description,
   openEngine: () => Promise<Docker>,
+  part: 'pod network' | 'rest' = 'rest',
 ): Promise<Application> {
-  const manifests = readManifests(plan.manifests ?? []);
+  const network = (userFiles?.podNetwork ?? []).map(({ source }) => resolve(userFiles?.folder ?? '', source));
+  const manifests = readManifests(plan.manifests ?? []).filter(
+    ({ file }) => network.includes(file) === (part === 'pod network'),
+  );
   const listed = (plan.images ?? []).map((name, index) => ({ name, at: `application.images[${index}]` }));
   const used = manifests.flatMap(({ images }) => images);
   return { manifests, images: await findImageSources([...listed, ...used], openEngine) };

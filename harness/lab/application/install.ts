@@ -44,11 +44,7 @@ export async function installApplication(
   const place = { lab, topology: requireDescribedTopology(cluster.topology), signal };
   const { host, folder } = testbedRecordsLocation(lab);
   const path = posix.join(folder, 'application.json');
-  const objectsOf = (isFirst: boolean): readonly object[] =>
-    manifests
-      .filter(({ reference }) => KINDS_APPLIED_FIRST.includes(reference.kind) === isFirst)
-      .map(({ object }) => object);
-  const content = [objectsOf(true), objectsOf(false), images.map(({ name, version }) => [name, version])];
+  const content = [...objectsInOrder(manifests), images.map(({ name, version }) => [name, version])];
   const version = createHash('sha256').update(JSON.stringify(content)).digest('hex');
   const { stdout } = await host.run(['sh', '-c', '[ ! -e "$1" ] || cat "$1"', 'sh', path], { signal });
   const former = JSON.parse(stdout || '{"objects": []}') as InstalledApplication;
@@ -70,16 +66,32 @@ export async function installApplication(
       ),
     );
   }
-  await trackTask(progress, 'manifests applied', async () => {
-    await applyObjects(place, objectsOf(true));
-    const definitions = manifests.filter(({ reference }) => reference.kind === 'CustomResourceDefinition');
-    const stdin = toListManifest(definitions.map(({ reference }) => reference));
-    if (definitions.length > 0)
-      await kubectl(place, ['wait', '--for=condition=Established', '-f', '-'], { stdin });
-    await applyObjects(place, objectsOf(false));
-  });
+  await trackTask(progress, 'manifests applied', () => applyManifests(place, manifests));
   await trackTask(progress, 'pods ready', () => awaitApplicationReady(cluster, place));
   await recordInstalled({ version, objects });
+}
+
+/** Returns the objects on which others depend, and then the other objects. */
+function objectsInOrder(manifests: Application['manifests']): readonly (readonly object[])[] {
+  return [true, false].map((isFirst) =>
+    manifests
+      .filter(({ reference }) => KINDS_APPLIED_FIRST.includes(reference.kind) === isFirst)
+      .map(({ object }) => object),
+  );
+}
+
+/** @throws UsageError if the API rejects a manifest */
+export async function applyManifests(
+  place: LabStepContext,
+  manifests: Application['manifests'],
+): Promise<void> {
+  const [first = [], others = []] = objectsInOrder(manifests);
+  await applyObjects(place, first);
+  const definitions = manifests.filter(({ reference }) => reference.kind === 'CustomResourceDefinition');
+  const stdin = toListManifest(definitions.map(({ reference }) => reference));
+  if (definitions.length > 0)
+    await kubectl(place, ['wait', '--for=condition=Established', '-f', '-'], { stdin });
+  await applyObjects(place, others);
 }
 
 function toListManifest(items: readonly object[]): string {

@@ -2,12 +2,13 @@
 import type { Readable } from 'node:stream';
 import type { Host, RunOptions, RunResult } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
-import { type HostPlan, hostsWithRole } from '../../domain/description.ts';
+import { type Description, type HostPlan, hostsWithRole } from '../../domain/description.ts';
 import { KUBEADM_ADMIN_KUBECONFIG } from '../../domain/distributions.ts';
 import { preferredVipHolder } from '../../domain/facts.ts';
 import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import type { KubernetesProfile } from '../images/profiles/profile.ts';
 import type { JoinSecrets } from './kubeadm.ts';
+import type { UserPods } from './user-files/pods.ts';
 
 /** The part of the creation context that a step also needs when it runs on an existing cluster. */
 export interface LabStepContext {
@@ -24,16 +25,23 @@ export interface ClusterCreationContext extends LabStepContext {
   readonly secrets: JoinSecrets;
   /** The image archive of kube-vip or HAProxy, if the control-plane nodes run either program. */
   readonly endpointImage?: Buffer | undefined;
+  /** The images and the pod network that the user's files need. */
+  readonly userPods?: UserPods | undefined;
 }
 
-/** Returns the control-plane node on which kubeadm init runs. It is the preferred VIP holder. */
+/** Returns the control-plane node on which kubeadm init runs. It is the preferred VIP holder, unless balancers have the VIP. */
+export function firstMasterPlan(topology: Description): HostPlan {
+  const [masters, holder] = [hostsWithRole(topology, 'master'), preferredVipHolder(topology)];
+  return masters.includes(holder) ? holder : (masters[0] ?? holder);
+}
+
 export function firstMaster({ lab }: Pick<LabStepContext, 'lab'>): Host {
-  return lab.host(preferredVipHolder(lab.descriptor.topology).name);
+  return lab.host(firstMasterPlan(lab.descriptor.topology).name);
 }
 
 /** Returns the control-plane nodes that join after kubeadm init. */
 export function otherMasters({ topology }: LabStepContext): readonly HostPlan[] {
-  return hostsWithRole(topology, 'master').filter((plan) => plan !== preferredVipHolder(topology));
+  return hostsWithRole(topology, 'master').filter((plan) => plan !== firstMasterPlan(topology));
 }
 
 /** Runs the same work on several hosts, in parallel unless `sequential` is set. */

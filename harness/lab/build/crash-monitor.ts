@@ -1,6 +1,6 @@
 // Aborts a kubeadm command when kubelet or the apiserver keeps crashing. kubeadm itself would wait for minutes without reporting the
 // reason.
-import type { Host } from '../../hosts/host.ts';
+import { type Host, shellQuote } from '../../hosts/host.ts';
 import { asError, CommandError, HoldfastError } from '../../util/errors.ts';
 import { scaleTimeout } from '../../util/timeout-scale.ts';
 
@@ -14,8 +14,7 @@ const MIN_CRASH_LOOP_MS = 8_000;
  * This pipeline prints the last error in the log of a Go program, such as "E1222 08:41:39.123456 …", "error: …" or "panic: …". The pattern
  * is not anchored, because container logs have a prefix on each line.
  */
-const LAST_ERROR_FILTER = `grep -oiE '(^|[ "])([EF][0-9]{4} |error:|panic:).*' | tail -n 1`;
-const APISERVER_LOGS = '/var/log/containers/*_kube-apiserver-*.log';
+const LAST_ERROR_FILTER = `grep -oiE '(^|[ "])([EF][0-9]{4} |error:|panic:|\\[(ALERT|emerg)\\]|flag provided but|invalid value|level":"fatal).*' | tail -n 1`;
 /**
  * This pipeline prints kubelet's errors about the container runtime failing to create the apiserver's pod. It matches the wording up to
  * v1.5 and the current wording.
@@ -30,6 +29,30 @@ interface MonitoredProgram {
   readonly lastError: string;
 }
 
+/** Each restart of a container creates a new log file, so the time of the newest log grows with each crash. */
+function monitoredContainer(name: string): MonitoredProgram {
+  const logs = `/var/log/containers/*_${shellQuote([name])}-*.log`;
+  return {
+    name,
+    failures: `stat --format %Y ${logs} 2> /dev/null | sort -n | tail -n 1`,
+    // The newest log may still be empty.
+    lastError: `for log in $(ls -tr ${logs} | tail -n 2); do tail -n 200 "$log"; done | ${LAST_ERROR_FILTER}`,
+  };
+}
+
+/** A program keeps failing at its start. */
+export class ProgramCrashError extends HoldfastError {
+  readonly program: string;
+  /** The last error in the program's log. */
+  readonly reason: string;
+
+  constructor(host: string, program: string, reason: string) {
+    super(`${host}: ${program} cannot start: ${reason}`);
+    this.program = program;
+    this.reason = reason;
+  }
+}
+
 const MONITORED_PROGRAMS: readonly MonitoredProgram[] = [
   {
     name: 'kubelet',
@@ -37,12 +60,7 @@ const MONITORED_PROGRAMS: readonly MonitoredProgram[] = [
     failures: `! ls /etc/kubernetes/*kubelet.conf > /dev/null 2>&1 || systemctl show kubelet --property NRestarts | cut -d = -f 2`,
     lastError: `journalctl --unit kubelet --lines 100 --output cat --no-pager | ${LAST_ERROR_FILTER}`,
   },
-  {
-    name: 'kube-apiserver',
-    // Each restart creates a new log file, so the time of the newest log grows with each crash.
-    failures: `stat --format %Y ${APISERVER_LOGS} 2> /dev/null | sort -n | tail -n 1`,
-    lastError: `tail -n 200 "$(ls -t ${APISERVER_LOGS} | head -n 1)" | ${LAST_ERROR_FILTER}`,
-  },
+  monitoredContainer('kube-apiserver'),
   {
     name: 'kube-apiserver',
     // If the pod cannot be created, the apiserver has no log, and only kubelet reports the error.
@@ -53,16 +71,20 @@ const MONITORED_PROGRAMS: readonly MonitoredProgram[] = [
 
 /**
  * Runs `work`, and aborts its signal when kubelet or the apiserver keeps crashing.
- * @throws HoldfastError with the last error of the crashing program
+ * @param containers the names of further containers to monitor
+ * @throws ProgramCrashError with the last error of the crashing program
  */
 export async function runWithCrashMonitor<T>(
   host: Host,
   signal: AbortSignal,
   work: (signal: AbortSignal) => Promise<T>,
+  containers: readonly string[] = [],
 ): Promise<T> {
   const ended = new AbortController();
   const workSignal = AbortSignal.any([signal, ended.signal]);
-  const checks = MONITORED_PROGRAMS.map((program) => createCrashCheck(program, host, workSignal));
+  const checks = [...MONITORED_PROGRAMS, ...containers.map(monitoredContainer)].map((program) =>
+    createCrashCheck(program, host, workSignal),
+  );
   let timer: NodeJS.Timeout | undefined;
   const crashing = new Promise<never>((_, reject) => {
     // Failed checks are ignored: if the host is unreachable, the kubeadm command reports that itself.
@@ -97,6 +119,6 @@ function createCrashCheck(program: MonitoredProgram, host: Host, signal: AbortSi
     firstFailureMs ??= performance.now();
     if (performance.now() - firstFailureMs < MIN_CRASH_LOOP_MS) return;
     const reason = (await print(program.lastError)) || 'it gives no reason';
-    throw new HoldfastError(`${host.name}: ${program.name} cannot start: ${reason}`);
+    throw new ProgramCrashError(host.name, program.name, reason);
   };
 }

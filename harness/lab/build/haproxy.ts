@@ -1,4 +1,4 @@
-// Runs HAProxy as a static pod on each control-plane node, as in kubeadm's guide. HAProxy on the VIP holder forwards clients to any
+// Runs HAProxy as a static pod on each control-plane node, as in kubeadm's guide, or as a unit on separate balancers. HAProxy on the VIP holder forwards clients to any
 // apiserver that is ready.
 import { stringify } from 'yaml';
 import { renderHaproxyCfg } from '../../config/haproxy/planned.ts';
@@ -8,9 +8,18 @@ import { HAPROXY_IMAGE } from '../images/index.ts';
 
 const HAPROXY_CONFIG_PATH = '/etc/haproxy/haproxy.cfg';
 
-/** Returns HAProxy's configuration and pod manifest, keyed by path. The result is empty if the topology has no HAProxy. */
+export function hasHaproxyPods(topology: DescribedTopology): boolean {
+  return topology.haproxy !== undefined && hostsWithRole(topology, 'balancer').length === 0;
+}
+
+/** Returns HAProxy's files on a host that can hold the VIP, keyed by path. The result is empty if the lab does not run holdfast's HAProxy. */
 export function haproxyFiles(topology: DescribedTopology): Readonly<Record<string, string>> {
   if (!topology.haproxy) return {};
+  const masters = hostsWithRole(topology, 'master');
+  const configuration = {
+    [HAPROXY_CONFIG_PATH]: renderHaproxyCfg(topology.haproxy, masters, topology.cluster.apiPort),
+  };
+  if (!hasHaproxyPods(topology)) return configuration;
   const container = {
     name: 'haproxy',
     image: HAPROXY_IMAGE,
@@ -20,7 +29,7 @@ export function haproxyFiles(topology: DescribedTopology): Readonly<Record<strin
     volumeMounts: [{ name: 'configuration', mountPath: HAPROXY_CONFIG_PATH, readOnly: true }],
   };
   return {
-    [HAPROXY_CONFIG_PATH]: renderHaproxyCfg(topology.haproxy, hostsWithRole(topology, 'master')),
+    ...configuration,
     '/etc/kubernetes/manifests/haproxy.yaml': stringify({
       apiVersion: 'v1',
       kind: 'Pod',

@@ -1,17 +1,20 @@
 // Runs kube-vip in ARP mode as a static pod on the control-plane nodes. The node that holds kube-vip's lease has the VIP.
 import { stringify } from 'yaml';
 import { KUBE_VIP_LEASE_NAME } from '../../domain/kube-vip.ts';
-import { API_PORT } from '../../domain/ports.ts';
 import type { KubeVipPlan, DescribedTopology } from '../../domain/topology/topology.ts';
 
 export const KUBE_VIP_MANIFEST_PATH = '/etc/kubernetes/manifests/kube-vip.yaml';
 const ADMIN_KUBECONFIG_PATH = '/etc/kubernetes/admin.conf';
 
 /** @param device the interface that carries the host's own address */
-export function kubeVipManifest({ vip }: DescribedTopology, plan: KubeVipPlan, device: string): string {
+export function kubeVipManifest(
+  { vip, cluster }: DescribedTopology,
+  plan: KubeVipPlan,
+  device: string,
+): string {
   const settings = {
     address: vip.address,
-    port: API_PORT,
+    port: cluster.apiPort,
     vip_interface: device,
     vip_subnet: vip.prefixLength,
     vip_arp: true,

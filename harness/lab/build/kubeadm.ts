@@ -1,14 +1,29 @@
-// Generates kubeadm's configuration, with an external etcd and with the VIP as the control-plane endpoint.
+// Generates kubeadm's configuration, with the VIP as the control-plane endpoint, and merges the user's documents into it.
 import { randomBytes } from 'node:crypto';
 import { stringify } from 'yaml';
-import { CONTROL_PLANE_PROGRAMS } from '../../domain/control-plane-pods.ts';
+import type { YamlMapping } from '../../config/kube-vip/mappings.ts';
+import {
+  type KubeadmDocument,
+  mergeDocumentsOfKind,
+  userKubeadmDocuments,
+} from '../../config/lab-files/kubeadm-documents.ts';
+import { valueAtPath } from '../../config/located-yaml.ts';
 import { type HostPlan, hostsWithRole } from '../../domain/description.ts';
 import { endpointPort } from '../../domain/facts.ts';
-import { API_PORT } from '../../domain/ports.ts';
 import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import { ZONE_LABEL } from '../../domain/zones.ts';
+import { ETCD_IMAGE_TAG } from '../images/index.ts';
 import type { KubernetesProfile } from '../images/profiles/profile.ts';
 import { etcdServers } from './etcd.ts';
+import {
+  type KubeadmLayers,
+  kubeletLayers,
+  kubeProxyLayers,
+  mergeLayers,
+  profileForDocuments,
+} from './kubeadm-layers.ts';
+import { KUBEADM_PATCH_FOLDER } from './pod-patches.ts';
+import { hasUserPodNetwork } from './user-files/pods.ts';
 
 /** The secrets with which hosts join a cluster. They are created for one cluster, and never written to a record. */
 export interface JoinSecrets {
@@ -20,34 +35,15 @@ export interface JoinSecrets {
   readonly discoveryTimeoutS?: number;
 }
 
-/** The folder on each host from which kubeadm reads patches for static pods, if its version supports patches. */
-export const KUBEADM_PATCH_FOLDER = '/run/kubeadm-patches';
-
-/**
- * Returns kubeadm's patches for the control-plane pods, keyed by path. By default, kubelet runs the startup probe only every 10 s, so a pod
- * becomes Ready up to 20 s after its process works. That delay does not affect clients, but it slows every wait for the steady state. The
- * patches probe more often, and keep the total startup timeout.
- */
-export function podPatches({ kubeadm }: KubernetesProfile, slowness = 1): ReadonlyMap<string, string> {
-  const startupProbe = { initialDelaySeconds: 0, periodSeconds: slowness, failureThreshold: 240 };
-  const slower = (name: string): object => ({
-    livenessProbe: { periodSeconds: 10 * slowness },
-    ...(name === 'kube-apiserver' && { readinessProbe: { periodSeconds: slowness } }),
-  });
-  return new Map(
-    CONTROL_PLANE_PROGRAMS.filter(() => kubeadm.patchesPods).map((name) => [
-      `${KUBEADM_PATCH_FOLDER}/${name}+strategic.yaml`,
-      stringify({ spec: { containers: [{ name, startupProbe, ...(slowness > 1 && slower(name)) }] } }),
-    ]),
-  );
-}
-
 export function randomBootstrapToken(): string {
   return `${randomBytes(3).toString('hex')}.${randomBytes(8).toString('hex')}`;
 }
 
-export function controlPlaneEndpoint(topology: DescribedTopology): string {
-  return `${topology.vip.address}:${endpointPort(topology)}`;
+/** Returns the endpoint that the user's documents name, or else the VIP. */
+function controlPlaneEndpoint(topology: DescribedTopology, documents: readonly KubeadmDocument[]): string {
+  const { controlPlaneEndpoint: given } = mergeDocumentsOfKind(documents, 'ClusterConfiguration');
+  if (typeof given !== 'string' || given === '') return `${topology.vip.address}:${endpointPort(topology)}`;
+  return given.includes(':') ? given : `${given}:${topology.cluster.apiPort}`;
 }
 
 export function initConfiguration(
@@ -56,21 +52,41 @@ export function initConfiguration(
   profile: KubernetesProfile,
   secrets: JoinSecrets,
 ): string {
-  return toMultiDocumentYaml(
-    {
-      apiVersion: profile.kubeadm.apiVersion,
-      kind: 'InitConfiguration',
+  const documents = userKubeadmDocuments(topology);
+  const layers = initLayers(topology, host, profile, secrets);
+  return layers
+    .map((one) => stringify(mergeLayers(one, mergeDocumentsOfKind(documents, one.kind))))
+    .join('---\n');
+}
+
+/** Returns holdfast's part of each document for kubeadm init. */
+export function initLayers(
+  topology: DescribedTopology,
+  host: HostPlan,
+  profile: KubernetesProfile,
+  secrets: JoinSecrets,
+): readonly KubeadmLayers[] {
+  const documents = userKubeadmDocuments(topology);
+  const own = profileForDocuments(profile, documents, 'InitConfiguration');
+  const init: KubeadmLayers = {
+    kind: 'InitConfiguration',
+    defaults: { ...nodeDefaults(topology, host, own), ...timeoutsSection(topology, own) },
+    required: {
       bootstrapTokens: [{ token: secrets.bootstrapToken, ttl: '2h0m0s' }],
       certificateKey: secrets.certificateKey,
-      localAPIEndpoint: { advertiseAddress: host.address, bindPort: API_PORT },
-      nodeRegistration: nodeRegistration(topology, host, profile),
-      ...patchesSection(profile),
-      ...timeoutsSection(topology, profile),
+      localAPIEndpoint: { advertiseAddress: host.address, bindPort: topology.cluster.apiPort },
+      nodeRegistration: requiredNodeRegistration(host, own),
+      // The build runs the phases one by one, and needs kube-proxy.
+      skipPhases: undefined,
     },
-    clusterConfiguration(topology, profile),
-    kubeletConfiguration(profile),
-    kubeProxyConfiguration(topology, profile),
-  );
+  };
+  const ofCluster = profileForDocuments(profile, documents, 'ClusterConfiguration');
+  return [
+    init,
+    clusterLayers(topology, ofCluster, documents),
+    kubeletLayers(profile),
+    kubeProxyLayers(topology, profile),
+  ];
 }
 
 export function joinConfiguration(
@@ -80,33 +96,60 @@ export function joinConfiguration(
   secrets: JoinSecrets,
   caCertHash: string,
 ): string {
+  const documents = userKubeadmDocuments(topology);
+  const layers = joinLayers(topology, host, profile, secrets, caCertHash);
+  return stringify(mergeLayers(layers, mergeDocumentsOfKind(joinDocumentsFor(host, documents), layers.kind)));
+}
+
+/** A JoinConfiguration with `controlPlane` is for control-plane nodes. One without is for workers, and for all hosts if it is the only kind. */
+function joinDocumentsFor(
+  { roles }: HostPlan,
+  documents: readonly KubeadmDocument[],
+): readonly KubeadmDocument[] {
+  const joins = documents.filter(({ kind }) => kind === 'JoinConfiguration');
+  const ofMasters = joins.filter(({ yaml }) => valueAtPath(yaml.value, ['controlPlane']) !== undefined);
+  const others = joins.filter((one) => !ofMasters.includes(one));
+  return roles.includes('master') && ofMasters.length > 0 ? ofMasters : others;
+}
+
+/** Returns holdfast's part of the document for kubeadm join. */
+export function joinLayers(
+  topology: DescribedTopology,
+  host: HostPlan,
+  given: KubernetesProfile,
+  secrets: JoinSecrets,
+  caCertHash: string,
+): KubeadmLayers {
+  const documents = userKubeadmDocuments(topology);
+  const profile = profileForDocuments(given, documents, 'JoinConfiguration');
   // The discovery timeout is in one of two places, depending on the version of kubeadm's API.
   const isInDiscovery = profile.kubeadm.discoveryTimeout === 'discovery.timeout';
   const timeout = secrets.discoveryTimeoutS === undefined ? undefined : `${secrets.discoveryTimeoutS}s`;
   const controlPlane = {
-    localAPIEndpoint: { advertiseAddress: host.address, bindPort: API_PORT },
+    localAPIEndpoint: { advertiseAddress: host.address, bindPort: topology.cluster.apiPort },
     certificateKey: secrets.certificateKey,
   };
-  return toMultiDocumentYaml({
-    apiVersion: profile.kubeadm.apiVersion,
+  const bootstrapToken = {
+    apiServerEndpoint: controlPlaneEndpoint(topology, documents),
+    token: secrets.bootstrapToken,
+    caCertHashes: [caCertHash],
+  };
+  return {
     kind: 'JoinConfiguration',
-    discovery: {
-      bootstrapToken: {
-        apiServerEndpoint: controlPlaneEndpoint(topology),
-        token: secrets.bootstrapToken,
-        caCertHashes: [caCertHash],
+    defaults: nodeDefaults(topology, host, profile),
+    required: {
+      discovery: {
+        bootstrapToken,
+        file: undefined,
+        tlsBootstrapToken: undefined,
+        ...(timeout !== undefined && isInDiscovery && { timeout }),
       },
-      ...(timeout !== undefined && isInDiscovery && { timeout }),
+      ...timeoutsSection(topology, profile, timeout),
+      nodeRegistration: requiredNodeRegistration(host, profile),
+      ...(host.roles.includes('master') && { controlPlane }),
+      skipPhases: undefined,
     },
-    ...timeoutsSection(topology, profile, timeout),
-    nodeRegistration: nodeRegistration(topology, host, profile),
-    ...(host.roles.includes('master') && { controlPlane }),
-    ...patchesSection(profile),
-  });
-}
-
-function patchesSection({ kubeadm }: KubernetesProfile): object {
-  return kubeadm.patchesPods ? { patches: { directory: KUBEADM_PATCH_FOLDER } } : {};
+  };
 }
 
 /** Formats command-line flags for the profile's version of kubeadm's API: as a mapping, or as a list of names and values. */
@@ -116,42 +159,79 @@ function formatExtraArgs(flags: Readonly<Record<string, string>>, { kubeadm }: K
     : Object.entries(flags).map(([name, value]) => ({ name, value }));
 }
 
-function nodeRegistration(topology: DescribedTopology, host: HostPlan, profile: KubernetesProfile): object {
-  const flags = {
-    'node-ip': host.address,
-    ...(host.zone !== undefined && { 'node-labels': `${ZONE_LABEL}=${host.zone}` }),
-  };
+function nodeDefaults(topology: DescribedTopology, host: HostPlan, profile: KubernetesProfile): YamlMapping {
+  const { apiVersion, patchesPods } = profile.kubeadm;
   return {
-    name: host.name,
-    criSocket: profile.kubelet.criSocket,
-    taints: host.roles.includes('master') ? taintsOfMasters(topology) : [],
-    kubeletExtraArgs: formatExtraArgs(flags, profile),
+    apiVersion,
+    nodeRegistration: { taints: host.roles.includes('master') ? taintsOfMasters(topology) : [] },
+    ...(patchesPods && { patches: { directory: KUBEADM_PATCH_FOLDER } }),
   };
 }
 
-/**
- * Control-plane nodes are tainted only if the lab has workers and a user's application, which relies on kubeadm's taint. The design
- * document places pods with labels alone.
- */
+function requiredNodeRegistration(
+  { name, address, zone, roles }: HostPlan,
+  profile: KubernetesProfile,
+): object {
+  const flags = { 'node-ip': address, ...(zone !== undefined && { 'node-labels': `${ZONE_LABEL}=${zone}` }) };
+  return {
+    name,
+    criSocket: profile.kubelet.criSocket,
+    kubeletExtraArgs: formatExtraArgs(flags, profile),
+    ...(roles.includes('node') && { taints: [] }),
+  };
+}
+
+/** The design document places pods with labels alone. Everything that comes from the user relies on kubeadm's taint, if there are workers. */
 function taintsOfMasters(topology: DescribedTopology): readonly object[] {
-  const isNeeded = topology.application && hostsWithRole(topology, 'node').length > 0;
+  const isUsual = topology.application ?? topology.userFiles ?? topology.hasEtcdPods;
+  const isNeeded = isUsual && hostsWithRole(topology, 'node').length > 0;
   return isNeeded ? [{ key: 'node-role.kubernetes.io/control-plane', effect: 'NoSchedule' }] : [];
 }
 
-function clusterConfiguration(topology: DescribedTopology, profile: KubernetesProfile): object {
+function clusterLayers(
+  topology: DescribedTopology,
+  profile: KubernetesProfile,
+  documents: readonly KubeadmDocument[],
+): KubeadmLayers {
   const masters = hostsWithRole(topology, 'master').flatMap((master) => [master.name, master.address]);
-  return {
-    apiVersion: profile.kubeadm.apiVersion,
-    kind: 'ClusterConfiguration',
-    kubernetesVersion: profile.kubernetesVersion,
-    imageRepository: profile.images.repository,
-    controlPlaneEndpoint: controlPlaneEndpoint(topology),
-    apiServer: { certSANs: [topology.vip.address, ...masters] },
-    etcd: { external: { endpoints: etcdServers(topology) } },
-    networking: { serviceSubnet: topology.serviceNetwork },
-    ...profile.kubeadm.ecdsaKeys,
-    ...(topology.slowness && slowControllerSettings(topology.slowness, profile)),
+  const isUsers = documents.some(({ kind }) => kind === 'ClusterConfiguration');
+  const external = {
+    endpoints: etcdServers(topology),
+    caFile: undefined,
+    certFile: undefined,
+    keyFile: undefined,
   };
+  const local = { imageRepository: undefined, imageTag: ETCD_IMAGE_TAG };
+  return {
+    kind: 'ClusterConfiguration',
+    defaults: {
+      apiVersion: profile.kubeadm.apiVersion,
+      controlPlaneEndpoint: controlPlaneEndpoint(topology, documents),
+      // Further names in the certificate would hide that the user's document lacks them.
+      ...(!isUsers && { apiServer: { certSANs: [topology.vip.address, ...masters] } }),
+      ...(topology.hasEtcdPods && { etcd: { local: { extraArgs: etcdFlags(topology, profile) } } }),
+      networking: {
+        serviceSubnet: topology.serviceNetwork,
+        ...(hasUserPodNetwork(topology) && { podSubnet: topology.podNetwork }),
+      },
+      ...profile.kubeadm.ecdsaKeys,
+      ...(topology.slowness && slowControllerSettings(topology.slowness, profile)),
+    },
+    required: {
+      kubernetesVersion: profile.kubernetesVersion,
+      imageRepository: profile.images.repository,
+      etcd: topology.hasEtcdPods ? { local } : { external },
+    },
+  };
+}
+
+function etcdFlags({ etcd = {} }: DescribedTopology, profile: KubernetesProfile): object {
+  const { electionTimeoutMs, heartbeatIntervalMs } = etcd;
+  const flags = {
+    ...(electionTimeoutMs !== undefined && { 'election-timeout': String(electionTimeoutMs) }),
+    ...(heartbeatIntervalMs !== undefined && { 'heartbeat-interval': String(heartbeatIntervalMs) }),
+  };
+  return formatExtraArgs(flags, profile);
 }
 
 /** Returns the `timeouts` section, which exists only in the newest version of kubeadm's API. */
@@ -184,42 +264,4 @@ function slowControllerSettings(slowness: number, profile: KubernetesProfile): o
     scheduler: withSeconds(lease),
     controllerManager: withSeconds({ ...lease, 'node-monitor-grace-period': 50 }),
   };
-}
-
-function kubeletConfiguration({ kubelet }: KubernetesProfile): object {
-  return {
-    apiVersion: kubelet.apiVersion,
-    kind: 'KubeletConfiguration',
-    cgroupDriver: kubelet.cgroupDriver,
-    failSwapOn: false,
-    ...(kubelet.refusesCgroupV1 && { failCgroupV1: false }),
-    // By default, the restart back-off doubles with each crash, so a scenario's result would depend on earlier scenarios. One second is the
-    // shortest back-off that kubelet accepts. With a longer back-off, kubelet retries the container only after 10 to 15 s.
-    ...(kubelet.limitsRestartPauses && {
-      featureGates: { KubeletCrashLoopBackOffMax: true },
-      crashLoopBackOff: { maxContainerRestartPeriod: '1s' },
-    }),
-    // The hosts share the machine's disk. A full disk must not evict pods or delete preloaded images.
-    evictionHard: { 'memory.available': '0%', 'nodefs.available': '0%', 'imagefs.available': '0%' },
-    imageGCHighThresholdPercent: 100,
-    imageGCLowThresholdPercent: 99,
-    // Up to v1.20 kubelet reports a pod as Ready only at its next sync, by default after 60 to 90 s
-    // (kubernetes/kubernetes#95140). Scenarios that restart control-plane pods would have to wait for that.
-    syncFrequency: '10s',
-  };
-}
-
-function kubeProxyConfiguration(topology: DescribedTopology, { kubeProxy }: KubernetesProfile): object {
-  return {
-    apiVersion: kubeProxy.apiVersion,
-    kind: 'KubeProxyConfiguration',
-    clusterCIDR: topology.podNetwork,
-    // Zero values stop kube-proxy from changing the kernel's conntrack settings. In a container such a change fails, and kube-proxy would
-    // exit.
-    conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: '0s', tcpCloseWaitTimeout: '0s' },
-  };
-}
-
-function toMultiDocumentYaml(...objects: readonly object[]): string {
-  return objects.map((object) => stringify(object)).join('---\n');
 }

@@ -4,14 +4,15 @@ import { fileURLToPath } from 'node:url';
 import { collectHostLogs } from '../../cluster/state/host-logs.ts';
 import type { HostRequirements, Testbed, Provider, ProvisionOptions } from '../../hosts/provider.ts';
 import type { DescribedTopology } from '../../domain/topology/topology.ts';
-import { asError, HoldfastError } from '../../util/errors.ts';
+import { asError, HoldfastError, UsageError } from '../../util/errors.ts';
 import { type ProgressListener, trackTask } from '../../util/progress.ts';
-import type { StepDuration } from '../../util/steps.ts';
+import { type StepDuration, StepError } from '../../util/steps.ts';
 import { readBuildContext } from '../images/context.ts';
 import type { KubernetesProfile } from '../images/profiles/profile.ts';
 import { createCluster, restoreCluster } from './create.ts';
 import { writeCreationMarker } from './marker.ts';
 import { neededImages } from './steps/hosts.ts';
+import type { UserPods } from './user-files/pods.ts';
 
 export interface NewClusterOptions {
   readonly provider: Provider;
@@ -27,6 +28,7 @@ export interface NewClusterOptions {
   readonly logFolder: string;
   /** The image archive of kube-vip or HAProxy, if the control-plane nodes run either program. */
   readonly endpointImage?: Buffer | undefined;
+  readonly userPods?: UserPods | undefined;
 }
 
 /** A method of creating a cluster with a certain Kubernetes version. */
@@ -82,7 +84,9 @@ export interface CachedClusterOptions {
 export async function restoreOrCreateCluster(cluster: CachedClusterOptions): Promise<NewCluster> {
   const { name, dependsOn, create, options } = cluster;
   const { provider, progress, signal, sequential = false, fresh = sequential } = options;
-  const disks = provider.save && !fresh ? `${name} ${await dependsOn()}` : undefined;
+  // The user's files may contain secrets, and a cluster that was built from them need not survive a boot.
+  const isSaved = provider.save && !fresh && !options.topology.userFiles;
+  const disks = isSaved ? `${name} ${await dependsOn()}` : undefined;
   let isNew = false;
   const make = (savedAs?: string): Promise<NewCluster> =>
     createOnNewHosts({ ...options, savedAs }, async (lab) => {
@@ -134,6 +138,7 @@ async function createOnNewHosts(
     if (!signal.aborted) await collectHostLogs(lab, logFolder);
     await provider.destroy(runId);
     if (signal.aborted) throw thrown;
+    if (thrown instanceof StepError && thrown.cause instanceof UsageError) throw thrown.cause;
     throw new HoldfastError(`cluster creation failed; the hosts' logs are in ${logFolder}`, {
       cause: asError(thrown),
     });

@@ -15,6 +15,8 @@ export interface ProviderDefinition {
   readonly needsImages: boolean;
   /** Whether the hosts use the CPU and memory of this machine. */
   readonly isLocal: boolean;
+  /** Set if the machine has no route to a lab and the lab none to the machine, so that a lab can have the addresses of real hosts. */
+  readonly isSealed?: true;
   /**
    * Without images, the provider can list, attach to and destroy labs, but not create them. Installs and starts nothing.
    * @param box path of the box for virtual machines
@@ -29,6 +31,7 @@ export const PROVIDERS: readonly ProviderDefinition[] = [
     summary: 'privileged systemd containers on an internal network of the local Docker Engine',
     needsImages: true,
     isLocal: true,
+    isSealed: true,
     open: async (images?: ImageTags): Promise<Provider> => {
       const docker = await findEngine();
       if (!docker) throw noEngineError();

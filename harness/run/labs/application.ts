@@ -29,7 +29,7 @@ export async function loadTopologyApplication(
       hint: 'choose another profile, or a topology without application',
     });
   return phase('checking the application', (progress) =>
-    readApplication(application, () => ensureEngine({ progress, signal })),
+    readApplication(topology, () => ensureEngine({ progress, signal })),
   );
 }
 

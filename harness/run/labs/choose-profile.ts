@@ -18,13 +18,18 @@ const KUBERNETES_VERSION_VARIABLE = 'HOLDFAST_KUBERNETES';
 /**
  * Returns the profile that the flags select, and looks up the newest release for "latest".
  * @param needsRelease false if no release has to be chosen, for example because the hosts already have Kubernetes
+ * @param plannedVersion the release that the user's documents for kubeadm name
  * @throws UsageError for contradictory flags, or an unknown profile or version
  */
-export async function profileFromFlags(flags: ProfileFlags, needsRelease = true): Promise<KubernetesProfile> {
+export async function profileFromFlags(
+  flags: ProfileFlags,
+  needsRelease = true,
+  plannedVersion?: string,
+): Promise<KubernetesProfile> {
   const { profile, kubernetes, mirror } = flags;
   if (profile === undefined) {
     if (kubernetes === undefined) refuseReleaseFlags(flags);
-    const version = kubernetes ?? process.env[KUBERNETES_VERSION_VARIABLE];
+    const version = kubernetes ?? (process.env[KUBERNETES_VERSION_VARIABLE] || plannedVersion);
     if (!version) return needsRelease ? defaultProfile() : DEFAULT_PROFILE;
     const isPackaged = version === DEFAULT_PROFILE.kubernetesVersion && mirror === undefined;
     return isPackaged ? DEFAULT_PROFILE : officialReleaseProfile(version, mirror);

@@ -1,11 +1,15 @@
 // Chooses how a new cluster is built: from a profile and its images, or from the bundle of Kubernetes v1.4.5.
+import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import type { Provider } from '../../hosts/provider.ts';
+import { hasHaproxyPods } from '../../lab/build/haproxy.ts';
 import {
   type ClusterBuilder,
   makeCluster,
   type NewCluster,
   type NewClusterOptions,
 } from '../../lab/build/make-cluster.ts';
+import { describeLabOverrides } from '../../lab/build/user-files/overrides.ts';
+import { readUserPods } from '../../lab/build/user-files/pods.ts';
 import {
   type EnsureImagesOptions,
   haproxyArchive,
@@ -37,14 +41,16 @@ export interface ClusterBuildMethod extends ClusterBuilder {
 }
 
 /**
+ * @param choice the flags, and the topology of the lab; an attached cluster has no such plan
  * @param willCreateCluster false if no cluster is going to be created, which skips the checks of this machine
  * @throws UsageError for contradictory choices
  */
 export async function chooseClusterBuildMethod(
-  choice: LabBuildFlags,
+  { plan, ...choice }: LabBuildFlags & { readonly plan?: DescribedTopology | undefined },
   kind: ProviderDefinition,
   willCreateCluster = true,
 ): Promise<ClusterBuildMethod> {
+  if (plan) requireBuildable(plan, choice, kind);
   if (kind.needsImages && willCreateCluster) requireLabSystem();
   if (choice.profile === V145_PROFILE.name) {
     refuseReleaseFlags(choice);
@@ -53,13 +59,17 @@ export async function chooseClusterBuildMethod(
     return bundleBuildMethod(choice, kind);
   }
   refuseBundleOnlyFlags(choice);
-  const profile = await profileFromFlags(choice, kind.needsImages && willCreateCluster);
+  const profile = await profileFromFlags(
+    choice,
+    kind.needsImages && willCreateCluster,
+    plan?.kubernetesVersion,
+  );
   const { name, kubernetesVersion, reason } = profile;
   return {
     name,
     kubernetesVersion,
     ...(reason !== undefined && { reason }),
-    notes: profileNotes(profile),
+    notes: [...profileNotes(profile), ...(plan ? describeLabOverrides(plan, profile) : [])],
     openProvider: async (phase, signal) => {
       const { mirror } = choice;
       if (kind.needsImages) {
@@ -72,10 +82,31 @@ export async function chooseClusterBuildMethod(
     },
     make: async (options) => {
       const endpointImage = await loadBalancerImageArchive(options);
+      const userPods = await readUserPods(options.topology, () => ensureEngine(options));
       const openFiles = hostFilesOpener(profile, choice.mirror);
-      return makeCluster({ ...options, profile, openFiles, endpointImage });
+      return makeCluster({ ...options, profile, openFiles, endpointImage, userPods });
     },
   };
+}
+
+/** @throws UsageError if the provider or the profile cannot build this topology */
+function requireBuildable(
+  { name, userFiles, hasEtcdPods, hosts }: DescribedTopology,
+  { profile }: LabBuildFlags,
+  kind: ProviderDefinition,
+): void {
+  if (userFiles && !kind.isSealed) {
+    throw new UsageError(
+      `the provider ${kind.name} cannot keep a lab apart from the real hosts whose addresses the files of ${name} have`,
+      { hint: 'use the provider containers' },
+    );
+  }
+  const hasBothRoles = hosts.some(({ roles }) => roles.includes('master') && roles.includes('node'));
+  if (profile !== V145_PROFILE.name || !(userFiles ?? hasEtcdPods ?? hasBothRoles)) return;
+  throw new UsageError(
+    `--profile ${profile} supports neither the keys files and kubeadm, nor hosts that are both master and node`,
+    { hint: 'choose another profile or topology' },
+  );
 }
 
 async function loadBalancerImageArchive({
@@ -85,7 +116,9 @@ async function loadBalancerImageArchive({
 }: NewClusterOptions): Promise<Buffer | undefined> {
   const openEngine = (): ReturnType<typeof ensureEngine> => ensureEngine({ progress, signal });
   if (topology.kubeVip) return kubeVipArchive(topology.kubeVip, openEngine, signal);
-  return topology.haproxy && haproxyArchive(await helperImageBuildOptions(progress, signal));
+  return hasHaproxyPods(topology)
+    ? haproxyArchive(await helperImageBuildOptions(progress, signal))
+    : undefined;
 }
 
 /** Returns the options for building holdfast's own images, which are the same for every Kubernetes release. */

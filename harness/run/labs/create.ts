@@ -46,8 +46,8 @@ async function createLab(
 ): Promise<CreatedLab> {
   const { instance, sequential = false, fresh = sequential, force = false } = request;
   const kind = providerDefinition(request.provider ?? CREATE_OPTIONS.provider.default);
-  const build = await chooseClusterBuildMethod(request, kind);
   const { topology, warnings } = loadTopology(request.topology, topologyPurposeOf(kind));
+  const build = await chooseClusterBuildMethod({ ...request, plan: topology }, kind);
   for (const text of [...warnings, ...build.notes]) note(text);
   if (!force) await requireCapacity(kind, topology);
   const plan = describePlan({ ...topology, kubernetesVersion: build.kubernetesVersion });

@@ -113,7 +113,11 @@ async function fillRequestDefaults(
     const why = unobservableReason(parseAbortCondition(text), topology);
     if (why !== undefined) throw new UsageError(`--abort-when ${why}`);
   }
-  const build = await chooseClusterBuildMethod(request, kind, !attached && !isPreview);
+  const build = await chooseClusterBuildMethod(
+    { ...request, plan: attached ? undefined : topology },
+    kind,
+    !attached && !isPreview,
+  );
   const { load, notes } = capLoadAtLimit(request, maxLoadPerS({ provider: kind.name, topology }, request));
   return {
     ...request,

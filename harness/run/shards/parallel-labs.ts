@@ -28,8 +28,9 @@ export async function parallelLabCount(request: ResolvedRunRequest): Promise<num
   const single = (['cluster', 'instance', 'keep', 'shard', 'ui'] as const).find(
     (flag) => request[flag] !== undefined && request[flag] !== false,
   );
-  const reason = single ? `--${single}` : kind.isLocal ? undefined : `--provider ${kind.name}`;
   const { scenarios, topology } = request;
+  const fixed = topology.userFiles && 'a topology with files, whose addresses are fixed';
+  const reason = single ? `--${single}` : kind.isLocal ? fixed : `--provider ${kind.name}`;
   if (workers === 'auto') return reason ? 1 : Math.min(await countLabsThatFit(topology), scenarios.length);
   if (reason !== undefined) {
     throw new UsageError(

@@ -15,12 +15,12 @@ interface TestbedRequestContext extends ExperimentFrame {
 
 /** Returns a running cluster that the run can use, or undefined if a lab has to be created. */
 async function findReusableTestbed(
-  { request }: TestbedRequestContext,
+  { request, note }: TestbedRequestContext,
   provider: Provider,
 ): Promise<Testbed | undefined> {
   const { attached, fresh, isOnOwnLab, topology, build } = request;
   if (attached) return provider.attach(attached);
-  return fresh || isOnOwnLab ? undefined : findIdleCluster(provider, topology, build.name);
+  return fresh || isOnOwnLab ? undefined : findIdleCluster(provider, topology, build.name, note);
 }
 
 export async function obtainTestbedForRun(

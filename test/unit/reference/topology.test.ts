@@ -24,11 +24,13 @@ A file sets only what differs from the topology \`reference\`. Mappings are merg
 const TOPOLOGIES: Readonly<Record<string, string>> = {
   guarded: 'The reference design with [a guard](topology.md#guard) on each control-plane node.',
   'kube-vip': 'The reference design with [kube-vip](topology.md#kube-vip) instead of keepalived.',
+  kubeadm:
+    "The layout of kubeadm's guide: three control-plane nodes with keepalived, HAProxy and etcd as a static pod, two workers, and CoreDNS.",
   pair: 'Two control-plane nodes, the second with etcd. This is the smallest lab in which the VIP can move.',
   reference:
     'The default. Three control-plane nodes share a VIP through keepalived, and two workers run etcd.',
   single: 'One control-plane node with etcd, and no worker.',
-  stacked: "kubeadm's usual layout: three control-plane nodes that each run etcd, two workers, and CoreDNS.",
+  stacked: 'Three control-plane nodes that each run etcd as a systemd unit, two workers, and CoreDNS.',
   'three-etcd': 'The reference design with a third etcd member, on a sixth host.',
 };
 
@@ -51,7 +53,10 @@ const KEYS: Readonly<Record<string, readonly [meaning: string, computedDefault?:
   guard: [
     'whether a control-plane node [stops its keepalived](topology.md#guard) when it loses kubelet or the network',
   ],
-  dns: ['how CoreDNS runs on the control-plane nodes', '`none`; with an application, `deployment`'],
+  dns: [
+    'how CoreDNS runs on the control-plane nodes',
+    '`none`; with `application` or `kubeadm`, `deployment`',
+  ],
   protect: ['names of hosts that no fault may affect'],
   endpoint: [
     'attached clusters only: address at which clients reach the API, as `host` or `host:port`',
@@ -61,7 +66,7 @@ const KEYS: Readonly<Record<string, readonly [meaning: string, computedDefault?:
   'hosts[].name': ['host name, which is also the name of the node', 'required'],
   'hosts[].address': ['IPv4 address', 'required'],
   'hosts[].roles': [
-    '`master` is a control-plane node, and `node` a worker. A `balancer` is a separate load balancer that holds the VIP; labs cannot have one',
+    '`master` is a control-plane node, and `node` a worker; a host can be both. A `balancer` is a separate load balancer that holds the VIP',
     'required, except for `attach`',
   ],
   'hosts[].priority': [
@@ -103,6 +108,12 @@ const KEYS: Readonly<Record<string, readonly [meaning: string, computedDefault?:
   'balancer.port': ['port on which HAProxy listens', '`8443`; on separate load balancers, `6443`'],
   'balancer.intervalS': ['seconds between two health checks of an apiserver', '`2`'],
   'balancer.fall': ['consecutive failures after which HAProxy stops using an apiserver', '`3`'],
+  files: [
+    '[Your files](your-files.md): for `all`, `masters`, `nodes`, `etcd`, `balancers` or the name of a host, a folder or a list of folders that holdfast lays over the root of each such host.',
+  ],
+  kubeadm: [
+    "Files with [kubeadm's documents](your-files.md#kubeadms-documents). With this key, also as an empty list, etcd on the control-plane nodes runs as kubeadm's static pods.",
+  ],
   application: ['[Your application](lab.md#your-application), which holdfast installs in a lab.'],
   'application.manifests': ['files and folders with Kubernetes manifests'],
   'application.images': ['image archives, and images that the manifests do not name'],

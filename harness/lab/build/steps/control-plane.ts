@@ -1,60 +1,24 @@
 // Runs kubeadm init on the first control-plane node. The other hosts then join through the VIP.
 import { createHash, X509Certificate } from 'node:crypto';
-import { findMainInterface } from '../../../cluster/state/link-addresses.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { kubernetesNodeHosts, type HostPlan, hostsWithRole } from '../../../domain/description.ts';
-import { preferredVipHolder } from '../../../domain/facts.ts';
-import type { DescribedTopology } from '../../../domain/topology/topology.ts';
 import { scaleTimeout } from '../../../util/timeout-scale.ts';
 import { waitFor } from '../../../util/wait.ts';
 import {
   type ClusterCreationContext,
   firstMaster,
+  firstMasterPlan,
   kubectl,
   runOnEachHost,
   otherMasters,
   type LabStepContext,
 } from '../context.ts';
-import { runWithCrashMonitor } from '../crash-monitor.ts';
-import { initConfiguration, joinConfiguration, podPatches } from '../kubeadm.ts';
+import { initConfiguration, joinConfiguration } from '../kubeadm.ts';
+import { podPatches } from '../pod-patches.ts';
+import { runWatchingPrograms } from '../user-files/rejections.ts';
 
 const KUBEADM_CONFIG_PATH = '/run/kubeadm.yaml';
 const EARLY_INIT_PHASES = ['certs all', 'kubeconfig all', 'control-plane all', 'kubelet-start'];
-
-/**
- * Adds the VIP to the first control-plane node by hand, because it is needed before keepalived runs (design document, chapter 3.3.2).
- * keepalived takes the VIP over later.
- */
-export async function bindVip(context: ClusterCreationContext): Promise<void> {
-  await changeBoundVip(context, 'replace');
-}
-
-/**
- * Removes the hand-bound VIP before a late start of keepalived. keepalived itself would not remove an address whose prefix length differs
- * from the configured one.
- */
-export async function unbindVip(context: ClusterCreationContext): Promise<void> {
-  await changeBoundVip(context, 'delete');
-}
-
-/**
- * Returns whether keepalived must start after kubeadm init. If its health check has no weight, keepalived takes the VIP only after an
- * apiserver answers.
- */
-export function startsKeepalivedLate({ kubeVip, keepalived }: DescribedTopology): boolean {
-  return !kubeVip && keepalived.check.weight === 0;
-}
-
-async function changeBoundVip(context: ClusterCreationContext, change: 'replace' | 'delete'): Promise<void> {
-  const { topology, signal } = context;
-  const host = firstMaster(context);
-  // With a /32 prefix, the VIP never becomes the source address of etcd's connections, which would break when keepalived starts.
-  const prefixLength = startsKeepalivedLate(topology) ? 32 : topology.vip.prefixLength;
-  const device = await findMainInterface(host, signal);
-  await host.run(['ip', 'address', change, `${topology.vip.address}/${prefixLength}`, 'dev', device], {
-    signal,
-  });
-}
 
 /**
  * Runs the phases of kubeadm init that need neither etcd nor the VIP while etcd starts. This also hides the five seconds
@@ -63,7 +27,7 @@ async function changeBoundVip(context: ClusterCreationContext, change: 'replace'
 export async function prepareFirstMaster(context: ClusterCreationContext): Promise<void> {
   const { topology, profile, secrets, signal } = context;
   const host = firstMaster(context);
-  const configuration = initConfiguration(topology, preferredVipHolder(topology), profile, secrets);
+  const configuration = initConfiguration(topology, firstMasterPlan(topology), profile, secrets);
   await uploadKubeadmConfig(context, host, configuration);
   const phases = EARLY_INIT_PHASES.map(
     (phase) => `kubeadm init phase ${phase} --config ${KUBEADM_CONFIG_PATH}`,
@@ -76,7 +40,7 @@ export async function initializeControlPlane(context: ClusterCreationContext): P
   const prepared = EARLY_INIT_PHASES.map((phase) => phase.replace(' all', ''));
   const skipped = skipPhasesFlag(context, [...prepared, 'addon/coredns']);
   const argv = ['kubeadm', 'init', '--config', KUBEADM_CONFIG_PATH, '--upload-certs', skipped];
-  const { stdout } = await runWithCrashMonitor(host, context.signal, (signal) =>
+  const { stdout } = await runWatchingPrograms(context, host, (signal) =>
     host.run(argv, { timeoutMs: 420_000, signal }),
   );
   if (!stdout.includes('initialized successfully')) {
@@ -86,10 +50,13 @@ export async function initializeControlPlane(context: ClusterCreationContext): P
 
 /**
  * Labels the nodes with their role, as in chapter 3.3.6 of the design document. The document's typo is corrected: it labels
- * "10-10-102-91.node", but that host's name ends in ".master".
+ * "10-10-102-91.node", but that host's name ends in ".master". A host with both roles counts as a worker, so that it runs the workload.
  */
 export async function labelNodesWithRole(context: LabStepContext, role: 'master' | 'node'): Promise<void> {
-  const names = hostsWithRole(context.topology, role).map(({ name }) => name);
+  const names = hostsWithRole(context.topology, role)
+    .filter(({ roles }) => role === 'node' || !roles.includes('node'))
+    .map(({ name }) => name);
+  if (names.length === 0) return;
   const words = ['label', '--overwrite', 'node', ...names, `kubeadm.alpha.kubernetes.io/role=${role}`];
   const limit = { timeoutMs: 80_000, signal: context.signal };
   // The command is retried, because newer versions of kubeadm join exit before kubelet has registered the node.
@@ -106,7 +73,9 @@ export async function awaitHostsReady(context: ClusterCreationContext): Promise<
 
 export async function awaitKubeProxy(context: ClusterCreationContext): Promise<void> {
   const rollout = ['rollout', 'status', `--timeout=${scaleTimeout(180_000)}ms`, 'daemonset/kube-proxy'];
-  await kubectl(context, ['--namespace', 'kube-system', ...rollout], { timeoutMs: 190_000 });
+  await runWatchingPrograms(context, firstMaster(context), (signal) =>
+    kubectl(context, ['--namespace', 'kube-system', ...rollout], { timeoutMs: 190_000, signal }),
+  );
 }
 
 /** Checks that every control-plane node takes part in each leader election, and that one of these nodes is the leader. */
@@ -132,7 +101,8 @@ export async function verifyLeaderElection(context: ClusterCreationContext): Pro
 export async function joinMasters(context: ClusterCreationContext): Promise<void> {
   const masters = otherMasters(context);
   if (context.profile.kubelet.asksOwnApiServer) await issueKubeletCredentials(context, masters);
-  await runKubeadmJoin(context, masters);
+  // etcd accepts only one new member at a time.
+  await runKubeadmJoin(context.topology.hasEtcdPods ? { ...context, sequential: true } : context, masters);
 }
 
 /**
@@ -158,7 +128,8 @@ async function issueKubeletCredentials(
 }
 
 export async function joinNodes(context: ClusterCreationContext): Promise<void> {
-  await runKubeadmJoin(context, hostsWithRole(context.topology, 'node'));
+  const workers = hostsWithRole(context.topology, 'node').filter(({ roles }) => !roles.includes('master'));
+  await runKubeadmJoin(context, workers);
 }
 
 /** Runs kubeadm join on the hosts, through the VIP. */
@@ -166,13 +137,13 @@ export async function runKubeadmJoin(
   context: ClusterCreationContext,
   hosts: readonly HostPlan[],
 ): Promise<void> {
-  const { topology, profile, secrets, signal } = context;
+  const { topology, profile, secrets } = context;
   const caCertHash = caPublicKeyHash(await firstMaster(context).download('/etc/kubernetes/pki/ca.crt'));
   const argv = ['kubeadm', 'join', '--config', KUBEADM_CONFIG_PATH, skipPhasesFlag(context)];
   await runOnEachHost(context, hosts, async (host, plan) => {
     const configuration = joinConfiguration(topology, plan, profile, secrets, caCertHash);
     await uploadKubeadmConfig(context, host, configuration);
-    await runWithCrashMonitor(host, signal, (joinSignal) =>
+    await runWatchingPrograms(context, host, (joinSignal) =>
       host.run(argv, { timeoutMs: 110_000, signal: joinSignal }),
     );
   });
@@ -183,7 +154,7 @@ async function uploadKubeadmConfig(
   host: Host,
   configuration: string,
 ): Promise<void> {
-  const files = [[KUBEADM_CONFIG_PATH, configuration], ...podPatches(profile, topology.slowness)] as const;
+  const files = [[KUBEADM_CONFIG_PATH, configuration], ...podPatches(profile, topology)] as const;
   await Promise.all(files.map(([path, content]) => host.upload(path, content, { mode: 0o600 })));
 }
 

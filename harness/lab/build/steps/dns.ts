@@ -12,6 +12,8 @@ import { kubectl, runOnEachHost, type LabStepContext } from '../context.ts';
 const MANIFESTS_FOLDER = new URL('../../../../fixtures/manifests/', import.meta.url);
 /** The cluster IP that is written in fixtures/manifests/kube-dns.yaml. */
 const DNS_ADDRESS_IN_MANIFEST = '10.96.0.10';
+const MASTER_LABEL_IN_MANIFEST = 'kubeadm.alpha.kubernetes.io/role: master';
+const CONTROL_PLANE_LABEL = "node-role.kubernetes.io/control-plane: ''";
 const DNS_NAME_TO_RESOLVE = 'kubernetes.default.svc.cluster.local';
 const KUBE_SYSTEM_FLAGS = ['--namespace', 'kube-system'];
 
@@ -38,6 +40,11 @@ export async function switchDnsVariant(
   await removeDns(place, variant);
 }
 
+/** A control-plane node that is also a worker has the design document's label for workers. */
+function hasCombinedHosts(topology: DescribedTopology): boolean {
+  return hostsWithRole(topology, 'master').some(({ roles }) => roles.includes('node'));
+}
+
 /** Resolves when every kube-proxy has rules for the DNS pods, and pods on every node get answers. */
 export async function deployDns(context: LabStepContext): Promise<void> {
   const { topology, signal } = context;
@@ -50,7 +57,8 @@ export async function deployDns(context: LabStepContext): Promise<void> {
   const address = dnsAddress(topology);
   const stdin = manifests
     .join('---\n')
-    .replace(`clusterIP: ${DNS_ADDRESS_IN_MANIFEST}`, `clusterIP: ${address}`);
+    .replace(`clusterIP: ${DNS_ADDRESS_IN_MANIFEST}`, `clusterIP: ${address}`)
+    .replace(MASTER_LABEL_IN_MANIFEST, hasCombinedHosts(topology) ? CONTROL_PLANE_LABEL : '$&');
   await kubectl(context, ['apply', '--filename', '-'], { stdin });
   const kubeDns = `${variant}/kube-dns`;
   if (variant === 'deployment') {

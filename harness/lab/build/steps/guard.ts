@@ -3,7 +3,6 @@
 import { readFile } from 'node:fs/promises';
 import { type HostPlan, hostsWithRole } from '../../../domain/description.ts';
 import { GUARD_TIMING } from '../../../domain/guard-rounds.ts';
-import { API_PORT } from '../../../domain/ports.ts';
 import type { DescribedTopology } from '../../../domain/topology/topology.ts';
 import { type ClusterCreationContext, runOnEachHost } from '../context.ts';
 
@@ -30,7 +29,7 @@ export function guardEnvironmentFile(topology: DescribedTopology, host: HostPlan
   const addresses = (hosts: readonly HostPlan[]): string => hosts.map(({ address }) => address).join(' ');
   return `GUARD_MASTERS="${addresses(others.filter(({ roles }) => roles.includes('master')))}"
 GUARD_OTHERS="${addresses(others.filter(({ roles }) => !roles.includes('master')))}"
-GUARD_API_PORT=${API_PORT}
+GUARD_API_PORT=${topology.cluster.apiPort}
 GUARD_INTERVAL_S=${GUARD_TIMING.intervalS}
 GUARD_FALL=${GUARD_TIMING.fall}
 GUARD_RISE=${GUARD_TIMING.rise}

@@ -1,26 +1,25 @@
 // Writes all configuration files of a host with one command, before any component of the cluster starts.
 import { posix } from 'node:path';
 import { findMainInterface } from '../../../cluster/state/link-addresses.ts';
+import { userKeepalivedConfs } from '../../../config/lab-files/programs.ts';
 import { type Host, shellQuote } from '../../../hosts/host.ts';
-import { type HostPlan, hostsWithRole } from '../../../domain/description.ts';
-import { KUBE_DNS_IMAGE, LOGAPI_IMAGES } from '../../images/index.ts';
+import { type HostPlan, hostsWithRole, vipCandidateHosts } from '../../../domain/description.ts';
+import { etcdImageOf, KUBE_DNS_IMAGE, LOGAPI_IMAGES } from '../../images/index.ts';
 import { centosActivationScript, centosFiles } from '../centos.ts';
 import { type ClusterCreationContext, importImage, runOnEachHost, type LabStepContext } from '../context.ts';
 import { etcdEnvironmentFile } from '../etcd.ts';
 import { haproxyFiles } from '../haproxy.ts';
 import { KEEPALIVED_ENVIRONMENT_FILE, KEEPALIVED_RSYSLOG_RULE, keepalivedConf } from '../keepalived.ts';
 import { cniConfiguration, podRoutesUnit, POD_ROUTES_UNIT_NAME } from '../pod-network.ts';
+import { layUserFiles } from '../user-files/lay.ts';
+import { hasUserPodNetwork } from '../user-files/pods.ts';
 
 // Without this variable, kubelet waits several seconds for a cloud metadata service that does not exist.
 const KUBELET_ENVIRONMENT_FILE = 'AWS_EC2_METADATA_DISABLED=true\n';
-/**
- * These commands run only on control-plane nodes. They load the rsyslog configuration for keepalived, and link admin.conf so that users can
- * run kubectl there, as kubeadm recommends.
- */
-const MASTER_SETUP_COMMANDS = [
-  'systemctl restart rsyslog',
-  'mkdir -p /root/.kube && ln -sfn /etc/kubernetes/admin.conf /root/.kube/config',
-];
+const LOAD_KEEPALIVED_LOG_RULE_COMMAND = 'systemctl restart rsyslog';
+/** With this link, users can run kubectl on a control-plane node, as kubeadm recommends. */
+const LINK_KUBECONFIG_COMMAND =
+  'mkdir -p /root/.kube && ln -sfn /etc/kubernetes/admin.conf /root/.kube/config';
 
 export async function configureHosts(context: ClusterCreationContext): Promise<void> {
   await runOnEachHost(context, context.topology.hosts, (host, plan) => configureHost(context, host, plan));
@@ -33,16 +32,20 @@ export async function configureHost(
 ): Promise<void> {
   const { signal } = context;
   const files = hostConfigFiles(context, plan, await findMainInterface(host, signal));
+  const hasOwnNetwork = hasUserPodNetwork(context.topology);
   const stdin = [
     ...Object.entries(files).map(([path, content]) => writeFileScript(path, content)),
     ...Object.entries(centosFiles(context.topology)).map(
       ([path, content]) => `if [ -d ${posix.dirname(path)} ]; then\n${writeFileScript(path, content)}\nfi`,
     ),
     centosActivationScript(context.topology),
-    `systemctl enable --now --quiet ${POD_ROUTES_UNIT_NAME}`,
-    ...(plan.roles.includes('master') ? MASTER_SETUP_COMMANDS : []),
+    ...(hasOwnNetwork ? [] : [`systemctl enable --now --quiet ${POD_ROUTES_UNIT_NAME}`]),
+    ...(vipCandidateHosts(context.topology).includes(plan) ? [LOAD_KEEPALIVED_LOG_RULE_COMMAND] : []),
+    ...(plan.roles.includes('master') ? [LINK_KUBECONFIG_COMMAND] : []),
+    ...(plan.roles.join() === 'balancer' ? ['systemctl disable --now --quiet kubelet'] : []),
   ].join('\n');
   await host.run(['sh', '-eu', '-s'], { stdin, signal });
+  await layUserFiles(context, plan, 'first');
 }
 
 /** Checks that containerd runs on every host and has the preloaded images. */
@@ -74,7 +77,17 @@ export function neededImages({
 }: Pick<ClusterCreationContext, 'profile' | 'topology'>): readonly string[] {
   const { apiServer, controllerManager, scheduler, kubeProxy, pause } = profile.images;
   const dns = (topology.dns ?? 'none') === 'none' ? [] : [`docker.io/${KUBE_DNS_IMAGE}`];
-  return [apiServer, controllerManager, scheduler, kubeProxy, pause, `docker.io/${LOGAPI_IMAGES.v1}`, ...dns];
+  const etcd = topology.hasEtcdPods ? [etcdImageOf(profile)] : [];
+  return [
+    apiServer,
+    controllerManager,
+    scheduler,
+    kubeProxy,
+    pause,
+    `docker.io/${LOGAPI_IMAGES.v1}`,
+    ...dns,
+    ...etcd,
+  ];
 }
 
 /** Returns the content of the host's configuration files, keyed by path. */
@@ -83,15 +96,21 @@ function hostConfigFiles(
   plan: HostPlan,
   device: string,
 ): Readonly<Record<string, string>> {
+  const canHoldVip = vipCandidateHosts(topology).includes(plan);
   return {
-    '/etc/cni/net.d/10-holdfast.conflist': cniConfiguration(topology, plan),
     '/etc/default/kubelet': KUBELET_ENVIRONMENT_FILE,
-    [`/etc/systemd/system/${POD_ROUTES_UNIT_NAME}`]: podRoutesUnit(topology, plan),
-    ...(plan.roles.includes('etcd') && { '/etc/default/etcd': etcdEnvironmentFile(topology, plan) }),
-    ...(plan.roles.includes('master') && haproxyFiles(topology)),
-    ...(plan.roles.includes('master') &&
+    ...(!hasUserPodNetwork(topology) && {
+      '/etc/cni/net.d/10-holdfast.conflist': cniConfiguration(topology, plan),
+      [`/etc/systemd/system/${POD_ROUTES_UNIT_NAME}`]: podRoutesUnit(topology, plan),
+    }),
+    ...(plan.roles.includes('etcd') &&
+      !topology.hasEtcdPods && { '/etc/default/etcd': etcdEnvironmentFile(topology, plan) }),
+    ...(canHoldVip && haproxyFiles(topology)),
+    ...(canHoldVip &&
       !topology.kubeVip && {
-        '/etc/keepalived/keepalived.conf': keepalivedConf(topology, plan, profile, device),
+        ...(userKeepalivedConfs(topology).length === 0 && {
+          '/etc/keepalived/keepalived.conf': keepalivedConf(topology, plan, profile, device),
+        }),
         '/etc/default/keepalived': KEEPALIVED_ENVIRONMENT_FILE,
         '/etc/rsyslog.d/10-keepalived.conf': KEEPALIVED_RSYSLOG_RULE,
       }),

@@ -14,6 +14,7 @@ export interface LabImage {
 export interface NamedAddress {
   readonly name: string;
   readonly address: string;
+  readonly names?: Readonly<Record<string, string>>;
 }
 
 // This command makes the container resolve names only from /etc/hosts. On an internal network, Docker's resolver gets no answer, so every
@@ -57,7 +58,9 @@ export function hostContainerOptions(
     lab,
     plan,
     image,
-    [WRITE_NSSWITCH_COMMAND, PRIVATE_SYSCTLS_SCRIPT, MOUNT_VAR_SCRIPT].join('\n'),
+    [WRITE_NSSWITCH_COMMAND, ...renameInterfaceScripts(plan), PRIVATE_SYSCTLS_SCRIPT, MOUNT_VAR_SCRIPT].join(
+      '\n',
+    ),
     {
       ...privilegedHostConfig(missing),
       CgroupnsMode: 'private',
@@ -67,6 +70,16 @@ export function hostContainerOptions(
     },
   );
   return { ...options, Volumes: { [VOLUME_MOUNT_POINT]: {} } };
+}
+
+/** Docker calls the interface eth0 at each start. A link must be down to be renamed, which deletes its default route. */
+function renameInterfaceScripts({ interface: name = 'eth0' }: HostPlan): readonly string[] {
+  if (name === 'eth0') return [];
+  return [
+    `gateway=$(ip -4 route show default | cut -d ' ' -f 3)`,
+    `ip link set eth0 down && ip link set eth0 name ${name} && ip link set dev ${name} up`,
+    '[ -z "$gateway" ] || ip route add default via "$gateway"',
+  ];
 }
 
 /** Returns the container options for the observer, an unprivileged container that can capture and shape its own traffic. */
@@ -84,7 +97,7 @@ export function observerContainerOptions(
 
 function labContainerOptions(
   { runId, topology }: TestbedDescriptor,
-  { name, address }: NamedAddress,
+  { name, address, names = {} }: NamedAddress,
   image: LabImage,
   preparation: string,
   hostConfig: object,
@@ -106,7 +119,10 @@ function labContainerOptions(
     },
     HostConfig: {
       NetworkMode: network,
-      ExtraHosts: others.map((other) => `${other.name}:${other.address}`),
+      ExtraHosts: [
+        ...others.map((other) => `${other.name}:${other.address}`),
+        ...Object.entries(names).map((entry) => entry.join(':')),
+      ],
       Dns: ['127.0.0.1'],
       ...hostConfig,
     },

@@ -12,10 +12,16 @@ export interface TakenNetwork {
 
 /**
  * Adds the instance to the second octet of every address of the lab network. Pod and service networks are unchanged: they exist
- * only inside the hosts. @throws UsageError when an octet would exceed 255
+ * only inside the hosts.
+ * @param from the instance whose addresses the topology has
+ * @throws UsageError when an octet would exceed 255
  */
-export function shiftTopologyAddresses(topology: DescribedTopology, instance: number): DescribedTopology {
-  const shift = (address: string): string => shiftAddress(address, instance);
+export function shiftTopologyAddresses(
+  topology: DescribedTopology,
+  instance: number,
+  from = 0,
+): DescribedTopology {
+  const shift = (address: string): string => shiftAddress(address, instance, from);
   const [networkAddress = '', prefixLength = ''] = topology.network.split('/');
   return {
     ...topology,
@@ -26,9 +32,9 @@ export function shiftTopologyAddresses(topology: DescribedTopology, instance: nu
   };
 }
 
-function shiftAddress(address: string, instance: number): string {
+function shiftAddress(address: string, instance: number, from: number): string {
   const octets = ipaddr.IPv4.parse(address).octets;
-  const second = (octets[1] ?? 0) + instance;
+  const second = (octets[1] ?? 0) - from + instance;
   if (!Number.isInteger(instance) || instance < 0 || second > 255) {
     throw new UsageError(
       `instance ${instance} is out of range: the second octet of ${address} would become ${second}`,
@@ -53,8 +59,15 @@ export function instancesToTry(
   taken: readonly TakenNetwork[],
   fixed: number | undefined,
 ): readonly number[] {
+  if (topology.userFiles && fixed)
+    throw new UsageError(
+      `--instance ${fixed} would shift the addresses that the files of this topology name`,
+      {
+        hint: 'leave out --instance',
+      },
+    );
   const [address] = ipaddr.IPv4.parseCIDR(topology.network);
-  const count = 256 - (address.octets[1] ?? 0);
+  const count = topology.userFiles ? 1 : 256 - (address.octets[1] ?? 0);
   const candidates = fixed === undefined ? Array.from({ length: count }, (_, n) => n) : [fixed];
   const holderOf = (instance: number): TakenNetwork | undefined => {
     const { network } = shiftTopologyAddresses(topology, instance);
@@ -63,6 +76,11 @@ export function instancesToTry(
   const free = candidates.filter((instance) => holderOf(instance) === undefined);
   const [first = 0] = candidates;
   const holder = holderOf(first);
+  if (free.length === 0 && holder && topology.userFiles)
+    throw new UsageError(
+      `the files of this topology need the network ${topology.network}, which overlaps ${holder.cidr}, used by ${holder.holder}`,
+      { hint: 'remove that network; holdfast down removes those of labs' },
+    );
   if (free.length === 0 && holder)
     throw networkInUseError(shiftTopologyAddresses(topology, first).network, fixed, holder);
   return free;

@@ -5,6 +5,7 @@ import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { stringify } from 'yaml';
 import { readCredentialsFromAnyHost } from '../../../cluster/host-credentials.ts';
+import { KUBERNETES_SERVICE_NAME } from '../../../cluster/survey/certified-name.ts';
 import { readProcessIdentity, isProcessAlive, type ProcessIdentity } from '../../../hosts/processes.ts';
 import type { Testbed } from '../../../hosts/provider.ts';
 import { stateDirectory } from '../../../hosts/state-directory.ts';
@@ -93,7 +94,8 @@ function renderLabKubeconfig(topology: Description, credentials: KubeCredentials
   const cluster = {
     server: endpointUrl(topology),
     'proxy-url': `http://${LOOPBACK_ADDRESS}:${port}`,
-    'tls-server-name': tlsServerNameOf(topology),
+    // The user's documents for kubeadm need not put the VIP into the certificate.
+    'tls-server-name': topology.userFiles ? KUBERNETES_SERVICE_NAME : tlsServerNameOf(topology),
     'certificate-authority-data': data(credentials.caPem),
   };
   const user = {

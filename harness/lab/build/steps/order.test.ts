@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { loadTopology } from '../../config/read-topology.ts';
-import { clusterCreationSteps } from './create.ts';
+import { loadTopology } from '../../../config/read-topology.ts';
+import { clusterCreationSteps } from './order.ts';
 
 test('without workers, no step needs one of theirs', () => {
   const { topology } = loadTopology('single', 'lab');
@@ -19,8 +19,9 @@ test('kube-vip has the VIP before anything but kubeadm init uses it', () => {
   for (const [index, { needs }] of steps.entries()) {
     expect(names.slice(0, index)).toEqual(expect.arrayContaining([...needs]));
   }
-  const afterInit = steps.filter(({ needs }) => needs.includes('first master initialized'));
-  expect(afterInit.map(({ name }) => name)).toEqual(['kube-vip on the first master']);
+  const [takeover, ...joins] = steps.filter(({ needs }) => needs.includes('first master initialized'));
+  expect(takeover?.name).toBe('kube-vip on the first master');
+  expect(joins.map(({ needs }) => needs.at(-1))).toEqual([takeover?.name, takeover?.name]);
 });
 
 test('keepalived whose check has no weight starts when the first apiserver answers, and before anything else uses the VIP', () => {
@@ -31,6 +32,7 @@ test('keepalived whose check has no weight starts when the first apiserver answe
   for (const [index, { needs }] of steps.entries()) {
     expect(names.slice(0, index)).toEqual(expect.arrayContaining([...needs]));
   }
-  const afterInit = steps.filter(({ needs }) => needs.includes('first master initialized'));
-  expect(afterInit.map(({ name }) => name)).toEqual(['keepalived on the first master']);
+  const [takeover, ...joins] = steps.filter(({ needs }) => needs.includes('first master initialized'));
+  expect(takeover?.name).toBe('keepalived on the first master');
+  expect(joins.map(({ needs }) => needs.at(-1))).toEqual([takeover?.name, takeover?.name]);
 });

@@ -1,0 +1,64 @@
+// Reads what the user's files say about keepalived, kube-vip and the balancer.
+import { posix } from 'node:path';
+import type { BalancerFile } from '../../domain/balancer.ts';
+import { type Description, type HostPlan, vipCandidateHosts } from '../../domain/description.ts';
+import type { KubeVipManifest } from '../../domain/kube-vip.ts';
+import { readHaproxyFile } from '../haproxy/haproxy-file.ts';
+import type { KeepalivedConfFile } from '../keepalived/keepalived-files.ts';
+import { MAX_SCRIPT_BYTES, programOfCommand } from '../keepalived/keepalived-scripts.ts';
+import { findKubeVipManifests } from '../kube-vip/manifests.ts';
+import { readNginxFile } from '../nginx/nginx-file.ts';
+import { readUserText, readUserTexts, userStaticPods } from './host-files.ts';
+
+type LabWithFiles = Pick<Description, 'userFiles' | 'hosts'>;
+
+/** The main configuration file of each program, where its unit reads it. */
+export const CONFIG_PATH_BY_PROGRAM = {
+  keepalived: '/etc/keepalived/keepalived.conf',
+  haproxy: '/etc/haproxy/haproxy.cfg',
+  nginx: '/etc/nginx/nginx.conf',
+} as const;
+
+/** Returns the keepalived.conf of each host that can hold the VIP and has one. Includes and scripts are read from that host's files. */
+export function userKeepalivedConfs(topology: LabWithFiles): readonly KeepalivedConfFile[] {
+  return vipCandidateHosts(topology).flatMap(({ name: host, address }): KeepalivedConfFile[] => {
+    const main =
+      readUserText(topology, host, CONFIG_PATH_BY_PROGRAM.keepalived) ??
+      readUserTexts(topology, host, /\/keepalived\.conf$/)[0];
+    if (!main) return [];
+    const pathOfFile = new Map([[main.file, main.path]]);
+    const readInclude: KeepalivedConfFile['readInclude'] = (pattern, from) => {
+      const path = posix.resolve(posix.dirname(pathOfFile.get(from) ?? main.path), pattern);
+      const found = readUserTexts(topology, host, globToRegExp(path));
+      for (const one of found) pathOfFile.set(one.file, one.path);
+      return found;
+    };
+    const readScript = (command: string): string | undefined => {
+      const text = readUserText(topology, host, programOfCommand(command))?.text;
+      return text !== undefined && text.length < MAX_SCRIPT_BYTES ? text : undefined;
+    };
+    return [{ host, address, file: main.file, text: main.text, readInclude, readScript }];
+  });
+}
+
+function globToRegExp(pattern: string): RegExp {
+  const source = pattern
+    .replaceAll(/[.+^$()|\\[\]]/g, '\\$&')
+    .replaceAll(/\*+/g, '[^/]*')
+    .replaceAll('?', '[^/]')
+    .replaceAll(/\{([^{}]*)\}/g, (_, choices: string) => `(${choices.replaceAll(',', '|')})`);
+  return new RegExp(`^${source}$`);
+}
+
+/** Returns the configuration files of HAProxy and nginx on a host. */
+export function userBalancerFiles(topology: LabWithFiles, { name }: HostPlan): readonly BalancerFile[] {
+  return [
+    ...readUserTexts(topology, name, /haproxy.*\.cfg$/).map(readHaproxyFile),
+    ...readUserTexts(topology, name, /nginx.*\.conf$/).map(readNginxFile),
+  ];
+}
+
+export function userKubeVipManifest(topology: LabWithFiles, { name }: HostPlan): KubeVipManifest | undefined {
+  const files = userStaticPods(topology, name).map((pod) => ({ ...pod, documents: [pod.document] }));
+  return findKubeVipManifests(files).manifests[0];
+}

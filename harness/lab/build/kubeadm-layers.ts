@@ -1,0 +1,101 @@
+// holdfast's part of kubeadm's documents has two layers: defaults below the user's document, and the settings that a lab requires above it.
+import type { YamlMapping } from '../../config/kube-vip/mappings.ts';
+import {
+  type KubeadmDocument,
+  type KubeadmKind,
+  mergeKubeadmSettings,
+} from '../../config/lab-files/kubeadm-documents.ts';
+import { valueAtPath } from '../../config/located-yaml.ts';
+import type { DescribedTopology } from '../../domain/topology/topology.ts';
+import type { KubernetesProfile } from '../images/profiles/profile.ts';
+
+export interface KubeadmLayers {
+  readonly kind: KubeadmKind;
+  readonly defaults: YamlMapping;
+  /** A value that is undefined removes the user's value. */
+  readonly required: YamlMapping;
+}
+
+export function mergeLayers({ kind, defaults, required }: KubeadmLayers, users: YamlMapping): YamlMapping {
+  return mergeKubeadmSettings({ kind }, defaults, users, required);
+}
+
+/** Returns the profile for the version of kubeadm's API in which the user has written this kind, or else any other kind. */
+export function profileForDocuments(
+  profile: KubernetesProfile,
+  documents: readonly KubeadmDocument[],
+  kind: KubeadmKind,
+): KubernetesProfile {
+  const apiVersion = [...documents.filter((one) => one.kind === kind), ...documents]
+    .map(({ yaml }) => String(valueAtPath(yaml.value, ['apiVersion'])))
+    .find((version) => version.startsWith('kubeadm.k8s.io/'));
+  if (apiVersion === undefined || apiVersion === profile.kubeadm.apiVersion) return profile;
+  const isOld = /v1beta[1-3]$/.test(apiVersion);
+  const kubeadm: KubernetesProfile['kubeadm'] = {
+    ...profile.kubeadm,
+    apiVersion,
+    extraArgs: isOld ? 'mapping' : 'list',
+    discoveryTimeout: isOld ? 'discovery.timeout' : 'timeouts.discovery',
+    ecdsaKeys: {},
+    patchesPods: !/v1beta[12]$/.test(apiVersion),
+  };
+  return { ...profile, kubeadm };
+}
+
+export function kubeletLayers({ kubelet }: KubernetesProfile): KubeadmLayers {
+  return {
+    kind: 'KubeletConfiguration',
+    defaults: {
+      apiVersion: kubelet.apiVersion,
+      // By default, the restart back-off doubles with each crash, so a scenario's result would depend on earlier scenarios. One second is
+      // the shortest back-off that kubelet accepts. With a longer back-off, kubelet retries the container only after 10 to 15 s.
+      ...(kubelet.limitsRestartPauses && {
+        featureGates: { KubeletCrashLoopBackOffMax: true },
+        crashLoopBackOff: { maxContainerRestartPeriod: '1s' },
+      }),
+      // Up to v1.20 kubelet reports a pod as Ready only at its next sync, by default after 60 to 90 s (kubernetes/kubernetes#95140).
+      // Scenarios that restart control-plane pods would have to wait for that.
+      syncFrequency: '10s',
+    },
+    required: {
+      cgroupDriver: kubelet.cgroupDriver,
+      failSwapOn: false,
+      ...(kubelet.refusesCgroupV1 && { failCgroupV1: false }),
+      // The hosts share the machine's disk. A full disk must not evict pods or delete preloaded images.
+      evictionHard: { 'memory.available': '0%', 'nodefs.available': '0%', 'imagefs.available': '0%' },
+      evictionSoft: undefined,
+      evictionSoftGracePeriod: undefined,
+      imageGCHighThresholdPercent: 100,
+      imageGCLowThresholdPercent: 99,
+      // These settings describe the size, kernel, cgroups, runtime and resolver of real machines.
+      systemReserved: undefined,
+      kubeReserved: undefined,
+      systemReservedCgroup: undefined,
+      kubeReservedCgroup: undefined,
+      reservedSystemCPUs: undefined,
+      cpuManagerPolicy: undefined,
+      enforceNodeAllocatable: undefined,
+      kubeletCgroups: undefined,
+      protectKernelDefaults: undefined,
+      containerRuntimeEndpoint: undefined,
+      resolvConf: undefined,
+    },
+  };
+}
+
+export function kubeProxyLayers(
+  topology: DescribedTopology,
+  { kubeProxy }: KubernetesProfile,
+): KubeadmLayers {
+  return {
+    kind: 'KubeProxyConfiguration',
+    defaults: { apiVersion: kubeProxy.apiVersion, clusterCIDR: topology.podNetwork },
+    required: {
+      // Zero values stop kube-proxy from changing the kernel's conntrack settings. In a container such a change fails, and kube-proxy would
+      // exit.
+      conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: '0s', tcpCloseWaitTimeout: '0s' },
+      // The other modes need modules that the machine's kernel may lack, and holdfast waits for kube-proxy's rules in iptables.
+      mode: undefined,
+    },
+  };
+}

@@ -1,0 +1,99 @@
+// Decides when each of the user's files goes to its host, and adapts the few files that a lab cannot take as they are.
+import { stringify } from 'yaml';
+import { asMappingList } from '../../../config/kube-vip/mappings.ts';
+import { readUserFileContent, type UserFileContent } from '../../../config/lab-files/folders.ts';
+import {
+  userFilesOn,
+  userStaticPodOf,
+  userStaticPods,
+  type UserStaticPod,
+} from '../../../config/lab-files/host-files.ts';
+import { mergeKubeadmSettings } from '../../../config/lab-files/kubeadm-documents.ts';
+import { LocatedYaml, valueAtPath } from '../../../config/located-yaml.ts';
+import { isMapping } from '../../../config/yaml-documents.ts';
+import { type HostPlan, vipCandidateHosts } from '../../../domain/description.ts';
+import type { DescribedTopology } from '../../../domain/topology/topology.ts';
+import type { KubernetesProfile } from '../../images/profiles/profile.ts';
+import { kubeletLayers } from '../kubeadm-layers.ts';
+
+/** A static pod of keepalived or kube-vip must wait for its turn, and kubeadm would overwrite the files that it writes itself. */
+export type LayingTime = 'first' | 'with the VIP' | 'after kubeadm' | 'never';
+
+export interface FileForHost extends UserFileContent {
+  readonly path: string;
+  readonly source: string;
+  readonly when: LayingTime;
+  /** What the lab changes or leaves out, and why. */
+  readonly override?: string;
+}
+
+const KUBELET_CONFIG_PATH = '/var/lib/kubelet/config.yaml';
+export const KUBEADM_MANIFEST_PATTERN =
+  /^\/etc\/kubernetes\/manifests\/(kube-apiserver|kube-controller-manager|kube-scheduler|etcd)\.yaml$/;
+const SYSCTL_FILE_PATTERN = /^\/(etc|usr\/lib|lib)\/sysctl\.(conf|d\/.+)$/;
+const SYSCTL_OUTSIDE_NETWORK_PATTERN = /^[ \t]*-?(?!net[./])\w.*$/gm;
+
+const LEFT_OUT_FILES: readonly (readonly [paths: RegExp, reason: string])[] = [
+  [/^\/etc\/(hostname|resolv\.conf|nsswitch\.conf|fstab|machine-id)$/, 'the lab sets this itself'],
+  [/^\/etc\/containerd\/config\.toml$/, 'containerd needs other settings inside a container'],
+  [/^\/etc\/kubernetes\/[\w-]*(admin|kubelet|scheduler|manager)\.conf$/, 'a lab has its own credentials'],
+];
+
+export function filesForHost(
+  topology: DescribedTopology,
+  plan: HostPlan,
+  profile: KubernetesProfile,
+): readonly FileForHost[] {
+  const { userFiles, kubeVip } = topology;
+  if (!userFiles) return [];
+  const pods = userStaticPods(topology, plan.name);
+  const vipPod = vipCandidateHosts(topology).includes(plan)
+    ? userStaticPodOf(topology, plan.name, kubeVip ? 'kube-vip' : 'keepalived')
+    : undefined;
+  return Object.entries(userFilesOn(topology, plan.name)).map(([path, file]): FileForHost => {
+    const isKubeadms =
+      KUBEADM_MANIFEST_PATTERN.test(path) ||
+      /^\/var\/lib\/kubelet\/(config\.yaml|kubeadm-flags\.env)$/.test(path);
+    const when = isKubeadms ? 'after kubeadm' : path === vipPod?.path ? 'with the VIP' : 'first';
+    const given: FileForHost = { path, source: file.source, when, ...readUserFileContent(userFiles, file) };
+    const [, reason] = LEFT_OUT_FILES.find(([paths]) => paths.test(path)) ?? [];
+    if (reason !== undefined) return { ...given, when: 'never', override: `left out, because ${reason}` };
+    // The provider adds the names in this file to its own.
+    if (path === '/etc/hosts') return { ...given, when: 'never' };
+    if (given.link !== undefined) return given;
+    if (SYSCTL_FILE_PATTERN.test(path)) return withNetworkSysctlsOnly(given);
+    if (path === KUBELET_CONFIG_PATH) return withLabKubeletSettings(given, profile);
+    const pod = pods.find((one) => one.path === path);
+    return pod ? withoutPulls(given, pod) : given;
+  });
+}
+
+function withNetworkSysctlsOnly(file: FileForHost): FileForHost {
+  const text = file.content.toString();
+  const kept = text.replaceAll(SYSCTL_OUTSIDE_NETWORK_PATTERN, '# $&');
+  const override = 'only its net.* settings, because the others would change the kernel of this machine';
+  return kept === text ? file : { ...file, content: Buffer.from(kept), override };
+}
+
+function withLabKubeletSettings(file: FileForHost, profile: KubernetesProfile): FileForHost {
+  const context = { what: 'KubeletConfiguration', hint: 'kubelet would not start with this file' };
+  const { value } = new LocatedYaml(file.content.toString(), file.source, context);
+  const merged = mergeKubeadmSettings(isMapping(value) ? value : {}, kubeletLayers(profile).required);
+  const override = 'the settings for cgroups, swap, eviction and reserved resources';
+  return { ...file, content: Buffer.from(stringify(merged)), override };
+}
+
+function withoutPulls(file: FileForHost, { document }: UserStaticPod): FileForHost {
+  const pod = structuredClone(document.value);
+  const pulling = ['initContainers', 'containers']
+    .flatMap((key) => asMappingList(valueAtPath(pod, ['spec', key])))
+    .filter(({ image, imagePullPolicy }) => {
+      const isPinned = /[:@](?!latest$)[^/]+$/.test(String(image));
+      return (imagePullPolicy ?? (isPinned ? 'IfNotPresent' : 'Always')) === 'Always';
+    });
+  if (pulling.length === 0) return file;
+  for (const container of pulling) Object.assign(container, { imagePullPolicy: 'IfNotPresent' });
+  // Kubernetes reads YAML 1.1, in which words such as "on" need quotes.
+  const content = Buffer.from(stringify(pod, { version: '1.1' }));
+  return { ...file, content, override: 'imagePullPolicy, because a lab reaches no registry' };
+}
