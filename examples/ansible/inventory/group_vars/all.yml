@@ -1,0 +1,13 @@
+# The roles write every file below this folder. It is empty on real hosts, and render.yml sets it.
+render_root: ''
+
+kubernetes_version: v1.34.3
+cluster_name: production
+pod_network: 10.244.0.0/16
+service_network: 10.96.0.0/16
+
+# In our DNS, this name leads to the VIP.
+api_name: api.k8s.example.internal
+api_vip: 10.10.40.10
+api_port: 8443
+apiserver_port: 6443

@@ -1,0 +1,5 @@
+- name: Reload keepalived
+  ansible.builtin.systemd:
+    name: keepalived
+    state: reloaded
+  when: not render_root
