@@ -1,0 +1,6 @@
+# What we know and live with. Any other finding or failure turns the jobs red.
+accept:
+  - scenario: soak
+    cause: second-holder-cannot-serve
+    upTo: 60s
+    reason: A frozen host keeps answering for the VIP. Only a hardware watchdog would help, and our hosts have none.
