@@ -221,6 +221,11 @@ function clusterLayers(
       kubernetesVersion: profile.kubernetesVersion,
       imageRepository: profile.images.repository,
       etcd: topology.hasEtcdPods ? { local } : { external },
+      // holdfast's pod network has fixed subnets, so the nodes must not be given others.
+      ...(isUsers &&
+        !hasUserPodNetwork(topology) && {
+          controllerManager: { extraArgs: formatExtraArgs({ 'allocate-node-cidrs': 'false' }, profile) },
+        }),
     },
   };
 }
