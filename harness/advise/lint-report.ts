@@ -11,7 +11,8 @@ import { applyRules, LINT_RULES } from '../lint/index.ts';
 import { downHosts } from '../domain/down-hosts.ts';
 import {
   type AcceptedFinding,
-  mergeAndSortFindings,
+  markAcceptedFindings,
+  isOpenFinding,
   isAcceptedBy,
   type LintFinding,
   locationsOf,
@@ -81,21 +82,14 @@ function singleNodeWorkloadsByHost(pods: ClusterPods): NonNullable<LintReport['w
     .sort((one, other) => other.stops.length - one.stops.length || one.host.localeCompare(other.host));
 }
 
-/** Sorts the findings and marks those that holdfast.yaml accepts. Identical findings are merged, unless only some of them are accepted. */
+/** Marks the findings that holdfast.yaml accepts, and lists what is broken now first. */
 export function toReportedFindings(
   findings: readonly LintFinding[],
   accept: readonly AcceptedFinding[],
 ): readonly ReportedFinding[] {
-  const reasonFor = (finding: LintFinding): string | undefined =>
-    accept.find((entry) => isAcceptedBy(finding, entry))?.reason;
-  const open = mergeAndSortFindings(findings.filter((finding) => reasonFor(finding) === undefined));
-  const accepted = [...new Set(accept.map(({ reason }) => reason))].flatMap((reason) =>
-    mergeAndSortFindings(findings.filter((finding) => reasonFor(finding) === reason)).map((one) => ({
-      ...one,
-      accepted: reason,
-    })),
-  );
-  return [...open.filter(isBrokenNow), ...open.filter((one) => !isBrokenNow(one)), ...accepted];
+  const all = markAcceptedFindings(findings, accept);
+  const isUrgent = (one: ReportedFinding): boolean => one.accepted === undefined && isBrokenNow(one);
+  return [...all.filter(isUrgent), ...all.filter((one) => !isUrgent(one))];
 }
 
 export function isBrokenNow({ id }: LintFinding): boolean {
@@ -113,7 +107,9 @@ export function withUnmatchedAcceptances(
     // A skipped rule might have reported the accepted finding.
     reports.some(({ skippedRules }) => skippedRules?.includes(entry.id)) ||
     accepted.some((one) =>
-      [one.where, ...locationsOf(one)].some((where) => isAcceptedBy({ id: one.id, where }, entry)),
+      [one.where, ...locationsOf(one), ...(one.files ?? [])].some((where) =>
+        isAcceptedBy({ id: one.id, where }, entry),
+      ),
     );
   const unmatchedAcceptances = accept.filter((entry) => !isMatched(entry));
   return reports.map((one, index) =>
@@ -133,8 +129,5 @@ export function isUnacceptedHostLoss(loss: HostLossAnswer, { findings }: LintRep
 
 export function hasLintFailed(report: LintReport): boolean {
   const { findings, hosts = [] } = report;
-  return (
-    findings.some(({ severity, accepted }) => severity !== 'note' && accepted === undefined) ||
-    hosts.some((loss) => isUnacceptedHostLoss(loss, report))
-  );
+  return findings.some(isOpenFinding) || hosts.some((loss) => isUnacceptedHostLoss(loss, report));
 }

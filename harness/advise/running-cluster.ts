@@ -6,7 +6,7 @@ import type { SnapshotWithDesign } from '../domain/snapshot.ts';
 import { findTestbeds, pickCluster, withTestbed } from '../run/testbeds/find.ts';
 import { UsageError } from '../util/errors.ts';
 import { withKubeconfig } from './through-kubeconfig.ts';
-import { snapshotOfTestbed } from './through-testbed.ts';
+import { snapshotOfTestbed } from '../run/testbeds/snapshot.ts';
 
 export interface RunningClusterChoice extends KubeconfigChoice {
   /** Name or run ID of a lab or an attached cluster. Default: the cluster of the kubeconfig. */

@@ -12,6 +12,10 @@ export interface LintFinding {
   readonly where: string;
   /** The separate locations, if `where` lists several. */
   readonly locations?: readonly string[];
+  /** In a lab that was built from the user's files: those that the finding is about, each as "path" or "path:line". */
+  readonly files?: readonly string[];
+  /** The programs whose configuration is at fault, and a text to search for in it. Set if the rule's id does not determine them. */
+  readonly about?: { readonly programs: readonly string[]; readonly text?: string | undefined };
   readonly what: string;
   readonly consequence: string;
   readonly remedy: string;
@@ -58,7 +62,13 @@ export function mergeAndSortFindings<AnyFinding extends LintFinding>(
   for (const finding of findings) {
     const key = `${finding.id} ${finding.what} ${finding.remedy}`;
     const known = merged.get(key);
-    merged.set(key, known ? { ...finding, ...atLocations([known, finding].flatMap(locationsOf)) } : finding);
+    const same = known ? [known, finding] : [];
+    const files = [...new Set(same.flatMap((one) => one.files ?? []))];
+    merged.set(key, {
+      ...finding,
+      ...(known && atLocations(same.flatMap(locationsOf))),
+      ...(files.length > 0 && { files }),
+    });
   }
   return [...merged.values()].toSorted(
     (one, other) => SEVERITY_ORDER.indexOf(one.severity) - SEVERITY_ORDER.indexOf(other.severity),
@@ -73,9 +83,9 @@ export interface AcceptedFinding {
   readonly reason: string;
 }
 
-/** A finding with several locations is accepted only if the entry covers all of its locations. */
+/** A finding with several locations is accepted only if the entry covers all of its locations, or all of its files. */
 export function isAcceptedBy(
-  finding: Pick<LintFinding, 'id'> & FindingLocation,
+  finding: Pick<LintFinding, 'id' | 'files'> & FindingLocation,
   entry: AcceptedFinding,
 ): boolean {
   if (finding.id !== entry.id) return false;
@@ -83,5 +93,37 @@ export function isAcceptedBy(
     [entry.where, ...entry.where.split(', ')].some((pattern) =>
       [place, place.replace(/:\d+$/, '')].some((one) => matchesWildcard(one, pattern)),
     );
-  return finding.where === entry.where || locationsOf(finding).every(covers);
+  return (
+    finding.where === entry.where ||
+    locationsOf(finding).every(covers) ||
+    (finding.files?.every(covers) ?? false)
+  );
+}
+
+/** Whether the finding fails `lint`, and a run on a lab with the user's files. */
+export function isOpenFinding({
+  severity,
+  accepted,
+}: {
+  readonly severity: Severity;
+  readonly accepted?: string | undefined;
+}): boolean {
+  return severity !== 'note' && accepted === undefined;
+}
+
+/** Sorts the findings and marks those that holdfast.yaml accepts. Identical findings are merged, unless only some of them are accepted. */
+export function markAcceptedFindings(
+  findings: readonly LintFinding[],
+  accept: readonly AcceptedFinding[],
+): readonly (LintFinding & { readonly accepted?: string })[] {
+  const reasonFor = (finding: LintFinding): string | undefined =>
+    accept.find((entry) => isAcceptedBy(finding, entry))?.reason;
+  const open = mergeAndSortFindings(findings.filter((finding) => reasonFor(finding) === undefined));
+  const accepted = [...new Set(accept.map(({ reason }) => reason))].flatMap((reason) =>
+    mergeAndSortFindings(findings.filter((finding) => reasonFor(finding) === reason)).map((one) => ({
+      ...one,
+      accepted: reason,
+    })),
+  );
+  return [...open, ...accepted];
 }

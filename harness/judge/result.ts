@@ -27,6 +27,7 @@ import {
 } from './outage-schema.ts';
 import { promiseResultFields } from './promises/schema.ts';
 import { timerResultSchema } from './run-timers.ts';
+import { userFilesResultSchema } from './user-files/schema.ts';
 import { VERDICTS } from './verdict.ts';
 import { reasonSchema, violationResultFields } from './violations/schema.ts';
 import { writesSchema } from './writes-schema.ts';
@@ -286,6 +287,9 @@ export const runResultSchema = readonlyObject({
     .describe('what the design promises for single losses, whether or not they were tried'),
   unknown: readonlyArray(z.string()).optional().describe('what holdfast could not read, and where it looked'),
   ...runCauseFields,
+  userFiles: userFilesResultSchema
+    .optional()
+    .describe('set for a run on a lab that was built from your files'),
   change: designChangeResultSchema,
   scenarios: readonlyArray(scenarioResultSchema),
   noise: noiseSummarySchema,

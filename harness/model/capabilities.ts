@@ -120,7 +120,11 @@ function apiOutcome(plane: ControlPlaneState): CapabilityOutcome {
       : slowestTerms(
           etcdFailoverTerms(plane),
           unreachableMemberTerms(apiserversUsedByClients(plane), plane),
-          limitTerm('health checks of the balancer', balancerDetectionMs(plane)),
+          limitTerm(
+            'health checks of the balancer',
+            balancerDetectionMs(plane),
+            'health checks of the balancer',
+          ),
         );
   return createOutcome(answer, because, slowestTerms(move.terms, guards, notice));
 }
@@ -227,7 +231,7 @@ function etcdMemberOutcome(host: string, plane: ControlPlaneState): CapabilityOu
   const answer = quorum.serving.includes(host) ? certain : false;
   return createOutcome(answer, describeQuorum(quorum), [
     ...limitTerm('shutdown of the member', memberShutdownDelayMs(plane)),
-    ...limitTerm(ETCD_ELECTION_TERM_NAME, maxDatastoreElectionMs(plane)),
+    ...limitTerm(ETCD_ELECTION_TERM_NAME, maxDatastoreElectionMs(plane), 'election-timeout of etcd'),
   ]);
 }
 
@@ -289,7 +293,9 @@ function etcdFailoverTerms(plane: ControlPlaneState): TimeLimitTerms {
   const masters = hostsWithRole(topology, 'master');
   if (masters.every(({ name }) => etcdHostsUsedBy(topology, name)?.length === 1)) {
     const keepsLeader = quorum.state === 'kept' && quorum.serving.some((member) => member === etcdLeader);
-    return keepsLeader ? [] : limitTerm(ETCD_ELECTION_TERM_NAME, maxEtcdElectionMs(topology));
+    return keepsLeader
+      ? []
+      : limitTerm(ETCD_ELECTION_TERM_NAME, maxEtcdElectionMs(topology), 'election-timeout of etcd');
   }
   const hasClosedConnections = quorum.members.every((member) => {
     const how = damage.lostProcess(member, 'etcd')?.how ?? 'killed';
@@ -299,7 +305,7 @@ function etcdFailoverTerms(plane: ControlPlaneState): TimeLimitTerms {
     );
   });
   return [
-    ...limitTerm(ETCD_ELECTION_TERM_NAME, maxEtcdElectionMs(topology)),
+    ...limitTerm(ETCD_ELECTION_TERM_NAME, maxEtcdElectionMs(topology), 'election-timeout of etcd'),
     ...(hasClosedConnections ? [] : SILENT_MEMBER_TIMEOUT_TERMS),
   ];
 }

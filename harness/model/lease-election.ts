@@ -1,7 +1,7 @@
 // Models kube-vip in ARP mode, where the control-plane node that holds the lease has the VIP. kube-vip uses the apiserver on its own host.
 // If it cannot renew the lease, it gives up the VIP and restarts (kube-vip, pkg/cluster; client-go, tools/leaderelection).
 import type { KubeVipLease } from '../domain/description.ts';
-import { timeLimitFromTerms } from './time-limit.ts';
+import { limitTerm, timeLimitFromTerms } from './time-limit.ts';
 import type { ClusterDamage } from './damage.ts';
 import { isVipLeftOnHost, type VipElectionResult } from './election.ts';
 import type { TimeLimit } from './schema.ts';
@@ -18,12 +18,13 @@ const LEASE_TAKEOVER_ALLOWANCE_MS = 1_000;
  */
 export function leaseTakeoverLimit({ durationS, retryPeriodS }: KubeVipLease, electionMs = 0): TimeLimit {
   return timeLimitFromTerms([
-    ...(electionMs === 0 ? [] : [{ name: 'election of etcd', ms: electionMs }]),
-    { name: 'lease duration', ms: 1000 * durationS },
-    {
-      name: `two looks at the lease (2 × ${MAX_POLL_GAP_IN_RETRY_PERIODS} × retry period)`,
-      ms: 1000 * 2 * MAX_POLL_GAP_IN_RETRY_PERIODS * retryPeriodS,
-    },
+    ...limitTerm('election of etcd', electionMs, 'election-timeout of etcd'),
+    ...limitTerm('lease duration', 1000 * durationS, 'lease of kube-vip'),
+    ...limitTerm(
+      `two looks at the lease (2 × ${MAX_POLL_GAP_IN_RETRY_PERIODS} × retry period)`,
+      1000 * 2 * MAX_POLL_GAP_IN_RETRY_PERIODS * retryPeriodS,
+      'lease of kube-vip',
+    ),
     { name: 'takeover allowance', ms: LEASE_TAKEOVER_ALLOWANCE_MS },
   ]);
 }

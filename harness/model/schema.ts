@@ -4,8 +4,17 @@ import { durationMsSchema } from '../util/schema.ts';
 
 export const namedDurationSchema = z.object({ name: z.string(), ms: durationMsSchema }).readonly();
 
+export const termSettingSchema = z
+  .string()
+  .optional()
+  .describe('the setting that determines this time; absent if there is none');
+
+const limitTermSchema = z
+  .object({ name: z.string(), ms: durationMsSchema, setting: termSettingSchema })
+  .readonly();
+
 export const timeLimitSchema = z
-  .object({ terms: z.array(namedDurationSchema).readonly(), totalMs: durationMsSchema })
+  .object({ terms: z.array(limitTermSchema).readonly(), totalMs: durationMsSchema })
   .readonly()
   .describe('time limit for the failover, term by term');
 

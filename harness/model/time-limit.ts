@@ -1,5 +1,6 @@
-import type { TimeLimit } from './schema.ts';
 // Time limits that are built as sums of named terms, so that a report can show where each limit comes from.
+import type { FileSettingName } from '../domain/topology/file-settings.ts';
+import type { TimeLimit } from './schema.ts';
 
 export type TimeLimitTerm = TimeLimit['terms'][number];
 
@@ -10,8 +11,8 @@ export function timeLimitFromTerms(terms: TimeLimitTerms): TimeLimit {
 }
 
 /** Returns a list with one term, or an empty list if the term takes no time. */
-export function limitTerm(name: string, ms: number): TimeLimitTerms {
-  return ms > 0 ? [{ name, ms }] : [];
+export function limitTerm(name: string, ms: number, setting?: FileSettingName): TimeLimitTerms {
+  return ms > 0 ? [{ name, ms, ...(setting && { setting }) }] : [];
 }
 
 export function sumOfTermsMs(terms: TimeLimitTerms): number {

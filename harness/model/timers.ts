@@ -95,7 +95,7 @@ export function endpointRemovalTime(description: Description): {
 } {
   const graceMs = timerMsOrInfinity(description, 'nodeGrace');
   const terms = [
-    ...limitTerm('node monitor grace period', graceMs),
+    ...limitTerm('node monitor grace period', graceMs, 'node-monitor-grace-period'),
     ...limitTerm('node monitor period', NODE_MONITOR_PERIOD_MS),
     ...limitTerm('update of the endpoints', ENDPOINTS_ALLOWANCE_MS),
   ];

@@ -238,7 +238,11 @@ export function leaderChangeMs(plane: ControlPlaneState): number {
 }
 
 export function leaderChangeTerms(plane: ControlPlaneState): TimeLimitTerms {
-  return limitTerm('new leader (lease duration + 4.4 × retry period)', leaderChangeMs(plane));
+  return limitTerm(
+    'new leader (lease duration + 4.4 × retry period)',
+    leaderChangeMs(plane),
+    'leader-elect-lease-duration',
+  );
 }
 
 /**

@@ -1,7 +1,9 @@
 // The events of a run's journal, one JSON object per line. `atMs` is the time since the start of the run (harness/util/clock.ts).
 // Everything that holdfast reports is computed from these events.
 import type { ClusterDescription, Description, TestbedDescriptor } from '../domain/description.ts';
+import type { AcceptedFinding, LintFinding } from '../domain/finding.ts';
 import type { ApiserverTestResult } from '../domain/inspection.ts';
+import type { SettingPlace } from '../domain/topology/file-settings.ts';
 import type { VrrpInstance } from '../domain/vrrp.ts';
 import type { AcceptedWeakness } from '../domain/weakness.ts';
 import type { ClockOrigin } from '../util/clock.ts';
@@ -39,6 +41,8 @@ export interface RunStarted {
   readonly change?: DesignChange;
   /** The weaknesses that holdfast.yaml accepts. The field is absent if there are none. */
   readonly accept?: readonly AcceptedWeakness[];
+  /** Set if the findings of lint count towards the verdict, as they do on a lab with the user's files. */
+  readonly lint?: { readonly accept: readonly AcceptedFinding[] };
 }
 
 /** One of several parts of a run. `current` counts from 1. */
@@ -75,6 +79,17 @@ export interface ClusterSurveyed {
   readonly type: 'cluster.surveyed';
   readonly atMs: number;
   readonly cluster: ClusterDescription;
+}
+
+/** What the rules of lint have found in a lab that was built from the user's files. */
+export interface ClusterLinted {
+  readonly type: 'cluster.linted';
+  readonly atMs: number;
+  /** Findings about holdfast's own parts of the lab are left out. */
+  readonly findings: readonly LintFinding[];
+  readonly notChecked: readonly string[];
+  /** Where the user's files have the settings that reports may name, keyed as in `FILE_SETTINGS`. */
+  readonly settings: Readonly<Record<string, SettingPlace>>;
 }
 
 export interface ScenarioStarted {
@@ -243,6 +258,7 @@ export type JournalEvent =
   | StepEvent
   | TestbedReady
   | ClusterSurveyed
+  | ClusterLinted
   | ScenarioStarted
   | CommandRan
   | VrrpConfigured

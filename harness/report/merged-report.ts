@@ -1,6 +1,7 @@
 // Combines the reports of all shards into the report of the whole run.
 import { summarizeRunOutcome } from '../judge/results/judge.ts';
 import type { RunResultFile } from '../judge/result.ts';
+import { slowestOfEachSetting } from '../judge/user-files/slow-settings.ts';
 import type { RunReport, ScenarioReport } from './report.ts';
 
 /**
@@ -37,7 +38,7 @@ export function mergeShardReports(whole: RunReport, shards: readonly RunReport[]
         interrupted,
         shards: parts.map((part, index) => ({ shard: index + 1, run: part?.run.id })),
       },
-      ...summarizeRunOutcome(judged, interrupted, cleanupFailures),
+      ...summarizeRunOutcome(judged, interrupted, cleanupFailures, mergeUserFiles(whole.result, results)),
       provision: longestProvision(results),
       timers: results[0]?.timers,
       design: results[0]?.design,
@@ -45,6 +46,21 @@ export function mergeShardReports(whole: RunReport, shards: readonly RunReport[]
       scenarios: judged,
     },
   };
+}
+
+/** The whole run has the findings of all shards, but only the shards have the scenarios that lead to settings. */
+function mergeUserFiles(
+  { userFiles }: RunResultFile,
+  shards: readonly RunResultFile[],
+): RunResultFile['userFiles'] {
+  const parts = shards.flatMap((one) => one.userFiles ?? []);
+  return (
+    userFiles && {
+      ...userFiles,
+      slowSettings: slowestOfEachSetting(parts.flatMap(({ slowSettings }) => slowSettings)),
+      causes: Object.fromEntries(parts.flatMap(({ causes }) => Object.entries(causes))),
+    }
+  );
 }
 
 /** Returns the latest timestamp, or undefined if a timestamp is missing because its shard was killed. */

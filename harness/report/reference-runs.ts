@@ -5,9 +5,11 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { failureResultsSchema } from '../judge/failure-schema.ts';
 import { timerResultSchema } from '../judge/run-timers.ts';
+import { fileDigestsSchema } from '../judge/user-files/schema.ts';
 import { VERDICTS } from '../judge/verdict.ts';
 import { UsageError } from '../util/errors.ts';
 import { groupBy } from '../util/grouped.ts';
+import { lastGoodRun } from './trend/changed-files.ts';
 import {
   sortRunsByStartTime,
   comparableRunKey,
@@ -29,6 +31,8 @@ const referenceRunsSchema: z.ZodType<TrendRun[]> = z.array(
     cleanliness: z.enum(['clean', 'dirty', 'unknown']),
     promisesMs: z.record(z.string(), z.union([z.number(), z.literal('never')])),
     timers: z.array(timerResultSchema).optional(),
+    files: fileDigestsSchema.optional(),
+    findings: z.array(z.string()).optional(),
     scenarios: z.array(
       z.object({
         name: z.string(),
@@ -75,7 +79,8 @@ export function saveReferenceRuns(reports: string, allRuns: readonly TrendRun[])
   const needed = new Set(
     [...groupBy(allRuns, comparableRunKey).values()].flatMap((alike) => {
       const { outcomes, times } = compareRunHistory(alike);
-      return [...outcomes, ...times].flatMap(({ decisive }) => decisive);
+      const good = lastGoodRun(alike, alike[0]?.topology ?? '');
+      return [...[...outcomes, ...times].flatMap(({ decisive }) => decisive), ...(good ? [good] : [])];
     }),
   );
   const path = join(reports, REFERENCE_RUNS_FILE);

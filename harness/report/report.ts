@@ -7,6 +7,7 @@ import type { Chart } from './chart.ts';
 import type { LogBlock } from './reporters/sections/blocks.ts';
 import type { ToleranceRow } from './reporters/tolerance.ts';
 import type { FaultTrial } from './reporters/trial.ts';
+import type { ChangedFiles } from './trend/changed-files.ts';
 import type { TrendRun } from './trend/measures.ts';
 import type { AcceptedBaseline } from './trend/regressions.ts';
 
@@ -54,6 +55,8 @@ export interface RunReport {
   readonly earlier?: readonly TrendRun[] | undefined;
   /** The state of this cluster that the user has accepted, if any. */
   readonly baseline?: AcceptedBaseline | undefined;
+  /** How the user's files differ from those of the last good run. Absent without such files or such a run. */
+  readonly changedFiles?: ChangedFiles | undefined;
   /** The number of journal lines that could not be read. */
   readonly unreadableLines: number;
 }

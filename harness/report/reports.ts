@@ -2,8 +2,9 @@
 import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { judgeScenario, buildRunResult } from '../judge/results/judge.ts';
+import type { AcceptedFinding } from '../domain/finding.ts';
 import { type AcceptedWeakness, replaceUserWeaknesses } from '../domain/weakness.ts';
-import type { JournalEvent, ScenarioRecord, ScenarioStarted } from '../record/events.ts';
+import type { JournalEvent, RunStarted, ScenarioRecord, ScenarioStarted } from '../record/events.ts';
 import { JournalReader, requireRunStarted } from '../record/journal.ts';
 import { ScenarioSplitter } from '../record/scenario-splitter.ts';
 import { asError } from '../util/errors.ts';
@@ -24,9 +25,19 @@ import { splitIntoFaultTrials } from './reporters/trial.ts';
 /**
  * Judges a journal and builds its report. In a merged journal, the start event of the whole run precedes the journals of the shards.
  * @param accept the accepted weaknesses to use instead of the user's entries that the run recorded
+ * @param acceptFindings the same for findings
  * @throws UsageError if the journal cannot be read
  */
-export function buildReportFromJournal(path: string, accept?: readonly AcceptedWeakness[]): RunReport {
+export function buildReportFromJournal(
+  path: string,
+  accept?: readonly AcceptedWeakness[],
+  acceptFindings?: readonly AcceptedFinding[],
+): RunReport {
+  const withAcceptances = (run: RunStarted): RunStarted => ({
+    ...run,
+    ...(accept && { accept: replaceUserWeaknesses(run.accept, accept) }),
+    ...(run.lint && acceptFindings && { lint: { accept: acceptFindings } }),
+  });
   const reader = new JournalReader(path);
   const whole = new ReportBuilder(path);
   const shards: ReportBuilder[] = [];
@@ -34,12 +45,9 @@ export function buildReportFromJournal(path: string, accept?: readonly AcceptedW
   for (const event of reader.readToEnd()) {
     if (event.type === 'run.started' && !isFirst) shards.push(new ReportBuilder(path));
     isFirst = false;
-    (shards.at(-1) ?? whole).add(
-      accept && event.type === 'run.started'
-        ? { ...event, accept: replaceUserWeaknesses(event.accept, accept) }
-        : event,
-    );
-    if (shards.length > 0 && MACHINE_LOAD_EVENT_TYPES.has(event.type)) whole.add(event);
+    (shards.at(-1) ?? whole).add(event.type === 'run.started' ? withAcceptances(event) : event);
+    if (shards.length > 0 && (MACHINE_LOAD_EVENT_TYPES.has(event.type) || event.type === 'cluster.linted'))
+      whole.add(event);
   }
   const report = whole.report(reader.unreadableLines);
   const complete = { ...report, ...readComparisonReferences(dirname(path), report) };
@@ -64,6 +72,7 @@ const RUN_LEVEL_EVENT_TYPES: ReadonlySet<JournalEvent['type']> = new Set<Journal
   'step.finished',
   'step.failed',
   'lab.ready',
+  'cluster.linted',
   'baseline',
   'vrrp.configured',
   'scenario.started',

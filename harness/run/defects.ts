@@ -5,8 +5,8 @@ import { surveyHost } from '../cluster/survey/host-survey.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import { applyRules } from '../lint/index.ts';
 import type { Description } from '../domain/description.ts';
-import type { Defect } from '../domain/finding.ts';
-import { valueIfRead } from '../domain/snapshot.ts';
+import type { Defect, LintFinding } from '../domain/finding.ts';
+import { type Snapshot, valueIfRead } from '../domain/snapshot.ts';
 import { withCluster } from './testbeds/find.ts';
 
 /**
@@ -25,11 +25,18 @@ export async function describeClusterWithDefects(
     withCluster(testbed, (cluster) => snapshotThroughHosts(cluster, coverage, { surveyOf })),
   );
   for (const { text, needsAccess } of coverage.gaps) if (!needsAccess) note(`not checked: ${text}`);
-  const defects =
-    snapshot &&
-    applyRules(snapshot).findings.filter(
-      (one): one is Defect => one.proof !== undefined && one.severity !== 'note',
-    );
+  return withDefects(topology, snapshot, snapshot && applyRules(snapshot).findings);
+}
+
+/** Adds the defects among the findings to the description, and the hosts that the snapshot lacks. */
+export function withDefects(
+  topology: Description,
+  snapshot: Snapshot | undefined,
+  findings: readonly LintFinding[] | undefined,
+): Description {
+  const defects = findings?.filter(
+    (one): one is Defect => one.proof !== undefined && one.severity !== 'note',
+  );
   const read = (valueIfRead(snapshot?.hosts) ?? []).map(({ host }) => host);
   const uncheckedHosts = topology.hosts.map(({ name }) => name).filter((name) => !read.includes(name));
   return { ...topology, cluster: { ...topology.cluster, ...(defects && { defects }), uncheckedHosts } };

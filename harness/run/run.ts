@@ -93,6 +93,7 @@ export async function runOnOneCluster(
     ...(request.shard && { shard: request.shard }),
     ...(request.change && { change: request.change }),
     ...(accept.length > 0 && { accept }),
+    ...(request.topology.userFiles && { lint: { accept: request.acceptFindings ?? [] } }),
   };
   caller.note(`run ${folder.id} (seed ${request.seed}), output directory: ${folder.path}`);
   const open: OpenRunResources = {};
@@ -135,7 +136,7 @@ async function prepareClusterAndRun(context: RunContext, open: OpenRunResources)
       found.descriptor.runId !== folder.id && (await healLeftoversOfKilledRuns(context, found, lock));
     await lock.requireHeld();
     await installApplicationInLab(found, context.application, context);
-    const survey = await surveyTestbed(context, found, provider);
+    const survey = await surveyTestbed(context, found, provider, signal);
     const measured = await prepareRecorderConfig(context, survey.testbed, request);
     const [testbed] = await Promise.all([
       survey.inspected(),

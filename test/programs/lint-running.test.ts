@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import { lintSnapshot } from '../../harness/advise/lint-report.ts';
-import { snapshotOfTestbed } from '../../harness/advise/through-testbed.ts';
+import { snapshotOfTestbed } from '../../harness/run/testbeds/snapshot.ts';
 import { loadTopology } from '../../harness/config/read-topology.ts';
 import { hostsWithRole } from '../../harness/domain/description.ts';
 import type { LintFinding } from '../../harness/domain/finding.ts';

@@ -2,14 +2,16 @@
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import { exitCodeOf, type RunResultFile } from '../../judge/result.ts';
+import type { AcceptedFinding } from '../../domain/finding.ts';
 import type { AcceptedWeakness } from '../../domain/weakness.ts';
 import { backUpResultIfVerdictChanged, numberedScenarioName } from '../../report/former-result.ts';
 import { readResult } from '../../report/history.ts';
 import { buildPageAssets } from '../../report/page-assets.ts';
 import type { RunReport } from '../../report/report.ts';
 import { cleanupFailureLines, verdictText } from '../../report/reporters/digest.ts';
+import { userFilesProblemLines } from '../../report/reporters/sections/user-files.ts';
 import { buildReportFromJournal, writeReports } from '../../report/reports.ts';
-import { loadAcceptedWeaknesses } from '../../run/options/accepted-findings.ts';
+import { loadAcceptedFindingsIfSet, loadAcceptedWeaknesses } from '../../run/options/accepted-findings.ts';
 import { pluralize } from '../../util/text.ts';
 import { jsonFlag } from '../flags/options.ts';
 import { createNotePrinter, type OutputFormat, printResult } from '../terminal/outputs.ts';
@@ -37,7 +39,7 @@ export function defineCommand(command: Command): void {
     .option('--reports <dir>', 'directory with the recorded runs', 'reports')
     .option(
       '--settings <file>',
-      'accepted weaknesses, instead of those of the run (default: holdfast.yaml, if it has the key accept)',
+      'accepted weaknesses and findings, instead of those of the run (default: holdfast.yaml, if it has the key accept)',
     )
     .option('--write', 'replace the existing reports')
     .addOption(jsonFlag('print the new verdict and the differences as JSON'))
@@ -55,7 +57,11 @@ Examples:
     )
     .action(async (run: string, { reports, output, settings, write }: JudgeFlags) => {
       const folder = findRunFolder(run, reports);
-      const rejudged = judgeAgain(folder, loadAcceptedWeaknesses(settings));
+      const rejudged = judgeAgain(
+        folder,
+        loadAcceptedWeaknesses(settings),
+        loadAcceptedFindingsIfSet(settings),
+      );
       if (write)
         backUpResultIfVerdictChanged(folder, rejudged.report.result).forEach(createNotePrinter(false));
       const { paths, errors } = write
@@ -72,8 +78,12 @@ Examples:
  * @param folder a run directory with a journal
  * @throws UsageError if the journal cannot be read
  */
-export function judgeAgain(folder: string, accept?: readonly AcceptedWeakness[]): RejudgedRun {
-  const report = buildReportFromJournal(join(folder, 'journal.jsonl'), accept);
+export function judgeAgain(
+  folder: string,
+  accept?: readonly AcceptedWeakness[],
+  acceptFindings?: readonly AcceptedFinding[],
+): RejudgedRun {
+  const report = buildReportFromJournal(join(folder, 'journal.jsonl'), accept, acceptFindings);
   const before = readResult(join(folder, 'result.json'));
   const changes = 'missing' in before ? [] : differencesBetween(before, report.result);
   return { report, before, changes };
@@ -115,6 +125,7 @@ export function renderRejudgedRun(
   const { result, unreadableLines: cut } = report;
   return [
     `verdict: ${result.verdict}`,
+    ...userFilesProblemLines(result),
     ...cleanupFailureLines(result),
     ...(cut > 0 ? [`${pluralize(cut, 'line')} of the journal could not be read`] : []),
     ...('missing' in before

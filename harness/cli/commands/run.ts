@@ -62,7 +62,7 @@ async function runAction(names: readonly string[], flags: RunFlags): Promise<voi
   const { changes, ...options } = requestFromFlags(CHANGE_OPTIONS, flags, settings);
   const { cluster, shard } = options;
   const scenarios = selectedScenarioNames(names, flags.suite);
-  const request = { ...options, scenarios, accept: settings.accept };
+  const request = { ...options, scenarios, accept: settings.accept, acceptFindings: settings.acceptFindings };
   if (cluster !== undefined) await attachOnFirstUse(cluster, settings);
   const progress = new TerminalProgress({ ...flags, isBrief: !flags.verbose });
   if (changes && cluster !== undefined) {

@@ -25,11 +25,14 @@ import { type OutputFormat, printResult } from '../terminal/outputs.ts';
 /** This file holds the baseline that --accept would write. A CI job cannot commit, so it can publish this file as an artifact instead. */
 const PROPOSED_BASELINE_FILE = 'proposed-baseline.yaml';
 
+const FINDINGS_ADVICE =
+  'Repair each finding, or accept it in holdfast.yaml. The baseline does not accept findings.';
+
 const TREND_HELP = `
 A run is worse if a scenario newly fails or has a new kind of violation, data is lost, the design promises less, or an outage is
 clearly longer than in the reference run. One earlier run is enough. A worse run never becomes the reference: a regression is
 reported until a run shows that it is gone, or until --accept records it in ${BASELINE_FILE}. Commit that file. Lost
-data cannot be accepted.
+data cannot be accepted. On a lab with your files, each finding of the newest run counts too, until holdfast.yaml accepts it.
 
 Only runs with the same topology, Kubernetes version and provider are compared. The command also updates index.html and
 reference-runs.json in the reports directory.
@@ -138,14 +141,17 @@ function writeBaselineOrProposal(
   const proposal = join(reports, PROPOSED_BASELINE_FILE);
   rmSync(proposal, { force: true });
   if (lost) return ['Lost or wrong data cannot be accepted. Repair the cluster, and run the scenario again.'];
+  const ofFindings = trend.regressions.some(({ kind }) => kind === 'finding') ? [FINDINGS_ADVICE] : [];
   if (accept) {
     writeFileSync(BASELINE_FILE, renderBaselinesYaml(proposed));
-    return [`Accepted this state in ${BASELINE_FILE}. Review the file and commit it.`];
+    return [`Accepted this state in ${BASELINE_FILE}. Review the file and commit it.`, ...ofFindings];
   }
   writeFileSync(proposal, renderBaselinesYaml(proposed));
   const command = `holdfast trend --accept${reports === 'reports' ? '' : ` --reports ${reports}`}`;
   const how = `run "${command}", or copy ${proposal} to ${BASELINE_FILE}. Then commit ${BASELINE_FILE}.`;
-  if (trend.regressions.length > 0) return [`Repair the cluster, or accept this state: ${how}`];
+  if (trend.regressions.some(({ kind }) => kind !== 'finding'))
+    return [`Repair the cluster, or accept this state: ${how}`, ...ofFindings];
+  if (ofFindings.length > 0) return ofFindings;
   return trend.betterThanAccepted > 0
     ? [`This run is better than the baseline. To require that from now on, ${how}`]
     : [];

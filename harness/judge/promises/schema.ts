@@ -1,11 +1,20 @@
 // The schema of the promises in result.json.
 import { z } from 'zod';
+import { termSettingSchema } from '../../model/schema.ts';
 import { CAPABILITIES } from '../../record/capabilities.ts';
 import { runTimestampSchema, durationMsSchema } from '../../util/schema.ts';
 import { VERDICTS } from '../verdict.ts';
 
 export const limitTermsSchema = z
-  .array(z.object({ name: z.string().describe('what takes this time'), ms: durationMsSchema }).readonly())
+  .array(
+    z
+      .object({
+        name: z.string().describe('what takes this time'),
+        ms: durationMsSchema,
+        setting: termSettingSchema,
+      })
+      .readonly(),
+  )
   .readonly();
 
 const judgedOutageSchema = z

@@ -23,6 +23,7 @@ import {
 } from '../result.ts';
 import { listClusterTimers } from '../run-timers.ts';
 import { eventsOfType, faultLifecycles, latestVrrpInstances } from '../scenario-view.ts';
+import { judgeUserFiles, verdictOfUserFiles } from '../user-files/user-files.ts';
 import { worstCleanliness, worstVerdict } from '../verdict.ts';
 import { applyAcceptedWeaknesses } from '../violations/acceptance.ts';
 import { adviseMaintenanceOrder } from './better-order.ts';
@@ -203,7 +204,7 @@ export function buildRunResult(frame: RunLevelRecord, judged: readonly ScenarioR
       interrupted,
       shard: run.shard && { current: run.shard.current, total: run.shard.total },
     },
-    ...summarizeRunOutcome(scenarios, interrupted, cleanupFailures),
+    ...summarizeRunOutcome(scenarios, interrupted, cleanupFailures, judgeUserFiles(frame, scenarios)),
     provision: summarizeProvision(events),
     pace: eventsOfType(events, 'baseline').at(-1)?.pace,
     overheadMs: medianScenarioOverheadMs(events, scenarios),
@@ -220,18 +221,24 @@ export function buildRunResult(frame: RunLevelRecord, judged: readonly ScenarioR
   };
 }
 
-/** Computes the verdict, cleanliness and causes of a run from its scenarios and from how it ended. */
+/** Computes the verdict, cleanliness and causes of a run from its scenarios, from how it ended, and from the user's files. */
 export function summarizeRunOutcome(
   scenarios: readonly ScenarioResult[],
   interrupted: string | undefined,
   cleanupFailures: NonNullable<RunResultFile['cleanupFailures']>,
-): Pick<RunResultFile, 'verdict' | 'cleanliness' | 'cleanupFailures' | 'causes' | 'unexplained'> {
+  userFiles?: RunResultFile['userFiles'],
+): Pick<
+  RunResultFile,
+  'verdict' | 'cleanliness' | 'cleanupFailures' | 'causes' | 'unexplained' | 'userFiles'
+> {
   const verdicts = scenarios.filter(countsTowardsVerdict).map(({ verdict }) => verdict);
   return {
     // A run that skipped planned scenarios cannot pass.
-    verdict: worstVerdict(
-      interrupted === undefined || verdicts.length === 0 ? verdicts : [...verdicts, 'inconclusive'],
-    ),
+    verdict: worstVerdict([
+      worstVerdict(verdicts),
+      interrupted === undefined ? 'pass' : 'inconclusive',
+      verdictOfUserFiles(userFiles),
+    ]),
     cleanliness: worstCleanliness([
       // An unavailable scenario takes no fingerprint, so its unknown cleanliness means nothing.
       ...scenarios
@@ -241,6 +248,7 @@ export function summarizeRunOutcome(
     ]),
     cleanupFailures: cleanupFailures.length === 0 ? undefined : cleanupFailures,
     ...groupFailuresByCause(scenarios),
+    ...(userFiles && { userFiles }),
   };
 }
 

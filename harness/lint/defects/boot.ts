@@ -108,10 +108,28 @@ function bootDefects(inspected: InspectedCluster): readonly Defect[] {
       if (!meaning || (kind === 'changed' && refused.includes(second))) return [];
       const { severity, program, ...texts } = meaning;
       const shows = severity ? undefined : ({ when: 'boot', hosts: [host], program } as const);
-      return [{ ...texts, severity: severity ?? 'weakness', where: host, shows }];
+      return [
+        {
+          ...texts,
+          severity: severity ?? 'weakness',
+          where: host,
+          shows,
+          about: aboutFact(kind, first, second),
+        },
+      ];
     });
     return [...new Map(defects.map((one) => [one.what, one])).values()];
   });
+}
+
+/** Facts of these kinds name a program or unit, and then one of its files. */
+const PROGRAM_FACT_KINDS: ReadonlySet<string> = new Set(['refused', 'volatile', 'changed', 'keys']);
+
+function aboutFact(kind: string, first: string, second: string): NonNullable<Defect['about']> {
+  if (PROGRAM_FACT_KINDS.has(kind)) return { programs: [first], text: second };
+  return kind.endsWith('unit')
+    ? { programs: [first, 'system-preset'], text: `disable ${first}` }
+    : { programs: [] };
 }
 
 function bootFactsOfProgram({ name, flags, files = [] }: ProgramFacts): HostFact[] {

@@ -180,6 +180,7 @@ function flagDifferenceDefect(inspected: InspectedCluster, difference: FlagDiffe
     id: 'settings-differ',
     severity: isUpgrade ? 'note' : 'weakness',
     ...atLocations(odd),
+    about: { programs: [program], text: flag },
     what: `${program} on ${formatNameList(odd)} is not configured like the others: ${describeDifferenceOnHost(difference, odd[0] ?? '')}`,
     consequence: effect ?? 'the cluster behaves differently after a failover',
     proof: describeValuesByHost(difference),

@@ -36,6 +36,7 @@ function lostFlagDefects(lostFlags: readonly LostFlag[]): readonly Defect[] {
       id: 'flags-not-in-kubeadm-config',
       severity: harms.length > 0 ? 'weakness' : 'note',
       ...atLocations(hosts),
+      about: { programs: [`/manifests/${program}`], text: (harmful[0] ?? lost[0])?.flag },
       what: `${program} on ${formatNameList(hosts)} would lose ${formatNameList([...harmful, ...lost].map(describeLostFlag))} in an upgrade`,
       consequence: harms.length > 0 ? `${when}; then ${harms.join('; ')}` : when,
       proof: `kubeadm-config lacks ${[...new Set(lost.map(describeLostFlag))].join(', ')}`,

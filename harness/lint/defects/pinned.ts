@@ -129,6 +129,8 @@ function pinnedClientDefects(
   return [
     {
       ...{ id: 'pinned-to-one-apiserver', severity: 'weakness', where },
+      // kubeadm writes controlPlaneEndpoint into the kubeconfigs of the cluster, and /etc/hosts may decide where that name leads.
+      about: { programs: [who, 'kubeadm', '/etc/hosts'], text: only.server.replace(/:\d+$/, '') },
       what: `${client} depends on ${only.host} alone`,
       consequence: API_LOSS_EFFECT_BY_CLIENT.get(who) ?? `${client} loses the API`,
       proof: `${where} leads to ${only.server}`,

@@ -5,8 +5,10 @@ import { toTrendRun } from '../trend/measures.ts';
 import { buildFailureRows } from './failure-rows.ts';
 import { toPlainText } from './sections/blocks.ts';
 import { failureRowLines } from './sections/failure-table.ts';
+import { changedFilesLines, remedyWithUserFiles, userFilesProblemLines } from './sections/user-files.ts';
 
-export function notificationProblemLines({ result, earlier, baseline }: RunReport): string[] {
+export function notificationProblemLines(report: RunReport): string[] {
+  const { result, earlier, baseline } = report;
   const harmful = buildFailureRows(result.scenarios).filter(
     ({ outcome, others = [] }) => outcome !== 'expected' && (outcome !== 'survives' || others.length > 0),
   );
@@ -14,8 +16,10 @@ export function notificationProblemLines({ result, earlier, baseline }: RunRepor
   return [
     ...failureRowLines(harmful),
     ...(result.causes ?? []).map(
-      ({ title, scenarios: names, remedy }) => `${title} (${names.join(', ')}). ${remedy}`,
+      (cause) => `${cause.title} (${cause.scenarios.join(', ')}). ${remedyWithUserFiles(cause, result)}`,
     ),
+    ...userFilesProblemLines(result),
+    ...changedFilesLines(report),
     ...(isWorse ? [texts.map(toPlainText).join(': ')] : []),
   ];
 }

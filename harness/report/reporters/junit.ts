@@ -1,6 +1,12 @@
 // Renders junit.xml, with one suite for each scenario and one test case for each check. A failed check is a <failure>, and an undecided
 // check is an <error>. Accepted weaknesses and subjects that were not judged are skipped test cases. The most severe violation comes first.
-import { type CheckResult, countsTowardsVerdict, type ScenarioResult } from '../../judge/result.ts';
+import {
+  type CheckResult,
+  countsTowardsVerdict,
+  type RunResultFile,
+  type ScenarioResult,
+} from '../../judge/result.ts';
+import { openFindingsOf } from '../../judge/user-files/user-files.ts';
 import { isUndecided } from '../../judge/verdict.ts';
 import type { Violation } from '../../judge/violations/schema.ts';
 import { byViolationSeverity } from '../../judge/violations/violations.ts';
@@ -8,6 +14,13 @@ import { joinAsSentences, formatRoundedMeasuredValue, withoutFullStop } from '..
 import type { RunReport, ScenarioReport } from '../report.ts';
 import { scenarioDisplayName, describeNotJudged, scenariosNotStarted } from './digest.ts';
 import { scenarioFailureLines } from './sections/failure-table.ts';
+import {
+  adviceAsLine,
+  adviceForFinding,
+  adviceForSlowSetting,
+  changedFilesLines,
+  remedyWithUserFiles,
+} from './sections/user-files.ts';
 import {
   deduplicateViolations,
   violationLines,
@@ -27,14 +40,19 @@ interface JunitTestSuite {
   readonly xml: string;
 }
 
-export function renderJunitXml({ result, scenarios, plan }: RunReport): string {
+export function renderJunitXml(report: RunReport): string {
+  const { result, scenarios, plan } = report;
+  const isGrave = ({ result: own }: ScenarioReport): boolean => violationsBySeverity([own]).length > 0;
+  const sorted = scenarios.toSorted((one, other) =>
+    byViolationSeverity(violationsBySeverity([one.result])[0], violationsBySeverity([other.result])[0]),
+  );
+  const suiteOf = (one: ScenarioReport): JunitTestSuite => scenarioTestSuite(one, result);
+  const ofFiles = userFilesCases(report);
   const { run, cleanupFailures = [] } = result;
   const suites = [
-    ...scenarios
-      .toSorted((one, other) =>
-        byViolationSeverity(violationsBySeverity([one.result])[0], violationsBySeverity([other.result])[0]),
-      )
-      .map(scenarioTestSuite),
+    ...sorted.filter(isGrave).map(suiteOf),
+    ...(ofFiles.length > 0 ? [simpleTestSuite(['your files', ofFiles])] : []),
+    ...sorted.filter((one) => !isGrave(one)).map(suiteOf),
     // Report scenarios that never started as errors, because CI would not notice that they are missing.
     ...suitesForErrors(
       'not started',
@@ -58,22 +76,44 @@ export function renderSimpleJunitXml(
   title: string,
   suites: readonly (readonly [name: string, cases: readonly SimpleJunitCase[]])[],
 ): string {
-  const caseIn = (classname: string, { name, outcome, message }: SimpleJunitCase): JunitTestCase => {
+  return junitDocument(title, suites.map(simpleTestSuite));
+}
+
+function simpleTestSuite([classname, cases]: readonly [
+  name: string,
+  cases: readonly SimpleJunitCase[],
+]): JunitTestSuite {
+  const caseOf = ({ name, outcome, message }: SimpleJunitCase): JunitTestCase => {
     const content =
       outcome === 'passed'
         ? xmlElement('system-out', {}, [escapeXml(message)])
         : xmlElement(outcome, { message }, [escapeXml(message)]);
     return { outcome, xml: xmlElement('testcase', { classname, name }, [content]) };
   };
-  return junitDocument(
-    title,
-    suites.map(([name, cases]) =>
-      buildTestSuite(
-        { name },
-        cases.map((one) => caseIn(name, one)),
-      ),
+  return buildTestSuite({ name: classname }, cases.map(caseOf));
+}
+
+/** Slow settings and changed files explain a failure but are none, so their cases are skipped: CI shows the message of such a case. */
+function userFilesCases(report: RunReport): SimpleJunitCase[] {
+  const { userFiles } = report.result;
+  if (!userFiles) return [];
+  const caseOf = (outcome: SimpleJunitCase['outcome'], name: string, message: string): SimpleJunitCase => ({
+    outcome,
+    name,
+    message,
+  });
+  const open = openFindingsOf(userFiles);
+  return [
+    ...open.map((one) => caseOf('failure', `${one.id} (${one.where})`, adviceAsLine(adviceForFinding(one)))),
+    ...userFiles.notChecked.map((text) => caseOf('error', 'not checked', text)),
+    ...userFiles.slowSettings.map((one) =>
+      caseOf('skipped', `too slow: ${one.setting}`, adviceAsLine(adviceForSlowSetting(one))),
     ),
-  );
+    ...changedFilesLines(report).map((line) => caseOf('skipped', 'changed files', line)),
+    ...(open.length + userFiles.notChecked.length === 0
+      ? [caseOf('passed', 'findings', 'No finding fails the run.')]
+      : []),
+  ];
 }
 
 function junitDocument(name: string, suites: readonly JunitTestSuite[]): string {
@@ -100,8 +140,12 @@ function countCaseOutcomes(cases: readonly JunitTestCase[]): XmlAttributes {
   };
 }
 
-function scenarioTestSuite(report: ScenarioReport): JunitTestSuite {
-  const { result: scenario } = report;
+function scenarioTestSuite(report: ScenarioReport, run: RunResultFile): JunitTestSuite {
+  const causes = report.result.causes?.map((cause) => ({
+    ...cause,
+    remedy: remedyWithUserFiles(cause, run),
+  }));
+  const scenario = { ...report.result, causes };
   const { hypothesis, verdict, cleanliness, budget, startedAt, startedAtMs, finishedAtMs } = scenario;
   const name = scenarioDisplayName(scenario);
   const gravestOf = (check: CheckResult): Violation | undefined =>

@@ -6,10 +6,12 @@ import {
   type ScenarioResult,
 } from '../../judge/result.ts';
 import { disruptionsOfResult } from '../../judge/results/outage-results.ts';
+import { openFindingsOf } from '../../judge/user-files/user-files.ts';
 import { HARM_BY_SUBJECT } from '../../judge/violations/schema.ts';
 import { isAccepted } from '../../judge/violations/violations.ts';
 import { resolveFormerName } from '../../domain/former-names.ts';
 import { isApiClientSeries } from '../../record/live-state.ts';
+import { formatNameList } from '../../util/text.ts';
 import { measureVipTakeover } from '../reporters/digest.ts';
 
 /** This scenario picks different faults in every run, so its times and the subjects of its outages cannot be compared. */
@@ -71,6 +73,10 @@ export interface TrendRun {
    */
   readonly promisesMs: Readonly<Record<string, number | 'never'>>;
   readonly timers?: RunResultFile['timers'];
+  /** The digest of each of the user's files, if the lab was built from them. */
+  readonly files?: Readonly<Record<string, string>> | undefined;
+  /** One sentence for each finding that failed the run. */
+  readonly findings?: readonly string[] | undefined;
   /** All scenarios of the run, without attempts that were retried. */
   readonly scenarios: readonly {
     readonly name: string;
@@ -132,6 +138,7 @@ export function toTrendRun({
   scenarios,
   design = [],
   timers,
+  userFiles,
 }: RunResultFile): TrendRun {
   const promises = [
     ...design.map(({ lost, host, withinMs }) => {
@@ -151,6 +158,12 @@ export function toTrendRun({
     cleanliness,
     promisesMs: Object.fromEntries(promises),
     timers,
+    ...(userFiles && {
+      files: userFiles.digests,
+      findings: openFindingsOf(userFiles).map(
+        ({ id, files, where, what }) => `${files ? formatNameList(files) : where}: ${what} (${id}).`,
+      ),
+    }),
     scenarios: scenarios.filter(countsTowardsVerdict).map((scenario) => ({
       name: scenario.name,
       verdict: scenario.verdict,

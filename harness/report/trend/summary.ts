@@ -5,7 +5,7 @@ import type { TrendMeasure, TrendRun } from './measures.ts';
 import type { OutcomeSeriesComparison, TimeSeriesComparison, TrendComparison } from './regressions.ts';
 
 export interface Regression {
-  readonly kind: 'data' | 'failure' | 'design' | 'time';
+  readonly kind: 'data' | 'failure' | 'finding' | 'design' | 'time';
   readonly scenario?: string | undefined;
   readonly measure?: TrendMeasure | undefined;
   readonly referenceMs?: number;

@@ -8,6 +8,7 @@ import {
   tableBlock,
 } from '../reporters/sections/blocks.ts';
 import { renderBlocksAsText } from '../reporters/terminal.ts';
+import { describeChangedFiles } from './changed-files.ts';
 import { comparableRunKey } from './measures.ts';
 import { type FlakyScenario, type Trend, type TrendRow } from './trend.ts';
 
@@ -27,11 +28,11 @@ export function renderTrendText(trend: Trend, all: boolean, notes: readonly stri
 }
 
 export function regressionSummaryBlocks(trend: Trend): ReportBlock[] {
-  const { regressions, compared, notCompared } = trend;
+  const { regressions, compared, notCompared, changedFiles } = trend;
   const references = [
     ...new Set(
       regressions.flatMap(({ kind, referenceRun }) =>
-        kind === 'data' ? [] : (referenceRun ?? 'the baseline file'),
+        kind === 'data' || kind === 'finding' ? [] : (referenceRun ?? 'the baseline file'),
       ),
     ),
   ];
@@ -40,6 +41,7 @@ export function regressionSummaryBlocks(trend: Trend): ReportBlock[] {
     factsBlock(
       ['Worse', ...regressions.map(({ text }) => text)],
       ['Reference', ...references],
+      ['Your files', changedFiles && describeChangedFiles(changedFiles)],
       ['Not fully compared', ...(compared === 0 ? [] : notCompared)],
     ),
   ];

@@ -1,4 +1,5 @@
 // Compares the newest runs with earlier runs, for each scenario and measure.
+import { type ChangedFiles, findChangedFiles } from './changed-files.ts';
 import {
   sortRunsByStartTime,
   comparableRunKey,
@@ -40,6 +41,8 @@ export interface Trend extends RegressionSummary {
   readonly flaky: readonly FlakyScenario[];
   /** A description of how the design of the newest run promises less than its reference, if it does. */
   readonly worseDesign?: string | undefined;
+  /** The user's files that differ from those of the last good run. Absent if the newest run is good. */
+  readonly changedFiles?: ChangedFiles;
 }
 
 /** A scenario whose verdict changes between runs, or that needed retries. */
@@ -84,11 +87,14 @@ export function computeTrend(
     against === undefined
       ? compareRunHistory(alike, baselines?.[comparableRunKey(latest)])
       : compareRunHistory([...past, latest]);
-  const summary = summariseComparison(comparison, latest);
+  const summary = withFindings(summariseComparison(comparison, latest), latest);
+  const isGood = summary.regressions.length === 0 && latest.verdict === 'pass';
+  const changedFiles = isGood ? undefined : findChangedFiles(latest, ordered.slice(0, -1), baselines);
   return {
     fresh,
     past,
     ...summary,
+    ...(changedFiles && { changedFiles }),
     worseDesign: summary.regressions.find(({ kind }) => kind === 'design')?.text,
     rows: scenarios.flatMap((scenario) =>
       TREND_MEASURES.flatMap((measure) => {
@@ -103,6 +109,14 @@ export function computeTrend(
     ),
     flaky: scenarios.flatMap((scenario) => detectFlakyScenario(scenario, [...past, ...fresh]) ?? []),
   };
+}
+
+/** A finding needs no reference: it is a regression until it is repaired, or accepted in holdfast.yaml. */
+function withFindings(summary: RegressionSummary, { id, findings = [] }: TrendRun): RegressionSummary {
+  const found = findings.map(
+    (text) => ({ kind: 'finding', run: id, referenceRun: undefined, text }) as const,
+  );
+  return { ...summary, regressions: [...summary.regressions, ...found] };
 }
 
 function measureValuesInRun(night: TrendRun, scenario: string, measure: TrendMeasure): number[] {

@@ -13,7 +13,12 @@ import { type AcceptEntries, acceptSchema, acceptedWeaknessesIn } from './accept
 import { findSettingsFile } from './settings-file.ts';
 
 export function loadAcceptedFindings(path?: string): readonly AcceptedFinding[] {
-  return (loadAcceptEntries(path) ?? []).filter((entry) => 'id' in entry);
+  return loadAcceptedFindingsIfSet(path) ?? [];
+}
+
+/** Returns undefined if there is no settings file, or if the file has no key `accept`. */
+export function loadAcceptedFindingsIfSet(path?: string): readonly AcceptedFinding[] | undefined {
+  return loadAcceptEntries(path)?.filter((entry) => 'id' in entry);
 }
 
 /** Returns undefined if there is no settings file, or if the file has no key `accept`. */

@@ -24,6 +24,7 @@ import {
   BOOLEAN_VALUE,
   TEXT_VALUE,
   TEXT_LIST_VALUE,
+  FINDING_LIST_VALUE,
   WEAKNESS_LIST_VALUE,
 } from './values.ts';
 
@@ -184,6 +185,8 @@ export const RUN_OPTIONS = {
   ...PROBE_OPTIONS,
   /** Known weaknesses that do not fail the run. The command line reads them from holdfast.yaml. */
   accept: WEAKNESS_LIST_VALUE,
+  /** Findings that do not fail a run on a lab with your files. The command line reads them from holdfast.yaml. */
+  acceptFindings: FINDING_LIST_VALUE,
   load: defineOption(
     '--load <level>',
     { ...TEXT_VALUE, parse: (text) => parseLoad(text).name },

@@ -13,6 +13,7 @@ import { readUserFile } from '../../config/user-file.ts';
 import { isMapping, parseYaml, withoutKeys } from '../../config/yaml-documents.ts';
 import { parseLimit } from '../../judge/limits.ts';
 import { defineUserProbe } from '../../measure/probes/user-probes.ts';
+import type { AcceptedFinding } from '../../domain/finding.ts';
 import type { TopologyProblem } from '../../domain/topology/rules.ts';
 import { clusterNameSchema, topologySchema } from '../../domain/topology/schema.ts';
 import type { AcceptedWeakness } from '../../domain/weakness.ts';
@@ -33,6 +34,8 @@ export interface ProjectSettings {
   readonly notify: readonly WebhookNotification[];
   /** The accepted weaknesses. Undefined if the file has no key `accept`. */
   readonly accept?: readonly AcceptedWeakness[];
+  /** The accepted findings. Undefined if the file has no key `accept`. */
+  readonly acceptFindings?: readonly AcceptedFinding[];
   /** The path of the settings file, or undefined if there is none. */
   readonly file?: string;
 }
@@ -122,7 +125,7 @@ const settingsSchema = z.strictObject(
     accept: acceptSchema
       .exactOptional()
       .describe(
-        'findings that do not change the exit code of holdfast lint, and known weaknesses that do not fail a run',
+        'findings that fail neither holdfast lint nor a run on a lab with your files, and known weaknesses that do not fail a run',
       ),
   },
   { error: 'a mapping with keys such as probes and limits' },
@@ -218,7 +221,10 @@ export function parseSettings(yaml: string, fileName: string): ProjectSettings {
     probes,
     limits: [...limits, ...queriesWithoutLimit.map((name) => `${name} outage 0s`)],
     notify: (data.notify ?? []).map((one) => ({ format: 'json', when: 'always', ...one })),
-    ...(data.accept && { accept: acceptedWeaknessesIn(data.accept) }),
+    ...(data.accept && {
+      accept: acceptedWeaknessesIn(data.accept),
+      acceptFindings: data.accept.filter((entry) => 'id' in entry),
+    }),
   };
 }
 

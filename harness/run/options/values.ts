@@ -1,6 +1,7 @@
 // The value types of options. Each type validates a value in the library, and parses and formats it on the command line.
 import { z } from 'zod';
 import type { FaultParams } from '../../faults/fault.ts';
+import type { AcceptedFinding } from '../../domain/finding.ts';
 import type { AcceptedWeakness } from '../../domain/weakness.ts';
 import type { Shard } from '../../record/events.ts';
 import { parseDurationMs } from '../../util/duration.ts';
@@ -139,5 +140,18 @@ export const WEAKNESS_LIST_VALUE: OptionValueType<readonly AcceptedWeakness[]> =
       WEAKNESS_LIST_ERROR,
     ),
     WEAKNESS_LIST_ERROR,
+  ),
+};
+
+const FINDING_LIST_ERROR = 'a list of { id, where, reason }';
+const FINDING_TEXT_SCHEMA = z.string(FINDING_LIST_ERROR).min(1);
+
+export const FINDING_LIST_VALUE: OptionValueType<readonly AcceptedFinding[]> = {
+  schema: z.array(
+    z.strictObject(
+      { id: FINDING_TEXT_SCHEMA, where: FINDING_TEXT_SCHEMA, reason: FINDING_TEXT_SCHEMA },
+      FINDING_LIST_ERROR,
+    ),
+    FINDING_LIST_ERROR,
   ),
 };

@@ -11,7 +11,7 @@ import {
 } from '../../measure/probes/baseline.ts';
 import { selectProbes } from '../../measure/probes/selection.ts';
 import type { RecorderProcessConfig } from '../../measure/recorder/connection.ts';
-import type { ClusterDescription, TestbedDescriptor } from '../../domain/description.ts';
+import type { ClusterDescription, Description, TestbedDescriptor } from '../../domain/description.ts';
 import { endpointUrl, releaseFactsOf } from '../../domain/facts.ts';
 import { FULL_PROBE_PACE, isFullProbePace, type ProbePace } from '../../domain/pace.ts';
 import { describeClusterWithDefects } from '../defects.ts';
@@ -21,13 +21,14 @@ import { expandServiceProbes } from '../labs/service-probes.ts';
 import { type ResolvedRunRequest, previewRequestOf } from '../options/complete-request.ts';
 import { requireScenariosCanRun } from '../possible-scenarios.ts';
 import { withCluster } from './find.ts';
+import { lintUserLab } from './user-findings.ts';
 
 const EMULATED_PROBE_TIMING = { intervalMs: 250, timeoutMs: 1000 };
 
 export interface SurveyedTestbed {
   /** The testbed, with a description that reflects the survey. */
   readonly testbed: Testbed;
-  /** Returns the testbed with its hidden defects too, which take seconds to find. A lab that this run has just built is not searched. */
+  /** Returns the testbed with its hidden defects too, which take seconds to find. A lab of holdfast's own design that this run has just built is not searched. */
   readonly inspected: () => Promise<Testbed>;
 }
 
@@ -35,8 +36,10 @@ export async function surveyTestbed(
   { note, journal, clock, folder, phase }: ExperimentFrame,
   testbed: Testbed,
   provider: Provider,
+  signal: AbortSignal,
 ): Promise<SurveyedTestbed> {
   const { descriptor } = testbed;
+  const { userFiles } = descriptor.topology;
   const describing = (cluster: ClusterDescription): TestbedDescriptor => ({
     ...descriptor,
     topology: { ...descriptor.topology, cluster },
@@ -47,14 +50,21 @@ export async function surveyTestbed(
     const instead = built.isPlanned ? 'its topology' : 'an earlier survey';
     note(`cannot survey the cluster, so limits depend on ${instead}: ${problem}`);
   }
-  if (built.isPlanned) return { testbed, inspected: () => Promise.resolve(testbed) };
+  if (built.isPlanned && !userFiles) return { testbed, inspected: () => Promise.resolve(testbed) };
+  const surveyed = { ...testbed, descriptor: describing(built) };
+  const findDefects = async (): Promise<Description | undefined> => {
+    if (userFiles) {
+      const { linted, described } = await phase('checking your files in the lab', () =>
+        lintUserLab(surveyed, userFiles, signal),
+      );
+      journal.append({ type: 'cluster.linted', atMs: clock.now(), ...linted });
+      return described;
+    }
+    if (descriptor.runId === folder.id) return undefined;
+    return phase('looking for hidden defects', () => describeClusterWithDefects(testbed, note, surveyOf));
+  };
   const inspected = async (): Promise<Testbed> => {
-    const found =
-      descriptor.runId === folder.id
-        ? undefined
-        : await phase('looking for hidden defects', () =>
-            describeClusterWithDefects(testbed, note, surveyOf),
-          );
+    const found = await findDefects();
     const { defects, uncheckedHosts = [] } = found?.cluster ?? {};
     for (const { what } of defects ?? []) note(`hidden defect: ${what}`);
     const cluster = {
@@ -66,7 +76,7 @@ export async function surveyTestbed(
     testbed.close?.();
     return provider.attach(describing(cluster));
   };
-  return { testbed: { ...testbed, descriptor: describing(built) }, inspected };
+  return { testbed: surveyed, inspected };
 }
 
 /** @throws UsageError if a scenario would restart a host or program that a defect keeps from coming back, and no flag allows that */

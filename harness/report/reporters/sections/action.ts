@@ -1,6 +1,7 @@
 // Chooses the "Do first" advice at the top of a report.
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { lintTopology } from '../../../lint/cluster/topology.ts';
+import { openFindingsOf } from '../../../judge/user-files/user-files.ts';
 import { isAccepted } from '../../../judge/violations/violations.ts';
 import { mergeAndSortFindings } from '../../../domain/finding.ts';
 import { capitalize } from '../../../util/text.ts';
@@ -10,6 +11,7 @@ import type { FailureRow } from '../failure-rows.ts';
 import { commandToRerunUndecided } from '../repeat-command.ts';
 import { violationsBySeverity } from '../worst-news.ts';
 import type { RecommendedAction } from './blocks.ts';
+import { adviceForFinding, adviceForSlowSetting, remedyWithUserFiles } from './user-files.ts';
 
 /** Returns the advice for lost or wrong data, or undefined if no data was harmed. */
 export function dataLossAdvice(results: readonly ScenarioResult[]): RecommendedAction | undefined {
@@ -40,7 +42,12 @@ export function mostUrgentAdvice(
   if (result.cleanupFailures) return { why: 'The cleanup failed', what: 'Finish it with the command below.' };
   const gravest = violationsBySeverity(result.scenarios).find((one) => !isAccepted(one));
   const cause = causes.find(({ name }) => gravest?.causes?.includes(name));
-  if (cause) return { why: cause.title, what: cause.remedy };
+  const [slow] = result.userFiles?.slowSettings ?? [];
+  const [found] = openFindingsOf(result.userFiles);
+  if (slow && gravest?.check === 'limits-kept') return adviceForSlowSetting(slow);
+  if (cause) return { why: cause.title, what: remedyWithUserFiles(cause, result) };
+  if (found) return adviceForFinding(found);
+  if (slow) return adviceForSlowSetting(slow);
   const failed = gravest?.scenario;
   if (failed?.checks.every(({ name, verdict: own }) => own !== 'fail' || name === 'limits-kept'))
     return {
@@ -57,6 +64,11 @@ export function mostUrgentAdvice(
   if (result.run.interrupted !== undefined)
     return {
       why: 'The run is incomplete',
+      what: `Read the reason below, and run it again: ${reproduceCommand(result)}`,
+    };
+  if (result.userFiles?.notChecked.length)
+    return {
+      why: 'A part of the lab could not be checked',
       what: `Read the reason below, and run it again: ${reproduceCommand(result)}`,
     };
   if (verdict !== 'pass')

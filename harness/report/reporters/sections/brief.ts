@@ -18,6 +18,7 @@ import {
 import { bystanderFacts } from './bystanders.ts';
 import { designChangeSection } from './design-change.ts';
 import { notJudgedSubjects } from './not-judged.ts';
+import { withUserFilesSection } from './user-files.ts';
 
 const MAX_LIST_ITEMS = 5;
 /** The short report lists at most this many outages, because their lines are long. */
@@ -29,7 +30,7 @@ export function briefReportBlocks(report: RunReport, costs: OutageTable): readon
   const open = notJudgedSubjects(results);
   return [
     designChangeSection(result),
-    costs,
+    ...withUserFilesSection(result, costs, true),
     paragraphBlock(...(open.length === 0 ? [] : [`Not judged: ${open.join(', ')}.`])),
     bystanderFacts(results, result.scenarios.length === 1),
     ...abnormalEndSections(report),
@@ -82,9 +83,9 @@ function dirtyOrUnavailableList({ scenarios }: RunResultFile): ReportBlock {
 }
 
 /** Suggests a command to run next, in addition to the "Do first" advice below the headline. */
-function nextStepHint({ verdict, cleanliness, run }: RunResultFile, isLab: boolean): string[] {
+function nextStepHint({ verdict, cleanliness, run, userFiles }: RunResultFile, isLab: boolean): string[] {
   if (verdict === 'fail') return [`To run it again: ${reproduceCommand({ run })}`];
-  if (verdict !== 'pass' || cleanliness === 'dirty') return [];
+  if (verdict !== 'pass' || cleanliness === 'dirty' || userFiles) return [];
   return isLab
     ? ['To check your own cluster: holdfast lint --context <name>']
     : [`To see what else can be tried: holdfast run all --cluster ${run.topology} --dry-run`];

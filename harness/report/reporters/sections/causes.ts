@@ -16,6 +16,7 @@ import { violationsBySeverity } from '../worst-news.ts';
 import { codeBlock, paragraphBlock, sectionBlock, type SectionBlock, tableBlock } from './blocks.ts';
 import { logExcerpts } from './logs.ts';
 import { scenarioLink } from './scenario.ts';
+import { remedyWithUserFiles } from './user-files.ts';
 
 /**
  * Only this many unexplained failures are described, so that the report fits into a pull-request comment. Each scenario's own section lists
@@ -26,14 +27,16 @@ const MAX_EVENTS_PER_FAILURE = 20;
 
 /** Builds the section about causes, which is empty if nothing failed. */
 export function failureCausesSection(
-  { causes = [], unexplained = [] }: RunResultFile,
+  { causes = [], unexplained = [], userFiles }: RunResultFile,
   scenarios: readonly ScenarioReport[],
 ): SectionBlock {
   const violations = violationsBySeverity(scenarios.map(({ result }) => result));
   const placeOf = ({ name }: RunCause): number => violations.findIndex((one) => one.causes?.includes(name));
   const known = causes
     .toSorted((one, other) => placeOf(one) - placeOf(other))
-    .map((cause) => knownCauseSection(cause, scenarios));
+    .map((cause) =>
+      knownCauseSection({ ...cause, remedy: remedyWithUserFiles(cause, { userFiles }) }, scenarios),
+    );
   const accounts = scenarios
     .filter(({ account }) => account !== undefined)
     .toSorted((one, other) =>

@@ -1,6 +1,7 @@
 // Builds the opening of a report for `holdfast run`: the outage that each kind of failure caused, and why scenarios failed.
 import { FAILOVERS } from '../../../judge/failure-schema.ts';
 import { countsTowardsVerdict, type ScenarioResult } from '../../../judge/result.ts';
+import { openFindingsOf } from '../../../judge/user-files/user-files.ts';
 import { isUndecided, type Verdict } from '../../../judge/verdict.ts';
 import type { ProbedCapability } from '../../../record/capabilities.ts';
 import { pluralize, formatRoundedTime } from '../../../util/text.ts';
@@ -34,6 +35,7 @@ import { measuredAndUntestedRows, failureTable } from './failure-table.ts';
 import { observationsSection } from './findings.ts';
 import { notJudgedFacts, notJudgedSubjects } from './not-judged.ts';
 import { scenarioLink } from './scenario.ts';
+import { changedFilesLines, userFilesHeadlines, withUserFilesSection } from './user-files.ts';
 
 const CLEANLINESS_MESSAGES = {
   clean: 'The cluster was restored.',
@@ -56,15 +58,20 @@ export function runReportOpening(report: RunReport, shared: readonly string[]): 
     verdict,
     headline: [
       ...criticalViolationHeadlines(results),
+      ...userFilesHeadlines(result),
       describeScenarioCount(report),
       ...headlineFacts(rows, results),
     ].join('; '),
-    about: [CLEANLINESS_MESSAGES[cleanliness], ...comparisonWithEarlierRuns(report, costs)],
+    about: [
+      CLEANLINESS_MESSAGES[cleanliness],
+      ...comparisonWithEarlierRuns(report, costs),
+      ...changedFilesLines(report),
+    ],
     action: mostUrgentAdvice(report, rows),
     brief: briefReportBlocks(report, costs),
     summary: [
       designChangeSection(result),
-      costs,
+      ...withUserFilesSection(result, costs),
       ...abnormalEndSections(report),
       failureCausesSection(result, scenarios),
       notJudgedFacts(results),
@@ -88,8 +95,8 @@ function comparisonWithEarlierRuns(
 ): readonly ReportText[] {
   const { isWorse, texts } = checkRunForRegressions(toTrendRun(result), earlier, baseline);
   if (isWorse) return [{ text: 'Worse than last time:', badge: 'fail' }, ...texts.slice(1)];
-  // An inconclusive or invalid run must not be described as being as good as the previous run.
-  if (isUndecided(result.verdict)) return [];
+  // A run that is undecided or has findings must not be described as being as good as the previous run.
+  if (isUndecided(result.verdict) || openFindingsOf(result.userFiles).length > 0) return [];
   return texts.length === 0 && plan.length > 1 && rows.length > 0
     ? ['No earlier run to compare with.']
     : texts;

@@ -1,23 +1,25 @@
-// Takes the snapshot of a lab or an attached cluster for lint. It contains what a run reads, plus the sections that only lint needs. The
-// cluster is not modified.
-import type { Cluster } from '../cluster/cluster.ts';
-import { readHostCertificates } from '../cluster/inspection/certificates.ts';
-import { InspectionCoverage } from '../cluster/inspection/coverage.ts';
-import { readEtcdStatus } from '../cluster/inspection/etcd-status.ts';
-import { readWebhooksAndWorkloads } from '../cluster/snapshot/api-sections.ts';
-import { snapshotThroughHosts } from '../cluster/snapshot/through-hosts.ts';
-import { type surveyHost, createCachedHostSurveyor } from '../cluster/survey/host-survey.ts';
-import { surveyCluster } from '../cluster/survey/survey.ts';
-import type { Testbed } from '../hosts/provider.ts';
-import { hostsWithRole } from '../domain/description.ts';
-import { type SnapshotWithDesign, isUnread, type Snapshot } from '../domain/snapshot.ts';
-import { withCluster } from '../run/testbeds/find.ts';
-import { EnvironmentError } from '../util/errors.ts';
-import { pluralize } from '../util/text.ts';
+// Takes the snapshot of a lab or an attached cluster with the sections that all rules of lint need. The cluster is not modified.
+import type { Cluster } from '../../cluster/cluster.ts';
+import { readHostCertificates } from '../../cluster/inspection/certificates.ts';
+import { InspectionCoverage } from '../../cluster/inspection/coverage.ts';
+import { readEtcdStatus } from '../../cluster/inspection/etcd-status.ts';
+import { readWebhooksAndWorkloads } from '../../cluster/snapshot/api-sections.ts';
+import { type HostSnapshotOptions, snapshotThroughHosts } from '../../cluster/snapshot/through-hosts.ts';
+import { type surveyHost, createCachedHostSurveyor } from '../../cluster/survey/host-survey.ts';
+import { surveyCluster } from '../../cluster/survey/survey.ts';
+import type { Testbed } from '../../hosts/provider.ts';
+import { hostsWithRole } from '../../domain/description.ts';
+import { type SnapshotWithDesign, isUnread, type Snapshot } from '../../domain/snapshot.ts';
+import { withCluster } from './find.ts';
+import { EnvironmentError } from '../../util/errors.ts';
+import { pluralize } from '../../util/text.ts';
 
 const MAX_WORKERS_TO_READ = 16;
 
-export async function snapshotOfTestbed(stored: Testbed): Promise<SnapshotWithDesign> {
+export async function snapshotOfTestbed(
+  stored: Testbed,
+  maxWorkers = MAX_WORKERS_TO_READ,
+): Promise<SnapshotWithDesign> {
   const coverage = new InspectionCoverage();
   const surveyOf = createCachedHostSurveyor();
   // A failed survey is ignored here, because the code that uses the survey reports the failure.
@@ -37,7 +39,7 @@ export async function snapshotOfTestbed(stored: Testbed): Promise<SnapshotWithDe
     coverage
       .of('hosts')
       .read('hidden defects', () =>
-        withCluster(testbed, (cluster) => readSnapshotForLint(cluster, coverage, surveyOf)),
+        withCluster(testbed, (cluster) => readSnapshotForLint(cluster, coverage, { maxWorkers, surveyOf })),
       ),
   ]);
   const read = isUnread(found)
@@ -60,10 +62,10 @@ export async function snapshotOfTestbed(stored: Testbed): Promise<SnapshotWithDe
 async function readSnapshotForLint(
   cluster: Cluster,
   coverage: InspectionCoverage,
-  surveyOf: typeof surveyHost,
+  extent: HostSnapshotOptions,
 ): Promise<SnapshotWithDesign> {
   const [snapshot, more] = await Promise.all([
-    snapshotThroughHosts(cluster, coverage, { maxWorkers: MAX_WORKERS_TO_READ, surveyOf }),
+    snapshotThroughHosts(cluster, coverage, extent),
     readWebhooksAndWorkloads(cluster.patient, coverage),
   ]);
   return { ...snapshot, ...more };

@@ -1,0 +1,59 @@
+// The schema of `userFiles` in result.json: what a run on a lab with the user's files has found out about these files.
+import { z } from 'zod';
+import { durationMsSchema } from '../../util/schema.ts';
+
+const textsSchema = z.array(z.string()).readonly();
+const placesSchema = textsSchema.describe('your files, each as path or path:line, relative to the topology');
+
+const findingSchema = z
+  .object({
+    id: z.string().describe('id of the rule'),
+    severity: z.enum(['mistake', 'weakness', 'note']).describe('a note does not fail the run'),
+    where: z.string().describe('the affected place in the cluster'),
+    files: placesSchema.optional(),
+    what: z.string().describe('what was found'),
+    consequence: z.string().describe('what it leads to'),
+    remedy: z.string().describe('what to change'),
+    proof: z.string().optional().describe('what holdfast read or requested to confirm it'),
+    accepted: z
+      .string()
+      .optional()
+      .describe('the reason that holdfast.yaml gives; absent if it is not accepted'),
+  })
+  .readonly();
+
+const slowSettingSchema = z
+  .object({
+    setting: z.string().describe('name of the setting'),
+    values: textsSchema.describe('the setting as your files have it; empty if they leave it at its default'),
+    files: placesSchema,
+    scenario: z.string().describe('the failed scenario in which the setting accounts for the longest time'),
+    ms: durationMsSchema.describe('the part of the promised time that depends on the setting'),
+    promisedMs: durationMsSchema.describe('the outage that the design allows in that scenario'),
+  })
+  .readonly();
+
+export const fileDigestsSchema = z.record(z.string(), z.string()).readonly();
+
+export const userFilesResultSchema = z
+  .object({
+    digests: fileDigestsSchema.describe('a hash of each of your files, by its path'),
+    findings: z
+      .array(findingSchema)
+      .readonly()
+      .describe('what the rules of lint found in the lab, the most severe first'),
+    notChecked: textsSchema.describe('what could not be read; any entry prevents a pass'),
+    slowSettings: z
+      .array(slowSettingSchema)
+      .readonly()
+      .describe('settings that make up most of a promised time that was too long'),
+    causes: z
+      .record(z.string(), placesSchema)
+      .readonly()
+      .describe('the files to change for each cause, by its id'),
+  })
+  .readonly();
+
+export type UserFilesResult = z.infer<typeof userFilesResultSchema>;
+export type UserFinding = z.infer<typeof findingSchema>;
+export type SlowSetting = z.infer<typeof slowSettingSchema>;

@@ -1,0 +1,134 @@
+// Builds what a report says about the user's files: findings, slow settings, and the files that have changed since the last good run.
+import type { RunResultFile } from '../../../judge/result.ts';
+import type { SlowSetting, UserFinding } from '../../../judge/user-files/schema.ts';
+import { openFindingsOf } from '../../../judge/user-files/user-files.ts';
+import { capitalize, formatNameList, formatRoundedTime, pluralize } from '../../../util/text.ts';
+import type { RunReport } from '../../report.ts';
+import { describeChangedFiles } from '../../trend/changed-files.ts';
+import { checkRunForRegressions } from '../../trend/last-time.ts';
+import { toTrendRun } from '../../trend/measures.ts';
+import { codeBlock, factsBlock, type RecommendedAction, type ReportBlock, sectionBlock } from './blocks.ts';
+
+const MAX_BRIEF_FINDINGS = 5;
+
+export function userFilesHeadlines({ userFiles }: RunResultFile): string[] {
+  const { length } = openFindingsOf(userFiles);
+  return [
+    ...(length > 0 ? [`${pluralize(length, 'finding')} in your files`] : []),
+    ...(userFiles?.notChecked.length ? ['your files were not fully checked'] : []),
+  ];
+}
+
+/** Returns one sentence for a run that did not pass or is worse than earlier runs, if an earlier run of the topology was good. */
+export function changedFilesLines({ result, changedFiles, earlier, baseline }: RunReport): string[] {
+  if (!changedFiles) return [];
+  const isGood =
+    result.verdict === 'pass' && !checkRunForRegressions(toTrendRun(result), earlier, baseline).isWorse;
+  return isGood ? [] : [describeChangedFiles(changedFiles)];
+}
+
+export function adviceForFinding({ files, where, what, remedy }: UserFinding): RecommendedAction {
+  return { why: `${files ? formatNameList(files) : where}: ${what}`, what: `${capitalize(remedy)}.` };
+}
+
+export function adviceForSlowSetting({
+  setting,
+  values,
+  files,
+  scenario,
+  ms,
+  promisedMs,
+}: SlowSetting): RecommendedAction {
+  const share = `${formatRoundedTime(ms)} of the ${formatRoundedTime(promisedMs)} that the design allows in ${scenario}`;
+  const place = values.length > 0 ? `${formatNameList(files)}: ` : '';
+  const written = values.length > 0 ? values.join(', ') : 'default';
+  const name = written.startsWith(setting) ? written : `${setting} (${written})`;
+  const change =
+    values.length > 0 || files.length === 0 ? 'Shorten it' : `Set a shorter time in ${formatNameList(files)}`;
+  return { why: `${place}${name} accounts for ${share}`, what: `${change}, or raise your limit.` };
+}
+
+export function adviceAsLine({ why, what }: RecommendedAction): string {
+  return `${why}. ${what}`;
+}
+
+/** Appends the user's files to the remedy of a cause, which names only files on the hosts. */
+export function remedyWithUserFiles(
+  { name, remedy }: { readonly name: string; readonly remedy: string },
+  { userFiles }: Pick<RunResultFile, 'userFiles'>,
+): string {
+  const files = userFiles?.causes[name];
+  return files ? `${remedy} In your files: ${formatNameList(files)}.` : remedy;
+}
+
+/** Returns one line for each slow setting, finding and gap, for reports without sections. */
+export function userFilesProblemLines({ userFiles }: RunResultFile): string[] {
+  return [
+    ...[
+      ...(userFiles?.slowSettings ?? []).map(adviceForSlowSetting),
+      ...openFindingsOf(userFiles).map(adviceForFinding),
+    ].map(adviceAsLine),
+    ...(userFiles?.notChecked ?? []).map((text) => `Not checked: ${text}`),
+  ];
+}
+
+/**
+ * Returns the summary table and the section about the user's files. The table comes first if it has a failure, or if the section has none.
+ * @param isBrief whether to leave out what does not fail the run, and all but the first findings
+ */
+export function withUserFilesSection(
+  result: RunResultFile,
+  table: ReportBlock,
+  isBrief = false,
+): ReportBlock[] {
+  const section = userFilesSection(result, isBrief);
+  const isTableFirst =
+    result.scenarios.some(({ verdict }) => verdict === 'fail') ||
+    openFindingsOf(result.userFiles).length === 0;
+  return isTableFirst ? [table, ...section] : [...section, table];
+}
+
+function userFilesSection({ userFiles }: RunResultFile, isBrief: boolean): ReportBlock[] {
+  if (!userFiles) return [];
+  const open = openFindingsOf(userFiles);
+  const shown = isBrief ? open.slice(0, MAX_BRIEF_FINDINGS) : open;
+  const others = userFiles.findings.filter((one) => !open.includes(one));
+  const problems = factsBlock(
+    ...userFiles.slowSettings
+      .map(adviceForSlowSetting)
+      .map(({ why, what }) => ['too slow', why, `→ ${what}`]),
+    ...shown.map(findingFact),
+    ['…', open.length > shown.length ? `and ${open.length - shown.length} more in the report` : undefined],
+    ['not checked', ...userFiles.notChecked],
+  );
+  const details = [
+    sectionBlock('To accept a finding, add to holdfast.yaml', codeBlock(acceptanceYaml(open))),
+    sectionBlock(`Notes and accepted findings (${others.length})`, factsBlock(...others.map(findingFact))),
+  ];
+  return [
+    sectionBlock(
+      'Your files',
+      problems,
+      ...(isBrief ? [] : details.map((one) => ({ ...one, isFolded: true }))),
+    ),
+  ];
+}
+
+function findingFact(finding: UserFinding): string[] {
+  const { id, consequence, remedy, accepted } = finding;
+  return [
+    id,
+    adviceForFinding(finding).why,
+    consequence,
+    accepted === undefined ? `→ ${remedy}` : `accepted: ${accepted}`,
+  ];
+}
+
+function acceptanceYaml(findings: readonly UserFinding[]): string {
+  // Without line numbers, an entry survives edits elsewhere in the file.
+  const entries = findings.map(({ id, where, files }) => {
+    const place = files ? [...new Set(files.map((file) => file.replace(/:\d+$/, '')))].join(', ') : where;
+    return `  - { id: ${id}, where: ${JSON.stringify(place)}, reason: "" }`;
+  });
+  return entries.length === 0 ? '' : ['accept:', ...new Set(entries)].join('\n');
+}

@@ -1,0 +1,66 @@
+// Applies every rule of lint to a lab that was built from the user's files.
+import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { createSteadyStatePoller } from '../../cluster/state/steady.ts';
+import type { Description } from '../../domain/description.ts';
+import type { UserFiles } from '../../domain/topology/user-files.ts';
+import type { Testbed } from '../../hosts/provider.ts';
+import { applyRules } from '../../lint/index.ts';
+import { findingsOfUser } from '../../lint/user-files/findings.ts';
+import { locateAllSettings, type ReadableUserFiles } from '../../lint/user-files/places.ts';
+import type { ClusterLinted } from '../../record/events.ts';
+import { WaitTimeoutError } from '../../util/errors.ts';
+import { waitFor } from '../../util/wait.ts';
+import { withDefects } from '../defects.ts';
+import { withCluster } from './find.ts';
+import { snapshotOfTestbed } from './snapshot.ts';
+
+const STEADY_STATE_TIMEOUT_MS = 60_000;
+
+interface LintedLab {
+  readonly linted: Omit<ClusterLinted, 'type' | 'atMs'>;
+  /** The description of the lab, with its hidden defects. */
+  readonly described: Description;
+}
+
+export async function lintUserLab(
+  testbed: Testbed,
+  userFiles: UserFiles,
+  signal: AbortSignal,
+): Promise<LintedLab> {
+  // Programs that are still starting would look like defects. If the lab never gets steady, the findings help to explain why.
+  await withCluster(testbed, (cluster) =>
+    waitFor('steady state', { timeoutMs: STEADY_STATE_TIMEOUT_MS, signal }, createSteadyStatePoller(cluster)),
+  ).catch((thrown: unknown) => {
+    if (!(thrown instanceof WaitTimeoutError)) throw thrown;
+  });
+  const snapshot = await snapshotOfTestbed(testbed, Infinity);
+  const files = readableUserFiles(userFiles);
+  const applied = applyRules(snapshot);
+  const findings = findingsOfUser(applied.findings, snapshot.design, files);
+  const notChecked = [...new Set(applied.gaps.map(({ text }) => text))];
+  return {
+    linted: { findings, notChecked, settings: locateAllSettings(files) },
+    described: withDefects(testbed.descriptor.topology, snapshot, findings),
+  };
+}
+
+export function readableUserFiles(userFiles: UserFiles): ReadableUserFiles {
+  const texts = new Map<string, string>();
+  const read = (source: string): string => {
+    const text = texts.get(source) ?? readTextOrEmpty(resolve(userFiles.folder, source));
+    texts.set(source, text);
+    return text;
+  };
+  return { ...userFiles, read };
+}
+
+function readTextOrEmpty(path: string): string {
+  try {
+    const content = readFileSync(path);
+    return content.includes(0) ? '' : content.toString();
+  } catch {
+    // A link may lead to a path that exists only on the host. A finding then names the file without a line.
+    return '';
+  }
+}
