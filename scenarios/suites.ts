@@ -88,6 +88,8 @@ const MAINTENANCE = [
 ] as const;
 const NIGHTLY = [
   ...REFERENCE,
+  'stop-balancer-on-vip-holder',
+  'hang-balancer-on-vip-holder',
   'vip-holder-stays-off',
   'every-master-takes-over',
   'worst-phase',

@@ -19,7 +19,7 @@ import {
   type KubeCredentials,
 } from '../kube/client.ts';
 import { controlPlanePodsByReadiness, type PodsByReadiness } from '../domain/control-plane-pods.ts';
-import { type Description, hostsWithRole } from '../domain/description.ts';
+import { type Description, hostsWithRole, vipCandidateHosts } from '../domain/description.ts';
 import {
   leaderElectionPath,
   endpointUrl,
@@ -112,8 +112,13 @@ export class Cluster {
     return hostsWithRole(this.topology, 'master').map((plan) => this.testbed.host(plan.name));
   }
 
+  /** The hosts that can hold the VIP: the balancer hosts if there are any, and otherwise the control-plane nodes. */
+  get vipHosts(): readonly Host[] {
+    return vipCandidateHosts(this.topology).map((plan) => this.testbed.host(plan.name));
+  }
+
   async vipHolders(signal?: AbortSignal): Promise<readonly string[]> {
-    return findVipHolders(this.masters, this.topology.vip.address, signal);
+    return findVipHolders(this.vipHosts, this.topology.vip.address, signal);
   }
 
   async nodeStates(): Promise<NodeStates> {
@@ -316,13 +321,13 @@ export class Cluster {
   }
 
   /**
-   * Reads the VRRP instances of the VIP from the current keepalived.conf of each control-plane node. The list is empty without keepalived.
+   * Reads the VRRP instances of the VIP from the current keepalived.conf of each host that can hold it. The list is empty without keepalived.
    * @param hosts recent host states, whose copies of keepalived.conf are used instead of reading the files again
    */
   async vrrpInstances(hosts?: HostStates): Promise<readonly VrrpInstance[]> {
     if (!hasVrrp(this.topology)) return [];
     return (
-      await readKeepalivedFromHosts(this.masters, this.topology, (host) => hosts?.get(host)?.keepalivedConf)
+      await readKeepalivedFromHosts(this.vipHosts, this.topology, (host) => hosts?.get(host)?.keepalivedConf)
     ).vrrp;
   }
 

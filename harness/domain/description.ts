@@ -127,6 +127,8 @@ export interface ClusterComponent {
   readonly supervisor: Supervisor;
   /** The systemd unit of the program or of its parent, without ".service". Programs that systemd runs in one unit exit together. */
   readonly unit?: string;
+  /** Set if keepalived's unit depends on this unit, so that systemd stops keepalived together with it. */
+  readonly stopsKeepalived?: true;
   /** The name of the program's static pod in the API. */
   readonly pod?: string;
   /** The namespace of the static pod. Default: kube-system. */
@@ -195,7 +197,7 @@ export interface ClusterDescription {
     /** The path of keepalived.conf on the hosts. */
     readonly conf?: string;
   };
-  /** Set if clients of the VIP are spread over the healthy apiservers, either by a proxy on every control-plane node or by BGP routers. */
+  /** Set if clients of the VIP are spread over the healthy apiservers, either by a proxy on every host that can hold it or by BGP routers. */
   readonly balancer?: BalancerTimes & {
     /** The port on which the proxy listens, if the VIP's port is redirected to it. */
     readonly port?: number;
@@ -209,6 +211,8 @@ export interface ClusterDescription {
 
 /** How long a proxy keeps sending new clients to an apiserver that has failed. */
 export interface BalancerTimes {
+  /** The program of the proxy. `balancerProgramOf` has the default. */
+  readonly program?: BalancerProgram;
   /** Where these times come from. Default: haproxy.cfg. */
   readonly from?: string;
   /** The time until the proxy drops an apiserver whose host does not respond. "never" means that the proxy has no health checks. */
@@ -276,6 +280,14 @@ export function kubernetesNodeHosts(topology: Pick<Description, 'hosts'>): reado
   );
 }
 
+export const BALANCER_PROGRAMS = ['haproxy', 'nginx'] as const;
+
+export type BalancerProgram = (typeof BALANCER_PROGRAMS)[number];
+
+export function isBalancerProgram(name: string): name is BalancerProgram {
+  return BALANCER_PROGRAMS.some((program) => program === name);
+}
+
 /** The programs that make up a cluster. "containerd" stands for any container runtime. */
 export const CLUSTER_PROCESS_NAMES = [
   'kubelet',
@@ -286,6 +298,7 @@ export const CLUSTER_PROCESS_NAMES = [
   'kube-apiserver',
   'kube-controller-manager',
   'kube-scheduler',
+  ...BALANCER_PROGRAMS,
 ] as const;
 
 export type ProcessName = (typeof CLUSTER_PROCESS_NAMES)[number];

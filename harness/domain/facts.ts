@@ -1,10 +1,12 @@
 // Values that are derived from a cluster's description: URLs, paths, timers and unmet requirements.
 import {
+  type BalancerProgram,
   type ClusterTimers,
   type ClusterComponent,
   type Description,
   type HostPlan,
   hostsWithRole,
+  isBalancerProgram,
   type KubeVipLease,
   type ProcessName,
   type DurationWithSource,
@@ -132,9 +134,22 @@ export function isVipRoutedByBgp({ cluster }: Description): boolean {
   return cluster.vip.bgp === 'all' && cluster.balancer !== undefined;
 }
 
-/** Whether one control-plane node at a time holds the VIP. */
+/** Whether one host at a time holds the VIP. */
 export function hasVipHolder(description: Description): boolean {
   return description.cluster.vip.by !== 'other';
+}
+
+/**
+ * Returns the program that forwards the clients of the VIP on its holder, or undefined if that is neither HAProxy nor nginx. Plans and older
+ * records name neither a program nor a source of the times, and mean HAProxy.
+ */
+export function balancerProgramOf({ cluster: { balancer } }: Description): BalancerProgram | undefined {
+  return balancer && (balancer.program ?? (balancer.from === undefined ? 'haproxy' : undefined));
+}
+
+/** Returns the port on which the proxy behind the VIP listens. */
+export function balancerPortOf(description: Description): number {
+  return description.cluster.balancer?.port ?? endpointPort(description);
 }
 
 /** Whether clients of the VIP reach the apiserver on the VIP holder directly, without a load balancer in between. */
@@ -209,7 +224,11 @@ function componentOf(
 /** Returns what restarts the process when it exits. */
 export function supervisorOf(process: ProcessName, description: Description, host?: string): Supervisor {
   const found = componentOf(process, description, host)?.supervisor;
-  return found ?? (DEFAULT_SYSTEMD_PROGRAMS.includes(process) ? 'systemd' : 'static-pod');
+  // A separate balancer host has no kubelet that could run a static pod.
+  const isUnit = isBalancerProgram(process)
+    ? hostsWithRole(description, 'balancer').length > 0
+    : DEFAULT_SYSTEMD_PROGRAMS.includes(process);
+  return found ?? (isUnit ? 'systemd' : 'static-pod');
 }
 
 /** Returns the systemd unit of the process or of its parent, without ".service". "containerd" stands for any container runtime. */
@@ -251,10 +270,11 @@ export function usesOnlyLocalEtcdMember(topology: Description, master: string): 
 
 /**
  * What a scenario, fault or check can require of a cluster:
- * - vip: a control-plane node holds the VIP
+ * - vip: a control-plane node or a balancer host holds the VIP
  * - vip apiserver: clients of the VIP use the apiserver on that node
  * - vip master: if a host holds the VIP, it is a control-plane node and not a separate balancer
  * - vip limit: the settings determine how long the VIP may take to move
+ * - balancer: HAProxy or nginx on the VIP holder forwards the clients
  * - several masters: there is more than one control-plane node
  * - remote etcd: a known etcd member runs on a host other than the VIP holder
  * - master reboots, node reboots: each host with this role can be rebooted cleanly
@@ -272,6 +292,7 @@ export type ClusterRequirement =
   | 'vip limit'
   | 'vrrp'
   | 'kube-vip'
+  | 'balancer'
   | 'several masters'
   | 'remote etcd'
   | 'master reboots'
@@ -334,6 +355,8 @@ function whyLayoutDiffers(
   const isMaster = ({ roles }: HostPlan): boolean => roles.includes('master');
   if (needs.includes('vip master') && !vipCandidateHosts(description).every(isMaster))
     return 'separate balancers hold the VIP of this cluster';
+  if (needs.includes('balancer') && !balancerProgramOf(description))
+    return 'no HAProxy or nginx was found behind the VIP of this cluster';
   if (needs.includes('separate workers') && hostsWithRole(description, 'node').some(isMaster))
     return 'control-plane nodes of this cluster are workers too';
   // A node that registers again gets a new pod subnet, while plugins such as flannel keep the old subnet on the host's bridge.

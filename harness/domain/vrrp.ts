@@ -62,6 +62,10 @@ export interface TrackedCheck {
 
 export interface NonScriptCheck extends TrackedCheck {
   readonly kind: 'process' | 'interface' | 'file' | 'bfd';
+  /** The name of the tracked process. Absent for other kinds, and in older journals. */
+  readonly process?: string;
+  /** How long keepalived waits for a tracked process to come back before the check fails. */
+  readonly delayS?: number;
 }
 
 export interface IgnoredCheck {
@@ -201,14 +205,22 @@ export function isK0sVrrpInstance(name: string): boolean {
   return name.startsWith('k0s-vip-');
 }
 
-/** Returns the priority for the given script results, or undefined if a script without a weight fails (keepalived's FAULT state). */
+/**
+ * Returns the priority for the given script results, or undefined if a check without a weight fails (keepalived's FAULT state).
+ * @param failedOthers the failing checks that are not scripts
+ */
 export function priorityForScriptResults(
   instance: VrrpInstance,
   succeeds: (script: TrackScript) => boolean,
+  failedOthers: readonly NonScriptCheck[] = [],
 ): number | undefined {
   const { trackScripts } = instance;
   if (trackScripts.some((script) => script.weight === 0 && succeeds(script) === (script.reverse ?? false)))
     return undefined;
-  const failing: readonly TrackedCheck[] = trackScripts.filter((script) => !succeeds(script));
+  if (failedOthers.some(({ weight }) => weight === 0)) return undefined;
+  const failing: readonly TrackedCheck[] = [
+    ...trackScripts.filter((script) => !succeeds(script)),
+    ...failedOthers,
+  ];
   return priorityForCheckResults(instance, (check) => !failing.includes(check));
 }

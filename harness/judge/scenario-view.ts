@@ -1,5 +1,5 @@
 // Accessors for a scenario's record: events by type, faults, series and its end.
-import { hostsWithRole } from '../domain/description.ts';
+import { hostsWithRole, vipCandidateHosts } from '../domain/description.ts';
 import { hasVrrp } from '../domain/facts.ts';
 import type { VrrpInstance } from '../domain/vrrp.ts';
 import type {
@@ -283,6 +283,11 @@ export function latestVrrpInstances(events: readonly JournalEvent[]): readonly V
 
 export function controlPlaneNodesOf({ run }: ScenarioRecord): string[] {
   return hostsWithRole(run.topology, 'master').map(({ name }) => name);
+}
+
+/** Returns the names of the hosts that can hold the VIP. */
+export function vipHostsOf({ run }: ScenarioRecord): string[] {
+  return vipCandidateHosts(run.topology).map(({ name }) => name);
 }
 
 /** Returns the time of the scenario's last event. */

@@ -3,7 +3,8 @@
 import { failureDetectionMs } from '../config/haproxy/balancer.ts';
 import { type Description, type HostPlan, hostsWithRole } from '../domain/description.ts';
 import {
-  endpointPort,
+  balancerPortOf,
+  balancerProgramOf,
   etcdHostsUsedBy,
   hasVipHolder,
   isVipRoutedByBgp,
@@ -11,10 +12,12 @@ import {
   distributionLayoutOf,
 } from '../domain/facts.ts';
 import type { ComponentPlacement } from '../domain/snapshot.ts';
-import type { TrackScript, VrrpInstance } from '../domain/vrrp.ts';
+import type { NonScriptCheck, TrackScript, VrrpInstance } from '../domain/vrrp.ts';
 import { sumOfTermsMs, type TimeLimitTerms } from './time-limit.ts';
+import { balancerCheckKind, checkedBalancerOn, noticesLostBalancer } from './balancer-checks.ts';
 import type { ClusterDamage } from './damage.ts';
 import {
+  curlCommandsOf,
   type ScriptResultPredictor,
   scriptSucceeds,
   type VipElectionResult,
@@ -93,12 +96,8 @@ export function predictControlPlane(
   const known = new Map(masters.map((master) => [master, apiserverServes(master, topology, quorum, damage)]));
   const serves = (master: string): ModelAnswer =>
     known.has(master) ? known.get(master) : apiserverServes(master, topology, quorum, damage);
-  const checkSucceeds: ScriptResultPredictor = ({ host }, script) => {
-    if (checksHaproxyProcess(script)) return true;
-    return checksBalancerPort(topology, script)
-      ? scriptSucceeds(script, worksThroughBalancer(topology, damage, host, serves), true)
-      : scriptSucceeds(script, serves(host), damage.runsProcess(host, 'kube-apiserver'));
-  };
+  const checkSucceeds: ScriptResultPredictor = ({ host }, check) =>
+    predictCheck({ topology, damage, serves }, host, check);
   const renews = (host: string): ModelAnswer => {
     if (damage.refusesWrites) return false;
     if (!topology.cluster.vip.lease?.isThroughService) return serves(host);
@@ -152,14 +151,47 @@ function apiserverServes(
   return useful.length === reached.length ? true : undefined;
 }
 
-/** A script that only looks for HAProxy's process always succeeds, because no fault stops HAProxy while its host runs. */
-function checksHaproxyProcess({ command, content = '' }: TrackScript): boolean {
-  return /\b(killall -0|pkill -0|pidof|pgrep|is-active)\b[^\n]*\bhaproxy\b/.test(`${command}\n${content}`);
+function predictCheck(
+  { topology, damage, serves }: Pick<ControlPlaneState, 'topology' | 'damage' | 'serves'>,
+  host: string,
+  check: TrackScript | NonScriptCheck,
+): ModelAnswer {
+  const balancer = checkedBalancerOn(topology, host);
+  const kind = balancer ? balancerCheckKind(check, balancer) : 'unknown';
+  const lost = lostBalancerOn(topology, damage, host);
+  const isNoticed = lost ? noticesLostBalancer(kind, lost.how === 'paused') : false;
+  if (isNoticed !== false) return isNoticed === undefined ? undefined : false;
+  if ('kind' in check) return true;
+  if (kind === 'answer') return worksThroughBalancer(topology, damage, host, serves);
+  if (kind === 'request' || checksBalancerProcess(check)) return true;
+  if (kind === 'connection' && curlCommandsOf(check).length === 0) return true;
+  if (checksBalancerPort(topology, check) && kind === 'unknown')
+    return scriptSucceeds(check, worksThroughBalancer(topology, damage, host, serves), true);
+  // A separate balancer host runs nothing else of the cluster that a fault could break.
+  if (!hostsWithRole(topology, 'master').some(({ name }) => name === host)) return true;
+  return scriptSucceeds(check, serves(host), damage.runsProcess(host, 'kube-apiserver'));
+}
+
+/** Returns how a fault took down the HAProxy or nginx that serves the VIP on a host, or undefined if no fault did. */
+export function lostBalancerOn(
+  topology: Description,
+  damage: ClusterDamage,
+  host: string,
+): ReturnType<ClusterDamage['lostProcess']> {
+  const program = balancerProgramOf(topology);
+  return program && damage.lostProcess(host, program);
+}
+
+function checksBalancerProcess({ command, content = '' }: TrackScript): boolean {
+  return /\b(killall -0|pkill -0|pidof|pgrep|is-active|ps)\b[^\n]*\b(haproxy|nginx)\b/.test(
+    `${command}\n${content}`,
+  );
 }
 
 function checksBalancerPort(topology: Description, { command, content = '' }: TrackScript): boolean {
-  const port = topology.cluster.balancer?.port ?? endpointPort(topology);
-  return topology.cluster.balancer !== undefined && `${command}${content}`.includes(`:${port}`);
+  return (
+    topology.cluster.balancer !== undefined && `${command}${content}`.includes(`:${balancerPortOf(topology)}`)
+  );
 }
 
 /** Whether the balancer on a host serves clients. Once it has noticed which apiservers are down, one working apiserver is enough. */
@@ -169,6 +201,7 @@ function worksThroughBalancer(
   host: string,
   answers: (master: string) => ModelAnswer,
 ): ModelAnswer {
+  if (lostBalancerOn(topology, damage, host)) return false;
   const reached = hostsBehindBalancer(topology).filter(({ name }) => damage.linked(host, name));
   const isKept = reached.some(({ name }) => answers(name) !== true && acceptsConnections(name, damage));
   const answer = anyAnswerTrue(reached.map(({ name }) => answers(name)));
@@ -303,6 +336,8 @@ export function describeVipHolderProblem(plane: ControlPlaneState): string {
   const reached = all.filter((host) => damage.linked(topology.observer.name, host));
   if (all.length === 0) return 'no host can hold it';
   if (reached.length === 0) return `${all.join(' and ')} cannot be reached`;
+  if (reached.every((host) => lostBalancerOn(topology, damage, host)))
+    return `the load balancer on ${reached.join(' and ')} does not work`;
   const isSure = vip.every(({ holders }) => reached.every((host) => holders.includes(host)));
   const hosts = isSure ? `${reached.join(' and ')} both hold it` : 'more than one host may hold it';
   return vip.some(({ holders }) => holders.filter((host) => reached.includes(host)).length > 1)

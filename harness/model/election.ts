@@ -5,14 +5,18 @@ import {
   compareAddresses,
   priorityForScriptResults,
   hasCompatibleAdverts,
+  type NonScriptCheck,
   type TrackScript,
   type VrrpInstance,
 } from '../domain/vrrp.ts';
 import { groupBy } from '../util/grouped.ts';
 import type { ClusterDamage } from './damage.ts';
 
-/** Returns whether a check script succeeds on a host, or undefined if that cannot be told from its command. */
-export type ScriptResultPredictor = (instance: VrrpInstance, script: TrackScript) => boolean | undefined;
+/** Returns whether a check succeeds on a host, or undefined if that cannot be told from its command. */
+export type ScriptResultPredictor = (
+  instance: VrrpInstance,
+  check: TrackScript | NonScriptCheck,
+) => boolean | undefined;
 
 /** A host in the VRRP election, with the priority that it currently advertises. */
 export interface VrrpCandidate {
@@ -155,8 +159,13 @@ export function possiblePriorities(
   outcomeOf: ScriptResultPredictor,
 ): readonly (number | undefined)[] {
   const results = new Map(instance.trackScripts.map((script) => [script, outcomeOf(instance, script)]));
+  const processes = (instance.otherChecks ?? []).filter(({ kind }) => kind === 'process');
   const when = (unknown: boolean): number | undefined =>
-    priorityForScriptResults(instance, (script) => results.get(script) ?? unknown);
+    priorityForScriptResults(
+      instance,
+      (script) => results.get(script) ?? unknown,
+      processes.filter((check) => !(outcomeOf(instance, check) ?? unknown)),
+    );
   return [...new Set([when(true), when(false)])];
 }
 
@@ -186,7 +195,7 @@ export function curlCommandsOf({
 }
 
 /** Splits a script into commands, so that each option is attributed to the right command. */
-function splitShellCommands(script: string): readonly string[] {
+export function splitShellCommands(script: string): readonly string[] {
   return script
     .replaceAll(/\\\n/g, ' ')
     .split('\n')

@@ -19,6 +19,7 @@ import {
   type ControlPlaneState,
   type CapabilityOutcome,
   createOutcome,
+  lostBalancerOn,
 } from './control-plane.ts';
 import { LEADER_ELECTED_PROGRAMS, type ExistingDamage, describeEtcdProblems } from './present-damage.ts';
 import { describeQuorum } from './quorum.ts';
@@ -167,7 +168,8 @@ function vipHostsFromDesign({ design }: SnapshotWithDesign): readonly VipHostSta
 function canHoldVip(plane: ControlPlaneState, host: string): boolean {
   const { topology, damage } = plane;
   const keeps = damage.runsProcess(host, topology.cluster.vip.by === 'kube-vip' ? 'kube-vip' : 'keepalived');
-  if (!keeps || !damage.linked(topology.observer.name, host)) return false;
+  if (!keeps || lostBalancerOn(topology, damage, host) || !damage.linked(topology.observer.name, host))
+    return false;
   const servers = holderNeedsLocalApiserver(topology) ? [host] : controlPlaneNodeNames(topology);
   return anyAnswerTrue(servers.map(plane.serves)) !== false;
 }

@@ -13,8 +13,10 @@ export function predictSingleLosses(
 ): SingleLossPromise[] | undefined {
   const { design: topology } = cluster;
   if (hasVrrp(topology) && instances.length === 0) return undefined;
-  const [first] = hostsWithRole(topology, 'master');
-  const holder = hasVipHolder(topology) ? (electVrrpMaster(instances)?.host ?? first?.name) : first?.name;
+  const masters = hostsWithRole(topology, 'master');
+  const preferred = hasVipHolder(topology) ? electVrrpMaster(instances)?.host : undefined;
+  // A separate balancer host has no apiserver to lose.
+  const holder = (masters.find(({ name }) => name === preferred) ?? masters[0])?.name;
   const hosts = topology.hosts.filter(({ roles }) => roles.some((role) => role !== 'node'));
   const losses = [
     ...hosts.map(({ name: host }) => ({ lost: 'host', host }) as const),

@@ -24,7 +24,7 @@ import {
   type VrrpInstance,
 } from '../domain/vrrp.ts';
 import { timeLimitFromTerms, type TimeLimitTerm, slowestTerms, type TimeLimitTerms } from './time-limit.ts';
-import type { ControlPlaneState } from './control-plane.ts';
+import { type ControlPlaneState, lostBalancerOn } from './control-plane.ts';
 import { hearsAdverts, possiblePriorities } from './election.ts';
 import { GUARD_STOP_DELAY_MS, GUARD_RESTART_DELAY_MS, whyGuardStopsKeepalived } from './guard.ts';
 import type { TimeLimit } from './schema.ts';
@@ -123,10 +123,14 @@ function howHolderLosesVip(
     (one) => one !== effectivePriority(oldHolder),
   );
   const isFault = changed.length > 0 && changed.every((one) => one === undefined);
-  // A check cannot hang if the apiserver's process is gone, because connections are then refused immediately.
+  // A check cannot hang if the process that it asks is gone, because connections are then refused immediately.
   const apiserver = damage.lostProcess(host, 'kube-apiserver');
-  const mayHang = apiserver === undefined || apiserver.how === 'paused';
-  const { name, ms } = checkScriptTerm(oldHolder, 'fall', mayHang);
+  const balancer = lostBalancerOn(topology, damage, host);
+  const gone = balancer ?? apiserver;
+  const mayHang = gone === undefined || gone.how === 'paused';
+  const { name, ms } = balancer
+    ? lostBalancerTerm(oldHolder, checkSucceeds, mayHang)
+    : checkScriptTerm(oldHolder, 'fall', mayHang);
   const kind = isFault ? 'fault-state' : 'priority-drop';
   // An apiserver that has lost etcd keeps reporting the cached result of its last etcd check for a while
   // (test/fixtures/runs/cases/apiserver-notices-etcd-late.jsonl.gz).
@@ -137,6 +141,31 @@ function howHolderLosesVip(
         noticedBy: `the apiserver's last check of etcd, and ${name}`,
       }
     : { kind, noticeMs: ms, noticedBy: name };
+}
+
+/** keepalived learns from the kernel that a process has ended, without polling. This allows for a busy host. */
+const PROCESS_EVENT_ALLOWANCE_MS = 1_000;
+
+/** Returns the longest time until the checks that notice the loss of the balancer have failed. */
+function lostBalancerTerm(
+  instance: VrrpInstance,
+  checkSucceeds: ControlPlaneState['checkSucceeds'],
+  mayHang: boolean,
+): TimeLimitTerm {
+  const mayFail = (check: Parameters<typeof checkSucceeds>[1]): boolean =>
+    checkSucceeds(instance, check) !== true;
+  const scripts = checkScriptTerm(
+    { ...instance, trackScripts: instance.trackScripts.filter(mayFail) },
+    'fall',
+    mayHang,
+  );
+  return (instance.otherChecks ?? [])
+    .filter((check) => check.kind === 'process' && mayFail(check))
+    .map(({ delayS = 0 }) => ({
+      name: 'tracked process (delay + 1 s)',
+      ms: 1000 * delayS + PROCESS_EVENT_ALLOWANCE_MS,
+    }))
+    .reduce((slowest, term) => (term.ms > slowest.ms ? term : slowest), scripts);
 }
 
 /**

@@ -3,7 +3,7 @@ import type { ProcessName } from '../domain/description.ts';
 import type { RunTimestamp } from '../util/clock.ts';
 
 /** The programs whose logs are collected. "containerd" stands for any container runtime. */
-export type LoggingProgram = ProcessName | 'haproxy' | 'kube-proxy';
+export type LoggingProgram = ProcessName | 'kube-proxy';
 
 /** The logs of one attempt of a scenario. This event is written after scenario.finished. */
 export interface LogsCollected {

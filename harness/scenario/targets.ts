@@ -1,6 +1,6 @@
 // Resolves the targets of faults: host names, positions such as master2, and roles such as vip-holder.
 import type { Cluster } from '../cluster/cluster.ts';
-import { type Description, type HostRole, hostsWithRole } from '../domain/description.ts';
+import { type Description, type HostRole, hostsWithRole, vipCandidateHosts } from '../domain/description.ts';
 import { hasVipHolder, missingRequirement } from '../domain/facts.ts';
 import { toleratedFailures } from '../domain/quorum.ts';
 import { hostAliases } from '../domain/topology/host-names.ts';
@@ -29,15 +29,21 @@ const selectHostsWithRole =
     hostsWithRole(cluster.topology, role).map(({ name }) => name);
 const selectControlPlaneNodes = selectHostsWithRole('master');
 const selectEtcdMembers = selectHostsWithRole('etcd');
+const selectVipHosts = ({ cluster }: TargetContext): readonly string[] =>
+  vipCandidateHosts(cluster.topology).map(({ name }) => name);
 const selectAllHosts: TargetSelector = ({ cluster }) => cluster.topology.hosts.map(({ name }) => name);
 
 const TARGET_SELECTORS = {
-  'vip-holder': ['the control-plane node that holds the VIP', selectVipHolder],
+  'vip-holder': ['the host that holds the VIP', selectVipHolder],
   standby: [
-    'the next control-plane node in line for the VIP',
+    'the next host in line for the VIP',
     async (context) => withoutOffOrFrozenHosts(context, await selectStandbys(context)).slice(0, 1),
   ],
-  standbys: ['all control-plane nodes that do not hold the VIP', selectStandbys],
+  standbys: ['all hosts that could hold the VIP but do not', selectStandbys],
+  'vip-hosts': [
+    'all hosts that can hold the VIP: the balancers, or else the control-plane nodes',
+    selectVipHosts,
+  ],
   masters: ['all control-plane nodes', selectControlPlaneNodes],
   nodes: ['all workers', selectHostsWithRole('node')],
   all: ['all hosts', selectAllHosts],
@@ -115,7 +121,14 @@ export function isRoleTarget(text: string): text is keyof typeof TARGET_SELECTOR
   return Object.hasOwn(TARGET_SELECTORS, text);
 }
 
-const STATIC_ROLE_TARGETS: readonly Target[] = ['masters', 'nodes', 'all', 'etcd-members', 'minority'];
+const STATIC_ROLE_TARGETS: readonly Target[] = [
+  'masters',
+  'vip-hosts',
+  'nodes',
+  'all',
+  'etcd-members',
+  'minority',
+];
 
 /** Returns whether a comma-separated list of targets may resolve to different hosts the next time. */
 export function canResolveToOtherHosts(text: string): boolean {
@@ -162,12 +175,12 @@ async function selectVipHolder({ cluster }: TargetContext): Promise<readonly str
 }
 
 /**
- * Returns all control-plane nodes if the API's address belongs to an external load balancer, and no hosts if the VIP holder is not a
- * control-plane node.
+ * Returns all control-plane nodes if the API's address belongs to an external load balancer, and no hosts if the VIP holder is not one
+ * of the known candidates.
  */
 async function selectStandbys(context: TargetContext): Promise<readonly string[]> {
-  const names = selectControlPlaneNodes(context);
-  if (!hasVipHolder(context.cluster.topology)) return names;
+  if (!hasVipHolder(context.cluster.topology)) return selectControlPlaneNodes(context);
+  const names = selectVipHosts(context);
   const [holder = ''] = await selectVipHolder(context);
   return names.includes(holder) ? names.filter((name) => name !== holder) : [];
 }

@@ -38,6 +38,9 @@ const TEXTS: Readonly<Record<string, (topology: Description) => readonly string[
 const HOSTS_OF: Readonly<Record<string, HostRole>> = {
   etcd: 'etcd',
   keepalived: 'master',
+  haproxy: 'master',
+  nginx: 'master',
+  balancer: 'master',
   'kube-apiserver': 'master',
   'kube-controller-manager': 'master',
   'kube-scheduler': 'master',

@@ -15,7 +15,7 @@ import {
   hostsWithRole,
   type ProcessName,
 } from '../../domain/description.ts';
-import { bracketIfIpv6, supervisorOf, systemdUnitOf } from '../../domain/facts.ts';
+import { balancerProgramOf, bracketIfIpv6, supervisorOf, systemdUnitOf } from '../../domain/facts.ts';
 import type { Defect } from '../../domain/finding.ts';
 import { loadSettings } from '../../run/options/settings-file.ts';
 import { POD_OBSERVER_NAME } from '../../run/pods/nodes-as-hosts.ts';
@@ -213,6 +213,7 @@ export function describeAttachedCluster(
     `${name}: Kubernetes ${kubernetes.version}${distribution === 'kubeadm' ? '' : ` (${distribution})`} on ${cluster.runtime}, ${describeHostCount(topology, 'master')}, ${describeHostCount(topology, 'node')}`,
     `  VIP ${bracketIfIpv6(vip.address)}:${vip.port}, ${describeVip({ topology, vip })}`,
     `  control plane: ${hostsWithRole(topology, 'master').map(describeHost).join(', ')}`,
+    ...describeBalancer(topology),
     `  etcd: ${describeEtcd(topology)}`,
     `  client: ${observer.name === POD_OBSERVER_NAME ? 'the pod in which holdfast runs' : observer.local ? 'this machine' : `${observer.name} (${observer.address})`}${topology.protect ? `; protected: ${topology.protect.join(', ')}` : ''}`,
     ...(limits.length === 0 ? [] : ['Limitations:', ...limits.map((limit) => `  - ${limit}`)]),
@@ -246,6 +247,17 @@ function describeVip({ topology, vip }: Pick<DiscoveredCluster, 'topology' | 'vi
 
 function describeHost({ name, priority }: HostPlan): string {
   return priority === undefined ? name : `${name} (priority ${priority})`;
+}
+
+function describeBalancer(topology: Description): readonly string[] {
+  const program = balancerProgramOf(topology);
+  const hosts = hostsWithRole(topology, 'balancer').map(describeHost).join(', ');
+  const isFound = topology.cluster.components.some((one) => one.program === program);
+  if (program && isFound)
+    return [
+      `  load balancer: ${program} (${describeSupervisor(program, topology)}) on ${hosts || 'the control-plane nodes'}`,
+    ];
+  return hosts === '' ? [] : [`  load balancer: ${hosts}`];
 }
 
 function describeEtcd(topology: Description): string {

@@ -4,7 +4,7 @@ import type { NodeStates } from '../../cluster/cluster.ts';
 import { findVipHolders } from '../../cluster/state/vip.ts';
 import type { PowerState } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
-import { type Description, hostsWithRole } from '../../domain/description.ts';
+import { type Description, hostsWithRole, vipCandidateHosts } from '../../domain/description.ts';
 import { etcdEndpoints } from '../../domain/etcd-shell.ts';
 import { findKubeconfig } from '../../run/labs/access/kubeconfig.ts';
 import {
@@ -95,9 +95,9 @@ export async function readTestbedStatus({ descriptor, attach }: FoundTestbed): P
     const power = await resultOrUnknown('reading the power state', testbed.power(name).state());
     return { name, address: own, roles, power };
   });
-  const masters = hostsWithRole(topology, 'master').map(({ name }) => testbed.host(name));
+  const candidates = vipCandidateHosts(topology).map(({ name }) => testbed.host(name));
   const [holders, cluster] = await Promise.all([
-    findVipHolders(masters, address),
+    findVipHolders(candidates, address),
     readNodeAndEtcdStatus(testbed),
   ]);
   return { ...head, hosts: await Promise.all(hosts), vip: { address, holders }, ...cluster };

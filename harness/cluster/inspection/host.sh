@@ -147,10 +147,10 @@ own_file() {
   if [ $# -gt 0 ] && has "$1" && ! "$@" > /dev/null; then fact refused "$name" "$file" "$* fails"; else fact changed "$name" "$file"; fi
 }
 
-# proxy_servers FILE: reports the enabled backend servers in an HAProxy or nginx configuration.
+# proxy_servers FILE…: reports the enabled backend servers in an HAProxy or nginx configuration.
 proxy_servers() {
   [ -n "$pid" ] && [ -f "$1" ] || return 0
-  fact proxy "$name" "$1" "$(content "$1" | grep -w server | grep -vwE 'disabled|down' | grep -oE '[[:alnum:]._-]+:[0-9]+' | xargs)"
+  fact proxy "$name" "$1" "$(content "$@" | grep -w server | grep -vwE 'disabled|down' | grep -oE '[[:alnum:]._-]+:[0-9]+' | xargs)"
 }
 
 # Reports port forwarders (socat, systemd-socket-proxyd) and the servers in their command lines.

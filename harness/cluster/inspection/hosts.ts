@@ -6,7 +6,14 @@ import { type Host, shellQuote, LOWER_PRIORITY_COMMAND } from '../../hosts/host.
 import { CONTROL_PLANE_PROGRAMS } from '../../domain/control-plane-pods.ts';
 import { KUBEADM_ADMIN_KUBECONFIG } from '../../domain/distributions.ts';
 import type { FileFacts, HostFact, InspectedHost, ProgramFacts } from '../../domain/inspection.ts';
-import { type Description, type ProcessName, vipCandidateHosts } from '../../domain/description.ts';
+import {
+  BALANCER_PROGRAMS,
+  type BalancerProgram,
+  type Description,
+  isBalancerProgram,
+  type ProcessName,
+  vipCandidateHosts,
+} from '../../domain/description.ts';
 import { endpointPort, hasVipHolder, keepalivedConfPath, distributionLayoutOf } from '../../domain/facts.ts';
 import { ETCD_PEER_PORT, ETCD_PORT } from '../../domain/ports.ts';
 import type { VrrpInstance } from '../../domain/vrrp.ts';
@@ -39,8 +46,7 @@ const CHECKED_SYSCTLS = [
 ];
 /** The default ports of kubelet, kube-controller-manager and kube-scheduler. */
 const COMPONENT_PORTS = [10_250, 10_257, 10_259];
-export const HAPROXY_CONFIG_PATH = '/etc/haproxy/haproxy.cfg';
-export const NGINX_CONFIG_PATH = '/etc/nginx/nginx.conf';
+const DEFAULT_BALANCER_CONFIGS = { haproxy: '/etc/haproxy/haproxy.cfg', nginx: '/etc/nginx/nginx.conf' };
 
 interface HostToInspect {
   readonly host: Host;
@@ -190,9 +196,7 @@ function auxiliaryCheckCommands({ topology, instance, survey, host }: HostToInsp
     mayHoldVip
       ? shellQuote(['vip_rules', topology.vip.address, String(endpointPort(topology)), host.address])
       : '',
-    // The newest process is inspected (pgrep -n), because a reload starts a new process.
-    `program haproxy "$(pgrep -nx haproxy)"; proxy_servers ${HAPROXY_CONFIG_PATH}; own_file ${HAPROXY_CONFIG_PATH} haproxy -c -f ${HAPROXY_CONFIG_PATH}`,
-    `program nginx "$(pgrep -nx nginx)"; proxy_servers ${NGINX_CONFIG_PATH}`,
+    ...BALANCER_PROGRAMS.flatMap((program) => balancerCheckCommands(survey, program)),
     survey.units.includes('containerd')
       ? `${selectProgramCommand('containerd')}; own_file /etc/containerd/config.toml containerd config dump`
       : '',
@@ -206,6 +210,19 @@ function auxiliaryCheckCommands({ topology, instance, survey, host }: HostToInsp
         (unit) =>
           `program ${unit} "$(property ${unit} MainPID)"; for one in ${distributionLayoutOf(topology).settings ?? ''}; do own_file "$one"; done`,
       ),
+  ];
+}
+
+/** The newest process is inspected (pgrep -n), because a reload starts a new process. */
+function balancerCheckCommands({ balancers = [] }: HostSurvey, program: BalancerProgram): string[] {
+  const running = balancers.find((one) => one.program === program)?.files ?? [];
+  const files =
+    running.length > 0 ? running.map(({ hostPath }) => hostPath) : [DEFAULT_BALANCER_CONFIGS[program]];
+  const validation = ['haproxy', '-c', ...files.flatMap((file) => ['-f', file])];
+  return [
+    `program ${program} "$(pgrep -nx ${program})"`,
+    shellQuote(['proxy_servers', ...files]),
+    ...(program === 'haproxy' ? files.map((file) => shellQuote(['own_file', file, ...validation])) : []),
   ];
 }
 
@@ -225,9 +242,16 @@ function rebootCheckCommands({ host, survey, topology }: HostToInspect, settings
     ...(roles.includes('etcd') ? [topology.cluster.etcd.port ?? ETCD_PORT, ETCD_PEER_PORT] : []),
     ...(roles.includes('master') ? [topology.cluster.apiPort, ...COMPONENT_PORTS] : []),
   ];
+  const balancerUnits = topology.cluster.components.flatMap((one) =>
+    one.host === host.name && isBalancerProgram(one.program) ? (one.unit ?? []) : [],
+  );
+  const units = new Set([
+    ...survey.units,
+    ...balancerUnits.filter((unit) => survey.balancers?.some((one) => one.unit === unit)),
+  ]);
   return [
-    ...survey.units.map((unit) => ['unit', unit]),
-    ['other_units', ...survey.units],
+    ...[...units].map((unit) => ['unit', unit]),
+    ['other_units', ...units],
     [
       'fstab',
       '/etc/kubernetes',

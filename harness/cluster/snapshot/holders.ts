@@ -2,7 +2,7 @@
 import { parseKeepalivedConf } from '../../config/keepalived/keepalived-conf.ts';
 import { type Description, type HostPlan, vipCandidateHosts } from '../../domain/description.ts';
 import {
-  endpointPort,
+  balancerPortOf,
   hasVipHolder,
   hasVrrp,
   bracketIfIpv6,
@@ -81,8 +81,7 @@ ${port === undefined ? '' : proxyScript(plan)}`;
 }
 
 function proxyPort(topology: Description): number | undefined {
-  const { balancer } = topology.cluster;
-  return balancer && (balancer.port ?? endpointPort(topology));
+  return topology.cluster.balancer && balancerPortOf(topology);
 }
 
 /**

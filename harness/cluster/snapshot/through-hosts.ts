@@ -1,7 +1,5 @@
 // Takes a snapshot of a lab or an attached cluster, from its API and its hosts, without changing anything.
 import { findApiBackends } from '../../config/haproxy/api-backends.ts';
-import { readHaproxyFile } from '../../config/haproxy/haproxy-file.ts';
-import { readNginxFile } from '../../config/nginx/nginx-file.ts';
 import { createApiserverClient } from '../../kube/client.ts';
 import type { BalancerFile } from '../../domain/balancer.ts';
 import {
@@ -11,7 +9,7 @@ import {
   vipCandidateHosts,
 } from '../../domain/description.ts';
 import {
-  endpointPort,
+  balancerPortOf,
   endpointUrl,
   hasVipHolder,
   hasVrrp,
@@ -32,13 +30,14 @@ import { pluralize } from '../../util/text.ts';
 import type { Cluster } from '../cluster.ts';
 import type { ApiserverAccess } from '../inspection/apiservers.ts';
 import { type InspectionCoverage, describeSample, evenlySpacedSample } from '../inspection/coverage.ts';
-import { HAPROXY_CONFIG_PATH, inspectHost, NGINX_CONFIG_PATH } from '../inspection/hosts.ts';
+import { inspectHost } from '../inspection/hosts.ts';
 import { isFlagSetByPatch, readKubeadmPatches } from '../inspection/kubeadm-config.ts';
 import { testNetworkPaths } from '../inspection/paths.ts';
 import { testVrrpPaths } from '../inspection/vrrp-paths.ts';
 import { KUBERNETES_SERVICE_NAME } from '../survey/certified-name.ts';
 import { type HostSurvey, surveyHost } from '../survey/host-survey.ts';
 import { readKeepalivedFromHosts } from '../survey/keepalived-reader.ts';
+import { configOfBalancer } from '../survey/running-balancers.ts';
 import { readApiserverCheckResults, readNodesAndPrograms, readApiObjectSections } from './api-sections.ts';
 import { readControlPlaneState } from './state.ts';
 
@@ -132,7 +131,7 @@ async function readHostSections(
   const keepalived = hasVrrp(topology)
     ? await coverage
         .of('vrrp')
-        .read('keepalived', () => readKeepalivedFromHosts(cluster.masters.filter(isReached), topology))
+        .read('keepalived', () => readKeepalivedFromHosts(cluster.vipHosts.filter(isReached), topology))
     : undefined;
   const instances = valueIfRead(keepalived)?.vrrp ?? [];
   const peers = state.then(etcdPeerAddresses);
@@ -158,7 +157,7 @@ async function readHostSections(
   const paths = (await Promise.all(trying)).flatMap((some) => some ?? []);
   const balancers = await coverage
     .of('balancers')
-    .read('the balancers', () => readBalancers(cluster, surveys, hosts));
+    .read('the balancers', () => Promise.resolve(readBalancers(topology, surveys)));
   recordHostCoverage(topology, chosen, hosts, paths.length, coverage);
   const configured = new Set(instances.map(({ host }) => host)).size;
   if (configured > 0) coverage.checked.push(`keepalived.conf of ${pluralize(configured, 'host')}`);
@@ -209,28 +208,12 @@ async function inspectHostIfRoot(
 }
 
 /** Reads the HAProxy and nginx configurations on the VIP hosts that listen on the API's port and forward to apiservers. */
-async function readBalancers(
-  { testbed, topology }: Cluster,
-  surveys: readonly HostSurvey[],
-  hosts: readonly InspectedHost[],
-): Promise<readonly BalancerFile[]> {
+function readBalancers(topology: Description, surveys: readonly HostSurvey[]): readonly BalancerFile[] {
   if (!hasVipHolder(topology)) return [];
-  const reading = vipCandidateHosts(topology).map(async ({ name }) => {
-    const text = surveys.find((one) => one.name === name)?.haproxyCfg;
-    if (text) return [readHaproxyFile({ file: `${name}:${HAPROXY_CONFIG_PATH}`, text })];
-    const facts = hosts.find(({ host }) => host === name)?.facts ?? [];
-    if (!facts.some(([kind, program]) => kind === 'proxy' && program === 'nginx')) return [];
-    return [
-      readNginxFile({
-        file: `${name}:${NGINX_CONFIG_PATH}`,
-        text: (await testbed.host(name).download(NGINX_CONFIG_PATH)).toString(),
-      }),
-    ];
-  });
-  const port = topology.cluster.balancer?.port ?? endpointPort(topology);
-  return (await Promise.all(reading))
-    .flat()
-    .filter((one) => one.ports.includes(port) && findApiBackends([one]).length > 0);
+  return surveys
+    .filter((survey) => vipCandidateHosts(topology).some(({ name }) => name === survey.name))
+    .flatMap(({ name, balancers = [] }) => balancers.map((running) => configOfBalancer(name, running)))
+    .filter((one) => one.ports.includes(balancerPortOf(topology)) && findApiBackends([one]).length > 0);
 }
 
 function recordHostCoverage(

@@ -1,7 +1,7 @@
 // Closes dead connections that a client or the kernel would otherwise keep for minutes after a fault.
 import type { Host } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
-import { hostsWithRole } from '../../domain/description.ts';
+import { vipCandidateHosts } from '../../domain/description.ts';
 import { endpointPort } from '../../domain/facts.ts';
 import { filterAsync } from '../../util/filter-async.ts';
 
@@ -32,15 +32,15 @@ export async function killConnectionsFromVip(hosts: readonly Host[], vip: string
 }
 
 /**
- * Returns the control-plane nodes that no longer hold the VIP but still have an established client connection from it. Unreachable hosts
+ * Returns the hosts that no longer hold the VIP but still have an established client connection from it. Unreachable hosts
  * are omitted. Other sockets with the VIP are ignored, because every former holder keeps accepted and closed connections for minutes.
  */
 export async function findHostsWithDeadConnections(testbed: Testbed): Promise<readonly string[]> {
   const { topology } = testbed.descriptor;
   const script = `${HOLDS_VIP_COMMAND} || ss --no-header --tcp --numeric state established src "$1" dst "$1:$2"`;
   const argv = ['sh', '-c', script, 'sh', topology.vip.address, String(endpointPort(topology))];
-  const masters = hostsWithRole(topology, 'master').map(({ name }) => testbed.host(name));
-  const found = await filterAsync(masters, (host) =>
+  const candidates = vipCandidateHosts(topology).map(({ name }) => testbed.host(name));
+  const found = await filterAsync(candidates, (host) =>
     host.run(argv, { timeoutMs: COMMAND_TIMEOUT_MS }).then(
       ({ stdout }) => stdout !== '',
       () => false,

@@ -1,9 +1,16 @@
 // Reads the state of one host: the configuration that a scenario must leave unchanged, the start times of processes, and the inputs of the
 // steady-state check. A single command prints all of it and holdfast does the parsing, because every process costs CPU time on the cluster
 // under test.
+import { balancerPidsScript } from '../../config/static-pods.ts';
 import { LOWER_PRIORITY_COMMAND } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
-import { type Description, CLUSTER_PROCESS_NAMES, type ProcessName } from '../../domain/description.ts';
+import {
+  type ClusterComponent,
+  type Description,
+  CLUSTER_PROCESS_NAMES,
+  isBalancerProgram,
+  type ProcessName,
+} from '../../domain/description.ts';
 import { STATIC_POD_FOLDERS, DISTRIBUTION_UNITS } from '../../domain/distributions.ts';
 import { hasVrrp, keepalivedConfPath, supervisorOf } from '../../domain/facts.ts';
 import { VITALS_BOOT_KEY, VITALS_OOM_KILLS_KEY, VITALS_START_TIME_PREFIX } from '../../record/vitals-keys.ts';
@@ -66,6 +73,7 @@ echo '@@ files'; printf '%s\\n' /etc/systemd/system/*holdfast*
 echo '@@ boot'; cat /proc/1/stat /proc/sys/kernel/random/boot_id /proc/uptime
 echo '@@ clock'; cat /proc/stat
 echo '@@ processes'; grep -hE '^[0-9]+ .(${names.join('|')}). ' /proc/[0-9]*/stat
+${balancerStatScript(topology)}
 echo '@@ containers'; grep -hoE '[0-9a-f]{64}' /proc/[0-9]*/cgroup | sort -u
 echo '@@ OOM kills'
 group=/sys/fs/cgroup
@@ -74,6 +82,20 @@ elif [ -e $group/memory.events ]; then grep '^oom_kill ' $group/memory.events
 else find $group/memory -name memory.oom_control -exec grep -h '^oom_kill ' {} +; fi
 echo '@@ manifests'; cksum ${STATIC_POD_FOLDERS.map((folder) => `${folder}/*`).join(' ')}
 true`;
+}
+
+/** The balancer is not found by its name alone, because ingress controllers and applications run the same program. */
+function balancerStatScript(topology: Description): string {
+  const [balancer] = balancersWithoutUnit(topology);
+  if (!balancer || !isBalancerProgram(balancer.program)) return '';
+  const pids = balancerPidsScript(balancer.program, balancer.supervisor === 'static-pod');
+  return `for pid in $(${pids}); do cat /proc/$pid/stat; done`;
+}
+
+function balancersWithoutUnit({ cluster }: Description): readonly ClusterComponent[] {
+  return cluster.components.filter(
+    ({ program, supervisor }) => isBalancerProgram(program) && supervisor !== 'systemd',
+  );
 }
 
 export interface HostState {
@@ -136,9 +158,11 @@ export function parseHostState(output: string, address: string, topology: Descri
   const linesOf = (title: string): readonly string[] =>
     (sections.get(title) ?? '').split('\n').filter((line) => line !== '');
   const services = (sections.get('services') ?? '').split('\n\n').map(parseUnitProperties);
+  const host = topology.hosts.find((plan) => plan.address === address)?.name;
+  const balancers = balancersWithoutUnit(topology).flatMap((one) => (one.host === host ? one.program : []));
   return {
     parts: { ...networkFingerprint(linesOf, address, topology), ...systemFingerprint(linesOf, services) },
-    lives: parseRestartMarkers(linesOf, services, topology),
+    lives: parseRestartMarkers(linesOf, services, [...processesWithoutUnit(topology), ...balancers]),
     containers: linesOf('containers'),
     vip: parseVipArpState(sections, address, topology.vip.address),
     etcdLinks: parseEtcdLinkState(linesOf(ETCD_LINKS_SECTION), topology.vip.address),
@@ -174,7 +198,7 @@ function systemFingerprint(linesOf: LinesOfSection, services: readonly StringPro
 function parseRestartMarkers(
   linesOf: LinesOfSection,
   services: readonly StringProperties[],
-  topology: Description,
+  withoutUnit: readonly ProcessName[],
 ): StringProperties {
   const [init = '', bootId = ''] = linesOf('boot');
   const lives: Record<string, string> = { [VITALS_BOOT_KEY]: `${parseProcessStat(init).since} ${bootId}` };
@@ -188,7 +212,7 @@ function parseRestartMarkers(
     lives[Id] = ActiveState === 'active' ? `active ${VITALS_START_TIME_PREFIX} ${since}` : ActiveState;
   }
   const processes = linesOf('processes').map(parseProcessStat);
-  for (const process of processesWithoutUnit(topology)) {
+  for (const process of withoutUnit) {
     const own = processes.filter(({ name }) => name === process.slice(0, MAX_PROCESS_NAME_LENGTH));
     // For programs that fork under their own name, such as keepalived, only the parent process counts.
     const parents = own.filter(({ parent }) => !own.some(({ pid }) => pid === parent));
@@ -218,13 +242,18 @@ function kubeletAge(linesOf: LinesOfSection, services: readonly StringProperties
 }
 
 function processesWithoutUnit(topology: Description): readonly ProcessName[] {
-  return CLUSTER_PROCESS_NAMES.filter((process) => supervisorOf(process, topology) !== 'systemd');
+  return CLUSTER_PROCESS_NAMES.filter(
+    (process) => !isBalancerProgram(process) && supervisorOf(process, topology) !== 'systemd',
+  );
 }
 
-/** Includes the units of distributions that run several components in one service, such as k3s. */
+/** Includes the units of distributions that run several components in one service, such as k3s, and the balancer's unit. */
 function trackedServicesFor({ cluster }: Description): readonly string[] {
   const used = DISTRIBUTION_UNITS.filter((parent) => cluster.components.some(({ unit }) => unit === parent));
-  return [...TRACKED_SERVICES, ...used.map((unit) => `${unit}.service`)];
+  const balancers = cluster.components.flatMap(({ program, unit }) =>
+    isBalancerProgram(program) ? (unit ?? []) : [],
+  );
+  return [...new Set([...TRACKED_SERVICES, ...[...used, ...balancers].map((unit) => `${unit}.service`)])];
 }
 
 interface ProcessStat {

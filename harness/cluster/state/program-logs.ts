@@ -148,8 +148,12 @@ export function logSourcesOnHost(host: string, topology: Description): readonly 
     { program: 'kube-proxy', place: 'pod=kube-proxy-*', isOptional: true },
     // Only HAProxy's static pod is read, whose name ends with the host's name. An HAProxy ingress controller would log the requests of
     // applications.
-    { program: 'haproxy', place: `pod=haproxy*-${host}`, isOptional: true },
-    { program: 'haproxy', place: 'unit=haproxy', isOptional: true },
+    ...(components.some(({ program }) => program === 'haproxy')
+      ? []
+      : ([
+          { program: 'haproxy', place: `pod=haproxy*-${host}`, isOptional: true },
+          { program: 'haproxy', place: 'unit=haproxy', isOptional: true },
+        ] as const)),
   ];
 }
 

@@ -4,6 +4,7 @@ import {
   type Description,
   type HostPlan,
   hostsWithRole,
+  isBalancerProgram,
   vipCandidateHosts,
 } from '../../domain/description.ts';
 import { etcdEndpoints } from '../../domain/etcd-shell.ts';
@@ -136,7 +137,31 @@ const STEADY_STATE_CONDITIONS: Readonly<Record<string, SteadyStateCondition>> = 
         : 'not exactly one master holds it';
     },
   },
-  'keepalived runs on every master': { needs: ['vrrp'], check: processRunningCheck('keepalived') },
+  'keepalived runs on every master': {
+    needs: ['vrrp', 'vip master'],
+    check: processRunningCheck('keepalived'),
+  },
+  'keepalived runs on every balancer': {
+    needs: ['vrrp'],
+    appliesTo: (topology) => missingRequirement(topology, ['vip master']) !== undefined,
+    check: processRunningCheck('keepalived'),
+  },
+  // Only the hosts on which the survey found the balancer count, because some clusters start it only on the host that takes the VIP.
+  'the load balancer runs': {
+    appliesTo: ({ cluster }) => cluster.components.some(({ program }) => isBalancerProgram(program)),
+    check: async ({ topology }, inspected) => {
+      const hosts = await inspected();
+      const stopped = topology.cluster.components.filter(
+        ({ host, program, unit }) =>
+          isBalancerProgram(program) &&
+          !isRunningInVitals(hosts.get(host)?.lives[unit === undefined ? program : `${unit}.service`]),
+      );
+      return problemListing(
+        'not on',
+        stopped.map(({ host }) => host),
+      );
+    },
+  },
   // kube-vip exits when it loses its lease, and kubelet restarts it with a growing back-off.
   'kube-vip runs on every master': { needs: ['kube-vip'], check: processRunningCheck('kube-vip') },
   // The live DNS is checked, because a scenario may have deployed a different variant than the topology names.
@@ -194,7 +219,7 @@ function processRunningCheck(process: 'keepalived' | 'kube-vip'): SteadyStateCon
   return async ({ topology }, inspected) => {
     const hosts = await inspected();
     const isUnit = supervisorOf(process, topology) === 'systemd';
-    const silent = hostsWithRole(topology, 'master').filter(({ name }) => {
+    const silent = vipCandidateHosts(topology).filter(({ name }) => {
       const lives = hosts.get(name)?.lives ?? {};
       return !isRunningInVitals(lives[isUnit ? `${process}.service` : process]);
     });

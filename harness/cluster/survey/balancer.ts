@@ -1,10 +1,29 @@
-// Finds the load balancer that listens on the API port of a VIP that moves between the control-plane nodes.
+// Finds the load balancer that listens on the API port of a VIP that moves between hosts.
 import { worstDetectionTimes } from '../../config/haproxy/balancer.ts';
-import { parseHaproxyCfg } from '../../config/haproxy/haproxy-cfg.ts';
-import type { ClusterDescription } from '../../domain/description.ts';
-import { detectDistributionName, distributionOfSurvey } from './components.ts';
+import type { BalancerBackend } from '../../domain/balancer.ts';
+import {
+  type ClusterComponent,
+  type ClusterDescription,
+  type HostPlan,
+  vipCandidateHosts,
+} from '../../domain/description.ts';
+import {
+  detectDistributionName,
+  distributionOfSurvey,
+  hasProgram,
+  nonDefaultNamespace,
+} from './components.ts';
 import type { HostSurvey } from './host-survey.ts';
+import { findPodOfProgram } from './manifests.ts';
+import { configOfBalancer, type RunningBalancer } from './running-balancers.ts';
 import type { SurveyedVip } from './vip.ts';
+
+/** Separate hosts forward the clients of the VIP somehow, for example with keepalived's virtual_server. */
+const UNKNOWN_BALANCER = {
+  noticeMs: 'never',
+  hungMs: 'never',
+  from: 'unknown: no HAProxy or nginx was found on the hosts of the VIP',
+} as const;
 
 export function detectBalancer(
   surveys: readonly HostSurvey[],
@@ -18,12 +37,84 @@ export function detectBalancer(
   if (proxyNoticeMs !== undefined)
     return { balancer: { noticeMs: proxyNoticeMs, from: `the source of ${distribution}` } };
   const port = proxied && vipRedirectPort(proxied, vip);
-  const used = surveys
-    .flatMap(({ haproxyCfg }) => parseHaproxyCfg(haproxyCfg ?? '').backends)
-    .filter(({ frontends }) => frontends.some(({ ports }) => ports.includes(port ?? vip.port)));
-  return used.length === 0
-    ? {}
-    : { balancer: { ...worstDetectionTimes(used), ...(port !== undefined && { port }) } };
+  const found = surveys
+    .filter((survey) => mayHoldVip(survey, vip))
+    .flatMap((survey) => findBalancerOnPort(survey, port ?? vip.port) ?? []);
+  const [first] = found;
+  if (!first) return findBalancerHosts(surveys, vip).length > 0 ? { balancer: UNKNOWN_BALANCER } : {};
+  const used = found.flatMap(({ running, backends }) =>
+    running.program === first.running.program ? backends : [],
+  );
+  return { balancer: { ...worstDetectionTimes(used), ...(port !== undefined && { port }) } };
+}
+
+function hasVipInstance({ name }: HostSurvey, { instances }: SurveyedVip): boolean {
+  return instances.some(({ host }) => host === name);
+}
+
+function mayHoldVip(survey: HostSurvey, vip: SurveyedVip): boolean {
+  return hasVipInstance(survey, vip) || hasProgram(survey, 'kube-apiserver');
+}
+
+/**
+ * Returns the hosts that get the role balancer: all hosts whose keepalived has the VIP, unless those are just the control-plane nodes. A
+ * worker with a forgotten keepalived.conf does not make the control-plane nodes balancers.
+ */
+export function findBalancerHosts(surveys: readonly HostSurvey[], vip: SurveyedVip): readonly HostSurvey[] {
+  const holders = surveys.filter((survey) => hasVipInstance(survey, vip));
+  const separate = holders.filter((survey) => !hasProgram(survey, 'kube-apiserver'));
+  const isBalancing = separate.some((survey) => findBalancerOnPort(survey, vip.port));
+  return isBalancing || separate.length === holders.length ? holders : [];
+}
+
+/**
+ * Returns the process that forwards the clients of a port, and the backends to which it sends them. A proxy that listens only on the
+ * loopback serves the programs of its own host.
+ */
+export function findBalancerOnPort(
+  { name, balancers = [] }: HostSurvey,
+  port: number,
+): { readonly running: RunningBalancer; readonly backends: readonly BalancerBackend[] } | undefined {
+  const servesPort = ({ frontends }: BalancerBackend): boolean =>
+    frontends.some(({ binds }) =>
+      binds.some((bind) => bind.port === port && !/^(127\.|localhost$)/.test(bind.address)),
+    );
+  return balancers
+    .map((running) => ({ running, backends: configOfBalancer(name, running).backends.filter(servesPort) }))
+    .find(({ backends }) => backends.length > 0);
+}
+
+/**
+ * Returns the balancer on each host that can hold the VIP. A balancer that does not run now counts if its manifest or its enabled unit
+ * shows that it should.
+ * @param plans the plans of the surveyed hosts, in the same order as the surveys
+ */
+export function detectBalancerComponents(
+  surveys: readonly HostSurvey[],
+  plans: readonly HostPlan[],
+  port: number,
+): readonly ClusterComponent[] {
+  const hosts = vipCandidateHosts({ hosts: plans }).flatMap((plan) => {
+    const survey = surveys[plans.indexOf(plan)];
+    return survey ? { host: plan.name, survey, running: findBalancerOnPort(survey, port)?.running } : [];
+  });
+  const program = hosts.find(({ running }) => running)?.running?.program;
+  if (!program) return [];
+  return hosts.flatMap(({ host, survey, running }): ClusterComponent[] => {
+    const pod = running ? running.pod : findPodOfProgram(survey.pods, program);
+    if (running && (running.program !== program || !running.supervisor)) return [];
+    if (pod)
+      return [
+        { host, program, supervisor: 'static-pod', pod: `${pod.name}-${host}`, ...nonDefaultNamespace(pod) },
+      ];
+    if (!running)
+      return survey.enabledBalancers?.includes(program)
+        ? [{ host, program, supervisor: 'systemd', unit: program }]
+        : [];
+    const { unit, stopsKeepalived } = running;
+    if (unit === undefined) return [{ host, program, supervisor: 'parent' }];
+    return [{ host, program, supervisor: 'systemd', unit, ...(stopsKeepalived && { stopsKeepalived }) }];
+  });
 }
 
 /** Returns the port to which an iptables or nftables rule on the host redirects clients of the VIP. */

@@ -3,6 +3,7 @@ import {
   type ClusterComponent,
   type DistributionName,
   CLUSTER_PROCESS_NAMES,
+  isBalancerProgram,
   type ProcessName,
 } from '../../domain/description.ts';
 import { type Distribution, DISTRIBUTIONS } from '../../domain/distributions.ts';
@@ -31,6 +32,8 @@ export function detectComponents(
   runtimeUnit: string,
 ): readonly ClusterComponent[] {
   return CLUSTER_PROCESS_NAMES.flatMap((program): readonly ClusterComponent[] => {
+    // HAProxy and nginx count only if they serve the VIP, which balancer.ts decides.
+    if (isBalancerProgram(program)) return [];
     const embeddingUnit = unitEmbedding(survey, program);
     if (embeddingUnit !== undefined) return [{ host, program, supervisor: 'systemd', unit: embeddingUnit }];
     const unit = program === 'containerd' ? runtimeUnit : program;
@@ -47,7 +50,9 @@ export function detectComponents(
   });
 }
 
-function nonDefaultNamespace({ namespace }: HostSurvey['pods'][number]): Pick<ClusterComponent, 'namespace'> {
+export function nonDefaultNamespace({
+  namespace,
+}: HostSurvey['pods'][number]): Pick<ClusterComponent, 'namespace'> {
   return namespace === undefined || namespace === 'kube-system' ? {} : { namespace };
 }
 

@@ -7,10 +7,10 @@ import type { HostPlan } from '../../domain/description.ts';
 import type { KeepalivedPlan, DescribedTopology, Topology } from '../../domain/topology/topology.ts';
 import { UsageError } from '../../util/errors.ts';
 import { hostnameOfUrl } from '../../util/host-of-url.ts';
+import { findBalancerHosts } from './balancer.ts';
 import { hasProgram } from './components.ts';
 import type { HostSurvey } from './host-survey.ts';
 import type { Inventory } from './inventory.ts';
-import type { KubernetesSurvey } from './kubernetes.ts';
 import { flagValue, toHostPath, findPodOfProgram } from './manifests.ts';
 import { etcdSetting } from './settings.ts';
 import {
@@ -69,9 +69,10 @@ function topologyFromSurvey(
   address: string,
   { kubernetes, surveys, vip }: ClusterSurvey,
 ): Topology {
+  const balancers = findBalancerHosts(surveys, vip);
   const hosts = surveys.map((survey) => {
     const entry = entries.find((one) => one.name === survey.name);
-    return hostPlanFromSurvey(survey, entry, kubernetes, vip);
+    return hostPlanFromSurvey(survey, entry, { kubernetes, vip }, balancers.includes(survey));
   });
   const podNetwork = flagValue(findProgramOnAnyHost(surveys, 'kube-controller-manager'), 'cluster-cidr');
   const serviceNetwork = flagValue(
@@ -97,18 +98,21 @@ function topologyFromSurvey(
 function hostPlanFromSurvey(
   survey: HostSurvey,
   entry: Inventory['hosts'][number] | undefined,
-  { nodes }: KubernetesSurvey,
-  vip: SurveyedVip,
+  { kubernetes: { nodes }, vip }: Pick<ClusterSurvey, 'kubernetes' | 'vip'>,
+  isBalancer: boolean,
 ): HostPlan {
-  const own = survey.addresses.map((address) => address.split('/')[0] ?? '');
+  // The VIP is not the host's own address, although the host may hold it now.
+  const own = survey.addresses
+    .map((address) => address.split('/')[0] ?? '')
+    .filter((address) => !isBalancer || address !== vip.address);
   const node =
     nodes.find(({ addresses }) => addresses.some((address) => own.includes(address))) ??
     nodes.find(({ name }) => name === survey.hostname);
   const isMember = hasProgram(survey, 'etcd');
   const isMaster = hasProgram(survey, 'kube-apiserver');
-  if (!isMember && !isMaster && !node) {
+  if (!isMember && !isMaster && !node && !isBalancer) {
     throw new UsageError(
-      `${survey.name} is not part of the cluster: no node has one of its addresses, and it does not run etcd`,
+      `${survey.name} is not part of the cluster: no node has one of its addresses, it does not run etcd, and its keepalived does not have the VIP`,
       { hint: 'remove it from the hosts of the inventory, or make it the observer' },
     );
   }
@@ -120,8 +124,9 @@ function hostPlanFromSurvey(
     roles: [
       ...(isMaster ? (['master'] as const) : node ? (['node'] as const) : []),
       ...(isMember ? (['etcd'] as const) : []),
+      ...(isBalancer ? (['balancer'] as const) : []),
     ],
-    ...(isMaster && priority !== undefined && { priority }),
+    ...((isMaster || isBalancer) && priority !== undefined && { priority }),
     ...(isMaster && !node && { isNode: false as const }),
     ...(isMember && {
       etcdName: etcdSettingValue(survey, 'name') ?? survey.hostname,

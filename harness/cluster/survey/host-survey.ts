@@ -20,6 +20,11 @@ import {
   type RunningProgram,
   type StaticPod,
 } from './manifests.ts';
+import {
+  parseRunningBalancers,
+  RUNNING_BALANCERS_SCRIPT,
+  type RunningBalancer,
+} from './running-balancers.ts';
 
 export interface HostSurvey {
   /** The host's name in the inventory. */
@@ -53,8 +58,10 @@ export interface HostSurvey {
   readonly keepalivedConfs: Readonly<Record<string, string>>;
   /** The iptables or nftables rules that redirect one port to another. */
   readonly redirects: readonly string[];
-  /** The text of haproxy.cfg, if HAProxy runs on the host. */
-  readonly haproxyCfg?: string;
+  /** The HAProxy and nginx processes of the host, whatever they serve. */
+  readonly balancers?: readonly RunningBalancer[];
+  /** The units haproxy and nginx, if they start at boot. */
+  readonly enabledBalancers?: readonly string[];
   /**
    * Whether the host can run timers that heal faults even if holdfast dies. This needs a recent systemd, or a pod that stays on the host.
    */
@@ -178,7 +185,7 @@ confs="$confs $(systemctl show -p ExecStart keepalived 2> /dev/null | grep -oE '
 for conf in $(for one in $confs; do if [ -d "$one" ]; then ls "$one"/*.conf 2> /dev/null; elif [ -f "$one" ]; then echo "$one"; fi; done | sort -u); do
   text=$(keepalived_conf "$conf" 2> /dev/null)
   case $text in *vrrp_instance*) section "keepalived $conf"; printf '%s\\n' "$text" ;; esac; done
-if pgrep -x haproxy > /dev/null; then section haproxy; cat /etc/haproxy/haproxy.cfg 2> /dev/null; fi
+${RUNNING_BALANCERS_SCRIPT}
 section timers; version=$(systemctl --version 2> /dev/null | sed -n '1s/^systemd \\([0-9]*\\).*/\\1/p')
 systemctl is-system-running --quiet || true
 { ${IN_PERSISTENT_POD_TEST} || [ "\${version:-0}" -ge ${MIN_SYSTEMD_VERSION} ]; } && systemctl list-timers > /dev/null 2>&1 && echo yes
@@ -205,7 +212,7 @@ export async function surveyHost(host: Host): Promise<HostSurvey> {
     });
   const [server] = lines('server');
   const [kubeconfig, kubeletServer] = lines('kubelet');
-  const haproxyCfg = sections.get('haproxy');
+  const pods = files('manifest').flatMap(([, text]) => parseStaticPodManifest(text));
   return {
     name: host.name,
     hostname: lines('hostname')[0] ?? '',
@@ -217,7 +224,7 @@ export async function surveyHost(host: Host): Promise<HostSurvey> {
     disabled: lines('disabled'),
     missing: lines('missing'),
     redirects: lines('redirects'),
-    pods: files('manifest').flatMap(([, text]) => parseStaticPodManifest(text)),
+    pods,
     programs: Object.fromEntries(
       files('process').map(([name, text]) => {
         const env = sections.get(`environment ${name}`);
@@ -234,7 +241,8 @@ export async function surveyHost(host: Host): Promise<HostSurvey> {
     ...(server !== undefined && { server }),
     ...(kubeconfig && kubeletServer && { kubeletAccess: { kubeconfig, server: kubeletServer } }),
     keepalivedConfs: Object.fromEntries(files('keepalived')),
-    ...(haproxyCfg !== undefined && { haproxyCfg }),
+    balancers: parseRunningBalancers(sections, pods),
+    enabledBalancers: lines('enabled balancers'),
     hasTimers: lines('timers')[0] === 'yes',
   };
 }

@@ -9,7 +9,7 @@ import { releaseFacts } from '../../domain/release-facts.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { USER_AGENT } from '../../util/user-agent.ts';
 import { readCredentials } from '../host-credentials.ts';
-import { detectBalancer } from './balancer.ts';
+import { detectBalancer, detectBalancerComponents } from './balancer.ts';
 import { findTlsServerName } from './certified-name.ts';
 import { detectComponents, detectDistributionName, hasProgram, distributionOfSurvey } from './components.ts';
 import { detectEtcdClientSettings, detectEtcdListenUrls, mapApiserversToEtcd } from './etcd.ts';
@@ -112,12 +112,16 @@ export async function descriptionFromSurvey(
     .filter((survey) => hasProgram(survey, 'kube-apiserver'))
     .flatMap((survey) => detectDistributionName(survey) ?? []);
   const runtime = kubernetes.nodes[0]?.runtime ?? 'containerd';
+  const { balancer } = detectBalancer(surveys, vip);
   return {
     ...(distribution && { distribution }),
     kubernetesVersion: kubernetes.version,
-    components: surveys.flatMap((survey, index) =>
-      detectComponents(survey, plans[index]?.name ?? survey.name, CONTAINER_RUNTIME_UNITS[runtime]),
-    ),
+    components: [
+      ...surveys.flatMap((survey, index) =>
+        detectComponents(survey, plans[index]?.name ?? survey.name, CONTAINER_RUNTIME_UNITS[runtime]),
+      ),
+      ...(balancer ? detectBalancerComponents(surveys, plans, balancer.port ?? vip.port) : []),
+    ],
     apiPort,
     ...(vip.port !== apiPort && { endpointPort: vip.port }),
     ...names,
@@ -131,7 +135,7 @@ export async function descriptionFromSurvey(
       ...(await findUnreadableCertificates(hosts, surveys)),
     ],
     vip: vip.facts,
-    ...detectBalancer(surveys, vip),
+    ...(balancer && { balancer }),
     runtime,
     hasWorkload: kubernetes.hasWorkload,
   };

@@ -19,7 +19,7 @@ export interface SurveyedVip {
   readonly facts: ClusterDescription['vip'];
   /** Set if every control-plane node announces the address to routers. */
   readonly routers?: BalancerTimes;
-  /** One instance per control-plane node if keepalived manages the VIP; otherwise empty. */
+  /** One instance per host that can hold the VIP if keepalived manages the VIP; otherwise empty. */
   readonly instances: readonly VrrpInstance[];
 }
 
@@ -93,10 +93,16 @@ function isTalosVip(surveys: readonly HostSurvey[], address: string): boolean {
   );
 }
 
-/** The IPv4 addresses that keepalived and kube-vip move between control-plane hosts. */
+/** The IPv4 addresses that keepalived and kube-vip move between the control-plane hosts, or else between other hosts. */
 function configuredVips(surveys: readonly HostSurvey[]): readonly string[] {
-  const masters = surveys.filter((survey) => hasProgram(survey, 'kube-apiserver'));
-  const found = masters.flatMap((survey) => [
+  const ofMasters = vipsConfiguredOn(surveys.filter((survey) => hasProgram(survey, 'kube-apiserver')));
+  return ofMasters.length > 0
+    ? ofMasters
+    : vipsConfiguredOn(surveys.filter((survey) => !hasProgram(survey, 'kubelet')));
+}
+
+function vipsConfiguredOn(surveys: readonly HostSurvey[]): readonly string[] {
+  const found = surveys.flatMap((survey) => [
     ...Object.entries(survey.keepalivedConfs).flatMap(([file, text]) =>
       parseKeepalivedConf(text, { host: survey.name, address: '', file }).flatMap(
         ({ virtualAddresses }) => virtualAddresses,

@@ -1,4 +1,4 @@
-// Computes how quickly the HAProxy in front of the apiservers detects a failed server.
+// Computes how quickly the HAProxy or nginx in front of the apiservers detects a failed server.
 import type { BalancerBackend } from '../../domain/balancer.ts';
 import type { BalancerTimes } from '../../domain/description.ts';
 import { isApiBackend } from './api-backends.ts';
@@ -21,6 +21,11 @@ export function failureDetectionMs({ noticeMs }: BalancerTimes): number {
 /** Returns the detection times of the slowest server in these backends. */
 export function worstDetectionTimes(backends: readonly BalancerBackend[]): BalancerTimes {
   const servers = backends.flatMap((backend) => backend.servers);
+  // nginx has no checks. It leaves out a server when connections of clients to that server time out, which those to a hung server do not.
+  if (backends.length > 0 && backends.every(({ check }) => check.kind === 'passive')) {
+    const noticeMs = Math.max(...servers.map(({ silentMs }) => silentMs));
+    return { program: 'nginx', from: 'nginx.conf', noticeMs, hungMs: 'never' };
+  }
   if (!servers.every(({ isChecked }) => isChecked)) return { noticeMs: 'never', hungMs: 'never' };
   return {
     noticeMs: Math.max(...servers.map(({ silentMs }) => silentMs)),

@@ -67,10 +67,20 @@ export function readTrackedChecks(
       const own = definition
         ? readWeight(definition.children.find(isWeightSetting), { name, weight }, remark)
         : { weight };
-      return [{ kind: kind as NonScriptCheck['kind'], name, ...readWeight(node, { name, ...own }, remark) }];
+      const process = kind === 'process' && definition && readTrackedProcess(definition);
+      const weighted = readWeight(node, { name, ...own }, remark);
+      return [{ kind: kind as NonScriptCheck['kind'], name, ...process, ...weighted }];
     }),
   );
   return { trackScripts, otherChecks, ignoredChecks };
+}
+
+function readTrackedProcess({ children }: KeepalivedConfNode): Pick<NonScriptCheck, 'process' | 'delayS'> {
+  const [process] = children.findLast(({ keyword }) => keyword === 'process')?.words ?? [];
+  // A delay of 0 is valid here, so nothing is reported.
+  const settings = new KeepalivedBlockSettings(children, () => undefined);
+  const delayS = settings.seconds('terminate_delay') ?? settings.seconds('delay');
+  return { ...(process !== undefined && { process }), ...(delayS !== undefined && { delayS }) };
 }
 
 /** keepalived ignores repeated entries for the same check. */

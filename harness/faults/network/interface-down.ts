@@ -1,6 +1,6 @@
 // This fault takes a host's interface down. Unlike with dropped packets, the host notices, and its kernel removes the routes through the
 // interface.
-import { hostsWithRole } from '../../domain/description.ts';
+import { vipCandidateHosts } from '../../domain/description.ts';
 import { hasVrrp } from '../../domain/facts.ts';
 import type { Evidence } from '../../record/events.ts';
 import { type FaultCall, checkEachTarget } from '../fault.ts';
@@ -21,12 +21,12 @@ export const interfaceDown = defineHostFault({
   effect: (plan) => {
     const hosts = networkFaultTargets(plan);
     // Without its interface, keepalived enters the FAULT state and releases the VIP, as if it had been stopped.
-    const masters = hasVrrp(plan.topology)
-      ? hostsWithRole(plan.topology, 'master').filter(({ name }) => hosts.includes(name))
+    const candidates = hasVrrp(plan.topology)
+      ? vipCandidateHosts(plan.topology).filter(({ name }) => hosts.includes(name))
       : [];
     return {
       ...effectOfCuts(cutsBetween(hosts, hostAndObserverNames(plan.topology))),
-      processesDown: masters.map(({ name }) => ({ host: name, process: 'keepalived', how: 'stopped' })),
+      processesDown: candidates.map(({ name }) => ({ host: name, process: 'keepalived', how: 'stopped' })),
     };
   },
   unavailable: (call) => whyInterfaceMustStayUp(call, call.targets, REFUSE_NEXTHOP_OBJECTS),

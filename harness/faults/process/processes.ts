@@ -1,7 +1,15 @@
 // Helpers for faults that affect one process on each target, with the shell scripts that find, stop and start the process.
-import { findManifestScript, staticPodPidsScript } from '../../config/static-pods.ts';
-import { type Description, CLUSTER_PROCESS_NAMES, type ProcessName } from '../../domain/description.ts';
+import { balancerPidsScript, findManifestScript, staticPodPidsScript } from '../../config/static-pods.ts';
 import {
+  type ClusterComponent,
+  type Description,
+  CLUSTER_PROCESS_NAMES,
+  isBalancerProgram,
+  type ProcessName,
+  vipCandidateHosts,
+} from '../../domain/description.ts';
+import {
+  balancerProgramOf,
   programsThatExitWith,
   missingRequirement,
   type ClusterRequirement,
@@ -17,19 +25,55 @@ import {
   type FaultParameter,
 } from '../fault.ts';
 import { defineHostFault } from '../undo/on-host.ts';
-import { stopUnitScript, UNDO_FOLDER, durableWriteCommand } from '../undo/undo-script.ts';
+import { independentSteps, stopUnitScript, UNDO_FOLDER, durableWriteCommand } from '../undo/undo-script.ts';
 
 type ProcessDownEffect = NonNullable<FaultEffect['processesDown']>[number];
 
 const REQUIREMENT_BY_PROCESS: Readonly<Record<string, ClusterRequirement>> = {
   keepalived: 'vrrp',
   'kube-vip': 'kube-vip',
+  haproxy: 'balancer',
+  nginx: 'balancer',
 };
 
 export const PROCESS_PARAMETER: FaultParameter = {
-  summary: 'name of the process',
-  values: CLUSTER_PROCESS_NAMES,
+  summary: 'name of the process; balancer is the HAProxy or nginx that serves the VIP',
+  values: [...CLUSTER_PROCESS_NAMES, 'balancer'],
 };
+
+/** Returns the program that the parameter `process` stands for on this cluster. */
+export function processOfPlan({ params, topology }: Pick<FaultPlan, 'params' | 'topology'>): ProcessName {
+  const name = params['process'] as ProcessName | 'balancer';
+  return name === 'balancer' ? (balancerProgramOf(topology) ?? 'haproxy') : name;
+}
+
+function componentOn(
+  { cluster }: Description,
+  host: string,
+  process: ProcessName,
+): ClusterComponent | undefined {
+  return cluster.components.find((one) => one.host === host && one.program === process);
+}
+
+/** Returns why a host has no such process to break, or undefined if it may have one. */
+function whyProcessIsAbsent(process: ProcessName, topology: Description, host: string): string | undefined {
+  const { isNode = true, roles = [] } = topology.hosts.find(({ name }) => name === host) ?? {};
+  if (isBalancerProgram(process)) {
+    const program = balancerProgramOf(topology);
+    if (program !== process)
+      return `the load balancer of this cluster is ${program ?? 'unknown'}, not ${process}`;
+    if (!vipCandidateHosts(topology).some(({ name }) => name === host))
+      return `${host} runs no load balancer for the VIP`;
+    return topology.cluster.isPlanned || componentOn(topology, host, process)
+      ? undefined
+      : `no ${process} was found on ${host} as a systemd unit, a static pod or a process in the host's network`;
+  }
+  if (roles.join() === 'balancer' && process !== 'keepalived' && process !== 'kube-vip')
+    return `${host} is only a load balancer, so it runs no ${process}`;
+  return !isNode && (process === 'kubelet' || process === 'containerd')
+    ? `${host} is not a node of the cluster, so it runs no ${process}`
+    : undefined;
+}
 
 /** A fault polls for its process every 100 ms, for up to 45 s. kubelet waits 20 s before it restarts a static pod that has exited twice. */
 const MAX_PROCESS_START_POLLS = 450;
@@ -48,34 +92,39 @@ export function defineProcessFault<Name extends string, ParameterName extends st
   return defineHostFault({
     ...fault,
     effect: (plan) => {
-      const { targets, params, topology } = plan;
-      const process = params['process'] as ProcessName;
+      const { targets, topology } = plan;
+      const process = processOfPlan(plan);
+      const loss = down(plan);
+      const dependents = targets.filter(
+        (host) => loss.how === 'stopped' && componentOn(topology, host, process)?.stopsKeepalived,
+      );
       const isDocker = process === 'containerd' && topology.cluster.runtime === 'docker';
       return {
-        processesDown: targets.flatMap((host) =>
-          programsThatExitWith(process, topology, host).map((one) => ({ host, process: one, ...down(plan) })),
-        ),
+        processesDown: [
+          ...targets.flatMap((host) =>
+            programsThatExitWith(process, topology, host).map((one) => ({ host, process: one, ...loss })),
+          ),
+          ...dependents.map((host) => ({ host, process: 'keepalived' as const, ...loss })),
+        ],
         // By default, dockerd stops its containers when it exits (Docker's manual, "Live restore").
         ...(isDocker && impairedEffect(targets, 'docker may stop its containers')),
       };
     },
-    unavailable: ({ params, topology, targets }) => {
-      const process = String(params['process']);
+    unavailable: (call) => {
+      const { topology, targets } = call;
+      const process = processOfPlan(call);
       const need = REQUIREMENT_BY_PROCESS[process];
-      const nonNodeTarget = topology.hosts.find(
-        ({ name, isNode }) => isNode === false && targets.includes(name),
-      );
-      const runsOnlyOnNodes = process === 'kubelet' || process === 'containerd';
-      return Promise.resolve(
-        nonNodeTarget && runsOnlyOnNodes
-          ? `${nonNodeTarget.name} is not a node of the cluster, so it runs no ${process}`
-          : need && missingRequirement(topology, [need]),
-      );
+      const [absence] = targets.flatMap((host) => whyProcessIsAbsent(process, topology, host) ?? []);
+      return Promise.resolve((need && missingRequirement(topology, [need])) ?? absence);
     },
     scripts: (plan) =>
       plan.targets.map((host) => {
         const shell = buildProcessScripts(plan, host);
-        return { host, ready: shell.ready, ...scripts(shell, plan) };
+        const own = { host, ready: shell.ready, ...scripts(shell, plan) };
+        // systemd stops a unit that requires this one, but does not start it again.
+        return componentOn(plan.topology, host, shell.process)?.stopsKeepalived
+          ? { ...own, undo: independentSteps(own.undo, startUnitScript('keepalived')) }
+          : own;
       }),
   });
 }
@@ -118,7 +167,7 @@ export function buildProcessScripts(
   { params, topology, id }: FaultPlan & { readonly id: string },
   host: string,
 ): ProcessScripts {
-  const process = params['process'] as ProcessName;
+  const process = processOfPlan({ params, topology });
   const supervisor = supervisorOf(process, topology, host);
   const unit = supervisor === 'systemd' ? systemdUnitOf(process, topology, host) : undefined;
   const isChild = supervisor === 'parent';
@@ -126,7 +175,10 @@ export function buildProcessScripts(
   const file = `/run/holdfast-${id}.pids`;
   const from = `${UNDO_FOLDER}/${id}.${process}.manifest`;
   const hidden = `"\${manifest%/*}/.holdfast-${id}"`;
-  const hasManifest = `[ -n "$(${findManifestScript(process)})" ]`;
+  // The pods of balancers have any name, and their images too.
+  const pod = isBalancerProgram(process) ? componentOn(topology, host, process)?.pod : undefined;
+  const findManifest = findManifestScript(pod?.slice(0, -`-${host}`.length) ?? process);
+  const hasManifest = `[ -n "$(${findManifest})" ]`;
   const isWanted = unit
     ? `systemctl show -p ActiveState ${unit} | grep -Eqx 'ActiveState=(active|activating|reloading)'`
     : isChild
@@ -151,7 +203,7 @@ exit 1`,
     recorded: `$(cat ${file})`,
     states: `while read -r pid; do echo "$pid $(awk '{ print $3 }' /proc/$pid/stat 2> /dev/null || echo gone)"; done < ${file}`,
     hasManifest,
-    hideManifest: `manifest=$(${findManifestScript(process)})
+    hideManifest: `manifest=$(${findManifest})
 [ -n "$manifest" ] || { echo "no manifest of ${process} here" >&2; exit 1; }
 echo "$manifest" | ${durableWriteCommand(from)}
 mv "$manifest" ${hidden}`,
@@ -165,7 +217,11 @@ rm -f ${from}`,
 
 /** Returns a shell command that prints the ids of the process and its children, one per line. */
 export function printPidsCommand(process: ProcessName, facts: Description, host = ''): string {
-  if (supervisorOf(process, facts, host) !== 'systemd') return staticPodPidsScript(process);
+  const supervisor = supervisorOf(process, facts, host);
+  if (supervisor !== 'systemd')
+    return isBalancerProgram(process)
+      ? balancerPidsScript(process, supervisor === 'static-pod')
+      : staticPodPidsScript(process);
   const unit = systemdUnitOf(process, facts, host);
   // For the container runtime, only the main process is listed. Its cgroup also contains the shims, which belong to the containers and
   // outlive the runtime.

@@ -43,6 +43,7 @@ import { missedGratuitousArp } from './vip/missed-gratuitous-arp.ts';
 import { secondHolderCannotServe } from './vip/second-holder-cannot-serve.ts';
 import { slowHealthCheck } from './vip/slow-health-check.ts';
 import { vipDoesNotMove } from './vip/vip-does-not-move.ts';
+import { vipStaysWithoutBalancer } from './vip/vip-stays-without-balancer.ts';
 import { vipWaitsForLease } from './vip/vip-waits-for-lease.ts';
 
 export const CAUSES: readonly Cause[] = [
@@ -61,6 +62,7 @@ export const CAUSES: readonly Cause[] = [
   etcdConnectsFromTheVip,
   ownApiserverWithoutEtcd,
   readyWithoutEtcd,
+  vipStaysWithoutBalancer,
   vipDoesNotMove,
   blindHealthCheck,
   hangingHealthCheck,

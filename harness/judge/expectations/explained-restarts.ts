@@ -1,5 +1,12 @@
 // Decides which restarts a fault explains: restarts of its targets, and known consequences on other hosts and processes.
-import { type Description, hostsWithRole, type ProcessName } from '../../domain/description.ts';
+import {
+  BALANCER_PROGRAMS,
+  type Description,
+  type HostRole,
+  hostsWithRole,
+  isBalancerProgram,
+  type ProcessName,
+} from '../../domain/description.ts';
 import { distributionLayoutOf, supervisorOf, systemdUnitOf } from '../../domain/facts.ts';
 import type { FaultEffect, ScenarioRecord } from '../../record/events.ts';
 import { VITALS_BOOT_KEY } from '../../record/vitals-keys.ts';
@@ -20,6 +27,7 @@ const LEASE_RENEWAL_DEPENDENCIES: readonly ProcessName[] = [
   'kube-vip',
   'etcd',
   'containerd',
+  ...BALANCER_PROGRAMS,
 ];
 
 /**
@@ -76,10 +84,12 @@ function effectExplainsRestart(
     return true;
 
   const hit = [...hostsDown, ...disturbed, ...cuts.flatMap(({ from, to }) => [from, to])];
-  const hits = (role: 'master' | 'etcd'): boolean =>
+  const hits = (role: HostRole): boolean =>
     hostsWithRole(topology, role).some(({ name }) => hit.includes(name));
-  const isMaster = (name: string): boolean =>
-    hostsWithRole(topology, 'master').some((master) => master.name === name);
+  const servesApi = (name: string): boolean =>
+    (['master', 'balancer'] as const).some((role) =>
+      hostsWithRole(topology, role).some((one) => one.name === name),
+    );
   // Without etcd an apiserver fails its liveness probe and kubelet restarts it. With kubeadm's liveness probe, kubelet also
   // restarts an etcd member that has no quorum.
   const hitsEtcd =
@@ -91,11 +101,15 @@ function effectExplainsRestart(
   const hitsApi =
     hitsEtcd ||
     hits('master') ||
-    processesDown.some((one) => LEASE_RENEWAL_DEPENDENCIES.includes(one.process) && isMaster(one.host));
+    hits('balancer') ||
+    processesDown.some((one) => LEASE_RENEWAL_DEPENDENCIES.includes(one.process) && servesApi(one.host));
+  // A balancer's liveness probe may request the API through the balancer, and keepalived may restart the balancer when the VIP moves.
+  if (isBalancerProgram(what)) return hitsApi;
   return hitsApi && LEASE_HOLDING_PROGRAMS.includes(what);
 }
 
 function needsContainerRuntime(what: string, topology: Description): boolean {
-  if (what === 'etcd' || what === 'keepalived') return supervisorOf(what, topology) === 'static-pod';
+  if (what === 'etcd' || what === 'keepalived' || isBalancerProgram(what))
+    return supervisorOf(what, topology) === 'static-pod';
   return ['kubelet', 'kube-apiserver', ...LEASE_HOLDING_PROGRAMS].includes(what);
 }

@@ -5,7 +5,7 @@ import type { RunTimestamp } from '../../util/clock.ts';
 import { formatVerdictTimeRange, formatVerdictTime } from '../../util/text.ts';
 import { type VrrpFailover, maxTakeoverTimerMs, firstHostsToTakeOver } from '../../model/vrrp-failover.ts';
 import type { TimeBounds } from '../result.ts';
-import { eventsOfType, controlPlaneNodesOf } from '../scenario-view.ts';
+import { eventsOfType, vipHostsOf } from '../scenario-view.ts';
 import { sortedByTime } from '../timelines/series.ts';
 import { buildVipTimeline } from '../timelines/vip-timeline.ts';
 import {
@@ -53,10 +53,10 @@ function findVipSuccessor(
   { record, injection, untilMs }: FailoverContext,
   { holder, taker }: VrrpFailover,
 ): string {
-  const masters = controlPlaneNodesOf(record);
+  const candidates = vipHostsOf(record);
   const taken = sortedByTime(eventsOfType(record.events, 'vip.address')).find(
     ({ host, present, atMs }) =>
-      present && host !== holder && masters.includes(host) && atMs >= injection.fromMs && atMs <= untilMs,
+      present && host !== holder && candidates.includes(host) && atMs >= injection.fromMs && atMs <= untilMs,
   );
   return taken?.host ?? taker.host;
 }
@@ -216,7 +216,7 @@ function addressAddedStep(
  */
 function monitoredUntilMs({ record, injection, untilMs }: FailoverContext, host: string): number | undefined {
   const events = [...eventsOfType(record.events, 'vip.address'), ...eventsOfType(record.events, 'power')];
-  const { stretches } = buildVipTimeline(events, controlPlaneNodesOf(record), untilMs);
+  const { stretches } = buildVipTimeline(events, vipHostsOf(record), untilMs);
   const last = stretches.findLast(({ unmonitored }) => !unmonitored.includes(host));
   return last && last.toMs > injection.toMs ? last.toMs : undefined;
 }

@@ -124,7 +124,10 @@ function apiRecoveryAllowance({ record, phase }: PromiseContext, healing: Span):
   const etcdMs = Math.max(healing.fromMs, ...members);
   const firstMs = Math.max(etcdMs, Math.min(...apiservers.values()));
   const [holder = controlPlaneNodesOf(record)[0] ?? ''] = vipHoldersAt(record, firstMs);
-  const hung = { processesDown: [{ host: holder, process: 'kube-apiserver', how: 'paused' }] } as const;
+  // A separate balancer host has no apiserver, but has to notice one that hangs.
+  const masters = controlPlaneNodesOf(record);
+  const host = masters.includes(holder) ? holder : (masters[0] ?? holder);
+  const hung = { processesDown: [{ host, process: 'kube-apiserver', how: 'paused' }] } as const;
   const failover = impactPredictorAt(
     record,
     phase.instances,

@@ -1,7 +1,7 @@
 // Builds the VIP timelines of a scenario: which hosts held the VIP, and which host the observer's ARP entry pointed to.
 import type { FaultInjected, PowerChanged, ScenarioRecord, VipAddressEvent } from '../../record/events.ts';
 import { memoize } from '../../util/memoize.ts';
-import { eventsOfType, injectedFaults, controlPlaneNodesOf, recordEndMs } from '../scenario-view.ts';
+import { eventsOfType, injectedFaults, vipHostsOf, recordEndMs } from '../scenario-view.ts';
 import { buildArpTimeline, type ArpTimeline, type UncertainHolderPeriod } from './arp-timeline.ts';
 import {
   vipHolderPeriodAt,
@@ -38,7 +38,7 @@ export function vipHoldersAt(record: ScenarioRecord, atMs: number): readonly str
 }
 
 function vipTimelineFromEvents(record: ScenarioRecord, events: VipHolderEvents): VipTimeline {
-  return buildVipTimeline(events, controlPlaneNodesOf(record), recordEndMs(record));
+  return buildVipTimeline(events, vipHostsOf(record), recordEndMs(record));
 }
 
 function vipHolderEventsOf(record: ScenarioRecord): VipHolderEvents {

@@ -145,6 +145,14 @@ vrrp_instance haproxy_vip {
     expect(idsIn(GOOD, conf(script))).toEqual(isReported ? ['weakness check-ignores-balancer'] : []);
   });
 
+  test('is not reported if it tracks the process', () => {
+    const tracking = conf('curl -fk https://127.0.0.1:6443/healthz').replace(
+      /}$/,
+      '  track_process { lb }\n}',
+    );
+    expect(idsIn(GOOD, `vrrp_track_process lb {\n  process haproxy\n}\n${tracking}`)).toEqual([]);
+  });
+
   test('needs a backend that serves the API', () => {
     const other = GOOD.replaceAll('6443', '3306').replaceAll('apiserver', 'database');
     expect(idsIn(other, conf('curl -f http://127.0.0.1/'))).toEqual([]);

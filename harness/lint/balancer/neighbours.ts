@@ -1,11 +1,14 @@
 // Checks how a load balancer fits with the other programs on its host: keepalived and the apiserver.
 import { findApiBackends } from '../../config/haproxy/api-backends.ts';
+import { programOfCommand } from '../../config/keepalived/keepalived-scripts.ts';
 import type { BalancerFile } from '../../domain/balancer.ts';
 import type { LintFinding } from '../../domain/finding.ts';
 import { API_PORT } from '../../domain/ports.ts';
 import { valueIfRead, type KnownClusterFacts } from '../../domain/snapshot.ts';
-import type { TrackScript } from '../../domain/vrrp.ts';
+import type { TrackScript, VrrpInstance } from '../../domain/vrrp.ts';
+import { balancerCheckKind } from '../../model/balancer-checks.ts';
 import { curlCommandsOf } from '../../model/election.ts';
+import { formatNameList } from '../../util/text.ts';
 import { CURL_CLIENT_CERT_HINT } from '../keepalived/requests.ts';
 import { clusterFactsOfSnapshot, withClientCertificateAdvice } from '../cluster-facts.ts';
 import { fatalRule, defineRuleSet, weaknessRule } from '../rule.ts';
@@ -29,34 +32,49 @@ export const BALANCER_NEIGHBOUR_RULES = defineRuleSet({
     ),
   },
   check: (snapshot) => {
-    const scripts = (valueIfRead(snapshot.vrrp) ?? []).flatMap(({ trackScripts }) => trackScripts);
+    const instances = valueIfRead(snapshot.vrrp) ?? [];
+    const scripts = instances.flatMap(({ trackScripts }) => trackScripts);
     const known = clusterFactsOfSnapshot(snapshot);
     return snapshot.balancers.flatMap((one) => [
-      ...lintUnmonitoredBalancer(one, scripts, known),
+      ...lintUnmonitoredBalancer(one, instances, known, snapshot.access === 'hosts'),
       ...lintListenAddresses(one, scripts, known),
     ]);
   },
 });
 
-/** Reports a balancer that no keepalived script checks, because the VIP would then stay on a host whose balancer is down. */
+/**
+ * Reports a balancer that no check of keepalived looks at, because the VIP would then stay on a host whose balancer is down.
+ * @param isRunning whether the file was read from a host, so that only the checks of that host count
+ */
 function lintUnmonitoredBalancer(
   balancer: BalancerFile,
-  scripts: readonly TrackScript[],
+  instances: readonly VrrpInstance[],
   known: KnownClusterFacts,
+  isRunning: boolean,
 ): LintFinding[] {
-  const { file, program } = balancer;
+  const { file, program, ports } = balancer;
   const serving = findApiBackends([balancer]);
-  const ignores = scripts.filter(
-    ({ command, content }) => !content?.includes('$') && ignoresBalancer(content ?? command, balancer),
+  const own = instances.filter(({ host }) => !isRunning || file.startsWith(`${host}:`));
+  const scripts = own.flatMap(({ trackScripts }) => trackScripts);
+  const checked = {
+    program: program === 'nginx' ? ('nginx' as const) : ('haproxy' as const),
+    ports,
+    isOtherPort: () => true,
+  };
+  const checks = [...scripts, ...own.flatMap(({ otherChecks = [] }) => otherChecks)];
+  const isIgnored = checks.every((check) => balancerCheckKind(check, checked) === 'nothing');
+  if (serving.length === 0 || scripts.length === 0 || !isIgnored) return [];
+  const names = scripts.map(({ name, command, content }) =>
+    content === undefined ? name : `${name} (${programOfCommand(command)})`,
   );
-  if (serving.length === 0 || scripts.length === 0 || ignores.length < scripts.length) return [];
   const [port = 8443] = serving.flatMap(({ backend }) => backend.frontends.flatMap(({ ports }) => ports));
   return [
     {
       id: 'check-ignores-balancer',
       severity: 'weakness',
       where: file,
-      what: `no check script of keepalived looks at ${program}`,
+      what: `keepalived checks only ${formatNameList([...new Set(names)])}, which does not look at ${program}`,
+      ...(isRunning && { proof: `no check names port ${port} or the process` }),
       consequence: `the VIP stays on a host whose ${program} is down, and no client reaches the API`,
       remedy: withClientCertificateAdvice(
         `if ${program} listens on 127.0.0.1, let a vrrp_script request https://127.0.0.1:${port}/readyz`,
@@ -65,17 +83,6 @@ function lintUnmonitoredBalancer(
       ),
     },
   ];
-}
-
-/** Whether the command certainly does not check the balancer: it runs a known tool, and names neither the balancer nor one of its ports. */
-function ignoresBalancer(command: string, { program, ports }: BalancerFile): boolean {
-  if (
-    command.toLowerCase().includes(program.toLowerCase()) ||
-    ports.some((port) => new RegExp(`\\b${port}\\b`).test(command))
-  )
-    return false;
-  const programs = command.split(/[\s"';&|]+/).map((word) => word.split('/').at(-1) ?? '');
-  return programs.some((name) => /^(curl|wget|nc|ncat|killall|pidof|pgrep|pkill|systemctl)$/.test(name));
 }
 
 function lintListenAddresses(

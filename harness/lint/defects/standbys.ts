@@ -1,7 +1,7 @@
 // Finds programs on standby hosts that could not take over.
 import { CONTROL_PLANE_PROGRAMS } from '../../domain/control-plane-pods.ts';
-import { vipCandidateHosts } from '../../domain/description.ts';
-import { hasVrrp } from '../../domain/facts.ts';
+import { BALANCER_PROGRAMS, vipCandidateHosts } from '../../domain/description.ts';
+import { balancerProgramOf, hasVrrp } from '../../domain/facts.ts';
 import type { Defect } from '../../domain/finding.ts';
 import type { ProgramFacts } from '../../domain/inspection.ts';
 import { formatNameList } from '../../util/text.ts';
@@ -40,7 +40,7 @@ export const STANDBY_RULES = defineRuleSet({
 
 function standbyDefects(inspected: InspectedCluster): readonly Defect[] {
   return [
-    ...[...CONTROL_PLANE_PROGRAMS, 'kube-vip', 'keepalived', 'haproxy'].flatMap((program) =>
+    ...[...CONTROL_PLANE_PROGRAMS, 'kube-vip', 'keepalived', ...BALANCER_PROGRAMS].flatMap((program) =>
       unfitStandbyDefects(inspected, program),
     ),
     ...noLeaderElectionDefects(inspected),
@@ -77,7 +77,8 @@ function takeoverProblemsByHost(
     : own.filter(({ isRunning }) => isRunning).map(({ host }) => host);
   const isUsed = {
     keepalived: topology && hasVrrp(topology),
-    haproxy: topology?.cluster.balancer,
+    haproxy: topology && balancerProgramOf(topology) === 'haproxy',
+    nginx: topology && balancerProgramOf(topology) === 'nginx',
     'kube-vip': topology?.cluster.vip.by === 'kube-vip',
   };
   const isForVip = program in isUsed;

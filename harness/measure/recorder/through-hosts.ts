@@ -62,13 +62,13 @@ function isObserverNotLinux({ observer }: Description): boolean {
   return observer.local === true && process.platform !== 'linux';
 }
 
-/** Monitors the VIP in three places: the addresses of the control-plane nodes, the packets on the network, and the observer's ARP cache. */
+/** Monitors the VIP in three places: the addresses of the hosts that can hold it, the packets on the network, and the observer's ARP cache. */
 async function startVipMonitors(
-  { testbed, windows, clock, cluster: { masters, topology } }: MeasuredCluster,
+  { testbed, windows, clock, cluster: { vipHosts, topology } }: MeasuredCluster,
   clocks: HostClocks,
   recorder: Recorder,
 ): Promise<RestartableCapture | undefined> {
-  const owners = new Map(masters.map(({ name: host, address }) => [address, { host }]));
+  const owners = new Map(vipHosts.map(({ name: host, address }) => [address, { host }]));
   let addresses: Readonly<Record<string, string>> = {};
   const readOwners = async (hosts: readonly Host[]): Promise<void> => {
     const found = Object.entries(await readLinkAddresses(hosts));
@@ -77,14 +77,14 @@ async function startVipMonitors(
     for (const [host, address] of found) owners.set(address, { host });
     windows.append({ type: 'link.addresses', atMs: clock.now(), addresses });
   };
-  await readOwners(masters);
+  await readOwners(vipHosts);
   const vip = topology.vip.address;
   const options: ArpMonitorOptions = { host: testbed.observer, vip, owners, journal: windows, clock, clocks };
   // Some hosts get a new MAC address at each boot.
   const onReturn = (host: Host): void => void readOwners([host]).catch(() => undefined);
   recorder.keep(
     "the monitor of the VIP's addresses",
-    await startVipMonitor({ ...options, hosts: masters, onReturn }),
+    await startVipMonitor({ ...options, hosts: vipHosts, onReturn }),
   );
   if (isObserverNotLinux(topology)) {
     const text =

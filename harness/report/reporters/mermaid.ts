@@ -1,6 +1,6 @@
 // Renders the Mermaid files in diagrams/: the topology, a Gantt chart of the run, and a sequence diagram for each scenario.
 import type { RunResultFile } from '../../judge/result.ts';
-import type { Description, HostPlan } from '../../domain/description.ts';
+import { type Description, type HostPlan, vipCandidateHosts } from '../../domain/description.ts';
 import { escapeMermaid } from '../../util/escape.ts';
 import type { RunReport, ScenarioReport } from '../report.ts';
 import { scenarioDisplayName, formatScenarioTime } from './digest.ts';
@@ -38,7 +38,10 @@ export function topologyDiagram({ hosts, vip, observer, keepalived }: Descriptio
     `  vip{{"VIP ${escapeMermaid(vip.address)}/${vip.prefixLength}${keepalived ? `<br/>VRID ${keepalived.virtualRouterId}` : ''}"}}`,
     ...hosts.map(box),
     '  observer --> vip',
-    ...masters.map((master) => `  vip -.-> ${id(master)}`),
+    ...vipCandidateHosts({ hosts }).map((host) => `  vip -.-> ${id(host)}`),
+    ...of('balancer').flatMap((balancer) =>
+      masters.flatMap((master) => (master === balancer ? [] : `  ${id(balancer)} --> ${id(master)}`)),
+    ),
     ...masters.flatMap((master) => etcd.map((member) => `  ${id(master)} --> ${id(member)}`)),
     ...of('node').map((node) => `  ${id(node)} --> vip`),
     '',

@@ -3,7 +3,7 @@ import { sumOfTermsMs } from '../../model/time-limit.ts';
 import { impact, controlPlaneUnderEffects } from '../../model/impact.ts';
 import { maxEtcdElectionMs, leaderTakeoverMs } from '../../model/timers.ts';
 import { predictVipMove } from '../../model/vip-move.ts';
-import { hostsWithRole } from '../../domain/description.ts';
+import { hostsWithRole, vipCandidateHosts } from '../../domain/description.ts';
 import { hasVipHolder, vipHolderLease } from '../../domain/facts.ts';
 import { type SnapshotWithDesign, valueIfRead } from '../../domain/snapshot.ts';
 import type { FaultEffect } from '../../record/events.ts';
@@ -48,9 +48,7 @@ function eligibleVipHolders(
 ): readonly (readonly string[])[] {
   const able = impact(snapshot, effects, ['takeover'])[0]?.left ?? [];
   const { damage } = controlPlaneUnderEffects(snapshot, effects);
-  const running = hostsWithRole(snapshot.design, 'master').flatMap(({ name }) =>
-    damage.runs(name) ? name : [],
-  );
+  const running = vipCandidateHosts(snapshot.design).flatMap(({ name }) => (damage.runs(name) ? name : []));
   const hosts = able.length > 0 ? able : running;
   const kept = hosts.filter((host) => host === snapshot.holder);
   return hosts.length === 0 ? [[]] : (kept.length > 0 ? kept : hosts).map((host) => [host]);

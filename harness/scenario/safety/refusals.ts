@@ -1,4 +1,5 @@
 // The safety rules, which refuse faults that must not be injected. They are pure functions, so --dry-run gives the same answers as a run.
+import { processOfPlan } from '../../faults/process/processes.ts';
 import type { Fault, FaultCall, FaultPlan, HostFaultScripts } from '../../faults/fault.ts';
 import { faultCausesRestart } from '../../judge/triggered-defects.ts';
 import { hostsWithRole } from '../../domain/description.ts';
@@ -37,14 +38,13 @@ export interface PlannedFault extends Pick<FaultPlan, 'targets'> {
  */
 export function planFault(fault: Fault, plan: FaultPlan & Partial<Pick<FaultCall, 'id'>>): PlannedFault {
   const actions = fault.scripts?.({ id: `${fault.name}-00000000`, ...plan });
-  const { process } = plan.params;
   return {
     kind: fault.name,
     targets: plan.targets,
     effect: fault.effect(plan),
     actions,
     ...(fault.replacesQueue?.(plan) && { replacesQueue: true }),
-    ...(typeof process === 'string' && { process }),
+    ...('process' in plan.params && { process: processOfPlan(plan) }),
   };
 }
 

@@ -1,4 +1,7 @@
 // keepalived: the VIP stays on a host that cannot serve clients, because of a setting that `holdfast lint` also finds.
+import type { LintFinding } from '../../../domain/finding.ts';
+import type { VrrpInstance } from '../../../domain/vrrp.ts';
+import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { clusterFactsOfDescription } from '../../../lint/cluster-facts.ts';
 import { applyAllVrrpRules } from '../../../lint/keepalived/instances.ts';
@@ -17,6 +20,18 @@ const STUCK_VIP_FINDING_IDS = [
   'nopreempt',
 ];
 
+/** Returns the finding about keepalived.conf that explains why a failed check does not take the VIP from its holder. */
+export function findStuckVipFinding(
+  record: ScenarioRecord,
+  instances: readonly VrrpInstance[],
+  holder: string,
+): LintFinding | undefined {
+  const findings = applyAllVrrpRules(instances, undefined, clusterFactsOfDescription(record.run.topology));
+  return STUCK_VIP_FINDING_IDS.flatMap((id) =>
+    findings.filter((one) => one.id === id && (one.where === holder || !id.includes('check'))),
+  )[0];
+}
+
 export const vipDoesNotMove: Cause = {
   name: 'vip-does-not-move',
   title: 'The VIP stays on a host whose apiserver does not work',
@@ -32,14 +47,7 @@ export const vipDoesNotMove: Cause = {
     if (!phase?.fault || !open) return undefined;
     const [holder, rival] = vipHoldersAt(record, phase.untilMs);
     if (holder === undefined || rival !== undefined) return undefined;
-    const findings = applyAllVrrpRules(
-      phase.instances,
-      undefined,
-      clusterFactsOfDescription(record.run.topology),
-    );
-    const [finding] = STUCK_VIP_FINDING_IDS.flatMap((id) =>
-      findings.filter((one) => one.id === id && (one.where === holder || !id.includes('check'))),
-    );
+    const finding = findStuckVipFinding(record, phase.instances, holder);
     if (!finding) return undefined;
     const effectMs = phase.untilMs - open.startMs;
     return {

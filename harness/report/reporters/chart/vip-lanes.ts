@@ -1,5 +1,5 @@
 // Builds the chart lanes for the VIP: its holders, the VRRP adverts and gratuitous ARP on the wire, and the observer's ARP entry.
-import { eventsOfType, controlPlaneNodesOf } from '../../../judge/scenario-view.ts';
+import { eventsOfType, vipHostsOf } from '../../../judge/scenario-view.ts';
 import type { VipHolderPeriod } from '../../../judge/timelines/vip-timeline.ts';
 import { arpTimelineOf, vipTimelineOf } from '../../../judge/timelines/vip-view.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
@@ -9,7 +9,7 @@ import { type TimeAxis, type LaneStateChange, createSpan, spansFromStateChanges 
 
 export function vipLanes(record: ScenarioRecord, axis: TimeAxis): ChartLane[] {
   const { stretches } = vipTimelineOf(record);
-  const holders = controlPlaneNodesOf(record).map((host) => {
+  const holders = vipHostsOf(record).map((host) => {
     const changes = stretches.map((stretch) => vipStateOfHost(stretch, host));
     return { name: host, spans: spansFromStateChanges(axis, changes) };
   });
