@@ -6,10 +6,10 @@ import { type ClusterFiles, readClusterFiles, type TextFile } from '../config/cl
 import { isApiBackend } from '../config/haproxy/api-backends.ts';
 import { findApiBalancer, failureDetectionMs } from '../config/haproxy/balancer.ts';
 import { hasK0sProxy, k0sVrrpInstances, k0sKeepalivedSettings } from '../config/k0s-config.ts';
-import { parseKeepalivedConf } from '../config/keepalived/keepalived-conf.ts';
 import { createLocalFileReaders } from '../config/keepalived/keepalived-scripts.ts';
 import { kubeVipApiRoute } from '../config/kube-vip/api-route.ts';
 import { isGoTrue, leaseFromSettings } from '../config/kube-vip/settings.ts';
+import { vipInstanceOf } from '../config/lab-files/plan.ts';
 import { loadTopology } from '../config/read-topology.ts';
 import { applyRules, LINT_RULES } from '../lint/index.ts';
 import type { BalancerFile } from '../domain/balancer.ts';
@@ -19,7 +19,6 @@ import type { K0sConfig } from '../domain/k0s.ts';
 import { KUBE_VIP_IMAGE, type KubeVipManifest } from '../domain/kube-vip.ts';
 import type { Design } from '../domain/topology/settings.ts';
 import { describePlan, type DescribedTopology } from '../domain/topology/topology.ts';
-import type { VrrpInstance } from '../domain/vrrp.ts';
 import { UsageError } from '../util/errors.ts';
 
 type KeepalivedConfWithIncludes = TextFile & ReturnType<typeof createLocalFileReaders>;
@@ -74,8 +73,8 @@ function designFromConfigFiles(
     balancers.length === 0 ? planned : describePlan({ ...planned, ...balancerFromFiles(balancers, planned) });
   if (kubeVip.length > 0) return designWithKubeVip(topology, kubeVip);
   if (confs.length === 0) return designOf(topology);
-  const instances = pairConfsWithHosts(confs, vipCandidateHosts(topology)).map(([conf, host]) =>
-    findVipInstance(conf, host, topology),
+  const instances = pairConfsWithHosts(confs, vipCandidateHosts(topology)).map(([conf, { name, address }]) =>
+    vipInstanceOf({ ...conf, host: name, address }, topology),
   );
   return { topology, instances };
 }
@@ -146,22 +145,6 @@ function hostNameCandidates(file: string): readonly string[] {
     part.replace(/^keepalived[-_.]/, ''),
     part.replace(/[-_.]keepalived$/, ''),
   ]);
-}
-
-function findVipInstance(
-  { file, text, ...around }: KeepalivedConfWithIncludes,
-  { name, address }: HostPlan,
-  { vip }: DescribedTopology,
-): VrrpInstance {
-  const instances = parseKeepalivedConf(text, { host: name, address, file, ...around });
-  const found = instances.find(({ virtualAddresses }) =>
-    virtualAddresses.some((one) => one.split('/')[0] === vip.address),
-  );
-  if (found) return found;
-  const others = instances.flatMap(({ virtualAddresses }) => virtualAddresses).join(', ') || 'none';
-  throw new UsageError(`${file}: expected the VIP ${vip.address} of the topology, found ${others}`, {
-    hint: 'set vip in the topology to the address of the API',
-  });
 }
 
 /** Returns the design with the lease times of the kube-vip manifests. If the manifests differ, the longest lease counts. */

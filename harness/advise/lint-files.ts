@@ -12,14 +12,19 @@ import {
   programOfCommand,
   findLocalCheckScript,
 } from '../config/keepalived/keepalived-scripts.ts';
+import { userKeepalivedConfs } from '../config/lab-files/programs.ts';
+import { sectionsOnlyInUserFiles, userApiBalancers } from '../config/lab-files/snapshot.ts';
 import { applyRules } from '../lint/index.ts';
 import { isAnonymousCheck } from '../lint/keepalived/requests.ts';
-import { HEALTH_ACCESS_UNKNOWN_TEXT } from '../lint/cluster-facts.ts';
+import { findingsOfUser } from '../lint/user-files/findings.ts';
+import { clusterFactsOfTopology, HEALTH_ACCESS_UNKNOWN_TEXT } from '../lint/cluster-facts.ts';
 import { mergeRuleSetResults, type RuleSetResult } from '../lint/rule.ts';
 import { plannedKeepalivedConfs } from '../lab/build/keepalived.ts';
 import { DEFAULT_PROFILE } from '../lab/images/profiles/index.ts';
-import type { AcceptedFinding } from '../domain/finding.ts';
+import { type AcceptedFinding, atLocations } from '../domain/finding.ts';
 import type { KnownClusterFacts, Snapshot } from '../domain/snapshot.ts';
+import type { DescribedTopology } from '../domain/topology/topology.ts';
+import { readableUserFiles } from '../config/lab-files/readable.ts';
 import { pluralize } from '../util/text.ts';
 import { keepalivedConfsIn, snapshotOfFiles } from './from-files.ts';
 import { type LintReport, toReportedFindings } from './lint-report.ts';
@@ -43,21 +48,11 @@ export function lint(names: readonly string[], accept: readonly AcceptedFinding[
     return given.length === 0 ? [] : [buildLintReport(given, [...more, applyRules(snapshot)], accept)];
   };
   const reports = [
-    ...topologies.flatMap(({ name, topology: design }) =>
-      // The keepalived.conf files that holdfast would write for the topology are checked too.
-      report(
-        [{ file: name }],
-        { design, ...readKeepalivedConfFiles(plannedKeepalivedConfs(design, DEFAULT_PROFILE)) },
-        [
-          {
-            files: [name],
-            checked: [
-              `a topology of ${pluralize(design.hosts.length, 'host')} with ${design.cluster.vip.by}`,
-            ],
-          },
-        ],
+    ...topologies
+      .filter(({ name }) => files.names.includes(name))
+      .map(({ name, topology }) =>
+        buildLintReport([name], [{ files: [name] }, lintTopologyAndFiles(topology)], accept),
       ),
-    ),
     ...report(
       [...keepalived, ...scripts, ...balancers],
       { known, vrrp, keepalivedFiles, balancers },
@@ -73,6 +68,47 @@ export function lint(names: readonly string[], accept: readonly AcceptedFinding[
   return reports.map((one, index) =>
     index === reports.length - 1 ? withUnrecognisedFiles(one, others) : one,
   );
+}
+
+/** Checks a topology with the files that its hosts would get: those of the user, and otherwise holdfast's keepalived.conf. */
+export function lintTopologyAndFiles(design: DescribedTopology): RuleSetResult {
+  const summary = `a topology of ${pluralize(design.hosts.length, 'host')} with ${design.cluster.vip.by}`;
+  if (!design.userFiles) {
+    const applied = applyRules({
+      design,
+      ...readKeepalivedConfFiles(plannedKeepalivedConfs(design, DEFAULT_PROFILE)),
+    });
+    return { ...applied, checked: [summary, ...applied.checked] };
+  }
+  const confs = userKeepalivedConfs(design).map((conf) => ({
+    ...conf,
+    configId: conf.host.split('.')[0] ?? '',
+  }));
+  const keepalived = readKeepalivedConfFiles(confs);
+  const { findings, checked, notChecked } = applyRules({
+    design,
+    known: clusterFactsOfTopology(design),
+    ...(confs.length > 0 && keepalived),
+    balancers: userApiBalancers(design),
+    ...sectionsOnlyInUserFiles(design),
+  });
+  const unread = keepalived.vrrp
+    .flatMap(({ trackScripts }) => trackScripts)
+    .filter(({ command, content }) => content === undefined && !isStandardToolCommand(command));
+  return {
+    findings: findingsOfUser(findings, design, readableUserFiles(design.userFiles)).map((one) => ({
+      ...one,
+      ...(one.files && { locations: one.files, ...atLocations(one.files) }),
+    })),
+    checked: [summary, ...new Set(confs.map(({ file }) => `${file}: keepalived`)), ...checked],
+    notChecked: [
+      ...notChecked,
+      ...unread.map(
+        ({ command }) => `what ${programOfCommand(command)} checks; it is not a script among your files`,
+      ),
+      'units, flags and the paths between the hosts; a run checks them in the lab',
+    ],
+  };
 }
 
 /**

@@ -2,6 +2,7 @@
 import { EVERY_SCENARIO } from '../../scenarios/suites.ts';
 import { readControlPlaneState } from '../cluster/snapshot/state.ts';
 import { parseKeepalivedConf } from '../config/keepalived/keepalived-conf.ts';
+import { userVrrpInstances } from '../config/lab-files/plan.ts';
 import { COMPARED_CAPABILITIES } from '../judge/results/design-change.ts';
 import { plannedKeepalivedConfs } from '../lab/build/keepalived.ts';
 import { DEFAULT_PROFILE } from '../lab/images/profiles/index.ts';
@@ -44,8 +45,10 @@ interface ScenarioPredictionOptions {
   readonly capabilities?: readonly string[];
 }
 
-/** Returns the design of a topology, with the VRRP instances of the keepalived.conf files that holdfast would write. */
+/** Returns the design of a topology, with the VRRP instances of the user's keepalived.conf files, or of those that holdfast would write. */
 export function designOf(topology: DescribedTopology): Design {
+  const own = userVrrpInstances(topology);
+  if (own.length > 0) return { topology, instances: own };
   const instances = plannedKeepalivedConfs(topology, DEFAULT_PROFILE).flatMap(({ text, ...source }) =>
     parseKeepalivedConf(text, source),
   );

@@ -1,6 +1,6 @@
 // Shows what a run would do on each host, without changing anything.
 import { describeLoad } from '../measure/load/levels.ts';
-import type { Defect } from '../domain/finding.ts';
+import { type Defect, isOpenFinding, type LintFinding, markAcceptedFindings } from '../domain/finding.ts';
 import type { Design } from '../domain/topology/settings.ts';
 import { unreadClusterState } from '../domain/snapshot.ts';
 import { withDefaultHooks, type CallerHooks } from '../run/caller.ts';
@@ -16,6 +16,7 @@ import { assumedRolesFromTopology } from '../scenario/assumed-roles.ts';
 import { effectiveAbortConditions, needsConsent } from '../scenario/safety/policy.ts';
 import { asError } from '../util/errors.ts';
 import { estimateRunDuration, type RunDuration } from './duration.ts';
+import { lintTopologyAndFiles } from './lint-files.ts';
 import { designOf, type WorstOutage, predictWorstApiOutage } from './predict.ts';
 
 export interface RunPreview {
@@ -38,6 +39,8 @@ export interface RunPreview {
   readonly scenarios: readonly ScenarioPreview[];
   /** The hidden defects of the cluster. They are known only if the cluster is running. */
   readonly defects?: readonly Defect[] | undefined;
+  /** The findings in the user's files that would fail the run. The run itself finds more, because it also reads the lab. */
+  readonly findings?: readonly LintFinding[];
   /** For an attached cluster, the scenarios that were left out, with the reasons. */
   readonly selection: readonly string[];
 }
@@ -58,6 +61,9 @@ async function previewOnRunningCluster(
   request: ResolvedRunRequest,
   note: (text: string) => void,
 ): Promise<RunPreview> {
+  // A lab that is running may have been built before the last edit of the files.
+  if (request.topology.userFiles && !request.attached)
+    return previewFromTopology(request, 'the lab is built from your files');
   const found = (await findTestbeds(note)).find(
     ({ descriptor: { provider, topology } }) =>
       provider === request.providerName && topology.name === request.topology.name,
@@ -126,6 +132,12 @@ async function buildRunPreview(
     ...(worst && { worst }),
     scenarios: previews,
     defects: topology.cluster.defects,
+    ...(request.topology.userFiles && {
+      findings: markAcceptedFindings(
+        lintTopologyAndFiles(request.topology).findings,
+        request.acceptFindings ?? [],
+      ).filter(isOpenFinding),
+    }),
     selection,
   };
 }

@@ -1,5 +1,5 @@
 // The facts that rules know about the cluster that a file belongs to, and the remedies that depend on those facts.
-import type { Description, DistributionName } from '../domain/description.ts';
+import { type Description, type DistributionName, vipCandidateHosts } from '../domain/description.ts';
 import { healthNeedsClientCertificate, clusterTimerOf } from '../domain/facts.ts';
 import type { KnownClusterFacts, Snapshot } from '../domain/snapshot.ts';
 
@@ -19,6 +19,16 @@ export function clusterFactsOfDescription(description: Description): KnownCluste
     isHealthPublic: !healthNeedsClientCertificate(description),
     electionMs: clusterTimerOf(description, 'etcdElection')?.value,
     apiPort: description.cluster.apiPort,
+  };
+}
+
+/** A topology also knows the addresses that the rules for files compare with. */
+export function clusterFactsOfTopology(topology: Description): KnownClusterFacts {
+  return {
+    ...clusterFactsOfDescription(topology),
+    distribution: 'kubeadm',
+    vips: [topology.vip.address],
+    holderAddresses: vipCandidateHosts(topology).map(({ address }) => address),
   };
 }
 

@@ -1,5 +1,6 @@
 // The registry of all rules of `holdfast lint`, and the loop that applies them. Add a new rule to the rule set for its subject.
 import { type SnapshotGap, valueIfRead, type Snapshot } from '../domain/snapshot.ts';
+import { BALANCER_COVERAGE_RULES, CHECK_THROUGH_BALANCER_RULES } from './balancer/apiservers.ts';
 import { BACKEND_RULES } from './balancer/backends.ts';
 import { BALANCER_HEALTH_CHECK_RULES } from './balancer/health-checks.ts';
 import { BALANCER_NEIGHBOUR_RULES } from './balancer/neighbours.ts';
@@ -64,6 +65,8 @@ const RULE_SETS: readonly AnyRuleSet[] = [
   VRRP_PEER_RULES,
   BALANCER_HEALTH_CHECK_RULES,
   BACKEND_RULES,
+  BALANCER_COVERAGE_RULES,
+  CHECK_THROUGH_BALANCER_RULES,
   BALANCER_NEIGHBOUR_RULES,
   BALANCER_STARTUP_RULES,
   K0S_RULES,

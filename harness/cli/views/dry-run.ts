@@ -10,7 +10,7 @@ import type { SafetyRefusal } from '../../scenario/safety/refusals.ts';
 import { formatDuration } from '../../util/text.ts';
 import { runPreviewWithLegacyKeys } from '../terminal/former-keys.ts';
 import { alignColumns, type OutputFormat, printResult } from '../terminal/outputs.ts';
-import { hiddenDefectLines } from './lint.ts';
+import { failingFindingLines, hiddenDefectLines } from './lint.ts';
 
 /** The summary names at most this many items per line, because longer lists would hide the other facts. */
 const MAX_LISTED_NAMES = 4;
@@ -37,6 +37,7 @@ export function renderPreview(
     `dry run on ${cluster}: no changes are made`,
     ...alignColumns(facts.map(([label, text]) => [`  ${label}`, text])),
     ...hiddenDefectLines(cluster, preview.defects),
+    ...failingFindingLines(preview.findings),
   ].join('\n');
   if (verbose || scenarios.length <= 1) {
     return `${head}\n\n${scenarios.map(renderScenarioPreview).join('')}`;

@@ -163,6 +163,15 @@ export function hiddenDefectLines(cluster: string, defects: readonly Defect[] = 
   ];
 }
 
+/** Returns the lines with which a preview warns of findings in the user's files, or no lines if there are none. */
+export function failingFindingLines(findings: readonly ReportedFinding[] = []): readonly string[] {
+  if (findings.length === 0) return [];
+  const lines = findings
+    .flatMap((one) => renderFinding(one).trimEnd().split('\n'))
+    .map(stripControlCharacters);
+  return ['', `${pluralize(findings.length, 'finding')} in your files would fail the run:`, ...lines];
+}
+
 /** Renders lint reports as JUnit XML, with a test case for each host, each finding, and each part that was or was not checked. */
 export function renderLintJunit(reports: readonly LintReport[]): string {
   const suites = reports.map((report) => {

@@ -28,6 +28,8 @@ unit() {
   command=$(property "$1" ExecStart | sed -n 's|^{ path=\(/[^ ]*\).*|\1|p' | head -n 1)
   [ -z "$command" ] || [ -x "$command" ] || fact refused "$1" "$command" 'it is missing, or not executable'
   required_files "$1"
+  # The packages of these programs restart them after a crash. Those of keepalived and nginx do not.
+  case $1 in kubelet | containerd | etcd | haproxy) [ "$(property "$1" Restart)" != no ] || fact no-restart "$1" ;; esac
   for needed in $(property "$1" Requires,BindsTo); do
     case $needed in *.service) ;; *) continue ;; esac
     case $(property "$needed" LoadState) in not-found | masked) fact refused "$1" "$needed" 'its unit requires it, but it is missing or masked' ;; esac

@@ -6,6 +6,7 @@ import type { VrrpInstance } from '../../domain/vrrp.ts';
 import { UsageError } from '../../util/errors.ts';
 import { failureDetectionMs, findApiBalancer } from '../haproxy/balancer.ts';
 import { parseKeepalivedConf } from '../keepalived/keepalived-conf.ts';
+import type { KeepalivedConfFile } from '../keepalived/keepalived-files.ts';
 import { leaseFromSettings, vipFromSettings } from '../kube-vip/settings.ts';
 import { readUserText, userStaticPods } from './host-files.ts';
 import { withKubeadmSettings } from './kubeadm-plan.ts';
@@ -28,16 +29,19 @@ export function withSettingsOfUserFiles(topology: Topology): Topology {
 export function userVrrpInstances(
   topology: Pick<Topology, 'userFiles' | 'hosts' | 'vip'>,
 ): readonly VrrpInstance[] {
-  return userKeepalivedConfs(topology).map(({ text, ...source }) => {
-    const instances = parseKeepalivedConf(text, source);
-    const found = instances.find((instance) => prefixLengthOfVip(instance, topology) !== undefined);
-    if (found) return found;
-    throw otherVipError(
-      source.file,
-      topology,
-      instances.flatMap(({ virtualAddresses }) => virtualAddresses).join(', '),
-    );
-  });
+  return userKeepalivedConfs(topology).map((conf) => vipInstanceOf(conf, topology));
+}
+
+/** @throws UsageError if no instance of the file carries the VIP */
+export function vipInstanceOf(
+  { text, ...source }: KeepalivedConfFile,
+  topology: Pick<Topology, 'vip'>,
+): VrrpInstance {
+  const instances = parseKeepalivedConf(text, source);
+  const found = instances.find((instance) => prefixLengthOfVip(instance, topology) !== undefined);
+  if (found) return found;
+  const others = instances.flatMap(({ virtualAddresses }) => virtualAddresses);
+  throw otherVipError(source.file, topology, others.join(', '));
 }
 
 function prefixLengthOfVip(

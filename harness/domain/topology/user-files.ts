@@ -26,3 +26,8 @@ export function listUserFiles({ hosts, kubeadm, podNetwork = [] }: UserFiles): r
   const all = [...Object.values(hosts).flatMap((files) => Object.values(files)), ...kubeadm, ...podNetwork];
   return [...new Map(all.map((file) => [file.source, file])).values()];
 }
+
+export interface ReadableUserFiles extends UserFiles {
+  /** Returns the text of a file, or an empty text for a program or a link that leads nowhere. */
+  readonly read: (source: string) => string;
+}

@@ -20,7 +20,7 @@ export const BACKEND_RULES = defineRuleSet({
   needs: ['balancers'],
   rules: {
     'balancer-one-server': weaknessRule(
-      'The balancer has one apiserver.',
+      'The balancer has one apiserver, or no working server line for one of them.',
       'Add a server for every control-plane node.',
     ),
     'balancer-same-server': mistakeRule(

@@ -27,6 +27,14 @@ export const BOOT_DEFECT_BY_FACT_KIND: Readonly<
     remedy: `if the cluster needs it: systemctl enable ${unit}`,
     severity: 'weakness',
   }),
+  'no-restart': (host, unit) => ({
+    id: 'would-not-start',
+    what: `systemd does not restart ${unit} on ${host}`,
+    consequence: `${unit} stays down after a crash`,
+    proof: `systemctl show ${unit}: Restart=no`,
+    remedy: `set Restart=always in the unit ${unit}`,
+    severity: 'weakness',
+  }),
   firewall: (host, unit) => ({
     id: 'firewall-returns',
     what: `${unit} is stopped on ${host}, but enabled`,

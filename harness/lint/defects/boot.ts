@@ -12,7 +12,7 @@ export const BOOT_RULES = defineRuleSet({
   uses: ['nodes'],
   rules: {
     'would-not-start': weaknessRule(
-      'A program would not start again with its present files.',
+      'A program would not start again with its present files, or systemd would not restart it.',
       'Repair the file before the program restarts.',
     ),
     'unit-not-enabled': weaknessRule('A unit runs, but is not enabled.', 'Enable it.'),
@@ -127,6 +127,7 @@ const PROGRAM_FACT_KINDS: ReadonlySet<string> = new Set(['refused', 'volatile', 
 
 function aboutFact(kind: string, first: string, second: string): NonNullable<Defect['about']> {
   if (PROGRAM_FACT_KINDS.has(kind)) return { programs: [first], text: second };
+  if (kind === 'no-restart') return { programs: [`${first}.service`], text: 'Restart' };
   return kind.endsWith('unit')
     ? { programs: [first, 'system-preset'], text: `disable ${first}` }
     : { programs: [] };

@@ -50,6 +50,7 @@ function lintInstaller(
     ...withoutElection.map((name): UnlocatedInstallerFinding => ({
       id: 'no-leader-election',
       severity: 'mistake',
+      about: { programs: [name], text: 'leader-elect' },
       what: `${name} runs without leader election`,
       consequence: 'with several control-plane nodes, all of them act at the same time',
       remedy: 'remove leader-elect from its arguments',
@@ -107,6 +108,7 @@ function lintControlPlaneEndpoint(
     {
       id: 'pinned-to-one-apiserver',
       severity: 'weakness',
+      about: { programs: ['kubeadm'], text: key },
       what:
         address === undefined
           ? `${key} is not set`

@@ -54,8 +54,8 @@ export const KEEPALIVED_CHECK_RULES = defineRuleSet({
       'Make the weight larger.',
     ),
     'check-asks-other-host': weaknessRule(
-      'All hosts check the same server.',
-      'Make each host check its own apiserver.',
+      'All hosts check the same server, or a check through the balancer fails when another host is lost.',
+      'Make each host check its own apiserver, or let the check outlast that of the balancer.',
     ),
     'check-only-on-holder': weaknessRule(
       'A check passes on every host that does not have the VIP.',

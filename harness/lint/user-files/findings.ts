@@ -1,7 +1,14 @@
 // Traces the findings of a lab back to the user's files, and drops the findings about what holdfast itself has put into the lab.
+import { CNI_CONFIG_FOLDER } from '../../config/lab-files/read.ts';
 import type { Description } from '../../domain/description.ts';
 import { type LintFinding, locationsOf } from '../../domain/finding.ts';
 import { FILE_SETTINGS, type FileSetting } from '../../domain/topology/file-settings.ts';
+import {
+  listUserFiles,
+  type ReadableUserFiles,
+  type UserFile,
+  type UserFiles,
+} from '../../domain/topology/user-files.ts';
 import { BACKEND_RULES } from '../balancer/backends.ts';
 import { BALANCER_HEALTH_CHECK_RULES } from '../balancer/health-checks.ts';
 import { BALANCER_NEIGHBOUR_RULES } from '../balancer/neighbours.ts';
@@ -18,7 +25,7 @@ import { KUBE_VIP_LEASE_RULES } from '../kube-vip/lease.ts';
 import { KUBE_VIP_BGP_RULES, KUBE_VIP_MANIFEST_RULES } from '../kube-vip/manifests.ts';
 import { KUBE_VIP_PEER_RULES } from '../kube-vip/peers.ts';
 import type { AnyRuleSet } from '../rule.ts';
-import { locateSetting, type ReadableUserFiles } from './places.ts';
+import { locateSetting } from './places.ts';
 
 const idsOf = (...sets: readonly AnyRuleSet[]): string[] => sets.flatMap(({ rules }) => Object.keys(rules));
 const inKeepalived = (pattern: RegExp): FileSetting => ({ programs: ['keepalived'], pattern });
@@ -74,7 +81,7 @@ const SETTING_BY_RULES: readonly (readonly [ids: readonly string[], setting: Fil
   ],
   [['vip-on-other-interface'], inKeepalived(/\b(interface|dev)\b/)],
   [['vip-mask', 'prefixes-differ'], inKeepalived(/\bvirtual_ipaddress\b/)],
-  [KEEPALIVED_IDS, inKeepalived(/\bvrrp_instance\b/)],
+  [KEEPALIVED_IDS, FILE_SETTINGS['keepalived.conf']],
   [BALANCER_IDS, { programs: ['haproxy', 'nginx'] }],
   [['kube-vip-releases-late', 'kube-vip-misses-renewal'], FILE_SETTINGS['lease of kube-vip']],
   [KUBE_VIP_IDS, FILE_SETTINGS['manifest of kube-vip']],
@@ -138,18 +145,22 @@ export function findingsOfUser<Finding extends LintFinding>(
     });
 }
 
-function isAboutTheLab(id: string, { hosts, dns = 'none' }: Description): boolean {
+function isAboutTheLab(id: string, { hosts, dns = 'none', userFiles }: Description): boolean {
   if (id === 'dns-on-one-node' && dns !== 'none') return true;
+  // The routes between the hosts belong to holdfast's pod network, unless the user has replaced that.
+  if (id === 'pinned-to-one-gateway' && !hasUserPodNetwork(userFiles)) return true;
   const workers = hosts.filter(({ roles }) => roles.includes('node'));
   return LAB_RULE_IDS.has(id) || (SPREAD_RULE_IDS.has(id) && workers.length < 2);
 }
 
+function hasUserPodNetwork(files: UserFiles | undefined): boolean {
+  const paths = Object.values(files?.hosts ?? {}).flatMap((own) => Object.keys(own));
+  return Boolean(files?.podNetwork?.length) || paths.some((path) => path.startsWith(`${CNI_CONFIG_FOLDER}/`));
+}
+
 function locateFinding(finding: LintFinding, files: ReadableUserFiles): readonly string[] {
-  const locations = locationsOf(finding).map((one) => {
-    const [host = '', path = '', line] = one.split(':');
-    return { host, line, source: files.hosts[host]?.[path]?.source };
-  });
-  const named = locations.map(({ host }) => host).filter((host) => Object.hasOwn(files.hosts, host));
+  const locations = locationsOf(finding).map((one) => parseLocation(one, files));
+  const named = locations.flatMap((one) => one.hosts);
   const hosts = named.length > 0 ? named : undefined;
   const ofRule = SETTING_BY_RULES.find(([ids]) => ids.includes(finding.id))?.[1];
   const locate = (setting: FileSetting | undefined): readonly string[] =>
@@ -158,14 +169,27 @@ function locateFinding(finding: LintFinding, files: ReadableUserFiles): readonly
     programs: finding.about.programs,
     ...(finding.about.text !== undefined && { pattern: literalPattern(finding.about.text) }),
   };
-  const candidates = [
-    locations.flatMap(({ source, line }) => (source && line ? `${source}:${line}` : [])),
-    locate(ofFinding),
-    locate(ofRule),
-    locations.flatMap(({ source }) => source ?? []),
-  ];
+  const candidates = [locate(ofFinding), locate(ofRule), locations.flatMap(({ place }) => place ?? [])];
   const hasLine = (places: readonly string[]): boolean => places.some((place) => /:\d+$/.test(place));
   return candidates.find(hasLine) ?? candidates.find(({ length }) => length > 0) ?? [];
+}
+
+/** @param location a host or "host:path" in a running lab, or one of the user's files before the lab is built; a line may follow */
+function parseLocation(
+  location: string,
+  files: ReadableUserFiles,
+): { hosts: string[]; place: string | undefined } {
+  const [, name = '', line = ''] = /^(.*?)(:\d+)?$/s.exec(location) ?? [];
+  const [host = '', path = ''] = name.split(':');
+  if (Object.hasOwn(files.hosts, host)) {
+    const source = files.hosts[host]?.[path]?.source;
+    return { hosts: [host], place: source && `${source}${line}` };
+  }
+  const isFile = ({ source }: UserFile): boolean => source === name;
+  const hosts = Object.entries(files.hosts).flatMap(([one, own]) =>
+    Object.values(own).some(isFile) ? one : [],
+  );
+  return { hosts, place: listUserFiles(files).some(isFile) ? location : undefined };
 }
 
 function literalPattern(text: string): RegExp {

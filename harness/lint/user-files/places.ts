@@ -1,11 +1,6 @@
 // Finds the file and line in the user's repository that has a setting.
 import { FILE_SETTINGS, type FileSetting, type SettingPlace } from '../../domain/topology/file-settings.ts';
-import type { UserFiles } from '../../domain/topology/user-files.ts';
-
-export interface ReadableUserFiles extends UserFiles {
-  /** Returns the text of a file, or an empty text for a program or a link that leads nowhere. */
-  readonly read: (source: string) => string;
-}
+import type { ReadableUserFiles } from '../../domain/topology/user-files.ts';
 
 /** kubeadm's documents configure these programs, unless a file on the host replaces what kubeadm has written. */
 const KUBEADM_PROGRAM_PATTERN =
@@ -21,7 +16,7 @@ export function locateSetting(
   const documents = programs.some((name) => KUBEADM_PROGRAM_PATTERN.test(name))
     ? files.kubeadm.map(({ source }) => source)
     : [];
-  const matches = [...own, ...documents].flatMap((source) => {
+  const matches = [...new Set([...own, ...documents])].flatMap((source) => {
     const found = pattern ? matchingLines(files.read(source), pattern) : [];
     return found[0]
       ? { place: `${source}:${found[0].line}`, values: found.flatMap((one) => one.values) }

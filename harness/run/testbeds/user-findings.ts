@@ -1,13 +1,14 @@
 // Applies every rule of lint to a lab that was built from the user's files.
-import { readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { createSteadyStatePoller } from '../../cluster/state/steady.ts';
+import { readableUserFiles } from '../../config/lab-files/readable.ts';
+import { sectionsOnlyInUserFiles } from '../../config/lab-files/snapshot.ts';
 import type { Description } from '../../domain/description.ts';
 import type { UserFiles } from '../../domain/topology/user-files.ts';
 import type { Testbed } from '../../hosts/provider.ts';
+import { clusterFactsOfTopology } from '../../lint/cluster-facts.ts';
 import { applyRules } from '../../lint/index.ts';
 import { findingsOfUser } from '../../lint/user-files/findings.ts';
-import { locateAllSettings, type ReadableUserFiles } from '../../lint/user-files/places.ts';
+import { locateAllSettings } from '../../lint/user-files/places.ts';
 import type { ClusterLinted } from '../../record/events.ts';
 import { WaitTimeoutError } from '../../util/errors.ts';
 import { waitFor } from '../../util/wait.ts';
@@ -37,30 +38,15 @@ export async function lintUserLab(
   const snapshot = await snapshotOfTestbed(testbed, Infinity);
   const files = readableUserFiles(userFiles);
   const applied = applyRules(snapshot);
-  const findings = findingsOfUser(applied.findings, snapshot.design, files);
+  const inFiles = applyRules({
+    known: clusterFactsOfTopology(snapshot.design),
+    ...sectionsOnlyInUserFiles(snapshot.design),
+  });
+  const further = inFiles.findings.filter(({ id }) => applied.findings.every((one) => one.id !== id));
+  const findings = findingsOfUser([...applied.findings, ...further], snapshot.design, files);
   const notChecked = [...new Set(applied.gaps.map(({ text }) => text))];
   return {
     linted: { findings, notChecked, settings: locateAllSettings(files) },
     described: withDefects(testbed.descriptor.topology, snapshot, findings),
   };
-}
-
-export function readableUserFiles(userFiles: UserFiles): ReadableUserFiles {
-  const texts = new Map<string, string>();
-  const read = (source: string): string => {
-    const text = texts.get(source) ?? readTextOrEmpty(resolve(userFiles.folder, source));
-    texts.set(source, text);
-    return text;
-  };
-  return { ...userFiles, read };
-}
-
-function readTextOrEmpty(path: string): string {
-  try {
-    const content = readFileSync(path);
-    return content.includes(0) ? '' : content.toString();
-  } catch {
-    // A link may lead to a path that exists only on the host. A finding then names the file without a line.
-    return '';
-  }
 }
