@@ -15,7 +15,10 @@ export const KUBEADM_PATCH_FOLDER = '/run/kubeadm-patches';
 export function podPatches(
   { kubeadm }: KubernetesProfile,
   { slowness = 1, hasEtcdPods }: Pick<Topology, 'slowness' | 'hasEtcdPods'> = {},
+  folder = KUBEADM_PATCH_FOLDER,
 ): ReadonlyMap<string, string> {
+  // kubeadm applies patches in the order of their names, so this suffix lets those of the user win.
+  const suffix = folder === KUBEADM_PATCH_FOLDER ? '' : '!lab';
   const startupProbe = { initialDelaySeconds: 0, periodSeconds: slowness, failureThreshold: 240 };
   const slower = (name: string): object => ({
     livenessProbe: { periodSeconds: 10 * slowness },
@@ -30,7 +33,7 @@ export function podPatches(
     containers
       .filter(() => kubeadm.patchesPods)
       .map((one) => [
-        `${KUBEADM_PATCH_FOLDER}/${one.name}+strategic.yaml`,
+        `${folder}/${one.name}${suffix}+strategic.yaml`,
         stringify({
           spec: { containers: [{ ...one, startupProbe, ...(slowness > 1 && slower(one.name)) }] },
         }),

@@ -1,5 +1,7 @@
 // Runs kubeadm init on the first control-plane node. The other hosts then join through the VIP.
 import { createHash, X509Certificate } from 'node:crypto';
+import { parseAllDocuments } from 'yaml';
+import { valueAtPath } from '../../../config/located-yaml.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { kubernetesNodeHosts, type HostPlan, hostsWithRole } from '../../../domain/description.ts';
 import { scaleTimeout } from '../../../util/timeout-scale.ts';
@@ -154,7 +156,13 @@ async function uploadKubeadmConfig(
   host: Host,
   configuration: string,
 ): Promise<void> {
-  const files = [[KUBEADM_CONFIG_PATH, configuration], ...podPatches(profile, topology)] as const;
+  const folder = valueAtPath(parseAllDocuments(configuration)[0]?.toJS(), ['patches', 'directory']);
+  const patches = podPatches(
+    profile,
+    topology,
+    typeof folder === 'string' && folder !== '' ? folder : undefined,
+  );
+  const files = [[KUBEADM_CONFIG_PATH, configuration], ...patches] as const;
   await Promise.all(files.map(([path, content]) => host.upload(path, content, { mode: 0o600 })));
 }
 

@@ -27,13 +27,14 @@ weigh etcd.service ${ETCD_CPU_WEIGHT}
 weight=${SYSTEM_SLICE_CPU_WEIGHT}
 [ ! -e /sys/fs/cgroup/cgroup.controllers ] || weight=${SYSTEM_SLICE_CPU_WEIGHT_V2}
 weigh system.slice $weight
-systemctl enable --quiet etcd
+systemctl "$1" --quiet etcd
 systemctl start --no-block etcd`;
 
 export async function startEtcd(context: ClusterCreationContext): Promise<void> {
   const { lab, topology, signal } = context;
   const members = hostsWithRole(topology, 'etcd');
-  await runOnEachHost(context, members, (host) => host.run(['sh', '-euc', START_ETCD_SCRIPT], { signal }));
+  const start = ['sh', '-euc', START_ETCD_SCRIPT, 'sh', topology.userFiles ? 'preset' : 'enable'];
+  await runOnEachHost(context, members, (host) => host.run(start, { signal }));
   const etcdctl = `ETCDCTL_API=3 etcdctl --endpoints=${etcdEndpoints(topology).join(',')}`;
   const argv = ['sh', '-c', `${etcdctl} endpoint health && ${etcdctl} member list`];
   const first = lab.host(members[0]?.name ?? '');

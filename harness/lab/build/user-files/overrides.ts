@@ -1,6 +1,6 @@
 // Lists everything in the user's files that a lab does not take as it is.
 import { isDeepStrictEqual } from 'node:util';
-import { asMappingList, type YamlMapping } from '../../../config/kube-vip/mappings.ts';
+import { asMappingList, scalarToString, type YamlMapping } from '../../../config/kube-vip/mappings.ts';
 import { extraArgOf, userKubeadmDocuments } from '../../../config/lab-files/kubeadm-documents.ts';
 import { isMapping } from '../../../config/yaml-documents.ts';
 import { hostsWithRole } from '../../../domain/description.ts';
@@ -49,6 +49,7 @@ function overriddenKeys(users: unknown, required: YamlMapping): readonly string[
   return Object.entries(required).flatMap(([key, value]) => {
     const given = users[key];
     if (given === undefined || given === null || given === '' || isDeepStrictEqual(given, value)) return [];
+    if (key === 'kubernetesVersion' && `v${scalarToString(given)}` === value) return [];
     if (isMapping(value)) return overriddenKeys(given, value).map((inner) => `${key}.${inner}`);
     if (!/extraArgs$/i.test(key)) return key;
     return asMappingList(value)

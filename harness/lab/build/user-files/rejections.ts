@@ -23,7 +23,7 @@ const CHECK_COMMANDS = {
 
 /** keepalived's test also fails for these warnings, although keepalived then runs as its file says. */
 const KEEPALIVED_WARNING_PATTERN =
-  /^$|WARNING|NOTICE|Truncating auth_pass|SECURITY VIOLATION - .* script_security not enabled|Unsafe permissions found for script '[^']*'\.$|nopreempt will not work|is deprecated/i;
+  /^$|WARNING(?!.*interface)|NOTICE|Truncating auth_pass|SECURITY VIOLATION - .* script_security not enabled|Unsafe permissions found for script '[^']*'\.$|nopreempt will not work|is deprecated|setting default/i;
 
 /** kubeadm has `config validate` since v1.26. Older releases read the file for `config images list`. */
 const CHECK_KUBEADM_SCRIPT = `cat > /run/kubeadm-check.yaml
@@ -94,7 +94,7 @@ export function rejectionError(
   const located = words.replaceAll(/\/[\w./+-]*\w/g, (path) =>
     Object.hasOwn(files, path) ? (files[path]?.source ?? path) : path,
   );
-  const quoted = createSecretMasker()(located).trim().split('\n').slice(0, MAX_LINES_QUOTED);
+  const quoted = [...new Set(createSecretMasker()(located).trim().split('\n'))].slice(0, MAX_LINES_QUOTED);
   return new UsageError(`${host}: ${what}:\n${quoted.map((line) => `  ${line}`).join('\n')}`, {
     hint: 'correct the file; docs/your-files.md says what a host of a lab has',
   });

@@ -1,7 +1,7 @@
 // Starts the balancers and the user's own systemd units.
 import { readUserTexts, userFilesOn, userStaticPodOf } from '../../../config/lab-files/host-files.ts';
 import { CONFIG_PATH_BY_PROGRAM } from '../../../config/lab-files/programs.ts';
-import type { HostPlan } from '../../../domain/description.ts';
+import { type HostPlan, kubernetesNodeHosts } from '../../../domain/description.ts';
 import type { DescribedTopology } from '../../../domain/topology/topology.ts';
 import { ANY_EXIT_CODE, type Host } from '../../../hosts/host.ts';
 import { HoldfastError } from '../../../util/errors.ts';
@@ -13,8 +13,12 @@ const UNITS_OF_THE_BUILD = ['keepalived', 'kubelet', 'containerd', 'etcd'].map((
 const OWN_UNIT_PATTERN = /^\/(etc|usr\/lib|lib)\/systemd\/system\/[^/@]+\.(service|timer|socket|path)$/;
 
 export async function startServices(context: ClusterCreationContext): Promise<void> {
-  await runOnEachHost(context, context.topology.hosts, async (host, plan) => {
-    for (const unit of unitsToStart(context.topology, plan)) await startUnit(context, host, unit);
+  const { topology, signal } = context;
+  await runOnEachHost(context, topology.hosts, async (host, plan) => {
+    // These units are enabled in the image, unless the user's presets say otherwise.
+    if (topology.userFiles && kubernetesNodeHosts(topology).includes(plan))
+      await host.run(['systemctl', 'preset', '--quiet', 'kubelet', 'containerd'], { signal });
+    for (const unit of unitsToStart(topology, plan)) await startUnit(context, host, unit);
   });
 }
 

@@ -1,0 +1,95 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { parse, parseAllDocuments } from 'yaml';
+import { editedFile, type RepositoryFiles, writeRepository } from '../../../../test/support/lab-files.ts';
+import { loadTopology } from '../../../config/read-topology.ts';
+import type { DescribedTopology } from '../../../domain/topology/topology.ts';
+import { releaseProfile } from '../../images/profiles/index.ts';
+import { firstMasterPlan } from '../context.ts';
+import { initConfiguration, joinConfiguration } from '../kubeadm.ts';
+import { filesForHost } from './adapt.ts';
+import { describeLabOverrides } from './overrides.ts';
+
+const profile = releaseProfile('v1.34.3');
+const secrets = { bootstrapToken: 'token-of-lab', certificateKey: 'key-of-lab' };
+
+function topologyWith(changes: RepositoryFiles = {}): DescribedTopology {
+  const folder = mkdtempSync(join(tmpdir(), 'holdfast-files-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return loadTopology(writeRepository(folder, changes), 'lab').topology;
+}
+
+test("the user's documents keep their version and settings, except those that a lab requires", () => {
+  const topology = topologyWith();
+  const text = initConfiguration(topology, firstMasterPlan(topology), profile, secrets);
+  const [init, cluster, kubelet] = parseAllDocuments(text).map((one) => one.toJS() as object);
+  expect(init).toMatchObject({
+    apiVersion: 'kubeadm.k8s.io/v1beta3',
+    localAPIEndpoint: { advertiseAddress: '10.10.50.12', bindPort: 6444 },
+    nodeRegistration: { kubeletExtraArgs: { 'node-ip': '10.10.50.12' } },
+  });
+  expect(cluster).toMatchObject({
+    controlPlaneEndpoint: 'api.prod.test:443',
+    imageRepository: profile.images.repository,
+    controllerManager: { extraArgs: { 'leader-elect-lease-duration': '20s' } },
+  });
+  expect(cluster).not.toHaveProperty('apiServer');
+  expect(kubelet).toMatchObject({ maxPods: 42, cgroupDriver: 'cgroupfs' });
+  expect(describeLabOverrides(topology, profile)).toEqual([
+    'the lab overrides deploy/kubeadm.yaml: imageRepository of the ClusterConfiguration',
+    'the lab overrides deploy/kubeadm.yaml: cgroupDriver of the KubeletConfiguration',
+  ]);
+});
+
+test('a join merges lists of flags by name, and never uses the tokens of production', () => {
+  const topology = topologyWith({
+    ...editedFile('lab.yaml', 'kubeadm.yaml]', 'kubeadm.yaml, join.yaml]'),
+    'join.yaml': `apiVersion: kubeadm.k8s.io/v1beta4
+kind: JoinConfiguration
+discovery: { tlsBootstrapToken: of-production, bootstrapToken: { token: of-production } }
+nodeRegistration:
+  kubeletExtraArgs: [{ name: node-ip, value: 10.10.9.9 }, { name: v, value: '2' }]
+`,
+  });
+  const text = joinConfiguration(topology, topology.hosts[0]!, profile, secrets, 'sha256:0');
+  expect(parse(text)).toMatchObject({
+    discovery: { bootstrapToken: { apiServerEndpoint: 'api.prod.test:443', token: 'token-of-lab' } },
+    controlPlane: { localAPIEndpoint: { bindPort: 6444 } },
+    nodeRegistration: {
+      kubeletExtraArgs: [
+        { name: 'v', value: '2' },
+        { name: 'node-ip', value: '10.10.50.11' },
+      ],
+    },
+  });
+  const notes = describeLabOverrides(topology, profile).join('\n');
+  expect(notes).toContain(
+    'discovery.bootstrapToken.token, discovery.tlsBootstrapToken, nodeRegistration.kubeletExtraArgs.node-ip',
+  );
+  expect(text + notes).not.toContain('of-production');
+});
+
+test("no file changes the machine's kernel, brings production's credentials, or needs a registry", () => {
+  const topology = topologyWith({
+    'deploy/common/etc/sysctl.d/50.conf': 'net.ipv4.ip_forward = 1\n  kernel.panic=10\n-vm/swappiness = 0\n',
+    'deploy/common/etc/kubernetes/admin.conf': 'secret',
+    'deploy/common/etc/kubernetes/manifests/agent.yaml':
+      'spec: { containers: [{ name: agent, image: "registry:5000/agent" }] }',
+    'deploy/common/etc/kubernetes/manifests/pinned.yaml':
+      'spec: { containers: [{ name: pinned, image: "agent:1" }] }',
+  });
+  const files = new Map(
+    filesForHost(topology, firstMasterPlan(topology), profile).map((file) => [file.path, file]),
+  );
+  const textOf = (path: string): string | undefined => files.get(path)?.content.toString();
+  expect(
+    textOf('/etc/sysctl.d/50.conf')
+      ?.split('\n')
+      .filter((line) => /^[^#]/.test(line)),
+  ).toEqual(['net.ipv4.ip_forward = 1']);
+  expect(files.get('/etc/kubernetes/admin.conf')?.when).toBe('never');
+  expect(textOf('/etc/kubernetes/manifests/agent.yaml')).toContain('imagePullPolicy: IfNotPresent');
+  expect([...files.values()].filter(({ override }) => override !== undefined)).toHaveLength(3);
+});
