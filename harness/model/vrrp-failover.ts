@@ -12,6 +12,7 @@
 //   check after it succeeds.
 // - A new master adds the address, sends gratuitous ARP and then its first advert, without delay (vrrp_state_master_tx).
 import { GUARD_TIMING } from '../domain/guard-rounds.ts';
+import type { FileSettingName } from '../domain/topology/file-settings.ts';
 import {
   advertIntervalMs,
   withMasterAdvertInterval,
@@ -23,7 +24,13 @@ import {
   TAKEOVER_ALLOWANCE_MS,
   type VrrpInstance,
 } from '../domain/vrrp.ts';
-import { timeLimitFromTerms, type TimeLimitTerm, slowestTerms, type TimeLimitTerms } from './time-limit.ts';
+import {
+  limitTerm,
+  timeLimitFromTerms,
+  type TimeLimitTerm,
+  slowestTerms,
+  type TimeLimitTerms,
+} from './time-limit.ts';
 import { type ControlPlaneState, lostBalancerOn } from './control-plane.ts';
 import { hearsAdverts, possiblePriorities } from './election.ts';
 import { GUARD_STOP_DELAY_MS, GUARD_RESTART_DELAY_MS, whyGuardStopsKeepalived } from './guard.ts';
@@ -218,8 +225,11 @@ export function describeTakeoverTrigger({ kind, noticeMs }: VrrpFailover): strin
 
 export function vrrpFailoverLimit(failover: VrrpFailover): TimeLimit {
   const { kind, announced, noticeMs, noticedBy, taker, intervalMs } = failover;
+  const byCheck = kind === 'priority-drop' || kind === 'fault-state';
   return timeLimitFromTerms([
-    ...(noticedBy === undefined ? [] : [{ name: noticedBy, ms: noticeMs }]),
+    ...(noticedBy === undefined
+      ? []
+      : [{ name: noticedBy, ms: noticeMs, ...(byCheck && { setting: CHECK_SETTING }) }]),
     ...(kind === 'priority-drop' ? preemptDelayTerms(taker, intervalMs) : []),
     ...(announced ? [] : [missedAdvertsTerm(taker)]),
     skewTimeTerm(taker),
@@ -271,17 +281,22 @@ export function vipFailbackLimit(
   ]);
 }
 
+const CHECK_SETTING: FileSettingName = 'interval, fall and timeout of vrrp_script';
 const TAKEOVER_ALLOWANCE_TERM: TimeLimitTerm = { name: 'takeover allowance', ms: TAKEOVER_ALLOWANCE_MS };
 
 /** Returns the time until a backup starts to discard adverts with a lower priority. The list is empty without preempt_delay. */
-function preemptDelayTerms({ preemptDelayS = 0 }: VrrpInstance, intervalMs: number): TimeLimitTerm[] {
+function preemptDelayTerms({ preemptDelayS = 0 }: VrrpInstance, intervalMs: number): TimeLimitTerms {
   return preemptDelayS === 0
     ? []
-    : [{ name: 'preempt_delay from the next advert', ms: 1000 * preemptDelayS + intervalMs }];
+    : limitTerm('preempt_delay from the next advert', 1000 * preemptDelayS + intervalMs, 'preempt_delay');
 }
 
 function missedAdvertsTerm(instance: VrrpInstance): TimeLimitTerm {
-  return { name: 'missed adverts (3 × advert_int)', ms: 3 * advertIntervalMs(instance) };
+  return {
+    name: 'missed adverts (3 × advert_int)',
+    ms: 3 * advertIntervalMs(instance),
+    setting: 'advert_int' satisfies FileSettingName,
+  };
 }
 
 function skewTimeTerm(instance: VrrpInstance): TimeLimitTerm {

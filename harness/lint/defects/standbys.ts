@@ -120,6 +120,7 @@ function unfitStandbyDefects(inspected: InspectedCluster, program: string): Defe
       ? []
       : {
           ...({ id: 'standby-unfit', severity: 'weakness', where: host } as const),
+          about: { programs: [program] },
           what: `${program} on ${host} could not take over: ${problem}`,
           consequence: isLast ? `no ${program} is left` : `one ${program} fewer can take over`,
           proof: `${program} works on ${formatNameList(fit) || 'no host'}`,
@@ -136,6 +137,7 @@ function noLeaderElectionDefects({ programs }: InspectedCluster): Defect[] {
     if (own.length < 2 || own.some(({ flags }) => flags['leader-elect'] !== 'false')) return [];
     return {
       ...({ id: 'no-leader-election', severity: 'mistake', where: program } as const),
+      about: { programs: [program], text: 'leader-elect' },
       what: `${program} runs on ${own.length} hosts without leader election`,
       consequence: 'all of them act at the same time',
       proof: `--leader-elect=false on ${formatNameList(own.map(({ host }) => host))}`,

@@ -90,6 +90,7 @@ const SETTING_BY_RULES: readonly (readonly [ids: readonly string[], setting: Fil
   [['module-not-kept'], { programs: ['modules', 'modprobe'] }],
   [['swap-returns', 'disk-missing', 'folder-would-be-hidden', 'etcd-data-not-kept'], { programs: ['fstab'] }],
   [['firewall-returns', 'vip-blocked'], { programs: ['iptables', 'nftables', 'firewalld'] }],
+  [['network-plugin-missing'], { programs: [CNI_CONFIG_FOLDER] }],
   [['hostname-not-kept'], { programs: ['hostname'] }],
   [['two-manifests'], { programs: ['/manifests/'] }],
   [['pinned-to-one-member', 'path-to-etcd'], FILE_SETTINGS['etcd-servers']],

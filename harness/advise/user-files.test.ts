@@ -1,0 +1,172 @@
+// Bad commits to a lab's files: which are found without a cluster, and which file is named.
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { readableUserFiles } from '../config/lab-files/readable.ts';
+import { loadTopology } from '../config/read-topology.ts';
+import { isOpenFinding, type LintFinding } from '../domain/finding.ts';
+import type { HostFact } from '../domain/inspection.ts';
+import { applyRules } from '../lint/index.ts';
+import { findingsOfUser } from '../lint/user-files/findings.ts';
+import { locateAllSettings } from '../lint/user-files/places.ts';
+import { designOfTopology } from './designs.ts';
+import { lint } from './lint-files.ts';
+
+const CONF = 'cp/etc/keepalived/keepalived.conf';
+const TIMERS = 'cp/etc/keepalived/timers.conf';
+const CHECK = 'cp/usr/local/bin/check.sh';
+const HAPROXY = 'cp/etc/haproxy/haproxy.cfg';
+const PRESET = 'cp/etc/systemd/system-preset/10-api.preset';
+const UNIT = 'cp/etc/systemd/system/haproxy.service.d/local.conf';
+
+const FILES: Readonly<Record<string, string>> = {
+  'lab.yaml': `network: 10.9.0.0/24
+vip: 10.9.0.10/32
+hosts:
+  - { name: cp-1, address: 10.9.0.11, roles: [master, etcd] }
+  - { name: cp-2, address: 10.9.0.12, roles: [master, etcd] }
+  - { name: cp-3, address: 10.9.0.13, roles: [master, etcd] }
+  - { name: worker, address: 10.9.0.21, roles: [node] }
+files: { masters: cp }
+kubeadm: [kubeadm.yaml]
+`,
+  'kubeadm.yaml': `apiVersion: kubeadm.k8s.io/v1beta4
+kind: ClusterConfiguration
+controlPlaneEndpoint: 10.9.0.10:8443
+scheduler:
+  extraArgs:
+    - { name: profiling, value: 'false' }
+`,
+  [CONF]: `vrrp_script api {
+  script "/usr/local/bin/check.sh"
+  interval 1
+  fall 6
+}
+vrrp_instance api {
+  interface eth0
+  virtual_router_id 9
+  @cp-1 priority 102
+  @cp-2 priority 101
+  @cp-3 priority 100
+  include timers.conf
+  virtual_ipaddress {
+    10.9.0.10/32
+  }
+  track_script {
+    api
+  }
+}
+`,
+  [TIMERS]: '# advert_int 5 was too slow\nadvert_int 2\n',
+  [CHECK]: '#!/bin/sh\n# curl must fail on errors\ncurl -fsk -m 1 https://127.0.0.1:8443/readyz\n',
+  [HAPROXY]: `listen api
+  mode tcp
+  bind :8443
+  timeout connect 1s
+  option httpchk GET /readyz
+  default-server check check-ssl verify none inter 1s fall 3
+  server a 10.9.0.11:6443
+  server b 10.9.0.12:6443
+  server c 10.9.0.13:6443
+`,
+  [PRESET]: 'disable chrony.service\ndisable haproxy.service\n',
+  [UNIT]: '[Service]\nRestart=no\n',
+};
+
+/** Writes the files with one edit, and returns the path of the topology. */
+function labWith(file = '', from = '', to = ''): string {
+  const folder = mkdtempSync(join(tmpdir(), 'holdfast-files-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  for (const [path, text] of Object.entries(FILES)) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), path === file ? text.replace(from, to) : text, { mode: 0o755 });
+  }
+  return join(folder, 'lab.yaml');
+}
+
+function openFindings(lab: string, accept: Parameters<typeof lint>[1] = []): string[] {
+  return lint([lab], accept).flatMap(({ findings }) =>
+    findings.filter(isOpenFinding).map(({ id, where }) => `${id} ${where}`),
+  );
+}
+
+test.each([
+  ['nothing', '', '', '', []],
+  ['a spare server', HAPROXY, '13:6443', '13:6443 backup', []],
+  ['a server by its name', HAPROXY, '10.9.0.13', 'api3.example.com', []],
+  ['no endpoint in a partial document', 'kubeadm.yaml', 'controlPlaneEndpoint', '#', []],
+  ['curl without -f', CHECK, '-fsk', '-sk', [`check-ignores-errors ${CHECK}:3`]],
+  ['a check that gives up first', CONF, 'fall 6', 'fall 1', [`check-asks-other-host ${CONF}:4`]],
+  ['a TCP check', HAPROXY, 'option httpchk', '#', [`balancer-checks-port-only ${HAPROXY}:1`]],
+  ['a missing server', HAPROXY, 'server c 10', '# 10', [`balancer-one-server ${HAPROXY}:1`]],
+  ['a disabled server', HAPROXY, '13:6443', '13:6443 disabled', [`balancer-one-server ${HAPROXY}:1`]],
+  ['a wrong address', HAPROXY, '0.13:', '0.31:', [`balancer-one-server ${HAPROXY}:9`]],
+  ['a wrong port', HAPROXY, '12:6443', '12:6433', [`balancer-one-server ${HAPROXY}:8`]],
+  ['no election', 'kubeadm.yaml', 'profiling', 'leader-elect', ['no-leader-election kubeadm.yaml:6']],
+  ['one node as the endpoint', 'kubeadm.yaml', '0.10:', '0.12:', ['pinned-to-one-apiserver kubeadm.yaml:3']],
+])('lint of a lab with %s', (_, file, from, to, expected) => {
+  expect(openFindings(labWith(file, from, to))).toEqual(expected);
+});
+
+test('a finding is accepted by its file, and not by another file', () => {
+  const lab = labWith(CHECK, '-fsk', '-sk');
+  const entry = { id: 'check-ignores-errors', reason: 'known' };
+  expect(openFindings(lab, [{ ...entry, where: '*/check.sh' }])).toEqual([]);
+  expect(openFindings(lab, [{ ...entry, where: HAPROXY }])).toHaveLength(1);
+});
+
+test('predictions use the included timers and the check script', () => {
+  expect(designOfTopology(labWith()).instances[1]).toMatchObject({
+    host: 'cp-2',
+    priority: 101,
+    advertIntervalS: 2,
+    trackScripts: [{ fall: 6, content: FILES[CHECK] }],
+  });
+});
+
+function surveyedLab() {
+  const { topology } = loadTopology(labWith());
+  if (!topology.userFiles) throw new Error('the lab has no files');
+  return { topology, files: readableUserFiles(topology.userFiles) };
+}
+
+test('a setting is found in an included file, and a default is traced to the kubeadm file', () => {
+  const settings = locateAllSettings(surveyedLab().files);
+  expect(settings['advert_int']).toEqual({ files: [`${TIMERS}:2`], values: ['advert_int 2'] });
+  expect(settings['election-timeout of etcd']).toEqual({ files: ['kubeadm.yaml'], values: [] });
+  expect(settings['lease of kube-vip']).toBeUndefined();
+});
+
+test.each<[HostFact, string[]]>([
+  [['unit', 'haproxy', 'disabled'], [`unit-not-enabled ${PRESET}:2`]],
+  [['no-restart', 'haproxy'], [`would-not-start ${UNIT}:2`]],
+  [['changed', 'haproxy', '/etc/haproxy/haproxy.cfg'], []],
+  [['unset', 'net.ipv4.ip_nonlocal_bind', '/etc/sysctl.d'], []],
+])('in the built lab, the fact %j gives %j', (fact, expected) => {
+  const { topology: design, files } = surveyedLab();
+  const { findings } = applyRules({
+    access: 'hosts',
+    design,
+    endpoint: 'https://10.9.0.10:8443',
+    hosts: [{ host: 'cp-2', programs: [], facts: [fact] }],
+  });
+  expect(findings.map(({ id }) => id)).toContain('one-node');
+  const open = findingsOfUser(findings, design, files).filter(isOpenFinding);
+  expect(open.map(({ id, files: own }) => `${id} ${own?.join() ?? ''}`)).toEqual(expected);
+});
+
+test('a finding without a file of the user still counts, unless its rule only examines files', () => {
+  const { topology, files } = surveyedLab();
+  const found = (id: string): LintFinding => ({
+    id,
+    severity: 'weakness',
+    where: 'cp-1',
+    what: '',
+    consequence: '',
+    remedy: '',
+  });
+  expect(findingsOfUser(['path-to-apiserver', 'kube-vip-releases-late'].map(found), topology, files)).toEqual(
+    [found('path-to-apiserver')],
+  );
+});
