@@ -25,12 +25,12 @@ const FAULTS: DeclaredFaults = {
     params: { process: 'kube-scheduler', stays: true },
   },
   'kill etcd': { fault: 'kill-process', oneOf: 'etcd-members', params: { process: 'etcd', stays: true } },
-  'stop keepalived': { fault: 'stop-process', oneOf: 'masters', params: { process: 'keepalived' } },
+  'stop keepalived': { fault: 'stop-process', oneOf: 'vip-hosts', params: { process: 'keepalived' } },
   'pause apiserver': { fault: 'pause-process', oneOf: 'masters', params: { process: 'kube-apiserver' } },
   isolate: { fault: 'isolate-host', oneOf: 'masters' },
-  'drop VRRP': { fault: 'drop-vrrp', oneOf: 'masters' },
+  'drop VRRP': { fault: 'drop-vrrp', oneOf: 'vip-hosts' },
   freeze: { fault: 'freeze', oneOf: 'masters' },
-  'power off': { fault: 'power-off', oneOf: ['masters', 'nodes'] },
+  'power off': { fault: 'power-off', oneOf: ['masters', 'nodes', 'vip-hosts'] },
 };
 
 export default scenario({
@@ -43,7 +43,7 @@ export default scenario({
   plannedMs: (durationMs = DURATION_MS) => durationMs,
   async body({ cluster, durationMs = DURATION_MS, hosts, inject, note, observe, random }) {
     // Without a lab's dedicated etcd hosts, a seed gives the same schedule for two and for three etcd members.
-    const included = await hosts(cluster.topology.cluster.isLab ? ['masters', 'nodes'] : 'all');
+    const included = await hosts(cluster.topology.cluster.isLab ? ['masters', 'nodes', 'vip-hosts'] : 'all');
     const choices = await Promise.all(
       Object.entries(FAULTS).map(async ([fault, { oneOf = [] }]) => {
         // An attached cluster may use etcd members that are not among its hosts.

@@ -11,18 +11,23 @@ export default scenario({
     'VIP within the failover limit; the worst case, just after an advert, takes one advert interval longer ' +
     'than the best.',
   // The body finds the VIP holder itself, because it has to know its advert cycle before the fault.
-  faults: { isolation: { fault: 'isolate-host', oneOf: 'masters' } },
+  faults: { isolation: { fault: 'isolate-host', oneOf: 'vip-hosts' } },
   needs: ['vrrp'],
   checks: ['vip-moved-within-budget'],
   bodyTimeoutMs: 300_000,
   order: [{ inject: 'isolation' }],
-  async body({ cluster, hosts, inject, observe, sinceAdvertMs, steadyAgain, vipLeaves }) {
+  async body({ cluster, hosts, inject, note, observe, sinceAdvertMs, steadyAgain, vipLeaves }) {
     const intervalMs = 1000 * cluster.topology.keepalived.advertIntervalS;
     let leadMs = LEAD_MS;
     for (let phase = 0; phase < PHASES; phase += 1) {
       const [holder = ''] = await hosts('vip-holder');
       const wantedMs = ((phase + 0.5) / PHASES) * intervalMs;
-      const effectAtMs = (sinceAdvertMs(holder) ?? 0) + leadMs;
+      const sinceMs = sinceAdvertMs(holder);
+      if (sinceMs === undefined)
+        note(
+          `no adverts of ${holder} reach the observer, as with unicast_peer, so the moment is left to chance`,
+        );
+      const effectAtMs = (sinceMs ?? 0) + leadMs;
       await observe((((wantedMs - effectAtMs) % intervalMs) + intervalMs) % intervalMs);
       const isolation = await inject('isolation', holder);
       leadMs = isolation.leadMs;

@@ -25,9 +25,20 @@ const upgrade = (name: string, minutes: number): Group => ({
   kubernetes: 'v1.33.4',
 });
 
+const BEHIND_BALANCER = [
+  'stop-balancer-on-vip-holder',
+  'hang-balancer-on-vip-holder',
+  'every-standby-takes-over',
+];
+
 export const GROUPS: readonly Group[] = [
-  { name: 'nightly', scenarios: suite('nightly'), minutes: 34, sharesLab: true },
-  { name: 'standbys', scenarios: ['every-standby-takes-over'], minutes: 2, sharesLab: true },
+  {
+    name: 'nightly',
+    scenarios: suite('nightly').filter((name) => !BEHIND_BALANCER.includes(name)),
+    minutes: 34,
+    sharesLab: true,
+  },
+  { name: 'balancer', scenarios: BEHIND_BALANCER, topology: 'kubeadm', minutes: 4 },
   {
     name: 'any-endpoint',
     scenarios: suite('any-endpoint').filter((name) => !suite('nightly').includes(name)),
