@@ -45,6 +45,7 @@ const KEEPALIVED: readonly Weakness[] = [
   { cause: 'hanging-health-check', faults: ['pause-process', ...CUT], upToS: 15 },
   { cause: 'holder-cut-from-etcd', faults: CUT, upToS: 15 },
   { cause: 'brief-takeover', faults: [...SLOW, ...BAD_LINK, ...CUT, ...PROCESS], upToS: 15 },
+  { cause: 'vip-returns-too-early', faults: CUT },
   { cause: 'missed-changes', faults: [...HOST_LOST, ...CUT, 'drain', 'leave-cluster'], upToS: 50 },
   { cause: 'second-holder-cannot-serve', faults: SPLIT },
 ];

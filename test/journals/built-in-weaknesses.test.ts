@@ -9,6 +9,7 @@ import { renderTerminal } from '../../harness/report/reporters/terminal.ts';
 import { builtInWeaknessesOf } from '../../harness/run/labs/built-in-weaknesses.ts';
 import { builtInScenarioNames } from '../../harness/scenario/files.ts';
 import { weakness } from '../support/verdicts.ts';
+import { failed } from './edits.ts';
 import { caseRecord, reportOfRecord } from './stored.ts';
 import { withLimit } from './worsen.ts';
 
@@ -32,6 +33,25 @@ test('a soak that meets one passes, and the first screen names it', () => {
   ]);
   const screen = renderTerminal(reportOfRecord(accepting(record)), { isBrief: true });
   expect(screen.replaceAll(/\s+/g, ' ')).toContain('Known weakness of the built-in design');
+});
+
+test('so does a flapping link on stacked', () => {
+  const accept = builtInWeaknessesOf(loadTopology('stacked').topology);
+  const record = accepting(caseRecord('vip-returns-too-early'), accept, 'flap-vip-holder-link');
+  expect(judgeScenario(record).verdict).toBe('pass');
+});
+
+test('but not if an outage lasts longer than the two holders and the wait for the next gratuitous ARP explain', () => {
+  const record = caseRecord('vip-returns-too-early');
+  // The recorded outage lasts from 207.5 s to 215.5 s.
+  const events = record.events.map((event) =>
+    event.type === 'sample' && event.probe === 'api-vip-new' && event.atMs > 206_000 && event.atMs < 216_000
+      ? failed(event, 'timeout')
+      : event,
+  );
+  expect(judgeScenario(accepting({ ...record, events }, BUILT_IN, 'flap-vip-holder-link')).verdict).toBe(
+    'fail',
+  );
 });
 
 test("the user's files, an attached cluster and a design without the cause have none", () => {

@@ -43,6 +43,7 @@ import { missedGratuitousArp } from './vip/missed-gratuitous-arp.ts';
 import { secondHolderCannotServe } from './vip/second-holder-cannot-serve.ts';
 import { slowHealthCheck } from './vip/slow-health-check.ts';
 import { vipDoesNotMove } from './vip/vip-does-not-move.ts';
+import { vipReturnsTooEarly } from './vip/vip-returns-too-early.ts';
 import { vipStaysWithoutBalancer } from './vip/vip-stays-without-balancer.ts';
 import { vipWaitsForLease } from './vip/vip-waits-for-lease.ts';
 
@@ -69,6 +70,7 @@ export const CAUSES: readonly Cause[] = [
   slowHealthCheck,
   missedGratuitousArp,
   briefTakeover,
+  vipReturnsTooEarly,
   secondHolderCannotServe,
   holdersLoseEachOther,
   impairedHolderKeepsVip,

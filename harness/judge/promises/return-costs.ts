@@ -137,8 +137,8 @@ function vipFailbackAllowance(subject: PromiseContext): OutageAllowance | undefi
 /**
  * When one of two holders gives up the VIP, the other holder has no reason to announce it, so clients wait for the next gratuitous ARP
  * (test/fixtures/runs/cases/clients-after-a-split.jsonl.gz). The wait can begin while both hosts have the VIP
- * (announces-and-gives-way.jsonl.gz). If the fault drops that ARP, clients wait until the holder is replaced
- * (split-ends-during-the-fault.jsonl.gz).
+ * (announces-and-gives-way.jsonl.gz), also while a link still flaps (vip-returns-too-early.jsonl.gz). If the fault drops that ARP, clients
+ * wait until the holder is replaced (split-ends-during-the-fault.jsonl.gz).
  */
 function endOfSplitAllowances(subject: PromiseContext): readonly OutageAllowance[] {
   const { record, phase, prediction } = subject;
@@ -155,8 +155,13 @@ function endOfSplitAllowances(subject: PromiseContext): readonly OutageAllowance
     .filter(({ present, source, atMs }) => !present && source === 'event' && atMs <= phase.untilMs)
     .filter((release) => isHealed || isReleaseUnannounced(subject, release))
     .map(({ host, atMs }): Span => {
+      // A host that is cut off again takes the VIP beside the working holder, which does not end the wait of its clients.
       const learned = stretches.find(
-        (one) => one.toMs > atMs && (one.state === 'fresh' || (!isHealed && one.host !== host)),
+        (one) =>
+          one.toMs > atMs &&
+          (isHealed
+            ? one.state === 'fresh'
+            : one.host !== host || (one.state === 'fresh' && !one.isHeldElsewhere)),
       );
       return {
         fromMs: Math.max(atMs, phase.fromMs),
@@ -172,7 +177,7 @@ function endOfSplitAllowances(subject: PromiseContext): readonly OutageAllowance
         'wait for the next gratuitous ARP',
         Math.min(spanLengthMs(wait), longestMs),
       );
-      const bothMs = isHealed ? Math.min(wait.fromMs - phase.fromMs, sumOfTermsMs(handover)) : 0;
+      const bothMs = Math.min(wait.fromMs - phase.fromMs, sumOfTermsMs(handover));
       return {
         terms: [...limitTerm('both hosts have the VIP', bothMs), ...untilAnnounced],
         times: 1,

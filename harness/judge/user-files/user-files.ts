@@ -24,6 +24,7 @@ export const SETTING_BY_CAUSE: Readonly<Record<string, FileSettingName>> = {
   'etcd-connects-from-the-vip': 'keepalived.conf',
   'holders-lose-each-other': 'keepalived.conf',
   'vip-does-not-move': 'keepalived.conf',
+  'vip-returns-too-early': 'keepalived.conf',
   'missed-gratuitous-arp': 'garp_master_refresh',
   'balancer-keeps-lost-server': 'health checks of the balancer',
   'connection-outlasts-check': 'health checks of the balancer',

@@ -1,6 +1,6 @@
 // The true weaknesses of holdfast's own design (docs/findings.md). They show only with some seeds or timings, so without this list chance
 // would decide whether an unchanged lab passes. A run accepts them like the entries of holdfast.yaml, and its report names them.
-import { hasOwnDesign, hasVrrp } from '../../domain/facts.ts';
+import { hasOwnDesign, hasVrrp, isApiServedByVipHolder } from '../../domain/facts.ts';
 import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import type { AcceptedWeakness } from '../../domain/weakness.ts';
 import { lintVipMask } from '../../lint/cluster/topology.ts';
@@ -25,6 +25,14 @@ const DESIGN_WEAKNESSES: readonly DesignWeakness[] = [
     upToMs: 30_000,
     reason: 'the VIP has a longer prefix than its network',
     isIn: (topology) => lintVipMask(topology).length > 0,
+  },
+  {
+    cause: 'vip-returns-too-early',
+    scenarios: ['flap-vip-holder-link'],
+    // The few seconds of this cause can end a disruption that has lasted for all 25 s of the flapping.
+    upToMs: 40_000,
+    reason: 'without a load balancer, clients depend on the apiserver of the VIP holder',
+    isIn: isApiServedByVipHolder,
   },
 ];
 

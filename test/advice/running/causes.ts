@@ -160,6 +160,11 @@ export const CAUSE_REMEDIES: Readonly<Record<string, CauseRemedy>> = {
     says: 'Remove the weight from the health check',
     follow: onMasters(`edit ${CONF} '/^ *weight /d'`),
   },
+  'vip-returns-too-early': {
+    says: 'Put a load balancer behind the VIP',
+    shownBy: ['../cases/vip-returns-too-early'],
+    nothingToSet: 'it needs another program',
+  },
   'impaired-holder-keeps-vip': {
     says: 'Put a load balancer on other hosts',
     nothingToSet: 'it needs more hosts',
