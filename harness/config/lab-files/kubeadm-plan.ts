@@ -73,6 +73,13 @@ function withEtcdLayout(topology: Topology, find: FindSetting): Topology {
   const local = find('ClusterConfiguration', 'etcd', 'local');
   if (local && !topology.hasEtcdPods)
     throw local.refuse('no local etcd, or a topology in which exactly the masters have the role etcd');
+  const etcdDataDir = find('ClusterConfiguration', 'etcd', 'local', 'dataDir')?.value;
+  if (typeof etcdDataDir === 'string') {
+    const hosts = topology.hosts.map((host) =>
+      host.roles.includes('etcd') ? { ...host, etcdDataDir } : host,
+    );
+    return { ...topology, hosts };
+  }
   if (!find('ClusterConfiguration', 'etcd', 'external')) return topology;
   const endpoints = find('ClusterConfiguration', 'etcd', 'external', 'endpoints')?.value;
   const { hasEtcdPods: _, ...withUnits } = topology;

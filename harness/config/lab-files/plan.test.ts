@@ -117,6 +117,16 @@ test('kubeadm runs etcd if exactly the masters have its role, unless the documen
   expect(load(repository())).not.toHaveProperty('hasEtcdPods');
 });
 
+test("the hosts have the data folder of kubeadm's etcd", () => {
+  const stacked = editedFile('lab.yaml', 'roles: [master] }', 'roles: [master, etcd] }');
+  const local = editedFile(
+    KUBEADM_YAML,
+    'networking:',
+    'etcd: { local: { dataDir: /srv/etcd } }\nnetworking:',
+  );
+  expect(load(repository({ ...stacked, ...local })).hosts[0]?.etcdDataDir).toBe('/srv/etcd');
+});
+
 test.each<[string, RepositoryFiles, RegExp]>([
   [
     'an unknown host',

@@ -9,6 +9,7 @@ import { firstMaster } from './context.ts';
 import type { JoinSecrets } from './kubeadm.ts';
 import { readCreationMarker } from './marker.ts';
 import { runKubeadmJoin, labelNodesWithRole } from './steps/control-plane.ts';
+import { replaceKubeadmFiles } from './user-files/lay.ts';
 
 /** This timeout is long enough for several discovery attempts of kubeadm join. */
 const DISCOVERY_TIMEOUT_S = 5;
@@ -78,16 +79,16 @@ async function joinWithSecrets(
     throw new HoldfastError(`${name} cannot join: it is not a node of a cluster that holdfast created`);
   const profile = profileByName(profileName);
   // The certificate key is empty, because only joining control-plane nodes need it.
-  await runKubeadmJoin(
-    {
-      lab,
-      topology: requireDescribedTopology(topology),
-      profile,
-      secrets: { ...secrets, certificateKey: '' },
-      signal,
-    },
-    [plan],
-  );
+  const context = {
+    lab,
+    topology: requireDescribedTopology(topology),
+    profile,
+    secrets: { ...secrets, certificateKey: '' },
+    signal,
+  };
+  await runKubeadmJoin(context, [plan]);
+  // kubeadm has written kubelet's configuration anew, which would undo a mistake in the user's own.
+  await replaceKubeadmFiles(context, [plan]);
 }
 
 /** Sets the node labels that the workload's nodeSelector needs; a rejoined node has lost them. Idempotent. */

@@ -34,6 +34,13 @@ const DESIGN_WEAKNESSES: readonly DesignWeakness[] = [
     reason: 'without a load balancer, clients depend on the apiserver of the VIP holder',
     isIn: isApiServedByVipHolder,
   },
+  {
+    cause: 'own-apiserver-without-etcd',
+    scenarios: ['soak'],
+    upToMs: 150_000,
+    reason: 'kubelet starts a stopped etcd pod 90 s late, so the next fault can cost etcd its quorum',
+    isIn: ({ hasEtcdPods }) => hasEtcdPods === true,
+  },
 ];
 
 /** Returns no weaknesses for an attached cluster or a lab with the user's files, because only the user can accept theirs. */

@@ -154,8 +154,12 @@ export function fasterHealthCheckRemedy(
   const reloadWarning = changes.some(({ name }) => name === 'keepalived.advertInterval')
     ? 'Reload keepalived on all hosts at once: while their advert intervals differ, several hold the VIP. '
     : '';
-  const command = topology.cluster.isLab
-    ? `To try it: holdfast run ${record.started.scenario} ${change}`
-    : `For the lines to change: holdfast run ${record.started.scenario} --cluster ${topology.name} ${change}`;
+  const run = `holdfast run ${record.started.scenario}`;
+  const withChange = topology.cluster.isLab
+    ? `To try it: ${run} ${change}`
+    : `For the lines to change: ${run} --cluster ${topology.name} ${change}`;
+  const command = topology.userFiles
+    ? 'To try it, edit your keepalived.conf and run the scenario again.'
+    : withChange;
   return `Set ${settings.join(', ')}: the VIP then leaves such a host within ${formatDuration(afterMs)} instead of ${formatDuration(beforeMs)}. ${reloadWarning}${command}`;
 }

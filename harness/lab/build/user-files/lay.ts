@@ -50,9 +50,12 @@ function packFiles(files: readonly FileForHost[]): Promise<Buffer> {
  * Replaces the files that kubeadm wrote, if the user has their own. The old programs are killed while kubelet is stopped, so that any
  * program that runs afterwards comes from the user's manifest.
  */
-export async function replaceKubeadmFiles(context: ClusterCreationContext): Promise<void> {
+export async function replaceKubeadmFiles(
+  context: ClusterCreationContext,
+  hosts = kubernetesNodeHosts(context.topology),
+): Promise<void> {
   const { topology, profile, signal } = context;
-  await runOnEachHost(context, kubernetesNodeHosts(topology), async (host, plan) => {
+  await runOnEachHost(context, hosts, async (host, plan) => {
     const files = filesForHost(topology, plan, profile).filter(({ when }) => when === 'after kubeadm');
     if (files.length === 0) return;
     const finders = files
