@@ -3,12 +3,11 @@ import { posix } from 'node:path';
 import type { BalancerFile } from '../../domain/balancer.ts';
 import { type Description, type HostPlan, vipCandidateHosts } from '../../domain/description.ts';
 import type { KubeVipManifest } from '../../domain/kube-vip.ts';
-import { readHaproxyFile } from '../haproxy/haproxy-file.ts';
+import { readBalancerFiles } from '../haproxy/balancer-files.ts';
 import type { KeepalivedConfFile } from '../keepalived/keepalived-files.ts';
 import { MAX_SCRIPT_BYTES, programOfCommand } from '../keepalived/keepalived-scripts.ts';
 import { findKubeVipManifests } from '../kube-vip/manifests.ts';
-import { readNginxFile } from '../nginx/nginx-file.ts';
-import { readUserText, readUserTexts, userStaticPods } from './host-files.ts';
+import { readUserText, readUserTexts, type TextOnHost, userStaticPods } from './host-files.ts';
 
 type LabWithFiles = Pick<Description, 'userFiles' | 'hosts'>;
 
@@ -50,12 +49,15 @@ function globToRegExp(pattern: string): RegExp {
   return new RegExp(`^${source}$`);
 }
 
-/** Returns the configuration files of HAProxy and nginx on a host. */
+/** Returns the configuration of HAProxy and of nginx on a host. The files of one program are read together, its main file first. */
 export function userBalancerFiles(topology: LabWithFiles, { name }: HostPlan): readonly BalancerFile[] {
-  return [
-    ...readUserTexts(topology, name, /haproxy.*\.cfg$/).map(readHaproxyFile),
-    ...readUserTexts(topology, name, /nginx.*\.conf$/).map(readNginxFile),
-  ];
+  return (['haproxy', 'nginx'] as const).flatMap((program) => {
+    const found = readUserTexts(topology, name, program === 'nginx' ? /nginx.*\.conf$/ : /haproxy.*\.cfg$/);
+    const isMain = ({ path }: TextOnHost): number => Number(path === CONFIG_PATH_BY_PROGRAM[program]);
+    const files = found.toSorted((one, other) => isMain(other) - isMain(one));
+    const sourceOf = (path: string): string => files.find((one) => one.path === path)?.file ?? path;
+    return files.length > 0 ? readBalancerFiles(program, files, sourceOf) : [];
+  });
 }
 
 export function userKubeVipManifest(topology: LabWithFiles, { name }: HostPlan): KubeVipManifest | undefined {

@@ -85,7 +85,11 @@ function namesWithRoles({ hosts }: Description, ...roles: readonly HostRole[]): 
 
 function lintEtcdPlacement(topology: Description): LintFinding[] {
   const findings: LintFinding[] = [];
-  const onNodes = namesWithRoles(topology, 'node', 'etcd').join(', ');
+  // On a running cluster, a control-plane node that runs workloads has only the role master, and gets the same answer.
+  const masters = namesWithRoles(topology, 'master');
+  const onNodes = namesWithRoles(topology, 'node', 'etcd')
+    .filter((name) => !masters.includes(name))
+    .join(', ');
   const onMasters = namesWithRoles(topology, 'master', 'etcd').join(', ');
   if (onNodes) {
     findings.push({

@@ -9,6 +9,7 @@ import {
   type UserStaticPod,
 } from '../../../config/lab-files/host-files.ts';
 import { mergeKubeadmSettings } from '../../../config/lab-files/kubeadm-documents.ts';
+import { CONFIG_PATH_BY_PROGRAM } from '../../../config/lab-files/programs.ts';
 import { LocatedYaml, valueAtPath } from '../../../config/located-yaml.ts';
 import { isMapping } from '../../../config/yaml-documents.ts';
 import { type HostPlan, vipCandidateHosts } from '../../../domain/description.ts';
@@ -63,6 +64,8 @@ export function filesForHost(
     if (given.link !== undefined) return given;
     if (SYSCTL_FILE_PATTERN.test(path)) return withNetworkSysctlsOnly(given);
     if (path === KUBELET_CONFIG_PATH) return withLabKubeletSettings(given, profile);
+    if (path === CONFIG_PATH_BY_PROGRAM.nginx && !userStaticPodOf(topology, plan.name, 'nginx'))
+      return withStreamModule(given);
     const pod = pods.find((one) => one.path === path);
     return pod ? withoutPulls(given, pod) : given;
   });
@@ -73,6 +76,17 @@ function withNetworkSysctlsOnly(file: FileForHost): FileForHost {
   const kept = text.replaceAll(SYSCTL_OUTSIDE_NETWORK_PATTERN, '# $&');
   const override = 'only its net.* settings, because the others would change the kernel of this machine';
   return kept === text ? file : { ...file, content: Buffer.from(kept), override };
+}
+
+/** Most builds of nginx have the module built in, but Debian's must load it. The addition is on the first line, so that line numbers stay. */
+function withStreamModule(file: FileForHost): FileForHost {
+  if (/modules-enabled|ngx_stream_module/.test(file.content.toString())) return file;
+  const content = Buffer.concat([Buffer.from('load_module modules/ngx_stream_module.so; '), file.content]);
+  return {
+    ...file,
+    content,
+    override: "it also loads the stream module, which Debian's nginx has not built in",
+  };
 }
 
 function withLabKubeletSettings(file: FileForHost, profile: KubernetesProfile): FileForHost {
