@@ -94,7 +94,7 @@ spec:
     );
     expect(await onHost('ip -4 -brief address')).toMatch(/^bond0\.50\S* +UP +10\.10\.50\.11\/24 *$/m);
     expect(await onHost('kubectl config view')).toContain('server: https://api.prod.test:443');
-    expect(await onHost('kubectl get node cp-1 -o jsonpath={.status.capacity.pods}')).toBe('42');
+    expect(await onHost('kubectl get node cp-1 -o jsonpath={.status.capacity.pods}')).toBe('42\n');
     expect(await onHost('pgrep -a kube-scheduler')).toMatch(
       /^\d+ kube-scheduler --kubeconfig=\S+ --profiling=false\n$/,
     );
@@ -112,6 +112,12 @@ spec:
     expect(swappiness()).toBe(lab.swappinessBefore);
     expect((await runLocal(['ip', 'address', 'show', 'dev', bridge])).stdout).toMatch(/^(?!.*inet).*NOARP/s);
     expect(readFileSync(`/proc/sys/net/ipv4/conf/${bridge}/rp_filter`, 'utf8')).toBe('1\n');
+  });
+
+  test('has hosts that stop answering at a power cut', async () => {
+    const reports = ['--reports', join(folder, 'reports')];
+    const injected = await holdfast('inject', 'power-off', 'cp-1', '--for', '5s', ...reports);
+    expect(injected.exitCode, injected.stdout + injected.stderr).toBe(0);
   });
 
   test('is not used after an edit', async () => {

@@ -58,7 +58,7 @@ export function hostContainerOptions(
     lab,
     plan,
     image,
-    [WRITE_NSSWITCH_COMMAND, ...renameInterfaceScripts(plan), PRIVATE_SYSCTLS_SCRIPT, MOUNT_VAR_SCRIPT].join(
+    [WRITE_NSSWITCH_COMMAND, ...ownInterfaceScripts(plan), PRIVATE_SYSCTLS_SCRIPT, MOUNT_VAR_SCRIPT].join(
       '\n',
     ),
     {
@@ -72,12 +72,20 @@ export function hostContainerOptions(
   return { ...options, Volumes: { [VOLUME_MOUNT_POINT]: {} } };
 }
 
-/** Docker calls the interface eth0 at each start. A link must be down to be renamed, which deletes its default route. */
-function renameInterfaceScripts({ interface: name = 'eth0' }: HostPlan): readonly string[] {
+/**
+ * Moves the host's address to an interface with the name that the user's files use. That interface is a bridge with Docker's eth0 as its
+ * port: if eth0 were renamed, Docker would not disconnect it at a power cut, and the dead host would keep answering.
+ */
+function ownInterfaceScripts({ interface: name = 'eth0' }: HostPlan): readonly string[] {
   if (name === 'eth0') return [];
   return [
     `gateway=$(ip -4 route show default | cut -d ' ' -f 3)`,
-    `ip link set eth0 down && ip link set eth0 name ${name} && ip link set dev ${name} up`,
+    `address=$(ip -4 -oneline address show dev eth0 | awk '{ print $4 }')`,
+    `ip link add name ${name} address "$(cat /sys/class/net/eth0/address)" type bridge mcast_snooping 0`,
+    'ip -4 address flush dev eth0',
+    `ip link set dev eth0 master ${name}`,
+    `ip address add "$address" broadcast + dev ${name}`,
+    `ip link set dev ${name} up`,
     '[ -z "$gateway" ] || ip route add default via "$gateway"',
   ];
 }
