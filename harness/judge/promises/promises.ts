@@ -10,6 +10,7 @@ import { probeDetectionTerms, type ProbeSeries, probeSeriesOf } from '../scenari
 import { OUTAGE_MERGE_GAP_MS } from '../timelines/series.ts';
 import { vipHoldersAt } from '../timelines/vip-view.ts';
 import { deadlineAfterHealing, readyTimesByHost } from './recovery-deadline.ts';
+import { allowancesForChecksThroughBalancer } from './check-through-balancer.ts';
 import { mustFailUntilMs } from './end-of-hang.ts';
 import type { ScenarioPhase } from './phases.ts';
 import {
@@ -105,6 +106,7 @@ function promiseForPhase(
   const allowances = [
     ...allowancesDuringFault(subject),
     ...allowancesForHostReturn(subject),
+    ...allowancesForChecksThroughBalancer(subject),
     ...staleConntrackAllowances(subject),
   ];
   return makeLimitsPromise(

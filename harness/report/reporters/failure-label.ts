@@ -1,5 +1,10 @@
 // Builds the label of a kind of failure, such as "Worker: power off" or "VIP holder: apiserver hangs".
-import type { Description, HostPlan } from '../../domain/description.ts';
+import {
+  BALANCER_PROGRAMS,
+  type Description,
+  type HostPlan,
+  vipCandidateHosts,
+} from '../../domain/description.ts';
 import { hostsByZoneTarget } from '../../domain/zones.ts';
 import type { FailureResult } from '../../judge/failure-schema.ts';
 import type { FaultPrepared } from '../../record/events.ts';
@@ -11,6 +16,8 @@ export interface FaultOnHosts {
   /** What happened to the hosts, such as "power off". */
   readonly event: string;
   readonly kind: HostKind;
+  /** Set if `kind` is "VIP holder" or "standby", and the host is not a control-plane node. */
+  readonly role?: HostKind;
   /** The names of the affected hosts, sorted. */
   readonly hosts: readonly string[];
   /** How many hosts of this kind the cluster has. */
@@ -84,7 +91,13 @@ function oneWaySuffix({ direction = 'both' }: RecordedFaultParams): string {
 }
 
 /** The VIP depends on these processes, so the label says whether their host is the VIP holder or a standby. */
-const VIP_PROCESSES: readonly unknown[] = ['kube-apiserver', 'keepalived', 'kube-vip'];
+const VIP_PROCESSES: readonly unknown[] = [
+  'kube-apiserver',
+  'keepalived',
+  'kube-vip',
+  'balancer',
+  ...BALANCER_PROGRAMS,
+];
 
 /**
  * Classifies a fault by its event and by the kind of host that it hit.
@@ -100,8 +113,8 @@ export function classifyFault(
   const isEtcd = process === 'etcd' || fault.startsWith('etcd-') || fault === 'disk-slow';
   const role = isEtcd ? 'etcd member' : commonHostKind(hosts, topology);
   const mattersToVip =
-    role === 'control-plane node' &&
-    hosts.length === 1 &&
+    !isEtcd &&
+    vipCandidateHosts(topology).some(({ name }) => name === target) &&
     holders.length > 0 &&
     (process === undefined || VIP_PROCESSES.includes(process));
   const kind = mattersToVip ? (holders.includes(target) ? 'VIP holder' : 'standby') : role;
@@ -111,7 +124,7 @@ export function classifyFault(
     onProcess === undefined ? (HOST_FAULT_LABELS[fault]?.(params) ?? fault) : `${name}${onProcess}`;
   const total = hostsOfKind(role, topology).length;
   const zone = isEtcd || hosts.length === 1 ? undefined : wholeZoneLabel(hosts, topology);
-  return { event, kind, hosts, total, zone };
+  return { event, kind, ...(mattersToVip && role !== 'control-plane node' && { role }), hosts, total, zone };
 }
 
 /**
@@ -157,8 +170,8 @@ export function mergeSimilarFaults(all: readonly FaultOnHosts[]): readonly Fault
     if (events.has(UPGRADE_LABEL)) events.delete(DRAIN_LABEL);
     return same.slice(0, 1).map((first) => ({ ...first, event: [...events].join(', ') }));
   });
-  const roleOf = ({ kind }: FaultOnHosts): HostKind =>
-    kind === 'VIP holder' || kind === 'standby' ? 'control-plane node' : kind;
+  const roleOf = ({ kind, role = 'control-plane node' }: FaultOnHosts): HostKind =>
+    kind === 'VIP holder' || kind === 'standby' ? role : kind;
   return [...groupBy(byHosts, (loss) => `${roleOf(loss)} ${loss.event}`).values()].flatMap((same) => {
     const hosts = [...new Set(same.flatMap((loss) => loss.hosts))].toSorted();
     return same.length === 1
