@@ -19,7 +19,7 @@ import {
   type KubeCredentials,
 } from '../kube/client.ts';
 import { controlPlanePodsByReadiness, type PodsByReadiness } from '../domain/control-plane-pods.ts';
-import { type Description, hostsWithRole, vipCandidateHosts } from '../domain/description.ts';
+import { type Description, hostsWithRole } from '../domain/description.ts';
 import {
   leaderElectionPath,
   endpointUrl,
@@ -42,7 +42,7 @@ import { findEtcdLeader, healthyEtcdEndpoints } from './state/etcd-members.ts';
 import { readApiserverFingerprints, readHostnames } from './state/host-identities.ts';
 import type { HostStates } from './state/host-state.ts';
 import { containerIds, isPodReady, hasReadyCondition } from './state/readiness.ts';
-import { findVipHolders } from './state/vip.ts';
+import { findVipHolders, vipHostsIn } from './state/vip.ts';
 import { readKeepalivedFromHosts } from './survey/keepalived-reader.ts';
 
 const REQUEST_TIMEOUT_MS = 3_000;
@@ -112,13 +112,8 @@ export class Cluster {
     return hostsWithRole(this.topology, 'master').map((plan) => this.testbed.host(plan.name));
   }
 
-  /** The hosts that can hold the VIP: the balancer hosts if there are any, and otherwise the control-plane nodes. */
-  get vipHosts(): readonly Host[] {
-    return vipCandidateHosts(this.topology).map((plan) => this.testbed.host(plan.name));
-  }
-
   async vipHolders(signal?: AbortSignal): Promise<readonly string[]> {
-    return findVipHolders(this.vipHosts, this.topology.vip.address, signal);
+    return findVipHolders(vipHostsIn(this.testbed), this.topology.vip.address, signal);
   }
 
   async nodeStates(): Promise<NodeStates> {
@@ -327,7 +322,11 @@ export class Cluster {
   async vrrpInstances(hosts?: HostStates): Promise<readonly VrrpInstance[]> {
     if (!hasVrrp(this.topology)) return [];
     return (
-      await readKeepalivedFromHosts(this.vipHosts, this.topology, (host) => hosts?.get(host)?.keepalivedConf)
+      await readKeepalivedFromHosts(
+        vipHostsIn(this.testbed),
+        this.topology,
+        (host) => hosts?.get(host)?.keepalivedConf,
+      )
     ).vrrp;
   }
 

@@ -143,7 +143,7 @@ test('predict uses the files of keepalived and HAProxy', LIMIT, async () => {
   expect(prod['kill-apiserver']).toBe('4.00 s');
 });
 
-test('a check that HAProxy runs fails with none of the faults', LIMIT, async () => {
+test('a check that HAProxy runs notices only that it has stopped', LIMIT, async () => {
   const topology = fileWith('balancers.yaml', DESIGNS.balancers);
   const confs = [101, 100].map((priority, index) =>
     fileWith(
@@ -152,7 +152,11 @@ test('a check that HAProxy runs fails with none of the faults', LIMIT, async () 
     ),
   );
   const { balancers = {} } = apiOutages(await predict(topology, ...confs));
-  expect(balancers).toMatchObject({ 'kill-kubelet-on-vip-holder': 'none', 'kill-apiserver': '12.0 s' });
+  expect(balancers).toMatchObject({
+    'kill-apiserver': '12.0 s',
+    'stop-balancer-on-vip-holder': expect.stringMatching(/^[\d.]+ s$/) as string,
+    'hang-balancer-on-vip-holder': 'until healed',
+  });
 });
 
 test('predict refuses files that do not fit, with exit code 3', LIMIT, async () => {

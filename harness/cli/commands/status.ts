@@ -1,10 +1,10 @@
 // holdfast status: shows the state of all testbeds, even if some of their hosts are down.
 import type { Command } from 'commander';
 import type { NodeStates } from '../../cluster/cluster.ts';
-import { findVipHolders } from '../../cluster/state/vip.ts';
+import { findVipHolders, vipHostsIn } from '../../cluster/state/vip.ts';
 import type { PowerState } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
-import { type Description, hostsWithRole, vipCandidateHosts } from '../../domain/description.ts';
+import { type Description, hostsWithRole } from '../../domain/description.ts';
 import { etcdEndpoints } from '../../domain/etcd-shell.ts';
 import { findKubeconfig } from '../../run/labs/access/kubeconfig.ts';
 import {
@@ -95,9 +95,8 @@ export async function readTestbedStatus({ descriptor, attach }: FoundTestbed): P
     const power = await resultOrUnknown('reading the power state', testbed.power(name).state());
     return { name, address: own, roles, power };
   });
-  const candidates = vipCandidateHosts(topology).map(({ name }) => testbed.host(name));
   const [holders, cluster] = await Promise.all([
-    findVipHolders(candidates, address),
+    findVipHolders(vipHostsIn(testbed), address),
     readNodeAndEtcdStatus(testbed),
   ]);
   return { ...head, hosts: await Promise.all(hosts), vip: { address, holders }, ...cluster };

@@ -34,6 +34,7 @@ import { inspectHost } from '../inspection/hosts.ts';
 import { isFlagSetByPatch, readKubeadmPatches } from '../inspection/kubeadm-config.ts';
 import { testNetworkPaths } from '../inspection/paths.ts';
 import { testVrrpPaths } from '../inspection/vrrp-paths.ts';
+import { vipHostsIn } from '../state/vip.ts';
 import { KUBERNETES_SERVICE_NAME } from '../survey/certified-name.ts';
 import { type HostSurvey, surveyHost } from '../survey/host-survey.ts';
 import { readKeepalivedFromHosts } from '../survey/keepalived-reader.ts';
@@ -131,7 +132,7 @@ async function readHostSections(
   const keepalived = hasVrrp(topology)
     ? await coverage
         .of('vrrp')
-        .read('keepalived', () => readKeepalivedFromHosts(cluster.vipHosts.filter(isReached), topology))
+        .read('keepalived', () => readKeepalivedFromHosts(vipHostsIn(testbed).filter(isReached), topology))
     : undefined;
   const instances = valueIfRead(keepalived)?.vrrp ?? [];
   const peers = state.then(etcdPeerAddresses);

@@ -1,9 +1,9 @@
 // Closes dead connections that a client or the kernel would otherwise keep for minutes after a fault.
 import type { Host } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
-import { vipCandidateHosts } from '../../domain/description.ts';
 import { endpointPort } from '../../domain/facts.ts';
 import { filterAsync } from '../../util/filter-async.ts';
+import { vipHostsIn } from './vip.ts';
 
 const COMMAND_TIMEOUT_MS = 10_000;
 const HOLDS_VIP_COMMAND = 'ip -4 -oneline address | grep -qF " $1/"';
@@ -39,8 +39,7 @@ export async function findHostsWithDeadConnections(testbed: Testbed): Promise<re
   const { topology } = testbed.descriptor;
   const script = `${HOLDS_VIP_COMMAND} || ss --no-header --tcp --numeric state established src "$1" dst "$1:$2"`;
   const argv = ['sh', '-c', script, 'sh', topology.vip.address, String(endpointPort(topology))];
-  const candidates = vipCandidateHosts(topology).map(({ name }) => testbed.host(name));
-  const found = await filterAsync(candidates, (host) =>
+  const found = await filterAsync(vipHostsIn(testbed), (host) =>
     host.run(argv, { timeoutMs: COMMAND_TIMEOUT_MS }).then(
       ({ stdout }) => stdout !== '',
       () => false,

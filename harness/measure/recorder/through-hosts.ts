@@ -1,6 +1,7 @@
 // Measures a cluster through its hosts: runs the probes, and monitors the VIP in the hosts' kernels, in network packets and in the
 // observer's ARP cache.
 import { readLinkAddresses } from '../../cluster/state/link-addresses.ts';
+import { vipHostsIn } from '../../cluster/state/vip.ts';
 import type { Host } from '../../hosts/host.ts';
 import { RUN_NAMESPACE, ManagedNamespace } from '../../kube/namespace.ts';
 import type { Description } from '../../domain/description.ts';
@@ -64,10 +65,11 @@ function isObserverNotLinux({ observer }: Description): boolean {
 
 /** Monitors the VIP in three places: the addresses of the hosts that can hold it, the packets on the network, and the observer's ARP cache. */
 async function startVipMonitors(
-  { testbed, windows, clock, cluster: { vipHosts, topology } }: MeasuredCluster,
+  { testbed, windows, clock, cluster: { topology } }: MeasuredCluster,
   clocks: HostClocks,
   recorder: Recorder,
 ): Promise<RestartableCapture | undefined> {
+  const vipHosts = vipHostsIn(testbed);
   const owners = new Map(vipHosts.map(({ name: host, address }) => [address, { host }]));
   let addresses: Readonly<Record<string, string>> = {};
   const readOwners = async (hosts: readonly Host[]): Promise<void> => {
