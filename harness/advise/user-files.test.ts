@@ -109,6 +109,12 @@ test.each([
   expect(openFindings(labWith(file, from, to))).toEqual(expected);
 });
 
+test("HAProxy's defaults apply to a backend in another file", () => {
+  const lab = labWith(HAPROXY, FILES[HAPROXY], 'defaults\n  timeout client 10s\n');
+  writeFileSync(join(dirname(lab), 'cp/etc/haproxy/more.cfg'), FILES[HAPROXY] ?? '');
+  expect(openFindings(lab)).toEqual(['balancer-cuts-idle cp/etc/haproxy/more.cfg:1']);
+});
+
 test('a finding is accepted by its file, and not by another file', () => {
   const lab = labWith(CHECK, '-fsk', '-sk');
   const entry = { id: 'check-ignores-errors', reason: 'known' };
@@ -154,6 +160,27 @@ test.each<[HostFact, string[]]>([
   expect(findings.map(({ id }) => id)).toContain('one-node');
   const open = findingsOfUser(findings, design, files).filter(isOpenFinding);
   expect(open.map(({ id, files: own }) => `${id} ${own?.join() ?? ''}`)).toEqual(expected);
+});
+
+test('clients that kubeadm has tied to one node are traced to controlPlaneEndpoint', () => {
+  const { topology: design, files } = surveyedLab();
+  const users = ['kube-proxy', 'kubeadm-config'].map((who) => ({
+    who,
+    where: who,
+    servers: ['10.9.0.11:6443'],
+  }));
+  const answers = design.hosts
+    .slice(0, 3)
+    .map(({ name: host, address }) => ({ host, address, port: 6443, version: undefined, answers: [] }));
+  const { findings } = applyRules({
+    access: 'hosts',
+    design,
+    endpoint: 'https://10.9.0.10:8443',
+    answers,
+    clients: { users, tied: [] },
+  });
+  const open = findingsOfUser(findings, design, files).filter(isOpenFinding);
+  expect(open.map((one) => one.files)).toEqual([['kubeadm.yaml:3'], ['kubeadm.yaml:3']]);
 });
 
 test('a finding without a file of the user still counts, unless its rule only examines files', () => {

@@ -129,8 +129,7 @@ function pinnedClientDefects(
   return [
     {
       ...{ id: 'pinned-to-one-apiserver', severity: 'weakness', where },
-      // kubeadm writes controlPlaneEndpoint into the kubeconfigs of the cluster, and /etc/hosts may decide where that name leads.
-      about: { programs: [who, 'kubeadm', '/etc/hosts'], text: only.server.replace(/:\d+$/, '') },
+      about: originOfPinnedServer(inspected, who, only.server),
       what: `${client} depends on ${only.host} alone`,
       consequence: API_LOSS_EFFECT_BY_CLIENT.get(who) ?? `${client} loses the API`,
       proof: `${where} leads to ${only.server}`,
@@ -138,6 +137,20 @@ function pinnedClientDefects(
       shows: { when: 'loss', hosts: [only.host], program: 'kube-apiserver' },
     },
   ];
+}
+
+/** kubeadm copies controlPlaneEndpoint into the cluster's kubeconfigs. Any other server comes from the client's files, or from /etc/hosts. */
+function originOfPinnedServer(
+  inspected: InspectedCluster,
+  who: string,
+  server: string,
+): NonNullable<Defect['about']> {
+  const isEndpoint = inspected.users.some(
+    (user) => user.who === 'kubeadm-config' && soleApiserverAmong(inspected, user.servers),
+  );
+  return isEndpoint && !REMEDY_BY_CLIENT.has(who)
+    ? { programs: ['kubeadm'], text: 'controlPlaneEndpoint' }
+    : { programs: [who, '/etc/hosts'], text: server.replace(/:\d+$/, '') };
 }
 
 function pinnedVipRouteDefects(inspected: InspectedCluster): Defect[] {

@@ -2,6 +2,7 @@
 import type { RunResultFile } from '../../../judge/result.ts';
 import type { SlowSetting, UserFinding } from '../../../judge/user-files/schema.ts';
 import { openFindingsOf } from '../../../judge/user-files/user-files.ts';
+import { groupBy } from '../../../util/grouped.ts';
 import { capitalize, formatNameList, formatRoundedTime, pluralize } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
 import { describeChangedFiles } from '../../trend/changed-files.ts';
@@ -91,7 +92,9 @@ export function withUserFilesSection(
 function userFilesSection({ userFiles }: RunResultFile, isBrief: boolean): ReportBlock[] {
   if (!userFiles) return [];
   const open = openFindingsOf(userFiles);
-  const shown = isBrief ? open.slice(0, MAX_BRIEF_FINDINGS) : open;
+  // One line of a file can cause a finding for each of its clients, and these would crowd out the other findings.
+  const distinct = [...groupBy(open, ({ id, files, where }) => [id, files ?? where].join()).values()];
+  const shown = isBrief ? distinct.slice(0, MAX_BRIEF_FINDINGS).flatMap((same) => same.slice(0, 1)) : open;
   const others = userFiles.findings.filter((one) => !open.includes(one));
   const problems = factsBlock(
     ...userFiles.slowSettings
