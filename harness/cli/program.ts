@@ -50,7 +50,7 @@ const CLI_COMMANDS: Readonly<Record<string, LazyCommand>> = {
     load: () => import('./commands/lint.ts'),
   },
   init: {
-    summary: 'create holdfast.yaml and two example scenarios',
+    summary: 'create example scenarios, or a lab that copies a cluster',
     load: () => import('./commands/init.ts'),
   },
   predict: {

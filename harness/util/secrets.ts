@@ -96,16 +96,34 @@ export function createSecretMasker(variables: readonly string[] = []): (text: st
     .filter((value) => value.length >= MIN_SECRET_LENGTH && !/^[~.]?\/[\w./-]+$/.test(value))
     .sort((one, other) => other.length - one.length);
   return (text) =>
-    SECRET_PATTERNS.reduce(
-      (masked, secret) => masked.replace(secret, maskSecretMatch),
+    replaceSecrets(
       values.reduce((masked, value) => masked.replaceAll(value, SECRET_PLACEHOLDER), text),
+      () => SECRET_PLACEHOLDER,
     );
 }
 
-function maskSecretMatch(match: string, ...rest: readonly unknown[]): string {
-  const groups = rest.at(-1);
-  if (typeof groups !== 'object') return SECRET_PLACEHOLDER;
-  const { before = '', open = '', unclosed = '' } = groups as Readonly<Record<string, string | undefined>>;
-  const kept = `${before}${open}${unclosed}`;
-  return SECRET_REFERENCE_PATTERN.test(match.slice(kept.length)) ? match : `${kept}${SECRET_PLACEHOLDER}`;
+/**
+ * Replaces each secret that its format or the name next to it reveals.
+ * @param replace may be called again with a text that it returned, because several patterns can match the same place
+ * @param patterns default: the patterns for logs and commands
+ */
+export function replaceSecrets(
+  text: string,
+  replace: (secret: string) => string,
+  patterns = SECRET_PATTERNS,
+): string {
+  const replaceMatch = (match: string, ...rest: readonly unknown[]): string => {
+    const groups = rest.at(-1);
+    if (typeof groups !== 'object') return replace(match);
+    const { before = '', open = '', unclosed = '' } = groups as Readonly<Record<string, string | undefined>>;
+    const kept = `${before}${open}${unclosed}`;
+    const secret = match.slice(kept.length);
+    return SECRET_REFERENCE_PATTERN.test(secret) ? match : `${kept}${replace(secret)}`;
+  };
+  return patterns.reduce((masked, pattern) => masked.replace(pattern, replaceMatch), text);
+}
+
+/** Builds a pattern for `replaceSecrets`, for a secret that is one argument, quoted or not, after the text that `before` matches. */
+export function secretArgumentAfter(before: string, flags?: string): RegExp {
+  return secretAfterPrefix(before, ARGUMENT_VALUE_PATTERN, flags);
 }

@@ -1,0 +1,172 @@
+// Turns the files of a host into files for a lab: without secrets, and without what only the original host has.
+import { isDeepStrictEqual } from 'node:util';
+import { parse, stringify } from 'yaml';
+import type { TextFile } from './host-reader.ts';
+import type { CopyNotes } from './notes.ts';
+import type { Redactor } from './redact.ts';
+import { type CollectedFile, type FileKind, leaveOut } from './references.ts';
+
+interface Adaptation {
+  readonly pattern: RegExp;
+  readonly replace: (match: string) => string;
+  readonly what: string;
+  /** Set if the adaptation is needless for a program in a pod, which brings its own image. */
+  readonly isForHost?: true;
+}
+
+const NGINX_MODULES = 'include /etc/nginx/modules-enabled/*.conf;';
+
+const ADAPTATIONS: Readonly<Partial<Record<FileKind, readonly Adaptation[]>>> = {
+  haproxy: [
+    {
+      pattern: /^[ \t]*bind\s.*\scrt(?:-list)?\s.*$/gm,
+      replace: (line) =>
+        line.replaceAll(
+          /[ \t]+(?:(?:crt|crt-list|ca-file|crl-file|verify|alpn|tls-ticket-keys)[ \t]+\S+|ssl|strict-sni)(?!\S)/g,
+          '',
+        ),
+      what: 'listens without TLS, because its certificates are not copied',
+    },
+    {
+      pattern:
+        /^[ \t]*(?:default-)?server(?:-template)?\s.*\s(?:crt|ca-file|verify[ \t]+required)(?!\S).*$/gm,
+      replace: (line) =>
+        `${line.replaceAll(/[ \t]+(?:#.*|(?:crt|ca-file|crl-file|verify|verifyhost)[ \t]+\S+)/g, '')} verify none`,
+      what: 'neither verifies its servers nor sends them a certificate, because certificates are not copied',
+    },
+    {
+      pattern: /^[ \t]*ssl-dh-param-file\s.*$/gm,
+      replace: () => '',
+      what: 'has no ssl-dh-param-file',
+    },
+    {
+      pattern: /(?<=^[ \t]*user[ \t].*[ \t])password(?=[ \t]+["']?masked\d)/gm,
+      replace: () => 'insecure-password',
+      what: 'has placeholders in plain text instead of hashed passwords',
+    },
+  ],
+  nginx: [
+    {
+      pattern:
+        /\b(?:proxy_)?ssl_(?:(?:client_|trusted_)?certificate(?:_key)?|dhparam|password_file|verify(?:_client)?|crl|session_ticket_key)\s[^;\n]*;|(?<=\blisten\s[^;\n]*)[ \t]ssl\b/g,
+      replace: () => '',
+      what: 'uses no certificates, because they are not copied',
+    },
+    {
+      pattern: /^[ \t]*(?:load_module\s|include\s+(?!\/etc\/nginx\/modules-enabled\/)\S*modules)[^;\n]*;/gm,
+      replace: () => '',
+      what: 'loads the modules of the lab',
+      isForHost: true,
+    },
+  ],
+  unit: [
+    {
+      pattern:
+        /(?<=^Exec\w+=[-@+!]*)(?!\/usr\/sbin\/\w+\s)\/\S*\/(?:keepalived|haproxy(?:-systemd-wrapper)?|nginx)(?!\S)/gm,
+      replace: (path) => `/usr/sbin/${path.replace(/.*\//, '').replace('-systemd-wrapper', ' -W')}`,
+      what: 'starts the program of the lab, in /usr/sbin',
+    },
+    {
+      pattern: /^Limit(?:NOFILE|NPROC|CORE|MEMLOCK)=.*$|^OOMScoreAdjust=-.*$/gm,
+      replace: (line) => `# ${line}`,
+      what: 'sets no resource limits, because a container may not raise them',
+    },
+  ],
+};
+
+/** A list is copied only if it consists of numbers, addresses and names with a dot. */
+const PLAIN_LIST_PATTERN = /^(?:-?\d{1,4}|[\da-f]*[.:][\da-f.:]+(?:\/\d+)?|[a-z*][a-z\d.-]*\.[a-z]+)?$/;
+
+/** Returns the file for the lab, its stand-in, or nothing. */
+export function fileForLab(file: CollectedFile, redactor: Redactor, notes: CopyNotes): readonly TextFile[] {
+  const { path, mode, kind } = file;
+  if (file.text === file.standIn) return [file];
+  // Distributions ship such files without a setting.
+  if (/^\/etc\/(?:default|sysconfig)\//.test(path) && !/^\s*[^#\s](?!\w*=(?:"")?$)/m.test(file.text))
+    return [];
+  if (kind === 'list') {
+    const text = file.text.replaceAll(/#.*/g, '');
+    const isPlain = text.split(/\s+/).every((word) => PLAIN_LIST_PATTERN.test(word));
+    return isPlain ? [{ path, mode, text }] : leaveOut(file, 'it holds more than addresses', notes);
+  }
+  if (kind === 'yaml' || kind === 'pod') {
+    const text = redactYaml(path, parseKubernetesYaml(file.text), redactor, notes);
+    return text === undefined ? [] : [{ path, mode, text }];
+  }
+  const redacted = redactor.redactText(file.text, kind === 'script' ? 'script' : 'configuration');
+  if ('doubtfulLine' in redacted)
+    return leaveOut(file, `line ${redacted.doubtfulLine} may contain a secret`, notes);
+  const { replaced, removed } = redacted;
+  if (replaced.length > 0) notes.changed(`${path}:${replaced.join(',')} has placeholders instead of secrets`);
+  if (removed.length > 0) notes.leftOut(`${path}:${removed.join(',')}, because a secret may be there`);
+  const [, interpreter] = /^#!.*\b(python|ruby|node|php)/.exec(file.text) ?? [];
+  if (interpreter !== undefined) notes.leftOut(`${interpreter}, which ${path} needs`);
+  return [{ path, mode, text: adapt({ ...file, text: redacted.text }, notes) }];
+}
+
+function adapt({ path, kind, mounts, text: original }: CollectedFile, notes: CopyNotes): string {
+  let text = original;
+  for (const { pattern, replace, what, isForHost } of ADAPTATIONS[kind] ?? []) {
+    const adapted = isForHost && mounts ? text : text.replaceAll(pattern, replace);
+    if (adapted !== text) notes.changed(`${path} ${what}`);
+    text = adapted;
+  }
+  // Other builds of nginx have the module stream built in.
+  const isMainFile = kind === 'nginx' && !mounts && /^\s*events\s*\{/m.test(text);
+  if (!isMainFile || text.includes('/etc/nginx/modules-enabled/')) return text;
+  notes.changed(`${path} loads the modules of the lab`);
+  return `${NGINX_MODULES}\n${text}`;
+}
+
+/** Kubernetes reads YAML 1.1, in which 0644 is octal and "on" needs quotes. Returns undefined if the text is not YAML. */
+export function parseKubernetesYaml(text: string): unknown {
+  try {
+    return parse(text, { version: '1.1', uniqueKeys: false, logLevel: 'error' }) as unknown;
+  } catch {
+    // The parser's message quotes the text, which may contain a secret.
+    return undefined;
+  }
+}
+
+export function formatKubernetesYaml(document: unknown): string {
+  return stringify(document, { version: '1.1', lineWidth: 0, aliasDuplicateObjects: false });
+}
+
+/** Returns the text of a document without its secrets, or undefined if it must be left out. */
+export function redactYaml(
+  name: string,
+  document: unknown,
+  redactor: Redactor,
+  notes: CopyNotes,
+): string | undefined {
+  const redacted = redactor.redactDocument(document);
+  if (redacted === undefined) {
+    const why =
+      document === undefined ? 'it is not one YAML document' : 'a command in it may contain a secret';
+    notes.leftOut(`${name}, because ${why}`);
+    return undefined;
+  }
+  if (!isDeepStrictEqual(redacted, document)) notes.changed(`${name} has placeholders instead of secrets`);
+  return formatKubernetesYaml(redacted);
+}
+
+const DEBIAN_ACCOUNTS = ['root', 'nobody', 'nogroup', 'haproxy', 'www-data', 'daemon'];
+const ACCOUNT_PATTERNS: Readonly<Partial<Record<FileKind, RegExp>>> = {
+  keepalived: /^[ \t]*(?:script_)?user[ \t]+([\w-]+)(?:[ \t]+([\w-]+))?/gm,
+  haproxy: /^[ \t]*(?:user|group)[ \t]+([\w-]+)[ \t]*$/gm,
+  nginx: /^[ \t]*user[ \t]+([\w-]+)(?:[ \t]+([\w-]+))?;/gm,
+  unit: /^(?:User|Group)=([\w-]+)$/gm,
+};
+
+/** Returns a file of sysusers.d(5) with the accounts that the files name and that a lab lacks. */
+export function accountsFile(files: readonly CollectedFile[]): readonly TextFile[] {
+  const names = files.flatMap(({ kind, text, mounts }) => {
+    const pattern = mounts ? undefined : ACCOUNT_PATTERNS[kind];
+    return pattern ? [...text.matchAll(pattern)].flatMap(([, user = '', group = user]) => [user, group]) : [];
+  });
+  const missing = [...new Set(names)].filter(
+    (name) => /^[a-z_]/.test(name) && !DEBIAN_ACCOUNTS.includes(name),
+  );
+  const text = missing.map((name) => `u ${name} -\n`).join('');
+  return text === '' ? [] : [{ path: '/etc/sysusers.d/copy.conf', mode: 0o644, text }];
+}
