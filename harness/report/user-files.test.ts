@@ -69,6 +69,9 @@ test('every report names the file of a finding, its remedy, and the changed file
   const changedFiles = { since: 'earlier', changed: ['deploy/other.cfg'], added: [], removed: [] };
   const report = { ...reportWith({ findings: [FINDING] }), changedFiles };
   expect(runResultSchema.safeParse(report.result).error).toBeUndefined();
+  expect(renderTerminal(report, { isBrief: true })).toContain(
+    'FAIL 1 finding in your files; power-off-vip-holder passed',
+  );
   for (const text of [
     renderTerminal(report, { isBrief: true }),
     renderReportMarkdown(report).slice(0, 600),

@@ -17,7 +17,7 @@ export const BOOT_DEFECT_BY_FACT_KIND: Readonly<
     what: `${unit} runs on ${host}, but is not enabled`,
     consequence: `${unit} does not start`,
     proof: `systemctl is-enabled ${unit}: ${state}`,
-    remedy: `${state === 'masked' ? `systemctl unmask ${unit}; ` : ''}systemctl enable ${unit}`,
+    remedy: `run ${state === 'masked' ? `systemctl unmask ${unit}; ` : ''}systemctl enable ${unit}`,
   }),
   'own-unit': (host, unit) => ({
     id: 'unit-not-enabled',

@@ -110,11 +110,15 @@ function diagramsAppendix({ topology, result }: RunReport): SectionBlock {
   );
 }
 
-function describeScenarioCount({ scenarios, plan }: RunReport): string {
+function describeScenarioCount({ scenarios, plan, result: run }: RunReport): string {
   const counting = scenarios.filter(({ result }) => countsTowardsVerdict(result));
   const [only, ...others] = counting;
   if (!only) return 'no scenario ran';
-  if (others.length === 0 && plan.length === 1) return scenarioDisplayName(only.result);
+  if (others.length === 0 && plan.length === 1) {
+    // The user's files can make a run worse than its only scenario.
+    const hasPassed = only.result.verdict === 'pass' && userFilesHeadlines(run).length > 0;
+    return `${scenarioDisplayName(only.result)}${hasPassed ? ' passed' : ''}`;
+  }
   const total = pluralize(Math.max(plan.length, counting.length), 'scenario');
   const number = (verdict: Verdict): number =>
     counting.filter(({ result }) => result.verdict === verdict).length;
