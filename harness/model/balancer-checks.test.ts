@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { designOf } from '../advise/predict.ts';
 import { parseKeepalivedConf } from '../config/keepalived/keepalived-conf.ts';
 import { loadTopology } from '../config/read-topology.ts';
 import { type HostPlan, vipCandidateHosts } from '../domain/description.ts';
@@ -53,6 +54,17 @@ test.each([
 });
 
 const { topology: STACKED } = loadTopology('stacked');
+
+test('nginx on the next holder notices a lost host only after the takeover', () => {
+  const lose = (program: 'haproxy' | 'nginx'): number | undefined => {
+    const design = describePlan({ ...STACKED, balancer: { program, port: 8443, noticeMs: 5_000 } });
+    const hostsDown = design.hosts.slice(0, 1).map(({ name }) => name);
+    return impact({ design, vrrp: designOf(design).instances }, [{ hostsDown }], ['api'])[0]?.transitionMs;
+  };
+  expect(lose('haproxy')).toBe(5_000);
+  expect(lose('nginx')).toBeCloseTo(8_879, 0);
+});
+
 const BALANCERS = [1, 2].map((index): HostPlan => ({
   name: `lb-${index}`,
   address: `10.10.102.8${index}`,
@@ -94,7 +106,7 @@ describe.each([
   ] as const)('%j moves the VIP from a %s balancer', (check, how, name, ms) => {
     const api = predict(check, lose(holder, how));
     expect(api?.works).toBe(true);
-    expect(api?.terms[0]).toEqual({ name, ms });
+    expect(api?.terms[0]).toMatchObject({ name, ms });
   });
 
   test.each([

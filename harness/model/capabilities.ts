@@ -2,6 +2,7 @@
 // behaviour of the individual programs.
 import { type Description, type HostRole, hostsWithRole } from '../domain/description.ts';
 import {
+  balancerProgramOf,
   usesOnlyLocalEtcdMember,
   etcdHostsUsedBy,
   hasVipHolder,
@@ -120,13 +121,18 @@ function apiOutcome(plane: ControlPlaneState): CapabilityOutcome {
       : slowestTerms(
           etcdFailoverTerms(plane),
           unreachableMemberTerms(apiserversUsedByClients(plane), plane),
-          limitTerm(
-            'health checks of the balancer',
-            balancerDetectionMs(plane),
-            'health checks of the balancer',
-          ),
+          balancerDetectionTerms(plane, move.terms),
         );
   return createOutcome(answer, because, slowestTerms(move.terms, guards, notice));
+}
+
+/** HAProxy checks its servers on every host all the time. nginx learns only from its clients, so a new holder begins after the takeover. */
+function balancerDetectionTerms(plane: ControlPlaneState, move: TimeLimitTerms): TimeLimitTerms {
+  const ms = balancerDetectionMs(plane);
+  const setting = 'health checks of the balancer';
+  return balancerProgramOf(plane.topology) === 'nginx' && ms > 0
+    ? [...move, ...limitTerm('proxy_connect_timeout of nginx', ms, setting)]
+    : limitTerm('health checks of the balancer', ms, setting);
 }
 
 /** Unlike reads, writes need etcd's quorum in every Kubernetes release. */

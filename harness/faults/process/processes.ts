@@ -10,6 +10,7 @@ import {
 } from '../../domain/description.ts';
 import {
   balancerProgramOf,
+  keepalivedConfPath,
   programsThatExitWith,
   missingRequirement,
   type ClusterRequirement,
@@ -21,6 +22,7 @@ import {
   type Fault,
   type FaultPlan,
   type HostFaultScripts,
+  firstUnavailableReason,
   impairedEffect,
   type FaultParameter,
 } from '../fault.ts';
@@ -75,6 +77,16 @@ function whyProcessIsAbsent(process: ProcessName, topology: Description, host: s
     : undefined;
 }
 
+/** The kernel reports the exits of processes only outside of containers (cn_proc), so the VIP would stay here although it moves on a machine. */
+const whyExitGoesUnnoticed = firstUnavailableReason(async ({ testbed, topology }, host) => {
+  const script = `[ -e /run/systemd/container ] && grep -rqsE --include='*.conf' '^[[:space:]]*vrrp_track_process' "\${1%/*}"`;
+  const argv = ['sh', '-c', script, 'sh', keepalivedConfPath(topology)];
+  const { exitCode } = await testbed.host(host).run(argv, { acceptExitCodes: [0, 1, 2], timeoutMs: 10_000 });
+  return exitCode === 0
+    ? `keepalived on ${host} uses track_process, which does not work in a container`
+    : undefined;
+});
+
 /** A fault polls for its process every 100 ms, for up to 45 s. kubelet waits 20 s before it restarts a static pod that has exited twice. */
 const MAX_PROCESS_START_POLLS = 450;
 
@@ -110,12 +122,14 @@ export function defineProcessFault<Name extends string, ParameterName extends st
         ...(isDocker && impairedEffect(targets, 'docker may stop its containers')),
       };
     },
-    unavailable: (call) => {
+    unavailable: async (call) => {
       const { topology, targets } = call;
       const process = processOfPlan(call);
       const need = REQUIREMENT_BY_PROCESS[process];
       const [absence] = targets.flatMap((host) => whyProcessIsAbsent(process, topology, host) ?? []);
-      return Promise.resolve((need && missingRequirement(topology, [need])) ?? absence);
+      const reason = (need && missingRequirement(topology, [need])) ?? absence;
+      const endsBalancer = isBalancerProgram(process) && down(call).how !== 'paused';
+      return reason ?? (endsBalancer ? whyExitGoesUnnoticed(call) : undefined);
     },
     scripts: (plan) =>
       plan.targets.map((host) => {

@@ -1,4 +1,5 @@
 // This fault stops a process cleanly through its supervisor, and keeps the process down until the fault is healed.
+import { isBalancerProgram } from '../../domain/description.ts';
 import { checkProcessStaysDown } from './process-evidence.ts';
 import {
   stopLoopScript,
@@ -33,10 +34,13 @@ export const stopProcess = defineProcessFault({
     } = shell;
     // For a child process, the script waits only for the recorded ids, because the parent may start a replacement immediately.
     const isRunning = isChild ? `${states} | grep -v ' gone$'` : pids;
+    // Supervisors may let a balancer refuse new clients while it waits for its connections, and watches never end. SIGTERM is the fast
+    // shutdown of both HAProxy and nginx.
+    const hurry = isBalancerProgram(shell.process) ? `kill -TERM $({ ${pids}; }) 2> /dev/null || true; ` : '';
     const stop = unit
-      ? `systemctl stop ${unit}`
+      ? `${hurry && `systemctl stop --no-block ${unit}; ${hurry}`}systemctl stop ${unit}`
       : `${isChild ? `${killRestartsScript(shell, id)}\n${sendSignalCommand('TERM', shell)}` : withdrawManifest}
-for half in $(seq ${2 * STOP_TIMEOUT_S}); do { ${isRunning}; } > /dev/null || break; sleep 0.5; done`;
+for half in $(seq ${2 * STOP_TIMEOUT_S}); do { ${isRunning}; } > /dev/null || break; ${hurry}sleep 0.5; done`;
     const start = unit ? startUnitScript(unit) : isChild ? stopLoopScript(id) : restoreManifest;
     return { inject: `${remember}\n${stop}`, undo: `${start}\n${forget}`, timeoutMs: 1500 * STOP_TIMEOUT_S };
   },

@@ -89,7 +89,11 @@ export const CAUSE_REMEDIES: Readonly<Record<string, CauseRemedy>> = {
     follow: onMasters('edit /etc/keepalived/check_apiserver.sh s/healthz/livez/g'),
   },
   'vip-does-not-move': { says: 'finding.remedy', like: 'weight-too-small' },
-  'vip-stays-without-balancer': { says: '/readyz with curl -fk', like: 'check-ignores-balancer' },
+  'vip-stays-without-balancer': {
+    says: '/readyz with curl -fk',
+    shownBy: ['../cases/nginx-hangs-unnoticed'],
+    like: 'check-ignores-balancer',
+  },
   'blind-health-check': { says: 'Add -f to curl', like: 'check-ignores-errors' },
   'hanging-health-check': {
     says: 'keepalived.check.interval=1s',
