@@ -25,6 +25,7 @@ import {
 import { type kubeVipSchema, kubeVipTopologySchema, topologySchema } from '../domain/topology/schema.ts';
 import { describePlan, type DescribedTopology, type Topology } from '../domain/topology/topology.ts';
 import { UsageError } from '../util/errors.ts';
+import { omit } from '../util/omit.ts';
 import { isStaticallyLinked } from '../util/processes/static-program.ts';
 import { nearestName } from '../util/suggest.ts';
 import { findApiBalancer } from './haproxy/balancer.ts';
@@ -173,7 +174,7 @@ function defaultKubeVip(vip: string): Partial<z.infer<typeof kubeVipSchema>> {
  * @param folder the folder against which relative paths are resolved
  */
 function applyHostDefaults(
-  { ssh: common, balancer, vip, application, files: _, kubeadm, ...file }: TopologyFile,
+  { ssh: common, balancer, vip, application, kubeadm, ...file }: TopologyFile,
   folder: string,
 ): Topology {
   const holders = vipCandidateHosts(file);
@@ -185,7 +186,7 @@ function applyHostDefaults(
     common || own ? { ssh: resolveSshPaths({ ...common, ...own }, folder) } : {};
   const { name, address: observedFrom, local, ssh } = file.observer;
   return {
-    ...file,
+    ...omit(file, 'files'),
     ...planBalancer(file.hosts, balancer),
     ...(etcdServers && { etcdServers }),
     ...(hasEtcdPods && { hasEtcdPods }),

@@ -6,6 +6,7 @@ import { API_PORT } from '../../domain/ports.ts';
 import { networkSchema } from '../../domain/topology/schema.ts';
 import type { Topology } from '../../domain/topology/topology.ts';
 import { parseDurationMs } from '../../util/duration.ts';
+import { omit } from '../../util/omit.ts';
 import { valueAtPath } from '../located-yaml.ts';
 import {
   extraArgOf,
@@ -82,7 +83,7 @@ function withEtcdLayout(topology: Topology, find: FindSetting): Topology {
   }
   if (!find('ClusterConfiguration', 'etcd', 'external')) return topology;
   const endpoints = find('ClusterConfiguration', 'etcd', 'external', 'endpoints')?.value;
-  const { hasEtcdPods: _, ...withUnits } = topology;
+  const withUnits = omit(topology, 'hasEtcdPods');
   return Array.isArray(endpoints) && endpoints.length > 1 ? { ...withUnits, etcdServers: 'all' } : withUnits;
 }
 

@@ -4,6 +4,7 @@ import { type HostPlan, vipCandidateHosts } from '../../domain/description.ts';
 import type { Topology } from '../../domain/topology/topology.ts';
 import type { VrrpInstance } from '../../domain/vrrp.ts';
 import { UsageError } from '../../util/errors.ts';
+import { omit } from '../../util/omit.ts';
 import { failureDetectionMs, findApiBalancer } from '../haproxy/balancer.ts';
 import { parseKeepalivedConf } from '../keepalived/keepalived-conf.ts';
 import type { KeepalivedConfFile } from '../keepalived/keepalived-files.ts';
@@ -154,8 +155,7 @@ function withBalancer(topology: Topology): Topology {
   const [slowest] = found
     .flatMap(({ balancer }) => balancer ?? [])
     .toSorted((one, other) => failureDetectionMs(other) - failureDetectionMs(one));
-  const { haproxy: _, ...withoutOwnBalancer } = topology;
-  return { ...withoutOwnBalancer, ...(slowest && { balancer: slowest }) };
+  return { ...omit(topology, 'haproxy'), ...(slowest && { balancer: slowest }) };
 }
 
 /** The provider writes /etc/hosts at each boot, so the user's entries become part of the plan. */

@@ -3,14 +3,12 @@ import { type HostPlan, hostsWithRole } from '../../domain/description.ts';
 import { ROLE_BY_GROUP_NAME } from '../../domain/topology/host-lists.ts';
 import type { TopologyProblem } from '../../domain/topology/rules.ts';
 import type { Topology } from '../../domain/topology/topology.ts';
-import type { UserFile, UserFiles } from '../../domain/topology/user-files.ts';
+import { CNI_CONFIG_FOLDER, type UserFile, type UserFiles } from '../../domain/topology/user-files.ts';
 import { UsageError } from '../../util/errors.ts';
 import { nearestName } from '../../util/suggest.ts';
 import { listManifestFiles } from '../manifests.ts';
 import { readUserFile } from '../user-file.ts';
 import { describeUserFile, readRootFolder } from './folders.ts';
-
-export const CNI_CONFIG_FOLDER = '/etc/cni/net.d';
 
 /** The two keys as the topology has them, with absolute paths. */
 export interface UserFileKeys {

@@ -31,3 +31,13 @@ export interface ReadableUserFiles extends UserFiles {
   /** Returns the text of a file, or an empty text for a program or a link that leads nowhere. */
   readonly read: (source: string) => string;
 }
+
+export const CNI_CONFIG_FOLDER = '/etc/cni/net.d';
+
+/** Whether the user's pod network replaces holdfast's. */
+export function hasUserPodNetwork({ userFiles }: { readonly userFiles?: UserFiles | undefined }): boolean {
+  const paths = Object.values(userFiles?.hosts ?? {}).flatMap((own) => Object.keys(own));
+  return (
+    userFiles?.podNetwork !== undefined || paths.some((path) => path.startsWith(`${CNI_CONFIG_FOLDER}/`))
+  );
+}

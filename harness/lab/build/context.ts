@@ -6,9 +6,9 @@ import { type Description, type HostPlan, hostsWithRole } from '../../domain/des
 import { KUBEADM_ADMIN_KUBECONFIG } from '../../domain/distributions.ts';
 import { preferredVipHolder } from '../../domain/facts.ts';
 import type { DescribedTopology } from '../../domain/topology/topology.ts';
+import type { Application } from '../application/application.ts';
 import type { KubernetesProfile } from '../images/profiles/profile.ts';
 import type { JoinSecrets } from './kubeadm.ts';
-import type { UserPods } from './user-files/pods.ts';
 
 /** The part of the creation context that a step also needs when it runs on an existing cluster. */
 export interface LabStepContext {
@@ -18,6 +18,12 @@ export interface LabStepContext {
   readonly signal: AbortSignal;
   /** If true, steps work on one host at a time. This exists to compare the duration with that of parallel work. */
   readonly sequential?: boolean;
+}
+
+export interface UserPods {
+  /** The images of the static pods and of the pod network. */
+  readonly images: Application['images'];
+  readonly podNetwork: Application['manifests'];
 }
 
 export interface ClusterCreationContext extends LabStepContext {

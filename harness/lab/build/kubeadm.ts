@@ -8,6 +8,7 @@ import {
   userKubeadmDocuments,
 } from '../../config/lab-files/kubeadm-documents.ts';
 import { valueAtPath } from '../../config/located-yaml.ts';
+import { hasUserPodNetwork } from '../../domain/topology/user-files.ts';
 import { type HostPlan, hostsWithRole } from '../../domain/description.ts';
 import { endpointPort } from '../../domain/facts.ts';
 import type { DescribedTopology } from '../../domain/topology/topology.ts';
@@ -23,7 +24,6 @@ import {
   profileForDocuments,
 } from './kubeadm-layers.ts';
 import { KUBEADM_PATCH_FOLDER } from './pod-patches.ts';
-import { hasUserPodNetwork } from './user-files/pods.ts';
 
 /** The secrets with which hosts join a cluster. They are created for one cluster, and never written to a record. */
 export interface JoinSecrets {

@@ -9,10 +9,10 @@ import { type ProgressListener, trackTask } from '../../util/progress.ts';
 import { type StepDuration, StepError } from '../../util/steps.ts';
 import { readBuildContext } from '../images/context.ts';
 import type { KubernetesProfile } from '../images/profiles/profile.ts';
+import type { UserPods } from './context.ts';
 import { createCluster, restoreCluster } from './create.ts';
 import { writeCreationMarker } from './marker.ts';
 import { neededImages } from './steps/hosts.ts';
-import type { UserPods } from './user-files/pods.ts';
 
 export interface NewClusterOptions {
   readonly provider: Provider;

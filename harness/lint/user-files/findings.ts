@@ -1,8 +1,8 @@
 // Traces the findings of a lab back to the user's files, and drops the findings about what holdfast itself has put into the lab.
-import { CNI_CONFIG_FOLDER } from '../../config/lab-files/read.ts';
 import type { Description } from '../../domain/description.ts';
 import { type LintFinding, locationsOf } from '../../domain/finding.ts';
 import { FILE_SETTINGS, type FileSetting } from '../../domain/topology/file-settings.ts';
+import { CNI_CONFIG_FOLDER, hasUserPodNetwork } from '../../domain/topology/user-files.ts';
 import {
   listUserFiles,
   type ReadableUserFiles,
@@ -149,14 +149,9 @@ export function findingsOfUser<Finding extends LintFinding>(
 function isAboutTheLab(id: string, { hosts, dns = 'none', userFiles }: Description): boolean {
   if (id === 'dns-on-one-node' && dns !== 'none') return true;
   // The routes between the hosts belong to holdfast's pod network, unless the user has replaced that.
-  if (id === 'pinned-to-one-gateway' && !hasUserPodNetwork(userFiles)) return true;
+  if (id === 'pinned-to-one-gateway' && !hasUserPodNetwork({ userFiles })) return true;
   const workers = hosts.filter(({ roles }) => roles.includes('node'));
   return LAB_RULE_IDS.has(id) || (SPREAD_RULE_IDS.has(id) && workers.length < 2);
-}
-
-function hasUserPodNetwork(files: UserFiles | undefined): boolean {
-  const paths = Object.values(files?.hosts ?? {}).flatMap((own) => Object.keys(own));
-  return Boolean(files?.podNetwork?.length) || paths.some((path) => path.startsWith(`${CNI_CONFIG_FOLDER}/`));
 }
 
 function locateFinding(finding: LintFinding, files: ReadableUserFiles): readonly string[] {

@@ -2,6 +2,7 @@
 import { posix } from 'node:path';
 import { findMainInterface } from '../../../cluster/state/link-addresses.ts';
 import { userKeepalivedConfs } from '../../../config/lab-files/programs.ts';
+import { hasUserPodNetwork } from '../../../domain/topology/user-files.ts';
 import { type Host, shellQuote } from '../../../hosts/host.ts';
 import { type HostPlan, hostsWithRole, vipCandidateHosts } from '../../../domain/description.ts';
 import { etcdImageOf, KUBE_DNS_IMAGE, LOGAPI_IMAGES } from '../../images/index.ts';
@@ -12,7 +13,6 @@ import { haproxyFiles } from '../haproxy.ts';
 import { KEEPALIVED_ENVIRONMENT_FILE, KEEPALIVED_RSYSLOG_RULE, keepalivedConf } from '../keepalived.ts';
 import { cniConfiguration, podRoutesUnit, POD_ROUTES_UNIT_NAME } from '../pod-network.ts';
 import { layUserFiles } from '../user-files/lay.ts';
-import { hasUserPodNetwork } from '../user-files/pods.ts';
 
 // Without this variable, kubelet waits several seconds for a cloud metadata service that does not exist.
 const KUBELET_ENVIRONMENT_FILE = 'AWS_EC2_METADATA_DISABLED=true\n';

@@ -1,13 +1,13 @@
 // Starts the logapi workload on the workers, and checks that the workload and the API answer.
 import { readFile } from 'node:fs/promises';
 import { commandInProbePodNetwork } from '../../../cluster/probe-pods.ts';
+import { hasUserPodNetwork } from '../../../domain/topology/user-files.ts';
 import { hostsWithRole } from '../../../domain/description.ts';
 import { endpointUrl } from '../../../domain/facts.ts';
 import { LOGAPI_NODE_PORT } from '../../../domain/ports.ts';
 import { EnvironmentError } from '../../../util/errors.ts';
 import { waitFor } from '../../../util/wait.ts';
 import { type ClusterCreationContext, kubectl, runOnEachHost } from '../context.ts';
-import { hasUserPodNetwork } from '../user-files/pods.ts';
 
 const MANIFESTS_FOLDER = new URL('../../../../fixtures/manifests/', import.meta.url);
 

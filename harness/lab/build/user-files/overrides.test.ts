@@ -53,7 +53,13 @@ nodeRegistration:
   kubeletExtraArgs: [{ name: node-ip, value: 10.10.9.9 }, { name: v, value: '2' }]
 `,
   });
-  const text = joinConfiguration(topology, topology.hosts[0]!, profile, secrets, 'sha256:0');
+  const text = joinConfiguration(
+    topology,
+    { name: 'cp-1', address: '10.10.50.11', roles: ['master'] },
+    profile,
+    secrets,
+    'sha256:0',
+  );
   expect(parse(text)).toMatchObject({
     discovery: { bootstrapToken: { apiServerEndpoint: 'api.prod.test:443', token: 'token-of-lab' } },
     controlPlane: { localAPIEndpoint: { bindPort: 6444 } },

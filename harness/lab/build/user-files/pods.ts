@@ -1,33 +1,18 @@
 // Provides what the user's pods need while the cluster is built: the images of static pods, and the pod network.
 import type Docker from 'dockerode';
-import { userFilesOn, userStaticPods } from '../../../config/lab-files/host-files.ts';
-import { CNI_CONFIG_FOLDER } from '../../../config/lab-files/read.ts';
+import { userStaticPods } from '../../../config/lab-files/host-files.ts';
 import { kubernetesNodeHosts } from '../../../domain/description.ts';
 import type { DescribedTopology } from '../../../domain/topology/topology.ts';
 import { isImageArchive } from '../../../domain/workloads/application.ts';
-import { type Application, readApplication } from '../../application/application.ts';
+import { readApplication } from '../../application/application.ts';
 import { findImageSources, fullImageName, type RequestedImage } from '../../application/images.ts';
 import { applyManifests } from '../../application/install.ts';
 import { etcdImageOf } from '../../images/index.ts';
 import type { KubernetesProfile } from '../../images/profiles/profile.ts';
-import { type ClusterCreationContext, importImage, runOnEachHost } from '../context.ts';
-
-export interface UserPods {
-  /** The images of the static pods and of the pod network. */
-  readonly images: Application['images'];
-  readonly podNetwork: Application['manifests'];
-}
+import { type ClusterCreationContext, importImage, runOnEachHost, type UserPods } from '../context.ts';
 
 const KUBERNETES_IMAGE_PATTERN =
   /(?:^|\/)(kube-apiserver|kube-controller-manager|kube-scheduler|etcd)(?:[:@].*)?$/;
-
-export function hasUserPodNetwork(topology: DescribedTopology): boolean {
-  const paths = topology.hosts.flatMap(({ name }) => Object.keys(userFilesOn(topology, name)));
-  return (
-    topology.userFiles?.podNetwork !== undefined ||
-    paths.some((path) => path.startsWith(`${CNI_CONFIG_FOLDER}/`))
-  );
-}
 
 /** Returns the lab's own image for an image of Kubernetes or etcd in one of the user's manifests, or undefined for any other image. */
 export function labImageFor(image: string, profile: KubernetesProfile): string | undefined {
