@@ -8,7 +8,7 @@ inputs:
     description: Scenarios and suites to run
     default: quick
   kubernetes:
-    description: Kubernetes release, such as v1.36.2 or latest. Trends compare only runs of the same release.
+    description: Kubernetes release, such as v1.36.2 or latest, or empty for the release in your kubeadm configuration. Trends compare only runs of the same release.
     default: v1.34.3
   watch:
     description: Commands that change a cluster, such as ./upgrade.sh. holdfast measures it meanwhile, with the job's kubeconfig, instead of running scenarios.

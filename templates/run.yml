@@ -3,13 +3,19 @@
 # GitLab uploads a symbolic link as such, so paths name the files behind holdfast-reports/latest.
 spec:
   inputs:
+    name:
+      { type: string, default: holdfast, description: Name of the job; each name has its own earlier runs }
     stage: { type: string, default: test }
     scenarios: { type: string, default: quick, description: Scenarios and suites to run }
     kubernetes:
       type: string
       default: v1.34.3
-      description: Kubernetes release, or latest; trends compare only runs of the same release
+      description: Kubernetes release, latest, or empty for the release in your kubeadm configuration; trends compare only runs of the same release
     arguments: { type: string, default: '', description: Further arguments of holdfast run }
+    gate:
+      type: boolean
+      default: true
+      description: Also fail if the run is worse than earlier runs, or than holdfast-baseline.yaml in your checkout
     package:
       type: string
       description: Address to install holdfast from, such as git+https://github.com/OWNER/holdfast
@@ -18,7 +24,7 @@ spec:
       default: node:22-bookworm
       description: Container image of the job, with Node; shell executors ignore it
 ---
-holdfast:
+'$[[ inputs.name ]]':
   stage: $[[ inputs.stage ]]
   image: $[[ inputs.image ]]
   timeout: 2h
@@ -27,7 +33,7 @@ holdfast:
     HOLDFAST_KUBERNETES: $[[ inputs.kubernetes ]]
     HOLDFAST_REPORTS: holdfast-reports
   cache:
-    key: holdfast-reports
+    key: $[[ inputs.name ]]-reports
     paths: [holdfast-reports/]
     when: always
   script:
@@ -37,7 +43,7 @@ holdfast:
     - |
       verdict=0
       npx --yes --package "$[[ inputs.package ]]" holdfast run $[[ inputs.scenarios ]] $[[ inputs.arguments ]] || verdict=$?
-      npx --yes --package "$[[ inputs.package ]]" holdfast trend --gate || verdict=1
+      [ "$[[ inputs.gate ]]" = false ] || npx --yes --package "$[[ inputs.package ]]" holdfast trend --gate || verdict=1
       exit $verdict
   after_script:
     # Earlier runs need only their results, for the trend.

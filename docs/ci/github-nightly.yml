@@ -1,4 +1,5 @@
-# Runs the suite "nightly" every night. Copy this file to .github/workflows/nightly.yml, and replace OWNER with the owner of the holdfast repository.
+# Builds a lab from this repository every night, and runs the suite "nightly" on it.
+# Copy this file to .github/workflows/nightly.yml, and replace OWNER with the owner of the holdfast repository.
 name: holdfast nightly
 on:
   schedule: [{ cron: '17 2 * * *' }]
@@ -9,6 +10,11 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v4 # for holdfast-baseline.yaml
+      - uses: actions/checkout@v4
+      - run: sudo apt-get update && sudo apt-get install --yes ansible-core
+      - run: ansible-playbook render.yml
       - uses: OWNER/holdfast@main
-        with: { scenarios: nightly, kubernetes: v1.34.3 }
+        with:
+          scenarios: nightly
+          arguments: --topology lab.yaml
+          kubernetes: '' # the release in kubeadm's configuration

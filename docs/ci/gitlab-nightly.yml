@@ -1,5 +1,34 @@
-# Runs the suite "nightly". Copy this file to .gitlab-ci.yml, and create a pipeline schedule.
+# Builds a lab from this repository. The short job runs for each merge request and every night, the suite "nightly" every night.
+# Copy this file to .gitlab-ci.yml, and create a pipeline schedule.
 # Replace GROUP with the group of the holdfast repository on your GitLab server, and OWNER with its owner on GitHub.
 include:
   - component: $CI_SERVER_FQDN/GROUP/holdfast/run@main
-    inputs: { scenarios: nightly, kubernetes: v1.34.3, package: 'git+https://github.com/OWNER/holdfast' }
+    inputs:
+      name: holdfast-short
+      scenarios: hang-apiserver stop-balancer-on-vip-holder power-off-vip-holder
+      arguments: --topology lab.yaml --limit "api outage 15s"
+      kubernetes: '' # the release in kubeadm's configuration
+      gate: false
+      package: git+https://github.com/OWNER/holdfast
+  - component: $CI_SERVER_FQDN/GROUP/holdfast/run@main
+    inputs:
+      scenarios: nightly
+      arguments: --topology lab.yaml
+      kubernetes: ''
+      package: git+https://github.com/OWNER/holdfast
+
+.render:
+  before_script:
+    - apt-get update && apt-get install --yes ansible-core
+    # Ansible ignores ansible.cfg in a folder that everybody may write to, as GitLab's checkout is.
+    - ANSIBLE_CONFIG=ansible.cfg ansible-playbook render.yml
+
+holdfast-short:
+  extends: .render
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event" || $CI_PIPELINE_SOURCE == "schedule"
+
+holdfast:
+  extends: .render
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "schedule"

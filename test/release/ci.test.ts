@@ -34,8 +34,8 @@ afterAll(() => rmSync(folder, { recursive: true }));
 describe('the GitLab component', () => {
   const [spec, jobs] = parseAllDocuments(readFileSync(join(CHECKOUT, 'templates/run.yml'), 'utf8'));
   const { inputs } = (spec?.toJS() as { spec: { inputs: Inputs } }).spec;
-  const { holdfast } = jobs?.toJS() as {
-    holdfast: {
+  const { '$[[ inputs.name ]]': holdfast } = jobs?.toJS() as {
+    '$[[ inputs.name ]]': {
       script: string[];
       after_script: string[];
       variables: Record<string, string>;

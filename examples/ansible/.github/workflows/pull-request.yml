@@ -1,0 +1,22 @@
+# Builds a lab from this repository and breaks it three times, for each pull request and every night.
+# Replace OWNER with the owner of the holdfast repository.
+name: holdfast short
+on:
+  pull_request:
+  schedule: [{ cron: '7 2 * * *' }]
+
+jobs:
+  short:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - run: sudo apt-get update && sudo apt-get install --yes ansible-core
+      - run: ansible-playbook render.yml
+      - uses: OWNER/holdfast@main
+        with:
+          scenarios: hang-apiserver stop-balancer-on-vip-holder power-off-vip-holder
+          arguments: --topology lab.yaml --limit "api outage 15s"
+          kubernetes: '' # the release in kubeadm's configuration
+          artifact: holdfast-short
+          gate: false
