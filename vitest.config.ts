@@ -109,7 +109,7 @@ export default defineConfig({
         include: [
           '{harness,fixtures}/**/*.test.ts',
           'test/{unit,fixtures,undo,support,runner,distributions,snapshots}/**/*.test.ts',
-          'test/advice/*.test.ts',
+          'test/{advice,commits}/*.test.ts',
           'test/night/{parts,shared-lab}.test.ts',
         ],
         exclude: [...TIMED, ...WITH_PROGRAMS, ...ON_JOURNALS],

@@ -21,6 +21,9 @@ const picture = (journal: string) =>
     block.kind === 'costs' ? block.rows : [],
   );
 const PASSED = storedText('power-off-vip-holder');
+const BAD_COMMIT = gunzipSync(
+  readFileSync(new URL('../commits/check-skips-haproxy.jsonl.gz', import.meta.url)),
+).toString();
 const WATCHED = recordedText('v1.33.4-watched-upgrade');
 
 test('a failed night fits one screen, with verdict, remedy and the next step', () => {
@@ -39,10 +42,13 @@ test('an upgrade is one loss, whose steps are done', () => {
 });
 
 test.each([
-  ['run', PASSED],
-  ['watch', WATCHED],
-])('the README shows what %s printed', (name, journal) => {
-  const output = commandsOn('README.md').flatMap((one) => (one.words[0] === name ? one.output : []));
+  ['run power-off-vip-holder', PASSED],
+  ['run stop-balancer-on-vip-holder', BAD_COMMIT],
+  ['watch --', WATCHED],
+])('the README shows what %s printed', (start, journal) => {
+  const output = commandsOn('README.md').flatMap((one) =>
+    one.words.join(' ').startsWith(start) ? one.output : [],
+  );
   expect(output).not.toEqual([]);
   for (const line of output) expect(brief(journal)).toContain(line.replace(' …', ''));
 });

@@ -1,5 +1,6 @@
 // The parts of the night: everything that `npm test` leaves out.
 import { BUGS } from '../bugs/bugs.ts';
+import { COMMITS, UNCHANGED } from '../commits/catalogue.ts';
 import { ROUNDS } from '../defects/catalogue.ts';
 import { HALVES } from '../degraded/states.ts';
 import { SUBJECTS } from '../distributions/clusters.ts';
@@ -94,6 +95,14 @@ const DEFECTS = [0, 1].map((half): NightPart => {
   };
 });
 
+/** Each commit gets a lab of its own. Small parts fill the gaps between the long ones. */
+const COMMITS_TO_EXAMPLE = [UNCHANGED, ...COMMITS.map(({ name }) => name)].map((name): NightPart => ({
+  name: `commits/${name}`,
+  minutes: name === UNCHANGED ? 4 : 2.5,
+  argv: program('test/commits/main.ts', name),
+  packages: ['ansible-core'],
+}));
+
 const onCluster = (name: string, minutes: number, ...files: readonly string[]): NightPart => ({
   name,
   minutes,
@@ -132,6 +141,7 @@ const OTHERS: readonly NightPart[] = [
   onCluster('lab', 12, 'clusters/run'),
   onCluster('working-in-a-lab', 7, 'clusters/working-in-a-lab'),
   onCluster('layouts', 7, 'clusters/layouts'),
+  onCluster('user-files', 8, 'clusters/user-files'),
   onCluster('attach', 18, 'clusters/attach'),
   onCluster('safety', 35, 'clusters/safety'),
   onCluster('bare-hosts', 18, 'clusters/provision', 'ssh/provision'),
@@ -143,6 +153,7 @@ const OTHERS: readonly NightPart[] = [
   { ...onCluster('cgroup-v2', 10, 'clusters/cgroup-v2'), packages: OWN_KERNEL },
   { name: 'remedies-on-cluster', minutes: 14, argv: program('test/advice/running/main.ts') },
   ...DEFECTS,
+  ...COMMITS_TO_EXAMPLE,
   ...Object.entries(HALVES).map(([half, states]) => ({
     name: `degraded/${half}`,
     minutes: 22,
