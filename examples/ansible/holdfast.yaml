@@ -4,3 +4,7 @@ accept:
     cause: second-holder-cannot-serve
     upTo: 60s
     reason: A frozen host keeps answering for the VIP. Only a hardware watchdog would help, and our hosts have none.
+  - scenario: partition-masters
+    cause: second-holder-cannot-serve
+    upTo: 20s
+    reason: Our check has a weight, so a holder that is cut off from the other nodes keeps announcing the VIP.

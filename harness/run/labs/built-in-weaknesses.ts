@@ -20,6 +20,13 @@ const DESIGN_WEAKNESSES: readonly DesignWeakness[] = [
     isIn: hasVrrp,
   },
   {
+    cause: 'second-holder-cannot-serve',
+    scenarios: ['partition-masters'],
+    upToMs: 20_000,
+    reason: 'a holder that is cut off from the other etcd members keeps announcing the VIP',
+    isIn: (topology) => hasVrrp(topology) && topology.etcdServers === 'local',
+  },
+  {
     cause: 'holders-lose-each-other',
     scenarios: ['soak'],
     upToMs: 30_000,
