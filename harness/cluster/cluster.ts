@@ -321,13 +321,8 @@ export class Cluster {
    */
   async vrrpInstances(hosts?: HostStates): Promise<readonly VrrpInstance[]> {
     if (!hasVrrp(this.topology)) return [];
-    return (
-      await readKeepalivedFromHosts(
-        vipHostsIn(this.testbed),
-        this.topology,
-        (host) => hosts?.get(host)?.keepalivedConf,
-      )
-    ).vrrp;
+    const known = (host: string): string | undefined => hosts?.get(host)?.keepalivedConf;
+    return (await readKeepalivedFromHosts(vipHostsIn(this.testbed), this.topology, known)).vrrp;
   }
 
   close(): void {

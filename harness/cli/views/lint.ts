@@ -156,9 +156,10 @@ function renderFinding({
 /** Returns the lines with which other commands mention hidden defects, or no lines if there are no defects. */
 export function hiddenDefectLines(cluster: string, defects: readonly Defect[] = []): readonly string[] {
   if (defects.length === 0) return [];
-  const shown = defects.slice(0, MAX_LISTED_ITEMS).map(({ what }) => `  - ${stripControlCharacters(what)}`);
+  const different = [...new Set(defects.map(({ what }) => what))];
+  const shown = different.slice(0, MAX_LISTED_ITEMS).map((what) => `  - ${stripControlCharacters(what)}`);
   return [
-    `${pluralize(defects.length, 'hidden defect')} (holdfast lint --cluster ${cluster} has all, with remedies):`,
+    `${pluralize(different.length, 'hidden defect')} (holdfast lint --cluster ${cluster} has all, with remedies):`,
     ...shown,
   ];
 }

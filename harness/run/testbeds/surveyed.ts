@@ -66,7 +66,7 @@ export async function surveyTestbed(
   const inspected = async (): Promise<Testbed> => {
     const found = await findDefects();
     const { defects, uncheckedHosts = [] } = found?.cluster ?? {};
-    for (const { what } of defects ?? []) note(`hidden defect: ${what}`);
+    for (const what of new Set(defects?.map((one) => one.what))) note(`hidden defect: ${what}`);
     const cluster = {
       ...built,
       ...(defects && { defects }),
