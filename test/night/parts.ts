@@ -142,6 +142,7 @@ const OTHERS: readonly NightPart[] = [
   onCluster('working-in-a-lab', 7, 'clusters/working-in-a-lab'),
   onCluster('layouts', 7, 'clusters/layouts'),
   onCluster('user-files', 8, 'clusters/user-files'),
+  onCluster('copy', 25, 'clusters/copy'),
   onCluster('attach', 18, 'clusters/attach'),
   onCluster('safety', 35, 'clusters/safety'),
   onCluster('bare-hosts', 18, 'clusters/provision', 'ssh/provision'),
