@@ -46,7 +46,9 @@ export function owningWorkloadOf({
 }: OwnedPod): readonly [kind: string, name: string] {
   const owner = ownerReferences?.find(({ controller }) => controller);
   // The kubelet appends its node's name to the names of static pods.
-  if (!owner || owner.kind === 'Node') return ['Pod', name.replace(`-${spec?.nodeName ?? '/'}`, '')];
+  const nodeSuffix = `-${spec?.nodeName ?? '/'}`;
+  if (!owner || owner.kind === 'Node')
+    return ['Pod', name.endsWith(nodeSuffix) ? name.slice(0, -nodeSuffix.length) : name];
   const hash = `-${labels?.['pod-template-hash'] ?? '/'}`;
   return owner.kind === 'ReplicaSet' && owner.name.endsWith(hash)
     ? ['Deployment', owner.name.slice(0, -hash.length)]
