@@ -2,12 +2,12 @@
 import type { Description } from '../../domain/description.ts';
 import { type LintFinding, locationsOf } from '../../domain/finding.ts';
 import { FILE_SETTINGS, type FileSetting } from '../../domain/topology/file-settings.ts';
-import { CNI_CONFIG_FOLDER, hasUserPodNetwork } from '../../domain/topology/user-files.ts';
 import {
+  CNI_CONFIG_FOLDER,
+  hasUserPodNetwork,
   listUserFiles,
   type ReadableUserFiles,
   type UserFile,
-  type UserFiles,
 } from '../../domain/topology/user-files.ts';
 import { BACKEND_RULES } from '../balancer/backends.ts';
 import { BALANCER_HEALTH_CHECK_RULES } from '../balancer/health-checks.ts';
