@@ -22,9 +22,10 @@ file=/sys/fs/cgroup/cpu/cpu.shares
 [ -e $file ] || file=/sys/fs/cgroup/cpu.weight
 share=$(cat $file) || exit 0
 ${setCgroupLimitCommand('$file', '$((share / 8 + 1))')} || exit 0
+port=$(sed -n 's/.*--secure-port=\\([0-9]*\\).*/\\1/p' /etc/kubernetes/manifests/kube-apiserver* | head -n 1)
 end=$(($(date +%s) + 60))
 while [ "$(date +%s)" -lt "$end" ]; do
-  case $(curl -sk -m 1 -o /dev/null -w '%{http_code}' https://127.0.0.1:${API_PORT}/healthz) in 200 | 401) break ;; esac
+  case $(curl -sk -m 1 -o /dev/null -w '%{http_code}' https://127.0.0.1:\${port:-${API_PORT}}/healthz) in 200 | 401) break ;; esac
   sleep 1
 done
 ${setCgroupLimitCommand('$file', '"$share"')}`;
