@@ -18,6 +18,9 @@ export interface OwnedPod {
 const CONTROL_PLANE_WORKLOAD_NAME =
   /^(kube-apiserver|kube-controller-manager|(openshift-)?kube-scheduler|etcd(-manager-\w+)?|kube-vip(-ds)?|keepalived)$/;
 
+/** Only static pods count as the balancer of the API, because a DaemonSet with such a name is usually an ingress. */
+const BALANCER_POD_NAME = /^(haproxy|nginx)$/;
+
 /** The API paths of the workload kinds that have a desired number of replicas. */
 export const REPLICATED_WORKLOAD_PATHS = {
   Deployment: '/apis/apps/v1/deployments',
@@ -36,7 +39,7 @@ export function isApplicationPod(pod: OwnedPod): boolean {
   return !(
     /^(kube-system$|openshift-)/.test(namespace) &&
     kind !== 'Deployment' &&
-    CONTROL_PLANE_WORKLOAD_NAME.test(name)
+    (CONTROL_PLANE_WORKLOAD_NAME.test(name) || (kind === 'Pod' && BALANCER_POD_NAME.test(name)))
   );
 }
 
