@@ -1,5 +1,4 @@
 // Reads from keepalived's checks whether they notice that the load balancer on their host is down, or that it hangs.
-import { posix } from 'node:path';
 import { isStandardToolCommand, programOfCommand } from '../config/keepalived/keepalived-scripts.ts';
 import type { BalancerProgram, Description } from '../domain/description.ts';
 import { balancerPortOf, balancerProgramOf } from '../domain/facts.ts';
@@ -73,9 +72,9 @@ export function balancerCheckKind(
         .trim()
         .split(/\s+/);
       const at = words.findIndex(
-        (word) => !COMMAND_PREFIXES.test(posix.basename(word)) && !/^\w+=/.test(word),
+        (word) => !COMMAND_PREFIXES.test(withoutFolder(word)) && !/^\w+=/.test(word),
       );
-      const tool = posix.basename(words[at] ?? '');
+      const tool = withoutFolder(words[at] ?? '');
       const isInert =
         tool === '' || tool === 'function' || INERT_COMMANDS.test(tool) || functions.includes(tool);
       const socket = /\/dev\/tcp\/([^/]+)\/([^\s/]+)/.exec(words.join(' '));
@@ -161,4 +160,8 @@ function endpointKind(
   return /^(localhost$|127\.|0\.0\.0\.0$|\[?::1\]?$)/.test(host) || addresses.includes(host)
     ? kind
     : 'unknown';
+}
+
+function withoutFolder(path: string): string {
+  return path.slice(path.lastIndexOf('/') + 1);
 }
