@@ -56,6 +56,7 @@ async function checkPrograms(
     const { exitCode, stdout } = await host.run(argv, { signal, acceptExitCodes: ANY_EXIT_CODE });
     const lines = stdout
       .split('\n')
+      .filter((line) => !line.startsWith('[NOTICE]'))
       .filter((line) => program !== 'keepalived' || !KEEPALIVED_WARNING_PATTERN.test(line));
     if (exitCode !== 0 && lines.length > 0)
       return rejectionError(topology, host.name, `${program} rejects ${file.source}`, lines.join('\n'));

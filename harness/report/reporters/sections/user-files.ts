@@ -12,11 +12,11 @@ import { codeBlock, factsBlock, type RecommendedAction, type ReportBlock, sectio
 
 const MAX_BRIEF_FINDINGS = 5;
 
-export function userFilesHeadlines({ userFiles }: RunResultFile): string[] {
+export function userFilesHeadlines({ userFiles, scenarios }: RunResultFile): string[] {
   const { length } = openFindingsOf(userFiles);
   return [
     ...(length > 0 ? [`${pluralize(length, 'finding')} in your files`] : []),
-    ...(userFiles?.notChecked.length ? ['your files were not fully checked'] : []),
+    ...(userFiles?.notChecked.length && scenarios.length > 0 ? ['your files were not fully checked'] : []),
   ];
 }
 
