@@ -99,3 +99,10 @@ test("no file changes the machine's kernel, brings production's credentials, or 
   expect(textOf('/etc/kubernetes/manifests/agent.yaml')).toContain('imagePullPolicy: IfNotPresent');
   expect([...files.values()].filter(({ override }) => override !== undefined)).toHaveLength(3);
 });
+
+test('a missing controlPlaneEndpoint is not added silently', () => {
+  const topology = topologyWith(editedFile('deploy/kubeadm.yaml', 'controlPlaneEndpoint', '# endpoint'));
+  expect(describeLabOverrides(topology, profile).at(-1)).toContain(
+    'controlPlaneEndpoint, which deploy/kubeadm.yaml lacks',
+  );
+});

@@ -1,7 +1,12 @@
 // Lists everything in the user's files that a lab does not take as it is.
 import { isDeepStrictEqual } from 'node:util';
 import { asMappingList, scalarToString, type YamlMapping } from '../../../config/kube-vip/mappings.ts';
-import { extraArgOf, userKubeadmDocuments } from '../../../config/lab-files/kubeadm-documents.ts';
+import {
+  extraArgOf,
+  userKubeadmDocuments,
+  type KubeadmDocument,
+  mergeDocumentsOfKind,
+} from '../../../config/lab-files/kubeadm-documents.ts';
 import { isMapping } from '../../../config/yaml-documents.ts';
 import { hostsWithRole } from '../../../domain/description.ts';
 import type { DescribedTopology } from '../../../domain/topology/topology.ts';
@@ -25,8 +30,9 @@ export function describeLabOverrides(
     ...initLayers(topology, first, profile, NO_SECRETS),
     joinLayers(topology, joining, profile, NO_SECRETS, ''),
   ];
+  const documents = userKubeadmDocuments(topology);
   const overrides = [
-    ...userKubeadmDocuments(topology).flatMap(({ kind, file, yaml }) => {
+    ...documents.flatMap(({ kind, file, yaml }) => {
       const keys = overriddenKeys(yaml.value, layers.find((one) => one.kind === kind)?.required ?? {});
       return keys.length > 0 ? `${file}: ${keys.join(', ')} of the ${kind}` : [];
     }),
@@ -41,7 +47,20 @@ export function describeLabOverrides(
       }),
     ]),
   ];
-  return [...new Set(overrides)].map((text) => `the lab overrides ${text}`);
+  return [
+    ...[...new Set(overrides)].map((text) => `the lab overrides ${text}`),
+    ...describeAddedEndpoint(documents),
+  ];
+}
+
+/** A document may have only a few settings. If it is production's whole document, no second control-plane node could join there. */
+function describeAddedEndpoint(documents: readonly KubeadmDocument[]): readonly string[] {
+  const { file } = documents.find(({ kind }) => kind === 'ClusterConfiguration') ?? {};
+  if (file === undefined || mergeDocumentsOfKind(documents, 'ClusterConfiguration')['controlPlaneEndpoint'])
+    return [];
+  return [
+    `the lab adds the VIP as controlPlaneEndpoint, which ${file} lacks; without it, kubeadm joins no further control-plane node`,
+  ];
 }
 
 function overriddenKeys(users: unknown, required: YamlMapping): readonly string[] {
