@@ -67,7 +67,7 @@ export function kubeletLayers({ kubelet }: KubernetesProfile): KubeadmLayers {
       evictionSoftGracePeriod: undefined,
       imageGCHighThresholdPercent: 100,
       imageGCLowThresholdPercent: 99,
-      // These settings describe the size, kernel, cgroups, runtime and resolver of real machines.
+      // These settings describe the size, kernel, cgroups and runtime of real machines.
       systemReserved: undefined,
       kubeReserved: undefined,
       systemReservedCgroup: undefined,
@@ -78,7 +78,8 @@ export function kubeletLayers({ kubelet }: KubernetesProfile): KubeadmLayers {
       kubeletCgroups: undefined,
       protectKernelDefaults: undefined,
       containerRuntimeEndpoint: undefined,
-      resolvConf: undefined,
+      // Pods get no search domain of their host: nothing answers for it, and musl gives up at the first domain that fails.
+      resolvConf: '',
     },
   };
 }

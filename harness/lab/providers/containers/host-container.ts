@@ -1,6 +1,8 @@
 // Builds the Docker options for containers that act as whole machines.
 import type { ContainerCreateOptions } from 'dockerode';
 import type { HostPlan, TestbedDescriptor } from '../../../domain/description.ts';
+import { gatewayOf } from '../../../domain/topology/addresses.ts';
+import { requireDescribedTopology } from '../../../domain/topology/topology.ts';
 import { kernelModuleBinds, privilegedHostConfig } from '../engine/capabilities.ts';
 import { containerName, networkName, runLabels } from './labels.ts';
 import { MOUNT_VAR_SCRIPT, VOLUME_MOUNT_POINT } from './var-disk.ts';
@@ -58,9 +60,13 @@ export function hostContainerOptions(
     lab,
     plan,
     image,
-    [WRITE_NSSWITCH_COMMAND, ...ownInterfaceScripts(plan), PRIVATE_SYSCTLS_SCRIPT, MOUNT_VAR_SCRIPT].join(
-      '\n',
-    ),
+    [
+      WRITE_NSSWITCH_COMMAND,
+      ...ownInterfaceScripts(plan),
+      defaultRouteCommand(lab),
+      PRIVATE_SYSCTLS_SCRIPT,
+      MOUNT_VAR_SCRIPT,
+    ].join('\n'),
     {
       ...privilegedHostConfig(missing),
       CgroupnsMode: 'private',
@@ -79,15 +85,22 @@ export function hostContainerOptions(
 function ownInterfaceScripts({ interface: name = 'eth0' }: HostPlan): readonly string[] {
   if (name === 'eth0') return [];
   return [
-    `gateway=$(ip -4 route show default | cut -d ' ' -f 3)`,
     `address=$(ip -4 -oneline address show dev eth0 | awk '{ print $4 }')`,
     `ip link add name ${name} address "$(cat /sys/class/net/eth0/address)" type bridge mcast_snooping 0`,
     'ip -4 address flush dev eth0',
     `ip link set dev eth0 master ${name}`,
     `ip address add "$address" broadcast + dev ${name}`,
     `ip link set dev ${name} up`,
-    '[ -z "$gateway" ] || ip route add default via "$gateway"',
   ];
+}
+
+/**
+ * A host needs a route to a cluster IP before kube-proxy's rules see the packet, and since version 25 Docker adds no default route on an
+ * internal network. Nothing has the gateway's address, so the route leads nowhere. Some images have no program ip.
+ */
+function defaultRouteCommand({ topology }: TestbedDescriptor): string {
+  const gateway = gatewayOf(requireDescribedTopology(topology).network);
+  return `! command -v ip > /dev/null || ip route replace default via ${gateway}`;
 }
 
 /** Returns the container options for the observer, an unprivileged container that can capture and shape its own traffic. */
@@ -132,6 +145,8 @@ function labContainerOptions(
         ...Object.entries(names).map((entry) => entry.join(':')),
       ],
       Dns: ['127.0.0.1'],
+      // The machine's search domains would reach the pods, where musl gives up at the first domain that fails.
+      DnsSearch: ['.'],
       ...hostConfig,
     },
   };
