@@ -5,6 +5,8 @@ import { MAX_JSON_FILE_BYTES, MAX_TOTAL_JSON_BYTES } from './limits.ts';
 import { InvalidArchiveError, COPY_AGAIN_HINT, locationInArchive } from './invalid-archive-error.ts';
 import type { TarEntry } from './tar-walk.ts';
 
+const GZIP_OR_ZSTD_MAGIC = /^(1f8b|28b52ffd)/;
+
 export interface ArchivedImage {
   /** The image's names, such as "gcr.io/google_containers/pause-amd64:3.0". The list is empty for an untagged image. */
   readonly names: readonly string[];
@@ -15,7 +17,7 @@ export interface ArchivedImage {
 
 interface ArchivedFile {
   readonly sha256: string;
-  readonly isGzip: boolean;
+  readonly isCompressed: boolean;
   /** The file's content if it is a small JSON file, and an empty buffer otherwise. */
   readonly document: Buffer;
 }
@@ -37,9 +39,9 @@ export class ArchiveFiles {
     }
     const hash = createHash('sha256');
     const jsonChunks: Uint8Array[] = [];
-    let start: Buffer | undefined;
+    let start = Buffer.alloc(0);
     for await (const chunk of entry.content) {
-      start ??= Buffer.from(chunk.subarray(0, 2));
+      if (start.length < 4) start = Buffer.concat([start, chunk.subarray(0, 4)]);
       hash.update(chunk);
       if (entry.sizeBytes <= MAX_JSON_FILE_BYTES && (start[0] === 0x7b || start[0] === 0x5b))
         jsonChunks.push(chunk);
@@ -57,8 +59,8 @@ export class ArchiveFiles {
       const found = `it contains more than ${MAX_TOTAL_JSON_BYTES} bytes of JSON`;
       throw this.refusal(undefined, found, 'a few manifests');
     }
-    const isGzip = start?.[0] === 0x1f && start[1] === 0x8b;
-    this.#files.set(entry.name, { sha256, isGzip, document });
+    const isCompressed = GZIP_OR_ZSTD_MAGIC.test(start.toString('hex'));
+    this.#files.set(entry.name, { sha256, isCompressed, document });
   }
 
   /** Rejects links to links and paths through links, which could lead outside the archive. */

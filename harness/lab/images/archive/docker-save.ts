@@ -31,8 +31,8 @@ export function imagesOfDockerSave(files: ArchiveFiles): ArchivedImage[] {
       throw files.refusal(config, `it lists ${digests.length} layers`, expected);
     }
     for (const [index, layer] of layers.entries()) {
-      const { sha256, isGzip } = files.requireFile(layer, 'manifest.json');
-      if (isGzip || digests[index] === `sha256:${sha256}`) continue;
+      const { sha256, isCompressed } = files.requireFile(layer, 'manifest.json');
+      if (isCompressed || digests[index] === `sha256:${sha256}`) continue;
       const expected = `${digests[index] ?? ''}: the file is damaged`;
       throw files.refusal(layer, `its content has the digest sha256:${sha256}`, expected);
     }
