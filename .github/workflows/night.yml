@@ -92,6 +92,7 @@ jobs:
           ./k0s version
           echo "HOLDFAST_TEST_KUBE_VIP=$PWD/kube-vip" >> "$GITHUB_ENV"
           echo "HOLDFAST_TEST_K0S=$PWD/k0s" >> "$GITHUB_ENV"
+          echo "HOLDFAST_TEST_HELM=$(command -v helm)" >> "$GITHUB_ENV"
       # memory-pressure is refused on a machine with swap space.
       - run: sudo swapoff -a
       # The Vagrant parts build their box on Debian, and the runner has Ubuntu. Any other part that cannot run fails the job.

@@ -40,6 +40,7 @@ export default {
         text: 'Guides: labs and scenarios',
         items: pages('docs/', {
           lab: 'Work in a lab',
+          application: 'Your application in a lab',
           topology: 'Describe a cluster',
           scenarios: 'Run and write scenarios',
           faults: 'Inject a fault',

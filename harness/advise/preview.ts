@@ -1,4 +1,5 @@
 // Shows what a run would do on each host, without changing anything.
+import { readManifests } from '../config/manifests.ts';
 import { describeLoad } from '../measure/load/levels.ts';
 import { type Defect, isOpenFinding, type LintFinding, markAcceptedFindings } from '../domain/finding.ts';
 import type { Design } from '../domain/topology/settings.ts';
@@ -52,6 +53,7 @@ export interface RunPreview {
 export async function preview(request: RunRequest = {}, hooks: CallerHooks = {}): Promise<RunPreview> {
   const { note } = withDefaultHooks(hooks);
   const complete = await resolveRunRequest(request, note, true);
+  readManifests(complete.topology.application?.manifests ?? []);
   return previewOnRunningCluster(complete, note).catch((thrown: unknown) =>
     previewFromTopology(complete, `the running cluster did not respond (${asError(thrown).message})`),
   );
@@ -62,11 +64,13 @@ async function previewOnRunningCluster(
   note: (text: string) => void,
 ): Promise<RunPreview> {
   // A lab that is running may have been built before the last edit of the files.
-  if (request.topology.userFiles && !request.attached)
+  if (request.topology.userFiles && !request.attached && !request.lab)
     return previewFromTopology(request, 'the lab is built from your files');
   const found = (await findTestbeds(note)).find(
-    ({ descriptor: { provider, topology } }) =>
-      provider === request.providerName && topology.name === request.topology.name,
+    ({ descriptor: { provider, topology, runId } }) =>
+      runId === (request.lab?.runId ?? runId) &&
+      provider === request.providerName &&
+      topology.name === request.topology.name,
   );
   if (!found) return previewFromTopology(request, 'no cluster with this topology is running');
   const { descriptor } = found;

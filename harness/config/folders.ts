@@ -25,7 +25,7 @@ export function listFilesRecursively(folder: string): readonly string[] {
       const path = join(next, entry.name);
       if (entry.name.startsWith('.') || entry.name === 'node_modules') continue;
       if (entry.isDirectory()) open.push(path);
-      else if (entry.isFile() || (entry.isSymbolicLink() && isLinkToFile(path))) files.push(path);
+      else if (entry.isFile() || (entry.isSymbolicLink() && isFile(path))) files.push(path);
     }
     if (files.length + open.length > MAX_FILES_IN_FOLDER)
       throw new UsageError(`${folder} has more than ${MAX_FILES_IN_FOLDER} files and folders`, {
@@ -43,7 +43,7 @@ function readFolderEntries(folder: string): readonly Dirent[] {
   }
 }
 
-function isLinkToFile(path: string): boolean {
+export function isFile(path: string): boolean {
   try {
     return statSync(path).isFile();
   } catch {

@@ -6,7 +6,7 @@ import { UsageError } from '../util/errors.ts';
 import { nearestName } from '../util/suggest.ts';
 import { pluralize, truncateMiddle } from '../util/text.ts';
 import { describeUnusualSpace, UNUSUAL_SPACE_HINT } from './user-file.ts';
-import { isMapping, parseYaml, type YamlDocument } from './yaml-documents.ts';
+import { isMapping, parseYaml, type YamlDocument, type ScalarReader } from './yaml-documents.ts';
 
 type YamlKeyPath = TopologyProblem['path'];
 
@@ -20,6 +20,7 @@ interface YamlErrorContext {
   readonly hint: string;
   /** Text that is appended to a problem if the file does not set the key in question. */
   readonly leftOut?: string;
+  readonly readScalar?: ScalarReader;
 }
 
 export class LocatedYaml {
@@ -70,6 +71,14 @@ export class LocatedYaml {
     throw this.unusable(this.problems(schema, value));
   }
 
+  /** Like `parse`, for a value that comes from a part of the file. */
+  parseAt<T>(path: YamlKeyPath, schema: z.ZodType<T>, value: unknown): T {
+    const read = schema.safeParse(value, { error: describeExpectedType });
+    if (read.success) return read.data;
+    const problems = read.error.issues.flatMap((issue) => describeIssue(issue, schema, value));
+    throw this.unusable(problems.map((problem) => ({ ...problem, path: [...path, ...problem.path] })));
+  }
+
   /** Returns the places where the file violates the schema. */
   problems(schema: z.ZodType, value = this.value): readonly TopologyProblem[] {
     const { error } = schema.safeParse(value, { error: describeExpectedType });
@@ -105,7 +114,7 @@ function parseDocumentsOrThrow(
   kind: YamlErrorContext,
   isForeign: boolean,
 ): readonly YamlDocument[] {
-  const { documents, mistakes } = parseYaml(text, isForeign);
+  const { documents, mistakes } = parseYaml(text, isForeign, kind.readScalar);
   if (mistakes.length > 0)
     throw invalidFileError(
       fileName,

@@ -1,8 +1,8 @@
 // Reads the manifests of the user's application, and checks what can be checked without a cluster.
 import { z } from 'zod';
-import { APPLICATION_LABEL } from '../domain/workloads/application.ts';
 import { UsageError } from '../util/errors.ts';
 import { listFilesRecursively, isFolder } from './folders.ts';
+import { kubernetesScalar } from './kubernetes-scalars.ts';
 import { LocatedYaml, valueAtPath } from './located-yaml.ts';
 import { readUserFile } from './user-file.ts';
 import { isMapping } from './yaml-documents.ts';
@@ -20,10 +20,9 @@ export interface ApplicationManifest {
   readonly reference: ManifestObjectReference;
   /** The absolute path of the object's file. */
   readonly file: string;
-  /**
-   * The object to apply. It has the application label, and its containers use the pull policy IfNotPresent, because a lab cannot reach a
-   * registry.
-   */
+  /** The object's "file:line". */
+  readonly at: string;
+  /** The object to apply. Its containers use the pull policy IfNotPresent, because a lab cannot reach a registry. */
   readonly object: object;
   /** The images of the object's containers, each with its "file:line". */
   readonly images: readonly { readonly name: string; readonly at: string }[];
@@ -31,7 +30,8 @@ export interface ApplicationManifest {
 
 const MANIFEST_ERROR_CONTEXT = {
   what: 'manifest',
-  hint: 'name only files that kubectl apply -f accepts; render charts and kustomizations into a file first',
+  readScalar: kubernetesScalar,
+  hint: 'name only files that kubectl apply -f accepts; install charts and kustomizations with application.commands',
 };
 
 const kubernetesObjectSchema = z.looseObject(
@@ -41,22 +41,21 @@ const kubernetesObjectSchema = z.looseObject(
     metadata: z.looseObject(
       {
         name: z.string('a name'),
-        namespace: z.string('a name').optional(),
-        labels: z.record(z.string(), z.string('a text in quotes')).nullish(),
+        namespace: z.string('a name').nullish(),
+        labels: z.record(z.string(), z.string('a text in quotes').nullable()).nullish(),
       },
       'a mapping with name',
     ),
   },
   'an object of Kubernetes, with apiVersion, kind and metadata',
 );
-const kubernetesListSchema = z.looseObject({ items: z.array(kubernetesObjectSchema, 'a list of objects') });
 
 /** The path of the pod spec in each built-in workload kind. */
 const POD_SPEC_PATH_BY_KIND: Readonly<Record<string, ManifestKeyPath>> = {
   Pod: ['spec'],
   CronJob: ['spec', 'jobTemplate', 'spec', 'template', 'spec'],
   ...Object.fromEntries(
-    ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'Job'].map((kind) => [
+    ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'ReplicationController', 'Job'].map((kind) => [
       kind,
       ['spec', 'template', 'spec'],
     ]),
@@ -81,20 +80,40 @@ export function listManifestFiles(path: string): readonly string[] {
 }
 
 function readManifestFile(file: string): readonly ApplicationManifest[] {
-  return LocatedYaml.documents(
-    readUserFile(file, MANIFEST_ERROR_CONTEXT.what),
-    file,
-    MANIFEST_ERROR_CONTEXT,
-  ).flatMap((document) => {
-    const placeOf = (path: ManifestKeyPath): string => `${file}:${document.lineOf(path)}`;
-    if (valueAtPath(document.value, ['kind']) !== 'List')
-      return { file, ...prepareManifest(document.parse(kubernetesObjectSchema), placeOf) };
-    const { items } = document.parse(kubernetesListSchema);
-    return items.map((item, index) => ({
-      file,
-      ...prepareManifest(item, (path) => placeOf(['items', index, ...path])),
-    }));
-  });
+  const text = readUserFile(file, MANIFEST_ERROR_CONTEXT.what);
+  return LocatedYaml.documents(separateJsonObjects(text), file, MANIFEST_ERROR_CONTEXT).flatMap((document) =>
+    flattenLists(document.value, []).flatMap(({ value, path }) => {
+      if (isOtherHelmHook(value)) return [];
+      const object = document.parseAt(path, kubernetesObjectSchema, value);
+      return { file, ...prepareManifest(object, (keys) => `${file}:${document.lineOf([...path, ...keys])}`) };
+    }),
+  );
+}
+
+/** kubectl reads several JSON objects from one file, as jq writes them. The separators add no lines. */
+function separateJsonObjects(text: string): string {
+  return /^\s*\{\s*"/.test(text) ? text.replaceAll(/(?<=\}\r?\n)(\s*)^\{/gm, '$1--- {') : text;
+}
+
+/** The items of a list such as RoleList need not repeat its version and kind. */
+function flattenLists(
+  value: unknown,
+  path: ManifestKeyPath,
+): readonly { readonly value: unknown; readonly path: ManifestKeyPath }[] {
+  const { apiVersion, kind, items } = isMapping(value) ? value : {};
+  const isList =
+    typeof kind === 'string' && kind.endsWith('List') && (items === null || Array.isArray(items));
+  if (!isList) return [{ value, path }];
+  const inherited = kind !== 'List' && { apiVersion, kind: kind.replace(/List$/, '') };
+  return (items ?? []).flatMap((item: unknown, index) =>
+    flattenLists(isMapping(item) ? { ...inherited, ...item } : item, [...path, 'items', index]),
+  );
+}
+
+/** helm template also prints a chart's tests, and its hooks for upgrades and deletion, which an installation must not run. */
+function isOtherHelmHook(object: unknown): boolean {
+  const hooks = valueAtPath(object, ['metadata', 'annotations', 'helm.sh/hook']);
+  return typeof hooks === 'string' && !hooks.includes('-install');
 }
 
 function prepareManifest(
@@ -102,7 +121,6 @@ function prepareManifest(
   placeOf: (path: ManifestKeyPath) => string,
 ): Omit<ApplicationManifest, 'file'> {
   const object = structuredClone(given);
-  object.metadata.labels = { ...object.metadata.labels, [APPLICATION_LABEL.name]: APPLICATION_LABEL.value };
   const spec = Object.hasOwn(POD_SPEC_PATH_BY_KIND, object.kind)
     ? POD_SPEC_PATH_BY_KIND[object.kind]
     : undefined;
@@ -117,6 +135,10 @@ function prepareManifest(
     });
   });
   const { apiVersion, kind, metadata } = object;
-  const reference = { apiVersion, kind, metadata: { name: metadata.name, namespace: metadata.namespace } };
-  return { reference, object, images };
+  const reference = {
+    apiVersion,
+    kind,
+    metadata: { name: metadata.name, namespace: metadata.namespace || undefined },
+  };
+  return { reference, at: placeOf([]), object, images };
 }

@@ -56,11 +56,15 @@ export function loadTopology(
   nameOrPath = 'reference',
   purpose: TopologyPurpose = 'analysis',
 ): LoadedTopology {
-  const isPath = /[\\/]|\.(ya?ml|json)$/i.test(nameOrPath);
+  const isPath = isTopologyPath(nameOrPath);
   const name = resolveFormerName(nameOrPath);
   if (!isPath && !listTopologies().includes(name)) throw unknownTopologyError(nameOrPath);
   const path = isPath ? nameOrPath : join(BUILT_IN_TOPOLOGY_DIR, `${name}.yaml`);
   return parseTopology(readUserFile(path, 'topology'), path, purpose);
+}
+
+export function isTopologyPath(nameOrPath: string): boolean {
+  return /[\\/]|\.(ya?ml|json)$/i.test(nameOrPath);
 }
 
 /** Returns the names of the built-in topologies. */
@@ -220,12 +224,13 @@ function resolveUserFileKeys({ files = {}, kubeadm = [] }: TopologyFile, folder:
 }
 
 function resolveApplicationPaths(
-  { manifests = [], images = [] }: ApplicationPlan,
+  { manifests = [], images = [], commands }: ApplicationPlan,
   folder: string,
 ): ApplicationPlan {
   return {
     manifests: manifests.map((path) => resolveUserPath(folder, path)),
     images: images.map((image) => (isImageArchive(image) ? resolveUserPath(folder, image) : image)),
+    ...(commands && { commands, folder }),
   };
 }
 

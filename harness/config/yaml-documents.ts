@@ -55,8 +55,14 @@ export interface ParsedYaml {
   readonly mistakes: readonly string[];
 }
 
-/** @param isForeign true for another program's file, which may be larger and may repeat keys (the last value wins, as in kubectl) */
-export function parseYaml(text: string, isForeign = false): ParsedYaml {
+/** Gives a scalar without quotes or a tag its value. */
+export type ScalarReader = (text: string) => unknown;
+
+/**
+ * @param isForeign true for another program's file, which may be larger and may repeat keys (the last value wins, as in kubectl)
+ * @param readScalar by default, scalars have their values of YAML 1.2
+ */
+export function parseYaml(text: string, isForeign = false, readScalar?: ScalarReader): ParsedYaml {
   const limits = isForeign ? FOREIGN_FILE_LIMITS : HOLDFAST_FILE_LIMITS;
   const excess = findExceededYamlLimit(text, limits.tokens);
   if (excess) return tooLargeResult(text, excess.offset, excess.what);
@@ -69,7 +75,7 @@ export function parseYaml(text: string, isForeign = false): ParsedYaml {
     if (mistakes.length < MAX_REPORTED_YAML_ERRORS) mistakes.push(`${line}:${col}: invalid YAML: ${what}`);
   };
   const documents: YamlDocument[] = [];
-  const expansion = new YamlAliasExpander(isForeign, limits);
+  const expansion = new YamlAliasExpander(isForeign, limits, readScalar);
   for (const { contents, errors } of parsed) {
     for (const { pos, message, code } of errors)
       mistake(pos[0], code === 'RESOURCE_EXHAUSTION' ? TOO_DEEP_MESSAGE : message);
@@ -137,13 +143,15 @@ class YamlAliasExpander {
   readonly #targets = new Map<ParsedNode, ParsedNode>();
   readonly #seen = new Set<ParsedNode>();
   readonly #limits: YamlSizeLimits;
+  readonly #readScalar: ScalarReader | undefined;
   /** Values and characters are counted across all documents of the file. */
   #values = 0;
   #characters = 0;
 
-  constructor(mayRepeatKeys: boolean, limits: YamlSizeLimits) {
+  constructor(mayRepeatKeys: boolean, limits: YamlSizeLimits, readScalar?: ScalarReader) {
     this.#mayRepeatKeys = mayRepeatKeys;
     this.#limits = limits;
+    this.#readScalar = readScalar;
   }
 
   valueOfDocument(contents: ParsedNode | null): unknown {
@@ -161,7 +169,10 @@ class YamlAliasExpander {
       this.#anchors.set(node.anchor, node);
     }
     if (isMap(node)) return this.#mapping(node, depth + 1);
-    return isSeq(node) ? node.items.map((item) => this.valueOf(item, depth + 1)) : node.value;
+    if (isSeq(node)) return node.items.map((item) => this.valueOf(item, depth + 1));
+    return this.#readScalar && node.type === 'PLAIN' && !node.tag
+      ? this.#readScalar(node.source)
+      : node.value;
   }
 
   #count(node: ParsedNode, text: string): void {

@@ -43,6 +43,10 @@ export interface ApplicationPlan {
   readonly manifests?: readonly string[];
   /** Image names in the local Docker Engine, and absolute paths of image archives. Images that the manifests use need not be listed. */
   readonly images?: readonly string[];
+  /** Shell commands that install more of the application, such as helm install. They run on this machine. */
+  readonly commands?: readonly string[];
+  /** The working directory of the commands, which is the folder of the topology. */
+  readonly folder?: string;
 }
 
 /** A host with the role "balancer" runs HAProxy or nginx, and can hold the VIP. */

@@ -8,7 +8,8 @@ import type { Violation, ViolationSubject } from './violations/schema.ts';
 
 export type Explanation = Pick<CheckResult, 'explanation' | 'reason'>;
 
-export interface CheckJudgement extends Explanation, Pick<CheckResult, 'verdict' | 'measured' | 'moment'> {
+export interface CheckJudgement
+  extends Explanation, Pick<CheckResult, 'verdict' | 'measured' | 'moment' | 'output'> {
   /** The limit that was applied. Defaults to the `limit` of the check. */
   readonly limit?: string;
   /** The verdicts on single requirements. By default, the whole judgement counts as one requirement with the subject of the check. */

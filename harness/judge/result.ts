@@ -11,7 +11,7 @@ import { CAPABILITIES } from '../record/capabilities.ts';
 import type { Evidence } from '../record/events.ts';
 import { EXIT_CODES, type ExitCode } from '../util/errors.ts';
 import { runTimestampSchema, durationMsSchema } from '../util/schema.ts';
-import { workloadResultFields } from './bystanders/schema.ts';
+import { workloadResultFields, checkOutputSchema } from './bystanders/schema.ts';
 import { runCauseFields, scenarioCausesSchema } from './causes/schema.ts';
 import { watchResultFields } from './cluster-changes-schema.ts';
 import { designChangeResultSchema } from './design-change-schema.ts';
@@ -73,6 +73,7 @@ const checkResultSchema = readonlyObject({
     .optional()
     .describe('when it was not met; absent when it passed or is not about a certain time'),
   accepted: z.literal(true).optional().describe('set if holdfast.yaml accepts each of its violations'),
+  output: checkOutputSchema,
 });
 
 const faultResultSchema = readonlyObject({

@@ -7,6 +7,7 @@ import type { SettingPlace } from '../domain/topology/file-settings.ts';
 import type { VrrpInstance } from '../domain/vrrp.ts';
 import type { AcceptedWeakness } from '../domain/weakness.ts';
 import type { ClockOrigin } from '../util/clock.ts';
+import type { CommandChecked, UnreadyApplication } from './application.ts';
 import type { DesignChange } from './design-change.ts';
 import type { FaultEvent, FaultHealed } from './fault-events.ts';
 import type { LogsCollected } from './logs.ts';
@@ -103,6 +104,8 @@ export interface ScenarioStarted {
   readonly hypothesis: string;
   /** The names of the checks that judge the scenario. */
   readonly checks: readonly string[];
+  /** The names of the user's commands that judge the scenario too. */
+  readonly commandChecks?: readonly string[];
   /** The limits that the check limits-kept enforces, such as "api outage 5s". */
   readonly limits?: readonly string[];
   /** The scenario injects no fault, so nothing may fail. */
@@ -139,6 +142,8 @@ export interface SteadyStateEvent {
   readonly findings: readonly string[];
   /** The findings of the conditions that do not hold. The field is absent if `ok` is true. */
   readonly unmet?: readonly string[];
+  /** Set if every condition holds except that for the user's application. */
+  readonly application?: UnreadyApplication | undefined;
   /** How many milliseconds were spent waiting for each condition. Older records lack this field. */
   readonly waitedMs?: Readonly<Record<string, number>>;
 }
@@ -261,6 +266,7 @@ export type JournalEvent =
   | ClusterLinted
   | ScenarioStarted
   | CommandRan
+  | CommandChecked
   | VrrpConfigured
   | SteadyStateEvent
   | RequiredStateEvent

@@ -9,6 +9,7 @@ const SECRET_FIELDS_BY_PARENT: ReadonlyMap<string, readonly string[]> = new Map(
   ['keepalived', ['authPass']],
   ['power', ['off', 'on']],
   ['upgrade', ['kubeadm', 'kubelet', 'flags']],
+  ['application', ['commands']],
   ['ssh', ['proxyCommand']],
 ]);
 

@@ -14,7 +14,14 @@ import { releaseFacts } from '../domain/release-facts.ts';
 import { resolveHostList } from '../domain/topology/host-lists.ts';
 import { describePlan, type Topology } from '../domain/topology/topology.ts';
 import { formatVerdictTime } from '../util/text.ts';
-import type { FaultHealed, FaultPrepared, IncompleteLog, JournalEvent, LogName } from './events.ts';
+import type {
+  FaultHealed,
+  FaultPrepared,
+  IncompleteLog,
+  JournalEvent,
+  LogName,
+  SteadyStateEvent,
+} from './events.ts';
 import type { ProbeDefinition } from './observations.ts';
 
 // Cluster records. In the old format, a lab had only a topology, and an attached cluster had its description under `found`.
@@ -130,11 +137,26 @@ function upgradeSentences(event: JournalEvent): JournalEvent {
 }
 
 function withFieldsFromSentences(event: JournalEvent): JournalEvent {
-  if (event.type === 'steady' && !event.ok)
-    return { unmet: event.findings.filter(isLegacyUnmetFinding), ...event };
+  if (event.type === 'steady' && !event.ok) {
+    const { unmet = event.findings.filter(isLegacyUnmetFinding) } = event;
+    return { unmet, ...parseLegacyUnreadyApplication(unmet), ...event };
+  }
   if (event.type === 'logs.collected')
     return { incomplete: event.missing.flatMap(parseLegacyMissingLog), ...event };
   return event;
+}
+
+/** Earlier versions named an application's workloads only in the finding, such as "statefulsets/shop/db (1 of 2)". */
+function parseLegacyUnreadyApplication([only = '', ...others]: readonly string[]): Pick<
+  SteadyStateEvent,
+  'application'
+> {
+  if (others.length > 0 || !only.startsWith('the application is ready: no')) return {};
+  const parts = [...only.matchAll(/\w+\/(\S+\/\S+) \((\d+ of \d+)\)/g)].map(([, name = '', ready = '']) => ({
+    name,
+    reason: `${ready} pods are ready`,
+  }));
+  return parts.length > 0 ? { application: { parts, output: [] } } : {};
 }
 
 /** Earlier versions wrote all times in milliseconds. The pattern leaves out the second number of "900–1100 ms" and "50 ± 1000 ms". */

@@ -47,8 +47,11 @@ export interface ExperimentFrame<Clock extends RunClock = RunClock> extends Star
   readonly note: (text: string) => void;
   /** Records in the journal that the action is ending early, and why. */
   readonly interrupt: (reason: string) => void;
-  /** Registers a cleanup. Cleanups run in reverse order, however the action ends, and even if other cleanups fail. */
-  readonly atEnd: (cleanup: ExperimentCleanup) => void;
+  /**
+   * Registers a cleanup. Cleanups run in reverse order, however the action ends, and even if other cleanups fail.
+   * @returns a function that cancels the cleanup
+   */
+  readonly atEnd: (cleanup: ExperimentCleanup) => () => void;
 }
 
 interface ExperimentCleanup extends Pick<CleanupFailed, 'namespace'> {
@@ -78,7 +81,7 @@ export async function runExperiment<Clock extends RunClock = RunClock>(
   const { journal, origin, clock: monotonic } = startRun(folder, plan.details);
   const clock = plan.clock?.(monotonic) ?? (monotonic as Clock);
   const reports = new IncrementalReportWriter(folder, (error) => caller.note(explainError(error)));
-  const cleanups: ExperimentCleanup[] = [];
+  const cleanups = new Set<ExperimentCleanup>();
   const frame: ExperimentFrame<Clock> = {
     ...{ folder, journal, origin, clock, reports },
     phase: (title, work) =>
@@ -88,7 +91,10 @@ export async function runExperiment<Clock extends RunClock = RunClock>(
       caller.note(text);
     },
     interrupt: (reason) => journal.append({ type: 'run.interrupted', atMs: clock.now(), reason }),
-    atEnd: (cleanup) => void cleanups.unshift(cleanup),
+    atEnd: (cleanup) => {
+      cleanups.add(cleanup);
+      return () => void cleanups.delete(cleanup);
+    },
   };
   let failure: Error | undefined;
   try {
@@ -98,7 +104,7 @@ export async function runExperiment<Clock extends RunClock = RunClock>(
     failure = asError(caller.signal.aborted ? caller.signal.reason : thrown);
     frame.interrupt(explainError(failure));
   } finally {
-    if (cleanups.length > 0) await runCleanups(frame, cleanups);
+    if (cleanups.size > 0) await runCleanups(frame, [...cleanups].reverse());
   }
   finishRun(frame);
   const report = plan.isJournalOnly ? reports.judge() : await reports.write();

@@ -57,7 +57,11 @@ export async function finishAndJudgeScenario(
   return { outcome: isFinal || !isUndecided(verdict) ? 'done' : verdict, result: last };
 }
 
-/** A retry is pointless after a refused fault, which would be refused again, and after a maintenance step, which cannot be repeated. */
+/**
+ * A retry is pointless after a refused fault, which would be refused again, after a maintenance step, which cannot be repeated, and with an
+ * application that has had its time to get ready.
+ */
 function rulesOutRetry(event: JournalEvent): boolean {
+  if (event.type === 'steady') return event.when === 'before' && event.application !== undefined;
   return event.type === 'fault.refused' || (event.type === 'fault.prepared' && event.changes !== undefined);
 }

@@ -48,7 +48,7 @@ import { requirePowerCommands } from './scenario-preview.ts';
 import { ScenarioProcess } from './scenario-process.ts';
 import { parallelLabCount, runOnParallelLabs } from './shards/parallel-labs.ts';
 import { withCluster } from './testbeds/find.ts';
-import { obtainTestbedForRun } from './testbeds/for-run.ts';
+import { obtainTestbedForRun, registerLabRemoval } from './testbeds/for-run.ts';
 import { cleanUpUnlessTakenOver } from './testbeds/locks.ts';
 import { prepareRecorderConfig, requireRestartsAreSafe, surveyTestbed } from './testbeds/surveyed.ts';
 
@@ -129,15 +129,14 @@ async function prepareClusterAndRun(context: RunContext, open: OpenRunResources)
   try {
     const found = await obtainTestbedForRun(context, provider);
     open.testbed = found;
-    if (found.descriptor.runId === folder.id && !request.keep)
-      context.atEnd({ name: 'removing the cluster', what: 'lab', work: () => provider.destroy(folder.id) });
+    const keepLabAndThrow = await registerLabRemoval(context, found, provider);
     const lock = await takeClusterLock(context, found);
     const isRecovering =
       found.descriptor.runId !== folder.id && (await healLeftoversOfKilledRuns(context, found, lock));
     await lock.requireHeld();
-    await installApplicationInLab(found, context.application, context);
+    await installApplicationInLab(found, context.application, context).catch(keepLabAndThrow);
     const survey = await surveyTestbed(context, found, provider, signal);
-    const measured = await prepareRecorderConfig(context, survey.testbed, request);
+    const measured = await prepareRecorderConfig(context, survey.testbed, request).catch(keepLabAndThrow);
     const [testbed] = await Promise.all([
       survey.inspected(),
       isRecovering || startProbesEarly(request, recorder, measured),

@@ -128,7 +128,13 @@ export async function previewScenarioDefinition(
   const { hypothesis, limits, lastingChanges } = definition;
   const { topology } = request.clusterRecord;
   const isRepaired = !hasOwnDesign(topology) && mayRepairStaleVipState(topology, definition, 'after');
-  const otherChanges = [...(definition.otherChanges ?? []), ...(isRepaired ? [STALE_VIP_REPAIR_NOTE] : [])];
+  const otherChanges = [
+    ...(definition.otherChanges ?? []),
+    ...(definition.commandChecks ?? []).map(
+      (one) => `runs your check "${one.name}" on this machine, as the cluster's administrator`,
+    ),
+    ...(isRepaired ? [STALE_VIP_REPAIR_NOTE] : []),
+  ];
   const declaresNoFault = Object.keys(definition.faults).length === 0;
   const isUndeclared = definition.faultless === false && !lastingChanges && declaresNoFault;
   const hasLength = !declaresNoFault || isUndeclared || definition.plannedMs !== undefined;

@@ -5,14 +5,14 @@ import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import type { RunScenarioMessage } from '../scenario/context.ts';
 import { loadScenario } from '../scenario/files.ts';
-import { bodyLimitMs } from '../scenario/time-limits.ts';
+import { scenarioLimitMs } from '../scenario/time-limits.ts';
 import { isChildRunning, forkHoldfastProcess } from '../util/processes/own-process.ts';
 import { MaskedLog } from './masked-log.ts';
 
 /** How long the process may take to exit after SIGTERM, before it gets SIGKILL. */
 const SIGKILL_GRACE_MS = 5_000;
 /**
- * The process is killed if a scenario takes this much longer than the limit of its body. This is a last resort: every wait in a scenario
+ * The process is killed if a scenario takes this much longer than its limit. This is a last resort: every wait in a scenario
  * has a shorter timeout.
  */
 const MAX_SCENARIO_OVERHEAD_MS = 12 * 60_000;
@@ -36,13 +36,13 @@ export class ScenarioProcess {
   async perform(context: RunScenarioMessage): Promise<void> {
     // A load error is ignored here, because the child process loads the scenario too and reports the error.
     const definition = await loadScenario(context.scenario).catch(() => undefined);
-    const bodyMs = definition ? bodyLimitMs({ ...context, definition }) : 0;
+    const limitMs = definition ? scenarioLimitMs({ ...context, definition }) : 0;
     const child = this.#ensureRunning();
     const waiting = new AbortController();
     const ended = Promise.race([once(child, 'message', waiting), once(child, 'exit', waiting)]);
     const end = (): void => terminateChildProcess(child);
     this.#signal.addEventListener('abort', end, { once: true });
-    const limit = setTimeout(end, MAX_SCENARIO_OVERHEAD_MS + bodyMs);
+    const limit = setTimeout(end, MAX_SCENARIO_OVERHEAD_MS + limitMs);
     child.send(context);
     if (this.#signal.aborted) end();
     await ended;

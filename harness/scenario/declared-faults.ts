@@ -5,6 +5,7 @@ import { isZoneTarget } from '../domain/zones.ts';
 import { HoldfastError } from '../util/errors.ts';
 import { unknownNameError } from '../util/suggest.ts';
 import type { FaultToInject } from './injections.ts';
+import { isPodTarget, splitTargetList } from './pod-targets.ts';
 import { faultHeadline } from './safety/preview.ts';
 import { isRoleTarget, type Target, type Targets } from './targets.ts';
 
@@ -70,17 +71,19 @@ export async function resolveDeclaredFault(
   );
 }
 
-/** Replaces roles and zones in the parameter `to` with host names, because a fault can resolve only names that follow from the topology. */
+/** Replaces roles, zones and pods in the parameter `to` with host names, because a fault can resolve only names that follow from the topology. */
 export async function resolveHostsInParams(
   params: FaultParams,
   hosts: (target: Targets) => Promise<readonly string[]>,
 ): Promise<FaultParams> {
   const { to } = params;
   if (typeof to !== 'string') return params;
-  const parts = to.split(',').map((part) => part.trim());
+  const parts = splitTargetList(to);
   const named = await Promise.all(
     parts.map(async (part) =>
-      isZoneTarget(part) || (isRoleTarget(part) && !['masters', 'nodes', 'all'].includes(part))
+      isZoneTarget(part) ||
+      isPodTarget(part) ||
+      (isRoleTarget(part) && !['masters', 'nodes', 'all'].includes(part))
         ? hosts(part)
         : part,
     ),

@@ -6,6 +6,7 @@ import type { MaintenanceOperation } from '../maintenance/operation.ts';
 import type { ProbeSelection } from '../measure/probes/probe.ts';
 import type { Logapi } from '../measure/workload/logapi.ts';
 import type { ClusterRequirement } from '../domain/facts.ts';
+import type { ShellCommand } from '../util/processes/shell-command.ts';
 import type { DeclaredFault, DeclaredFaults } from './declared-faults.ts';
 import type { Injection } from './injections.ts';
 import type { FaultOrder } from './order.ts';
@@ -27,6 +28,8 @@ export interface ScenarioDefinition<FaultName extends string = string> {
   readonly faultless?: boolean;
   /** Checks to run in addition to the checks that apply to every scenario. */
   readonly checks?: readonly CheckName[];
+  /** Shell commands that run on this machine with the cluster's kubeconfig. Each must pass before the fault, and decides after the recovery. */
+  readonly commandChecks?: readonly (ShellCommand & { readonly name: string })[];
   /** The outage and availability limits that the cluster must keep, such as "api outage 5s" or "service availability 99.5%". */
   readonly limits?: readonly string[];
   /** Which probes run, and how often. By default, all probes run, each at its own interval. */
@@ -90,6 +93,10 @@ export function scenario<FaultName extends string>(
 export function scenario(definition: ScenarioDefinition | LegacyScenarioDefinition): ScenarioDefinition {
   if (definition.faults === undefined) return adaptLegacyScenario(definition);
   return { ...definition, checks: [...(definition.checks ?? []), ...RECOVERY_CHECKS] };
+}
+
+export function isFaultless({ faultless, faults }: ScenarioDefinition): boolean {
+  return faultless ?? Object.keys(faults).length === 0;
 }
 
 /** The operations that the body of a scenario can use. They are recorded in the journal. */

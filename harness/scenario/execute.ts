@@ -1,11 +1,11 @@
 // Runs one scenario: waits for steady state, starts the measurement, injects and heals the faults, and waits for steady state again. The
 // verdict is computed later from the journal.
 import { Cluster, asPublicCluster } from '../cluster/cluster.ts';
-import type { HostStates } from '../cluster/state/host-state.ts';
 import { resolveChecks } from '../judge/checks/index.ts';
 import { describeLeftovers } from '../judge/results/cleanliness.ts';
 import type { Description } from '../domain/description.ts';
 import { missingRequirement } from '../domain/facts.ts';
+import type { UnreadyApplication } from '../record/application.ts';
 import type {
   FingerprintTaken,
   JournalEvent,
@@ -15,17 +15,13 @@ import type {
   VrrpConfigured,
 } from '../record/events.ts';
 import { asError, EnvironmentError, explainError } from '../util/errors.ts';
-import { sleepFor, raceWithAbortSignal, withTimeout } from '../util/wait.ts';
+import { raceWithAbortSignal, withTimeout } from '../util/wait.ts';
 import { AbortMonitor } from './abort-monitor.ts';
+import { runCommandChecks } from './command-checks.ts';
 import type { ExecuteScenarioOptions } from './context.ts';
-import type { ScenarioDefinition } from './definition.ts';
+import { isFaultless } from './definition.ts';
 import { FaultInjector, UnavailableFaultError } from './injections.ts';
-import {
-  WORKLOAD_HARM_DELAY_MS,
-  waitForProbesToSucceed,
-  waitForNewPodsToRun,
-  workloadRecoveryTimeoutMs,
-} from './observing.ts';
+import { recoverAndCheck } from './recovery.ts';
 import { UnhealthyClusterError } from './safeguard.ts';
 import { effectiveAbortConditions } from './safety/policy.ts';
 import { ScenarioBodyRunner } from './stage.ts';
@@ -34,14 +30,13 @@ import {
   isLogapiSpread,
   recordHostFingerprints,
   recordNodeStates,
+  requireApplicationBack,
 } from './state.ts';
 import { type FailoverRequests, prepareFailoverRequests, FailoverTester } from './survivor.ts';
 import { bodyLimitMs, scenarioLimitMs } from './time-limits.ts';
 
 /** The timeout is long because the setup of an upgrade copies 130 MB to each host and unpacks it. */
 const SETUP_TIMEOUT_MS = 300_000;
-/** The recovery after healing is measured for at least this long, even if the cluster is steady immediately. */
-const MIN_RECOVERY_MEASUREMENT_MS = 7_000;
 
 /** For this long, the next scenario may reuse the state that the previous scenario recorded at its end. */
 const MAX_HANDOVER_AGE_MS = 30_000;
@@ -52,12 +47,14 @@ type ClusterStateEvent = SteadyStateEvent | FingerprintTaken | HostVitalsEvent |
 export interface ScenarioHandover {
   readonly state: readonly ClusterStateEvent[];
   readonly questionnaire: FailoverRequests | undefined;
+  /** Set if the user's application was not ready at the end. */
+  readonly unready?: Pick<UnreadyApplication, 'since'>;
 }
 
 /**
  * Runs the scenario and writes the journal. Errors of the scenario are recorded, not thrown.
  * @param known the handover from the previous scenario; without it, the cluster is checked again
- * @returns the handover for the next scenario, or undefined if this scenario ended with an error or has a `setting`
+ * @returns the handover for the next scenario, which has no state if this scenario ended with an error or has a `setting`
  */
 export async function executeScenario(
   executed: ExecuteScenarioOptions,
@@ -84,6 +81,7 @@ export async function executeScenario(
     ...(attempt > 1 && { attempt }),
     hypothesis: definition.hypothesis,
     checks: resolveChecks(named).map((check) => check.name),
+    ...(definition.commandChecks && { commandChecks: definition.commandChecks.map((check) => check.name) }),
     ...(limits.length > 0 && { limits }),
     ...(isFaultless(definition) && { faultless: true }),
   });
@@ -102,7 +100,19 @@ export async function executeScenario(
     ...(failure && { error: explainError(failure) }),
     ...(unavailable !== undefined && { unavailable }),
   });
+  const unready = unreadyApplicationAfter(name, recorded, known);
+  if (unready) return { state: [], questionnaire: undefined, unready };
   return failure || definition.setting ? undefined : { state: [...recorded.state.values()], questionnaire };
+}
+
+function unreadyApplicationAfter(
+  scenario: string,
+  { state }: RecordedSoFar,
+  known: ScenarioHandover | undefined,
+): ScenarioHandover['unready'] {
+  const steady = state.get('steady');
+  if (steady?.type !== 'steady') return known?.unready;
+  return steady.application && { since: steady.when === 'before' ? steady.application.since : scenario };
 }
 
 /**
@@ -155,6 +165,7 @@ async function connectAndRunScenario(
   const { testbed, definition } = options;
   const cluster = await Cluster.attach(testbed);
   try {
+    if (known?.unready) await requireApplicationBack(options, cluster, known.unready.since);
     return await withScenarioSetup(options, cluster, () =>
       runBodyAndRecover(options, cluster, recorded, definition.setting ? undefined : known),
     );
@@ -257,6 +268,7 @@ async function runBodyAndRecover(
   const note = (thrown: unknown): undefined => void errors.push(asError(thrown));
   try {
     abortMonitor.start();
+    await runCommandChecks(monitoredOptions, cluster, 'before');
     const body = new ScenarioBodyRunner(monitoredOptions, cluster, injections, survivor).run();
     await withTimeout(`body of ${name}`, bodyLimitMs(options), unlessAborted(abortMonitor.signal, body));
   } catch (thrown) {
@@ -268,7 +280,7 @@ async function runBodyAndRecover(
   const ending = abortMonitor.signal.aborted ? options : monitoredOptions;
   const hostsAfter = signal.aborted
     ? undefined
-    : await waitForFullRecovery(ending, cluster, injections, healedMs).catch(note);
+    : await recoverAndCheck(ending, cluster, injections, healedMs).catch(note);
   abortMonitor.close();
   const [questionnaire] = await Promise.all([
     errors.length === 0 ? prepareNextFailoverRequests(options, cluster) : undefined,
@@ -288,10 +300,6 @@ async function runBodyAndRecover(
   return { questionnaire };
 }
 
-function isFaultless({ faultless, faults }: ScenarioDefinition): boolean {
-  return faultless ?? Object.keys(faults).length === 0;
-}
-
 /**
  * Returns whether the measurement waits for every pending probe pod. If not, it skips the pods that were created after the first pod that
  * ran again.
@@ -303,26 +311,4 @@ function awaitsEveryPod({ definition, limits = [] }: ExecuteScenarioOptions): bo
 /** Throws as soon as the signal is aborted, even if `work` ignores the signal. */
 async function unlessAborted(signal: AbortSignal, work: Promise<void>): Promise<void> {
   if (!(await raceWithAbortSignal(signal, work))) signal.throwIfAborted();
-}
-
-/** Waits for steady state, and then until all probes succeed again, so that the journal contains the end of every outage. */
-async function waitForFullRecovery(
-  options: ExecuteScenarioOptions,
-  cluster: Cluster,
-  injections: FaultInjector,
-  healedMs: number,
-): Promise<HostStates | undefined> {
-  const { clock, signal, definition, measuring } = options;
-  const untilMs = healedMs + (isFaultless(definition) ? 0 : MIN_RECOVERY_MEASUREMENT_MS);
-  await injections.settle(signal);
-  const hosts = await waitAndRecordSteadyState(options, cluster, 'after');
-  const patienceMs = workloadRecoveryTimeoutMs(options);
-  await sleepFor(
-    Math.max(patienceMs === undefined ? 0 : WORKLOAD_HARM_DELAY_MS, untilMs - clock.now()),
-    signal,
-  );
-  const observed = { live: measuring.live, topology: cluster.topology, signal };
-  if (!isFaultless(definition)) await waitForNewPodsToRun(observed, healedMs, () => clock.now());
-  await waitForProbesToSucceed(measuring.live, signal, patienceMs);
-  return hosts;
 }

@@ -1,15 +1,21 @@
 // Records the state of the cluster before, during and after a scenario.
 import pRetry from 'p-retry';
 import type { Cluster } from '../cluster/cluster.ts';
+import { withEvidence } from '../cluster/state/application-evidence.ts';
+import { findUnreadyParts } from '../cluster/state/application.ts';
 import { takeFingerprint } from '../cluster/state/fingerprint.ts';
 import type { HostStates } from '../cluster/state/host-state.ts';
-import { inspectSteadyState, createSteadyStatePoller } from '../cluster/state/steady.ts';
+import {
+  inspectSteadyState,
+  createSteadyStatePoller,
+  APPLICATION_CONDITION,
+} from '../cluster/state/steady.ts';
 import { POD_START_MS, LOGAPI_TOLERATION_MS } from '../model/timers.ts';
 import { Logapi } from '../measure/workload/logapi.ts';
 import { hostsWithRole } from '../domain/description.ts';
 import { releaseFactsOf } from '../domain/facts.ts';
 import type { FingerprintTaken, SteadyStateEvent } from '../record/events.ts';
-import { asError } from '../util/errors.ts';
+import { asError, HoldfastError } from '../util/errors.ts';
 import { scaleTimeout } from '../util/timeout-scale.ts';
 import { type PollResult, sleepFor, waitFor } from '../util/wait.ts';
 import type { ExecuteScenarioOptions } from './context.ts';
@@ -26,6 +32,9 @@ const STEADY_POLL_INTERVAL_MS = 2_000;
  */
 const FINGERPRINT_MATCH_TIMEOUT_MS = 45_000;
 const LOGAPI_RESTORED_CONDITION = 'initial state of logapi';
+
+/** The cluster is steady, but the user's application is not ready. The journal has the details. */
+export class ApplicationNotReadyError extends HoldfastError {}
 
 /** Waits for steady state and records the result, even after a timeout. An aborted wait records nothing, because it proves nothing. */
 export async function waitAndRecordSteadyState(
@@ -75,13 +84,40 @@ export async function waitAndRecordSteadyState(
     return hosts;
   } catch (thrown) {
     signal.throwIfAborted();
-    const { findings, broken } = await inspectSteadyState(cluster);
-    const unmet = broken.map(({ line }) => line);
-    recorder.append({ type: 'steady', atMs: clock.now(), when, ok: false, findings, unmet, waitedMs });
-    throw thrown;
+    const found = await describeUnsteadyState(cluster);
+    recorder.append({ type: 'steady', atMs: clock.now(), when, ok: false, ...found, waitedMs });
+    throw found.application ? new ApplicationNotReadyError(asError(thrown).message) : thrown;
   } finally {
     if (!signal.aborted) await recordNodeStates(options, cluster);
   }
+}
+
+async function describeUnsteadyState(
+  cluster: Cluster,
+): Promise<Pick<SteadyStateEvent, 'findings' | 'unmet' | 'application'>> {
+  const { findings, broken } = await inspectSteadyState(cluster);
+  const isOnlyApplication = broken.length === 1 && broken[0]?.condition === APPLICATION_CONDITION;
+  // If the pods cannot be read, the application is not blamed.
+  const parts = isOnlyApplication ? await findUnreadyParts(cluster).catch(() => []) : [];
+  const application = parts.length > 0 ? await withEvidence(cluster.patient, parts) : undefined;
+  return { findings, unmet: broken.map(({ line }) => line), application };
+}
+
+/**
+ * Ends a scenario without another wait for an application that has had its time already.
+ * @param since the scenario from which the application did not recover, or undefined if it was not ready from the start
+ * @throws ApplicationNotReadyError
+ */
+export async function requireApplicationBack(
+  { recorder, clock }: ExecuteScenarioOptions,
+  cluster: Cluster,
+  since: string | undefined,
+): Promise<void> {
+  const { application, ...found } = await describeUnsteadyState(cluster);
+  if (!application) return;
+  const state = { ...found, application: { ...application, since } };
+  recorder.append({ type: 'steady', atMs: clock.now(), when: 'before', ok: false, ...state });
+  throw new ApplicationNotReadyError('the application is still not ready');
 }
 
 /**

@@ -7,12 +7,16 @@ import { hostAliases } from '../domain/topology/host-names.ts';
 import { isZoneTarget, hostsByZoneTarget } from '../domain/zones.ts';
 import { EnvironmentError, HoldfastError, UsageError } from '../util/errors.ts';
 import { unknownNameError } from '../util/suggest.ts';
+import { hostsOfPodTarget, isPodTarget, parsePodTarget, splitTargetList } from './pod-targets.ts';
 
 /** Returns the next random number in [0, 1), derived from the seed of the run. */
 export type RandomSource = () => number;
 
 /** Finds the hosts that have a role, either in the running cluster or from the topology alone. */
-export type RoleLookup = Pick<Cluster, 'topology' | 'vipHolders' | 'etcdLeader' | 'leaseHolder'>;
+export type RoleLookup = Pick<
+  Cluster,
+  'topology' | 'vipHolders' | 'etcdLeader' | 'leaseHolder' | 'nodesOfPods'
+>;
 
 export interface TargetContext {
   readonly cluster: RoleLookup;
@@ -66,8 +70,9 @@ const TARGET_SELECTORS = {
   ],
 } satisfies Record<string, readonly [summary: string, select: TargetSelector]>;
 
-/** A role such as vip-holder, a position such as master2, or a zone such as zone:a. */
-export type Target = keyof typeof TARGET_SELECTORS | `master${number}` | `node${number}` | `zone:${string}`;
+/** A role such as vip-holder, a position such as master2, a zone such as zone:a, or pods such as pods:shop/app=db. */
+export type Target =
+  keyof typeof TARGET_SELECTORS | `master${number}` | `node${number}` | `zone:${string}` | `pods:${string}`;
 export type Targets = Target | readonly Target[];
 const HOST_POSITION_PATTERN = /^(master|node)\d+$/;
 
@@ -77,17 +82,22 @@ export class MissingHostError extends EnvironmentError {}
 export const TARGET_SUMMARIES = [
   ...Object.entries(TARGET_SELECTORS).map(([name, [summary]]) => ({ name, summary })),
   { name: 'zone:<name>', summary: 'all hosts with that zone in the topology' },
+  {
+    name: 'pods:<namespace>/<labels>',
+    summary: 'the hosts of the running pods with these labels, such as pods:shop/app=db,role=master',
+  },
 ];
 
 /**
- * Resolves targets without access to the cluster. Returns undefined if one of the targets is a role.
+ * Resolves targets without access to the cluster. Returns undefined if one of the targets is a role, or names pods.
  * @throws UsageError for an unknown name
  */
 export function resolveTargetsOffline(topology: Description, text: string): readonly string[] | undefined {
   const aliases = hostAliases(topology);
   const hosts = splitTargetList(text).flatMap((part) => {
     if (isZoneTarget(part)) return hostsOfZone(topology, part);
-    if (!aliases.has(part) && !isRoleTarget(part)) throw unknownTargetError(topology, part);
+    if (isPodTarget(part)) parsePodTarget(part);
+    else if (!aliases.has(part) && !isRoleTarget(part)) throw unknownTargetError(topology, part);
     return aliases.get(part);
   });
   return hosts.every((host) => host !== undefined) ? [...new Set(hosts)] : undefined;
@@ -105,16 +115,13 @@ export async function resolveTargets(
   target: string | readonly string[],
 ): Promise<readonly string[]> {
   const hosts: string[] = [];
-  const parts = typeof target === 'string' ? splitTargetList(target) : target;
+  // YAML splits [pods:shop/a=1,b=2] at the comma, so a list is joined and split again.
+  const parts = typeof target === 'string' || target.length > 0 ? splitTargetList(String(target)) : [];
   // "masters, nodes" means all Kubernetes nodes, so it must also work in a cluster without workers.
   const isCompact = parts.includes('masters') && selectHostsWithRole('node')(context).length === 0;
   for (const part of parts.filter((one) => !(isCompact && one === 'nodes')))
     hosts.push(...(await resolveSingleTarget(context, part)));
   return [...new Set(hosts)];
-}
-
-function splitTargetList(text: string): readonly string[] {
-  return text.split(',').map((part) => part.trim());
 }
 
 export function isRoleTarget(text: string): text is keyof typeof TARGET_SELECTORS {
@@ -132,7 +139,9 @@ const STATIC_ROLE_TARGETS: readonly Target[] = [
 
 /** Returns whether a comma-separated list of targets may resolve to different hosts the next time. */
 export function canResolveToOtherHosts(text: string): boolean {
-  return splitTargetList(text).some((part) => isRoleTarget(part) && !STATIC_ROLE_TARGETS.includes(part));
+  return splitTargetList(text).some(
+    (part) => isPodTarget(part) || (isRoleTarget(part) && !STATIC_ROLE_TARGETS.includes(part)),
+  );
 }
 
 function unknownTargetError(topology: Description, part: string): Error {
@@ -157,6 +166,7 @@ async function resolveSingleTarget(context: TargetContext, part: string): Promis
   const named = hostAliases(topology).get(part);
   if (named !== undefined) return [named];
   if (isZoneTarget(part)) return hostsOfZone(topology, part);
+  if (isPodTarget(part)) return hostsOfPodTarget(context.cluster, part, context.away ?? []);
   if (HOST_POSITION_PATTERN.test(part)) throw new MissingHostError(`${topology.name} has no ${part}`);
   if (!isRoleTarget(part)) throw unknownTargetError(topology, part);
   const [summary, select] = TARGET_SELECTORS[part];

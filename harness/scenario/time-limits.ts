@@ -18,7 +18,8 @@ export function bodyLimitMs({ definition, durationMs = 0 }: TimeLimitInputs): nu
   return (definition.bodyTimeoutMs ?? DEFAULT_BODY_TIMEOUT_MS) + MAX_CONSECUTIVE_FAULTS * durationMs;
 }
 
-/** Returns the longest time from the start of the body until the last fault is healed. */
+/** Returns the longest time that the body, the healing and the user's checks can take together. */
 export function scenarioLimitMs(timed: TimeLimitInputs): number {
-  return bodyLimitMs(timed) + HEALING_MARGIN_MS;
+  const checksMs = (timed.definition.commandChecks ?? []).reduce((sum, { timeoutMs }) => sum + timeoutMs, 0);
+  return bodyLimitMs(timed) + HEALING_MARGIN_MS + 2 * checksMs;
 }

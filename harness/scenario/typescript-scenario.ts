@@ -31,6 +31,7 @@ const SCENARIO_KEYS = {
     faults: true,
     faultless: true,
     checks: true,
+    commandChecks: true,
     limits: true,
     probes: true,
     needs: true,

@@ -1,9 +1,10 @@
 // Reads scenarios in YAML, for users who do not write TypeScript. Such a scenario is a list of faults, each of which is healed before the
 // next begins. An entry can name further faults that overlap it.
-import { basename } from 'node:path';
+import { basename, dirname, resolve } from 'node:path';
 import { z } from 'zod';
 import { LocatedYaml } from '../config/located-yaml.ts';
 import { readUserFile } from '../config/user-file.ts';
+import { isMapping } from '../config/yaml-documents.ts';
 import { FAULTS, type KnownFault } from '../faults/index.ts';
 import { type CheckName, CHECKS_BY_NAME } from '../judge/checks/index.ts';
 import { parseLimit } from '../judge/limits.ts';
@@ -51,6 +52,16 @@ const faultEntrySchema = z.strictObject(
   { error: 'a mapping with fault, target and for' },
 );
 
+const checkNameSchema = z.enum(
+  [...CHECKS_BY_NAME.keys()] as CheckName[],
+  'a check that holdfast list shows, or a mapping with name and command',
+);
+const commandCheckSchema = z.strictObject({
+  name: text,
+  command: text,
+  timeout: faultDurationSchema.refine((value) => parseDurationMs(value) !== 0, DURATION_ERROR).default('1m'),
+});
+
 const yamlScenarioSchema = z.strictObject(
   {
     name: text.exactOptional(),
@@ -62,9 +73,7 @@ const yamlScenarioSchema = z.strictObject(
         'limits such as [api outage 5s] or { api outage: 5s }',
       )
       .exactOptional(),
-    checks: z
-      .array(z.enum([...CHECKS_BY_NAME.keys()] as CheckName[], 'a check that holdfast list shows'))
-      .exactOptional(),
+    checks: z.array(z.unknown(), 'a list of checks').exactOptional(),
     losesQuorum: z.literal(true, { error: 'true' }).exactOptional(),
   },
   { error: 'a mapping with hypothesis and faults' },
@@ -77,7 +86,7 @@ export function readYamlScenario(path: string): ScenarioDefinition {
     what: 'scenario',
     hint: 'see docs/scenarios.md, or create an example with holdfast init',
   });
-  const { name: named, faults, limits: given = [], ...rest } = file.parse(yamlScenarioSchema);
+  const { name: named, faults, limits: given = [], checks = [], ...rest } = file.parse(yamlScenarioSchema);
   const limits = Object.entries(given).map(([key, value]) =>
     Array.isArray(given)
       ? { key: Number(key), limit: String(value) }
@@ -114,6 +123,7 @@ export function readYamlScenario(path: string): ScenarioDefinition {
   const order = rounds.flatMap((round) => ['steadyAgain' as const, ...faultOrderOfRound(round)]).slice(1);
   return scenario({
     ...rest,
+    ...readChecks(file, checks, dirname(resolve(path))),
     ...(limits.length > 0 && { limits: limits.map(({ limit }) => limit) }),
     plannedMs: (durationMs) => totalMs(USUAL_RECOVERY_MS, durationMs),
     order,
@@ -121,6 +131,27 @@ export function readYamlScenario(path: string): ScenarioDefinition {
     bodyTimeoutMs: totalMs(RECOVERY_TIMEOUT_MS),
     body: (stage) => runFaultOrder(order, stage, RECOVERY_TIMEOUT_MS),
   });
+}
+
+/** The entries are validated one by one, because the error of a union would not name the wrong key. */
+function readChecks(
+  file: LocatedYaml,
+  entries: readonly unknown[],
+  folder: string,
+): Pick<ScenarioDefinition, 'checks' | 'commandChecks'> {
+  const checks = entries.flatMap((entry, index) =>
+    isMapping(entry) ? [] : file.parseAt(['checks', index], checkNameSchema, entry),
+  );
+  const commandChecks = entries.flatMap((entry, index) => {
+    if (!isMapping(entry)) return [];
+    const { name, command, timeout } = file.parseAt(['checks', index], commandCheckSchema, entry);
+    if (entries.slice(0, index).some((other) => isMapping(other) && other['name'] === name))
+      throw file.unusable([
+        { path: ['checks', index, 'name'], text: `found "${name}" twice, expected a name of its own` },
+      ]);
+    return { name, command, folder, timeoutMs: parseDurationMs(timeout) ?? 0 };
+  });
+  return { checks, ...(commandChecks.length > 0 && { commandChecks }) };
 }
 
 function roundFromEntry(

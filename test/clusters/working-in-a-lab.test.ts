@@ -1,5 +1,4 @@
 // A lab as docs/lab.md describes it: up, the kubeconfig, the example operator with both of its settings, down.
-import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -8,6 +7,7 @@ import { readProcessIdentity } from '../../harness/hosts/processes.ts';
 import { keptFolder } from '../support/kept-folder.ts';
 import { expectPassed, NO_RETRIES } from './expect-passed.ts';
 import { type Ended, startHoldfast } from './holdfast-command.ts';
+import { docker, ownImage } from './user-programs.ts';
 
 const EXAMPLE = fileURLToPath(new URL('../../examples/operator/', import.meta.url));
 const SCENARIO = 'power-off-vip-holder';
@@ -16,7 +16,6 @@ const reports = join(folder, 'reports');
 const lab = { run: '', kubeconfig: '' };
 
 const holdfast = (...words: readonly string[]): Promise<Ended> => startHoldfast(folder, ...words).ended;
-const docker = (...words: readonly string[]): string => execFileSync('docker', words, { encoding: 'utf8' });
 
 function runWith(setting: string, service = 'operator'): Promise<Ended> {
   return holdfast(
@@ -27,8 +26,15 @@ function runWith(setting: string, service = 'operator'): Promise<Ended> {
 
 beforeAll(async () => {
   // The image of logapi has Node.js, and needs no registry.
-  const [base = ''] = docker('image', 'ls', '--quiet', 'holdfast/logapi').split('\n');
-  docker('build', '--quiet', '--tag', 'example/operator', '--build-arg', `BASE=${base}`, EXAMPLE);
+  docker(
+    'build',
+    '--quiet',
+    '--tag',
+    'example/operator',
+    '--build-arg',
+    `BASE=${ownImage('logapi')}`,
+    EXAMPLE,
+  );
   const up = await holdfast('up', '--topology', `${EXAMPLE}patient.yaml`, '--json');
   expect(up.exitCode, up.stderr).toBe(0);
   Object.assign(lab, JSON.parse(up.stdout));

@@ -1,7 +1,11 @@
-// Real programs that no package has. The user builds or downloads them, and names them in the environment.
+// Real programs that Debian does not package. The user builds or downloads them, and names them in the environment.
 import { resolve } from 'node:path';
 
-const VARIABLES = { 'kube-vip': 'HOLDFAST_TEST_KUBE_VIP', k0s: 'HOLDFAST_TEST_K0S' } as const;
+const VARIABLES = {
+  'kube-vip': 'HOLDFAST_TEST_KUBE_VIP',
+  k0s: 'HOLDFAST_TEST_K0S',
+  helm: 'HOLDFAST_TEST_HELM',
+} as const;
 type RealProgram = keyof typeof VARIABLES;
 
 export function programPath(name: RealProgram): string | undefined {

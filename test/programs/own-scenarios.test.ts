@@ -1,6 +1,6 @@
 // Scenarios outside of this checkout, with the real program. Needs no Docker Engine.
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync, existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -80,4 +80,23 @@ test('a limit on something that no probe measures is refused', { timeout: 60_000
   const { status, stderr } = holdfast('run', '--limit', 'shop outage 5s', '--dry-run');
   expect(status).toBe(3);
   expect(stderr).toContain('unknown subject of the limit "shop outage 5s"');
+});
+
+test("only a run starts the user's commands, and a preview reads the manifests", () => {
+  writeFileSync(join(folder, 'shop.yaml'), 'application: { commands: [touch ran], manifests: [ns.yaml] }');
+  writeFileSync(join(folder, 'ns.yaml'), '{ apiVersion: v1, kind: Namespace, metadata: { name: shop } }');
+  const text = `hypothesis: One.
+faults: [{ fault: cut-link, target: 'pods:shop/app=db,role=a', params: { to: 'pods:shop/app=db,role=b' }, for: 5s }]
+checks: [dns-answered, { name: rows, command: touch ran }]`;
+  writeFileSync(join(folder, 'checked.scenario.yaml'), text);
+  const preview = () => holdfast('run', 'checked.scenario.yaml', '--topology', 'shop.yaml', '--dry-run');
+  expect(preview().stdout).toMatch(/runs your check "rows"[^]*would inject cut-link/);
+  for (const command of ['lint', 'predict']) expect(holdfast(command, 'shop.yaml').stdout).toContain('etcd');
+  expect(existsSync(join(folder, 'ran'))).toBe(false);
+  writeFileSync(join(folder, 'checked.scenario.yaml'), text.replace('command:', 'comand:'));
+  expect(preview().stderr).toMatch(
+    /checked\.scenario\.yaml:3:\d+: checks\[1\]\.comand: unknown key; did you mean command/,
+  );
+  writeFileSync(join(folder, 'ns.yaml'), 'kind: Namespace');
+  expect(preview()).toMatchObject({ status: 3, stderr: expect.stringContaining('ns.yaml:1:1: apiVersion') });
 });

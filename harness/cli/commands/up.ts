@@ -14,6 +14,7 @@ import { type InstallPlanFlags, printInstallPlan } from '../views/seed-plan.ts';
 const UP_HELP = `
 Examples:
   holdfast up                                  create a cluster, and print the path of its kubeconfig
+  holdfast up --topology shop.yaml             create a cluster with your application, or update the application
   holdfast up --instance 1                     create a second cluster next to the first
   holdfast up --kubernetes latest              use the newest Kubernetes release
   holdfast up --json | jq .provision           show how long each step took
@@ -45,12 +46,20 @@ function createdLabJson({ cluster: run, lab, kubeconfig, totalMs, steps, repairs
   return { run, instance, vip: topology.vip.address, kubeconfig, provision: { totalMs, steps }, repairs };
 }
 
-function renderCreatedLab({ cluster, lab, kubeconfig = '', totalMs, repairs = [] }: CreatedLab): string {
+function renderCreatedLab({
+  cluster,
+  lab,
+  kubeconfig = '',
+  totalMs,
+  steps,
+  repairs = [],
+}: CreatedLab): string {
   const repaired = repairs.map(
     ({ host, said, chapter, commands }) =>
       `${host}: "${said}"; repaired as described in chapter ${chapter}:\n${commands.map((one) => `  ${one}\n`).join('')}`,
   );
   const { address } = lab.topology.vip;
-  return `${repaired.join('')}cluster ${cluster} is up after ${(totalMs / 1000).toFixed(1)} s, VIP ${address}
+  const state = steps.length === 0 ? 'is up to date' : `is up after ${(totalMs / 1000).toFixed(1)} s`;
+  return `${repaired.join('')}cluster ${cluster} ${state}, VIP ${address}
 export KUBECONFIG=${shellQuote([kubeconfig])}`;
 }

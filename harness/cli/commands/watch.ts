@@ -3,12 +3,13 @@ import type { Command } from 'commander';
 import { parseLimit } from '../../judge/limits.ts';
 import { exitCodeOf } from '../../judge/result.ts';
 import { BYSTANDERS_LIMIT_SUBJECT } from '../../record/capabilities.ts';
+import { kubeconfigOfLab } from '../../run/labs/named-lab.ts';
 import { WATCH_OPTIONS, type WatchRequest } from '../../run/options/options.ts';
 import { loadSettings } from '../../run/options/settings-file.ts';
 import { runWatch } from '../../run/watch.ts';
 import { runInterruptibly } from '../../util/processes/interruptible.ts';
 import { TerminalProgress } from '../../util/terminal-progress.ts';
-import { addFlags, jsonFlag, requestFromFlags } from '../flags/options.ts';
+import { addFlags, jsonFlag, requestFromFlags, CLUSTER_FLAG } from '../flags/options.ts';
 import { sendNotifications } from '../notify.ts';
 import { printRunOutcome } from '../terminal/outcome.ts';
 import type { ProgressFlags } from '../terminal/outputs.ts';
@@ -16,6 +17,7 @@ import { terminalProgressHooks } from '../terminal/terminal-view.ts';
 
 interface WatchFlags extends ProgressFlags {
   readonly settings?: string;
+  readonly cluster?: string;
 }
 
 const WATCH_HELP = `
@@ -34,6 +36,7 @@ Examples:
 export function defineCommand(command: Command): void {
   addFlags(command, WATCH_OPTIONS)
     .argument('[command...]', 'command to run meanwhile, after --')
+    .option(CLUSTER_FLAG, 'watch the lab with this name or run ID, instead of a context')
     .option('--settings <file>', 'probes and limits of your project (default: holdfast.yaml, if it exists)')
     .option('--verbose', 'print every event and check at the end')
     .addOption(jsonFlag('print result.json to stdout, and the output of the command to stderr'))
@@ -42,7 +45,7 @@ export function defineCommand(command: Command): void {
 }
 
 async function watchCluster(during: readonly string[], flags: WatchFlags): Promise<void> {
-  const { output } = flags;
+  const { output, cluster: lab } = flags;
   const settings = loadSettings(flags.settings);
   const measured = requestFromFlags(WATCH_OPTIONS, flags, settings);
   const others = settings.limits.filter((limit) => !canWatchMeasureLimit(limit, measured));
@@ -50,8 +53,13 @@ async function watchCluster(during: readonly string[], flags: WatchFlags): Promi
   // Use plain output if a command runs, because the live view would overwrite what the command prints.
   const progress = new TerminalProgress({ ...flags, plain: during.length > 0 || output !== undefined });
   for (const limit of others) progress.note(`not judged, because this watch does not measure it: ${limit}`);
+  // Through the variable, the user's command reaches the same lab.
+  const kubeconfig =
+    lab === undefined ? undefined : await kubeconfigOfLab(lab, (text) => progress.note(text));
+  if (kubeconfig !== undefined) process.env['KUBECONFIG'] = kubeconfig;
   const request = {
     ...requestFromFlags(WATCH_OPTIONS, flags, { ...settings, limits }),
+    ...(kubeconfig !== undefined && { kubeconfig }),
     ...(during.length > 0 && { during, toStderr: output !== undefined }),
   };
   const outcome = await runInterruptibly(

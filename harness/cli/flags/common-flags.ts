@@ -30,7 +30,9 @@ export class CommandWithEnvDefaults extends Command {
       option.flags === '--limit <duration>'
         ? /\s/.test(value ?? '')
         : option.long === '--limit' && parseDurationMs(value ?? '') !== undefined;
-    if (value && !isOff && !isForOtherCommand && mayBeSet) option.env(variable);
+    // HOLDFAST_CLUSTER may name an attached cluster, which `watch` reaches through a context.
+    const isLabOnly = option.long === '--cluster' && this.name() === 'watch';
+    if (value && !isOff && !isForOtherCommand && !isLabOnly && mayBeSet) option.env(variable);
     super.addOption(option);
     const former = FORMER_FLAG_NAMES[option.long ?? ''];
     if (former !== undefined) {

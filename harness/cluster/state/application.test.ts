@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { KubeApi } from '../../kube/client.ts';
-import { unreadyWorkloads } from './application.ts';
+import { listingApi, podWith } from '../../../test/support/application.ts';
+import { findUnreadyParts } from './application.ts';
 
 const workload = (name: string, spec: object, status: object): object => ({
   metadata: { namespace: 'shop', name, generation: 2 },
@@ -18,14 +18,31 @@ const ITEMS: Readonly<Record<string, readonly object[]>> = {
   daemonsets: [workload('agent', {}, { desiredNumberScheduled: 2, numberReady: 1 })],
 };
 
+const unready = async (items: object): Promise<readonly string[]> =>
+  (await findUnreadyParts(listingApi(items))).map(({ name, reason }) => `${name}: ${reason}`);
+
 test('a workload is ready once its controller has seen it and all its pods are', async () => {
-  const request = (_: string, path: string) => {
-    const items = ITEMS[/(\w+)\?labelSelector=holdfast.purpose%3Dapplication/.exec(path)?.[1] ?? ''];
-    return Promise.resolve({ status: 200, body: JSON.stringify({ items }) });
-  };
-  expect(await unreadyWorkloads({ request } as KubeApi)).toEqual([
-    'deployments/shop/changed (1 of 1)',
-    'statefulsets/shop/db (0 of 3)',
-    'daemonsets/shop/agent (1 of 2)',
+  expect(await unready(ITEMS)).toEqual([
+    'Deployment shop/changed: its controller has not seen it',
+    'StatefulSet shop/db: 0 of 3 pods are ready',
+    'DaemonSet shop/agent: 1 of 2 pods are ready',
   ]);
+});
+
+test("a pod stands for its workload, and the lab's own pods do not count", async () => {
+  const ownerReferences = [{ kind: 'StatefulSet', name: 'db', controller: true }];
+  const pods = [
+    podWith({ name: 'db-0', ownerReferences }, { running: {} }),
+    podWith({ name: 'probe', namespace: 'holdfast' }, { running: {} }),
+    podWith({ name: 'etcd-a', ownerReferences: [{ kind: 'Node' }] }, { running: {} }),
+  ];
+  expect(await unready({ pods, statefulsets: ITEMS['statefulsets'] })).toEqual([
+    'shop/db-0: container main runs, but is not ready',
+  ]);
+});
+
+test('an aggregated API must be available', async () => {
+  const status = { conditions: [{ type: 'Available', status: 'False', message: 'no response' }] };
+  const apiservices = [{ metadata: { name: 'v1.shop' }, spec: { service: {} }, status }];
+  expect(await unready({ apiservices })).toEqual(['APIService v1.shop: no response']);
 });

@@ -21,7 +21,7 @@ import { isRunningInVitals } from '../../record/vitals-keys.ts';
 import { asError } from '../../util/errors.ts';
 import type { PollResult } from '../../util/wait.ts';
 import type { Cluster } from '../cluster.ts';
-import { unreadyWorkloads } from './application.ts';
+import { findUnreadyParts } from './application.ts';
 import { type EtcdPeerLinkState, hasTwoFollowers } from './etcd-links.ts';
 import { type HostStates, readHostStates } from './host-state.ts';
 import { readVipArpState, staleArpEntriesIn } from './vip-neighbours.ts';
@@ -50,6 +50,8 @@ interface SteadyStateCondition {
 
 /** Twice the interval of kubelet's heartbeats. */
 const MAX_HEARTBEAT_AGE_S = 20;
+
+export const APPLICATION_CONDITION = 'the application is ready';
 
 const STEADY_STATE_CONDITIONS: Readonly<Record<string, SteadyStateCondition>> = {
   /**
@@ -103,10 +105,14 @@ const STEADY_STATE_CONDITIONS: Readonly<Record<string, SteadyStateCondition>> = 
       return wanted > 0 && available === wanted ? undefined : `${available} of ${wanted} available`;
     },
   },
-  'the application is ready': {
+  [APPLICATION_CONDITION]: {
     asksApi: true,
     appliesTo: ({ application }) => application !== undefined,
-    check: async (cluster) => problemListing('not ready:', await unreadyWorkloads(cluster)),
+    check: async (cluster) =>
+      problemListing(
+        'not ready:',
+        (await findUnreadyParts(cluster)).map(({ name }) => name),
+      ),
   },
   'logapi answers on every node': {
     needs: ['workload'],

@@ -2,6 +2,7 @@
 import { posix } from 'node:path';
 import type { Description } from '../../domain/description.ts';
 import type { UserFile } from '../../domain/topology/user-files.ts';
+import { kubernetesScalar } from '../kubernetes-scalars.ts';
 import { LocatedYaml, valueAtPath } from '../located-yaml.ts';
 import { asMappingList, scalarToString } from '../kube-vip/mappings.ts';
 import { readUserFileContent } from './folders.ts';
@@ -9,7 +10,11 @@ import { readUserFileContent } from './folders.ts';
 export const STATIC_POD_FOLDER = '/etc/kubernetes/manifests';
 const MAX_LINKS_FOLLOWED = 8;
 
-const STATIC_POD_ERROR_CONTEXT = { what: 'static pod', hint: 'kubelet would ignore this file; correct it' };
+const STATIC_POD_ERROR_CONTEXT = {
+  what: 'static pod',
+  readScalar: kubernetesScalar,
+  hint: 'kubelet would ignore this file; correct it',
+};
 
 export interface TextOnHost {
   /** The absolute path on the host. */

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import type { Description } from '../../domain/description.ts';
 import { UsageError } from '../../util/errors.ts';
 import { asMappingList, scalarToString, type YamlMapping } from '../kube-vip/mappings.ts';
+import { kubernetesScalar } from '../kubernetes-scalars.ts';
 import { LocatedYaml, valueAtPath } from '../located-yaml.ts';
 import { isMapping } from '../yaml-documents.ts';
 import { readUserFileContent } from './folders.ts';
@@ -21,6 +22,7 @@ export type KubeadmKind = (typeof KUBEADM_KINDS)[number];
 
 const KUBEADM_ERROR_CONTEXT = {
   what: 'kubeadm configuration',
+  readScalar: kubernetesScalar,
   hint: 'name only files that kubeadm init --config or kubeadm join --config accepts',
 };
 

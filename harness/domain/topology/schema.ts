@@ -184,7 +184,7 @@ const balancerSchema = z.strictObject(
   { error: 'a mapping, such as { port: 8443, intervalS: 2, fall: 3 }' },
 );
 
-/** The manifests and images of the user's own application, which holdfast deploys in a lab. */
+/** The manifests, images and commands of the user's own application, which holdfast deploys in a lab. */
 const applicationSchema = z.strictObject(
   {
     manifests: z
@@ -194,6 +194,9 @@ const applicationSchema = z.strictObject(
       .array(nonEmptyString, {
         error: 'a list of images and archives, such as [shop/operator:dev, build/agent.tar]',
       })
+      .exactOptional(),
+    commands: z
+      .array(nonEmptyString, { error: 'a list of shell commands, such as [helm install shop ./chart]' })
       .exactOptional(),
   },
   { error: 'a mapping, such as { manifests: [deploy/], images: [shop/operator:dev] }' },

@@ -75,7 +75,28 @@ const measuredLossSchema = z
   })
   .readonly();
 
+export const checkOutputSchema = z
+  .array(
+    z
+      .object({
+        title: z.string().describe('what the text is, such as "Events of shop/db-0"'),
+        text: z.string().describe('the last lines, with secrets masked'),
+        passed: z.literal(true).optional().describe('set for the output of a command that succeeded'),
+      })
+      .readonly(),
+  )
+  .readonly()
+  .optional()
+  .describe('the output of your own checks, or the events and logs of pods that were not ready');
+
 export const workloadResultFields = {
+  applicationWorkloads: z
+    .array(z.string())
+    .readonly()
+    .optional()
+    .describe(
+      'the workloads of your application in a lab, such as "StatefulSet shop/db"; absent without any',
+    ),
   workloads: z
     .array(measuredLossSchema)
     .readonly()

@@ -3,6 +3,7 @@ import { unknownNameError } from '../../util/suggest.ts';
 import type { Check } from '../check.ts';
 import { acknowledgedWritesKept } from './acknowledged-writes-kept.ts';
 import { answersRight } from './answers-right.ts';
+import { applicationRecovered } from './application-recovered.ts';
 import { baselineLoad } from './baseline-load.ts';
 import { clockSteady } from './clock-steady.ts';
 import { demandsKept } from './demands-kept.ts';
@@ -21,6 +22,7 @@ import { steadyBefore } from './steady-before.ts';
 import { survivorDidItsJob } from './survivor-did-its-job.ts';
 import { vipHeldOnce } from './vip-held-once.ts';
 import { vipMovedWithinBudget } from './vip-moved-within-budget.ts';
+import { yourChecks } from './your-checks.ts';
 
 const MANDATORY_CHECKS = [
   scenarioCompleted,
@@ -36,6 +38,8 @@ const MANDATORY_CHECKS = [
   vipHeldOnce,
   otherNodesReady,
   survivorDidItsJob,
+  applicationRecovered,
+  yourChecks,
 ];
 const OPTIONAL_CHECKS = [
   vipMovedWithinBudget,

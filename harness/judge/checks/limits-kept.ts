@@ -10,6 +10,7 @@ import {
   formatPercent,
   formatVerdictTime,
 } from '../../util/text.ts';
+import { withoutSeriesFromHosts } from '../application.ts';
 import { bystandersOf, bystanderText } from '../bystanders/bystanders.ts';
 import { type RequirementVerdict, type Check, invalid, judgementOfWorst, withDetails } from '../check.ts';
 import { limitAppliesTo, type UserLimit, parseLimit } from '../limits.ts';
@@ -57,12 +58,8 @@ function judgeLimit(limit: UserLimit, record: ScenarioRecord): readonly Requirem
   const all = probeSeriesOf(record).filter(
     ({ definition, samples }) => limitAppliesTo(subject, definition) && samples.length > 0,
   );
-  // A probe that runs on a fault's target is left out, because its failures do not show whether the application works.
   const hit = injectedFaults(record).flatMap(({ prepared }) => prepared.target.split(','));
-  const unharmed = all.filter(
-    ({ definition: { partOf, from = '' } }) => partOf === undefined || !hit.includes(from),
-  );
-  const measured = unharmed.length > 0 ? unharmed : all;
+  const measured = withoutSeriesFromHosts(all, hit);
   if (measured.length === 0)
     return [
       { verdict: 'invalid', subject: 'other', explanation: `${limit.text}: no probe measured ${subject}.` },

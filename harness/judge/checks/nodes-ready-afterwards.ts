@@ -54,7 +54,12 @@ function judgeNodeRecovery(record: ScenarioRecord, expected: readonly string[]):
     return inconclusive('All nodes are Ready, but the steady state was not checked afterwards.', measured);
   }
   const found = steady.findings.join('; ');
-  if (!steady.ok) return fail(`All nodes are Ready, but the cluster is not steady: ${found}.`, measured);
+  // The check application-recovered judges an application that is not ready in a steady cluster.
+  if (!steady.ok && !steady.application)
+    return fail(
+      `All nodes are Ready, but the cluster is not steady: ${steady.unmet?.join('; ') || found}.`,
+      measured,
+    );
   const before = eventsOfType(record.events, 'steady').find(({ when }) => when === 'before');
   const repairs = describeRepairs(record, before?.atMs);
   if (repairs.length > 0) {

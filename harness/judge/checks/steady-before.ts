@@ -14,7 +14,8 @@ export const steadyBefore = {
     const steady = eventsOfType(record.events, 'steady').find(({ when }) => when === 'before');
     if (!steady) return invalid('The steady state was not checked before the fault.');
     const found = steady.findings.join('; ');
-    if (!steady.ok) return invalid(`The cluster was not steady before the fault: ${found}.`);
+    if (!steady.ok)
+      return invalid(`The cluster was not steady before the fault: ${steady.unmet?.join('; ') || found}.`);
     const faultMs = baselineEndMs(record) ?? Infinity;
     const doubts = probeSeriesOf(record)
       .filter(({ definition }) => definition.capability === 'api')

@@ -60,11 +60,20 @@ export function judgeCheck(name: string, record: ScenarioRecord): readonly Judge
   const judgement = runCheckSafely(name, record);
   if (!judgement) return [];
   const { subject = 'other', limit: usualLimit = 'unknown' } = CHECKS_BY_NAME.get(name) ?? {};
-  const { verdict, measured, limit = usualLimit, explanation, summary } = judgement;
+  const { verdict, measured, limit = usualLimit, explanation, summary, output } = judgement;
   const reason = verdict === 'pass' ? undefined : judgement.reason;
   const moment = verdict === 'pass' ? undefined : judgement.moment;
   const { breaches = [{ verdict, subject, summary, explanation, reason, moment }] } = judgement;
-  const result = { name, verdict, measured, limit, explanation, reason, moment };
+  const result = {
+    name,
+    verdict,
+    measured,
+    limit,
+    explanation,
+    reason,
+    moment,
+    ...(output?.length && { output }),
+  };
   return [{ result, breaches: breaches.filter((one) => one.verdict !== 'pass') }];
 }
 

@@ -1,6 +1,7 @@
 // Decides whether the cluster was restored, by comparing the fingerprints from before and after a scenario part by part.
 import { CONTROL_PLANE_PODS_KEY } from '../../domain/control-plane-pods.ts';
 import type { FingerprintTaken, ScenarioRecord } from '../../record/events.ts';
+import { applicationUnreadyBefore } from '../application.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import type { Cleanliness } from '../verdict.ts';
 
@@ -15,8 +16,9 @@ export interface FingerprintComparison {
 }
 
 export function compareFingerprints(record: ScenarioRecord): FingerprintComparison {
-  // During a watch, holdfast changes nothing that it would have to restore.
-  if (record.started.changedByOthers) return { cleanliness: 'clean', differences: [] };
+  // During a watch, and in a scenario that cannot start, holdfast changes nothing that it would have to restore.
+  if (record.started.changedByOthers ?? applicationUnreadyBefore(record))
+    return { cleanliness: 'clean', differences: [] };
   const taken = eventsOfType(record.events, 'fingerprint');
   const before = taken.find(({ when }) => when === 'before');
   const after = taken.findLast(({ when }) => when === 'after');
@@ -73,7 +75,7 @@ function changedParts(
 /** A cluster that does not work as before is not restored, even if its configuration is. @param most how many unmet conditions to name */
 function describeUnsteadyState({ events }: ScenarioRecord, most = Infinity): string[] {
   const last = eventsOfType(events, 'steady').findLast(({ when }) => when !== 'before');
-  if (!last || last.ok) return [];
+  if (!last || last.ok || last.application) return [];
   const { unmet = [] } = last;
   return [`Not restored: the cluster did not become steady again (${unmet.slice(0, most).join('; ')}).`];
 }

@@ -2,6 +2,7 @@
 import type { RunLevelRecord, RunRecord, ScenarioRecord } from '../../record/events.ts';
 import { asError } from '../../util/errors.ts';
 import { sumByKey } from '../../util/grouped.ts';
+import { applicationWorkloads } from '../application.ts';
 import { applicationResults } from '../bystanders/applications.ts';
 import { bystandersOf, workloadLossesOf } from '../bystanders/bystanders.ts';
 import { withProvenCauses, groupFailuresByCause } from '../causes/index.ts';
@@ -143,10 +144,11 @@ function promiseFieldsOf(
 
 function workloadFieldsOf(
   record: ScenarioRecord,
-): Pick<ScenarioResult, 'bystanders' | 'applications' | 'workloads'> {
+): Pick<ScenarioResult, 'bystanders' | 'applications' | 'workloads' | 'applicationWorkloads'> {
   const [bystanders, applications] = [bystandersOf(record), applicationResults(record)];
-  const workloads = workloadLossesOf(record);
+  const [workloads, own] = [workloadLossesOf(record), applicationWorkloads(record)];
   return {
+    ...(own.length > 0 && { applicationWorkloads: own }),
     ...(bystanders && { bystanders }),
     ...(workloads.length > 0 && { workloads }),
     ...(applications.length > 0 && { applications }),

@@ -10,6 +10,10 @@ export const HARMS_BY_SEVERITY = ['data', 'recovery', 'outage', 'other'] as cons
 export const HARM_BY_SUBJECT = {
   data: 'data',
   'steady state': 'recovery',
+  /** The user's application in a lab. */
+  application: 'recovery',
+  /** One of the user's own commands. */
+  'own check': 'recovery',
   /** holdfast had to repair the cluster. */
   repair: 'recovery',
   api: 'outage',

@@ -68,11 +68,19 @@ export function violationTimeSpan({ moment }: Pick<Violation, 'moment'>): Span {
   return { fromMs: moment?.fromMs ?? -Infinity, toMs: moment?.toMs ?? Infinity };
 }
 
-/** Returns the violations without a known cause, the most severe first. */
+/** Such a violation needs no cause in the cluster: its check quotes the application's own evidence. */
+export function isAboutApplication(violation: Violation | undefined): boolean {
+  return violation?.subject === 'application' || violation?.subject === 'own check';
+}
+
+/** Returns the violations without a known cause, the most severe first. An application that is not ready explains its own probes. */
 export function unexplainedViolations({
   violations = [],
 }: Pick<ScenarioResult, 'violations'>): readonly Violation[] {
-  return violations.filter(({ causes }) => !causes);
+  const isDown = violations.some(({ subject }) => subject === 'application');
+  return violations.filter(
+    (one) => !one.causes && !isAboutApplication(one) && !(isDown && one.subject === 'own'),
+  );
 }
 
 export function isAccepted({ acceptance }: Violation): boolean {
@@ -80,8 +88,8 @@ export function isAccepted({ acceptance }: Violation): boolean {
 }
 
 /**
- * Sorts violations in this order: lost or wrong data, failures to recover, outages by their length, other violations, and accepted
- * violations.
+ * Sorts violations in this order: lost or wrong data, failures to recover (the application's first), outages by their length, other
+ * violations, and accepted violations.
  */
 export function byViolationSeverity(one: Violation | undefined, other: Violation | undefined): number {
   const rank = (violation: Violation | undefined): number =>
@@ -90,5 +98,9 @@ export function byViolationSeverity(one: Violation | undefined, other: Violation
       : 2 * HARMS_BY_SEVERITY.length;
   const lengthMs = (violation: Violation | undefined): number =>
     (violation?.disruption ?? violation?.measured)?.lowerMs ?? 0;
-  return rank(one) - rank(other) || lengthMs(other) - lengthMs(one);
+  return (
+    rank(one) - rank(other) ||
+    Number(isAboutApplication(other)) - Number(isAboutApplication(one)) ||
+    lengthMs(other) - lengthMs(one)
+  );
 }

@@ -1,13 +1,15 @@
-// The manifests and images of the user's application. They are read and validated before the lab is created.
+// The manifests, images and commands of the user's application. They are read and validated before the lab is created.
 import { resolve } from 'node:path';
 import type Docker from 'dockerode';
 import { type ApplicationManifest, readManifests } from '../../config/manifests.ts';
 import type { Description } from '../../domain/description.ts';
+import { type InstallCommand, readInstallCommands } from './commands.ts';
 import { findImageSources, type ImageSource } from './images.ts';
 
 export interface Application {
   readonly manifests: readonly ApplicationManifest[];
   readonly images: readonly ImageSource[];
+  readonly commands: readonly InstallCommand[];
 }
 
 /**
@@ -25,5 +27,6 @@ export async function readApplication(
   );
   const listed = (plan.images ?? []).map((name, index) => ({ name, at: `application.images[${index}]` }));
   const used = manifests.flatMap(({ images }) => images);
-  return { manifests, images: await findImageSources([...listed, ...used], openEngine) };
+  const commands = part === 'rest' ? readInstallCommands(plan) : [];
+  return { manifests, commands, images: await findImageSources([...listed, ...used], openEngine) };
 }

@@ -1,20 +1,29 @@
 // Finds the images of the user's application: in archives, or in the local Docker Engine.
+import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import type Docker from 'dockerode';
 import { isImageArchive } from '../../domain/workloads/application.ts';
 import { asError, UsageError } from '../../util/errors.ts';
+import { groupBy } from '../../util/grouped.ts';
 import { httpStatusOfError } from '../../util/http-status.ts';
+import { tapChunks } from '../images/archive/byte-reader.ts';
 import { decompressIfGzip } from '../images/archive/decompress.ts';
 import { readImageArchive } from '../images/archive/image-archive.ts';
 import { LOGAPI_IMAGES } from '../images/index.ts';
+
+export const LAB_ARCHITECTURE = 'amd64';
 
 export interface ImageSource {
   /** The name of the image, or the path of the archive. */
   readonly name: string;
   /** A value that changes whenever the content of the image changes. */
   readonly version: string;
+  /** The full names that the images have on a host. */
+  readonly references: readonly string[];
+  /** Set if the archive lacks the name, because Docker saves an image without its digest. */
+  readonly isNameless?: boolean;
   /** Opens the image as a tar archive that containerd can import. */
   readonly open: () => Promise<Readable>;
 }
@@ -37,9 +46,9 @@ export async function findImageSources(
   const sources: ImageSource[] = [];
   const found = new Set(Object.values(LOGAPI_IMAGES).map(fullImageName));
   for (const archive of wanted.filter(({ name }) => isImageArchive(name))) {
-    const { source, names } = await imageSourceFromArchive(archive);
+    const source = await imageSourceFromArchive(archive);
     sources.push(source);
-    for (const name of names) found.add(fullImageName(name));
+    for (const reference of source.references) found.add(reference);
   }
   for (const image of wanted) {
     if (isImageArchive(image.name) || found.has(fullImageName(image.name))) continue;
@@ -54,42 +63,60 @@ export function fullImageName(image: string): string {
   const [first = '', second] = image.split('/');
   const hasRegistry = second !== undefined && /[.:]|^localhost$/.test(first);
   const name = (hasRegistry ? image : `docker.io/${image}`).replace(/^docker\.io\/(?=[^/]+$)/, '$&library/');
-  return /:[^/]+$/.test(name) ? name : `${name}:latest`;
+  // containerd ignores a tag before a digest.
+  return /:[^/]+$/.test(name) ? name.replace(/:[^/]+@/, '@') : `${name}:latest`;
 }
 
-async function imageSourceFromArchive({
-  name,
-  at,
-}: RequestedImage): Promise<{ source: ImageSource; names: readonly string[] }> {
+async function imageSourceFromArchive({ name, at }: RequestedImage): Promise<ImageSource> {
   const file = await stat(name).catch(() => undefined);
   if (!file?.isFile()) {
     throw new UsageError(`${at}: found no archive ${name}`, {
       hint: 'paths are relative to the topology file; docker save --output writes an archive',
     });
   }
-  const { images } = await readImageArchive(createReadStream(name), name);
+  const hash = createHash('sha256');
+  const { images } = await readImageArchive(
+    tapChunks(createReadStream(name), (chunk) => hash.update(chunk)),
+    name,
+  );
+  for (const variants of groupBy(images, ({ names }) => names.join()).values())
+    requireLabArchitecture(
+      { name, at },
+      variants.map(({ architecture }) => architecture),
+    );
   const open = (): Promise<Readable> =>
     Promise.resolve(Readable.from(decompressIfGzip(createReadStream(name), name)));
-  const source = { name, version: `${file.size} ${file.mtimeMs}`, open };
-  return { source, names: images.flatMap(({ names }) => names) };
+  // The name in an OCI layout can be a bare tag, to which containerd adds a repository of its own.
+  const references = images
+    .flatMap(({ names }) => names.filter((one) => /[:/]/.test(one)))
+    .map(fullImageName);
+  return { name, version: hash.digest('hex'), references: [...new Set(references)], open };
 }
 
 async function imageSourceFromEngine(
   { name, at }: RequestedImage,
   openEngine: () => Promise<Docker>,
 ): Promise<ImageSource> {
-  if (name.includes('@')) {
-    throw new UsageError(`${at}: found the image ${name}, expected a name with a tag instead of a digest`, {
-      hint: 'Docker saves images without their digests, so the lab would not find it',
-    });
-  }
   // Without a tag, Docker would save all tags of the repository.
   const image = (await openEngine()).getImage(fullImageName(name));
-  const { Id: version } = await image.inspect().catch((thrown: unknown) => {
+  const { Id: version, Architecture: architecture } = await image.inspect().catch((thrown: unknown) => {
     if (![400, 404].includes(httpStatusOfError(thrown) ?? 0)) throw asError(thrown);
     throw new UsageError(`${at}: the image ${name} is not in the Docker Engine`, {
       hint: 'build or pull it, or add its archive to application.images in the topology',
     });
   });
-  return { name, version, open: async () => (await image.get()) as Readable };
+  requireLabArchitecture({ name, at }, [architecture]);
+  const open = async (): Promise<Readable> => (await image.get()) as Readable;
+  return { name, version, references: [fullImageName(name)], isNameless: name.includes('@'), open };
+}
+
+/** Old archives name no architecture. */
+function requireLabArchitecture({ name, at }: RequestedImage, found: readonly (string | undefined)[]): void {
+  if (found.some((one) => !one || one === LAB_ARCHITECTURE)) return;
+  throw new UsageError(
+    `${at}: found ${name} for ${found.join(', ')}, expected an image for ${LAB_ARCHITECTURE}`,
+    {
+      hint: `build or pull it with --platform linux/${LAB_ARCHITECTURE}`,
+    },
+  );
 }

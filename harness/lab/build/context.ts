@@ -78,7 +78,10 @@ export async function importImage(
   host: Host,
   archive: Buffer | Readable,
   signal: AbortSignal,
+  flags: readonly string[] = [],
 ): Promise<void> {
-  const argv = ['ctr', '--namespace', 'k8s.io', 'images', 'import', '-'];
+  // Without --local, containerd 2 passes the archive through its transfer service, which is much slower. containerd 1.6 lacks the flag.
+  const script = `exec ctr --namespace k8s.io images import $(ctr images import --help | grep -om1 '^ *--local') "$@" -`;
+  const argv = ['sh', '-c', script, 'sh', ...flags];
   await host.run(argv, { stdin: archive, timeoutMs: 600_000, signal });
 }

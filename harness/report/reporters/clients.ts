@@ -53,17 +53,28 @@ export function partOf(
   return capability && capability in PARTS ? PARTS[capability] : client;
 }
 
-export function violationSubjectName({ probe, subject }: Violation, { probes }: ScenarioResult): string {
-  const series = probes.find(({ name }) => name === probe);
-  return series ? probeDisplayName(series) : (VIOLATION_SUBJECT_NAMES[subject] ?? subject);
+/** Beside an application of the user's, "service" would be mistaken for one of its Services. */
+export function clientNameIn(
+  { applicationWorkloads }: ScenarioResult,
+  series: Parameters<typeof probeDisplayName>[0],
+): string {
+  return applicationWorkloads && series.capability === 'service' ? 'logapi' : probeDisplayName(series);
+}
+
+export function violationSubjectName({ probe, subject }: Violation, result: ScenarioResult): string {
+  const series = result.probes.find(({ name }) => name === probe);
+  return series ? clientNameIn(result, series) : (VIOLATION_SUBJECT_NAMES[subject] ?? subject);
 }
 
 /** Returns the column of the summary table that shows the violation, or undefined if it appears as a note below the row. */
 export function summaryColumnOfViolation({
   subject,
   disruption,
-}: Violation): 'api' | 'application' | undefined {
+  scenario,
+}: Violation & { readonly scenario: ScenarioResult }): 'api' | 'application' | undefined {
   if (!disruption) return undefined;
   if (subject === 'api') return 'api';
-  return subject === 'service' || subject === 'own' ? 'application' : undefined;
+  return (subject === 'service' && !scenario.applicationWorkloads) || subject === 'own'
+    ? 'application'
+    : undefined;
 }

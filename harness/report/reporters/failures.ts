@@ -49,11 +49,29 @@ export function summariseTrials(
       api,
       application:
         verdictDecidingOutage(trial, 'application', result) ??
-        mostSevereOutage((trial.applications ?? []).map(shown)),
+        mostSevereOutage((trial.applications ?? []).map(shown)) ??
+        outageByReadyPods(trial, result),
       ...(others.length > 0 && { others }),
       ...(violations.length > 0 && { violations }),
     };
   });
+}
+
+/** Without a probe, an application counts as down while one of its workloads has no ready pod. Without the API, that cannot be seen. */
+function outageByReadyPods(
+  { time, api }: FaultTrial,
+  { applicationWorkloads: own, workloads = [] }: ScenarioResult,
+): FailureCost | undefined {
+  if (!own) return undefined;
+  const losses = workloads.filter(({ workload, downMs }) => own.includes(workload) && downMs > 0);
+  const worst = losses.find(({ startedAtMs }) => startedAtMs >= time.fromMs && startedAtMs < time.toMs);
+  const of = 'by ready pods';
+  if (worst?.isBack) return { kind: 'outage', lowerMs: worst.downMs, upperMs: worst.downMs, of };
+  if (worst) return { kind: 'outage', lowerMs: worst.downMs, of };
+  // The result has only the worst loss of each workload, which can hide a shorter one in this trial.
+  return losses.length > 0 || api?.outcome === 'lost'
+    ? undefined
+    : { kind: 'outage', lowerMs: 0, upperMs: 0, of };
 }
 
 /** Returns the long outages of other clients, except those that merely follow from the API outage that the row already shows. */
@@ -70,8 +88,11 @@ function notableOutagesOfOtherClients(
         cost,
         api && { ...api, upperMs: (api.upperMs ?? api.lowerMs) + NOTABLE_OUTAGE_MS / 2 },
       ) < 0;
-    // DNS works without the API, so a DNS outage is never just a result of the API outage.
-    return lengthMs >= NOTABLE_OUTAGE_MS && (isLonger || wait.capability === 'dns') ? cost : [];
+    // DNS and Services work without the API, so their outage is never just a result of the API outage.
+    return lengthMs >= NOTABLE_OUTAGE_MS &&
+      (isLonger || wait.capability === 'dns' || wait.capability === 'service')
+      ? cost
+      : [];
   });
   return worstOutagePerClient(costs);
 }
@@ -92,7 +113,7 @@ function verdictDecidingOutage(
   result: ScenarioResult,
 ): FailureCost | undefined {
   const violation = representativeViolation(
-    deciding.filter((one) => summaryColumnOfViolation(one) === column),
+    deciding.filter((one) => summaryColumnOfViolation({ ...one, scenario: result }) === column),
     result,
   );
   const found = violation && outageOfViolation(violation, healedMs);

@@ -188,6 +188,7 @@ function testCaseOfCheck(classname: string, check: CheckResult, scenario: Scenar
     `required: ${limit}`,
     ...violationLines(violations).map((line) => `violation: ${line}`),
     ...causes.flatMap(({ title, remedy }) => [`cause: ${title}`, `what helps: ${remedy}`]),
+    ...(check.output ?? []).map((one) => `${one.title}:\n${one.text}`),
   ].join('\n');
   const seconds = measured?.unit === 'ms' ? (measured.upperMs ?? measured.lowerMs ?? 0) / 1000 : 0;
   const xml = xmlElement('testcase', { classname, name, time: seconds.toFixed(3) }, [

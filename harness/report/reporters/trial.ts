@@ -1,5 +1,6 @@
 // Splits a scenario into trials. A trial is a set of faults that were active at the same time (usually one), with what clients saw
 // meanwhile. Its outcome follows from the verdicts on the promises, so it cannot contradict the verdict of the scenario.
+import { withoutSeriesFromHosts } from '../../judge/application.ts';
 import { damageFromFaults } from '../../model/damage.ts';
 import { worstPredictions } from '../../judge/expectations/fault-spans.ts';
 import { recordedQuorum } from '../../judge/expectations/recorded-cluster.ts';
@@ -15,7 +16,7 @@ import { hostsWithRole } from '../../domain/description.ts';
 import { type ProbedCapability, CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
 import type { FaultEffect, ProbeDefinition, ScenarioRecord } from '../../record/events.ts';
 import { isNodePortClientSeries } from '../../record/live-state.ts';
-import { probeDisplayName, partOf } from './clients.ts';
+import { clientNameIn, partOf } from './clients.ts';
 import { SIGNIFICANT_OUTAGE_DIFF_MS, API_PROBE_GROUPS, shortenExplanation } from './digest.ts';
 import { type FaultOnHosts, classifyFault, mergeSimilarFaults, failoverOf } from './failure-label.ts';
 import {
@@ -27,6 +28,7 @@ import {
 
 export interface FaultTrial extends ClientImpact {
   readonly losses: readonly FaultOnHosts[];
+  readonly time: Span;
   readonly failover?: FailureResult['failover'];
   /**
    * What API clients saw, absent if not measured. Unlike the outcome of the trial, `api` and `applications` do not depend on the verdict.
@@ -84,12 +86,13 @@ export function splitIntoFaultTrials(record: ScenarioRecord, result: ScenarioRes
       ...judged,
       because,
       losses,
+      time,
       failover: failoverOf(
         faults.map(({ prepared }) => prepared),
         losses,
       ),
       api: representativeImpact(api, pods),
-      applications: impactOnApplications(trialData),
+      applications: impactOnApplications(trialData, losses),
       others: impactOnOtherClients(trialData, losses),
       deciding,
       healedMs: trialData.healedMs,
@@ -143,31 +146,37 @@ function impactOnClient(client: NamedProbeFilter, trialData: TrialData): ClientI
   return waits.find(({ outcome }) => outcome !== 'lost') ?? waits[0];
 }
 
-/** Returns what applications saw: the test service on the remaining nodes, and the user's own probes. */
-function impactOnApplications(trialData: TrialData): ClientImpact[] {
-  const nodes = impactPerProbe(SERVICE_PROBES, trialData);
+/** Returns what the user's own probes saw on the remaining nodes. The test service counts too, unless the lab has an application. */
+function impactOnApplications(trialData: TrialData, losses: readonly FaultOnHosts[]): ClientImpact[] {
+  const nodes = trialData.result.applicationWorkloads ? [] : impactPerProbe(SERVICE_PROBES, trialData);
   const left = nodes.filter(({ isGone }) => !isGone);
-  const own = probeSeriesOf(trialData.record)
-    .filter(({ definition }) => definition.capability === 'own')
-    .flatMap(({ definition: { name, partOf = name } }) =>
-      impactPerProbe([partOf, (one) => one.name === name], trialData),
-    );
+  const probes = probeSeriesOf(trialData.record).filter(({ definition }) => definition.capability === 'own');
+  const own = withoutSeriesFromHosts(
+    probes,
+    losses.flatMap(({ hosts }) => hosts),
+  ).flatMap(({ definition: { name, partOf = name } }) =>
+    impactPerProbe([partOf, (one) => one.name === name], trialData),
+  );
   return [...(left.length > 0 ? left : nodes), ...own].map(({ wait }) => wait);
 }
 
 /** Returns what the remaining clients saw. Clients on a host that a fault hit are ignored, because they say nothing about the cluster. */
 function impactOnOtherClients(trialData: TrialData, losses: readonly FaultOnHosts[]): ClientImpact[] {
   const hit = losses.flatMap(({ hosts }) => hosts);
+  const hasApplication = trialData.result.applicationWorkloads !== undefined;
   return probeSeriesOf(trialData.record)
     .map(({ definition }) => definition)
     .filter(
       ({ capability, from = '', host = '' }) =>
-        OTHER_CLIENT_CAPABILITIES.has(capability) && !hit.includes(from) && !hit.includes(host),
+        (OTHER_CLIENT_CAPABILITIES.has(capability) || (hasApplication && capability === 'service')) &&
+        !hit.includes(from) &&
+        !hit.includes(host),
     )
     .flatMap((definition) =>
-      impactPerProbe([probeDisplayName(definition), (one) => one === definition], trialData).map(
-        ({ wait }) => wait,
-      ),
+      impactPerProbe(
+        [clientNameIn(trialData.result, definition), (one) => one === definition],
+        trialData,
+      ).map(({ wait }) => wait),
     );
 }
 

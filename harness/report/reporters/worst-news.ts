@@ -1,7 +1,7 @@
 // Describes the violations of a run, the most severe first. Every report format begins with these descriptions.
 import { countsTowardsVerdict, type ScenarioResult } from '../../judge/result.ts';
 import type { Violation } from '../../judge/violations/schema.ts';
-import { byViolationSeverity, isAccepted } from '../../judge/violations/violations.ts';
+import { byViolationSeverity, isAccepted, isAboutApplication } from '../../judge/violations/violations.ts';
 import { groupBy } from '../../util/grouped.ts';
 import { formatRoundedTime } from '../../util/text.ts';
 import { summaryColumnOfViolation, violationSubjectName } from './clients.ts';
@@ -20,10 +20,14 @@ export function violationsBySeverity(results: readonly ScenarioResult[]): Violat
     .toSorted(byViolationSeverity);
 }
 
-/** Returns the phrases that start a headline: lost or wrong data, the first thing that did not recover, and a broken limit that is not a time. */
+/** Returns the phrases that start a headline: lost or wrong data, what did not recover, and a broken limit that is not a time. */
 export function criticalViolationHeadlines(results: readonly ScenarioResult[]): string[] {
   const grave = violationsBySeverity(results).filter((one) => one.summary !== undefined && !isAccepted(one));
-  return [...groupBy(grave, ({ harm, check }) => (harm === 'data' ? check : harm)).values()].map((same) => {
+  return [
+    ...groupBy(grave, (one) =>
+      one.harm === 'data' || isAboutApplication(one) ? one.check : one.harm,
+    ).values(),
+  ].map((same) => {
     const more =
       new Set(same.map(({ scenario }) => scenario)).size > 1 ? ', and more in other scenarios' : '';
     return `${same[0]?.summary ?? ''}${more}`;
@@ -54,6 +58,7 @@ export function deduplicateViolations(violations: readonly ViolationWithScenario
       one.subject,
       one.summary !== undefined && (!one.disruption || isSummaryTheFigure(one)) && one.check,
       one.subject === 'own' && one.probe,
+      isAboutApplication(one) && one.summary,
       one.causes,
       isAccepted(one),
     ].join();
@@ -114,7 +119,7 @@ export function violationLines(
         (first.measured ?? isSummaryTheFigure(first)) && first.subject !== 'bystanders' && !isInColumn(first)
           ? describeViolationOutage(first)
           : undefined;
-      return `${hasCause ? 'Unexplained: ' : ''}${figure ?? shortenExplanation(first)}`;
+      return `${hasCause && !isAboutApplication(first) ? 'Unexplained: ' : ''}${figure ?? shortenExplanation(first)}`;
     }
     const figures = same.flatMap((one) =>
       isInColumn(one) ? [] : (describeViolationOutage(one) ?? one.summary ?? []),

@@ -1,22 +1,30 @@
-// `holdfast up`: creates a lab that keeps running after the command has ended.
+// `holdfast up`: creates a lab that keeps running after the command has ended, or installs the application again in such a lab.
 import { join } from 'node:path';
 import { surveyOrLoadDescription } from '../../cluster/survey/known-cluster.ts';
 import { loadTopology } from '../../config/read-topology.ts';
+import type { Testbed } from '../../hosts/provider.ts';
 import { stateDirectory } from '../../hosts/state-directory.ts';
-import { providerDefinition, topologyPurposeOf } from '../../lab/providers/providers.ts';
+import {
+  providerDefinition,
+  topologyPurposeOf,
+  type ProviderDefinition,
+} from '../../lab/providers/providers.ts';
 import type { AppliedRepair } from '../../lab/v1.4.5/install/repairs.ts';
 import type { TestbedDescriptor } from '../../domain/description.ts';
-import { describePlan } from '../../domain/topology/topology.ts';
+import { describePlan, type DescribedTopology } from '../../domain/topology/topology.ts';
 import { newRunId } from '../../record/run-folder.ts';
 import type { StepDuration } from '../../util/steps.ts';
 import { withDefaultHooks, type CallerHooks } from '../caller.ts';
 import { CREATE_OPTIONS, type CreateRequest } from '../options/options.ts';
 import { requireValidOptions } from '../options/request.ts';
-import { claimTestbed } from '../testbeds/leases.ts';
+import { openProviders } from '../testbeds/find.ts';
+import { claimTestbed, findAndClaimTestbed } from '../testbeds/leases.ts';
 import { openLabAccess } from './access/kubeconfig.ts';
 import { loadTopologyApplication, installApplicationInLab } from './application.ts';
 import { requireCapacity } from './capacity.ts';
 import { chooseClusterBuildMethod } from './cluster-builder.ts';
+import { findIdleCluster } from './idle-cluster.ts';
+import { keptLabNote, recordLabUse } from './lab-use.ts';
 import { withDockerEngine } from './prepare-images.ts';
 
 export interface CreatedLab {
@@ -26,10 +34,13 @@ export interface CreatedLab {
   /** The path of a kubeconfig that works on this machine until the cluster is removed. */
   readonly kubeconfig?: string;
   readonly totalMs: number;
+  /** The list is empty if the lab was running already. */
   readonly steps: readonly StepDuration[];
   /** The repairs that the installation needed. Only the profile v1.4.5 sets this field. */
   readonly repairs?: readonly AppliedRepair[];
 }
+
+type BuiltLab = Pick<CreatedLab, 'totalMs' | 'steps' | 'repairs'> & { readonly lab: Testbed };
 
 /** @throws UsageError or EnvironmentError if the request is invalid or this machine is unsuitable; nothing has been created then */
 export function createPersistentLab(
@@ -40,48 +51,54 @@ export function createPersistentLab(
   return withDockerEngine(() => createLab(request, withDefaultHooks(hooks)));
 }
 
-async function createLab(
-  request: CreateRequest,
-  { note, phase, signal }: Required<CallerHooks>,
-): Promise<CreatedLab> {
+async function createLab(request: CreateRequest, caller: Required<CallerHooks>): Promise<CreatedLab> {
+  const { note, phase, signal } = caller;
   const { instance, sequential = false, fresh = sequential, force = false } = request;
   const kind = providerDefinition(request.provider ?? CREATE_OPTIONS.provider.default);
   const { topology, warnings } = loadTopology(request.topology, topologyPurposeOf(kind));
   const build = await chooseClusterBuildMethod({ ...request, plan: topology }, kind);
   for (const text of [...warnings, ...build.notes]) note(text);
-  if (!force) await requireCapacity(kind, topology);
   const plan = describePlan({ ...topology, kubernetesVersion: build.kubernetesVersion });
   const application = await loadTopologyApplication(plan, { phase, signal });
-  const provider = await build.openProvider(phase, signal);
-  const cluster = newRunId(new Date());
-  await claimTestbed(cluster);
-  const startedAt = performance.now();
-  const {
-    lab: testbed,
-    steps,
-    repairs,
-  } = await phase('cluster', (progress) =>
-    build.make({
-      provider,
-      topology: plan,
-      runId: cluster,
-      progress,
-      signal,
-      logFolder: join(stateDirectory(), 'failed-clusters', cluster),
-      ...(instance !== undefined && { instance }),
-      sequential,
-      fresh,
-    }),
-  );
-  const totalMs = performance.now() - startedAt;
+  const asksForAnother = fresh || force || instance !== undefined;
+  const idle =
+    application && !asksForAnother ? await claimIdleLab(kind, plan, build.name, caller) : undefined;
+  const buildLab = async (): Promise<BuiltLab> => {
+    if (!force) await requireCapacity(kind, topology);
+    const provider = await build.openProvider(phase, signal);
+    const runId = newRunId(new Date());
+    await claimTestbed(runId);
+    const logFolder = join(stateDirectory(), 'failed-clusters', runId);
+    const options = { provider, topology: plan, runId, signal, logFolder, sequential, fresh };
+    const startedAt = performance.now();
+    const made = await phase('cluster', (progress) =>
+      build.make({ ...options, progress, ...(instance !== undefined && { instance }) }),
+    );
+    return { ...made, totalMs: performance.now() - startedAt };
+  };
+  const { lab, ...built } = idle ? { lab: idle, steps: [], totalMs: 0 } : await buildLab();
   try {
-    const [kubeconfig] = await Promise.all([openLabAccess(testbed), surveyOrLoadDescription(testbed)]);
-    await installApplicationInLab(testbed, application, { phase, signal }).catch((thrown: unknown) => {
-      note(`the lab keeps running until holdfast down; its kubeconfig is ${kubeconfig}`);
+    const [kubeconfig] = await Promise.all([
+      openLabAccess(lab),
+      idle ?? surveyOrLoadDescription(lab),
+      recordLabUse(lab, request.topology),
+    ]);
+    await installApplicationInLab(lab, application, { phase, signal }).catch((thrown: unknown) => {
+      note(keptLabNote(kubeconfig));
       throw thrown;
     });
-    return { cluster, lab: testbed.descriptor, kubeconfig, totalMs, steps, ...(repairs && { repairs }) };
+    return { cluster: lab.descriptor.runId, lab: lab.descriptor, kubeconfig, ...built };
   } finally {
-    testbed.close?.();
+    lab.close?.();
   }
+}
+
+async function claimIdleLab(
+  kind: ProviderDefinition,
+  plan: DescribedTopology,
+  build: string,
+  { note, signal }: Required<CallerHooks>,
+): Promise<Testbed | undefined> {
+  const [provider] = await openProviders([kind]);
+  return provider && findAndClaimTestbed(signal, () => findIdleCluster(provider, plan, build, note));
 }

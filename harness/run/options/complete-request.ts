@@ -29,12 +29,13 @@ import { parseAbortCondition, unobservableReason } from '../../scenario/safety/a
 import { maxLoadPerS, requireConsent, type SafetyPolicy } from '../../scenario/safety/policy.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { unknownNameError } from '../../util/suggest.ts';
+import { type NamedLab, resolveNamedLab } from '../labs/named-lab.ts';
 import { adaptScenariosToDesign } from './adapt-suite.ts';
 import { type ClusterBuildMethod, chooseClusterBuildMethod } from '../labs/cluster-builder.ts';
 import { requireScenariosCanRun, selectPossibleScenarios } from '../possible-scenarios.ts';
 import { type PreviewRequest } from '../scenario-preview.ts';
 import { scenariosOfShard } from '../shards/shards.ts';
-import { requireAttachedCluster } from '../testbeds/find.ts';
+import { findNamedCluster } from '../testbeds/find.ts';
 import { DEFAULT_REPORTS_FOLDER, RUN_OPTIONS, type RunRequest, SAFETY_OPTIONS } from './options.ts';
 import { equivalentCommandLine, pickOptions, requireValidOptions } from './request.ts';
 
@@ -52,6 +53,10 @@ export interface ResolvedRunRequest extends Omit<RunRequest, 'topology' | 'load'
   readonly providerName: string;
   /** The attached cluster to run on, if the user named one. */
   readonly attached?: TestbedDescriptor;
+  /** The lab to run on, if the user named one. */
+  readonly lab?: TestbedDescriptor;
+  /** The name or the path from which the topology of a lab was read. */
+  readonly topologySource?: string | undefined;
   readonly seed: number;
   readonly safety: SafetyPolicy;
   readonly ownProbes: readonly ProbeDefinition[];
@@ -83,8 +88,10 @@ export async function resolveRunRequest(
 ): Promise<ResolvedRunRequest> {
   requireValidOptions('run', RUN_OPTIONS, request);
   const { scenarios: names = [], shard, cluster } = request;
-  const attached = cluster === undefined ? undefined : await requireAttachedCluster(cluster, note);
-  const whole = await fillRequestDefaults(request, attached, isPreview);
+  const found = cluster === undefined ? undefined : await findNamedCluster(cluster, note);
+  const lab = found?.descriptor.topology.cluster.isLab ? await resolveNamedLab(found, request) : undefined;
+  const attached = lab ? undefined : found?.descriptor;
+  const whole = await fillRequestDefaults(request, attached, lab, isPreview);
   const isSelected = attached && (names.length === 0 || names.includes(ALL_SCENARIOS_SUITE));
   const selected = isSelected
     ? await dropImpossibleScenarios(names.length === 0 ? await substituteImpossibleScenarios(whole) : whole)
@@ -98,26 +105,32 @@ export async function resolveRunRequest(
 async function fillRequestDefaults(
   request: RunRequest,
   attached: TestbedDescriptor | undefined,
+  lab: NamedLab | undefined,
   isPreview: boolean,
 ): Promise<ResolvedRunRequest> {
   const { scenarios = [], limits = [], reports = DEFAULT_REPORTS_FOLDER } = request;
   if (request.objects !== undefined && request.load === undefined)
     throw new UsageError('--objects requires --load', { hint: 'for example: --load light --objects 50k' });
   const ownProbes = (request.probes ?? []).map(defineUserProbe);
-  const kind = providerDefinition(attached?.provider ?? request.provider ?? RUN_OPTIONS.provider.default);
-  const { topology, warnings } = attached
-    ? { topology: requireDescribedTopology(attached.topology), warnings: [] }
+  const kind = providerDefinition(
+    (attached ?? lab?.descriptor)?.provider ?? request.provider ?? RUN_OPTIONS.provider.default,
+  );
+  const existing = attached ?? lab;
+  const { topology, warnings } = existing
+    ? { topology: requireDescribedTopology(existing.topology), warnings: [] }
     : loadTopology(request.topology, topologyPurposeOf(kind));
   requireMeasuredSubjects(limits, [...limitSubjectsOfCluster(topology, ownProbes), BYSTANDERS_LIMIT_SUBJECT]);
   for (const text of request.abortWhen ?? []) {
     const why = unobservableReason(parseAbortCondition(text), topology);
     if (why !== undefined) throw new UsageError(`--abort-when ${why}`);
   }
-  const build = await chooseClusterBuildMethod(
-    { ...request, plan: attached ? undefined : topology },
-    kind,
-    !attached && !isPreview,
-  );
+  const build =
+    lab?.build ??
+    (await chooseClusterBuildMethod(
+      { ...request, plan: attached ? undefined : topology },
+      kind,
+      !attached && !isPreview,
+    ));
   const { load, notes } = capLoadAtLimit(request, maxLoadPerS({ provider: kind.name, topology }, request));
   return {
     ...request,
@@ -125,10 +138,11 @@ async function fillRequestDefaults(
     shard: undefined,
     repeat: request.repeat ?? RUN_OPTIONS.repeat.default,
     retries: request.retries ?? RUN_OPTIONS.retries.default,
-    topology: attached ? topology : describePlan({ ...topology, kubernetesVersion: build.kubernetesVersion }),
+    topology: existing ? topology : describePlan({ ...topology, kubernetesVersion: build.kubernetesVersion }),
     build,
     providerName: kind.name,
-    ...(attached && { attached }),
+    ...(attached ? { attached } : { topologySource: lab?.topologySource ?? request.topology }),
+    ...(lab && { lab: lab.descriptor }),
     seed: request.seed ?? RUN_OPTIONS.seed.default,
     safety: pickOptions(SAFETY_OPTIONS, request),
     limits,

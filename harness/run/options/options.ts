@@ -178,7 +178,11 @@ const PROBE_OPTIONS = {
 export const RUN_OPTIONS = {
   /** The names of scenarios and suites, or the paths of scenario files. The default is the suite `quick`. */
   scenarios: TEXT_LIST_VALUE,
-  cluster: defineOption('--cluster <name>', TEXT_VALUE, 'run on this existing cluster (see holdfast attach)'),
+  cluster: defineOption(
+    '--cluster <name>',
+    TEXT_VALUE,
+    'run on the lab or the attached cluster with this name or run ID',
+  ),
   ...SAFETY_OPTIONS,
   ...LAB_OPTIONS,
   keep: defineOption('--keep', BOOLEAN_VALUE, 'keep the cluster running afterwards'),

@@ -19,8 +19,8 @@ type NoteCallback = (text: string) => void;
 /**
  * Skips providers that cannot be opened, for example because the Docker Engine is not running. Their testbeds would be unreachable anyway.
  */
-export async function openProviders(): Promise<readonly Provider[]> {
-  const opened = PROVIDERS.map(async (kind) => {
+export async function openProviders(kinds = PROVIDERS): Promise<readonly Provider[]> {
+  const opened = kinds.map(async (kind) => {
     try {
       return await kind.open();
     } catch (thrown) {
@@ -87,6 +87,24 @@ export async function requireAttachedCluster(name: string, note: NoteCallback): 
     );
   throw new UsageError(`no attached cluster named ${name}`, {
     hint: 'register it with holdfast attach <inventory>',
+  });
+}
+
+/**
+ * Finds an attached cluster or a lab. The providers of labs are not opened for an attached cluster.
+ * @throws UsageError unless exactly one cluster has this name or run ID
+ */
+export async function findNamedCluster(name: string, note: NoteCallback): Promise<FoundTestbed> {
+  const all = await findTestbeds(note, (await isAttached(name)) ? [new InventoryProvider()] : undefined);
+  if (filterClustersByName(all, name).length > 0) return pickCluster(all, name);
+  if (all.length > 0)
+    throw unknownNameError(
+      'cluster',
+      name,
+      all.map(({ descriptor }) => descriptor.topology.name),
+    );
+  throw new UsageError(`no lab and no attached cluster named ${name}`, {
+    hint: 'create it with holdfast up, or register it with holdfast attach <inventory>',
   });
 }
 

@@ -2,11 +2,14 @@
 import { join } from 'node:path';
 import type { Provider, Testbed } from '../../hosts/provider.ts';
 import { providerDefinition } from '../../lab/providers/providers.ts';
+import { explainError } from '../../util/errors.ts';
 import type { ExperimentFrame } from '../experiment.ts';
+import { closeLabAccess, openLabAccess } from '../labs/access/kubeconfig.ts';
 import { requireCapacity } from '../labs/capacity.ts';
 import { findIdleCluster } from '../labs/idle-cluster.ts';
+import { keptLabNote, readLabUse, recordLabUse } from '../labs/lab-use.ts';
 import type { ResolvedRunRequest } from '../options/complete-request.ts';
-import { findAndClaimTestbed, claimTestbed } from './leases.ts';
+import { findAndClaimTestbed, claimTestbed, requireTestbedsUnused } from './leases.ts';
 
 interface TestbedRequestContext extends ExperimentFrame {
   readonly request: ResolvedRunRequest;
@@ -18,8 +21,10 @@ async function findReusableTestbed(
   { request, note }: TestbedRequestContext,
   provider: Provider,
 ): Promise<Testbed | undefined> {
-  const { attached, fresh, isOnOwnLab, topology, build } = request;
-  if (attached) return provider.attach(attached);
+  const { attached, lab, fresh, isOnOwnLab, topology, build } = request;
+  if (lab) await requireTestbedsUnused([{ descriptor: lab }]);
+  const named = attached ?? lab;
+  if (named) return provider.attach(named);
   return fresh || isOnOwnLab ? undefined : findIdleCluster(provider, topology, build.name, note);
 }
 
@@ -50,4 +55,35 @@ export async function obtainTestbedForRun(
   );
   journal.append({ type: 'lab.ready', atMs: clock.now(), descriptor: lab.descriptor, reused: false });
   return lab;
+}
+
+/**
+ * Registers the removal of a lab that exists only for this run.
+ * @returns a handler for mistakes in the application or its probes, which keeps the lab for the next attempt. CI has no next attempt.
+ */
+export async function registerLabRemoval(
+  { request, folder, atEnd, signal, note }: TestbedRequestContext,
+  lab: Testbed,
+  provider: Provider,
+): Promise<(thrown: unknown) => Promise<never>> {
+  const { runId, topology } = lab.descriptor;
+  const wasKept =
+    topology.application !== undefined &&
+    !request.lab &&
+    (await readLabUse(lab).catch(() => undefined))?.isTemporary === true;
+  const isTemporary = !request.keep && (runId === folder.id || wasKept);
+  const work = (): Promise<void> => provider.destroy(runId).then(() => closeLabAccess(runId));
+  const cancelRemoval = isTemporary ? atEnd({ name: 'removing the cluster', what: 'lab', work }) : undefined;
+  await recordLabUse(lab, request.topologySource);
+  const keep = async (): Promise<void> => {
+    await recordLabUse(lab, request.topologySource, isTemporary);
+    note(keptLabNote(await openLabAccess(lab)));
+    cancelRemoval?.();
+  };
+  return async (thrown) => {
+    const isLastAttempt = [request.fresh, request.isOnOwnLab, request.shard, process.env['CI']].some(Boolean);
+    if (topology.application && !signal.aborted && !(isTemporary && isLastAttempt))
+      await keep().catch((also: unknown) => note(explainError(also)));
+    throw thrown;
+  };
 }

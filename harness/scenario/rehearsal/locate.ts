@@ -2,9 +2,10 @@
 import type { FaultParams } from '../../faults/fault.ts';
 import { faultByName } from '../../faults/index.ts';
 import { resolveFaultParams } from '../../faults/parameters.ts';
-import { asError, UsageError } from '../../util/errors.ts';
+import { asError, UsageError, HoldfastError } from '../../util/errors.ts';
 import { type DeclaredFault, describeFault, resolveHostsInParams } from '../declared-faults.ts';
 import type { ScenarioDefinition } from '../definition.ts';
+import { isPodTarget } from '../pod-targets.ts';
 import { type PlannedFault, planFault } from '../safety/refusals.ts';
 import { MissingHostError, resolveTargets, type Target, type TargetContext } from '../targets.ts';
 
@@ -50,6 +51,12 @@ export async function resolveFaultTargets(
       resolveTargets(context, to),
     );
     const hosts = await resolveTargets(context, target ?? on ?? oneOf);
+    // Where pods run is a guess, or may change until the fault, so the scenario is not to blame.
+    if (
+      params['to'] === hosts.join() &&
+      [target, ...Object.values(declared.params ?? {})].flat().map(String).some(isPodTarget)
+    )
+      throw new HoldfastError(`both ends would be on ${hosts.join(', ')}`);
     const { topology } = context.cluster;
     const choices = oneOf === undefined ? [hosts] : hosts.map((host) => [host]);
     const planned = choices.map((targets) => planFault(fault, { topology, targets, params }));

@@ -4,6 +4,7 @@ import { hostsDownOrFrozen } from '../../model/damage.ts';
 import { hasVipHolder } from '../../domain/facts.ts';
 import type { SnapshotWithDesign } from '../../domain/snapshot.ts';
 import { unknownNameError } from '../../util/suggest.ts';
+import { hostsForPods } from '../assumed-roles.ts';
 import type { DeclaredFault } from '../declared-faults.ts';
 import type { OrderedFaults, FaultOrderStep } from '../order.ts';
 import type { PlannedFault } from '../safety/refusals.ts';
@@ -168,11 +169,23 @@ async function simulateInjection(
     const others = isCertain ? [] : possibleLeaders(program, undefined, now);
     return (chosen[program] = choose([...new Set([...likely, ...others])]));
   };
+  const away = now.effects.flatMap(hostsDownOrFrozen);
+  const taken = [...away];
   const cluster: RoleLookup = {
     topology,
     vipHolders: () => Promise.resolve(branch.holders ?? []),
     etcdLeader: () => leaderOf('etcd'),
     leaseHolder: (lease) => leaderOf(lease as LeaderElectedProgram),
+    nodesOfPods: async (namespace, labels) => {
+      const present = await who.nodesOfPods(namespace, labels);
+      if (present.length === 0 || (isLive && !branch.hasHealed && branch.standing.length === 0))
+        return present;
+      // The model does not know where an application moves its labels. It assumes that the two ends of a link differ.
+      const choices = [present, ...hostsForPods(topology).map((host) => [host])];
+      const hosts = choose(choices.filter((some) => some.some((host) => !taken.includes(host)))) ?? [];
+      taken.push(...hosts);
+      return hosts;
+    },
   };
   let drawn = 0;
   const random: RandomSource = () => {
@@ -181,12 +194,7 @@ async function simulateInjection(
       choose([seeded, ...topology.hosts.map((_, index, { length }) => (index + 0.5) / length)]) ?? seeded
     );
   };
-  const located = await resolveFaultTargets(
-    name,
-    declared,
-    { cluster, random, away: now.effects.flatMap(hostsDownOrFrozen) },
-    on,
-  );
+  const located = await resolveFaultTargets(name, declared, { cluster, random, away }, on);
   return { ...branch, leaders: { ...branch.leaders, ...chosen }, located };
 }
 

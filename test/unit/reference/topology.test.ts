@@ -114,8 +114,11 @@ const KEYS: Readonly<Record<string, readonly [meaning: string, computedDefault?:
   kubeadm: [
     "Files with [kubeadm's documents](your-files.md#kubeadms-documents). With this key, also as an empty list, etcd on the control-plane nodes runs as kubeadm's static pods.",
   ],
-  application: ['[Your application](lab.md#your-application), which holdfast installs in a lab.'],
+  application: ['[Your application](application.md), which holdfast installs in a lab.'],
   'application.manifests': ['files and folders with Kubernetes manifests'],
+  'application.commands': [
+    'shell commands that install more of it, such as `helm install`; they run on your machine',
+  ],
   'application.images': ['image archives, and images that the manifests do not name'],
   observer: [
     'The machine that sends the probes. `observer: local` is short for `observer: { local: true }`, and is the default for an attached cluster.',

@@ -5,11 +5,12 @@ import { kubernetesNodeHosts } from '../../../domain/description.ts';
 import type { DescribedTopology } from '../../../domain/topology/topology.ts';
 import { isImageArchive } from '../../../domain/workloads/application.ts';
 import { readApplication } from '../../application/application.ts';
+import { applyManifests } from '../../application/apply.ts';
+import { copyImage, findMissingImages } from '../../application/copy-images.ts';
 import { findImageSources, fullImageName, type RequestedImage } from '../../application/images.ts';
-import { applyManifests } from '../../application/install.ts';
 import { etcdImageOf } from '../../images/index.ts';
 import type { KubernetesProfile } from '../../images/profiles/profile.ts';
-import { type ClusterCreationContext, importImage, runOnEachHost, type UserPods } from '../context.ts';
+import { type ClusterCreationContext, runOnEachHost, type UserPods } from '../context.ts';
 
 const KUBERNETES_IMAGE_PATTERN =
   /(?:^|\/)(kube-apiserver|kube-controller-manager|kube-scheduler|etcd)(?:[:@].*)?$/;
@@ -55,8 +56,9 @@ export async function readUserPods(
 export async function importUserImages(context: ClusterCreationContext): Promise<void> {
   const { topology, profile, userPods, signal } = context;
   if (!topology.userFiles) return;
+  for (const missing of await findMissingImages(context, userPods?.images ?? []))
+    await copyImage(missing, signal);
   await runOnEachHost(context, kubernetesNodeHosts(topology), async (host) => {
-    for (const { open } of userPods?.images ?? []) await importImage(host, await open(), signal);
     for (const { name } of imagesOfStaticPods(topology, host.name)) {
       const own = labImageFor(name, profile);
       if (own === undefined || own === name) continue;

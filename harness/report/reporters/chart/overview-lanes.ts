@@ -1,4 +1,5 @@
 // Builds the summary lanes that a timeline shows first: fault, VIP holder, API and application.
+import { applicationWorkloads } from '../../../judge/application.ts';
 import { judgedPromises } from '../../../judge/promises/judged.ts';
 import { eventsOfType, type ProbeSeries } from '../../../judge/scenario-view.ts';
 import { longestOutageOf, type Outage } from '../../../judge/timelines/series.ts';
@@ -49,7 +50,7 @@ export function overviewLanes(record: ScenarioRecord, axis: TimeAxis, details: D
       lane('API reads', API_CLIENT_SERIES_FILTERS['api-read']),
       lane('API writes', API_CLIENT_SERIES_FILTERS['api-write']),
     ].filter((one) => totalDowntimeMs(one) > totalDowntimeMs(api) + SIGNIFICANT_OUTAGE_DIFF_MS),
-    lane('Application', isNodePortClientSeries),
+    lane(applicationWorkloads(record).length > 0 ? 'logapi' : 'Application', isNodePortClientSeries),
     ...[...own.keys()]
       .slice(0, MAX_CUSTOM_PROBE_LANES)
       .map((name) => lane(name, (one) => nameOf(one) === name)),

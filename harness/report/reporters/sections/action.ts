@@ -2,14 +2,14 @@
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { lintTopology } from '../../../lint/cluster/topology.ts';
 import { openFindingsOf } from '../../../judge/user-files/user-files.ts';
-import { isAccepted } from '../../../judge/violations/violations.ts';
+import { isAccepted, isAboutApplication } from '../../../judge/violations/violations.ts';
 import { mergeAndSortFindings } from '../../../domain/finding.ts';
 import { capitalize } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
 import { scenarioDisplayName, shortenExplanation, reproduceCommand } from '../digest.ts';
 import type { FailureRow } from '../failure-rows.ts';
 import { commandToRerunUndecided } from '../repeat-command.ts';
-import { violationsBySeverity } from '../worst-news.ts';
+import { violationsBySeverity, type ViolationWithScenario } from '../worst-news.ts';
 import type { RecommendedAction } from './blocks.ts';
 import { adviceForFinding, adviceForSlowSetting, remedyWithUserFiles } from './user-files.ts';
 
@@ -41,6 +41,7 @@ export function mostUrgentAdvice(
     };
   if (result.cleanupFailures) return { why: 'The cleanup failed', what: 'Finish it with the command below.' };
   const gravest = violationsBySeverity(result.scenarios).find((one) => !isAccepted(one));
+  if (gravest && isAboutApplication(gravest)) return applicationAdvice(gravest);
   const cause = causes.find(({ name }) => gravest?.causes?.includes(name));
   const [slow] = result.userFiles?.slowSettings ?? [];
   const [found] = openFindingsOf(result.userFiles);
@@ -83,4 +84,11 @@ export function mostUrgentAdvice(
     return undefined;
   const { what, remedy } = finding;
   return { why: what, what: `${capitalize(remedy)}.` };
+}
+
+function applicationAdvice({ scenario, summary = '', subject }: ViolationWithScenario): RecommendedAction {
+  return {
+    why: `The cluster recovered from ${scenarioDisplayName(scenario)}, but ${summary}`,
+    what: `Read its ${subject === 'application' ? 'events and log' : 'output'}.`,
+  };
 }

@@ -16,6 +16,7 @@ import {
   type ReportText,
 } from './blocks.ts';
 import { bystanderFacts } from './bystanders.ts';
+import { failedCheckOutput } from './check-output.ts';
 import { designChangeSection } from './design-change.ts';
 import { notJudgedSubjects } from './not-judged.ts';
 import { withUserFilesSection } from './user-files.ts';
@@ -31,6 +32,7 @@ export function briefReportBlocks(report: RunReport, costs: OutageTable): readon
   return [
     designChangeSection(result),
     ...withUserFilesSection(result, costs, true),
+    ...failedCheckOutput(results, 'brief'),
     paragraphBlock(...(open.length === 0 ? [] : [`Not judged: ${open.join(', ')}.`])),
     bystanderFacts(results, result.scenarios.length === 1),
     ...abnormalEndSections(report),

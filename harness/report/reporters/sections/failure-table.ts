@@ -69,7 +69,10 @@ export function failureTable(
                 buildOutageCell(
                   application,
                   last.application,
-                  worseThanMs('service outage', 'own probe outage'),
+                  worseThanMs(
+                    'own probe outage',
+                    ...(scenario.applicationWorkloads ? [] : (['service outage'] as const)),
+                  ),
                 ),
             ]
           : [{ text: 'not tried' }, undefined],

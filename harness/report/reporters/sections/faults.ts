@@ -30,6 +30,7 @@ import {
 import { briefReportBlocks, abnormalEndSections } from './brief.ts';
 import { bystanderFacts } from './bystanders.ts';
 import { failureCausesSection } from './causes.ts';
+import { failedCheckOutput } from './check-output.ts';
 import { designChangeSection } from './design-change.ts';
 import { measuredAndUntestedRows, failureTable } from './failure-table.ts';
 import { observationsSection } from './findings.ts';
@@ -72,6 +73,7 @@ export function runReportOpening(report: RunReport, shared: readonly string[]): 
     summary: [
       designChangeSection(result),
       ...withUserFilesSection(result, costs),
+      ...failedCheckOutput(results, 'full'),
       ...abnormalEndSections(report),
       failureCausesSection(result, scenarios),
       notJudgedFacts(results),

@@ -39,6 +39,7 @@ import {
   tableBlock,
   type ReportText,
 } from './blocks.ts';
+import { allCheckOutput } from './check-output.ts';
 import { describeApiCondition } from './cluster-changes.ts';
 import { fullLogBlocks } from './logs.ts';
 import { formatLatencies, additionalScenarioFacts } from './more-facts.ts';
@@ -88,6 +89,7 @@ export function scenarioSection(scenario: ScenarioReport, isOnlyScenario: boolea
       { ...sectionBlock('Violations', violationTable(result)), isExtra: true },
       sectionBlock('Checks not passed', checkTable(checks.filter((check) => !passed.includes(check)))),
       { ...sectionBlock(`Passed checks (${passed.length})`, checkTable(passed)), isFolded: true },
+      ...allCheckOutput(result),
       sectionBlock('Steps', stepTableFromFaults(result), betterStepOrderAdvice(result)),
       ...failoverStepsSections(result),
       sectionBlock(

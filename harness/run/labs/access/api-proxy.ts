@@ -2,12 +2,11 @@
 // client and the apiserver.
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
-import { type Duplex, pipeline } from 'node:stream';
+import type { Duplex } from 'node:stream';
+import { LOOPBACK_ADDRESS, pipeClientToApiserver } from '../../../cluster/access/loopback.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { type Description, hostsWithRole } from '../../../domain/description.ts';
 import { endpointPort } from '../../../domain/facts.ts';
-
-export const LOOPBACK_ADDRESS = '127.0.0.1';
 
 /** @param observer the host that opens the connections, so that they take the same network path as any other client of the lab */
 export async function startApiProxy(topology: Description, observer: Pick<Host, 'dial'>): Promise<Server> {
@@ -26,21 +25,14 @@ export async function startApiProxy(topology: Description, observer: Pick<Host, 
       return;
     }
     observer.dial(target.address, target.port).then(
-      (apiserver) => pipeClientToApiserver(client, apiserver, head),
+      (apiserver) => {
+        client.write('HTTP/1.1 200 Connection established\r\n\r\n');
+        if (head.length > 0) apiserver.write(head);
+        pipeClientToApiserver(client, apiserver);
+      },
       () => refuse('502 The API of the lab does not answer'),
     );
   });
   await once(server.listen(0, LOOPBACK_ADDRESS), 'listening');
   return server;
-}
-
-function pipeClientToApiserver(client: Duplex, apiserver: Duplex, head: Buffer): void {
-  client.write('HTTP/1.1 200 Connection established\r\n\r\n');
-  if (head.length > 0) apiserver.write(head);
-  // The connection to the apiserver is destroyed here, because a host that has lost power never closes its side.
-  client.on('end', () => apiserver.destroy());
-  pipeline(client, apiserver, client, () => {
-    client.destroy();
-    apiserver.destroy();
-  });
 }

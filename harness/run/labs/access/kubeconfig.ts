@@ -3,19 +3,16 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { stringify } from 'yaml';
+import { LOOPBACK_ADDRESS, renderKubeconfig } from '../../../cluster/access/loopback.ts';
 import { readCredentialsFromAnyHost } from '../../../cluster/host-credentials.ts';
-import { KUBERNETES_SERVICE_NAME } from '../../../cluster/survey/certified-name.ts';
 import { readProcessIdentity, isProcessAlive, type ProcessIdentity } from '../../../hosts/processes.ts';
 import type { Testbed } from '../../../hosts/provider.ts';
 import { stateDirectory } from '../../../hosts/state-directory.ts';
-import type { KubeCredentials } from '../../../kube/client.ts';
-import { type Description, hostsWithRole, type TestbedDescriptor } from '../../../domain/description.ts';
-import { endpointUrl, tlsServerNameOf } from '../../../domain/facts.ts';
+import { hostsWithRole, type TestbedDescriptor } from '../../../domain/description.ts';
+import { endpointUrl } from '../../../domain/facts.ts';
 import { EnvironmentError } from '../../../util/errors.ts';
 import { forkHoldfastProcess } from '../../../util/processes/own-process.ts';
 import { waitFor, withTimeout } from '../../../util/wait.ts';
-import { LOOPBACK_ADDRESS } from './api-proxy.ts';
 
 const [KUBECONFIG_FILE, PROXY_PROCESS_FILE] = ['kubeconfig', 'proxy.json'];
 const PROXY_START_TIMEOUT_MS = 60_000;
@@ -40,13 +37,16 @@ export function findKubeconfig(runId: string): string | undefined {
 }
 
 /**
- * Starts the lab's proxy, and writes a kubeconfig that uses the proxy.
+ * Starts the lab's proxy, and writes a kubeconfig that uses the proxy, unless the lab has both already.
  * @returns the path of the kubeconfig
  */
 export async function openLabAccess(lab: Testbed): Promise<string> {
   const { descriptor } = lab;
   const { runId, topology } = descriptor;
   const folder = labKubeconfigFolder(runId);
+  const [existing, proxy] = [findKubeconfig(runId), await readProxyIdentity(folder)];
+  if (existing && proxy && (await isProcessAlive(proxy))) return existing;
+  await closeLabAccess(runId);
   await mkdir(labKubeconfigFolder(), { recursive: true });
   await mkdir(folder, { mode: 0o700 });
   try {
@@ -56,7 +56,8 @@ export async function openLabAccess(lab: Testbed): Promise<string> {
       startProxy({ descriptor, folder }),
     ]);
     const path = join(folder, KUBECONFIG_FILE);
-    await writeFile(path, renderLabKubeconfig(topology, credentials, port), { mode: 0o600 });
+    const route = { server: endpointUrl(topology), 'proxy-url': `http://${LOOPBACK_ADDRESS}:${port}` };
+    await writeFile(path, renderKubeconfig(topology, credentials, route), { mode: 0o600 });
     return path;
   } catch (thrown) {
     await closeLabAccess(runId);
@@ -88,30 +89,6 @@ async function startProxy(order: ProxyStartMessage): Promise<number> {
   }
 }
 
-function renderLabKubeconfig(topology: Description, credentials: KubeCredentials, port: number): string {
-  const name = `holdfast-${topology.name}`;
-  const data = (pem: string): string => Buffer.from(pem).toString('base64');
-  const cluster = {
-    server: endpointUrl(topology),
-    'proxy-url': `http://${LOOPBACK_ADDRESS}:${port}`,
-    // The user's documents for kubeadm need not put the VIP into the certificate.
-    'tls-server-name': topology.userFiles ? KUBERNETES_SERVICE_NAME : tlsServerNameOf(topology),
-    'certificate-authority-data': data(credentials.caPem),
-  };
-  const user = {
-    'client-certificate-data': data(credentials.certPem),
-    'client-key-data': data(credentials.keyPem),
-  };
-  return stringify({
-    apiVersion: 'v1',
-    kind: 'Config',
-    'current-context': name,
-    contexts: [{ name, context: { cluster: name, user: name } }],
-    clusters: [{ name, cluster }],
-    users: [{ name, user }],
-  });
-}
-
 /**
  * Deletes the kubeconfig of one lab, or of all labs if `runId` is undefined, and waits until the proxy has exited. A second call does
  * nothing.
@@ -122,9 +99,7 @@ export async function closeLabAccess(runId?: string): Promise<void> {
     throw thrown;
   });
   for (const folder of all.filter((one) => one === (runId ?? one)).map((one) => labKubeconfigFolder(one))) {
-    const proxy = await readFile(join(folder, PROXY_PROCESS_FILE), 'utf8')
-      .then((text) => JSON.parse(text) as ProcessIdentity | null)
-      .catch(() => null);
+    const proxy = await readProxyIdentity(folder);
     await rm(folder, { recursive: true, force: true });
     if (!proxy) continue;
     const limit = { timeoutMs: PROXY_EXIT_TIMEOUT_MS, intervalMs: 50 };
@@ -132,4 +107,10 @@ export async function closeLabAccess(runId?: string): Promise<void> {
       (await isProcessAlive(proxy)) ? { missing: `process ${proxy.pid} still runs` } : { done: undefined },
     );
   }
+}
+
+function readProxyIdentity(folder: string): Promise<ProcessIdentity | null> {
+  return readFile(join(folder, PROXY_PROCESS_FILE), 'utf8')
+    .then((text) => JSON.parse(text) as ProcessIdentity | null)
+    .catch(() => null);
 }

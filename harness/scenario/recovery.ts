@@ -1,0 +1,65 @@
+// The waits between the healing of a scenario's faults and its end.
+import type { Cluster } from '../cluster/cluster.ts';
+import { findUnreadyParts } from '../cluster/state/application.ts';
+import type { HostStates } from '../cluster/state/host-state.ts';
+import { sleepFor } from '../util/wait.ts';
+import { runCommandChecks } from './command-checks.ts';
+import type { ExecuteScenarioOptions } from './context.ts';
+import { isFaultless } from './definition.ts';
+import type { FaultInjector } from './injections.ts';
+import {
+  WORKLOAD_HARM_DELAY_MS,
+  waitForNewPodsToRun,
+  waitForProbesToSucceed,
+  workloadRecoveryTimeoutMs,
+} from './observing.ts';
+import { ApplicationNotReadyError, waitAndRecordSteadyState } from './state.ts';
+
+/** The recovery after healing is measured for at least this long, even if the cluster is steady immediately. */
+const MIN_RECOVERY_MEASUREMENT_MS = 7_000;
+
+/**
+ * Waits for the recovery, and then runs the user's checks. An application that does not recover is a result of the scenario, not an error.
+ * @returns the state of the hosts, if everything has recovered
+ */
+export async function recoverAndCheck(
+  options: ExecuteScenarioOptions,
+  cluster: Cluster,
+  injections: FaultInjector,
+  healedMs: number,
+): Promise<HostStates | undefined> {
+  try {
+    const hosts = await waitForFullRecovery(options, cluster, injections, healedMs);
+    if (injections.hasInjected || isFaultless(options.definition))
+      await runCommandChecks(options, cluster, 'after');
+    return hosts;
+  } catch (thrown) {
+    if (thrown instanceof ApplicationNotReadyError) return undefined;
+    throw thrown;
+  }
+}
+
+/** Waits for steady state, and then until all probes succeed again, so that the journal contains the end of every outage. */
+async function waitForFullRecovery(
+  options: ExecuteScenarioOptions,
+  cluster: Cluster,
+  injections: FaultInjector,
+  healedMs: number,
+): Promise<HostStates | undefined> {
+  const { clock, signal, definition, measuring } = options;
+  const untilMs = healedMs + (isFaultless(definition) ? 0 : MIN_RECOVERY_MEASUREMENT_MS);
+  await injections.settle(signal);
+  const hosts = await waitAndRecordSteadyState(options, cluster, 'after');
+  const patienceMs = workloadRecoveryTimeoutMs(options);
+  await sleepFor(
+    Math.max(patienceMs === undefined ? 0 : WORKLOAD_HARM_DELAY_MS, untilMs - clock.now()),
+    signal,
+  );
+  const observed = { live: measuring.live, topology: cluster.topology, signal };
+  if (!isFaultless(definition)) await waitForNewPodsToRun(observed, healedMs, () => clock.now());
+  await waitForProbesToSucceed(measuring.live, signal, patienceMs);
+  // A pod's readiness probe may notice the fault only after the cluster was steady.
+  const hasRelapsed =
+    cluster.topology.application && (await findUnreadyParts(cluster).catch(() => undefined))?.length !== 0;
+  return hasRelapsed ? waitAndRecordSteadyState(options, cluster, 'after') : hosts;
+}
