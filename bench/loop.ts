@@ -4,16 +4,13 @@
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { runLocal } from '../harness/hosts/local.ts';
 import { runInterruptibly } from '../harness/util/processes/interruptible.ts';
 import { TerminalProgress } from '../harness/util/terminal-progress.ts';
+import { checkOut, holdfast, ROOT } from './checkouts.ts';
 
-const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const SCENARIO = 'kill-kubelet-on-standby';
 const RELEASE = ['--kubernetes', 'v1.34.3'];
-const TIMEOUT_MS = 20 * 60_000;
 
 const { values } = parseArgs({
   options: { against: { type: 'string', default: '6468805d' }, runs: { type: 'string', default: '3' } },
@@ -21,16 +18,13 @@ const { values } = parseArgs({
 const folder = await mkdtemp(join(tmpdir(), 'holdfast-loop-'));
 const checkouts = { [values.against]: join(folder, 'earlier'), 'this checkout': ROOT };
 
-async function holdfast(checkout: string, words: readonly string[], signal?: AbortSignal): Promise<string> {
-  const argv = [process.execPath, join(checkout, 'bin/holdfast.mjs'), ...words];
-  const options = { timeoutMs: TIMEOUT_MS, acceptExitCodes: [0, 2], ...(signal && { signal }) };
-  return (await runLocal(argv, options)).stdout;
-}
-
 /** Reads the journal as text, so that its version does not matter. */
 async function secondsToFault(checkout: string, signal: AbortSignal): Promise<number> {
   const commandMs = Date.now();
-  await holdfast(checkout, ['run', SCENARIO, ...RELEASE, '--retries', '0', '--reports', folder], signal);
+  await holdfast(checkout, ['run', SCENARIO, ...RELEASE, '--retries', '0', '--reports', folder], {
+    signal,
+    acceptExitCodes: [0, 2],
+  });
   const lines = (await readFile(join(folder, 'latest/journal.jsonl'), 'utf8')).split('\n');
   const event = (type: string): Readonly<Record<string, unknown>> =>
     JSON.parse(lines.find((line) => line.includes(`"type":"${type}"`)) ?? '{}') as Record<string, unknown>;
@@ -44,14 +38,13 @@ async function secondsToFault(checkout: string, signal: AbortSignal): Promise<nu
 async function measure(signal: AbortSignal, note: (text: string) => void): Promise<void> {
   const earlier = join(folder, 'earlier');
   note(`creating a lab with ${values.against}`);
-  await runLocal(['git', 'clone', '--quiet', '--no-checkout', ROOT, earlier]);
-  await runLocal(['git', '-C', earlier, 'checkout', '--quiet', values.against]);
-  const { run } = JSON.parse(await holdfast(earlier, ['up', ...RELEASE, '--json'], signal)) as {
+  await checkOut(values.against, earlier);
+  const { run } = JSON.parse(await holdfast(earlier, ['up', ...RELEASE, '--json'], { signal })) as {
     run: string;
   };
   try {
     // Compiles the sources.
-    await holdfast(ROOT, ['--version'], signal);
+    await holdfast(ROOT, ['--version'], { signal });
     const times = new Map(Object.keys(checkouts).map((name) => [name, [] as number[]]));
     for (let round = 1; round <= Number(values.runs); round += 1) {
       for (const [name, checkout] of Object.entries(checkouts)) {
