@@ -1,4 +1,4 @@
-// Finds the files that a keepalived.conf on this machine includes.
+// Finds the files that a keepalived.conf includes.
 import { readdirSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative } from 'node:path';
 import { readUserFile, inputTooLargeError } from '../user-file.ts';
@@ -12,20 +12,13 @@ const KEEPALIVED_CONFIG_DIR = '/etc/keepalived';
 /** The maximum number of wildcards in one include pattern. */
 const MAX_INCLUDE_WILDCARDS = 6;
 const MAX_INCLUDED_PATHS = 10_000;
+const WILDCARD_PATTERN = /[*?[]/;
 
 /** @param main the path of the top-level keepalived.conf */
 export function createIncludeReader(main: string): IncludeReader {
   // A generator reads the files lazily, so that reading stops once the text is too large.
   return function* (pattern, from, line) {
-    const checkPathCount = (paths: readonly string[]): readonly string[] => {
-      if (paths.length <= MAX_INCLUDED_PATHS) return paths;
-      throw inputTooLargeError(`${from}:${line}`, `an include of more than ${MAX_INCLUDED_PATHS} paths`);
-    };
-    if ((pattern.match(/[*{]/g)?.length ?? 0) > MAX_INCLUDE_WILDCARDS)
-      throw inputTooLargeError(
-        `${from}:${line}`,
-        `an include with more than ${MAX_INCLUDE_WILDCARDS} wildcards`,
-      );
+    const checkPathCount = limitInclude(pattern, `${from}:${line}`);
     const own = relative(KEEPALIVED_CONFIG_DIR, pattern);
     const isInHome = isAbsolute(pattern) && !own.startsWith('..');
     const path = isInHome
@@ -40,6 +33,29 @@ export function createIncludeReader(main: string): IncludeReader {
 
 /** Returns the paths unchanged, or throws if there are too many. */
 type PathCountCheck = (paths: readonly string[]) => readonly string[];
+
+/** @throws UsageError if the pattern has too many wildcards */
+function limitInclude(pattern: string, place: string): PathCountCheck {
+  if ((pattern.match(/[*{]/g)?.length ?? 0) > MAX_INCLUDE_WILDCARDS)
+    throw inputTooLargeError(place, `an include with more than ${MAX_INCLUDE_WILDCARDS} wildcards`);
+  return (paths) => {
+    if (paths.length <= MAX_INCLUDED_PATHS) return paths;
+    throw inputTooLargeError(place, `an include of more than ${MAX_INCLUDED_PATHS} paths`);
+  };
+}
+
+/** Returns a test for the paths that an include names. @param pattern an absolute path with wildcards */
+export function includeMatcher(pattern: string, place: string): Pick<RegExp, 'test'> {
+  const globs = expandBraces(pattern, limitInclude(pattern, place)).map((one) => one.split('/'));
+  const test = (path: string): boolean => {
+    const names = path.split('/');
+    return globs.some(
+      (parts) =>
+        parts.length === names.length && parts.every((part, index) => matchesName(part, names[index] ?? '')),
+    );
+  };
+  return { test };
+}
 
 /** Expands braces in a pattern: "a{b,c}" becomes ["ab", "ac"]. */
 function expandBraces(pattern: string, checkPathCount: PathCountCheck): readonly string[] {
@@ -61,18 +77,27 @@ function globFiles(pattern: string, checkPathCount: PathCountCheck): readonly st
 }
 
 function matchFolderEntries(folder: string, part: string): readonly string[] {
-  if (!/[*?[]/.test(part)) return [part];
+  if (!WILDCARD_PATTERN.test(part)) return [part];
+  try {
+    return readdirSync(folder)
+      .filter((name) => matchesName(part, name))
+      .sort();
+  } catch {
+    return [];
+  }
+}
+
+function matchesName(part: string, name: string): boolean {
+  if (!WILDCARD_PATTERN.test(part)) return part === name;
   const source = part
     .replaceAll(/[.+^$()|\\]/g, '\\$&')
     .replaceAll('*', '.*')
     .replaceAll('?', '.')
     .replaceAll('[!', '[^');
   try {
-    const wanted = new RegExp(`^(?!\\.)${source}$`);
-    return readdirSync(folder)
-      .filter((name) => wanted.test(name))
-      .sort();
+    return new RegExp(`^(?!\\.)${source}$`).test(name);
   } catch {
-    return [];
+    // A bracket is not closed.
+    return false;
   }
 }

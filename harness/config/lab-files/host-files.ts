@@ -54,7 +54,11 @@ export function readUserText(topology: WithUserFiles, host: string, path: string
 }
 
 /** Returns the user's files on a host whose paths match, sorted by path. */
-export function readUserTexts(topology: WithUserFiles, host: string, paths: RegExp): readonly TextOnHost[] {
+export function readUserTexts(
+  topology: WithUserFiles,
+  host: string,
+  paths: Pick<RegExp, 'test'>,
+): readonly TextOnHost[] {
   return Object.keys(userFilesOn(topology, host))
     .filter((path) => paths.test(path))
     .sort()

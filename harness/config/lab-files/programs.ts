@@ -5,6 +5,7 @@ import { type Description, type HostPlan, vipCandidateHosts } from '../../domain
 import type { KubeVipManifest } from '../../domain/kube-vip.ts';
 import { readBalancerFiles } from '../haproxy/balancer-files.ts';
 import type { KeepalivedConfFile } from '../keepalived/keepalived-files.ts';
+import { includeMatcher } from '../keepalived/keepalived-includes.ts';
 import { MAX_SCRIPT_BYTES, programOfCommand } from '../keepalived/keepalived-scripts.ts';
 import { findKubeVipManifests } from '../kube-vip/manifests.ts';
 import { readUserText, readUserTexts, type TextOnHost, userStaticPods } from './host-files.ts';
@@ -26,9 +27,9 @@ export function userKeepalivedConfs(topology: LabWithFiles): readonly Keepalived
       readUserTexts(topology, host, /\/keepalived\.conf$/)[0];
     if (!main) return [];
     const pathOfFile = new Map([[main.file, main.path]]);
-    const readInclude: KeepalivedConfFile['readInclude'] = (pattern, from) => {
+    const readInclude: KeepalivedConfFile['readInclude'] = (pattern, from, line) => {
       const path = posix.resolve(posix.dirname(pathOfFile.get(from) ?? main.path), pattern);
-      const found = readUserTexts(topology, host, globToRegExp(path));
+      const found = readUserTexts(topology, host, includeMatcher(path, `${from}:${line}`));
       for (const one of found) pathOfFile.set(one.file, one.path);
       return found;
     };
@@ -38,15 +39,6 @@ export function userKeepalivedConfs(topology: LabWithFiles): readonly Keepalived
     };
     return [{ host, address, file: main.file, text: main.text, readInclude, readScript }];
   });
-}
-
-function globToRegExp(pattern: string): RegExp {
-  const source = pattern
-    .replaceAll(/[.+^$()|\\[\]]/g, '\\$&')
-    .replaceAll(/\*+/g, '[^/]*')
-    .replaceAll('?', '[^/]')
-    .replaceAll(/\{([^{}]*)\}/g, (_, choices: string) => `(${choices.replaceAll(',', '|')})`);
-  return new RegExp(`^${source}$`);
 }
 
 /** Returns the configuration of HAProxy and of nginx on a host. The files of one program are read together, its main file first. */

@@ -14,8 +14,6 @@ interface Adaptation {
   readonly isForHost?: true;
 }
 
-const NGINX_MODULES = 'include /etc/nginx/modules-enabled/*.conf;';
-
 const ADAPTATIONS: Readonly<Partial<Record<FileKind, readonly Adaptation[]>>> = {
   haproxy: [
     {
@@ -111,11 +109,7 @@ function adapt({ path, kind, mounts, text: original }: CollectedFile, notes: Cop
     if (adapted !== text) notes.changed(`${path} ${what}`);
     text = adapted;
   }
-  // Other builds of nginx have the module stream built in.
-  const isMainFile = kind === 'nginx' && !mounts && /^\s*events\s*\{/m.test(text);
-  if (!isMainFile || text.includes('/etc/nginx/modules-enabled/')) return text;
-  notes.changed(`${path} loads the modules of the lab`);
-  return `${NGINX_MODULES}\n${text}`;
+  return text;
 }
 
 /** Kubernetes reads YAML 1.1, in which 0644 is octal and "on" needs quotes. Returns undefined if the text is not YAML. */
