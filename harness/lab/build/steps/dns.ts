@@ -58,14 +58,10 @@ export async function deployDns(context: LabStepContext): Promise<void> {
   const stdin = manifests
     .join('---\n')
     .replace(`clusterIP: ${DNS_ADDRESS_IN_MANIFEST}`, `clusterIP: ${address}`)
+    .replace(/replicas: \d+/, `replicas: ${hostsWithRole(topology, 'master').length}`)
     .replace(MASTER_LABEL_IN_MANIFEST, hasCombinedHosts(topology) ? CONTROL_PLANE_LABEL : '$&');
   await kubectl(context, ['apply', '--filename', '-'], { stdin });
   const kubeDns = `${variant}/kube-dns`;
-  if (variant === 'deployment') {
-    // As in the design document, there is one replica for each control-plane node.
-    const replicas = `--replicas=${hostsWithRole(topology, 'master').length}`;
-    await kubectl(context, [...KUBE_SYSTEM_FLAGS, 'scale', kubeDns, replicas]);
-  }
   await kubectl(context, [...KUBE_SYSTEM_FLAGS, 'rollout', 'status', '--timeout=90s', kubeDns]);
   await awaitKubeProxyDnsRules(context);
   const lookupScript = `const { Resolver } = require('node:dns').promises;
