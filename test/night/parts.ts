@@ -140,7 +140,7 @@ const OTHERS: readonly NightPart[] = [
   onCluster('without', 14, 'clusters/without'),
   onCluster('lab', 12, 'clusters/run'),
   onCluster('working-in-a-lab', 7, 'clusters/working-in-a-lab'),
-  onCluster('database', 12, 'clusters/database'),
+  onCluster('database', 15, 'clusters/database'),
   { ...onCluster('application', 10, 'clusters/application'), whyNot: () => whyNotWith('helm') },
   onCluster('layouts', 7, 'clusters/layouts'),
   onCluster('user-files', 8, 'clusters/user-files'),

@@ -2,6 +2,7 @@
 import { formatExactSeconds, sumOfTermsMs, describeTerms } from '../../../model/time-limit.ts';
 import type { PromiseResult } from '../../../judge/promises/schema.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
+import { isAboutApplication } from '../../../judge/violations/violations.ts';
 import { API_CLIENT_SERIES_FILTERS } from '../../../record/live-state.ts';
 import { groupBy } from '../../../util/grouped.ts';
 import { formatRoundedTime } from '../../../util/text.ts';
@@ -90,7 +91,8 @@ export function violationTable(result: ScenarioResult): ReportBlock {
     deduplicateViolations(violationsBySeverity([result])).map((one) => [
       describeViolationOutage(one) ?? one.summary ?? shortenExplanation(one),
       one.check,
-      [causeTitles(one), describeViolationAcceptance(one) ?? []].flat().join('; ') || 'unexplained',
+      [causeTitles(one), describeViolationAcceptance(one) ?? []].flat().join('; ') ||
+        (isAboutApplication(one) ? 'see its output' : 'unexplained'),
       describeTerms(one.measured?.terms ?? []),
     ]),
   );
