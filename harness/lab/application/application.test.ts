@@ -167,7 +167,9 @@ test('the version of a command follows what the command and its scripts name', a
 test('an archive may have zstd layers, and its version follows its content alone', async () => {
   const zstd = Buffer.from('28b52ffd2000010000', 'hex');
   const entries = await dockerSaveEntries(['shop/agent:1']);
-  const archive = await tarOf(entries.map((one) => (one.name.endsWith('layer.tar') ? { ...one, content: zstd } : one)));
+  const archive = await tarOf(
+    entries.map((one) => (one.name.endsWith('layer.tar') ? { ...one, content: zstd } : one)),
+  );
   const { images } = await readFiles({ images: ['a.tar'] }, { 'a.tar': archive });
   expect(images).toMatchObject([{ references: ['docker.io/shop/agent:1'], version: sha256(archive) }]);
 });
