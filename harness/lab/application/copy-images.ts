@@ -38,15 +38,8 @@ export async function findMissingImages(
   });
 }
 
-/**
- * Reads the image once for all hosts.
- * @param unlikelyHosts hosts on which containerd unpacks the image only when a pod needs it, because unpacking takes most of the time
- */
-export async function copyImage(
-  { image, hosts }: MissingImage,
-  signal: AbortSignal,
-  unlikelyHosts: readonly string[] = [],
-): Promise<void> {
+/** Reads the image once for all hosts. */
+export async function copyImage({ image, hosts }: MissingImage, signal: AbortSignal): Promise<void> {
   const archive = (await image.open()).setMaxListeners(0);
   // Before containerd 1.7, an import without --platform fails for the other platforms that an index lists.
   const flags = ['--platform', `linux/${LAB_ARCHITECTURE}`];
@@ -54,9 +47,8 @@ export async function copyImage(
   const copies = hosts.map(async (host) => {
     const copy = archive.pipe(new PassThrough().on('error', () => undefined));
     archive.on('error', (error) => copy.destroy(error));
-    const unpacking = unlikelyHosts.includes(host.name) ? ['--no-unpack'] : [];
     // ctr can exit before the padding of the archive, which must not hold up the other hosts.
-    await importImage(host, copy, signal, [...flags, ...unpacking]).finally(() => copy.destroy());
+    await importImage(host, copy, signal, flags).finally(() => copy.destroy());
     // containerd does not complete the names in an OCI layout. An image that gets no label is copied again next time.
     for (const reference of image.references)
       await host.run([...CTR_IMAGES, 'label', reference, labelOf(image)], {

@@ -101,7 +101,7 @@ async function createObjects(
   context: InstallContext,
   { manifests, images, commands }: Application,
 ): Promise<void> {
-  const { api, topology, progress, signal } = context;
+  const { api, progress, signal } = context;
   const others = manifests.filter((one) => !isDefinition(one));
   const [missing] = await Promise.all([
     findMissingImages(context, images),
@@ -111,9 +111,8 @@ async function createObjects(
     await trackTask(progress, 'manifests checked', () =>
       checkManifests(context, others, commands.length > 0),
     );
-  const nonWorkers = topology.hosts.flatMap(({ name, roles }) => (roles.includes('node') ? [] : name));
   for (const one of missing)
-    await trackTask(progress, `image ${one.image.name}`, () => copyImage(one, signal, nonWorkers));
+    await trackTask(progress, `image ${one.image.name}`, () => copyImage(one, signal));
   const isApplied = commands.length > 0 && (await applyWhatIsPossible(context, others));
   for (const command of commands)
     await trackTask(progress, command.name, () => runInstallCommand(context, command));
