@@ -1,7 +1,7 @@
 // Builds one snapshot from the configuration files of a cluster. Both `lint` and `predict` start from this snapshot.
 import { basename } from 'node:path';
 import type { ClusterFiles } from '../config/cluster-files.ts';
-import { guessDistributionFromBackends } from '../config/haproxy/api-backends.ts';
+import { findApiBackends, guessDistributionFromBackends } from '../config/haproxy/api-backends.ts';
 import { type KeepalivedConfFile, readKeepalivedConfFiles } from '../config/keepalived/keepalived-files.ts';
 import { createLocalFileReaders } from '../config/keepalived/keepalived-scripts.ts';
 import { vipFromSettings } from '../config/kube-vip/settings.ts';
@@ -55,12 +55,25 @@ function clusterFactsFromFiles(
     ...defaults,
     electionMs: installers.find(({ electionMs }) => electionMs)?.electionMs ?? defaults.electionMs,
     apiPort: installers.find(({ apiPort }) => apiPort)?.apiPort,
+    balancerPorts: portsOfApiBalancers(balancers),
     vips: vips.filter((vip) => !isPlaceholderValue(vip)),
     holderAddresses: [
       ...vrrp.flatMap(({ sourceAddress }) => sourceAddress ?? []),
       ...(only && !another && vrrp.length > 0 ? vipCandidateHosts(only).map(({ address }) => address) : []),
     ],
   };
+}
+
+function portsOfApiBalancers(balancers: ClusterFiles['balancers']): readonly number[] | undefined {
+  const serving = findApiBackends(balancers);
+  const isComplete = serving.every(
+    ({ balancer: { gaps, templateLine }, backend: { frontends } }) =>
+      gaps.length === 0 &&
+      templateLine === undefined &&
+      frontends.length > 0 &&
+      frontends.every(({ ports }) => ports.length > 0),
+  );
+  return serving.length > 0 && isComplete ? serving.flatMap(({ balancer }) => balancer.ports) : undefined;
 }
 
 export function keepalivedConfsIn({ keepalived, scripts }: ClusterFiles): readonly KeepalivedConfFile[] {

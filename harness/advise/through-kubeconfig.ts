@@ -16,6 +16,7 @@ import {
 import {
   apiserversFromObjects,
   descriptionFromObjects,
+  etcdMembersOfDeletedNodes,
   isManagedControlPlane,
   NO_APISERVERS_MESSAGE,
   type ControlPlaneObjects,
@@ -115,6 +116,10 @@ async function readSnapshotThroughApi(
       .of('etcdStatus')
       .readOptional("the size of etcd's database", () => readDatabaseSize(api), 'get /metrics'),
   ]);
+  for (const name of etcdMembersOfDeletedNodes(objects))
+    coverage
+      .of('nodes')
+      .needs(`whether etcd still counts the member ${name}, whose Node is gone: ${NEEDS_HOST_ACCESS_TEXT}`);
   const etcdStatus = etcdStatusFromPods(valueIfRead(basics.programs) ?? [], size);
   return {
     design: descriptionFromObjects(objects, known),
@@ -236,7 +241,8 @@ async function findVipHolderByCertificate(
     await Promise.all(Array.from({ length: 2 * hosts.size }, () => served(endpoint))),
   );
   const same = await filterAsync([...hosts], async ([, connection]) => (await served(connection)) === only);
-  return others.length === 0 && same.length === 1 ? same[0]?.[0] : undefined;
+  // An empty text stands for a failed connection, and so identifies no host.
+  return only !== '' && others.length === 0 && same.length === 1 ? same[0]?.[0] : undefined;
 }
 
 /** Determines which hosts could take over the VIP. The API shows this only if kube-vip or keepalived runs in pods. */

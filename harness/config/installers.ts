@@ -5,10 +5,13 @@ import type { InstallerFile } from '../domain/installer.ts';
 import { API_PORT } from '../domain/ports.ts';
 import { isGoFalse, isGoTrue } from './kube-vip/settings.ts';
 import { valueAtPath } from './located-yaml.ts';
+import { findNodeSpecificArgs, hostOfEndpoint } from './node-specific-args.ts';
 import { isPlaceholderValue } from './placeholders.ts';
 import { isMapping } from './yaml-documents.ts';
 
 type InstallerSettings = Omit<InstallerFile, 'file' | 'placeholders'>;
+
+const HTTPS_PORT = 443;
 
 /** Matches keys that identify a config.yaml of k3s or RKE2. */
 const RANCHER_KEY_PATTERN =
@@ -92,12 +95,18 @@ export function parseInstallerFile(
   return found ? { file, ...found, placeholders: [...read.placeholders] } : undefined;
 }
 
-/** Extracts the host from an endpoint, such as "10.0.0.1" from "https://10.0.0.1:6443/". */
-function hostOfEndpoint(endpoint: string | undefined): string | undefined {
-  return endpoint
-    ?.replace(/^\w+:\/\//, '')
-    .replace(/(:\d+)?\/?$/, '')
-    .replace(/^\[(.*)\]$/, '$1');
+function hostIfSet(endpoint: string | undefined): string | undefined {
+  return endpoint && hostOfEndpoint(endpoint);
+}
+
+function portOfEndpoint(endpoint: string | undefined): number | undefined {
+  return Number(/:(\d+)\/?$/.exec(endpoint ?? '')?.[1]) || undefined;
+}
+
+/** Returns the host of each member in etcd's --initial-cluster. A member with several peer URLs counts once. */
+function hostsOfInitialCluster(members: string): string[] {
+  const urls = new Map(members.split(',').map((one) => [one.split('=')[0], one.replace(/^[^=]*=/, '')]));
+  return [...urls.values()].map(hostOfEndpoint);
 }
 
 function parseKubeadmSettings(
@@ -110,27 +119,41 @@ function parseKubeadmSettings(
   const local = init ?? valueAtPath(join, ['controlPlane']);
   const own = read.all(local, 'localAPIEndpoint.advertiseAddress').filter((one) => one !== '0.0.0.0');
   const forAll = read.argument(cluster, 'apiServer.extraArgs', 'advertise-address');
-  const address = hostOfEndpoint(read.one(cluster, 'controlPlaneEndpoint'));
+  const url = read.one(cluster, 'controlPlaneEndpoint');
   const advertised =
     forAll !== undefined && forAll !== '0.0.0.0'
       ? { key: 'apiServer.extraArgs.advertise-address', address: forAll, isForAll: true }
       : own[0] && { key: 'localAPIEndpoint.advertiseAddress', address: own[0], isForAll: false };
   const hasSettings = Object.keys(cluster ?? {}).some((key) => key !== 'apiVersion' && key !== 'kind');
-  const members = read.all(cluster, 'etcd.external.endpoints').length;
+  const external = read.all(cluster, 'etcd.external.endpoints').map(hostOfEndpoint);
+  const initial = hostsOfInitialCluster(
+    read.argument(cluster, 'etcd.local.extraArgs', 'initial-cluster') ?? '',
+  );
+  // A document that lists several members is written for one host, as in kubeadm's guide to an external etcd.
+  const isForOneHost = initial.length > 1;
+  const isOnlyEtcd = isForOneHost && url === undefined && !('apiServer' in (cluster ?? {}));
   return {
     program: 'kubeadm',
     distribution: 'kubeadm',
     isControlPlane: (cluster ?? local) !== undefined,
     endpoint:
-      hasSettings && !read.placeholders.has('controlPlaneEndpoint')
-        ? { key: 'controlPlaneEndpoint', address }
+      hasSettings && !isOnlyEtcd && !read.placeholders.has('controlPlaneEndpoint')
+        ? { key: 'controlPlaneEndpoint', address: hostIfSet(url), port: portOfEndpoint(url) }
         : undefined,
+    joinAddress: init ? undefined : hostIfSet(read.one(join, 'discovery.bootstrapToken.apiServerEndpoint')),
+    nodeSpecificArgs: isForOneHost
+      ? []
+      : findNodeSpecificArgs((key, name) => read.argument(cluster, key, name)),
     ownAddresses: own,
     advertised: advertised || undefined,
     apiPort:
       local === undefined ? undefined : Number(read.one(local, 'localAPIEndpoint.bindPort') ?? API_PORT),
     // A single endpoint may be a load balancer, so it does not reveal the number of members.
-    etcdMembers: members > 1 && !read.placeholders.has('etcd.external.endpoints') ? members : undefined,
+    etcdHosts: isOnlyEtcd
+      ? initial
+      : external.length > 1 && !read.placeholders.has('etcd.external.endpoints')
+        ? external
+        : undefined,
     electionMs: Number(read.argument(cluster, 'etcd.local.extraArgs', 'election-timeout')) || undefined,
     withoutElection: componentsWithoutElection((key) =>
       read.argument(cluster, `${key}.extraArgs`, 'leader-elect'),
@@ -153,7 +176,8 @@ function parseTalosSettings(
 ): InstallerSettings {
   const main = documents.find((one) => 'machine' in one || 'cluster' in one);
   const interfaces = [valueAtPath(main, ['machine', 'network', 'interfaces']) ?? []].flat();
-  const address = hostOfEndpoint(read.one(main, 'cluster.controlPlane.endpoint'));
+  const url = read.one(main, 'cluster.controlPlane.endpoint');
+  const address = hostIfSet(url);
   // Talos ignores the case of the machine type.
   const isControlPlane = /^(controlplane|init)$/i.test(read.one(main, 'machine.type') ?? '');
   const vips = [
@@ -165,7 +189,10 @@ function parseTalosSettings(
     program: 'Talos',
     distribution: 'Talos',
     isControlPlane,
-    endpoint: address === undefined ? undefined : { key: 'cluster.controlPlane.endpoint', address },
+    endpoint:
+      address === undefined
+        ? undefined
+        : { key: 'cluster.controlPlane.endpoint', address, port: portOfEndpoint(url) ?? HTTPS_PORT },
     ownAddresses: isControlPlane
       ? interfaces.flatMap((one) => read.all(one, 'addresses')).map((one) => one.replace(/\/.*/, ''))
       : [],
@@ -213,7 +240,7 @@ function parseRancherSettings(
     distribution: named ?? 'k3s',
     isControlPlane,
     startsCluster: isGoTrue(read.one(config, 'cluster-init')) && !('server' in config),
-    joinAddress: hostOfEndpoint(read.one(config, 'server')),
+    joinAddress: hostIfSet(read.one(config, 'server')),
     ownAddresses: list('node-ip'),
     advertised: isControlPlane && address !== undefined ? { key, address, isForAll: false } : undefined,
     apiPort: Number(read.one(config, 'https-listen-port') ?? API_PORT),
@@ -233,13 +260,12 @@ export function parseEtcdStartScript(file: string, script: string): InstallerFil
   const [, members] =
     /^[^#\n]*(?:--initial-cluster[= ]+|ETCD_INITIAL_CLUSTER=)["']?([^\s"']+=[^\s"']+)/m.exec(script) ?? [];
   if (members === undefined || /initial.cluster.state[= "']+existing/i.test(script)) return undefined;
-  const names = new Set(members.split(',').map((one) => one.split('=')[0]));
   return {
     file,
     program: 'etcd',
     isControlPlane: false,
     ownAddresses: [],
-    etcdMembers: names.size,
+    etcdHosts: hostsOfInitialCluster(members),
     placeholders: [],
   };
 }

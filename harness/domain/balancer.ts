@@ -6,6 +6,8 @@ export interface BalancerFile {
   readonly program: 'HAProxy' | 'nginx';
   /** All backends that have servers, including backends for services other than the Kubernetes API. */
   readonly backends: readonly BalancerBackend[];
+  /** The places where nginx passes HTTP requests to apiservers. They are no backends, because holdfast predicts nothing about them. */
+  readonly httpProxies?: readonly { readonly name: string; readonly line: number }[];
   /** All ports on which the program listens. */
   readonly ports: readonly number[];
   /** HAProxy's default for verifying server certificates: "none" or "required". */

@@ -37,8 +37,15 @@ export interface NodeFacts {
   readonly podNetwork?: string | undefined;
   readonly zone?: string | undefined;
   readonly addresses: readonly string[];
-  /** The address to which the network plugin on other nodes sends packets for this node's pods. Absent if it is unknown. */
-  readonly tunnelAddress?: string | undefined;
+  /** The addresses to which other nodes send packets for this node's kubelet and pods. */
+  readonly published?: readonly PublishedAddress[];
+}
+
+export interface PublishedAddress {
+  readonly by: 'kubelet' | 'flannel' | 'Calico';
+  /** The field of the Node that has the address, such as "InternalIP". */
+  readonly source: string;
+  readonly address: string;
 }
 
 export interface DnsPod {
@@ -102,7 +109,10 @@ export interface ApiserverTestResult {
   readonly kind: ApiserverTestKind;
   /** What the request tested: the name in the certificate, the issuer of the token, the node, the API or the webhook. */
   readonly about: string;
-  /** "forbidden" means that the user may not send the request. "silent" means that the connection failed or the request timed out. */
+  /**
+   * "forbidden" means that the user may not send the request. "silent" proves nothing: the connection failed, the request timed out, or the
+   * apiserver was too busy for it.
+   */
   readonly outcome: 'ok' | 'failed' | 'forbidden' | 'silent';
   /** A description of the request and its response. Absent if the outcome is "ok". */
   readonly detail?: string;
@@ -163,6 +173,12 @@ export interface SingleNodeWorkload {
   readonly node: string;
   /** Whether the workload is in the namespace kube-system. */
   readonly isAddOn: boolean;
+}
+
+/** A static pod whose kubelet contacts the registry each time the container starts. */
+export interface PullingStaticPod {
+  readonly name: string;
+  readonly image: string;
 }
 
 /** One output line of inspection/host.sh, split into its kind and its fields. */

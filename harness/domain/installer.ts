@@ -1,6 +1,14 @@
 // The few settings that decide availability in the files of kubeadm, k3s, RKE2 and Talos, and in a script that starts etcd.
 import type { DistributionName } from './description.ts';
 
+/** An argument that every control-plane node gets, although its value fits only one node. */
+export interface NodeSpecificArg {
+  /** The place of the argument, such as "etcd.local.extraArgs". */
+  readonly key: string;
+  readonly flag: string;
+  readonly value: string;
+}
+
 /** A key is absent if the file does not set the value, or sets it to a placeholder. */
 export interface InstallerFile {
   readonly file: string;
@@ -12,7 +20,9 @@ export interface InstallerFile {
   /** Whether the file creates a new cluster instead of joining an existing one. */
   readonly startsCluster?: boolean | undefined;
   /** The permanent address at which nodes and clients reach the API. `address` is absent if the file should set it but does not. */
-  readonly endpoint?: { readonly key: string; readonly address?: string | undefined } | undefined;
+  readonly endpoint?:
+    | { readonly key: string; readonly address?: string | undefined; readonly port?: number | undefined }
+    | undefined;
   /** The address that a new node uses once, to join the cluster. */
   readonly joinAddress?: string | undefined;
   /** The addresses of this host. */
@@ -25,8 +35,9 @@ export interface InstallerFile {
   readonly apiPort?: number | undefined;
   /** Extra names in the apiserver's certificate. Set only if the distribution does not add the endpoint by itself. */
   readonly certifiedNames?: readonly string[] | undefined;
-  /** The number of etcd members, if it is fixed rather than one for each control-plane node. */
-  readonly etcdMembers?: number | undefined;
+  /** The host of each etcd member, if the members are fixed rather than one for each control-plane node. */
+  readonly etcdHosts?: readonly string[] | undefined;
+  readonly nodeSpecificArgs?: readonly NodeSpecificArg[];
   readonly electionMs?: number | undefined;
   /** The programs for which the file turns leader election off. */
   readonly withoutElection?: readonly string[];

@@ -31,6 +31,14 @@ type KubeadmWrittenFlags = Readonly<Record<string, string | RegExp | undefined>>
 
 const ANY_HOST_SPECIFIC_VALUE = /^/;
 
+/** The flags of etcd into which kubeadm writes the address of each node, unless extraArgs sets one value for all nodes. */
+export const HOST_ADDRESS_FLAGS: readonly string[] = [
+  'listen-peer-urls',
+  'listen-client-urls',
+  'initial-advertise-peer-urls',
+  'advertise-client-urls',
+];
+
 export function flagsLostOnRewrite(
   { host, name, flags }: ProgramFacts,
   settings: KubeadmSettings,

@@ -13,6 +13,7 @@ import type {
   NetworkPath,
   NodeFacts,
   ProgramFacts,
+  PullingStaticPod,
   SingleNodeWorkload,
   CertificateInUse,
   WebhookSummary,
@@ -51,6 +52,7 @@ export interface SnapshotSections extends ClusterState {
   readonly clients: SnapshotSection<{
     readonly users: readonly ApiClientConfig[];
     readonly tied: readonly SingleNodeWorkload[];
+    readonly pulling?: readonly PullingStaticPod[];
   }>;
   /** The pods of the cluster DNS. Absent if the cluster has no DNS. */
   readonly dns: SnapshotSection<readonly DnsPod[]>;
@@ -132,6 +134,8 @@ export interface KnownClusterFacts {
   readonly electionMs?: number | undefined;
   /** The port on which the apiservers listen. */
   readonly apiPort?: number | undefined;
+  /** All ports of the load balancers that serve the API. Absent without a load balancer, or if a file does not show all of its ports. */
+  readonly balancerPorts?: readonly number[] | undefined;
   /** The virtual IP addresses that move between hosts. */
   readonly vips?: readonly string[];
   /** The fixed addresses of the hosts between which the VIP moves. */
@@ -156,8 +160,8 @@ export type Health = 'healthy' | BrokenHealth | UnreadReason;
 interface BrokenHealth {
   /** A clause without a subject, such as "does not answer". */
   readonly broken: string;
-  /** Set for the failures of etcd members that lint treats differently. Absent in older journals, which lint does not read. */
-  readonly cause?: 'never-started' | 'reports-unhealthy';
+  /** Set for the failures that lint treats differently. Absent in older journals, which lint does not read. */
+  readonly cause?: 'never-started' | 'reports-unhealthy' | 'timeout';
 }
 
 export interface EtcdMember {

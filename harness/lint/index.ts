@@ -4,6 +4,7 @@ import { BALANCER_COVERAGE_RULES, CHECK_THROUGH_BALANCER_RULES } from './balance
 import { BACKEND_RULES } from './balancer/backends.ts';
 import { BALANCER_HEALTH_CHECK_RULES } from './balancer/health-checks.ts';
 import { BALANCER_NEIGHBOUR_RULES } from './balancer/neighbours.ts';
+import { BALANCER_REACH_RULES } from './balancer/reach.ts';
 import { BALANCER_STARTUP_RULES } from './balancer/startup.ts';
 import { APPLICATION_RULES } from './cluster/applications.ts';
 import { BROKEN_NOW_RULES } from './cluster/broken.ts';
@@ -21,6 +22,8 @@ import { NETWORK_PATH_RULES } from './defects/paths.ts';
 import { SINGLE_HOST_DEPENDENCY_RULES } from './defects/pinned.ts';
 import { PLACEMENT_RULES } from './defects/placement.ts';
 import { STANDBY_RULES } from './defects/standbys.ts';
+import { STATIC_POD_RULES } from './defects/static-pods.ts';
+import { VIP_ADDRESS_RULES } from './defects/vip-addresses.ts';
 import { K0S_RULES } from './installers/k0s.ts';
 import { INSTALLER_RULES } from './installers/settings.ts';
 import { KEEPALIVED_CHECK_RULES } from './keepalived/checks.ts';
@@ -45,9 +48,11 @@ const RULE_SETS: readonly AnyRuleSet[] = [
   STANDBY_RULES,
   SINGLE_HOST_DEPENDENCY_RULES,
   PLACEMENT_RULES,
+  VIP_ADDRESS_RULES,
   DNS_RULES,
   NETWORK_PATH_RULES,
   BOOT_RULES,
+  STATIC_POD_RULES,
   TOPOLOGY_RULES,
   CERTIFICATE_RULES,
   ETCD_STATUS_RULES,
@@ -65,6 +70,7 @@ const RULE_SETS: readonly AnyRuleSet[] = [
   VRRP_PEER_RULES,
   BALANCER_HEALTH_CHECK_RULES,
   BACKEND_RULES,
+  BALANCER_REACH_RULES,
   BALANCER_COVERAGE_RULES,
   CHECK_THROUGH_BALANCER_RULES,
   BALANCER_NEIGHBOUR_RULES,
@@ -126,10 +132,13 @@ export function applyRules(snapshot: Snapshot): AppliedRulesResult {
   );
   const readings = running.map((set) => ({ set, ...runRuleSet(set, snapshot) }));
   const { findings, files, checked, notChecked } = mergeRuleSetResults(readings);
-  const gaps = readings.flatMap(({ set: { needs, uses = [] }, needsAccess = [] }) =>
+  const gaps = readings.flatMap(({ set: { needs, uses = [] }, needsAccess = [], timedOut = [] }) =>
     [...needs, ...uses]
       .slice(0, 1)
-      .flatMap((section) => needsAccess.map((text) => ({ text, needsAccess: true, section }))),
+      .flatMap((section) => [
+        ...needsAccess.map((text) => ({ text, needsAccess: true, section })),
+        ...timedOut.map((text) => ({ text, needsAccess: false, section })),
+      ]),
   );
   const possible = RULE_SETS.filter((set) => canRunRuleSet(set, (name) => snapshot[name] !== undefined));
   const applied = new Set(running.flatMap(ruleIdsOf));

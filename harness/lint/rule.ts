@@ -29,6 +29,8 @@ export interface RuleSetResult {
   /** What holdfast could not check, and why. */
   readonly notChecked?: readonly string[];
   readonly needsAccess?: readonly string[];
+  /** The tests that got no result in time. A timeout proves no defect, so each becomes a gap, and the answer "cannot tell". */
+  readonly timedOut?: readonly string[];
 }
 
 type SnapshotWithSections<Needs extends SectionName> = Snapshot & {
@@ -80,5 +82,6 @@ export function mergeRuleSetResults(readings: readonly RuleSetResult[]): Require
     checked: readings.flatMap(({ checked = [] }) => checked),
     notChecked: readings.flatMap(({ notChecked = [] }) => notChecked),
     needsAccess: readings.flatMap(({ needsAccess = [] }) => needsAccess),
+    timedOut: readings.flatMap(({ timedOut = [] }) => timedOut),
   };
 }

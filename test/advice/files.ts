@@ -115,6 +115,9 @@ export function written(files: Readonly<Record<string, string | Buffer>>): strin
   });
 }
 
+/** The note about a balancer with two apiservers is left out, because the files above have only two, for brevity. */
 export function findingsIn(files: Files): readonly LintFinding[] {
-  return lint(written(files)).flatMap(({ findings }) => findings);
+  return lint(written(files))
+    .flatMap(({ findings }) => findings)
+    .filter(({ id, where }) => id !== 'two-masters' || where === 'hosts');
 }

@@ -77,6 +77,13 @@ export const OF_INSTALLERS = [
       'scheduler: { extraArgs: { leader-elect: "false" } }',
     ],
     ['etcd-tolerates-nothing', 'run 3 members', ', https://c:2379', ''],
+    ['etcd-tolerates-nothing', 'a host of its own', 'https://c:2379', 'https://a:2381'],
+    [
+      'node-setting-for-all',
+      'remove bind-address from scheduler.extraArgs',
+      'scheduler: {}',
+      `scheduler: { extraArgs: { bind-address: ${HOST} } }`,
+    ],
   ]),
   ...inFile(
     'config.yaml',
@@ -93,6 +100,7 @@ export const OF_INSTALLERS = [
   }),
   ...inFile('talos.yaml', TALOS, [
     ['pinned-to-one-apiserver', `to ${VIP}`, `https://${VIP}`, `https://${HOST}`],
+    ['endpoint-wrong-port', `to https://${VIP}:6443`, `${VIP}:6443`, VIP],
   ]),
   ...inFile(
     'pod.yaml',
@@ -113,6 +121,7 @@ export const OF_INSTALLERS = [
     'haproxy.cfg',
     HAPROXY,
     [
+      ['balancer-ends-tls', 'remove ssl', 'check check-ssl', 'ssl check check-ssl'],
       ['balancer-port-taken', 'such as 8443', 'bind :8443', 'bind :6443'],
       [
         'check-finds-no-listener',

@@ -23,24 +23,34 @@ test('with a kubeconfig alone, it is unknown whether keepalived would move the V
   });
 });
 
-test.each(ROUNDS.flatMap((round) => round.map((name) => [name, round[0] ?? ''])))(
-  '%s is named',
-  (name, round) => {
-    const { what = '', finding: [id, text] = [], orAs, scenario } = CATALOGUE[name] ?? {};
-    const isInApi = RESULTS.find((row) => row.startsWith(`| ${what} `))?.includes('| kubeconfig') === true;
-    const report = reportOf(round, 'hosts');
-    const found = report.findings.find(
-      (one) => [id, orAs].includes(one.id) && one.severity !== 'note' && text?.test(one.what),
-    );
-    expect(found).toBeDefined();
-    if (isInApi)
-      expect(reportOf(round, 'kubeconfig').findings).toContainEqual(
-        expect.objectContaining({ id, where: found?.where }),
-      );
-    // A scenario fails with this defect, or is refused.
-    if (scenario !== undefined) expect(report.answer).toBe('would not survive');
-  },
+/** The recording of these defects has only timeouts, because it did not wait for the apiserver's own error. */
+const RECORDED_AS_TIMEOUTS = { 'kubelet-port': 'kubelets', webhook: 'webhooks' };
+
+test.each(Object.entries(RECORDED_AS_TIMEOUTS))('a timeout does not prove %s', (name, subject) => {
+  const { findings, notChecked } = reportOf('admission', 'hosts');
+  expect(findings.map(({ id }) => id)).not.toContain(CATALOGUE[name]?.finding[0]);
+  expect(notChecked).toContainEqual(expect.stringMatching(`${subject}.* through the apiserver on cp-b`));
+});
+
+const PROVEN = ROUNDS.flatMap((round) =>
+  round.filter((name) => !(name in RECORDED_AS_TIMEOUTS)).map((name) => [name, round[0] ?? '']),
 );
+
+test.each(PROVEN)('%s is named', (name, round) => {
+  const { what = '', finding: [id, text] = [], orAs, scenario } = CATALOGUE[name] ?? {};
+  const isInApi = RESULTS.find((row) => row.startsWith(`| ${what} `))?.includes('| kubeconfig') === true;
+  const report = reportOf(round, 'hosts');
+  const found = report.findings.find(
+    (one) => [id, orAs].includes(one.id) && one.severity !== 'note' && text?.test(one.what),
+  );
+  expect(found).toBeDefined();
+  if (isInApi)
+    expect(reportOf(round, 'kubeconfig').findings).toContainEqual(
+      expect.objectContaining({ id, where: found?.where }),
+    );
+  // A scenario fails with this defect, or is refused.
+  if (scenario !== undefined) expect(report.answer).toBe('would not survive');
+});
 
 test('the manual has the totals of the results', () => {
   const rows = Object.values(CATALOGUE).map(({ what }) =>

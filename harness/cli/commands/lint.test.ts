@@ -30,6 +30,7 @@ const CFG = `listen apiserver
   option httpchk GET /readyz
   server cp-1 10.0.0.11:6443 check check-ssl verify none
   server cp-2 10.0.0.12:6443 check check-ssl verify none
+  server cp-3 10.0.0.13:6443 check check-ssl verify none
 `;
 
 function folderWith(files: Readonly<Record<string, string>>): string {

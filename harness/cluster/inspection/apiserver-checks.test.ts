@@ -54,3 +54,15 @@ test.each(['/no-headers', '/no-end'])('a timeout of %s names the request once', 
     detail: `GET ${path}: no answer from 127.0.0.1 within 300 ms`,
   });
 });
+
+test.each([
+  ['secret', 429, 'Too many requests', undefined, 'silent'],
+  ['secret', 500, 'etcdserver: request timed out', undefined, 'silent'],
+  ['secret', 500, 'unable to transform key', undefined, 'failed'],
+  ['kubelet', 504, 'Timeout: request did not complete', ['w'], 'silent'],
+  ['webhook', 500, 'failed calling webhook: context deadline exceeded', ['w'], 'failed'],
+] as const)('the %s check with HTTP %i "%s"', async (kind, status, body, nodes, outcome) => {
+  const client = { requestOnce: () => Promise.resolve({ status, body }) };
+  const check = { kind, about: '', path: '/', ...(nodes && { nodes }) };
+  expect(await runApiserverCheck(client, check)).toMatchObject({ outcome });
+});

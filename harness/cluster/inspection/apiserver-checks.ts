@@ -23,7 +23,7 @@ export interface ApiserverCheck extends Pick<ApiserverTestResult, 'kind' | 'abou
   readonly accept?: string;
   /** Returns what is wrong with a response, or undefined if it is fine. By default, any status other than 2xx is a problem. */
   readonly problem?: (answer: KubeApiResponse) => string | undefined;
-  /** The nodes that serve this request. If they are down, the request fails on every apiserver. */
+  /** Set if the apiserver forwards the request: the nodes that serve it. If they are down, the request fails on every apiserver. */
   readonly nodes?: readonly string[];
 }
 
@@ -85,6 +85,8 @@ export async function runApiserverCheck(
     }
     const isForbidden =
       answer.status === 403 && /is forbidden: User |^forbidden: User /.test(extractApiMessage(answer));
+    if (hasGivenUp(question, answer))
+      return { kind, about, outcome: 'silent', detail: `${request}: ${describeApiResponse(answer)}` };
     const wrong = isForbidden ? describeApiResponse(answer) : problem(answer);
     if (wrong === undefined) return { kind, about, outcome: 'ok' };
     return { kind, about, outcome: isForbidden ? 'forbidden' : 'failed', detail: `${request}: ${wrong}` };
@@ -97,8 +99,19 @@ export async function runApiserverCheck(
   }
 }
 
+/**
+ * Whether the apiserver shed the request (429), or ran out of time itself (504) or in etcd. A forwarded request that it rejects with another
+ * status has failed, as it would for any client. A certificate has passed its check before any response.
+ */
+function hasGivenUp({ kind, nodes }: ApiserverCheck, answer: KubeApiResponse): boolean {
+  if (kind.endsWith('certificate')) return false;
+  if (answer.status === 429 || answer.status === 504) return true;
+  const isOwnError = nodes === undefined && answer.status >= 500;
+  return isOwnError && /request timed out|deadline exceeded|too many requests/i.test(answer.body);
+}
+
 /** The client aborts a request at its timeout. Node.js reports that as ABORT_ERR, or as ECONNRESET if the response has begun. */
-function isRequestTimeout(thrown: unknown): boolean {
+export function isRequestTimeout(thrown: unknown): boolean {
   if (!(thrown instanceof HoldfastError)) return false;
   const { code } = asError(thrown.cause) as NodeJS.ErrnoException;
   return code === 'ABORT_ERR' || code === 'ECONNRESET';

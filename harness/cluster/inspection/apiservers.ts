@@ -33,6 +33,11 @@ const SOCKETS_PER_APISERVER = 8;
 const REQUEST_TIMEOUT_MS = 3_000;
 /** The longer timeout for TLS handshakes and for retries of failed requests. */
 const LONG_REQUEST_TIMEOUT_MS = 5_000;
+/**
+ * A forwarded request is retried for long enough to get the apiserver's own result. The apiserver gives up on a webhook or a connection
+ * attempt after at most 30 s, and on a dead HTTP/2 connection after 45 s.
+ */
+const FORWARDED_REQUEST_TIMEOUT_MS = 50_000;
 const READINESS_CHECK: ApiserverCheck = { kind: 'ready', about: '', path: '/readyz' };
 
 interface ApiserverHandshakes {
@@ -165,13 +170,14 @@ async function checkServingCertificates({
 async function runApiserverChecks(
   client: KubeClient,
   questions: readonly ApiserverCheck[],
+  sockets = SOCKETS_PER_APISERVER,
 ): Promise<readonly ApiserverTestResult[]> {
   const answers: ApiserverTestResult[] = [];
   const queue = questions.entries();
   const work = async (): Promise<void> => {
     for (const [index, question] of queue) answers[index] = await runApiserverCheck(client, question);
   };
-  await Promise.all(Array.from({ length: SOCKETS_PER_APISERVER }, work));
+  await Promise.all(Array.from({ length: sockets }, work));
   return answers;
 }
 
@@ -187,18 +193,28 @@ async function retryFailedChecks(
   { server, serverName }: ApiserverHandshakes,
   { questions, own, all }: FirstAttempt,
 ): Promise<readonly ApiserverTestResult[]> {
-  // If other requests also got no response, a kubelet's timeout may be caused by the connection to the apiserver.
-  const isSlow = own.some(({ kind, outcome }) => kind !== 'kubelet' && outcome === 'silent');
-  const toRetry = questions.filter(({ nodes }, index) => {
+  const toRetry = questions.filter((_, index) => {
     const { outcome = 'ok' } = own[index] ?? {};
-    const isAnswered = all.some((answers) => answers[index]?.outcome === 'ok');
-    return outcome !== 'ok' && (isAnswered || (outcome === 'silent' && (isSlow || !nodes)));
+    return (
+      outcome === 'silent' || (outcome !== 'ok' && all.some((answers) => answers[index]?.outcome === 'ok'))
+    );
   });
-  const client = clientOf(server, {
-    serverName,
-    timeoutMs: LONG_REQUEST_TIMEOUT_MS,
-    sockets: SOCKETS_PER_APISERVER,
-  });
-  const again = await runApiserverChecks(client, toRetry).finally(() => client.close());
-  return questions.flatMap((question, index) => again[toRetry.indexOf(question)] ?? own[index] ?? []);
+  // The long wait would be in vain if the apiserver does not even answer by itself.
+  const isResponsive = own.some(({ kind, outcome }) => kind === 'login' && outcome === 'ok');
+  const forwarded = toRetry.filter(({ nodes }) => isResponsive && nodes !== undefined);
+  const retry = async (some: readonly ApiserverCheck[], timeoutMs: number) => {
+    const sockets = Math.max(1, some.length);
+    const client = clientOf(server, { serverName, timeoutMs, sockets });
+    const answers = await runApiserverChecks(client, some, sockets).finally(() => client.close());
+    return some.map((question, index) => [question, answers[index]] as const);
+  };
+  const retried = await Promise.all([
+    retry(forwarded, FORWARDED_REQUEST_TIMEOUT_MS),
+    retry(
+      toRetry.filter((question) => !forwarded.includes(question)),
+      LONG_REQUEST_TIMEOUT_MS,
+    ),
+  ]);
+  const again = new Map(retried.flat());
+  return questions.flatMap((question, index) => again.get(question) ?? own[index] ?? []);
 }

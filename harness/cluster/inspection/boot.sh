@@ -77,7 +77,9 @@ saved_firewall() {
 
 # images NAME…: reports the images of static pods that are missing from containerd's store.
 images() {
-  stored=$(timeout 5 ctr --namespace k8s.io images list --quiet) && [ -n "$stored" ] || return 0
+  stored=$(timeout 5 ctr --namespace k8s.io images list --quiet)
+  case $? in 0) ;; 124) fact timeout 'the list of images' && return ;; *) return 0 ;; esac
+  [ -n "$stored" ] || return 0
   for image; do echo "$stored" | grep -qF "${image#*@}" || fact image "$image"; done
 }
 
@@ -176,7 +178,7 @@ configured_in() {
 # addresses VIP USED…: reports a statically configured VIP, and addresses in use that a boot would not restore. A container's primary
 # address is skipped, because the container engine assigns it.
 addresses() {
-  file=$([ -z "$1" ] || configured_in "$1/[0-9]+")
+  file=$([ -z "$1" ] || configured_in "($1/[0-9]+|address +$1|IPADDR[0-9]*=[\"']?$1)")
   [ -z "$file" ] || fact fixed-vip "$1" "$file"
   shift
   for address; do

@@ -116,7 +116,7 @@ kubeconfig() {
     *) asked=api ;;
   esac
   status=$(
-    curl -s --noproxy '*' -A holdfast -m 3 -o /dev/null -w '%{http_code}' --cacert /dev/fd/3 --cert /dev/fd/4 --key /dev/fd/5 "$server/$asked" 3<< CA 4<< CERT 5<< KEY
+    curl -s --noproxy '*' -A holdfast --connect-timeout 4 -m 6 -o /dev/null -w '%{http_code}' --cacert /dev/fd/3 --cert /dev/fd/4 --key /dev/fd/5 "$server/$asked" 3<< CA 4<< CERT 5<< KEY
 $(pem certificate-authority)
 CA
 $(pem client-certificate)
@@ -129,6 +129,7 @@ KEY
     0:403) fact forbidden "$name" "$1" ;;
     6:*) fact login "$name" "$1" "the name in $server is unknown" ;;
     7:*) fact login "$name" "$1" "$server refuses the connection" connection-refused ;;
+    28:*) fact timeout "the login of $name with $1" ;;
     60:*) grep -q tls-server-name "$conf" || fact login "$name" "$1" "it does not trust the certificate of $server" ;;
   esac
 }
@@ -171,6 +172,7 @@ gateways() {
 keepalived_state() {
   [ -n "$pid" ] || return 0
   log=$(timeout 5 journalctl --unit keepalived --since "@$((started - 3))" --lines 500 --output short-unix)
+  [ $? != 124 ] || { fact timeout 'the log of keepalived' && return; }
   reloaded=$(echo "$log" | grep -i reload | tail -n 1 | cut -d . -f 1)
   [ -z "$reloaded" ] || started=$((reloaded + 1))
   own_file "$1"
@@ -232,6 +234,21 @@ vip_device() {
   used=$(ip -oneline route get "$3" | sed -n "s/^$3 dev \([^ ]*\).*/\1/p")
   [ -n "$used" ] && [ -n "$2" ] && grep -qwF "$3" "$1" && [ -z "$(ip route show to match "$3" scope link dev "${device:-$2}")" ] || return 0
   [ "$used" = "${device:-$2}" ] || fact vip-device "${device:-$2}" "$used"
+}
+
+# vip_on_host VIP ADDRESS: reports each interface that has the VIP now, and whether the host answers ARP requests for it. Linux answers for
+# the addresses of all interfaces. Direct routing turns that off, because it needs the VIP on the loopback of every host.
+vip_on_host() {
+  facing=$(ip -oneline address show to "$2" | awk '{ print $2; exit }')
+  ip -4 -oneline address show to "$1" | while read -r _ device _; do
+    arp=answers
+    case $device in
+      lo | dummy* | tunl* | kube-ipvs*)
+        if grep -qs '^[128]' /proc/sys/net/ipv4/conf/all/arp_ignore "/proc/sys/net/ipv4/conf/$facing/arp_ignore" || arptables -S | grep -qwF "$1"; then arp=silent; fi
+        ;;
+    esac
+    fact vip-present "$device" $arp
+  done
 }
 
 # way_to_vip VIP: reports permanent ARP entries, static routes and NAT rules that send this host's traffic for the VIP to a fixed host.

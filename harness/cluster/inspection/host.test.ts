@@ -35,3 +35,14 @@ test.each([
     required_files kubelet; rm -r "$folder"`;
   expect(execFileSync('sh', { input, encoding: 'utf8' }).startsWith('refused')).toBe(isMissing);
 });
+
+test.each([
+  ['lo', 1, 'lo\tanswers'],
+  ['lo', 0, 'lo\tsilent'],
+  ['eth0', 0, 'eth0\tanswers'],
+])('the VIP is on %s, and the search for arp_ignore ends with %i', (device, code, expected) => {
+  const input = `${FUNCTIONS}
+    ip() { echo '1: ${device} inet 192.0.2.10/32'; }; grep() { return ${code}; }; arptables() { :; }
+    vip_on_host 192.0.2.10 192.0.2.11`;
+  expect(execFileSync('sh', { input, encoding: 'utf8' })).toBe(`vip-present\t${expected}\n`);
+});

@@ -193,6 +193,7 @@ function auxiliaryCheckCommands({ topology, instance, survey, host }: HostToInsp
     ...(instance?.trackScripts ?? []).map(({ command }) => shellQuote(['check_servers', command])),
     shellQuote(['vip_device', keepalivedConfPath(topology), instance?.interface ?? '', topology.vip.address]),
     hasVipHolder(topology) ? shellQuote(['way_to_vip', topology.vip.address]) : '',
+    hasVipHolder(topology) ? shellQuote(['vip_on_host', topology.vip.address, host.address]) : '',
     mayHoldVip
       ? shellQuote(['vip_rules', topology.vip.address, String(endpointPort(topology)), host.address])
       : '',

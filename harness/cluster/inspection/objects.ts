@@ -4,7 +4,13 @@ import { callTypedApi, listPods, ignoreHttpStatus } from '../../kube/calls.ts';
 import type { KubeApi } from '../../kube/client.ts';
 import { CONTROL_PLANE_PROGRAMS } from '../../domain/control-plane-pods.ts';
 import { bracketIfIpv6 } from '../../domain/facts.ts';
-import type { ApiserverAddress, ApiClientConfig, DnsPod, ProgramFacts } from '../../domain/inspection.ts';
+import type {
+  ApiserverAddress,
+  ApiClientConfig,
+  DnsPod,
+  ProgramFacts,
+  PullingStaticPod,
+} from '../../domain/inspection.ts';
 import { EnvironmentError } from '../../util/errors.ts';
 import { pluralize } from '../../util/text.ts';
 import { isPodReady } from '../state/readiness.ts';
@@ -87,12 +93,18 @@ function isPodFinished({ status }: k8s.V1Pod): boolean {
   return status?.phase === 'Succeeded' || status?.phase === 'Failed';
 }
 
+/** A workload without pods is no client of the API, and neither is a ConfigMap that only such workloads use. */
 export async function findApiUsers(
   api: KubeApi,
-  workloads: readonly InspectedWorkload[],
+  all: readonly InspectedWorkload[],
   coverage: InspectionCoverage,
 ): Promise<readonly ApiClientConfig[]> {
-  const maps = await readConfigMaps(api, workloads, coverage);
+  const workloads = all.filter(({ isIdle }) => !isIdle);
+  const [referred, used] = [new Set(all.flatMap(configMapsOf)), new Set(workloads.flatMap(configMapsOf))];
+  const maps = (await readConfigMaps(api, workloads, coverage)).filter(({ metadata }) => {
+    const path = `${metadata?.namespace ?? ''}/${metadata?.name ?? ''}`;
+    return used.has(path) || !referred.has(path);
+  });
   coverage.checked.push(
     `the address of the API in ${pluralize(workloads.length, 'workload')} and ${pluralize(maps.length, 'ConfigMap')}`,
   );
@@ -152,11 +164,12 @@ export async function readWorkloads(
       `list ${kind.toLowerCase()}s`,
     );
     if (found?.metadata?._continue) coverage.checked.push(`a sample of ${MAX_LISTED_OBJECTS} ${kind}s`);
-    return (found?.items ?? []).map(({ metadata, spec }) => ({
+    return (found?.items ?? []).map(({ metadata, spec, status }) => ({
       kind,
       metadata,
       pod: spec?.template.spec,
       replicas: spec && 'replicas' in spec ? spec.replicas : undefined,
+      isIdle: wantedPodsOf(spec, status) === 0,
     }));
   });
   const pods = await callTypedApi(api, ({ core }) =>
@@ -171,6 +184,27 @@ export async function readWorkloads(
     ...(await Promise.all(read)).flat(),
     ...standalonePods.map(({ metadata, spec: pod }) => ({ kind: 'Pod', metadata, pod })),
   ];
+}
+
+function wantedPodsOf(
+  spec: k8s.V1DaemonSetSpec | k8s.V1DeploymentSpec | k8s.V1StatefulSetSpec | undefined,
+  status: k8s.V1DaemonSetStatus | k8s.V1DeploymentStatus | k8s.V1StatefulSetStatus | undefined,
+): number | undefined {
+  if (spec && 'replicas' in spec) return spec.replicas;
+  return status?.observedGeneration && 'desiredNumberScheduled' in status
+    ? status.desiredNumberScheduled
+    : undefined;
+}
+
+/** The API has already applied the default policy, which is Always for the tag latest. */
+export function findPullingStaticPods(workloads: readonly InspectedWorkload[]): readonly PullingStaticPod[] {
+  return workloads
+    .filter(({ metadata }) => metadata?.ownerReferences?.some(({ kind }) => kind === 'Node'))
+    .flatMap(({ metadata, pod }) =>
+      containersOf(pod)
+        .filter(({ imagePullPolicy }) => imagePullPolicy === 'Always')
+        .map(({ image = '' }) => ({ name: metadata?.name ?? '', image })),
+    );
 }
 
 async function readConfigMaps(
@@ -189,9 +223,7 @@ async function readConfigMaps(
   // Pods on the host network come first, because network plugins start before Services work and so need a hard-coded API address.
   const referred = workloads
     .toSorted((one, other) => Number(other.pod?.hostNetwork === true) - Number(one.pod?.hostNetwork === true))
-    .flatMap(({ metadata, pod }) =>
-      referencedConfigMaps(pod).map((name) => `${metadata?.namespace ?? ''}/${name}`),
-    );
+    .flatMap(configMapsOf);
   const wanted = [...new Set([...WELL_KNOWN_CONFIG_MAPS, ...referred])].filter(
     (path) => !listed || !path.startsWith(`${SYSTEM_NAMESPACE}/`),
   );
@@ -214,14 +246,15 @@ function containersOf(pod: k8s.V1PodSpec | undefined): readonly k8s.V1Container[
   return [...(pod?.initContainers ?? []), ...(pod?.containers ?? [])];
 }
 
-function referencedConfigMaps(pod: k8s.V1PodSpec | undefined): readonly string[] {
+/** Returns the ConfigMaps that a workload refers to, each as "namespace/name". */
+function configMapsOf({ metadata, pod }: InspectedWorkload): readonly string[] {
   return [
     ...containersOf(pod).flatMap(({ env = [], envFrom = [] }) => [
       ...env.map(({ valueFrom }) => valueFrom?.configMapKeyRef),
       ...envFrom.map(({ configMapRef }) => configMapRef),
     ]),
     ...(pod?.volumes ?? []).map(({ configMap }) => configMap),
-  ].flatMap((reference) => reference?.name ?? []);
+  ].flatMap((reference) => (reference?.name ? `${metadata?.namespace ?? ''}/${reference.name}` : []));
 }
 
 function podSettingLines(pod: k8s.V1PodSpec | undefined): readonly string[] {

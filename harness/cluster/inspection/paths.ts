@@ -9,15 +9,16 @@ type UntestedPath = Omit<NetworkPath, 'isOpen'>;
 
 /**
  * A script that prints the targets that are blocked. A target "address:port" is blocked if two connection attempts fail. A target "address"
- * is blocked if small pings arrive, but full-size pings are lost without an MTU error from a router. The script does not use TLS, because
- * curl reports no connection after a failed handshake.
+ * is blocked if full-size pings are lost without an MTU error from a router, while small pings before and after them arrive. The script does
+ * not use TLS, because curl reports no connection after a failed handshake.
  */
 export const BLOCKED_PATHS_SCRIPT = `command -v curl > /dev/null || { echo 'curl is missing' >&2; exit 127; }
 connects() { $inside curl -gs --noproxy '*' -m 2 -A ${USER_AGENT} -o /dev/null -w '%{time_connect}' "http://$1/version" | grep -q '[1-9]'; }
 carries() {
   ping -c 1 -W 1 "$1" > /dev/null 2>&1 || return 0
   mtu=$(cat "/sys/class/net/$(ip route get "$1" | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p')/mtu") || return 0
-  ! ping -c 3 -i 0.2 -W 1 -M do -s $((mtu - 28)) "$1" 2>&1 | grep -q ' 0 received, 100% packet loss'
+  ! ping -c 3 -i 0.2 -W 1 -M do -s $((mtu - 28)) "$1" 2>&1 | grep -q ' 0 received, 100% packet loss' ||
+    ! ping -c 1 -W 1 "$1" > /dev/null 2>&1
 }
 for target; do
   case $target in *:*) connects "$target" || connects "$target" ;; *) carries "$target" ;; esac || echo "$target" &

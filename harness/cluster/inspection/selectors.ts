@@ -6,6 +6,8 @@ import { acceptsNode } from '../../domain/workloads/selectors.ts';
 export interface InspectedWorkload {
   readonly kind: string;
   readonly replicas?: number | undefined;
+  /** Set if the workload wants no pods: it is scaled to zero, or it is a DaemonSet that no node matches. */
+  readonly isIdle?: boolean;
   readonly metadata?: k8s.V1ObjectMeta | undefined;
   readonly pod: k8s.V1PodSpec | undefined;
 }

@@ -9,7 +9,8 @@ import { EnvironmentError } from '../../util/errors.ts';
 const VRRP_MULTICAST_GROUP = '224.0.0.18';
 
 // The Perl and Python versions of the test take the host's index, its source address and its destinations. They print "ready", wait for a
-// line on stdin, and then print the index of each sender that they hear.
+// line on stdin, send their packets, and print "sent". After a second line they print the index of each sender that they have heard. That
+// line comes when all hosts have sent, so that a slow sender does not look like a blocked path.
 const VRRP_TEST_PERL = String.raw`use Socket; $| = 1; alarm 20; my ($own, $source, @to) = @ARGV;
 socket(I, AF_INET, SOCK_RAW, 112) && socket(O, AF_INET, SOCK_RAW, 112) && bind(O, sockaddr_in(0, inet_aton($source))) or die "$!\n";
 setsockopt(I, 0, 35, inet_aton("${VRRP_MULTICAST_GROUP}") . inet_aton($source)); setsockopt(O, 0, 32, inet_aton($source)); setsockopt(O, 0, $_, 255) for 2, 33;
@@ -17,8 +18,9 @@ print "ready\n"; <STDIN>;
 for (1 .. 10) {
   send(O, "\0" x 8 . "holdfast$own", 0, sockaddr_in(0, inet_aton($_))) for @to;
   select(undef, undef, undef, 0.15);
-  while (recv(I, my $packet, 200, MSG_DONTWAIT)) { print "$1\n" if $packet =~ /holdfast(\d+)/ }
-}`;
+}
+print "sent\n"; <STDIN>;
+while (recv(I, my $packet, 200, MSG_DONTWAIT)) { print "$1\n" if $packet =~ /holdfast(\d+)/ }`;
 const VRRP_TEST_PYTHON = String.raw`import contextlib, re, signal, sys, time
 from socket import *
 signal.alarm(20); own, source, *to = sys.argv[1:]
@@ -30,9 +32,10 @@ for _ in range(10):
   for address in to:
     with contextlib.suppress(OSError): o.sendto(bytes(8) + b"holdfast" + own.encode(), (address, 0))
   time.sleep(0.15)
-  with contextlib.suppress(BlockingIOError):
-    while True:
-      for heard in re.findall(rb"holdfast(\d+)", i.recv(200, MSG_DONTWAIT)): print(heard.decode())`;
+print("sent", flush=True); input()
+with contextlib.suppress(BlockingIOError):
+  while True:
+    for heard in re.findall(rb"holdfast(\d+)", i.recv(200, MSG_DONTWAIT)): print(heard.decode())`;
 
 const VRRP_TEST_SCRIPT = `perl=$1 python=$2 own=$3 source=$4; shift 4
 case $source in *[a-z]*) source=$(ip -4 -oneline address show dev "$source" | sed -n '1s|.* inet \\([0-9.]*\\).*|\\1|p') ;; esac
@@ -69,7 +72,14 @@ export async function testVrrpPaths(
     await lines.next();
     return { host: instance.host, stream, lines };
   });
-  const heard = (await Promise.all(started)).map(async ({ host, stream, lines }) => {
+  const tests = await Promise.all(started);
+  await Promise.all(
+    tests.map(({ stream, lines }) => {
+      stream.write('\n');
+      return lines.next();
+    }),
+  );
+  const heard = tests.map(async ({ host, stream, lines }) => {
     stream.write('\n');
     const numbers = new Set<number>();
     for await (const line of { [Symbol.asyncIterator]: () => lines }) numbers.add(Number(line));

@@ -2,7 +2,7 @@
 import type * as k8s from '@kubernetes/client-node';
 import { listNodes } from '../../kube/calls.ts';
 import type { KubeApi } from '../../kube/client.ts';
-import type { NodeFacts, ProgramFacts } from '../../domain/inspection.ts';
+import type { NodeFacts, ProgramFacts, PublishedAddress } from '../../domain/inspection.ts';
 import { flagsLostOnRewrite } from '../../domain/kubeadm-flags.ts';
 import {
   valueIfRead,
@@ -15,14 +15,26 @@ import { ZONE_LABEL } from '../../domain/zones.ts';
 import { type ApiserverAccess, checkApiservers } from '../inspection/apiservers.ts';
 import type { InspectionCoverage } from '../inspection/coverage.ts';
 import { readKubeadmConfig } from '../inspection/kubeadm-config.ts';
-import { findApiUsers, readDnsPods, readMirrorPodPrograms, readWorkloads } from '../inspection/objects.ts';
+import {
+  findApiUsers,
+  findPullingStaticPods,
+  readDnsPods,
+  readMirrorPodPrograms,
+  readWorkloads,
+} from '../inspection/objects.ts';
 import { findSingleNodeWorkloads } from '../inspection/selectors.ts';
 import { readWebhooks } from '../inspection/webhooks.ts';
 import { readLeasesAndBudgets } from '../inspection/workloads.ts';
 import { readPods } from '../pods/read.ts';
 import { hasReadyCondition } from '../state/readiness.ts';
 
-const FLANNEL_IP_ANNOTATION = 'flannel.alpha.coreos.com/public-ip';
+/** The annotations in which network plugins publish the address of a node. */
+const ADDRESS_ANNOTATIONS = [
+  ['flannel', 'flannel.alpha.coreos.com/public-ip'],
+  ['flannel', 'flannel.alpha.coreos.com/public-ipv6'],
+  ['Calico', 'projectcalico.org/IPv4Address'],
+  ['Calico', 'projectcalico.org/IPv6Address'],
+] as const;
 
 /** The nodes and control-plane programs, which are read first because the other sections depend on them. */
 export interface NodesAndPrograms {
@@ -57,6 +69,7 @@ export async function readApiObjectSections(
       return {
         users: await findApiUsers(api, workloads, clientCoverage),
         tied: findSingleNodeWorkloads(workloads, valueIfRead(nodes) ?? []),
+        pulling: findPullingStaticPods(workloads),
       };
     }),
     coverage
@@ -100,15 +113,28 @@ export async function readWebhooksAndWorkloads(
   return { pods, webhooks, workloads };
 }
 
-function toNodeFacts({ metadata, spec, status }: k8s.V1Node): NodeFacts {
+export function toNodeFacts(node: k8s.V1Node): NodeFacts {
+  const { metadata, spec, status } = node;
   return {
     name: metadata?.name ?? '',
     isReady: hasReadyCondition(status),
     podNetwork: spec?.podCIDR,
     zone: metadata?.labels?.[ZONE_LABEL],
     addresses: status?.addresses?.map(({ address }) => address) ?? [],
-    tunnelAddress: metadata?.annotations?.[FLANNEL_IP_ANNOTATION],
+    published: publishedAddressesOf(node),
   };
+}
+
+/** Only the first InternalIP counts, because some cloud providers list every address of the host after it. */
+function publishedAddressesOf({ metadata, status }: k8s.V1Node): readonly PublishedAddress[] {
+  const internal = status?.addresses?.find(({ type }) => type === 'InternalIP');
+  return [
+    ...(internal ? [{ by: 'kubelet', source: 'InternalIP', address: internal.address } as const] : []),
+    ...ADDRESS_ANNOTATIONS.flatMap(([by, key]) => {
+      const [address] = metadata?.annotations?.[key]?.split('/') ?? [];
+      return address ? { by, source: `annotation ${key}`, address } : [];
+    }),
+  ];
 }
 
 /** Finds flags that kubeadm would drop when it regenerates the manifests. Returns undefined if kubeadm does not manage the manifests. */

@@ -182,7 +182,7 @@ async function queryEtcdUrl(
   const sections = await hosts.read(
     from,
     `${REQUIRE_CURL_SCRIPT}
-echo '@@ health'; ${curl(`${url}/health`)} -w '\\n@@ address\\n%{remote_ip}\\n' 2>&1; code=$?
+echo '@@ health'; ${curl(`${url}/health`)} -w '\\n@@ address\\n%{remote_ip}\\n@@ connect\\n%{time_connect}\\n' 2>&1; code=$?
 case $code in 0 | 7 | 28) ;; *) echo '@@ metrics'; ${withoutLogin ?? ':'}; echo ;; esac
 [ $code = 0 ] || exit 0
 echo '@@ members'; ${curl(`${url}/v3/cluster/member/list`)} -f -d '{}' || ${asPeer ?? ':'}`,
@@ -194,19 +194,21 @@ echo '@@ members'; ${curl(`${url}/v3/cluster/member/list`)} -f -d '{}' || ${asPe
     host: topology.hosts.find((plan) => plan.address === address)?.name,
     ...parseMemberList(sections.get('members') ?? ''),
     health: parseEtcdHealth(
-      `${sections.get('health') ?? ''}${sections.get('address') ?? ''}`,
+      ['health', 'address', 'connect'].map((name) => sections.get(name) ?? '').join('\n'),
       sections.get('metrics'),
+      /^[\d.,]*[1-9]/m.test(sections.get('connect') ?? ''),
     ),
   };
 }
 
 /** Parses the response of /health. etcd reports healthy only with a leader, a quorum and no alarm. */
-function parseEtcdHealth(text: string, metricsHealth = ''): Health {
+function parseEtcdHealth(text: string, metricsHealth = '', isConnected = false): Health {
   const [, verdict] = /"health"\s*:\s*"?(true|false)/.exec(`${text}${metricsHealth}`) ?? [];
   if (verdict === 'true') return 'healthy';
   const [, reason] = /"reason"\s*:\s*"([^"]+)"/.exec(`${text}${metricsHealth}`) ?? [];
   if (verdict === 'false')
     return { broken: `is not healthy${reason ? ` (${reason})` : ''}`, cause: 'reports-unhealthy' };
+  if (isConnected && /^curl: \(28\)/m.test(text)) return { broken: 'does not answer', cause: 'timeout' };
   if (CURL_NO_RESPONSE_PATTERN.test(text)) return { broken: 'does not answer' };
   return { unread: /^curl: .*/m.exec(text)?.[0] ?? 'its answer is not that of etcd' };
 }

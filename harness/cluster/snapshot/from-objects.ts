@@ -135,6 +135,30 @@ function etcdHostsFromObjects(objects: NodesAndPrograms): readonly string[] {
   return seen.length === 0 ? [] : [...new Set([...seen, ...used])].sort();
 }
 
+/**
+ * Returns the etcd members that may have outlived their Node. A cloud provider deletes the Node of a lost instance together with its pods,
+ * but the member still counts for the quorum. Its only trace is in --initial-cluster of the member that joined last. Cluster API removes the
+ * member before the Node.
+ */
+export function etcdMembersOfDeletedNodes(objects: NodesAndPrograms): readonly string[] {
+  const nodes = valueIfRead(objects.nodes) ?? [];
+  const mayBeDeleted = nodes
+    .filter(isControlPlaneNode)
+    .some(({ spec, metadata }) => spec?.providerID && !metadata?.annotations?.['cluster.x-k8s.io/machine']);
+  if (!mayBeDeleted) return [];
+  const pods = programsNamed(objects, 'etcd');
+  const present = pods.map(({ host, flags }) => flags['name'] ?? host);
+  const [newest = [], ...others] = pods
+    .map(({ flags }) => (flags['initial-cluster'] ?? '').split(',').map((one) => one.replace(/=.*/, '')))
+    .filter((names) => present.every((name) => names.includes(name)));
+  return [...new Set(newest)].filter(
+    (name) =>
+      !present.includes(name) &&
+      nodeNameAtAddress(objects, name) === undefined &&
+      others.every((names) => names.includes(name)),
+  );
+}
+
 /** @param known the part of the description that comes from the kubeconfig */
 export function descriptionFromObjects(objects: ControlPlaneObjects, known: Description): Description {
   const apiservers = isManagedControlPlane(objects) ? [] : apiserversFromObjects(objects);

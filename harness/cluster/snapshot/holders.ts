@@ -8,13 +8,15 @@ import {
   bracketIfIpv6,
   keepalivedConfPath,
 } from '../../domain/facts.ts';
-import { type VipHostState, isUnread } from '../../domain/snapshot.ts';
+import { type Health, type VipHostState, isUnread } from '../../domain/snapshot.ts';
 import { priorityForScriptResults, type TrackScript, type VrrpInstance } from '../../domain/vrrp.ts';
 import { USER_AGENT } from '../../util/user-agent.ts';
 import { KEEPALIVED_CONF_SHELL_FUNCTION } from '../survey/keepalived-reader.ts';
 import type { HostScriptRunner } from './hosts.ts';
 
 type OutputSections = ReadonlyMap<string, string>;
+
+const CURL_TIMEOUT_CODE = '28';
 
 /**
  * A script that prints keepalived's state changes from its log. The log is the only safe source: running a check script may have side
@@ -57,8 +59,7 @@ export async function readVipCandidateStates(hosts: HostScriptRunner): Promise<r
       : {};
     const checkProblem = failing.length > 0 ? `fails keepalived's check ${failing.join(', ')}` : undefined;
     if (instance && priority === undefined) return out(checkProblem ?? 'has keepalived in the state FAULT');
-    const broken = proxyProblem(sections, topology) ?? checkProblem;
-    const health = broken === undefined ? 'healthy' : { broken };
+    const health = healthOfCandidate(sections, topology, checkProblem);
     return { host, holds, isCandidate: true, ...(priority !== undefined && { priority }), health };
   });
 }
@@ -128,6 +129,17 @@ function effectivePriorityFromLog(
     (script) => isFailing(script) === (script.reverse ?? false),
   );
   return { priority, failing };
+}
+
+function healthOfCandidate(
+  sections: OutputSections,
+  topology: Description,
+  checkProblem: string | undefined,
+): Health {
+  const broken = proxyProblem(sections, topology) ?? checkProblem;
+  if (broken === undefined) return 'healthy';
+  const isTimeout = checkProblem === undefined && sections.get('proxy')?.trim() === CURL_TIMEOUT_CODE;
+  return { broken, ...(isTimeout && { cause: 'timeout' }) };
 }
 
 function proxyProblem(sections: OutputSections, topology: Description): string | undefined {

@@ -3,6 +3,7 @@ import { releaseFactsOf } from '../../domain/facts.ts';
 import type { ApiserverHealth, SnapshotSection, ClusterState } from '../../domain/snapshot.ts';
 import { asError } from '../../util/errors.ts';
 import type { Cluster } from '../cluster.ts';
+import { isRequestTimeout } from '../inspection/apiserver-checks.ts';
 import { readEtcdMembers } from './etcd.ts';
 import { readVipCandidateStates } from './holders.ts';
 import { HOST_DOWN_BY_FAULT_REASON, createHostScriptRunner } from './hosts.ts';
@@ -39,8 +40,9 @@ function readApiserverHealth(
       try {
         const { status } = await client.request('GET', readyPath);
         return { host, health: status === 200 ? 'healthy' : { broken: `is not ready (HTTP ${status})` } };
-      } catch {
-        return { host, health: { broken: 'does not answer' } };
+      } catch (thrown) {
+        const cause = isRequestTimeout(thrown) && ({ cause: 'timeout' } as const);
+        return { host, health: { broken: 'does not answer', ...cause } };
       }
     }),
   );

@@ -41,6 +41,7 @@ import { readKeepalivedFromHosts } from '../survey/keepalived-reader.ts';
 import { configOfBalancer } from '../survey/running-balancers.ts';
 import { readApiserverCheckResults, readNodesAndPrograms, readApiObjectSections } from './api-sections.ts';
 import { readControlPlaneState } from './state.ts';
+import { withTimeoutsAsGaps } from './timeouts.ts';
 
 export interface HostSnapshotOptions {
   /** The maximum number of workers to inspect. By default, all workers are inspected. */
@@ -84,7 +85,7 @@ export async function snapshotThroughHosts(
       topology.vip.address,
       endpointName === KUBERNETES_SERVICE_NAME ? topology.vip.address : endpointName,
     ),
-    ...(await state),
+    ...withTimeoutsAsGaps(await state, { ...others, ...onHosts }, coverage),
     ...others,
     ...onHosts,
     answers,
@@ -205,6 +206,8 @@ async function inspectHostIfRoot(
     const place = tool === 'openssl' ? coverage.of(undefined, name) : coverage;
     place.needs(`a part of the files of ${name}: needs ${tool ?? ''} on that host`);
   }
+  for (const [, what] of found?.facts.filter(([kind]) => kind === 'timeout') ?? [])
+    coverage.failed(`${what ?? ''} on ${name}: timed out`);
   return found;
 }
 

@@ -4,6 +4,7 @@ import { KUBEADM_ADMIN_KUBECONFIG } from '../../domain/distributions.ts';
 import type { KubeVipManifest } from '../../domain/kube-vip.ts';
 import { type LocatedYaml, valueAtPath } from '../located-yaml.ts';
 import { placeholderMarker } from '../placeholders.ts';
+import { pullsAtEachStart } from './pull-policy.ts';
 import { isMapping } from '../yaml-documents.ts';
 import {
   type LocatedMapping,
@@ -89,6 +90,7 @@ function manifestsFromPodSpec(
     return {
       ...one,
       ...(isPatch && { unread: ['the manifest that this file patches'], mounts: undefined }),
+      alwaysPulls: pullsAtEachStart(scalarToString(container['image']), container['imagePullPolicy']),
       misplaced: ['hostNetwork', 'hostAliases', 'volumes'].filter((key) => key in container),
       unquoted: unquoted.map(({ name }) => scalarToString(name)),
       isStatic: object?.['kind'] === 'Pod' && pod['serviceAccountName'] === undefined,
@@ -139,7 +141,11 @@ function manifestsFromHelmValues(
   };
   const one = manifestFromContainer(value, container, lookUpData);
   const unread = [...one.unread, ...(hasMore ? ['further values of the release'] : [])];
-  return [{ ...one, unread, ...((isGeneral || hasMore) && { mounts: undefined }) }];
+  // A chart has a default policy of its own, so the tag decides nothing.
+  const alwaysPulls = [value['imagePullPolicy'], valueAtPath(value, ['image', 'pullPolicy'])].includes(
+    'Always',
+  );
+  return [{ ...one, unread, alwaysPulls, ...((isGeneral || hasMore) && { mounts: undefined }) }];
 }
 
 /** Derives the manifest that a "kube-vip manifest" command would print. cloud-init and Cluster API files run this command. */
@@ -212,7 +218,6 @@ function manifestFromContainer(
     settings['config_file'] ?? (words.includes('start') ? 'the configuration of "kube-vip start"' : []);
   return {
     ...{ image: scalarToString(container['image']), settings, unquoted: [], isStatic: false },
-    alwaysPulls: container['imagePullPolicy'] === 'Always',
     isOnEveryNode: ['nodeSelector', 'affinity', 'nodeName'].every(
       (key) => Object.keys(pod[key] ?? {}).length === 0,
     ),

@@ -44,6 +44,7 @@ function mergedKubeadmSettings(topology: Description): InstallerFile[] {
       // The documents are merged over holdfast's, which have an endpoint.
       endpoint: read.endpoint?.address === undefined ? undefined : read.endpoint,
       ownAddresses: [...read.ownAddresses, ...masters],
+      ...(hostsWithRole(topology, 'master').length < 2 && { nodeSpecificArgs: [] }),
     },
   ];
 }

@@ -5,6 +5,7 @@ import type {
   BalancerFrontend,
   BackendServer,
 } from '../../domain/balancer.ts';
+import { API_PORT } from '../../domain/ports.ts';
 import { findTemplateControlLine, markPlaceholders } from '../placeholders.ts';
 import { validateNginxConf } from './nginx-refusals.ts';
 import { type NginxDirective, directivesNamed, parseNginxDirectives } from './nginx-syntax.ts';
@@ -51,10 +52,14 @@ export function readNginxFile({
   );
   if (!isFragment) refusals.push(...servers.flatMap((server) => refuseMissingUpstream(server, stream)));
   const backends = servers.flatMap((server) => readBackend(server, stream, templateLine !== undefined));
+  const httpProxies = findHttpProxiesToApi(
+    isFragment ? directives : directivesNamed(directives, 'http').flatMap(({ inside }) => inside),
+  );
   return {
     file,
     program: 'nginx',
     backends,
+    ...(httpProxies.length > 0 && { httpProxies }),
     ports: backends.flatMap(({ frontends }) => frontends.flatMap(({ ports }) => ports)),
     verify: 'none',
     gaps: [],
@@ -65,6 +70,20 @@ export function readNginxFile({
     ...(templateLine !== undefined && { templateLine }),
     refusals: templateLine !== undefined ? [] : refusals.length > 0 ? refusals : review.refusals,
   };
+}
+
+function findHttpProxiesToApi(http: readonly NginxDirective[]): NonNullable<BalancerFile['httpProxies']> {
+  return directivesNamed(http, 'server')
+    .flatMap(({ inside }) => directivesNamed(inside, 'location'))
+    .flatMap(({ inside }) => directivesNamed(inside, 'proxy_pass'))
+    .flatMap(({ words: [, url = ''], line }) => {
+      const [, name = ''] = /^https:\/\/([^/]+)/.exec(url) ?? [];
+      const upstream = directivesNamed(http, 'upstream').find(({ words }) => words[1] === name);
+      const targets = upstream
+        ? directivesNamed(upstream.inside, 'server').map(({ words }) => words[1])
+        : [name];
+      return targets.some((target) => target?.endsWith(`:${API_PORT}`)) ? { name, line } : [];
+    });
 }
 
 /** Returns the value of a directive in a server block, or else in the enclosing stream block. */

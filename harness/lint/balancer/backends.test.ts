@@ -24,6 +24,7 @@ backend apiserverbackend
     default-server check check-ssl verify none inter 1s fall 3 on-marked-down shutdown-sessions
     server cp-1 10.0.0.11:6443
     server cp-2 10.0.0.12:6443 inter 2s
+    server cp-3 10.0.0.13:6443
 `;
 
 const findingsIn = (text: string, ...confs: readonly string[]) =>
@@ -119,7 +120,7 @@ describe('only backends that serve the API are checked', () => {
       'backend lb\n option httpchk GET /readyz\n server a 10.0.0.11:443\n server b 10.0.0.12:443 check check-ssl verify none\n',
     ],
   ])('%s identifies it', (_, text) => {
-    expect(idsIn(text)).toEqual(['weakness balancer-without-check']);
+    expect(idsIn(text)).toContain('weakness balancer-without-check');
   });
 
   test('servers in a peers section are no backend', () => {

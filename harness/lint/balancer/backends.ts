@@ -102,7 +102,9 @@ function lintBalancer(balancer: BalancerFile, { distribution }: KnownClusterFact
         `${where}: ${program}'s ${name} with ${pluralize(servers.length, 'server')}${distribution ? ` of ${distribution}` : ''}`,
     ),
     notChecked: [
-      ...(serving.length === 0 ? [`no backend in ${file} serves the Kubernetes API`] : joinBackends),
+      ...(serving.length === 0 && !balancer.httpProxies
+        ? [`no backend in ${file} serves the Kubernetes API`]
+        : joinBackends),
       ...(templateLine === undefined
         ? []
         : [`${file}:${templateLine}: the conditions and loops of this template`]),

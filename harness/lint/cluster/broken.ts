@@ -103,9 +103,11 @@ function lintMissingEtcdMembers(members: readonly EtcdMember[]): readonly Defect
   });
 }
 
-/** Reports only apiservers that got no test requests. The others already have a finding from their test results. */
+/** Reports only apiservers that answered no test request. The others already have a finding from their test results. */
 function lintUnreadyApiservers({ apiservers, answers }: Snapshot): readonly Defect[] {
-  const asked = (valueIfRead(answers) ?? []).filter((one) => one.answers.length > 0).map(({ host }) => host);
+  const asked = (valueIfRead(answers) ?? [])
+    .filter((one) => one.answers.some(({ outcome }) => outcome !== 'silent'))
+    .map(({ host }) => host);
   return (valueIfRead(apiservers) ?? []).flatMap(({ host, health }) =>
     isBroken(health) && !asked.includes(host)
       ? {

@@ -1,9 +1,11 @@
 // Finds weaknesses of a design from its topology and etcd's voters.
+import { isPlaceholderValue } from '../../config/placeholders.ts';
 import { toleratedFailures, describeEtcdSizeWeakness } from '../../domain/quorum.ts';
 import { isUnread, type SnapshotWithDesign } from '../../domain/snapshot.ts';
 import type { Description, HostRole } from '../../domain/description.ts';
 import type { LintFinding } from '../../domain/finding.ts';
 import { quorumIfOtherwiseHealthy } from '../../model/impact.ts';
+import { groupBy } from '../../util/grouped.ts';
 import { noteRule, defineRuleSet, weaknessRule } from '../rule.ts';
 
 export const TOPOLOGY_RULES = defineRuleSet({
@@ -11,7 +13,7 @@ export const TOPOLOGY_RULES = defineRuleSet({
   needs: ['design'],
   rules: {
     'etcd-tolerates-nothing': weaknessRule(
-      'etcd has one or two members.',
+      'etcd has one or two members, or needs the members on one host for its quorum.',
       'Run three members, on hosts that fail independently.',
     ),
     'etcd-even': noteRule('etcd has an even number of members.', 'Add a member.'),
@@ -44,7 +46,7 @@ export const TOPOLOGY_RULES = defineRuleSet({
 /** @param etcd the members that were read; without them, every host with the role etcd counts as a voter */
 export function lintTopology(topology: Description, etcd?: SnapshotWithDesign['etcd']): LintFinding[] {
   const { members: voters } = quorumIfOtherwiseHealthy({ design: topology, ...(etcd && { etcd }) }, []);
-  const findings = [...lintEtcdMemberCount(voters.length), ...lintEtcdPlacement(topology)];
+  const findings = [...lintEtcdMembers(voters), ...lintEtcdPlacement(topology)];
   const [masters, nodes] = [namesWithRoles(topology, 'master'), namesWithRoles(topology, 'node')];
   if (masters.length === 1) {
     findings.push({
@@ -112,6 +114,27 @@ function lintEtcdPlacement(topology: Description): LintFinding[] {
     });
   }
   return findings;
+}
+
+/** @param hosts the host of each member */
+export function lintEtcdMembers(hosts: readonly string[]): LintFinding[] {
+  const tolerated = toleratedFailures(hosts.length);
+  // A placeholder may stand for several hosts, and a loopback address may be a proxy for members on other hosts.
+  const isOneHost = (one: string): boolean =>
+    !isPlaceholderValue(one) && !/^(127\.|localhost$|::1$)/.test(one);
+  const [host, same] =
+    [...groupBy(hosts, (one) => one)].find(([one, { length }]) => length > tolerated && isOneHost(one)) ?? [];
+  if (tolerated === 0 || !same) return lintEtcdMemberCount(hosts.length);
+  return [
+    {
+      id: 'etcd-tolerates-nothing',
+      severity: 'weakness',
+      where: 'hosts',
+      what: `${same.length} of the ${hosts.length} etcd members are on ${host ?? ''}`,
+      consequence: 'if that host fails, the API serves no writes and no consistent reads',
+      remedy: 'give each member a host of its own',
+    },
+  ];
 }
 
 /**

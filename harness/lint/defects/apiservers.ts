@@ -1,5 +1,5 @@
 // Finds apiservers that fail a test request which another apiserver passes. A request that fails on every apiserver is reported separately,
-// because it has nothing to do with failover.
+// because it has nothing to do with failover. A request without an answer has neither passed nor failed.
 import type { Defect } from '../../domain/finding.ts';
 import type { ApiserverTestResult, TestedApiserver, ApiserverTestKind } from '../../domain/inspection.ts';
 import { valueIfRead, isBroken } from '../../domain/snapshot.ts';
@@ -87,6 +87,7 @@ export const APISERVER_RULES = defineRuleSet({
     );
     return {
       findings: [...defects, ...differenceDefects(inspected, others)],
+      timedOut: inspected.apiservers.flatMap(describeUnansweredTests),
       ...describeTestCoverage(
         inspected.apiservers.filter((one) => !(isApiserverSilent(one) && broken.includes(one.host))),
       ),
@@ -95,8 +96,19 @@ export const APISERVER_RULES = defineRuleSet({
 });
 
 const isTestPassed = (answer: ApiserverTestResult | undefined): boolean => answer?.outcome === 'ok';
+const isTestFailed = (answer: ApiserverTestResult | undefined): boolean => answer?.outcome === 'failed';
 const isApiserverSilent = ({ answers }: TestedApiserver): boolean =>
   answers.length > 0 && answers.every(({ outcome }) => outcome === 'silent');
+
+/** An apiserver that answers nothing at all is left out: it may only be unreachable from the user's machine, which is a matter of access. */
+function describeUnansweredTests(server: TestedApiserver): readonly string[] {
+  const silent = server.answers.filter(({ outcome }) => outcome === 'silent');
+  if (silent.length === 0 || isApiserverSilent(server)) return [];
+  const subjects = new Set(silent.map(({ kind }) => FAILED_TEST_TEXTS[kind].subject));
+  return [
+    `${[...subjects].join(', ')} through the apiserver on ${server.host}: ${silent[0]?.detail ?? 'no answer'}`,
+  ];
+}
 
 function failedTestDefects(
   inspected: InspectedCluster,
@@ -134,16 +146,13 @@ function failedTestsOf(
   inspected: InspectedCluster,
   server: TestedApiserver,
 ): readonly (ApiserverTestResult & { readonly good: string })[] {
-  const { apiservers, topology } = inspected;
+  const { apiservers } = inspected;
   const failures = server.answers.flatMap((answer, index) => {
     const good = apiservers.find(({ answers }) => isTestPassed(answers[index]))?.host;
-    const isUnseen =
-      answer.outcome === 'silent' && answer.kind.endsWith('certificate') && !isApiserverSilent(server);
-    return isTestPassed(answer) || isUnseen || good === undefined ? [] : { ...answer, good };
+    return isTestPassed(answer) || answer.outcome === 'silent' || good === undefined
+      ? []
+      : { ...answer, good };
   });
-  // Without access to the hosts, a silent apiserver is not reported: it may work, and only be unreachable from the user's machine.
-  if (isApiserverSilent(server))
-    return topology ? failures.slice(0, 1).map((one) => ({ ...one, kind: 'ready' })) : [];
   const has = (wanted: ApiserverTestKind): boolean => failures.some(({ kind }) => kind === wanted);
   if (has('login')) return failures.filter(({ kind }) => kind === 'login' || kind.endsWith('certificate'));
   // An apiserver that is not ready has probably lost etcd and can read nothing, so its other failures are only symptoms.
@@ -164,7 +173,7 @@ function isIssuerAtFault(
   asked: TestedApiserver,
 ): boolean {
   const rejected = (server?: TestedApiserver): readonly string[] =>
-    server?.answers.filter((one) => one.kind === 'token' && !isTestPassed(one)).map(({ about }) => about) ??
+    server?.answers.filter((one) => one.kind === 'token' && isTestFailed(one)).map(({ about }) => about) ??
     [];
   const theirs = rejected(apiservers.find(({ host }) => host === issuer));
   const more = theirs.length - rejected(asked).length;
@@ -189,10 +198,8 @@ function failsEverywhereDefects({ apiservers }: InspectedCluster): Defect[] {
     answers.some((one) => one.kind === 'login' && isTestPassed(one)),
   );
   const failures = (asked[0]?.answers ?? []).filter(
-    ({ kind, outcome }, index) =>
-      !kind.endsWith('certificate') &&
-      outcome !== 'forbidden' &&
-      !asked.some(({ answers }) => isTestPassed(answers[index])),
+    ({ kind }, index) =>
+      !kind.endsWith('certificate') && asked.every(({ answers }) => isTestFailed(answers[index])),
   );
   return [...groupBy(failures, ({ kind }) => kind)].map(([kind, same]) => ({
     id: 'fails-everywhere',

@@ -91,8 +91,10 @@ function bootDefects(inspected: InspectedCluster): readonly Defect[] {
     const forgotten = persistedSettings.filter(
       ([, same]) => isNode && same.length === hosts.length - 1 && same.every(([other]) => other !== host),
     );
+    // Direct routing needs the VIP in the configuration of the loopback, and hides it from ARP.
+    const isVipHidden = facts.some(([kind, , arp]) => kind === 'vip-present' && arp === 'silent');
     const all = [
-      ...facts,
+      ...facts.filter(([kind]) => kind !== 'fixed-vip' || !isVipHidden),
       ...forgotten.map(([name]): HostFact => ['forgotten', name]),
       ...programs.flatMap(bootFactsOfProgram),
     ].map(([kind, ...fields]): HostFact => {

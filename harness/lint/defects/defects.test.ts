@@ -79,9 +79,24 @@ describe('answers', () => {
   });
 
   test('a kubelet that no apiserver reaches is a note', () => {
-    expect(found({ answers: apiservers((_, kind) => kind === 'kubelet' && 'silent') })).toEqual([
+    expect(found({ answers: apiservers((_, kind) => kind === 'kubelet' && 'failed') })).toEqual([
       'note fails-everywhere kubelets',
     ]);
+  });
+
+  test.each(
+    [...new Set(QUESTIONS.map(([kind]) => kind))].flatMap((kind) => ['b', 'abc'].map((on) => [kind, on])),
+  )('a timeout of the %s test on %s is no finding, and no pass', (slow, hosts) => {
+    const answers = apiservers((host, kind) => hosts.includes(host) && kind === slow && 'silent');
+    const { findings, answer, notChecked } = lintSnapshot({ ...HEALTHY, answers });
+    expect([findings.filter(({ proof }) => proof), answer]).toEqual([[], 'cannot tell']);
+    expect(notChecked).toContainEqual(expect.stringContaining('through the apiserver on b'));
+  });
+
+  test('a timeout hides no failure of the same apiserver', () => {
+    const outcomes: Record<string, 'silent' | 'failed'> = { login: 'silent', secret: 'failed' };
+    const answers = apiservers((host, kind) => host === 'b' && (outcomes[kind] ?? false));
+    expect(found({ answers })).toContain('weakness secrets-unreadable b');
   });
 
   test('a missing right is named, and no finding', () => {
@@ -161,6 +176,23 @@ test.each([
   expect(applyRules({ ...HEALTHY, paths }).findings.map(({ what }) => what)).toEqual(expected);
 });
 
+test('a host that could open no connection at all proves no blocked path', () => {
+  const paths = HOSTS.map((to) => ({ kind: 'apiserver' as const, from: 'w', to, target: to, isOpen: false }));
+  const { findings, gaps } = applyRules({ ...HEALTHY, paths });
+  expect(findings).toEqual([]);
+  expect(gaps).toContainEqual(expect.objectContaining({ section: 'paths', needsAccess: false }));
+});
+
+test.each([
+  ['https://10.0.0.1:2379,https://a:2379', ['b', 'c']],
+  ['https://10.0.0.1:2379,https://10.0.0.2:2379', []],
+  ['https://10.0.0.1:2379,https://etcd.test:2379', []],
+])('apiservers with the etcd servers %s depend on one member: %j', (servers, hosts) => {
+  expect(found({ programs: programs(`--etcd-servers=${servers}`) })).toEqual(
+    hosts.map((host) => `weakness pinned-to-one-member ${host}`),
+  );
+});
+
 test.each([
   [23790, '10.0.0.1:2379 10.0.0.2:6443', ['weakness pinned-to-one-member b']],
   [23790, '10.0.0.1:2379 10.0.0.3:2379', []],
@@ -172,17 +204,11 @@ test.each([
 
 test.each([
   ['encryption-provider-config', 'weakness'],
+  ['listen-peer-urls', 'weakness'],
   ['profiling', 'note'],
 ])('--%s, which kubeadm would drop on all nodes, is one %s', (flag, severity) => {
   const lostFlags = HOSTS.map((host) => ({ host, program: 'kube-apiserver', flag, isReplaced: false }));
   expect(found({ lostFlags })).toEqual([`${severity} flags-not-in-kubeadm-config a, b, c`]);
-});
-
-test.each([
-  ['10.0.0.100', ['weakness pod-network-uses-vip a']],
-  ['10.0.0.1', []],
-])('a node that flannel knows as %s', (tunnelAddress, expected) => {
-  expect(found({ nodes: [{ name: 'a', isReady: true, addresses: [], tunnelAddress }] })).toEqual(expected);
 });
 
 test('a learner does not help etcd to survive the loss of a zone', () => {

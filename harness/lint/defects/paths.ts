@@ -31,11 +31,34 @@ export const NETWORK_PATH_RULES = defineRuleSet({
       'Set the MTU that the network carries.',
     ),
   },
-  check: (snapshot) => blockedPathDefects(inspectedClusterOf(snapshot)),
+  check: (snapshot) => {
+    const inspected = inspectedClusterOf(snapshot);
+    const closed = inspected.paths.filter((path) => !path.isOpen && shouldReportBlockedPath(inspected, path));
+    const proven = closed.filter((path) => hasPassedControl(inspected, path));
+    const slowHosts = new Set(closed.filter((path) => !proven.includes(path)).map(({ from }) => from));
+    return {
+      findings: blockedPathDefects(inspected, proven),
+      timedOut: [...slowHosts].map(
+        (host) => `the paths from ${host}: none of its connection attempts succeeded in time`,
+      ),
+    };
+  },
 });
 
-function blockedPathDefects(inspected: InspectedCluster): readonly Defect[] {
-  const closed = inspected.paths.filter((path) => !path.isOpen && shouldReportBlockedPath(inspected, path));
+const isConnectionTest = ({ kind }: NetworkPath): boolean => kind !== 'vrrp' && kind !== 'large-packets';
+
+/**
+ * A firewall that drops packets looks like a host that is too busy to run the test. The two differ in whether that host could open another
+ * connection at the same time. The tests of VRRP and of large packets have their own controls.
+ */
+function hasPassedControl({ paths }: InspectedCluster, path: NetworkPath): boolean {
+  return (
+    !isConnectionTest(path) ||
+    paths.some((other) => other.from === path.from && other.isOpen && isConnectionTest(other))
+  );
+}
+
+function blockedPathDefects(inspected: InspectedCluster, closed: readonly NetworkPath[]): readonly Defect[] {
   const keyOf = ({ kind, from, to }: NetworkPath): string =>
     `${kind} ${kind === 'etcd-peer' ? [from, to].sort().join() : to}`;
   return [...groupBy(closed, keyOf).values()].flatMap((same) => {

@@ -226,19 +226,24 @@ function pinnedKubeconfigDefects(inspected: InspectedCluster): Defect[] {
 
 function pinnedEtcdMemberDefects(inspected: InspectedCluster): Defect[] {
   const { programs, etcdHosts } = inspected;
-  return programs.flatMap(({ name, host, flags: { 'etcd-servers': url = '' } }) => {
-    if (name !== 'kube-apiserver' || etcdHosts.length < 2 || url.includes(',') || !URL.canParse(url))
+  return programs.flatMap(({ name, host, flags: { 'etcd-servers': servers = '' } }) => {
+    const urls = servers.split(',');
+    if (name !== 'kube-apiserver' || etcdHosts.length < 2 || !urls.every((url) => URL.canParse(url)))
       return [];
-    const behind = etcdHostsBehindLocalProxy(inspected, host, new URL(url));
-    const [target = hostnameOfUrl(new URL(url)), ...others] = behind;
-    const member = etcdHosts.find((one) => namesAndAddressesOf(inspected, one).includes(target));
+    const behind = urls.map((url) => [...etcdHostsBehindLocalProxy(inspected, host, new URL(url))]);
+    const targets = urls.flatMap((url, at) =>
+      behind[at]?.length ? behind[at] : hostnameOfUrl(new URL(url)),
+    );
+    const [member, ...others] = new Set(
+      targets.map((target) => etcdHosts.find((one) => namesAndAddressesOf(inspected, one).includes(target))),
+    );
     if (member === undefined || others.length > 0 || member === host) return [];
     return {
       ...({
         id: 'pinned-to-one-member',
         severity: 'weakness',
         where: host,
-        proof: `--etcd-servers=${url}${behind.size > 0 ? `, and a proxy there knows only ${target}` : ''}`,
+        proof: `--etcd-servers=${servers}${behind.flat().length > 0 ? `, and a proxy there knows only ${behind.flat().join(', ')}` : ''}`,
       } as const),
       what: `the apiserver on ${host} depends on the etcd member on ${member} alone`,
       consequence: `the apiserver on ${host} fails too`,

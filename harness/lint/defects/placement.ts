@@ -1,7 +1,6 @@
-// Finds what runs on only one node or in only one zone, and nodes whose pod traffic is addressed to the VIP.
+// Finds what runs on only one node or in only one zone.
 import type { Defect } from '../../domain/finding.ts';
 import { groupBy } from '../../util/grouped.ts';
-import { hostnameOfUrl } from '../../util/host-of-url.ts';
 import { formatNameList } from '../../util/text.ts';
 import { defineRuleSet, weaknessRule } from '../rule.ts';
 import { type InspectedCluster, inspectedClusterOf } from './inspected.ts';
@@ -19,18 +18,10 @@ export const PLACEMENT_RULES = defineRuleSet({
       'One zone has the quorum of etcd, all apiservers or all pods of DNS.',
       'Spread them over three zones.',
     ),
-    'pod-network-uses-vip': weaknessRule(
-      'flannel publishes the VIP as the address of a node.',
-      'Overwrite the address with an annotation of the node.',
-    ),
   },
   check: (snapshot) => {
     const inspected = inspectedClusterOf(snapshot);
-    return [
-      ...singleNodeWorkloadDefects(inspected),
-      ...criticalZoneDefects(inspected),
-      ...tunnelToVipDefects(inspected),
-    ];
+    return [...singleNodeWorkloadDefects(inspected), ...criticalZoneDefects(inspected)];
   },
 });
 
@@ -79,22 +70,4 @@ function criticalZoneDefects({ nodes, quorumUnder, apiservers, dnsNodes }: Inspe
       remedy: 'spread them over three zones',
     };
   });
-}
-
-/** flannel publishes the first address of an interface as the node's tunnel address, and that may be the VIP. */
-function tunnelToVipDefects({ nodes, endpoint, topology, apiservers }: InspectedCluster): Defect[] {
-  const vip = topology?.vip.address ?? hostnameOfUrl(new URL(endpoint));
-  if (apiservers.length < 2 || apiservers.some(({ address }) => address === vip)) return [];
-  return nodes
-    .filter(({ tunnelAddress }) => tunnelAddress === vip)
-    .map(({ name }) => ({
-      id: 'pod-network-uses-vip',
-      severity: 'weakness',
-      where: name,
-      what: `other nodes reach the pods of ${name} through the VIP`,
-      consequence: 'these pods are unreachable once the VIP has moved',
-      proof: `its annotation flannel.alpha.coreos.com/public-ip is ${vip}`,
-      remedy: `annotate the node with flannel.alpha.coreos.com/public-ip-overwrite=<its own address>, and restart flannel there`,
-      seenIn: ['https://github.com/kube-vip/kube-vip/issues/1385'],
-    }));
 }

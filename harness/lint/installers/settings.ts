@@ -4,7 +4,16 @@ import { atLocations, type LintFinding } from '../../domain/finding.ts';
 import type { InstallerFile } from '../../domain/installer.ts';
 import type { KnownClusterFacts } from '../../domain/snapshot.ts';
 import { formatNameList } from '../../util/text.ts';
-import { lintEtcdMemberCount } from '../cluster/topology.ts';
+import { lintEtcdMembers } from '../cluster/topology.ts';
+import {
+  lintAdvertisedAddress,
+  lintCertificateNames,
+  lintControlPlaneEndpoint,
+  lintEndpointPort,
+  lintJoinAddress,
+  lintNodeSpecificArgs,
+  type UnlocatedInstallerFinding,
+} from './addresses.ts';
 import { clusterFactsOfSnapshot } from '../cluster-facts.ts';
 import { mergeRuleSetResults, mistakeRule, type RuleSetResult, defineRuleSet } from '../rule.ts';
 
@@ -15,6 +24,14 @@ export const INSTALLER_RULES = defineRuleSet({
     'several-first-servers': mistakeRule(
       'Several servers of k3s have cluster-init, and none of them joins another.',
       'Keep cluster-init on one server, and set the key "server" on the others.',
+    ),
+    'node-setting-for-all': mistakeRule(
+      "kubeadm's ClusterConfiguration gives every control-plane node the address or name of one node.",
+      'Remove the argument, or set it for each node with a patch.',
+    ),
+    'endpoint-wrong-port': mistakeRule(
+      'The endpoint of the API is the VIP, with a port on which nothing listens.',
+      'Use the port of the apiservers or of the load balancer.',
     ),
   },
   borrows: [
@@ -33,20 +50,21 @@ export const INSTALLER_RULES = defineRuleSet({
   },
 });
 
-type UnlocatedInstallerFinding = Omit<LintFinding, 'where'>;
-
 function lintInstaller(
   one: InstallerFile,
   all: readonly InstallerFile[],
   known: KnownClusterFacts,
 ): RuleSetResult {
-  const { file, program, etcdMembers = 0, withoutElection = [], placeholders } = one;
+  const { file, program, etcdHosts = [], withoutElection = [], placeholders } = one;
   const vips = [...(known.vips ?? []), ...all.flatMap(({ vip }) => vip ?? [])];
   const findings: readonly UnlocatedInstallerFinding[] = [
     ...lintAdvertisedAddress(one, vips),
     ...lintControlPlaneEndpoint(one, all, vips),
-    ...lintCertificateNames(one, vips),
-    ...lintEtcdMemberCount(etcdMembers),
+    ...lintEndpointPort(one, all, known),
+    ...lintJoinAddress(one, all, vips),
+    ...lintNodeSpecificArgs(one),
+    ...lintCertificateNames(one, all, vips),
+    ...lintEtcdMembers(etcdHosts),
     ...withoutElection.map((name): UnlocatedInstallerFinding => ({
       id: 'no-leader-election',
       severity: 'mistake',
@@ -65,77 +83,6 @@ function lintInstaller(
       `${file}: its other settings; for the running cluster, use holdfast lint --context <name>`,
     ],
   };
-}
-
-function lintAdvertisedAddress(
-  installer: InstallerFile,
-  vips: readonly string[],
-): UnlocatedInstallerFinding[] {
-  const { advertised, endpoint, joinAddress, ownAddresses } = installer;
-  if (!advertised) return [];
-  const { key, address, isForAll } = advertised;
-  // The first node may use its own address as the endpoint. `lintControlPlaneEndpoint` reports that case.
-  const isEndpoint =
-    address === endpoint?.address && ownAddresses.length > 0 && !ownAddresses.includes(address);
-  const isShared = vips.includes(address) || address === joinAddress || isEndpoint;
-  if (!isForAll && !isShared) return [];
-  return [
-    {
-      id: 'apiserver-address',
-      severity: 'mistake',
-      what: isForAll
-        ? `${key} gives every control-plane node the address ${address}`
-        : `${key} is ${address}, which is not the own address of this host`,
-      consequence: 'the Service kubernetes and the agents of nodes find only one apiserver at a time',
-      remedy: `remove ${key}, so that each apiserver advertises its own address`,
-    },
-  ];
-}
-
-function lintControlPlaneEndpoint(
-  { endpoint }: InstallerFile,
-  all: readonly InstallerFile[],
-  vips: readonly string[],
-): UnlocatedInstallerFinding[] {
-  if (!endpoint) return [];
-  const { key, address } = endpoint;
-  const own = all.flatMap(({ ownAddresses, advertised }) => [
-    ...ownAddresses,
-    ...(advertised ? [advertised.address] : []),
-  ]);
-  if (address !== undefined && (!own.includes(address) || vips.includes(address))) return [];
-  return [
-    {
-      id: 'pinned-to-one-apiserver',
-      severity: 'weakness',
-      about: { programs: ['kubeadm'], text: key },
-      what:
-        address === undefined
-          ? `${key} is not set`
-          : `${key} is ${address}, the address of one control-plane node`,
-      consequence: 'nodes and clients lose the API with that host',
-      remedy: `set ${key} to ${vips[0] ?? 'a VIP or a load balancer'}`,
-    },
-  ];
-}
-
-function lintCertificateNames(
-  { certifiedNames, isControlPlane }: InstallerFile,
-  vips: readonly string[],
-): UnlocatedInstallerFinding[] {
-  const [vip] = vips;
-  // Any DNS name in the list is accepted, because clients may reach the VIP by that name.
-  const hasName = certifiedNames?.some((name) => vips.includes(name) || /[a-z]/i.test(name));
-  if (!isControlPlane || vip === undefined || hasName !== false) return [];
-  return [
-    {
-      id: 'certificate-not-for-clients',
-      severity: 'weakness',
-      what: `tls-san lacks the VIP ${vip}`,
-      consequence: 'clients of the VIP may refuse the certificate of this server',
-      remedy: `add ${vip} to tls-san`,
-    },
-  ];
 }
 
 /** Compares the files of several control-plane nodes with each other. */

@@ -98,7 +98,7 @@ const CA_PATH_ADVICE = `${HEALTH_CHECK_SETTING_PREFIX}_ca_path to the cluster's 
 function lintKubeVipManifest(
   manifest: KubeVipManifest,
   given: KnownClusterFacts,
-): Required<Omit<RuleSetResult, 'needsAccess'>> {
+): Required<Omit<RuleSetResult, 'needsAccess' | 'timedOut'>> {
   const { file, line, settings, image, unread, mounts = {} } = manifest;
   const where = `${file}:${line}`;
   const known = given.distribution
@@ -164,9 +164,9 @@ function lintImagePullPolicy({ alwaysPulls }: KubeVipManifest, where: string): r
       id: 'kube-vip-needs-registry',
       severity: 'note',
       where,
-      what: 'kube-vip has imagePullPolicy: Always',
+      what: 'kube-vip has the pull policy Always, which is also the default for the tag latest',
       consequence: 'it exits whenever it loses its lease, and starts again only if the registry answers',
-      remedy: 'set imagePullPolicy: IfNotPresent',
+      remedy: 'set imagePullPolicy: IfNotPresent, and name a version in the tag',
       seenIn: ['https://github.com/kube-vip/kube-vip/issues/380'],
     },
   ];

@@ -12,6 +12,7 @@ import {
 import { BACKEND_RULES } from '../balancer/backends.ts';
 import { BALANCER_HEALTH_CHECK_RULES } from '../balancer/health-checks.ts';
 import { BALANCER_NEIGHBOUR_RULES } from '../balancer/neighbours.ts';
+import { BALANCER_REACH_RULES } from '../balancer/reach.ts';
 import { BALANCER_STARTUP_RULES } from '../balancer/startup.ts';
 import { WORKLOAD_ON_ONE_NODE_ID } from '../cluster/applications.ts';
 import { ETCD_VERSION_RULES } from '../cluster/etcd-versions.ts';
@@ -40,6 +41,7 @@ const BALANCER_IDS = idsOf(
   BACKEND_RULES,
   BALANCER_HEALTH_CHECK_RULES,
   BALANCER_NEIGHBOUR_RULES,
+  BALANCER_REACH_RULES,
   BALANCER_STARTUP_RULES,
 );
 const KUBE_VIP_IDS = idsOf(
@@ -122,6 +124,7 @@ const LAB_RULE_IDS: ReadonlySet<string> = new Set([
   // holdfast chooses the version of etcd, and loads the images.
   ...idsOf(ETCD_VERSION_RULES),
   'image-missing',
+  'static-pod-needs-registry',
 ]);
 
 /** These rules advise spreading pods, which is impossible with a single worker. */

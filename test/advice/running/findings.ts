@@ -173,6 +173,8 @@ export const NOT_HERE = {
   'dns-down': 'it advises no change',
   'webhook-on-one-node': 'as dns-on-one-node',
   'workload-on-one-node': 'as dns-on-one-node',
-  'pod-network-uses-vip': 'no cluster of the tests runs flannel',
+  'pod-network-uses-vip': 'no cluster of the tests runs flannel or Calico',
+  'vip-on-several-hosts': 'its remedy only takes the address out again',
+  'static-pod-needs-registry': 'the clusters of the tests have no registry',
   'pinned-kubeconfig': 'the part `defects` lints with a kubeconfig that has the VIP',
 };
