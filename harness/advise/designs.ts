@@ -20,6 +20,7 @@ import { KUBE_VIP_IMAGE, type KubeVipManifest } from '../domain/kube-vip.ts';
 import type { Design } from '../domain/topology/settings.ts';
 import { describePlan, type DescribedTopology } from '../domain/topology/topology.ts';
 import { UsageError } from '../util/errors.ts';
+import { pluralize } from '../util/text.ts';
 
 type KeepalivedConfWithIncludes = TextFile & ReturnType<typeof createLocalFileReaders>;
 
@@ -34,6 +35,7 @@ export function loadDesigns(
 ): readonly Design[] {
   const files = readClusterFiles(names);
   const { keepalived, balancers, kubeVip, k0s } = files;
+  requireFailoverFilesRead(files);
   requireNoFatalMistake(files);
   const topologies = files.topologies.map((one) => one.topology);
   if (topologies.length + keepalived.length + balancers.length + kubeVip.length + k0s.length === 0)
@@ -41,6 +43,8 @@ export function loadDesigns(
       hint: 'pass a topology, which lists the hosts (docs/topology.md); holdfast lint checks this file by itself',
     });
   for (const { file, what } of files.others) note(`left out ${file}: ${what}`);
+  for (const { problem } of files.unread) note(`left out ${problem}`);
+  if (files.ignored > 0) note(`left out ${pluralize(files.ignored, 'unrelated file')}`);
   if (topologies.length === 0 && kubeVip.length > 0)
     note(
       'assuming the hosts of the lab kube-vip: three control-plane nodes, and etcd on two workers. Pass a topology to use your own',
@@ -58,6 +62,17 @@ export function loadDesigns(
     });
   }
   return [designFromConfigFiles(topology, files)];
+}
+
+/** A prediction without one of these files would describe another design. The files of installers hardly change a prediction. */
+function requireFailoverFilesRead({ unread }: ClusterFiles): void {
+  const needed = unread.find(({ programs }) =>
+    programs.some((program) => !['kubeadm', 'Talos', 'k3s or RKE2'].includes(program)),
+  );
+  if (needed)
+    throw new UsageError(needed.problem, {
+      hint: 'or name the files to predict from, instead of their folder',
+    });
 }
 
 export function designOfTopology(name: string): Design {

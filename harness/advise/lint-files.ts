@@ -1,6 +1,9 @@
 // Lints topologies and the configuration files of a cluster's hosts, and reports which files were checked.
 import { resolve } from 'node:path';
-import { readClusterFiles, type TextFile } from '../config/cluster-files.ts';
+import { type ClusterFiles, readClusterFiles, type TextFile } from '../config/cluster-files.ts';
+import { isFolder } from '../config/folders.ts';
+import { isGoTrue } from '../config/kube-vip/settings.ts';
+import { isKubeVipModeKnown } from '../lint/kube-vip/start.ts';
 import { parseKeepalivedConf } from '../config/keepalived/keepalived-conf.ts';
 import {
   type KeepalivedConfFile,
@@ -28,46 +31,81 @@ import { readableUserFiles } from '../config/lab-files/readable.ts';
 import { pluralize } from '../util/text.ts';
 import { keepalivedConfsIn, snapshotOfFiles } from './from-files.ts';
 import { type LintReport, toReportedFindings } from './lint-report.ts';
+import { separateClusters } from './separate-clusters.ts';
+
+const MAX_NAMES_IN_SUBJECT = 8;
 
 /**
  * Lints each topology separately, and the other files in four groups: keepalived with its load balancers, kube-vip, k0s, and other
  * installers. Each group also uses the facts about the cluster that the other groups provide.
  * @param names files, folders and built-in topologies
- * @throws UsageError if a file or topology cannot be read
+ * @throws UsageError if a named file or topology cannot be read, or if no file is relevant
  */
 export function lint(names: readonly string[], accept: readonly AcceptedFinding[] = []): LintReport[] {
   const files = readClusterFiles(names);
-  const { topologies, keepalived, scripts, others } = files;
+  const [folder = ''] = names;
+  const clusters = names.length === 1 && isFolder(folder) ? separateClusters(files, folder) : [files];
+  const reports = [
+    ...files.topologies.map(({ name, topology }) =>
+      buildLintReport([name], [{ files: [name] }, lintTopologyAndFiles(topology)], accept),
+    ),
+    ...clusters.flatMap((one) => lintFilesOfCluster(one, names, accept)),
+    ...reportsOfUnreadFiles(files, names),
+  ];
+  return reports.map((one, index) =>
+    index === reports.length - 1 ? withOtherFiles(one, files, clusters.length) : one,
+  );
+}
+
+function lintFilesOfCluster(
+  files: ClusterFiles,
+  given: readonly string[],
+  accept: readonly AcceptedFinding[],
+): LintReport[] {
   const { known, vrrp, keepalivedFiles, balancers, kubeVip, k0s, installers } = snapshotOfFiles(files);
   const report = (
     own: readonly { readonly file: string }[],
     snapshot: Snapshot,
     more: readonly Partial<RuleSetResult>[] = [],
   ): LintReport[] => {
-    const given = files.names.filter((name) => own.some(({ file }) => file === name));
-    return given.length === 0 ? [] : [buildLintReport(given, [...more, applyRules(snapshot)], accept)];
+    const paths = new Set(own.map(({ file }) => file));
+    const names = files.names.filter((name) => paths.has(name));
+    return names.length === 0 ? [] : [buildLintReport(names, [...more, applyRules(snapshot)], accept)];
   };
-  const reports = [
-    ...topologies
-      .filter(({ name }) => files.names.includes(name))
-      .map(({ name, topology }) =>
-        buildLintReport([name], [{ files: [name] }, lintTopologyAndFiles(topology)], accept),
-      ),
+  const coverage = keepalivedConfsIn(files).map((conf) => keepalivedConfCoverage(conf, files.scripts, known));
+  const read = coverage.flatMap((one) => one.files ?? []).map((file) => resolve(file));
+  const scripts = files.scripts.filter(({ file }) => given.includes(file) || read.includes(resolve(file)));
+  // In a folder, a kube-vip that is only for Services does not prevent a pass.
+  const forServices = kubeVip
+    .filter(
+      (one) => !given.includes(one.file) && isKubeVipModeKnown(one) && !isGoTrue(one.settings['cp_enable']),
+    )
+    .map(({ file }) => file);
+  return [
     ...report(
-      [...keepalived, ...scripts, ...balancers],
+      [...files.keepalived, ...scripts, ...balancers],
       { known, vrrp, keepalivedFiles, balancers },
-      keepalivedConfsIn(files).map((conf) => keepalivedConfCoverage(conf, scripts, known)),
+      coverage,
     ),
-    ...report(kubeVip, { known, kubeVip }),
+    ...report(kubeVip, { known, kubeVip }, [{ files: forServices }]),
     ...report(
       k0s.flatMap((one) => one.files.map((file) => ({ file }))),
       { known, k0s },
     ),
     ...report(installers, { known, installers }),
   ];
-  return reports.map((one, index) =>
-    index === reports.length - 1 ? withUnrecognisedFiles(one, others) : one,
-  );
+}
+
+function reportsOfUnreadFiles({ unread }: ClusterFiles, given: readonly string[]): LintReport[] {
+  if (unread.length === 0) return [];
+  const subject = `${pluralize(unread.length, 'relevant file')} in ${formatSubject(given)}`;
+  const notChecked = unread.map(({ problem }) => problem);
+  return [{ subject, findings: [], checked: [], notChecked, unrelated: unread.map(({ file }) => file) }];
+}
+
+function formatSubject(names: readonly string[]): string {
+  if (names.length <= MAX_NAMES_IN_SUBJECT) return names.join(' ');
+  return `${names.slice(0, 3).join(' ')} and ${names.length - 3} more`;
 }
 
 /** Checks a topology with the files that its hosts would get: those of the user, and otherwise holdfast's keepalived.conf. */
@@ -111,21 +149,15 @@ export function lintTopologyAndFiles(design: DescribedTopology): RuleSetResult {
   };
 }
 
-/**
- * Lists unrecognised files as not checked. A file that the user named directly, rather than through its folder, also counts as unrelated.
- */
-function withUnrecognisedFiles(
-  report: LintReport,
-  others: ReturnType<typeof readClusterFiles>['others'],
-): LintReport {
-  const unrelated = [
-    ...(report.unrelated ?? []),
-    ...others.flatMap(({ file, isNamed }) => (isNamed ? file : [])),
-  ];
+/** Adds what concerns all the files: named files of unknown kinds, the number of ignored files, and the number of clusters. */
+function withOtherFiles(report: LintReport, { others, ignored }: ClusterFiles, clusters: number): LintReport {
+  const unrelated = [...(report.unrelated ?? []), ...others.map(({ file }) => file)];
   return {
     ...report,
     notChecked: [...report.notChecked, ...others.map(({ file, what }) => `${file}: ${what}`)],
     ...(unrelated.length > 0 && { unrelated }),
+    ...(ignored > 0 && { ignoredFiles: ignored }),
+    ...(clusters > 1 && { separateGroups: clusters }),
   };
 }
 
@@ -142,9 +174,9 @@ function buildLintReport(
   const gaps = [...new Set(notChecked)];
   const unused = unrelated.filter((name) => !gaps.some((gap) => gap.includes(name)));
   return {
-    subject: names.join(' '),
+    subject: formatSubject(names),
     findings: toReportedFindings(findings, accept),
-    checked,
+    checked: [...new Set(checked)],
     notChecked: [...gaps, ...unused.map((name) => `${name}: no other file uses it`)],
     ...(unrelated.length > 0 && { unrelated }),
   };

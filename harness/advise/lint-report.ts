@@ -30,8 +30,12 @@ export interface LintReport extends Partial<SurvivalAnswer> {
   readonly checked: readonly string[];
   /** What could not be checked, and why. */
   readonly notChecked: readonly string[];
-  /** Files in which nothing could be checked, such as an haproxy.cfg without a backend for the API. */
+  /** Named or relevant files that could not be checked, such as a template, or an haproxy.cfg without a backend for the API. */
   readonly unrelated?: readonly string[];
+  /** The number of files in folders that have nothing to do with the control plane. Only the last report has it. */
+  readonly ignoredFiles?: number;
+  /** Set if a folder seems to hold several clusters: the number of groups that were checked separately. Only the last report has it. */
+  readonly separateGroups?: number;
   /** The checks that need more access, each with the permission or login that it needs. */
   readonly needsAccess?: readonly string[];
   /** The ids of the rules that did not run because their input was unreadable or needs more access. */

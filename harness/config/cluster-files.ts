@@ -1,35 +1,36 @@
-// Classifies the input files of `lint` and `predict` by their content, because file names differ between installations.
-import { existsSync, statSync } from 'node:fs';
-import { basename } from 'node:path';
+// Reads the input files of `lint` and `predict`, which may be a whole repository, and sorts them by the program that they configure.
+import { basename, resolve } from 'node:path';
 import type { BalancerFile } from '../domain/balancer.ts';
 import type { InstallerFile } from '../domain/installer.ts';
 import type { K0sConfig } from '../domain/k0s.ts';
 import type { KubeVipManifest } from '../domain/kube-vip.ts';
-import { topologySchema } from '../domain/topology/schema.ts';
+import type { DescribedTopology } from '../domain/topology/topology.ts';
 import { UsageError } from '../util/errors.ts';
-import { groupBy } from '../util/grouped.ts';
-import { nearestName } from '../util/suggest.ts';
-import { filesEmbeddedInYaml, filesInHereDocuments } from './embedded-files.ts';
-import { listFilesRecursively, isFolder } from './folders.ts';
-import { readHaproxyFile } from './haproxy/haproxy-file.ts';
-import { isSectionKeyword, tokenizeHaproxyLine } from './haproxy/haproxy-syntax.ts';
+import { pluralize } from '../util/text.ts';
+import { yamlInHereDocuments } from './embedded-files.ts';
 import { parseEtcdStartScript, parseInstallerFile } from './installers.ts';
 import { parseK0sConfigs } from './k0s-config.ts';
 import { stripTemplateExtension } from './keepalived/keepalived-scripts.ts';
 import { findKubeVipManifests, type YamlFile } from './kube-vip/manifests.ts';
-import { LocatedYaml } from './located-yaml.ts';
-import { isNginxConf, readNginxFile } from './nginx/nginx-file.ts';
 import { SUPPORTED_FILES_HINT, type UnsupportedFile, identifyUnsupportedFile } from './other-files.ts';
-import type { DescribedTopology } from '../domain/topology/topology.ts';
-import { findTemplateControlLine, RENDER_TEMPLATE_HINT, markPlaceholders } from './placeholders.ts';
-import { listTopologies, loadTopology, parseTopology } from './read-topology.ts';
-import { readUserFile, rejectUnusualSpaces, UNUSUAL_SPACE_PATTERN } from './user-file.ts';
-import { isMapping } from './yaml-documents.ts';
+import { loadTopology, parseTopology } from './read-topology.ts';
+import { type ConfiguredProgram, outlinesOfYaml, programsInText } from './recognition/evidence.ts';
+import { type InputFile, InputFiles, type UnreadFile } from './recognition/input-files.ts';
+import { requireKnownTalosType } from './recognition/installer-evidence.ts';
+import {
+  findBalancers,
+  findKeepalivedConfs,
+  type LoadedFiles,
+  type TextFile,
+} from './recognition/vip-and-balancers.ts';
+import {
+  documentValues,
+  hasTopologyKeys,
+  hasTopologyValues,
+  parseYamlFile,
+} from './recognition/yaml-files.ts';
 
-export interface TextFile {
-  readonly file: string;
-  readonly text: string;
-}
+export type { TextFile };
 
 export interface ClusterFiles {
   /** The given names, with each folder replaced by the files in it. */
@@ -42,8 +43,11 @@ export interface ClusterFiles {
   readonly kubeVip: readonly KubeVipManifest[];
   readonly k0s: readonly K0sConfig[];
   readonly installers: readonly InstallerFile[];
-  /** The files that holdfast does not check. `isNamed` is true if the user named the file, and false if it was only found in a folder. */
-  readonly others: readonly (UnsupportedFile & { readonly file: string; readonly isNamed: boolean })[];
+  /** The files that the user named, but that are of no kind that holdfast checks. */
+  readonly others: readonly (UnsupportedFile & { readonly file: string })[];
+  readonly unread: readonly UnreadFile[];
+  /** The number of files in folders that have nothing to do with the control plane. */
+  readonly ignored: number;
 }
 
 const UNRECOGNIZED_FILE: UnsupportedFile = {
@@ -54,207 +58,166 @@ const UNRELATED_SCRIPT: UnsupportedFile = {
   what: 'a script that neither writes a configuration nor belongs to a keepalived.conf among the files',
   hint: 'pass the files that it writes; or, if it is a check, pass it together with the keepalived.conf that runs it',
 };
-
-const DOCUMENTATION_FILE_PATTERN = /\.(md|rst|adoc|html?)$/i;
-/**
- * Matches a top-level keyword of keepalived.conf(5), optionally after an "@host" prefix. An include that ends with a semicolon belongs to
- * nginx and does not match.
- */
-const KEEPALIVED_KEYWORD_PATTERN =
-  /^\s*(@\S+\s+)?((global_defs|vrrp_(instance|script|sync_group|track_process|track_file)|virtual_server(_group)?|static_(ipaddress|routes|rules)|bfd_instance|track_(process|file))\b(?!:)|include[rmwba]?\s[^;]*$)/;
+/** YAML without other evidence is parsed only if it has one of these words. Parsing takes most of the time in a repository. */
+const WORTH_PARSING_PATTERN =
+  /kube-?vip|\bvip_\w+"?:|(svc|bgp|cp)_enable|(keepalived|nginx)\.conf|haproxy\.cfg|encoding"?: *"?b(ase)?64|kubeadm\.k8s\.io|kind: *ClusterConfig\b|^spec:\s+(api|network|storage):|^(machine|cluster): *\{|^disable:|^cni:\s+-|"(machine|cluster|tls-san|cluster-init)":/m;
 
 /**
  * @param given the names of files, folders and built-in topologies
- * @throws UsageError if a named file is invalid, or if no file is usable
+ * @throws UsageError if a named file is invalid, or if no file is relevant
  */
 export function readClusterFiles(given: readonly string[]): ClusterFiles {
-  const names = [
-    ...new Set(
-      given.flatMap((name) => (refersToFile(name) && isFolder(name) ? listFilesRecursively(name) : name)),
-    ),
-  ];
-  const { others, leaveOut, tolerant } = createSkippedFileTracker(given);
-  const files = names.filter(refersToFile).flatMap((file) => tolerant(file, () => readFileWithSyntax(file)));
-  const { scripts = [], yaml = [], ...plain } = Object.fromEntries(groupBy(files, ({ syntax }) => syntax));
-  const parsed = yaml.flatMap((one) => tolerant(one.file, () => parseYamlFile(one)));
-  const textsOf = (syntax: string, name: string): readonly TextFile[] => [
-    ...(plain[syntax] ?? []),
-    ...parsed.flatMap(({ file, documents }) =>
-      documents.flatMap((one) => filesEmbeddedInYaml(one, name)).map((text) => ({ file, text })),
-    ),
-    ...scripts.flatMap(({ file, text }) =>
-      filesInHereDocuments(text, name).map((inner) => ({ file, text: inner })),
-    ),
-  ];
-  const keepalived = textsOf('keepalived', 'keepalived.conf');
-  const balancers = [
-    ...textsOf('haproxy', 'haproxy.cfg').map(readHaproxyFile),
-    ...textsOf('nginx', 'nginx.conf').map(readNginxFile),
-  ];
-  const { manifests: kubeVip, used } = findKubeVipManifests(parsed);
-  const k0s = parseK0sConfigs(parsed);
-  const understood = new Set([
-    ...used,
-    ...[...kubeVip, ...keepalived, ...balancers].map(({ file }) => file),
-    ...k0s.flatMap((one) => one.files),
-  ]);
-  const installers = [
-    ...parsed.flatMap(({ file, text, documents }) =>
-      understood.has(file) ? [] : (parseInstallerFile(file, text, documentValues(documents)) ?? []),
-    ),
-    ...scripts.flatMap(({ file, text }) => parseEtcdStartScript(file, text) ?? []),
-  ];
-  const isUnclassified = ({ file }: TextFile): boolean =>
-    !understood.has(file) && installers.every((one) => one.file !== file);
-  const checks = scripts
-    .filter(isUnclassified)
-    .flatMap((one) =>
-      isKeepalivedCheckScript(one, keepalived, given) ? one : leaveOut(one.file, UNRELATED_SCRIPT),
-    );
-  const topologies = names.flatMap((name) => {
-    if (!refersToFile(name)) return [{ name, topology: loadTopology(name).topology }];
-    const own = parsed.find((one) => one.file === name && isUnclassified(one));
-    if (!own) return [];
-    const other =
-      identifyUnsupportedFile(name, documentValues(own.documents)) ??
-      (looksLikeTopology(own) ? undefined : UNRECOGNIZED_FILE);
-    return other
-      ? leaveOut(name, other)
-      : tolerant(name, () => ({ name, topology: parseTopology(own.text, name).topology }));
+  const loaded = loadFiles(new InputFiles(given));
+  const { inputs, files, yaml } = loaded;
+  const { confs: keepalived, included } = findKeepalivedConfs(loaded);
+  const balancers = findBalancers(loaded, keepalived);
+  const { manifests: kubeVip, used } = findKubeVipManifests(yaml);
+  const parsed = new Map(yaml.map((one) => [one.file, one]));
+  const scripts = files.filter(({ syntax }) => syntax === 'script');
+  const read = { keepalived, balancers, kubeVip, ...readInstallers(loaded, scripts) };
+  const programsRead = programsByFile(read);
+  const isReferredTo = (file: string): boolean => used.has(file) || included.has(resolve(file));
+  const isRead = (file: string): boolean => programsRead.has(file) || isReferredTo(file);
+  const checks = scripts.filter((one) => !isRead(one.file) && mayBeCheckScript(one, keepalived));
+  const topologies = inputs.names.flatMap((name) =>
+    inputs.isBuiltInTopology(name)
+      ? { name, topology: loadTopology(name).topology }
+      : readTopology(inputs, isRead(name) ? undefined : parsed.get(name)),
+  );
+  const known = new Set([...checks.map(({ file }) => file), ...topologies.map(({ name }) => name)]);
+  const rest = new Set(inputs.names.filter((file) => !isRead(file) && !known.has(file)));
+  // A named file that has nothing readable is listed in `others` instead.
+  const isOther = ({ file, isNamed }: InputFile): boolean => isNamed && rest.has(file);
+  for (const one of files.filter((input) => !isOther(input) && !isReferredTo(input.file))) {
+    const missed = one.programs.filter((program) => !programsRead.get(one.file)?.has(program));
+    inputs.reportUnreadSettings(one, missed, (parsed.get(one.file)?.documents.length ?? 0) > 0);
+  }
+  const { names, unread } = inputs;
+  for (const { file } of unread) rest.delete(file);
+  const others = files.filter(isOther).map((one) => describeOther(one, yaml));
+  const ignored = rest.size - others.length;
+  if (programsRead.size + topologies.length + unread.length === 0)
+    throw noUsableFileError(given, others, ignored);
+  return { ...read, names, topologies, scripts: checks, others, unread, ignored };
+}
+
+function loadFiles(inputs: InputFiles): LoadedFiles {
+  const files = inputs.names.flatMap((name) => inputs.load(name) ?? []);
+  // kube-vip can take its settings from a ConfigMap or Secret in any file.
+  const needsData = files.some(
+    ({ text }) => /kube-?vip/.test(text) && /(configMap|secret)(Key)?Ref/.test(text),
+  );
+  const yaml = files.flatMap(({ file, text, syntax, isNamed, programs }) => {
+    if (syntax === 'script') return programs.length > 0 ? yamlOfScript(file, text) : [];
+    if (syntax !== 'yaml') return [];
+    const outline = outlinesOfYaml(text);
+    const mayBeTopology = hasTopologyKeys(outline);
+    const isData = needsData && /\bkind"?: *"?(ConfigMap|Secret)\b/.test(text);
+    if (!isNamed && programs.length === 0 && !mayBeTopology && !isData && !WORTH_PARSING_PATTERN.test(text))
+      return [];
+    const isTopology = mayBeTopology && hasTopologyValues(outline);
+    return inputs.attempt(file, isTopology ? ['holdfast'] : programs, () => parseYamlFile(file, text));
   });
-  if ([topologies, keepalived, balancers, kubeVip, k0s, installers].every(({ length }) => length === 0))
-    throw noUsableFileError(given, others);
-  return { names, topologies, keepalived, scripts: checks, balancers, kubeVip, k0s, installers, others };
+  return { inputs, files, yaml };
 }
 
-function readFileWithSyntax(file: string): TextFile & { readonly syntax: string } {
-  const text = readUserFile(file);
-  const syntax = detectFileSyntax({ file, text });
-  // holdfast's parsers would skip such a character, but keepalived, HAProxy and nginx read it as part of a word.
-  if (syntax !== 'yaml' && syntax !== 'scripts') rejectUnusualSpaces(text, file);
-  return { file, text, syntax };
-}
-
-function parseYamlFile({ file, text }: TextFile): TextFile & YamlFile {
-  const documents = parseYamlDocumentsOfFile({ file, text });
-  if (!DOCUMENTATION_FILE_PATTERN.test(file) && documents.some(hasUnusualSpaceAtTopLevel))
-    rejectUnusualSpaces(text, file);
-  return { file, text, documents };
-}
-
-interface SkippedFileTracker {
-  readonly others: ClusterFiles['others'];
-  readonly leaveOut: (file: string, other: UnsupportedFile) => [];
-  /**
-   * Runs `read`, and skips the file if that fails, because a folder may contain anything. The error is thrown only if the user named the
-   * file.
-   */
-  readonly tolerant: <T>(file: string, read: () => T) => T[];
-}
-
-function createSkippedFileTracker(given: readonly string[]): SkippedFileTracker {
-  const others: ClusterFiles['others'][number][] = [];
-  const leaveOut: SkippedFileTracker['leaveOut'] = (file, other) => {
-    others.push({ ...other, file, isNamed: given.includes(file) });
-    return [];
-  };
-  const tolerant: SkippedFileTracker['tolerant'] = (file, read) => {
+/** A here-document that is not valid YAML is skipped here, and its settings are then reported as unread. */
+function yamlOfScript(file: string, script: string): readonly YamlFile[] {
+  return yamlInHereDocuments(script).flatMap((text) => {
     try {
-      return [read()];
+      // The text of the whole script is kept, because its commands may fill in values.
+      return programsInText(file, text).length > 0 ? { ...parseYamlFile(file, text), text: script } : [];
     } catch (thrown) {
-      if (given.includes(file) || !(thrown instanceof UsageError)) throw thrown;
-      const [why = ''] = thrown.message.split('\n', 1);
-      return leaveOut(file, { what: `it could not be read (${why})`, hint: SUPPORTED_FILES_HINT });
+      if (thrown instanceof UsageError) return [];
+      throw thrown;
     }
-  };
-  return { others, leaveOut, tolerant };
+  });
 }
 
-function noUsableFileError(given: readonly string[], others: ClusterFiles['others']): UsageError {
-  const named = others.find(({ isNamed }) => isNamed);
+function readInstallers(
+  { inputs, yaml }: LoadedFiles,
+  scripts: readonly TextFile[],
+): Pick<ClusterFiles, 'k0s' | 'installers'> {
+  const isValid = (one: YamlFile): boolean =>
+    inputs.attempt(one.file, ['k0s'], () => parseK0sConfigs([one])).length > 0;
+  return {
+    k0s: parseK0sConfigs(yaml.filter(isValid)),
+    installers: [
+      ...yaml.flatMap((one) => {
+        const installer = parseInstallerFile(one.file, one.text, documentValues(one));
+        if (installer?.distribution !== 'Talos') return installer ?? [];
+        return inputs.attempt(one.file, ['Talos'], () => {
+          for (const document of one.documents) requireKnownTalosType(one.file, document);
+          return installer;
+        });
+      }),
+      ...scripts.flatMap(({ file, text }) => parseEtcdStartScript(file, text) ?? []),
+    ],
+  };
+}
+
+function programsByFile(
+  read: Pick<ClusterFiles, 'keepalived' | 'balancers' | 'kubeVip' | 'k0s' | 'installers'>,
+): ReadonlyMap<string, ReadonlySet<string>> {
+  const byFile = new Map<string, Set<string>>();
+  const add = (file: string, program: ConfiguredProgram | 'etcd'): void =>
+    void byFile.set(file, (byFile.get(file) ?? new Set<string>()).add(program));
+  for (const { file } of read.keepalived) add(file, 'keepalived');
+  for (const { file, program } of read.balancers) add(file, program);
+  for (const { file } of read.kubeVip) add(file, 'kube-vip');
+  for (const file of read.k0s.flatMap(({ files }) => files)) add(file, 'k0s');
+  for (const { file, distribution = 'etcd' } of read.installers)
+    add(
+      file,
+      distribution === 'kubeadm' || distribution === 'Talos' || distribution === 'etcd'
+        ? distribution
+        : 'k3s or RKE2',
+    );
+  return byFile;
+}
+
+function readTopology(inputs: InputFiles, yaml: YamlFile | undefined): ClusterFiles['topologies'] {
+  if (!yaml) return [];
+  const { file, text } = yaml;
+  const values = documentValues(yaml);
+  if (identifyUnsupportedFile(file, values) || !hasTopologyKeys(values)) return [];
+  // Any file with nothing but a name would be a valid topology.
+  if (!inputs.isNamed(file) && Object.keys(values[0] ?? {}).every((key) => key === 'name')) return [];
+  return inputs.attempt(file, hasTopologyValues(values) ? ['holdfast'] : [], () => ({
+    name: file,
+    topology: parseTopology(text, file).topology,
+  }));
+}
+
+/** A script that was found in a folder counts only if a keepalived.conf mentions it. */
+function mayBeCheckScript({ file, isNamed }: InputFile, keepalived: readonly TextFile[]): boolean {
+  return keepalived.some(({ text }) => isNamed || text.includes(stripTemplateExtension(basename(file))));
+}
+
+function describeOther(
+  { file, syntax }: InputFile,
+  yaml: readonly YamlFile[],
+): ClusterFiles['others'][number] {
+  const values = yaml.filter((one) => one.file === file).flatMap(documentValues);
+  const kind = syntax === 'script' ? UNRELATED_SCRIPT : identifyUnsupportedFile(file, values);
+  return { ...(kind ?? UNRECOGNIZED_FILE), file };
+}
+
+function noUsableFileError(
+  given: readonly string[],
+  [named]: ClusterFiles['others'],
+  ignored: number,
+): UsageError {
   if (!named)
-    return new UsageError(`${given.join(', ')}: found no file that holdfast knows`, {
-      hint: SUPPORTED_FILES_HINT,
-    });
+    return new UsageError(
+      `${given.join(', ')}: found no file that holdfast knows among ${pluralize(ignored, 'file')}`,
+      {
+        hint: SUPPORTED_FILES_HINT,
+      },
+    );
   const isKnown = named.what !== UNRECOGNIZED_FILE.what && named.what !== UNRELATED_SCRIPT.what;
   return new UsageError(
     `${named.file} is ${named.what}${isKnown ? ', which holdfast does not judge' : ''}`,
     named,
   );
-}
-
-/**
- * Returns true if the script may be a keepalived check. A script that was found in a folder counts only if a keepalived.conf mentions it.
- */
-function isKeepalivedCheckScript(
-  { file }: TextFile,
-  keepalived: readonly TextFile[],
-  given: readonly string[],
-): boolean {
-  return keepalived.some(
-    ({ text }) => given.includes(file) || text.includes(stripTemplateExtension(basename(file))),
-  );
-}
-
-/** A line that is indented with no-break spaces is valid YAML, but becomes a top-level key, so its setting would be missed. */
-function hasUnusualSpaceAtTopLevel({ value }: LocatedYaml): boolean {
-  return isMapping(value) && Object.keys(value).some((key) => UNUSUAL_SPACE_PATTERN.test(key));
-}
-
-function documentValues(documents: readonly LocatedYaml[]): readonly unknown[] {
-  return documents.map(({ value }) => value);
-}
-
-/**
- * Returns true if the name refers to a file and not to a built-in topology. A file with a topology's name wins, unless it is too large for
- * a manifest, like the kube-vip binary.
- */
-function refersToFile(name: string): boolean {
-  if (!listTopologies().includes(name)) return existsSync(name) || /\.(conf|cfg|sh)$/i.test(name);
-  const found = statSync(name, { throwIfNoEntry: false });
-  return found?.isFile() === true && found.size < 1_000_000;
-}
-
-function detectFileSyntax({ file, text }: TextFile): 'keepalived' | 'haproxy' | 'nginx' | 'scripts' | 'yaml' {
-  const lines = text.split('\n').filter((line) => /^\s*[^\s#!]/.test(line));
-  if (lines.length === 0) throw new UsageError(`${file} is empty`, { hint: SUPPORTED_FILES_HINT });
-  if (/^#! ?\/\S*bin\//.test(text) || /\.sh$/i.test(file)) return 'scripts';
-  // Documentation quotes configurations, so it must not be classified by its content.
-  if (DOCUMENTATION_FILE_PATTERN.test(file)) return 'yaml';
-  // The first statement of an haproxy.cfg starts a section, apart from directives such as ".if".
-  const first = lines.find((line) => !/^\s*\./.test(line)) ?? '';
-  if (/^(---|(- )?[\w-]+:(\s|$))/.test(first)) return 'yaml';
-  if (lines.some((line) => KEEPALIVED_KEYWORD_PATTERN.test(line))) return 'keepalived';
-  if (isSectionKeyword(tokenizeHaproxyLine(first).words[0] ?? '')) return 'haproxy';
-  return isNginxConf(text) ? 'nginx' : 'yaml';
-}
-
-/** Parses a file's YAML documents. Returns an empty list for an invalid file that does not look like YAML. */
-function parseYamlDocumentsOfFile({ file, text }: TextFile): readonly LocatedYaml[] {
-  try {
-    return LocatedYaml.documents(markPlaceholders(text), file, {
-      what: 'file',
-      hint: 'correct these lines',
-    });
-  } catch (thrown) {
-    if (DOCUMENTATION_FILE_PATTERN.test(file)) return [];
-    const line = findTemplateControlLine(text);
-    if (line !== undefined)
-      throw new UsageError(`${file}:${line}: this is a template with conditions or loops`, {
-        hint: RENDER_TEMPLATE_HINT,
-      });
-    if (/\.(ya?ml|json)$/i.test(file) || /^(apiVersion|kind):/m.test(text)) throw thrown;
-    return [];
-  }
-}
-
-/**
- * A file counts as a topology only if at least half of its keys are topology keys or near misses. Other files must not get a topology's
- * validation errors.
- */
-function looksLikeTopology({ documents }: YamlFile): boolean {
-  const known = Object.keys(topologySchema.shape);
-  const keys = documents.flatMap(({ value }) => (isMapping(value) ? Object.keys(value) : []));
-  const own = keys.filter((key) => known.includes(key) || nearestName(key, known) !== undefined);
-  return own.length > 0 && 2 * own.length >= keys.length;
 }

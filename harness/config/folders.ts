@@ -15,31 +15,42 @@ export function isFolder(path: string): boolean {
 
 /**
  * Lists the files recursively, in sorted order. Skips hidden entries, node_modules and symbolic links to folders.
+ * @param onUnreadable is called for a subfolder that cannot be read; by default, the error is thrown
  * @throws UsageError if there are too many files, or if a folder cannot be read
  */
-export function listFilesRecursively(folder: string): readonly string[] {
+export function listFilesRecursively(
+  folder: string,
+  maxFiles = MAX_FILES_IN_FOLDER,
+  onUnreadable?: (subfolder: string, error: UsageError) => void,
+): readonly string[] {
   const files: string[] = [];
   const open = [folder];
   for (let next = open.pop(); next !== undefined; next = open.pop()) {
-    for (const entry of readFolderEntries(next)) {
+    for (const entry of readFolderEntries(next, next === folder ? undefined : onUnreadable)) {
       const path = join(next, entry.name);
       if (entry.name.startsWith('.') || entry.name === 'node_modules') continue;
       if (entry.isDirectory()) open.push(path);
       else if (entry.isFile() || (entry.isSymbolicLink() && isFile(path))) files.push(path);
     }
-    if (files.length + open.length > MAX_FILES_IN_FOLDER)
-      throw new UsageError(`${folder} has more than ${MAX_FILES_IN_FOLDER} files and folders`, {
+    if (files.length + open.length > maxFiles)
+      throw new UsageError(`${folder} has more than ${maxFiles} files and folders`, {
         hint: 'pass the folder of one cluster',
       });
   }
   return files.sort();
 }
 
-function readFolderEntries(folder: string): readonly Dirent[] {
+function readFolderEntries(
+  folder: string,
+  onUnreadable: ((subfolder: string, error: UsageError) => void) | undefined,
+): readonly Dirent[] {
   try {
     return readdirSync(folder, { withFileTypes: true });
   } catch (thrown) {
-    throw new UsageError(`cannot read the folder ${folder}`, { cause: asError(thrown) });
+    const error = new UsageError(`cannot read the folder ${folder}`, { cause: asError(thrown) });
+    if (!onUnreadable) throw error;
+    onUnreadable(folder, error);
+    return [];
   }
 }
 

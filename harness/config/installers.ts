@@ -7,15 +7,13 @@ import { isGoFalse, isGoTrue } from './kube-vip/settings.ts';
 import { valueAtPath } from './located-yaml.ts';
 import { findNodeSpecificArgs, hostOfEndpoint } from './node-specific-args.ts';
 import { isPlaceholderValue } from './placeholders.ts';
+import { isRancherConfig, isTalosConfig } from './recognition/installer-evidence.ts';
 import { isMapping } from './yaml-documents.ts';
 
 type InstallerSettings = Omit<InstallerFile, 'file' | 'placeholders'>;
 
 const HTTPS_PORT = 443;
 
-/** Matches keys that identify a config.yaml of k3s or RKE2. */
-const RANCHER_KEY_PATTERN =
-  /^(server|(agent-)?token(-file)?|tls-san|cluster-(init|cidr)|write-kubeconfig-mode|node-(name|ip|taint|label)|cni|disable(-[\w-]+)?|(etcd|kube[\w-]*)-arg|flannel-backend|etcd-snapshot-[\w-]+)\+?$/;
 /** Matches keys that only k3s and RKE2 servers have, and agents do not. */
 const RANCHER_SERVER_KEY_PATTERN =
   /^(tls-san|cluster-\w+|service-cidr|advertise-address|write-kubeconfig-mode|cni|disable|flannel-backend|etcd-[\w-]+|kube-(apiserver|scheduler|controller-manager)-arg|datastore-endpoint)\+?$/;
@@ -79,19 +77,14 @@ export function parseInstallerFile(
   values: readonly unknown[],
 ): InstallerFile | undefined {
   const documents = values.filter(isMapping);
-  const keys = documents.flatMap((one) => Object.keys(one));
-  const hasKind = keys.includes('kind');
   const read = new ConfigValueReader();
   const kubeadmDocuments = documents.filter(({ apiVersion }) =>
     String(apiVersion).startsWith('kubeadm.k8s.io/'),
   );
-  const isTalos =
-    keys.includes('machine') || keys.includes('talosVersion') || (keys.includes('cluster') && !hasKind);
-  const isRancher = keys.some((key) => RANCHER_KEY_PATTERN.test(key)) && !keys.includes('hosts') && !hasKind;
   const found =
     (kubeadmDocuments.length > 0 && parseKubeadmSettings(kubeadmDocuments, read)) ||
-    (isTalos && parseTalosSettings(documents, read)) ||
-    (isRancher && parseRancherSettings(documents[0] ?? {}, `${file} ${text}`, read));
+    (isTalosConfig(documents) && parseTalosSettings(documents, read)) ||
+    (isRancherConfig(file, documents) && parseRancherSettings(documents[0] ?? {}, `${file} ${text}`, read));
   return found ? { file, ...found, placeholders: [...read.placeholders] } : undefined;
 }
 

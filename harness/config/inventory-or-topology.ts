@@ -6,7 +6,7 @@ import { UsageError } from '../util/errors.ts';
 import { isMapping, withoutKeys } from './yaml-documents.ts';
 
 const KEYS_SHARED_WITH_INVENTORY = ['name', 'ssh', 'hosts', 'observer', 'protect', 'upgrade'];
-const DESIGN_ONLY_KEYS = Object.keys(topologySchema.shape).filter(
+export const DESIGN_ONLY_KEYS = Object.keys(topologySchema.shape).filter(
   (key) => !KEYS_SHARED_WITH_INVENTORY.includes(key),
 );
 const DESIGN_ONLY_HOST_KEYS = ['roles', 'priority', 'zone', 'etcdName', 'etcdDataDir'];

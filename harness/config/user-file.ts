@@ -1,5 +1,5 @@
 // Reads a user's text file, whatever encoding and line endings the editor used.
-import { closeSync, openSync, readSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { asError, UsageError } from '../util/errors.ts';
 
 /** The limit leaves room for templates of whole clusters with add-ons, which reach 2 MiB. */
@@ -22,14 +22,15 @@ export function readUserFile(path: string, what = 'file'): string {
   return text.replaceAll(/\r\n?/g, '\n');
 }
 
-/** Reads up to a maximum number of bytes. The size cannot be checked in advance, because the file may be a pipe. */
+/** Reads up to a maximum number of bytes. The size is not always known in advance, because the file may be a pipe. */
 function readAtMostBytes(path: string, what: string, maxBytes: number): Buffer {
-  const bytes = Buffer.allocUnsafe(maxBytes);
   let descriptor: number | undefined;
   try {
     descriptor = openSync(path, 'r');
+    const stats = fstatSync(descriptor);
+    const bytes = Buffer.allocUnsafe(Math.min(maxBytes, (stats.isFile() && stats.size) || maxBytes));
     for (let length = 0; ;) {
-      const read = readSync(descriptor, bytes, length, maxBytes - length, null);
+      const read = readSync(descriptor, bytes, length, bytes.length - length, null);
       if (read === 0) return bytes.subarray(0, length);
       length += read;
     }

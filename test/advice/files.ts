@@ -1,7 +1,7 @@
 // Files without findings, and what tests do with variants of them.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { lint } from '../../harness/advise/lint-files.ts';
 import type { LintFinding } from '../../harness/domain/finding.ts';
@@ -110,6 +110,7 @@ export function written(files: Readonly<Record<string, string | Buffer>>): strin
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-advice-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   return Object.entries(files).map(([name, text]) => {
+    mkdirSync(dirname(join(folder, name)), { recursive: true });
     writeFileSync(join(folder, name), text);
     return join(folder, name);
   });

@@ -43,12 +43,9 @@ test.each([
   expect(found).toEqual(expected);
 });
 
-test.each([
-  ['supervisor-port', 'port 9345'],
-  ['folder', 'NOTES.txt'],
-])('%s has a part that is listed as not checked', (name, part) => {
-  expect(lint([folder(name)]).flatMap(({ notChecked }) => notChecked)).toContainEqual(
-    expect.stringContaining(part),
+test('a backend for the supervisor of RKE2 is listed as not checked', () => {
+  expect(lint([folder('supervisor-port')]).flatMap(({ notChecked }) => notChecked)).toContainEqual(
+    expect.stringContaining('port 9345'),
   );
 });
 

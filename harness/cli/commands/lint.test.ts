@@ -137,21 +137,23 @@ describe('holdfast lint', () => {
     expect(renderLint(lint([path]))).toContain(`no backend in ${path} serves the Kubernetes API`);
   });
 
-  test('judges the known files of a mix, and lists the others', async () => {
+  test('judges the known files of a mix, counts the others of a folder, and lists named ones', async () => {
     const folder = folderWith({ 'keepalived.conf': CONF(100), 'notes.txt': 'Nothing.\n', 'logo.png': '\0' });
     const [conf = '', notes = ''] = ['keepalived.conf', 'notes.txt'].map((name) => join(folder, name));
-    const unknown = expect.stringContaining(`${notes}: neither a topology`) as unknown;
     expect(await run(folder)).toMatchObject({
       code: undefined,
-      reports: [
-        { subject: conf, notChecked: expect.arrayContaining([unknown, expect.stringContaining('logo.png')]) },
-      ],
+      reports: [{ subject: conf, ignoredFiles: 2 }],
     });
     vi.restoreAllMocks();
     expect(await run(conf, notes)).toMatchObject({
       code: 2,
       reports: [{ subject: conf, unrelated: [notes] }],
     });
+  });
+
+  test('a relevant file that cannot be read prevents a pass', async () => {
+    const folder = folderWith({ 'keepalived.conf': CONF(100), 'k0sctl.yaml': '' });
+    expect(await run(folder)).toMatchObject({ code: 2 });
   });
 
   describe('with accepted findings', () => {

@@ -14,8 +14,8 @@ import { renderLintJunit, renderLint } from '../views/lint.ts';
 import { renderLintWithoutReport, renderLintWithoutJunit } from '../views/without.ts';
 
 const LINT_HELP = `
-Files are recognised by their content, also in a folder. Pass the files of all hosts together to check them against each other. The
-output says what was read, and what was not (docs/lint.md).
+Files are recognised by their content. Pass the files of all hosts together to check them against each other. In a folder or a whole
+repository, relevant files that cannot be read are named, and unrelated files are counted (docs/lint.md).
 
 For a running cluster, the first line has one of three answers: it would survive the loss of any one host, it would not, or holdfast
 cannot tell. --kubeconfig and --context use the API alone; --cluster also reads the hosts. Neither changes anything.
@@ -26,7 +26,7 @@ no, and 2 if holdfast cannot tell (docs/without.md).
 holdfast list rules explains every id. To accept a finding, list it under "accept" in holdfast.yaml (docs/settings.md).
 
 Exit code: 0 without findings, or with notes and accepted findings only; 1 for weaknesses or mistakes; 2 if reading a part of a
-cluster failed, or nothing in a file could be checked; 3 if no subject is known, or one cannot be read. Missing rights do not change it.
+cluster failed, or a relevant file could not be checked; 3 if no subject is known, or one cannot be read. Missing rights do not change it.
 
 Examples:
   holdfast lint                                          check the default topology

@@ -26,11 +26,18 @@ const MAX_HOSTS_WITH_WORKLOAD_LIST = 3;
 export function renderLint(reports: readonly LintReport[]): string {
   const unmatched = reports.flatMap(({ unmatchedAcceptances = [] }) => unmatchedAcceptances);
   const stale = unmatched.map((entry) => `${describeUnmatchedAcceptance(entry)}\n`).join('');
-  return [...reports.map(renderLintReport), ...(stale ? [stale] : [])]
+  return [...reports.map(renderLintReport), ...reports.map(renderFolderSummary), stale]
+    .filter(Boolean)
     .join('\n')
     .split('\n')
     .map(stripControlCharacters)
     .join('\n');
+}
+
+function renderFolderSummary({ ignoredFiles, separateGroups }: LintReport): string {
+  const groups = `The subfolders have different distributions or VIPs, so they were checked as ${separateGroups ?? 0} separate groups.
+To compare the files of several subfolders, name these subfolders.\n`;
+  return `${separateGroups ? groups : ''}${ignoredFiles ? `Ignored ${pluralize(ignoredFiles, 'unrelated file')}.\n` : ''}`;
 }
 
 function describeUnmatchedAcceptance({ id, where }: AcceptedFinding): string {

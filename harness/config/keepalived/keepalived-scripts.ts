@@ -8,7 +8,7 @@ import { createIncludeReader } from './keepalived-includes.ts';
 /** A larger file is assumed to be a binary program and not a script. */
 export const MAX_SCRIPT_BYTES = 20_000;
 
-const TEMPLATE_EXTENSIONS = ['j2', 'tpl', 'tmpl', 'template', 'erb'];
+const TEMPLATE_EXTENSIONS = ['j2', 'jinja', 'jinja2', 'tftpl', 'tpl', 'tmpl', 'template', 'erb'];
 
 export function stripTemplateExtension(name: string): string {
   return TEMPLATE_EXTENSIONS.includes(extname(name).slice(1)) ? name.slice(0, -extname(name).length) : name;
