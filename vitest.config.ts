@@ -144,7 +144,7 @@ export default defineConfig({
       }),
       // Each file starts an etcd on the same ports.
       project('watch', { fileParallelism: false, testTimeout: 180_000, hookTimeout: 120_000 }),
-      project('workloads', { testTimeout: 1_500_000 }),
+      project('workloads', { fileParallelism: false, testTimeout: 1_500_000 }),
       project('power', { testTimeout: 600_000 }),
       // Machines that are emulated on a busy machine boot for minutes.
       project('vagrant', { testTimeout: 900_000, hookTimeout: 1_800_000 }),

@@ -1,5 +1,7 @@
 // Implements `holdfast lint --without`: reads a running cluster, and waits for the heartbeats that the answer depends on. The cluster is
 // not modified.
+import { NodesByAddress } from '../cluster/pods/addresses.ts';
+import { readRoutes } from '../cluster/pods/routes.ts';
 import { listenForHeartbeats } from '../cluster/pods/heartbeats.ts';
 import { applyRules } from '../lint/index.ts';
 import { assessHostRemoval, awaitsHeartbeats, type HostRemovalReport } from '../lint/without.ts';
@@ -16,6 +18,8 @@ import { type RunningClusterChoice, withRunningCluster } from './running-cluster
 export interface WithoutRequest extends RunningClusterChoice {
   /** The hosts that are assumed to be lost: host names, or zones such as "zone:a". */
   readonly without: readonly string[];
+  /** Asks about a drain of the hosts, followed by their reboot, instead of a sudden loss. */
+  readonly drain?: boolean | undefined;
   /** The file with accepted findings. Default: holdfast.yaml, if it exists. */
   readonly settings?: string | undefined;
 }
@@ -23,7 +27,7 @@ export interface WithoutRequest extends RunningClusterChoice {
 const HEARTBEAT_POLL_INTERVAL_MS = 1_000;
 
 /**
- * Predicts what would stop working if the given hosts were lost.
+ * Predicts what would stop working if the given hosts were lost, or drained.
  * @throws UsageError if a host or zone is unknown
  * @throws EnvironmentError if holdfast cannot log in
  */
@@ -40,8 +44,13 @@ export async function lintWithout(
   const accept = loadAcceptedFindings(request.settings);
   return withRunningCluster(request, note, async (read, connect) => {
     const api = await connect();
-    const [heartbeatsNow, found] = await Promise.all([api && listenForHeartbeats(api), read()]);
-    const question = { hosts: resolveHostsAndZones(names, found), applied: applyRules(found), accept };
+    const [heartbeatsNow, state] = await Promise.all([api && listenForHeartbeats(api), read()]);
+    const hosts = resolveHostsAndZones(names, state);
+    const routes = api
+      ? await readRoutes(api, new NodesByAddress(valueIfRead(state.nodes) ?? []))
+      : { unread: 'Services: holdfast could not log in to the API' };
+    const found = { ...state, routes };
+    const question = { hosts, drain: request.drain === true, applied: applyRules(found), accept };
     for (;;) {
       const snapshot = heartbeatsNow ? { ...found, heartbeats: await heartbeatsNow() } : found;
       if (!awaitsHeartbeats(snapshot, question)) return assessHostRemoval(snapshot, question);

@@ -22,7 +22,7 @@ import type { InstallerFile } from './installer.ts';
 import type { K0sConfig } from './k0s.ts';
 import type { KubeVipManifest } from './kube-vip.ts';
 import type { LostFlag } from './kubeadm-flags.ts';
-import type { ClusterPods } from './workloads/pods.ts';
+import type { ClusterPods, ClusterRoutes } from './workloads/pods.ts';
 import type { SnapshotSection, UnreadReason } from './section.ts';
 import type { KeepalivedFile, VrrpInstance } from './vrrp.ts';
 
@@ -87,6 +87,8 @@ export interface Snapshot extends Partial<SnapshotSections> {
   readonly unreachable?: readonly string[];
   /** The nodes' heartbeats. Only `lint --without` waits for heartbeats and fills this section. */
   readonly heartbeats?: SnapshotSection<NodesByHeartbeat>;
+  /** Only `lint --without` fills this section. */
+  readonly routes?: SnapshotSection<ClusterRoutes>;
   /** Hosts that count as down, whatever the sections show. */
   readonly assumedDown?: readonly string[];
   /** The VIP holder, if `holders` does not show it. Default: the host that the design prefers. */

@@ -104,7 +104,7 @@ export const SECTION_ACCESS: Readonly<
     rights: [
       ...WEBHOOK_PERMISSIONS,
       ...listPermissions('nodes', 'pods', 'persistentvolumes', 'apps/deployments', 'apps/statefulsets'),
-      ...listPermissions('policy/poddisruptionbudgets'),
+      ...listPermissions('policy/poddisruptionbudgets', 'services'),
     ],
   },
   hosts: { from: ['hosts'] },

@@ -1,43 +1,48 @@
 // Answers `lint --without`: whether the given hosts can be taken down now without harm to the control plane or to any workload.
 import { downHosts } from '../domain/down-hosts.ts';
-import { type AcceptedFinding, isAcceptedBy, type LintFinding } from '../domain/finding.ts';
-import { type SnapshotWithDesign, valueIfRead, isUnread, type SectionName } from '../domain/snapshot.ts';
+import { type SnapshotWithDesign, valueIfRead, isUnread } from '../domain/snapshot.ts';
 import { formatNameList } from '../util/text.ts';
-import { impact, impactOnWorkloads, predictNodeLoss } from '../model/impact.ts';
-import { affectedWorkloads, type WorkloadLoss } from '../model/pods/workloads.ts';
-import type { CapabilityPrediction } from '../model/prediction.ts';
+import { predictPodRecovery } from '../model/impact.ts';
+import { predictWorkloadLosses, type WorkloadLoss } from '../model/pods/workloads.ts';
 import {
-  capabilitiesToAssess,
-  describeLostCapabilities,
-  defectsAmong,
-  failoverMsOf,
-  isLossExplainedBy,
-  POD_CAPABILITIES,
-  describeSurvivedLoss,
-} from './losses.ts';
-import { WORKLOAD_ON_ONE_NODE_ID } from './cluster/applications.ts';
-import { DNS_RULES } from './cluster/dns.ts';
-import { WEBHOOK_RULES } from './cluster/webhooks.ts';
-import type { AppliedRulesResult } from './index.ts';
+  assessClusterImpact,
+  type HostRemovalQuestion,
+  isControlPlaneHost,
+  withHostsAssumedDown,
+} from './removal/control-plane.ts';
+import { assessDrain, type DrainAssessment, withoutMovingAddOns } from './removal/drain.ts';
+import { describeObstacle, isOpenObstacle, type RemovalObstacle } from './removal/obstacle.ts';
+import { obstaclesToSuddenLoss } from './removal/sudden-loss.ts';
+import { describeUnreadWorkloadFacts, describeUnseen } from './removal/unseen.ts';
 
 export interface HostRemovalReport {
   readonly subject: string;
   readonly hosts: readonly string[];
+  /** Whether the question was about a drain, and not about a sudden loss. */
+  readonly drain: boolean;
   readonly answer: 'yes' | 'no' | 'cannot tell';
   /** Whether at least one of the hosts belongs to the control plane. */
   readonly affectsControlPlane: boolean;
   /** What the cluster would lose apart from workloads, such as "etcd has no quorum". */
   readonly costs: readonly string[];
+  /** Set if the control plane is affected, and etcd is known to keep its quorum. */
+  readonly keepsQuorum?: true;
   /** What clients of the API would notice, if the control plane is affected and survives. */
   readonly failover?: string;
   /** How long the API may be unavailable. Set together with `failover`. */
   readonly failoverMs?: number;
-  /** The workloads that have ready pods on the hosts, with the worst affected first. */
+  /** What stands against a "yes" apart from `costs`, including what holdfast.yaml accepts. */
+  readonly obstacles: readonly RemovalObstacle[];
+  /** The workloads that would lose ready pods, with the worst affected first. */
   readonly workloads: readonly ReportedWorkloadLoss[];
+  /** Facts about a drain that do not change the answer. */
+  readonly notes: DrainAssessment['notes'];
   /** Other hosts that are down, or that have stopped reporting. */
   readonly down: readonly string[];
   /** The reasons why holdfast cannot answer "yes" with certainty. */
   readonly unknown: readonly string[];
+  /** What the API does not show, so that even a "yes" does not cover it. */
+  readonly notChecked: readonly string[];
 }
 
 export interface ReportedWorkloadLoss extends WorkloadLoss {
@@ -45,42 +50,101 @@ export interface ReportedWorkloadLoss extends WorkloadLoss {
   readonly accepted?: string;
 }
 
-export interface HostRemovalQuestion {
-  readonly hosts: readonly string[];
-  readonly applied: Pick<AppliedRulesResult, 'findings' | 'gaps'>;
-  readonly accept: readonly AcceptedFinding[];
-}
-
-/** The snapshot sections in which rules find dependencies on a worker. All other sections concern only control-plane hosts. */
-const WORKER_SECTIONS: readonly (SectionName | undefined)[] = ['nodes', 'clients', 'hosts'];
-
-export function isWorkloadHarmed({ left, budget }: Pick<WorkloadLoss, 'left' | 'budget'>): boolean {
-  return left === 0 || budget !== undefined;
-}
-
 export function assessHostRemoval(
   snapshot: SnapshotWithDesign,
   question: HostRemovalQuestion,
 ): HostRemovalReport {
-  const { hosts, accept } = question;
-  const { down, unproven, leaving } = classifyOtherHosts(snapshot, hosts);
-  const { costs, unknown, failover, failoverMs } = assessClusterImpact(snapshot, question, down);
-  const workloads = (
-    impactOnWorkloads(withHostsAssumedDown(snapshot, down), [{ hostsDown: hosts }]) ?? []
-  ).map((one) => {
-    const accepted = isWorkloadHarmed(one) ? acceptedReasonFor(one.name, accept) : undefined;
+  const { hosts, drain } = question;
+  const { down } = classifyOtherHosts(snapshot, hosts);
+  const { moved, workloads, notes, ...ofPods } = assessPods(snapshot, question, down);
+  const { costs, keepsQuorum, failover, failoverMs, ...ofCluster } = assessClusterImpact(
+    moved,
+    question,
+    down,
+  );
+  const affectsControlPlane = hosts.some((host) => isControlPlaneHost(snapshot, host));
+  const obstacles = [...ofPods.obstacles, ...ofCluster.obstacles];
+  const open = obstacles.filter(isOpenObstacle);
+  const unknown = [
+    ...ofCluster.unknown,
+    ...open.flatMap((one) => (one.isCertain ? [] : describeObstacle(one))),
+    ...describeUnreadWorkloadFacts(snapshot, drain),
+    ...workloads.flatMap(({ name, preempts }) =>
+      preempts && !drain ? `${name} may preempt other workloads` : [],
+    ),
+    ...describeDoubtsAboutOtherHosts(snapshot, question),
+  ];
+  const isNo = costs.length > 0 || open.some(({ isCertain }) => isCertain);
+  const survives = costs.length + ofCluster.unknown.length === 0 && !ofCluster.obstacles.some(isOpenObstacle);
+  return {
+    subject: snapshot.design.name,
+    hosts,
+    drain,
+    answer: isNo ? 'no' : unknown.length > 0 ? 'cannot tell' : 'yes',
+    affectsControlPlane,
+    costs,
+    ...(keepsQuorum && { keepsQuorum }),
+    ...(affectsControlPlane && survives && { failover, failoverMs }),
+    obstacles,
+    workloads,
+    notes,
+    down,
+    unknown: [...new Set(unknown)],
+    notChecked: describeUnseen(snapshot, { isDrain: drain, affectsControlPlane }),
+  };
+}
+
+interface PodAssessment extends DrainAssessment, Pick<HostRemovalReport, 'workloads'> {
+  /** The snapshot at the moment when the hosts go down. */
+  readonly moved: SnapshotWithDesign;
+}
+
+function assessPods(
+  snapshot: SnapshotWithDesign,
+  { hosts, drain, accept }: HostRemovalQuestion,
+  down: readonly string[],
+): PodAssessment {
+  const recovery = predictPodRecovery(withHostsAssumedDown(snapshot, down), [{ hostsDown: hosts }]);
+  if (!recovery) return { moved: snapshot, workloads: [], obstacles: [], notes: [] };
+  const context = { services: valueIfRead(snapshot.routes)?.services ?? [], accept, hosts, down };
+  const { obstacles, notes } = drain
+    ? assessDrain(recovery, context)
+    : { obstacles: obstaclesToSuddenLoss(recovery, context), notes: [] };
+  const reasons = new Map(obstacles.map(({ where, accepted }) => [where, accepted]));
+  const workloads = predictWorkloadLosses(recovery).map((one) => {
+    const accepted = reasons.get(one.name);
     return accepted === undefined ? one : { ...one, accepted };
   });
-  const affectsControlPlane = hosts.some((host) => isControlPlaneHost(snapshot, host));
-  const { pods = { unread: 'applications: not read' }, heartbeats } = snapshot;
-  const uncertainties = [
-    ...unknown,
-    ...[pods, valueIfRead(pods)?.budgets ?? []].filter(isUnread).map(({ unread }) => unread),
-    ...workloads.flatMap(({ name, preempts }) => (preempts ? `${name} may preempt other workloads` : [])),
+  return { moved: drain ? withoutMovingAddOns(snapshot, recovery) : snapshot, workloads, obstacles, notes };
+}
+
+/** Whether the answer can still change when more heartbeats arrive. */
+export function awaitsHeartbeats(snapshot: SnapshotWithDesign, question: HostRemovalQuestion): boolean {
+  const { unproven } = classifyOtherHosts(snapshot, question.hosts);
+  const { awaited = [] } = valueIfRead(snapshot.heartbeats) ?? {};
+  return unproven.some((host) => awaited.includes(host)) && needsProofOf(snapshot, question, unproven);
+}
+
+/** A drain waits until all other nodes are up, so it depends on each of them. */
+function needsProofOf(
+  snapshot: SnapshotWithDesign,
+  question: HostRemovalQuestion,
+  unproven: readonly string[],
+): boolean {
+  return question.drain ? unproven.length > 0 : dependsOnOtherHosts(snapshot, question, unproven);
+}
+
+function describeDoubtsAboutOtherHosts(
+  snapshot: SnapshotWithDesign,
+  question: HostRemovalQuestion,
+): readonly string[] {
+  const { unproven, leaving } = classifyOtherHosts(snapshot, question.hosts);
+  const { heartbeats } = snapshot;
+  return [
     ...(dependsOnOtherHosts(snapshot, question, leaving)
       ? [`${formatNameList(leaving)} is cordoned, and may be about to go down too`]
       : []),
-    ...(dependsOnOtherHosts(snapshot, question, unproven)
+    ...(needsProofOf(snapshot, question, unproven)
       ? [
           heartbeats && isUnread(heartbeats)
             ? heartbeats.unread
@@ -88,31 +152,6 @@ export function assessHostRemoval(
         ]
       : []),
   ];
-  const isNo =
-    costs.length > 0 ||
-    workloads.some((one: ReportedWorkloadLoss) => isWorkloadHarmed(one) && one.accepted === undefined);
-  return {
-    subject: snapshot.design.name,
-    hosts,
-    answer: isNo ? 'no' : uncertainties.length > 0 ? 'cannot tell' : 'yes',
-    affectsControlPlane,
-    costs,
-    ...(affectsControlPlane && costs.length + unknown.length === 0 && { failover, failoverMs }),
-    workloads,
-    down,
-    unknown: [...new Set(uncertainties)],
-  };
-}
-
-/** Whether the answer can still change when more heartbeats arrive. */
-export function awaitsHeartbeats(snapshot: SnapshotWithDesign, question: HostRemovalQuestion): boolean {
-  const { unproven } = classifyOtherHosts(snapshot, question.hosts);
-  const { awaited = [] } = valueIfRead(snapshot.heartbeats) ?? {};
-  return unproven.some((host) => awaited.includes(host)) && dependsOnOtherHosts(snapshot, question, unproven);
-}
-
-function acceptedReasonFor(where: string, accept: readonly AcceptedFinding[]): string | undefined {
-  return accept.find((entry) => isAcceptedBy({ id: WORKLOAD_ON_ONE_NODE_ID, where }, entry))?.reason;
 }
 
 interface OtherHostsState {
@@ -140,10 +179,6 @@ function classifyOtherHosts(snapshot: SnapshotWithDesign, asked: readonly string
   };
 }
 
-function withHostsAssumedDown(snapshot: SnapshotWithDesign, down: readonly string[]): SnapshotWithDesign {
-  return { ...snapshot, assumedDown: down };
-}
-
 /** Whether taking down the hosts would do more harm if these other hosts were down too. */
 function dependsOnOtherHosts(
   snapshot: SnapshotWithDesign,
@@ -153,83 +188,11 @@ function dependsOnOtherHosts(
   if (others.length === 0) return false;
   const { hosts, accept } = question;
   const { down } = classifyOtherHosts(snapshot, hosts);
-  const pods = valueIfRead(snapshot.pods);
+  const context = { services: valueIfRead(snapshot.routes)?.services ?? [], accept };
   const [before = 0, after = 0] = [down, [...down, ...others]].map((gone) => {
-    const nodes = predictNodeLoss(withHostsAssumedDown(snapshot, gone), [{ hostsDown: hosts }]);
-    const harmed = (pods ? affectedWorkloads(pods, nodes) : []).filter(isWorkloadHarmed);
-    const { lost } = assessClusterImpact(snapshot, question, gone, down);
-    return harmed.filter(({ name }) => acceptedReasonFor(name, accept) === undefined).length + lost;
+    const exposure = predictPodRecovery(withHostsAssumedDown(snapshot, gone), [{ hostsDown: hosts }]);
+    const obstacles = exposure ? obstaclesToSuddenLoss(exposure, context) : [];
+    return obstacles.filter(isOpenObstacle).length + assessClusterImpact(snapshot, question, gone, down).lost;
   });
   return after > before;
-}
-
-/** If etcd does not run in pods, only the apiservers' --etcd-servers flag shows that a worker hosts an etcd member. */
-function isControlPlaneHost({ design, programs, nodes }: SnapshotWithDesign, host: string): boolean {
-  const roles = design.hosts.find(({ name }) => name === host)?.roles ?? [];
-  const addresses = [host, ...(valueIfRead(nodes)?.find(({ name }) => name === host)?.addresses ?? [])];
-  const servers = (valueIfRead(programs) ?? []).flatMap(
-    ({ flags }) => flags['etcd-servers']?.split(/[,/[\]]|:\d+(?=,|$)/) ?? [],
-  );
-  return roles.some((role) => role !== 'node') || addresses.some((address) => servers.includes(address));
-}
-
-interface ClusterRemovalImpact extends Pick<HostRemovalReport, 'costs' | 'unknown'> {
-  /** The number of capabilities that would be lost. */
-  readonly lost: number;
-  readonly failover: string;
-  readonly failoverMs: number;
-}
-
-/**
- * @param alreadyDown the hosts that are down now. If DNS or webhooks are already lost without them, that loss does not count against the
- * hosts in the question.
- */
-function assessClusterImpact(
-  read: SnapshotWithDesign,
-  { hosts, applied, accept }: HostRemovalQuestion,
-  down: readonly string[],
-  alreadyDown = down,
-): ClusterRemovalImpact {
-  const isAccepted = (finding: LintFinding): boolean => accept.some((entry) => isAcceptedBy(finding, entry));
-  const open = applied.findings.filter((finding) => !isAccepted(finding));
-  const isAffected = hosts.some((host) => isControlPlaneHost(read, host));
-  const gaps = applied.gaps.filter(({ section }) => isAffected || WORKER_SECTIONS.includes(section));
-  const snapshot = { ...read, defects: defectsAmong(open), gaps };
-  const wanted = isAffected ? capabilitiesToAssess(snapshot) : POD_CAPABILITIES;
-  const lostBefore = impact(withHostsAssumedDown(snapshot, alreadyDown), [], POD_CAPABILITIES).filter(
-    ({ works }) => works === false,
-  );
-  const isExcused = ({ capability }: CapabilityPrediction): boolean =>
-    ['dns-pods', 'webhooks'].includes(capability) &&
-    (lostBefore.some((one) => one.capability === capability) ||
-      isLossExplainedBy({ loses: [capability] }, applied.findings.filter(isAccepted)));
-  const predictions = impact(withHostsAssumedDown(snapshot, down), [{ hostsDown: hosts }], wanted).filter(
-    (one) => !isExcused(one),
-  );
-  const afterBoot = snapshot.defects.filter(
-    ({ shows }) => shows?.when === 'boot' && shows.hosts.some((host) => hosts.includes(host)),
-  );
-  // The model does not predict how a configuration mistake in the control plane affects a failover.
-  const mistakes = open.filter(
-    (one) =>
-      isAffected &&
-      one.severity === 'mistake' &&
-      !one.shows &&
-      ![DNS_RULES, WEBHOOK_RULES].some(({ rules }) => one.id in rules),
-  );
-  return {
-    costs: [
-      ...describeLostCapabilities(predictions),
-      ...afterBoot.map(({ consequence }) => `after a reboot, ${consequence}`),
-    ],
-    lost: predictions.filter(({ works }) => works === false).length,
-    unknown: [
-      ...predictions.flatMap(({ works, unread, because }) =>
-        works === undefined ? (unread?.length ? unread : because) : [],
-      ),
-      ...mistakes.map(({ id }) => `the effect of ${id} on a failover: repair it first`),
-    ],
-    failover: describeSurvivedLoss(predictions),
-    failoverMs: failoverMsOf(predictions),
-  };
 }

@@ -8,7 +8,9 @@ import { type ControlPlaneState, predictControlPlane, type CapabilityOutcome } f
 import { type ClusterDamage, damageFromEffects, possibleDamages } from './damage.ts';
 import { predictWithWorstCaseLimits } from './lost-at-worst.ts';
 import { lostNodesUnder, podRecoveryUnder } from './pods/nodes.ts';
-import { type NodeLoss, type WorkloadLoss, predictWorkloadLosses } from './pods/workloads.ts';
+import type { NodeLoss } from './pods/exposure.ts';
+import { PodRecovery } from './pods/recovery.ts';
+import { type WorkloadLoss, predictWorkloadLosses } from './pods/workloads.ts';
 import { combineOutcomes, type CapabilityPrediction } from './prediction.ts';
 import { type ExistingDamage, existingDamageOf, withCutsToUnlistedMembers } from './present-damage.ts';
 import { predictEtcdQuorum, type EtcdQuorumState } from './quorum.ts';
@@ -75,10 +77,19 @@ export function impactOnWorkloads(
   snapshot: SnapshotWithDesign,
   effects: readonly FaultEffect[],
 ): readonly WorkloadLoss[] | undefined {
+  const recovery = predictPodRecovery(snapshot, effects);
+  return recovery && predictWorkloadLosses(recovery);
+}
+
+/** Predicts what becomes of the pods that a failure hits. Returns undefined if the pods were not read. */
+export function predictPodRecovery(
+  snapshot: SnapshotWithDesign,
+  effects: readonly FaultEffect[],
+): PodRecovery | undefined {
   const pods = valueIfRead(snapshot.pods);
   if (!pods) return undefined;
   const plane = controlPlaneAfterRestarts(snapshot, effects);
-  return predictWorkloadLosses(pods, lostNodesUnder(snapshot, plane), podRecoveryUnder(snapshot, plane));
+  return new PodRecovery(pods, lostNodesUnder(snapshot, plane), podRecoveryUnder(snapshot, plane));
 }
 
 /** Returns the nodes whose pods stop serving under these effects. */

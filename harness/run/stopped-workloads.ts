@@ -1,5 +1,6 @@
 // Predicts for the preview which workloads the faults would stop.
 import { predictNodeLoss } from '../model/impact.ts';
+import { PodExposure } from '../model/pods/exposure.ts';
 import { effectOnPods } from '../model/pods/nodes.ts';
 import { affectedWorkloads } from '../model/pods/workloads.ts';
 import type { Description } from '../domain/description.ts';
@@ -22,7 +23,7 @@ export function workloadsStoppedBy(
   if (!pods || harmful.length === 0) return {};
   if (isUnread(pods)) return { stops: pods };
   const exposed = harmful.flatMap((effects) =>
-    affectedWorkloads(pods, predictNodeLoss({ design, pods }, effects)),
+    affectedWorkloads(new PodExposure(pods, predictNodeLoss({ design, pods }, effects))),
   );
   return { stops: [...new Set(exposed.flatMap(({ name, left }) => (left === 0 ? name : [])))].sort() };
 }

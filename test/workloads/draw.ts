@@ -83,6 +83,32 @@ export function drawSet(set: string, seed: number, backend: Backend): DrawnSet {
   };
 }
 
+/** Gives some workloads of a set a disruption budget. A budget may also cover two workloads, one of which may have its own. */
+export function withDrawnBudgets(set: DrawnSet, seed: number): DrawnSet {
+  const dice = new Dice(seed);
+  const budget = (apps: readonly string[]): Manifest => [
+    `/apis/policy/v1/namespaces/${set.name}/poddisruptionbudgets`,
+    {
+      metadata: { name: apps.join('-') },
+      spec: {
+        selector: { matchExpressions: [{ key: 'app', operator: 'In', values: apps }] },
+        [dice.oneOf('minAvailable', 'maxUnavailable', 'maxUnavailable')]: dice.oneOf<number | string>(
+          1,
+          1,
+          1,
+          2,
+          '50%',
+        ),
+      },
+    },
+  ];
+  const own = ['app0', 'app1', 'app2', 'app3'].flatMap((app) => (dice.chance(0.4) ? [budget([app])] : []));
+  return {
+    ...set,
+    manifests: [...set.manifests, ...own, ...(dice.chance(0.15) ? [budget(['app1', 'app2'])] : [])],
+  };
+}
+
 function nodeOf({ dice, set }: Place, { name, zone }: Place['nodes'][number]): readonly Manifest[] {
   const size = { cpu: dice.oneOf('2', '4', '4', '8'), memory: dice.oneOf('4Gi', '8Gi', '16Gi'), pods: '110' };
   const labels = { [HOSTNAME]: name, [ZONE_LABEL]: zone, [REGION]: set, disk: dice.oneOf('ssd', 'hdd') };

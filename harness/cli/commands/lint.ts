@@ -21,7 +21,8 @@ For a running cluster, the first line has one of three answers: it would survive
 cannot tell. --kubeconfig and --context use the API alone; --cluster also reads the hosts. Neither changes anything.
 
 --without answers whether these hosts may go down now, for the control plane and for all workloads. Its exit code is 0 for yes, 1 for
-no, and 2 if holdfast cannot tell (docs/without.md).
+no, and 2 if holdfast cannot tell (docs/without.md). It assumes a sudden loss. With --drain, it asks whether a drain would end, whether
+every workload would run elsewhere, and whether the cluster has recovered from the previous node.
 
 holdfast list rules explains every id. To accept a finding, list it under "accept" in holdfast.yaml (docs/settings.md).
 
@@ -39,11 +40,13 @@ Examples:
   holdfast lint --cluster prod                           check a running cluster, see holdfast attach
   holdfast lint --context prod                           check through the API only, without the host rules
   holdfast lint --context prod --without worker-3        may this host be taken down?
+  holdfast lint --without worker-3 --drain               may it be drained and rebooted?
   holdfast lint --context prod --without zone:a`;
 
 interface LintFlags extends ProgressFlags, KubeconfigChoice {
   readonly cluster?: string;
   readonly without?: readonly string[];
+  readonly drain?: boolean;
   readonly junit?: string;
   readonly settings?: string;
 }
@@ -62,6 +65,7 @@ export function defineCommand(command: Command): void {
       'hosts that you plan to take down, separated by commas, or zone:<name>',
       (text: string, before?: readonly string[]) => [...(before ?? []), ...text.split(',')],
     )
+    .option('--drain', 'with --without: a drain of the hosts instead of their sudden loss')
     .option('--settings <file>', 'file with accepted findings (default: holdfast.yaml, if it exists)')
     .addOption(jsonFlag('print JSON: a list of reports, each {subject, findings, checked, notChecked, …}'))
     .option('--junit <file>', 'file for the results as JUnit XML')
@@ -72,6 +76,8 @@ export function defineCommand(command: Command): void {
 }
 
 async function lintAction(subjects: readonly string[], flags: LintFlags): Promise<void> {
+  if (flags.drain)
+    throw new UsageError('--drain needs --without', { hint: 'for example --without worker-1 --drain' });
   const accept = loadAcceptedFindings(flags.settings);
   const running = await readRunningClusterSnapshot(subjects, flags);
   const reports = withUnmatchedAcceptances(

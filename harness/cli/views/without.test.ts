@@ -1,90 +1,17 @@
-// Pods and heartbeats, added to the snapshot of a healthy cluster with three control-plane nodes and three workers.
 import { expect, test } from 'vitest';
-import { storedSnapshot } from '../../../test/snapshots/stored.ts';
-import { renderLintWithoutReport } from './without.ts';
-import { schedulingSpecOf } from '../../cluster/pods/spec.ts';
-import {
-  type ClusterPods,
-  type PodFacts,
-  type PodNode,
-  type PodSpec,
-  UNREACHABLE_TAINT_KEY,
-  type WorkloadFacts,
-} from '../../domain/workloads/pods.ts';
+import { type App, asked, big, LOCAL, NAMES, node, podsOf, term } from '../../../test/support/workloads.ts';
+import { UNREACHABLE_TAINT_KEY } from '../../domain/workloads/pods.ts';
 import type { SnapshotWithDesign } from '../../domain/snapshot.ts';
 import { applyRules } from '../../lint/index.ts';
-import { assessHostRemoval, awaitsHeartbeats, type HostRemovalQuestion } from '../../lint/without.ts';
-
-const NAMES = ['cp-a', 'cp-b', 'cp-c', 'w-1', 'w-2', 'w-3'];
-const HOST = 'kubernetes.io/hostname';
-const node = (name: string): PodNode => ({
-  name,
-  labels: { [HOST]: name },
-  taints: name.startsWith('cp') ? [{ key: 'control-plane', effect: 'NoSchedule' }] : [],
-  allocatable: { cpu: 4000, pods: 110 },
-  isReady: true,
-  isCordoned: false,
-});
-
-interface App extends Partial<PodSpec>, Pick<PodFacts, 'volumes'> {
-  readonly on: string;
-  readonly kind?: string;
-}
-
-function podsOf(apps: Readonly<Record<string, App>>, more: Partial<ClusterPods> = {}): ClusterPods {
-  const tolerations = [
-    { key: UNREACHABLE_TAINT_KEY, operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 300 },
-  ];
-  const specs = Object.entries(apps).map(([app, own]) => ({
-    ...schedulingSpecOf({
-      metadata: { namespace: 'shop', labels: { app } },
-      spec: { containers: [], tolerations },
-    }),
-    ...own,
-  }));
-  const workloads = Object.entries(apps).map(
-    ([app, { on, kind = 'Deployment', volumes }], spec): WorkloadFacts => ({
-      kind,
-      name: `shop/${app}`,
-      pods: on.split(' ').map((host, index) => ({
-        name: `${app}-${index}`,
-        node: host,
-        isReady: true,
-        spec,
-        ...(volumes && { volumes }),
-      })),
-    }),
-  );
-  return { nodes: NAMES.map(node), workloads, specs, webhooks: [], budgets: [], ...more };
-}
-
-function asked(
-  hosts: string,
-  more: Partial<SnapshotWithDesign>,
-  stored = 'control-healthy',
-): readonly [SnapshotWithDesign, HostRemovalQuestion] {
-  const snapshot = {
-    ...storedSnapshot(`clusters/${stored}`),
-    pods: podsOf({}),
-    heartbeats: { alive: NAMES, silent: [], awaited: [] },
-    ...more,
-  };
-  return [snapshot, { hosts: hosts.split(' '), applied: applyRules(snapshot), accept: [] }];
-}
+import { assessHostRemoval, awaitsHeartbeats } from '../../lint/without.ts';
+import { renderLintWithoutReport } from './without.ts';
 
 const textOf = (...question: Parameters<typeof asked>): string =>
   renderLintWithoutReport(assessHostRemoval(...asked(...question))).replaceAll(/\s+/g, ' ');
-const term = (app: string) => ({
-  selector: { matchLabels: { app } },
-  namespaces: ['shop'],
-  topologyKey: HOST,
-});
-const LOCAL = [{ nodeTerms: [{ matchExpressions: [{ key: HOST, operator: 'In', values: ['w-3'] }] }] }];
 const ZONAL = [
   { nodeTerms: [{ matchExpressions: [{ key: 'topology.gke.io/zone', operator: 'In', values: ['c'] }] }] },
 ];
 const SPREAD = { ...term('a'), maxSkew: 1, minDomains: 1, honoursSelectors: true, honoursTaints: false };
-const big = (on: string, priority = 0): App => ({ on, requests: { cpu: 3500 }, priority });
 
 test.each<[string, Record<string, App>]>([
   [
@@ -136,6 +63,19 @@ test('a template that could not be read may bind the pods to their node', () => 
   expect(textOf('w-3', { pods: { ...pods, workloads } })).toContain('cannot tell for how long no right');
 });
 
+test.each([
+  ['cp-a cp-b w-1', 'w-2 w-3', 'down for about'],
+  ['cp-a', 'w-1 w-2 w-3', 'Kubernetes evicts nothing'],
+  ['cp-a cp-b cp-c w-1', 'w-2 w-3', 'Kubernetes evicts nothing'],
+])('nodes with exclude-disruption (%s) do not count when %s are lost', (excluded, lost, text) => {
+  const nodes = NAMES.map((name) => ({
+    ...node(name),
+    taints: [],
+    labels: excluded.includes(name) ? { 'node.kubernetes.io/exclude-disruption': '' } : {},
+  }));
+  expect(textOf(lost, { pods: podsOf({ a: { on: 'w-3' } }, { nodes }) })).toContain(text);
+});
+
 test('a lost webhook delays the pods that it admits, and blocks them if it must admit its own', () => {
   const webhook = { name: 'policy', namespaces: ['shop'], isConditional: false, backends: ['shop/hook-0'] };
   const lossOf = (selector = {}) => {
@@ -158,7 +98,7 @@ test('a disruption budget says how many pods a workload needs', () => {
     { namespace: 'shop', name: 'a', selector: { matchLabels: { app: 'a' } }, desiredHealthy: 2 },
   ];
   expect(textOf('w-3', { pods: podsOf({ a: { on: 'w-1 w-3' } }, { budgets }) })).toMatch(
-    /^No.*falls below a disruption budget/,
+    /^No.*too few pods are left for 1 disruption budget/,
   );
   expect(textOf('w-3', { pods: podsOf({ a: { on: 'w-1 w-2 w-3' } }, { budgets }) })).toMatch(/^Yes/);
 });
@@ -213,6 +153,8 @@ test.each([
 test.each<Partial<SnapshotWithDesign>>([
   { pods: { unread: 'needs the right to list pods' } },
   { pods: podsOf({ a: { on: 'w-1 w-3' } }, { budgets: { unread: 'needs the right to list budgets' } }) },
+  { routes: { unread: 'needs the right to list services' } },
+  { pods: podsOf({ a: { on: 'w-1', volumes: [{ unread: 'needs the right to list volumes' }] } }) },
   { pods: podsOf({ a: { on: 'w-1 w-3' } }), heartbeats: { unread: 'needs the right to list leases' } },
 ])('what could not be read is never a yes', (more) => {
   expect(textOf('w-3', more)).toMatch(/^Cannot tell.*Unknown: needs the right/);

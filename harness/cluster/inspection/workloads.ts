@@ -67,19 +67,23 @@ export async function readLeasesAndBudgets(
   return { leases: held, budgets: known };
 }
 
-/**
- * Reads the PodDisruptionBudgets, except those of operators. An operator uses its budget to control drains, so the budget does not show
- * what the workload needs.
- */
 export async function readPodBudgets(api: KubeApi): Promise<readonly PodDisruptionBudgetFacts[]> {
   const budgets =
     (await listObjectsAtPath<k8s.V1PodDisruptionBudget>(api, DISRUPTION_BUDGETS_PATH).catch(
       ignoreHttpStatus(404),
     )) ?? [];
-  return budgets.flatMap((budget) => {
-    const { metadata: { namespace = '', name = '' } = {}, spec: { selector } = {}, status } = budget;
-    return selector && status && operatorManagingBudget(budget) === undefined
-      ? { namespace, name, selector, desiredHealthy: status.desiredHealthy }
-      : [];
+  return budgets.flatMap(({ metadata: { namespace = '', name = '', generation = 0 } = {}, spec, status }) => {
+    if (!spec?.selector) return [];
+    // The API refuses evictions until the controller has seen the present version of the budget.
+    const isCurrent = (status?.observedGeneration ?? 0) >= generation;
+    return {
+      namespace,
+      name,
+      selector: spec.selector,
+      desiredHealthy: status?.desiredHealthy ?? 0,
+      expectedPods: status?.expectedPods ?? 0,
+      disruptionsAllowed: isCurrent ? (status?.disruptionsAllowed ?? 0) : 0,
+      ...(spec.unhealthyPodEvictionPolicy === 'AlwaysAllow' && { evictsUnready: true }),
+    };
   });
 }

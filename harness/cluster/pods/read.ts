@@ -4,12 +4,14 @@ import { listObjectsAtPath, listNodes, ignoreHttpStatus } from '../../kube/calls
 import type { KubeApi } from '../../kube/client.ts';
 import {
   isApplicationPod,
+  isHoldfastNamespace,
   owningWorkloadOf,
   REPLICATED_WORKLOAD_PATHS,
 } from '../../domain/workloads/owners.ts';
 import {
   type ClusterPods,
   CORDON_TAINT,
+  namespaceOf,
   type PodFacts,
   type PodNode,
   type PodSpec,
@@ -24,14 +26,22 @@ import { InspectionCoverage } from '../inspection/coverage.ts';
 import { readPodWebhooks } from '../inspection/webhooks.ts';
 import { readPodBudgets } from '../inspection/workloads.ts';
 import { isPodReady, hasReadyCondition } from '../state/readiness.ts';
+import { NodesByAddress } from './addresses.ts';
 import { parseResources, schedulingSpecOf } from './spec.ts';
-import { readVolumes } from './volumes.ts';
+import { inlineVolumesOf, readVolumes } from './volumes.ts';
 
 const UNFINISHED_PODS_PATH = '/api/v1/pods?fieldSelector=status.phase!%3DSucceeded,status.phase!%3DFailed';
+/** A pod that is older than this was not created by the previous step of a rolling reboot. */
+const RECENT_POD_AGE_MS = 30 * 60_000;
+/** kubelet's back-off needs about as long for this many restarts. */
+const RECENT_POD_RESTARTS = 10;
 
-interface ListedPod extends Pick<WorkloadFacts, 'kind' | 'name' | 'isIgnored'> {
+interface ListedPod {
+  readonly owner: Pick<WorkloadFacts, 'kind' | 'name' | 'isIgnored' | 'runsOnce' | 'isOwnedByPod'>;
   readonly pod: PodFacts;
   readonly claims: readonly string[];
+  /** Whether a controller keeps the pod running. */
+  readonly isWanted: boolean;
 }
 
 /**
@@ -66,12 +76,18 @@ async function readClusterPods(api: KubeApi, nodes: readonly k8s.V1Node[]): Prom
     return indexes.get(key) ?? 0;
   };
   const parts = new InspectionCoverage();
+  const byAddress = new NodesByAddress(
+    nodes.map(({ metadata, status }) => ({
+      name: metadata?.name ?? '',
+      addresses: status?.addresses?.map(({ address }) => address) ?? [],
+    })),
+  );
   const [pods, templates, volumes, webhooks, budgets] = await Promise.all([
     listObjectsAtPath(api, UNFINISHED_PODS_PATH, (pod: k8s.V1Pod) =>
-      toListedPod(pod, indexOf(schedulingSpecOf(pod))),
+      toListedPod(pod, indexOf(schedulingSpecOf(pod)), byAddress),
     ),
     readPodTemplates(api),
-    parts.read('volumes', () => readVolumes(api, nodes), 'list persistentvolumes'),
+    parts.read('volumes', () => readVolumes(api, nodes, byAddress), 'list persistentvolumes'),
     parts.read('webhooks', () => readPodWebhooks(api), 'list webhook configurations'),
     parts.read('disruption budgets', () => readPodBudgets(api), 'list poddisruptionbudgets'),
   ]);
@@ -79,54 +95,93 @@ async function readClusterPods(api: KubeApi, nodes: readonly k8s.V1Node[]): Prom
     const own = claims.map((claim): PodVolume =>
       isUnread(volumes) ? volumes : (volumes.get(claim) ?? { unread: `its claim ${claim} has no volume` }),
     );
-    return own.length === 0 ? pod : { ...pod, volumes: own };
+    return own.length === 0 ? pod : { ...pod, volumes: [...own, ...(pod.volumes ?? [])] };
   };
-  const workloads = [...groupBy(pods, ({ kind, name }) => `${kind} ${name}`).values()].flatMap((same) =>
-    same.slice(0, 1).map(({ kind, name, isIgnored }): WorkloadFacts => ({
-      kind,
-      name,
-      ...(isIgnored && { isIgnored }),
-      ...templates(kind, name),
+  const byWorkload = groupBy(pods, ({ owner: { kind, name } }) => `${kind} ${name}`);
+  const workloads = [...byWorkload].flatMap(([key, same]) =>
+    same.slice(0, 1).map(({ owner, isWanted }): WorkloadFacts => ({
+      ...owner,
+      // Other controllers do not show how many pods they want, so each pod that exists counts.
+      ...(isWanted && { wanted: same.length }),
+      ...(templates.unread.get(owner.kind) ?? templates.workloads.get(key)),
       pods: same.map(withVolumes),
     })),
   );
-  return { nodes: nodes.map(toPodNode), workloads, specs, webhooks, budgets };
+  const empty = [...templates.workloads].flatMap(([key, one]) =>
+    byWorkload.has(key) || !one.wanted ? [] : { ...one, pods: [] },
+  );
+  return { nodes: nodes.map(toPodNode), workloads: [...workloads, ...empty], specs, webhooks, budgets };
 }
 
-function toListedPod(pod: k8s.V1Pod, spec: number): ListedPod {
-  const { metadata = {}, spec: { nodeName: node, volumes = [] } = {} } = pod;
+function toListedPod(pod: k8s.V1Pod, specIndex: number, byAddress: NodesByAddress): ListedPod {
+  const { metadata = {}, spec = { containers: [] }, status } = pod;
   const { namespace = '', name = '', deletionTimestamp, ownerReferences } = metadata;
-  const owned = { metadata, ...(pod.spec && { spec: pod.spec }) };
-  const [kind, owner] = owningWorkloadOf(owned);
+  const [ownerKind, owner] = owningWorkloadOf({ metadata, spec });
+  const kind = ownerReferences?.[0]?.kind === 'Node' ? 'Node' : ownerKind;
+  const [isReady, isOwn] = [isPodReady(pod), isHoldfastNamespace(namespace)];
+  const isRestarted = spec.restartPolicy === 'Always';
+  // An operator may run something that lasts, such as a virtual machine, in a pod that is never restarted.
+  const counts = isRestarted
+    ? isApplicationPod({ metadata, spec })
+    : !isOwn && !['Job', 'Pod'].includes(kind);
+  const volumes = inlineVolumesOf(spec, byAddress);
   return {
-    kind: ownerReferences?.[0]?.kind === 'Node' ? 'Node' : kind,
-    name: `${namespace}/${owner}`,
-    ...(!isApplicationPod(owned) && { isIgnored: true }),
-    pod: { name, node, isReady: isPodReady(pod), ...(deletionTimestamp && { isEnding: true }), spec },
-    claims: volumes.flatMap(({ persistentVolumeClaim: one }) => (one ? `${namespace}/${one.claimName}` : [])),
+    owner: {
+      kind,
+      name: `${namespace}/${owner}`,
+      ...(!counts && { isIgnored: true }),
+      ...(!isRestarted && { runsOnce: true }),
+      ...(kind === 'Pod' && ownerReferences?.some(({ controller }) => controller) && { isOwnedByPod: true }),
+    },
+    isWanted: isRestarted && !isOwn && kind !== 'Pod',
+    pod: {
+      name,
+      node: spec.nodeName,
+      isReady,
+      ...(deletionTimestamp && { isEnding: true }),
+      ...(status?.phase === 'Pending' && { isPending: true }),
+      ...(!isReady && !isRecent(pod) && { isLongUnready: true }),
+      spec: specIndex,
+      ...(volumes.length > 0 && { volumes }),
+    },
+    claims: (spec.volumes ?? []).flatMap(({ persistentVolumeClaim: one }) =>
+      one ? `${namespace}/${one.claimName}` : [],
+    ),
   };
 }
 
-type PodTemplateFacts = Pick<WorkloadFacts, 'nodeName' | 'unreadTemplate'>;
+function isRecent({ metadata, status }: k8s.V1Pod): boolean {
+  return (
+    Date.now() - new Date(metadata?.creationTimestamp ?? 0).getTime() < RECENT_POD_AGE_MS &&
+    (status?.containerStatuses ?? []).every(({ restartCount }) => restartCount < RECENT_POD_RESTARTS)
+  );
+}
+
+interface PodTemplates {
+  /** The keys are "<kind> <namespace>/<name>". */
+  readonly workloads: ReadonlyMap<string, Pick<WorkloadFacts, 'kind' | 'name' | 'nodeName' | 'wanted'>>;
+  /** The kinds that could not be listed. */
+  readonly unread: ReadonlyMap<string, Pick<WorkloadFacts, 'unreadTemplate'>>;
+}
 
 /**
- * Reads the `nodeName` in each workload's pod template, because a pod does not show whether the scheduler or its template chose the node.
+ * Reads the number of replicas of each workload, and the `nodeName` in its pod template, because a pod does not show whether the scheduler
+ * or its template chose the node.
  */
-async function readPodTemplates(api: KubeApi): Promise<(kind: string, name: string) => PodTemplateFacts> {
+async function readPodTemplates(api: KubeApi): Promise<PodTemplates> {
+  const unread = new Map<string, Pick<WorkloadFacts, 'unreadTemplate'>>();
   const lists = Object.entries(REPLICATED_WORKLOAD_PATHS).map(async ([kind, path]) => {
-    const listing = listObjectsAtPath(api, path, ({ metadata, spec }: k8s.V1Deployment) => {
-      const { namespace = '', name = '' } = metadata ?? {};
-      const key = [namespace, name].join('/');
-      return [key, spec?.template.spec?.nodeName] as const;
-    });
-    const nodes = await listing.catch(ignoreHttpStatus(403, 404));
-    return [kind, nodes && new Map(nodes)] as const;
+    const listed = await listObjectsAtPath(api, path, ({ metadata, spec }: k8s.V1Deployment) => ({
+      kind,
+      name: `${metadata?.namespace ?? ''}/${metadata?.name ?? ''}`,
+      nodeName: spec?.template.spec?.nodeName,
+      wanted: spec?.replicas ?? 1,
+    })).catch(ignoreHttpStatus(403, 404));
+    if (!listed) unread.set(kind, { unreadTemplate: `this account may not list ${kind}s` });
+    return listed ?? [];
   });
-  const byKind = new Map(await Promise.all(lists));
-  return (kind, name) =>
-    byKind.has(kind) && !byKind.get(kind)
-      ? { unreadTemplate: `this account may not list ${kind}s, whose template may name a node` }
-      : { nodeName: byKind.get(kind)?.get(name) };
+  const all = (await Promise.all(lists)).flat().filter(({ name }) => !isHoldfastNamespace(namespaceOf(name)));
+  return { workloads: new Map(all.map((one) => [`${one.kind} ${one.name}`, one])), unread };
 }
 
 function toPodNode({ metadata, spec, status }: k8s.V1Node): PodNode {

@@ -41,10 +41,16 @@ export interface WorkloadFacts {
   readonly name: string;
   /** Set for workloads that matter only because they use up resources: Jobs, the control plane and holdfast's own pods. */
   readonly isIgnored?: true;
+  /** Set if its pods are not restarted, such as a virtual machine or the steps of a workflow. They are no replicas of each other. */
+  readonly runsOnce?: true;
+  /** Set for the kind Pod if that pod is the controller of these pods, as a Spark driver is. Otherwise they have no controller. */
+  readonly isOwnedByPod?: true;
   /** The node to which the workload's pod template is pinned, if any. */
   readonly nodeName?: string | undefined;
   /** The reason why the pod template could not be read. It is then unknown whether the template names a node. */
   readonly unreadTemplate?: string;
+  /** How many pods the workload should have. Absent for pods without a controller, for pods that run to completion, and in older journals. */
+  readonly wanted?: number;
   readonly pods: readonly PodFacts[];
 }
 
@@ -55,14 +61,24 @@ export interface PodFacts {
   readonly node?: string | undefined;
   readonly isReady: boolean;
   readonly isEnding?: true;
+  /** Set in the phase Pending, in which no disruption budget protects a pod. */
+  readonly isPending?: true;
+  /** Set if the pod is not ready, and too old for a recent drain to be the reason. */
+  readonly isLongUnready?: true;
   readonly spec: number;
-  /** The volumes that restrict where and when the pod's replacement can start. Other volumes are left out. */
+  /** The volumes that keep data beyond the life of the pod. */
   readonly volumes?: readonly PodVolume[];
 }
 
 export interface PodVolume extends Pick<NodeConstraints, 'nodeTerms'> {
   /** Set if no other node can use the volume until this pod has terminated. */
   readonly isExclusive?: true;
+  /** The nodes that serve the volume over the network, such as an NFS server. Absent if a machine that is no node serves it too. */
+  readonly servedBy?: readonly string[];
+  /** The folder with the volume's data, if each node has its own folder with that path. */
+  readonly hostPath?: string;
+  /** The CSI driver, if the API does not show where the driver keeps the data. */
+  readonly driver?: string;
   /** The reason why the volume could not be read. It is then unknown which nodes can use the volume. */
   readonly unread?: string;
 }
@@ -118,12 +134,35 @@ export interface PodWebhook {
   readonly backends?: readonly string[] | undefined;
 }
 
-/** A PodDisruptionBudget that no operator manages. */
+/** A PodDisruptionBudget. Older journals lack the optional fields. */
 export interface PodDisruptionBudgetFacts {
   readonly namespace: string;
   readonly name: string;
   readonly selector: LabelSelector;
   readonly desiredHealthy: number;
+  readonly expectedPods?: number;
+  /** The number of evictions that the API would allow now. It is 0 if Kubernetes cannot count the pods, whatever the budget needs. */
+  readonly disruptionsAllowed?: number;
+  /** Set for `unhealthyPodEvictionPolicy: AlwaysAllow`. */
+  readonly evictsUnready?: true;
+}
+
+/** The ways to the Services of a cluster, and what can refuse a drain apart from budgets. */
+export interface ClusterRoutes {
+  readonly services: readonly ServiceFacts[];
+  /** The admission webhooks that are asked about evictions. */
+  readonly evictionWebhooks: readonly string[];
+}
+
+export interface ServiceFacts {
+  /** The Service, as "<namespace>/<name>". */
+  readonly name: string;
+  /** The endpoints that serve. `pod` is "<namespace>/<name>", and `node` is absent for an endpoint outside the cluster. */
+  readonly endpoints: readonly { readonly node?: string | undefined; readonly pod?: string | undefined }[];
+  /** Set if its selector names one pod of a StatefulSet. Any other Service can follow a role, such as "primary", from pod to pod. */
+  readonly namesPod?: true;
+  /** The nodes whose addresses are the Service's external addresses. Absent unless every external address belongs to a node. */
+  readonly exposedBy?: readonly string[] | undefined;
 }
 
 export const UNREACHABLE_TAINT_KEY = 'node.kubernetes.io/unreachable';
@@ -132,6 +171,10 @@ export const CORDON_TAINT: Taint = { key: 'node.kubernetes.io/unschedulable', ef
 /** Whether each pod of this owner kind belongs to one fixed node. Longhorn runs an InstanceManager on every node. */
 export function isPerNodeKind(kind: string): boolean {
   return ['DaemonSet', 'Node', 'InstanceManager'].includes(kind);
+}
+
+export function isPodServing({ isReady, isEnding }: PodFacts): boolean {
+  return isReady && !isEnding;
 }
 
 /** Returns the first toleration that matches the taint, because Kubernetes also uses the first match. */

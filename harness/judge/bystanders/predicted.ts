@@ -110,9 +110,9 @@ function applyEventsToPods(
       const state = nodes.get(node.name);
       return state ? withNodeState(node, state.ready === 'True', state.cordoned === true) : node;
     }),
-    workloads: pods.workloads.map((one) =>
-      withPodStates(one, byWorkload.get(`${one.kind} ${one.name}`) ?? []),
-    ),
+    workloads: pods.workloads
+      .filter((one) => one.pods.length > 0)
+      .map((one) => withPodStates(one, byWorkload.get(`${one.kind} ${one.name}`) ?? [])),
   };
 }
 

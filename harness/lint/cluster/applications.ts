@@ -26,7 +26,7 @@ export const APPLICATION_RULES = defineRuleSet({
       pods.nodes.length < 2 ? [] : workloadsReadyOnOneNode(pods).filter(({ ready }) => ready > 1);
     return {
       findings: replicated
-        .filter(({ workload }) => !isCoveredByOtherRule(workload, snapshot))
+        .filter(({ workload }) => !workload.runsOnce && !isCoveredByOtherRule(workload, snapshot))
         .map(({ workload: { kind, name }, node, ready }) => ({
           id: WORKLOAD_ON_ONE_NODE_ID,
           severity: 'weakness',
@@ -36,7 +36,7 @@ export const APPLICATION_RULES = defineRuleSet({
           remedy: 'add a podAntiAffinity or a spread constraint for kubernetes.io/hostname, and restart them',
         })),
       checked: [
-        `the pods of ${pluralize(pods.workloads.filter(({ isIgnored }) => !isIgnored).length, 'workload')}`,
+        `the pods of ${pluralize(pods.workloads.filter((one) => !one.isIgnored && one.pods.length > 0).length, 'workload')}`,
       ],
     };
   },

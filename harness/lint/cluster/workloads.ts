@@ -6,6 +6,8 @@ import { pluralize, formatRoundedTime } from '../../util/text.ts';
 import { predictSingleLosses } from '../../model/single-losses.ts';
 import { defineRuleSet, weaknessRule } from '../rule.ts';
 
+export const BUDGET_BLOCKS_DRAIN_ID = 'budget-blocks-drain';
+
 export const WORKLOAD_RULES = defineRuleSet({
   subject: 'Workloads',
   needs: ['workloads'],
@@ -14,7 +16,7 @@ export const WORKLOAD_RULES = defineRuleSet({
       'A workload gives up its lease before a failover of the API has ended.',
       'Raise its renew deadline and its lease.',
     ),
-    'budget-blocks-drain': weaknessRule(
+    [BUDGET_BLOCKS_DRAIN_ID]: weaknessRule(
       'A disruption budget allows no eviction.',
       'Allow one unavailable pod, and run two replicas or more.',
     ),
@@ -60,7 +62,7 @@ export function lintDisruptionBudgets(budgets: readonly DisruptionBudget[]): rea
     .map(({ name, expectedPods, desiredHealthy, currentHealthy, operator }) => {
       const isAlways = desiredHealthy >= expectedPods;
       return {
-        id: 'budget-blocks-drain',
+        id: BUDGET_BLOCKS_DRAIN_ID,
         severity: isAlways && operator === undefined ? 'weakness' : 'note',
         where: `PodDisruptionBudget ${name}`,
         what: `a disruption budget needs ${desiredHealthy} of ${pluralize(expectedPods, 'pod')}${isAlways ? '' : `, and has only ${currentHealthy} Ready`}`,

@@ -15,10 +15,12 @@ const UNHEALTHY_ZONE_THRESHOLD = 0.55;
 const LARGE_ZONE_NODE_COUNT = 50;
 const EVICTION_INTERVAL_MS = 10_000;
 const SLOW_EVICTION_INTERVAL_MS = 100_000;
+/** Nodes with this label do not count for the health of their zone. */
+const EXCLUDE_DISRUPTION_LABEL = 'node.kubernetes.io/exclude-disruption';
 
 /**
  * Maps each lost node to how much later than the first node it may be tainted. Infinity means never: if most nodes of a small zone are
- * lost, Kubernetes assumes a network problem and evicts nothing (pkg/controller/nodelifecycle).
+ * lost, or all nodes that count, Kubernetes assumes a network problem and evicts nothing (pkg/controller/nodelifecycle).
  */
 export function evictionDelays(
   nodes: readonly PodNode[],
@@ -28,13 +30,16 @@ export function evictionDelays(
     nodes,
     ({ labels }) => `${labels['topology.kubernetes.io/region'] ?? ''} ${labels[ZONE_LABEL] ?? ''}`,
   );
+  const counts = ({ labels }: PodNode): boolean => !(EXCLUDE_DISRUPTION_LABEL in labels);
+  const isTotal = nodes.some(counts) && nodes.filter(counts).every(({ name }) => lost.has(name));
   return new Map(
     [...zones.values()].flatMap((zone) => {
       const gone = zone.filter(({ name }) => lost.has(name));
-      const isPartial =
-        gone.length > 2 && gone.length < zone.length && gone.length / zone.length >= UNHEALTHY_ZONE_THRESHOLD;
-      const slowMs = zone.length > LARGE_ZONE_NODE_COUNT ? SLOW_EVICTION_INTERVAL_MS : Infinity;
-      const delayMs = isPartial ? gone.length * slowMs : (gone.length - 1) * EVICTION_INTERVAL_MS;
+      const [size, missing] = [zone.filter(counts).length, gone.filter(counts).length];
+      const isPartial = missing > 2 && missing < size && missing / size >= UNHEALTHY_ZONE_THRESHOLD;
+      const slowMs = size > LARGE_ZONE_NODE_COUNT ? SLOW_EVICTION_INTERVAL_MS : Infinity;
+      const pacedMs = isPartial ? gone.length * slowMs : (gone.length - 1) * EVICTION_INTERVAL_MS;
+      const delayMs = isTotal && nodes.some(({ name }) => !lost.has(name)) ? Infinity : pacedMs;
       return gone.map(({ name }) => [name, delayMs] as const);
     }),
   );

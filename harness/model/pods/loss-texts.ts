@@ -12,17 +12,28 @@ function formatApproximateTime(ms: number): string {
  * @param until the words that complete "down until …"
  */
 export function describeWorkloadOutage(
-  { ready, left, returns, withinMs = 0 }: Pick<WorkloadLoss, 'ready' | 'left' | 'returns' | 'withinMs'>,
+  {
+    ready,
+    wanted = ready,
+    left,
+    returns,
+    withinMs = 0,
+  }: Pick<WorkloadLoss, 'ready' | 'wanted' | 'left' | 'returns' | 'withinMs'>,
   until: string,
 ): string {
-  const state = left === 0 ? 'down' : `${left} of ${pluralize(ready, 'pod')}`;
+  const state = left === 0 ? 'down' : `${left} of ${pluralize(wanted, 'pod')}`;
   if (returns === undefined) return `${state}; cannot tell for how long`;
   return `${state} ${returns ? `for ${formatApproximateTime(withinMs)}` : `until ${until}`}`;
 }
 
-export function describeWorkloadLossReason({ ready, left, because, budget }: WorkloadLoss): string {
-  if (budget !== undefined) return `its disruption budget ${budget}`;
-  if (because !== undefined || left > 0) return because ?? '';
+export function describeWorkloadLossReason({
+  ready,
+  left,
+  because,
+  losesMajority,
+}: Pick<WorkloadLoss, 'ready' | 'left' | 'because' | 'losesMajority'>): string {
+  if (losesMajority) return 'it may need a majority of its pods, and has no disruption budget';
+  if (because || left > 0) return because ?? '';
   return `${['its only pod runs', 'both pods run'][ready - 1] ?? `all ${ready} pods run`} there`;
 }
 

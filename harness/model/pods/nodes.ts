@@ -8,7 +8,8 @@ import { parseDurationMs } from '../../util/duration.ts';
 import type { ControlPlaneState } from '../control-plane.ts';
 import { NODE_MONITOR_PERIOD_MS } from '../timers.ts';
 import { canSchedule, leaderChangeMs, mayBecomeNotReady } from '../workload.ts';
-import type { NodeLoss, PodRecoveryConditions } from './workloads.ts';
+import type { NodeLoss } from './exposure.ts';
+import type { PodRecoveryConditions } from './recovery.ts';
 
 /** The time until a new controller-manager leads with the default lease of 15 s. It applies if the API does not show the real lease. */
 const DEFAULT_LEADER_TAKEOVER_MS = 25_000;

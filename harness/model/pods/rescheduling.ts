@@ -31,6 +31,8 @@ export interface ReschedulingInput {
   readonly lost: ReadonlySet<string>;
   /** The lost nodes that are drained first, so that their pods are evicted and terminate properly. */
   readonly drained: ReadonlySet<string>;
+  /** The pods that a disruption budget keeps running until others have replaced them. */
+  readonly paced: ReadonlySet<PodFacts>;
 }
 
 /**
@@ -50,6 +52,8 @@ export interface PodReplacement {
   readonly doubt?: string | undefined;
   /** Set if the pod's replacement may preempt pods on other nodes. */
   readonly preempts?: true;
+  /** Set if the replacement would fit on a node that had more room. */
+  readonly lacksRoom?: true;
 }
 
 interface DisplacedPod extends PodToSchedule {
@@ -130,7 +134,7 @@ class ReschedulingSimulation {
     const own = this.#displaced.filter(({ workload, pod }) =>
       backends?.includes(`${namespaceOf(workload.name)}/${pod.name}`),
     );
-    if (own.length === backends?.length)
+    if (own.length === backends?.length && !own.some(({ pod }) => this.#input.paced.has(pod)))
       this.#displacedBackends.set(
         webhook,
         own.map(({ pod }) => pod),
@@ -188,6 +192,7 @@ class ReschedulingSimulation {
       // A volume obstacle is certain, because neither another scheduler nor an operator can move a volume.
       this.#replacements.set(pod, {
         because,
+        ...(nodes === 'room' && { lacksRoom: true }),
         doubt: nodes === 'volume' ? undefined : (spec.unsupported ?? customControllerCaveat(one.workload)),
       });
       return false;
@@ -206,7 +211,9 @@ class ReschedulingSimulation {
   #uncertaintyAbout(one: DisplacedPod): string | undefined {
     const { workload, spec, volumes = [] } = one;
     const mayStay = typeof this.#lostNodesScheduler.nodesFor(one, 'affinity') !== 'string';
+    const folder = volumes.find(({ hostPath }) => hostPath)?.hostPath;
     return (
+      (folder && `its data stay behind in the hostPath ${folder}`) ??
       customControllerCaveat(workload) ??
       workload.unreadTemplate ??
       spec.unsupported ??
@@ -221,7 +228,7 @@ class ReschedulingSimulation {
    */
   #predictAdmission({ namespace, labels }: PodSpec, atMs: number): PodReplacement {
     const { webhooks } = this.#input.pods;
-    if (isUnread(webhooks)) return { doubt: webhooks.unread };
+    if (isUnread(webhooks)) return { doubt: 'the admission webhooks could not be read' };
     let fate: PodReplacement = { readyMs: atMs };
     for (const webhook of webhooks) {
       const { name, namespaces, selector, isConditional, backends } = webhook;

@@ -1,23 +1,11 @@
 // Predicts what the loss of nodes costs each workload: whether it keeps serving, and whether and when its pods are replaced.
-import {
-  type ClusterPods,
-  isPerNodeKind,
-  namespaceOf,
-  type PodFacts,
-  type WorkloadFacts,
-} from '../../domain/workloads/pods.ts';
-import { matchesSelector } from '../../domain/workloads/selectors.ts';
-import { valueIfRead } from '../../domain/snapshot.ts';
-import { unanimousAnswer } from '../control-plane.ts';
-import { AffinityMatchCache } from './scheduler.ts';
-import {
-  type SchedulingVariant,
-  type PodReplacement,
-  type ReschedulingInput,
-  simulateRescheduling,
-} from './rescheduling.ts';
+import { isPerNodeKind, type PodFacts, type WorkloadFacts } from '../../domain/workloads/pods.ts';
+import { budgetObstacleToDrain } from './drain.ts';
+import { hasCustomController } from './eviction.ts';
+import { type ExposedBudget, groupNameOf, isBudgetBroken, keepsPodOf, type PodExposure } from './exposure.ts';
+import type { PodRecovery, Recovery } from './recovery.ts';
 
-/** The predicted loss for a workload that has ready pods on the lost nodes. */
+/** The predicted loss for a workload that has ready pods on the lost nodes, or whose volumes these nodes serve. */
 export interface WorkloadLoss {
   readonly kind: string;
   /** The workload, as "<namespace>/<name>". */
@@ -27,6 +15,12 @@ export interface WorkloadLoss {
    */
   readonly ready: number;
   readonly left: number;
+  /** How many pods the workload should have, if that is more than `ready`. */
+  readonly wanted?: number;
+  /** Set if the workload is one member of a group under a disruption budget, and other members are left. The value is the budget. */
+  readonly memberOf?: string;
+  /** Set if the workload may need a majority of its pods, has no disruption budget that says so, and would keep only a minority. */
+  readonly losesMajority?: true;
   /**
    * Whether the workload recovers while the nodes stay down. A workload that stopped needs one new pod, and a workload that kept serving
    * needs all its pods replaced. Undefined if that is unknown.
@@ -36,170 +30,122 @@ export interface WorkloadLoss {
   readonly withinMs?: number;
   /** Why the workload does not recover, or why that is unknown. */
   readonly because?: string;
-  /** Whether and when the workload recovers if the nodes are drained first. */
-  readonly drained: Pick<WorkloadLoss, 'returns' | 'withinMs'>;
+  /** Whether and when the workload recovers if the nodes are drained first. It does not if its disruption budget holds up the drain. */
+  readonly drained: Pick<WorkloadLoss, 'returns' | 'withinMs' | 'because'> & {
+    /** Set if a disruption budget keeps one of its pods ready throughout the drain. */
+    readonly isPaced?: true;
+    /** The disruption budget that holds up the drain, or may do so. */
+    readonly heldBy?: string;
+  };
   /** The disruption budget that needs more pods than are left, as a text such as "shop/db needs 2". */
   readonly budget?: string;
   /** Set if the workload's new pods may preempt pods of other workloads. */
   readonly preempts?: true;
 }
 
-export interface NodeLoss {
-  /** The nodes that fail because of the fault. */
-  readonly failing: ReadonlySet<string>;
-  /** The nodes that were already down before the fault. */
-  readonly down: ReadonlySet<string>;
-}
-
-export interface PodRecoveryConditions {
-  /** The time from the failure until the first node is tainted. */
-  readonly noticeMs: number;
-  /** Whether a scheduler and a controller-manager work. */
-  readonly canSchedule: boolean | undefined;
-}
-
-export type AffectedWorkload = Pick<WorkloadLoss, 'kind' | 'name' | 'ready' | 'left' | 'budget'> & {
+export interface AffectedWorkload extends Pick<
+  WorkloadLoss,
+  'kind' | 'name' | 'ready' | 'left' | 'wanted' | 'memberOf' | 'losesMajority' | 'budget'
+> {
   readonly workload: WorkloadFacts;
-};
-
-const SCHEDULING_VARIANTS: readonly SchedulingVariant[] = [false, true].flatMap((packs) =>
-  [false, true].map((isReversed) => ({ packs, isReversed })),
-);
-
-function isPodServing({ isReady, isEnding }: PodFacts): boolean {
-  return isReady && !isEnding;
+  readonly hit: readonly PodFacts[];
+  readonly budgets: readonly ExposedBudget[];
 }
 
-/** Returns the workloads that have ready pods on the failing nodes. This is cheap, because it does not simulate scheduling. */
-export function affectedWorkloads(
-  pods: ClusterPods,
-  { failing, down }: NodeLoss,
-): readonly AffectedWorkload[] {
-  const isReady = (pod: PodFacts): boolean => isPodServing(pod) && !down.has(pod.node ?? '');
-  const isLeft = (pod: PodFacts): boolean => isReady(pod) && !failing.has(pod.node ?? '');
-  const isHit = (pod: PodFacts): boolean => isReady(pod) && !isLeft(pod);
-  return pods.workloads
-    .filter((workload) => !workload.isIgnored && workload.pods.some(isHit))
-    .flatMap((workload) => {
-      const { kind, name } = workload;
-      const [ready, left] = [workload.pods.filter(isReady).length, workload.pods.filter(isLeft).length];
+/** The smallest number of pods of which a majority survives the loss of one. */
+const MIN_QUORUM_SIZE = 3;
+
+/** Returns the workloads that lose ready pods. This is cheap, because it does not simulate scheduling. */
+export function affectedWorkloads(exposure: PodExposure): readonly AffectedWorkload[] {
+  return exposure.pods.workloads
+    .filter((workload) => !workload.isIgnored && workload.pods.some(exposure.isHit))
+    .flatMap((workload): AffectedWorkload | [] => {
+      const { kind, name, pods, wanted = 0 } = workload;
+      const [hit, left] = [pods.filter(exposure.isHit), pods.filter(exposure.isLeft).length];
       if (isPerNodeKind(kind) && (left > 0 || kind === 'InstanceManager')) return [];
-      const budget =
-        left > 0 ? violatedDisruptionBudget(pods, workload.pods.filter(isHit), isLeft) : undefined;
-      return { workload, kind, name, ready, left, ...(budget !== undefined && { budget }) };
+      const ready = hit.length + left;
+      const budgets = [...new Set(hit.flatMap((pod) => exposure.budgetsOf(pod)))];
+      const broken = budgets.find(isBudgetBroken);
+      const group =
+        left === 0 ? budgets.find((one) => keepsOtherMembers(one, workload, exposure)) : undefined;
+      const hasIdentities = kind === 'StatefulSet' || hasCustomController(workload);
+      const isMinority = wanted >= MIN_QUORUM_SIZE && left > 0 && 2 * left <= wanted;
+      return {
+        workload,
+        hit,
+        budgets,
+        kind,
+        name,
+        ready,
+        left,
+        ...(wanted > ready && { wanted }),
+        ...(group && { memberOf: group.fullName }),
+        ...(hasIdentities && isMinority && budgets.length === 0 && { losesMajority: true }),
+        ...(broken && { budget: `${broken.fullName} needs ${broken.desiredHealthy}` }),
+      };
     });
 }
 
-function violatedDisruptionBudget(
-  { budgets, specs, workloads }: ClusterPods,
-  hit: readonly PodFacts[],
-  isLeft: (pod: PodFacts) => boolean,
-): string | undefined {
-  const broken = valueIfRead(budgets)?.find(({ namespace, selector, desiredHealthy }) => {
-    const isCovered = ({ spec }: PodFacts): boolean =>
-      specs[spec]?.namespace === namespace && matchesSelector(selector, specs[spec].labels);
-    const left = (): number =>
-      workloads
-        .filter(({ name }) => namespaceOf(name) === namespace)
-        .flatMap(({ pods }) => pods.filter((pod) => isCovered(pod) && isLeft(pod))).length;
-    return hit.some(isCovered) && left() < desiredHealthy;
-  });
-  return broken && `${broken.namespace}/${broken.name} needs ${broken.desiredHealthy}`;
+/** A shared budget alone makes no group, because one budget may cover all applications of a team. */
+function keepsOtherMembers(
+  budget: ExposedBudget,
+  { kind, name }: WorkloadFacts,
+  exposure: PodExposure,
+): boolean {
+  const group = groupNameOf(name);
+  return budget.covered.some(
+    ({ pod, workload }) =>
+      exposure.isLeft(pod) && workload.kind === kind && groupNameOf(workload.name) === group,
+  );
+}
+
+/** Whether the workload stops serving, or may stop, until its pods are replaced. */
+export function isWorkloadStopped({
+  left,
+  memberOf,
+  losesMajority,
+}: Pick<WorkloadLoss, 'left' | 'memberOf' | 'losesMajority'>): boolean {
+  return (left === 0 && memberOf === undefined) || losesMajority === true;
 }
 
 /** Predicts the loss of each affected workload, with the worst loss first. */
-export function predictWorkloadLosses(
-  pods: ClusterPods,
-  nodes: NodeLoss,
-  recovery: PodRecoveryConditions,
-): readonly WorkloadLoss[] {
-  const exposed = affectedWorkloads(pods, nodes);
-  if (exposed.length === 0) return [];
-  const lost = new Set([...nodes.failing, ...nodes.down]);
-  const loss: ReschedulingInput = {
-    pods,
-    relations: new AffinityMatchCache(pods.specs),
-    lost,
-    drained: new Set(),
-  };
-  const [sudden = [], drained = []] = [loss, { ...loss, drained: nodes.failing }].map((one) =>
-    SCHEDULING_VARIANTS.map((variant) => simulateRescheduling(one, variant)),
-  );
-  return exposed
-    .map(({ workload, ...counts }): WorkloadLoss => {
-      const hit = workload.pods.filter((pod) => isPodServing(pod) && nodes.failing.has(pod.node ?? ''));
-      const [found, ifDrained] = [sudden, drained].map((replays) => {
-        const returns = replays.map((replacements) =>
-          recoveryFromReplacements(
-            hit.map((pod) => replacements.get(pod) ?? {}),
-            counts.left > 0,
-          ),
-        );
-        return withControlPlaneAbility(combineVariantRecoveries(returns), recovery);
-      }) as [WorkloadRecovery, WorkloadRecovery];
+export function predictWorkloadLosses(recovery: PodRecovery): readonly WorkloadLoss[] {
+  const obstacles = new Map(recovery.budgets.map((one) => [one, budgetObstacleToDrain(one, recovery)]));
+  return affectedWorkloads(recovery)
+    .map(({ workload, hit, budgets, ...counts }): WorkloadLoss => {
+      const needed = counts.left > 0 ? hit.length : 1;
+      const [found, ifDrained] = [recovery.of(hit, needed, 'sudden'), recovery.of(hit, needed, 'drain')];
       // If a drain would not help either, report the obstacle that remains after a drain, because it is the more fundamental reason.
       const because =
         found.returns === false && ifDrained.returns === false ? ifDrained.because : found.because;
+      const holding = budgets.find((one) => obstacles.get(one));
+      const drained: Pick<Recovery, 'returns' | 'because'> =
+        holding && ifDrained.returns
+          ? {
+              returns: obstacles.get(holding)?.isCertain ? false : undefined,
+              because: `the budget ${holding.fullName} holds up a drain`,
+            }
+          : ifDrained;
       return {
         ...counts,
         returns: found.returns,
-        ...(found.returns && { withinMs: recovery.noticeMs + found.readyMs }),
+        ...(found.returns && { withinMs: recovery.conditions.noticeMs + found.readyMs }),
         ...(because !== undefined && { because }),
-        drained: { returns: ifDrained.returns, ...(ifDrained.returns && { withinMs: ifDrained.readyMs }) },
+        drained: {
+          returns: drained.returns,
+          ...(drained.returns && { withinMs: ifDrained.readyMs }),
+          ...(budgets.some((one) => keepsPodOf(one, workload)) && { isPaced: true }),
+          ...(holding && { heldBy: holding.fullName }),
+          ...(drained.because !== undefined && { because: drained.because }),
+        },
         ...(found.preempts && { preempts: true }),
       };
     })
     .sort(compareWorstLossFirst);
 }
 
-interface WorkloadRecovery {
-  readonly returns: boolean | undefined;
-  readonly readyMs: number;
-  readonly because?: string | undefined;
-  readonly preempts?: boolean;
-}
-
-/** @param needsAll whether all pods must be replaced. Otherwise one replacement is enough. */
-function recoveryFromReplacements(
-  replacements: readonly PodReplacement[],
-  needsAll: boolean,
-): WorkloadRecovery {
-  const certain = replacements.filter(({ doubt }) => doubt === undefined);
-  const [placed, stuck] = [
-    certain.flatMap(({ readyMs }) => readyMs ?? []),
-    certain.filter(({ because }) => because),
-  ];
-  const preempts = replacements.some((one) => one.preempts);
-  if (placed.length >= (needsAll ? replacements.length : 1))
-    return { returns: true, readyMs: (needsAll ? Math.max : Math.min)(...placed), preempts };
-  return stuck.length >= (needsAll ? 1 : replacements.length)
-    ? { returns: false, readyMs: 0, because: stuck[0]?.because, preempts }
-    : { returns: undefined, readyMs: 0, because: replacements.find(({ doubt }) => doubt)?.doubt, preempts };
-}
-
-function combineVariantRecoveries(all: readonly WorkloadRecovery[]): WorkloadRecovery {
-  const returns = unanimousAnswer(all.map((one) => one.returns));
-  const because = all.find((one) => one.returns === returns)?.because;
-  return {
-    returns,
-    readyMs: Math.max(...all.map(({ readyMs }) => readyMs)),
-    because:
-      because ?? (returns === undefined ? 'it competes with other pods for the remaining nodes' : undefined),
-    preempts: all.some(({ preempts }) => preempts),
-  };
-}
-
-function withControlPlaneAbility(
-  found: WorkloadRecovery,
-  { canSchedule }: PodRecoveryConditions,
-): WorkloadRecovery {
-  if (canSchedule === true || found.returns === false) return found;
-  const because = `the control plane ${canSchedule === false ? 'cannot' : 'may be unable to'} replace pods`;
-  return { ...found, returns: canSchedule, because };
-}
-
 function compareWorstLossFirst(one: WorkloadLoss, other: WorkloadLoss): number {
-  const rank = ({ left, budget, returns }: WorkloadLoss): number =>
-    (left === 0 ? 0 : budget ? 3 : 6) + (returns === false ? 0 : returns ? 2 : 1);
+  const rank = (loss: WorkloadLoss): number =>
+    (isWorkloadStopped(loss) ? 0 : loss.budget ? 3 : 6) + (loss.returns === false ? 0 : loss.returns ? 2 : 1);
   return rank(one) - rank(other) || one.name.localeCompare(other.name);
 }
