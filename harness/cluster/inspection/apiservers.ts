@@ -202,17 +202,17 @@ async function retryFailedChecks(
   // The long wait would be in vain if the apiserver does not even answer by itself.
   const isResponsive = own.some(({ kind, outcome }) => kind === 'login' && outcome === 'ok');
   const forwarded = toRetry.filter(({ nodes }) => isResponsive && nodes !== undefined);
-  const retry = async (some: readonly ApiserverCheck[], timeoutMs: number) => {
-    const sockets = Math.max(1, some.length);
+  const retry = async (some: readonly ApiserverCheck[], timeoutMs: number, sockets: number) => {
     const client = clientOf(server, { serverName, timeoutMs, sockets });
     const answers = await runApiserverChecks(client, some, sockets).finally(() => client.close());
     return some.map((question, index) => [question, answers[index]] as const);
   };
   const retried = await Promise.all([
-    retry(forwarded, FORWARDED_REQUEST_TIMEOUT_MS),
+    retry(forwarded, FORWARDED_REQUEST_TIMEOUT_MS, Math.max(1, forwarded.length)),
     retry(
       toRetry.filter((question) => !forwarded.includes(question)),
       LONG_REQUEST_TIMEOUT_MS,
+      SOCKETS_PER_APISERVER,
     ),
   ]);
   const again = new Map(retried.flat());
