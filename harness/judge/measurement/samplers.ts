@@ -77,12 +77,19 @@ function noiseReportSpan({ atMs, windowMs }: ProberNoise): Span {
 
 function samplerDowntimes(record: ScenarioRecord, host: string): Span[] {
   if (record.started.changedByOthers) return samplerDowntimesInWatch(record, host);
-  return injectedFaults(record)
+  const faults = injectedFaults(record).map(({ effect, injected, healed }) => ({
+    effect,
+    fromMs: injected.fromMs,
+    toMs: healed?.atMs ?? recordEndMs(record),
+  }));
+  return faults
     .filter(({ effect }) => mayStopPrograms(effect, host))
-    .map(({ injected, healed }) => ({
-      fromMs: injected.fromMs,
-      toMs: (healed?.atMs ?? recordEndMs(record)) + SAMPLER_RESTART_MS,
-    }));
+    .map(({ fromMs, toMs }) => {
+      // kubelet starts the pod only when it has reached the API, which a fault that is still in force can prevent
+      // (test/fixtures/runs/cases/node-boots-during-other-faults.jsonl.gz).
+      const lastHealedMs = Math.max(...faults.flatMap((other) => (other.fromMs <= toMs ? other.toMs : [])));
+      return { fromMs, toMs: lastHealedMs + SAMPLER_RESTART_MS };
+    });
 }
 
 /** A sampler on a node runs in a pod, which needs the runtime, CPU time and memory of its host. */

@@ -63,3 +63,14 @@ test.each<[string, string, Edit]>([
 ])('a stall of DNS: %s, the verdict is %s', (_, verdict, edit) => {
   expect(verdictOf('dns-without-free-cores', edit)).toBe(verdict);
 });
+
+// Reads timed out on host-1, 83 s after the fault. The patient client used host-3.
+test.each<[string, string, Edit]>([
+  ['as it was', 'pass', (event) => event],
+  ['with a free core', 'fail', withFreeCore],
+  ['if host-1 answered quickly', 'fail', samples('apiserver-host-1', [75, 95], { durationMs: 5 })],
+  ['if host-1 failed', 'fail', samples('apiserver-host-1', [83.5, 84], { ok: false, failure: 'timeout' })],
+  ['if the reads went to host-3', 'fail', samples('api-read-quorum', [82, 86], { answeredBy: 'host-3' })],
+])('a stall behind a balancer: %s, the verdict is %s', (_, verdict, edit) => {
+  expect(verdictOf('stall-behind-a-balancer', edit)).toBe(verdict);
+});

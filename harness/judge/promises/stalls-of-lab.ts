@@ -97,15 +97,17 @@ function findLabStalls(
   outages: readonly Outage[],
 ): readonly Outage[] {
   const saturated = cpuSaturatedPeriods(record);
-  const { disruptions = [] } = probeSeriesOf(record).find(({ definition }) => definition.name === name) ?? {};
+  const { disruptions = [], samples = [] } =
+    probeSeriesOf(record).find(({ definition }) => definition.name === name) ?? {};
   return outages.filter((outage) => {
     const whole = disruptions.findLast(({ startMs }) => startMs <= outage.startMs) ?? outage;
     const time = { fromMs: outage.startMs, toMs: outage.lastFailedMs + timeoutMs };
     const hasOnlyTimeouts = [...outage.failureKinds.keys()].every((kind) => kind === 'timeout');
+    const server = samples.find(({ atMs }) => atMs === outage.startMs)?.answeredBy;
     return (
       hasOnlyTimeouts &&
       isEvidenceThroughout(saturated, time) &&
-      (wasApiOnlySlow(record, whole, time, timeoutMs) ||
+      (wasApiOnlySlow(record, whole, time, timeoutMs, server) ||
         (capability === 'dns' && wasDnsLate(record, time, timeoutMs)))
     );
   });
@@ -114,8 +116,15 @@ function findLabStalls(
 /**
  * Whether the API was only slow: the VIP and the etcd leader stayed in place, and the probe with the long timeout got every answer.
  * @param disruption the disruption that contains `time`
+ * @param server the apiserver to which the first failed request went, if that is known
  */
-function wasApiOnlySlow(record: ScenarioRecord, disruption: Outage, time: Span, timeoutMs: number): boolean {
+function wasApiOnlySlow(
+  record: ScenarioRecord,
+  disruption: Outage,
+  time: Span,
+  timeoutMs: number,
+  server: string | undefined,
+): boolean {
   const latencySeries = probeSeriesOf(record).find(
     ({ definition }) => definition.capability === 'api-latency',
   );
@@ -124,15 +133,28 @@ function wasApiOnlySlow(record: ScenarioRecord, disruption: Outage, time: Span, 
     didVipOrEtcdLeaderMove(record, { ...time, fromMs: time.fromMs - CAUSE_TO_FAILURE_MS })
   )
     return false;
-  const meanwhile = latencySeries.samples.filter(({ atMs, durationMs }) =>
-    spansOverlap({ fromMs: atMs, toMs: atMs + durationMs }, time),
-  );
-  if (meanwhile.some(({ ok, durationMs }) => !ok || durationMs > MAX_STALL_MS)) return false;
+  if (!hasAnsweredAll(latencySeries.samples, time)) return false;
   // A short stall can fall between two requests of the latency probe. A longer stall must show as late answers, or else requests were lost.
   const isShort =
     spanLengthMs(time) - timeoutMs < latencySeries.definition.intervalMs &&
     disruption.lowerMs <= MAX_STALL_MS;
-  return isShort || isEvidenceThroughout(lateAnswerSpans(latencySeries.samples, timeoutMs), time);
+  if (isShort || isEvidenceThroughout(lateAnswerSpans(latencySeries.samples, timeoutMs), time)) return true;
+  // Behind a balancer, the latency probe may use another apiserver (test/fixtures/runs/cases/stall-behind-a-balancer.jsonl.gz).
+  const { samples: direct = [] } =
+    probeSeriesOf(record).find(
+      ({ definition }) => definition.capability === 'apiserver' && definition.host === server,
+    ) ?? {};
+  return (
+    disruption.lowerMs <= MAX_STALL_MS &&
+    hasAnsweredAll(direct, time) &&
+    isEvidenceThroughout(lateAnswerSpans(direct, timeoutMs), time)
+  );
+}
+
+function hasAnsweredAll(samples: readonly Sample[], time: Span): boolean {
+  return samples
+    .filter(({ atMs, durationMs }) => spansOverlap({ fromMs: atMs, toMs: atMs + durationMs }, time))
+    .every(({ ok, durationMs }) => ok && durationMs <= MAX_STALL_MS);
 }
 
 function lateAnswerSpans(samples: readonly Sample[], timeoutMs: number): Span[] {
