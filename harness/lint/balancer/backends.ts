@@ -66,6 +66,11 @@ const NODE_JOIN_PORTS: Readonly<Record<number, string>> = {
   22623: 'the machine configuration of OpenShift',
 };
 
+function describeServers(servers: BalancerBackend['servers'], templateLine: number | undefined): string {
+  const isLoop = templateLine !== undefined && servers.length === 1 && servers[0]?.mayBeSeveral === true;
+  return isLoop ? 'servers from a loop' : pluralize(servers.length, 'server');
+}
+
 function lintBalancer(balancer: BalancerFile, { distribution }: KnownClusterFacts): RuleSetResult {
   const { file, program, backends, gaps, templateLine } = balancer;
   const serving = findApiBackends([balancer]);
@@ -99,7 +104,7 @@ function lintBalancer(balancer: BalancerFile, { distribution }: KnownClusterFact
     files: serving.length > 0 ? [file] : [],
     checked: serving.map(
       ({ backend: { name, servers }, where }) =>
-        `${where}: ${program}'s ${name} with ${pluralize(servers.length, 'server')}${distribution ? ` of ${distribution}` : ''}`,
+        `${where}: ${program}'s ${name} with ${describeServers(servers, templateLine)}${distribution ? ` of ${distribution}` : ''}`,
     ),
     notChecked: [
       ...(serving.length === 0 && !balancer.httpProxies
