@@ -1,9 +1,9 @@
 // A whole repository as the input of lint: which files are checked, which are named as unread, and which are only counted.
 import { dirname, relative } from 'node:path';
 import { expect, test } from 'vitest';
-import { loadDesigns } from '../../harness/advise/designs.ts';
-import { lint } from '../../harness/advise/lint-files.ts';
-import { renderLint } from '../../harness/cli/views/lint.ts';
+import { loadDesigns } from '../../advise/designs.ts';
+import { lint } from '../../advise/lint-files.ts';
+import { renderLint } from './lint.ts';
 import {
   edited,
   type Files,
@@ -16,7 +16,7 @@ import {
   SCRIPT,
   VIP,
   written,
-} from './files.ts';
+} from '../../../test/advice/files.ts';
 
 /** Every repository has a README, which is one ignored file. */
 function repository(files: Files): string {
