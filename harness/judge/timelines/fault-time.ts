@@ -38,9 +38,9 @@ function measuredInjectionBounds(
   { observer, series, addresses }: InjectionMeasurements,
 ): readonly [earliestMs?: number | undefined, latestMs?: number | undefined] {
   const { hostsDown = [], hostsComeBack = [], processesDown = [], cuts = [] } = effect;
-  // A clean shutdown takes effect gradually, so it has no single moment to find.
-  if (hostsComeBack.length > 0) return [];
   const isDuring = ({ atMs }: { readonly atMs: number }): boolean => atMs >= fromMs && atMs <= toMs;
+  if (hostsComeBack.length > 0)
+    return hostsComeBack.length === 1 ? [earliestShutdownMs(host, { series, addresses }, isDuring)] : [];
   const isOnly = (name: string): boolean =>
     processesDown.length === 1 && processesDown[0]?.process === name && hostsDown.length === 0;
   if (isOnly('keepalived') && processesDown[0]?.how === 'stopped') {
@@ -71,4 +71,34 @@ function measuredInjectionBounds(
   );
   // Only a power cut stops everything on a host at the same time, so only then does the first failed sample give an upper bound.
   return [lastAnswerMs, isOff ? Math.min(...silencesMs) : undefined];
+}
+
+/**
+ * A clean shutdown takes effect gradually, so only its beginning has a bound: it has not begun while the host's apiserver answers, the host
+ * keeps the VIP, and no client fails (test/fixtures/runs/cases/slow-reboot-command.jsonl.gz).
+ */
+function earliestShutdownMs(
+  host: string,
+  { series, addresses }: Omit<InjectionMeasurements, 'observer'>,
+  isDuring: (event: { readonly atMs: number }) => boolean,
+): number {
+  const earliestOf = ({ atMs, uncertaintyMs = 0 }: Pick<Sample, 'atMs' | 'uncertaintyMs'>): number =>
+    atMs - uncertaintyMs;
+  const answers = series
+    .filter(({ definition }) => definition.capability === 'apiserver' && definition.host === host)
+    .flatMap(({ samples }) => samples.filter((one) => one.ok && isDuring(one)));
+  // A series may have failed since its previous sample.
+  const failuresMs = series
+    .filter(({ definition }) => definition.capability === 'api')
+    .flatMap(({ definition, samples }) =>
+      samples.filter((one) => !one.ok && isDuring(one)).map((one) => earliestOf(one) - definition.intervalMs),
+    );
+  const releases = addresses.filter(
+    (one) => one.host === host && !one.present && one.source === 'event' && isDuring(one),
+  );
+  return Math.min(
+    Math.max(...answers.map(earliestOf)),
+    ...failuresMs,
+    ...releases.map((one) => earliestOf(one) - ADVERT_TO_RELEASE_MS),
+  );
 }
