@@ -66,9 +66,14 @@ export async function snapshotThroughHosts(
   };
   const state = readControlPlaneState(cluster);
   const basics = readNodesAndPrograms(access.api, coverage);
-  const [objects, answers, onHosts] = await Promise.all([
+  const throughApi = Promise.all([
     basics.then((read) => readApiObjectSections(access.api, read, coverage)),
     basics.then((read) => readApiserverCheckResults(access, read, coverage)),
+  ]);
+  // The hosts of a lab share the cores of one machine, where their inspection would make the requests to the API time out.
+  if (topology.cluster.isLab) await Promise.all([throughApi, state]);
+  const [[objects, answers], onHosts] = await Promise.all([
+    throughApi,
     readHostSections(cluster, state, coverage, extent),
   ]);
   const { lostFlags, ...others } = objects;
