@@ -61,7 +61,8 @@ function lengthMs(events: readonly JournalEvent[]): number {
   const [injected, healed] = ['fault.injected', 'fault.healed'].map((wanted) =>
     events.find(({ type }) => type === wanted),
   );
-  return (healed?.atMs ?? NaN) - (injected?.atMs ?? NaN);
+  // The event is written after the fault's time has begun to count.
+  return (healed?.atMs ?? NaN) - (injected?.type === 'fault.injected' ? injected.fromMs : NaN);
 }
 
 test('the body learns from the model whether its faults take the quorum', async () => {

@@ -46,6 +46,9 @@ describe('the good run', () => {
     // Its record has no questions.
     names.delete('survivor-did-its-job');
     names.delete('answers-right');
+    // It has no application of the user's.
+    names.delete('application-recovered');
+    names.delete('your-checks');
     // The fault is too short.
     names.delete('other-nodes-ready');
     expect([...names].toSorted()).toEqual(scenario.checks.map(({ name }) => name).toSorted());
