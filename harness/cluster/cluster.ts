@@ -248,12 +248,6 @@ export class Cluster {
     return hostname === undefined ? undefined : ((await this.hostsByHostname())[hostname] ?? hostname);
   }
 
-  /** Returns the nodes of the running pods that have these labels. */
-  async nodesOfPods(namespace: string, labelSelector: string): Promise<readonly string[]> {
-    const pods = await listPods(this, { namespace, labelSelector, fieldSelector: 'status.phase=Running' });
-    return pods.flatMap(({ metadata, spec }) => (metadata?.deletionTimestamp ? [] : (spec?.nodeName ?? [])));
-  }
-
   /** Deletes the leases of a stopped controller-manager and scheduler, so that the next leaders need not wait for the leases to expire. */
   async endLeadership(): Promise<void> {
     for (const lease of ['kube-controller-manager', 'kube-scheduler']) {

@@ -1,5 +1,7 @@
 // Targets such as "pods:shop/app=db,role=master", which stand for the hosts of the pods with these labels.
 import type { Cluster } from '../cluster/cluster.ts';
+import { listPods } from '../kube/calls.ts';
+import type { KubeApi } from '../kube/client.ts';
 import { HoldfastError, UsageError } from '../util/errors.ts';
 
 const LABEL_PATTERN = String.raw`[\w./-]+(?:==?|!=)[\w.-]*`;
@@ -28,16 +30,33 @@ export function parsePodTarget(target: string): readonly [namespace: string, lab
   });
 }
 
+/** The API of a running cluster, or the assumptions of a preview. */
+export type PodLookup =
+  KubeApi | { readonly nodesOfPods: (namespace: string, labels: string) => Promise<readonly string[]> };
+
+/** Returns the nodes of the running pods that have these labels. */
+export async function nodesOfPods(
+  lookup: PodLookup,
+  namespace: string,
+  labelSelector: string,
+): Promise<readonly string[]> {
+  if ('nodesOfPods' in lookup) return lookup.nodesOfPods(namespace, labelSelector);
+  const pods = await listPods(lookup, { namespace, labelSelector, fieldSelector: 'status.phase=Running' });
+  return pods.flatMap(({ metadata, spec }) => (metadata?.deletionTimestamp ? [] : (spec?.nodeName ?? [])));
+}
+
 /**
  * @param away hosts that are off or frozen, whose pods keep their former labels
  * @throws HoldfastError if no pod matches, or if one runs on a node that holdfast does not know
  */
 export async function hostsOfPodTarget(
-  cluster: Pick<Cluster, 'topology' | 'nodesOfPods'>,
+  cluster: Pick<Cluster, 'topology'> & PodLookup,
   target: string,
   away: readonly string[],
 ): Promise<readonly string[]> {
-  const nodes = (await cluster.nodesOfPods(...parsePodTarget(target))).filter((node) => !away.includes(node));
+  const nodes = (await nodesOfPods(cluster, ...parsePodTarget(target))).filter(
+    (node) => !away.includes(node),
+  );
   if (nodes.length === 0) throw new HoldfastError(`no running pod matches ${target}`);
   const { hosts, name } = cluster.topology;
   const unknown = nodes.find((node) => hosts.every((host) => host.name !== node));

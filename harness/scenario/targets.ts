@@ -7,16 +7,19 @@ import { hostAliases } from '../domain/topology/host-names.ts';
 import { isZoneTarget, hostsByZoneTarget } from '../domain/zones.ts';
 import { EnvironmentError, HoldfastError, UsageError } from '../util/errors.ts';
 import { unknownNameError } from '../util/suggest.ts';
-import { hostsOfPodTarget, isPodTarget, parsePodTarget, splitTargetList } from './pod-targets.ts';
+import {
+  hostsOfPodTarget,
+  isPodTarget,
+  parsePodTarget,
+  type PodLookup,
+  splitTargetList,
+} from './pod-targets.ts';
 
 /** Returns the next random number in [0, 1), derived from the seed of the run. */
 export type RandomSource = () => number;
 
 /** Finds the hosts that have a role, either in the running cluster or from the topology alone. */
-export type RoleLookup = Pick<
-  Cluster,
-  'topology' | 'vipHolders' | 'etcdLeader' | 'leaseHolder' | 'nodesOfPods'
->;
+export type RoleLookup = Pick<Cluster, 'topology' | 'vipHolders' | 'etcdLeader' | 'leaseHolder'> & PodLookup;
 
 export interface TargetContext {
   readonly cluster: RoleLookup;

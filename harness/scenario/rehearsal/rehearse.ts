@@ -7,6 +7,7 @@ import { unknownNameError } from '../../util/suggest.ts';
 import { hostsForPods } from '../assumed-roles.ts';
 import type { DeclaredFault } from '../declared-faults.ts';
 import type { OrderedFaults, FaultOrderStep } from '../order.ts';
+import { nodesOfPods } from '../pod-targets.ts';
 import type { PlannedFault } from '../safety/refusals.ts';
 import type { RandomSource, RoleLookup, Target } from '../targets.ts';
 import { computeForAllChoices, type ChooseOption } from './alternatives.ts';
@@ -177,7 +178,7 @@ async function simulateInjection(
     etcdLeader: () => leaderOf('etcd'),
     leaseHolder: (lease) => leaderOf(lease as LeaderElectedProgram),
     nodesOfPods: async (namespace, labels) => {
-      const present = await who.nodesOfPods(namespace, labels);
+      const present = await nodesOfPods(who, namespace, labels);
       if (present.length === 0 || (isLive && !branch.hasHealed && branch.standing.length === 0))
         return present;
       // The model does not know where an application moves its labels. It assumes that the two ends of a link differ.
