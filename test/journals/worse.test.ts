@@ -103,7 +103,9 @@ function expectLimitBroken(harm: Harm, { record, changed }: Worsened, result: Sc
 function expectLongestShown({ violations = [], watched }: ScenarioResult, screen: string): void {
   const [headline = ''] = screen.split('\n');
   if (violations.some(({ harm }) => harm === 'recovery'))
-    expect(headline).toMatch(/did not recover|the VIP ended|did not become ready again|your check ".*" failed/);
+    expect(headline).toMatch(
+      /did not recover|the VIP ended|did not become ready again|your check ".*" failed/,
+    );
   const outages = violations.filter(({ harm, measured }) => harm === 'outage' && measured);
   const longestMs = Math.max(0, ...outages.map(({ disruption }) => disruption?.lowerMs ?? 0));
   const shownMs = [...headline.matchAll(/(?:(\d+) min )?([\d.]+) s\b/g)].map(
