@@ -3,7 +3,13 @@ import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { waitFor } from '../../util/wait.ts';
-import { INTERVAL_MS, ProbeBench, series, TIMEOUT_MS } from '../../../test/support/probes/probe-bench.ts';
+import {
+  IMPATIENT,
+  INTERVAL_MS,
+  ProbeBench,
+  series,
+  TIMEOUT_MS,
+} from '../../../test/support/probes/probe-bench.ts';
 import { ScriptedApi } from '../../../test/support/probes/scripted-api.ts';
 import { makeCertificate, SLOW_MS } from '../../../test/support/probes/scripted-servers.ts';
 
@@ -102,7 +108,7 @@ describe('a failing target', () => {
     const [plain, secure] = [await bench.server(), await bench.server(bench.certificate)];
     plain.behaviour = secure.behaviour = behaviour;
     // Longer than the delay of the slow server, so that samples do not queue.
-    const more = { intervalMs: 200 };
+    const more = { intervalMs: 200, ...(kind === 'timeout' && IMPATIENT) };
     const probes = await bench.start([
       series('http-new', plain, more),
       series('http-reused', plain, { ...more, connection: 'reused' }),
@@ -136,8 +142,8 @@ describe('a failing target', () => {
     const bench = await ProbeBench.make();
     const target = await bench.server();
     const probes = await bench.start([
-      series('new', target),
-      series('reused', target, { connection: 'reused' }),
+      series('new', target, IMPATIENT),
+      series('reused', target, { ...IMPATIENT, connection: 'reused' }),
     ]);
     target.behaviour = 'hanging';
     const fromMs = bench.clock.now();
@@ -172,7 +178,7 @@ describe('a failing target', () => {
   it('that recovers from hanging succeeds on a persistent connection within one timeout', async () => {
     const bench = await ProbeBench.make();
     const target = await bench.server();
-    const probes = await bench.start([series('reused', target, { connection: 'reused' })]);
+    const probes = await bench.start([series('reused', target, { ...IMPATIENT, connection: 'reused' })]);
     target.behaviour = 'hanging';
     await sleep(500);
     // Too slow for samples that have already waited.

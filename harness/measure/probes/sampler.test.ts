@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import { INTERVAL_MS, ProbeBench, series } from '../../../test/support/probes/probe-bench.ts';
+import { IMPATIENT, INTERVAL_MS, ProbeBench, series } from '../../../test/support/probes/probe-bench.ts';
 import type { JournalEvent, ProbesStarted } from '../../record/events.ts';
 import { bundleProgram } from '../../util/processes/bundle.ts';
 import { waitFor } from '../../util/wait.ts';
@@ -50,7 +50,7 @@ describe('the prober', () => {
   it('finishes running samples when stopped, and reports that holdfast stopped it', async () => {
     const bench = await ProbeBench.make();
     const target = await bench.server();
-    const probes = await bench.start([series('a', target)]);
+    const probes = await bench.start([series('a', target, IMPATIENT)]);
     target.behaviour = 'hanging';
     await sleep(150);
     await probes.stop();

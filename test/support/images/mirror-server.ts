@@ -1,13 +1,17 @@
 // A local release mirror for tests, with configurable misbehaviour.
+import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join, normalize } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 export interface Misbehaviour {
   /** Closes the connection after a number of bytes, for the first responses. */
   readonly cut?: { readonly afterBytes: number; readonly times: number };
+  /** A cut waits for this, because a client discards what it has not read when its connection breaks. Default: 250 ms. */
+  readonly untilStored?: (bytes: number) => Promise<void>;
   /** Sends only the headers for paths with this ending. */
   readonly stallsAt?: string;
   /** Always sends the whole file. */
@@ -77,6 +81,8 @@ async function answer(
   const isCut = size - start > afterBytes && mayCut();
   const body = createReadStream(join(folder, path), { start, ...(isCut && { end: start + afterBytes - 1 }) });
   body.pipe(response, { end: !isCut });
-  // Closes the connection before the body is complete, when the client has read what was sent.
-  if (isCut) body.once('end', () => setTimeout(() => response.destroy(), 250));
+  if (!isCut) return;
+  await once(body, 'end');
+  await (misbehaviour.untilStored?.(start + afterBytes) ?? sleep(250));
+  response.destroy();
 }

@@ -26,6 +26,8 @@ import { sharedClocks } from './shared-clocks.ts';
 
 export const INTERVAL_MS = 50;
 export const TIMEOUT_MS = 300;
+/** For a series that is meant to time out. The others wait for 5 s, because a busy machine can need more than this for a handshake. */
+export const IMPATIENT = { timeoutMs: TIMEOUT_MS } as const;
 
 export class ProbeBench {
   readonly clock = createRunClock(clockOriginNow());
@@ -111,7 +113,7 @@ export function series(
     url: `${kind}://127.0.0.1:${port}/readyz`,
     connection: 'new',
     intervalMs: INTERVAL_MS,
-    timeoutMs: TIMEOUT_MS,
+    timeoutMs: 5_000,
     capability: 'api',
     ...more,
   };

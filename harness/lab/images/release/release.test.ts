@@ -55,8 +55,17 @@ async function fetchFrom(mirror: ReleaseMirror, retries = 5): Promise<ReleaseArt
   });
 }
 
+async function untilStored(bytes: number): Promise<void> {
+  const isStored = async (): Promise<boolean> => {
+    const parts = (await readdir(place.storeFolder)).filter((name) => name.endsWith('.part'));
+    const statuses = await Promise.all(parts.map((name) => stat(join(place.storeFolder, name))));
+    return statuses.some(({ size }) => size === bytes);
+  };
+  await vi.waitUntil(() => isStored().catch(() => false), { timeout: 10_000 });
+}
+
 async function serve(misbehaviour?: Misbehaviour): Promise<MirrorServer> {
-  const server = await startMirror(place.folder, misbehaviour);
+  const server = await startMirror(place.folder, { ...misbehaviour, untilStored });
   onTestFinished(() => server.close());
   return server;
 }

@@ -44,7 +44,7 @@ describe.each(PROTOCOLS)('a sample over HTTP/%s', (version, protocol) => {
     const server = await bench.server(bench.certificate, options);
     const servers = { [fingerprintOf(bench.certificate.cert)]: 'a.master' };
     server.behaviour = 'hanging';
-    const probes = await bench.start([series('new', server, secure)], { servers });
+    const probes = await bench.start([series('new', server, { ...secure, timeoutMs: 1_000 })], { servers });
     await probes.stop();
     for (const sample of bench.samples()) {
       expect(sample.failure).toBe('timeout');
@@ -60,14 +60,12 @@ describe.each(PROTOCOLS)('a sample over HTTP/%s', (version, protocol) => {
     const known = await bench.server(bench.certificate, options);
     const stranger = await bench.server(other, options);
     const servers = { [fingerprintOf(bench.certificate.cert)]: 'a.master' };
-    // On a busy machine, an answer can take longer than the usual timeout.
-    const patient = { ...secure, timeoutMs: 5_000 };
     const probes = await bench.start(
       [
-        series('known', known, patient),
-        series('kept', known, { ...patient, connection: 'reused' }),
-        series('stranger', stranger, patient),
-        series('plain', await bench.server(), { timeoutMs: 5_000 }),
+        series('known', known, secure),
+        series('kept', known, { ...secure, connection: 'reused' }),
+        series('stranger', stranger, secure),
+        series('plain', await bench.server()),
       ],
       { servers, caPem },
     );
@@ -88,16 +86,11 @@ describe.each(PROTOCOLS)('a sample over HTTP/%s', (version, protocol) => {
       await bench.server(bench.certificate, options),
       await bench.server(bench.certificate),
     ];
-    const kept = { ...secure, timeoutMs: 5_000, connection: 'reused' } as const;
+    const kept = { ...secure, connection: 'reused' } as const;
     const probes = await bench.start(
       [
         series('vip', behindVip, kept),
-        series('direct', direct, {
-          kind: 'https',
-          timeoutMs: 5_000,
-          capability: 'apiserver',
-          host: 'a.master',
-        }),
+        series('direct', direct, { kind: 'https', capability: 'apiserver', host: 'a.master' }),
       ],
       { servers: { '00': 'a.master' } },
     );

@@ -1,7 +1,7 @@
 // The real prober against a small UDP server with known answers.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import { ProbeBench, series, TIMEOUT_MS } from '../../../../test/support/probes/probe-bench.ts';
+import { IMPATIENT, ProbeBench, series, TIMEOUT_MS } from '../../../../test/support/probes/probe-bench.ts';
 import type { ScriptedDnsServer } from '../../../../test/support/probes/scripted-servers.ts';
 import type { ProbeDefinition } from '../../../record/events.ts';
 
@@ -35,7 +35,8 @@ describe('a DNS server', () => {
     const bench = await ProbeBench.make();
     const server = await bench.dnsServer();
     if (behaviour) server.behaviour = behaviour;
-    await (await bench.start([dns('dns', server, { connection: 'reused' })])).stop();
+    const more = { connection: 'reused', ...(kind === 'timeout' && IMPATIENT) } as const;
+    await (await bench.start([dns('dns', server, more)])).stop();
     expect(bench.kinds('dns')).toEqual(new Set([kind]));
     expect([server.queries > 1, server.clientPorts.size]).toEqual([true, 1]);
   });
@@ -57,7 +58,7 @@ describe('a DNS server', () => {
     const bench = await ProbeBench.make();
     const server = await bench.dnsServer();
     server.behaviour = 'silent';
-    const probes = await bench.start([dns('dns', server)]);
+    const probes = await bench.start([dns('dns', server, IMPATIENT)]);
     await probes.stop();
     expect(bench.kinds('dns')).toEqual(new Set(['timeout']));
     for (const { durationMs } of bench.samples('dns')) {

@@ -3,7 +3,13 @@ import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createServer } from 'node:tls';
 import { describe, expect, it } from 'vitest';
-import { INTERVAL_MS, ProbeBench, series, TIMEOUT_MS } from '../../../../test/support/probes/probe-bench.ts';
+import {
+  IMPATIENT,
+  INTERVAL_MS,
+  ProbeBench,
+  series,
+  TIMEOUT_MS,
+} from '../../../../test/support/probes/probe-bench.ts';
 import {
   makeCertificate,
   type ScriptedServer,
@@ -37,8 +43,7 @@ describe('a healthy HTTP/2 server', () => {
   it('that is slow answers samples on a persistent connection concurrently', async () => {
     const bench = await ProbeBench.make();
     const server = await bench.server(bench.certificate, { http2: true });
-    const patient = { connection: 'reused', timeoutMs: 1000 } as const;
-    const probes = await bench.start([h2('reused', server, patient)]);
+    const probes = await bench.start([h2('reused', server, { connection: 'reused', timeoutMs: 1000 })]);
     server.behaviour = 'slow';
     const slowMs = bench.clock.now();
     await sleep(1200);
@@ -91,7 +96,7 @@ describe('a failing HTTP/2 server', () => {
     const fresh = await bench.server(bench.certificate, { http2: true });
     const kept = await bench.server(bench.certificate, { http2: true });
     fresh.behaviour = kept.behaviour = behaviour;
-    const more = { intervalMs: 200 };
+    const more = { intervalMs: 200, ...(kind === 'timeout' && IMPATIENT) };
     const probes = await bench.start([
       h2('new', fresh, more),
       h2('reused', kept, { ...more, connection: 'reused' }),
@@ -155,7 +160,7 @@ describe('a failing HTTP/2 server', () => {
   it('that hangs loses its connection at the first timeout, and succeeds again within another one', async () => {
     const bench = await ProbeBench.make();
     const server = await bench.server(bench.certificate, { http2: true });
-    const probes = await bench.start([h2('reused', server, { connection: 'reused' })]);
+    const probes = await bench.start([h2('reused', server, { ...IMPATIENT, connection: 'reused' })]);
     server.behaviour = 'hanging';
     await sleep(2.5 * TIMEOUT_MS);
     server.behaviour = 'slow';
@@ -174,7 +179,7 @@ describe('a failing HTTP/2 server', () => {
   it('that answers only some requests keeps its connection, and only the others fail', async () => {
     const bench = await ProbeBench.make();
     const server = await bench.server(bench.certificate, { http2: true });
-    const probes = await bench.start([h2('reused', server, { connection: 'reused' })]);
+    const probes = await bench.start([h2('reused', server, { ...IMPATIENT, connection: 'reused' })]);
     server.behaviour = 'half hanging';
     await sleep(3 * TIMEOUT_MS);
     await probes.stop();
