@@ -76,6 +76,18 @@ test.each([
   expect(textOf(lost, { pods: podsOf({ a: { on: 'w-3' } }, { nodes }) })).toContain(text);
 });
 
+test.each<[App, string]>([
+  [
+    { on: 'w-3', kind: 'StatefulSet' },
+    'cannot tell for how long it is replaced only if the cloud deletes the Node',
+  ],
+  [{ on: 'w-3', kind: 'StatefulSet', volumes: LOCAL }, 'down until it returns its volume is local'],
+  [{ on: 'w-3', kind: 'Pod' }, 'down until it returns no controller replaces it'],
+])('a cloud may delete the Node of %j', (a, text) => {
+  const nodes = NAMES.map((name) => ({ ...node(name), isInCloud: true as const }));
+  expect(textOf('w-3', { pods: podsOf({ a }, { nodes }) })).toMatch(new RegExp(`^No: .*${text}`));
+});
+
 test('a lost webhook delays the pods that it admits, and blocks them if it must admit its own', () => {
   const webhook = { name: 'policy', namespaces: ['shop'], isConditional: false, backends: ['shop/hook-0'] };
   const lossOf = (selector = {}) => {

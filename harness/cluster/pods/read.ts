@@ -184,6 +184,9 @@ async function readPodTemplates(api: KubeApi): Promise<PodTemplates> {
   return { workloads: new Map(all.map((one) => [`${one.kind} ${one.name}`, one])), unread };
 }
 
+/** k3s, RKE2 and kind set a providerID on any machine, but never delete a Node. */
+const CLOUD_PROVIDER_ID_PATTERN = /^(?!(k3s|rke2|kind):)./;
+
 function toPodNode({ metadata, spec, status }: k8s.V1Node): PodNode {
   const isCordoned = spec?.unschedulable === true;
   const taints = (spec?.taints ?? [])
@@ -196,5 +199,6 @@ function toPodNode({ metadata, spec, status }: k8s.V1Node): PodNode {
     allocatable: parseResources(status?.allocatable),
     isReady: hasReadyCondition(status),
     isCordoned,
+    ...(CLOUD_PROVIDER_ID_PATTERN.test(spec?.providerID ?? '') && { isInCloud: true }),
   };
 }

@@ -33,6 +33,8 @@ export interface PodNode {
   readonly allocatable: ResourceAmounts;
   readonly isReady: boolean;
   readonly isCordoned: boolean;
+  /** Set if a cloud provider manages the node. It deletes the Node and its pods if the instance no longer exists. */
+  readonly isInCloud?: true;
 }
 
 export interface WorkloadFacts {

@@ -172,8 +172,19 @@ class ReschedulingSimulation {
         ? 'its volume stays attached to the dead node'
         : undefined);
     if (because !== undefined)
-      this.#replacements.set(pod, { because, doubt: customControllerCaveat(workload) });
+      this.#replacements.set(pod, {
+        because,
+        doubt: customControllerCaveat(workload) ?? this.#cloudCaveat(one),
+      });
     return because === undefined;
+  }
+
+  /** The deletion of a Node frees its pods as a drain does. That does not help a pod whose volume no other node can use. */
+  #cloudCaveat(one: DisplacedPod): string | undefined {
+    if (!one.resident.node.isInCloud || whyNotReplaced(one.workload, true) !== undefined) return undefined;
+    return this.#scheduler.nodesFor(one) === 'volume'
+      ? undefined
+      : 'it is replaced only if the cloud deletes the Node';
   }
 
   /** @returns whether the pod's replacement was placed on a node */
