@@ -7,6 +7,7 @@ import { createLocalFileReaders } from '../config/keepalived/keepalived-scripts.
 import { vipFromSettings } from '../config/kube-vip/settings.ts';
 import { isPlaceholderValue } from '../config/placeholders.ts';
 import { clusterFactsOfDistribution } from '../lint/cluster-facts.ts';
+import { isReadCompletely } from '../domain/balancer.ts';
 import { vipCandidateHosts } from '../domain/description.ts';
 import type { KnownClusterFacts } from '../domain/snapshot.ts';
 import type { VrrpInstance } from '../domain/vrrp.ts';
@@ -67,11 +68,8 @@ function clusterFactsFromFiles(
 function portsOfApiBalancers(balancers: ClusterFiles['balancers']): readonly number[] | undefined {
   const serving = findApiBackends(balancers);
   const isComplete = serving.every(
-    ({ balancer: { gaps, templateLine }, backend: { frontends } }) =>
-      gaps.length === 0 &&
-      templateLine === undefined &&
-      frontends.length > 0 &&
-      frontends.every(({ ports }) => ports.length > 0),
+    ({ balancer, backend: { frontends } }) =>
+      isReadCompletely(balancer) && frontends.length > 0 && frontends.every(({ ports }) => ports.length > 0),
   );
   return serving.length > 0 && isComplete ? serving.flatMap(({ balancer }) => balancer.ports) : undefined;
 }

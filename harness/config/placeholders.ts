@@ -2,9 +2,9 @@
 // misread their braces.
 import { UsageError } from '../util/errors.ts';
 
-/** Matches a line with a condition or loop of Jinja, Go templates, Terraform or ERB. */
+/** Matches a line with a condition or loop of Jinja, Go templates, Terraform, ERB or a shell's here-document. */
 const TEMPLATE_CONTROL_PATTERN =
-  /^\s*(\{%|%\{~?\s*(if|for|else|end)|<%[- ]|\{\{-?\s*(if|else|end|range|with|define|include|toYaml)\b).*$/m;
+  /^\s*(\{%|%\{~?\s*(if|for|else|end)|<%[- ]|\$\(\s*(for|while|if)\s|\{\{-?\s*(if|else|end|range|with|define|include|toYaml)\b).*$/m;
 const GENERATING_LINE_PATTERN = /^\s*(\{\{.*\}\}|\$\{.*\})\s*$/;
 const PLACEHOLDER_PATTERN = /\$?\{\{[^{}\n]*\}\}|\$\{[^{}\n]*\}/g;
 

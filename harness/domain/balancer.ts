@@ -21,6 +21,11 @@ export interface BalancerFile {
   readonly refusals: readonly RejectedConfigLine[];
 }
 
+/** Whether no variable or template can hide a server or a port of the file. */
+export function isReadCompletely({ gaps, templateLine }: BalancerFile): boolean {
+  return gaps.length === 0 && templateLine === undefined;
+}
+
 /** A configuration line that prevents the load balancer from starting. */
 export interface RejectedConfigLine {
   readonly line: number;

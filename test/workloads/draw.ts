@@ -83,7 +83,7 @@ export function drawSet(set: string, seed: number, backend: Backend): DrawnSet {
   };
 }
 
-/** Gives some workloads of a set a disruption budget. A budget may also cover two workloads, one of which may have its own. */
+/** Adds random disruption budgets to a set. Some budgets cover two workloads, so a pod can have two budgets. */
 export function withDrawnBudgets(set: DrawnSet, seed: number): DrawnSet {
   const dice = new Dice(seed);
   const budget = (apps: readonly string[]): Manifest => [

@@ -121,6 +121,11 @@ test.each([
   ],
   ['cp.yaml', edited(TALOS, 'type: ', 'type:\u00a0'), 'cp.yaml:2:8: found a no-break space'],
   ['up.sh', 'k3s server\0', 'up.sh is not a text file'],
+  [
+    'lb.sh',
+    'cat > haproxy.cfg <<END\nbackend api\n$(for h in a b; do echo "server $h $h:6443"; done)\nEND\n',
+    'lb.sh: it has settings of HAProxy',
+  ],
   ['init.tf', 'config = {\n  cluster-init = true\n}\n', 'init.tf: it has settings of k3s'],
   [
     'play.yml',

@@ -29,7 +29,7 @@ const EVIDENCE: readonly (readonly [ConfiguredProgram, ...RegExp[]])[] = [
   [
     'HAProxy',
     /^[ \t]*(backend|listen)[ \t]+([\w.-]+([ \t]+\S*:\d+)?[ \t]*$|[\w.-]*(\{\{|\$|<)[^\n;]*$)/m,
-    /^[ \t]*(server[ \t]+\S+[ \t][^\n;]*[:{$][^\n;]*$|balance[ \t]+(roundrobin|leastconn|source|first))/m,
+    /^[ \t]*(server[ \t]+\S+[ \t][^\n;]*[:{$][^\n;]*$|balance[ \t]+(roundrobin|leastconn|source|first))|["'}][ \t]*server[ \t][^\n;]*:[\d{$]/m,
     API_PATTERN,
   ],
   ['nginx', /^[ \t]*proxy_pass\s/m, /\b1?6443\b/],

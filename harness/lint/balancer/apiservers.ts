@@ -1,7 +1,12 @@
 // Checks a load balancer against the apiservers behind it: whether it has all of them, and what the loss of one does to keepalived's check.
 import ipaddr from 'ipaddr.js';
 import { findApiBackends } from '../../config/haproxy/api-backends.ts';
-import type { BackendServer, BalancerBackend, BalancerFile } from '../../domain/balancer.ts';
+import {
+  type BackendServer,
+  type BalancerBackend,
+  type BalancerFile,
+  isReadCompletely,
+} from '../../domain/balancer.ts';
 import { type Description, type HostPlan, hostsWithRole } from '../../domain/description.ts';
 import type { LintFinding } from '../../domain/finding.ts';
 import type { TrackScript, VrrpInstance } from '../../domain/vrrp.ts';
@@ -39,7 +44,7 @@ export const CHECK_THROUGH_BALANCER_RULES = defineRuleSet({
 
 /** Finds apiservers whose server line is missing or disabled, or has a wrong address or port. */
 function lintMissingApiservers(balancer: BalancerFile, design: Description): LintFinding[] {
-  if (balancer.gaps.length > 0 || balancer.templateLine !== undefined) return [];
+  if (!isReadCompletely(balancer)) return [];
   const { apiPort } = design.cluster;
   const masters = hostsWithRole(design, 'master');
   const isOn = ({ address }: BackendServer, host: HostPlan): boolean =>

@@ -1,6 +1,6 @@
 // Finds weaknesses and mistakes in the backends of HAProxy and the upstreams of nginx that serve the API.
 import { findApiBackends, isApiBackend } from '../../config/haproxy/api-backends.ts';
-import type { BalancerBackend, BalancerFile } from '../../domain/balancer.ts';
+import { type BalancerBackend, type BalancerFile, isReadCompletely } from '../../domain/balancer.ts';
 import type { LintFinding } from '../../domain/finding.ts';
 import type { KnownClusterFacts } from '../../domain/snapshot.ts';
 import { pluralize } from '../../util/text.ts';
@@ -74,7 +74,7 @@ function describeServers(servers: BalancerBackend['servers'], templateLine: numb
 function lintBalancer(balancer: BalancerFile, { distribution }: KnownClusterFacts): RuleSetResult {
   const { file, program, backends, gaps, templateLine } = balancer;
   const serving = findApiBackends([balancer]);
-  const isPartial = gaps.length > 0 || templateLine !== undefined;
+  const isPartial = !isReadCompletely(balancer);
   const findings = serving.flatMap(({ backend, where }) =>
     [
       ...lintBackendServers(backend, balancer.verify, isPartial),
@@ -108,7 +108,7 @@ function lintBalancer(balancer: BalancerFile, { distribution }: KnownClusterFact
     ),
     notChecked: [
       ...(serving.length === 0 && !balancer.httpProxies
-        ? [`no backend in ${file} serves the Kubernetes API`]
+        ? [`${templateLine === undefined ? 'no' : 'whether a'} backend in ${file} serves the Kubernetes API`]
         : joinBackends),
       ...(templateLine === undefined
         ? []

@@ -1,6 +1,6 @@
 // Finds load balancers that some clients cannot use, and those that suggest a control plane without a third host.
 import { findApiBackends } from '../../config/haproxy/api-backends.ts';
-import type { BalancerFile } from '../../domain/balancer.ts';
+import { type BalancerFile, isReadCompletely } from '../../domain/balancer.ts';
 import type { LintFinding } from '../../domain/finding.ts';
 import { defineRuleSet, weaknessRule } from '../rule.ts';
 
@@ -50,7 +50,7 @@ function lintTlsTermination(balancer: BalancerFile, isForwarded: boolean): LintF
 }
 
 function lintTwoApiservers(balancer: BalancerFile): LintFinding[] {
-  if (balancer.gaps.length > 0 || balancer.templateLine !== undefined) return [];
+  if (!isReadCompletely(balancer)) return [];
   return findApiBackends([balancer]).flatMap(({ backend: { name, servers }, where }) => {
     const isPair = servers.length === 2 && new Set(servers.map(({ address }) => address)).size === 2;
     if (!isPair || servers.some(({ mayBeSeveral }) => mayBeSeveral)) return [];

@@ -52,7 +52,7 @@ export interface AffectedWorkload extends Pick<
   readonly budgets: readonly ExposedBudget[];
 }
 
-/** The smallest number of pods of which a majority survives the loss of one. */
+/** With fewer pods, the loss of one always costs the majority. */
 const MIN_QUORUM_SIZE = 3;
 
 /** Returns the workloads that lose ready pods. This is cheap, because it does not simulate scheduling. */
