@@ -14,6 +14,12 @@ import {
   secretCheckIfSupported,
   createTokenCheck,
 } from './apiserver-checks.ts';
+import {
+  type CheckSender,
+  LONG_REQUEST_TIMEOUT_MS,
+  retryFailedChecks,
+  SOCKETS_PER_APISERVER,
+} from './retries.ts';
 
 export interface ApiserverAccess {
   /** A client for any working apiserver. */
@@ -28,16 +34,7 @@ export interface ApiserverAccess {
 }
 
 const MAX_KUBELETS_CHECKED = 16;
-/** The number of concurrent requests to each apiserver. */
-const SOCKETS_PER_APISERVER = 8;
 const REQUEST_TIMEOUT_MS = 3_000;
-/** The longer timeout for TLS handshakes and for retries of failed requests. */
-const LONG_REQUEST_TIMEOUT_MS = 5_000;
-/**
- * A forwarded request is retried for long enough to get the apiserver's own result. The apiserver gives up on a webhook or a connection
- * attempt after at most 30 s, and on a dead HTTP/2 connection after 45 s.
- */
-const FORWARDED_REQUEST_TIMEOUT_MS = 50_000;
 const READINESS_CHECK: ApiserverCheck = { kind: 'ready', about: '', path: '/readyz' };
 
 interface ApiserverHandshakes {
@@ -83,21 +80,34 @@ export async function checkApiservers(
     );
     if (kubelets.length === MAX_KUBELETS_CHECKED && first.flat().length > 0)
       coverage.checked.push(describeSample(kubelets.length, nodes.length, 'kubelet'));
-    const asked = handshakes.map(async (one, index) => {
-      const client = clients[index];
-      const version =
-        client && (await getObjectIfExists<k8s.VersionInfo>(client, '/version').catch(() => undefined));
-      const answers = await retryFailedChecks(access, one, {
-        questions,
-        own: first[index] ?? [],
-        all: first,
-      });
-      return { ...one.server, version: version?.gitVersion, answers: [...one.certificates, ...answers] };
-    });
-    return await Promise.all(asked);
+    const [versions, answers] = await Promise.all([
+      Promise.all(clients.map(async (client) => client && readVersion(client))),
+      retryFailedChecks(checkSenderFor(access, handshakes), questions, first),
+    ]);
+    return handshakes.map(({ server, certificates }, index) => ({
+      ...server,
+      version: versions[index],
+      answers: [...certificates, ...(answers[index] ?? [])],
+    }));
   } finally {
     for (const client of clients) client?.close();
   }
+}
+
+async function readVersion(client: KubeClient): Promise<string | undefined> {
+  return (await getObjectIfExists<k8s.VersionInfo>(client, '/version').catch(() => undefined))?.gitVersion;
+}
+
+function checkSenderFor(
+  { clientOf }: ApiserverAccess,
+  handshakes: readonly ApiserverHandshakes[],
+): CheckSender {
+  return async (index, checks, how) => {
+    const one = handshakes[index];
+    if (one?.serverName === undefined) return [];
+    const client = clientOf(one.server, { serverName: one.serverName, ...how });
+    return runApiserverChecks(client, checks, how.sockets).finally(() => client.close());
+  };
 }
 
 /** Requests a token from one apiserver, and returns the check that presents the token to an apiserver. */
@@ -179,42 +189,4 @@ async function runApiserverChecks(
   };
   await Promise.all(Array.from({ length: sockets }, work));
   return answers;
-}
-
-interface FirstAttempt {
-  readonly questions: readonly ApiserverCheck[];
-  readonly own: readonly ApiserverTestResult[];
-  readonly all: readonly (readonly ApiserverTestResult[])[];
-}
-
-/** Retries suspicious failures with a longer timeout, so that one lost request is not reported as a defect. */
-async function retryFailedChecks(
-  { clientOf }: ApiserverAccess,
-  { server, serverName }: ApiserverHandshakes,
-  { questions, own, all }: FirstAttempt,
-): Promise<readonly ApiserverTestResult[]> {
-  const toRetry = questions.filter((_, index) => {
-    const { outcome = 'ok' } = own[index] ?? {};
-    return (
-      outcome === 'silent' || (outcome !== 'ok' && all.some((answers) => answers[index]?.outcome === 'ok'))
-    );
-  });
-  // The long wait would be in vain if the apiserver does not even answer by itself.
-  const isResponsive = own.some(({ kind, outcome }) => kind === 'login' && outcome === 'ok');
-  const forwarded = toRetry.filter(({ nodes }) => isResponsive && nodes !== undefined);
-  const retry = async (some: readonly ApiserverCheck[], timeoutMs: number, sockets: number) => {
-    const client = clientOf(server, { serverName, timeoutMs, sockets });
-    const answers = await runApiserverChecks(client, some, sockets).finally(() => client.close());
-    return some.map((question, index) => [question, answers[index]] as const);
-  };
-  const retried = await Promise.all([
-    retry(forwarded, FORWARDED_REQUEST_TIMEOUT_MS, Math.max(1, forwarded.length)),
-    retry(
-      toRetry.filter((question) => !forwarded.includes(question)),
-      LONG_REQUEST_TIMEOUT_MS,
-      SOCKETS_PER_APISERVER,
-    ),
-  ]);
-  const again = new Map(retried.flat());
-  return questions.flatMap((question, index) => again.get(question) ?? own[index] ?? []);
 }
