@@ -23,20 +23,9 @@ test('with a kubeconfig alone, it is unknown whether keepalived would move the V
   });
 });
 
-/** The recording of these defects has only timeouts, because it did not wait for the apiserver's own error. */
-const RECORDED_AS_TIMEOUTS = { 'kubelet-port': 'kubelets', webhook: 'webhooks' };
+const DEFECTS = ROUNDS.flatMap((round) => round.map((name) => [name, round[0] ?? '']));
 
-test.each(Object.entries(RECORDED_AS_TIMEOUTS))('a timeout does not prove %s', (name, subject) => {
-  const { findings, notChecked } = reportOf('admission', 'hosts');
-  expect(findings.map(({ id }) => id)).not.toContain(CATALOGUE[name]?.finding[0]);
-  expect(notChecked).toContainEqual(expect.stringMatching(`${subject}.* through the apiserver on cp-b`));
-});
-
-const PROVEN = ROUNDS.flatMap((round) =>
-  round.filter((name) => !(name in RECORDED_AS_TIMEOUTS)).map((name) => [name, round[0] ?? '']),
-);
-
-test.each(PROVEN)('%s is named', (name, round) => {
+test.each(DEFECTS)('%s is named', (name, round) => {
   const { what = '', finding: [id, text] = [], orAs, scenario } = CATALOGUE[name] ?? {};
   const isInApi = RESULTS.find((row) => row.startsWith(`| ${what} `))?.includes('| kubeconfig') === true;
   const report = reportOf(round, 'hosts');
