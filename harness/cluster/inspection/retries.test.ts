@@ -44,7 +44,7 @@ test.each([
   expect((await retried(first, [0])).outcomes).toEqual(['ok ok', 'ok failed']);
 });
 
-test('a kubelet that is silent everywhere is not asked again', async () => {
+test('a kubelet check that times out on every apiserver is not retried', async () => {
   const outcomes = ['ok silent', 'ok silent'];
   expect(await retried(outcomes, [])).toEqual({ outcomes, longestMs: 0 });
 });
