@@ -1,16 +1,24 @@
 // npm run bench:loop -- --against 6468805d [--runs 3]
 // Measures the time from the command to the fault on a kept lab, for this checkout and an earlier commit in turn. The earlier one creates
-// the lab, which both can use.
+// the lab, which both can use. Then measures the time from the end of one test to the fault of the next, on one handle of this checkout.
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { startLab } from '../harness/index.ts';
 import { runInterruptibly } from '../harness/util/processes/interruptible.ts';
 import { TerminalProgress } from '../harness/util/terminal-progress.ts';
 import { checkOut, holdfast, ROOT } from './checkouts.ts';
 
 const SCENARIO = 'kill-kubelet-on-standby';
-const RELEASE = ['--kubernetes', 'v1.34.3'];
+/** The fault of that scenario. */
+const FAULT = {
+  fault: 'kill-process',
+  target: 'standby',
+  params: { process: 'kubelet', stays: true },
+} as const;
+const KUBERNETES = 'v1.34.3';
+const RELEASE = ['--kubernetes', KUBERNETES];
 
 const { values } = parseArgs({
   options: { against: { type: 'string', default: '6468805d' }, runs: { type: 'string', default: '3' } },
@@ -35,6 +43,26 @@ async function secondsToFault(checkout: string, signal: AbortSignal): Promise<nu
   return (faultMs - commandMs) / 1000;
 }
 
+/** The first test does not count, because no test has ended before it. */
+async function secondsBetweenTests(cluster: string, signal: AbortSignal): Promise<readonly number[]> {
+  const lab = await startLab({ cluster, kubernetes: KUBERNETES, reports: folder }, { signal });
+  const seconds: number[] = [];
+  try {
+    for (let round = 0; round <= Number(values.runs); round += 1) {
+      const calledMs = Date.now();
+      const { startedAt, startedAtMs, faults } = await lab.during({ ...FAULT, signal }, () => undefined);
+      seconds.push(
+        (Date.parse(startedAt) - startedAtMs + (faults[0]?.injectedAtMs ?? NaN) - calledMs) / 1000,
+      );
+    }
+  } finally {
+    await lab.stop();
+  }
+  return seconds.slice(1);
+}
+
+const mean = (some: readonly number[]): number => some.reduce((sum, one) => sum + one, 0) / some.length;
+
 async function measure(signal: AbortSignal, note: (text: string) => void): Promise<void> {
   const earlier = join(folder, 'earlier');
   note(`creating a lab with ${values.against}`);
@@ -53,11 +81,14 @@ async function measure(signal: AbortSignal, note: (text: string) => void): Promi
         note(`${name}: ${seconds.toFixed(1)} s`);
       }
     }
-    const [then = NaN, now = NaN] = [...times.values()].map(
-      (some) => some.reduce((sum, one) => sum + one, 0) / some.length,
-    );
+    const between = await secondsBetweenTests(run, signal);
+    for (const seconds of between) note(`between two tests: ${seconds.toFixed(1)} s`);
+    const [then = NaN, now = NaN] = [...times.values()].map(mean);
     console.log(
       `mean: ${now.toFixed(1)} s, at ${values.against} ${then.toFixed(1)} s; ratio ${(now / then).toFixed(2)}`,
+    );
+    console.log(
+      `between two tests of one handle: ${mean(between).toFixed(1)} s; ratio ${(mean(between) / then).toFixed(2)}`,
     );
   } finally {
     await holdfast(ROOT, ['down', '--cluster', run]);

@@ -40,6 +40,7 @@ export const {
   saveEtcd,
   scenario,
   soakSchedule,
+  startLab,
   tryChange,
   upgradeKubelet,
   upgradePods,

@@ -1,4 +1,4 @@
-// Runs one of holdfast's other programs: `program.mjs recorder`, `scenarios`, `part` or `proxy`.
+// Runs one of holdfast's other programs: `program.mjs recorder`, `scenarios`, `part`, `proxy` or `handle`.
 import { compiled } from './compile.mjs';
 
 await import(await compiled(process.argv[2]));

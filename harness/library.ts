@@ -38,6 +38,8 @@ export const create = lazyConvertedFunction(
     lab: { ...created.lab, topology: publicTopology(created.lab.topology) },
   }),
 );
+/** Starts a lab for the tests of a test runner, which inject faults and run scenarios on it until they stop it. */
+export const startLab = lazyFunction(async () => (await import('./run/handle/lab.ts')).startLab);
 /** Runs scenarios on a cluster. By default, the cluster is a new lab that is removed afterwards. */
 export const run = lazyConvertedFunction(
   async () => (await import('./run/run.ts')).runScenarios,
@@ -82,3 +84,6 @@ export type { RunPreview } from './advise/preview.ts';
 export type { ChangeRequest, CreateRequest, RunRequest, WatchRequest } from './run/options/options.ts';
 export type { InjectRequest } from './run/options/inject-options.ts';
 export type { CallerHooks as Watching } from './run/caller.ts';
+export type { Lab, LabFault, LabHooks } from './run/handle/lab.ts';
+export type { DuringRequest, LabRequest, LabScenarioOptions } from './run/handle/options.ts';
+export type { LabOutcome, LabScenarioResult } from './run/handle/protocol.ts';

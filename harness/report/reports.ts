@@ -1,6 +1,7 @@
 // Builds the reports of a run from its journal. For each scenario, only the data that reports show stays in memory.
 import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { judgeScenario, buildRunResult } from '../judge/results/judge.ts';
 import type { AcceptedFinding } from '../domain/finding.ts';
 import { type AcceptedWeakness, replaceUserWeaknesses } from '../domain/weakness.ts';
@@ -129,7 +130,8 @@ export class ReportBuilder {
         result: result.scenarios[index] ?? one.result,
       })),
       topology: run.topology,
-      plan: run.plan,
+      // The run of `startLab()` has no plan, because its tests choose the scenarios.
+      plan: run.plan.length > 0 ? run.plan : judged.map(({ name }) => name),
       unreadableLines,
     };
   }
@@ -166,6 +168,7 @@ export class IncrementalReportWriter {
   readonly #builder: ReportBuilder;
   readonly #assets = buildPageAssets();
   #references: ComparisonReferences | undefined;
+  #updated = Promise.resolve();
 
   constructor({ path, journal }: RunFolder, warn: (error: Error) => void) {
     this.#path = path;
@@ -185,7 +188,12 @@ export class IncrementalReportWriter {
 
   /** Writes the report files in the background, so that the next scenario can start immediately. */
   update(report: RunReport): void {
-    setImmediate(() => void this.#write(report));
+    this.#updated = setImmediate().then(() => this.#write(report));
+  }
+
+  /** Resolves when the files of the last update are written. */
+  get updated(): Promise<void> {
+    return this.#updated;
   }
 
   /** Judges the run so far, without writing any files. */

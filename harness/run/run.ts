@@ -43,7 +43,7 @@ import {
   requireScenariosPermitted,
 } from './options/complete-request.ts';
 import type { RunRequest } from './options/options.ts';
-import { progressLine } from './progress-line.ts';
+import { performPlan, type ReadyRun } from './plan.ts';
 import { requirePowerCommands } from './scenario-preview.ts';
 import { ScenarioProcess } from './scenario-process.ts';
 import { parallelLabCount, runOnParallelLabs } from './shards/parallel-labs.ts';
@@ -74,10 +74,14 @@ export async function runScenarios(
   );
 }
 
-/** Runs the scenarios of a validated request on a single cluster. */
+/**
+ * Runs the scenarios of a validated request on a single cluster.
+ * @param conduct performs the scenarios once the cluster is ready; by default, those of the request
+ */
 export async function runOnOneCluster(
   request: ResolvedRunRequest,
   caller: Required<CallerHooks>,
+  conduct: (run: ReadyRun) => Promise<void> = performPlan,
 ): Promise<ExperimentOutcome> {
   const application = await loadTopologyApplication(request.topology, caller);
   const folder = makeRunFolder(request.reports, newRunId(new Date()));
@@ -102,7 +106,7 @@ export async function runOnOneCluster(
   try {
     return await runExperiment({ folder, details, caller: stoppable }, (frame) =>
       prepareClusterAndRun(
-        { ...frame, request, application, caller: stoppable, signal: stoppable.signal, stop },
+        { ...frame, request, application, caller: stoppable, signal: stoppable.signal, stop, conduct },
         open,
       ),
     );
@@ -172,9 +176,10 @@ async function startProbesEarly(
   order: RecorderProcessConfig,
 ): Promise<void> {
   const [first] = request.scenarios;
-  if (first === undefined || needsConsent(order.descriptor) || request.load !== undefined) return;
+  if (needsConsent(order.descriptor) || request.load !== undefined) return;
+  const probes = first === undefined ? {} : (await loadScenario(first)).probes;
   // Errors are ignored here, because the scenario prepares its probes again and reports any failure.
-  await recorder.prepare(order, (await loadScenario(first)).probes).catch(() => undefined);
+  await recorder.prepare(order, probes).catch(() => undefined);
 }
 
 interface RunProcessesAndLock {
@@ -190,6 +195,7 @@ interface RunContext extends ExperimentFrame {
   readonly signal: AbortSignal;
   /** Aborting this controller ends the run in the same way as Ctrl-C. */
   readonly stop: AbortController;
+  readonly conduct: (run: ReadyRun) => Promise<void>;
 }
 
 /** Errors are only reported, so that the run continues without the live report. */
@@ -257,49 +263,26 @@ async function performScenarios(
   { performer: scenarioProcess, recorder, lock }: RunProcessesAndLock,
   measured: RecorderProcessConfig,
 ): Promise<void> {
-  const { folder, request, origin: clock } = context;
+  const { folder, request, origin: clock, reports, caller } = context;
   const { journal } = folder;
   const { durationMs, seed, safety, limits } = request;
-  const plan = scenariosWithRepeats(request);
+  const perform: ReadyRun['perform'] = async (wanted, control = {}) => {
+    const fromByte = fileSizeBytes(journal);
+    const order: RunScenarioMessage = {
+      ...{ seed, durationMs, safety, limits, journal, clock, ...wanted },
+      lock: lock.id,
+      recorder: await recorder.socket(measured),
+      descriptor: testbed.descriptor,
+    };
+    await caller.scenario(journal, context.clock, () => scenarioProcess.perform(order, control));
+    await recorder.settled();
+    const ending = { ...context, signal: control.signal ?? context.signal };
+    return finishAndJudgeScenario(ending, testbed, scenarioName(wanted.scenario), fromByte);
+  };
   let endLoad: (() => Promise<void>) | undefined;
   try {
     endLoad = await startLoadIfRequested(context, testbed);
-    const beganMs = context.clock.now();
-    for (const [index, scenario] of plan.entries()) {
-      const iteration = Math.floor(index / request.scenarios.length) + 1;
-      const name = scenarioName(scenario);
-      const title = request.repeat > 1 ? `${name} (${iteration} of ${request.repeat})` : name;
-      for (let attempt = 1; ; attempt += 1) {
-        const fromByte = fileSizeBytes(journal);
-        const order: RunScenarioMessage = {
-          scenario,
-          next: plan[index + 1],
-          iteration,
-          attempt,
-          seed,
-          durationMs,
-          safety,
-          lock: lock.id,
-          limits,
-          journal,
-          recorder: await recorder.socket(measured),
-          clock,
-          descriptor: testbed.descriptor,
-        };
-        context.caller.note(`scenario ${title}`);
-        await context.caller.scenario(journal, context.clock, () => scenarioProcess.perform(order));
-        await recorder.settled();
-        const { outcome, result } = await finishAndJudgeScenario(context, testbed, name, fromByte);
-        if (outcome === 'stopped') return;
-        if (outcome !== 'done' && attempt <= request.retries) {
-          context.caller.note(`${name}: ${outcome}; retrying`);
-          continue;
-        }
-        const position = { plan, done: index + 1, elapsedMs: context.clock.now() - beganMs };
-        if (result && plan.length > 1) context.caller.note(progressLine(result, position));
-        break;
-      }
-    }
+    await context.conduct({ request, testbed, folder, reports, clock: context.clock, caller, perform });
   } finally {
     // The recorder stops before the load, so that the end of the load is not measured.
     await recorder.stop();

@@ -1,10 +1,11 @@
 // Runs scenarios in a child process. The run still owns the cluster: if the child dies, the run heals and judges the scenario, and starts a
 // new child for the next scenario.
 import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
+import { on, once } from 'node:events';
 import type { Socket } from 'node:net';
-import type { RunScenarioMessage } from '../scenario/context.ts';
+import type { CallbackEnded, RunScenarioMessage, ScenarioProcessReply } from '../scenario/context.ts';
 import { loadScenario } from '../scenario/files.ts';
+import { callbackScenario, type RunCallback } from '../scenario/one-fault.ts';
 import { scenarioLimitMs } from '../scenario/time-limits.ts';
 import { isChildRunning, forkHoldfastProcess } from '../util/processes/own-process.ts';
 import { MaskedLog } from './masked-log.ts';
@@ -16,6 +17,13 @@ const SIGKILL_GRACE_MS = 5_000;
  * has a shorter timeout.
  */
 const MAX_SCENARIO_OVERHEAD_MS = 12 * 60_000;
+
+export interface ScenarioControl {
+  /** Replaces the signal of the run for one scenario. */
+  readonly signal?: AbortSignal;
+  /** Runs while the fault of `during` is active. */
+  readonly callback?: RunCallback;
+}
 
 export class ScenarioProcess {
   readonly #log: MaskedLog;
@@ -33,23 +41,31 @@ export class ScenarioProcess {
   }
 
   /** Resolves when the scenario has ended, or when the child process has exited. */
-  async perform(context: RunScenarioMessage): Promise<void> {
+  async perform(
+    context: RunScenarioMessage,
+    { signal = this.#signal, callback }: ScenarioControl = {},
+  ): Promise<void> {
     // A load error is ignored here, because the child process loads the scenario too and reports the error.
-    const definition = await loadScenario(context.scenario).catch(() => undefined);
+    const definition = context.during
+      ? callbackScenario(context.during)
+      : await loadScenario(context.scenario).catch(() => undefined);
     const limitMs = definition ? scenarioLimitMs({ ...context, definition }) : 0;
     const child = this.#ensureRunning();
     const waiting = new AbortController();
-    const ended = Promise.race([once(child, 'message', waiting), once(child, 'exit', waiting)]);
+    const exited = once(child, 'exit', waiting);
+    const done = serveUntilDone(child, callback, waiting.signal);
     const end = (): void => terminateChildProcess(child);
-    this.#signal.addEventListener('abort', end, { once: true });
+    signal.addEventListener('abort', end, { once: true });
     const limit = setTimeout(end, MAX_SCENARIO_OVERHEAD_MS + limitMs);
     child.send(context);
-    if (this.#signal.aborted) end();
-    await ended;
+    if (signal.aborted) end();
+    await Promise.race([done, exited]);
     // Aborting removes the unused listener, which would otherwise pile up with each scenario.
     waiting.abort();
     clearTimeout(limit);
-    this.#signal.removeEventListener('abort', end);
+    signal.removeEventListener('abort', end);
+    // The process reports the end of its scenario before it exits, and must not be given the next scenario meanwhile.
+    if (child.killed) this.#process = undefined;
   }
 
   close(): void {
@@ -64,6 +80,21 @@ export class ScenarioProcess {
     for (const output of [this.#process.stdout, this.#process.stderr])
       this.#log.follow((output as Socket).unref());
     return this.#process;
+  }
+}
+
+/** Runs the callback when the child process asks for it, and resolves when its scenario has ended. */
+async function serveUntilDone(
+  child: ChildProcess,
+  callback: RunCallback | undefined,
+  signal: AbortSignal,
+): Promise<void> {
+  for await (const [reply] of on(child, 'message', { signal }) as AsyncIterable<[ScenarioProcessReply]>) {
+    if (reply === 'done') return;
+    void callback?.(reply.injectedOn).then((failure) => {
+      const ended: CallbackEnded = { callbackEnded: true, failure };
+      if (!signal.aborted) child.send(ended, () => undefined);
+    });
   }
 }
 

@@ -7,6 +7,7 @@ import type { TestbedDescriptor } from '../domain/description.ts';
 import type { JournalWriter } from '../record/events.ts';
 import type { ClockOrigin, RunClock } from '../util/clock.ts';
 import type { ScenarioDefinition } from './definition.ts';
+import type { CallbackFault } from './one-fault.ts';
 import type { SafetyPolicy } from './safety/policy.ts';
 
 interface ScenarioRunSettings {
@@ -28,6 +29,10 @@ interface ScenarioRunSettings {
 /** The IPC message that tells the scenario process to run a scenario. It must be plain JSON. */
 export interface RunScenarioMessage extends ScenarioRunSettings {
   readonly scenario: string;
+  /** If set, the scenario consists of this fault, and `scenario` is only its name. */
+  readonly during?: CallbackFault | undefined;
+  /** Set if others may have changed the cluster since the previous scenario, whose final checks then say nothing about this one. */
+  readonly mayHaveChanged?: boolean | undefined;
   /** The name of the next scenario in the run. */
   readonly next?: string | undefined;
   readonly journal: string;
@@ -35,6 +40,15 @@ export interface RunScenarioMessage extends ScenarioRunSettings {
   readonly recorder: string;
   readonly clock: ClockOrigin;
   readonly descriptor: TestbedDescriptor;
+}
+
+/** The IPC messages of the scenario process: the fault of `during` is active on these hosts, or the scenario has ended. */
+export type ScenarioProcessReply = { readonly injectedOn: readonly string[] } | 'done';
+
+/** The IPC message that lets the scenario process heal the fault of `during`. */
+export interface CallbackEnded {
+  readonly callbackEnded: true;
+  readonly failure: string | undefined;
 }
 
 export interface ExecuteScenarioOptions extends ScenarioRunSettings {

@@ -1,7 +1,8 @@
-// The scenario with a single fault that `holdfast inject` runs.
+// The scenarios with a single fault that `holdfast inject` and `during` of the library run.
 import type { Fault, FaultParams } from '../faults/fault.ts';
-import type { DeclaredFault } from './declared-faults.ts';
-import type { ScenarioDefinition, Stage } from './definition.ts';
+import type { CheckName } from '../judge/checks/index.ts';
+import { type DeclaredFault, describeFault } from './declared-faults.ts';
+import { scenario, type ScenarioDefinition, type Stage } from './definition.ts';
 import { faultHeadline } from './safety/preview.ts';
 
 export interface OneFault {
@@ -30,4 +31,41 @@ export function singleFaultScenario({ fault, targets, params, forMs }: OneFault)
       await observe(forMs);
     },
   };
+}
+
+/** A fault that lasts while a callback runs in another process. It must be plain JSON. */
+export interface CallbackFault {
+  readonly declared: DeclaredFault;
+  readonly checks: readonly CheckName[];
+  /** The fault lasts at least this long, unless the callback fails. */
+  readonly leastMs: number;
+  /** The time limit of the callback. */
+  readonly timeoutMs: number;
+}
+
+/** Never rejects. @returns why the callback failed, or undefined if it succeeded */
+export type RunCallback = (targets: readonly string[]) => Promise<string | undefined>;
+
+/** The time for the injection, and for the wait until clients are served again. */
+const AROUND_CALLBACK_MS = 120_000;
+
+/** @param callback not needed for a preview or the time limits, which never run the body */
+export function callbackScenario(
+  { declared, checks, leastMs, timeoutMs }: CallbackFault,
+  callback: RunCallback = () => Promise.resolve('there is no callback'),
+): ScenarioDefinition {
+  return scenario({
+    hypothesis: `The test succeeds during ${describeFault(declared)}, and the cluster keeps the promises of its design.`,
+    faults: { fault: declared },
+    order: [{ inject: 'fault' }],
+    losesQuorum: true,
+    checks: [...checks, 'demands-kept'],
+    bodyTimeoutMs: Math.max(leastMs, timeoutMs) + AROUND_CALLBACK_MS,
+    async body({ inject, demand, observe }) {
+      const { targets } = await inject('fault');
+      const least = observe(leastMs);
+      least.catch(() => undefined);
+      if (await demand('The test succeeds', 0, () => callback(targets))) await least;
+    },
+  });
 }

@@ -143,6 +143,7 @@ const OTHERS: readonly NightPart[] = [
   onCluster('working-in-a-lab', 7, 'clusters/working-in-a-lab'),
   onCluster('database', 15, 'clusters/database'),
   { ...onCluster('application', 10, 'clusters/application'), whyNot: () => whyNotWith('helm') },
+  onCluster('start-lab', 10, 'clusters/start-lab', 'clusters/vitest-example'),
   onCluster('layouts', 7, 'clusters/layouts'),
   onCluster('user-files', 8, 'clusters/user-files'),
   onCluster('copy', 30, 'clusters/copy'),

@@ -24,6 +24,24 @@ test('bin/library.mjs lists every name that harness/index.ts exports', () => {
   expect(JSON.parse(names)).toEqual(Object.keys(index).toSorted());
 }, 60_000);
 
+test(
+  'the process of startLab() reports bad input and a missing engine, and lets the program end',
+  { tags: ['night'] },
+  () => {
+    const program = `const { startLab } = await import(${JSON.stringify(LIBRARY)});
+for (const request of [{ topolgy: 'stacked' }, { reports: 'reports' }])
+  await startLab(request).catch(({ name, exitCode, message }) => console.log(name, exitCode, message));`;
+    const env = { ...process.env, HOLDFAST_STATE_DIR: join(folder, 'handle') };
+    const said = execFileSync(process.execPath, ['--input-type=module', '--eval', program], {
+      cwd: folder,
+      env,
+    });
+    expect(String(said)).toMatch(
+      /^UsageError 3 .*did you mean topology.*\nEnvironmentError 4 .*nowhere\.sock/s,
+    );
+  },
+);
+
 /** An SSH server on loopback on which every command succeeds without output. */
 async function startServer(): Promise<{ readonly port: number; readonly connections: () => number }> {
   const key = join(folder, 'key');

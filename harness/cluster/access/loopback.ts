@@ -1,4 +1,6 @@
 // What programs on this machine need to reach a cluster's API through its observer.
+import { once } from 'node:events';
+import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { type Duplex, pipeline } from 'node:stream';
 import { stringify } from 'yaml';
 import type { Description } from '../../domain/description.ts';
@@ -43,4 +45,35 @@ export function pipeClientToApiserver(client: Duplex, apiserver: Duplex): void {
     client.destroy();
     apiserver.destroy();
   });
+}
+
+export interface Relay {
+  readonly port: number;
+  /** Closes the open connections, and keeps listening. */
+  dropConnections(): void;
+  close(): void;
+}
+
+/** Listens on a free port of the loopback interface, and connects each client with a new connection from `dial`. */
+export async function startRelay(dial: () => Promise<Duplex>): Promise<Relay> {
+  const clients = new Set<Socket>();
+  const server = createServer({ noDelay: true }, (client) => {
+    clients.add(client.on('error', () => undefined).on('close', () => clients.delete(client)));
+    dial().then(
+      (target) => pipeClientToApiserver(client, target),
+      () => client.destroy(),
+    );
+  });
+  await once(server.listen(0, LOOPBACK_ADDRESS), 'listening');
+  const dropConnections = (): void => {
+    for (const client of clients) client.destroy();
+  };
+  return {
+    port: (server.address() as AddressInfo).port,
+    dropConnections,
+    close: () => {
+      server.close();
+      dropConnections();
+    },
+  };
 }

@@ -1,7 +1,5 @@
 // Runs a command of the user's on this machine, with a kubeconfig for one cluster that exists only meanwhile.
-import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { endpointPort } from '../../domain/facts.ts';
@@ -11,7 +9,7 @@ import {
   type ShellCommandResult,
 } from '../../util/processes/shell-command.ts';
 import type { Cluster } from '../cluster.ts';
-import { LOOPBACK_ADDRESS, pipeClientToApiserver, renderKubeconfig } from './loopback.ts';
+import { LOOPBACK_ADDRESS, type Relay, renderKubeconfig, startRelay } from './loopback.ts';
 
 /** With these variables, Helm, Terraform or a client in a pod would prefer another cluster or namespace to that of KUBECONFIG. */
 const OTHER_CLUSTER_VARIABLE =
@@ -27,18 +25,11 @@ export async function runUserCommand(
   signal: AbortSignal,
   variables: Readonly<Record<string, string>> = {},
 ): Promise<ShellCommandResult> {
-  const clients = new Set<Socket>();
-  const relay = createServer({ noDelay: true }, (client) => {
-    clients.add(client.on('error', () => undefined).on('close', () => clients.delete(client)));
-    testbed.observer.dial(topology.vip.address, endpointPort(topology)).then(
-      (apiserver) => pipeClientToApiserver(client, apiserver),
-      () => client.destroy(),
-    );
-  });
   const temporaryFolder = await mkdtemp(join(tmpdir(), 'holdfast-kubeconfig-'));
+  let relay: Relay | undefined;
   try {
-    await once(relay.listen(0, LOOPBACK_ADDRESS), 'listening');
-    const server = `https://${LOOPBACK_ADDRESS}:${(relay.address() as AddressInfo).port}`;
+    relay = await startRelay(() => testbed.observer.dial(topology.vip.address, endpointPort(topology)));
+    const server = `https://${LOOPBACK_ADDRESS}:${relay.port}`;
     const kubeconfig = join(temporaryFolder, 'config');
     await writeFile(kubeconfig, renderKubeconfig(topology, credentials, { server }), { mode: 0o600 });
     const env = {
@@ -52,8 +43,7 @@ export async function runUserCommand(
     };
     return await runShellCommand(command, { env, temporaryFolder, signal });
   } finally {
-    relay.close();
-    for (const client of clients) client.destroy();
+    relay?.close();
     await rm(temporaryFolder, { recursive: true, force: true });
   }
 }

@@ -197,7 +197,7 @@ export function reproduceCommand({
 }: {
   readonly run: Pick<RunResultFile['run'], 'command' | 'seed'>;
 }): string {
-  return / --seed[ =]/.test(run.command) ? run.command : `${run.command} --seed ${run.seed}`;
+  return / (--seed[ =]|seed: )/.test(run.command) ? run.command : `${run.command} --seed ${run.seed}`;
 }
 
 /** Returns the planned scenarios that never started. */

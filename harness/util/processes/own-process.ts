@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 const CHILD_LAUNCHER_PATH = fileURLToPath(new URL('../../../bin/program.mjs', import.meta.url));
 
 export function forkHoldfastProcess(
-  program: 'recorder' | 'scenarios' | 'part' | 'proxy',
+  program: 'recorder' | 'scenarios' | 'part' | 'proxy' | 'handle',
   stdio: StdioOptions,
 ): ChildProcess {
   // The child gets its own process group, so that Ctrl-C reaches only the parent, which then decides how to stop the child.

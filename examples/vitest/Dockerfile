@@ -1,0 +1,5 @@
+ARG BASE=node:22-alpine
+FROM ${BASE}
+COPY checkout.mjs /srv/
+USER 65534:65534
+ENTRYPOINT ["node", "/srv/checkout.mjs"]

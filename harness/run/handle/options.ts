@@ -1,0 +1,64 @@
+// The options of `startLab()` and of its handle. The entries have the same form as those in options/options.ts.
+import { z } from 'zod';
+import type { CheckName } from '../../judge/checks/index.ts';
+import type { DeclaredFault } from '../../scenario/declared-faults.ts';
+import { omit } from '../../util/omit.ts';
+import { RUN_OPTIONS, SAFETY_OPTIONS } from '../options/options.ts';
+import type { RequestOf } from '../options/request.ts';
+import { durationUpTo, NAME_VALUE_PAIRS, TEXT_LIST_VALUE, TEXT_VALUE } from '../options/values.ts';
+
+/** The tests choose the scenarios, and their runner repeats and distributes them. A lab needs no consent. */
+export const START_LAB_OPTIONS = omit(
+  RUN_OPTIONS,
+  ...(['scenarios', 'durationMs', 'shard', 'workers', 'repeat', 'retries'] as const),
+  ...(Object.keys(SAFETY_OPTIONS) as (keyof typeof SAFETY_OPTIONS)[]),
+);
+
+/** The probes end by themselves 30 minutes after the last scenario, and a scenario also needs time for its recovery. */
+const DURATION_VALUE = durationUpTo('15m', '1ms');
+
+const TARGET_ERROR = 'a target such as vip-holder, or a list of targets';
+
+export const SCENARIO_OPTIONS = { durationMs: DURATION_VALUE, limits: TEXT_LIST_VALUE };
+
+export const DURING_OPTIONS = {
+  ...SCENARIO_OPTIONS,
+  fault: { ...TEXT_VALUE, isRequired: true },
+  target: {
+    schema: z.union([z.string(), z.array(z.string()).min(1, TARGET_ERROR)], TARGET_ERROR),
+    isRequired: true,
+  },
+  params: NAME_VALUE_PAIRS,
+  checks: TEXT_LIST_VALUE,
+  name: TEXT_VALUE,
+  timeoutMs: DURATION_VALUE,
+};
+
+export type LabRequest = RequestOf<typeof START_LAB_OPTIONS>;
+
+export interface LabScenarioOptions {
+  /** The duration of each fault, as with `--for`. */
+  readonly durationMs?: number | undefined;
+  /** Limits such as "api outage 5s", in addition to those of the lab. */
+  readonly limits?: readonly string[] | undefined;
+  /** Ends the scenario and heals its faults. The lab stays usable. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+type KindWithParams<Declared = DeclaredFault> = Declared extends DeclaredFault
+  ? Pick<Declared, 'fault' | 'params'>
+  : never;
+
+export type DuringRequest = KindWithParams &
+  Omit<LabScenarioOptions, 'durationMs'> & {
+    /** A role such as vip-holder, a position such as master2, pods such as pods:shop/app=db, or a host name. */
+    readonly target: string | readonly string[];
+    /** The fault lasts at least this long, also if the callback returns earlier. The default is 5000. */
+    readonly durationMs?: number | undefined;
+    /** The time limit of the callback. The default is 120000. */
+    readonly timeoutMs?: number | undefined;
+    /** Checks in addition to those that apply to every scenario. */
+    readonly checks?: readonly CheckName[] | undefined;
+    /** The name of the scenario in reports. By default, it is made of the fault and its target. */
+    readonly name?: string | undefined;
+  };

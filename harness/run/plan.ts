@@ -1,0 +1,53 @@
+// Performs the scenarios of a request in order, with their repeats and retries.
+import type { Testbed } from '../hosts/provider.ts';
+import type { RunScenarioMessage } from '../scenario/context.ts';
+import { scenarioName } from '../scenario/files.ts';
+import type { CallerHooks } from './caller.ts';
+import type { ExperimentFrame } from './experiment.ts';
+import type { finishAndJudgeScenario } from './finish-scenario.ts';
+import { type ResolvedRunRequest, scenariosWithRepeats } from './options/complete-request.ts';
+import { progressLine } from './progress-line.ts';
+import type { ScenarioControl } from './scenario-process.ts';
+
+/** What differs between the scenarios of a run. Without `durationMs` and `limits`, those of the request apply. */
+export type ScenarioOrder = Omit<
+  RunScenarioMessage,
+  'seed' | 'safety' | 'lock' | 'journal' | 'recorder' | 'clock' | 'descriptor'
+>;
+
+/** A run whose cluster is locked and surveyed, so that scenarios can begin. */
+export interface ReadyRun extends Pick<ExperimentFrame, 'folder' | 'reports' | 'clock'> {
+  readonly request: ResolvedRunRequest;
+  readonly testbed: Testbed;
+  readonly caller: Required<CallerHooks>;
+  /**
+   * Performs one scenario, heals its faults and judges it. Calls must not overlap.
+   * @throws the reason of the signal, after the healing
+   */
+  readonly perform: (
+    order: ScenarioOrder,
+    control?: ScenarioControl,
+  ) => ReturnType<typeof finishAndJudgeScenario>;
+}
+
+export async function performPlan({ request, clock, caller, perform }: ReadyRun): Promise<void> {
+  const plan = scenariosWithRepeats(request);
+  const beganMs = clock.now();
+  for (const [index, scenario] of plan.entries()) {
+    const iteration = Math.floor(index / request.scenarios.length) + 1;
+    const name = scenarioName(scenario);
+    const title = request.repeat > 1 ? `${name} (${iteration} of ${request.repeat})` : name;
+    for (let attempt = 1; ; attempt += 1) {
+      caller.note(`scenario ${title}`);
+      const { outcome, result } = await perform({ scenario, next: plan[index + 1], iteration, attempt });
+      if (outcome === 'stopped') return;
+      if (outcome !== 'done' && attempt <= request.retries) {
+        caller.note(`${name}: ${outcome}; retrying`);
+        continue;
+      }
+      const position = { plan, done: index + 1, elapsedMs: clock.now() - beganMs };
+      if (result && plan.length > 1) caller.note(progressLine(result, position));
+      break;
+    }
+  }
+}
