@@ -62,8 +62,14 @@ export async function checkProcessStaysDown(call: FaultCall): Promise<readonly E
 const checkSupervisorWontRestart = checkEachTarget(async (call, target) => {
   const { process, unit, isChild, hasManifest } = buildProcessScripts(call, target);
   if (isChild) return checkLoopUnitIsActive(call, target, loopUnitName(call.id));
+  // systemd needs a moment to notice that the process has ended.
   const ask = unit
-    ? `systemctl show -p ActiveState ${unit} | sed 's/^ActiveState=//'`
+    ? `for tenth in $(seq ${MAX_STATE_POLLS}); do
+  state=$(systemctl show -p ActiveState ${unit})
+  case $state in *=inactive | *=failed) break ;; esac
+  sleep 0.1
+done
+echo "\${state#*=}"`
     : `${hasManifest} && echo wanted || echo withdrawn`;
   const { stdout } = await call.testbed.host(target).run(['sh', '-c', ask], { timeoutMs: 10_000 });
   const state = stdout.trim();
