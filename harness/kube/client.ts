@@ -8,7 +8,13 @@ import { isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { finished } from 'node:stream/promises';
-import { checkServerIdentity, connect, type ConnectionOptions } from 'node:tls';
+import {
+  checkServerIdentity,
+  connect,
+  type ConnectionOptions,
+  createSecureContext,
+  type SecureContext,
+} from 'node:tls';
 import type { Host } from '../hosts/host.ts';
 import { bracketIfIpv6 } from '../domain/facts.ts';
 import { backOffDelayMs, retryAfterMs } from '../util/back-off.ts';
@@ -86,6 +92,8 @@ export class KubeClient implements KubeApi {
   readonly agent: Agent;
   /** The credentials for future requests. They can be replaced, because credentials expire. */
   identity: ClientIdentity;
+  /** Parsing the certificates takes longer than a handshake. */
+  #parsed: { readonly of: ClientIdentity; readonly context: SecureContext } | undefined;
   readonly #connection: ApiConnection;
   readonly #server: { readonly host: string; readonly port: number };
 
@@ -140,13 +148,16 @@ export class KubeClient implements KubeApi {
     const { host } = this.#server;
     const { caPem: ca, serverName: name = host } = this.#connection;
     const { certPem: cert, keyPem: key } = this.identity;
+    if (this.#parsed?.of !== this.identity)
+      this.#parsed = { of: this.identity, context: createSecureContext({ ca, cert, key }) };
+    const secureContext = this.#parsed.context;
     // SNI does not allow IP addresses (RFC 6066 §3).
     const expected: ConnectionOptions = {
       ...(isIP(name) === 0 && { servername: name }),
       checkServerIdentity: (_, found) => checkServerIdentity(name, found),
     };
     // Errors are ignored here, because an idle connection has no request that would handle them.
-    return connect({ host, ca, cert, key, ...expected, ...socketOptions }).on('error', () => undefined);
+    return connect({ host, secureContext, ...expected, ...socketOptions }).on('error', () => undefined);
   }
 
   async #send(

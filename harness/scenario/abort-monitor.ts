@@ -51,7 +51,7 @@ export class AbortMonitor {
     }
     if (signal.aborted) this.#followParent();
     signal.addEventListener('abort', this.#followParent);
-    this.#timer = setInterval(() => this.#check(), ABORT_CHECK_INTERVAL_MS);
+    if (this.#conditions.length > 0) this.#timer = setInterval(() => this.#check(), ABORT_CHECK_INTERVAL_MS);
   }
 
   /** Stops the checks. A second call does nothing. */

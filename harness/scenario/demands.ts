@@ -6,7 +6,7 @@ import { asError } from '../util/errors.ts';
 import { type PollResult, waitFor } from '../util/wait.ts';
 import type { Stage } from './definition.ts';
 
-const DEMAND_POLL_INTERVAL_MS = 250;
+const DEMAND_POLL_INTERVAL_MS = 500;
 
 /** Returns the implementation of `Stage.demand`, which records each result in the journal. */
 export function createDemand(recorder: JournalWriter, clock: RunClock, signal: AbortSignal): Stage['demand'] {

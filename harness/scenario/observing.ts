@@ -32,7 +32,7 @@ const LONG_LIMIT_QUIET_PERIOD = { fromLimitMs: 10_000, calmMs: 3_000 };
 
 /** How long the measurement continues at the end of a scenario while a probe is still failing. */
 const MAX_FINAL_WAIT_MS = 10_000;
-const POLL_INTERVAL_MS = 50;
+const POLL_INTERVAL_MS = 100;
 
 export interface LiveWaitContext<Known extends keyof LiveState> {
   readonly live: Pick<LiveState, Known>;

@@ -297,11 +297,15 @@ export async function inspectSteadyState(cluster: Cluster): Promise<SteadyStateR
  */
 export function createSteadyStatePoller(cluster: Cluster): () => Promise<SteadyStatePollResult> {
   const conditions = applicableConditions(cluster);
+  // The condition that failed last comes first, so that most polls end after one check.
+  let ofApi = conditions.filter(([, { asksApi }]) => asksApi);
   let awaited: ConditionStatus | undefined;
   return async () => {
-    for (const condition of conditions.filter(([, { asksApi }]) => asksApi)) {
+    for (const condition of ofApi) {
       const found = await evaluateCondition(cluster, condition, () => Promise.resolve(new Map()));
-      if (!found.ok) return toFailedAttempt(found);
+      if (found.ok) continue;
+      ofApi = [condition, ...ofApi.filter((other) => other !== condition)];
+      return toFailedAttempt(found);
     }
     const condition = conditions.find(([name]) => name === awaited?.condition);
     if (condition) {

@@ -4,6 +4,7 @@
 import { type ClientHttp2Session, connect } from 'node:http2';
 import { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
+import { LIGHT_NODE_FLAGS } from '../../util/processes/node-flags.ts';
 import { withTimeout } from '../../util/wait.ts';
 import type { CommandSession } from '../session.ts';
 
@@ -15,6 +16,7 @@ const TUNNEL_IDLE_TIMEOUT_MS = 60_000;
 /** The command line of the tunnel process. The process exits when its stdin closes, so it also exits if holdfast is killed. */
 export const TUNNEL_ARGV = [
   'node',
+  ...LIGHT_NODE_FLAGS,
   '-e',
   `const server = require('http2').createServer().on('stream', (stream, { address, port }) => {
   const socket = require('net').connect({ host: address, port, noDelay: true, timeout: ${CONNECT_TIMEOUT_MS} });

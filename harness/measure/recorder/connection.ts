@@ -18,7 +18,8 @@ import type { ScenarioWindowControl, WindowRequest } from './cluster-recorder.ts
 const START_TIMEOUT_MS = 30_000;
 /** This timeout leaves the recorder enough time to close an open window. */
 const STOP_TIMEOUT_MS = 45_000;
-const LIVE_STATE_POLL_INTERVAL_MS = 25;
+/** Samples reach the journal only four times a second. */
+const LIVE_STATE_POLL_INTERVAL_MS = 100;
 
 /** The configuration that the recorder process receives as its first message. */
 export interface RecorderProcessConfig {

@@ -16,9 +16,14 @@ const TRIAL_POD_TIMEOUT_MS = 30_000;
 /**
  * Removes the pods that killed runs have left, and starts a trial pod.
  * @param image defaults to the pause image that all nodes have
+ * @param isKnownToRun if set, the trial pod is only submitted as a dry run, which saves the seconds that it takes to start
  * @throws HoldfastError with the reason if the trial pod does not run
  */
-export async function prepareNewPodProbe(api: KubeApi, image?: string): Promise<NewPodProbeConfig> {
+export async function prepareNewPodProbe(
+  api: KubeApi,
+  image?: string,
+  isKnownToRun = false,
+): Promise<NewPodProbeConfig> {
   const { name: namespace } = RUN_NAMESPACE;
   await callTypedApi(api, ({ core }) =>
     core.deleteCollectionNamespacedPod({ namespace, labelSelector: NEW_POD_LABEL_SELECTOR }),
@@ -38,10 +43,15 @@ export async function prepareNewPodProbe(api: KubeApi, image?: string): Promise<
       // A new namespace refuses pods until it has its service account.
       if (!isCreated) {
         await callTypedApi(api, ({ core }) =>
-          core.createNamespacedPod({ namespace, body: newPodManifest(name, newPods) }),
+          core.createNamespacedPod({
+            namespace,
+            body: newPodManifest(name, newPods),
+            ...(isKnownToRun && { dryRun: 'All' }),
+          }),
         );
         isCreated = true;
       }
+      if (isKnownToRun) return { done: true };
       const pod = await callTypedApi(api, ({ core }) => core.readNamespacedPod({ namespace, name })).catch(
         ignoreHttpStatus(404),
       );

@@ -8,7 +8,7 @@ import type { Testbed } from '../../hosts/provider.ts';
 import { areWatchable, isListable } from '../../kube/calls.ts';
 import type { KubeCredentials } from '../../kube/client.ts';
 import { hostsWithRole } from '../../domain/description.ts';
-import { leaderElectionListPath, releaseFactsOf, tlsServerNameOf } from '../../domain/facts.ts';
+import { hasOwnDesign, leaderElectionListPath, releaseFactsOf, tlsServerNameOf } from '../../domain/facts.ts';
 import { NON_NODE_LEASES_PATH } from '../../domain/heartbeats.ts';
 import { REPLICATED_WORKLOAD_PATHS } from '../../domain/workloads/owners.ts';
 import type { ProbePace } from '../../domain/pace.ts';
@@ -192,7 +192,9 @@ async function tryPrepareNewPodProbe(measured: MeasuredCluster): Promise<NewPodP
   if (isOld || !selectsNewPodProbe(selection)) return undefined;
   try {
     if (measured.pace?.slowness) throw new HoldfastError('it would overload emulated machines');
-    return await prepareNewPodProbe(cluster, podImage);
+    const { topology } = cluster;
+    const isKnownToRun = hasOwnDesign(topology) && !topology.application && podImage === undefined;
+    return await prepareNewPodProbe(cluster, podImage, isKnownToRun);
   } catch (thrown) {
     const text = `the start of new pods is not measured: ${asError(thrown).message}`;
     windows.append({ type: 'note', atMs: clock.now(), text });

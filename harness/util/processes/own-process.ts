@@ -1,6 +1,7 @@
 // Starts and signals holdfast's own child processes. All of them end with this process, except the proxy of a lab.
 import { type ChildProcess, fork, type StdioOptions } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
+import { LIGHT_NODE_FLAGS } from './node-flags.ts';
 
 const CHILD_LAUNCHER_PATH = fileURLToPath(new URL('../../../bin/program.mjs', import.meta.url));
 
@@ -9,7 +10,7 @@ export function forkHoldfastProcess(
   stdio: StdioOptions,
 ): ChildProcess {
   // The child gets its own process group, so that Ctrl-C reaches only the parent, which then decides how to stop the child.
-  return fork(CHILD_LAUNCHER_PATH, [program], { detached: true, execArgv: [], stdio });
+  return fork(CHILD_LAUNCHER_PATH, [program], { detached: true, execArgv: [...LIGHT_NODE_FLAGS], stdio });
 }
 
 export function isChildRunning(child: ChildProcess | undefined): child is ChildProcess {
