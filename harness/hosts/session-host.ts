@@ -111,7 +111,9 @@ export abstract class SessionHost implements Host {
   ): Promise<BinaryRunResult> {
     const startedAt = performance.now();
     const interactive = options.stdin !== undefined;
-    const session = await this.open({ argv, stdin: interactive, signal });
+    const { stdin: input = '' } = options;
+    const known = typeof input === 'string' && { input };
+    const session = await this.open({ argv, stdin: interactive, signal, ...known });
     const stdout = bufferOutput(session.stdout);
     const stderr = bufferOutput(session.stderr);
     if (interactive) writeStdin(options.stdin, session);
@@ -153,7 +155,7 @@ export abstract class SessionHost implements Host {
   protected async signalTagged(tag: string, name: 'TERM' | 'KILL'): Promise<void> {
     await withTimeoutSignal(KILL_TIMEOUT_MS, undefined, async (signal) => {
       const argv = ['sh', '-c', KILL_BY_TAG_SCRIPT, 'sh', tag, name];
-      const session = await this.openSession({ argv, stdin: false, signal });
+      const session = await this.openSession({ argv, stdin: false, input: '', signal });
       session.stdout.resume();
       session.stderr.resume();
       const end = (await raceWithAbortSignal(signal, session.ended))?.value;

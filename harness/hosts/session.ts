@@ -18,6 +18,8 @@ export interface CommandSession {
 export interface SessionRequest {
   readonly argv: readonly string[];
   readonly stdin: boolean;
+  /** Set if the command runs to its end and this text is all that will be written to its stdin. */
+  readonly input?: string;
   /** An environment variable, "name=value", that marks the command and all its children. */
   readonly tag?: string;
   /** Aborts only the opening of the session. */

@@ -1,6 +1,7 @@
 // The child process in which a run executes its scenarios, one after the other. It receives each scenario as an IPC message, and replies
 // when the scenario has ended. On SIGTERM, or if the run's process ends, it heals its faults and exits.
 import { once } from 'node:events';
+import type { Provider } from '../hosts/provider.ts';
 import { providerDefinition } from '../lab/providers/providers.ts';
 import { connectRecorder } from '../measure/recorder/connection.ts';
 import { openJournal } from '../record/journal.ts';
@@ -15,6 +16,9 @@ const shutdownController = new AbortController();
 const currentScenario: { work: Promise<void>; handover?: ScenarioHandover | undefined } = {
   work: Promise.resolve(),
 };
+
+/** All scenarios share the provider, which keeps its connections to the hosts open. */
+let provider: Provider | undefined;
 
 process.on('message', (context: RunScenarioMessage | CallbackEnded) => {
   if ('callbackEnded' in context) return;
@@ -65,7 +69,7 @@ async function runScenarioFromMessage(context: RunScenarioMessage): Promise<void
   try {
     // The probes start now, so that the baseline is measured while steady state is being checked.
     await measuring.prepare(definition.probes ?? {});
-    const provider = await providerDefinition(descriptor.provider).open();
+    provider ??= await providerDefinition(descriptor.provider).open();
     const options = {
       ...settings,
       name: scenarioName(scenario),

@@ -97,6 +97,36 @@ describe('a container as a host', () => {
     await outcome;
   });
 
+  test('commands share a shell, which keeps their input, output and exit codes apart', async () => {
+    const { host } = await start();
+    const parentOf = async (): Promise<string> => (await host.run(['sh', '-c', 'echo $PPID'])).stdout;
+    const shell = await parentOf();
+    const stdin = `it's "$HOME" \\ ü\n}\nexit\n`;
+    const failing = ['sh', '-c', 'cd /tmp; cat; printf no >&2; kill -KILL $$'];
+    expect(await host.run(failing, { stdin, acceptExitCodes: [137] })).toMatchObject({
+      stdout: stdin,
+      stderr: 'no',
+    });
+    expect(await host.run(['sh', '-c', 'cat; pwd'])).toMatchObject({ stdout: '/\n', stderr: '' });
+    expect(await parentOf()).toBe(shell);
+  });
+
+  test('a process that a command leaves running cannot write into the output of the next one', async () => {
+    const { host } = await start();
+    await host.run(['sh', '-c', '(until [ -e /run/go ]; do sleep 0.1; done; touch /run/said; echo late) &']);
+    const next = 'touch /run/go; until [ -e /run/said ]; do sleep 0.1; done; sleep 0.5; echo own';
+    expect((await host.run(['sh', '-c', next])).stdout).toBe('own\n');
+  });
+
+  test('a frozen host refuses a command, and does not run it when it thaws', async () => {
+    const { host, container } = await start();
+    await host.run(['true']);
+    await container.pause();
+    await expect(host.run(['touch', '/run/late'])).rejects.toThrow('host paused');
+    await container.unpause();
+    expect((await host.run(['sh', '-c', 'sleep 0.5; ls /run'])).stdout).not.toContain('late');
+  });
+
   test('a deleted host is reported as such', async () => {
     const { host, container } = await start();
     await container.remove({ force: true, v: true });

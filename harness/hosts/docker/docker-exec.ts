@@ -1,4 +1,5 @@
-// A host that is a Docker container. Commands run through `docker exec`, so they do not depend on the lab network.
+// A host that is a Docker container. Commands run through `docker exec` and the shells that it has opened, so they do not depend on the lab
+// network.
 import { type Duplex, PassThrough } from 'node:stream';
 import type Docker from 'dockerode';
 import { asError } from '../../util/errors.ts';
@@ -7,6 +8,7 @@ import { sleepFor, waitFor, withTimeoutSignal } from '../../util/wait.ts';
 import { shellQuote } from '../host.ts';
 import { SessionHost } from '../session-host.ts';
 import type { CommandSession, SessionEnd, SessionRequest } from '../session.ts';
+import { ShellPool } from './shell-pool.ts';
 import { Tunnel, TUNNEL_ARGV } from './tunnel.ts';
 
 export interface DockerExecHostOptions {
@@ -26,6 +28,7 @@ const STOP_CHECK_INTERVAL_MS = 50;
 export class DockerExecHost extends SessionHost {
   readonly #docker: Docker;
   readonly #container: string;
+  readonly #shells = new ShellPool((request) => this.#exec(request));
   #tunnel: Promise<Tunnel> | undefined;
 
   constructor(options: DockerExecHostOptions) {
@@ -57,7 +60,11 @@ export class DockerExecHost extends SessionHost {
     return opened;
   }
 
-  protected override async openSession(request: SessionRequest): Promise<CommandSession> {
+  protected override openSession(request: SessionRequest): Promise<CommandSession> {
+    return this.#shells.start(request);
+  }
+
+  async #exec(request: SessionRequest): Promise<CommandSession> {
     const container = this.#docker.getContainer(this.#container);
     const abort = request.signal && { abortSignal: request.signal };
     const openedAtMs = Date.now();

@@ -42,6 +42,8 @@ export class ContainersProvider implements Provider {
   readonly name = 'containers';
   readonly #docker: Docker;
   readonly #images: ContainersProviderOptions['images'];
+  /** By container name. A host is made once, because it keeps its connections open. */
+  readonly #hosts = new Map<string, DockerExecHost>();
 
   constructor(options: ContainersProviderOptions) {
     this.#docker = options.docker;
@@ -223,7 +225,11 @@ export class ContainersProvider implements Provider {
   }
 
   #host(runId: string, { name, address }: NamedAddress): DockerExecHost {
-    return new DockerExecHost({ docker: this.#docker, name, address, container: containerName(runId, name) });
+    const container = containerName(runId, name);
+    const host =
+      this.#hosts.get(container) ?? new DockerExecHost({ docker: this.#docker, name, address, container });
+    this.#hosts.set(container, host);
+    return host;
   }
 }
 
