@@ -52,6 +52,9 @@ import { obtainTestbedForRun, registerLabRemoval } from './testbeds/for-run.ts';
 import { cleanUpUnlessTakenOver } from './testbeds/locks.ts';
 import { prepareRecorderConfig, requireRestartsAreSafe, surveyTestbed } from './testbeds/surveyed.ts';
 
+/** The logs of a kept lab begin this long before the run. */
+const LOGS_BEFORE_RUN_MS = 60_000;
+
 /**
  * Runs scenarios on an attached cluster, on an idle lab, or on a new lab that is removed afterwards.
  * @throws UsageError or EnvironmentError only before any cluster is changed
@@ -149,7 +152,8 @@ async function prepareClusterAndRun(context: RunContext, open: OpenRunResources)
     await requireRestartsAreSafe(testbed, request);
     context.atEnd({
       name: "hosts' logs",
-      work: () => collectHostLogs(testbed, join(folder.path, 'hosts')),
+      work: () =>
+        collectHostLogs(testbed, join(folder.path, 'hosts'), context.clock.now() + LOGS_BEFORE_RUN_MS),
     });
     if (request.attached)
       context.atEnd({

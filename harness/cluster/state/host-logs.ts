@@ -17,27 +17,32 @@ for pod in $*; do for log in "$pod"/*/*.log; do [ ! -e "$log" ] || { echo "==> $
 /** Maps the name of each log file to the command that prints its content. */
 type LogCommands = Readonly<Record<string, readonly string[]>>;
 
-const ALL_LOG_COMMANDS: LogCommands = {
-  'journal.log': JOURNALCTL_COMMAND,
+const LOG_FILE_COMMANDS: LogCommands = {
   'keepalived.log': KEEPALIVED_LOG_COMMAND,
   'pods.log': ['sh', '-c', POD_LOGS_SCRIPT, 'sh', '*'],
 };
 
-/** If a log cannot be collected, its file contains the error. */
+/**
+ * If a log cannot be collected, its file contains the error.
+ * @param lastMs limits the systemd journal of a lab to this recent time
+ */
 export async function collectHostLogs(
   { hosts, descriptor: { provider, topology } }: Pick<Testbed, 'hosts' | 'descriptor'>,
   folder: string,
+  lastMs?: number,
 ): Promise<void> {
   const withoutSecrets = createSecretMasker();
   // A lab on the user's own hosts shares the systemd journal with sudo, cron and other programs, so only the cluster's logs are collected
   // there.
   const ownsHosts = topology.cluster.isLab && provider !== 'inventory';
+  const since = lastMs === undefined ? [] : [`--since=-${Math.ceil(lastMs / 1000)}s`];
+  const all = { 'journal.log': [...JOURNALCTL_COMMAND, ...since], ...LOG_FILE_COMMANDS };
   await Promise.all(
     hosts.map(async (host) => {
       const hostFolder = join(folder, host.name);
       await mkdir(hostFolder, { recursive: true });
       for (const [file, argv] of Object.entries(
-        ownsHosts ? ALL_LOG_COMMANDS : componentLogCommands(host.name, topology),
+        ownsHosts ? all : componentLogCommands(host.name, topology),
       )) {
         const text = await host.run(argv, { timeoutMs: 20_000 }).then(
           ({ stdout }) => stdout,

@@ -18,6 +18,7 @@ import { withDefaultHooks, type CallerHooks } from '../caller.ts';
 import { CREATE_OPTIONS, type CreateRequest } from '../options/options.ts';
 import { requireValidOptions } from '../options/request.ts';
 import { openProviders } from '../testbeds/find.ts';
+import { openLabFacts } from '../testbeds/lab-facts.ts';
 import { claimTestbed, findAndClaimTestbed } from '../testbeds/leases.ts';
 import { openLabAccess } from './access/kubeconfig.ts';
 import { loadTopologyApplication, installApplicationInLab } from './application.ts';
@@ -78,15 +79,18 @@ async function createLab(request: CreateRequest, caller: Required<CallerHooks>):
   };
   const { lab, ...built } = idle ? { lab: idle, steps: [], totalMs: 0 } : await buildLab();
   try {
-    const [kubeconfig] = await Promise.all([
+    const [kubeconfig, survey] = await Promise.all([
       openLabAccess(lab),
-      idle ?? surveyOrLoadDescription(lab),
+      idle ? undefined : surveyOrLoadDescription(lab),
       recordLabUse(lab, request.topology),
     ]);
     await installApplicationInLab(lab, application, { phase, signal }).catch((thrown: unknown) => {
       note(keptLabNote(kubeconfig));
       throw thrown;
     });
+    // As in a run, a new lab of holdfast's own design is not searched for hidden defects.
+    if (survey && survey.problem === undefined && !plan.userFiles)
+      await (await openLabFacts(lab))?.keep(survey);
     return { cluster: lab.descriptor.runId, lab: lab.descriptor, kubeconfig, ...built };
   } finally {
     lab.close?.();

@@ -1,7 +1,10 @@
 // Surveys the cluster of a run, and measures its baseline, before the first scenario.
 import { availableParallelism } from 'node:os';
-import { createCachedHostSurveyor } from '../../cluster/survey/host-survey.ts';
-import { surveyOrLoadDescription } from '../../cluster/survey/known-cluster.ts';
+import { createCachedHostSurveyor, type surveyHost } from '../../cluster/survey/host-survey.ts';
+import {
+  type LatestClusterDescription,
+  surveyOrLoadDescription,
+} from '../../cluster/survey/known-cluster.ts';
 import type { Testbed, Provider } from '../../hosts/provider.ts';
 import {
   scaleSeriesToPace,
@@ -21,6 +24,7 @@ import { expandServiceProbes } from '../labs/service-probes.ts';
 import { type ResolvedRunRequest, previewRequestOf } from '../options/complete-request.ts';
 import { requireScenariosCanRun } from '../possible-scenarios.ts';
 import { withCluster } from './find.ts';
+import { type LabFacts, openLabFacts } from './lab-facts.ts';
 import { lintUserLab } from './user-findings.ts';
 
 const EMULATED_PROBE_TIMING = { intervalMs: 250, timeoutMs: 1000 };
@@ -28,55 +32,79 @@ const EMULATED_PROBE_TIMING = { intervalMs: 250, timeoutMs: 1000 };
 export interface SurveyedTestbed {
   /** The testbed, with a description that reflects the survey. */
   readonly testbed: Testbed;
-  /** Returns the testbed with its hidden defects too, which take seconds to find. A lab of holdfast's own design that this run has just built is not searched. */
+  /** Returns the testbed with its hidden defects too, which take seconds to find. */
   readonly inspected: () => Promise<Testbed>;
 }
 
 export async function surveyTestbed(
-  { note, journal, clock, folder, phase }: ExperimentFrame,
+  frame: ExperimentFrame & { readonly request: ResolvedRunRequest },
   testbed: Testbed,
   provider: Provider,
   signal: AbortSignal,
 ): Promise<SurveyedTestbed> {
+  const { note, journal, clock, folder, request } = frame;
   const { descriptor } = testbed;
-  const { userFiles } = descriptor.topology;
   const describing = (cluster: ClusterDescription): TestbedDescriptor => ({
     ...descriptor,
     topology: { ...descriptor.topology, cluster },
   });
+  const isKept = request.keep || descriptor.runId !== folder.id;
+  const store = isKept ? await openLabFacts(testbed) : undefined;
+  const known = store?.known;
   const surveyOf = createCachedHostSurveyor();
-  const { cluster: built, problem } = await surveyOrLoadDescription(testbed, surveyOf);
+  const { cluster: built, problem }: LatestClusterDescription =
+    known ?? (await surveyOrLoadDescription(testbed, surveyOf));
   if (problem !== undefined) {
     const instead = built.isPlanned ? 'its topology' : 'an earlier survey';
     note(`cannot survey the cluster, so limits depend on ${instead}: ${problem}`);
   }
-  if (built.isPlanned && !userFiles) return { testbed, inspected: () => Promise.resolve(testbed) };
+  if (built.isPlanned && !descriptor.topology.userFiles)
+    return { testbed, inspected: () => Promise.resolve(testbed) };
   const surveyed = { ...testbed, descriptor: describing(built) };
-  const findDefects = async (): Promise<Description | undefined> => {
-    if (userFiles) {
-      const { linted, described } = await phase('checking your files in the lab', () =>
-        lintUserLab(surveyed, userFiles, signal),
-      );
-      journal.append({ type: 'cluster.linted', atMs: clock.now(), ...linted });
-      return described;
-    }
-    if (descriptor.runId === folder.id) return undefined;
-    return phase('looking for hidden defects', () => describeClusterWithDefects(testbed, note, surveyOf));
+  const inspect = async (): Promise<LabFacts> => {
+    const { isComplete, ...facts } = await searchForDefects(frame, testbed, surveyed, { surveyOf, signal });
+    if (isComplete && problem === undefined) await store?.keep(facts);
+    return facts;
   };
   const inspected = async (): Promise<Testbed> => {
-    const found = await findDefects();
-    const { defects, uncheckedHosts = [] } = found?.cluster ?? {};
-    for (const what of new Set(defects?.map((one) => one.what))) note(`hidden defect: ${what}`);
-    const cluster = {
-      ...built,
-      ...(defects && { defects }),
-      ...(uncheckedHosts.length > 0 && { uncheckedHosts }),
-    };
+    if (known) note('the lab is unchanged, so it is not searched for hidden defects again');
+    const { cluster, linted } = known ?? (await inspect());
+    if (linted) journal.append({ type: 'cluster.linted', atMs: clock.now(), ...linted });
+    for (const what of new Set(cluster.defects?.map((one) => one.what))) note(`hidden defect: ${what}`);
     journal.append({ type: 'cluster.surveyed', atMs: clock.now(), cluster });
     testbed.close?.();
     return provider.attach(describing(cluster));
   };
   return { testbed: surveyed, inspected };
+}
+
+/** A lab of holdfast's own design that this run has just built is not searched. */
+async function searchForDefects(
+  { note, folder, phase }: ExperimentFrame,
+  testbed: Testbed,
+  surveyed: Testbed,
+  { surveyOf, signal }: { readonly surveyOf: typeof surveyHost; readonly signal: AbortSignal },
+): Promise<LabFacts & { readonly isComplete: boolean }> {
+  const { runId, topology } = surveyed.descriptor;
+  const { userFiles, cluster: built } = topology;
+  const withDefectsOf = ({ cluster: { defects, uncheckedHosts = [] } }: Description): ClusterDescription => ({
+    ...built,
+    ...(defects && { defects }),
+    ...(uncheckedHosts.length > 0 && { uncheckedHosts }),
+  });
+  if (userFiles) {
+    const { described, ...found } = await phase('checking your files in the lab', () =>
+      lintUserLab(surveyed, userFiles, signal),
+    );
+    return { ...found, cluster: withDefectsOf(described) };
+  }
+  if (runId === folder.id) return { cluster: built, isComplete: true };
+  const gaps: string[] = [];
+  const described = await phase('looking for hidden defects', () =>
+    describeClusterWithDefects(testbed, (text) => void gaps.push(text), surveyOf),
+  );
+  gaps.forEach((text) => note(text));
+  return { cluster: withDefectsOf(described), isComplete: gaps.length === 0 };
 }
 
 /** @throws UsageError if a scenario would restart a host or program that a defect keeps from coming back, and no flag allows that */

@@ -22,6 +22,8 @@ interface LintedLab {
   readonly linted: Omit<ClusterLinted, 'type' | 'atMs'>;
   /** The description of the lab, with its hidden defects. */
   readonly described: Description;
+  /** False if something could not be read that another attempt may be able to read. */
+  readonly isComplete: boolean;
 }
 
 export async function lintUserLab(
@@ -48,5 +50,6 @@ export async function lintUserLab(
   return {
     linted: { findings, notChecked, settings: locateAllSettings(files) },
     described: withDefects(testbed.descriptor.topology, snapshot, findings),
+    isComplete: applied.gaps.every(({ needsAccess }) => needsAccess),
   };
 }

@@ -1,0 +1,76 @@
+// Sums up how a cluster is configured, in a fraction of the time that a survey and a search for hidden defects take. While the stamp stays
+// the same, they would find the same. Faults that have been healed, and reboots, do not change it.
+import { createHash } from 'node:crypto';
+import { CLUSTER_PROCESS_NAMES } from '../../domain/description.ts';
+import { ignoreHttpStatus, listObjectsAtPath } from '../../kube/calls.ts';
+import type { Cluster } from '../cluster.ts';
+import { readHostStates } from './host-state.ts';
+
+const SCRIPT_TIMEOUT_MS = 20_000;
+/** The kernel truncates process names to 15 characters. */
+const PROGRAMS = [...CLUSTER_PROCESS_NAMES, 'kube-proxy', 'socat'].map((name) => name.slice(0, 15));
+const WRITTEN_AT_BOOT = ['hosts', 'hostname', 'resolv.conf', 'nsswitch.conf'];
+
+/**
+ * Prints what the state of a host lacks: its files, the flags of its programs, its firewall and its kernel settings. Files count by their
+ * time of change, because a program may still run with an edit that was reverted. Only those that each boot writes count by content.
+ */
+const CONFIGURATION_SCRIPT = `exec 2> /dev/null
+cd /etc && cat ${WRITTEN_AT_BOOT.join(' ')}; uname -n
+find /etc /usr/local /usr/bin /usr/sbin /usr/lib/cni /opt/cni /usr/lib/systemd/system /run/systemd/system \\
+  /var/lib/kubelet/*.yaml /var/lib/kubelet/*.env /var/lib/kubelet/pki \\
+  \\( -path /usr/local/lib/holdfast ${WRITTEN_AT_BOOT.map((name) => `-o -path /etc/${name}`).join(' ')} \\) -prune \\
+  -o -type f -printf '%p %m %U %s %T@\\n' -o -type l -printf '%p %l\\n' | LC_ALL=C sort | sha256sum
+pgrep -ax '${PROGRAMS.join('|')}' | cut -d ' ' -f 2- | LC_ALL=C sort -u
+iptables-save | grep -E '^(-A|:[A-Z]+ DROP)' | grep -vE 'KUBE-|CNI-|DOCKER' | sed 's/ \\[[0-9:]*\\]$//' | LC_ALL=C sort
+ip rule; cat /sys/class/net/e[nt]*/mtu
+cd /proc/sys/net && grep . ipv4/ip_forward ipv4/ip_nonlocal_bind ipv4/ip_local_* ipv4/conf/all/* bridge/*
+find /var/lib/containerd/io.containerd.content.v1.content/blobs ! -type d | LC_ALL=C sort | sha256sum
+true`;
+
+const API_COLLECTIONS = [
+  '/api/v1/nodes',
+  '/api/v1/services',
+  '/api/v1/namespaces/kube-system/configmaps',
+  '/apis/apps/v1/daemonsets',
+  '/apis/apps/v1/deployments',
+  '/apis/apps/v1/statefulsets',
+  '/apis/policy/v1/poddisruptionbudgets',
+  '/apis/apiregistration.k8s.io/v1/apiservices',
+  '/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations',
+  '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations',
+];
+
+interface ApiObject {
+  readonly metadata?: { readonly namespace?: string; readonly name?: string; readonly labels?: object };
+  readonly status?: unknown;
+}
+
+/** @throws if a host or the API does not answer */
+export async function readClusterStamp(cluster: Cluster): Promise<string> {
+  const { testbed } = cluster;
+  const [states, configurations, objects] = await Promise.all([
+    readHostStates(testbed),
+    Promise.all(
+      testbed.hosts.map((host) =>
+        host.run(['sh', '-c', CONFIGURATION_SCRIPT], { timeoutMs: SCRIPT_TIMEOUT_MS }),
+      ),
+    ),
+    Promise.all(
+      API_COLLECTIONS.map((path) =>
+        listObjectsAtPath(cluster.patient, path, withoutStatus).catch(ignoreHttpStatus(404)),
+      ),
+    ),
+  ]);
+  const hosts = testbed.hosts.map(({ name }, index) => {
+    const { parts, vip } = states.get(name) ?? {};
+    return [parts, vip?.holds, configurations[index]?.stdout];
+  });
+  return createHash('sha256')
+    .update(JSON.stringify([hosts, objects]))
+    .digest('hex');
+}
+
+function withoutStatus({ metadata: { namespace, name, labels } = {}, ...object }: ApiObject): object {
+  return { namespace, name, labels, ...object, status: undefined };
+}
