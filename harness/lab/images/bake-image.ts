@@ -2,6 +2,7 @@
 // fixtures/images/host/bake-container-images does the import.
 import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import type Docker from 'dockerode';
 import { groupBy } from '../../util/grouped.ts';
 import { HOLDFAST_LABEL_KEY } from '../providers/containers/labels.ts';
@@ -16,6 +17,7 @@ export interface BakeImageOptions extends ImageTaskOptions {
   /** The images to import. Here, `from` is the tag of an existing image instead of a name in the catalogue. */
   readonly containerImages: readonly ContainerImage[];
   readonly storeFolder: string;
+  readonly keepsArchives?: true | undefined;
 }
 
 export async function bakeImage(options: BakeImageOptions): Promise<void> {
@@ -32,6 +34,10 @@ export async function bakeImage(options: BakeImageOptions): Promise<void> {
         importIntoContainer(container, one, options),
       ),
     );
+    if (!options.keepsArchives)
+      await execWithInput(docker, container, [BAKE_SCRIPT_PATH, 'prune'], Readable.from([]), (text) =>
+        log.write(text),
+      );
     log.write('moving the store into place\n');
     await container.kill({ signal: 'SIGTERM' });
     const { StatusCode: exitCode } = (await container.wait()) as { StatusCode: number };
@@ -75,39 +81,46 @@ export async function createBakeContainer(
   });
 }
 
-interface ImageImport {
-  readonly image: ContainerImage;
-  /** The name that the image has in its archive. */
-  readonly reference: string;
-  readonly names: readonly string[];
-}
-
 /**
- * Groups the images into one import for each archive. Imports run at the same time and each removes its reference at the end, so two
+ * Groups the images into one import for each archive. Imports run at the same time and each removes its references at the end, so two
  * imports of the same archive would conflict.
  */
-export function groupImportsByArchive(images: readonly ContainerImage[]): readonly ImageImport[] {
-  const byArchive = groupBy(images, (one) => ('from' in one ? `docker.io/${one.from}` : one.reference));
-  return [...byArchive].flatMap(([reference, same]) =>
-    same[0] ? { image: same[0], reference, names: same.map(({ as }) => as) } : [],
-  );
+export function groupImportsByArchive(
+  images: readonly ContainerImage[],
+): readonly (readonly ContainerImage[])[] {
+  return [...groupBy(images, (one) => ('from' in one ? (one.group ?? one.from) : one.archive)).values()];
 }
 
 async function importIntoContainer(
   container: Docker.Container,
-  { image, reference, names }: ImageImport,
+  images: readonly ContainerImage[],
   { docker, log, storeFolder }: BakeImageOptions,
 ): Promise<void> {
+  const [file] = images.flatMap((one) => ('archive' in one ? one.archive : []));
   const archive =
-    'from' in image
-      ? await docker.getImage(image.from).get()
-      : createReadStream(join(storeFolder, image.archive), { highWaterMark: 256 * 1024 });
+    file === undefined
+      ? await saveImages(docker, new Set(images.flatMap((one) => ('from' in one ? one.from : []))))
+      : createReadStream(join(storeFolder, file), { highWaterMark: 256 * 1024 });
+  const pairs = images.map((one) => `${'from' in one ? `docker.io/${one.from}` : one.reference}=${one.as}`);
   try {
-    const command = [BAKE_SCRIPT_PATH, 'import', reference, ...names];
-    await execWithInput(docker, container, command, archive, (text) => log.write(text));
+    await execWithInput(docker, container, [BAKE_SCRIPT_PATH, 'import', ...pairs], archive, (text) =>
+      log.write(text),
+    );
   } catch (thrown) {
-    throw new Error(`importing ${reference} as ${names.join(', ')} failed`, { cause: thrown });
+    throw new Error(`importing ${images.map(({ as }) => as).join(', ')} failed`, { cause: thrown });
   }
+}
+
+/** Like `docker save`. dockerode has a method for a single image only. */
+function saveImages(docker: Docker, tags: ReadonlySet<string>): Promise<NodeJS.ReadableStream> {
+  // dockerode drops the last character of a path with a query.
+  const path = `/images/get?${[...tags].map((tag) => `names=${encodeURIComponent(tag)}&`).join('')}`;
+  return new Promise((resolve, reject) => {
+    docker.modem.dial(
+      { path, method: 'GET', isStream: true, statusCodes: { 200: true } },
+      (error, archive) => (error ? reject(error) : resolve(archive as NodeJS.ReadableStream)),
+    );
+  });
 }
 
 async function commitBakedImage(

@@ -51,6 +51,8 @@ interface BakeRecipe {
   readonly kind: 'bake';
   readonly parent: string;
   readonly containerImages: readonly ContainerImage[];
+  /** Set if the images must be exported again. That needs the archives of their layers, which double the size. */
+  readonly keepsArchives?: true;
 }
 
 export type ContainerImage = {
@@ -61,6 +63,8 @@ export type ContainerImage = {
 interface BuiltImage {
   /** The name of an image in this catalogue. */
   readonly from: string;
+  /** Images of one group share their layers, so they are imported from one archive. */
+  readonly group?: string;
 }
 
 interface ReleasedImage {
@@ -108,6 +112,7 @@ export function imageSpecs(
   hasPackages = true,
 ): readonly ImageSpec[] {
   const fromBase = { BASE_IMAGE: 'base' };
+  const fromDebian = { DEBIAN_IMAGE: 'debian' };
   const fromHostSystem = { HOST_SYSTEM_IMAGE: 'host-system', KUBERNETES_IMAGE: 'kubernetes' };
   const { newerSuite, source } = profile;
   const suite = newerSuite === undefined ? {} : { NEWER_SUITE: newerSuite };
@@ -116,9 +121,20 @@ export function imageSpecs(
     source.kind === 'conda-forge'
       ? kubernetesImagesFromPackages(profile, source)
       : kubernetesImagesFromRelease(profile, release, official);
+  const baked: BakeRecipe = {
+    kind: 'bake',
+    parent: 'host-programs',
+    containerImages: [
+      ...kubernetes.containerImages,
+      ...WORKLOAD_IMAGES,
+      { from: 'etcd', as: etcdImageOf(profile) },
+    ],
+  };
+  const fromExportable = { HOST_IMAGE: 'exportable-host' };
   return [
     { name: 'debian', recipe: { kind: 'debian', suite: 'bookworm', registryImage: 'debian:bookworm-slim' } },
-    dockerfileSpec('base', 'base', { DEBIAN_IMAGE: 'debian' }),
+    dockerfileSpec('base', 'base', fromDebian),
+    dockerfileSpec('unpacker', 'unpacker', fromDebian),
     ...kubernetes.specs,
     bundledProgramSpec('logapi', fromBase, { entry: 'server.ts', output: 'server.mjs' }),
     dockerfileSpec('logapi-v1', 'logapi-version', { LOGAPI_IMAGE: 'logapi' }, { LOGAPI_VERSION: 'v1' }),
@@ -126,31 +142,20 @@ export function imageSpecs(
     ...dnsImageSpecs(official, hasPackages),
     dockerfileSpec('observer', 'observer', fromBase),
     dockerfileSpec('haproxy', 'haproxy', fromBase),
-    dockerfileSpec('host-system', 'host-system', fromBase, suite),
+    dockerfileSpec('newer-programs', 'newer-programs', fromDebian, suite),
+    dockerfileSpec('host-system', 'host-system', { ...fromBase, NEWER_IMAGE: 'newer-programs' }),
     dockerfileSpec('etcd', 'etcd', { HOST_SYSTEM_IMAGE: 'host-system' }),
-    // This image is built without NEWER_SUITE for every Kubernetes release.
-    dockerfileSpec('rpm-host-system', 'host-system', fromBase),
+    // These images are built without NEWER_SUITE for every Kubernetes release.
+    dockerfileSpec('no-newer-programs', 'newer-programs', fromDebian),
+    dockerfileSpec('rpm-host-system', 'host-system', { ...fromBase, NEWER_IMAGE: 'no-newer-programs' }),
     dockerfileSpec('rpm-host', 'rpm-host', { HOST_SYSTEM_IMAGE: 'rpm-host-system' }),
     dockerfileSpec('host-programs', 'host', fromHostSystem),
-    {
-      name: 'host',
-      recipe: {
-        kind: 'bake',
-        parent: 'host-programs',
-        containerImages: [
-          ...kubernetes.containerImages,
-          ...WORKLOAD_IMAGES,
-          { from: 'etcd', as: etcdImageOf(profile) },
-        ],
-      },
-    },
-    dockerfileSpec('portable', 'portable', { HOST_IMAGE: 'host' }, { PROGRAMS: HOST_PROGRAMS.join(' ') }),
-    dockerfileSpec(
-      'portable-observer',
-      'portable',
-      { HOST_IMAGE: 'host' },
-      { PROGRAMS: OBSERVER_PROGRAMS.join(' ') },
-    ),
+    { name: 'host', recipe: baked },
+    { name: 'exportable-host', recipe: { ...baked, keepsArchives: true } },
+    dockerfileSpec('portable', 'portable', fromExportable, { PROGRAMS: HOST_PROGRAMS.join(' ') }),
+    dockerfileSpec('portable-observer', 'portable', fromExportable, {
+      PROGRAMS: OBSERVER_PROGRAMS.join(' '),
+    }),
     // The build context is outside fixtures/images, next to the Vagrantfile and the other files for virtual machines.
     dockerfileSpec('machine', '../../vagrant/box', { HOST_IMAGE: 'host' }),
   ];
@@ -166,7 +171,10 @@ function dnsImageSpecs(official: OfficialImages | undefined, hasPackages: boolea
   if (!hasPackages) return [{ ...PAUSE_REPLACEMENT_SPEC, name: 'kube-dns' }];
   return [
     { name: 'coredns-package', recipe: { kind: 'packages', packages: COREDNS_PACKAGES } },
-    dockerfileSpec('coredns', 'coredns-packaged', { BASE_IMAGE: 'base', PACKAGES_IMAGE: 'coredns-package' }),
+    dockerfileSpec('coredns', 'coredns-packaged', {
+      UNPACKER_IMAGE: 'unpacker',
+      PACKAGES_IMAGE: 'coredns-package',
+    }),
     dockerfileSpec('kube-dns', 'coredns', { COREDNS_IMAGE: 'coredns' }),
   ];
 }
@@ -186,7 +194,7 @@ function kubernetesImagesFromPackages(
   return {
     specs: [
       { name: 'packages', recipe: { kind: 'packages', packages } },
-      dockerfileSpec('kubernetes', 'kubernetes', { BASE_IMAGE: 'base', PACKAGES_IMAGE: 'packages' }),
+      dockerfileSpec('kubernetes', 'kubernetes', { UNPACKER_IMAGE: 'unpacker', PACKAGES_IMAGE: 'packages' }),
       ...inPods.map((program) =>
         dockerfileSpec(program, 'control-plane', fromKubernetes, { PROGRAM: program }),
       ),
@@ -244,8 +252,8 @@ function componentImageNames({ images }: KubernetesProfile): Readonly<Record<Rel
 
 /** The images of the lab's workloads, with the names that the manifests use. */
 const WORKLOAD_IMAGES: readonly ContainerImage[] = [
-  { from: 'logapi-v1', as: `docker.io/${LOGAPI_IMAGES.v1}` },
-  { from: 'logapi-v2', as: `docker.io/${LOGAPI_IMAGES.v2}` },
+  { from: 'logapi-v1', as: `docker.io/${LOGAPI_IMAGES.v1}`, group: 'logapi' },
+  { from: 'logapi-v2', as: `docker.io/${LOGAPI_IMAGES.v2}`, group: 'logapi' },
   { from: 'kube-dns', as: `docker.io/${KUBE_DNS_IMAGE}` },
 ];
 

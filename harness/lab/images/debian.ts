@@ -38,11 +38,15 @@ export async function ensureDebianImage(options: DebianOptions): Promise<string>
 async function bootstrapDebianImage(options: DebianOptions): Promise<void> {
   const { recipe, log, signal } = options;
   await ensureMmdebstrap(options);
-  const child = spawn('mmdebstrap', ['--variant=minbase', '--format=tar', recipe.suite, '-'], {
-    stdio: ['ignore', 'pipe', 'pipe'],
-    env: { ...process.env, ...proxyEnvVariables() },
-    signal,
-  });
+  const child = spawn(
+    'mmdebstrap',
+    ['--variant=apt', '--dpkgopt=force-unsafe-io', '--format=tar', recipe.suite, '-'],
+    {
+      stdio: ['ignore', 'pipe', 'pipe'],
+      env: { ...process.env, ...proxyEnvVariables() },
+      signal,
+    },
+  );
   child.stderr.setEncoding('utf8').on('data', (text: string) => log.write(text));
   const closed = once(child, 'close') as Promise<[number | null]>;
   const ended = closed.then(([exitCode]) => {

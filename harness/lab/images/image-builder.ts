@@ -123,6 +123,7 @@ export class ImageBuilder {
           ...taskOptions,
           parent: await this.reference(recipe.parent),
           storeFolder,
+          keepsArchives: recipe.keepsArchives,
           containerImages: await Promise.all(containerImages),
         });
       }

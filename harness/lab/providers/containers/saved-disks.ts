@@ -63,15 +63,17 @@ export async function saveDisks(docker: Docker, lab: Testbed, key: string): Prom
   } finally {
     await onMembers(RESUME_ETCD_SCRIPT);
   }
-  for (const { name } of topology.hosts) {
-    const labels = { ...imageLabels(SAVED_HOST_IMAGE_NAME), [SAVED_DISKS_KEY_LABEL]: key };
-    await docker.getContainer(containerName(runId, name)).commit({
-      repo: SAVED_HOST_REPOSITORY,
-      tag: savedDiskTag(key, name).split(':')[1],
-      pause: false,
-      changes: Object.entries(labels).map(([label, value]) => `LABEL ${label}=${value}`),
-    });
-  }
+  const labels = { ...imageLabels(SAVED_HOST_IMAGE_NAME), [SAVED_DISKS_KEY_LABEL]: key };
+  await Promise.all(
+    topology.hosts.map(({ name }) =>
+      docker.getContainer(containerName(runId, name)).commit({
+        repo: SAVED_HOST_REPOSITORY,
+        tag: savedDiskTag(key, name).split(':')[1],
+        pause: false,
+        changes: Object.entries(labels).map(([label, value]) => `LABEL ${label}=${value}`),
+      }),
+    ),
+  );
   await removeOldestSavedDisks(docker);
 }
 
