@@ -143,7 +143,7 @@ const OTHERS: readonly NightPart[] = [
   onCluster('working-in-a-lab', 7, 'clusters/working-in-a-lab'),
   onCluster('database', 15, 'clusters/database'),
   { ...onCluster('application', 10, 'clusters/application'), whyNot: () => whyNotWith('helm') },
-  onCluster('start-lab', 10, 'clusters/start-lab', 'clusters/vitest-example'),
+  onCluster('start-lab', 14, 'clusters/start-lab', 'clusters/lab-facts', 'clusters/vitest-example'),
   onCluster('layouts', 7, 'clusters/layouts'),
   onCluster('user-files', 8, 'clusters/user-files'),
   onCluster('copy', 30, 'clusters/copy'),
@@ -169,7 +169,7 @@ const OTHERS: readonly NightPart[] = [
     minutes,
     argv: vitest('clusters', 'test/bugs/bugs.test.ts', '-t', `^${name} `),
   })),
-  { name: 'releases', minutes: 18, argv: program('test/compatibility/main.ts') },
+  onCluster('releases', 18, 'clusters/releases'),
   { name: 'v1.4.5', minutes: 21, argv: vitest('legacy') },
   // Every night, because only this part can step a clock and undo that.
   { name: 'power', minutes: 1, argv: vitest('power'), packages: OWN_KERNEL, when: 'every night' },
