@@ -4,6 +4,8 @@ import { fileURLToPath } from 'node:url';
 import { type LocalRunOptions, runLocal } from '../harness/hosts/local.ts';
 
 export const ROOT = fileURLToPath(new URL('..', import.meta.url));
+export const KUBERNETES = 'v1.34.3';
+export const RELEASE_FLAGS = ['--kubernetes', KUBERNETES];
 const TIMEOUT_MS = 20 * 60_000;
 
 export async function checkOut(commit: string, folder: string): Promise<void> {

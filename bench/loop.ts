@@ -1,6 +1,7 @@
-// npm run bench:loop -- --against 6468805d [--runs 3]
+// npm run bench:loop -- --against bbba80b7 [--runs 3]
 // Measures the time from the command to the fault on a kept lab, for this checkout and an earlier commit in turn. The earlier one creates
-// the lab, which both can use. Then measures the time from the end of one test to the fault of the next, on one handle of this checkout.
+// the lab, which both can use. Then measures the time from the end of one test to the fault of the next, on one handle of this checkout,
+// and the CPU time that each of the two uses during the suite quick.
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +9,8 @@ import { parseArgs } from 'node:util';
 import { startLab } from '../harness/index.ts';
 import { runInterruptibly } from '../harness/util/processes/interruptible.ts';
 import { TerminalProgress } from '../harness/util/terminal-progress.ts';
-import { checkOut, holdfast, ROOT } from './checkouts.ts';
+import { checkOut, holdfast, KUBERNETES, RELEASE_FLAGS, ROOT } from './checkouts.ts';
+import { measureOwnCpu, sum } from './own-cpu.ts';
 
 const SCENARIO = 'kill-kubelet-on-standby';
 /** The fault of that scenario. */
@@ -17,22 +19,26 @@ const FAULT = {
   target: 'standby',
   params: { process: 'kubelet', stays: true },
 } as const;
-const KUBERNETES = 'v1.34.3';
-const RELEASE = ['--kubernetes', KUBERNETES];
+/** A fixed pace, which holdfast would otherwise choose by the speed of the moment. */
+const RUN_FLAGS = [...RELEASE_FLAGS, '--interval', '200ms', '--retries', '0'];
 
 const { values } = parseArgs({
-  options: { against: { type: 'string', default: '6468805d' }, runs: { type: 'string', default: '3' } },
+  options: { against: { type: 'string', default: 'bbba80b7' }, runs: { type: 'string', default: '3' } },
 });
 const folder = await mkdtemp(join(tmpdir(), 'holdfast-loop-'));
 const checkouts = { [values.against]: join(folder, 'earlier'), 'this checkout': ROOT };
 
-/** Reads the journal as text, so that its version does not matter. */
-async function secondsToFault(checkout: string, signal: AbortSignal): Promise<number> {
-  const commandMs = Date.now();
-  await holdfast(checkout, ['run', SCENARIO, ...RELEASE, '--retries', '0', '--reports', folder], {
+function runScenario(checkout: string, scenario: string, signal: AbortSignal): Promise<string> {
+  return holdfast(checkout, ['run', scenario, ...RUN_FLAGS, '--reports', folder], {
     signal,
     acceptExitCodes: [0, 2],
   });
+}
+
+/** Reads the journal as text, so that its version does not matter. */
+async function secondsToFault(checkout: string, signal: AbortSignal): Promise<number> {
+  const commandMs = Date.now();
+  await runScenario(checkout, SCENARIO, signal);
   const lines = (await readFile(join(folder, 'latest/journal.jsonl'), 'utf8')).split('\n');
   const event = (type: string): Readonly<Record<string, unknown>> =>
     JSON.parse(lines.find((line) => line.includes(`"type":"${type}"`)) ?? '{}') as Record<string, unknown>;
@@ -61,13 +67,30 @@ async function secondsBetweenTests(cluster: string, signal: AbortSignal): Promis
   return seconds.slice(1);
 }
 
-const mean = (some: readonly number[]): number => some.reduce((sum, one) => sum + one, 0) / some.length;
+const mean = (some: readonly number[]): number => sum(some) / some.length;
+
+async function compareCpu(signal: AbortSignal, note: (text: string) => void): Promise<void> {
+  const totals: number[] = [];
+  for (const [name, checkout] of Object.entries(checkouts)) {
+    const used = await measureOwnCpu(() => runScenario(checkout, 'quick', signal));
+    note(
+      `${name}: ${Object.entries(used)
+        .map(([part, seconds]) => `${part} ${seconds.toFixed(1)} s`)
+        .join(', ')}`,
+    );
+    totals.push(sum(Object.values(used)));
+  }
+  const [then = NaN, now = NaN] = totals;
+  console.log(
+    `CPU time during quick: ${now.toFixed(0)} s, at ${values.against} ${then.toFixed(0)} s; ratio ${(now / then).toFixed(2)}`,
+  );
+}
 
 async function measure(signal: AbortSignal, note: (text: string) => void): Promise<void> {
   const earlier = join(folder, 'earlier');
   note(`creating a lab with ${values.against}`);
   await checkOut(values.against, earlier);
-  const { run } = JSON.parse(await holdfast(earlier, ['up', ...RELEASE, '--json'], { signal })) as {
+  const { run } = JSON.parse(await holdfast(earlier, ['up', ...RELEASE_FLAGS, '--json'], { signal })) as {
     run: string;
   };
   try {
@@ -85,11 +108,12 @@ async function measure(signal: AbortSignal, note: (text: string) => void): Promi
     for (const seconds of between) note(`between two tests: ${seconds.toFixed(1)} s`);
     const [then = NaN, now = NaN] = [...times.values()].map(mean);
     console.log(
-      `mean: ${now.toFixed(1)} s, at ${values.against} ${then.toFixed(1)} s; ratio ${(now / then).toFixed(2)}`,
+      `from the command to the fault: ${now.toFixed(1)} s, at ${values.against} ${then.toFixed(1)} s; ratio ${(now / then).toFixed(2)}`,
     );
     console.log(
       `between two tests of one handle: ${mean(between).toFixed(1)} s; ratio ${(mean(between) / then).toFixed(2)}`,
     );
+    await compareCpu(signal, note);
   } finally {
     await holdfast(ROOT, ['down', '--cluster', run]);
   }
