@@ -18,7 +18,7 @@ const currentScenario: { work: Promise<void>; handover?: ScenarioHandover | unde
 };
 
 /** All scenarios share the provider, which keeps its connections to the hosts open. */
-let provider: Provider | undefined;
+const shared: { provider?: Provider } = {};
 
 process.on('message', (context: RunScenarioMessage | CallbackEnded) => {
   if ('callbackEnded' in context) return;
@@ -69,13 +69,13 @@ async function runScenarioFromMessage(context: RunScenarioMessage): Promise<void
   try {
     // The probes start now, so that the baseline is measured while steady state is being checked.
     await measuring.prepare(definition.probes ?? {});
-    provider ??= await providerDefinition(descriptor.provider).open();
+    shared.provider ??= await providerDefinition(descriptor.provider).open();
     const options = {
       ...settings,
       name: scenarioName(scenario),
       definition,
       next,
-      testbed: await provider.attach(descriptor),
+      testbed: await shared.provider.attach(descriptor),
       recorder: journal,
       measuring,
       clock: createRunClock(clock),

@@ -67,7 +67,10 @@ export class ShellPool {
   }
 
   #keep(shell: Shell): void {
-    if (this.#idle.size >= MAX_IDLE_SHELLS) return shell.close();
+    if (this.#idle.size >= MAX_IDLE_SHELLS) {
+      shell.close();
+      return;
+    }
     this.#idle.set(shell, setTimeout(() => shell.close(), IDLE_TIMEOUT_MS).unref());
     shell.rest(() => this.#forget(shell));
   }
@@ -110,7 +113,9 @@ class Shell {
     const printMark = `printf '\\000${mark.slice(1)}%03d' "$code"`;
     stdin.write(`{ ${line}; code=$?; ${printMark}; ${printMark} >&3; }\n`);
     const [{ bytes: out }, { bytes: errors }] = outputs;
-    const disconnect = (): void => void (isRunning && this.close());
+    const disconnect = (): void => {
+      if (isRunning) this.close();
+    };
     return {
       session: { stdin: new PassThrough().resume(), stdout: out, stderr: errors, ended, disconnect },
       isOpen,
