@@ -108,6 +108,7 @@ const TOPOLOGY: DescribedTopology = {
 };
 
 test('the logs of units and of all containers are read, as far as they are from the period', async () => {
+  const writtenMs = Date.now();
   const host = hostWith({
     'kube-apiserver-cp-a_kube-system_kube-apiserver-0d1e.log': {
       '0.log': [`${local(60)} stderr F died`],
@@ -134,7 +135,7 @@ test('the logs of units and of all containers are read, as far as they are from 
   ]);
   // The first two lines show how far back the log goes.
   expect(textsOf('etcd')).toEqual([900, 800, 60].map((agoS) => `etcd ${agoS} {"time":"now"}`));
-  const agoS = [...begins].map(([log, epochMs]) => [log, Math.round((Date.now() - epochMs) / 10_000) * 10]);
+  const agoS = [...begins].map(([log, epochMs]) => [log, Math.round((writtenMs - epochMs) / 10_000) * 10]);
   expect(agoS.slice(1)).toEqual([
     ['kube-apiserver', 80],
     ['etcd', 900],
