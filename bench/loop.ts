@@ -96,6 +96,8 @@ async function measure(signal: AbortSignal, note: (text: string) => void): Promi
   try {
     // Compiles the sources.
     await holdfast(ROOT, ['--version'], { signal });
+    // The earlier commit has left no facts about its lab, so only the first run here searches for hidden defects.
+    note(`this checkout, with the search: ${(await secondsToFault(ROOT, signal)).toFixed(1)} s`);
     const times = new Map(Object.keys(checkouts).map((name) => [name, [] as number[]]));
     for (let round = 1; round <= Number(values.runs); round += 1) {
       for (const [name, checkout] of Object.entries(checkouts)) {
