@@ -19,7 +19,7 @@ import { CREATE_OPTIONS, type CreateRequest } from '../options/options.ts';
 import { requireValidOptions } from '../options/request.ts';
 import { openProviders } from '../testbeds/find.ts';
 import { openLabFacts } from '../testbeds/lab-facts.ts';
-import { claimTestbed, findAndClaimTestbed } from '../testbeds/leases.ts';
+import { claimTestbed, findAndClaimTestbed, releaseTestbed } from '../testbeds/leases.ts';
 import { openLabAccess } from './access/kubeconfig.ts';
 import { loadTopologyApplication, installApplicationInLab } from './application.ts';
 import { requireCapacity } from './capacity.ts';
@@ -94,6 +94,7 @@ async function createLab(request: CreateRequest, caller: Required<CallerHooks>):
     return { cluster: lab.descriptor.runId, lab: lab.descriptor, kubeconfig, ...built };
   } finally {
     lab.close?.();
+    await releaseTestbed(lab.descriptor.runId);
   }
 }
 

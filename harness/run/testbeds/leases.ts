@@ -19,6 +19,11 @@ export async function claimTestbed(runId: string): Promise<void> {
   await withLock(join(stateDirectory(), 'leases'), LEASE_LOCK_TIMEOUT_MS, claim, lock);
 }
 
+/** Lets other processes use the testbed, such as the one behind `startLab()`. */
+export async function releaseTestbed(runId: string): Promise<void> {
+  await releaseLease(leaseFolderOf(runId));
+}
+
 /** Calls `find` under a lock and claims the testbed that it returns, so that no other process can pick the same testbed. */
 export async function findAndClaimTestbed<
   L extends { readonly descriptor: Pick<TestbedDescriptor, 'runId'> },
