@@ -7,7 +7,6 @@ import type { JournalEvent, JournalWriter, ProbeDefinition, ProbesStopped } from
 import type { RunClock } from '../../util/clock.ts';
 import { HoldfastError } from '../../util/errors.ts';
 import { bundleProgram } from '../../util/processes/bundle.ts';
-import { LIGHT_NODE_FLAGS } from '../../util/processes/node-flags.ts';
 import { withTimeout } from '../../util/wait.ts';
 import type { HostClock, HostClocks } from '../clock/host-clocks.ts';
 import { uploadProgram } from '../upload-program.ts';
@@ -15,6 +14,11 @@ import { withoutSecrets, resolveProbeSecrets } from './user-probes.ts';
 import type { ScenarioBoundaryMark, ProberConfig, ProberLine } from './protocol.ts';
 
 const PROBER_PROGRAM_URL = new URL('../prober/main.ts', import.meta.url);
+/**
+ * A large young generation (in MiB) saves garbage collections, because most objects live for only one sample. Its size is fixed, because
+ * growth would look like a memory leak.
+ */
+const YOUNG_GENERATION_FLAGS = ['--min-semi-space-size=16', '--max-semi-space-size=16'];
 /**
  * This command prefix selects the real-time scheduling policy (sched(7)) if that is permitted. On a busy machine, the default policy can
  * delay a process by tens of milliseconds whatever its nice value, because nice only applies within a cgroup.
@@ -126,7 +130,7 @@ class ProberProcess {
       Promise.all(options.definitions.map(resolveProbeSecrets)),
       uploadProgram(host, 'prober.mjs', bundle, programs),
     ]);
-    const argv = ['node', ...LIGHT_NODE_FLAGS, path];
+    const argv = ['node', ...YOUNG_GENERATION_FLAGS, path];
     const stream = await host.stream([...REAL_TIME_SCHEDULING_ARGV, ...(command ? command(argv) : argv)]);
     return new ProberProcess(options, probes, stream, hostClock);
   }
