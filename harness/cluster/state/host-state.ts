@@ -54,7 +54,7 @@ const TRANSIENT_MOUNT_PATTERN =
   /^\/(proc|sys|snap\/|run\/(user|credentials|snapd|(ipc|uts|pid)ns)|(run|var)\/(.*\/)?(kubelet|containerd|docker|crio|containers|netns))/;
 
 /** The kernel truncates process names to this length. */
-const MAX_PROCESS_NAME_LENGTH = 15;
+export const MAX_PROCESS_NAME_LENGTH = 15;
 
 /** Returns the POSIX sh script whose output `parseHostState` parses. */
 export function hostStateScript(topology: Description): string {

@@ -4,11 +4,12 @@ import { createHash } from 'node:crypto';
 import { CLUSTER_PROCESS_NAMES } from '../../domain/description.ts';
 import { ignoreHttpStatus, listObjectsAtPath } from '../../kube/calls.ts';
 import type { Cluster } from '../cluster.ts';
-import { readHostStates } from './host-state.ts';
+import { MAX_PROCESS_NAME_LENGTH, readHostStates } from './host-state.ts';
 
 const SCRIPT_TIMEOUT_MS = 20_000;
-/** The kernel truncates process names to 15 characters. */
-const PROGRAMS = [...CLUSTER_PROCESS_NAMES, 'kube-proxy', 'socat'].map((name) => name.slice(0, 15));
+const PROGRAMS = [...CLUSTER_PROCESS_NAMES, 'kube-proxy', 'socat'].map((name) =>
+  name.slice(0, MAX_PROCESS_NAME_LENGTH),
+);
 const WRITTEN_AT_BOOT = ['hosts', 'hostname', 'resolv.conf', 'nsswitch.conf'];
 
 /**

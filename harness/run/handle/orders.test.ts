@@ -6,7 +6,7 @@ import { orderOfFault, orderOfScenario } from './orders.ts';
 const run = await resolveRunRequest({ limits: ['api outage 5s'] }, () => undefined, true);
 const FAILOVER = { fault: 'power-off', target: 'vip-holder' } as const;
 
-test('a fault gets a name, and the limits of the lab besides its own', async () => {
+test('a fault gets a name, its own limits, and the limits of the lab', async () => {
   expect(await orderOfFault(run, { ...FAILOVER, limits: ['service outage 1s'] })).toMatchObject({
     scenario: 'during-power-off-vip-holder',
     limits: ['api outage 5s', 'service outage 1s'],
