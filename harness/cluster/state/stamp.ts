@@ -15,8 +15,10 @@ const WRITTEN_AT_BOOT = ['hosts', 'hostname', 'resolv.conf', 'nsswitch.conf'];
 /**
  * Prints what the state of a host lacks: its files, the flags of its programs, its firewall and its kernel settings. Files count by their
  * time of change, because a program may still run with an edit that was reverted. Only those that each boot writes count by content.
+ * Some of the files need not exist, so only the first line, which tries the programs, can fail.
  */
-const CONFIGURATION_SCRIPT = `exec 2> /dev/null
+const CONFIGURATION_SCRIPT = `find /etc -maxdepth 0 -printf '' && sha256sum /dev/null && iptables-save > /dev/null && pgrep -V || exit
+exec 2> /dev/null
 cd /etc && cat ${WRITTEN_AT_BOOT.join(' ')}; uname -n
 find /etc /usr/local /usr/bin /usr/sbin /usr/lib/cni /opt/cni /usr/lib/systemd/system /run/systemd/system \\
   /var/lib/kubelet/*.yaml /var/lib/kubelet/*.env /var/lib/kubelet/pki \\
@@ -30,7 +32,6 @@ find /var/lib/containerd/io.containerd.content.v1.content/blobs ! -type d | LC_A
 true`;
 
 const API_COLLECTIONS = [
-  '/api/v1/nodes',
   '/api/v1/services',
   '/api/v1/namespaces/kube-system/configmaps',
   '/apis/apps/v1/daemonsets',
@@ -43,7 +44,7 @@ const API_COLLECTIONS = [
 ];
 
 interface ApiObject {
-  readonly metadata?: { readonly namespace?: string; readonly name?: string; readonly labels?: object };
+  readonly metadata?: Readonly<Partial<Record<'namespace' | 'name' | 'labels' | 'annotations', unknown>>>;
   readonly status?: unknown;
 }
 
@@ -57,11 +58,15 @@ export async function readClusterStamp(cluster: Cluster): Promise<string> {
         host.run(['sh', '-c', CONFIGURATION_SCRIPT], { timeoutMs: SCRIPT_TIMEOUT_MS }),
       ),
     ),
-    Promise.all(
-      API_COLLECTIONS.map((path) =>
+    Promise.all([
+      listObjectsAtPath(cluster.patient, '/api/v1/nodes', (node: ApiObject) => [
+        withoutStatus(node),
+        node.metadata?.annotations,
+      ]),
+      ...API_COLLECTIONS.map((path) =>
         listObjectsAtPath(cluster.patient, path, withoutStatus).catch(ignoreHttpStatus(404)),
       ),
-    ),
+    ]),
   ]);
   const hosts = testbed.hosts.map(({ name }, index) => {
     const { parts, vip } = states.get(name) ?? {};
@@ -72,6 +77,7 @@ export async function readClusterStamp(cluster: Cluster): Promise<string> {
     .digest('hex');
 }
 
+/** Annotations are left out too, because rollouts and leader elections change them. */
 function withoutStatus({ metadata: { namespace, name, labels } = {}, ...object }: ApiObject): object {
   return { namespace, name, labels, ...object, status: undefined };
 }

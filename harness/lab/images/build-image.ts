@@ -9,9 +9,6 @@ import type { BuildRecipe } from './catalogue.ts';
 import { type BuildContextFile, buildContextFolder, packBuildContext } from './context.ts';
 import { readEngineResponse, type ImageTaskOptions } from './engine.ts';
 
-/** Eight times the default. */
-const BASE_CPU_SHARES = 8_192;
-
 export interface BuildImageOptions extends ImageTaskOptions {
   readonly recipe: BuildRecipe;
   /** Maps each build argument to the reference of a parent image. */
@@ -28,8 +25,7 @@ export async function buildImage(options: BuildImageOptions): Promise<void> {
     buildargs: { ...proxyEnvVariables(), ...options.parents, ...recipe.args },
     // apt needs the host's network, because the default bridge has no internet access on some machines.
     networkmode: 'host',
-    // All other images are small, or wait for the base image.
-    ...(image.spec.name === 'base' && { cpushares: BASE_CPU_SHARES }),
+    ...(recipe.cpuShares !== undefined && { cpushares: recipe.cpuShares }),
     rm: true,
     forcerm: true,
     abortSignal: signal,

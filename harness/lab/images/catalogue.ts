@@ -30,6 +30,8 @@ export interface BuildRecipe {
   readonly args: Readonly<Record<string, string>>;
   /** A TypeScript program of the context that is bundled into one JavaScript file for the Dockerfile. */
   readonly bundle?: { readonly entry: string; readonly output: string };
+  /** The weight of the build among those that run at the same time. The default is 1,024. */
+  readonly cpuShares?: number;
 }
 
 /** An image that contains only packages of conda-forge. */
@@ -133,7 +135,7 @@ export function imageSpecs(
   const fromExportable = { HOST_IMAGE: 'exportable-host' };
   return [
     { name: 'debian', recipe: { kind: 'debian', suite: 'bookworm', registryImage: 'debian:bookworm-slim' } },
-    dockerfileSpec('base', 'base', fromDebian),
+    BASE_SPEC,
     dockerfileSpec('unpacker', 'unpacker', fromDebian),
     ...kubernetes.specs,
     bundledProgramSpec('logapi', fromBase, { entry: 'server.ts', output: 'server.mjs' }),
@@ -234,6 +236,12 @@ function kubernetesImagesFromRelease(
     ],
   };
 }
+
+/** All other images are small, or wait for this one. */
+const BASE_SPEC: ImageSpec = {
+  name: 'base',
+  recipe: { kind: 'build', context: 'base', parents: { DEBIAN_IMAGE: 'debian' }, args: {}, cpuShares: 8_192 },
+};
 
 const PAUSE_REPLACEMENT_SPEC = dockerfileSpec('pause', 'pause', { BASE_IMAGE: 'base' });
 

@@ -9,8 +9,10 @@ export function forkHoldfastProcess(
   program: 'recorder' | 'scenarios' | 'part' | 'proxy' | 'handle',
   stdio: StdioOptions,
 ): ChildProcess {
+  // These two judge journals, which is no light work.
+  const execArgv = program === 'part' || program === 'handle' ? [] : [...LIGHT_NODE_FLAGS];
   // The child gets its own process group, so that Ctrl-C reaches only the parent, which then decides how to stop the child.
-  return fork(CHILD_LAUNCHER_PATH, [program], { detached: true, execArgv: [...LIGHT_NODE_FLAGS], stdio });
+  return fork(CHILD_LAUNCHER_PATH, [program], { detached: true, execArgv, stdio });
 }
 
 export function isChildRunning(child: ChildProcess | undefined): child is ChildProcess {
