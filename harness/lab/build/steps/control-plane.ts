@@ -18,6 +18,7 @@ import {
 import { initConfiguration, joinConfiguration } from '../kubeadm.ts';
 import { podPatches } from '../pod-patches.ts';
 import { runWatchingPrograms } from '../user-files/rejections.ts';
+import { signClusterInfo } from './cluster-info.ts';
 
 const KUBEADM_CONFIG_PATH = '/run/kubeadm.yaml';
 const EARLY_INIT_PHASES = ['certs all', 'kubeconfig all', 'control-plane all', 'kubelet-start'];
@@ -48,6 +49,7 @@ export async function initializeControlPlane(context: ClusterCreationContext): P
   if (!stdout.includes('initialized successfully')) {
     throw new Error(`${host.name}: kubeadm init exited with 0 but did not report success:\n${stdout}`);
   }
+  await signClusterInfo(context);
 }
 
 /**
