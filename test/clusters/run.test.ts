@@ -71,7 +71,7 @@ describe('a cluster that is up', () => {
   beforeAll(async () => {
     await requireNoLab();
     before = await remains();
-    await buildMirror(docker, DEFAULT_PROFILE, mirror);
+    await buildMirror(DEFAULT_PROFILE, mirror);
     const up = await holdfast('up', ...RELEASE, '--mirror', mirror);
     expect(up.exitCode, up.stderr).toBe(0);
     const provider = await providerDefinition('containers').open();

@@ -3,13 +3,12 @@ import Docker from 'dockerode';
 import type { TestProject } from 'vitest/node';
 import { ensureImagesByName } from '../../harness/lab/images/ensure-images.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
-import { RELEASE_COMPONENTS } from '../../harness/lab/images/release/layout.ts';
 import { releaseEngine } from '../../harness/lab/providers/engine/engine.ts';
 import { imageLogFolder, prepareImages } from '../../harness/run/labs/prepare-images.ts';
 import { TerminalProgress } from '../../harness/util/terminal-progress.ts';
 
 /** Parts of the host image that some projects also use by themselves. They are missing if that image was pulled. */
-const PARTS = ['base', 'pause', 'kubernetes', ...RELEASE_COMPONENTS];
+const PARTS = ['base', 'pause'];
 const USE_PARTS = ['clusters', 'release'];
 
 export async function setup({ name }: TestProject): Promise<void> {

@@ -1,19 +1,15 @@
 // Runs a project of vitest, or a program, with real programs of Kubernetes. They get namespaces of their own, so that no packet, file or process of theirs reaches this machine.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import Docker from 'dockerode';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { copyFromImage } from '../fixtures/release-mirror/build-mirror.ts';
-import { imageSpecs } from '../../harness/lab/images/catalogue.ts';
-import { ensureImagesByName } from '../../harness/lab/images/ensure-images.ts';
-import { planImages, plannedImage } from '../../harness/lab/images/plan.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
-import { imageLogFolder, prepareImages, withDockerEngine } from '../../harness/run/labs/prepare-images.ts';
-import { plainTextPhaseRunner, silentProgress } from '../../harness/util/progress.ts';
+import { prepareImages, withDockerEngine } from '../../harness/run/labs/prepare-images.ts';
+import { plainTextPhaseRunner } from '../../harness/util/progress.ts';
 import { program, vitest } from '../runner/part.ts';
 import { ensurePackages } from '../support/debian-packages.ts';
+import { copyProgram } from '../support/images/host-programs.ts';
 import { runProgram } from '../support/program.ts';
 import { programPath } from './programs.ts';
 
@@ -34,23 +30,9 @@ await runProgram(async ({ signal }) => {
   try {
     await ensurePackages(['curl', 'openssl', 'iproute2', 'time']);
     await withDockerEngine(async () => {
-      await prepareImages(DEFAULT_PROFILE, plainTextPhaseRunner(console.error), signal);
-      const options = {
-        docker: new Docker(),
-        profile: DEFAULT_PROFILE,
-        logDir: imageLogFolder(),
-        progress: silentProgress,
-      };
-      await ensureImagesByName(options, ['kubernetes']);
-      const plan = await planImages(imageSpecs(DEFAULT_PROFILE));
-      for (const name of ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kubectl'])
-        await copyFromImage(options.docker, plannedImage(plan, 'kubernetes').tag, name, join(folder, name));
-      await copyFromImage(
-        options.docker,
-        plannedImage(plan, 'host').tag,
-        'usr/bin/etcd',
-        join(folder, 'etcd'),
-      );
+      const { host } = await prepareImages(DEFAULT_PROFILE, plainTextPhaseRunner(console.error), signal);
+      for (const name of ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kubectl', 'etcd'])
+        await copyProgram(host, name, join(folder, name));
     });
     const env = {
       ...process.env,

@@ -17,7 +17,7 @@ const docker = new Docker();
 const root = await mkdtemp(join(tmpdir(), 'holdfast-release-'));
 const mirror = join(root, 'mirror');
 
-beforeAll(() => buildMirror(docker, DEFAULT_PROFILE, mirror));
+beforeAll(() => buildMirror(DEFAULT_PROFILE, mirror));
 afterAll(() => rm(root, { recursive: true }));
 
 test('interrupted downloads over HTTP give the same files as a folder', async () => {

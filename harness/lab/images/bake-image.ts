@@ -1,5 +1,5 @@
-// Creates a host image whose containerd already contains the container images ("baking"). The script
-// fixtures/images/host/bake-container-images does the import.
+// Creates a host image that has the programs of Kubernetes, and whose containerd already contains the container images ("baking"). The
+// script fixtures/images/host-system/bake-container-images does the work.
 import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -11,9 +11,13 @@ import { BAKE_LABEL_VALUE, execWithInput, labelInstructions, type ImageTaskOptio
 
 const BAKE_SCRIPT_PATH = '/usr/local/sbin/bake-container-images';
 
+type ArchivedImage = Exclude<ContainerImage, { readonly program: string }>;
+
 export interface BakeImageOptions extends ImageTaskOptions {
   /** The reference of the image to start from. */
   readonly parent: string;
+  /** The programs of Kubernetes or their packages, each with its name in the release store. */
+  readonly files: Readonly<Record<string, string>>;
   /** The images to import. Here, `from` is the tag of an existing image instead of a name in the catalogue. */
   readonly containerImages: readonly ContainerImage[];
   readonly storeFolder: string;
@@ -29,15 +33,7 @@ export async function bakeImage(options: BakeImageOptions): Promise<void> {
   try {
     await container.start();
     signal.throwIfAborted();
-    await Promise.all(
-      groupImportsByArchive(options.containerImages).map((one) =>
-        importIntoContainer(container, one, options),
-      ),
-    );
-    if (!options.keepsArchives)
-      await execWithInput(docker, container, [BAKE_SCRIPT_PATH, 'prune'], Readable.from([]), (text) =>
-        log.write(text),
-      );
+    await fillContainer(container, options);
     log.write('moving the store into place\n');
     await container.kill({ signal: 'SIGTERM' });
     const { StatusCode: exitCode } = (await container.wait()) as { StatusCode: number };
@@ -52,6 +48,32 @@ export async function bakeImage(options: BakeImageOptions): Promise<void> {
     signal.removeEventListener('abort', stop);
     await container.remove({ force: true, v: true });
   }
+}
+
+async function fillContainer(container: Docker.Container, options: BakeImageOptions): Promise<void> {
+  const { docker, log, storeFolder } = options;
+  const runScript = (
+    words: readonly string[],
+    input: NodeJS.ReadableStream = Readable.from([]),
+  ): Promise<void> =>
+    execWithInput(docker, container, [BAKE_SCRIPT_PATH, ...words], input, (text) => log.write(text));
+  const stored = (file: string): Readable =>
+    createReadStream(join(storeFolder, file), { highWaterMark: 256 * 1024 });
+  const addPrograms = async (): Promise<void> => {
+    await Promise.all(
+      Object.entries(options.files).map(([name, file]) => runScript(['add', name], stored(file))),
+    );
+    const packed = options.containerImages.filter((one) => 'program' in one);
+    await Promise.all(packed.map(({ program, as }) => runScript(['pack', program, as])));
+  };
+  const importArchive = async (images: readonly ArchivedImage[]): Promise<void> => {
+    const [file] = images.flatMap((one) => ('archive' in one ? one.archive : []));
+    const tags = new Set(images.flatMap((one) => ('from' in one ? one.from : [])));
+    const pairs = images.map((one) => `${'from' in one ? `docker.io/${one.from}` : one.reference}=${one.as}`);
+    await runScript(['import', ...pairs], file === undefined ? await saveImages(docker, tags) : stored(file));
+  };
+  await Promise.all([addPrograms(), ...groupImportsByArchive(options.containerImages).map(importArchive)]);
+  if (!options.keepsArchives) await runScript(['prune']);
 }
 
 /**
@@ -87,28 +109,9 @@ export async function createBakeContainer(
  */
 export function groupImportsByArchive(
   images: readonly ContainerImage[],
-): readonly (readonly ContainerImage[])[] {
-  return [...groupBy(images, (one) => ('from' in one ? (one.group ?? one.from) : one.archive)).values()];
-}
-
-async function importIntoContainer(
-  container: Docker.Container,
-  images: readonly ContainerImage[],
-  { docker, log, storeFolder }: BakeImageOptions,
-): Promise<void> {
-  const [file] = images.flatMap((one) => ('archive' in one ? one.archive : []));
-  const archive =
-    file === undefined
-      ? await saveImages(docker, new Set(images.flatMap((one) => ('from' in one ? one.from : []))))
-      : createReadStream(join(storeFolder, file), { highWaterMark: 256 * 1024 });
-  const pairs = images.map((one) => `${'from' in one ? `docker.io/${one.from}` : one.reference}=${one.as}`);
-  try {
-    await execWithInput(docker, container, [BAKE_SCRIPT_PATH, 'import', ...pairs], archive, (text) =>
-      log.write(text),
-    );
-  } catch (thrown) {
-    throw new Error(`importing ${images.map(({ as }) => as).join(', ')} failed`, { cause: thrown });
-  }
+): readonly (readonly ArchivedImage[])[] {
+  const archived = images.filter((one) => 'from' in one || 'archive' in one);
+  return [...groupBy(archived, (one) => ('from' in one ? (one.group ?? one.from) : one.archive)).values()];
 }
 
 /** Like `docker save`. dockerode has a method for a single image only. */

@@ -11,7 +11,7 @@ export interface ImageSpec {
   readonly recipe: ImageRecipe;
 }
 
-export type ImageRecipe = DebianRecipe | BuildRecipe | PackagesRecipe | ImportRecipe | BakeRecipe;
+export type ImageRecipe = DebianRecipe | BuildRecipe | PackagesRecipe | BakeRecipe;
 
 /** The Debian base image: pulled from a registry if possible, else bootstrapped from Debian packages. */
 export interface DebianRecipe {
@@ -41,17 +41,15 @@ interface PackagesRecipe {
   readonly packages: Readonly<Record<string, string>>;
 }
 
-/** An image that contains only files from the release store. */
-export interface ImportRecipe {
-  readonly kind: 'import';
-  /** Maps each path in the image to the name of a file in the release store. */
-  readonly files: Readonly<Record<string, string>>;
-}
+/** Where the programs of Kubernetes come from: packages of conda-forge, or files of the release store by the name of their program. */
+export type ProgramSource =
+  Pick<PackagesRecipe, 'packages'> | { readonly files: Readonly<Record<string, string>> };
 
-/** An image with container images already imported into containerd. */
+/** An image with the programs of Kubernetes, and with container images already imported into containerd. */
 interface BakeRecipe {
   readonly kind: 'bake';
   readonly parent: string;
+  readonly programs: ProgramSource;
   readonly containerImages: readonly ContainerImage[];
   /** Set if the images must be exported again. That needs the archives of their layers, which double the size. */
   readonly keepsArchives?: true;
@@ -60,7 +58,12 @@ interface BakeRecipe {
 export type ContainerImage = {
   /** The full name that the image gets in containerd. */
   readonly as: string;
-} & (BuiltImage | ReleasedImage);
+} & (BuiltImage | ReleasedImage | PackedImage);
+
+/** An image that is made during the baking, which saves copying its program through the Docker Engine several times. */
+interface PackedImage {
+  readonly program: ReleaseComponent | 'etcd';
+}
 
 interface BuiltImage {
   /** The name of an image in this catalogue. */
@@ -115,29 +118,31 @@ export function imageSpecs(
 ): readonly ImageSpec[] {
   const fromBase = { BASE_IMAGE: 'base' };
   const fromDebian = { DEBIAN_IMAGE: 'debian' };
-  const fromHostSystem = { HOST_SYSTEM_IMAGE: 'host-system', KUBERNETES_IMAGE: 'kubernetes' };
   const { newerSuite, source } = profile;
   const suite = newerSuite === undefined ? {} : { NEWER_SUITE: newerSuite };
 
   const kubernetes =
     source.kind === 'conda-forge'
       ? kubernetesImagesFromPackages(profile, source)
-      : kubernetesImagesFromRelease(profile, release, official);
+      : kubernetesImagesFromRelease(profile, release);
   const baked: BakeRecipe = {
     kind: 'bake',
-    parent: 'host-programs',
+    parent: 'host-system',
+    programs: kubernetes.programs,
     containerImages: [
       ...kubernetes.containerImages,
+      ...pauseImages(profile),
       ...WORKLOAD_IMAGES,
-      { from: 'etcd', as: etcdImageOf(profile) },
+      { program: 'etcd', as: etcdImageOf(profile) },
     ],
   };
   const fromExportable = { HOST_IMAGE: 'exportable-host' };
   return [
     { name: 'debian', recipe: { kind: 'debian', suite: 'bookworm', registryImage: 'debian:bookworm-slim' } },
     BASE_SPEC,
-    dockerfileSpec('unpacker', 'unpacker', fromDebian),
-    ...kubernetes.specs,
+    official
+      ? dockerfileSpec('pause', 'pause-official', {}, { PAUSE_IMAGE: official.pause })
+      : PAUSE_REPLACEMENT_SPEC,
     bundledProgramSpec('logapi', fromBase, { entry: 'server.ts', output: 'server.mjs' }),
     dockerfileSpec('logapi-v1', 'logapi-version', { LOGAPI_IMAGE: 'logapi' }, { LOGAPI_VERSION: 'v1' }),
     dockerfileSpec('logapi-v2', 'logapi-version', { LOGAPI_IMAGE: 'logapi' }, { LOGAPI_VERSION: 'v2' }),
@@ -146,12 +151,10 @@ export function imageSpecs(
     dockerfileSpec('haproxy', 'haproxy', fromBase),
     dockerfileSpec('newer-programs', 'newer-programs', fromDebian, suite),
     dockerfileSpec('host-system', 'host-system', { ...fromBase, NEWER_IMAGE: 'newer-programs' }),
-    dockerfileSpec('etcd', 'etcd', { HOST_SYSTEM_IMAGE: 'host-system' }),
     // These images are built without NEWER_SUITE for every Kubernetes release.
     dockerfileSpec('no-newer-programs', 'newer-programs', fromDebian),
     dockerfileSpec('rpm-host-system', 'host-system', { ...fromBase, NEWER_IMAGE: 'no-newer-programs' }),
     dockerfileSpec('rpm-host', 'rpm-host', { HOST_SYSTEM_IMAGE: 'rpm-host-system' }),
-    dockerfileSpec('host-programs', 'host', fromHostSystem),
     { name: 'host', recipe: baked },
     { name: 'exportable-host', recipe: { ...baked, keepsArchives: true } },
     dockerfileSpec('portable', 'portable', fromExportable, { PROGRAMS: HOST_PROGRAMS.join(' ') }),
@@ -174,7 +177,7 @@ function dnsImageSpecs(official: OfficialImages | undefined, hasPackages: boolea
   return [
     { name: 'coredns-package', recipe: { kind: 'packages', packages: COREDNS_PACKAGES } },
     dockerfileSpec('coredns', 'coredns-packaged', {
-      UNPACKER_IMAGE: 'unpacker',
+      DEBIAN_IMAGE: 'debian',
       PACKAGES_IMAGE: 'coredns-package',
     }),
     dockerfileSpec('kube-dns', 'coredns', { COREDNS_IMAGE: 'coredns' }),
@@ -182,7 +185,7 @@ function dnsImageSpecs(official: OfficialImages | undefined, hasPackages: boolea
 }
 
 interface KubernetesImages {
-  readonly specs: readonly ImageSpec[];
+  readonly programs: ProgramSource;
   /** The images to import into containerd, with the names that kubeadm expects. */
   readonly containerImages: readonly ContainerImage[];
 }
@@ -191,49 +194,27 @@ function kubernetesImagesFromPackages(
   profile: KubernetesProfile,
   { packages }: CondaForgeSource,
 ): KubernetesImages {
-  const fromKubernetes = { KUBERNETES_IMAGE: 'kubernetes' };
-  const inPods = RELEASE_COMPONENTS.filter((component) => component !== 'kube-proxy');
   return {
-    specs: [
-      { name: 'packages', recipe: { kind: 'packages', packages } },
-      dockerfileSpec('kubernetes', 'kubernetes', { UNPACKER_IMAGE: 'unpacker', PACKAGES_IMAGE: 'packages' }),
-      ...inPods.map((program) =>
-        dockerfileSpec(program, 'control-plane', fromKubernetes, { PROGRAM: program }),
-      ),
-      dockerfileSpec('kube-proxy', 'kube-proxy', { BASE_IMAGE: 'base', ...fromKubernetes }),
-      PAUSE_REPLACEMENT_SPEC,
-    ],
-    containerImages: [
-      ...RELEASE_COMPONENTS.map((component) => ({
-        from: component,
-        as: componentImageNames(profile)[component],
-      })),
-      ...pauseImages(profile),
-    ],
+    programs: { packages },
+    containerImages: RELEASE_COMPONENTS.map((program) => ({
+      program,
+      as: componentImageNames(profile)[program],
+    })),
   };
 }
 
 function kubernetesImagesFromRelease(
   profile: KubernetesProfile,
   release: ReleaseArtefacts | undefined,
-  official: OfficialImages | undefined,
 ): KubernetesImages {
   if (!release) throw new Error(`${profile.name}: the release has not been downloaded`);
   const files = Object.fromEntries(RELEASE_PROGRAMS.map((program) => [program, release.programs[program]]));
   return {
-    specs: [
-      { name: 'kubernetes', recipe: { kind: 'import', files } },
-      official
-        ? dockerfileSpec('pause', 'pause-official', {}, { PAUSE_IMAGE: official.pause })
-        : PAUSE_REPLACEMENT_SPEC,
-    ],
-    containerImages: [
-      ...RELEASE_COMPONENTS.map((component) => ({
-        ...release.images[component],
-        as: componentImageNames(profile)[component],
-      })),
-      ...pauseImages(profile),
-    ],
+    programs: { files },
+    containerImages: RELEASE_COMPONENTS.map((component) => ({
+      ...release.images[component],
+      as: componentImageNames(profile)[component],
+    })),
   };
 }
 
@@ -287,7 +268,6 @@ export function parentImageNames(recipe: ImageRecipe): readonly string[] {
   switch (recipe.kind) {
     case 'debian':
     case 'packages':
-    case 'import':
       return [];
     case 'build':
       return Object.values(recipe.parents);

@@ -7,7 +7,7 @@ import type { ImageRegistry } from '../../util/version.ts';
 import { bakeImage } from './bake-image.ts';
 import { buildImage } from './build-image.ts';
 import { BuildLog, ImageBuildError } from './build-log.ts';
-import { parentImageNames } from './catalogue.ts';
+import { parentImageNames, type ProgramSource } from './catalogue.ts';
 import { ensureDebianImage } from './debian.ts';
 import { imageExists } from './engine.ts';
 import { createImageFromFiles } from './import-image.ts';
@@ -31,6 +31,7 @@ export class ImageBuilder {
   readonly #options: ImageBuilderOptions;
   readonly #puller: RegistryImagePuller;
   readonly #references = new Map<string, Promise<string>>();
+  readonly #downloads = new Map<ProgramSource, Promise<Readonly<Record<string, string>>>>();
   readonly #failure = new AbortController();
   readonly #signal: AbortSignal;
 
@@ -53,7 +54,7 @@ export class ImageBuilder {
 
   /** Waits for all builds. Rejects with the first failure. */
   async close(): Promise<void> {
-    await Promise.allSettled(this.#references.values());
+    await Promise.allSettled([...this.#references.values(), ...this.#downloads.values()]);
     this.#signal.throwIfAborted();
   }
 
@@ -63,6 +64,8 @@ export class ImageBuilder {
     // The Debian image may exist under its name from the registry, so `ensureDebianImage` checks for it instead.
     if (recipe.kind !== 'debian' && (await imageExists(this.#options.docker, image.tag))) return image.tag;
     if (await this.#puller.pull(image, this.#options.progress, this.#signal)) return image.tag;
+    // The download runs while the parents are built. The baking reports its failure.
+    if (recipe.kind === 'bake') this.#storedFiles(recipe.programs).catch(() => undefined);
     await Promise.all(parentImageNames(recipe).map((parent) => this.reference(parent)));
     this.#signal.throwIfAborted();
     return this.#buildWithProgress(image);
@@ -101,19 +104,8 @@ export class ImageBuilder {
       case 'build':
         await buildImage({ ...taskOptions, recipe, parents: await this.#buildArguments(recipe.parents) });
         break;
-      case 'packages': {
-        const { progress } = this.#options;
-        const files = await ensurePackages({
-          ...recipe,
-          folder: storeFolder,
-          progress,
-          signal: this.#signal,
-        });
-        await createImageFromFiles({ ...taskOptions, files, storeFolder });
-        break;
-      }
-      case 'import':
-        await createImageFromFiles({ ...taskOptions, files: recipe.files, storeFolder });
+      case 'packages':
+        await createImageFromFiles({ ...taskOptions, files: await this.#storedFiles(recipe), storeFolder });
         break;
       case 'bake': {
         const containerImages = recipe.containerImages.map(async (one) =>
@@ -122,6 +114,7 @@ export class ImageBuilder {
         await bakeImage({
           ...taskOptions,
           parent: await this.reference(recipe.parent),
+          files: await this.#storedFiles(recipe.programs),
           storeFolder,
           keepsArchives: recipe.keepsArchives,
           containerImages: await Promise.all(containerImages),
@@ -129,6 +122,16 @@ export class ImageBuilder {
       }
     }
     return image.tag;
+  }
+
+  /** @returns the name of each file in the release store */
+  async #storedFiles(source: ProgramSource): Promise<Readonly<Record<string, string>>> {
+    if ('files' in source) return source.files;
+    const { storeFolder: folder, progress } = this.#options;
+    const download =
+      this.#downloads.get(source) ?? ensurePackages({ ...source, folder, progress, signal: this.#signal });
+    this.#downloads.set(source, download);
+    return download;
   }
 
   async #buildArguments(parents: Readonly<Record<string, string>>): Promise<Record<string, string>> {

@@ -1,4 +1,4 @@
-// Creates an image from files of the release store, without copying half a gigabyte into a build context.
+// Creates an image from files of the release store.
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
