@@ -119,7 +119,7 @@ export interface Stage<FaultName extends string = string> {
   /** Waits until a control-plane node other than `hosts` holds the VIP. A timeout is recorded as a note, and does not throw. */
   readonly vipLeaves: (hosts: readonly string[], timeoutMs: number) => Promise<void>;
   /**
-   * Waits until Kubernetes has had time to mark an unresponsive node as NotReady, which is about a minute after the newest fault. If a
+   * Waits until Kubernetes has marked the unresponsive nodes as NotReady, which takes up to a minute after the newest fault. If a
    * worker is off, it also waits until logapi has new pods on other workers. With `--for`, it returns immediately, because `--for` sets the
    * fault's duration.
    */

@@ -2,17 +2,12 @@
 import type { SnapshotWithDesign } from '../domain/snapshot.ts';
 import { impact } from '../model/impact.ts';
 import { leaseTakeoverMs } from '../model/lease-election.ts';
-import {
-  maxEtcdElectionMs,
-  leaderTakeoverMs,
-  NODE_MONITOR_PERIOD_MS,
-  schedulingRecoveryMs,
-} from '../model/timers.ts';
+import { maxEtcdElectionMs, schedulingRecoveryMs } from '../model/timers.ts';
 import { allowedOutageMs } from '../model/worst-case.ts';
 import { parseLimit } from '../judge/limits.ts';
 import { probeDetectionMs } from '../judge/scenario-view.ts';
 import type { Description } from '../domain/description.ts';
-import { vipHolderLease, nodeGraceMs } from '../domain/facts.ts';
+import { vipHolderLease } from '../domain/facts.ts';
 import { BYSTANDERS_LIMIT_SUBJECT } from '../record/capabilities.ts';
 import { MAX_PAUSE_MS } from '../record/failure-groups.ts';
 import type { LiveState } from '../record/live-state.ts';
@@ -21,7 +16,7 @@ import { sleepFor, waitFor } from '../util/wait.ts';
 import type { ExecuteScenarioOptions } from './context.ts';
 
 /** Extra waiting time after a promised limit, because clients with an open connection notice a failover late. */
-const CLIENT_NOTICE_MARGIN_MS = 4_000;
+export const CLIENT_NOTICE_MARGIN_MS = 4_000;
 /** Clients count as served again after this long without a failed request. */
 const QUIET_PERIOD_MS = 1_000;
 /**
@@ -66,25 +61,6 @@ export async function waitForOutageToEnd(
       now() - Math.max(injectedMs + QUIET_PERIOD_MS, live.clientFailedMs ?? -Infinity) >= quietMs;
     return Promise.resolve(isQuiet ? { done: undefined } : { missing: 'some fail' });
   }).catch(() => signal.throwIfAborted());
-}
-
-/**
- * Waits until one controller-manager has led for long enough to mark every unresponsive node as NotReady. A new leader restarts the grace
- * period of each node.
- * @param sinceMs the time at which the fault took effect
- */
-export async function waitForNodeGracePeriod(
-  { live, topology, signal }: LiveWaitContext<'nodeController'>,
-  sinceMs: number,
-  now: () => number,
-): Promise<void> {
-  const neededMs = nodeGraceMs(topology) + NODE_MONITOR_PERIOD_MS;
-  const untilMs = sinceMs + leaderTakeoverMs(topology) + neededMs + CLIENT_NOTICE_MARGIN_MS;
-  while (now() < untilMs) {
-    const { leadsSinceMs = sinceMs, renewedMs = now() } = live.nodeController ?? {};
-    if (renewedMs - Math.max(sinceMs, leadsSinceMs) > neededMs) return;
-    await sleepFor(POLL_INTERVAL_MS, signal);
-  }
 }
 
 /** Waits until the disruption of every probe is over and every pod is Ready again. A timeout does not throw. */

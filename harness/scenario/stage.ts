@@ -12,12 +12,8 @@ import { resolveDeclaredFault } from './declared-faults.ts';
 import type { Stage } from './definition.ts';
 import { createDemand } from './demands.ts';
 import type { TrackedInjection, FaultInjector } from './injections.ts';
-import {
-  awaitVipMove,
-  type LiveWaitContext,
-  waitForNodeGracePeriod,
-  waitForOutageToEnd,
-} from './observing.ts';
+import { waitForNodeGracePeriod } from './node-grace.ts';
+import { awaitVipMove, type LiveWaitContext, waitForOutageToEnd } from './observing.ts';
 import { waitForReplacementPods, waitAndRecordSteadyState, logapiOf } from './state.ts';
 import type { FailoverTester } from './survivor.ts';
 import { resolveTargets, type Targets } from './targets.ts';
@@ -158,7 +154,8 @@ export class ScenarioBodyRunner {
     const { signal, clock } = this.#options;
     const sinceMs = this.#injections.inForce.at(-1)?.sinceMs;
     if (sinceMs === undefined || this.#faultDurationMs !== undefined) return;
-    await waitForNodeGracePeriod(this.#waitContext, sinceMs, () => clock.now());
+    const context = { ...this.#waitContext, readHeartbeats: () => this.#cluster.heartbeatsMs() };
+    await waitForNodeGracePeriod(context, sinceMs, () => clock.now());
     const missing = await waitForReplacementPods(this.#cluster, this.#offOrFrozenHosts(), signal);
     if (missing !== undefined) note(missing);
   }
