@@ -18,9 +18,9 @@ const SCRIPT_TIMEOUT_MS = 30_000;
 /**
  * This script packs /var into an archive, which becomes part of the saved image. An archive is needed because Docker's storage has whiteout
  * files, which an image layer cannot contain. Pods and their containers are left out, because kubelet creates them again. Exit code 1 of
- * tar only means that a file changed while it was read.
+ * tar only means that a file changed while it was read. Most of etcd's log is empty space, which --sparse leaves out.
  */
-const PACK_VAR_SCRIPT = `tar -C /var --one-file-system --xattrs --xattrs-include='*' --exclude=./log --exclude=./lost+found \\
+const PACK_VAR_SCRIPT = `tar -C /var --one-file-system --sparse --xattrs --xattrs-include='*' --exclude=./log --exclude=./lost+found \\
   --exclude=./lib/containerd --exclude=./lib/docker/containers --exclude=./lib/dockershim --exclude=./lib/kubelet/pods \\
   --exclude='./lib/kubelet/*_state' --exclude='./lib/kubelet/plugins*' -cf ${SAVED_VAR_ARCHIVE} . || [ $? = 1 ]`;
 
