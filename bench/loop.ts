@@ -9,6 +9,7 @@ import { parseArgs } from 'node:util';
 import { startLab } from '../harness/index.ts';
 import { runInterruptibly } from '../harness/util/processes/interruptible.ts';
 import { TerminalProgress } from '../harness/util/terminal-progress.ts';
+import { sleepFor } from '../harness/util/wait.ts';
 import { checkOut, holdfast, KUBERNETES, RELEASE_FLAGS, ROOT } from './checkouts.ts';
 import { measureOwnCpu, sum } from './own-cpu.ts';
 
@@ -21,6 +22,8 @@ const FAULT = {
 } as const;
 /** A fixed pace, which holdfast would otherwise choose by the speed of the moment. */
 const RUN_FLAGS = [...RELEASE_FLAGS, '--interval', '200ms', '--retries', '0'];
+/** After the VIP has moved, the suite would wait up to 30 s for kube-proxy, and so would be longer for the checkout that comes second. */
+const SETTLING_MS = 35_000;
 
 const { values } = parseArgs({
   options: { against: { type: 'string', default: 'bbba80b7' }, runs: { type: 'string', default: '3' } },
@@ -72,6 +75,7 @@ const mean = (some: readonly number[]): number => sum(some) / some.length;
 async function compareCpu(signal: AbortSignal, note: (text: string) => void): Promise<void> {
   const totals: number[] = [];
   for (const [name, checkout] of Object.entries(checkouts)) {
+    await sleepFor(SETTLING_MS, signal);
     const used = await measureOwnCpu(() => runScenario(checkout, 'quick', signal));
     note(
       `${name}: ${Object.entries(used)
