@@ -112,6 +112,16 @@ test.each([
     `locals {\n  conf = <<EOT\n${KEEPALIVED}EOT\n}\n`,
     'main.tf: it has settings of keepalived in a form',
   ],
+  [
+    'vip.sh',
+    `docker run -e KEEPALIVED_VIRTUAL_IPS=${VIP} -e KEEPALIVED_PRIORITY=90 vip\n`,
+    'vip.sh: it has settings of keepalived in a form',
+  ],
+  [
+    'join.yml',
+    '- set_fact:\n    config: { server: "https://{{ first }}:9345" }\n',
+    'join.yml: it has settings of k3s or RKE2 in a form',
+  ],
   ['up.sh', 'k3s server --cluster-init\n', 'up.sh: it has settings of k3s or RKE2 in a form'],
   ['up.sh', `cat > a.yaml <<END\n${KUBEADM}END\necho more >> a.yaml\n`, 'up.sh: it has settings of kubeadm'],
   [

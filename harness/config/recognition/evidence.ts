@@ -26,6 +26,13 @@ const TALOS_CHECKED_KEY_PATTERN =
 /** A text has settings of a program if it matches all patterns of one row. */
 const EVIDENCE: readonly (readonly [ConfiguredProgram, ...RegExp[]])[] = [
   ['keepalived', /\bvrrp_instance[ \t]+[^\s=:]/, /\bvirtual_(ipaddress|router_id)\b/],
+  // Container images of keepalived write its configuration from such variables.
+  [
+    'keepalived',
+    /\bKEEPALIVED_(VIRTUAL_IP\w*|VIP)\b/,
+    /\bKEEPALIVED_(PRIORITY|(VIRTUAL_)?ROUTER_ID|INTERFACE)\b/,
+    /\bimage"?:|\b(docker|podman) run\b/,
+  ],
   [
     'HAProxy',
     /^[ \t]*(backend|listen)[ \t]+([\w.-]+([ \t]+\S*:\d+)?[ \t]*$|[\w.-]*(\{\{|\$|<)[^\n;]*$)/m,
@@ -45,6 +52,8 @@ const EVIDENCE: readonly (readonly [ConfiguredProgram, ...RegExp[]])[] = [
   // This row matches the input of talhelper and topf, which generate the files of Talos.
   ['Talos', /^clusterName:/m, /^(endpoint|clusterEndpoint):/m, /^nodes:/m],
   ['k3s or RKE2', /\b(tls-san|cluster-init)["']?[ \t]*[:=]|--(tls-san|cluster-init)\b/],
+  // Nodes of RKE2 join through this port.
+  ['k3s or RKE2', /\bserver["']?: *["']?https:\/\/.{1,200}:9345\b/],
 ];
 
 export function isNeverConfiguration(file: string): boolean {
