@@ -8,6 +8,21 @@ import type { DebianRecipe } from './catalogue.ts';
 import { imageExists, importArchive, type ImageTaskOptions, pullImage } from './engine.ts';
 
 const BOOTSTRAP_PACKAGES = ['mmdebstrap', 'debian-archive-keyring'];
+/** Debian's slim image leaves out these files too. */
+const DPKG_OPTIONS = [
+  'force-unsafe-io',
+  'path-exclude=/usr/share/doc/*/*',
+  'path-exclude=/usr/share/locale/*',
+];
+/** Gives a command a temporary folder in memory, which saves waiting for the disk and ends with the command. It needs root. */
+const WITH_MEMORY_FOLDER = [
+  'unshare',
+  '--mount',
+  'sh',
+  '-c',
+  'mount -t tmpfs tmpfs /var/tmp && TMPDIR=/var/tmp exec "$@"',
+  'sh',
+];
 const PULL_TIMEOUT_MS = 60_000;
 const INSTALL_TIMEOUT_MS = 180_000;
 
@@ -38,15 +53,22 @@ export async function ensureDebianImage(options: DebianOptions): Promise<string>
 async function bootstrapDebianImage(options: DebianOptions): Promise<void> {
   const { recipe, log, signal } = options;
   await ensureMmdebstrap(options);
-  const child = spawn(
-    'mmdebstrap',
-    ['--variant=apt', '--dpkgopt=force-unsafe-io', '--format=tar', recipe.suite, '-'],
-    {
-      stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, ...proxyEnvVariables() },
-      signal,
-    },
+  const hasMemoryFolder = await runLocal([...WITH_MEMORY_FOLDER, 'true']).then(
+    () => true,
+    () => false,
   );
+  const [program = '', ...words] = [
+    ...(hasMemoryFolder ? WITH_MEMORY_FOLDER : []),
+    ...['mmdebstrap', '--variant=apt', '--format=tar'],
+    ...DPKG_OPTIONS.map((option) => `--dpkgopt=${option}`),
+    recipe.suite,
+    '-',
+  ];
+  const child = spawn(program, words, {
+    stdio: ['ignore', 'pipe', 'pipe'],
+    env: { ...process.env, ...proxyEnvVariables() },
+    signal,
+  });
   child.stderr.setEncoding('utf8').on('data', (text: string) => log.write(text));
   const closed = once(child, 'close') as Promise<[number | null]>;
   const ended = closed.then(([exitCode]) => {
