@@ -14,7 +14,8 @@ export const KEEPALIVED_SYSCONFIG = '/etc/sysconfig/keepalived';
 /**
  * Returns the shell script that activates the files of `centosFiles`. The new firewalld zone applies only from the next boot, so the script
  * adds the lab's addresses to the zone `trusted`, and records them for restore.sh. The script does not reload firewalld: a reload would
- * drop the owner's unsaved rules, and a failed reload would block all new connections.
+ * drop the owner's unsaved rules, and a failed reload would block all new connections. Each source gets its own call, because
+ * firewall-cmd exits with 0 if any one of several sources succeeds.
  */
 export function centosActivationScript(topology: DescribedTopology): string {
   return `[ ! -e ${DISPATCHER_SCRIPT} ] || chmod 755 ${DISPATCHER_SCRIPT}
@@ -23,7 +24,7 @@ if systemctl is-active --quiet firewalld; then
   for source in ${labSourceAddresses(topology).join(' ')}; do
     case " $trusted " in *" $source "*) ;; *) echo "$source" >> ${TRUSTED_SOURCES_FILE} ;; esac
   done
-  [ ! -e ${TRUSTED_SOURCES_FILE} ] || sed 's/^/--add-source=/' ${TRUSTED_SOURCES_FILE} | xargs firewall-cmd --zone=trusted > /dev/null
+  [ ! -e ${TRUSTED_SOURCES_FILE} ] || sed 's/^/--add-source=/' ${TRUSTED_SOURCES_FILE} | xargs -n 1 firewall-cmd --zone=trusted > /dev/null
 fi`;
 }
 

@@ -83,7 +83,7 @@ done < $here/settings
 # Remove the lab's addresses from firewalld without a reload (see lab/build/centos.ts). The empty zone disappears when firewalld next
 # starts.
 if quietly systemctl is-active firewalld; then
-  distrust() { sed 's/[^ ][^ ]*/--remove-source=&/g' | xargs -r firewall-cmd --quiet "--zone=$1" || problem "cannot remove sources from the zone $1"; }
+  distrust() { sed 's/[^ ][^ ]*/--remove-source=&/g' | xargs -r -n 1 firewall-cmd --quiet "--zone=$1" || problem "cannot remove sources from the zone $1"; }
   [ ! -e /run/holdfast-trusted ] || distrust trusted < /run/holdfast-trusted
   sources=$(firewall-cmd --zone=holdfast --list-sources 2> /dev/null)
   # Exit code 112 (INVALID_ZONE) is harmless: it means that the host has not booted since the zone was written.
