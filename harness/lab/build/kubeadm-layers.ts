@@ -60,7 +60,7 @@ export function kubeletLayers({ kubelet }: KubernetesProfile): KubeadmLayers {
     required: {
       cgroupDriver: kubelet.cgroupDriver,
       failSwapOn: false,
-      ...(kubelet.refusesCgroupV1 && { failCgroupV1: false }),
+      ...(kubelet.mayRefuseCgroupV1 && { failCgroupV1: false }),
       // The hosts share the machine's disk. A full disk must not evict pods or delete preloaded images.
       evictionHard: { 'memory.available': '0%', 'nodefs.available': '0%', 'imagefs.available': '0%' },
       evictionSoft: undefined,

@@ -44,8 +44,8 @@ export interface KubernetesProfile {
     readonly asksOwnApiServer: boolean;
     /** Whether kubelet requires cgroup v1, and fails to start on cgroup v2. */
     readonly needsCgroupV1: boolean;
-    /** Whether kubelet refuses to start on cgroup v1 unless its configuration allows it. */
-    readonly refusesCgroupV1: boolean;
+    /** Whether kubelet has the setting failCgroupV1. It is on by default from v1.35, to which an older lab may be upgraded. */
+    readonly mayRefuseCgroupV1: boolean;
     /** Whether kubelet's configuration can limit the back-off between restarts of a container. */
     readonly limitsRestartPauses: boolean;
   };

@@ -22,8 +22,8 @@ export interface MinorVersionSettings {
   readonly asksOwnApiServer: boolean;
   /** Whether kubelet requires cgroup v1, and fails to start on cgroup v2. */
   readonly needsCgroupV1: boolean;
-  /** Whether kubelet by default refuses to start on cgroup v1. */
-  readonly refusesCgroupV1: boolean;
+  /** Whether kubelet has the setting failCgroupV1. */
+  readonly mayRefuseCgroupV1: boolean;
   /** Whether kubelet's configuration can limit the back-off between restarts of a container. */
   readonly limitsRestartPauses: boolean;
 }
@@ -43,7 +43,7 @@ const OLDEST_VERSION_SETTINGS: MinorVersionSettings = {
   suite: 'bookworm',
   asksOwnApiServer: false,
   needsCgroupV1: true,
-  refusesCgroupV1: false,
+  mayRefuseCgroupV1: false,
   limitsRestartPauses: false,
 };
 
@@ -59,11 +59,11 @@ const CHANGES_BY_MINOR_VERSION: Readonly<Record<number, MinorVersionChanges>> = 
   26: { pause: '3.9' },
   27: { coreDns: 'coredns/coredns:v1.10.1' },
   29: { coreDns: 'coredns/coredns:v1.11.1', etcdFrom: '3.5.11', suite: 'forky' },
-  31: { kubeadmApi: 'v1beta4', pause: '3.10' },
+  31: { kubeadmApi: 'v1beta4', pause: '3.10', mayRefuseCgroupV1: true },
   32: { coreDns: 'coredns/coredns:v1.11.3', limitsRestartPauses: true },
   33: { coreDns: 'coredns/coredns:v1.12.0', asksOwnApiServer: true },
   34: { pause: '3.10.1', coreDns: 'coredns/coredns:v1.12.1' },
-  35: { coreDns: 'coredns/coredns:v1.13.1', etcdFrom: '3.5.24', refusesCgroupV1: true },
+  35: { coreDns: 'coredns/coredns:v1.13.1', etcdFrom: '3.5.24' },
   36: { pause: '3.10.2', coreDns: 'coredns/coredns:v1.14.2' },
   37: { coreDns: 'coredns/coredns:v1.14.6' },
 };

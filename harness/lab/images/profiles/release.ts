@@ -50,7 +50,7 @@ export function releaseProfile(version: string): KubernetesProfile {
       criSocket: row.criSocket,
       asksOwnApiServer: row.asksOwnApiServer,
       needsCgroupV1: row.needsCgroupV1,
-      refusesCgroupV1: row.refusesCgroupV1,
+      mayRefuseCgroupV1: row.mayRefuseCgroupV1,
       limitsRestartPauses: row.limitsRestartPauses,
     },
     kubeProxy: { apiVersion: 'kubeproxy.config.k8s.io/v1alpha1' },
