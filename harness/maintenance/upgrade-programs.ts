@@ -8,6 +8,7 @@ import { podPatches } from '../lab/build/pod-patches.ts';
 import { downloadNextRelease, requireValidUpgradePath } from '../lab/images/next-release.ts';
 import { releaseProfile } from '../lab/images/profiles/index.ts';
 import { releaseStoreFolder } from '../lab/images/release/index.ts';
+import { architectureNamed } from '../lab/providers/engine/architecture.ts';
 import type { UpgradePlan } from '../domain/description.ts';
 import { compareVersions } from '../domain/versions.ts';
 import { JOB_SCRIPT_FILE, jobScript, jobUnitName } from './host-job.ts';
@@ -140,7 +141,12 @@ export async function prepareUpgrade(cluster: Cluster): Promise<void> {
  * @returns the version of that release
  */
 async function copyNextRelease(hosts: readonly Host[], version: string, wanted?: string): Promise<string> {
-  const { version: next, files: stored, references } = await downloadNextRelease(version, wanted);
+  const architecture = architectureNamed((await hosts[0]?.run(['uname', '-m']))?.stdout.trim() ?? '');
+  const {
+    version: next,
+    files: stored,
+    references,
+  } = await downloadNextRelease(version, wanted, architecture);
   const folder = releaseStoreFolder();
   const profile = releaseProfile(next);
   const copy = async (host: Host): Promise<void> => {

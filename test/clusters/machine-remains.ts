@@ -2,7 +2,6 @@
 import Docker from 'dockerode';
 import { runLocal } from '../../harness/hosts/local.ts';
 import type { Testbed } from '../../harness/hosts/provider.ts';
-import { readInotifyLimits } from '../../harness/lab/providers/engine/inotify.ts';
 
 const docker = new Docker();
 
@@ -13,14 +12,14 @@ export async function remains(): Promise<readonly string[]> {
     docker.listNetworks({ filters }),
     docker.listVolumes({ filters: { dangling: ['true'] } }),
     runLocal(['iptables-save']),
-    readInotifyLimits(),
+    runLocal(['grep', '-r', '.', '/proc/sys/fs/inotify']),
   ]);
   return [
     ...containers.flatMap(({ Names }) => Names),
     ...networks.map(({ Name }) => Name),
     ...volumes.Volumes.map(({ Name }) => Name),
     ...firewall.stdout.split('\n').filter((line) => /holdfast/i.test(line)),
-    `inotify limits ${JSON.stringify(inotify)}`,
+    `inotify limits ${inotify.stdout}`,
   ];
 }
 

@@ -3,10 +3,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { runLocal } from '../../harness/hosts/local.ts';
-import {
-  capabilityOptionsWithout,
-  missingLinuxCapabilities,
-} from '../../harness/lab/providers/engine/capabilities.ts';
+import { capabilityOptionsWithout } from '../../harness/lab/providers/engine/capabilities.ts';
+import { readMachineFacts } from '../../harness/lab/providers/engine/machine-facts.ts';
 import { expectPassed, NO_RETRIES } from '../clusters/expect-passed.ts';
 import { remains } from '../clusters/machine-remains.ts';
 import { buildImage, IMAGE, removeImage, run } from '../support/images/holdfast-image.ts';
@@ -23,7 +21,9 @@ test('it contains the command', async () => {
 
 test("it creates a lab with this machine's engine, runs a scenario, and removes the lab", async () => {
   // Like --privileged, which fails on machines that lack a capability.
-  const { CapAdd, CapDrop } = capabilityOptionsWithout(await missingLinuxCapabilities());
+  const { CapAdd, CapDrop } = capabilityOptionsWithout(
+    (await readMachineFacts(undefined))?.missingCapabilities ?? [],
+  );
   const privileges = [
     ...CapAdd.map((name) => `--cap-add=${name}`),
     ...CapDrop.map((name) => `--cap-drop=${name}`),

@@ -1,7 +1,6 @@
 // The checks of `holdfast doctor` for the Node.js version, memory and disk space.
-import { statfs } from 'node:fs/promises';
-import { freemem } from 'node:os';
 import { findEngine } from '../../lab/providers/engine/engine.ts';
+import { readMachineFacts } from '../../lab/providers/engine/machine-facts.ts';
 import type { RequirementStatus, RequirementState } from '../../lab/providers/engine/requirement-status.ts';
 import { compareVersions } from '../../domain/versions.ts';
 import { formatGib, LAB_MEMORY_BYTES } from '../../run/labs/capacity.ts';
@@ -22,33 +21,21 @@ export function checkNodejsVersion(version: string): RequirementStatus {
   };
 }
 
-export function checkFreeMemory(): RequirementStatus {
-  return checkFreeBytes('memory', 'available', freemem(), LAB_MEMORY_BYTES);
-}
-
-export async function checkFreeDiskSpace(): Promise<RequirementStatus> {
-  const docker = await findEngine();
-  const info = (await docker?.info()) as { readonly DockerRootDir?: string } | undefined;
-  const folder = info?.DockerRootDir ?? '/var/lib';
-  try {
-    const { bavail, bsize } = await statfs(folder);
-    return checkFreeBytes('disk', `free at ${folder}`, bavail * bsize, REQUIRED_DISK_BYTES);
-  } catch {
-    return {
-      requirement: 'disk',
-      required: false,
-      state: 'limited',
-      detail: `free space is unknown: this user cannot read ${folder}`,
-    };
-  }
+export async function checkFreeMemoryAndDisk(): Promise<readonly RequirementStatus[]> {
+  const machine = await readMachineFacts(await findEngine()).catch(() => undefined);
+  return [
+    checkFreeBytes('memory', 'available', machine?.availableBytes, LAB_MEMORY_BYTES),
+    checkFreeBytes('disk', 'free for the Docker Engine', machine?.freeDiskBytes, REQUIRED_DISK_BYTES),
+  ];
 }
 
 export function checkFreeBytes(
   requirement: string,
   where: string,
-  bytes: number,
+  bytes: number | undefined,
   limits: { readonly enough: number; readonly least: number },
 ): RequirementStatus {
+  if (bytes === undefined) return { requirement, required: false, state: 'limited', detail: 'not checked' };
   const state: RequirementState =
     bytes >= limits.enough ? 'ok' : bytes >= limits.least ? 'limited' : 'missing';
   const detail = {

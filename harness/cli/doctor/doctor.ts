@@ -5,7 +5,7 @@ import { checkLabRequirements } from '../../lab/providers/engine/requirements.ts
 import { chooseHypervisor, detectLibvirtDriver } from '../../lab/providers/vagrant/choose-hypervisor.ts';
 import { profileFromFlags } from '../../run/labs/choose-profile.ts';
 import { EXIT_CODES, type ExitCode } from '../../util/errors.ts';
-import { checkFreeDiskSpace, checkFreeMemory, checkNodejsVersion } from './doctor-resources.ts';
+import { checkFreeMemoryAndDisk, checkNodejsVersion } from './doctor-resources.ts';
 
 export type { RequirementStatus } from '../../lab/providers/engine/requirement-status.ts';
 
@@ -19,8 +19,7 @@ export async function diagnose(options: DiagnoseOptions = {}): Promise<readonly 
   const findings = await Promise.all([
     Promise.resolve(checkNodejsVersion(process.versions.node)),
     checkLabRequirements(),
-    Promise.resolve(checkFreeMemory()),
-    checkFreeDiskSpace(),
+    checkFreeMemoryAndDisk(),
     checkKubernetesRelease(),
     Promise.resolve(options.imageFindings?.() ?? []),
     checkVagrant(),

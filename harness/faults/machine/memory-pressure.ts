@@ -31,6 +31,9 @@ const FILL_TIMEOUT_S = 20;
 const OOM_KILL_TIMEOUT_S = 15;
 /** A shell command that makes the OOM killer choose the current process first. Raising the score needs no Linux capability. */
 const RAISE_OWN_OOM_SCORE = 'echo 1000 > /proc/self/oom_score_adj';
+/** With cgroup v2, systemd stops a whole unit at its first OOM kill. Versions before 243 do not, and would reject this flag. */
+const SURVIVE_OOM_KILLS_FLAG =
+  '$(systemctl show | grep -q ^DefaultOOMPolicy= && echo --property=OOMPolicy=continue)';
 
 /**
  * A shell command that prints the inactive page cache in bytes. It takes the last match, because cgroup v1 lists the total of all cgroups
@@ -98,9 +101,9 @@ ${kills ? 'while :; do tail /dev/zero; sleep 1; done' : `head -c ${hogBytes} /de
 if ${IN_CONTAINER}; then
 ${HAS_CGROUP_V2} || mkdir -p ${faultCgroupPath('memory', id)}
 ${setCgroupLimitScript(MEMORY_LIMIT, limit, id)}
-${startHogScript(id, hog)}
+${startHogScript(id, hog, SURVIVE_OOM_KILLS_FLAG)}
 else
-${startHogScript(id, machineMemoryHogScript(kills, left, isVictim))}
+${startHogScript(id, machineMemoryHogScript(kills, left, isVictim), SURVIVE_OOM_KILLS_FLAG)}
 fi
 for tenth in $(seq ${FILL_TIMEOUT_S}0); do ${memoryFullCondition(kills, hogBytes, left, id)} && break || sleep 0.1; done`,
       undo: independentSteps(
@@ -133,7 +136,7 @@ for hog in $(seq ${MEMORY_HOG_COUNT}); do { ${each}; } & done; wait`;
  * unless its cgroup forbids swapping.
  */
 async function whyMemoryCannotBeFilled(host: Host): Promise<string | undefined> {
-  const script = `[ "$(wc -l < /proc/swaps)" -le 1 ] || { ${IN_CONTAINER} && grep -qsx 0 ${MEMORY_CGROUP_PATH}.swap.max; } ||
+  const script = `[ "$(wc -l < /proc/swaps)" -le 1 ] || { ${IN_CONTAINER} && grep -qsx 0 ${MEMORY_CGROUP_PATH}.swap.max ${MEMORY_CGROUP_PATH}/memory.swappiness; } ||
   echo "its machine has swap space, which would be filled first; swapoff -a switches it off"`;
   const { stdout } = await host.run(['sh', '-c', script], { timeoutMs: 10_000 });
   return stdout.trim() === '' ? undefined : `${host.name}: ${stdout.trim()}`;

@@ -89,10 +89,10 @@ fi`;
 }
 
 /** Returns a shell command that runs `script` in a transient systemd unit. The script must not contain single quotes. */
-export function startHogScript(id: string, script: string): string {
+export function startHogScript(id: string, script: string, ...flags: readonly string[]): string {
   // Dollar signs are doubled, because systemd would expand them as variables (systemd.service(5), "Command lines").
   const shell = script.replaceAll('$', () => '$$');
-  return `systemd-run --quiet --unit=${hogUnitName(id)} sh -c '${shell}'`;
+  return [`systemd-run --quiet --unit=${hogUnitName(id)}`, ...flags, `sh -c '${shell}'`].join(' ');
 }
 
 /** Returns an idempotent shell script that stops the hog's unit, and waits until all its processes have ended. */

@@ -17,7 +17,7 @@ export interface Application {
  * @throws UsageError if a manifest is invalid or an image is missing
  */
 export async function readApplication(
-  { application: plan = {}, userFiles }: Description,
+  { application: plan = {}, userFiles, hosts }: Description,
   openEngine: () => Promise<Docker>,
   part: 'pod network' | 'rest' = 'rest',
 ): Promise<Application> {
@@ -28,5 +28,5 @@ export async function readApplication(
   const listed = (plan.images ?? []).map((name, index) => ({ name, at: `application.images[${index}]` }));
   const used = manifests.flatMap(({ images }) => images);
   const commands = part === 'rest' ? readInstallCommands(plan) : [];
-  return { manifests, commands, images: await findImageSources([...listed, ...used], openEngine) };
+  return { manifests, commands, images: await findImageSources([...listed, ...used], openEngine, hosts) };
 }

@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream';
 import { kubernetesNodeHosts } from '../../domain/description.ts';
 import type { Host } from '../../hosts/host.ts';
 import { importImage, type LabStepContext } from '../build/context.ts';
-import { type ImageSource, LAB_ARCHITECTURE } from './images.ts';
+import type { ImageSource } from './images.ts';
 
 const CTR_IMAGES = ['ctr', '--namespace', 'k8s.io', 'images'];
 /** A label has the version, because the IDs of Docker's two image stores and of containerd differ for the same image. */
@@ -42,7 +42,7 @@ export async function findMissingImages(
 export async function copyImage({ image, hosts }: MissingImage, signal: AbortSignal): Promise<void> {
   const archive = (await image.open()).setMaxListeners(0);
   // Before containerd 1.7, an import without --platform fails for the other platforms that an index lists.
-  const flags = ['--platform', `linux/${LAB_ARCHITECTURE}`];
+  const flags = ['--platform', `linux/${image.architecture}`];
   if (image.isNameless) flags.push('--index-name', ...image.references);
   const copies = hosts.map(async (host) => {
     const copy = archive.pipe(new PassThrough().on('error', () => undefined));

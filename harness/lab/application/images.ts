@@ -12,14 +12,15 @@ import { tapChunks } from '../images/archive/byte-reader.ts';
 import { decompressIfGzip } from '../images/archive/decompress.ts';
 import { readImageArchive } from '../images/archive/image-archive.ts';
 import { LOGAPI_IMAGES } from '../images/index.ts';
-
-export const LAB_ARCHITECTURE = 'amd64';
+import { type Architecture, engineArchitecture } from '../providers/engine/architecture.ts';
+import type { HostPlan } from '../../domain/description.ts';
 
 export interface ImageSource {
   /** The name of the image, or the path of the archive. */
   readonly name: string;
   /** A value that changes whenever the content of the image changes. */
   readonly version: string;
+  readonly architecture: Architecture;
   /** The full names that the images have on a host. */
   readonly references: readonly string[];
   /** Set if the archive lacks the name, because Docker saves an image without its digest. */
@@ -42,17 +43,20 @@ export interface RequestedImage {
 export async function findImageSources(
   wanted: readonly RequestedImage[],
   openEngine: () => Promise<Docker>,
+  hosts: readonly HostPlan[],
 ): Promise<readonly ImageSource[]> {
+  // Existing hosts need not have the architecture of the engine.
+  const architecture = hosts.some(({ ssh }) => ssh) ? 'amd64' : await engineArchitecture();
   const sources: ImageSource[] = [];
   const found = new Set(Object.values(LOGAPI_IMAGES).map(fullImageName));
   for (const archive of wanted.filter(({ name }) => isImageArchive(name))) {
-    const source = await imageSourceFromArchive(archive);
+    const source = await imageSourceFromArchive(archive, architecture);
     sources.push(source);
     for (const reference of source.references) found.add(reference);
   }
   for (const image of wanted) {
     if (isImageArchive(image.name) || found.has(fullImageName(image.name))) continue;
-    sources.push(await imageSourceFromEngine(image, openEngine));
+    sources.push(await imageSourceFromEngine(image, openEngine, architecture));
     found.add(fullImageName(image.name));
   }
   return sources;
@@ -67,7 +71,10 @@ export function fullImageName(image: string): string {
   return /:[^/]+$/.test(name) ? name.replace(/:[^/]+@/, '@') : `${name}:latest`;
 }
 
-async function imageSourceFromArchive({ name, at }: RequestedImage): Promise<ImageSource> {
+async function imageSourceFromArchive(
+  { name, at }: RequestedImage,
+  architecture: Architecture,
+): Promise<ImageSource> {
   const file = await stat(name).catch(() => undefined);
   if (!file?.isFile()) {
     throw new UsageError(`${at}: found no archive ${name}`, {
@@ -82,7 +89,8 @@ async function imageSourceFromArchive({ name, at }: RequestedImage): Promise<Ima
   for (const variants of groupBy(images, ({ names }) => names.join()).values())
     requireLabArchitecture(
       { name, at },
-      variants.map(({ architecture }) => architecture),
+      variants.map((one) => one.architecture),
+      architecture,
     );
   const open = (): Promise<Readable> =>
     Promise.resolve(Readable.from(decompressIfGzip(createReadStream(name), name)));
@@ -90,33 +98,42 @@ async function imageSourceFromArchive({ name, at }: RequestedImage): Promise<Ima
   const references = images
     .flatMap(({ names }) => names.filter((one) => /[:/]/.test(one)))
     .map(fullImageName);
-  return { name, version: hash.digest('hex'), references: [...new Set(references)], open };
+  return { name, architecture, version: hash.digest('hex'), references: [...new Set(references)], open };
 }
 
 async function imageSourceFromEngine(
   { name, at }: RequestedImage,
   openEngine: () => Promise<Docker>,
+  architecture: Architecture,
 ): Promise<ImageSource> {
   // Without a tag, Docker would save all tags of the repository.
   const image = (await openEngine()).getImage(fullImageName(name));
-  const { Id: version, Architecture: architecture } = await image.inspect().catch((thrown: unknown) => {
+  const { Id: version, Architecture: found } = await image.inspect().catch((thrown: unknown) => {
     if (![400, 404].includes(httpStatusOfError(thrown) ?? 0)) throw asError(thrown);
     throw new UsageError(`${at}: the image ${name} is not in the Docker Engine`, {
       hint: 'build or pull it, or add its archive to application.images in the topology',
     });
   });
-  requireLabArchitecture({ name, at }, [architecture]);
+  requireLabArchitecture({ name, at }, [found], architecture);
   const open = async (): Promise<Readable> => (await image.get()) as Readable;
-  return { name, version, references: [fullImageName(name)], isNameless: name.includes('@'), open };
+  return {
+    name,
+    architecture,
+    version,
+    references: [fullImageName(name)],
+    isNameless: name.includes('@'),
+    open,
+  };
 }
 
 /** Old archives name no architecture. */
-function requireLabArchitecture({ name, at }: RequestedImage, found: readonly (string | undefined)[]): void {
-  if (found.some((one) => !one || one === LAB_ARCHITECTURE)) return;
-  throw new UsageError(
-    `${at}: found ${name} for ${found.join(', ')}, expected an image for ${LAB_ARCHITECTURE}`,
-    {
-      hint: `build or pull it with --platform linux/${LAB_ARCHITECTURE}`,
-    },
-  );
+function requireLabArchitecture(
+  { name, at }: RequestedImage,
+  found: readonly (string | undefined)[],
+  wanted: Architecture,
+): void {
+  if (found.some((one) => !one || one === wanted)) return;
+  throw new UsageError(`${at}: found ${name} for ${found.join(', ')}, expected an image for ${wanted}`, {
+    hint: `build or pull it with --platform linux/${wanted}`,
+  });
 }

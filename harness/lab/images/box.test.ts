@@ -18,7 +18,7 @@ function boxFrom({ docker, folder }: FakeEngine): Promise<string> {
 test('a box is made from the host image, and kept', async () => {
   const engine = await fakeEngine({ registry: hasEverything });
   const box = await boxFrom(engine);
-  expect(box).toMatch(/\/boxes\/machine-[0-9a-f]{12}\.box$/);
+  expect(box).toMatch(/\/boxes\/machine-amd64-[0-9a-f]{12}\.box$/);
   expect(await readFile(box, 'utf8')).toBe('files');
   expect(engine.work).toEqual([
     expect.stringMatching(/^pull example.com\/holdfast:host-/),

@@ -6,7 +6,7 @@ import type { ReleaseArtefacts } from './release/index.ts';
 import { type ReleaseComponent, RELEASE_COMPONENTS, RELEASE_PROGRAMS } from './release/layout.ts';
 
 export interface ImageSpec {
-  /** The image's name in its tag, which has the form holdfast/<name>:<hash>. */
+  /** The image's name in its tag, which has the form holdfast/<name>:<architecture>-<hash>. */
   readonly name: string;
   readonly recipe: ImageRecipe;
 }

@@ -3,6 +3,7 @@ import { mkdir } from 'node:fs/promises';
 import type Docker from 'dockerode';
 import { type ProgressListener, silentProgress } from '../../util/progress.ts';
 import type { ImageRegistry } from '../../util/version.ts';
+import { engineArchitecture } from '../providers/engine/architecture.ts';
 import { COREDNS_PACKAGES, type HostImage, imageSpecs, LOGAPI_IMAGES } from './catalogue.ts';
 import { imageExists } from './engine.ts';
 import { removeBuildStages } from './manage-images.ts';
@@ -65,14 +66,17 @@ export async function ensureImagesByName(
   wanted: readonly string[],
 ): Promise<readonly string[]> {
   const { docker, profile, progress, release } = options;
+  const architecture = await engineArchitecture(docker);
   let hasDns = true;
   let official = await obtainOfficialImages(options, false);
-  let plan = await planImages(imageSpecs(profile, release, official));
+  let plan = await planImages(imageSpecs(profile, release, official), architecture);
   if ((await missingImagesOfPlan(plan, docker, wanted)).length > 0) {
     official = await obtainOfficialImages(options, true);
     hasDns =
-      official !== undefined || profile.source.kind !== 'release' || (await canGetCoreDnsPackage(options));
-    plan = await planImages(imageSpecs(profile, release, official, hasDns));
+      official !== undefined ||
+      profile.source.kind !== 'release' ||
+      (architecture === 'amd64' && (await canGetCoreDnsPackage(options)));
+    plan = await planImages(imageSpecs(profile, release, official, hasDns), architecture);
     await mkdir(options.logDir, { recursive: true });
     const builder = new ImageBuilder({
       ...options,
@@ -112,7 +116,11 @@ async function canGetCoreDnsPackage({
 
 /** Lists the missing images without building them. */
 export async function missingImages(docker: Docker, profile: KubernetesProfile): Promise<readonly string[]> {
-  return missingImagesOfPlan(await planImages(imageSpecs(profile)), docker, ['host', 'observer']);
+  return missingImagesOfPlan(
+    await planImages(imageSpecs(profile), await engineArchitecture(docker)),
+    docker,
+    ['host', 'observer'],
+  );
 }
 
 async function missingImagesOfPlan(

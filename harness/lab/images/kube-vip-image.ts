@@ -7,6 +7,7 @@ import type { KubeVipPlan } from '../../domain/topology/topology.ts';
 import { asError, EnvironmentError } from '../../util/errors.ts';
 import { packBuildContext } from './context.ts';
 import { imageExists, pullImage } from './engine.ts';
+import { programArchitecture } from '../providers/engine/architecture.ts';
 
 const PULL_TIMEOUT_MS = 120_000;
 
@@ -38,7 +39,7 @@ async function imageArchiveFromProgram(name: string, program: Buffer): Promise<B
   const layer = await packBuildContext([{ path: 'kube-vip', mode: 0o755, content: program }]);
   const digest = createHash('sha256').update(layer).digest('hex');
   const config = {
-    architecture: process.arch === 'arm64' ? 'arm64' : 'amd64',
+    architecture: programArchitecture(program) ?? 'amd64',
     os: 'linux',
     config: { Entrypoint: ['/kube-vip'] },
     rootfs: { type: 'layers', diff_ids: [`sha256:${digest}`] },

@@ -2,6 +2,7 @@
 import { compareVersions, minorVersionOf } from '../../domain/versions.ts';
 import { asError, EnvironmentError } from '../../util/errors.ts';
 import { silentProgress } from '../../util/progress.ts';
+import type { Architecture } from '../providers/engine/architecture.ts';
 import { nextCondaForgeVersion, condaForgeSource, MIN_UPGRADE_TARGET_MINOR } from './profiles/packaged.ts';
 import type { CondaForgeSource } from './profiles/profile.ts';
 import { ensurePackages, ensureRelease, fetchNewestVersion, releaseStoreFolder } from './release/index.ts';
@@ -51,15 +52,20 @@ export async function findNextRelease(
 }
 
 /** Finds the next release, and downloads it unless it is already in the release store. */
-export async function downloadNextRelease(current: string, wanted?: string): Promise<NextRelease> {
+export async function downloadNextRelease(
+  current: string,
+  wanted?: string,
+  architecture: Architecture = 'amd64',
+): Promise<NextRelease> {
   const store = {
     folder: releaseStoreFolder(),
     progress: silentProgress,
     signal: new AbortController().signal,
   };
   const { version, packaged } = await findNextRelease(current, wanted);
-  if (packaged) return { version, files: await ensurePackages({ ...packaged, ...store }) };
-  const { programs, images } = await ensureRelease({ version, mirror: undefined, ...store });
+  if (packaged && architecture === 'amd64')
+    return { version, files: await ensurePackages({ ...packaged, ...store }) };
+  const { programs, images } = await ensureRelease({ version, architecture, mirror: undefined, ...store });
   const archives = Object.entries(images).map(([name, { archive }]) => [`${name}.tar`, archive] as const);
   const references = Object.entries(images).map(([name, { reference }]) => `${name} ${reference}\n`);
   return {

@@ -12,7 +12,7 @@ export interface ObtainedRelease {
 }
 
 /**
- * Downloads the profile's release. It falls back to conda-forge only if the user has not named a mirror.
+ * Downloads the profile's release. It falls back to conda-forge only on amd64, and only if the user has not named a mirror.
  * @throws UsageError if files are missing or wrong; EnvironmentError if no source is reachable
  */
 export async function obtainRelease(
@@ -24,7 +24,12 @@ export async function obtainRelease(
   try {
     return { profile, release: await ensureRelease({ ...options, version }) };
   } catch (thrown) {
-    if (options.mirror !== undefined || !(thrown instanceof EnvironmentError)) throw thrown;
+    if (
+      options.mirror !== undefined ||
+      options.architecture === 'arm64' ||
+      !(thrown instanceof EnvironmentError)
+    )
+      throw thrown;
     const packaged = condaForgeSource(version);
     if (!packaged) {
       const hint = `check the network connection, or choose a release that conda-forge has: ${CONDA_FORGE_VERSIONS.join(', ')}`;

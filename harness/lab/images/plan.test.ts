@@ -25,7 +25,7 @@ function tags(specs: readonly ImageSpec[], filesOf = files('FROM scratch')): Rec
 }
 
 test('a tag is the name and twelve digits of the content hash', () => {
-  expect(tags(family).host).toMatch(/^holdfast\/host:[0-9a-f]{12}$/);
+  expect(tags(family).host).toMatch(/^holdfast\/host:amd64-[0-9a-f]{12}$/);
   expect(tags(family)).toEqual(tags([...family].reverse()));
 });
 

@@ -1,11 +1,12 @@
 // Derives image tags from the hash of everything that goes into an image, including its parents.
 import { createHash } from 'node:crypto';
+import { type Architecture, LOCAL_ARCHITECTURE } from '../providers/engine/architecture.ts';
 import { type ImageSpec, parentImageNames } from './catalogue.ts';
 import { type BuildContextFile, buildContextFolder, readBuildContext } from './context.ts';
 
 export interface PlannedImage {
   readonly spec: ImageSpec;
-  /** The tag has the form holdfast/<name>:<first 12 hex digits of the content hash>. */
+  /** The tag has the form holdfast/<name>:<architecture>-<first 12 hex digits of the content hash>. */
   readonly tag: string;
   readonly files: readonly BuildContextFile[];
 }
@@ -13,18 +14,22 @@ export interface PlannedImage {
 export type ImagePlan = ReadonlyMap<string, PlannedImage>;
 
 /** @throws Error if a parent image is unknown, or if images depend on each other in a cycle */
-export async function planImages(specs: readonly ImageSpec[]): Promise<ImagePlan> {
+export async function planImages(
+  specs: readonly ImageSpec[],
+  architecture?: Architecture,
+): Promise<ImagePlan> {
   const contexts = new Map<string, readonly BuildContextFile[]>();
   for (const { recipe } of specs) {
     if (recipe.kind !== 'build' || contexts.has(recipe.context)) continue;
     contexts.set(recipe.context, await readBuildContext(buildContextFolder(recipe.context)));
   }
-  return planImagesFromContexts(specs, (context) => contexts.get(context) ?? []);
+  return planImagesFromContexts(specs, (context) => contexts.get(context) ?? [], architecture);
 }
 
 export function planImagesFromContexts(
   specs: readonly ImageSpec[],
   filesOf: (context: string) => readonly BuildContextFile[],
+  architecture = LOCAL_ARCHITECTURE,
 ): ImagePlan {
   const byName = new Map(specs.map((spec) => [spec.name, spec]));
   const plan = new Map<string, PlannedImage>();
@@ -44,7 +49,7 @@ export function planImagesFromContexts(
       files,
       parents.map((parent) => parent.tag),
     );
-    const image = { spec, files, tag: `holdfast/${name}:${hash.slice(0, 12)}` };
+    const image = { spec, files, tag: `holdfast/${name}:${architecture}-${hash.slice(0, 12)}` };
     plan.set(name, image);
     return image;
   };

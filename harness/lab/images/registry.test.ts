@@ -117,7 +117,7 @@ test('pushes images with the docker command, and returns what a release needs to
   const { repository, digests = {} } = await pushImages(optionsFor(engine), own);
   expect(repository).toBe(own);
   const tags = Object.keys(digests);
-  expect(tags.map((tag) => tag.replace(/-[0-9a-f]{12}$/, ''))).toEqual(['host', 'observer', 'base']);
+  expect(tags.map((tag) => tag.replace(/-amd64-[0-9a-f]{12}$/, ''))).toEqual(['host', 'observer', 'base']);
   expect(Object.values(digests)).toEqual(tags.map((tag) => digestOf(`${own}:${tag}`)));
   expect(await readFile(join(folder, 'calls'), 'utf8')).toBe(
     tags.map((tag) => `push ${own}:${tag}\n`).join(''),

@@ -40,7 +40,7 @@ export function parseImageRepository(text: string, origin: string): string {
   );
 }
 
-/** Returns the tag that an image has in the registry, such as "host-0123456789ab". */
+/** Returns the tag that an image has in the registry, such as "host-amd64-0123456789ab". */
 export function publishedTag({ tag }: Pick<PlannedImage, 'tag'>): string {
   return tag.replace('holdfast/', '').replace(':', '-');
 }

@@ -8,17 +8,20 @@ import { sleepFor } from '../../util/wait.ts';
 import { measureCpu, startCpuMonitor } from './cpu.ts';
 
 describe('CPU use', () => {
-  it('of the machine is recorded until the end of a scenario', async () => {
+  it('of the lab’s machine is recorded until the end of a scenario', async () => {
     const events: JournalEvent[] = [];
+    const readings = ['10.00 0\ncpu  0 0 0 1000 0', '12.00 0\ncpu  0 0 0 1080 20'];
+    const run = (): Promise<object> =>
+      Promise.resolve({ stdout: `other-kernel\n${readings.shift()}\ncpu0\ncpu1\ncpu2\nintr 0\n` });
     const end = startCpuMonitor({
-      testbed: { cpuSeconds: () => Promise.resolve(new Map()) } as unknown as Testbed,
+      testbed: { observer: { run }, cpuSeconds: () => Promise.resolve(new Map()) } as unknown as Testbed,
       journal: { append: (event) => void events.push(event) },
       clock: { now: () => 0 } as RunClock,
-      processes: {},
+      processes: { test: process.pid },
     });
     await sleepFor(600);
     await end();
-    expect(events.map(({ type }) => type)).toContain('machine');
+    expect(events.at(-1)).toMatchObject({ type: 'machine', cores: 3, busyCores: 2.5, harnessCores: 0 });
   });
 
   it('is measured as a share of one core', () => {

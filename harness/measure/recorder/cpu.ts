@@ -1,11 +1,17 @@
 // Records what keeps the machine busy while a scenario runs: the lab, holdfast itself, or other work.
 import { readFileSync } from 'node:fs';
-import { cpus } from 'node:os';
 import type { Testbed } from '../../hosts/provider.ts';
 import type { JournalWriter } from '../../record/events.ts';
 import type { RunClock } from '../../util/clock.ts';
-import { readCpuIdleSeconds, CPU_TICKS_PER_SECOND } from '../../util/processes/cpu-time.ts';
+import {
+  CPU_TICKS_PER_SECOND,
+  idleCoresBetween,
+  MACHINE_CPU_FILES,
+  type MachineCpuTime,
+  parseMachineCpuTime,
+} from '../../util/processes/cpu-time.ts';
 import { withTimeout } from '../../util/wait.ts';
+import { localClockId } from '../clock/clock-reader.ts';
 
 const CPU_WINDOW_MS = 5_000;
 /** Shorter windows would be inaccurate, because the kernel counts CPU time in ticks of 10 ms. */
@@ -23,7 +29,7 @@ export interface CpuMonitorOptions {
 }
 
 /**
- * Records the machine's CPU load every few seconds, unless the lab runs on another machine. At the end, it also records the CPU use of each
+ * Records the CPU load of the lab's machine every few seconds, if all hosts share a kernel. At the end, it also records the CPU use of each
  * holdfast process.
  * @returns a function that stops the monitor and records a last window; without that window, a stall in the last seconds would count
  * against the cluster
@@ -31,8 +37,7 @@ export interface CpuMonitorOptions {
 export function startCpuMonitor(options: CpuMonitorOptions): () => Promise<void> {
   const { testbed, journal, clock, processes } = options;
   const sharesOfAll = measureCpu(processes);
-  const endWindows =
-    testbed.cpuSeconds && readCpuIdleSeconds() !== undefined ? startMachineLoadSampling(options) : undefined;
+  const endWindows = testbed.cpuSeconds ? startMachineLoadSampling(options) : undefined;
   return async () => {
     journal.append({ type: 'cpu', atMs: clock.now(), shares: sharesOfAll() });
     await endWindows?.();
@@ -104,7 +109,7 @@ function cpuSecondsBetween(
 
 interface MachineCpuCounters {
   readonly atMs: number;
-  readonly idle: number;
+  readonly machine: MachineCpuTime;
   readonly lab: CpuSecondsByName;
   readonly harness: CpuSecondsByName;
 }
@@ -113,12 +118,17 @@ async function readMachineCpuCounters({
   testbed,
   processes,
 }: CpuMonitorOptions): Promise<MachineCpuCounters> {
-  const ofLab = (await testbed.cpuSeconds?.()) ?? new Map<string, number>();
+  const [ofLab = new Map<string, number>(), { stdout }] = await Promise.all([
+    testbed.cpuSeconds?.(),
+    testbed.observer.run(['cat', ...MACHINE_CPU_FILES], { timeoutMs: CPU_WINDOW_MS }),
+  ]);
+  const machine = parseMachineCpuTime(stdout);
   return {
     atMs: performance.now(),
-    idle: readCpuIdleSeconds() ?? 0,
+    machine,
     lab: ofLab,
-    harness: cpuSeconds(processes),
+    // If the Docker Engine runs in a virtual machine, holdfast's processes are no part of its load.
+    harness: cpuSeconds(localClockId()?.startsWith(machine.bootId) ? processes : {}),
   };
 }
 
@@ -128,7 +138,7 @@ function recordMachineLoad(
   to: MachineCpuCounters,
 ): void {
   const seconds = (to.atMs - from.atMs) / 1000;
-  const count = cpus().length;
+  const count = to.machine.cores;
   const coresOf = (what: 'lab' | 'harness'): number =>
     cpuSecondsBetween(from[what], to[what]).reduce((sum, [, used]) => sum + used, 0) / seconds;
   journal.append({
@@ -136,7 +146,7 @@ function recordMachineLoad(
     atMs: clock.now(),
     windowMs: to.atMs - from.atMs,
     cores: count,
-    busyCores: roundCores(Math.max(0, count - (to.idle - from.idle) / seconds)),
+    busyCores: roundCores(Math.max(0, count - idleCoresBetween(from.machine, to.machine))),
     labCores: roundCores(coresOf('lab')),
     harnessCores: roundCores(coresOf('harness')),
   });

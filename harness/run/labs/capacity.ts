@@ -1,10 +1,12 @@
-// Estimates whether this machine has enough cores and memory for another lab.
+// Estimates whether the machine of the labs has enough cores and memory for another lab.
 import { availableParallelism, freemem } from 'node:os';
+import { findEngine } from '../../lab/providers/engine/engine.ts';
+import { type MachineFacts, readMachineFacts } from '../../lab/providers/engine/machine-facts.ts';
 import { providerDefinition, type ProviderDefinition } from '../../lab/providers/providers.ts';
 import type { TestbedDescriptor } from '../../domain/description.ts';
 import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import { EnvironmentError } from '../../util/errors.ts';
-import { readCpuIdleSeconds } from '../../util/processes/cpu-time.ts';
+import { idleCoresBetween } from '../../util/processes/cpu-time.ts';
 import { pluralize } from '../../util/text.ts';
 import { sleepFor } from '../../util/wait.ts';
 import { findTestbeds, type FoundTestbed, withTestbed } from '../testbeds/find.ts';
@@ -31,32 +33,30 @@ export interface MachineResources {
  */
 export async function requireCapacity(kind: ProviderDefinition, topology: DescribedTopology): Promise<void> {
   if (!kind.isLocal) return;
-  refuseBeyondCapacity(topology, await runningLocalLabs(), localMachineResources());
+  const running = await runningLocalLabs();
+  if (running.length === 0) return;
+  const machine = kind.needsImages ? await readMachineFacts(await findEngine()) : undefined;
+  refuseBeyondCapacity(topology, running, resourcesOf(machine));
 }
 
-/** Returns how many more labs of this topology fit on this machine beside the running labs. The result is at least one. */
+/** Returns how many more labs of this topology fit on the engine's machine beside the running labs. The result is at least one. */
 export async function countLabsThatFit({ hosts }: DescribedTopology): Promise<number> {
-  const [running, idleCores] = await Promise.all([runningLocalLabs(), measureIdleCores()]);
-  const { cores, availableBytes } = localMachineResources();
+  const [running, docker] = await Promise.all([runningLocalLabs(), findEngine()]);
+  const before = await readMachineFacts(docker);
+  await sleepFor(IDLE_MEASUREMENT_MS);
+  const after = await readMachineFacts(docker);
+  if (!before || !after) return 1;
+  const { cores, availableBytes } = resourcesOf(after);
   // Running labs are counted at their full load, because an idle lab needs its cores as soon as a suite starts on it.
   const freeCores = Math.min(
     cores - coresNeededFor(totalHostCount(running)),
-    idleCores + cores * BACKGROUND_CPU_SHARE,
+    idleCoresBetween(before.cpu, after.cpu) + cores * BACKGROUND_CPU_SHARE,
   );
   const fitting = Math.min(
     freeCores / coresNeededFor(hosts.length),
     availableBytes / memoryBytesNeededFor(hosts.length),
   );
   return Math.max(1, Math.floor(fitting));
-}
-
-/** Returns the number of all cores if the system does not report its idle time. */
-async function measureIdleCores(): Promise<number> {
-  const before = readCpuIdleSeconds();
-  await sleepFor(IDLE_MEASUREMENT_MS);
-  const after = readCpuIdleSeconds();
-  const isKnown = before !== undefined && after !== undefined;
-  return isKnown ? ((after - before) * 1_000) / IDLE_MEASUREMENT_MS : availableParallelism();
 }
 
 function totalHostCount(labs: readonly TestbedDescriptor[]): number {
@@ -71,8 +71,10 @@ function memoryBytesNeededFor(hosts: number): number {
   return (hosts * REFERENCE_LAB_USAGE.memoryBytes) / REFERENCE_LAB_USAGE.hosts;
 }
 
-function localMachineResources(): MachineResources {
-  return { cores: availableParallelism(), availableBytes: freemem() };
+function resourcesOf(machine: MachineFacts | undefined): MachineResources {
+  return machine
+    ? { cores: machine.usableCores, availableBytes: machine.availableBytes }
+    : { cores: availableParallelism(), availableBytes: freemem() };
 }
 
 async function runningLocalLabs(): Promise<readonly TestbedDescriptor[]> {

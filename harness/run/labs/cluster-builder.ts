@@ -19,7 +19,7 @@ import {
 } from '../../lab/images/index.ts';
 import { DEFAULT_PROFILE } from '../../lab/images/profiles/index.ts';
 import { ensureEngine } from '../../lab/providers/engine/engine.ts';
-import { requireLabMachine, requireLabSystem } from '../../lab/providers/engine/requirements.ts';
+import { requireLabMachine } from '../../lab/providers/engine/requirements.ts';
 import type { ProviderDefinition } from '../../lab/providers/providers.ts';
 import { type BundleFolder, openBundle, withAddedImages } from '../../lab/v1.4.5/install/bundle-folder.ts';
 import { makeV145Cluster } from '../../lab/v1.4.5/install/create.ts';
@@ -42,7 +42,7 @@ export interface ClusterBuildMethod extends ClusterBuilder {
 
 /**
  * @param choice the flags, and the topology of the lab; an attached cluster has no such plan
- * @param willCreateCluster false if no cluster is going to be created, which skips the checks of this machine
+ * @param willCreateCluster false if no cluster is going to be created, which needs neither a release nor a bundle
  * @throws UsageError for contradictory choices
  */
 export async function chooseClusterBuildMethod(
@@ -51,7 +51,6 @@ export async function chooseClusterBuildMethod(
   willCreateCluster = true,
 ): Promise<ClusterBuildMethod> {
   if (plan) requireBuildable(plan, choice, kind);
-  if (kind.needsImages && willCreateCluster) requireLabSystem();
   if (choice.profile === V145_PROFILE.name) {
     refuseReleaseFlags(choice);
     // The bundle is opened now, so that a missing bundle fails before anything is changed.

@@ -5,6 +5,7 @@ import { withoutKeys } from '../../config/yaml-documents.ts';
 import type { Testbed, Provider } from '../../hosts/provider.ts';
 import { readCreationMarker } from '../../lab/build/marker.ts';
 import { shiftTopologyAddresses } from '../../lab/providers/containers/instances.ts';
+import { withScaledTimers } from '../../lab/providers/emulation.ts';
 import type { HostPlan, TestbedDescriptor } from '../../domain/description.ts';
 import { resolveFormerName } from '../../domain/former-names.ts';
 import { type DescribedTopology, requireDescribedTopology } from '../../domain/topology/topology.ts';
@@ -47,7 +48,8 @@ export function changedTopologyKeys(
   { instance, topology: made }: Pick<TestbedDescriptor, 'instance' | 'topology'>,
   topology: DescribedTopology,
 ): readonly string[] {
-  const [before, now] = [requireDescribedTopology(made), topology].map(inputsOfLab);
+  const wanted = made.slowness ? withScaledTimers(topology, made.slowness) : topology;
+  const [before, now] = [requireDescribedTopology(made), wanted].map(inputsOfLab);
   const { network, vip, hosts } = shiftTopologyAddresses(requireDescribedTopology(made), 0, instance);
   const built: Readonly<Record<string, unknown>> = {
     ...before,

@@ -1,5 +1,4 @@
 // Prepares the Docker Engine, and the images that the hosts of a container lab need.
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { OpenHostFiles } from '../../hosts/provider.ts';
 import { stateDirectory } from '../../hosts/state-directory.ts';
@@ -16,7 +15,8 @@ import {
   pushImages,
   releaseStoreFolder,
 } from '../../lab/images/index.ts';
-import type { KubernetesProfile } from '../../lab/images/profiles/index.ts';
+import { type KubernetesProfile, releaseProfile } from '../../lab/images/profiles/index.ts';
+import { engineArchitecture } from '../../lab/providers/engine/architecture.ts';
 import { ensureEngine, releaseEngine } from '../../lab/providers/engine/engine.ts';
 import { EnvironmentError } from '../../util/errors.ts';
 import type { PhaseRunner } from '../../util/progress.ts';
@@ -55,8 +55,11 @@ export async function prepareImages(
   signal: AbortSignal,
   { mirror, host }: PrepareImagesOptions = {},
 ): Promise<LabImageSet> {
-  requireSupportedCgroupVersion(profile);
   const prepared = await prepareImageBuild(profile, phase, signal, mirror);
+  requireSupportedCgroupVersion(
+    profile,
+    (await prepared.docker.info()) as { readonly CgroupVersion?: string },
+  );
   return phase('images', (progress) => ensureImages({ ...prepared, progress, ...(host && { host }) }));
 }
 
@@ -110,15 +113,14 @@ async function prepareImageBuild(
 }
 
 /**
- * Checks the cgroup version of this machine, which its containers inherit.
- * @param controllers the path of a file that exists only with cgroup v2
+ * Checks the cgroup version of the Docker Engine, which its containers inherit.
  * @throws EnvironmentError if the profile's kubelet needs cgroup v1, and the machine has v2
  */
 export function requireSupportedCgroupVersion(
   { kubernetesVersion, kubelet }: Pick<KubernetesProfile, 'kubernetesVersion' | 'kubelet'>,
-  controllers = '/sys/fs/cgroup/cgroup.controllers',
+  engine: { readonly CgroupVersion?: string },
 ): void {
-  if (!kubelet.needsCgroupV1 || !existsSync(controllers)) return;
+  if (!kubelet.needsCgroupV1 || engine.CgroupVersion !== '2') return;
   throw new EnvironmentError(
     `Kubernetes ${kubernetesVersion} cannot run on this machine: its kubelet does not start with cgroup v2`,
     { hint: 'choose v1.19 or newer, or boot the machine with systemd.unified_cgroup_hierarchy=0' },
@@ -127,13 +129,19 @@ export function requireSupportedCgroupVersion(
 
 /** The release is downloaded before anything is installed, so that a broken mirror fails early. */
 async function prepareRelease(
-  profile: KubernetesProfile,
+  wanted: KubernetesProfile,
   phase: PhaseRunner,
   signal: AbortSignal,
   mirror: string | undefined,
 ): Promise<ObtainedRelease> {
+  const architecture = await engineArchitecture();
+  // The packages of conda-forge are those for amd64.
+  const profile =
+    architecture === 'amd64'
+      ? wanted
+      : { ...wanted, source: releaseProfile(wanted.kubernetesVersion).source };
   if (profile.source.kind !== 'release') return { profile };
   return phase(`Kubernetes ${profile.kubernetesVersion}`, (progress) =>
-    obtainRelease(profile, { mirror, folder: releaseStoreFolder(), progress, signal }),
+    obtainRelease(profile, { mirror, architecture, folder: releaseStoreFolder(), progress, signal }),
   );
 }

@@ -137,7 +137,9 @@ async function measureBaselineTiming(
     timeoutMs: request.timeoutMs ?? (slowness && slowness * EMULATED_PROBE_TIMING.timeoutMs),
   };
   const { intervalMs = FULL_PROBE_PACE.intervalMs, timeoutMs = FULL_PROBE_PACE.timeoutMs } = wanted;
-  const cores = availableParallelism();
+  const cores = testbed.cpuSeconds
+    ? Number((await testbed.observer.run(['nproc'])).stdout)
+    : availableParallelism();
   const found = await findSustainablePace(
     time,
     wanted,

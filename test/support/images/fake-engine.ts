@@ -71,6 +71,7 @@ export async function fakeEngine({ registry, exitCode = 0, isForeign }: Behaviou
       engine.images.add(tag);
       response.end('{"stream":"done"}\n');
     } else if (path === '/images/json') response.end('[]');
+    else if (path === '/version') response.end('{"Arch":"amd64"}');
     else answerForImage(engine, { method: request.method, path, searchParams, isForeign }, response);
   });
   onTestFinished(() => void server.close());
@@ -117,7 +118,7 @@ function answerForImage(
     return;
   }
   if (method === 'DELETE') images.delete(name);
-  const [, label = ''] = /:(\w+)-[0-9a-f]{12}$/.exec(name) ?? [];
+  const [, label = ''] = /:(\w+)-amd64-[0-9a-f]{12}$/.exec(name) ?? [];
   const Config = { Labels: isForeign ? null : { [IMAGE_NAME_LABEL]: label } };
   response.end(
     JSON.stringify({ Config, RepoDigests: [`${name.replace(/:[^:/]*$/, '')}@${digestOf(name)}`] }),

@@ -48,7 +48,7 @@ export async function readUserPods(
     .map((name, index) => ({ name, at: `application.images[${index}]` }))
     .filter(({ name }) => network !== undefined || isImageArchive(name));
   return {
-    images: await findImageSources([...listed, ...wanted], openEngine),
+    images: await findImageSources([...listed, ...wanted], openEngine, topology.hosts),
     podNetwork: network?.manifests ?? [],
   };
 }

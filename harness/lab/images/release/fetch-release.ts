@@ -3,6 +3,7 @@ import { createReadStream } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { UsageError } from '../../../util/errors.ts';
 import type { ProgressListener } from '../../../util/progress.ts';
+import { type Architecture, programArchitecture } from '../../providers/engine/architecture.ts';
 import { readImageArchive } from '../archive/image-archive.ts';
 import { CHECKSUM_ALGORITHMS, type FileDigest, parseChecksum } from './digest.ts';
 import {
@@ -21,6 +22,8 @@ import { withRetries } from './with-retries.ts';
 
 export interface FetchReleaseOptions {
   readonly version: string;
+  /** The default is amd64. */
+  readonly architecture?: Architecture;
   readonly mirror: ReleaseMirror;
   readonly store: ArtefactStore;
   readonly progress: ProgressListener;
@@ -31,18 +34,19 @@ export interface FetchReleaseOptions {
 
 /** @throws UsageError if the release is missing, damaged or the wrong one; EnvironmentError if the mirror fails */
 export async function fetchRelease(options: FetchReleaseOptions): Promise<ReleaseArtefacts> {
-  const { version, store } = options;
+  const { version, store, architecture = 'amd64' } = options;
   const names = (await downloadSingleFiles(options)) ?? (await downloadServerArchive(options));
   const nameOf = (file: string): string => {
     const name = names.get(file);
     if (name === undefined) throw new Error(`${file} is not a file of a release`);
     return name;
   };
-  for (const program of RELEASE_PROGRAMS) await requireAmd64Program(store.pathOf(nameOf(program)), program);
+  for (const program of RELEASE_PROGRAMS)
+    await requireProgram(store.pathOf(nameOf(program)), program, architecture);
   const images = await Promise.all(
     RELEASE_COMPONENTS.map(async (component) => {
       const archive = nameOf(`${component}.tar`);
-      const reference = await requireComponentImage(store.pathOf(archive), component, version);
+      const reference = await requireComponentImage(store.pathOf(archive), component, version, architecture);
       return [component, { archive, reference }] as const;
     }),
   );
@@ -51,7 +55,7 @@ export async function fetchRelease(options: FetchReleaseOptions): Promise<Releas
     programs: { kubelet: nameOf('kubelet'), kubeadm: nameOf('kubeadm'), kubectl: nameOf('kubectl') },
     images: Object.fromEntries(images) as ReleaseArtefacts['images'],
   };
-  await writeReleaseIndex(store, artefacts);
+  await writeReleaseIndex(store, artefacts, architecture);
   return artefacts;
 }
 
@@ -65,7 +69,7 @@ async function downloadSingleFiles(
   const { version, mirror } = options;
   const names = new Map<string, string>();
   for (const file of RELEASE_FILES) {
-    const path = releaseFilePath(version, file);
+    const path = releaseFilePath(version, file, options.architecture);
     // The first request is not retried, so that an unreachable mirror is reported soon.
     const digest = await fetchPublishedDigest(path, names.size === 0 ? { ...options, retries: 0 } : options);
     if (!digest && names.size === 0) return undefined;
@@ -76,11 +80,13 @@ async function downloadSingleFiles(
 }
 
 async function downloadServerArchive(options: FetchReleaseOptions): Promise<ReadonlyMap<string, string>> {
-  const { version, mirror, store } = options;
-  const path = serverArchivePath(version);
+  const { version, mirror, store, architecture } = options;
+  const path = serverArchivePath(version, architecture);
   const digest = await fetchPublishedDigest(path, options);
   if (!digest) {
-    const asked = [releaseFilePath(version, 'kubelet'), path].map((one) => mirror.where(`${one}.sha256`));
+    const asked = [releaseFilePath(version, 'kubelet', architecture), path].map((one) =>
+      mirror.where(`${one}.sha256`),
+    );
     throw new UsageError(`the mirror has no Kubernetes ${version}: neither ${asked.join(' nor ')} exists`, {
       hint: 'check the version, and that --mirror is the part before /<version>/ (see docs/release.md)',
     });
@@ -104,20 +110,16 @@ async function fetchPublishedDigest(
   return undefined;
 }
 
-const ELF_MAGIC = Buffer.from('7f454c46', 'hex');
-const ELF_MACHINE_X86_64 = 0x3e;
-
-/** Checks that the file is a program for linux/amd64. A correct checksum does not rule out a file for another platform. */
-async function requireAmd64Program(path: string, program: string): Promise<void> {
+/** Checks that the file is a program for this architecture. A correct checksum does not rule out a file for another platform. */
+async function requireProgram(path: string, program: string, architecture: Architecture): Promise<void> {
   const handle = await open(path);
   try {
-    const { buffer, bytesRead } = await handle.read(Buffer.alloc(20), 0, 20);
-    if (bytesRead === 20 && buffer.subarray(0, 4).equals(ELF_MAGIC) && buffer[18] === ELF_MACHINE_X86_64)
-      return;
+    const { buffer } = await handle.read(Buffer.alloc(20), 0, 20);
+    if (programArchitecture(buffer) === architecture) return;
   } finally {
     await handle.close();
   }
-  throw new UsageError(`${program}: not a program for linux/amd64`, {
+  throw new UsageError(`${program}: not a program for linux/${architecture}`, {
     hint: 'the mirror has a wrong file under this name: contact its operator or use another mirror',
   });
 }
@@ -127,18 +129,19 @@ async function requireComponentImage(
   path: string,
   component: ReleaseComponent,
   version: string,
+  architecture: Architecture,
 ): Promise<string> {
   const where = `${component}.tar`;
   const { images } = await readImageArchive(createReadStream(path, { highWaterMark: 256 * 1024 }), where);
   const [reference] = images.flatMap(({ names }) => names);
-  const isSingleAmd64Image =
-    images.length === 1 && images[0]?.architecture === 'amd64' && reference !== undefined;
-  const names = [`${component}:${version}`, `${component}-amd64:${version}`];
-  if (isSingleAmd64Image && names.some((name) => reference === name || reference.endsWith(`/${name}`)))
+  const isSingleImage =
+    images.length === 1 && images[0]?.architecture === architecture && reference !== undefined;
+  const names = [`${component}:${version}`, `${component}-${architecture}:${version}`];
+  if (isSingleImage && names.some((name) => reference === name || reference.endsWith(`/${name}`)))
     return reference;
   throw new UsageError(
     `${where}: contains ${reference ?? 'an image without a name'} for ${images[0]?.architecture ?? 'an unknown architecture'}; ` +
-      `expected only the image ${component}:${version} for amd64`,
+      `expected only the image ${component}:${version} for ${architecture}`,
     { hint: 'the mirror has a wrong file under this name: contact its operator or use another mirror' },
   );
 }

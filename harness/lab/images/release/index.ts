@@ -5,6 +5,7 @@ import { withLock } from '../../../hosts/leases.ts';
 import { stateDirectory } from '../../../hosts/state-directory.ts';
 import { UsageError } from '../../../util/errors.ts';
 import type { ProgressListener } from '../../../util/progress.ts';
+import type { Architecture } from '../../providers/engine/architecture.ts';
 import { storeNameOfDigest } from './digest.ts';
 import { fetchRelease } from './fetch-release.ts';
 import { FolderMirror } from './folder-mirror.ts';
@@ -27,6 +28,8 @@ const DOWNLOAD_LOCK_TIMEOUT_MS = 3_600_000;
 
 export interface EnsureReleaseOptions {
   readonly version: string;
+  /** The default is amd64. */
+  readonly architecture?: Architecture;
   /** The mirror, as a folder or a base URL. If it is undefined, an earlier download or the official site is used. */
   readonly mirror: string | undefined;
   /** The folder of the release store. */
@@ -41,7 +44,7 @@ export async function ensureRelease(options: EnsureReleaseOptions): Promise<Rele
   const store = new ArtefactStore(folder);
   const lock = { name: `Kubernetes ${version}`, holder: 'another holdfast process gets it', signal };
   const ensure = async (): Promise<ReleaseArtefacts> =>
-    (mirror === undefined ? await readReleaseIndex(store, version) : undefined) ??
+    (mirror === undefined ? await readReleaseIndex(store, version, options.architecture) : undefined) ??
     fetchRelease({ ...options, mirror: openMirror(mirror), store });
   return withLock(folder, DOWNLOAD_LOCK_TIMEOUT_MS, ensure, lock);
 }

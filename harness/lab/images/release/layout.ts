@@ -1,4 +1,5 @@
 // The paths of a Kubernetes release's files on the official download site, which mirrors must use too.
+import type { Architecture } from '../../providers/engine/architecture.ts';
 
 /** The programs of a release that run directly on the hosts. */
 export const RELEASE_PROGRAMS = ['kubelet', 'kubeadm', 'kubectl'] as const;
@@ -21,16 +22,14 @@ export const RELEASE_FILES: readonly string[] = [
 /** This file on a mirror contains the newest stable version. */
 export const STABLE_VERSION_FILE = 'stable.txt';
 
-const PLATFORM = 'linux/amd64';
-
 /** Returns the path of one program or image archive on a mirror. */
-export function releaseFilePath(version: string, file: string): string {
-  return `${version}/bin/${PLATFORM}/${file}`;
+export function releaseFilePath(version: string, file: string, architecture: Architecture = 'amd64'): string {
+  return `${version}/bin/linux/${architecture}/${file}`;
 }
 
 /** Returns the path of the archive that contains all files. It is used for mirrors that have no single files. */
-export function serverArchivePath(version: string): string {
-  return `${version}/kubernetes-server-${PLATFORM.replace('/', '-')}.tar.gz`;
+export function serverArchivePath(version: string, architecture: Architecture = 'amd64'): string {
+  return `${version}/kubernetes-server-linux-${architecture}.tar.gz`;
 }
 
 /** The folder inside the server archive that contains the programs and images. */

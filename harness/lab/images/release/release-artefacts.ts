@@ -2,6 +2,7 @@
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { z } from 'zod';
+import type { Architecture } from '../../providers/engine/architecture.ts';
 import { RELEASE_COMPONENTS, RELEASE_PROGRAMS } from './layout.ts';
 import type { ArtefactStore } from './store.ts';
 
@@ -19,16 +20,17 @@ const releaseIndexSchema = z.strictObject({
 
 export type ReleaseArtefacts = z.infer<typeof releaseIndexSchema>;
 
-function releaseIndexPath(version: string): string {
-  return `releases/${version}.json`;
+function releaseIndexPath(version: string, architecture: Architecture = 'amd64'): string {
+  return architecture === 'amd64' ? `releases/${version}.json` : `releases-${architecture}/${version}.json`;
 }
 
 /** Returns the index of a downloaded release, or undefined if any of its files is missing from the store. */
 export async function readReleaseIndex(
   store: ArtefactStore,
   version: string,
+  architecture?: Architecture,
 ): Promise<ReleaseArtefacts | undefined> {
-  const data = await readFile(store.pathOf(releaseIndexPath(version)), 'utf8')
+  const data = await readFile(store.pathOf(releaseIndexPath(version, architecture)), 'utf8')
     .then((text) => releaseIndexSchema.parse(JSON.parse(text)))
     .catch(() => undefined);
   if (!data) return undefined;
@@ -40,8 +42,12 @@ export async function readReleaseIndex(
   return present.every(Boolean) ? data : undefined;
 }
 
-export async function writeReleaseIndex(store: ArtefactStore, artefacts: ReleaseArtefacts): Promise<void> {
-  const path = store.pathOf(releaseIndexPath(artefacts.version));
+export async function writeReleaseIndex(
+  store: ArtefactStore,
+  artefacts: ReleaseArtefacts,
+  architecture?: Architecture,
+): Promise<void> {
+  const path = store.pathOf(releaseIndexPath(artefacts.version, architecture));
   await mkdir(dirname(path), { recursive: true });
   await writeFile(`${path}.new`, JSON.stringify(artefacts));
   await rename(`${path}.new`, path);

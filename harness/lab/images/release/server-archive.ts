@@ -1,4 +1,4 @@
-// Unpacks the required files of kubernetes-server-linux-amd64.tar.gz into the store.
+// Unpacks the required files of kubernetes-server-linux-<architecture>.tar.gz into the store.
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
@@ -28,7 +28,7 @@ export async function unpackServerArchive(
     throw new UsageError(
       `${where}: missing ${missing.join(', ')}; expected them in ${SERVER_ARCHIVE_FOLDER}`,
       {
-        hint: 'check that it is the archive of the server binaries for linux/amd64',
+        hint: 'check that it is the archive of the server binaries for Linux',
       },
     );
   }

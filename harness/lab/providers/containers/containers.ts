@@ -11,10 +11,12 @@ import type { TestbedDescriptor } from '../../../domain/description.ts';
 import { type DescribedTopology, requireDescribedTopology } from '../../../domain/topology/topology.ts';
 import { asError, EnvironmentError, HoldfastError, UsageError } from '../../../util/errors.ts';
 import { runSteps, type StepWithDependencies } from '../../../util/steps.ts';
-import { missingLinuxCapabilities } from '../engine/capabilities.ts';
+import { setTimeoutScale } from '../../../util/timeout-scale.ts';
+import { MAX_SLOWNESS_FACTOR, withScaledTimers } from '../emulation.ts';
 import { withMachineLock } from '../engine/engine-machine.ts';
+import { type MachineFacts, readMachineFacts } from '../engine/machine-facts.ts';
 import { isUnmetRequirement } from '../engine/requirement-status.ts';
-import { checkRunningEngine } from '../engine/requirements.ts';
+import { checkMachine, checkRunningEngine, throwIfAnyUnmet } from '../engine/requirements.ts';
 import { BOOT_TIMEOUT_MS, ContainerPower } from './container-power.ts';
 import {
   type NamedAddress,
@@ -67,6 +69,12 @@ export class ContainersProvider implements Provider {
       host: await this.#inspectImage(this.#images.host),
       observer: await this.#inspectImage(this.#images.observer),
     };
+    const machine = await this.#readMachine(images.observer);
+    throwIfAnyUnmet(checkMachine(machine));
+    const planned = machine.isEmulated
+      ? withScaledTimers(options.topology, MAX_SLOWNESS_FACTOR)
+      : options.topology;
+    setTimeoutScale(planned.slowness ?? 1);
     let descriptor: TestbedDescriptor | undefined;
     const network: StepWithDependencies<void> = {
       name: 'network',
@@ -74,8 +82,10 @@ export class ContainersProvider implements Provider {
       timeoutMs: NETWORK_TIMEOUT_MS,
       run: () =>
         withMachineLock(async () => {
-          descriptor = await createLabNetwork(this.#docker, options);
-          await prepareMachine(this.#docker, images.observer.reference, options.runId);
+          // Until this lock was taken, another lab could change the machine's limits.
+          const current = await this.#readMachine(images.observer);
+          descriptor = await createLabNetwork(this.#docker, { ...options, topology: planned }, current);
+          await prepareMachine(this.#docker, images.observer.reference, options.runId, current);
         }),
     };
     try {
@@ -86,7 +96,7 @@ export class ContainersProvider implements Provider {
         options.savedAs === undefined
           ? undefined
           : await findSavedDisks(this.#docker, this.#savedDisksKey(options.savedAs, topology), topology);
-      await runSteps(this.#hostSteps(descriptor, images, saved), undefined, options);
+      await runSteps(this.#hostSteps(descriptor, images, machine, saved), undefined, options);
       return { ...this.#createTestbed(descriptor), ...(saved && { isRestored: true }) };
     } catch (thrown) {
       const failure = asError(thrown);
@@ -94,6 +104,12 @@ export class ContainersProvider implements Provider {
       if (descriptor === undefined && failure.cause instanceof UsageError) throw failure.cause;
       throw await removeIncompleteLab(failure, () => this.destroy(options.runId));
     }
+  }
+
+  async #readMachine({ reference }: LabImage): Promise<MachineFacts> {
+    const machine = await readMachineFacts(this.#docker, reference);
+    if (!machine) throw new EnvironmentError('cannot inspect the machine of the Docker Engine');
+    return machine;
   }
 
   save(lab: Testbed, name: string): Promise<void> {
@@ -140,6 +156,7 @@ export class ContainersProvider implements Provider {
   #hostSteps(
     descriptor: TestbedDescriptor,
     images: Record<'host' | 'observer', LabImage>,
+    machine: MachineFacts,
     saved: ReadonlyMap<string, string> = new Map(),
   ): readonly StepWithDependencies<void>[] {
     const { runId, topology } = descriptor;
@@ -148,9 +165,8 @@ export class ContainersProvider implements Provider {
       needs: [],
       timeoutMs: BOOT_TIMEOUT_MS,
       run: async (_, signal) => {
-        const missing = await missingLinuxCapabilities();
         const image = { ...images.host, reference: saved.get(plan.name) ?? images.host.reference };
-        await lazyStartLabContainer(hostContainerOptions(descriptor, plan, image, missing), () =>
+        await lazyStartLabContainer(hostContainerOptions(descriptor, plan, image, machine), () =>
           waitForSystemd(this.#host(runId, plan), { timeoutMs: BOOT_TIMEOUT_MS, signal }),
         );
       },
@@ -187,6 +203,7 @@ export class ContainersProvider implements Provider {
 
   #createTestbed(descriptor: TestbedDescriptor): Testbed {
     const { topology, runId } = descriptor;
+    setTimeoutScale(topology.slowness ?? 1);
     const hosts = topology.hosts.map((plan) => this.#host(runId, plan));
     const observer = this.#host(runId, topology.observer);
     const host = (name: string): Host => requireHostByName(name, hosts, observer);

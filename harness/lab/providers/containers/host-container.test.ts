@@ -9,11 +9,13 @@ const privilegesWithout = (...missing: readonly string[]): object | undefined =>
     { runId: 'r', topology: TOPOLOGY, provider: 'containers', instance: 0, createdAt: '' },
     plan,
     { reference: 'host', command: [] },
-    missing,
+    { missingCapabilities: missing, hasModules: true, hasCgroupV2: true, memoryBytes: 1 },
   ).HostConfig;
 
-test('a host is privileged', () => {
-  expect(privilegesWithout()).toMatchObject({ Privileged: true });
+test('a host gets neither the clock nor the disks of the machine', () => {
+  const host = privilegesWithout();
+  expect(host).toMatchObject({ CapAdd: ['ALL'], CapDrop: ['SYS_TIME', 'SYS_RAWIO'] });
+  expect(JSON.stringify(host).match(/Privileged|"[ab] [^"]*"/g)).toEqual(['"b 7:* rwm"']);
 });
 
 test('without a capability of the machine, a host gets the others that every engine knows', () => {
@@ -23,5 +25,5 @@ test('without a capability of the machine, a host gets the others that every eng
     CapDrop: ['AUDIT_WRITE'],
   });
   expect(host).not.toHaveProperty('Privileged');
-  expect(JSON.stringify(host)).not.toMatch(/PERFMON|ALL|SYS_RESOURCE/);
+  expect(JSON.stringify(host)).not.toMatch(/PERFMON|ALL|SYS_RESOURCE|SYS_TIME/);
 });

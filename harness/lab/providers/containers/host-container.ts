@@ -3,7 +3,7 @@ import type { ContainerCreateOptions } from 'dockerode';
 import type { HostPlan, TestbedDescriptor } from '../../../domain/description.ts';
 import { gatewayOf } from '../../../domain/topology/addresses.ts';
 import { requireDescribedTopology } from '../../../domain/topology/topology.ts';
-import { kernelModuleBinds, privilegedHostConfig } from '../engine/capabilities.ts';
+import { type MachinePrivileges, privilegedHostConfig } from '../engine/capabilities.ts';
 import { containerName, networkName, runLabels } from './labels.ts';
 import { MOUNT_VAR_SCRIPT, VOLUME_MOUNT_POINT } from './var-disk.ts';
 
@@ -42,6 +42,12 @@ for setting in ${KUBELET_SYSCTLS.join(' ')}; do
   mount --bind /run/kernel-settings/\${setting##*/} /proc/sys/$setting
 done`;
 
+/** kubelet needs /dev/kmsg, fuse-overlayfs needs /dev/fuse, and some pod networks need /dev/net/tun. */
+const CREATE_DEVICES_SCRIPT = `mkdir -p /dev/net
+mknod /dev/kmsg c 1 11
+mknod -m 666 /dev/fuse c 10 229
+mknod -m 666 /dev/net/tun c 10 200`;
+
 /**
  * Hosts get four times the default CPU share; with much more, holdfast's own commands would time out. All hosts get the same share, because
  * a request needs both an apiserver and etcd, and is late if either waits for a CPU.
@@ -49,12 +55,12 @@ done`;
 const HOST_CPU_SHARES = 4_096;
 const OBSERVER_CPU_SHARES = 10 * HOST_CPU_SHARES;
 
-/** Returns the container options for a host of the cluster, which runs systemd with all privileges that the machine allows. */
+/** Returns the container options for a host of the cluster, which runs systemd. */
 export function hostContainerOptions(
   lab: TestbedDescriptor,
   plan: HostPlan,
   image: LabImage,
-  missing: readonly string[],
+  machine: MachinePrivileges & { readonly memoryBytes: number },
 ): ContainerCreateOptions {
   const options = labContainerOptions(
     lab,
@@ -65,13 +71,17 @@ export function hostContainerOptions(
       ...ownInterfaceScripts(plan),
       defaultRouteCommand(lab),
       PRIVATE_SYSCTLS_SCRIPT,
+      CREATE_DEVICES_SCRIPT,
       MOUNT_VAR_SCRIPT,
     ].join('\n'),
     {
-      ...privilegedHostConfig(missing),
+      ...privilegedHostConfig(machine),
+      // Nodes of Kubernetes have no swap, and memory-pressure would only fill it. cgroup v2 forbids swap if both limits are equal.
+      ...(machine.hasCgroupV2
+        ? { Memory: machine.memoryBytes, MemorySwap: machine.memoryBytes }
+        : { MemorySwappiness: 0 }),
       CgroupnsMode: 'private',
       Tmpfs: { '/run': 'exec', '/tmp': 'exec' },
-      Binds: kernelModuleBinds(),
       CpuShares: HOST_CPU_SHARES,
     },
   );

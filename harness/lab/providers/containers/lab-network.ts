@@ -12,9 +12,9 @@ import {
   originalInotifyLimitsLabel,
   areInotifyLimitsSufficient,
   raisedInotifyLimits,
-  readInotifyLimits,
   setInotifyLimitsScript,
 } from '../engine/inotify.ts';
+import type { MachineFacts } from '../engine/machine-facts.ts';
 import { instancesToTry, shiftTopologyAddresses, type TakenNetwork } from './instances.ts';
 import {
   bridgeName,
@@ -33,6 +33,7 @@ import {
 export async function createLabNetwork(
   docker: Docker,
   request: ProvisionOptions,
+  { inotify }: MachineFacts,
 ): Promise<TestbedDescriptor> {
   const labs = await docker.listNetworks({ filters: labelFilter() });
   if (labs.some(({ Labels }) => Labels?.[RUN_LABEL] === request.runId)) {
@@ -40,7 +41,6 @@ export async function createLabNetwork(
       hint: `remove it first: holdfast down --cluster ${request.runId}`,
     });
   }
-  const inotify = await readInotifyLimits();
   const extraLabels = originalInotifyLimitsLabel(
     inotify,
     labs.map(({ Labels }) => Labels ?? {}),
@@ -52,15 +52,20 @@ export async function createLabNetwork(
  * Prepares the machine for a lab whose network exists: seals the bridge, loads br_netfilter, adds the lab's firewall rule, and raises the inotify limits if
  * necessary.
  */
-export async function prepareMachine(docker: Docker, image: string, runId: string): Promise<void> {
-  const inotify = await readInotifyLimits();
+export async function prepareMachine(
+  docker: Docker,
+  image: string,
+  runId: string,
+  machine: MachineFacts,
+): Promise<void> {
+  const { inotify } = machine;
   const steps = [
     sealBridgeScript(bridgeName(runId)),
     LOAD_BR_NETFILTER_SCRIPT,
     acceptOnBridgeScript({ bridge: bridgeName(runId), runId }),
     ...(areInotifyLimitsSufficient(inotify) ? [] : [setInotifyLimitsScript(raisedInotifyLimits(inotify))]),
   ];
-  await runOnEngineMachine(docker, { image, labels: runLabels(runId) }, steps.join('\n'));
+  await runOnEngineMachine(docker, { image, machine, labels: runLabels(runId) }, steps.join('\n'));
 }
 
 async function createNetworkInFreeRange(

@@ -6,6 +6,7 @@ import { waitFor } from '../../../util/wait.ts';
 import { findImageWithTools, runOnEngineMachine, withMachineLock } from '../engine/engine-machine.ts';
 import { parseBridgeRules, REMOVE_UNUSED_RULES_SCRIPT } from '../engine/firewall.ts';
 import { originalInotifyLimits, setInotifyLimitsScript } from '../engine/inotify.ts';
+import { readMachineFacts } from '../engine/machine-facts.ts';
 import { labelFilter, runLabels } from './labels.ts';
 
 const REMOVAL_TIMEOUT_MS = 60_000;
@@ -77,13 +78,16 @@ async function restoreMachine(
   removedNetworks: readonly Docker.NetworkInspectInfo[],
 ): Promise<readonly string[]> {
   const image = await findImageWithTools(docker);
-  if (image === undefined) return [];
+  const machine = await readMachineFacts(docker, image);
+  if (image === undefined || !machine) return [];
   const isLast = (await docker.listNetworks({ filters: labelFilter() })).length === 0;
   const former = removedNetworks
     .map(({ Labels }) => originalInotifyLimits(Labels ?? {}))
     .find((one) => isLast && one);
   const script = `${REMOVE_UNUSED_RULES_SCRIPT}\n${former ? setInotifyLimitsScript(former) : ''}`;
-  const rules = parseBridgeRules(await runOnEngineMachine(docker, { image, labels: runLabels('') }, script));
+  const rules = parseBridgeRules(
+    await runOnEngineMachine(docker, { image, machine, labels: runLabels('') }, script),
+  );
   return [
     ...rules.map((rule) => `firewall rule of run ${rule.runId} on ${rule.bridge}`),
     ...(former ? ['raised inotify limits'] : []),

@@ -10,9 +10,19 @@ export const VOLUME_MOUNT_POINT = '/holdfast';
 /** The disk file is sparse, so it takes only the space that is used. */
 const VAR_DISK_SIZE = '8G';
 /**
- * This many loop devices are more than all labs on a machine need. The script creates the device nodes, because containers have no udev.
+ * Containers have no udev, so this shell function creates the node of the next free loop device, and of no other. Another host may take
+ * that device first, so it tries several times.
  */
-const LOOP_DEVICE_COUNT = 64;
+const MOUNT_LOOP_FUNCTION = `mount_loop() {
+  for attempt in $(seq 50); do
+    device=$(losetup --find | cut -d ' ' -f 1)
+    [ -e "$device" ] || mknod "$device" b $(tr : ' ' < "/sys/block/\${device#/dev/}/dev")
+    if mount -o loop,barrier=0 "$1" "$2"; then return; fi
+    rm "$device"
+    sleep 0.1
+  done
+  return 1
+}`;
 const LOOP_DETACH_TIMEOUT_S = 30;
 /** The path of the /var archive in an image of saved disks. The archive is unpacked over the /var of the host image. */
 export const SAVED_VAR_ARCHIVE = '/saved-var.tar';
@@ -33,13 +43,14 @@ export const MOUNT_VAR_SCRIPT = `fill() {
   [ ! -e ${SAVED_VAR_ARCHIVE} ] || tar -C "$1" --xattrs --xattrs-include='*' -xf ${SAVED_VAR_ARCHIVE}
 }
 [ -e /dev/loop-control ] || mknod /dev/loop-control c 10 237 || true
-for number in $(seq 0 ${LOOP_DEVICE_COUNT - 1}); do [ -e /dev/loop$number ] || mknod /dev/loop$number b 7 $number || true; done
+${MOUNT_LOOP_FUNCTION}
 if [ ! -e ${VOLUME_MOUNT_POINT}/var ] && [ ! -e ${VOLUME_MOUNT_POINT}/var.img ]; then
   if losetup --find > /dev/null 2>&1 && truncate -s ${VAR_DISK_SIZE} ${VOLUME_MOUNT_POINT}/new.img &&
     mkfs.ext4 -q -F -m 0 -O ^has_journal -E nodiscard,lazy_itable_init=1 ${VOLUME_MOUNT_POINT}/new.img; then
-    mount -o loop ${VOLUME_MOUNT_POINT}/new.img /mnt
+    mount_loop ${VOLUME_MOUNT_POINT}/new.img /mnt
     fill /mnt
     umount /mnt
+    rm "$device"
     mv ${VOLUME_MOUNT_POINT}/new.img ${VOLUME_MOUNT_POINT}/var.img
   else
     rm -f ${VOLUME_MOUNT_POINT}/new.img
@@ -50,7 +61,7 @@ if [ ! -e ${VOLUME_MOUNT_POINT}/var ] && [ ! -e ${VOLUME_MOUNT_POINT}/var.img ];
 fi
 if [ -e ${VOLUME_MOUNT_POINT}/var.img ]; then
   for tenth in $(seq ${LOOP_DETACH_TIMEOUT_S}0); do losetup -j ${VOLUME_MOUNT_POINT}/var.img | grep -q . || break; sleep 0.1; done
-  mount -o loop,barrier=0 ${VOLUME_MOUNT_POINT}/var.img /var
+  mount_loop ${VOLUME_MOUNT_POINT}/var.img /var
 else
   mount --bind ${VOLUME_MOUNT_POINT}/var /var
 fi`;

@@ -1,7 +1,5 @@
-// Finds the Linux capabilities that this machine cannot give even to privileged containers, and chooses container options that work without
-// them.
-import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+// Chooses the capabilities and devices of the containers that act as whole machines.
+import type { HostConfig, MountSettings } from 'dockerode';
 
 /** The capabilities are in the order of linux/capability.h, so each index is the capability's number. */
 const LINUX_CAPABILITIES = `
@@ -24,16 +22,24 @@ const DOCKER_DEFAULT_CAPABILITIES = `
   CHOWN DAC_OVERRIDE FOWNER FSETID KILL SETGID SETUID SETPCAP NET_BIND_SERVICE NET_RAW SYS_CHROOT MKNOD AUDIT_WRITE SETFCAP
 `.split(/\s+/);
 
-/**
- * Returns the capabilities that are missing from the machine's bounding set, which is usually complete. It reads the set of PID 1, because
- * holdfast may run in a container that has fewer capabilities (docs/container.md).
- */
-export async function missingLinuxCapabilities(): Promise<readonly string[]> {
-  const [status, last] = await Promise.all([
-    readFile('/proc/1/status', 'utf8'),
-    readFile('/proc/sys/kernel/cap_last_cap', 'utf8'),
-  ]);
-  return parseMissingCapabilities(status, Number(last));
+/** A host gets no access to the machine's clock and I/O ports, so no privileged pod on it does. */
+const WITHHELD_CAPABILITIES = ['SYS_TIME', 'SYS_RAWIO'];
+/** Loop devices, /dev/loop-control, /dev/kmsg, /dev/fuse and /dev/net/tun. */
+const ALLOWED_DEVICES = ['b 7:*', 'c 10:237', 'c 1:11', 'c 10:229', 'c 10:200'];
+
+export const KERNEL_MODULES_MOUNT: MountSettings = {
+  Type: 'bind',
+  Source: '/lib/modules',
+  Target: '/lib/modules',
+  ReadOnly: true,
+};
+
+/** What the engine's machine can give to a container. */
+export interface MachinePrivileges {
+  /** The capabilities that are missing from the machine's bounding set, which is usually complete. */
+  readonly missingCapabilities: readonly string[];
+  readonly hasModules: boolean;
+  readonly hasCgroupV2: boolean;
 }
 
 /** @param lastCapability highest capability number of the kernel */
@@ -56,27 +62,23 @@ export function capabilityOptionsWithout(missing: readonly string[]): {
   };
 }
 
-/**
- * Returns the HostConfig options that give a container all available privileges. Docker rejects `Privileged` if the machine lacks a
- * capability, so in that case the other privileges are requested one by one.
- */
-export function privilegedHostConfig(missing: readonly string[]): object {
-  if (missing.length === 0) return { Privileged: true };
+/** The privileges are requested one by one, because Docker's `Privileged` would add all devices of the machine, such as its disks. */
+export function privilegedHostConfig({
+  missingCapabilities: missing,
+  hasModules,
+  hasCgroupV2,
+}: MachinePrivileges): HostConfig {
   return {
-    ...capabilityOptionsWithout(missing),
-    SecurityOpt: ['seccomp=unconfined', 'apparmor=unconfined'],
+    // Docker rejects ALL if the machine lacks a capability.
+    ...(missing.length === 0
+      ? { CapAdd: ['ALL'], CapDrop: WITHHELD_CAPABILITIES }
+      : capabilityOptionsWithout([...missing, ...WITHHELD_CAPABILITIES])),
+    SecurityOpt: ['seccomp=unconfined', 'apparmor=unconfined', 'label=disable'],
     // These two empty lists have the same effect as systempaths=unconfined on Docker's command line.
     MaskedPaths: [],
     ReadonlyPaths: [],
-    DeviceCgroupRules: ['a *:* rwm'],
-    // kubelet needs /dev/kmsg, fuse-overlayfs needs /dev/fuse.
-    Devices: ['/dev/kmsg', '/dev/fuse']
-      .filter((path) => existsSync(path))
-      .map((path) => ({ PathOnHost: path, PathInContainer: path, CgroupPermissions: 'rwm' })),
+    // With cgroup v1, a privileged pod such as kube-proxy starts only if its host may use every device.
+    DeviceCgroupRules: (hasCgroupV2 ? ALLOWED_DEVICES : ['a *:*']).map((devices) => `${devices} rwm`),
+    Mounts: hasModules ? [KERNEL_MODULES_MOUNT] : [],
   };
-}
-
-/** Returns the bind mounts that a container needs to load kernel modules. */
-export function kernelModuleBinds(): string[] {
-  return existsSync('/lib/modules') ? ['/lib/modules:/lib/modules:ro'] : [];
 }

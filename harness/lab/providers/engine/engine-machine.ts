@@ -7,18 +7,33 @@ import { withLock } from '../../../hosts/leases.ts';
 import { stateDirectory } from '../../../hosts/state-directory.ts';
 import { EnvironmentError } from '../../../util/errors.ts';
 import { IMAGE_LABEL_VALUE, HOLDFAST_LABEL_KEY, IMAGE_NAME_LABEL } from '../containers/labels.ts';
-import { missingLinuxCapabilities, kernelModuleBinds, privilegedHostConfig } from './capabilities.ts';
+import { type MachinePrivileges, privilegedHostConfig } from './capabilities.ts';
 
 const LOCK_TIMEOUT_MS = 60_000;
 
-/**
- * Runs a shell script with root privileges on the Docker Engine's machine, and returns its output. The engine removes the container when
- * the script ends, even if holdfast was killed. A container that never started is found by its lab label and removed with the lab.
- */
-export async function runOnEngineMachine(
+interface ScriptContainer {
+  readonly image: string;
+  readonly labels: Readonly<Record<string, string>>;
+}
+
+/** Runs a shell script with root privileges on the Docker Engine's machine, and returns its output. */
+export function runOnEngineMachine(
   docker: Docker,
-  { image, labels }: { readonly image: string; readonly labels: Readonly<Record<string, string>> },
+  { machine, ...container }: ScriptContainer & { readonly machine: MachinePrivileges },
   script: string,
+): Promise<string> {
+  return runInContainer(docker, container, script, { ...privilegedHostConfig(machine), NetworkMode: 'host' });
+}
+
+/**
+ * The engine removes the container when the script ends, even if holdfast was killed. A container that never started is found by its lab
+ * label and removed with the lab.
+ */
+export async function runInContainer(
+  docker: Docker,
+  { image, labels }: ScriptContainer,
+  script: string,
+  hostConfig: Docker.HostConfig,
 ): Promise<string> {
   const container = await docker.createContainer({
     Image: image,
@@ -26,12 +41,7 @@ export async function runOnEngineMachine(
     Entrypoint: ['timeout', '25', 'sh', '-euc', script],
     Cmd: [],
     Tty: true,
-    HostConfig: {
-      ...privilegedHostConfig(await missingLinuxCapabilities()),
-      NetworkMode: 'host',
-      Binds: kernelModuleBinds(),
-      AutoRemove: true,
-    },
+    HostConfig: { ...hostConfig, AutoRemove: true },
   });
   const output = text(await container.attach({ stream: true, stdout: true, stderr: true }));
   const removed = container.wait({ condition: 'removed' }) as Promise<{ readonly StatusCode: number }>;
@@ -39,7 +49,7 @@ export async function runOnEngineMachine(
   const lines = rawOutput.replaceAll('\r', '').trim();
   if (exitCode === 0) return lines;
   throw new EnvironmentError(
-    `cannot change the machine of the Docker Engine: ${lines || `exit code ${exitCode}`}`,
+    `a script failed on the machine of the Docker Engine: ${lines || `exit code ${exitCode}`}`,
   );
 }
 

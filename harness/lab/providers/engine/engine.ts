@@ -12,6 +12,7 @@ import type { ProgressListener } from '../../../util/progress.ts';
 import { proxyEnvVariables } from '../../../util/proxy.ts';
 import { waitFor } from '../../../util/wait.ts';
 import { labelFilter } from '../containers/labels.ts';
+import { currentDockerContext, type DockerContext } from './docker-context.ts';
 import {
   engineStateFolder,
   type DockerdEnvironment,
@@ -26,6 +27,9 @@ interface EnsureEngineOptions {
 }
 
 const INSTALL_DOCKER_HINT = 'as root: apt-get install docker.io && systemctl start docker (or run dockerd)';
+export const FORWARD_SOCKET_HINT =
+  'forward its socket (ssh -N -L /tmp/docker.sock:/var/run/docker.sock <machine>), and set DOCKER_HOST=unix:///tmp/docker.sock';
+const SOCKET_SCHEME = 'unix://';
 const DEFAULT_DOCKER_SOCKET = '/var/run/docker.sock';
 const ENGINE_TASK_NAME = 'Docker Engine';
 const LOCK_TIMEOUT_MS = 600_000;
@@ -38,10 +42,13 @@ function localDockerdEnvironment(): DockerdEnvironment {
 }
 
 /**
- * Returns a client for the running Docker Engine, at DOCKER_HOST or at one of the usual sockets. Returns undefined if no engine responds.
+ * Returns a client for the running Docker Engine, at DOCKER_HOST, in the current Docker context, or at one of the usual sockets. Returns
+ * undefined if no engine responds.
  */
 export async function findEngine(signal?: AbortSignal): Promise<Docker | undefined> {
   try {
+    const context = currentDockerContext();
+    if (context) return await enterContext(context, signal);
     // DOCKER_HOST is pinged first, because testcontainers would silently fall back to a local engine if it does not respond.
     if (process.env.DOCKER_HOST) await connectAndPing({}, signal);
     const usual =
@@ -57,6 +64,18 @@ export async function findEngine(signal?: AbortSignal): Promise<Docker | undefin
   } catch {
     return undefined;
   }
+}
+
+async function enterContext({ host }: DockerContext, signal?: AbortSignal): Promise<Docker | undefined> {
+  if (!host?.startsWith(SOCKET_SCHEME)) return undefined;
+  const docker = await connectAndPing({ socketPath: host.slice(SOCKET_SCHEME.length) }, signal);
+  // testcontainers ignores contexts. The variable also keeps a run on its engine if the user switches to another context meanwhile.
+  process.env.DOCKER_HOST = host;
+  return docker;
+}
+
+function hasChosenEngine(): boolean {
+  return Boolean(process.env.DOCKER_HOST) || currentDockerContext() !== undefined;
 }
 
 /** Whether testcontainers would try the default socket first. */
@@ -104,9 +123,9 @@ export async function hasEngineDied(machine = localDockerdEnvironment()): Promis
   return usesOwnDaemon(machine) && !(await machine.find());
 }
 
-/** With DOCKER_HOST, holdfast talks to another engine, even if it has started a local dockerd earlier. */
+/** With DOCKER_HOST or a context, holdfast talks to another engine, even if it has started a local dockerd earlier. */
 function usesOwnDaemon(machine: DockerdEnvironment): boolean {
-  return !process.env.DOCKER_HOST && hasStartedDockerd(machine);
+  return !hasChosenEngine() && hasStartedDockerd(machine);
 }
 
 /**
@@ -161,7 +180,7 @@ async function installAndStartEngine(
 
 /** Call this when no Docker Engine responds. Returns the reason why holdfast cannot start an engine, or undefined if it can. */
 export async function whyEngineCannotStart(): Promise<EnvironmentError | undefined> {
-  if (process.env.DOCKER_HOST) return noEngineError();
+  if (hasChosenEngine() || process.platform !== 'linux') return noEngineError();
   if (process.getuid?.() !== 0) return withoutRootError();
   const release = await readFile('/etc/os-release', 'utf8').catch(() => '');
   if (/^ID(_LIKE)?=.*(debian|ubuntu)/m.test(release) || (await isDockerInstalled())) return undefined;
@@ -191,12 +210,26 @@ function withoutRootError(): EnvironmentError {
 }
 
 export function noEngineError(): EnvironmentError {
+  const context = currentDockerContext();
+  if (context) return contextError(context);
+  const hint =
+    process.platform === 'linux' ? INSTALL_DOCKER_HINT : 'start Docker Desktop, Colima or OrbStack';
   const named = process.env.DOCKER_HOST;
   return named
     ? new EnvironmentError(`the Docker Engine at DOCKER_HOST=${named} does not respond`, {
         hint: 'correct DOCKER_HOST, or unset it to use the local engine',
       })
-    : new EnvironmentError('no Docker Engine is running', { hint: INSTALL_DOCKER_HINT });
+    : new EnvironmentError('no Docker Engine is running', { hint });
+}
+
+function contextError({ name, host }: DockerContext): EnvironmentError {
+  const chooseAnother = 'choose another context with docker context use';
+  if (host === undefined)
+    return new EnvironmentError(`the Docker context ${name} does not exist`, { hint: chooseAnother });
+  const engine = `the engine of the Docker context ${name} (${host})`;
+  return host.startsWith(SOCKET_SCHEME)
+    ? new EnvironmentError(`${engine} does not respond`, { hint: `start it, or ${chooseAnother}` })
+    : new EnvironmentError(`${engine} has no socket on this machine`, { hint: FORWARD_SOCKET_HINT });
 }
 
 async function installDocker({ progress, signal }: EnsureEngineOptions): Promise<void> {

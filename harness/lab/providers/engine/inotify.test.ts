@@ -1,5 +1,5 @@
 import { execSync } from 'node:child_process';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -8,9 +8,17 @@ import {
   originalInotifyLimitsLabel,
   areInotifyLimitsSufficient,
   raisedInotifyLimits,
-  readInotifyLimits,
+  type InotifyLimits,
   setInotifyLimitsScript,
 } from './inotify.ts';
+
+async function readInotifyLimits(folder: string): Promise<InotifyLimits> {
+  const read = async (name: string): Promise<number> => Number(await readFile(join(folder, name), 'utf8'));
+  return {
+    max_user_instances: await read('max_user_instances'),
+    max_user_watches: await read('max_user_watches'),
+  };
+}
 
 async function inKernelFolder(body: (folder: string) => Promise<void>): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-inotify-'));

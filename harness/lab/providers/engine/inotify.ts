@@ -1,6 +1,5 @@
-// Raises the inotify limits of this machine while labs exist, because five systemd hosts exceed the defaults. The original
+// Raises the inotify limits of the engine's machine while labs exist, because five systemd hosts exceed the defaults. The original
 // values are stored in a label of the lab networks and restored after the last lab.
-import { readFile } from 'node:fs/promises';
 import type { DockerLabels } from '../containers/labels.ts';
 
 export type InotifyLimits = Readonly<Record<'max_user_instances' | 'max_user_watches', number>>;
@@ -9,14 +8,6 @@ const ORIGINAL_LIMITS_LABEL = 'holdfast.inotify';
 const INOTIFY_SYSCTL_FOLDER = '/proc/sys/fs/inotify';
 
 const NEEDED_INOTIFY_LIMITS: InotifyLimits = { max_user_instances: 1024, max_user_watches: 524_288 };
-
-export async function readInotifyLimits(folder = INOTIFY_SYSCTL_FOLDER): Promise<InotifyLimits> {
-  const [instances, watches] = await Promise.all([
-    readFile(`${folder}/max_user_instances`, 'utf8'),
-    readFile(`${folder}/max_user_watches`, 'utf8'),
-  ]);
-  return { max_user_instances: Number(instances), max_user_watches: Number(watches) };
-}
 
 export function areInotifyLimitsSufficient(limits: InotifyLimits): boolean {
   return (

@@ -1,6 +1,6 @@
 // Checks whether the kernel has the features that hosts and faults need.
 import {
-  readKernelDescription,
+  type KernelDescription,
   kernelFeatureState,
   type KernelFeatureState,
   type KernelFeature,
@@ -57,8 +57,7 @@ const REQUIREMENT_STATE_BY_FEATURE: Readonly<Record<KernelFeatureState, Requirem
   unknown: 'limited',
 };
 
-export async function checkKernelFeatures(): Promise<readonly RequirementStatus[]> {
-  const kernel = await readKernelDescription();
+export function checkKernelFeatures(kernel: KernelDescription): readonly RequirementStatus[] {
   return NEEDED_KERNEL_FEATURES.map((feature) => {
     const state = kernelFeatureState(kernel, feature);
     const detail = {

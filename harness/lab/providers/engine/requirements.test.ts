@@ -1,29 +1,42 @@
 import type Docker from 'dockerode';
 import { expect, test } from 'vitest';
-import { isUnmetRequirement } from './requirement-status.ts';
-import { checkRunningEngine, checkPlatformAndMemory } from './requirements.ts';
+import { checkMachine, checkRunningEngine } from './requirements.ts';
+
+const GIB = 1024 ** 3;
 
 test.each([
-  ['linux', 'x64', 3.8, undefined],
-  ['linux', 'arm64', 8, 'labs need Linux on x64, and this is linux on arm64'],
-  ['darwin', 'x64', 8, 'labs need Linux on x64, and this is macOS on x64'],
-  ['linux', 'x64', 2, 'labs need 4 GiB of memory, and it has 2.0'],
-] as const)('%s on %s with %d GiB', (platform, arch, gib, reason) => {
-  expect([checkPlatformAndMemory({ platform, arch }, gib * 1024 ** 3)].find(isUnmetRequirement)?.detail).toBe(
-    reason,
+  [{ SecurityOptions: ['name=seccomp,profile=builtin'] }, ''],
+  [{ OperatingSystem: 'Docker Desktop' }, ''],
+  [{ SecurityOptions: null, ApiVersion: '1.40' }, 'missing 1, API 1.40: API 1.41 or newer is required'],
+  [
+    { SecurityOptions: ['name=rootless'] },
+    'missing 1, API 1.41: without root, its containers cannot be whole hosts',
+  ],
+  [{ MemTotal: 2 * GIB }, "missing labs need 4 GiB of memory, and the engine's machine has 2.0"],
+  [{ Arch: 'arm64' }, 'limited Linux 6.8 on arm64: labs are not tested on arm64'],
+  [{ Arch: 's390x' }, "missing labs need amd64 or arm64, and the engine's machine has s390x"],
+])('an engine with %j', async (facts, problem) => {
+  const usual = {
+    Version: '1',
+    ApiVersion: '1.41',
+    Os: 'linux',
+    Arch: 'amd64',
+    KernelVersion: '6.8',
+    MemTotal: 3.8 * GIB,
+  };
+  const answer = (): Promise<object> => Promise.resolve({ ...usual, ...facts });
+  const statuses = await checkRunningEngine({
+    modem: {},
+    info: answer,
+    version: answer,
+  } as unknown as Docker);
+  expect(statuses.flatMap(({ state, detail }) => (state === 'ok' ? [] : `${state} ${detail}`)).join()).toBe(
+    problem,
   );
 });
 
-test.each([
-  [{ SecurityOptions: ['name=seccomp,profile=builtin'] }, '1.41', undefined],
-  [{ SecurityOptions: null }, '1.40', 'API 1.41 or newer is required'],
-  [{ SecurityOptions: ['name=rootless'] }, '1.51', 'without root, its containers cannot be whole hosts'],
-  [{ OperatingSystem: 'Docker Desktop' }, '1.51', 'Docker Desktop runs in a virtual machine of its own'],
-])('an engine with %j and API %s', async (info, api, reason) => {
-  const docker = {
-    modem: {},
-    info: () => Promise.resolve(info),
-    version: () => Promise.resolve({ Version: '1', ApiVersion: api, Os: 'linux' }),
-  } as unknown as Docker;
-  expect((await checkRunningEngine(docker)).find(isUnmetRequirement)?.detail.split(': ')[1]).toBe(reason);
+test('a machine that could not be read is not checked', () => {
+  expect(checkMachine(undefined)).toMatchObject([
+    { state: 'limited', detail: expect.stringContaining('not checked') as string },
+  ]);
 });

@@ -1,13 +1,14 @@
-// Checks whether this machine can run a lab of containers. `holdfast doctor` prints the results, and commands that create a lab run the
-// checks first.
-import { totalmem } from 'node:os';
+// Checks whether the Docker Engine and its machine can run a lab. `holdfast doctor` prints the results, and commands that create a lab run
+// the checks first.
+import { release, totalmem } from 'node:os';
 import type Docker from 'dockerode';
 import { EnvironmentError } from '../../../util/errors.ts';
-import { missingLinuxCapabilities } from './capabilities.ts';
-import { whyEngineCannotStart, findEngine } from './engine.ts';
+import { architectureNamed } from './architecture.ts';
+import { whyEngineCannotStart, findEngine, FORWARD_SOCKET_HINT } from './engine.ts';
 import { type RequirementStatus, isUnmetRequirement } from './requirement-status.ts';
-import { areInotifyLimitsSufficient, readInotifyLimits } from './inotify.ts';
+import { areInotifyLimitsSufficient, type InotifyLimits } from './inotify.ts';
 import { checkKernelFeatures } from './kernel-requirements.ts';
+import { type MachineFacts, readMachineFacts } from './machine-facts.ts';
 
 /** This is the first version of Docker's API that supports private cgroup namespaces. */
 const MIN_DOCKER_API_VERSION = 1.41;
@@ -16,14 +17,6 @@ const MIN_MEMORY_GIB = 3.5;
 /** Hosts need these capabilities for systemd, the container runtime and their own network. */
 const REQUIRED_LINUX_CAPABILITIES: readonly string[] = ['SYS_ADMIN', 'NET_ADMIN', 'SYS_CHROOT', 'MKNOD'];
 
-/**
- * Quickly checks the operating system, the CPU architecture and the memory, without contacting Docker.
- * @throws EnvironmentError if this machine cannot run a lab
- */
-export function requireLabSystem(): void {
-  throwIfAnyUnmet([checkPlatformAndMemory(process, totalmem())]);
-}
-
 /** @throws EnvironmentError with the first requirement that is not met */
 export async function requireLabMachine(signal: AbortSignal): Promise<void> {
   const statuses = await checkLabRequirements(signal);
@@ -31,7 +24,7 @@ export async function requireLabMachine(signal: AbortSignal): Promise<void> {
   throwIfAnyUnmet(statuses);
 }
 
-function throwIfAnyUnmet(statuses: readonly RequirementStatus[]): void {
+export function throwIfAnyUnmet(statuses: readonly RequirementStatus[]): void {
   const [unmet] = statuses.filter(isUnmetRequirement);
   if (!unmet) return;
   const { requirement, detail, fix } = unmet;
@@ -41,15 +34,23 @@ function throwIfAnyUnmet(statuses: readonly RequirementStatus[]): void {
 
 /** Checks all requirements of a lab, without changing the machine. */
 export async function checkLabRequirements(signal?: AbortSignal): Promise<readonly RequirementStatus[]> {
-  const system = checkPlatformAndMemory(process, totalmem());
-  if (isUnmetRequirement(system)) return [system];
-  const found = await Promise.all([
-    checkEngineAvailability(signal),
-    checkLinuxCapabilities(),
-    checkInotifyLimits(),
-    checkKernelFeatures(),
-  ]);
-  return [system, ...found.flat()];
+  const docker = await findEngine(signal);
+  const ofEngine = await (docker ? checkRunningEngine(docker) : checkEngineCanStart());
+  return ofEngine.some(isUnmetRequirement)
+    ? ofEngine
+    : [...ofEngine, ...checkMachine(await readMachineFacts(docker))];
+}
+
+export function checkMachine(machine: MachineFacts | undefined): readonly RequirementStatus[] {
+  if (!machine) {
+    const detail = 'not checked, because the engine has no image of holdfast yet';
+    return [{ ...metRequirement('kernel', detail, 'limited'), fix: 'holdfast images build' }];
+  }
+  return [
+    checkLinuxCapabilities(machine.missingCapabilities),
+    checkInotifyLimits(machine.inotify),
+    ...checkKernelFeatures(machine.kernel),
+  ];
 }
 
 function metRequirement(
@@ -64,57 +65,65 @@ function unmetRequirement(requirement: string, detail: string, fix: string | und
   return { requirement, required: true, state: 'missing', detail, ...(fix !== undefined && { fix }) };
 }
 
-export function checkPlatformAndMemory(
-  { platform, arch }: Pick<NodeJS.Process, 'platform' | 'arch'>,
-  bytes: number,
-): RequirementStatus {
-  const fix = 'use such a machine for labs; watch, lint, predict, attach and run --cluster work here';
-  const found = `${platform === 'darwin' ? 'macOS' : platform} on ${arch}`;
-  if (platform !== 'linux' || arch !== 'x64')
-    return unmetRequirement('system', `labs need Linux on x64, and this is ${found}`, fix);
+function checkSystem(system: string, cpu: string, bytes: number): RequirementStatus {
+  const architecture = architectureNamed(cpu);
+  if (!architecture) {
+    const fix = 'use such a machine for labs; watch, lint, predict, attach and run --cluster work here';
+    return unmetRequirement('system', `labs need amd64 or arm64, and the engine's machine has ${cpu}`, fix);
+  }
   const gib = bytes / 1024 ** 3;
-  return gib < MIN_MEMORY_GIB
-    ? unmetRequirement('system', `labs need 4 GiB of memory, and it has ${gib.toFixed(1)}`, fix)
-    : metRequirement('system', found);
+  if (gib < MIN_MEMORY_GIB) {
+    const fix =
+      'give it more memory, for example in the settings of Docker Desktop, or with colima start --memory 6';
+    return unmetRequirement(
+      'system',
+      `labs need 4 GiB of memory, and the engine's machine has ${gib.toFixed(1)}`,
+      fix,
+    );
+  }
+  const { platform } = process;
+  const untested = [
+    ...(architecture === 'arm64' ? ['on arm64'] : []),
+    ...(platform === 'linux' ? [] : [`from ${platform === 'darwin' ? 'macOS' : platform}`]),
+  ];
+  const found = `${system} on ${architecture}`;
+  return untested.length === 0
+    ? metRequirement('system', found)
+    : metRequirement('system', `${found}: labs are not tested ${untested.join(' or ')}`, 'limited');
 }
 
-async function checkEngineAvailability(
-  signal: AbortSignal | undefined,
-): Promise<readonly RequirementStatus[]> {
-  const docker = await findEngine(signal);
-  if (docker) return checkRunningEngine(docker);
+async function checkEngineCanStart(): Promise<readonly RequirementStatus[]> {
   const error = await whyEngineCannotStart();
+  if (error) return [unmetRequirement('Docker Engine', error.message, error.hint)];
   return [
-    error
-      ? unmetRequirement('Docker Engine', error.message, error.hint)
-      : metRequirement(
-          'Docker Engine',
-          'not running; holdfast installs and starts it when needed',
-          'limited',
-        ),
+    checkSystem(`Linux ${release()}`, process.arch, totalmem()),
+    metRequirement('Docker Engine', 'not running; holdfast installs and starts it when needed', 'limited'),
   ];
 }
 
 interface EngineInfo {
-  readonly OperatingSystem?: string;
+  readonly KernelVersion: string;
+  readonly MemTotal: number;
   readonly SecurityOptions?: readonly string[] | null;
   readonly CgroupVersion?: string;
   readonly CgroupDriver?: string;
 }
 
 export async function checkRunningEngine(docker: Docker): Promise<readonly RequirementStatus[]> {
-  const [{ Version: version, ApiVersion: api, Os: system }, info] = await Promise.all([
+  const [{ Version: version, ApiVersion: api, Os: system, Arch: cpu }, info] = await Promise.all([
     docker.version(),
     docker.info() as Promise<EngineInfo>,
   ]);
   const { host } = docker.modem as { readonly host?: string };
   const security = (info.SecurityOptions ?? []).join(' ');
-  const defaultFix =
-    'use a Docker Engine that runs as root on this machine; your user only has to be in the group docker';
+  const defaultFix = 'use a Docker Engine that runs as root; your user only has to be in the group docker';
   const refusals: readonly (readonly [applies: boolean, reason: string, fix?: string])[] = [
-    [host !== undefined, `it runs on another machine (${host ?? ''})`],
+    [
+      host !== undefined,
+      `it has no socket on this machine, only the address ${host ?? ''}`,
+      FORWARD_SOCKET_HINT,
+    ],
     [system !== 'linux', `it runs ${system} containers`],
-    [info.OperatingSystem === 'Docker Desktop', 'Docker Desktop runs in a virtual machine of its own'],
     [/name=(rootless|userns)/.test(security), 'without root, its containers cannot be whole hosts'],
     [
       Number(api) < MIN_DOCKER_API_VERSION,
@@ -125,6 +134,7 @@ export async function checkRunningEngine(docker: Docker): Promise<readonly Requi
   const [, reason, fix = defaultFix] = refusals.find(([applies]) => applies) ?? [];
   const detail = `${version}, API ${api}`;
   return [
+    checkSystem(`Linux ${info.KernelVersion}`, cpu, info.MemTotal),
     reason === undefined
       ? metRequirement('Docker Engine', detail)
       : unmetRequirement('Docker Engine', `${detail}: ${reason}`, fix),
@@ -135,8 +145,7 @@ export async function checkRunningEngine(docker: Docker): Promise<readonly Requi
   ];
 }
 
-async function checkLinuxCapabilities(): Promise<RequirementStatus> {
-  const missing = await missingLinuxCapabilities();
+function checkLinuxCapabilities(missing: readonly string[]): RequirementStatus {
   if (missing.length === 0) return metRequirement('capabilities', 'all available');
   const detail = `not available on this machine: ${missing.map((name) => `CAP_${name}`).join(', ')}`;
   if (!missing.some((name) => REQUIRED_LINUX_CAPABILITIES.includes(name)))
@@ -145,8 +154,7 @@ async function checkLinuxCapabilities(): Promise<RequirementStatus> {
   return unmetRequirement('capabilities', `${detail}; Kubernetes cannot run without them`, fix);
 }
 
-async function checkInotifyLimits(): Promise<RequirementStatus> {
-  const limits = await readInotifyLimits();
+function checkInotifyLimits(limits: InotifyLimits): RequirementStatus {
   const found = `max_user_instances ${limits.max_user_instances}, max_user_watches ${limits.max_user_watches}`;
   return areInotifyLimitsSufficient(limits)
     ? metRequirement('inotify limits', found)

@@ -23,7 +23,7 @@ import {
 } from './choose-hypervisor.ts';
 import { type VagrantBox, chooseBox } from './boxes.ts';
 import { runVagrant } from './command.ts';
-import { raiseTimerSlack, measureSlowness, withScaledTimers } from './emulation.ts';
+import { raiseTimerSlack, measureSlowness, withScaledTimers } from '../emulation.ts';
 import { firstBootStep } from './first-boot.ts';
 import type { Hypervisor } from './hypervisor.ts';
 import { createVirtualMachineLab, type VirtualMachineLab, SSH_CONFIG_FILE } from './machine-lab.ts';

@@ -1,8 +1,8 @@
 // Measures how slow emulated machines are, and scales the timers of their cluster by that factor.
-import type { Host } from '../../../hosts/host.ts';
-import { runLocal } from '../../../hosts/local.ts';
-import { DEFAULT_ETCD_TIMES } from '../../../domain/facts.ts';
-import { type DescribedTopology, describePlan } from '../../../domain/topology/topology.ts';
+import type { Host } from '../../hosts/host.ts';
+import { runLocal } from '../../hosts/local.ts';
+import { DEFAULT_ETCD_TIMES } from '../../domain/facts.ts';
+import { type DescribedTopology, describePlan } from '../../domain/topology/topology.ts';
 
 /** This benchmark prints how many nanoseconds it takes to start 50 processes. */
 const BENCHMARK_COMMAND = [
@@ -11,7 +11,7 @@ const BENCHMARK_COMMAND = [
   'from=$(date +%s%N); for _ in $(seq 50); do /bin/true; done; echo $(($(date +%s%N) - from))',
 ];
 /** With a higher factor, waiting for leases alone would take longer than a host is allowed to start. */
-const MAX_SLOWNESS_FACTOR = 8;
+export const MAX_SLOWNESS_FACTOR = 8;
 const TIMER_SLACK_NS = 4_000_000;
 
 export async function measureSlowness(machine: Host): Promise<number> {
