@@ -3,7 +3,7 @@ import type { ClusterPods, PodFacts } from '../../domain/workloads/pods.ts';
 import { formatNameList } from '../../util/text.ts';
 import { unanimousAnswer } from '../control-plane.ts';
 import { keepsPodOf, type NodeLoss, PodExposure } from './exposure.ts';
-import { type PodReplacement, type SchedulingVariant, simulateRescheduling } from './rescheduling.ts';
+import { type PodReplacement, simulateRescheduling } from './rescheduling.ts';
 import { AffinityMatchCache } from './scheduler.ts';
 
 export interface PodRecoveryConditions {
@@ -26,10 +26,6 @@ export interface Recovery {
   /** Whether a pod may find no room on the other nodes. */
   readonly lacksRoom: boolean;
 }
-
-const SCHEDULING_VARIANTS: readonly SchedulingVariant[] = [false, true].flatMap((packs) =>
-  [false, true].map((isReversed) => ({ packs, isReversed })),
-);
 
 export class PodRecovery extends PodExposure {
   readonly conditions: PodRecoveryConditions;
@@ -68,7 +64,7 @@ export class PodRecovery extends PodExposure {
       drained: removal === 'drain' ? failing : new Set<string>(),
       paced: new Set(paced.map(({ pod }) => pod)),
     };
-    return (this.#simulations[removal] = SCHEDULING_VARIANTS.map((one) => simulateRescheduling(input, one)));
+    return (this.#simulations[removal] = simulateRescheduling(input));
   }
 }
 

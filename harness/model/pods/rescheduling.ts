@@ -1,4 +1,4 @@
-// Simulates one possible way in which the controllers and the scheduler replace the pods of lost nodes.
+// Simulates the possible ways in which the controllers and the scheduler replace the pods of lost nodes.
 import {
   type ClusterPods,
   CORDON_TAINT,
@@ -38,10 +38,14 @@ export interface ReschedulingInput {
 /**
  * One set of assumptions about what cannot be predicted: the order in which pods reach the scheduler, and which fitting node it chooses.
  */
-export interface SchedulingVariant {
+interface SchedulingVariant {
   readonly isReversed: boolean;
   readonly packs: boolean;
 }
+
+const SCHEDULING_VARIANTS: readonly SchedulingVariant[] = [false, true].flatMap((packs) =>
+  [false, true].map((isReversed) => ({ packs, isReversed })),
+);
 
 /** The simulated result for one pod on a lost node. */
 export interface PodReplacement {
@@ -76,11 +80,12 @@ const OBSTACLE_TEXTS: Readonly<Record<SchedulingObstacle, string>> = {
   room: 'no other node has room for it',
 };
 
+/** Returns one result for each variant. */
 export function simulateRescheduling(
   loss: ReschedulingInput,
-  variant: SchedulingVariant,
-): ReadonlyMap<PodFacts, PodReplacement> {
-  return new ReschedulingSimulation(loss, variant).play();
+): readonly ReadonlyMap<PodFacts, PodReplacement>[] {
+  const mayStay = new Map<PodFacts, boolean>();
+  return SCHEDULING_VARIANTS.map((variant) => new ReschedulingSimulation(loss, variant, mayStay).play());
 }
 
 class ReschedulingSimulation {
@@ -91,14 +96,16 @@ class ReschedulingSimulation {
    * A scheduler state that offers only the lost nodes, without their pods. It shows whether a pod could be scheduled back to a lost node.
    */
   readonly #lostNodesScheduler: SchedulerState;
+  /** Caches its answers, which are the same in all variants. */
+  readonly #mayStay: Map<PodFacts, boolean>;
   readonly #displaced: DisplacedPod[] = [];
   readonly #replacements = new Map<PodFacts, PodReplacement>();
   /** Maps each webhook to the displaced pods that serve it. A webhook has no entry if one of its pods keeps running. */
   readonly #displacedBackends = new Map<PodWebhook, readonly PodFacts[]>();
 
-  constructor(loss: ReschedulingInput, variant: SchedulingVariant) {
+  constructor(loss: ReschedulingInput, variant: SchedulingVariant, mayStay: Map<PodFacts, boolean>) {
     const { pods, relations, lost, drained } = loss;
-    [this.#input, this.#variant] = [loss, variant];
+    [this.#input, this.#variant, this.#mayStay] = [loss, variant, mayStay];
     const nodes = new Map(pods.nodes.map((node) => [node.name, withLossTaints(node, loss)]));
     const delays = evictionDelays(pods.nodes, lost);
     const residents: PlacedPod[] = [];
@@ -124,8 +131,9 @@ class ReschedulingSimulation {
         });
       }
     const all = [...nodes.values()];
-    this.#scheduler = new SchedulerState(all, relations, residents, ({ name }) => !lost.has(name));
-    this.#lostNodesScheduler = new SchedulerState(all, relations, [], ({ name }) => lost.has(name));
+    const byLoss = groupBy(all, ({ name }) => lost.has(name));
+    this.#scheduler = new SchedulerState(all, relations, residents, byLoss.get(false) ?? []);
+    this.#lostNodesScheduler = new SchedulerState(all, relations, [], byLoss.get(true) ?? []);
     for (const webhook of valueIfRead(pods.webhooks) ?? []) this.#recordDisplacedBackends(webhook);
   }
 
@@ -220,8 +228,10 @@ class ReschedulingSimulation {
   }
 
   #uncertaintyAbout(one: DisplacedPod): string | undefined {
-    const { workload, spec, volumes = [] } = one;
-    const mayStay = typeof this.#lostNodesScheduler.nodesFor(one, 'affinity') !== 'string';
+    const { pod, workload, spec, volumes = [] } = one;
+    const mayStay =
+      this.#mayStay.get(pod) ?? typeof this.#lostNodesScheduler.nodesFor(one, 'affinity') !== 'string';
+    this.#mayStay.set(pod, mayStay);
     const folder = volumes.find(({ hostPath }) => hostPath)?.hostPath;
     return (
       (folder && `its data stay behind in the hostPath ${folder}`) ??

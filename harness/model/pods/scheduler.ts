@@ -69,19 +69,19 @@ function toleratesNodeTaints(spec: PodSpec, { taints }: PodNode): boolean {
 
 export class SchedulerState {
   readonly #nodes: readonly PodNode[];
-  readonly #isCandidateNode: NodeFilter;
+  readonly #candidates: readonly PodNode[];
   readonly #relations: AffinityMatchCache;
   readonly #bySpec = new Map<PodSpec, PlacedPod[]>();
   readonly #used = new Map<PodNode, Record<string, number>>();
 
-  /** @param isCandidateNode whether new pods may be placed on a node. Other nodes still count for affinity and spread. */
+  /** @param candidates the nodes on which new pods may be placed. Other nodes still count for affinity and spread. */
   constructor(
     nodes: readonly PodNode[],
     relations: AffinityMatchCache,
     residents: readonly PlacedPod[],
-    isCandidateNode: NodeFilter,
+    candidates: readonly PodNode[],
   ) {
-    this.#isCandidateNode = isCandidateNode;
+    this.#candidates = candidates;
     this.#nodes = nodes;
     this.#relations = relations;
     for (const resident of residents) this.add(resident);
@@ -116,7 +116,7 @@ export class SchedulerState {
       ],
       ['room', true, () => this.#resourceFilter(spec)],
     ];
-    let nodes = this.#nodes.filter(this.#isCandidateNode);
+    let nodes = this.#candidates;
     if (nodes.length === 0) return 'nodes';
     for (const [obstacle, applies, filter] of filters) {
       if (applies && obstacle !== ignored) nodes = nodes.filter(filter());
@@ -136,7 +136,7 @@ export class SchedulerState {
     const left = [...this.#bySpec].flatMap(([spec, residents]) =>
       spec.priority < priority ? [] : residents,
     );
-    return new SchedulerState(this.#nodes, this.#relations, left, this.#isCandidateNode);
+    return new SchedulerState(this.#nodes, this.#relations, left, this.#candidates);
   }
 
   #resourceFilter({ requests }: PodSpec): NodeFilter {
