@@ -22,7 +22,7 @@ test('a box is made from the host image, and kept', async () => {
   expect(await readFile(box, 'utf8')).toBe('files');
   expect(engine.work).toEqual([
     expect.stringMatching(/^pull example.com\/holdfast:host-/),
-    expect.stringMatching(/^build holdfast\/machine:\w+ from \{"HOST_IMAGE":"holdfast\/host:\w+"\}$/),
+    expect.stringMatching(/^build holdfast\/machine:\S+ from \{"HOST_IMAGE":"holdfast\/host:\S+"\}$/),
     expect.stringMatching(/^run \/usr\/local\/lib\/holdfast\/disk-of-container.sh in holdfast\/machine:/),
   ]);
   const before = engine.work.length;

@@ -1,6 +1,7 @@
 // Provides the Debian base image: from a registry, or bootstrapped with mmdebstrap.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { hasProgram, runLocal } from '../../hosts/local.ts';
 import { asError, EnvironmentError } from '../../util/errors.ts';
 import { proxyEnvVariables } from '../../util/proxy.ts';
@@ -8,12 +9,8 @@ import type { DebianRecipe } from './catalogue.ts';
 import { imageExists, importArchive, type ImageTaskOptions, pullImage } from './engine.ts';
 
 const BOOTSTRAP_PACKAGES = ['mmdebstrap', 'debian-archive-keyring'];
-/** Debian's slim image leaves out these files too. */
-const DPKG_OPTIONS = [
-  'force-unsafe-io',
-  'path-exclude=/usr/share/doc/*/*',
-  'path-exclude=/usr/share/locale/*',
-];
+/** Without this hook, which old versions of mmdebstrap lack, Perl is installed only to merge /usr. */
+const MERGED_USR_HOOK = '/usr/share/mmdebstrap/hooks/merged-usr';
 /** Gives a command a temporary folder in memory, which saves waiting for the disk and ends with the command. It needs root. */
 const WITH_MEMORY_FOLDER = [
   'unshare',
@@ -59,8 +56,8 @@ async function bootstrapDebianImage(options: DebianOptions): Promise<void> {
   );
   const [program = '', ...words] = [
     ...(hasMemoryFolder ? WITH_MEMORY_FOLDER : []),
-    ...['mmdebstrap', '--variant=apt', '--format=tar'],
-    ...DPKG_OPTIONS.map((option) => `--dpkgopt=${option}`),
+    ...['mmdebstrap', '--variant=apt', '--dpkgopt=force-unsafe-io', '--format=tar'],
+    ...(existsSync(MERGED_USR_HOOK) ? [`--hook-dir=${MERGED_USR_HOOK}`] : []),
     recipe.suite,
     '-',
   ];
