@@ -56,32 +56,39 @@ const TRANSIENT_MOUNT_PATTERN =
 /** The kernel truncates process names to this length. */
 export const MAX_PROCESS_NAME_LENGTH = 15;
 
+/** A part that can be read alone, with a fraction of the CPU time. `vip` includes keepalived.conf. */
+export type HostStatePart = 'vip' | 'kubelet' | 'containers';
+
 /** Returns the POSIX sh script whose output `parseHostState` parses. */
-export function hostStateScript(topology: Description): string {
+export function hostStateScript(topology: Description, part?: HostStatePart): string {
   const names = processesWithoutUnit(topology).map((name) => name.slice(0, MAX_PROCESS_NAME_LENGTH));
-  return `exec 2> /dev/null
-${LOWER_PRIORITY_COMMAND}
-${vipArpStateScript(topology.vip.address)}
-${hasVrrp(topology) ? `${KEEPALIVED_CONF_SHELL_FUNCTION}\necho '@@ keepalived.conf'; keepalived_conf ${keepalivedConfPath(topology)}; echo` : ''}
-${HOST_NETWORK_SCRIPT}
-${etcdLinksScript(topology)}
-echo '@@ limits'; grep -H . /sys/fs/cgroup/cpu/cpu.cfs_*_us /sys/fs/cgroup/memory/memory.limit_in_bytes /sys/fs/cgroup/cpu.max /sys/fs/cgroup/memory.max
-echo '@@ services'; systemctl show ${trackedServicesFor(topology).join(' ')} -p ${UNIT_PROPERTIES.join(' -p ')}
-echo '@@ failed units'; systemctl list-units --failed --no-legend --plain
-echo '@@ mounts'; cat /proc/1/mounts
-echo '@@ files'; printf '%s\\n' /etc/systemd/system/*holdfast*
+  const parts: Readonly<Record<HostStatePart, string>> = {
+    vip: `${vipArpStateScript(topology.vip.address)}
+${hasVrrp(topology) ? `${KEEPALIVED_CONF_SHELL_FUNCTION}\necho '@@ keepalived.conf'; keepalived_conf ${keepalivedConfPath(topology)}; echo` : ''}`,
+    kubelet: `echo '@@ services'; systemctl show ${trackedServicesFor(topology).join(' ')} -p ${UNIT_PROPERTIES.join(' -p ')}
 echo '@@ boot'; cat /proc/1/stat /proc/sys/kernel/random/boot_id /proc/uptime
 echo '@@ clock'; cat /proc/stat
 echo '@@ processes'; grep -hE '^[0-9]+ .(${names.join('|')}). ' /proc/[0-9]*/stat
-${balancerStatScript(topology)}
-echo '@@ containers'; grep -hoE '[0-9a-f]{64}' /proc/[0-9]*/cgroup | sort -u
+${balancerStatScript(topology)}`,
+    containers: `echo '@@ containers'; grep -hoE '[0-9a-f]{64}' /proc/[0-9]*/cgroup | sort -u`,
+  };
+  const scripts = part ? [parts[part]] : [...Object.values(parts), remainingStateScript(topology)];
+  return ['exec 2> /dev/null', LOWER_PRIORITY_COMMAND, ...scripts, 'true'].join('\n');
+}
+
+function remainingStateScript(topology: Description): string {
+  return `${HOST_NETWORK_SCRIPT}
+${etcdLinksScript(topology)}
+echo '@@ limits'; grep -H . /sys/fs/cgroup/cpu/cpu.cfs_*_us /sys/fs/cgroup/memory/memory.limit_in_bytes /sys/fs/cgroup/cpu.max /sys/fs/cgroup/memory.max
+echo '@@ failed units'; systemctl list-units --failed --no-legend --plain
+echo '@@ mounts'; cat /proc/1/mounts
+echo '@@ files'; printf '%s\\n' /etc/systemd/system/*holdfast*
 echo '@@ OOM kills'
 group=/sys/fs/cgroup
 if [ ! -e /run/systemd/container ]; then grep '^oom_kill ' /proc/vmstat
 elif [ -e $group/memory.events ]; then grep '^oom_kill ' $group/memory.events
 else find $group/memory -name memory.oom_control -exec grep -h '^oom_kill ' {} +; fi
-echo '@@ manifests'; cksum ${STATIC_POD_FOLDERS.map((folder) => `${folder}/*`).join(' ')}
-true`;
+echo '@@ manifests'; cksum ${STATIC_POD_FOLDERS.map((folder) => `${folder}/*`).join(' ')}`;
 }
 
 /** The balancer is not found by its name alone, because ingress controllers and applications run the same program. */
@@ -131,13 +138,15 @@ export type HostStates = ReadonlyMap<string, HostState>;
 
 /**
  * @param only the names of the hosts to inspect; by default, all hosts
+ * @param part if given, the other values of each state are meaningless
  * @throws CommandError if a host is unreachable
  */
 export async function readHostStates(
   { hosts, descriptor: { topology } }: Testbed,
   only?: readonly string[],
+  part?: HostStatePart,
 ): Promise<HostStates> {
-  const stdin = hostStateScript(topology);
+  const stdin = hostStateScript(topology, part);
   const states = new Map<string, HostState>();
   const waiting = hosts.filter(({ name }) => only?.includes(name) ?? true);
   const inspectNext = async (): Promise<void> => {

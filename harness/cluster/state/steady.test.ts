@@ -145,8 +145,9 @@ ${links}
     const leaseRenewedS = { 'cp-2': 1_079, 'cp-3': 1_079 };
     const attempt = attemptsOn(STACKED, { leaseRenewedS });
     const waiting = 'every kubelet reports to the API: no, waiting for';
-    const everyone = [...STACKED.hosts, STACKED.observer].map(({ name }) => name);
-    expect(await attempt()).toEqual({ missing: `${waiting} cp-2, cp-3`, asked: everyone });
+    const hosts = STACKED.hosts.map(({ name }) => name);
+    const everyone = [...hosts, STACKED.observer.name];
+    expect(await attempt()).toEqual({ missing: `${waiting} cp-2, cp-3`, asked: hosts });
     expect(await attempt()).toEqual({ missing: `${waiting} cp-2`, asked: ['cp-2'] });
     leaseRenewedS['cp-2'] = 1_099;
     expect(await attempt()).toEqual({ missing: `${waiting} cp-3`, asked: everyone });

@@ -23,7 +23,7 @@ import type { PollResult } from '../../util/wait.ts';
 import type { Cluster } from '../cluster.ts';
 import { findUnreadyParts } from './application.ts';
 import { type EtcdPeerLinkState, hasTwoFollowers } from './etcd-links.ts';
-import { type HostStates, readHostStates } from './host-state.ts';
+import { type HostStatePart, type HostStates, readHostStates } from './host-state.ts';
 import { readVipArpState, staleArpEntriesIn } from './vip-neighbours.ts';
 
 /**
@@ -45,6 +45,8 @@ interface SteadyStateCondition {
   readonly appliesTo?: (topology: Description) => boolean;
   /** Set if the check needs only API requests and runs no commands on hosts. */
   readonly asksApi?: true;
+  /** Set if the check needs only this part of the hosts' state. */
+  readonly reads?: HostStatePart;
   readonly check: (cluster: Cluster, inspected: () => Promise<HostStates>) => Promise<ConditionCheckResult>;
 }
 
@@ -60,6 +62,7 @@ const STEADY_STATE_CONDITIONS: Readonly<Record<string, SteadyStateCondition>> = 
    * dead.
    */
   'every kubelet reports to the API': {
+    reads: 'kubelet',
     check: async (cluster, inspected) => {
       const { kubeletSettlesS } = releaseFactsOf(cluster.topology);
       const [hosts, reportedMs] = await Promise.all([inspected(), cluster.heartbeatsMs()]);
@@ -76,6 +79,7 @@ const STEADY_STATE_CONDITIONS: Readonly<Record<string, SteadyStateCondition>> = 
   },
   // After a reboot or a network failure, the API can show the old state of a pod for another 10 s.
   'control-plane processes run': {
+    reads: 'containers',
     check: async (cluster, inspected) => {
       const [hosts, { ready, containers }] = await Promise.all([inspected(), cluster.controlPlanePods()]);
       const ended = containers.filter(({ pod, host, ids }) => {
@@ -120,6 +124,7 @@ const STEADY_STATE_CONDITIONS: Readonly<Record<string, SteadyStateCondition>> = 
   },
   'VIP on the preferred master alone': {
     needs: ['vip'],
+    reads: 'vip',
     check: async (cluster, inspected) => {
       const hosts = await inspected();
       const holders = [...hosts].flatMap(([name, { vip }]) => (vip.holds ? [name] : []));
@@ -292,27 +297,27 @@ export async function inspectSteadyState(cluster: Cluster): Promise<SteadyStateR
 
 /**
  * Returns a polling function for `waitFor`, which yields the full report once all conditions hold, or else the first failing condition.
- * Commands on hosts slow down a cluster that is recovering on the same machine. They therefore run only once the API shows no problem, and
- * only for the failing condition until it holds.
+ * Commands on hosts slow down a cluster that is recovering on the same machine. The cheap conditions therefore come first, and the full
+ * inspection runs only once they hold.
  */
 export function createSteadyStatePoller(cluster: Cluster): () => Promise<SteadyStatePollResult> {
   const conditions = applicableConditions(cluster);
-  // The condition that failed last comes first, so that most polls end after one check.
-  let ofApi = conditions.filter(([, { asksApi }]) => asksApi);
+  const cheap = [
+    ...conditions.filter(([, one]) => one.asksApi),
+    ...conditions.filter(([, one]) => one.reads),
+  ];
   let awaited: ConditionStatus | undefined;
   return async () => {
-    for (const condition of ofApi) {
-      const found = await evaluateCondition(cluster, condition, () => Promise.resolve(new Map()));
-      if (found.ok) continue;
-      ofApi = [condition, ...ofApi.filter((other) => other !== condition)];
-      return toFailedAttempt(found);
-    }
-    const condition = conditions.find(([name]) => name === awaited?.condition);
-    if (condition) {
+    // The condition that failed last comes first, so that most polls end after one check.
+    const last = conditions.filter(([name]) => name === awaited?.condition);
+    for (const condition of new Set([...last, ...cheap])) {
+      const hosts = last.includes(condition) ? awaited?.hosts : undefined;
       const found = await evaluateCondition(cluster, condition, () =>
-        readHostStates(cluster.testbed, awaited?.hosts),
+        readHostStates(cluster.testbed, hosts, condition[1].reads),
       );
-      if (!found.ok) return toFailedAttempt(found);
+      if (found.ok) continue;
+      awaited = found;
+      return toFailedAttempt(found);
     }
     const findings = await inspectSteadyState(cluster);
     [awaited] = findings.broken;
