@@ -1,18 +1,26 @@
 // Measures the prober's own noise, such as late timers and event loop stalls, per time window. The noise shows how far the samples can be
 // trusted.
 import { readFileSync } from 'node:fs';
-import { monitorEventLoopDelay } from 'node:perf_hooks';
+import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
 import type { ProberLine } from '../probes/protocol.ts';
 
-const EVENT_LOOP_RESOLUTION_MS = 20;
+/** The event loop is checked less often at a slow pace, because each check wakes the process, which costs CPU time. */
+const CHECKS_PER_INTERVAL = 2;
+const MIN_RESOLUTION_MS = 20;
+const MAX_RESOLUTION_MS = 50;
 
 export class NoiseMeter {
-  readonly #eventLoopDelay = monitorEventLoopDelay({ resolution: EVENT_LOOP_RESOLUTION_MS });
+  readonly #resolutionMs: number;
+  readonly #eventLoopDelay: IntervalHistogram;
   #last = readCounters();
   #latenessMs: number[] = [];
   #lost = 0;
 
-  constructor() {
+  /** @param intervalMs the shortest interval of the series */
+  constructor(intervalMs: number) {
+    const wantedMs = Math.floor(intervalMs / CHECKS_PER_INTERVAL);
+    this.#resolutionMs = Math.min(MAX_RESOLUTION_MS, Math.max(MIN_RESOLUTION_MS, wantedMs));
+    this.#eventLoopDelay = monitorEventLoopDelay({ resolution: this.#resolutionMs });
     this.#eventLoopDelay.enable();
   }
 
@@ -34,7 +42,7 @@ export class NoiseMeter {
       latenessMsMax: roundToThousandths(lateness.at(-1) ?? 0),
       // The measured delays include the sampling interval of the monitor.
       eventLoopStallMsMax: roundToThousandths(
-        Math.max(0, this.#eventLoopDelay.max / 1e6 - EVENT_LOOP_RESOLUTION_MS),
+        Math.max(0, this.#eventLoopDelay.max / 1e6 - this.#resolutionMs),
       ),
       lost: this.#lost,
       proberCpuShare: roundToThousandths((to.cpuMs - from.cpuMs) / windowMs),

@@ -31,7 +31,7 @@ export async function startProbing(config: ProberConfig, output: LineWriter): Pr
   const first = await programs.prepare(config.probes);
   const { clusterWatch, ledger } = config;
   const watching = clusterWatch && startClusterWatch(config, output);
-  const noise = new NoiseMeter();
+  const noise = new NoiseMeter(Math.min(...config.probes.map(({ intervalMs }) => intervalMs)));
   const inFlight = new InFlightSamples();
   let cadences = startCadences(first, noise, inFlight, output);
   let switching = Promise.resolve();

@@ -7,6 +7,7 @@ import type { JournalEvent, JournalWriter, ProbeDefinition, ProbesStopped } from
 import type { RunClock } from '../../util/clock.ts';
 import { HoldfastError } from '../../util/errors.ts';
 import { bundleProgram } from '../../util/processes/bundle.ts';
+import { LIGHT_NODE_FLAGS, YOUNG_GENERATION_FLAGS } from '../../util/processes/node-flags.ts';
 import { withTimeout } from '../../util/wait.ts';
 import type { HostClock, HostClocks } from '../clock/host-clocks.ts';
 import { uploadProgram } from '../upload-program.ts';
@@ -14,11 +15,8 @@ import { withoutSecrets, resolveProbeSecrets } from './user-probes.ts';
 import type { ScenarioBoundaryMark, ProberConfig, ProberLine } from './protocol.ts';
 
 const PROBER_PROGRAM_URL = new URL('../prober/main.ts', import.meta.url);
-/**
- * A large young generation (in MiB) saves garbage collections, because most objects live for only one sample. Its size is fixed, because
- * growth would look like a memory leak.
- */
-const YOUNG_GENERATION_FLAGS = ['--min-semi-space-size=16', '--max-semi-space-size=16'];
+/** Up to this rate, the prober mostly waits. */
+const MAX_LIGHT_SAMPLES_PER_SECOND = 150;
 /**
  * This command prefix selects the real-time scheduling policy (sched(7)) if that is permitted. On a busy machine, the default policy can
  * delay a process by tens of milliseconds whatever its nice value, because nice only applies within a cgroup.
@@ -130,7 +128,12 @@ class ProberProcess {
       Promise.all(options.definitions.map(resolveProbeSecrets)),
       uploadProgram(host, 'prober.mjs', bundle, programs),
     ]);
-    const argv = ['node', ...YOUNG_GENERATION_FLAGS, path];
+    const rate = probes.reduce((sum, { intervalMs }) => sum + 1000 / intervalMs, 0);
+    const argv = [
+      'node',
+      ...(rate > MAX_LIGHT_SAMPLES_PER_SECOND ? YOUNG_GENERATION_FLAGS : LIGHT_NODE_FLAGS),
+      path,
+    ];
     const stream = await host.stream([...REAL_TIME_SCHEDULING_ARGV, ...(command ? command(argv) : argv)]);
     return new ProberProcess(options, probes, stream, hostClock);
   }

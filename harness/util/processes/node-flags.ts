@@ -1,12 +1,10 @@
-// The flags of Node.js for those of holdfast's processes that mostly wait.
+// The flags of Node.js for holdfast's own processes.
 
 /**
- * Optimizing their code, and collecting garbage in parallel, would cost more CPU time than it saves. A large young generation (in MiB) saves
- * collections, because most objects live for only one request. Its size is fixed, because growth would look like a memory leak.
+ * A large young generation (in MiB) saves garbage collections, because most objects live for only one request. Its size is fixed, because
+ * growth would look like a memory leak.
  */
-export const LIGHT_NODE_FLAGS = [
-  '--no-opt',
-  '--single-threaded-gc',
-  '--min-semi-space-size=16',
-  '--max-semi-space-size=16',
-] as const;
+export const YOUNG_GENERATION_FLAGS = ['--min-semi-space-size=16', '--max-semi-space-size=16'] as const;
+
+/** In a process that mostly waits, optimizing the code and collecting garbage in parallel cost more CPU time than they save. */
+export const LIGHT_NODE_FLAGS = ['--no-opt', '--single-threaded-gc', ...YOUNG_GENERATION_FLAGS] as const;
