@@ -24,6 +24,18 @@ jobs:
       - run: npm ci
       - run: npx vitest run test/programs/macos.test.ts test/programs/watch.test.ts harness/hosts/leases.test.ts
 
+  arm64:
+    runs-on: ubuntu-24.04-arm
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with: { node-version: 22 }
+      - run: npm start -- --retries 0 --verbose
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with: { name: arm64, path: reports }
+
   # The maker's box of a successor of CentOS, which the other jobs only have stand-ins for.
   rocky:
     runs-on: ubuntu-24.04
@@ -93,8 +105,6 @@ jobs:
           echo "HOLDFAST_TEST_KUBE_VIP=$PWD/kube-vip" >> "$GITHUB_ENV"
           echo "HOLDFAST_TEST_K0S=$PWD/k0s" >> "$GITHUB_ENV"
           echo "HOLDFAST_TEST_HELM=$(command -v helm)" >> "$GITHUB_ENV"
-      # memory-pressure is refused on a machine with swap space.
-      - run: sudo swapoff -a
       # The Vagrant parts build their box on Debian, and the runner has Ubuntu. Any other part that cannot run fails the job.
       - run: >-
           sudo --preserve-env env "PATH=$PATH" npm run test:night -- ${{ inputs.all && '--all' || '' }}
