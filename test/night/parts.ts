@@ -157,6 +157,13 @@ const OTHERS: readonly NightPart[] = [
   onCluster('change', 4, 'clusters/change'),
   onCluster('macos', 4, 'clusters/macos'),
   { ...onCluster('cgroup-v2', 10, 'clusters/cgroup-v2'), packages: OWN_KERNEL },
+  { name: 'without-root', minutes: 4, argv: vitest('machines', 'without-root') },
+  {
+    name: 'engine-in-vm',
+    minutes: 20,
+    argv: vitest('machines', 'engine-in-vm'),
+    packages: ['qemu-system-x86', 'openssh-client', 'e2fsprogs'],
+  },
   { name: 'remedies-on-cluster', minutes: 14, argv: program('test/advice/running/main.ts') },
   ...DEFECTS,
   ...COMMITS_TO_EXAMPLE,
