@@ -22,7 +22,7 @@ const STATE_SCRIPT =
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-machine-'));
 const machine = new EmulatedMachine(folder);
 const user = new PlainUser('nogroup');
-let stateBefore: string;
+const before = { state: '' };
 
 const onHost = (script: string): Promise<string> =>
   machine.run(`docker exec $(docker ps -qf name=master) ${shellQuote(['sh', '-c', script])}`);
@@ -33,7 +33,7 @@ beforeAll(async () => {
   await runLocal(['chown', 'nobody', machine.socket]);
   await user.run(['docker', 'context', 'create', 'guest', '--docker', `host=unix://${machine.socket}`]);
   await user.run(['docker', 'context', 'use', 'guest']);
-  stateBefore = await machine.run(STATE_SCRIPT);
+  before.state = await machine.run(STATE_SCRIPT);
 });
 
 afterAll(async () => {
@@ -88,5 +88,5 @@ test('the faults of the network, CPU, memory and disk take effect and heal', asy
 
 test('down leaves the machine as it was', async () => {
   await user.holdfast('down');
-  expect(await machine.run(STATE_SCRIPT)).toBe(stateBefore);
+  expect(await machine.run(STATE_SCRIPT)).toBe(before.state);
 });

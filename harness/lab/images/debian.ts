@@ -54,7 +54,7 @@ async function bootstrapDebianImage(options: DebianOptions): Promise<void> {
     () => true,
     () => false,
   );
-  const [program = '', ...words] = [
+  const [program, ...words] = [
     ...(hasMemoryFolder ? WITH_MEMORY_FOLDER : []),
     ...['mmdebstrap', '--variant=apt', '--dpkgopt=force-unsafe-io', '--format=tar'],
     ...(existsSync(MERGED_USR_HOOK) ? [`--hook-dir=${MERGED_USR_HOOK}`] : []),

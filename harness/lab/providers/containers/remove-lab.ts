@@ -78,8 +78,8 @@ async function restoreMachine(
   removedNetworks: readonly Docker.NetworkInspectInfo[],
 ): Promise<readonly string[]> {
   const image = await findImageWithTools(docker);
-  const machine = await readMachineFacts(docker, image);
-  if (image === undefined || !machine) return [];
+  const machine = image && (await readMachineFacts(docker, image));
+  if (!image || !machine) return [];
   const isLast = (await docker.listNetworks({ filters: labelFilter() })).length === 0;
   const former = removedNetworks
     .map(({ Labels }) => originalInotifyLimits(Labels ?? {}))

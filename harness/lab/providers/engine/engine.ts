@@ -74,6 +74,11 @@ async function enterContext({ host }: DockerContext, signal?: AbortSignal): Prom
   return docker;
 }
 
+/** Whether an engine that does not respond would run on this machine's kernel. */
+export function expectsLocalEngine(): boolean {
+  return process.platform === 'linux' && !hasChosenEngine();
+}
+
 function hasChosenEngine(): boolean {
   return Boolean(process.env.DOCKER_HOST) || currentDockerContext() !== undefined;
 }
@@ -180,7 +185,7 @@ async function installAndStartEngine(
 
 /** Call this when no Docker Engine responds. Returns the reason why holdfast cannot start an engine, or undefined if it can. */
 export async function whyEngineCannotStart(): Promise<EnvironmentError | undefined> {
-  if (hasChosenEngine() || process.platform !== 'linux') return noEngineError();
+  if (!expectsLocalEngine()) return noEngineError();
   if (process.getuid?.() !== 0) return withoutRootError();
   const release = await readFile('/etc/os-release', 'utf8').catch(() => '');
   if (/^ID(_LIKE)?=.*(debian|ubuntu)/m.test(release) || (await isDockerInstalled())) return undefined;

@@ -11,6 +11,7 @@ import {
 } from '../../../util/processes/cpu-time.ts';
 import { runLabels } from '../containers/labels.ts';
 import { KERNEL_MODULES_MOUNT, type MachinePrivileges, parseMissingCapabilities } from './capabilities.ts';
+import { expectsLocalEngine } from './engine.ts';
 import { findImageWithTools, runInContainer } from './engine-machine.ts';
 import type { InotifyLimits } from './inotify.ts';
 import type { KernelDescription } from './kernel-features.ts';
@@ -45,7 +46,7 @@ echo '@@ memory'; cat /proc/meminfo`;
 /**
  * Changes nothing on the machine.
  * @param docker undefined stands for the engine that holdfast would start on this machine
- * @returns undefined if the engine runs elsewhere, and has no image yet in which a script could run
+ * @returns undefined if the engine runs elsewhere, and does not respond or has no image yet in which a script could run
  */
 export async function readMachineFacts(
   docker: Docker | undefined,
@@ -54,7 +55,7 @@ export async function readMachineFacts(
   const info = (await docker?.info()) as
     Partial<Record<'Name' | 'KernelVersion' | 'DockerRootDir', string>> | undefined;
   if (!docker || (info?.Name === hostname() && info.KernelVersion === release())) {
-    if (process.platform !== 'linux') return undefined;
+    if (!docker && !expectsLocalEngine()) return undefined;
     const env = { STORAGE: info?.DockerRootDir ?? '/var/lib' };
     return parseMachineFacts((await runLocal(['sh', '-c', FACTS_SCRIPT], { env })).stdout);
   }

@@ -36,7 +36,6 @@ test.each([
 });
 
 test('a machine that could not be read is not checked', () => {
-  expect(checkMachine(undefined)).toMatchObject([
-    { state: 'limited', detail: expect.stringContaining('not checked') as string },
-  ]);
+  const unknown = { state: 'limited', detail: expect.stringContaining('not checked') as string };
+  expect(checkMachine(undefined)).toMatchObject([unknown, unknown, unknown]);
 });

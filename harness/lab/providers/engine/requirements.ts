@@ -4,7 +4,7 @@ import { release, totalmem } from 'node:os';
 import type Docker from 'dockerode';
 import { EnvironmentError } from '../../../util/errors.ts';
 import { architectureNamed } from './architecture.ts';
-import { whyEngineCannotStart, findEngine, FORWARD_SOCKET_HINT } from './engine.ts';
+import { whyEngineCannotStart, expectsLocalEngine, findEngine, FORWARD_SOCKET_HINT } from './engine.ts';
 import { type RequirementStatus, isUnmetRequirement } from './requirement-status.ts';
 import { areInotifyLimitsSufficient, type InotifyLimits } from './inotify.ts';
 import { checkKernelFeatures } from './kernel-requirements.ts';
@@ -36,15 +36,16 @@ export function throwIfAnyUnmet(statuses: readonly RequirementStatus[]): void {
 export async function checkLabRequirements(signal?: AbortSignal): Promise<readonly RequirementStatus[]> {
   const docker = await findEngine(signal);
   const ofEngine = await (docker ? checkRunningEngine(docker) : checkEngineCanStart());
-  return ofEngine.some(isUnmetRequirement)
-    ? ofEngine
-    : [...ofEngine, ...checkMachine(await readMachineFacts(docker))];
+  const isUsable = !docker || !ofEngine.some(isUnmetRequirement);
+  return [...ofEngine, ...checkMachine(isUsable ? await readMachineFacts(docker) : undefined)];
 }
 
 export function checkMachine(machine: MachineFacts | undefined): readonly RequirementStatus[] {
   if (!machine) {
-    const detail = 'not checked, because the engine has no image of holdfast yet';
-    return [{ ...metRequirement('kernel', detail, 'limited'), fix: 'holdfast images build' }];
+    const detail = 'not checked: that needs a usable engine with the images of holdfast';
+    return ['capabilities', 'inotify limits', 'kernel'].map((name) =>
+      metRequirement(name, detail, 'limited'),
+    );
   }
   return [
     checkLinuxCapabilities(machine.missingCapabilities),
@@ -94,10 +95,17 @@ function checkSystem(system: string, cpu: string, bytes: number): RequirementSta
 
 async function checkEngineCanStart(): Promise<readonly RequirementStatus[]> {
   const error = await whyEngineCannotStart();
-  if (error) return [unmetRequirement('Docker Engine', error.message, error.hint)];
   return [
-    checkSystem(`Linux ${release()}`, process.arch, totalmem()),
-    metRequirement('Docker Engine', 'not running; holdfast installs and starts it when needed', 'limited'),
+    expectsLocalEngine()
+      ? checkSystem(`Linux ${release()}`, process.arch, totalmem())
+      : metRequirement('system', 'not checked: that needs a running engine', 'limited'),
+    error
+      ? unmetRequirement('Docker Engine', error.message, error.hint)
+      : metRequirement(
+          'Docker Engine',
+          'not running; holdfast installs and starts it when needed',
+          'limited',
+        ),
   ];
 }
 
