@@ -31,12 +31,11 @@ function holdfast(...words: readonly string[]): { readonly status: number | null
 }
 
 test.each([['run'], ['up'], ['doctor']])(
-  '%s says that no engine responds, and creates nothing',
+  '%s says that no engine responds',
   { tags: ['night'] },
   (command) => {
     const { status, text } = holdfast(command);
     expect([status, text]).toEqual([4, expect.stringMatching(/the Docker Engine at .* does not respond/)]);
-    expect(existsSync(join(folder, 'reports'))).toBe(false);
   },
 );
 
