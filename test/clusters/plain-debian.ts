@@ -7,7 +7,7 @@ import type { Host } from '../../harness/hosts/host.ts';
  */
 const SCRIPT = `systemctl disable --now --quiet kubelet containerd rsyslog 2> /dev/null
 systemctl stop syslog.socket
-removed=$(apt-get --simulate purge --auto-remove '~i~n^(containerd|etcd-)' runc containernetworking-plugins keepalived rsyslog \\
+removed=$(apt-get --simulate purge --auto-remove '~i~n^etcd-' runc containernetworking-plugins keepalived rsyslog \\
   $firewall conntrack ebtables ethtool iputils-ping iputils-arping tcpdump curl jq psmisc nodejs | awk '/^Purg/ { print $2 }')
 dpkg --listfiles $removed | sort -u | while read -r file; do [ -d "$file" ] || echo "$file"; done | xargs rm -f
 rm -f /usr/bin/containerd* /usr/bin/ctr /usr/bin/etcd* /usr/lib/systemd/system/containerd.service /usr/lib/systemd/system/etcd.service
