@@ -21,7 +21,7 @@ export const SCENARIO_SECONDS: Readonly<Record<string, number>> = {
   'flap-vip-holder-link': 57,
   'power-off-vip-holder': 46,
   'vip-holder-stays-off': 84,
-  'every-master-takes-over': 59,
+  'every-master-takes-over': 71,
   'power-off-master2': 33,
   'power-off-two-masters': 43,
   'reboot-vip-holder': 30,

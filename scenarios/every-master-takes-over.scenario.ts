@@ -23,7 +23,9 @@ export default scenario({
       lost.push(holder);
       await inject('crash', holder);
       await vipLeaves(lost, 20_000);
-      await observe(8_000);
+      // A new leader of the controller-manager starts 15 to 25 s after the fault. holdfast reads the cluster before the next fault, and
+      // both together can make requests time out.
+      await observe(lost.length < standbys ? 20_000 : 8_000);
     }
   },
 });
