@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { loadTopology } from '../../config/read-topology.ts';
+import type { ProbeDefinition, Sample } from '../../record/events.ts';
+import { isControlSampleDisturbed } from '../../record/folding.ts';
 import { scaleSeriesToPace, describeProbeLoad, findSustainablePace } from './baseline.ts';
 import { selectProbes } from './selection.ts';
 
@@ -63,6 +65,24 @@ test.each([100, 500, 2_000])('the manual has the cost of a watch with an interva
     new RegExp(`\\| ${requests} +\\| ${handshakes} +\\|`),
   );
 });
+
+test.each([
+  { intervalMs: 100, timeoutMs: 1_000, everyMs: 100, disturbingMs: [254, 2_100] },
+  { intervalMs: 500, timeoutMs: 300, everyMs: 100, disturbingMs: [254, 2_100] },
+  { intervalMs: 100, timeoutMs: 4_000, everyMs: 100, disturbingMs: [2_100] },
+  { intervalMs: 2_000, timeoutMs: 8_000, everyMs: 800, disturbingMs: [2_100] },
+])(
+  'with a timeout of $timeoutMs ms, control samples of $disturbingMs ms are disturbed',
+  ({ everyMs, disturbingMs, ...timing }) => {
+    const [control] = selectProbes({ topology })
+      .filter(({ capability }) => capability === 'control')
+      .map((one) => scaleSeriesToPace(one, { ...timing, roundTripMs: 1, usualMs: 5 }));
+    const isDisturbing = (durationMs: number): boolean =>
+      isControlSampleDisturbed(control as ProbeDefinition, { ok: true, durationMs } as Sample);
+    expect([40, 254, 2_100].filter(isDisturbing)).toEqual(disturbingMs);
+    expect(control?.intervalMs).toBe(everyMs);
+  },
+);
 
 test('writes to a distant cluster do not queue', () => {
   const pace = { intervalMs: 100, timeoutMs: 4_000, roundTripMs: 600, usualMs: 1_800 };

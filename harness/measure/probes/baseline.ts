@@ -85,7 +85,7 @@ export function curlRequestTimer(observer: Host, url: string): TimeRequests {
 
 export function scaleSeriesToPace(series: ProbeDefinition, pace: ProbePace): ProbeDefinition {
   const { capability, task, slowMs } = series;
-  if (capability === 'control') return series;
+  if (capability === 'control') return scaleControlSeries(series, pace);
   // User-defined probes and new-pod have their own interval and timeout, which only a slower pace changes.
   if (capability === 'own' || task === 'new-pod')
     return {
@@ -113,6 +113,20 @@ export function scaleSeriesToPace(series: ProbeDefinition, pace: ProbePace): Pro
     timeoutMs: scaled('timeoutMs') + idleMs,
     ...(slowMs !== undefined && { slowMs: pace.timeoutMs }),
     usualMs: pace.usualMs + idleMs,
+  };
+}
+
+/**
+ * The control series looks for pauses of the machine that could fake a timeout. With a longer timeout, only longer pauses can
+ * (test/fixtures/runs/cases/pause-of-an-emulated-machine.jsonl.gz).
+ */
+function scaleControlSeries(series: ProbeDefinition, pace: ProbePace): ProbeDefinition {
+  const timeoutFactor = Math.max(1, pace.timeoutMs / FULL_PROBE_PACE.timeoutMs);
+  const intervalFactor = Math.max(1, pace.intervalMs / FULL_PROBE_PACE.intervalMs);
+  return {
+    ...series,
+    intervalMs: series.intervalMs * Math.min(timeoutFactor, intervalFactor),
+    timeoutMs: series.timeoutMs * timeoutFactor,
   };
 }
 
