@@ -13,7 +13,8 @@ const FAULTS = {
   delay: {},
   'cpu-hog': { loops: 1, cores: 1.5 },
   'memory-pressure': { kills: 'hog', leftMiB: 256 },
-  'disk-slow': {},
+  // At the pace of emulation, etcd writes too little to reach the default limit.
+  'disk-slow': { writesPerS: 2 },
   'disk-full': {},
 };
 const STATE_SCRIPT =

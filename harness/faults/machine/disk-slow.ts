@@ -152,13 +152,10 @@ async function checkFsyncMetric(call: FaultCall, target: string): Promise<Eviden
   const [sum0 = NaN, count0 = NaN, sum1 = NaN, count1 = NaN] = stdout.trim().split('\n').map(Number);
   const syncs = count1 - count0;
   const meanMs = (1000 * (sum1 - sum0)) / syncs;
-  return {
-    witness: `etcd on ${target}`,
-    // If no fsync finished during the measurement, that also counts as proof of a slow disk.
-    holds: syncs === 0 || meanMs >= 0.5 * throttledWriteIntervalMs(call),
-    detail:
-      syncs === 0
-        ? `no write finished in ${FSYNC_MEASUREMENT_S} s`
-        : `fsync of its log takes ${formatVerdictTime(meanMs)}`,
-  };
+  const witness = `etcd on ${target}`;
+  // If no fsync finished during the measurement, that also counts as proof of a slow disk.
+  if (syncs === 0) return { witness, holds: true, detail: `no write finished in ${FSYNC_MEASUREMENT_S} s` };
+  const holds = meanMs >= 0.5 * throttledWriteIntervalMs(call);
+  const advice = holds ? '' : '; if this etcd writes little, lower writesPerS';
+  return { witness, holds, detail: `fsync of its log takes ${formatVerdictTime(meanMs)}${advice}` };
 }
