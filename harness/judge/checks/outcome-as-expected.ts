@@ -1,6 +1,6 @@
 // Compares every measured capability with what the design promises, from the baseline to the end of the record.
 import { missingRequirement } from '../../domain/facts.ts';
-import type { ScenarioRecord } from '../../record/events.ts';
+import type { Sample, ScenarioRecord } from '../../record/events.ts';
 import { pluralize, joinAsSentences } from '../../util/text.ts';
 import {
   type RequirementVerdict,
@@ -23,6 +23,7 @@ import { type ExpectedFailover, expectedFailovers } from '../failover/premise.ts
 import { overloadRemark, overloadPeriods } from '../measurement/machine.ts';
 import { type JudgedPromise, judgedPromises } from '../promises/judged.ts';
 import { probesSingleHost } from '../promises/promise.ts';
+import { possibleVipTimelineOf } from '../timelines/vip-view.ts';
 import { type Verdict, worstVerdict } from '../verdict.ts';
 import type { ViolationSubject } from '../violations/schema.ts';
 import { SUBJECT_BY_CAPABILITY } from '../violations/violations.ts';
@@ -128,7 +129,8 @@ function compareStatesInSpan(record: ScenarioRecord, span: FaultSpan): ResultWit
 
 /**
  * Detects API probes that saw no outage although the VIP holder was lost. No request through the VIP can succeed until the VIP has moved,
- * so such a measurement is invalid.
+ * so such a measurement is invalid. With a long timeout, a request can wait for the move without failing, because TCP repeats its SYN
+ * (test/fixtures/runs/cases/failover-between-virtual-machines.jsonl.gz).
  */
 function failoversWithoutOutage(
   record: ScenarioRecord,
@@ -140,10 +142,20 @@ function failoversWithoutOutage(
     const failover =
       phase.kind === 'fault' ? failovers.find(({ fault }) => fault === phase.fault) : undefined;
     if (definition.capability !== 'api' || !failover || !isHolderLost(record, failover)) return [];
-    if (outages.length > 0 || !samples.some(({ atMs }) => atMs >= phase.since.toMs)) return [];
+    const isAnsweredBeforeMove = ({ atMs, durationMs }: Sample): boolean =>
+      atMs >= phase.since.toMs && atMs + durationMs < earliestTakeoverMs(record, failover);
+    if (outages.length > 0 || !samples.some(isAnsweredBeforeMove)) return [];
     const text = `${definition.name} saw no outage although the VIP holder ${failover.holder} was cut off, so its requests did not go through the VIP`;
     return { verdict: 'invalid', subject: 'unexpected success', text };
   });
+}
+
+/** @returns Infinity if no other host was seen with the VIP */
+function earliestTakeoverMs(record: ScenarioRecord, { fault, holder }: ExpectedFailover): number {
+  const taken = possibleVipTimelineOf(record).stretches.find(
+    ({ fromMs, holders }) => fromMs >= fault.injected.fromMs && holders.some((host) => host !== holder),
+  );
+  return taken?.fromMs ?? Infinity;
 }
 
 function isHolderLost({ run: { topology } }: ScenarioRecord, { fault, holder }: ExpectedFailover): boolean {

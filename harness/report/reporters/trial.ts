@@ -240,6 +240,8 @@ function representativeImpact(
     (api && api.lowerMs > 0 ? api : undefined) ??
     ofApi.find(({ outcome, lowerMs }) => outcome === 'unclear' && lowerMs > 0) ??
     ofApi.find(({ lowerMs }) => lowerMs > 0) ??
+    // At a slow pace, a single failed request can stand for seconds.
+    ofApi.find(({ upperMs = 0 }) => upperMs >= MIN_NOTICEABLE_OUTAGE_MS) ??
     api;
   const repairs = ofApi.flatMap(({ client, part, repair: cost }) => (cost ? { ...cost, client, part } : []));
   const repair = repairs.find(({ lowerMs }) =>
