@@ -75,6 +75,7 @@ export interface LeaseLeadership {
 export class LiveState {
   readonly #series = new Map<string, SeriesState>();
   #apiClient: SeriesState | undefined;
+  readonly #clientProbes = new Map<string, ProbeDefinition>();
   #newPods: ProbeDefinition | undefined;
   readonly #answeredMs = new Map<ProbedCapability, number>();
   readonly #vipHolders = new Set<string>();
@@ -157,6 +158,7 @@ export class LiveState {
     if (isApiClientSeries(definition)) this.#apiClient = series;
     if (definition.task === 'new-pod') this.#newPods = definition;
     // The time without answers is counted from the start of the probes, because no answer could come earlier.
+    if (CAPABILITIES_THROUGH_VIP.has(capability)) this.#clientProbes.set(definition.name, definition);
     if (!this.#answeredMs.has(capability)) this.#answeredMs.set(capability, atMs);
   }
 
@@ -232,6 +234,11 @@ export class LiveState {
   /** Returns the start time of the first failed request of API clients since their last success, or undefined while requests succeed. */
   failingSinceMs(): number | undefined {
     return this.#apiClient?.failingSinceMs;
+  }
+
+  /** The series of all clients of the API. */
+  get clientProbes(): readonly ProbeDefinition[] {
+    return [...this.#clientProbes.values()];
   }
 
   /** When the last failed request of any client of the API ended. */

@@ -32,11 +32,15 @@ describe('a fault stays in force', () => {
     fromMs: number,
     failingUntilMs: number,
     injectionMs = 0,
-    cluster: SnapshotWithDesign = { design: BALANCED },
+    {
+      cluster = { design: BALANCED },
+      clientProbes = [],
+    }: { cluster?: SnapshotWithDesign; clientProbes?: readonly ProbeDefinition[] } = {},
   ): Promise<number> {
     let nowMs = fromMs;
     const live = {
       instances: [],
+      clientProbes,
       faults: new Map([['fault', { effect, injectedMs: 0, injectionMs } as LiveFault]]),
       get clientFailedMs() {
         return Math.min(nowMs, failingUntilMs);
@@ -58,12 +62,28 @@ describe('a fault stays in force', () => {
     expect(await lastedMs({ hostsDown: ['cp-1'] }, 103_000, 106_000, 9_000)).toBe(109_000);
   });
 
+  test.each([
+    ['until two samples of each client were due after the last failure', 15_000, 44_000, 51_000],
+    ['until a hanging request would have failed', 0, 0, 14_000],
+    [
+      'beyond the limit, by the time that probes need to see the end of the outage',
+      103_000,
+      104_000,
+      111_000,
+    ],
+  ])('at a slow pace, %s', async (_, fromMs, failingUntilMs, untilMs) => {
+    const clientProbes = [{ intervalMs: 3_500, timeoutMs: 7_000, connection: 'reused' } as ProbeDefinition];
+    expect(await lastedMs({ hostsDown: ['cp-1'] }, fromMs, failingUntilMs, 0, { clientProbes })).toBe(
+      untilMs,
+    );
+  });
+
   test('not at all if it takes the quorum because a member is only a learner', async () => {
     const etcd = ['cp-1', 'cp-2', 'cp-3'].map(
       (host) => ({ id: host, name: host, host, isVoter: host !== 'cp-3', health: 'healthy' }) as const,
     );
     const cluster = steadyCluster(BALANCED, { etcd });
-    expect(await lastedMs({ hostsDown: ['cp-1'] }, 15_000, Infinity, 0, cluster)).toBe(16_000);
+    expect(await lastedMs({ hostsDown: ['cp-1'] }, 15_000, Infinity, 0, { cluster })).toBe(16_000);
   });
 
   test('not at all if the design promises clients nothing', async () => {

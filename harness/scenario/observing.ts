@@ -37,11 +37,14 @@ export interface LiveWaitContext<Known extends keyof LiveState> {
 
 /**
  * Waits until the API's clients are served again, or until the longest outage that the design allows has passed. Returns immediately if the
- * design gives no limit.
+ * design gives no limit. At a slow pace, probes need longer to show both a failure and its end.
  * @param now returns the current time on the run's clock
  */
 export async function waitForOutageToEnd(
-  { live, signal }: Omit<LiveWaitContext<'clientFailedMs' | 'faults' | 'instances'>, 'topology'>,
+  {
+    live,
+    signal,
+  }: Omit<LiveWaitContext<'clientFailedMs' | 'clientProbes' | 'faults' | 'instances'>, 'topology'>,
   cluster: SnapshotWithDesign,
   now: () => number,
 ): Promise<void> {
@@ -51,14 +54,18 @@ export async function waitForOutageToEnd(
   const effects = faults.flatMap(({ effect }) => effect ?? []);
   const [writes] = impact({ ...cluster, vrrp: live.instances, holder }, effects, ['api-write']);
   const limitMs = (writes && allowedOutageMs(writes)) ?? 0;
-  const timeoutMs = injectedMs + injectionMs + limitMs + CLIENT_NOTICE_MARGIN_MS - now();
+  const probes = live.clientProbes;
+  const marginMs = Math.max(CLIENT_NOTICE_MARGIN_MS, ...probes.map(probeDetectionMs));
+  const timeoutMs = injectedMs + injectionMs + limitMs + marginMs - now();
   if (limitMs === 0 || timeoutMs <= 0) return;
-  const quietMs =
-    limitMs >= LONG_LIMIT_QUIET_PERIOD.fromLimitMs ? LONG_LIMIT_QUIET_PERIOD.calmMs : QUIET_PERIOD_MS;
+  const quietMs = Math.max(
+    limitMs >= LONG_LIMIT_QUIET_PERIOD.fromLimitMs ? LONG_LIMIT_QUIET_PERIOD.calmMs : QUIET_PERIOD_MS,
+    ...probes.map(({ intervalMs }) => 2 * intervalMs),
+  );
+  // The quiet period starts some time after the injection, because a hanging request fails only after its timeout.
+  const earliestMs = injectedMs + Math.max(QUIET_PERIOD_MS, ...probes.map((one) => one.timeoutMs));
   await waitFor('answers to all clients', { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal }, () => {
-    // The quiet period starts some time after the injection, because a hanging request fails only after its timeout.
-    const isQuiet =
-      now() - Math.max(injectedMs + QUIET_PERIOD_MS, live.clientFailedMs ?? -Infinity) >= quietMs;
+    const isQuiet = now() - Math.max(earliestMs, live.clientFailedMs ?? -Infinity) >= quietMs;
     return Promise.resolve(isQuiet ? { done: undefined } : { missing: 'some fail' });
   }).catch(() => signal.throwIfAborted());
 }
