@@ -14,6 +14,8 @@ import { silentProgress } from '../../harness/util/progress.ts';
 import { waitFor } from '../../harness/util/wait.ts';
 
 const TIMEOUT_MS = 900_000;
+/** Linux 6.1 hangs at boot on a CPU with fsrm, which QEMU 10 offers, but without erms. */
+const CPU = 'max,-la57,-avx2,-avx,-erms,-fsrm';
 
 /** The arguments are the folder, the build context, and the images base, newer-programs, host and observer. */
 const BUILD_DISKS_SCRIPT = `cd "$1"
@@ -49,9 +51,7 @@ export class EmulatedMachine {
     await withDockerEngine(() => this.#buildDisks());
     this.#port = await freePort();
     this.#spawn([
-      ...'qemu-system-x86_64 -accel tcg -cpu max,-la57,-avx2,-avx,-erms -smp 2 -m 5120 -nodefaults -display none'.split(
-        ' ',
-      ),
+      ...`qemu-system-x86_64 -accel tcg -cpu ${CPU} -smp 2 -m 5120 -nodefaults -display none`.split(' '),
       ...['-kernel', 'kernel', '-initrd', 'initrd', '-serial', 'file:console.log'],
       ...['-append', 'root=/dev/vda rw console=ttyS0 quiet mitigations=off init_on_alloc=0'],
       ...['disk', 'swap'].flatMap((file) => ['-drive', `file=${file},if=virtio,format=raw,cache=unsafe`]),
