@@ -157,8 +157,8 @@ export class LiveState {
     this.#series.set(name, series);
     if (isApiClientSeries(definition)) this.#apiClient = series;
     if (definition.task === 'new-pod') this.#newPods = definition;
+    if (CAPABILITIES_THROUGH_VIP.has(capability)) this.#clientProbes.set(name, definition);
     // The time without answers is counted from the start of the probes, because no answer could come earlier.
-    if (CAPABILITIES_THROUGH_VIP.has(capability)) this.#clientProbes.set(definition.name, definition);
     if (!this.#answeredMs.has(capability)) this.#answeredMs.set(capability, atMs);
   }
 

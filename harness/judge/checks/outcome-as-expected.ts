@@ -142,8 +142,9 @@ function failoversWithoutOutage(
     const failover =
       phase.kind === 'fault' ? failovers.find(({ fault }) => fault === phase.fault) : undefined;
     if (definition.capability !== 'api' || !failover || !isHolderLost(record, failover)) return [];
+    const movedMs = earliestTakeoverMs(record, failover);
     const isAnsweredBeforeMove = ({ atMs, durationMs }: Sample): boolean =>
-      atMs >= phase.since.toMs && atMs + durationMs < earliestTakeoverMs(record, failover);
+      atMs >= phase.since.toMs && atMs + durationMs < movedMs;
     if (outages.length > 0 || !samples.some(isAnsweredBeforeMove)) return [];
     const text = `${definition.name} saw no outage although the VIP holder ${failover.holder} was cut off, so its requests did not go through the VIP`;
     return { verdict: 'invalid', subject: 'unexpected success', text };
