@@ -36,19 +36,34 @@ ${measure}`;
   return (await runUntilPowerCut(folder, onDisk(script))).split('\n').map(Number);
 }
 
-test('disk-slow limits the writes of etcd in a static pod, until it is undone', async () => {
-  const pod = `${GROUPS}/kubepods/pod1/etcd`;
-  // With a word that is no flag, it would count as a proxy.
-  const prepare = `mkdir -p /var/lib/etcd ${pod}
+const POD = `${GROUPS}/kubepods/pod1/etcd`;
+/** With a word that is no flag, it would count as a proxy. */
+const START_ETCD = `mkdir -p /var/lib/etcd ${POD}
 cp /bin/sleep /run/etcd
 /run/etcd -- 1000 &
-echo $! > ${pod}/cgroup.procs`;
-  const writes = `echo $$ > ${pod}/cgroup.procs; dd if=/dev/zero of=/var/lib/etcd/log bs=4k count=40 oflag=direct status=none`;
+echo $! > ${POD}/cgroup.procs`;
+
+test('disk-slow limits the writes of etcd in a static pod, until it is undone', async () => {
+  const writes = `echo $$ > ${POD}/cgroup.procs; dd if=/dev/zero of=/var/lib/etcd/log bs=4k count=40 oflag=direct status=none`;
   const milliseconds = `from=$(date +%s%3N); sh -ec '${writes}'; echo $(($(date +%s%3N) - from))`;
   const injection = await commandsOf('disk-slow', { writesPerS: 10 }, STACKED);
-  const [before, during, after] = await measuredAround(prepare, injection, milliseconds);
+  const [before, during, after] = await measuredAround(START_ETCD, injection, milliseconds);
   // 40 writes at ten a second.
   expect([before, during, after].map((ms = NaN) => ms > 2_500)).toEqual([false, true, false]);
+});
+
+test('disk-slow follows a restarted pod to its new cgroup', async () => {
+  const restart = `mkdir ${POD}2; cat ${POD}/cgroup.procs > ${POD}2/cgroup.procs; sleep 3`;
+  const injection = await commandsOf('disk-slow', { writesPerS: 10 }, STACKED);
+  const limits = `grep -s wiops=10 ${POD}2/io.max | wc -l`;
+  expect(await measuredAround(START_ETCD, `${injection}\n${restart}`, limits)).toEqual([0, 1, 0]);
+});
+
+test('disk-slow says what to do if the kernel refuses its limit', async () => {
+  const injection = await commandsOf('disk-slow', { writesPerS: 1 }, STACKED);
+  await expect(measuredAround(START_ETCD, injection, 'echo 0')).rejects.toThrow(
+    'set writesPerS to 2 or more',
+  );
 });
 
 test('memory-pressure leaves a machine little memory, until it is undone', async () => {

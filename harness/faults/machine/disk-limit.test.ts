@@ -1,5 +1,5 @@
 // The limit on disk writes, on copies of the files of both versions of control groups.
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
@@ -8,8 +8,6 @@ import { throttleDiskScript, unthrottleDiskScript } from './disk-limit.ts';
 const POD = 'kubepods.slice/pod1/etcd';
 const PID = 7;
 const DEVICE = '8:0';
-/** Starts the command of the unit for a moment. */
-const RUN_BRIEFLY = 'while [ "$1" != sh ]; do shift; done; "$@" & sleep 0.5; kill $!';
 
 test.each([
   {
@@ -32,7 +30,7 @@ test.each([
   },
 ])('a static pod is limited in its own group, with version $version', (groups) => {
   const { folder, program, shell } = workbench();
-  program('systemd-run', RUN_BRIEFLY);
+  program('systemd-run', '');
   program('systemctl', '');
   const [root, proc, undo] = ['cgroup', 'proc', 'undo'].map((name) => join(folder, name)) as [
     string,
@@ -58,6 +56,10 @@ test.each([
   const limit = { id: 'fault-1', pids: `echo ${PID}`, device: DEVICE, writesPerS: 10 };
   expect(shell(here(throttleDiskScript(limit))).status).toBe(0);
   expect(read()).toBe(groups.limited);
+  // A further round of the loop must not write the limit again, which would let a burst of writes through.
+  utimesSync(join(group, groups.file), 0, 0);
+  expect(shell(`sh ${undo}/fault-1.limit`).status).toBe(0);
+  expect(statSync(join(group, groups.file)).mtimeMs).toBe(0);
   // Twice, because an undo may be repeated.
   for (let round = 0; round < 2; round += 1) {
     expect(shell(here(unthrottleDiskScript('fault-1'))).status).toBe(0);

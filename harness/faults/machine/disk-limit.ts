@@ -35,13 +35,16 @@ export interface DiskLimit {
 }
 
 /**
- * Returns a shell script that sets the limit in a background loop, because a restarted pod gets a new cgroup. In cgroup v2, the script also
- * enables the io controller in all parent cgroups (Linux, Documentation/admin-guide/cgroup-v2.rst, "Enabling and Disabling").
+ * Returns a shell script that sets the limit, and fails if the kernel refuses it. A background loop then repeats this, because a restarted
+ * pod gets a new cgroup. A limit that is in place is not written again: the kernel would start counting anew, and let a burst of writes
+ * through. In cgroup v2, the script also enables the io controller in all parent cgroups (Linux,
+ * Documentation/admin-guide/cgroup-v2.rst, "Enabling and Disabling").
  */
 export function throttleDiskScript({ id, pids, device, writesPerS }: DiskLimit): string {
   const { worker, limited, enabled } = diskLimitFiles(id);
-  return `cat > ${worker} <<'WORKER'
-dev=$1
+  const advice = writesPerS === 1 ? '; with cgroup v2, set writesPerS to 2 or more' : '';
+  return `echo "dev=${device}" > ${worker}
+cat >> ${worker} <<'WORKER'
 ${IO_GROUP_SHELL_FUNCTION}
 enable() {
   above=$(dirname "$1")
@@ -56,23 +59,19 @@ limit() {
     [ -e "$1/io.max" ] || enable "$1"
     before=$(sed -n "s/^$dev .*wiops=\\([^ ]*\\).*/\\1/p" "$1/io.max")
     grep -qF "$1 " ${limited} || echo "$1 $dev \${before:-max}" >> ${limited}
-    echo "$dev wiops=${writesPerS}" > "$1/io.max"
+    [ "$before" = ${writesPerS} ] || echo "$dev wiops=${writesPerS}" > "$1/io.max"
   else
     file=$1/blkio.throttle.write_iops_device
     before=$(sed -n "s/^$dev //p" "$file")
     grep -qF "$1 " ${limited} || echo "$1 $dev \${before:-0}" >> ${limited}
-    echo "$dev ${writesPerS}" > "$file"
+    [ "$before" = ${writesPerS} ] || echo "$dev ${writesPerS}" > "$file"
   fi
 }
 touch ${limited}
-while :; do
-  for pid in $({ ${pids}; }); do limit "$(io_group "$pid")"; done
-  sleep ${REAPPLY_INTERVAL_S}
-done
+for pid in $({ ${pids}; }); do limit "$(io_group "$pid")"; done
 WORKER
-${startHogScript(id, `exec sh ${worker} ${device}`)}
-for tenth in $(seq 50); do [ -s ${limited} ] && break || sleep 0.1; done
-[ -s ${limited} ] || { echo "cannot limit the disk of its control group" >&2; exit 1; }`;
+sh ${worker} && [ -s ${limited} ] || { echo "cannot limit the disk of its control group${advice}" >&2; exit 1; }
+${startHogScript(id, `while sleep ${REAPPLY_INTERVAL_S}; do sh ${worker}; done`)}`;
 }
 
 /**

@@ -38,7 +38,7 @@ export const diskSlow = defineHostFault({
   name: 'disk-slow',
   summary: "Limits etcd to a few disk writes per second with the kernel's block I/O throttle.",
   parameters: {
-    writesPerS: { summary: 'writes per second', default: 10, min: 1, max: 1000 },
+    writesPerS: { summary: 'writes per second (2 or more with cgroup v2)', default: 10, min: 1, max: 1000 },
   },
   effect: ({ targets, params }) =>
     impairedEffect(targets, `etcd is limited to ${String(params['writesPerS'])} disk writes per second`),
