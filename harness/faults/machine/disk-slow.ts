@@ -31,7 +31,8 @@ import {
 } from './resources.ts';
 
 const TEST_WRITE_COUNT = 4;
-const FSYNC_MEASUREMENT_S = 4;
+const MEASUREMENT_S = 4;
+const TIMED_OUT = 'timed out';
 const CGROUP_MOVE_INTERVAL_S = 1;
 
 export const diskSlow = defineHostFault({
@@ -124,17 +125,28 @@ dev=$(${printDiskDeviceCommand(folder)})
   return reason === '' ? undefined : `${target}: ${reason}`;
 }
 
-/** Times a few writes from inside etcd's cgroup, so that the throttle applies to them too. */
+/**
+ * Times a few writes from inside etcd's cgroup, so that the throttle applies to them too. They may queue behind etcd's own writes for a
+ * long time, and cannot be interrupted there. So they run in the background, and the check stops waiting after `MEASUREMENT_S`.
+ */
 async function checkWriteTime(call: FaultCall, target: string): Promise<Evidence> {
   const file = `${etcdDataDirOf(call, target)}/holdfast-${call.id}`;
   const script = `${IO_GROUP_SHELL_FUNCTION}
 echo $$ > "$(io_group "$({ ${printPidsCommand('etcd', call.topology)}; } | head -n 1)")/cgroup.procs"
-date +%s%N; dd if=/dev/zero of=${file} bs=4k count=${TEST_WRITE_COUNT} oflag=dsync 2> /dev/null; date +%s%N; rm -f ${file}`;
-  const { stdout } = await call.testbed.host(target).run(['sh', '-c', script], { timeoutMs: 60_000 });
-  const [fromNs = NaN, toNs = NaN] = stdout.trim().split('\n').map(Number);
-  const writeMs = (toNs - fromNs) / 1e6 / TEST_WRITE_COUNT;
+writes() {
+  exec 2> /dev/null
+  from=$(date +%s%N); dd if=/dev/zero of=${file} bs=4k count=${TEST_WRITE_COUNT} oflag=dsync; to=$(date +%s%N)
+  rm -f ${file}; echo $((to - from))
+}
+{ writes & } | timeout ${MEASUREMENT_S} head -n 1; [ $? != 124 ] || echo ${TIMED_OUT}`;
+  const { stdout } = await call.testbed.host(target).run(['sh', '-c', script], { timeoutMs: 30_000 });
+  const witness = `writes on ${target}`;
+  if (stdout.trim() === TIMED_OUT) {
+    return { witness, holds: true, detail: `${TEST_WRITE_COUNT} writes take more than ${MEASUREMENT_S} s` };
+  }
+  const writeMs = Number.parseFloat(stdout) / 1e6 / TEST_WRITE_COUNT;
   return {
-    witness: `writes on ${target}`,
+    witness,
     holds: writeMs >= 0.5 * throttledWriteIntervalMs(call),
     detail: `one write takes ${formatVerdictTime(writeMs)}`,
   };
@@ -147,14 +159,14 @@ function throttledWriteIntervalMs({ params }: FaultCall): number {
 /** Reads etcd's own metric for the fsync duration of its write-ahead log. */
 async function checkFsyncMetric(call: FaultCall, target: string): Promise<Evidence> {
   const metrics = `${etcdCurlCommand(call.topology, target, 'metrics')} | awk '/^etcd_disk_wal_fsync_duration_seconds_(sum|count)/ { print $2 }'`;
-  const script = `${metrics}; sleep ${FSYNC_MEASUREMENT_S}; ${metrics}`;
+  const script = `${metrics}; sleep ${MEASUREMENT_S}; ${metrics}`;
   const { stdout } = await call.testbed.host(target).run(['sh', '-c', script], { timeoutMs: 30_000 });
   const [sum0 = NaN, count0 = NaN, sum1 = NaN, count1 = NaN] = stdout.trim().split('\n').map(Number);
   const syncs = count1 - count0;
   const meanMs = (1000 * (sum1 - sum0)) / syncs;
   const witness = `etcd on ${target}`;
   // If no fsync finished during the measurement, that also counts as proof of a slow disk.
-  if (syncs === 0) return { witness, holds: true, detail: `no write finished in ${FSYNC_MEASUREMENT_S} s` };
+  if (syncs === 0) return { witness, holds: true, detail: `no write finished in ${MEASUREMENT_S} s` };
   const holds = meanMs >= 0.5 * throttledWriteIntervalMs(call);
   const advice = holds ? '' : '; if this etcd writes little, lower writesPerS';
   return { witness, holds, detail: `fsync of its log takes ${formatVerdictTime(meanMs)}${advice}` };
