@@ -47,6 +47,7 @@ export interface LiveSeries {
 }
 
 interface SeriesState extends LiveSeries {
+  readonly definition: ProbeDefinition;
   readonly loginExpires: boolean;
   readonly recent: RecentSamples;
   isFailing: boolean;
@@ -75,7 +76,6 @@ export interface LeaseLeadership {
 export class LiveState {
   readonly #series = new Map<string, SeriesState>();
   #apiClient: SeriesState | undefined;
-  readonly #clientProbes = new Map<string, ProbeDefinition>();
   #newPods: ProbeDefinition | undefined;
   readonly #answeredMs = new Map<ProbedCapability, number>();
   readonly #vipHolders = new Set<string>();
@@ -148,6 +148,7 @@ export class LiveState {
   #startSeries(definition: ProbeDefinition, atMs: number): void {
     const { name, capability, loginExpires = false } = definition;
     const series = {
+      definition,
       capability,
       loginExpires,
       recent: new RecentSamples(definition),
@@ -157,7 +158,6 @@ export class LiveState {
     this.#series.set(name, series);
     if (isApiClientSeries(definition)) this.#apiClient = series;
     if (definition.task === 'new-pod') this.#newPods = definition;
-    if (CAPABILITIES_THROUGH_VIP.has(capability)) this.#clientProbes.set(name, definition);
     // The time without answers is counted from the start of the probes, because no answer could come earlier.
     if (!this.#answeredMs.has(capability)) this.#answeredMs.set(capability, atMs);
   }
@@ -238,7 +238,9 @@ export class LiveState {
 
   /** The series of all clients of the API. */
   get clientProbes(): readonly ProbeDefinition[] {
-    return [...this.#clientProbes.values()];
+    return [...this.#series.values()]
+      .filter(({ capability }) => CAPABILITIES_THROUGH_VIP.has(capability))
+      .map(({ definition }) => definition);
   }
 
   /** When the last failed request of any client of the API ended. */
