@@ -35,10 +35,11 @@ export interface DiskLimit {
 }
 
 /**
- * Returns a shell script that sets the limit, and fails if the kernel refuses it. A background loop then repeats this, because a restarted
- * pod gets a new cgroup. A limit that is in place is not written again: the kernel would start counting anew, and let a burst of writes
- * through. In cgroup v2, the script also enables the io controller in all parent cgroups (Linux,
- * Documentation/admin-guide/cgroup-v2.rst, "Enabling and Disabling").
+ * Returns a shell script that sets the limit, and fails if the kernel refuses it. In cgroup v2, the script also enables the io controller
+ * in all parent cgroups (Linux, Documentation/admin-guide/cgroup-v2.rst, "Enabling and Disabling").
+ *
+ * A background loop checks the limit every second, because a restarted pod gets a new cgroup. The loop skips a cgroup that already has the
+ * limit, because writing it again lets a burst of writes through.
  */
 export function throttleDiskScript({ id, pids, device, writesPerS }: DiskLimit): string {
   const { worker, limited, enabled } = diskLimitFiles(id);
