@@ -12,6 +12,13 @@ export interface InjectionTimeRange {
   readonly toNs: bigint;
 }
 
+export interface InjectionResult extends InjectionTimeRange {
+  /** Observations that had to begin before the injection. They count like those of `Fault.evidence`. */
+  readonly evidence?: readonly Evidence[];
+  /** A sentence for each way in which the fault differed from what was asked for. The report shows them. */
+  readonly caveats?: readonly string[];
+}
+
 export interface FaultPlan {
   readonly topology: Description;
   /** The names of the target hosts. */
@@ -80,7 +87,7 @@ export interface Fault<Name extends string = string, ParameterName extends strin
    */
   outside?(plan: FaultPlan): readonly HostFaultScripts[];
   /** Arms the automatic undo, and then injects the fault. */
-  inject(call: FaultCall): Promise<InjectionTimeRange>;
+  inject(call: FaultCall): Promise<InjectionResult>;
   /** Checks that the fault took effect, by observations that do not depend on `inject`. */
   evidence(call: FaultCall): Promise<readonly Evidence[]>;
   /**

@@ -68,6 +68,8 @@ export interface UploadOptions {
 export interface Power {
   /** Cuts the power, without a shutdown. */
   off(): Promise<void>;
+  /** Does the slow first part of `off`, so that several hosts can lose power at the same moment. Absent if `off` has no such part. */
+  prepareCut?(): Promise<PreparedPowerCut>;
   /** Resolves when the host has booted. Rejects, and stops trying, when the signal is aborted. */
   on(signal?: AbortSignal): Promise<void>;
   /** Shuts the host down in an orderly way. Resolves when it is off. */
@@ -91,6 +93,13 @@ export interface Power {
   mistakes?(): Promise<readonly string[]>;
   /** Checks the user's power commands as `mistakes` does. If the host is on, it also runs the power-on command as a test. */
   tryOn?(): Promise<PowerOnTestResult>;
+}
+
+export interface PreparedPowerCut {
+  /** Resolves when the host is off, with a sentence for each way in which the cut was gentler than a real one. */
+  cut(): Promise<readonly string[]>;
+  /** Gives up the preparation. It does nothing after the cut. */
+  cancel(): void;
 }
 
 /** The result of testing the user's power-on command. Each field is a clause for a message. If neither is set, the command works. */

@@ -202,6 +202,8 @@ export interface NoteEvent {
   readonly text: string;
   /** Set if the user wrote the note with `holdfast note`. */
   readonly by?: 'user';
+  /** Set if the note says how a fault differed from what the scenario asked for. */
+  readonly isCaveat?: true;
 }
 
 /** Some hosts kept sending packets to a control-plane node that had released the VIP, until holdfast deleted their stale ARP entries. */

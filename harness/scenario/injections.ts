@@ -26,6 +26,8 @@ export interface Injection {
   readonly targets: readonly string[];
   /** The time from the call of `inject` until the fault took effect. */
   readonly leadMs: number;
+  /** How much longer the fault took to be complete, for example for a clean shutdown. */
+  readonly completionMs: number;
   /** Ends the fault. A second call does nothing. */
   heal(): Promise<void>;
 }
@@ -116,11 +118,13 @@ export class FaultInjector {
       fromMs: effectMs,
       toMs: this.#clock.fromMonotonicNs(injected.toNs),
     });
-    const evidence = await fault.evidence(call);
+    for (const text of injected.caveats ?? [])
+      this.#recorder.append({ type: 'note', atMs: this.#clock.now(), text, isCaveat: true });
+    const evidence = [...(injected.evidence ?? []), ...(await fault.evidence(call))];
     this.#recorder.append({ type: 'fault.evidence', atMs: this.#clock.now(), id, evidence });
     const sinceMs = this.#clock.fromMonotonicNs(injected.toNs);
     this.#injected.push({ fault, call, effect: planned.effect, sinceMs });
-    return { id, targets, leadMs: effectMs - askedMs, heal };
+    return { id, targets, leadMs: effectMs - askedMs, completionMs: sinceMs - effectMs, heal };
   }
 
   get stateBeforeFaults(): FaultAdmission['firstState'] {

@@ -2,6 +2,7 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync, statSync } from 'node:fs';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import { CoreV1Api, KubeConfig } from '@kubernetes/client-node';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
@@ -126,9 +127,12 @@ test('a scenario checks the cluster again only if the test has used the API sinc
 test('a Service stays reachable without the node that led to it, and a signal heals that node', async () => {
   const url = await lab.url('logapi');
   const [timeout, reason] = [new AbortController(), new Error('the test timed out')];
+  const idle = connect(Number(new URL(url).port), '127.0.0.1').resume();
+  onTestFinished(() => void idle.on('error', () => undefined).destroy());
   const cancelled = lab.during({ fault: 'power-off', target: 'node2', signal: timeout.signal }, async () => {
     // Half of the pods were on that node.
     await expect.poll(() => isAnswered(url), { timeout: 20_000 }).toBe(true);
+    expect(idle.readyState).toBe('open');
     timeout.abort(reason);
     await new Promise(() => undefined);
   });

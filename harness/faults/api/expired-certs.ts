@@ -50,7 +50,8 @@ openssl version | grep -q '^OpenSSL [3-9]' || echo 'needs OpenSSL 3'`;
   }),
   scripts: ({ targets, id }) => {
     const workFolder = `${UNDO_FOLDER}/${id}.certificates`;
-    // The backup is a hard link in the same folder, because copying a file back would need free disk space.
+    // The backup is a hard link in the same folder, because copying a file back would need free disk space. The undo
+    // recognises the expired files by their copies in is/, which must therefore survive a power cut.
     const original = `$place.holdfast-${id}`;
     return targets.map((host) => ({
       host,
@@ -71,6 +72,7 @@ for name in ${COMPONENTS_WITH_KUBECONFIG.join(' ')}; do
 done
 rm certificate key expired
 for file in is/*; do [ -s $file ]; done
+sync is/* is . ..
 for file in is/*; do
   ${SET_INSTALLED_PATH}
   cp -p $place $place.holdfast-new

@@ -1,4 +1,4 @@
-// This fault cuts the power of a host: all its processes end at once, without a clean shutdown.
+// This fault cuts the power of a host: it falls silent, and loses what it has not synced to its disk.
 import type { Evidence } from '../../record/events.ts';
 import { type Fault, type FaultCall, checkEachTarget } from '../fault.ts';
 import { checkNoPingReplies } from '../network/network-evidence.ts';
@@ -6,13 +6,14 @@ import {
   checkPowerState,
   describeOutOfBand,
   healOutOfBand,
-  injectOutOfBand,
   requirePowerAction,
 } from '../undo/out-of-band.ts';
+import { cutPower } from './power-cut.ts';
 
 export const powerOff = {
   name: 'power-off',
-  summary: 'Cuts the power of a host. Healing switches it on again and waits for its init system.',
+  summary:
+    'Cuts the power of a host: it falls silent, and loses the writes that it has not synced. Healing switches it on again and waits for its init system.',
 
   effect: ({ targets }) => ({ hostsDown: targets }),
 
@@ -24,7 +25,7 @@ export const powerOff = {
       undo: `power on: ${on}; at the time limit by a watchdog that runs independently of holdfast`,
     })),
 
-  inject: (call) => injectOutOfBand(call, (power) => power.off()),
+  inject: cutPower,
 
   evidence: checkEachTarget(checkPowerState('off'), checkPingUnanswered),
 

@@ -10,6 +10,7 @@ import {
   injectOutOfBand,
   requirePowerAction,
 } from '../undo/out-of-band.ts';
+import { cutPower } from './power-cut.ts';
 
 const ORDERLY_SHUTDOWN = 'orderly';
 /**
@@ -57,9 +58,9 @@ export const reboot = {
 
   async inject(call) {
     await Promise.all(call.targets.map((target) => writeBootMarker(call, target)));
-    const injected = await injectOutOfBand(call, (power) =>
-      call.params['how'] === ORDERLY_SHUTDOWN ? power.shutDown() : power.off(),
-    );
+    const injected = await (call.params['how'] === ORDERLY_SHUTDOWN
+      ? injectOutOfBand(call, (power) => power.shutDown())
+      : cutPower(call));
     // The power-on is not awaited, so that the scenario continues while the hosts boot. Healing switches the hosts on again and reports any
     // error.
     for (const target of call.targets) {

@@ -1,10 +1,12 @@
 // The order of steps for faults that a host cannot undo itself. Tests of watchdogs and power control are in harness/hosts.
+import { PassThrough } from 'node:stream';
 import { describe, expect, test } from 'vitest';
 import { TOPOLOGY } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
+import type { HostPlan } from '../../domain/description.ts';
 import type { Power } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
-import type { FaultCall } from '../fault.ts';
+import type { FaultCall, InjectionResult } from '../fault.ts';
 import { freeze } from '../machine/freeze.ts';
 import { powerOff } from '../machine/power-off.ts';
 import { reboot } from '../machine/reboot.ts';
@@ -82,6 +84,42 @@ describe.each([
     };
     await expect(fault.heal({ ...call, testbed: broken })).rejects.toThrow('no answer');
     expect(actions).toEqual([]);
+  });
+});
+
+describe('the silence after a power cut', () => {
+  const [target = ''] = TARGETS;
+
+  function cut(closes: boolean, plan: Partial<HostPlan> = {}): Promise<InjectionResult> {
+    const { call } = recordedCall();
+    const connection = new PassThrough();
+    const off = (): Promise<void> => Promise.resolve(void (closes && connection.end()));
+    const observer = Object.assign(new FakeHost('observer'), { dial: () => Promise.resolve(connection) });
+    const testbed = {
+      ...call.testbed,
+      observer,
+      power: (name: string) => ({ ...call.testbed.power(name), off }),
+    };
+    const topology = { ...TOPOLOGY, hosts: TOPOLOGY.hosts.map((host) => ({ ...host, ...plan })) };
+    return powerOff.inject({ ...call, testbed, topology, targets: [target] });
+  }
+
+  test.each([true, false])('is evidence (the host closes a connection: %s)', async (closes) => {
+    expect(await cut(closes)).toMatchObject({ evidence: [{ holds: !closes }], caveats: [] });
+  });
+
+  test("is only a caveat if the user's own command breaks it", async () => {
+    expect(await cut(true, { power: { off: 'stop', on: 'start' } })).toMatchObject({
+      evidence: [],
+      caveats: [expect.stringContaining(`power.off of ${target} is gentler than a power cut`)],
+    });
+  });
+
+  test('is not checked if the host accepts no connection', async () => {
+    expect(await powerOff.inject({ ...recordedCall().call, targets: [target] })).toMatchObject({
+      evidence: [],
+      caveats: [expect.stringContaining(`the silence of ${target} was not checked`)],
+    });
   });
 });
 

@@ -109,6 +109,8 @@ if [ -e ${injectionMarkerPath(id)} ]; then
 ${undo}
 fi
 rm -f ${injectionMarkerPath(id)} ${undoScriptPath(id)}
+# Otherwise a power cut could bring this script back, without the unit that runs it at boot.
+sync ${UNDO_FOLDER} 2> /dev/null || true
 systemctl stop ${undoTimerName(id)}.timer 2> /dev/null || true
 if ! ls ${UNDO_FOLDER}/*.sh > /dev/null 2>&1; then
   rm -f ${BOOT_UNIT_SYMLINK} ${SYSTEMD_UNIT_FOLDER}/${BOOT_UNDO_UNIT}

@@ -10,6 +10,7 @@ import { omit } from '../../util/omit.ts';
 import { type ProgressListener, trackTask } from '../../util/progress.ts';
 import { firstMaster } from '../build/context.ts';
 import { readLabRecord, writeLabRecord } from '../build/marker.ts';
+import { syncDisks } from '../build/sync-disks.ts';
 import type { Application } from './application.ts';
 import { applyManifests, applyWhatIsPossible, checkManifests, isDefinition } from './apply.ts';
 import type { InstallCommand } from './commands.ts';
@@ -94,6 +95,7 @@ async function replaceInstallation(
       .catch(() => undefined);
     throw thrown;
   }
+  await syncDisks(lab, signal);
   await record({ version: versionOf(application), objects, before, after: await listUids() });
 }
 

@@ -30,7 +30,9 @@ function attempt(hasDisks: boolean, create: () => Promise<readonly StepDuration[
     provision: ({ savedAs }) => {
       labs.push(savedAs);
       const isRestored = hasDisks && savedAs !== undefined;
-      return Promise.resolve({ ...fakeLab(topology), ...(isRestored && { isRestored }) });
+      const lab = fakeLab(topology);
+      for (const host of lab.hosts) host.when("sh -c 'sync", {});
+      return Promise.resolve({ ...lab, ...(isRestored && { isRestored }) });
     },
     save: (_, name) => Promise.resolve(void saved.push(name)),
     attach: () => Promise.reject(new Error('not expected')),

@@ -13,6 +13,7 @@ import type { UserPods } from './context.ts';
 import { createCluster, restoreCluster } from './create.ts';
 import { writeCreationMarker } from './marker.ts';
 import { neededImages } from './steps/hosts.ts';
+import { syncDisks } from './sync-disks.ts';
 
 export interface NewClusterOptions {
   readonly provider: Provider;
@@ -133,7 +134,9 @@ async function createOnNewHosts(
   const lab = await provider.provision(options);
   const hostsMs = performance.now() - startedAt;
   try {
-    return { lab, steps: [{ name: 'hosts booted', ms: hostsMs }, ...(await create(lab))] };
+    const steps = await create(lab);
+    await syncDisks(lab, signal);
+    return { lab, steps: [{ name: 'hosts booted', ms: hostsMs }, ...steps] };
   } catch (thrown) {
     if (!signal.aborted) await collectHostLogs(lab, logFolder);
     await provider.destroy(runId);

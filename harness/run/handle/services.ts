@@ -55,13 +55,18 @@ export class ServiceRelays {
     });
   }
 
-  /** Moves the routes to another node if they lead through one of these hosts. Open connections cannot move, so they are closed. */
+  /**
+   * Moves the routes to another node if they lead through one of these hosts. Open connections cannot move, so they are closed, unless the
+   * node has lost power: the client must then notice the silence by itself.
+   */
   avoid(hosts: ReadonlySet<string>): Promise<void> {
     return this.#change(async () => {
       const other = this.#nodes.find(({ name }) => !hosts.has(name));
-      if (!other || !hosts.has(this.#gateway?.name ?? '')) return;
+      const former = this.#gateway?.name ?? '';
+      if (!other || !hosts.has(former)) return;
       this.#gateway = other;
       await this.#route([...this.#addresses.values()]);
+      if ((await this.#cluster.testbed.power(former).state()) === 'off') return;
       for (const relay of this.#relays.values()) relay.dropConnections();
     });
   }

@@ -103,7 +103,7 @@ export class FakeHost implements Host {
   }
 
   /** Scripted as the command `dial <address> <port>`, whose stdout is the data from the other side. */
-  dial(address: string, port: number): Promise<Duplex> {
+  async dial(address: string, port: number): Promise<Duplex> {
     const argv = ['dial', address, String(port)];
     const { exitCode = 0, stdout = '', stderr = '' } = this.#answer(argv, undefined);
     if (exitCode !== 0) {

@@ -208,7 +208,11 @@ export class ContainersProvider implements Provider {
     const observer = this.#host(runId, topology.observer);
     const host = (name: string): Host => requireHostByName(name, hosts, observer);
     const power = (name: string): Power =>
-      new ContainerPower(this.#docker.getContainer(containerName(runId, name)), host(name));
+      new ContainerPower(
+        this.#docker,
+        { container: containerName(runId, name), observer: containerName(runId, observer.name) },
+        host(name),
+      );
     // Without an explicit setting, socketPath is a function that searches for the socket.
     const { socketPath: configured } = this.#docker.modem as { readonly socketPath?: unknown };
     const socketPath =

@@ -32,10 +32,10 @@ export const SAVED_VAR_ARCHIVE = '/saved-var.tar';
  * Docker Engine flushes the whole disk when it fills a volume, which takes seconds. Without loop devices or mkfs, /var is a folder on the
  * volume.
  *
- * The file system has no journal, because the kernel always unmounts it cleanly. A restarted host waits for that unmount, because mounting
- * the file twice would destroy it.
+ * The file system has a journal, with which it recovers from a power cut. A restarted host waits until the kernel has unmounted it, because
+ * mounting the file twice would destroy it.
  *
- * Write barriers are off, because written data survives the host in the machine's memory, as in a battery-backed disk cache. With barriers,
+ * Write barriers are off, because data that has reached the device survives the host in the machine's memory, as in a battery-backed disk cache. With barriers,
  * each fsync of etcd would also wait for everything that pods have written.
  */
 export const MOUNT_VAR_SCRIPT = `fill() {
@@ -46,7 +46,7 @@ export const MOUNT_VAR_SCRIPT = `fill() {
 ${MOUNT_LOOP_FUNCTION}
 if [ ! -e ${VOLUME_MOUNT_POINT}/var ] && [ ! -e ${VOLUME_MOUNT_POINT}/var.img ]; then
   if losetup --find > /dev/null 2>&1 && truncate -s ${VAR_DISK_SIZE} ${VOLUME_MOUNT_POINT}/new.img &&
-    mkfs.ext4 -q -F -m 0 -O ^has_journal -E nodiscard,lazy_itable_init=1 ${VOLUME_MOUNT_POINT}/new.img; then
+    mkfs.ext4 -q -F -m 0 -E nodiscard,lazy_itable_init=1,lazy_journal_init=1 ${VOLUME_MOUNT_POINT}/new.img; then
     mount_loop ${VOLUME_MOUNT_POINT}/new.img /mnt
     fill /mnt
     umount /mnt
@@ -65,3 +65,18 @@ if [ -e ${VOLUME_MOUNT_POINT}/var.img ]; then
 else
   mount --bind ${VOLUME_MOUNT_POINT}/var /var
 fi`;
+
+/**
+ * This shell function shuts a host's disk down without writing its cache or its journal (EXT4_IOC_SHUTDOWN with
+ * EXT4_GOING_FLAGS_NOLOGFLUSH), or else prints why it cannot. That would be fatal for a disk of the machine, so the function opens the folder
+ * once, and checks the device of that descriptor.
+ */
+export const DISCARD_UNSYNCED_WRITES_FUNCTION = `discard_unsynced_writes() (
+  refuse() { echo "$1"; exit 1; }
+  command exec 3< "$1" || refuse 'its /var cannot be opened'
+  device=$(readlink -e /sys/dev/block/$(stat -L -c %Hd:%Ld /proc/self/fd/3))
+  grep -qs '/var\\.img$' "$device/loop/backing_file" || refuse 'it has no disk of its own, for lack of loop devices'
+  grep -qs '[0-9]' "/sys/fs/ext4/\${device##*/}/journal_task" || refuse 'its disk has no journal; build the lab again'
+  perl -e 'open(my $disk, "<&=", 3) or exit 1; my $flags = pack("L", 2); ioctl($disk, 0x8004587D, $flags) or exit 1' ||
+    refuse 'this kernel cannot shut down ext4'
+)`;
