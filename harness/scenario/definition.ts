@@ -108,6 +108,8 @@ export interface Stage<FaultName extends string = string> {
    * @param host the target, which is required for a fault that is declared with `oneOf`
    */
   readonly inject: (fault: FaultName, host?: string) => Promise<Injection>;
+  /** Like `inject`, for a fault that is due after `delayMs`. The report says if the fault began more than a second late. */
+  readonly injectAfter: (delayMs: number, fault: FaultName, host?: string) => Promise<Injection>;
   /** Performs a maintenance step. The step is recorded and judged like a fault, but is not undone. */
   readonly perform: (operation: MaintenanceOperation) => Promise<void>;
   /** Returns the hosts that a target currently stands for. */

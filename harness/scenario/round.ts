@@ -20,7 +20,7 @@ export interface YamlRound {
   readonly faults: readonly YamlRoundFault[];
 }
 
-/** The waits do not account for the time that injecting and healing take, so the faults always run in the planned order. */
+/** The faults always run in this order, even if a step takes longer than the wait after it. */
 export function faultOrderOfRound({ faults }: YamlRound): readonly FaultOrderStep[] {
   const starts = faults.map(({ name, fromMs }) => ({ name, atMs: fromMs, isStart: true }));
   // If faults end at the same time, the one that is listed last is healed first. It may keep a host switched off on which another fault has
@@ -38,16 +38,38 @@ export function faultOrderOfRound({ faults }: YamlRound): readonly FaultOrderSte
     });
 }
 
+/**
+ * Runs an order by the clock, so that the time for evidence and healing does not delay later faults. The times of a round count from the
+ * moment at which its first fault was complete. A fault that begins late still lasts for as long as planned.
+ */
 export async function runFaultOrder(
   order: readonly FaultOrderStep[],
-  { inject, observe, steadyAgain }: Stage,
+  { inject, injectAfter, observe, steadyAgain }: Stage,
   recoveryMs: number,
 ): Promise<void> {
-  const injected = new Map<string, Injection>();
+  /** `originMs` is when the round would have begun, had that fault been on time. */
+  const round = new Map<string, { readonly injection: Injection; readonly originMs: number }>();
+  let plannedMs = 0;
   for (const step of order) {
-    if (step === 'steadyAgain') await steadyAgain(recoveryMs);
-    else if ('waitMs' in step) await observe(step.waitMs);
-    else if ('inject' in step) injected.set(step.inject, await inject(step.inject));
-    else await injected.get(step.heal)?.heal();
+    const nowMs = performance.now();
+    if (step === 'steadyAgain') {
+      round.clear();
+      await steadyAgain(recoveryMs);
+    } else if ('waitMs' in step) plannedMs += step.waitMs;
+    else if ('inject' in step) {
+      const [first] = round.values();
+      const injection = await (first
+        ? injectAfter(first.originMs + plannedMs - nowMs, step.inject)
+        : inject(step.inject));
+      round.set(step.inject, {
+        injection,
+        originMs: nowMs + injection.leadMs + injection.completionMs - plannedMs,
+      });
+    } else {
+      const fault = round.get(step.heal);
+      if (!fault) continue;
+      await observe(Math.max(0, fault.originMs + plannedMs - nowMs));
+      await fault.injection.heal();
+    }
   }
 }

@@ -84,6 +84,22 @@ test('the body learns from the model whether its faults take the quorum', async 
   expect(answers).toEqual([false, true]);
 });
 
+test.each([
+  [
+    -5_000,
+    [
+      expect.stringMatching(
+        /^power-off on 10-10-102-92.master began \d+\.\d s later than the scenario says$/,
+      ),
+    ],
+  ],
+  [0, []],
+])('a fault that was due in %d ms is reported if it is late', async (delayMs, late) => {
+  const events = await eventsOf(withBody(({ injectAfter }) => injectAfter(delayMs, 'off')));
+  const caveats = events.flatMap((one) => (one.type === 'note' && one.isCaveat ? one.text : []));
+  expect(caveats.filter((text) => text.includes('later'))).toEqual(late);
+});
+
 describe('--for', () => {
   test('prolongs a fault, whether the body or its end heals it', async () => {
     for (const body of [

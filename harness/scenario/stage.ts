@@ -6,6 +6,7 @@ import { controlPlaneUnderEffects } from '../model/impact.ts';
 import { steadyCluster } from '../model/steady-cluster.ts';
 import type { LiveState } from '../record/live-state.ts';
 import { seededRandom, deriveSeed } from '../util/random.ts';
+import { formatRoundedTime } from '../util/text.ts';
 import { sleepFor } from '../util/wait.ts';
 import type { ExecuteScenarioOptions } from './context.ts';
 import { resolveDeclaredFault } from './declared-faults.ts';
@@ -22,6 +23,9 @@ import { faultLimitMs } from './time-limits.ts';
 const STEADY_AGAIN_TIMEOUT_MS = 180_000;
 /** `observe` is never cut shorter than this, because a body may call it in a loop that would otherwise spin. */
 const MIN_OBSERVE_MS = 100;
+/** The test of a node that has taken over begins this long before the next fault is due, so that it does not delay that fault. */
+const FAILOVER_TEST_LEAD_MS = 3_000;
+const MAX_UNREPORTED_DELAY_MS = 1_000;
 
 export class ScenarioBodyRunner {
   readonly #options: ExecuteScenarioOptions;
@@ -108,6 +112,7 @@ export class ScenarioBodyRunner {
       hosts,
       note,
       inject: (fault, host) => this.#inject({ name: fault, chosen: host }, hosts),
+      injectAfter: (delayMs, fault, host) => this.#inject({ name: fault, chosen: host }, hosts, delayMs),
       perform: ({ finish, ...step }) =>
         injections.perform({
           ...step,
@@ -115,10 +120,7 @@ export class ScenarioBodyRunner {
           // is ready.
           finish: () => finish().then((evidence) => this.#waitForOutageToEnd().then(() => evidence)),
         }),
-      observe: (wantedMs) => {
-        const mostMs = Math.max(this.#remainingFaultMs(injections.inForce) ?? Infinity, MIN_OBSERVE_MS);
-        return sleepFor(Math.min(wantedMs, mostMs), signal);
-      },
+      observe: (wantedMs) => this.#observe(wantedMs),
       vipLeaves: async (formerHolders, timeoutMs) => {
         const missing = await awaitVipMove(this.#waitContext, formerHolders, timeoutMs);
         if (missing !== undefined) note(missing);
@@ -139,6 +141,11 @@ export class ScenarioBodyRunner {
         return advertisedMs === undefined ? undefined : clock.now() - advertisedMs;
       },
     };
+  }
+
+  #observe(wantedMs: number): Promise<void> {
+    const mostMs = Math.max(this.#remainingFaultMs(this.#injections.inForce) ?? Infinity, MIN_OBSERVE_MS);
+    return sleepFor(Math.min(wantedMs, mostMs), this.#options.signal);
   }
 
   get #modelInput(): SnapshotWithDesign {
@@ -163,13 +170,32 @@ export class ScenarioBodyRunner {
   async #inject(
     which: Parameters<typeof resolveDeclaredFault>[1],
     hosts: Stage['hosts'],
+    delayMs?: number,
   ): ReturnType<Stage['inject']> {
+    const { clock, recorder } = this.#options;
+    const askedMs = clock.now();
+    const dueMs = askedMs + (delayMs ?? 0);
+    const waitUntil = async (atMs: number): Promise<void> => {
+      if (atMs > clock.now()) await this.#observe(atMs - clock.now());
+    };
+    await waitUntil(dueMs - FAILOVER_TEST_LEAD_MS);
     await this.#failoverTester.ask();
+    await waitUntil(dueMs);
     const wanted = await resolveDeclaredFault(this.#options.definition.faults, which, hosts);
+    const startedMs = clock.now();
     const injection = await this.#injections.inject({ ...wanted, limitMs: faultLimitMs(this.#options) });
+    const beganMs = startedMs + injection.leadMs;
+    if (delayMs !== undefined && beganMs - dueMs > MAX_UNREPORTED_DELAY_MS) {
+      const text = `${wanted.kind} on ${wanted.targets.join(', ')} began ${formatRoundedTime(beganMs - dueMs)} later than the scenario says`;
+      recorder.append({ type: 'note', atMs: clock.now(), text, isCaveat: true });
+    }
     const own = (): readonly TrackedInjection[] =>
       this.#injections.inForce.filter(({ call }) => call.id === injection.id);
-    return { ...injection, heal: () => this.#holdUntilHealable(own()).then(() => injection.heal()) };
+    return {
+      ...injection,
+      leadMs: beganMs - askedMs,
+      heal: () => this.#holdUntilHealable(own()).then(() => injection.heal()),
+    };
   }
 }
 

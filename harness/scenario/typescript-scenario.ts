@@ -52,11 +52,26 @@ const SCENARIO_KEYS = {
   besides: true,
 } satisfies KeySetOf<ScenarioDefinition & { besides: unknown }>;
 const STAGE_MEMBERS = {
-  ...{ cluster: true, signal: true, inject: true, hosts: true, random: true, observe: true, vipLeaves: true },
+  ...{
+    cluster: true,
+    signal: true,
+    inject: true,
+    injectAfter: true,
+    hosts: true,
+    random: true,
+    observe: true,
+    vipLeaves: true,
+  },
   ...{ steadyAgain: true, demand: true, logapi: true, durationMs: true, sinceAdvertMs: true, note: true },
   ...{ vipHolder: true, perform: true, kubernetesReacts: true, isQuorumLost: true },
 } satisfies KeySetOf<Stage & { vipHolder: unknown }>;
-const INJECTION_MEMBERS = { id: true, targets: true, leadMs: true, heal: true } satisfies KeySetOf<Injection>;
+const INJECTION_MEMBERS = {
+  id: true,
+  targets: true,
+  leadMs: true,
+  completionMs: true,
+  heal: true,
+} satisfies KeySetOf<Injection>;
 const DECLARED_FAULT_KEYS = { fault: true, target: true, oneOf: true, params: true };
 
 interface ScenarioCodeProblem {

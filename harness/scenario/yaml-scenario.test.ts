@@ -2,7 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import type { ScenarioDefinition, Stage } from './definition.ts';
+import { performedSteps } from '../../test/support/scenario-steps.ts';
+import type { ScenarioDefinition } from './definition.ts';
 import { readYamlScenario } from './yaml-scenario.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-yaml-'));
@@ -26,18 +27,22 @@ function read(...meanwhile: readonly string[]): ScenarioDefinition {
   return readYamlScenario(path);
 }
 
-async function stepsOf(definition: ScenarioDefinition): Promise<string> {
-  const steps: string[] = [];
-  const step = (text: string): Promise<void> => Promise.resolve(void steps.push(text));
-  const stage: Pick<Stage, 'inject' | 'observe' | 'steadyAgain'> = {
-    inject: (name) =>
-      step(`+${name}`).then(() => ({ id: name, targets: [], leadMs: 0, heal: () => step(`-${name}`) })),
-    observe: (durationMs) => step(`${durationMs / 1000}s`),
-    steadyAgain: () => step('steady'),
-  };
-  await definition.body(stage as Stage);
-  return steps.join(' ').replaceAll('fault ', '');
+async function stepsOf(definition: ScenarioDefinition, evidenceMs = 0): Promise<string> {
+  const words = (await performedSteps(definition, evidenceMs)).map((step) => {
+    if (step === 'steadyAgain') return 'steady';
+    if ('waitMs' in step) return `${step.waitMs / 1000}s`;
+    return 'inject' in step ? `+${step.inject}` : `-${step.heal}`;
+  });
+  return words.join(' ').replaceAll('fault ', '');
 }
+
+test.each([
+  [', after: 8s, for: 10s', '+1 5s +1.1 7s -1.1 42s -1'],
+  // It begins 2 s late, and still lasts for 10 s.
+  [', after: 1s, for: 10s', '+1 +1.1 7s -1.1 47s -1'],
+])('3 s for the evidence of each fault shorten the waits: %s', async (meanwhile, steps) => {
+  expect(await stepsOf(read(meanwhile), 3_000)).toBe(`${steps} steady +2 2s -2`);
+});
 
 test.each([
   [[], '+1 60s -1'],

@@ -6,6 +6,7 @@ import { FAULTS } from '../../harness/faults/index.ts';
 import { nodeGraceMs } from '../../harness/domain/facts.ts';
 import { loadScenario } from '../../harness/scenario/files.ts';
 import { seededRandom } from '../../harness/util/random.ts';
+import { performedSteps } from '../support/scenario-steps.ts';
 import { topologyOf } from './cluster.ts';
 import { type Design, DESIGNS, scenariosOn } from './designs.ts';
 import { type Drawn, drawScenario } from './draw.ts';
@@ -75,16 +76,12 @@ test.each<Drawn>([
   },
 ])('the file of a scenario with $first.fault does what was drawn', async (drawn) => {
   const definition = await loadScenario(writeScenario(drawn, folder, drawn.first.fault));
-  const steps: unknown[] = [];
-  const stage = {
-    inject: (name: string) => {
-      const { fault, target, params } = definition.faults[name] ?? {};
-      steps.push({ fault, target, params });
-      return Promise.resolve({ heal: () => Promise.resolve() });
-    },
-    observe: (durationMs: number) => Promise.resolve(void steps.push(durationMs)),
-  };
-  await definition.body(stage as unknown as Parameters<typeof definition.body>[0]);
+  const steps = (await performedSteps(definition)).flatMap((step): unknown => {
+    if (step === 'steadyAgain' || 'heal' in step) return [];
+    if ('waitMs' in step) return step.waitMs;
+    const { fault, target, params } = definition.faults[step.inject] ?? {};
+    return { fault, target, params };
+  });
   const { afterS, ...second } = drawn.second ?? {};
   expect(steps).toEqual(afterS ? [drawn.first, 5_000, second, 15_000] : [drawn.first, 20_000]);
 });

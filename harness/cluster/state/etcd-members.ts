@@ -54,10 +54,10 @@ async function isHealthyFromControlPlane(testbed: Testbed, member: HostPlan): Pr
   );
 }
 
-/** Returns the host whose member reports itself as the leader, if any. */
+/** Returns the host whose member first reports itself as the leader, if any. A member that hangs does not delay the answer. */
 export async function findEtcdLeader(testbed: Testbed): Promise<string | undefined> {
   const { topology } = testbed.descriptor;
-  const [leader] = await filterAsync(hostsWithRole(topology, 'etcd'), async (plan) => {
+  const answers = hostsWithRole(topology, 'etcd').map(async (plan) => {
     const path = 'v3/maintenance/status';
     const status = `${etcdCurlCommand(topology, plan.name, path, CURL_TIMEOUT_S)} -f -d '{}'`;
     const metric = `curl -fsS -m ${CURL_TIMEOUT_S} ${etcdMetricsUrl(topology)}/metrics | grep '^etcd_server_is_leader ' || true`;
@@ -67,9 +67,10 @@ export async function findEtcdLeader(testbed: Testbed): Promise<string | undefin
     const { header, leader: id }: EtcdGatewayResponse & { readonly leader?: string } =
       parseEtcdGatewayResponse(answer);
     const isLeader = id !== undefined && id === header?.member_id;
-    return isLeader || /^etcd_server_is_leader 1$/m.test(answer);
+    return isLeader || /^etcd_server_is_leader 1$/m.test(answer) ? plan.name : undefined;
   });
-  return leader?.name;
+  const noLeader = Promise.all(answers).then((names) => names.find((name) => name !== undefined));
+  return Promise.race(answers.map(async (answer) => (await answer) ?? noLeader).concat(noLeader));
 }
 
 /** Reads etcd client credentials from a member's host. Returns undefined if etcd does not use TLS or no host provides the files. */
