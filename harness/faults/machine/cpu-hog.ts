@@ -2,7 +2,7 @@
 import type { Evidence } from '../../record/events.ts';
 import { type FaultCall, firstUnavailableReason, impairedEffect, checkEachTarget } from '../fault.ts';
 import { defineHostFault } from '../undo/on-host.ts';
-import { independentSteps } from '../undo/undo-script.ts';
+import { independentSteps, UNDO_FOLDER } from '../undo/undo-script.ts';
 import {
   whyCannotSetCgroupLimit,
   checkHogIsRunning,
@@ -49,11 +49,13 @@ export const cpuHog = defineHostFault({
     return targets.map((host) => ({
       host,
       inject: `if ${IN_CONTAINER}; then
+  ${liftHigherQuotasScript(quotaUs, id)}
   ${setCgroupLimitScript(CPU_QUOTA, String(quotaUs), id).replaceAll('\n', '\n  ')}
 fi
 ${startHogScript(id, loops)}`,
       undo: independentSteps(
         restoreCgroupLimitScript(CPU_QUOTA, id),
+        restoreLiftedQuotasScript(id),
         stopHogScript(id),
         restartFailedUnitsScript(id),
       ),
@@ -63,6 +65,28 @@ ${startHogScript(id, loops)}`,
 
   remains: checkHogIsRunning,
 });
+
+/**
+ * cgroup v1 refuses a quota below that of any group inside the host, such as a pod with a CPU limit. This script records and lifts those
+ * quotas, for which the lower quota of the host then stands in.
+ */
+function liftHigherQuotasScript(quotaUs: number, id: string): string {
+  return `find /sys/fs/cgroup/cpu/ -mindepth 2 -name cpu.cfs_quota_us -exec grep -H . {} + 2> /dev/null |
+    awk -F : '$NF > ${quotaUs} { quota = $NF; sub(/:[^:]*$/, ""); print quota, $0 }' > ${liftedQuotasFile(id)}
+  while read -r _ group; do echo -1 > "$group" || [ ! -e "$group" ]; done < ${liftedQuotasFile(id)}`;
+}
+
+/** A group may be gone by now, with its pod or after a reboot. */
+function restoreLiftedQuotasScript(id: string): string {
+  return `if [ -e ${liftedQuotasFile(id)} ]; then
+  while read -r quota group; do [ ! -e "$group" ] || echo "$quota" > "$group"; done < ${liftedQuotasFile(id)}
+  rm ${liftedQuotasFile(id)}
+fi`;
+}
+
+function liftedQuotasFile(id: string): string {
+  return `${UNDO_FOLDER}/${id}.lifted-quotas`;
+}
 
 /** Reads from /proc how much CPU time the busy loops use. */
 async function checkBusyLoopCpuUsage(
