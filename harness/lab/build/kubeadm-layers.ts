@@ -42,21 +42,26 @@ export function profileForDocuments(
   return { ...profile, kubeadm };
 }
 
-export function kubeletLayers({ kubelet }: KubernetesProfile): KubeadmLayers {
+/** These settings save time between scenarios. They also shorten outages, so a lab with the user's files does not get them. */
+function kubeletShortcuts({ kubelet }: KubernetesProfile): YamlMapping {
+  return {
+    // By default, the restart back-off doubles with each crash, so a scenario's result would depend on earlier scenarios. One second is
+    // the shortest back-off that kubelet accepts. With a longer back-off, kubelet retries the container only after 10 to 15 s.
+    ...(kubelet.limitsRestartPauses && {
+      featureGates: { KubeletCrashLoopBackOffMax: true },
+      crashLoopBackOff: { maxContainerRestartPeriod: '1s' },
+    }),
+    // Up to v1.20 kubelet reports a pod as Ready only at its next sync, by default after 60 to 90 s (kubernetes/kubernetes#95140).
+    // Scenarios that restart control-plane pods would have to wait for that.
+    syncFrequency: '10s',
+  };
+}
+
+export function kubeletLayers(profile: KubernetesProfile, hasUserFiles: boolean): KubeadmLayers {
+  const { kubelet } = profile;
   return {
     kind: 'KubeletConfiguration',
-    defaults: {
-      apiVersion: kubelet.apiVersion,
-      // By default, the restart back-off doubles with each crash, so a scenario's result would depend on earlier scenarios. One second is
-      // the shortest back-off that kubelet accepts. With a longer back-off, kubelet retries the container only after 10 to 15 s.
-      ...(kubelet.limitsRestartPauses && {
-        featureGates: { KubeletCrashLoopBackOffMax: true },
-        crashLoopBackOff: { maxContainerRestartPeriod: '1s' },
-      }),
-      // Up to v1.20 kubelet reports a pod as Ready only at its next sync, by default after 60 to 90 s (kubernetes/kubernetes#95140).
-      // Scenarios that restart control-plane pods would have to wait for that.
-      syncFrequency: '10s',
-    },
+    defaults: { apiVersion: kubelet.apiVersion, ...(!hasUserFiles && kubeletShortcuts(profile)) },
     required: {
       cgroupDriver: kubelet.cgroupDriver,
       failSwapOn: false,

@@ -84,7 +84,7 @@ export function initLayers(
   return [
     init,
     clusterLayers(topology, ofCluster, documents),
-    kubeletLayers(profile),
+    kubeletLayers(profile, topology.userFiles !== undefined),
     kubeProxyLayers(topology, profile),
   ];
 }

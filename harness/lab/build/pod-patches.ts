@@ -9,17 +9,18 @@ export const KUBEADM_PATCH_FOLDER = '/run/kubeadm-patches';
 
 /**
  * Returns kubeadm's patches for the control-plane pods, keyed by path. By default, kubelet runs the startup probe only every 10 s, so a pod
- * becomes Ready up to 20 s after its process works. That delay does not affect clients, but it slows every wait for the steady state. The
- * patches probe more often, and keep the total startup timeout.
+ * becomes Ready up to 20 s after its process works. That slows every wait for the steady state, so the patches probe more often, and keep
+ * the total startup timeout. A lab with the user's files keeps kubeadm's probes.
  */
 export function podPatches(
   { kubeadm }: KubernetesProfile,
-  { slowness = 1, hasEtcdPods }: Pick<Topology, 'slowness' | 'hasEtcdPods'> = {},
+  { slowness = 1, hasEtcdPods, userFiles }: Pick<Topology, 'slowness' | 'hasEtcdPods' | 'userFiles'> = {},
   folder = KUBEADM_PATCH_FOLDER,
 ): ReadonlyMap<string, string> {
   // kubeadm applies patches in the order of their names, so this suffix lets those of the user win.
   const suffix = folder === KUBEADM_PATCH_FOLDER ? '' : '!lab';
   const startupProbe = { initialDelaySeconds: 0, periodSeconds: slowness, failureThreshold: 240 };
+  const isProbedAsInProduction = userFiles !== undefined && slowness === 1;
   const slower = (name: string): object => ({
     livenessProbe: { periodSeconds: 10 * slowness },
     ...(name === 'kube-apiserver' && { readinessProbe: { periodSeconds: slowness } }),
@@ -35,7 +36,15 @@ export function podPatches(
       .map((one) => [
         `${folder}/${one.name}${suffix}+strategic.yaml`,
         stringify({
-          spec: { containers: [{ ...one, startupProbe, ...(slowness > 1 && slower(one.name)) }] },
+          spec: {
+            containers: [
+              {
+                ...one,
+                ...(!isProbedAsInProduction && { startupProbe }),
+                ...(slowness > 1 && slower(one.name)),
+              },
+            ],
+          },
         }),
       ]),
   );

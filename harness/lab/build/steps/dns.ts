@@ -14,6 +14,8 @@ const MANIFESTS_FOLDER = new URL('../../../../fixtures/manifests/', import.meta.
 const DNS_ADDRESS_IN_MANIFEST = '10.96.0.10';
 const MASTER_LABEL_IN_MANIFEST = 'kubeadm.alpha.kubernetes.io/role: master';
 const CONTROL_PLANE_LABEL = "node-role.kubernetes.io/control-plane: ''";
+/** A lab with the user's files probes DNS at the default interval, as kubeadm's CoreDNS is probed. */
+const QUICK_PROBE_IN_MANIFEST = / *periodSeconds: 1\n/;
 const DNS_NAME_TO_RESOLVE = 'kubernetes.default.svc.cluster.local';
 const KUBE_SYSTEM_FLAGS = ['--namespace', 'kube-system'];
 
@@ -59,6 +61,7 @@ export async function deployDns(context: LabStepContext): Promise<void> {
     .join('---\n')
     .replace(`clusterIP: ${DNS_ADDRESS_IN_MANIFEST}`, `clusterIP: ${address}`)
     .replace(/replicas: \d+/, `replicas: ${hostsWithRole(topology, 'master').length}`)
+    .replace(QUICK_PROBE_IN_MANIFEST, topology.userFiles ? '' : '$&')
     .replace(MASTER_LABEL_IN_MANIFEST, hasCombinedHosts(topology) ? CONTROL_PLANE_LABEL : '$&');
   await kubectl(context, ['apply', '--filename', '-'], { stdin });
   const kubeDns = `${variant}/kube-dns`;

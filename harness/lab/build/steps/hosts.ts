@@ -13,6 +13,7 @@ import { haproxyFiles } from '../haproxy.ts';
 import { KEEPALIVED_ENVIRONMENT_FILE, KEEPALIVED_RSYSLOG_RULE, keepalivedConf } from '../keepalived.ts';
 import { cniConfiguration, podRoutesUnit, POD_ROUTES_UNIT_NAME } from '../pod-network.ts';
 import { layUserFiles } from '../user-files/lay.ts';
+import { removeShortcutsCommands } from '../user-files/shortcuts.ts';
 
 // Without this variable, kubelet waits several seconds for a cloud metadata service that does not exist.
 const KUBELET_ENVIRONMENT_FILE = 'AWS_EC2_METADATA_DISABLED=true\n';
@@ -39,6 +40,7 @@ export async function configureHost(
       ([path, content]) => `if [ -d ${posix.dirname(path)} ]; then\n${writeFileScript(path, content)}\nfi`,
     ),
     centosActivationScript(context.topology),
+    ...removeShortcutsCommands(context.topology, plan.name),
     ...(hasOwnNetwork ? [] : [`systemctl enable --now --quiet ${POD_ROUTES_UNIT_NAME}`]),
     ...(vipCandidateHosts(context.topology).includes(plan) ? [LOAD_KEEPALIVED_LOG_RULE_COMMAND] : []),
     ...(plan.roles.includes('master') ? [LINK_KUBECONFIG_COMMAND] : []),

@@ -92,7 +92,7 @@ function withStreamModule(file: FileForHost): FileForHost {
 function withLabKubeletSettings(file: FileForHost, profile: KubernetesProfile): FileForHost {
   const context = { what: 'KubeletConfiguration', hint: 'kubelet would not start with this file' };
   const { value } = new LocatedYaml(file.content.toString(), file.source, context);
-  const merged = mergeKubeadmSettings(isMapping(value) ? value : {}, kubeletLayers(profile).required);
+  const merged = mergeKubeadmSettings(isMapping(value) ? value : {}, kubeletLayers(profile, true).required);
   const override = 'the settings for cgroups, swap, eviction and reserved resources';
   return { ...file, content: Buffer.from(stringify(merged)), override };
 }

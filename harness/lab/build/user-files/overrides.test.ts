@@ -9,8 +9,10 @@ import type { DescribedTopology } from '../../../domain/topology/topology.ts';
 import { releaseProfile } from '../../images/profiles/index.ts';
 import { firstMasterPlan } from '../context.ts';
 import { initConfiguration, joinConfiguration } from '../kubeadm.ts';
+import { podPatches } from '../pod-patches.ts';
 import { filesForHost } from './adapt.ts';
 import { describeLabOverrides } from './overrides.ts';
+import { removeShortcutsCommands } from './shortcuts.ts';
 
 const profile = releaseProfile('v1.34.3');
 const secrets = { bootstrapToken: 'token-of-lab', certificateKey: 'key-of-lab' };
@@ -105,4 +107,25 @@ test('a missing controlPlaneEndpoint is not added silently', () => {
   expect(describeLabOverrides(topology, profile).at(-1)).toContain(
     'controlPlaneEndpoint, which deploy/kubeadm.yaml lacks',
   );
+});
+
+test("a lab with the user's files restarts and probes its programs as production does", () => {
+  const shortcutsOf = (topology: DescribedTopology): readonly string[] => {
+    const texts = [
+      initConfiguration(topology, firstMasterPlan(topology), profile, secrets),
+      ...podPatches(profile, topology).values(),
+    ];
+    return ['crashLoopBackOff', 'syncFrequency', 'startupProbe'].filter((key) => texts.join().includes(key));
+  };
+  const [own, users] = [loadTopology().topology, topologyWith()];
+  expect(shortcutsOf(own)).toHaveLength(3);
+  expect(shortcutsOf(users)).toEqual([]);
+  expect(removeShortcutsCommands(own, firstMasterPlan(own).name)).toEqual([]);
+  expect(removeShortcutsCommands(users, 'cp-1').join()).toContain('quick-restart');
+});
+
+test("Debian's package creates /run/haproxy only for its own program", () => {
+  const own = topologyWith({ 'deploy/common/opt/lb/haproxy': '#!/bin/sh\n' });
+  expect(removeShortcutsCommands(own, 'cp-1').join()).toContain('tmpfiles.d/haproxy.conf');
+  expect(removeShortcutsCommands(topologyWith(), 'cp-1').join()).not.toContain('haproxy');
 });
