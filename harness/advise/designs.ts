@@ -227,7 +227,11 @@ function designOfK0s(config: K0sConfig): Design {
     vip: { address, prefixLength: 32 },
     etcdServers: 'local',
   });
-  const balancer = { noticeMs: DISTRIBUTIONS.k0s.proxyNoticeMs, from: 'the source of k0s' };
+  const balancer = {
+    noticeMs: DISTRIBUTIONS.k0s.proxyNoticeMs,
+    keepsSessions: true as const,
+    from: 'the source of k0s',
+  };
   const isBalanced = !k0sKeepalivedSettings(config).disableLoadBalancer;
   const cluster = {
     ...plan.cluster,

@@ -18,6 +18,8 @@ export interface RehearsedOutage {
   readonly limitMs: number;
   /** Whether the outage is certain to last until the fault is healed. */
   readonly isLost: boolean;
+  /** The model's reason for the outage. */
+  readonly because: string;
 }
 
 /**
@@ -84,7 +86,7 @@ export function createOutagePredictor(
 }
 
 function toRehearsedOutage(prediction: CapabilityPrediction): RehearsedOutage {
-  const { capability, works, atWorst } = prediction;
+  const { capability, works, atWorst, because } = prediction;
   const limitMs = atWorst?.kind === 'unknown' ? Infinity : (allowedOutageMs(prediction) ?? Infinity);
-  return { capability, limitMs, isLost: works === false };
+  return { capability, limitMs, isLost: works === false, because };
 }

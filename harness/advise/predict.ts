@@ -19,6 +19,7 @@ import {
 import type { DescribedTopology } from '../domain/topology/topology.ts';
 import { hostsByZoneTarget } from '../domain/zones.ts';
 import { recommendedLeaseTimes } from '../model/kube-vip-settings.ts';
+import { OPEN_CONNECTIONS_CAPABILITY } from '../model/silence.ts';
 import type { DesignChange } from '../record/design-change.ts';
 import { findTestbeds, pickCluster, withCluster, withTestbed } from '../run/testbeds/find.ts';
 import type { DeclaredFaults } from '../scenario/declared-faults.ts';
@@ -38,6 +39,8 @@ export interface ClusterPrediction {
   readonly cluster: string;
   readonly scenarios: readonly ScenarioPrediction[];
 }
+
+const PREDICTED_CAPABILITIES = ['api', 'vip', 'scheduling', 'service', OPEN_CONNECTIONS_CAPABILITY];
 
 interface ScenarioPredictionOptions {
   /** The scenarios to predict. The default is all built-in scenarios and the loss of each zone. */
@@ -137,7 +140,7 @@ export async function predict(design: Design, cluster = design.topology.name): P
  */
 export async function predictScenarios(
   design: Design,
-  { scenarios, capabilities = ['api', 'vip', 'scheduling', 'service'] }: ScenarioPredictionOptions = {},
+  { scenarios, capabilities = PREDICTED_CAPABILITIES }: ScenarioPredictionOptions = {},
 ): Promise<readonly ScenarioPrediction[]> {
   return (await rehearseScenarios(design, scenarios, capabilities)).map(({ scenario, predictions }) => {
     const outages = capabilities.flatMap((name) => {
@@ -176,6 +179,26 @@ export async function predictWorstApiOutage(
     ...(limitMs < Infinity && { limitMs }),
     isLost,
   };
+}
+
+export interface OpenConnectionsWait extends Pick<RehearsedOutage, 'limitMs' | 'because'> {
+  readonly scenario: string;
+}
+
+/** Returns the longest wait of clients with an open connection, among the scenarios in which they wait longer than new clients. */
+export async function predictOpenConnectionsWait(
+  design: Design,
+  scenarios: readonly string[],
+): Promise<OpenConnectionsWait | undefined> {
+  const rows = await rehearseScenarios(design, scenarios, ['api', OPEN_CONNECTIONS_CAPABILITY]);
+  const waits = rows.flatMap(({ scenario, predictions }) => {
+    const [api, open] = ['api', OPEN_CONNECTIONS_CAPABILITY].map((name) =>
+      worstOutageOfCapability(predictions, name),
+    );
+    const isLonger = api && open && open.limitMs > api.limitMs && open.limitMs < Infinity;
+    return isLonger ? { scenario, limitMs: open.limitMs, because: open.because } : [];
+  });
+  return waits.toSorted((one, other) => other.limitMs - one.limitMs)[0];
 }
 
 interface RehearsedScenario {

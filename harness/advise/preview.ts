@@ -18,7 +18,13 @@ import { effectiveAbortConditions, needsConsent } from '../scenario/safety/polic
 import { asError } from '../util/errors.ts';
 import { estimateRunDuration, type RunDuration } from './duration.ts';
 import { lintTopologyAndFiles } from './lint-files.ts';
-import { designOf, type WorstOutage, predictWorstApiOutage } from './predict.ts';
+import {
+  designOf,
+  type OpenConnectionsWait,
+  predictOpenConnectionsWait,
+  type WorstOutage,
+  predictWorstApiOutage,
+} from './predict.ts';
 
 export interface RunPreview {
   readonly duration: RunDuration;
@@ -37,6 +43,8 @@ export interface RunPreview {
   readonly limits: readonly string[];
   /** The longest outage of the API that the design allows. */
   readonly worst?: WorstOutage;
+  /** The longest wait of clients that keep one connection, such as kubelet, if that is longer than the outage for new clients. */
+  readonly openConnections?: OpenConnectionsWait;
   readonly scenarios: readonly ScenarioPreview[];
   /** The hidden defects of the cluster. They are known only if the cluster is running. */
   readonly defects?: readonly Defect[] | undefined;
@@ -123,6 +131,7 @@ async function buildRunPreview(
   const duration = await estimateRunDuration({ ...request, scenarios: possible }, place);
   const { provider, topology } = on.clusterRecord;
   const worst = design && (await predictWorstApiOutage(design, possible));
+  const openConnections = design && (await predictOpenConnectionsWait(design, possible));
   return {
     ...{ cluster: topology.name, provider, needsConsent: needsConsent(on.clusterRecord), roles, seed },
     abortWhen: effectiveAbortConditions(
@@ -134,6 +143,7 @@ async function buildRunPreview(
     limits,
     duration,
     ...(worst && { worst }),
+    ...(openConnections && { openConnections }),
     scenarios: previews,
     defects: topology.cluster.defects,
     ...(request.topology.userFiles && {

@@ -226,6 +226,8 @@ export interface BalancerTimes {
    * open a connection. Default: noticeMs.
    */
   readonly hungMs?: number | 'never';
+  /** Set if the proxy leaves open connections to an apiserver that it has dropped. */
+  readonly keepsSessions?: true;
 }
 
 /** The Lease in kube-system by which kube-vip elects the VIP holder. */

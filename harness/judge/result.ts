@@ -228,6 +228,12 @@ const scenarioResultSchema = readonlyObject({
   writes: writesSchema.optional().describe('write outcomes, compared with the stored records'),
   ...violationResultFields,
   causes: scenarioCausesSchema.optional(),
+  causesWithinLimits: scenarioCausesSchema
+    .optional()
+    .describe('in a scenario that passed, the causes of failed requests that a setting would avoid'),
+  caveats: readonlyArray(z.string())
+    .optional()
+    .describe('how faults differed from the scenario: they began late, or were gentler than real ones'),
   failures: failureResultsSchema,
   findings: readonlyArray(z.string()),
 });

@@ -26,6 +26,7 @@ import {
 import type { VipElectionResult } from './election.ts';
 import { GUARD_STOP_DELAY_MS, whyGuardStopsKeepalived } from './guard.ts';
 import { quorumClauses, describeQuorum } from './quorum.ts';
+import { silentMembersInUse } from './silence.ts';
 import {
   MAX_ETCD_CHECK_DELAY_MS,
   ETCD_CLIENT_TIMEOUT_MS,
@@ -103,7 +104,7 @@ function answerAfterGuardsReact(
 }
 
 /** Predicts requests through the VIP that need etcd: quorum reads, writes and /readyz. */
-function apiOutcome(plane: ControlPlaneState): CapabilityOutcome {
+export function apiOutcome(plane: ControlPlaneState): CapabilityOutcome {
   const { answer, guards } = answerAfterGuardsReact(plane, (vip) =>
     worksThroughVip(plane, (host) => plane.serves(host), vip),
   );
@@ -114,6 +115,7 @@ function apiOutcome(plane: ControlPlaneState): CapabilityOutcome {
     move.because,
     ...(answer === true ? [] : [describeVipHolderProblem(plane)]),
     describeDatastoreState(plane),
+    ...describeSilentMemberUse(plane),
   ];
   const notice =
     answer === false
@@ -124,6 +126,13 @@ function apiOutcome(plane: ControlPlaneState): CapabilityOutcome {
           balancerDetectionTerms(plane, move.terms),
         );
   return createOutcome(answer, because, slowestTerms(move.terms, guards, notice));
+}
+
+function describeSilentMemberUse(plane: ControlPlaneState): readonly string[] {
+  const members = silentMembersInUse(plane)?.members.join(' and ');
+  return members === undefined
+    ? []
+    : [`apiservers keep sending some requests to the silent etcd member on ${members}`];
 }
 
 /** HAProxy checks its servers on every host all the time. nginx learns only from its clients, so a new holder begins after the takeover. */

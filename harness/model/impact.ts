@@ -3,7 +3,7 @@
 import { type SnapshotWithDesign, valueIfRead, isUnread } from '../domain/snapshot.ts';
 import { electVrrpMaster } from '../domain/vrrp.ts';
 import type { FaultEffect } from '../record/events.ts';
-import { measuredCapabilities } from './capabilities.ts';
+import { apiOutcome, measuredCapabilities } from './capabilities.ts';
 import { type ControlPlaneState, predictControlPlane, type CapabilityOutcome } from './control-plane.ts';
 import { type ClusterDamage, damageFromEffects, possibleDamages } from './damage.ts';
 import { predictWithWorstCaseLimits } from './lost-at-worst.ts';
@@ -15,6 +15,7 @@ import { combineOutcomes, type CapabilityPrediction } from './prediction.ts';
 import { type ExistingDamage, existingDamageOf, withCutsToUnlistedMembers } from './present-damage.ts';
 import { predictEtcdQuorum, type EtcdQuorumState } from './quorum.ts';
 import { REDUNDANCY_CAPABILITIES, type FailureSituation } from './redundancy.ts';
+import { OPEN_CONNECTIONS_CAPABILITY, openConnectionsOutcome } from './silence.ts';
 import { apiWorstCaseLimit } from './worst-case.ts';
 
 const UNREAD_CONTROL_PLANE_REASON = 'a part of the control plane could not be read';
@@ -26,7 +27,8 @@ type ModelledCapability = readonly [
 
 /**
  * @param effects the effects of all active faults, or of the hypothetical loss
- * @param wanted the names of capabilities that a run measures, or keys of REDUNDANCY_CAPABILITIES. Default: all that a run measures.
+ * @param wanted the names of capabilities that a run measures, keys of REDUNDANCY_CAPABILITIES, or OPEN_CONNECTIONS_CAPABILITY.
+ * Default: all that a run measures.
  * @returns a prediction for each wanted capability that the cluster has
  */
 export function impact(
@@ -183,6 +185,7 @@ function selectCapabilities(
   ]);
   if (!wanted) return measured;
   const all = new Map([...measured, ...Object.entries(REDUNDANCY_CAPABILITIES)]);
+  all.set(OPEN_CONNECTIONS_CAPABILITY, ({ plane }) => openConnectionsOutcome(plane, apiOutcome(plane)));
   return wanted.flatMap((name) => {
     const outcomeIn = all.get(name);
     return outcomeIn ? [[name, outcomeIn] as const] : [];

@@ -30,7 +30,8 @@ export function etcdShutdownMs(description: Description): number {
 
 /**
  * How long kube-apiserver's etcd client keeps using an unreachable member: it sends a keepalive after 30 s, which times out 10 s later
- * (k8s.io/apiserver, storage/storagebackend/factory/etcd3.go).
+ * (k8s.io/apiserver, storage/storagebackend/factory/etcd3.go). gRPC also gives up 10 s after a request that the host does not
+ * acknowledge (TCP_USER_TIMEOUT), so a silent host costs a busy connection only those 10 s.
  */
 export const ETCD_CLIENT_TIMEOUT_MS = 30_000 + 10_000;
 
@@ -42,6 +43,9 @@ export const DEAD_CONNECTION_TIMEOUT_TERMS = limitTerm(
   'kubelet gives up a silent connection',
   30_000 + 15_000,
 );
+
+/** kubelet renews its lease after a quarter of its duration (nodeLeaseDurationSeconds, by default 40). */
+export const KUBELET_HEARTBEAT_INTERVAL_MS = 10_000;
 
 export interface LeaderElectionTimes {
   readonly durationMs: number;

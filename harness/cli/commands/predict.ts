@@ -1,6 +1,7 @@
 // holdfast predict: shows the longest outages that the design of a cluster allows, without breaking anything.
 import type { Command } from 'commander';
 import { type ClusterPrediction, readClusterDesign, predict, predictChanges } from '../../advise/predict.ts';
+import { OPEN_CONNECTIONS_CAPABILITY } from '../../model/silence.ts';
 import { UsageError } from '../../util/errors.ts';
 import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';
 import { alignColumns, createNotePrinter, printResult, type ProgressFlags } from '../terminal/outputs.ts';
@@ -10,7 +11,8 @@ const PREDICT_HELP = `
 Each value is the longest outage that the design allows when a scenario injects its faults. "may fail" means that the design sets no
 limit, and "until healed" that it does not recover by itself. The values follow from the topology and the configuration of
 keepalived, HAProxy, kube-vip or k0s (see docs/expectations.md). Pass these files after the topology to use them instead of its settings. A run
-shows its measurements next to them, in tolerance.md.
+shows its measurements next to them, in tolerance.md. "open connections" is the wait of clients that keep one connection, such as
+kubelet and controllers.
 
 With several topologies, or with --changes, only the outage of the API is shown, to compare them. holdfast run --change tries a change
 on a lab.
@@ -23,7 +25,13 @@ Examples:
   holdfast predict --cluster prod --changes see what one change of its configuration would improve`;
 
 /** The column heading of each capability that `holdfast predict` shows. */
-const CAPABILITY_HEADINGS = { api: 'API', vip: 'VIP', scheduling: 'scheduling', service: 'service' } as const;
+const CAPABILITY_HEADINGS = {
+  api: 'API',
+  vip: 'VIP',
+  scheduling: 'scheduling',
+  service: 'service',
+  [OPEN_CONNECTIONS_CAPABILITY]: 'open connections',
+} as const;
 
 interface PredictFlags extends ProgressFlags {
   readonly cluster?: string;

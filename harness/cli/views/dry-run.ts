@@ -78,6 +78,7 @@ function previewSummaryRows(
     ['duration', describeRunDuration(preview.duration)],
     ['hosts', uniqueStrings(hosts).join(', ')],
     ['at worst', describeWorstCase(preview)],
+    ['silence', describeOpenConnectionsWait(preview)],
     ['may stop', describeStoppedApplications(scenarios)],
     ['undone', longestMs === 0 ? '' : `by the scenario, or by ${undoer} after ${formatDuration(longestMs)}`],
     [
@@ -124,6 +125,12 @@ function describeWorstCase({ worst, scenarios }: RunPreview): string {
       : []),
     ...(unplayed.length > 0 ? [`the order of faults is unknown in ${abbreviateNameList(unplayed)}`] : []),
   ].join('; ');
+}
+
+function describeOpenConnectionsWait({ openConnections: wait, scenarios }: RunPreview): string {
+  return wait && scenarios.some(canRunWithFlags)
+    ? `open connections hang for up to ${formatDuration(wait.limitMs)} (${wait.scenario}): ${wait.because}`
+    : '';
 }
 
 /** Whether the scenario can run, if necessary with the flags that lift its refusals. */

@@ -35,7 +35,9 @@ export function detectBalancer(
   const distribution = proxied && detectDistributionName(proxied);
   const proxyNoticeMs = proxied && distributionOfSurvey(proxied).proxyNoticeMs;
   if (proxyNoticeMs !== undefined)
-    return { balancer: { noticeMs: proxyNoticeMs, from: `the source of ${distribution}` } };
+    return {
+      balancer: { noticeMs: proxyNoticeMs, keepsSessions: true, from: `the source of ${distribution}` },
+    };
   const port = proxied && vipRedirectPort(proxied, vip);
   const found = surveys
     .filter((survey) => mayHoldVip(survey, vip))

@@ -21,7 +21,13 @@ test.each<[string, string, string, number | 'never']>([
     port: 8443,
     noticeMs: 9_000,
     hungMs,
+    keepsSessions: true,
   });
+});
+
+test('on-marked-down shutdown-sessions ends the sessions to a lost server', () => {
+  const { backends } = parseHaproxyCfg(cfg('', 'on-marked-down shutdown-sessions'));
+  expect(findApiBalancer(backends)).not.toHaveProperty('keepsSessions');
 });
 
 test('a server without a check is never noticed', () => {

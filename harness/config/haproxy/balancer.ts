@@ -21,17 +21,20 @@ export function failureDetectionMs({ noticeMs }: BalancerTimes): number {
 /** Returns the detection times of the slowest server in these backends. */
 export function worstDetectionTimes(backends: readonly BalancerBackend[]): BalancerTimes {
   const servers = backends.flatMap((backend) => backend.servers);
+  const sessions = servers.every(({ endsSessions }) => endsSessions) ? {} : { keepsSessions: true as const };
   // nginx has no checks. It leaves out a server when connections of clients to that server time out, which those to a hung server do not.
   if (backends.length > 0 && backends.every(({ check }) => check.kind === 'passive')) {
     const noticeMs = Math.max(...servers.map(({ silentMs }) => silentMs));
-    return { program: 'nginx', from: 'nginx.conf', noticeMs, hungMs: 'never' };
+    return { program: 'nginx', from: 'nginx.conf', noticeMs, hungMs: 'never', ...sessions };
   }
-  if (!servers.every(({ isChecked }) => isChecked)) return { noticeMs: 'never', hungMs: 'never' };
+  if (!servers.every(({ isChecked }) => isChecked))
+    return { noticeMs: 'never', hungMs: 'never', ...sessions };
   return {
     noticeMs: Math.max(...servers.map(({ silentMs }) => silentMs)),
     hungMs: backends.every(checkRequiresResponse)
       ? Math.max(...servers.map(({ hungMs }) => hungMs))
       : 'never',
+    ...sessions,
   };
 }
 

@@ -8,6 +8,7 @@ import type { Topology } from '../../domain/topology/topology.ts';
 import { parseDurationMs } from '../../util/duration.ts';
 import { omit } from '../../util/omit.ts';
 import { valueAtPath } from '../located-yaml.ts';
+import { withNamedEtcdServers } from './etcd-servers.ts';
 import {
   extraArgOf,
   type KubeadmDocument,
@@ -67,7 +68,12 @@ export function withKubeadmSettings(topology: Topology): Topology {
     ...(apiPort && apiPort !== API_PORT && { apiPort }),
     ...(Object.keys(timers).length > 0 && { timers }),
   };
-  return withEndpoint(withEtcdLayout(planned, find), find('ClusterConfiguration', 'controlPlaneEndpoint'));
+  const etcdServers = extraArgOf(
+    find('ClusterConfiguration', 'apiServer', 'extraArgs')?.value,
+    'etcd-servers',
+  );
+  const withEtcd = withNamedEtcdServers(withEtcdLayout(planned, find), etcdServers);
+  return withEndpoint(withEtcd, find('ClusterConfiguration', 'controlPlaneEndpoint'));
 }
 
 function withEtcdLayout(topology: Topology, find: FindSetting): Topology {

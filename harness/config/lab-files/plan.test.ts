@@ -189,3 +189,15 @@ test.each<[string, RepositoryFiles, RegExp]>([
   expect(() => load(path)).toThrow(UsageError);
   expect(() => load(path)).toThrow(message);
 });
+
+test.each([
+  ['http://cp-2.prod.test:2379', { 'cp-1': ['cp-2'], 'cp-2': ['cp-2'] }],
+  // cp-1 has no member of its own.
+  ['http://10.10.50.12:2379,http://localhost:2379', { 'cp-2': ['cp-2'] }],
+  ['http://etcd.prod.test:2379', {}],
+])('apiservers use the etcd members at %s, or unknown ones', (urls, servers) => {
+  const flag = `apiServer: { extraArgs: { etcd-servers: "${urls}" } }\nnetworking:`;
+  expect(load(repository(editedFile(KUBEADM_YAML, 'networking:', flag))).cluster.etcd.servers).toEqual(
+    servers,
+  );
+});

@@ -71,6 +71,8 @@ export interface Topology extends Omit<Description, 'cluster'> {
   };
   /** With "local", each apiserver uses only the etcd member on its own host. Default: all. */
   readonly etcdServers?: 'local' | 'all';
+  /** The etcd members that the user's files name for the apiserver of a host. They win over `etcdServers`. An empty list means unknown. */
+  readonly etcdServersByHost?: Readonly<Record<string, readonly string[]>>;
   /** Set if kubeadm runs etcd as static pods, with TLS. Otherwise etcd is a systemd unit. */
   readonly hasEtcdPods?: true;
   /** The apiservers' port, if the user's documents for kubeadm change it. */
@@ -97,9 +99,11 @@ export function describePlan(topology: Topology): DescribedTopology {
   const [masters = [], members = []] = (['master', 'etcd'] as const).map((role) =>
     hostsWithRole(topology, role).map(({ name }) => name),
   );
-  const servers = masters.map(
-    (name) => [name, etcdServers === 'local' && members.includes(name) ? [name] : members] as const,
-  );
+  const servers = masters.flatMap((name) => {
+    const planned = etcdServers === 'local' && members.includes(name) ? [name] : members;
+    const named = topology.etcdServersByHost?.[name];
+    return named?.length === 0 ? [] : [[name, named ?? planned] as const];
+  });
   const cluster: ClusterDescription = {
     isLab: true,
     isPlanned: true,

@@ -5,8 +5,9 @@ import { countsTowardsVerdict, type RunResultFile, type ScenarioResult } from '.
 import { unexplainedViolations } from '../violations/violations.ts';
 import { allPodsOnOneNode } from './all-pods-on-one-node.ts';
 import { busyMachine } from './busy-machine.ts';
-import type { Cause } from './cause.ts';
+import type { Cause, CauseProof } from './cause.ts';
 import { matchCausesToViolations } from './claims.ts';
+import { apiserverKeepsSilentMember } from './etcd/apiserver-keeps-silent-member.ts';
 import { etcdConnectsFromTheVip } from './etcd/etcd-connects-from-the-vip.ts';
 import { etcdElectsNoLeader } from './etcd/etcd-elects-no-leader.ts';
 import { etcdWithoutQuorum } from './etcd/etcd-without-quorum.ts';
@@ -24,7 +25,7 @@ import { nodeKeepsLostServer } from './node-keeps-lost-server.ts';
 import { podsOfADeadNode } from './pods-of-a-dead-node.ts';
 import { rejectedCertificate } from './rejected-certificate.ts';
 import { restartBackOff } from './restart-back-off.ts';
-import type { RunCause } from './schema.ts';
+import type { RunCause, ScenarioCause } from './schema.ts';
 import { unreachablePodsStayReady } from './unreachable-pods-stay-ready.ts';
 import { unreachableWebhook } from './unreachable-webhook.ts';
 import { balancerKeepsLostServer } from './vip/balancer-keeps-lost-server.ts';
@@ -60,6 +61,7 @@ export const CAUSES: readonly Cause[] = [
   lostOwnEtcdMember,
   holderCutFromEtcd,
   memberReturnsWithoutLeader,
+  apiserverKeepsSilentMember,
   etcdConnectsFromTheVip,
   ownApiserverWithoutEtcd,
   readyWithoutEtcd,
@@ -93,7 +95,8 @@ export const CAUSE_NAMES: readonly string[] = [...CAUSES, busyMachine].map(({ na
 
 /** Adds the proven causes to the result, and their names to each violation that they explain. */
 export function withProvenCauses(record: ScenarioRecord, result: ScenarioResult): ScenarioResult {
-  if (!result.violations || record.started.changedByOthers) return result;
+  if (record.started.changedByOthers) return result;
+  if (!result.violations) return withCausesWithinLimits(record, result);
   const proven = matchCausesToViolations([...hiddenDefectCauses(record), ...CAUSES], record, result);
   // A busy machine explains a failure only if nothing else does.
   const claims = proven.length > 0 ? proven : matchCausesToViolations([busyMachine], record, result);
@@ -106,15 +109,26 @@ export function withProvenCauses(record: ScenarioRecord, result: ScenarioResult)
       );
       return causes.length === 0 ? violation : { ...violation, causes };
     }),
-    causes: claims.map(({ cause: { name, title, explanation }, proof: { steps, remedy, effectMs } }) => ({
-      name,
-      title,
-      explanation,
-      steps,
-      remedy,
-      effectMs,
-    })),
+    causes: claims.map(({ cause, proof }) => toScenarioCause(cause, proof)),
   };
+}
+
+function withCausesWithinLimits(record: ScenarioRecord, result: ScenarioResult): ScenarioResult {
+  if (result.verdict !== 'pass') return result;
+  const causes = CAUSES.flatMap((cause) => {
+    const proof = cause.isReportedWithinLimits && cause.prove(record, result);
+    return proof ? toScenarioCause(cause, proof) : [];
+  });
+  if (causes.length === 0) return result;
+  const findings = causes.map(({ title, remedy }) => `${title}. Remedy: ${remedy}`);
+  return { ...result, causesWithinLimits: causes, findings: [...findings, ...result.findings] };
+}
+
+function toScenarioCause(
+  { name, title, explanation }: Cause,
+  { steps, remedy, effectMs }: CauseProof,
+): ScenarioCause {
+  return { name, title, explanation, steps, remedy, effectMs };
 }
 
 /**

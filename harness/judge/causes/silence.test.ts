@@ -22,7 +22,11 @@ const MECHANISMS: Readonly<Record<string, Readonly<Record<string, readonly strin
   'v1.34.3-hang-apiserver': { 'hang-apiserver-on-vip-holder': ['hanging-health-check'] },
   'v1.34.3-long-lease': { 'scale-without-controller-manager': ['leader-lease-not-expired'] },
   'v1.34.3-member-returns': {
-    'isolate-vip-holder': ['vip-waits-for-lease', 'member-returns-without-leader'],
+    'isolate-vip-holder': [
+      'vip-waits-for-lease',
+      'member-returns-without-leader',
+      'apiserver-keeps-silent-member',
+    ],
   },
   'v1.34.3-restart-back-off': { 'many-failovers': ['vip-waits-for-lease', 'restart-back-off'] },
   'v1.34.3-roll-after-vip-moved': { 'roll-after-vip-moved': ['missed-changes'] },

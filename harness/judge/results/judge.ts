@@ -76,6 +76,7 @@ function scenarioResultWithoutCauses(
   const betterOrder = derive('The better order', () => adviseMaintenanceOrder(record)) ?? [];
   const writes = derive('The summary of writes', () => summarizeWrites(record));
   const findings = derive('The design findings', () => describeDesignWeaknesses(record)) ?? [];
+  const caveats = eventsOfType(record.events, 'note').flatMap(({ isCaveat, text }) => (isCaveat ? text : []));
 
   return {
     name: started.scenario,
@@ -97,6 +98,7 @@ function scenarioResultWithoutCauses(
       ?.atMs,
     recoveryWaitsMs: recoveryWaitsOf(record),
     faults: faultResults(record),
+    ...(caveats.length > 0 && { caveats }),
     checks,
     load: summarizeBackgroundLoad(record),
     probes: probeResults(record),

@@ -72,6 +72,11 @@ export const CAUSE_REMEDIES: Readonly<Record<string, CauseRemedy>> = {
     shownBy: ['v1.34.3-member-returns'],
     nothingToSet: 'the test cluster begins so',
   },
+  'apiserver-keeps-silent-member': {
+    says: 'only the etcd member of its own host',
+    shownBy: ['../cases/apiserver-keeps-silent-member', 'api-read outage 2s'],
+    nothingToSet: 'the test cluster begins so',
+  },
   'no-other-master': { says: 'Add two control-plane nodes', nothingToSet: 'the test cluster has three' },
   'vip-waits-for-lease': {
     says: 'Let keepalived manage the VIP',

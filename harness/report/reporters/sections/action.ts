@@ -77,13 +77,21 @@ export function mostUrgentAdvice(
       why: 'The run has no clear result',
       what: `Remove the reason that the table names, and run it again: ${commandToRerunUndecided(result, plan)}`,
     };
+  return adviceForPassedRun(result.scenarios, topology, rows);
+}
+
+function adviceForPassedRun(
+  scenarios: readonly ScenarioResult[],
+  topology: RunReport['topology'],
+  rows: readonly FailureRow[],
+): RecommendedAction | undefined {
   const [finding] = mergeAndSortFindings(lintTopology(topology)).filter(
     ({ severity }) => severity !== 'note',
   );
-  if (!finding || !rows.some(({ outcome, violations }) => outcome === 'weakness' && violations.length === 0))
-    return undefined;
-  const { what, remedy } = finding;
-  return { why: what, what: `${capitalize(remedy)}.` };
+  if (finding && rows.some(({ outcome, violations }) => outcome === 'weakness' && violations.length === 0))
+    return { why: finding.what, what: `${capitalize(finding.remedy)}.` };
+  const [cause] = scenarios.flatMap(({ causesWithinLimits = [] }) => causesWithinLimits);
+  return cause && { why: cause.title, what: cause.remedy };
 }
 
 function applicationAdvice({ scenario, summary = '', subject }: ViolationWithScenario): RecommendedAction {

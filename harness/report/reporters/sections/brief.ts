@@ -18,7 +18,7 @@ import {
 import { bystanderFacts } from './bystanders.ts';
 import { failedCheckOutput } from './check-output.ts';
 import { designChangeSection } from './design-change.ts';
-import { notJudgedSubjects } from './not-judged.ts';
+import { caveatFacts, notJudgedSubjects } from './not-judged.ts';
 import { withUserFilesSection } from './user-files.ts';
 
 const MAX_LIST_ITEMS = 5;
@@ -34,6 +34,7 @@ export function briefReportBlocks(report: RunReport, costs: OutageTable): readon
     ...withUserFilesSection(result, costs, true),
     ...failedCheckOutput(results, 'brief'),
     paragraphBlock(...(open.length === 0 ? [] : [`Not judged: ${open.join(', ')}.`])),
+    caveatFacts(results),
     bystanderFacts(results, result.scenarios.length === 1),
     ...abnormalEndSections(report),
     dirtyOrUnavailableList(result),

@@ -34,7 +34,7 @@ import { failedCheckOutput } from './check-output.ts';
 import { designChangeSection } from './design-change.ts';
 import { measuredAndUntestedRows, failureTable } from './failure-table.ts';
 import { observationsSection } from './findings.ts';
-import { notJudgedFacts, notJudgedSubjects } from './not-judged.ts';
+import { caveatFacts, notJudgedFacts, notJudgedSubjects } from './not-judged.ts';
 import { scenarioLink } from './scenario.ts';
 import { changedFilesLines, userFilesHeadlines, withUserFilesSection } from './user-files.ts';
 
@@ -77,6 +77,7 @@ export function runReportOpening(report: RunReport, shared: readonly string[]): 
       ...abnormalEndSections(report),
       failureCausesSection(result, scenarios),
       notJudgedFacts(results),
+      caveatFacts(results),
       unavailableScenarioFacts(result.scenarios),
       bystanderFacts(results),
       ...observationsSection(results, shared),

@@ -18,6 +18,16 @@ export function notJudgedFacts(results: readonly ScenarioResult[]): ReportBlock 
   return factsBlock(['Not judged', ...lines]);
 }
 
+/** Returns one line for each way in which a fault differed from what its scenario asked for. */
+export function caveatFacts(results: readonly ScenarioResult[]): ReportBlock {
+  const all = results.flatMap((result) => (result.caveats ?? []).map((text) => ({ result, text })));
+  const lines = [...groupBy(all, ({ text }) => text)].map(([text, [first, ...others]]) => {
+    const more = others.length === 0 ? '' : ` and ${others.length} more`;
+    return first && results.length > 1 ? `${scenarioDisplayName(first.result)}${more}: ${text}` : text;
+  });
+  return factsBlock(['Not as planned', ...lines]);
+}
+
 /** Returns the distinct subjects that were not judged, such as "DNS" or "other nodes". */
 export function notJudgedSubjects(
   results: readonly ScenarioResult[],
