@@ -9,13 +9,12 @@ import { ensureImagesByName } from '../../harness/lab/images/ensure-images.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
 import { ensureEngine } from '../../harness/lab/providers/engine/engine.ts';
 import { imageLogFolder, withDockerEngine } from '../../harness/run/labs/prepare-images.ts';
-import { isChildRunning } from '../../harness/util/processes/own-process.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { waitFor } from '../../harness/util/wait.ts';
 
 const TIMEOUT_MS = 900_000;
 /** Linux 6.1 hangs at boot on a CPU with fsrm, which QEMU 10 offers, but without erms. */
-const CPU = 'max,-la57,-avx2,-avx,-erms,-fsrm';
+export const CPU = 'max,-la57,-avx2,-avx,-erms,-fsrm';
 
 /** The arguments are the folder, the build context, and the images base, newer-programs, host and observer. */
 const BUILD_DISKS_SCRIPT = `cd "$1"
@@ -72,9 +71,7 @@ export class EmulatedMachine {
   }
 
   async stop(): Promise<void> {
-    const running = this.#children.filter(isChildRunning);
-    for (const child of running) child.kill('SIGKILL');
-    await Promise.all(running.map((child) => once(child, 'exit')));
+    await Promise.all(this.#children.map(killChild));
   }
 
   async #buildDisks(): Promise<void> {
@@ -113,6 +110,10 @@ export class EmulatedMachine {
     ];
     return ['ssh', '-F', 'none', ...settings.map((one) => `-o${one}`), ...flags, 'root@127.0.0.1'];
   }
+}
+
+export async function killChild(child: ChildProcess): Promise<void> {
+  if (child.kill('SIGKILL')) await once(child, 'exit');
 }
 
 async function freePort(): Promise<number> {

@@ -164,6 +164,12 @@ const OTHERS: readonly NightPart[] = [
     argv: vitest('machines', 'engine-in-vm'),
     packages: ['qemu-system-x86', 'openssh-client', 'e2fsprogs'],
   },
+  {
+    name: 'real-faults',
+    minutes: 5,
+    argv: vitest('machines', 'real-faults'),
+    packages: ['qemu-system-x86', 'e2fsprogs'],
+  },
   { name: 'remedies-on-cluster', minutes: 14, argv: program('test/advice/running/main.ts') },
   ...DEFECTS,
   ...COMMITS_TO_EXAMPLE,
