@@ -63,6 +63,7 @@ test('a host runs its pods, and reaches neither the disks nor the clock of the m
 test('a power cut gets its verdict', async () => {
   await user.holdfast(`run power-off-master ${RUN_FLAGS}`);
   expect(user.latestResult()).toMatchObject({ verdict: 'pass', cleanliness: 'clean' });
+  expect(user.latestResult().scenarios[0]).not.toHaveProperty('caveats');
 });
 
 test('the faults of the network, CPU, memory and disk take effect and heal', async () => {

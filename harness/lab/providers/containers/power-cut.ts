@@ -20,7 +20,7 @@ const DISCARDED = 'discarded';
 /**
  * The processes are stopped first, so that none reacts to the lost link or disk. The link goes before the disk, so that no write is
  * acknowledged and then refused. With cgroup v1, a frozen process cannot die until it is thawed. Inside a process namespace, poweroff only
- * kills that namespace (reboot(2)).
+ * kills that namespace (reboot(2)). Without the capability for that, the signal makes systemd power off.
  */
 const POWER_CUT_SCRIPT = `exec 2>&1
 [ "$(readlink /proc/self/ns/pid)" != '${MACHINE_PID_NAMESPACE}' ] || { echo "it shares the processes of the machine"; exit 1; }
@@ -32,7 +32,7 @@ kill -STOP -1
 ip link set dev eth0 down
 discard_unsynced_writes /proc/1/root/var && echo ${DISCARDED}
 echo THAWED > /proc/1/root/sys/fs/cgroup/freezer/freezer.state
-SYSTEMD_IGNORE_CHROOT=1 poweroff --force --no-sync --no-wtmp`;
+SYSTEMD_IGNORE_CHROOT=1 poweroff --force --no-sync --no-wtmp || kill -s RTMIN+14 1`;
 
 /**
  * Starts the script, which then waits for the cut.
