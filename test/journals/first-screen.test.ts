@@ -55,7 +55,7 @@ test.each([
 
 test('the table has each outage beside its promise or limit', () => {
   const [passed] = picture(PASSED)[0]?.cells ?? [];
-  expect(passed?.text).toBe('2.9–3.1 s');
+  expect(passed?.text).toBe('3.5–3.7 s');
   expect(passed?.limitMs).toBeCloseTo(4_080, -1);
   const [weakness] = picture(storedText('etcd-member-down'));
   expect(weakness).toMatchObject({
@@ -80,17 +80,17 @@ test('the timeline of a failover opens with four lanes, whose figures are those 
       '10-10-102-91.master',
       'no holder',
       '10-10-102-92.master',
-      'no holder',
+      '2 holders',
       '10-10-102-91.master',
     ],
-    ['API', 'down for 2.9–3.1 s'],
+    ['API', 'down for 3.5–3.7 s'],
     ['Application'],
   ]);
   expect(lanesOf(WATCHED)).toContainEqual(expect.arrayContaining(['API', 'down for 4.4–4.6 s']));
 });
 
 test('a worker without power is no outage of the application, but the loss of all workers is', () => {
-  expect(lanesOf(storedText('power-off-node1'))).toContainEqual(['Application']);
+  expect(lanesOf(storedText('../cases/worker-without-pods-off'))).toContainEqual(['Application']);
   expect(lanesOf(storedText('cold-boot-cluster')).at(-1)?.[1]).toMatch(/^down for /);
 });
 

@@ -83,7 +83,7 @@ describe('a failure', () => {
 });
 
 test('faults are not blamed for an outage that came before them, and one without a limit is not survived', () => {
-  const hang = buildFailureRows(stored('scenarios/soak')).find(({ label }) =>
+  const hang = buildFailureRows(stored('cases/soak-with-lost-quorum')).find(({ label }) =>
     label.endsWith('apiserver hangs'),
   );
   expect(hang?.outcome).toBe('unclear');
@@ -110,7 +110,7 @@ test('a second fault on the host that took over is a fault of the VIP holder', (
 });
 
 test('failures with one cause are one row', () => {
-  expect(textOf(stored('scenarios/power-off-node1', 'scenarios/etcd-member-down'))).toEqual([
+  expect(textOf(stored('cases/worker-without-pods-off', 'scenarios/etcd-member-down'))).toEqual([
     'Known weakness – Worker: power off (API outage: until repair + 8.2 s; etcd needs 2 of its 2 members; same cause: etcd member: stopped; new pods: until repair + 17.5 s, limit 1 min 33 s)',
   ]);
 });
