@@ -18,6 +18,14 @@ required_files() (
   done
 )
 
+# socket_folders UNIT: reports the folders in /run that hold sockets of HAProxy, which does not create them, unless tmpfiles.d or the unit does.
+socket_folders() {
+  for folder in $(ss -xlp | grep '(("haproxy"' | grep -oE '/run/[^/ ]+/' | cut -d / -f 3 | sort -u); do
+    { cat /etc/tmpfiles.d/*.conf /usr/lib/tmpfiles.d/*.conf; systemctl cat "$1"; } 2> /dev/null |
+      grep -qE "^[^#]*(/run/|RuntimeDirectory=(.* )?)$folder( |/|$)" || fact socket-folder "$1" "/run/$folder"
+  done
+}
+
 # unit NAME: reports what would prevent an active systemd unit from starting again.
 unit() {
   state=$(systemctl is-enabled "$1")
@@ -28,6 +36,7 @@ unit() {
   command=$(property "$1" ExecStart | sed -n 's|^{ path=\(/[^ ]*\).*|\1|p' | head -n 1)
   [ -z "$command" ] || [ -x "$command" ] || fact refused "$1" "$command" 'it is missing, or not executable'
   required_files "$1"
+  [ "$1" != haproxy ] || socket_folders "$1"
   # The packages of these programs restart them after a crash. Those of keepalived and nginx do not.
   case $1 in kubelet | containerd | etcd | haproxy) [ "$(property "$1" Restart)" != no ] || fact no-restart "$1" ;; esac
   for needed in $(property "$1" Requires,BindsTo); do

@@ -46,3 +46,17 @@ test.each([
     vip_on_host 192.0.2.10 192.0.2.11`;
   expect(execFileSync('sh', { input, encoding: 'utf8' })).toBe(`vip-present\t${expected}\n`);
 });
+
+test.each([
+  ['ExecStart=/opt/haproxy', true],
+  ['# RuntimeDirectory=own-lb', true],
+  ['RuntimeDirectory=other own-lb', false],
+  ['ExecStartPre=/bin/mkdir -p /run/own-lb', false],
+])("with %s in HAProxy's unit, a boot loses the folder of its socket: %s", (unit, isLost) => {
+  const input = `${FUNCTIONS}
+    ss() { echo 'u_str LISTEN 0 10 /run/own-lb/ctl.sock.7.tmp 1 * 0 users:(("haproxy",pid=8,fd=5))'; }
+    systemctl() { echo '${unit}'; }
+    socket_folders haproxy`;
+  const facts = execFileSync('sh', { input, encoding: 'utf8' });
+  expect(facts).toBe(isLost ? 'socket-folder\thaproxy\t/run/own-lb\n' : '');
+});

@@ -88,6 +88,13 @@ export const BOOT_DEFECT_BY_FACT_KIND: Readonly<
     remedy: `keep the file in /etc, and let ${program} use that`,
     severity: 'weakness',
   }),
+  'socket-folder': (host, unit, folder) => ({
+    id: 'file-not-kept',
+    what: `${unit} on ${host} has a socket in ${folder}, which a boot deletes`,
+    consequence: `${unit} does not start after the next boot, unless a program creates that folder first`,
+    proof: `neither tmpfiles.d nor the unit ${unit} names ${folder}`,
+    remedy: `add RuntimeDirectory=${folder.replace('/run/', '')} to the unit ${unit}`,
+  }),
   sysctl: (host, key, file) => ({
     id: 'sysctl-not-kept',
     what: `${key} is 1 on ${host} only until its next boot`,

@@ -125,7 +125,13 @@ function bootDefects(inspected: InspectedCluster): readonly Defect[] {
 }
 
 /** Facts of these kinds name a program or unit, and then one of its files. */
-const PROGRAM_FACT_KINDS: ReadonlySet<string> = new Set(['refused', 'volatile', 'changed', 'keys']);
+const PROGRAM_FACT_KINDS: ReadonlySet<string> = new Set([
+  'refused',
+  'volatile',
+  'socket-folder',
+  'changed',
+  'keys',
+]);
 
 function aboutFact(kind: string, first: string, second: string): NonNullable<Defect['about']> {
   if (PROGRAM_FACT_KINDS.has(kind)) return { programs: [first], text: second };
