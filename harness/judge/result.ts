@@ -12,7 +12,7 @@ import type { Evidence } from '../record/events.ts';
 import { EXIT_CODES, type ExitCode } from '../util/errors.ts';
 import { runTimestampSchema, durationMsSchema } from '../util/schema.ts';
 import { workloadResultFields, checkOutputSchema } from './bystanders/schema.ts';
-import { runCauseFields, scenarioCausesSchema } from './causes/schema.ts';
+import { runCauseFields, scenarioCauseFields } from './causes/schema.ts';
 import { watchResultFields } from './cluster-changes-schema.ts';
 import { designChangeResultSchema } from './design-change-schema.ts';
 import { failureResultsSchema } from './failure-schema.ts';
@@ -227,10 +227,7 @@ const scenarioResultSchema = readonlyObject({
   betterOrder: maintenanceAdviceListSchema,
   writes: writesSchema.optional().describe('write outcomes, compared with the stored records'),
   ...violationResultFields,
-  causes: scenarioCausesSchema.optional(),
-  causesWithinLimits: scenarioCausesSchema
-    .optional()
-    .describe('in a scenario that passed, the causes of failed requests that a setting would avoid'),
+  ...scenarioCauseFields,
   caveats: readonlyArray(z.string())
     .optional()
     .describe('how faults differed from the scenario: they began late, or were gentler than real ones'),

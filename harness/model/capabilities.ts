@@ -26,7 +26,7 @@ import {
 import type { VipElectionResult } from './election.ts';
 import { GUARD_STOP_DELAY_MS, whyGuardStopsKeepalived } from './guard.ts';
 import { quorumClauses, describeQuorum } from './quorum.ts';
-import { silentMembersInUse } from './silence.ts';
+import { describeSilentMemberUse } from './silence.ts';
 import {
   MAX_ETCD_CHECK_DELAY_MS,
   ETCD_CLIENT_TIMEOUT_MS,
@@ -126,13 +126,6 @@ export function apiOutcome(plane: ControlPlaneState): CapabilityOutcome {
           balancerDetectionTerms(plane, move.terms),
         );
   return createOutcome(answer, because, slowestTerms(move.terms, guards, notice));
-}
-
-function describeSilentMemberUse(plane: ControlPlaneState): readonly string[] {
-  const members = silentMembersInUse(plane)?.members.join(' and ');
-  return members === undefined
-    ? []
-    : [`apiservers keep sending some requests to the silent etcd member on ${members}`];
 }
 
 /** HAProxy checks its servers on every host all the time. nginx learns only from its clients, so a new holder begins after the takeover. */

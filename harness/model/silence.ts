@@ -48,6 +48,13 @@ export function silentMembersInUse(plane: ControlPlaneState): SilentMemberUse | 
   };
 }
 
+export function describeSilentMemberUse(plane: ControlPlaneState): readonly string[] {
+  const members = silentMembersInUse(plane)?.members.join(' and ');
+  return members === undefined
+    ? []
+    : [`apiservers keep sending some requests to the silent etcd member on ${members}`];
+}
+
 /**
  * Predicts how long a client waits that only notices a dead connection by its HTTP/2 ping. The probes give up a connection after one
  * timeout, so this prediction is no limit of a run.

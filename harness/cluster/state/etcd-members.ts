@@ -69,8 +69,8 @@ export async function findEtcdLeader(testbed: Testbed): Promise<string | undefin
     const isLeader = id !== undefined && id === header?.member_id;
     return isLeader || /^etcd_server_is_leader 1$/m.test(answer) ? plan.name : undefined;
   });
-  const noLeader = Promise.all(answers).then((names) => names.find((name) => name !== undefined));
-  return Promise.race(answers.map(async (answer) => (await answer) ?? noLeader).concat(noLeader));
+  const afterAll = Promise.all(answers).then((names) => names.find((name) => name !== undefined));
+  return Promise.race([afterAll, ...answers.map(async (answer) => (await answer) ?? afterAll)]);
 }
 
 /** Reads etcd client credentials from a member's host. Returns undefined if etcd does not use TLS or no host provides the files. */

@@ -42,10 +42,17 @@ const runCauseSchema = z
   })
   .readonly();
 
-export const scenarioCausesSchema = z
+const scenarioCausesSchema = z
   .array(scenarioCauseSchema)
   .readonly()
   .describe('causes that the journal proves, each for at least one violation; absent without any');
+
+export const scenarioCauseFields = {
+  causes: scenarioCausesSchema.optional(),
+  causesWithinLimits: scenarioCausesSchema
+    .optional()
+    .describe('in a scenario that passed, the causes of failed requests that a setting would avoid'),
+};
 
 export const runCauseFields = {
   causes: z

@@ -76,7 +76,6 @@ function scenarioResultWithoutCauses(
   const betterOrder = derive('The better order', () => adviseMaintenanceOrder(record)) ?? [];
   const writes = derive('The summary of writes', () => summarizeWrites(record));
   const findings = derive('The design findings', () => describeDesignWeaknesses(record)) ?? [];
-  const caveats = eventsOfType(record.events, 'note').flatMap(({ isCaveat, text }) => (isCaveat ? text : []));
 
   return {
     name: started.scenario,
@@ -97,8 +96,7 @@ function scenarioResultWithoutCauses(
     recoveredAtMs: eventsOfType(record.events, 'steady').findLast(({ when, ok }) => ok && when !== 'before')
       ?.atMs,
     recoveryWaitsMs: recoveryWaitsOf(record),
-    faults: faultResults(record),
-    ...(caveats.length > 0 && { caveats }),
+    ...faultFieldsOf(record),
     checks,
     load: summarizeBackgroundLoad(record),
     probes: probeResults(record),
@@ -115,6 +113,11 @@ function scenarioResultWithoutCauses(
     ...derive('The bystanders', () => workloadFieldsOf(record)),
     findings: [...differences, ...findings, ...watchMeasurementWarnings(record), ...skipped, ...errors],
   };
+}
+
+function faultFieldsOf(record: ScenarioRecord): Pick<ScenarioResult, 'faults' | 'caveats'> {
+  const caveats = eventsOfType(record.events, 'note').flatMap(({ isCaveat, text }) => (isCaveat ? text : []));
+  return { faults: faultResults(record), ...(caveats.length > 0 && { caveats }) };
 }
 
 function outageFieldsOf(

@@ -35,8 +35,8 @@ export const SAVED_VAR_ARCHIVE = '/saved-var.tar';
  * The file system has a journal, with which it recovers from a power cut. A restarted host waits until the kernel has unmounted it, because
  * mounting the file twice would destroy it.
  *
- * Write barriers are off, because data that has reached the device survives the host in the machine's memory, as in a battery-backed disk cache. With barriers,
- * each fsync of etcd would also wait for everything that pods have written.
+ * Write barriers are off, because data that has reached the device survives the host in the machine's memory, as in a battery-backed disk
+ * cache. With barriers, each fsync of etcd would also wait for everything that pods have written.
  */
 export const MOUNT_VAR_SCRIPT = `fill() {
   cp -a /var/. "$1/"

@@ -41,7 +41,7 @@ test('many short gaps weigh more than the longest of them', () => {
 });
 
 test('a check shows an exact value as such', () => {
-  const markdown = renderReportMarkdown(reportOfAll('power-off-vip-holder'));
+  const markdown = renderReportMarkdown(reportOfAll('power-off-master'));
   expect(markdown).toContain('| vip-held-once | **pass** | 0 ms |');
 });
 
