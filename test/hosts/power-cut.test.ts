@@ -9,6 +9,7 @@ import type { Power } from '../../harness/hosts/host.ts';
 import type { Testbed } from '../../harness/hosts/provider.ts';
 import { ContainersProvider } from '../../harness/lab/providers/containers/containers.ts';
 import { containerName, labelFilter } from '../../harness/lab/providers/containers/labels.ts';
+import { preparePowerCut } from '../../harness/lab/providers/containers/power-cut.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { waitFor } from '../../harness/util/wait.ts';
@@ -86,6 +87,15 @@ describe('a host in a container', () => {
       return length === 3 ? { done: true } : { missing: `${length} containers` };
     });
     await shell(`touch /var/file; ping -c1 -W5 ${lab.observer.address}`);
+  });
+
+  test('a cut that has begun switches even a frozen host off without holdfast', async () => {
+    const power = lab.power(TARGET);
+    await power.freeze();
+    const inspect = (name: string) => docker.getContainer(containerName(runId, name)).inspect();
+    const prepared = await preparePowerCut(docker, await inspect(TARGET), (await inspect('observer')).Image);
+    await prepared.cut();
+    await expect.poll(() => power.state(), { timeout: 30_000 }).toBe('off');
   });
 
   test.each([
