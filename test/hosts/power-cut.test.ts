@@ -37,6 +37,8 @@ describe('a host in a container', () => {
     const urls = '--listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://127.0.0.1:2379';
     await shell(`systemd-run --quiet etcd --data-dir /var/data ${urls} ${flags}`);
     await waitFor('etcd', LIMIT, async () => ({ done: await shell('etcdctl endpoint health') }));
+    // The first connection starts the observer's tunnel, which in a run is long since open.
+    (await lab.observer.dial(lab.host(TARGET).address, 2379)).destroy();
   }
 
   beforeAll(async () => {

@@ -6,6 +6,7 @@ import { faultByName } from '../../harness/faults/index.ts';
 import { resolveFaultParams } from '../../harness/faults/parameters.ts';
 import {
   armUndoScript,
+  beginInjectionScript,
   injectionMarkerPath,
   UNDO_SELF_TEST_SCRIPT,
   undoScriptPath,
@@ -136,9 +137,7 @@ describe('a host with IPv6, static routes and a queueing discipline of its own',
     await lab
       .host(TARGET)
       .upload(undoScriptPath('trial'), undoScript('trial', `${undo}\necho > /root/undone`));
-    await shell(
-      `rm -f /root/undone\n${armUndoScript('trial', 3_600_000)}\n: > ${injectionMarkerPath('trial')}`,
-    );
+    await shell(`rm -f /root/undone\n${armUndoScript('trial', 3_600_000)}\n${beginInjectionScript('trial')}`);
     const problems = 'systemd-analyze verify /etc/systemd/system/holdfast-undo.service 2>&1';
     expect(await shell(`${problems} | grep holdfast-undo || true`)).toBe('');
     await lab.power(TARGET).off();
