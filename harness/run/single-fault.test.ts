@@ -67,6 +67,8 @@ describe('a fault by hand', () => {
       'lab.ready',
       'fault.prepared',
       'fault.injected',
+      // The fake host accepts no connection, so its silence is not checked.
+      'note',
       'fault.evidence',
       'fault.remained',
       'step.started',
