@@ -5,6 +5,7 @@ import { basename, join } from 'node:path';
 import type { Cluster } from '../cluster/cluster.ts';
 import { type Host, shellQuote } from '../hosts/host.ts';
 import { podPatches } from '../lab/build/pod-patches.ts';
+import { syncDisks } from '../lab/build/sync-disks.ts';
 import { downloadNextRelease, requireValidUpgradePath } from '../lab/images/next-release.ts';
 import { releaseProfile } from '../lab/images/profiles/index.ts';
 import { releaseStoreFolder } from '../lab/images/release/index.ts';
@@ -159,6 +160,7 @@ async function copyNextRelease(hosts: readonly Host[], version: string, wanted?:
     await host.run(argv, { timeoutMs: UNPACK_TIMEOUT_MS });
   };
   await Promise.all(hosts.map(copy));
+  await syncDisks({ hosts });
   return next;
 }
 
