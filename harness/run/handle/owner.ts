@@ -75,7 +75,7 @@ export class LabOwner {
     const request = await resolveLabRequest(argument as LabRequest, note);
     for (const text of request.warnings) note(text);
     const see = (event: JournalEvent): void => {
-      if (event.type === 'fault.prepared') void this.#avoid(event.target.split(','));
+      if (event.type === 'fault.prepared') void this.#avoid(event.target.split(','), event.effect?.hostsDown);
     };
     const caller = withDefaultHooks({
       note,
@@ -170,8 +170,8 @@ export class LabOwner {
     return performing;
   }
 
-  async #avoid(hosts: readonly string[]): Promise<void> {
-    await this.#session?.avoid(hosts).catch((thrown: unknown) => this.#note(explainError(thrown)));
+  async #avoid(hosts: readonly string[], off?: readonly string[]): Promise<void> {
+    await this.#session?.avoid(hosts, off).catch((thrown: unknown) => this.#note(explainError(thrown)));
   }
 }
 

@@ -57,16 +57,17 @@ export class ServiceRelays {
 
   /**
    * Moves the routes to another node if they lead through one of these hosts. Open connections cannot move, so they are closed, unless the
-   * node has lost power: the client must then notice the silence by itself.
+   * node loses power: the client must then notice the silence by itself.
+   * @param off the hosts that the fault switches off
    */
-  avoid(hosts: ReadonlySet<string>): Promise<void> {
+  avoid(hosts: ReadonlySet<string>, off: readonly string[]): Promise<void> {
     return this.#change(async () => {
       const other = this.#nodes.find(({ name }) => !hosts.has(name));
       const former = this.#gateway?.name ?? '';
       if (!other || !hosts.has(former)) return;
       this.#gateway = other;
       await this.#route([...this.#addresses.values()]);
-      if ((await this.#cluster.testbed.power(former).state()) === 'off') return;
+      if (off.includes(former)) return;
       for (const relay of this.#relays.values()) relay.dropConnections();
     });
   }

@@ -49,9 +49,9 @@ export class LabSession {
   }
 
   /** Keeps the connections to Services away from these hosts until the scenario ends. */
-  avoid(hosts: readonly string[]): Promise<void> {
+  avoid(hosts: readonly string[], off: readonly string[] = []): Promise<void> {
     for (const host of hosts) this.#hit.add(host);
-    return this.services.avoid(this.#hit);
+    return this.services.avoid(this.#hit, off);
   }
 
   /** @throws the reason of the signal, or an error that must end the run */
