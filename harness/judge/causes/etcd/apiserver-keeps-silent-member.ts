@@ -15,6 +15,7 @@ import {
   failedSampleShare,
   faultsDuring,
   injectionStep,
+  targetsHost,
 } from '../cause.ts';
 
 export const apiserverKeepsSilentMember: Cause = {
@@ -35,7 +36,7 @@ function proveForFault(record: ScenarioRecord, fault: InjectedFault): CauseProof
   const effects = faultsDuring(record, fault.injected).flatMap(({ effect }) => effect ?? []);
   const plane = controlPlaneUnderEffects(recordedCluster(record), effects);
   const use = silentMembersInUse(plane);
-  if (!use?.members.some((member) => fault.prepared.target.split(',').includes(member))) return undefined;
+  if (!use?.members.some((member) => targetsHost(fault, member))) return undefined;
   const { fromMs, toMs } = fault.injected;
   const untilMs = Math.min(toMs + ETCD_CLIENT_TIMEOUT_MS, fault.healingMs ?? Infinity);
   const failuresOf = (
