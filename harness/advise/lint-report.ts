@@ -8,7 +8,7 @@ import {
 } from '../lint/losses.ts';
 import { WORKLOAD_ON_ONE_NODE_ID, workloadsReadyOnOneNode } from '../lint/cluster/applications.ts';
 import { applyRules, LINT_RULES } from '../lint/index.ts';
-import { FAILOVER_NOT_CHECKED_ID } from '../lint/removal/obstacle.ts';
+import { ADMISSION_NOT_CHECKED_ID, FAILOVER_NOT_CHECKED_ID } from '../lint/removal/obstacle.ts';
 import { downHosts } from '../domain/down-hosts.ts';
 import {
   type AcceptedFinding,
@@ -108,7 +108,7 @@ export function withUnmatchedAcceptances(
   const accepted = reports.flatMap(({ findings }) => findings.filter((one) => one.accepted !== undefined));
   // These acceptances always count as used, because they depend on where pods run today and on the hosts that --without names.
   const isMatched = (entry: AcceptedFinding): boolean =>
-    [WORKLOAD_ON_ONE_NODE_ID, FAILOVER_NOT_CHECKED_ID].includes(entry.id) ||
+    [WORKLOAD_ON_ONE_NODE_ID, FAILOVER_NOT_CHECKED_ID, ADMISSION_NOT_CHECKED_ID].includes(entry.id) ||
     // A skipped rule might have reported the accepted finding.
     reports.some(({ skippedRules }) => skippedRules?.includes(entry.id)) ||
     accepted.some((one) =>

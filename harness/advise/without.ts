@@ -1,6 +1,7 @@
 // Implements `holdfast lint --without`: reads a running cluster, and waits for the heartbeats that the answer depends on. The cluster is
 // not modified.
 import { NodesByAddress } from '../cluster/pods/addresses.ts';
+import { checkAdmission } from '../cluster/pods/admission/check.ts';
 import { readRoutes } from '../cluster/pods/routes.ts';
 import { listenForHeartbeats } from '../cluster/pods/heartbeats.ts';
 import { applyRules } from '../lint/index.ts';
@@ -49,7 +50,8 @@ export async function lintWithout(
     const routes = api
       ? await readRoutes(api, new NodesByAddress(valueIfRead(state.nodes) ?? []))
       : { unread: 'Services: holdfast could not log in to the API' };
-    const found = { ...state, routes };
+    const pods = valueIfRead(state.pods);
+    const found = { ...state, routes, ...(api && pods && { pods: await checkAdmission(api, pods, hosts) }) };
     const question = { hosts, drain: request.drain === true, applied: applyRules(found), accept };
     for (;;) {
       const snapshot = heartbeatsNow ? { ...found, heartbeats: await heartbeatsNow() } : found;

@@ -10,6 +10,8 @@ export interface RequiredPermission {
   /** The resource, including any subresource, such as pods/log. */
   readonly resource: string;
   readonly group?: string;
+  /** By default, the permission must hold in all namespaces. */
+  readonly namespace?: string;
 }
 
 const NAMESPACE_PERMISSIONS: readonly RequiredPermission[] = ['create', 'get', 'list', 'patch', 'delete'].map(
@@ -44,12 +46,19 @@ export async function requirePermissions(
 
 export async function hasPermission(
   api: KubeApi,
-  { verb, resource: path, group = '' }: RequiredPermission,
+  { verb, resource: path, group = '', namespace }: RequiredPermission,
 ): Promise<boolean> {
   const [resource = '', subresource] = path.split('/');
-  // The permission is checked cluster-wide, because holdfast's namespace does not exist yet.
   const body = {
-    spec: { resourceAttributes: { verb, resource, group, ...(subresource && { subresource }) } },
+    spec: {
+      resourceAttributes: {
+        verb,
+        resource,
+        group,
+        ...(subresource && { subresource }),
+        ...(namespace && { namespace }),
+      },
+    },
   };
   const { status } = await callTypedApi(api, ({ authorization }) =>
     authorization.createSelfSubjectAccessReview({ body }),

@@ -38,6 +38,17 @@ const WEBHOOK_PERMISSIONS = listPermissions(
   'discovery.k8s.io/endpointslices',
   'namespaces',
 );
+/** `lint --without` reads these to find out whether the API would admit new pods. */
+const ADMISSION_PERMISSIONS = listPermissions(
+  'apps/replicasets',
+  'limitranges',
+  'resourcequotas',
+  'serviceaccounts',
+  'scheduling.k8s.io/priorityclasses',
+  'node.k8s.io/runtimeclasses',
+  'admissionregistration.k8s.io/validatingadmissionpolicies',
+  'admissionregistration.k8s.io/validatingadmissionpolicybindings',
+);
 
 export const SECTION_ACCESS: Readonly<
   Record<
@@ -105,6 +116,7 @@ export const SECTION_ACCESS: Readonly<
       ...WEBHOOK_PERMISSIONS,
       ...listPermissions('nodes', 'pods', 'persistentvolumes', 'apps/deployments', 'apps/statefulsets'),
       ...listPermissions('policy/poddisruptionbudgets', 'services'),
+      ...ADMISSION_PERMISSIONS,
     ],
   },
   hosts: { from: ['hosts'] },

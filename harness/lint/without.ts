@@ -4,6 +4,7 @@ import { type SnapshotWithDesign, valueIfRead, isUnread } from '../domain/snapsh
 import { formatNameList } from '../util/text.ts';
 import { predictPodRecovery } from '../model/impact.ts';
 import { predictWorkloadLosses, type WorkloadLoss } from '../model/pods/workloads.ts';
+import { describeUncheckedAdmission, setAsideAdmissionDoubts } from './removal/admission.ts';
 import {
   assessClusterImpact,
   type HostRemovalQuestion,
@@ -41,7 +42,7 @@ export interface HostRemovalReport {
   readonly down: readonly string[];
   /** The reasons why holdfast cannot answer "yes" with certainty. */
   readonly unknown: readonly string[];
-  /** What the API does not show, so that even a "yes" does not cover it. */
+  /** What the API does not show or was not asked, so that even a "yes" does not cover it. */
   readonly notChecked: readonly string[];
 }
 
@@ -56,7 +57,11 @@ export function assessHostRemoval(
 ): HostRemovalReport {
   const { hosts, drain } = question;
   const { down } = classifyOtherHosts(snapshot, hosts);
-  const { moved, workloads, notes, ...ofPods } = assessPods(snapshot, question, down);
+  const { moved, workloads, notes, ...ofPods } = assessPods(
+    setAsideAdmissionDoubts(snapshot, question.accept),
+    question,
+    down,
+  );
   const { costs, keepsQuorum, failover, failoverMs, ...ofCluster } = assessClusterImpact(
     moved,
     question,
@@ -90,11 +95,11 @@ export function assessHostRemoval(
     notes,
     down,
     unknown: [...new Set(unknown)],
-    notChecked: describeUnseen(snapshot, { isDrain: drain, affectsControlPlane }),
+    notChecked: [...describeUnseen(snapshot, { isDrain: drain, affectsControlPlane }), ...ofPods.notChecked],
   };
 }
 
-interface PodAssessment extends DrainAssessment, Pick<HostRemovalReport, 'workloads'> {
+interface PodAssessment extends DrainAssessment, Pick<HostRemovalReport, 'workloads' | 'notChecked'> {
   /** The snapshot at the moment when the hosts go down. */
   readonly moved: SnapshotWithDesign;
 }
@@ -105,7 +110,7 @@ function assessPods(
   down: readonly string[],
 ): PodAssessment {
   const recovery = predictPodRecovery(withHostsAssumedDown(snapshot, down), [{ hostsDown: hosts }]);
-  if (!recovery) return { moved: snapshot, workloads: [], obstacles: [], notes: [] };
+  if (!recovery) return { moved: snapshot, workloads: [], obstacles: [], notes: [], notChecked: [] };
   const context = { services: valueIfRead(snapshot.routes)?.services ?? [], accept, hosts, down };
   const { obstacles, notes } = drain
     ? assessDrain(recovery, context)
@@ -115,7 +120,13 @@ function assessPods(
     const accepted = reasons.get(one.name);
     return accepted === undefined ? one : { ...one, accepted };
   });
-  return { moved: drain ? withoutMovingAddOns(snapshot, recovery) : snapshot, workloads, obstacles, notes };
+  return {
+    moved: drain ? withoutMovingAddOns(snapshot, recovery) : snapshot,
+    workloads,
+    obstacles,
+    notes,
+    notChecked: describeUncheckedAdmission(recovery),
+  };
 }
 
 /** Whether the answer can still change when more heartbeats arrive. */

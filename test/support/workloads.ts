@@ -25,7 +25,7 @@ export const node = (name: string): PodNode => ({
   isCordoned: false,
 });
 
-export interface App extends Partial<PodSpec>, Pick<PodFacts, 'volumes'> {
+export interface App extends Partial<PodSpec>, Pick<PodFacts, 'volumes' | 'admission'> {
   /** The node of each pod, such as "w-1 w-2!". A pod with "!" is not ready, and a pod with "!!" has not been for long. */
   readonly on: string;
   readonly kind?: string;
@@ -44,7 +44,10 @@ export function podsOf(apps: Readonly<Record<string, App>>, more: Partial<Cluste
     ...own,
   }));
   const workloads = Object.entries(apps).map(
-    ([app, { on, kind = 'Deployment', wanted = on.split(' ').length, volumes }], spec): WorkloadFacts => ({
+    (
+      [app, { on, kind = 'Deployment', wanted = on.split(' ').length, volumes, admission }],
+      spec,
+    ): WorkloadFacts => ({
       kind,
       name: `shop/${app}`,
       wanted,
@@ -54,6 +57,7 @@ export function podsOf(apps: Readonly<Record<string, App>>, more: Partial<Cluste
         isReady: !host.endsWith('!'),
         ...(host.endsWith('!!') && { isLongUnready: true }),
         spec,
+        admission: admission ?? { outcome: 'admitted' },
         ...(volumes && { volumes }),
       })),
     }),

@@ -29,6 +29,8 @@ const CLUSTER = [
   ]),
   `apiVersion: v1, kind: Endpoints, metadata: {name: kubernetes, namespace: default},
     subsets: [{addresses: [{ip: ${HOST}}, {ip: 192.0.2.12}], ports: [{port: ${PORT}}]}]`,
+  `apiVersion: v1, kind: Pod, spec: {nodeName: cp-0, containers: [{name: a, image: a}]}, metadata: {name: web, namespace: kube-public,
+    ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: web, uid: web, controller: true}]}`,
   'apiVersion: v1, kind: ServiceAccount, metadata: {name: default, namespace: kube-public}',
   `apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: policy}, webhooks: [{
     name: policy.example.test, sideEffects: None, admissionReviewVersions: [v1], clientConfig: {service: {namespace: default, name: policy}},
@@ -95,8 +97,24 @@ test('the first role is enough for watch', async () => {
   expect(text).not.toMatch(/not recorded|not all bystanders|HTTP 403/);
 });
 
+/** lint --without reads the rules of admission if it may not send a dry run, and the template of a pod if it may. */
+async function askAboutAdmission(): Promise<void> {
+  const asAdmin = (words: string): string => kubectl(stored(configOf(TOKEN)), words);
+  const ask = (): Promise<unknown> =>
+    startHoldfast(`${FOLDER}/state`, 'lint', '--kubeconfig', stored(configOf('both')), '--without', 'cp-0')
+      .ended;
+  asAdmin(
+    'patch pod web --namespace=kube-public --subresource=status --patch={"status":{"conditions":[{"type":"Ready","status":"True"}]}}',
+  );
+  await ask();
+  asAdmin('create clusterrole dry-run --verb=create --resource=pods');
+  asAdmin('create clusterrolebinding dry-run --clusterrole=dry-run --user=both');
+  await ask();
+}
+
 test('every right is used', async () => {
   await lintAs('both');
+  await askAboutAdmission();
   await watch(configOf('both'), ['--for', '3s']);
   const used = readFileSync(AUDIT, 'utf8')
     .trim()

@@ -14,7 +14,6 @@ const PORT = 7004;
 /** Short times, so that a loss plays out within a minute. */
 export const GRACE_S = 20;
 const FLAGS = [
-  '--disable-admission-plugins=ServiceAccount',
   '--enable-aggregator-routing',
   '--default-unreachable-toleration-seconds=6',
   '--service-cluster-ip-range=10.96.0.0/16',
@@ -22,17 +21,29 @@ const FLAGS = [
 
 export interface ControlPlane {
   readonly api: KubeClient;
+  readonly url: string;
   readonly kubeconfig: string;
   readonly startControllers: () => void;
   readonly stop: () => Promise<void>;
 }
 
+interface ControlPlaneOptions {
+  /** Further users, who log in with their names as tokens. */
+  readonly users?: readonly string[];
+  /** Whether a pod needs its service account, as it does on a real cluster. */
+  readonly checksServiceAccounts?: true;
+}
+
 /** @param fill writes to etcd before the apiserver starts */
-export async function startControlPlane(fill?: () => Promise<void>): Promise<ControlPlane> {
+export async function startControlPlane(
+  fill?: () => Promise<void>,
+  { users = [], checksServiceAccounts }: ControlPlaneOptions = {},
+): Promise<ControlPlane> {
   rmSync(`${FOLDER}/etcd`, { recursive: true, force: true });
   const running: Running[] = [startEtcd()];
   await fill?.();
-  running.push(await startApiserver(PORT, [], ...FLAGS));
+  const plugins = checksServiceAccounts ? [] : ['--disable-admission-plugins=ServiceAccount'];
+  running.push(await startApiserver(PORT, users, ...FLAGS, ...plugins));
   const url = `https://127.0.0.1:${PORT}`;
   const kubeconfig = stored(kubeconfigText(url, `token: ${TOKEN}`));
   const client = { headers: { authorization: `Bearer ${TOKEN}` } };
@@ -57,6 +68,7 @@ export async function startControlPlane(fill?: () => Promise<void>): Promise<Con
   ];
   return {
     api,
+    url,
     kubeconfig,
     startControllers: () =>
       running.push(
@@ -70,12 +82,12 @@ export async function startControlPlane(fill?: () => Promise<void>): Promise<Con
   };
 }
 
-/** It allows everything. The apiserver calls it only while the Service hook of a namespace has a ready pod. */
+/** It allows everything, except on the path /deny. The apiserver calls it only while the Service hook of a namespace has a ready pod. */
 export async function startWebhook(
   namespaces: readonly string[],
 ): Promise<Backend & { readonly close: () => void }> {
   const names = namespaces.map((name) => `DNS:hook.${name}.svc`).join();
-  const request = `req -x509 -newkey rsa:2048 -nodes -subj /CN=hook -addext subjectAltName=${names} -keyout -`;
+  const request = `req -x509 -newkey rsa:2048 -nodes -subj /CN=hook -addext subjectAltName=${names},IP:127.0.0.1 -keyout -`;
   const pem = execFileSync('openssl', request.split(' '), { stdio: 'pipe' });
   const server = createServer({ key: pem, cert: pem }, (incoming, response) => {
     void json(incoming).then((body) => {
@@ -85,7 +97,8 @@ export async function startWebhook(
         request: asked,
       } = body as { apiVersion: string; kind: string; request: { uid: string } };
       response.setHeader('content-type', 'application/json');
-      response.end(JSON.stringify({ apiVersion, kind, response: { uid: asked.uid, allowed: true } }));
+      const allowed = !incoming.url?.startsWith('/deny');
+      response.end(JSON.stringify({ apiVersion, kind, response: { uid: asked.uid, allowed } }));
     });
   });
   await once(server.listen(0), 'listening');

@@ -6,6 +6,7 @@ import {
 } from '../../model/pods/loss-texts.ts';
 import { isWorkloadStopped, type WorkloadLoss } from '../../model/pods/workloads.ts';
 import {
+  ADMISSION_NOT_CHECKED_ID,
   describeObstacle,
   isOpenObstacle,
   type RemovalObstacle,
@@ -19,6 +20,7 @@ import { pluralize, formatNameList } from '../../util/text.ts';
 import { alignColumns } from '../terminal/outputs.ts';
 
 const MAX_ROWS = 30;
+const ADMISSION_HINT = `To go on although the API may refuse new pods, accept ${ADMISSION_NOT_CHECKED_ID} in holdfast.yaml (docs/without.md).`;
 
 type Row = readonly string[];
 
@@ -26,6 +28,7 @@ type Row = readonly string[];
 const PROBLEM_CLAUSES: Readonly<Record<RemovalProblem, (places: readonly string[]) => string>> = {
   stops: ({ length }) => `${pluralize(length, 'workload')} ${length === 1 ? 'stops' : 'stop'} serving`,
   'no-room': ({ length }) => `the other nodes have no room for ${pluralize(length, 'workload')}`,
+  'not-admitted': ({ length }) => `the API refuses the new pods of ${pluralize(length, 'workload')}`,
   'below-budget': ({ length }) => `too few pods are left for ${pluralize(length, 'disruption budget')}`,
   'blocks-drain': () => 'the drain would not end',
   'no-endpoint': ({ length }) => `no endpoint is left for ${pluralize(length, 'Service')}`,
@@ -43,6 +46,7 @@ export function renderLintWithoutReport(report: HostRemovalReport): string {
       ? [`Counted as down: ${formatNameList(down)}, which ${down.length === 1 ? 'is' : 'are'} not reporting.`]
       : []),
     ...unknown.filter((text) => !shown.has(text)).map((text) => `Unknown: ${text}`),
+    ...(obstacles.some(({ id }) => id === ADMISSION_NOT_CHECKED_ID) ? [ADMISSION_HINT] : []),
     ...uncheckedFailoverLines(obstacles.filter(({ problem }) => problem === 'not-checked')),
     ...notChecked.map((text) => `Not checked: ${text}`),
   ];
@@ -78,7 +82,8 @@ function suddenLossRow(loss: ReportedWorkloadLoss, hosts: number): Row {
 }
 
 function describeOutage(loss: WorkloadLoss, hosts: number): string {
-  return describeWorkloadOutage(loss, hosts === 1 ? 'it returns' : 'they return');
+  const returned = hosts === 1 ? 'it returns' : 'they return';
+  return describeWorkloadOutage(loss, loss.isRefused ? 'its pods are admitted' : returned);
 }
 
 function describeLossReason(loss: WorkloadLoss): string {

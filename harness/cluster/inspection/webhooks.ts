@@ -135,7 +135,7 @@ async function describeBlockedPods(
     .map((namespace) => `pods in ${namespace}${namespace === ownNamespace ? ', its own namespace' : ''}`);
 }
 
-function interceptsPodCreation(webhook: AdmissionWebhook): boolean {
+export function interceptsPodCreation(webhook: Pick<AdmissionWebhook, 'rules'>): boolean {
   return hasMatchingRule(webhook, { group: '', resource: 'pods', operations: ['CREATE'] });
 }
 
@@ -149,7 +149,7 @@ function interceptsLeaseUpdates(webhook: AdmissionWebhook): boolean {
 }
 
 export function hasMatchingRule(
-  { rules = [] }: AdmissionWebhook,
+  { rules = [] }: Pick<AdmissionWebhook, 'rules'>,
   { group, resource, operations }: { group: string; resource: string; operations: readonly string[] },
 ): boolean {
   const has = (values: readonly string[] = [], ...wanted: readonly string[]): boolean =>

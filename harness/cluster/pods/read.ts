@@ -84,7 +84,7 @@ async function readClusterPods(api: KubeApi, nodes: readonly k8s.V1Node[]): Prom
   );
   const [pods, templates, volumes, webhooks, budgets] = await Promise.all([
     listObjectsAtPath(api, UNFINISHED_PODS_PATH, (pod: k8s.V1Pod) =>
-      toListedPod(pod, indexOf(schedulingSpecOf(pod)), byAddress),
+      toListedPod(pod, indexOf({ ...schedulingSpecOf(pod), references: referencesOf(pod) }), byAddress),
     ),
     readPodTemplates(api),
     parts.read('volumes', () => readVolumes(api, nodes, byAddress), 'list persistentvolumes'),
@@ -142,11 +142,21 @@ function toListedPod(pod: k8s.V1Pod, specIndex: number, byAddress: NodesByAddres
       ...(status?.phase === 'Pending' && { isPending: true }),
       ...(!isReady && !isRecent(pod) && { isLongUnready: true }),
       spec: specIndex,
+      createdMs: new Date(metadata.creationTimestamp ?? 0).getTime(),
       ...(volumes.length > 0 && { volumes }),
     },
     claims: (spec.volumes ?? []).flatMap(({ persistentVolumeClaim: one }) =>
       one ? `${namespace}/${one.claimName}` : [],
     ),
+  };
+}
+
+function referencesOf({ metadata, spec }: k8s.V1Pod): Readonly<Record<string, string>> {
+  const { serviceAccountName, priorityClassName, runtimeClassName } = spec ?? {};
+  return {
+    ...(serviceAccountName && { ServiceAccount: `${metadata?.namespace ?? ''}/${serviceAccountName}` }),
+    ...(priorityClassName && { PriorityClass: priorityClassName }),
+    ...(runtimeClassName && { RuntimeClass: runtimeClassName }),
   };
 }
 

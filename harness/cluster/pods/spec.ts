@@ -12,7 +12,7 @@ const DECIMAL_SUFFIXES = 'n u m  k M G T P E'.split(' ');
 const BINARY_SUFFIXES = ' Ki Mi Gi Ti Pi Ei'.split(' ');
 
 /** Parses a Kubernetes quantity such as "500m", "1536Mi" or "12e6". */
-function parseQuantity(text: string): number {
+export function parseQuantity(text: string): number {
   const [, number, suffix = ''] = /^([\d.]+(?:[eE][-+]?\d+)?)(\D*)$/.exec(text) ?? [];
   const factor = suffix.endsWith('i')
     ? 1024 ** BINARY_SUFFIXES.indexOf(suffix)

@@ -70,7 +70,23 @@ export interface PodFacts {
   readonly spec: number;
   /** The volumes that keep data beyond the life of the pod. */
   readonly volumes?: readonly PodVolume[];
+  /** When the pod was created, in milliseconds since 1970. Absent in older journals. */
+  readonly createdMs?: number;
+  /** Only `lint --without` finds this out, and only for the pods on the hosts in its question. */
+  readonly admission?: PodAdmission;
 }
+
+/**
+ * Whether the API admits the replacement of a pod. `admitted` and `refused` are answers of the apiserver. Without such an answer, the
+ * outcome is `doubtful` if there is a reason to expect a refusal, and `unchecked` otherwise.
+ */
+export type PodAdmission =
+  | {
+      readonly outcome: 'admitted';
+      /** Set if a quota has room for the replacement only after the pod has terminated. */
+      readonly needsFreedQuota?: true;
+    }
+  | { readonly outcome: 'refused' | 'doubtful' | 'unchecked'; readonly because: string };
 
 export interface PodVolume extends Pick<NodeConstraints, 'nodeTerms'> {
   /** Set if no other node can use the volume until this pod has terminated. */
@@ -122,6 +138,8 @@ export interface PodSpec extends Omit<NodeConstraints, 'nodeName'> {
   readonly delayMs: number;
   /** The reason why holdfast cannot predict where the pod would run, such as "it uses the scheduler volcano". */
   readonly unsupported?: string | undefined;
+  /** The objects without which the API admits no such pod, by their kind, such as `{ ServiceAccount: 'shop/web' }`. */
+  readonly references?: Readonly<Record<string, string>>;
 }
 
 /** An admission webhook that runs in the cluster and must respond before pods can be created. */
@@ -173,6 +191,22 @@ export const CORDON_TAINT: Taint = { key: 'node.kubernetes.io/unschedulable', ef
 /** Whether each pod of this owner kind belongs to one fixed node. Longhorn runs an InstanceManager on every node. */
 export function isPerNodeKind(kind: string): boolean {
   return ['DaemonSet', 'Node', 'InstanceManager'].includes(kind);
+}
+
+/** Whether Kubernetes itself replaces the long-running pods of this owner kind, from a pod template. */
+export function isTemplatedKind(kind: string): boolean {
+  return ['Deployment', 'ReplicaSet', 'ReplicationController', 'StatefulSet'].includes(kind);
+}
+
+export function mapPods(
+  cluster: ClusterPods,
+  change: (pod: PodFacts, workload: WorkloadFacts) => PodFacts,
+): ClusterPods {
+  const workloads = cluster.workloads.map((one) => ({
+    ...one,
+    pods: one.pods.map((pod) => change(pod, one)),
+  }));
+  return { ...cluster, workloads };
 }
 
 export function isPodServing({ isReady, isEnding }: PodFacts): boolean {

@@ -16,6 +16,7 @@ import { type AffectedWorkload, affectedWorkloads, isWorkloadStopped } from '../
 import { pluralize } from '../../util/text.ts';
 import { WORKLOAD_ON_ONE_NODE_ID } from '../cluster/applications.ts';
 import { BUDGET_BLOCKS_DRAIN_ID } from '../cluster/workloads.ts';
+import { admissionObstacle } from './admission.ts';
 import { acceptable, acceptedReason, type RemovalObstacle } from './obstacle.ts';
 import {
   addressObstacles,
@@ -52,8 +53,12 @@ export function assessDrain(recovery: PodRecovery, context: DrainContext): Drain
       ...podObstacles(recovery, context.hosts),
       ...recovery.budgets.flatMap((one) => budgetObstacle(one, recovery, accept) ?? []),
       ...affected.flatMap((one) => {
-        const obstacle = workloadObstacle(one, recovery);
-        return obstacle ? acceptable(obstacle, WORKLOAD_ON_ONE_NODE_ID, accept) : [];
+        const [obstacle, admission] = [workloadObstacle(one, recovery), admissionObstacle(one, accept)];
+        const isRepeated = admission !== undefined && obstacle?.because.endsWith(admission.because);
+        return [
+          ...(obstacle && !isRepeated ? [acceptable(obstacle, WORKLOAD_ON_ONE_NODE_ID, accept)] : []),
+          ...(admission ? [admission] : []),
+        ];
       }),
       ...services.flatMap(({ obstacle }) => obstacle ?? []),
       ...addressObstacles(recovery, context),

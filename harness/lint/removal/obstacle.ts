@@ -3,10 +3,13 @@ import { type AcceptedFinding, isAcceptedBy } from '../../domain/finding.ts';
 
 /** Only `lint --without` knows this id. It accepts that a control-plane node goes down without the checks that need more access. */
 export const FAILOVER_NOT_CHECKED_ID = 'failover-not-checked';
+/** Only `lint --without` knows this id. It accepts a doubt whether the API admits the new pods of a workload, but not a refusal. */
+export const ADMISSION_NOT_CHECKED_ID = 'admission-not-checked';
 
 export type RemovalProblem =
   | 'stops'
   | 'no-room'
+  | 'not-admitted'
   | 'below-budget'
   | 'blocks-drain'
   | 'no-endpoint'

@@ -198,8 +198,12 @@ class ReschedulingSimulation {
   /** @returns whether the pod's replacement was placed on a node */
   #place(one: DisplacedPod, atMs: number): boolean {
     const { pod, spec, volumes = [] } = one;
+    if (pod.admission?.outcome === 'refused') {
+      this.#replacements.set(pod, { because: pod.admission.because });
+      return false;
+    }
     const admission = this.#predictAdmission(spec, atMs);
-    const doubt = this.#uncertaintyAbout(one) ?? admission.doubt;
+    const doubt = this.#uncertaintyAbout(one) ?? admission.doubt ?? admissionCaveat(one);
     if (admission.because !== undefined) {
       this.#replacements.set(pod, admission);
       return false;
@@ -295,6 +299,13 @@ function isZonalVolume({ nodeTerms = [] }: PodVolume): boolean {
   return nodeTerms.some(({ matchExpressions = [] }) =>
     matchExpressions.some(({ key }) => key.endsWith('zone')),
   );
+}
+
+function admissionCaveat({ pod: { admission }, isDrained }: DisplacedPod): string | undefined {
+  if (admission?.outcome === 'doubtful') return admission.because;
+  return admission?.outcome === 'admitted' && admission.needsFreedQuota && !isDrained
+    ? 'its quota is full while the pod on the dead node counts'
+    : undefined;
 }
 
 function customControllerCaveat(workload: WorkloadFacts): string | undefined {

@@ -41,6 +41,8 @@ export interface WorkloadLoss {
   readonly budget?: string;
   /** Set if the workload's new pods may preempt pods of other workloads. */
   readonly preempts?: true;
+  /** Set if the API refuses its new pods, so that it does not recover when the nodes return either. */
+  readonly isRefused?: true;
 }
 
 export interface AffectedWorkload extends Pick<
@@ -139,6 +141,7 @@ export function predictWorkloadLosses(recovery: PodRecovery): readonly WorkloadL
           ...(drained.because !== undefined && { because: drained.because }),
         },
         ...(found.preempts && { preempts: true }),
+        ...(hit.some(({ admission }) => admission?.outcome === 'refused') && { isRefused: true }),
       };
     })
     .sort(compareWorstLossFirst);

@@ -5,7 +5,7 @@ import { LocatedYaml } from '../../config/located-yaml.ts';
 import { readUserFile } from '../../config/user-file.ts';
 import { isMapping } from '../../config/yaml-documents.ts';
 import { LINT_RULES } from '../../lint/index.ts';
-import { FAILOVER_NOT_CHECKED_ID } from '../../lint/removal/obstacle.ts';
+import { ADMISSION_NOT_CHECKED_ID, FAILOVER_NOT_CHECKED_ID } from '../../lint/removal/obstacle.ts';
 import type { AcceptedFinding } from '../../domain/finding.ts';
 import type { AcceptedWeakness } from '../../domain/weakness.ts';
 import { UsageError } from '../../util/errors.ts';
@@ -45,7 +45,7 @@ function loadAcceptEntries(path = findSettingsFile()): AcceptEntries | undefined
     throw file.unusable([{ path: [misspelt], text: 'unknown key; did you mean accept?' }]);
   if (!keys.includes('accept')) return undefined;
   const { accept } = file.parse(z.object({ accept: acceptSchema }));
-  const ids = [...LINT_RULES.keys(), FAILOVER_NOT_CHECKED_ID];
+  const ids = [...LINT_RULES.keys(), FAILOVER_NOT_CHECKED_ID, ADMISSION_NOT_CHECKED_ID];
   const problems = accept.flatMap((entry, index) => {
     if (!('id' in entry) || ids.includes(entry.id)) return [];
     const { id } = entry;
