@@ -33,6 +33,7 @@ export async function requirePermissions(
   rights: readonly RequiredPermission[],
   otherwise = `leave out ${what}`,
 ): Promise<void> {
+  // The permissions are checked cluster-wide, because holdfast's namespace does not exist yet.
   const missing = await filterAsync(
     [...NAMESPACE_PERMISSIONS, ...rights],
     async (right) => !(await hasPermission(api, right)),
