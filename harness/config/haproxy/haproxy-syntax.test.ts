@@ -16,7 +16,9 @@ describe('tokenizeHaproxyLine', () => {
 
   test('expands variables between double quotes only', () => {
     const environment = new Map([['LIST', '1 2 3']]);
-    expect(tokenizeHaproxyLine('"$LIST" "${LIST[*]}" "${NONE-a b}" $LIST \'$LIST\'', environment)).toEqual({
+    expect(
+      tokenizeHaproxyLine('"$LIST" "${LIST[*]}" "${NONE-a b}" $LIST \'$LIST\'', environment),
+    ).toMatchObject({
       words: ['1 2 3', '1', '2', '3', 'a b', '$LIST', '$LIST'],
       unknown: [],
       isOpen: false,
@@ -40,7 +42,7 @@ describe('tokenizeHaproxyLine', () => {
     fc.assert(
       fc.property(fc.array(word), fc.constantFrom(' ', '\t', '   '), (words, space) => {
         const line = words.map(({ text, style }) => style(text)).join(space);
-        expect(tokenizeHaproxyLine(line)).toEqual({
+        expect(tokenizeHaproxyLine(line)).toMatchObject({
           words: words.map(({ text }) => text),
           unknown: [],
           isOpen: false,

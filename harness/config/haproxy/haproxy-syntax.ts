@@ -144,6 +144,8 @@ interface TokenizedLine {
   /** The variables that have no value. Their references are left in the words. */
   readonly unknown: readonly string[];
   readonly isOpen: boolean;
+  /** The offsets of each word as it is written, with its quotes. A variable that expands to several words has one span. */
+  readonly spans: readonly { readonly start: number; readonly end: number }[];
 }
 
 /** Matches the next token of a line: an escape, a variable, a quote, a comment sign, whitespace, or a run of other characters. */
@@ -161,6 +163,7 @@ const ESCAPE_SEQUENCES = new Map([
 export function tokenizeHaproxyLine(line: string, environment: HaproxyVariables = new Map()): TokenizedLine {
   const words: string[] = [];
   const unknown: string[] = [];
+  const spans: { start: number; end: number }[] = [];
   let word: string | undefined;
   let quote = '';
   let rest = line;
@@ -172,6 +175,9 @@ export function tokenizeHaproxyLine(line: string, environment: HaproxyVariables 
   while (rest !== '' && length + (word?.length ?? 0) <= MAX_LINE_LENGTH) {
     const found = (quote === "'" ? SINGLE_QUOTED_TOKEN_PATTERN : LINE_TOKEN_PATTERN).exec(rest);
     const [token, groups = {}] = [found?.[0] ?? rest, found?.groups];
+    const start = line.length - rest.length;
+    if (quote !== '' || (token !== '#' && token.trim() !== ''))
+      spans.push({ start, ...(word !== undefined && spans.pop()), end: start + token.length });
     rest = rest.slice(token.length);
     if (token === quote) quote = '';
     else if (quote === '' && /^["']$/.test(token)) {
@@ -195,7 +201,7 @@ export function tokenizeHaproxyLine(line: string, environment: HaproxyVariables 
     } else word = (word ?? '') + (quote === "'" ? token : unescapeToken(token, quote));
   }
   if (word !== undefined) words.push(word);
-  return { words, unknown, isOpen: quote !== '' };
+  return { words, unknown, isOpen: quote !== '', spans };
 }
 
 function resolveVariable(

@@ -30,7 +30,7 @@ const KEYWORD_LISTS_BY_BLOCK = {
   global_defs:
     'enable_script_security router_id script_user vrrp_garp_master_refresh vrrp_strict vrrp_version',
 };
-const KEYWORDS_BY_BLOCK = new Map(
+export const KEYWORDS_BY_BLOCK = new Map(
   Object.entries(KEYWORD_LISTS_BY_BLOCK).map(([block, text]) => [block, text.split(' ')]),
 );
 /** Matches template placeholders, including upper-case markers for sed such as MORE_SETTINGS. */

@@ -210,15 +210,30 @@ function parseListArguments(list: string): readonly (readonly string[])[] {
   );
 }
 
-/** Comments start with ! or # outside quotes, unless a backslash precedes them. */
 function withoutComment(raw: string, { file, line }: ConfLocation): string {
+  const { text, isQuoted } = splitKeepalivedComment(raw);
+  if (isQuoted) throw new UsageError(`${file}:${line}: expected a closing quote`);
+  return text;
+}
+
+interface UncommentedLine {
+  readonly text: string;
+  /** The offset of the comment, or else the length of the line. */
+  readonly end: number;
+  /** Set if a quote is not closed. */
+  readonly isQuoted: boolean;
+}
+
+/** Comments start with ! or # outside quotes, unless a backslash precedes them. */
+export function splitKeepalivedComment(raw: string): UncommentedLine {
   let text = '';
+  let end = 0;
   let isQuoted = false;
   for (const [part] of raw.matchAll(/\\.|[^\\"!#]+|./gs)) {
     if (part === '"') isQuoted = !isQuoted;
     else if (!isQuoted && (part === '!' || part === '#')) break;
     text += !isQuoted && /^\\[!#]$/.test(part) ? part.slice(1) : part;
+    end += part.length;
   }
-  if (isQuoted) throw new UsageError(`${file}:${line}: expected a closing quote`);
-  return text.trim();
+  return { text: text.trim(), end, isQuoted };
 }

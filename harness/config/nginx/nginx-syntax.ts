@@ -8,7 +8,7 @@ export interface NginxDirective {
   readonly inside: NginxDirective[];
 }
 
-const NGINX_TOKEN_PATTERN = /#.*|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[{};\n]|[^\s{};]+/g;
+export const NGINX_TOKEN_PATTERN = /#.*|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[{};\n]|[^\s{};]+/g;
 const MAX_BLOCK_NESTING = 100;
 const MAX_TOKENS = 200_000;
 
