@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createSecretMasker } from './secrets.ts';
 
@@ -10,6 +11,18 @@ test.each([
   ['got eyJhbGciOi.eyJzdWIi.c2lnbg from it', 'got *** from it'],
   ['dial postgres://admin:hunter2@db:5432/kine failed', 'dial postgres://admin:***@db:5432/kine failed'],
   ['    auth_pass 4be37dc3b4c90194', '    auth_pass ***'],
+  ['curl -u 104711:hunter2 -f localhost', 'curl -u 104711:*** -f localhost'],
+  ['curl -u 104711:4711 -f localhost', 'curl -u 104711:*** -f localhost'],
+  ['  stats auth admin:Tu\\#lip two', '  stats auth admin:***'],
+  ['  user ann insecure-password two words', '  user ann insecure-password ***'],
+  ['  auth_pass two words', '  auth_pass ***'],
+  ['setenv P hunter2\nstats auth "admin:${P}"', 'setenv P ***\nstats auth "admin:${P}"'],
+  ['P="two words"\ncurl -u "ann:$P" -f localhost', 'P="***"\ncurl -u "ann:$P" -f localhost'],
+  ['DB_PASSWORD=Tu\\#lip\\ two ./check', 'DB_PASSWORD=*** ./check'],
+  ["login --password Tu'lip two'x now", 'login --password *** now'],
+  [`PASSWORD='a'"b c" ./check`, 'PASSWORD=*** ./check'],
+  ['curl -H "Authorization: Bearer a!b" -u :c cp-1', 'curl -H "Authorization: Bearer ***" -u :*** cp-1'],
+  ['http-check send hdr X-Api-Key hunter2', 'http-check send hdr X-Api-Key ***'],
   ['   Password = 4be37dc3', '   Password = ***'],
   ['{"user":"a","password":"hunter2","tries":3}', '{"user":"a","password":"***","tries":3}'],
   ['config="{\\"token\\":\\"hunter2\\"}"', 'config="{\\"token\\":\\"***\\"}"'],
@@ -45,6 +58,11 @@ test.each([
   'snmpset -v 2c -c § pdu-1 outlet.3 i 2',
   'curl -fsSku admin:§ https://bmc-1/redfish',
   'curl -u "admin:§" https://bmc-1/redfish',
+  'curl -u "admin:§ §" https://bmc-1/redfish',
+  "curl -u admin:'§ §' https://bmc-1/redfish",
+  'curl admin:§@bmc-1/redfish',
+  'curl https://admin:§/§@bmc-1/redfish',
+  'Environment=A=b "DB_PASSWORD=§ §" C=d',
   'curl -H "X-Auth-Token: §" -H "X-Api-Key: §" https://bmc-1',
   'helm upgrade --set db.password=§ --client-secret § shop',
   'https://shop.example.com/health?apikey=§&verbose=1&sig=§',
@@ -56,10 +74,29 @@ test.each([
   '{"env":[{"name":"DB_PASSWORD","value":"§"}]}',
   '-----BEGIN EC PRIVATE KEY-----***\n***\n¶\n-----END EC PRIVATE KEY-----',
 ])('the secret is masked, and nothing else: %s', (line) => {
-  const masked = line.replaceAll(/§(?:[ @]§)?|¶/g, '***');
+  const masked = line.replaceAll(/§(?:[ @/]§)?|¶/g, '***');
   for (const secret of ['hunter2', 'Zq9+x;y!', '$ecret'])
     expect(withoutSecrets(line.replaceAll('§', secret).replace('¶', 'AwEHoQ=='))).toBe(masked);
 });
+
+test.each(['curl -u 4711:§ cp-1', 'stats auth admin:§', 'DB_PASSWORD=§ ./check', 'login --password § now'])(
+  'no piece of a password of any characters remains in %j',
+  (line) => {
+    const filler = fc.string({ unit: fc.constantFrom(...' "\'\\#!$@:;/&|{}(),=é'.split('')), maxLength: 3 });
+    const quoting = fc.constantFrom(
+      (text: string) => `'${text.replaceAll("'", `'\\''`)}'`,
+      (text: string) => `"${text.replaceAll(/["\\$]/g, '\\$&')}"`,
+      (text: string) => text.replaceAll(/\W/g, '\\$&'),
+    );
+    fc.assert(
+      fc.property(filler, filler, quoting, (middle, end, quote) => {
+        const password = quote(`tulip${middle}tulip${end}`);
+        expect(withoutSecrets(line.split('§').join(password))).not.toContain('tulip');
+      }),
+      { numRuns: 100 * Number(process.env.HOLDFAST_TEST_RUNS ?? 1) },
+    );
+  },
+);
 
 test('a token of k3s is masked with its password', () => {
   expect(withoutSecrets(`joining with K10${'0a'.repeat(32)}::server:hunter2 now`)).toBe(
@@ -86,6 +123,7 @@ test.each([
   'key:"/registry/leases/kube-system/kube-scheduler" secret="kube-system/bootstrap"',
   'ipmitool -H bmc-1 -p 623 -f bmc.password chassis power off',
   'docker run -u 1000:1000 -p 80:80 shop',
+  'pulled nginx:1.27@sha256:9f86d081 at 12:00 for root@cp-1 from https://example.com:443/a@b',
   'node master.examplecorporate.com is not ready',
   '3 scenarios, pass: 2, fail: 1',
   'Get "https://10.10.102.100:6443/api/v1/nodes?resourceVersion=0": dial tcp: connection refused',

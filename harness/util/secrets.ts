@@ -13,12 +13,21 @@ const SECRET_NAME_PATTERN = String.raw`(?:pass(?:word|wd|phrase)|[-_.]pass|authp
  */
 const SECRET_REFERENCE_PATTERN = /^\$(?:[({]|[A-Z_][A-Z\d_]*$)/;
 /** Matches a quoted value. The quotes may be escaped, or belong to a nested command, and they are not masked. */
-const QUOTED_VALUE_PATTERN = String.raw`(?<open>'\\''|\\?["'])(?:(?!\k<open>)(?:\\.|[^\\\n])){1,4096}(?=\k<open>)`;
+const QUOTED_VALUE_PATTERN = String.raw`(?<open>'\\''|\\?["'])(?:(?!\k<open>)(?:\\.|[^\\\n])){1,4096}(?:\\(?='))??(?=\k<open>)`;
 const UNCLOSED_QUOTE_PATTERN = String.raw`(?<unclosed>(?:\\?["'])?)`;
-const UNQUOTED_WORD_PATTERN = String.raw`[^\s"'\\]+`;
-const ARGUMENT_VALUE_PATTERN = String.raw`(?:${QUOTED_VALUE_PATTERN}|${UNCLOSED_QUOTE_PATTERN}${UNQUOTED_WORD_PATTERN})`;
+/** A quote that is followed by one of these characters ends a value. */
+const AFTER_VALUE_PATTERN = String.raw`[\s,;:)\]}"'\\]|$`;
+/** Matches the next part of a word, which continues after an escape or a quote, as in a\#b or a'b c'd. */
+const WORD_PART_PATTERN = String.raw`(?:[^\s"'\\]|\\[^\n"']|\\["'](?=(?:\\\W){1,50}\w)|(?:'[^\s'][^'\n]{0,200}'|\\?["'])(?!${AFTER_VALUE_PATTERN})|(?<=[:=])(?:'[^'\n]{1,200}'|"(?:\\.|[^"\\\n]){1,200}"))`;
+/** Matches a word that begins with a quoted part and continues after it, as in 'a'"b c". */
+const JOINED_QUOTES_PATTERN = String.raw`(?!'\\'')(?='[^'\n]{1,200}'\\'|(?:'[^'\n]{1,200}'|"[^"\\\n]{1,200}")["'\\]{0,3}(?![|&<>.]|${AFTER_VALUE_PATTERN}))(?:'[^'\n]{0,200}'|"(?:\\.|[^"\\\n]){0,200}"|\\.|[^\s"'\\]){1,4096}`;
+const ARGUMENT_VALUE_PATTERN = String.raw`(?:${JOINED_QUOTES_PATTERN}|${QUOTED_VALUE_PATTERN}|${UNCLOSED_QUOTE_PATTERN}${WORD_PART_PATTERN}{1,4096})`;
 /** Matches a value up to the next JSON field or the next URL parameter. */
-const FIELD_VALUE_PATTERN = String.raw`(?:${QUOTED_VALUE_PATTERN}|${UNCLOSED_QUOTE_PATTERN}(?:(?![,;}](?:["\s]|$)|&\w+=)[^\s"'\\])+)`;
+const FIELD_VALUE_PATTERN = String.raw`(?:${JOINED_QUOTES_PATTERN}|${QUOTED_VALUE_PATTERN}|${UNCLOSED_QUOTE_PATTERN}(?:(?![,;}](?:["\s]|$)|&\w+=)${WORD_PART_PATTERN}){1,4096})`;
+/** Matches the rest of a value whose opening quote, the group "quote", stands before its name or user. */
+const REST_OF_QUOTED_PATTERN = String.raw`(?:(?=\k<quote>\\)'\\''|(?!\k<quote>)(?:\\.|[^\\\n])){1,4096}(?:\\(?='))??(?=\k<quote>)`;
+const LOGIN_OPTION_PATTERN = String.raw`(?:(?<![\w-])(?:-[a-z]{0,6}u[ \t]*|--(?:proxy-)?user[ \t=]+)|ETCDCTL_USER=)`;
+const USER_PATTERN = String.raw`(?:[\w$][^\s:"']{0,200})?:`;
 
 /** For each short option, the programs in which that option takes a password or a user with a password. */
 const PROGRAMS_BY_PASSWORD_OPTION = {
@@ -50,8 +59,31 @@ const SECRET_PATTERNS: readonly RegExp[] = [
     String.raw`\b(?:bearer|authorization\W{1,9}(?:basic|token))\s+`,
     String.raw`[\w.~+/=-]{8,}`,
   ),
-  // This pattern matches the password in a URL such as postgres://user:password@host.
-  secretAfterPrefix(String.raw`://[^\s/:@]*:`, String.raw`[^\s/]+(?=@)`),
+  secretAfterPrefix(
+    String.raw`(?<quote>["'])authorization:[ \t]*(?:bearer|basic|token)[ \t]+`,
+    REST_OF_QUOTED_PATTERN,
+  ),
+  secretAfterPrefix(
+    String.raw`\b(?:hdr|(?:set|add)[-_]header|proxy_set_header)[ \t]+(?:[\w-]{0,40}${SECRET_NAME_PATTERN}|authorization)[ \t]+`,
+    ARGUMENT_VALUE_PATTERN,
+  ),
+  // The next two patterns match the password in a URL such as postgres://user:password@host, with and without the scheme.
+  secretAfterPrefix(String.raw`://[^\s/:@]*:`, String.raw`(?:[^\s/]+|(?!\d+/)[^\s"]{1,200})(?=@)`),
+  secretAfterPrefix(
+    String.raw`(?<![^\s"'=])[\w.%-]{1,64}:(?!//)`,
+    String.raw`[^\s"]{1,200}(?=@(?!sha256:|v\d)[\w[$])`,
+  ),
+  // In HAProxy's and keepalived's files, a password extends to the end of its line.
+  secretAfterPrefix(String.raw`\bstats[ \t]+auth[ \t]+(?<quote>["'])[^\s:]{0,200}:`, REST_OF_QUOTED_PATTERN),
+  secretAfterPrefix(
+    String.raw`\bstats[ \t]+auth[ \t]+[^\s:"']{0,200}:|\buser[ \t]+\S+[ \t]+(?:groups[ \t]+\S+[ \t]+)?insecure-password[ \t]+|^[ \t]*(?:auth_pass|user[ \t]+\S+[ \t]+password|(?:pre)?setenv[ \t]+\w+)[ \t]+`,
+    String.raw`\S.*`,
+    'gm',
+  ),
+  secretAfterPrefix(
+    String.raw`(?:\bEnvironment=.{0,400}?|[ \t](?:-H|-e|--header|--env)[ \t]+)(?<quote>["'])[\w-]{0,40}${SECRET_NAME_PATTERN}(?:=|:[ \t]*)`,
+    REST_OF_QUOTED_PATTERN,
+  ),
   secretAfterPrefix(String.raw`[?&](?:key|sig|signature|secret|auth|x-amz-signature)=`, FIELD_VALUE_PATTERN),
   // kubelet logs whole container specs, including the values of their environment variables.
   secretAfterPrefix(String.raw`EnvVar\{Name:[\w.-]+,Value:`, '(?!,ValueFrom).+?(?=,ValueFrom|$)', 'gm'),
@@ -66,10 +98,14 @@ const SECRET_PATTERNS: readonly RegExp[] = [
     String.raw`(?:\bauth_pass|(?<![\w-])--?[a-z\d-]{0,40}?(?:${SECRET_NAME_PATTERN}|secret|pass))[ \t]+(?!-)`,
     ARGUMENT_VALUE_PATTERN,
   ),
-  // This pattern matches user:password for curl and etcdctl. A numeric pair is not masked, because it is the user and group of a container.
+  // The next two patterns match user:password for curl and etcdctl. Outside curl, a numeric pair is the user and group of a container.
   secretAfterPrefix(
-    String.raw`(?:(?<![\w-])(?:-[a-z]{0,6}u[ \t]*|--(?:proxy-)?user[ \t=]+)|ETCDCTL_USER=)[\\"']*[a-z_$][\w.@{}\\-]*:`,
-    UNQUOTED_WORD_PATTERN,
+    String.raw`${LOGIN_OPTION_PATTERN}(?<quote>'\\''|\\?["'])${USER_PATTERN}`,
+    REST_OF_QUOTED_PATTERN,
+  ),
+  secretAfterPrefix(
+    String.raw`${LOGIN_OPTION_PATTERN}(?:(?<=\bcurl\b.{0,300})|(?!\d+:\d+(?!\S)))(?:[\\"']*${USER_PATTERN}|["'][^\s:"']{1,200}["']:)`,
+    ARGUMENT_VALUE_PATTERN,
   ),
   ...Object.entries(PROGRAMS_BY_PASSWORD_OPTION).map(([option, programs]) =>
     secretAfterPrefix(
@@ -96,34 +132,50 @@ export function createSecretMasker(variables: readonly string[] = []): (text: st
     .filter((value) => value.length >= MIN_SECRET_LENGTH && !/^[~.]?\/[\w./-]+$/.test(value))
     .sort((one, other) => other.length - one.length);
   return (text) =>
-    replaceSecrets(
-      values.reduce((masked, value) => masked.replaceAll(value, SECRET_PLACEHOLDER), text),
-      () => SECRET_PLACEHOLDER,
-    );
+    maskPatterns(values.reduce((masked, value) => masked.replaceAll(value, SECRET_PLACEHOLDER), text));
 }
 
-/**
- * Replaces each secret that its format or the name next to it reveals.
- * @param replace may be called again with a text that it returned, because several patterns can match the same place
- * @param patterns default: the patterns for logs and commands
- */
-export function replaceSecrets(
+/** Returns whether the format of a text, or a name in it, reveals a secret. A path, a switch and a single digit are no secrets. */
+export function containsSecret(text: string): boolean {
+  const isHarmless = (secret: string): boolean =>
+    /^(?:\/(?:etc|var|run|usr|opt|root|home|srv)\/[\w./-]+|true|false|\d)$/.test(secret);
+  return (
+    replaceSecrets(text, SECRET_PATTERNS, (secret) =>
+      isHarmless(secret) || SECRET_REFERENCE_PATTERN.test(secret) ? secret : '',
+    ) !== text
+  );
+}
+
+/** Also masks the value of each variable that stands in the place of a secret, such as P in "P=word; curl -u ann:$P". */
+function maskPatterns(text: string): string {
+  const names = new Set<string>();
+  const mask = (secret: string): string => {
+    const [, name] = /^"?\$\{?([a-z_]\w*)\}?"?$/i.exec(secret) ?? [];
+    if (name !== undefined) names.add(name);
+    return SECRET_REFERENCE_PATTERN.test(secret) ? secret : SECRET_PLACEHOLDER;
+  };
+  const masked = replaceSecrets(text, SECRET_PATTERNS, mask);
+  if (names.size === 0) return masked;
+  const assignment = secretAfterPrefix(
+    String.raw`(?<![\w-])(?:${[...names].join('|')})=`,
+    ARGUMENT_VALUE_PATTERN,
+    'g',
+  );
+  return replaceSecrets(masked, [assignment], mask);
+}
+
+/** @param replace may be called again with a text that it returned, because several patterns can match the same place */
+function replaceSecrets(
   text: string,
+  patterns: readonly RegExp[],
   replace: (secret: string) => string,
-  patterns = SECRET_PATTERNS,
 ): string {
   const replaceMatch = (match: string, ...rest: readonly unknown[]): string => {
     const groups = rest.at(-1);
     if (typeof groups !== 'object') return replace(match);
     const { before = '', open = '', unclosed = '' } = groups as Readonly<Record<string, string | undefined>>;
     const kept = `${before}${open}${unclosed}`;
-    const secret = match.slice(kept.length);
-    return SECRET_REFERENCE_PATTERN.test(secret) ? match : `${kept}${replace(secret)}`;
+    return `${kept}${replace(match.slice(kept.length))}`;
   };
   return patterns.reduce((masked, pattern) => masked.replace(pattern, replaceMatch), text);
-}
-
-/** Builds a pattern for `replaceSecrets`, for a secret that is one argument, quoted or not, after the text that `before` matches. */
-export function secretArgumentAfter(before: string, flags?: string): RegExp {
-  return secretAfterPrefix(before, ARGUMENT_VALUE_PATTERN, flags);
 }

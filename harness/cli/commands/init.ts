@@ -15,7 +15,7 @@ const EXAMPLES_FOLDER = fileURLToPath(new URL('../../../fixtures/init/', import.
 const INIT_HELP = `
 With --from, holdfast writes lab.yaml, kubeadm.yaml and the files of keepalived, kube-vip, HAProxy and nginx for a lab that copies an
 attached kubeadm cluster, with at most two workers. It only reads the cluster, replaces passwords and tokens by placeholders, and lists
-what it left out or changed (see docs/copy.md). Read the files before you commit them.
+the lines to review and what it left out or changed (see docs/copy.md). Read the files before you commit them.
 
 Examples:
   holdfast init
@@ -64,7 +64,7 @@ async function createCopy(cluster: string, folder: string): Promise<void> {
     ...notes,
     '',
     ...(problem === undefined ? [] : ['Edit the copy before you run it:', problem, '']),
-    'Read the files before you commit them: holdfast cannot recognize every secret.',
+    'Read the files before you commit them: they contain your names, addresses and paths.',
     `→ ${pasteableCommand(['holdfast', 'run', '--topology', topology])}`,
   ];
   process.stdout.write(`${lines.join('\n')}\n`);

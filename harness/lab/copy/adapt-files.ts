@@ -1,10 +1,10 @@
 // Turns the files of a host into files for a lab: without secrets, and without what only the original host has.
-import { isDeepStrictEqual } from 'node:util';
 import { parse, stringify } from 'yaml';
 import type { TextFile } from './host-reader.ts';
 import type { CopyNotes } from './notes.ts';
-import type { Redactor } from './redact.ts';
-import { type CollectedFile, type FileKind, leaveOut } from './references.ts';
+import type { FileKind, Redactor } from './redact.ts';
+import { type CollectedFile, leaveOut } from './references.ts';
+import type { RedactedText } from './secrets/inspection.ts';
 
 interface Adaptation {
   readonly pattern: RegExp;
@@ -72,9 +72,6 @@ const ADAPTATIONS: Readonly<Partial<Record<FileKind, readonly Adaptation[]>>> = 
   ],
 };
 
-/** A list is copied only if it consists of numbers, addresses and names with a dot. */
-const PLAIN_LIST_PATTERN = /^(?:-?\d{1,4}|[\da-f]*[.:][\da-f.:]+(?:\/\d+)?|[a-z*][a-z\d.-]*\.[a-z]+)?$/;
-
 /** Returns the file for the lab, its stand-in, or nothing. */
 export function fileForLab(file: CollectedFile, redactor: Redactor, notes: CopyNotes): readonly TextFile[] {
   const { path, mode, kind } = file;
@@ -82,21 +79,21 @@ export function fileForLab(file: CollectedFile, redactor: Redactor, notes: CopyN
   // Distributions ship such files without a setting.
   if (/^\/etc\/(?:default|sysconfig)\//.test(path) && !/^\s*[^#\s](?!\w*=(?:"")?$)/m.test(file.text))
     return [];
-  if (kind === 'list') {
-    const text = file.text.replaceAll(/#.*/g, '');
-    const isPlain = text.split(/\s+/).every((word) => PLAIN_LIST_PATTERN.test(word));
-    return isPlain ? [{ path, mode, text }] : leaveOut(file, 'it holds more than addresses', notes);
-  }
   if (kind === 'yaml' || kind === 'pod') {
-    const text = redactYaml(path, parseKubernetesYaml(file.text), redactor, notes);
-    return text === undefined ? [] : [{ path, mode, text }];
+    const document = parseKubernetesYaml(file.text);
+    if (document === undefined) return leaveOut(file, 'it is not one YAML document', notes);
+    return [{ path, mode, text: redactYaml(path, [document], redactor, notes) }];
   }
-  const redacted = redactor.redactText(file.text, kind === 'script' ? 'script' : 'configuration');
-  if ('doubtfulLine' in redacted)
-    return leaveOut(file, `line ${redacted.doubtfulLine} may contain a secret`, notes);
-  const { replaced, removed } = redacted;
-  if (replaced.length > 0) notes.changed(`${path}:${replaced.join(',')} has placeholders instead of secrets`);
-  if (removed.length > 0) notes.leftOut(`${path}:${removed.join(',')}, because a secret may be there`);
+  const redacted = redactor.redact(file);
+  const [line] = redacted.suspicious;
+  // A program or a list with placeholders in unknown places would do something else than the original.
+  if (line !== undefined && ['script', 'lua', 'list'].includes(kind))
+    return leaveOut(
+      file,
+      kind === 'list' ? 'it holds more than addresses' : `line ${line} may contain a secret`,
+      notes,
+    );
+  noteRedaction(path, redacted, notes);
   const [, interpreter] = /^#!.*\b(python|ruby|node|php)/.exec(file.text) ?? [];
   if (interpreter !== undefined) notes.leftOut(`${interpreter}, which ${path} needs`);
   return [{ path, mode, text: adapt({ ...file, text: redacted.text }, notes) }];
@@ -122,26 +119,28 @@ export function parseKubernetesYaml(text: string): unknown {
   }
 }
 
-export function formatKubernetesYaml(document: unknown): string {
+function formatKubernetesYaml(document: unknown): string {
   return stringify(document, { version: '1.1', lineWidth: 0, aliasDuplicateObjects: false });
 }
 
-/** Returns the text of a document without its secrets, or undefined if it must be left out. */
+/** Returns the text of a file with these documents, without their secrets. */
 export function redactYaml(
-  name: string,
-  document: unknown,
+  path: string,
+  documents: readonly unknown[],
   redactor: Redactor,
   notes: CopyNotes,
-): string | undefined {
-  const redacted = redactor.redactDocument(document);
-  if (redacted === undefined) {
-    const why =
-      document === undefined ? 'it is not one YAML document' : 'a command in it may contain a secret';
-    notes.leftOut(`${name}, because ${why}`);
-    return undefined;
-  }
-  if (!isDeepStrictEqual(redacted, document)) notes.changed(`${name} has placeholders instead of secrets`);
-  return formatKubernetesYaml(redacted);
+): string {
+  const redacted = redactor.redact({ kind: 'yaml', text: documents.map(formatKubernetesYaml).join('---\n') });
+  noteRedaction(path, redacted, notes);
+  return redacted.text;
+}
+
+const MAX_LISTED_LINES = 30;
+
+function noteRedaction(path: string, { replaced, unverified }: RedactedText, notes: CopyNotes): void {
+  if (unverified.length > MAX_LISTED_LINES) notes.review(`${path}, the whole file`);
+  else if (unverified.length > 0) notes.review(`${path}:${unverified.join(',')}`);
+  if (replaced.length > 0) notes.changed(`${path}:${replaced.join(',')} has placeholders instead of secrets`);
 }
 
 const DEBIAN_ACCOUNTS = ['root', 'nobody', 'nogroup', 'haproxy', 'www-data', 'daemon'];

@@ -79,6 +79,7 @@ test('equal files go to the folder of their role, with their modes, and two work
     { name: 'worker-1', zone: 'a' },
     { name: 'worker-3', zone: 'b' },
   ]);
+  expect(notes).not.toContain('Review');
   expect(notes).toContain('1 worker: worker-2');
   expect(files['lab.yaml']).toContain('#   - 1 worker: worker-2');
 });
@@ -96,7 +97,7 @@ test('includes and scripts are followed, but data that a script reads is not', a
       own['/opt/alert.sh'] = '#!/bin/sh\nmailer login ann hunter4\n';
     }
   });
-  expect(files['files/masters/etc/keepalived/settings']).toBe('P=masked1\nURL=localhost\n');
+  expect(files['files/masters/etc/keepalived/settings']).toBe('P=masked2\nURL=localhost\n');
   expect(files['files/masters/opt/alert.sh']).toContain('did not copy');
   expect(files['files/masters/etc/sysusers.d/copy.conf']).toBe('u checker -\n');
   expect(notes).toMatch(/cp-1, cp-2, cp-3: \/etc\/word, because.*\/opt\/alert.sh, because line 2/s);

@@ -18,7 +18,7 @@ import {
   kubeletFlagsForLab,
   kubeProxyConfigurationForLab,
 } from './kubeadm-documents.ts';
-import { filesOfFolder } from './lab-folder.ts';
+import { filesOfFolder, KUBEADM_FILE } from './lab-folder.ts';
 import { type CopiedHost, type CopyLayout, layoutOfCopy } from './layout.ts';
 import { CopyNoteList } from './notes.ts';
 import {
@@ -79,7 +79,10 @@ export async function copyCluster(source: CopySource): Promise<ClusterCopy> {
   const etcdAddresses = await resolveExternalEtcd(source, config);
   const layout = layoutOfCopy({ ...config, topology, nodes: api.nodes, etcdAddresses }, list.about());
   const hosts = await readHosts(source, layout, list);
-  const redactor = new Redactor(hosts.flatMap(({ files }) => files.map(({ text }) => text)));
+  const redactor = new Redactor(
+    hosts.flatMap(({ files }) => files),
+    topology.hosts.map(({ name }) => name),
+  );
   const copying = { ...source, config, layout, redactor, list };
   const filesByHost = new Map<string, readonly TextFile[]>();
   // The hosts take turns, so that the same cluster always gets the same placeholders.
@@ -178,8 +181,7 @@ function editedPods(
     context.notes.changed(
       `${path} differs from kubeadm-config (${formatNameList(edits)}), so it replaces kubeadm's file`,
     );
-    const text = redactYaml(path, kubeadmPodForLab(file, context), redactor, context.notes);
-    return text === undefined ? [] : { path, mode, text };
+    return { path, mode, text: redactYaml(path, [kubeadmPodForLab(file, context)], redactor, context.notes) };
   });
 }
 
@@ -194,7 +196,7 @@ function kubeletFiles(host: ReadHost, context: KubeadmContext, copying: Copying)
     ...generatedFile(
       '/etc/default/kubelet',
       flags.length > 0 ? [`KUBELET_EXTRA_ARGS=${flags.join(' ')}`] : [],
-    ),
+    ).flatMap((file) => fileForLab({ ...file, kind: 'environment' }, copying.redactor, context.notes)),
     ...(isPinned ? kubeletServerFile(server) : []),
   ];
   if (!kubeletConfig) return files;
@@ -205,11 +207,11 @@ function kubeletFiles(host: ReadHost, context: KubeadmContext, copying: Copying)
   context.notes.changed(`${path} differs from the ConfigMap kubelet-config, so it replaces kubeadm's file`);
   const text = redactYaml(
     path,
-    kubeletConfigurationForLab(kubeletConfig.text, context),
+    [kubeletConfigurationForLab(kubeletConfig.text, context)],
     copying.redactor,
     context.notes,
   );
-  return text === undefined ? files : [...files, { ...kubeletConfig, text }];
+  return [...files, { ...kubeletConfig, text }];
 }
 
 /** Returns the origin of a kubeconfig's server, unless that is the endpoint. */
@@ -242,9 +244,7 @@ function kubeadmDocuments(clusterConfiguration: string, paths: readonly string[]
     api.kubeProxyConfiguration !== undefined &&
       kubeProxyConfigurationForLab(api.kubeProxyConfiguration, notes),
   ];
-  return documents
-    .flatMap((one) => (one ? (redactYaml(`the ${String(one['kind'])}`, one, redactor, notes) ?? []) : []))
-    .join('---\n');
+  return redactYaml(KUBEADM_FILE, documents.filter(Boolean), redactor, notes);
 }
 
 function noteWhatNoLabHas(hosts: readonly ReadHost[], copying: Copying): void {
@@ -255,6 +255,7 @@ function noteWhatNoLabHas(hosts: readonly ReadHost[], copying: Copying): void {
     notes.leftOut(`kube-proxy's server ${pinned}; in the lab, kube-proxy uses the endpoint`);
   if (api.kubeProxyConfiguration === undefined)
     notes.changed('the lab runs kube-proxy, which the cluster does not have');
+  notes.leftOut('the comments in all files, because they may contain secrets');
   const cni = formatNameList(hosts.flatMap(({ facts }) => facts.cniFiles));
   notes.leftOut(
     `the pod network${cni && ` (${cni})`}; holdfast's replaces it, unless you add yours to application`,

@@ -1,5 +1,5 @@
 // Decides which flags of the control plane and of kubelet a lab can have.
-import { containsSecret } from './redact.ts';
+import { containsSecret } from '../../util/secrets.ts';
 
 /** The files of these flags are copied. A flag that names any other file is left out, unless kubeadm creates that file. */
 export const COPIED_FILE_FLAGS = ['audit-policy-file', 'admission-control-config-file', 'config'] as const;

@@ -10,7 +10,7 @@ import type { TextFile } from './host-reader.ts';
 import type { CopiedHost } from './layout.ts';
 
 export const TOPOLOGY_FILE = 'lab.yaml';
-const KUBEADM_FILE = 'kubeadm.yaml';
+export const KUBEADM_FILE = 'kubeadm.yaml';
 const FILES_FOLDER = 'files';
 
 const ROLE_BY_GROUP: Readonly<Record<string, HostRole | undefined>> = {

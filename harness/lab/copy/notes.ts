@@ -1,18 +1,28 @@
-// Collects what a copy of a cluster lacks, and where it differs from the original.
+// Collects what must be reviewed in a copy of a cluster, what the copy lacks, and where it differs from the original.
 import { toSingleLine } from '../../util/escape.ts';
 
 export interface CopyNotes {
+  /** Names lines that may still contain a secret. */
+  readonly review: (text: string) => void;
   readonly leftOut: (text: string) => void;
   readonly changed: (text: string) => void;
 }
 
 type NoteKind = keyof CopyNotes;
 
-const HEADINGS: Readonly<Record<NoteKind, string>> = { leftOut: 'Not copied', changed: 'Changed' };
+const HEADINGS: Readonly<Record<NoteKind, string>> = {
+  review: 'Review before you commit, because these lines may contain a secret',
+  leftOut: 'Not copied',
+  changed: 'Changed',
+};
 
 export class CopyNoteList {
   /** Each text has the hosts that it is about. */
-  readonly #notes = { leftOut: new Map<string, Set<string>>(), changed: new Map<string, Set<string>>() };
+  readonly #notes = {
+    review: new Map<string, Set<string>>(),
+    leftOut: new Map<string, Set<string>>(),
+    changed: new Map<string, Set<string>>(),
+  };
 
   /** Returns the functions that add notes about a host, or about the whole cluster. */
   about(host?: string): CopyNotes {
@@ -20,12 +30,12 @@ export class CopyNoteList {
       const hosts = this.#notes[kind].get(text) ?? new Set();
       this.#notes[kind].set(text, host === undefined ? hosts : hosts.add(host));
     };
-    return { leftOut: adder('leftOut'), changed: adder('changed') };
+    return { review: adder('review'), leftOut: adder('leftOut'), changed: adder('changed') };
   }
 
   /** A note that is the same for several hosts appears once. */
   lines(): readonly string[] {
-    return (['leftOut', 'changed'] as const).flatMap((kind) => {
+    return (['review', 'leftOut', 'changed'] as const).flatMap((kind) => {
       const items = [...this.#notes[kind]].map(([text, hosts]) =>
         toSingleLine(hosts.size === 0 ? text : `${[...hosts].sort().join(', ')}: ${text}`),
       );

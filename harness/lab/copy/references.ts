@@ -3,13 +3,10 @@ import { posix } from 'node:path';
 import { toHostPath } from '../../cluster/survey/manifests.ts';
 import type { FileQuery, HostReader, TextFile, UnreadFile } from './host-reader.ts';
 import type { CopyNotes } from './notes.ts';
-import { secretFileKind } from './redact.ts';
+import { type FileKind, secretFileKind } from './redact.ts';
 
 export const PROXY_PROGRAMS = ['keepalived', 'haproxy', 'nginx'] as const;
 export type ProxyProgram = (typeof PROXY_PROGRAMS)[number];
-
-/** A "list" is a file of values, such as the addresses of an ACL. */
-export type FileKind = ProxyProgram | 'unit' | 'script' | 'list' | 'yaml' | 'pod';
 
 export interface FileRequest extends FileQuery {
   readonly kind: FileKind;
@@ -157,12 +154,12 @@ const REFERENCE_FINDERS: Readonly<
       'list',
       '',
     ),
-    ...textsIn(line, /^\s*lua-load\S*\s+(\S+)/g, 'script'),
+    ...textsIn(line, /^\s*lua-load\S*\s+(\S+)/g, 'lua'),
     ...(/^\s*(?:external-check\s+)?command\s/.test(line) ? programsIn(line) : []),
   ],
   nginx: (line) => textsIn(line, /(?:^|[{;])\s*include\s+["']?(?!\S*modules)([^\s;"']+)/g, 'nginx'),
   unit: (line) => [
-    ...textsIn(line, /^EnvironmentFile=-?(\/\S+)/g, 'script', ''),
+    ...textsIn(line, /^EnvironmentFile=-?(\/\S+)/g, 'environment', ''),
     // The program itself comes from the lab, and its configuration from the command line of its process.
     ...(/^Exec/.test(line) ? programsIn(line).filter(({ pattern }) => !isOwnFileOfProgram(pattern)) : []),
   ],
@@ -182,6 +179,8 @@ const REFERENCE_FINDERS: Readonly<
       }));
   },
   yaml: (line) => textsIn(line, /^[\s-]*path:\s*["']?([\w./-]+\.(?:ya?ml|json))/g, 'yaml'),
+  environment: (line, file) => REFERENCE_FINDERS.script(line, file),
+  lua: (line, file) => REFERENCE_FINDERS.script(line, file),
   list: () => [],
   pod: () => [],
 };
