@@ -20,7 +20,7 @@ inputs:
     description: Further arguments of holdfast run, watch or lint
     default: ''
   artifact:
-    description: Name of the artifact with the reports
+    description: Name of the artifact with the reports. If the workflow already has such an artifact, the name gets a suffix.
     default: holdfast-report
   gate:
     description: Also fail if the run is worse than earlier runs, or than holdfast-baseline.yaml in your checkout
@@ -36,6 +36,14 @@ runs:
   steps:
     - uses: actions/setup-node@v4
       with: { node-version: 22 }
+    - id: setup
+      shell: bash
+      run: |
+        mkdir -p "$RUNNER_TEMP/holdfast-bin"
+        ln -sf "$GITHUB_ACTION_PATH/bin/holdfast.mjs" "$RUNNER_TEMP/holdfast-bin/holdfast"
+        echo "$RUNNER_TEMP/holdfast-bin" >> "$GITHUB_PATH"
+        # Tells this use of the action from others in the same workflow.
+        echo "use=$(od -An -N4 -tx4 /dev/urandom | tr -d ' ')" >> "$GITHUB_OUTPUT"
     - id: lint
       if: ${{ inputs.lint != '' }}
       shell: bash
@@ -60,26 +68,30 @@ runs:
       shell: bash
       env:
         KUBERNETES: ${{ inputs.kubernetes }}
+        ARGUMENTS: ${{ inputs.arguments }}
       run: |
         # Installs the npm packages as this user. Files of root in the npm cache would break later steps of the job.
         node "$GITHUB_ACTION_PATH/bin/holdfast.mjs" --version
-        # hashFiles() ignores files outside the workspace. "latest" changes, but rarely within a week.
-        [ "$KUBERNETES" != latest ] || KUBERNETES=latest-$(date +%G-%V)
-        files=$(cd "$GITHUB_ACTION_PATH" && find fixtures/images harness/lab/images -type f -print0 | sort -z | xargs -0 sha256sum | sha256sum)
-        echo "images=holdfast-images-$KUBERNETES-${files:0:16}" >> "$GITHUB_OUTPUT"
+        # The release may come from the user's files, or be "latest". So this is only the beginning of the cache key, and the tags of the
+        # images complete it after the run. Shards share their images.
+        job=$(sed -E 's/--shard[ =][^ ]+//' <<< "$ARGUMENTS" | sha256sum)
+        echo "images=holdfast-images/$KUBERNETES/${job:0:8}/" >> "$GITHUB_OUTPUT"
     - uses: actions/cache/restore@v4
       id: images
       if: ${{ inputs.watch == '' && inputs.lint == '' }}
       with:
         path: ${{ runner.temp }}/holdfast-images.tar
-        key: ${{ steps.prepare.outputs.images }}
+        key: ${{ steps.prepare.outputs.images }}none
+        restore-keys: ${{ steps.prepare.outputs.images }}
     - uses: actions/cache/restore@v4
       id: reports
       if: ${{ inputs.watch == '' && inputs.lint == '' }}
       with:
         path: holdfast-reports
-        key: holdfast-reports/${{ inputs.artifact }}/${{ github.run_id }}-${{ github.run_attempt }}
-        restore-keys: holdfast-reports/${{ inputs.artifact }}/
+        key: holdfast-reports/${{ inputs.artifact }}/${{ github.job }}-${{ strategy.job-index }}/${{ github.run_id }}-${{ steps.setup.outputs.use }}
+        restore-keys: |
+          holdfast-reports/${{ inputs.artifact }}/${{ github.job }}-${{ strategy.job-index }}/
+          holdfast-reports/${{ inputs.artifact }}/
     - id: run
       if: ${{ inputs.watch == '' && inputs.lint == '' }}
       shell: bash
@@ -98,37 +110,56 @@ runs:
         # The variables go through a pipe: sudo-rs keeps only those that are named, and sudo would log their values.
         restore='while IFS= read -r -d "" one; do [[ $one =~ ^(PATH|USER|LOGNAME)= ]] || export "$one" 2> /dev/null; done; exec "$@"'
         env -0 | sudo bash -c "$restore" bash "$(command -v node)" "$GITHUB_ACTION_PATH/bin/holdfast.mjs" run --reports holdfast-reports "${arguments[@]}"
-    - if: ${{ always() && inputs.watch == '' && inputs.lint == '' }}
+    - id: pack
+      if: ${{ always() && inputs.watch == '' && inputs.lint == '' }}
       shell: bash
       env:
         IMAGES: ${{ runner.temp }}/holdfast-images.tar
+        KEY_PREFIX: ${{ steps.prepare.outputs.images }}
+        RESTORED_KEY: ${{ steps.images.outputs.cache-matched-key }}
       run: |
         [ -d holdfast-reports ] || exit 0
         sudo chown --recursive "$(id -u)" holdfast-reports
         latest=$(readlink holdfast-reports/latest) || exit 0
         # Earlier runs need only their results, for the trend.
         find holdfast-reports -mindepth 2 -type f -not -path "holdfast-reports/$latest/*" -not -name result.json -delete
-        [ ! -f "$IMAGES" ] || exit 0
-        sudo docker image ls --filter label=holdfast --filter dangling=false --format '{{.Repository}}:{{.Tag}}' |
-          xargs --no-run-if-empty sudo docker save --output "$IMAGES"
-        [ ! -f "$IMAGES" ] || sudo chown "$(id -u)" "$IMAGES"
+        # Docker lists the newest image of each name first. A tag is a digest of all that went into the image, such as the release.
+        tags=$(sudo docker image ls --filter label=holdfast --filter dangling=false --format '{{.Repository}}:{{.Tag}}' |
+          awk -F : '!seen[$1]++' | sort)
+        key=$KEY_PREFIX$(sha256sum <<< "$tags" | cut -c 1-16)
+        [ -n "$tags" ] && [ "$key" != "$RESTORED_KEY" ] || exit 0
+        sudo docker save --output "$IMAGES" $tags
+        sudo chown "$(id -u)" "$IMAGES"
+        echo "key=$key" >> "$GITHUB_OUTPUT"
     - if: ${{ !cancelled() && inputs.gate == 'true' && inputs.watch == '' && inputs.lint == '' }}
       shell: bash
       run: node "$GITHUB_ACTION_PATH/bin/holdfast.mjs" trend --reports holdfast-reports --gate
-    - if: ${{ always() && steps.images.outputs.cache-primary-key && steps.images.outputs.cache-hit != 'true' }}
+    - if: ${{ always() && steps.pack.outputs.key }}
       uses: actions/cache/save@v4
       with:
         path: ${{ runner.temp }}/holdfast-images.tar
-        key: ${{ steps.images.outputs.cache-primary-key }}
+        key: ${{ steps.pack.outputs.key }}
     - if: ${{ always() && steps.reports.outputs.cache-primary-key }}
       uses: actions/cache/save@v4
       with:
         path: holdfast-reports
         key: ${{ steps.reports.outputs.cache-primary-key }}
-    - if: always()
+    - id: upload
+      if: always()
+      continue-on-error: true
       uses: actions/upload-artifact@v4
       with:
         name: ${{ inputs.artifact }}
+        path: |
+          holdfast-reports/index.html
+          holdfast-reports/proposed-baseline.yaml
+          holdfast-reports/lint.xml
+          holdfast-reports/latest/
+    # A workflow can have only one artifact of each name.
+    - if: ${{ always() && steps.upload.outcome == 'failure' }}
+      uses: actions/upload-artifact@v4
+      with:
+        name: ${{ inputs.artifact }}-${{ github.job }}-${{ steps.setup.outputs.use }}
         path: |
           holdfast-reports/index.html
           holdfast-reports/proposed-baseline.yaml

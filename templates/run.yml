@@ -27,6 +27,8 @@ spec:
 '$[[ inputs.name ]]':
   stage: $[[ inputs.stage ]]
   image: $[[ inputs.image ]]
+  # holdfast starts its own Docker Engine, and cannot use the service docker:dind that a pipeline may give all jobs.
+  services: []
   timeout: 2h
   resource_group: holdfast
   variables:
@@ -37,6 +39,7 @@ spec:
     paths: [holdfast-reports/]
     when: always
   script:
+    - case ${DOCKER_HOST:-} in tcp://docker:*) unset DOCKER_HOST DOCKER_TLS_VERIFY DOCKER_CERT_PATH ;; esac
     # If this run ends before it has a report, that of an earlier run must not be taken for it.
     - rm -f holdfast-reports/latest
     # The trend is checked even if a scenario failed, and either of the two fails the job.

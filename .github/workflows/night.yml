@@ -36,6 +36,26 @@ jobs:
         uses: actions/upload-artifact@v4
         with: { name: arm64, path: reports }
 
+  # What a new user gets today: nothing is cached or pulled ready-made, and "latest" is whatever Kubernetes released last.
+  first-run:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { name: default, arguments: '' }
+          - { name: latest, arguments: '--kubernetes latest --topology kubeadm' }
+    env: { HOLDFAST_IMAGE_REGISTRY: none }
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with: { node-version: 22 }
+      - run: npm start -- ${{ matrix.arguments }} --retries 0 --verbose
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with: { name: 'first-run-${{ matrix.name }}', path: reports }
+
   # The maker's box of a successor of CentOS, which the other jobs only have stand-ins for.
   rocky:
     runs-on: ubuntu-24.04

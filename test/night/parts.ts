@@ -128,7 +128,7 @@ const OTHERS: readonly NightPart[] = [
   },
   { name: 'day', minutes: 7, argv: vitest('day'), when: 'every night' },
   { name: 'diagrams', minutes: 4, argv: vitest('diagrams') },
-  { name: 'packaging', minutes: 9, argv: vitest('release') },
+  { name: 'packaging', minutes: 10, argv: vitest('release') },
   {
     name: 'remedies',
     minutes: 3,
@@ -184,6 +184,7 @@ const OTHERS: readonly NightPart[] = [
     argv: vitest('clusters', 'test/bugs/bugs.test.ts', '-t', `^${name} `),
   })),
   onCluster('releases', 18, 'clusters/releases'),
+  onCluster('gitlab-job', 6, 'clusters/gitlab-job'),
   { name: 'v1.4.5', minutes: 21, argv: vitest('legacy') },
   // Every night, because only this part can step a clock and undo that.
   { name: 'power', minutes: 1, argv: vitest('power'), packages: OWN_KERNEL, when: 'every night' },

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import { imageSpecs } from '../../harness/lab/images/catalogue.ts';
 import { planImages, plannedImage } from '../../harness/lab/images/plan.ts';
@@ -51,15 +51,26 @@ afterAll(() => {
   for (const path of [folder, installed]) rmSync(path, { recursive: true, force: true });
 });
 
+function outputsIn(cwd: string): Readonly<Record<string, string>> {
+  const lines = readFileSync(join(cwd, 'temp/output'), 'utf8').split('\n');
+  return Object.fromEntries(lines.map((line) => line.split('=', 2) as [string, string]));
+}
+
 /** Runs the steps up to the gate, which is the last one with a script. */
 async function runSteps(cwd: string, chosen: Readonly<Record<string, string>>): Promise<readonly string[]> {
   const temp = join(cwd, 'temp');
   mkdirSync(temp, { recursive: true });
+  writeFileSync(join(temp, 'output'), '');
   const { tag } = plannedImage(await planImages(imageSpecs(DEFAULT_PROFILE)), 'pause');
   execFileSync('docker', ['save', '--output', join(temp, 'holdfast-images.tar'), tag]);
   execFileSync('chown', ['--recursive', USER, cwd]);
   const fill = (text: string): string =>
-    withInputs(text, /\$\{\{ (?:inputs|runner)\.(\w+) \}\}/g, action.inputs, { ...chosen, temp });
+    withInputs(text, /\$\{\{ (?:inputs|runner|steps\.\w+\.outputs)\.([\w-]+) \}\}/g, action.inputs, {
+      'cache-matched-key': '',
+      ...chosen,
+      ...outputsIn(cwd),
+      temp,
+    });
   const said: string[] = [];
   for (const { id, run, env = {} } of action.runs.steps) {
     // test/programs/watch.test.ts and test/programs/lint-in-ci.test.ts
@@ -71,6 +82,8 @@ async function runSteps(cwd: string, chosen: Readonly<Record<string, string>>): 
         HOME: join(folder, 'home'),
         GITHUB_ACTION_PATH: join(installed, 'node_modules/holdfast'),
         GITHUB_OUTPUT: join(temp, 'output'),
+        GITHUB_PATH: join(temp, 'path'),
+        RUNNER_TEMP: temp,
         ...Object.fromEntries(Object.entries(env).map(([name, text]) => [name, fill(text)])),
       },
       AS_USER,
@@ -80,9 +93,7 @@ async function runSteps(cwd: string, chosen: Readonly<Record<string, string>>): 
     // As root, like `holdfast run`.
     if (ended.said.includes('dry run on')) finishRun(cwd, LATEST);
   }
-  expect(readFileSync(join(temp, 'output'), 'utf8')).toMatch(
-    /^images=holdfast-images-v[\d.]+-[\da-f]{16}\nreport=holdfast-reports\/latest\n$/,
-  );
+  expect(outputsIn(cwd)['report']).toBe('holdfast-reports/latest');
   return said;
 }
 
@@ -91,6 +102,29 @@ test('its first run passes', async () => {
   const kubernetes = DEFAULT_PROFILE.kubernetesVersion;
   const said = await runSteps(cwd, { kubernetes, arguments: `--dry-run --limit "api outage 5s"` });
   expect(said.at(-1)).toContain('no earlier runs to compare with');
+});
+
+test('later steps of the job have holdfast on their PATH', () => {
+  const cwd = join(folder, 'first');
+  const PATH = `${readFileSync(join(cwd, 'temp/path'), 'utf8').trim()}:${process.env.PATH ?? ''}`;
+  expect(bash('holdfast --version', cwd, { PATH, HOME: join(folder, 'home') }, AS_USER).said).toMatch(
+    /^\d+\.\d+/,
+  );
+});
+
+test('the images are cached again only when they change, also if no input names the release', async () => {
+  const cwd = join(folder, 'cache');
+  const savedKey = async (restored: string): Promise<string | undefined> => {
+    await runSteps(cwd, { kubernetes: '', arguments: '--dry-run', 'cache-matched-key': restored });
+    return outputsIn(cwd)['key'];
+  };
+  const first = (await savedKey('')) ?? '';
+  expect(first).toMatch(/^holdfast-images\/\/\w{8}\/\w{16}$/);
+  expect(await savedKey(first)).toBeUndefined();
+  const { tag } = plannedImage(await planImages(imageSpecs(DEFAULT_PROFILE)), 'pause');
+  execFileSync('docker', ['tag', tag, 'holdfast/another:release']);
+  onTestFinished(() => void execFileSync('docker', ['rmi', 'holdfast/another:release']));
+  expect(await savedKey(first)).toSatisfy((key) => key !== undefined && key !== first);
 });
 
 test('later runs keep the results of earlier ones', async () => {

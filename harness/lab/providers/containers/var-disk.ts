@@ -13,7 +13,7 @@ const VAR_DISK_SIZE = '8G';
  * Containers have no udev, so this shell function creates the node of the next free loop device, and of no other. Another host may take
  * that device first, so it tries several times.
  */
-const MOUNT_LOOP_FUNCTION = `mount_loop() {
+export const MOUNT_LOOP_FUNCTION = `mount_loop() {
   for attempt in $(seq 50); do
     device=$(losetup --find | cut -d ' ' -f 1)
     [ -e "$device" ] || mknod "$device" b $(tr : ' ' < "/sys/block/\${device#/dev/}/dev")

@@ -17,6 +17,7 @@ import { EnvironmentError } from '../../../util/errors.ts';
 import { signalProcess } from '../../../util/processes/own-process.ts';
 import { waitFor } from '../../../util/wait.ts';
 import { type KernelNetworkState, readKernelState, restoreKernelState } from './engine-kernel.ts';
+import { needsEngineDisk, withEngineDisk } from './engine-storage.ts';
 
 /** The environment in which dockerd runs. Tests replace it to start a second Docker Engine. */
 export interface DockerdEnvironment {
@@ -63,7 +64,8 @@ export async function startDockerd(machine: DockerdEnvironment, signal?: AbortSi
   const logPath = join(folder, 'dockerd.log');
   const log = openSync(logPath, 'a');
   const dockerd = ['dockerd', ...cgroupArguments(), ...machine.daemonArguments];
-  const [program = '', ...words] = [...machine.commandPrefix, ...dockerd];
+  const disk = (await needsEngineDisk()) ? withEngineDisk(folder) : [];
+  const [program = '', ...words] = [...machine.commandPrefix, ...disk, ...dockerd];
   const daemon = spawn(program, words, { detached: true, stdio: ['ignore', log, log], cwd: '/' });
   closeSync(log);
   let ended: string | undefined;

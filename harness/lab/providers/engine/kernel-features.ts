@@ -8,7 +8,7 @@ export interface KernelFeature {
   readonly module: string;
 }
 
-/** The state is `unknown` if the module was not found and neither the kernel's configuration nor its list of modules is available. */
+/** The state is `unknown` if the module is not loaded, and the installed modules cannot be seen, as in a container. */
 export type KernelFeatureState = 'present' | 'absent' | 'unknown';
 
 /** The contents of the files that list the kernel's configuration and modules. */
@@ -27,6 +27,7 @@ export function kernelFeatureState(
   if (new RegExp(`^${name} `, 'm').test(kernel.loadedModules)) return 'present';
   if (new RegExp(`/${name}\\.ko`).test(kernel.installedModules)) return 'present';
   if (kernel.config === undefined) return kernel.installedModules === '' ? 'unknown' : 'absent';
-  // Only built-in features (=y) count here, because an installed module (=m) would have been found above.
-  return new RegExp(`^CONFIG_${option}=y$`, 'm').test(kernel.config) ? 'present' : 'absent';
+  const [, built] = new RegExp(`^CONFIG_${option}=([ym])$`, 'm').exec(kernel.config) ?? [];
+  if (built === 'y') return 'present';
+  return built === 'm' && kernel.installedModules === '' ? 'unknown' : 'absent';
 }

@@ -11,6 +11,8 @@ interface NeededKernelFeature extends KernelFeature {
   readonly required: boolean;
   /** What fails if the feature is missing. */
   readonly without: string;
+  /** The kernel loads the other modules by itself when they are first used, also for a container. */
+  readonly needsModprobe?: true;
 }
 
 const NEEDED_KERNEL_FEATURES: readonly NeededKernelFeature[] = [
@@ -34,6 +36,7 @@ const NEEDED_KERNEL_FEATURES: readonly NeededKernelFeature[] = [
     module: 'br_netfilter',
     required: true,
     without: 'pods cannot reach services backed by a pod on the same node',
+    needsModprobe: true,
   },
   {
     name: 'netem',
@@ -60,16 +63,18 @@ const REQUIREMENT_STATE_BY_FEATURE: Readonly<Record<KernelFeatureState, Requirem
 export function checkKernelFeatures(kernel: KernelDescription): readonly RequirementStatus[] {
   return NEEDED_KERNEL_FEATURES.map((feature) => {
     const state = kernelFeatureState(kernel, feature);
+    const requirement = `kernel: ${feature.name}`;
+    const { required, module } = feature;
+    if (state === 'unknown' && feature.needsModprobe) {
+      const detail = `not loaded, and there is no /lib/modules to load it from: ${feature.without}`;
+      const fix = `run modprobe ${module} on the machine itself, or mount /lib/modules into this container`;
+      return { requirement, required, state: 'missing', detail, fix };
+    }
     const detail = {
       present: 'available',
       absent: `not available in this kernel: ${feature.without}`,
       unknown: `could not be checked; if it is missing, ${feature.without}`,
     }[state];
-    return {
-      requirement: `kernel: ${feature.name}`,
-      required: feature.required,
-      state: REQUIREMENT_STATE_BY_FEATURE[state],
-      detail,
-    };
+    return { requirement, required, state: REQUIREMENT_STATE_BY_FEATURE[state], detail };
   });
 }

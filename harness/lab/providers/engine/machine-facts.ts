@@ -34,8 +34,8 @@ const FACTS_SCRIPT = `set +e; exec 2> /dev/null
 modules=/lib/modules/$(uname -r)
 echo '@@ status'; cat /proc/1/status
 echo '@@ numbers'; cd /proc/sys; cat kernel/cap_last_cap fs/inotify/max_user_instances fs/inotify/max_user_watches; nproc
-echo '@@ config'; { zcat /proc/config.gz || cat "/boot/config-$(uname -r)"; } | grep =y
-echo '@@ loaded'; cat /proc/modules
+echo '@@ config'; { zcat /proc/config.gz || cat "/boot/config-$(uname -r)"; } | grep '=[ym]'
+echo '@@ loaded'; cat /proc/modules; [ ! -d /proc/sys/net/bridge ] || echo 'br_netfilter (perhaps built in)'
 [ ! -d /lib/modules ] || { echo '@@ installed'; cut -d : -f 1 "$modules/modules.builtin" "$modules/modules.dep"; }
 [ ! -e /sys/fs/cgroup/cgroup.controllers ] || echo '@@ cgroup v2'
 ! grep -q 'QEMU TCG' /proc/cpuinfo || echo '@@ emulated'

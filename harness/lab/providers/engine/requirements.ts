@@ -5,6 +5,7 @@ import type Docker from 'dockerode';
 import { EnvironmentError } from '../../../util/errors.ts';
 import { architectureNamed } from './architecture.ts';
 import { whyEngineCannotStart, expectsLocalEngine, findEngine, FORWARD_SOCKET_HINT } from './engine.ts';
+import { hasLoopDevices, needsEngineDisk } from './engine-storage.ts';
 import { type RequirementStatus, isUnmetRequirement } from './requirement-status.ts';
 import { areInotifyLimitsSufficient, type InotifyLimits } from './inotify.ts';
 import { checkKernelFeatures } from './kernel-requirements.ts';
@@ -16,6 +17,9 @@ const MIN_DOCKER_API_VERSION = 1.41;
 const MIN_MEMORY_GIB = 3.5;
 /** Hosts need these capabilities for systemd, the container runtime and their own network. */
 const REQUIRED_LINUX_CAPABILITIES: readonly string[] = ['SYS_ADMIN', 'NET_ADMIN', 'SYS_CHROOT', 'MKNOD'];
+
+const DIND_HINT =
+  'remove the service docker:dind and DOCKER_HOST from this job; holdfast starts an engine of its own';
 
 /** @throws EnvironmentError with the first requirement that is not met */
 export async function requireLabMachine(signal: AbortSignal): Promise<void> {
@@ -106,7 +110,19 @@ async function checkEngineCanStart(): Promise<readonly RequirementStatus[]> {
           'not running; holdfast installs and starts it when needed',
           'limited',
         ),
+    ...(!error && (await needsEngineDisk()) ? [checkEngineDisk(await hasLoopDevices())] : []),
   ];
+}
+
+function checkEngineDisk(isPossible: boolean): RequirementStatus {
+  const found = '/var/lib/docker is on overlayfs';
+  return isPossible
+    ? metRequirement('storage', `${found}; holdfast gives the engine a disk in a file`)
+    : unmetRequirement(
+        'storage',
+        `${found}, and there are no loop devices for a disk in a file`,
+        'run this container as privileged, or mount a volume at /var/lib/docker',
+      );
 }
 
 interface EngineInfo {
@@ -129,7 +145,8 @@ export async function checkRunningEngine(docker: Docker): Promise<readonly Requi
     [
       host !== undefined,
       `it has no socket on this machine, only the address ${host ?? ''}`,
-      FORWARD_SOCKET_HINT,
+      // GitLab's service docker:dind has this name.
+      host === 'docker' ? DIND_HINT : FORWARD_SOCKET_HINT,
     ],
     [system !== 'linux', `it runs ${system} containers`],
     [/name=(rootless|userns)/.test(security), 'without root, its containers cannot be whole hosts'],
