@@ -5,6 +5,8 @@ import { defineConfig, type Plugin, type TestProjectInlineConfiguration } from '
 
 // Always the same release, so that tests are repeatable.
 process.env.HOLDFAST_KUBERNETES = 'v1.34.3';
+// A preview looks for newer programs on their download sites. This mirror never answers, so tests ask no site and get the same programs.
+process.env.HOLDFAST_RELEASE_MIRROR ??= 'http://127.0.0.1:1/';
 
 if (process.env.HOLDFAST_TEST_SEED === 'new') {
   process.env.HOLDFAST_TEST_SEED = String(Date.now());

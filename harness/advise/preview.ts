@@ -46,6 +46,8 @@ export interface RunPreview {
   /** The longest wait of clients that keep one connection, such as kubelet, if that is longer than the outage for new clients. */
   readonly openConnections?: OpenConnectionsWait;
   readonly scenarios: readonly ScenarioPreview[];
+  /** One sentence for each program of which a new lab would get an older version than its Kubernetes release uses. */
+  readonly olderPrograms?: readonly string[];
   /** The hidden defects of the cluster. They are known only if the cluster is running. */
   readonly defects?: readonly Defect[] | undefined;
   /** The findings in the user's files that would fail the run. The run itself finds more, because it also reads the lab. */
@@ -119,6 +121,7 @@ async function buildRunPreview(
   roles: string,
 ): Promise<RunPreview> {
   const { scenarios, safety, seed, durationMs, selection, limits, load } = request;
+  const { olderPrograms = [] } = request.build;
   const previews: ScenarioPreview[] = [];
   for (const name of scenarios) {
     previews.push(
@@ -145,6 +148,7 @@ async function buildRunPreview(
     ...(worst && { worst }),
     ...(openConnections && { openConnections }),
     scenarios: previews,
+    ...(!on.testbed && olderPrograms.length > 0 && { olderPrograms }),
     defects: topology.cluster.defects,
     ...(request.topology.userFiles && {
       findings: markAcceptedFindings(

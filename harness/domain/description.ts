@@ -153,6 +153,8 @@ export interface ClusterDescription {
   readonly distribution?: DistributionName;
   /** The version that the apiserver reports, such as "v1.20.2". */
   readonly kubernetesVersion: string;
+  /** The container runtimes and versions of etcd that run, such as "etcd 3.5.16". Absent in plans and in older records. */
+  readonly versions?: readonly string[];
   readonly components: readonly ClusterComponent[];
   readonly apiPort: number;
   /** The port at which clients reach the API. Default: the apiservers' port. */

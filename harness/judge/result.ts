@@ -263,6 +263,11 @@ export const runResultSchema = readonlyObject({
       .string()
       .optional()
       .describe('why holdfast chose this Kubernetes release; absent when the user did'),
+    versions: readonlyArray(z.string())
+      .optional()
+      .describe(
+        'the container runtimes and versions of etcd that ran, such as "etcd 3.5.16"; absent when they were not read',
+      ),
     provider: z.string(),
     command: z.string(),
     interrupted: z.string().optional().describe('why the run ended early; absent when it completed'),

@@ -11,6 +11,7 @@ import {
 } from '../../lab/images/index.ts';
 import { findEngine, noEngineError } from '../../lab/providers/engine/engine.ts';
 import { profileNotes, profileFromFlags } from '../../run/labs/choose-profile.ts';
+import { chooseHostPrograms } from '../../run/labs/choose-programs.ts';
 import {
   vmBoxFolder,
   prepareImages,
@@ -67,9 +68,9 @@ export function defineCommand(images: Command): void {
 
 async function buildImagesAction(flags: ProgressFlags & ProfileFlags): Promise<void> {
   const { output, mirror } = flags;
-  const wanted = await profileFromFlags(flags);
+  const { profile: wanted, notes } = await chooseHostPrograms(await profileFromFlags(flags), flags);
   const progress = new TerminalProgress(flags);
-  for (const note of profileNotes(wanted)) progress.note(note);
+  for (const note of [...profileNotes(wanted), ...notes]) progress.note(note);
   const images = await runInterruptibly(progress, (signal) =>
     withDockerEngine(() =>
       prepareImages(wanted, (title, work) => progress.phase(title, work), signal, { mirror }),
@@ -81,9 +82,9 @@ async function buildImagesAction(flags: ProgressFlags & ProfileFlags): Promise<v
 async function pushImagesAction(repository: string, flags: ProgressFlags & ProfileFlags): Promise<void> {
   parseImageRepository(repository, 'images push');
   const { output, mirror } = flags;
-  const profile = await profileFromFlags(flags);
+  const { profile, notes } = await chooseHostPrograms(await profileFromFlags(flags), flags);
   const progress = new TerminalProgress(flags);
-  for (const note of profileNotes(profile)) progress.note(note);
+  for (const note of [...profileNotes(profile), ...notes]) progress.note(note);
   const pushed = await runInterruptibly(progress, (signal) =>
     withDockerEngine(() =>
       publishImages(profile, (title, work) => progress.phase(title, work), signal, { mirror, repository }),

@@ -77,6 +77,7 @@ function previewSummaryRows(
     ['scenarios', describePreviewedScenarios(preview)],
     ['duration', describeRunDuration(preview.duration)],
     ['hosts', uniqueStrings(hosts).join(', ')],
+    ...(preview.olderPrograms ?? []).map((text) => ['versions', text] as const),
     ['at worst', describeWorstCase(preview)],
     ['silence', describeOpenConnectionsWait(preview)],
     ['may stop', describeStoppedApplications(scenarios)],

@@ -11,6 +11,8 @@ export interface SurveyedNode {
   readonly name: string;
   readonly addresses: readonly string[];
   readonly runtime: ClusterDescription['runtime'];
+  /** The runtime with its version, such as "containerd://1.7.24". */
+  readonly runtimeVersion?: string | undefined;
 }
 
 export interface KubernetesSurvey {
@@ -51,6 +53,7 @@ export async function surveyKubernetesApi(
         .filter(({ type }) => type === 'InternalIP')
         .map(({ address }) => address),
       runtime: parseContainerRuntime(status?.nodeInfo?.containerRuntimeVersion),
+      runtimeVersion: status?.nodeInfo?.containerRuntimeVersion,
     })),
   };
 }

@@ -18,6 +18,7 @@ import { type KubernetesSurvey, surveyKubernetesApi } from './kubernetes.ts';
 import { flagValue, toHostPath, findPodOfProgram, type RunningProgram } from './manifests.ts';
 import { findProgramOnHost } from './settings.ts';
 import { detectClusterTimers } from './timers.ts';
+import { readProgramVersions } from './versions.ts';
 import { findVip, type SurveyedVip } from './vip.ts';
 
 /** The raw results of surveying a cluster's hosts and API. */
@@ -158,7 +159,11 @@ export async function surveyCluster(
     knownName: topology.cluster.endpointName,
     surveyOf,
   });
-  return { isLab: topology.cluster.isLab, ...(await descriptionFromSurvey(findings, topology.hosts, hosts)) };
+  const [description, versions] = await Promise.all([
+    descriptionFromSurvey(findings, topology.hosts, hosts),
+    readProgramVersions(testbed, findings.kubernetes.nodes),
+  ]);
+  return { isLab: topology.cluster.isLab, ...description, versions };
 }
 
 /** Returns the first process or pod that runs the program. Its flags are assumed to be the same on all hosts. */

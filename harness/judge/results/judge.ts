@@ -206,6 +206,7 @@ export function buildRunResult(frame: RunLevelRecord, judged: readonly ScenarioR
       topology: run.topology.name,
       profile: run.profile,
       profileReason: run.profileReason,
+      versions: run.topology.cluster.versions,
       provider: run.provider,
       command: run.command,
       interrupted,

@@ -13,7 +13,7 @@ import { type HostPlan, hostsWithRole } from '../../domain/description.ts';
 import { endpointPort } from '../../domain/facts.ts';
 import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import { ZONE_LABEL } from '../../domain/zones.ts';
-import { ETCD_IMAGE_TAG } from '../images/index.ts';
+import { etcdImageTagOf } from '../images/index.ts';
 import type { KubernetesProfile } from '../images/profiles/profile.ts';
 import { etcdServers } from './etcd.ts';
 import {
@@ -201,7 +201,7 @@ function clusterLayers(
     certFile: undefined,
     keyFile: undefined,
   };
-  const local = { imageRepository: undefined, imageTag: ETCD_IMAGE_TAG };
+  const local = { imageRepository: undefined, imageTag: etcdImageTagOf(profile) };
   return {
     kind: 'ClusterConfiguration',
     defaults: {

@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import type Docker from 'dockerode';
 import { groupBy } from '../../util/grouped.ts';
 import { HOLDFAST_LABEL_KEY } from '../providers/containers/labels.ts';
-import type { ContainerImage } from './catalogue.ts';
+import type { ContainerImage } from './recipes.ts';
 import { BAKE_LABEL_VALUE, execWithInput, labelInstructions, type ImageTaskOptions } from './engine.ts';
 
 const BAKE_SCRIPT_PATH = '/usr/local/sbin/bake-container-images';
@@ -63,6 +63,7 @@ async function fillContainer(container: Docker.Container, options: BakeImageOpti
     await Promise.all(
       Object.entries(options.files).map(([name, file]) => runScript(['add', name], stored(file))),
     );
+    await runScript(['try']);
     const packed = options.containerImages.filter((one) => 'program' in one);
     await Promise.all(packed.map(({ program, as }) => runScript(['pack', program, as])));
   };

@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { bundleProgram } from '../../util/processes/bundle.ts';
 import { proxyEnvVariables } from '../../util/proxy.ts';
 import { imageLabels } from '../providers/containers/labels.ts';
-import type { BuildRecipe } from './catalogue.ts';
+import type { BuildRecipe } from './recipes.ts';
 import { type BuildContextFile, buildContextFolder, packBuildContext } from './context.ts';
 import { readEngineResponse, type ImageTaskOptions } from './engine.ts';
 

@@ -5,6 +5,10 @@ import { stripVTControlCharacters } from 'node:util';
 import { EnvironmentError } from '../../util/errors.ts';
 
 const LOG_TAIL_LINES = 15;
+/** The scripts of fixtures/images/host-system print such a line for each program that fails its trial. */
+const FAILED_PROGRAM_PATTERN = /^([\w-]+) does not start: (.*)$/;
+const FAILED_PROGRAM_HINT =
+  'the hosts run Debian 12: supply a build of the program for that system in a mirror, or choose another release with --kubernetes (docs/release.md)';
 
 export class BuildLog {
   readonly file: string;
@@ -53,22 +57,30 @@ export class BuildLog {
   }
 }
 
-/** A failed image build. The message names the image, the failed step, its last output and the path of the full log. */
+/** A failed image build. The message names the program that did not start, or else the failed step, its last output and the full log. */
 export class ImageBuildError extends EnvironmentError {
   readonly image: string;
   readonly logFile: string;
+  /** Maps each program that did not start during the build to the last line of its output. */
+  readonly failedPrograms: ReadonlyMap<string, string>;
 
   constructor(image: string, log: BuildLog, cause: Error) {
     const lines = log.lastLines();
     const step = log.step();
-    super(
-      [
-        `building image ${image} failed${step === undefined ? '' : ` at "${step}"`}: ${cause.message}`,
-        ...lines.map((line) => `  ${line}`),
-        `full log: ${log.file}`,
-      ].join('\n'),
-      { cause, ...(cause instanceof EnvironmentError && cause.hint !== undefined && { hint: cause.hint }) },
-    );
+    const failures = lines.map((line) => FAILED_PROGRAM_PATTERN.exec(line)).filter((match) => match !== null);
+    const message = [
+      `building image ${image} failed${step === undefined ? '' : ` at "${step}"`}: ${cause.message}`,
+      ...lines.map((line) => `  ${line}`),
+      `full log: ${log.file}`,
+    ].join('\n');
+    if (failures.length > 0)
+      super(`image ${image}: ${failures.map(([line]) => line).join('; ')}`, { hint: FAILED_PROGRAM_HINT });
+    else
+      super(message, {
+        cause,
+        ...(cause instanceof EnvironmentError && cause.hint !== undefined && { hint: cause.hint }),
+      });
+    this.failedPrograms = new Map(failures.map(([, program = '', reason = '']) => [program, reason]));
     this.image = image;
     this.logFile = log.file;
   }

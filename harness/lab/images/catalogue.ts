@@ -1,83 +1,12 @@
 // Lists all images of holdfast and how each is built. The order of the list does not matter.
+import { compareVersions } from '../../domain/versions.ts';
 import { HOST_PROGRAMS, OBSERVER_PROGRAMS } from '../providers/inventory/programs.ts';
+import { chosenVersion, CONTAINERD_AND_ETCD, type HostPrograms } from './profiles/host-programs.ts';
 import type { KubernetesProfile } from './profiles/index.ts';
 import type { OfficialImages, CondaForgeSource } from './profiles/profile.ts';
+import type { BakeRecipe, BuildRecipe, ContainerImage, ImageSpec, ProgramSource } from './recipes.ts';
 import type { ReleaseArtefacts } from './release/index.ts';
 import { type ReleaseComponent, RELEASE_COMPONENTS, RELEASE_PROGRAMS } from './release/layout.ts';
-
-export interface ImageSpec {
-  /** The image's name in its tag, which has the form holdfast/<name>:<architecture>-<hash>. */
-  readonly name: string;
-  readonly recipe: ImageRecipe;
-}
-
-export type ImageRecipe = DebianRecipe | BuildRecipe | PackagesRecipe | BakeRecipe;
-
-/** The Debian base image: pulled from a registry if possible, else bootstrapped from Debian packages. */
-export interface DebianRecipe {
-  readonly kind: 'debian';
-  readonly suite: string;
-  readonly registryImage: string;
-}
-
-/** An image built from a Dockerfile. */
-export interface BuildRecipe {
-  readonly kind: 'build';
-  /** The folder of the build context, relative to fixtures/images. */
-  readonly context: string;
-  /** Maps each build argument to the name of a parent image in this catalogue. */
-  readonly parents: Readonly<Record<string, string>>;
-  readonly args: Readonly<Record<string, string>>;
-  /** A TypeScript program of the context that is bundled into one JavaScript file for the Dockerfile. */
-  readonly bundle?: { readonly entry: string; readonly output: string };
-  /** The weight of the build among those that run at the same time. The default is 1,024. */
-  readonly cpuShares?: number;
-}
-
-/** An image that contains only packages of conda-forge. */
-interface PackagesRecipe {
-  readonly kind: 'packages';
-  /** Maps the file name of each package to its SHA-256 digest. */
-  readonly packages: Readonly<Record<string, string>>;
-}
-
-/** Where the programs of Kubernetes come from: packages of conda-forge, or files of the release store by the name of their program. */
-export type ProgramSource =
-  Pick<PackagesRecipe, 'packages'> | { readonly files: Readonly<Record<string, string>> };
-
-/** An image with the programs of Kubernetes, and with container images already imported into containerd. */
-interface BakeRecipe {
-  readonly kind: 'bake';
-  readonly parent: string;
-  readonly programs: ProgramSource;
-  readonly containerImages: readonly ContainerImage[];
-  /** Set if the images must be exported again. That needs the archives of their layers, which double the size. */
-  readonly keepsArchives?: true;
-}
-
-export type ContainerImage = {
-  /** The full name that the image gets in containerd. */
-  readonly as: string;
-} & (BuiltImage | ReleasedImage | PackedImage);
-
-/** An image that is made during the baking, which saves copying its program through the Docker Engine several times. */
-interface PackedImage {
-  readonly program: ReleaseComponent | 'etcd';
-}
-
-interface BuiltImage {
-  /** The name of an image in this catalogue. */
-  readonly from: string;
-  /** Images of one group share their layers, so they are imported from one archive. */
-  readonly group?: string;
-}
-
-interface ReleasedImage {
-  /** The name of the image archive in the release store. */
-  readonly archive: string;
-  /** The name that the image has in the archive. */
-  readonly reference: string;
-}
 
 /** The images of logapi, the lab's small web service, as pod specs name them. */
 export const LOGAPI_IMAGES = { v1: 'holdfast/logapi:v1', v2: 'holdfast/logapi:v2' } as const;
@@ -88,11 +17,15 @@ export const KUBE_DNS_IMAGE = 'holdfast/kube-dns:lab';
 /** The image of the load balancer behind the VIP, as pod specs name it. */
 export const HAPROXY_IMAGE = 'holdfast/haproxy:lab';
 
-export const ETCD_IMAGE_TAG = 'lab';
+/** kubeadm v1.34 and v1.35 write the flags of etcd 3.6 only if the tag names such a version. */
+export function etcdImageTagOf({ programs: { etcd } }: KubernetesProfile): string {
+  const version = chosenVersion('etcd', etcd);
+  return compareVersions(version, '3.6') >= 0 ? `${version}-0` : 'lab';
+}
 
 /** Returns the image of etcd's static pods, which has the same program as the hosts. */
-export function etcdImageOf({ images }: KubernetesProfile): string {
-  return `${images.repository}/etcd:${ETCD_IMAGE_TAG}`;
+export function etcdImageOf(profile: KubernetesProfile): string {
+  return `${profile.images.repository}/etcd:${etcdImageTagOf(profile)}`;
 }
 
 /** This name must match the sandbox image in containerd's configuration (fixtures/images/host-system). */
@@ -118,9 +51,7 @@ export function imageSpecs(
 ): readonly ImageSpec[] {
   const fromBase = { BASE_IMAGE: 'base' };
   const fromDebian = { DEBIAN_IMAGE: 'debian' };
-  const { newerSuite, source } = profile;
-  const suite = newerSuite === undefined ? {} : { NEWER_SUITE: newerSuite };
-
+  const { source } = profile;
   const kubernetes =
     source.kind === 'conda-forge'
       ? kubernetesImagesFromPackages(profile, source)
@@ -149,9 +80,8 @@ export function imageSpecs(
     ...dnsImageSpecs(official, hasPackages),
     dockerfileSpec('observer', 'observer', fromBase),
     dockerfileSpec('haproxy', 'haproxy', fromBase),
-    dockerfileSpec('newer-programs', 'newer-programs', fromDebian, suite),
-    dockerfileSpec('host-system', 'host-system', { ...fromBase, NEWER_IMAGE: 'newer-programs' }),
-    // These images are built without NEWER_SUITE for every Kubernetes release.
+    ...hostSystemSpecs(profile.programs),
+    // These images have the programs of Debian 12, whatever the Kubernetes release.
     dockerfileSpec('no-newer-programs', 'newer-programs', fromDebian),
     dockerfileSpec('rpm-host-system', 'host-system', { ...fromBase, NEWER_IMAGE: 'no-newer-programs' }),
     dockerfileSpec('rpm-host', 'rpm-host', { HOST_SYSTEM_IMAGE: 'rpm-host-system' }),
@@ -164,6 +94,30 @@ export function imageSpecs(
     // The build context is outside fixtures/images, next to the Vagrantfile and the other files for virtual machines.
     dockerfileSpec('machine', '../../vagrant/box', { HOST_IMAGE: 'host' }),
   ];
+}
+
+const DEBIAN_PACKAGES = { containerd: 'containerd', etcd: 'etcd-server etcd-client' } as const;
+
+function hostSystemSpecs(programs: HostPrograms): readonly ImageSpec[] {
+  const unpacked = CONTAINERD_AND_ETCD.filter((program) => programs[program].source === 'trixie');
+  const args = { SUITE: 'trixie', PACKAGES: unpacked.map((program) => DEBIAN_PACKAGES[program]).join(' ') };
+  const archives = CONTAINERD_AND_ETCD.flatMap((program) => {
+    const { source } = programs[program];
+    return typeof source === 'string' ? [] : [{ program, ...source }];
+  });
+  const fromMakers: readonly ImageSpec[] = [
+    { name: 'makers-archives', recipe: { kind: 'packages', archives } },
+    dockerfileSpec('makers-programs', 'makers-programs', {
+      ARCHIVES_IMAGE: 'makers-archives',
+      NEWER_IMAGE: 'newer-programs',
+    }),
+  ];
+  const layers = [
+    dockerfileSpec('newer-programs', 'newer-programs', { DEBIAN_IMAGE: 'debian' }, args),
+    ...(archives.length > 0 ? fromMakers : []),
+  ];
+  const parents = { BASE_IMAGE: 'base', NEWER_IMAGE: layers.at(-1)?.name ?? '' };
+  return [...layers, dockerfileSpec('host-system', 'host-system', parents)];
 }
 
 export const COREDNS_PACKAGES = {
@@ -261,20 +215,4 @@ function dockerfileSpec(
   args: Readonly<Record<string, string>> = {},
 ): ImageSpec {
   return { name, recipe: { kind: 'build', context, parents, args } };
-}
-
-/** Returns the names of the images that must be built before the image of this recipe. */
-export function parentImageNames(recipe: ImageRecipe): readonly string[] {
-  switch (recipe.kind) {
-    case 'debian':
-    case 'packages':
-      return [];
-    case 'build':
-      return Object.values(recipe.parents);
-    case 'bake':
-      return [
-        recipe.parent,
-        ...recipe.containerImages.flatMap((image) => ('from' in image ? [image.from] : [])),
-      ];
-  }
 }

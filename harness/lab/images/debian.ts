@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 import { hasProgram, runLocal } from '../../hosts/local.ts';
 import { asError, EnvironmentError } from '../../util/errors.ts';
 import { proxyEnvVariables } from '../../util/proxy.ts';
-import type { DebianRecipe } from './catalogue.ts';
+import type { DebianRecipe } from './recipes.ts';
 import { imageExists, importArchive, type ImageTaskOptions, pullImage } from './engine.ts';
 
 const BOOTSTRAP_PACKAGES = ['mmdebstrap', 'debian-archive-keyring'];

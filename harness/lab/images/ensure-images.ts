@@ -12,6 +12,7 @@ import { type ImagePlan, planImages, plannedImage } from './plan.ts';
 import type { KubernetesProfile } from './profiles/index.ts';
 import { ensurePackages, type ReleaseArtefacts, releaseStoreFolder } from './release/index.ts';
 import { ImageBuilder } from './image-builder.ts';
+import { findDebianFailure, withReplacements } from './replace-programs.ts';
 
 /** The tags of the two images that a lab needs. */
 export interface LabImageSet {
@@ -29,6 +30,8 @@ export interface EnsureImagesOptions {
   readonly progress: ProgressListener;
   /** The downloaded files of the Kubernetes release. Only profiles of official releases need them. */
   readonly release?: ReleaseArtefacts;
+  /** The value of --mirror. */
+  readonly mirror?: string | undefined;
   /** The registry from which images are pulled. Without a registry, all images are built. */
   readonly registry?: ImageRegistry | undefined;
   readonly signal?: AbortSignal;
@@ -65,6 +68,32 @@ export async function ensureImagesByName(
   options: Omit<EnsureImagesOptions, 'host'>,
   wanted: readonly string[],
 ): Promise<readonly string[]> {
+  const { docker, profile, progress, mirror } = options;
+  try {
+    return await buildMissingImages(options, wanted);
+  } catch (thrown) {
+    const failure = findDebianFailure(thrown, profile);
+    if (!failure) throw thrown;
+    const architecture = await engineArchitecture(docker);
+    const replaced = await withReplacements(profile, failure, { architecture, mirror });
+    reportAsStep(
+      progress,
+      `${failure.programs.join(' and ')} from the makers' release, because ${failure.problem}`,
+    );
+    return ensureImagesByName({ ...options, profile: replaced }, wanted);
+  }
+}
+
+/** A notice that is reported as a step also appears in the report. */
+function reportAsStep(progress: ProgressListener, notice: string): void {
+  progress.started(notice);
+  progress.finished(notice, 0);
+}
+
+async function buildMissingImages(
+  options: Omit<EnsureImagesOptions, 'host'>,
+  wanted: readonly string[],
+): Promise<readonly string[]> {
   const { docker, profile, progress, release } = options;
   const architecture = await engineArchitecture(docker);
   let hasDns = true;
@@ -81,6 +110,7 @@ export async function ensureImagesByName(
     const builder = new ImageBuilder({
       ...options,
       plan,
+      architecture,
       storeFolder: releaseStoreFolder(),
     });
     const references = wanted.map((name) => builder.reference(name));
@@ -94,10 +124,8 @@ export async function ensureImagesByName(
     }
   }
   if (profile.source.kind === 'release' && !official) {
-    // The notice is reported as a step, so that it also appears in the report.
     const step = `a stand-in for pause and ${hasDns ? 'CoreDNS 1.8.4' : 'no cluster DNS'}, because registry.k8s.io does not answer`;
-    progress.started(step);
-    progress.finished(step, 0);
+    reportAsStep(progress, step);
   }
   return wanted.map((name) => plannedImage(plan, name).tag);
 }

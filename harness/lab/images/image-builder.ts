@@ -4,16 +4,18 @@ import type Docker from 'dockerode';
 import { asError } from '../../util/errors.ts';
 import type { ProgressListener } from '../../util/progress.ts';
 import type { ImageRegistry } from '../../util/version.ts';
+import type { Architecture } from '../providers/engine/architecture.ts';
 import { bakeImage } from './bake-image.ts';
 import { buildImage } from './build-image.ts';
 import { BuildLog, ImageBuildError } from './build-log.ts';
-import { parentImageNames, type ProgramSource } from './catalogue.ts';
+import { parentImageNames, type ProgramSource } from './recipes.ts';
 import { ensureDebianImage } from './debian.ts';
 import { imageExists } from './engine.ts';
 import { createImageFromFiles } from './import-image.ts';
 import { type ImagePlan, plannedImage, type PlannedImage } from './plan.ts';
 import { RegistryImagePuller } from './registry.ts';
 import { ensurePackages } from './release/index.ts';
+import { ensureProgramArchive } from './release/program-archives.ts';
 
 export interface ImageBuilderOptions {
   readonly docker: Docker;
@@ -22,6 +24,9 @@ export interface ImageBuilderOptions {
   readonly progress: ProgressListener;
   /** The folder of the release store, which holds the downloaded files. */
   readonly storeFolder: string;
+  readonly architecture: Architecture;
+  /** The value of --mirror. */
+  readonly mirror?: string | undefined;
   /** The registry from which images are pulled. Without a registry, all images are built. */
   readonly registry?: ImageRegistry | undefined;
   readonly signal?: AbortSignal;
@@ -127,11 +132,23 @@ export class ImageBuilder {
   /** @returns the name of each file in the release store */
   async #storedFiles(source: ProgramSource): Promise<Readonly<Record<string, string>>> {
     if ('files' in source) return source.files;
-    const { storeFolder: folder, progress } = this.#options;
-    const download =
-      this.#downloads.get(source) ?? ensurePackages({ ...source, folder, progress, signal: this.#signal });
+    const download = this.#downloads.get(source) ?? this.#download(source);
     this.#downloads.set(source, download);
     return download;
+  }
+
+  async #download(
+    source: Exclude<ProgramSource, { files: unknown }>,
+  ): Promise<Readonly<Record<string, string>>> {
+    const { storeFolder: folder, progress, architecture, mirror } = this.#options;
+    const signal = this.#signal;
+    if ('packages' in source) return ensurePackages({ ...source, folder, progress, signal });
+    const files: Record<string, string> = {};
+    for (const archive of source.archives) {
+      const name = await ensureProgramArchive({ ...archive, architecture }, { mirror, progress, signal });
+      files[`${archive.program}.tar.gz`] = name;
+    }
+    return files;
   }
 
   async #buildArguments(parents: Readonly<Record<string, string>>): Promise<Record<string, string>> {

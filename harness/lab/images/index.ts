@@ -1,7 +1,7 @@
 // The public interface of harness/lab/images.
 export {
-  ETCD_IMAGE_TAG,
   etcdImageOf,
+  etcdImageTagOf,
   HAPROXY_IMAGE,
   KUBE_DNS_IMAGE,
   LOGAPI_IMAGES,

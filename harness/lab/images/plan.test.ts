@@ -1,6 +1,7 @@
 // Image tags depend only on the content of an image and its parents.
 import { expect, test } from 'vitest';
-import { type ImageSpec, imageSpecs, parentImageNames } from './catalogue.ts';
+import { imageSpecs } from './catalogue.ts';
+import { type ImageSpec, parentImageNames } from './recipes.ts';
 import type { BuildContextFile } from './context.ts';
 import { planImagesFromContexts, planImages } from './plan.ts';
 import { DEFAULT_PROFILE, releaseProfile } from './profiles/index.ts';

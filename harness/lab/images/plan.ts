@@ -1,7 +1,7 @@
 // Derives image tags from the hash of everything that goes into an image, including its parents.
 import { createHash } from 'node:crypto';
 import { type Architecture, LOCAL_ARCHITECTURE } from '../providers/engine/architecture.ts';
-import { type ImageSpec, parentImageNames } from './catalogue.ts';
+import { type ImageSpec, parentImageNames } from './recipes.ts';
 import { type BuildContextFile, buildContextFolder, readBuildContext } from './context.ts';
 
 export interface PlannedImage {

@@ -30,11 +30,14 @@ import { UsageError } from '../../util/errors.ts';
 import type { PhaseRunner, ProgressListener } from '../../util/progress.ts';
 import type { LabBuildFlags } from '../options/options.ts';
 import { profileNotes, profileFromFlags, refuseReleaseFlags } from './choose-profile.ts';
+import { chooseHostPrograms } from './choose-programs.ts';
 import { hostFilesOpener, imageLogFolder, prepareVmBox, prepareImages } from './prepare-images.ts';
 
 export interface ClusterBuildMethod extends ClusterBuilder {
   /** Notes that the user sees before the cluster is created. */
   readonly notes: readonly string[];
+  /** Those of the notes that name a program which is older than the release's own. */
+  readonly olderPrograms?: readonly string[];
   /** Prepares what the provider needs, such as images, and then opens the provider. */
   openProvider(phase: PhaseRunner, signal: AbortSignal): Promise<Provider>;
   make(options: NewClusterOptions): Promise<NewCluster & { readonly repairs?: readonly AppliedRepair[] }>;
@@ -58,17 +61,21 @@ export async function chooseClusterBuildMethod(
     return bundleBuildMethod(choice, kind);
   }
   refuseBundleOnlyFlags(choice);
-  const profile = await profileFromFlags(
+  const release = await profileFromFlags(
     choice,
     kind.needsImages && willCreateCluster,
     plan?.kubernetesVersion,
   );
+  const { profile, notes } = plan
+    ? await chooseHostPrograms(release, { ...choice, plan })
+    : { profile: release, notes: [] };
   const { name, kubernetesVersion, reason } = profile;
   return {
     name,
     kubernetesVersion,
     ...(reason !== undefined && { reason }),
-    notes: [...profileNotes(profile), ...(plan ? describeLabOverrides(plan, profile) : [])],
+    notes: [...profileNotes(profile), ...notes, ...(plan ? describeLabOverrides(plan, profile) : [])],
+    olderPrograms: notes,
     openProvider: async (phase, signal) => {
       const { mirror } = choice;
       if (kind.needsImages) {

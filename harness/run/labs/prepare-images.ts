@@ -109,7 +109,7 @@ async function prepareImageBuild(
   const registry = imageRegistry();
   const obtained = await prepareRelease(profile, phase, signal, mirror);
   const docker = await phase('engine', (progress) => ensureEngine({ progress, signal }));
-  return { docker, ...obtained, logDir: imageLogFolder(), signal, registry };
+  return { docker, ...obtained, logDir: imageLogFolder(), signal, registry, mirror };
 }
 
 /**

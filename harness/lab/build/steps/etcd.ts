@@ -4,6 +4,7 @@ import { etcdEndpoints } from '../../../domain/etcd-shell.ts';
 import { waitFor } from '../../../util/wait.ts';
 import { type ClusterCreationContext, runOnEachHost } from '../context.ts';
 import { etcdMemberName } from '../etcd.ts';
+import { findRefusedEtcdFlag } from '../user-files/rejections.ts';
 
 /** etcd gets ten times the default CPUWeight (systemd.resource-control(5)), so that kubelet and containerd do not slow it down. */
 const ETCD_CPU_WEIGHT = 1_000;
@@ -39,11 +40,16 @@ export async function startEtcd(context: ClusterCreationContext): Promise<void> 
   const argv = ['sh', '-c', `${etcdctl} endpoint health && ${etcdctl} member list`];
   const first = lab.host(members[0]?.name ?? '');
   const limit = { timeoutMs: 120_000, intervalMs: 300, signal };
-  await waitFor('etcd members started and healthy', limit, async () => {
+  const refusal = await waitFor<Error | undefined>('etcd members started and healthy', limit, async () => {
+    for (const { name } of topology.userFiles ? members : []) {
+      const error = await findRefusedEtcdFlag(context, lab.host(name));
+      if (error) return { done: error };
+    }
     const { stdout } = await first.run(argv, { timeoutMs: 20_000, signal });
     const missing = members.map(etcdMemberName).filter((name) => !stdout.includes(`started, ${name}`));
     return missing.length === 0
       ? { done: undefined }
       : { missing: `${missing.join(', ')} not started in:\n${stdout}` };
   });
+  if (refusal) throw refusal;
 }

@@ -4,8 +4,12 @@ import { CONFIG_PATH_BY_PROGRAM } from '../../../config/lab-files/programs.ts';
 import { type HostPlan, kubernetesNodeHosts, vipCandidateHosts } from '../../../domain/description.ts';
 import type { DescribedTopology } from '../../../domain/topology/topology.ts';
 import { ANY_EXIT_CODE, type Host } from '../../../hosts/host.ts';
-import { UsageError } from '../../../util/errors.ts';
+import { EnvironmentError, UsageError } from '../../../util/errors.ts';
 import { createSecretMasker } from '../../../util/secrets.ts';
+import { describeOlderProgram } from '../../images/newer-programs.ts';
+import { chosenVersion, isOlderThanWanted } from '../../images/profiles/host-programs.ts';
+import { howToSupply } from '../../images/release/program-archives.ts';
+import { engineArchitecture } from '../../providers/engine/architecture.ts';
 import { type ClusterCreationContext, firstMasterPlan, runOnEachHost } from '../context.ts';
 import { ProgramCrashError, runWithCrashMonitor } from '../crash-monitor.ts';
 import { initConfiguration, joinConfiguration } from '../kubeadm.ts';
@@ -112,12 +116,38 @@ cat /var/log/containers/*_"$1"-*.log | cut -d ' ' -f 4-; } 2> /dev/null | awk '!
   return createSecretMasker()(stdout.trim());
 }
 
+const UNKNOWN_ETCD_SETTING_PATTERN = /flag provided but not defined: .*|invalid value .* for flag .*/;
+
+/** Returns the error for a flag that etcd has refused. The user's file is blamed only if the lab has the version of etcd that it is for. */
+export async function findRefusedEtcdFlag(
+  { topology, profile, signal }: Pick<ClusterCreationContext, 'topology' | 'profile' | 'signal'>,
+  host: Host,
+): Promise<Error | undefined> {
+  const script = `{ journalctl --unit etcd --output cat --no-pager --quiet; cat /var/log/containers/*_etcd-*.log; } 2> /dev/null | grep -m 1 -E "$1"`;
+  const argv = ['sh', '-c', script, 'sh', UNKNOWN_ETCD_SETTING_PATTERN.source];
+  const { stdout } = await host.run(argv, { signal, acceptExitCodes: ANY_EXIT_CODE });
+  const [words] = UNKNOWN_ETCD_SETTING_PATTERN.exec(createSecretMasker()(stdout)) ?? [];
+  if (words === undefined) return undefined;
+  const { etcd } = profile.programs;
+  const version = chosenVersion('etcd', etcd);
+  if (!isOlderThanWanted('etcd', etcd))
+    return rejectionError(topology, host.name, `etcd ${version} does not start with your files`, words);
+  return new EnvironmentError(
+    `${host.name}: ${describeOlderProgram(profile, 'etcd')}, and it does not start: ${words}`,
+    {
+      hint: howToSupply([
+        { program: 'etcd', version: etcd.wanted, architecture: await engineArchitecture() },
+      ]),
+    },
+  );
+}
+
 /**
  * Runs `work`, and ends it early if a program on the host keeps crashing.
  * @throws UsageError if that happens with the user's files
  */
 export async function runWatchingPrograms<T>(
-  { topology, signal }: ClusterCreationContext,
+  { topology, profile, signal }: ClusterCreationContext,
   host: Host,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
@@ -132,6 +162,9 @@ export async function runWatchingPrograms<T>(
     return await runWithCrashMonitor(host, signal, work, [...new Set(containers)]);
   } catch (thrown) {
     if (!(thrown instanceof ProgramCrashError)) throw thrown;
+    // An apiserver without etcd crashes too, and may be noticed first.
+    const refusal = await findRefusedEtcdFlag({ topology, profile, signal }, host);
+    if (refusal) throw refusal;
     const { program, reason } = thrown;
     const pod = pods.find((one) => one.containers.some(({ name }) => name === program));
     const sources = pod?.file ?? (userFiles.kubeadm.map(({ source }) => source).join(', ') || 'your files');

@@ -1,4 +1,5 @@
 // The settings of a Kubernetes version. Steps read differences between versions from here instead of checking the version.
+import type { HostPrograms } from './host-programs.ts';
 
 export interface KubernetesProfile {
   /** The value of --profile that selects this profile, such as "v1.34.3". */
@@ -11,8 +12,8 @@ export interface KubernetesProfile {
   readonly kubernetesVersion: string;
   /** The source of the Kubernetes binaries. */
   readonly source: CondaForgeSource | OfficialReleaseSource;
-  /** The Debian release from which containerd and etcd are installed, if their versions in Debian 12 are too old. */
-  readonly newerSuite?: string;
+  /** The versions and sources of containerd and etcd. */
+  readonly programs: HostPrograms;
   /** The names that the images have in containerd on the hosts. */
   readonly images: {
     /** The value of imageRepository in kubeadm's configuration. */
@@ -33,6 +34,8 @@ export interface KubernetesProfile {
     readonly ecdsaKeys: object;
     /** Whether kubeadm's configuration can name a folder with patches for the static pods. */
     readonly patchesPods: boolean;
+    /** Whether kubeadm starts etcd with flags of etcd 3.6, whichever version the tag of the image names. */
+    readonly needsEtcd36: boolean;
     /** Phases of `kubeadm init` and `kubeadm join` that do not work on holdfast's hosts. */
     readonly skipPhases: readonly string[];
   };

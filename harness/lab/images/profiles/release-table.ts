@@ -12,12 +12,12 @@ export interface MinorVersionSettings {
   readonly pause: string;
   /** kubeadm's default DNS image, without its registry. */
   readonly coreDns: string;
-  /** The oldest version of an external etcd that kubeadm's preflight checks accept. Patch releases may raise this minimum. */
-  readonly etcdFrom: string;
-  /**
-   * The oldest Debian release whose containerd and etcd work with this Kubernetes version. The hosts themselves run Debian 12 (bookworm).
-   */
-  readonly suite: 'bookworm' | 'forky';
+  /** kubeadm's default version of etcd. The minor version is enough where Debian has it (host-programs.ts). */
+  readonly etcd: string;
+  /** Whether kubeadm starts etcd with flags of etcd 3.6, whichever version the tag of the image names (kubernetes/kubernetes#135701). */
+  readonly needsEtcd36: boolean;
+  /** A version of containerd that its makers support with this release, written like that of etcd. */
+  readonly containerd: string;
   /** Whether the kubelet of a control-plane node uses the apiserver on its own host instead of the VIP. */
   readonly asksOwnApiServer: boolean;
   /** Whether kubelet requires cgroup v1, and fails to start on cgroup v2. */
@@ -39,8 +39,9 @@ const OLDEST_VERSION_SETTINGS: MinorVersionSettings = {
   criSocket: CRI_SOCKET_PATH,
   pause: '3.1',
   coreDns: 'coredns:1.6.5',
-  etcdFrom: '3.2.18',
-  suite: 'bookworm',
+  etcd: '3.4',
+  needsEtcd36: false,
+  containerd: '1.6',
   asksOwnApiServer: false,
   needsCgroupV1: true,
   mayRefuseCgroupV1: false,
@@ -52,20 +53,26 @@ const CHANGES_BY_MINOR_VERSION: Readonly<Record<number, MinorVersionChanges>> = 
   18: { pause: '3.2', coreDns: 'coredns:1.6.7' },
   19: { coreDns: 'coredns:1.7.0', needsCgroupV1: false },
   21: { pause: '3.4.1', coreDns: 'coredns/coredns:v1.8.0' },
-  22: { kubeadmApi: 'v1beta3', pause: '3.5', coreDns: 'coredns/coredns:v1.8.4' },
-  23: { pause: '3.6', coreDns: 'coredns/coredns:v1.8.6', etcdFrom: '3.4.13' },
+  22: { kubeadmApi: 'v1beta3', pause: '3.5', coreDns: 'coredns/coredns:v1.8.4', etcd: '3.5' },
+  23: { pause: '3.6', coreDns: 'coredns/coredns:v1.8.6' },
   24: { criSocket: CRI_SOCKET_URL, pause: '3.7' },
   25: { pause: '3.8', coreDns: 'coredns/coredns:v1.9.3' },
   26: { pause: '3.9' },
   27: { coreDns: 'coredns/coredns:v1.10.1' },
-  29: { coreDns: 'coredns/coredns:v1.11.1', etcdFrom: '3.5.11', suite: 'forky' },
+  29: { coreDns: 'coredns/coredns:v1.11.1', containerd: '1.7' },
   31: { kubeadmApi: 'v1beta4', pause: '3.10', mayRefuseCgroupV1: true },
   32: { coreDns: 'coredns/coredns:v1.11.3', limitsRestartPauses: true },
   33: { coreDns: 'coredns/coredns:v1.12.0', asksOwnApiServer: true },
-  34: { pause: '3.10.1', coreDns: 'coredns/coredns:v1.12.1' },
-  35: { coreDns: 'coredns/coredns:v1.13.1', etcdFrom: '3.5.24' },
-  36: { pause: '3.10.2', coreDns: 'coredns/coredns:v1.14.2' },
-  37: { coreDns: 'coredns/coredns:v1.14.6' },
+  34: { pause: '3.10.1', coreDns: 'coredns/coredns:v1.12.1', etcd: '3.6.5' },
+  35: { coreDns: 'coredns/coredns:v1.13.1', etcd: '3.6.6' },
+  36: {
+    pause: '3.10.2',
+    coreDns: 'coredns/coredns:v1.14.2',
+    etcd: '3.6.8',
+    needsEtcd36: true,
+    containerd: '2.3.5',
+  },
+  37: { coreDns: 'coredns/coredns:v1.14.6', etcd: '3.7.0' },
 };
 
 export const MINOR_VERSION_SETTINGS: readonly MinorVersionSettings[] = Object.entries(

@@ -44,8 +44,14 @@ test('a version newer than the table is set up like the newest row, with a note'
   expect(JSON.stringify(newest.source)).not.toContain('newer than');
 });
 
-test('containerd and etcd of the hosts are new enough for the version', () => {
-  expect(releaseProfile('v1.28.0').newerSuite).toBeUndefined();
-  expect(releaseProfile('v1.29.0').newerSuite).toBe('forky');
-  expect(releaseProfile('v1.36.2').newerSuite).toBe('forky');
+test.each([
+  ['v1.21.0', 'bookworm', 'bookworm'],
+  ['v1.28.0', 'bookworm', 'trixie'],
+  ['v1.29.0', 'trixie', 'trixie'],
+  ['v1.36.2', 'trixie', 'trixie'],
+])('without a download site, %s has containerd of %s and etcd of %s', (version, containerd, etcd) => {
+  expect(releaseProfile(version).programs).toMatchObject({
+    containerd: { source: containerd },
+    etcd: { source: etcd },
+  });
 });

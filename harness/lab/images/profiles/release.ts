@@ -1,5 +1,6 @@
 // Profiles of official Kubernetes releases, derived from the version.
 import { UsageError } from '../../../util/errors.ts';
+import { fromDebian } from './host-programs.ts';
 import type { KubernetesProfile } from './profile.ts';
 import { MINOR_VERSION_SETTINGS, type MinorVersionSettings } from './release-table.ts';
 
@@ -25,7 +26,7 @@ export function releaseProfile(version: string): KubernetesProfile {
         coreDns: `${OFFICIAL_REGISTRY}/${row.coreDns}`,
       },
     },
-    ...(row.suite !== 'bookworm' && { newerSuite: row.suite }),
+    programs: { containerd: fromDebian('containerd', row.containerd), etcd: fromDebian('etcd', row.etcd) },
     images: {
       repository: LOCAL_IMAGE_REPOSITORY,
       apiServer: `${LOCAL_IMAGE_REPOSITORY}/kube-apiserver:${version}`,
@@ -41,6 +42,7 @@ export function releaseProfile(version: string): KubernetesProfile {
         : { extraArgs: 'mapping', discoveryTimeout: 'discovery.timeout' }),
       ecdsaKeys: ecdsaKeySettings(minor, row),
       patchesPods: row.kubeadmApi !== 'v1beta2',
+      needsEtcd36: row.needsEtcd36,
       // kubeadm's preflight checks are skipped because they require crictl, which Debian 12 does not have.
       skipPhases: ['preflight'],
     },

@@ -20,11 +20,11 @@ export type { ReleaseArtefacts } from './release-artefacts.ts';
 const OFFICIAL_SITE = 'https://dl.k8s.io/release';
 const CONDA_FORGE_SITE = 'https://conda.anaconda.org/conda-forge/linux-64/';
 /** This environment variable names a mirror to use instead of the official site, as --mirror does. */
-const MIRROR_VARIABLE = 'HOLDFAST_RELEASE_MIRROR';
+export const MIRROR_VARIABLE = 'HOLDFAST_RELEASE_MIRROR';
 /** The timeout for checking whether a download site is reachable. Without a network, every run is delayed by at most this long. */
 const SITE_CHECK_TIMEOUT_MS = 3_000;
 /** The longest wait for a download that another holdfast process has started. */
-const DOWNLOAD_LOCK_TIMEOUT_MS = 3_600_000;
+export const DOWNLOAD_LOCK_TIMEOUT_MS = 3_600_000;
 
 export interface EnsureReleaseOptions {
   readonly version: string;

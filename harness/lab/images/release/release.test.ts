@@ -242,6 +242,8 @@ test('reports a broken or unreachable mirror with exit code 4', async () => {
 });
 
 test('without a mirror, uses the stored release or the official site, without retries', async () => {
+  vi.stubEnv('HOLDFAST_RELEASE_MIRROR', undefined);
+  onTestFinished(() => void vi.unstubAllEnvs());
   const request = vi.spyOn(globalThis, 'fetch').mockRejectedValue(new TypeError('fetch failed'));
   onTestFinished(() => request.mockRestore());
   const ensure = (): Promise<ReleaseArtefacts> =>

@@ -27,13 +27,14 @@ function computeReportSections(report: RunReport): ReportSections {
   const shared = sharedObservations(result.scenarios.filter(countsTowardsVerdict));
   const opening = watchReportOpening(report, shared) ?? runReportOpening(report, shared);
   const { about = [], seed, appendices = [], ...first } = opening;
+  const versions = [`Kubernetes ${topology.cluster.kubernetesVersion}`, ...(run.versions ?? [])];
   // A run of one scenario opens with the timeline of its last attempt.
   const only = report.plan.length <= 1 ? scenarios.at(-1) : undefined;
   return {
     ...first,
     summary: [...(only ? [timelineFigure(only)] : []), ...first.summary],
     about: [
-      `Cluster ${run.topology}, Kubernetes ${topology.cluster.kubernetesVersion}, ${formatIsoToMinute(run.startedAt)} UTC.`,
+      `Cluster ${run.topology}, ${versions.join(', ')}, ${formatIsoToMinute(run.startedAt)} UTC.`,
       ...(pace && !isFullProbePace(pace) ? [`Pace: ${describeProbePace(pace)}.`] : []),
       ...about,
     ],
