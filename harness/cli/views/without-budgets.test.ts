@@ -185,3 +185,16 @@ test('a webhook that admits its own pods survives a drain only if a budget keeps
     ask({ more: { pods: podsOf({ a: { on: 'w-3 w-3' } }, { webhooks, budgets }) } }, true).answer;
   expect([answerWith(), answerWith(budget('a', 1, 2))]).toEqual(['no', 'yes']);
 });
+
+testCases(
+  [
+    [
+      'replicas that must share a node, and may only go one by one',
+      'no',
+      'cannot tell',
+      'its affinity may tie it to the pods that the budget keeps',
+      { apps: { web: { on: 'w-3 w-3 w-3', affinity: [term('web')] } }, budgets: [budget('web', 2, 3)] },
+    ],
+  ],
+  renderLintWithoutReport,
+);

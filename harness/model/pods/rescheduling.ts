@@ -243,7 +243,20 @@ class ReschedulingSimulation {
       workload.unreadTemplate ??
       spec.unsupported ??
       volumes.find(({ unread }) => unread)?.unread ??
-      (mayStay ? 'it tolerates so much that it may be scheduled to the same node again' : undefined)
+      (mayStay ? 'it tolerates so much that it may be scheduled to the same node again' : undefined) ??
+      (this.#isTiedToKeptPods(one) ? 'its affinity may tie it to the pods that the budget keeps' : undefined)
+    );
+  }
+
+  /** The simulation evicts all pods at once. Under a budget, the replicas that wait for their turn attract the new pod to the drained nodes. */
+  #isTiedToKeptPods({ pod, workload, spec, resident }: DisplacedPod): boolean {
+    const { pods, paced, lost } = this.#input;
+    if (!paced.has(pod) || !workload.pods.some((other) => other !== pod && paced.has(other))) return false;
+    return spec.affinity.some(
+      ({ selector, topologyKey: key }) =>
+        selector !== undefined &&
+        matchesSelector(selector, spec.labels) &&
+        pods.nodes.every(({ name, labels }) => lost.has(name) || labels[key] !== resident.node.labels[key]),
     );
   }
 
