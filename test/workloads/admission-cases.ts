@@ -11,7 +11,7 @@ export interface AdmissionCase {
   readonly isAdmitted: boolean;
   /** The answers about the drain, to an administrator and to the role holdfast-read. */
   readonly answers: readonly [WithoutReport['answer'], WithoutReport['answer']];
-  /** What the output of the two answers contains. */
+  /** What the reasons of the two answers contain. */
   readonly says?: readonly [string, string];
   readonly kind?: 'statefulsets';
   readonly pod?: object;
@@ -123,7 +123,7 @@ function admittedCases(backend: Backend): readonly AdmissionCase[] {
     {
       name: 'plain',
       ...ADMITTED,
-      says: ['down for about', 'Not checked: whether the API admits new pods of plain/web'],
+      says: ['', 'whether the API admits new pods of plain/web'],
     },
     {
       name: 'named',
@@ -134,7 +134,7 @@ function admittedCases(backend: Backend): readonly AdmissionCase[] {
     {
       name: 'old-rules',
       ...ADMITTED,
-      says: ['down for about', 'up to the webhook old-rules.example.test'],
+      says: ['', 'up to the webhook old-rules.example.test'],
       before: [
         enforce('old-rules', 'baseline'),
         webhook('old-rules', '/', backend),

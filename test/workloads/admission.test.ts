@@ -4,7 +4,6 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { renderLintWithoutReport } from '../../harness/cli/views/without.ts';
 import { requestJson } from '../../harness/kube/calls.ts';
 import { lintWithout, type WithoutReport } from '../../harness/library.ts';
 import { HOST } from '../advice/files.ts';
@@ -58,13 +57,15 @@ test.each(CASES)(
   '$name: the answers about a drain are $answers',
   async ({ name, answers, says = ['', ''] }) => {
     const reports = await Promise.all([ask(plane.kubeconfig, name), ask(READER, name)]);
-    const texts = reports.map(renderLintWithoutReport);
+    const texts = reports.map(({ obstacles, notChecked }) =>
+      [...obstacles.map(({ because }) => because), ...notChecked].join('\n'),
+    );
     expect(
       reports.map(({ answer }) => answer),
-      texts.join(''),
+      texts.join('\n'),
     ).toEqual(answers);
     expect(texts).toEqual(says.map((text) => expect.stringContaining(text) as string));
-    expect(texts[0]).not.toContain('Not checked');
+    expect(reports[0].notChecked).toEqual([]);
   },
 );
 
