@@ -22,7 +22,8 @@ import { CHECKOUT, type Inputs, withInputs } from '../release/ci-services.ts';
 const SCENARIO = 'power-off-vip-holder';
 const CERTIFICATES = '/etc/ssl/certs/ca-certificates.crt';
 /** What --privileged does beyond the capabilities. That flag itself fails on a machine that lacks a capability. */
-const AS_PRIVILEGED = `mount -o remount,rw /sys
+const AS_PRIVILEGED = `apt-get -qq update && apt-get -qq install -y mount
+mount -o remount,rw /sys
 for path in $(grep -o ' /sys/fs/cgroup[^ ]*' /proc/self/mounts); do mount -o remount,bind,rw $path; done
 mknod /dev/kmsg c 1 11; mknod /dev/fuse c 10 229; mknod /dev/loop-control c 10 237`;
 

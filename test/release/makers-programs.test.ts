@@ -24,7 +24,7 @@ const build = { docker, logDir: join(folder, 'logs'), progress: silentProgress }
 async function withMakersContainerd(mirror: string): Promise<KubernetesProfile> {
   await addProgramRelease(mirror, 'containerd', '2.3.5', join(folder, 'containerd'));
   const programs = { containerd: fromDebian('containerd', '2.3.5'), etcd: fromDebian('etcd', '3.5') };
-  const options = { architecture: 'amd64', mirror, hasEtcdPods: false } as const;
+  const options = { architecture: 'amd64', mirror } as const;
   return (await withNewerPrograms({ ...DEFAULT_PROFILE, programs }, options)).profile;
 }
 
@@ -100,7 +100,6 @@ test.each([
   const { profile } = await withNewerPrograms(DEFAULT_PROFILE, {
     architecture: 'amd64',
     mirror,
-    hasEtcdPods: true,
   });
   const building = ensureImagesByName({ ...build, profile, mirror }, ['host-system']);
   if (problem)

@@ -20,6 +20,10 @@ interface Written {
 const WRITTEN = JSON.parse(
   readFileSync(new URL('../../../test/fixtures/kubeadm/newer-releases.json', import.meta.url), 'utf8'),
 ) as readonly Written[];
+const BAKE_SCRIPT = readFileSync(
+  new URL('../../../fixtures/images/host-system/bake-container-images', import.meta.url),
+  'utf8',
+);
 
 describe.each(WRITTEN)(
   'kubeadm $release, with its own etcd: $hasNewerEtcd',
@@ -35,10 +39,10 @@ describe.each(WRITTEN)(
       expect(neededImages({ profile, topology })).toEqual(expect.arrayContaining(images));
     });
 
-    test('writes flags of etcd 3.6 for such a tag, or else the lab is known to need that etcd', () => {
-      expect(pods['etcd']?.flags.includes('--feature-gates')).toBe(
-        hasNewerEtcd || profile.kubeadm.needsEtcd36,
-      );
+    test('gives etcd 3.5 no flag of 3.6 that its image does not translate', () => {
+      const newer = pods['etcd']?.flags.match(/--(feature-gates=\S+|watch-progress-notify-interval=)/g) ?? [];
+      expect(newer.length > 0).toBe(hasNewerEtcd || release !== 'v1.35.0');
+      for (const flag of newer) expect(BAKE_SCRIPT).toContain(flag);
     });
 
     test('writes no flag that lint would take for an edit by hand', () => {

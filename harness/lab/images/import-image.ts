@@ -1,4 +1,5 @@
 // Creates an image from files of the release store.
+import { type EventEmitter, once } from 'node:events';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -16,7 +17,8 @@ export interface ImportImageOptions extends ImageTaskOptions {
 
 export async function createImageFromFiles(options: ImportImageOptions): Promise<void> {
   const archive = pack();
-  const body = new PassThrough();
+  // An abort destroys the streams with an error, which `sending` reports.
+  const body = new PassThrough().on('error', () => undefined);
   const sending = pipeline(archive as AsyncIterable<Uint8Array>, body, { signal: options.signal });
   const packing = packFiles(archive, options).catch((thrown: unknown) => {
     archive.destroy(asError(thrown));
@@ -25,17 +27,21 @@ export async function createImageFromFiles(options: ImportImageOptions): Promise
   await importArchive(options, body, Promise.all([packing, sending]));
 }
 
-async function packFiles(archive: Pack, { files, storeFolder, log }: ImportImageOptions): Promise<void> {
+async function packFiles(
+  archive: Pack,
+  { files, storeFolder, log, signal }: ImportImageOptions,
+): Promise<void> {
   for (const [name, stored] of Object.entries(files)) {
     const path = join(storeFolder, stored);
     const { size } = await stat(path);
     log.write(`adding ${name}, ${size} bytes\n`);
     const entry = archive.entry({ name, size, mode: 0o755, mtime: new Date(0) });
-    await pipeline(createReadStream(path, { highWaterMark: 256 * 1024 }), async function (chunks) {
-      for await (const chunk of chunks as AsyncIterable<Buffer>) {
-        if (!entry.write(chunk)) await new Promise<void>((resolve) => entry.once('drain', () => resolve()));
-      }
-    });
+    entry.on('error', () => undefined);
+    for await (const chunk of createReadStream(path, {
+      highWaterMark: 256 * 1024,
+    }) as AsyncIterable<Buffer>) {
+      if (!entry.write(chunk)) await once(entry as unknown as EventEmitter, 'drain', { signal });
+    }
     entry.end(undefined);
   }
   archive.finalize();

@@ -10,13 +10,11 @@ import {
   isOlderThanWanted,
 } from './profiles/host-programs.ts';
 import type { KubernetesProfile } from './profiles/profile.ts';
-import { findArchiveDigest, howToSupply } from './release/program-archives.ts';
+import { findArchiveDigest } from './release/program-archives.ts';
 
 export interface NewerProgramsOptions {
   readonly architecture: Architecture;
   readonly mirror: string | undefined;
-  /** Whether kubeadm writes etcd's command line. */
-  readonly hasEtcdPods: boolean;
 }
 
 export interface ProfileWithNotes {
@@ -25,13 +23,10 @@ export interface ProfileWithNotes {
   readonly notes: readonly string[];
 }
 
-/**
- * Takes each program that is too old in Debian from its makers, if their release can be had.
- * @throws EnvironmentError if the lab cannot work with the older etcd
- */
+/** Takes each program that is too old in Debian from its makers, if their release can be had. */
 export async function withNewerPrograms(
   profile: KubernetesProfile,
-  { architecture, mirror, hasEtcdPods }: NewerProgramsOptions,
+  { architecture, mirror }: NewerProgramsOptions,
 ): Promise<ProfileWithNotes> {
   const choose = async (program: HostProgram): Promise<readonly [HostProgramChoice, string?]> => {
     const choice = profile.programs[program];
@@ -42,13 +37,6 @@ export async function withNewerPrograms(
       return [{ ...choice, source: { version: choice.wanted, sha256 } }];
     } catch (thrown) {
       if (!(thrown instanceof EnvironmentError)) throw thrown;
-      if (program === 'etcd' && hasEtcdPods && profile.kubeadm.needsEtcd36) {
-        throw new EnvironmentError(
-          `kubeadm ${profile.kubernetesVersion} starts etcd with flags that Debian's etcd ${chosenVersion(program, choice)} does not know, ` +
-            `and etcd ${choice.wanted} cannot be downloaded: ${thrown.message}`,
-          { hint: howToSupply([archive]) },
-        );
-      }
       return [choice, `${describeOlderProgram(profile, program)}: ${thrown.message}`];
     }
   };

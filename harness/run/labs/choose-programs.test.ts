@@ -55,7 +55,7 @@ test.each([
   expect([etcdImageTagOf(profile), notes]).toEqual([tag, []]);
 });
 
-test('a lab that works with older programs gets them, with a note for each', async () => {
+test('without the newer programs, a lab gets those of Debian, with a note for each', async () => {
   const { profile, notes } = await chooseHostPrograms(V136, {
     mirror: newFolder(),
     plan: builtIn('reference'),
@@ -65,14 +65,6 @@ test('a lab that works with older programs gets them, with a note for each', asy
     expect.stringMatching(/^the lab has containerd 1.7 instead of 2.3.5: .*sha256sum does not exist$/),
     expect.stringMatching(/^the lab has etcd 3.5 instead of 3.6.8: .*SHA256SUMS does not exist$/),
   ]);
-});
-
-test('a lab whose kubeadm writes flags of etcd 3.6 is refused without that etcd', async () => {
-  await expect(chooseHostPrograms(V136, { plan: builtIn('kubeadm') })).rejects.toMatchObject({
-    exitCode: 4,
-    message: expect.stringMatching(/^kubeadm v1.36.2 starts etcd with flags .* does not answer$/) as string,
-    hint: expect.stringContaining('into <mirror>/etcd/v3.6.8/') as string,
-  });
 });
 
 test('an archive is verified, and is then found without the mirror', async () => {

@@ -1,7 +1,6 @@
 // Chooses the containerd and etcd of a new lab.
 import { userEtcdVersion } from '../../config/lab-files/etcd-version.ts';
 import type { DescribedTopology } from '../../domain/topology/topology.ts';
-import { compareVersions } from '../../domain/versions.ts';
 import {
   describeOlderProgram,
   olderPrograms,
@@ -15,7 +14,6 @@ import { engineArchitecture } from '../../lab/providers/engine/architecture.ts';
 /**
  * The default lab keeps Debian's programs, so that a first run gets exactly what holdfast is tested with. Any other lab gets the
  * versions of its release, or the etcd that the user's files name.
- * @throws EnvironmentError if the lab cannot work with the versions that can be had
  */
 export async function chooseHostPrograms(
   profile: KubernetesProfile,
@@ -29,7 +27,6 @@ export async function chooseHostPrograms(
   return withNewerPrograms(plan ? withUserEtcd(profile, plan) : profile, {
     architecture: await engineArchitecture(),
     mirror,
-    hasEtcdPods: plan?.hasEtcdPods === true,
   });
 }
 
@@ -40,8 +37,6 @@ function isDefaultRelease({ name, kubernetesVersion, reason }: KubernetesProfile
 
 function withUserEtcd(profile: KubernetesProfile, plan: DescribedTopology): KubernetesProfile {
   const version = userEtcdVersion(plan);
-  // The files may be those of an older release than --kubernetes names.
-  if (version === undefined || (profile.kubeadm.needsEtcd36 && compareVersions(version, '3.6') < 0))
-    return profile;
+  if (version === undefined) return profile;
   return { ...profile, programs: { ...profile.programs, etcd: fromDebian('etcd', version) } };
 }

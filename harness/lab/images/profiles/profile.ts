@@ -34,8 +34,6 @@ export interface KubernetesProfile {
     readonly ecdsaKeys: object;
     /** Whether kubeadm's configuration can name a folder with patches for the static pods. */
     readonly patchesPods: boolean;
-    /** Whether kubeadm starts etcd with flags of etcd 3.6, whichever version the tag of the image names. */
-    readonly needsEtcd36: boolean;
     /** Phases of `kubeadm init` and `kubeadm join` that do not work on holdfast's hosts. */
     readonly skipPhases: readonly string[];
   };

@@ -14,8 +14,6 @@ export interface MinorVersionSettings {
   readonly coreDns: string;
   /** kubeadm's default version of etcd. The minor version is enough where Debian has it (host-programs.ts). */
   readonly etcd: string;
-  /** Whether kubeadm starts etcd with flags of etcd 3.6, whichever version the tag of the image names (kubernetes/kubernetes#135701). */
-  readonly needsEtcd36: boolean;
   /** A version of containerd that its makers support with this release, written like that of etcd. */
   readonly containerd: string;
   /** Whether the kubelet of a control-plane node uses the apiserver on its own host instead of the VIP. */
@@ -40,7 +38,6 @@ const OLDEST_VERSION_SETTINGS: MinorVersionSettings = {
   pause: '3.1',
   coreDns: 'coredns:1.6.5',
   etcd: '3.4',
-  needsEtcd36: false,
   containerd: '1.6',
   asksOwnApiServer: false,
   needsCgroupV1: true,
@@ -69,7 +66,6 @@ const CHANGES_BY_MINOR_VERSION: Readonly<Record<number, MinorVersionChanges>> = 
     pause: '3.10.2',
     coreDns: 'coredns/coredns:v1.14.2',
     etcd: '3.6.8',
-    needsEtcd36: true,
     containerd: '2.3.5',
   },
   37: { coreDns: 'coredns/coredns:v1.14.6', etcd: '3.7.0' },

@@ -42,7 +42,6 @@ export function releaseProfile(version: string): KubernetesProfile {
         : { extraArgs: 'mapping', discoveryTimeout: 'discovery.timeout' }),
       ecdsaKeys: ecdsaKeySettings(minor, row),
       patchesPods: row.kubeadmApi !== 'v1beta2',
-      needsEtcd36: row.needsEtcd36,
       // kubeadm's preflight checks are skipped because they require crictl, which Debian 12 does not have.
       skipPhases: ['preflight'],
     },

@@ -248,7 +248,15 @@ async function installDocker({ progress, signal }: EnsureEngineOptions): Promise
         progress.output(ENGINE_TASK_NAME, line);
       },
     });
-  const packages = ['install', '--no-install-recommends', 'docker.io', 'iptables', 'iproute2', 'e2fsprogs'];
+  const packages = [
+    'install',
+    '--no-install-recommends',
+    'docker.io',
+    'iptables',
+    'iproute2',
+    'e2fsprogs',
+    'mount',
+  ];
   try {
     // The first attempt fails if the package lists are missing or outdated.
     await apt(...packages);
