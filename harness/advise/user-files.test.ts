@@ -1,5 +1,5 @@
 // Bad commits to a lab's files: which are found without a cluster, and which file is named.
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -98,6 +98,12 @@ test.each([
   ['no endpoint in a partial document', 'kubeadm.yaml', 'controlPlaneEndpoint', '#', []],
   ['curl without -f', CHECK, '-fsk', '-sk', [`check-ignores-errors ${CHECK}:3`]],
   ['a check that gives up first', CONF, 'fall 6', 'fall 1', [`check-asks-other-host ${CONF}:4`]],
+  ['CRLF in the check', CHECK, 'sh\n', 'sh\r\n', [`check-cannot-start ${CHECK}:3`]],
+  ['CRLF after env', CHECK, '/bin/sh\n', '/usr/bin/env sh\r\n', [`check-cannot-start ${CHECK}:3`]],
+  ['a check without #!', CHECK, '#!/bin/sh', '', [`check-cannot-start ${CHECK}:3`]],
+  ['a mark before a block', CONF, '', '\uFEFF', [`setting-ignored ${CONF}:1`]],
+  ['a mark before a comment', CONF, '', '\uFEFF# API\n', []],
+  ['a mark in haproxy.cfg', HAPROXY, '', '\uFEFF', [`balancer-does-not-start ${HAPROXY}:1`]],
   ['a TCP check', HAPROXY, 'option httpchk', '#', [`balancer-checks-port-only ${HAPROXY}:1`]],
   ['a missing server', HAPROXY, 'server c 10', '# 10', [`balancer-one-server ${HAPROXY}:1`]],
   ['a disabled server', HAPROXY, '13:6443', '13:6443 disabled', [`balancer-one-server ${HAPROXY}:1`]],
@@ -107,6 +113,37 @@ test.each([
   ['one node as the endpoint', 'kubeadm.yaml', '0.10:', '0.12:', ['pinned-to-one-apiserver kubeadm.yaml:3']],
 ])('lint of a lab with %s', (_, file, from, to, expected) => {
   expect(openFindings(labWith(file, from, to))).toEqual(expected);
+});
+
+test('a check needs its executable bit, unless a shell runs it', () => {
+  const labs = [labWith(), labWith(CONF, '"/usr', '"/bin/sh /usr')];
+  for (const lab of labs) chmodSync(join(dirname(lab), CHECK), 0o644);
+  expect(labs.map((lab) => openFindings(lab))).toEqual([[`check-cannot-start ${CHECK}:3`], []]);
+});
+
+test('a check in a function counts on hosts without the VIP', () => {
+  const script = `#!/bin/bash
+reach() { timeout 1 bash -c ": > /dev/tcp/$1/8443"; }
+reach 127.0.0.1 || exit 1
+if ip -o addr show | grep -qF 10.9.0.10; then
+  reach 10.9.0.10 || exit 1
+fi
+`;
+  expect(openFindings(labWith(CHECK, FILES[CHECK], script))).toEqual([]);
+});
+
+test('separate balancers need no -f', () => {
+  const lab = labWith(CHECK, '-fsk', '-sk');
+  const hosts = [1, 2, 3].map((n) => `  - { name: cp-${n}, address: 10.9.0.${n}, roles: [balancer] }\n`);
+  const text = (FILES['lab.yaml'] ?? '').replaceAll('cp-', 'api-');
+  writeFileSync(lab, text.replace('files: { masters', `${hosts.join('')}files: { balancers`));
+  expect(openFindings(lab)).toEqual([]);
+});
+
+test("the VIP's mask is compared only with a network that the topology has", () => {
+  const [named, unnamed] = [labWith(CONF, '/32', '/25'), labWith(CONF, '/32', '/24')];
+  writeFileSync(unnamed, (FILES['lab.yaml'] ?? '').replace(/^network.*/, ''));
+  expect([named, unnamed].map((lab) => openFindings(lab))).toEqual([[`vip-mask ${CONF}:13`], []]);
 });
 
 test("HAProxy's defaults apply to a backend in another file", () => {

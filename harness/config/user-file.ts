@@ -1,23 +1,35 @@
 // Reads a user's text file, whatever encoding and line endings the editor used.
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import type { RejectedConfigLine } from '../domain/balancer.ts';
 import { asError, UsageError } from '../util/errors.ts';
 
 /** The limit leaves room for templates of whole clusters with add-ons, which reach 2 MiB. */
 const MAX_FILE_SIZE_MIB = 8;
 const ENCODING_BY_BOM: Readonly<Record<string, string>> = { fffe: 'utf-16le', feff: 'utf-16be' };
 
+export const BYTE_ORDER_MARK = '\uFEFF';
+export const BYTE_ORDER_MARK_REMEDY = 'save the file as UTF-8 without a byte order mark';
+
+/** HAProxy and nginx take the mark for a part of the first word. */
+export function refuseByteOrderMark(text: string): RejectedConfigLine[] {
+  const refusal = { line: 1, what: 'the file begins with a byte order mark', remedy: BYTE_ORDER_MARK_REMEDY };
+  return text.startsWith(BYTE_ORDER_MARK) ? [refusal] : [];
+}
+
 /**
  * Reads UTF-8, or UTF-16 with a byte order mark, and normalizes line endings to LF.
  * @param what the kind of file for error messages, such as "topology"
+ * @param keepsMark whether the byte order mark of UTF-8 stays in the text, because the file's own program would stumble over it
  * @throws UsageError if the file is unreadable, too large or not text
  */
-export function readUserFile(path: string, what = 'file'): string {
+export function readUserFile(path: string, what = 'file', keepsMark = false): string {
   const bytes = readAtMostBytes(path, what, MAX_FILE_SIZE_MIB * 2 ** 20 + 1);
   if (bytes.length > MAX_FILE_SIZE_MIB * 2 ** 20)
     throw new UsageError(`${path} has more than ${MAX_FILE_SIZE_MIB} MiB`, {
       hint: 'check the path, or split the file',
     });
-  const text = new TextDecoder(ENCODING_BY_BOM[bytes.subarray(0, 2).toString('hex')]).decode(bytes);
+  const encoding = ENCODING_BY_BOM[bytes.subarray(0, 2).toString('hex')];
+  const text = new TextDecoder(encoding, { ignoreBOM: keepsMark && encoding === undefined }).decode(bytes);
   if (text.includes('\0')) throw new UsageError(`${path} is not a text file`, { hint: 'save it as UTF-8' });
   return text.replaceAll(/\r\n?/g, '\n');
 }

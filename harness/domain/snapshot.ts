@@ -138,6 +138,8 @@ export interface KnownClusterFacts {
   readonly apiPort?: number | undefined;
   /** All ports of the load balancers that serve the API. Absent without a load balancer, or if a file does not show all of its ports. */
   readonly balancerPorts?: readonly number[] | undefined;
+  /** Whether the VIP moves between load balancers on hosts that run no apiserver. */
+  readonly hasSeparateBalancers?: boolean | undefined;
   /** The virtual IP addresses that move between hosts. */
   readonly vips?: readonly string[];
   /** The fixed addresses of the hosts between which the VIP moves. */

@@ -74,10 +74,15 @@ export interface IgnoredCheck {
   readonly reason: 'undefined' | 'defined later' | 'option' | 'sync group';
 }
 
+export type ScriptStartProblem =
+  'not executable' | 'carriage return' | 'carriage return in argument' | 'byte order mark' | 'no interpreter';
+
 export interface TrackScript extends TrackedCheck {
   readonly command: string;
   /** Content of the script file on an attached cluster. */
   readonly content?: string;
+  /** Why keepalived cannot start the script file. See lint/keepalived/start.ts for what follows. */
+  readonly cannotStart?: ScriptStartProblem;
   readonly intervalS: number;
   readonly timeoutS: number;
   readonly fall: number;

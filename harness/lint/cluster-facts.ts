@@ -1,7 +1,8 @@
 // The facts that rules know about the cluster that a file belongs to, and the remedies that depend on those facts.
+import { findApiBackends } from '../config/haproxy/api-backends.ts';
 import { type Description, type DistributionName, vipCandidateHosts } from '../domain/description.ts';
 import { healthNeedsClientCertificate, clusterTimerOf } from '../domain/facts.ts';
-import type { KnownClusterFacts, Snapshot } from '../domain/snapshot.ts';
+import { type KnownClusterFacts, type Snapshot, valueIfRead } from '../domain/snapshot.ts';
 
 /** These distributions run their apiservers with --anonymous-auth=false, and with certificates that contain 127.0.0.1. */
 const NO_ANONYMOUS_DISTRIBUTIONS: readonly DistributionName[] = ['RKE2', 'k3s', 'k0s', 'Talos'];
@@ -11,6 +12,19 @@ export const LONG_ETCD_ELECTION_TIMEOUT_MS = 5_000;
 
 export function clusterFactsOfSnapshot({ known, design }: Snapshot): KnownClusterFacts {
   return known ?? (design ? clusterFactsOfDescription(design) : {});
+}
+
+/** Without a description, a balancer that listens on the apiservers' port of every address shows that no apiserver shares its host. */
+export function hasSeparateBalancers({ design, balancers = [] }: Snapshot): boolean {
+  if (design) {
+    const holders = vipCandidateHosts(design);
+    return holders.length > 0 && holders.every(({ roles }) => !roles.includes('master'));
+  }
+  return findApiBackends(valueIfRead(balancers) ?? []).some(({ backend: { frontends, servers } }) =>
+    frontends
+      .flatMap(({ binds }) => binds)
+      .some(({ address, port }) => address === '' && servers.every((one) => (one.port ?? port) === port)),
+  );
 }
 
 export function clusterFactsOfDescription(description: Description): KnownClusterFacts {

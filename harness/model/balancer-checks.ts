@@ -28,6 +28,8 @@ export interface CheckedBalancer {
 const CHECK_KINDS = ['answer', 'request', 'unknown', 'connection', 'process', 'nothing'] as const;
 export type BalancerCheckKind = (typeof CHECK_KINDS)[number];
 
+type ScriptText = Pick<TrackScript, 'command' | 'content'>;
+
 const REQUEST_TOOLS = /^(curl|wget)$/;
 const CONNECT_TOOLS = /^(nc|ncat|netcat)$/;
 const PROCESS_TOOLS = /^(killall|pkill|pidof|pgrep|systemctl)$/;
@@ -56,7 +58,7 @@ export function checkedBalancerOn(topology: Description, host: string): CheckedB
 }
 
 export function balancerCheckKind(
-  check: TrackScript | NonScriptCheck,
+  check: ScriptText | NonScriptCheck,
   balancer: CheckedBalancer,
 ): BalancerCheckKind {
   if ('kind' in check) return nonScriptCheckKind(check, balancer);
@@ -85,6 +87,16 @@ export function balancerCheckKind(
   return CHECK_KINDS.find((kind) => kinds.includes(kind)) ?? 'nothing';
 }
 
+/** Whether a script consists only of commands that print text or steer it. */
+export function testsNothing(content: string): boolean {
+  const anyPort = { program: 'haproxy', ports: [], isOtherPort: () => false } as const;
+  const check = { command: 'sh', content };
+  return (
+    balancerCheckKind(check, anyPort) === 'nothing' &&
+    !content.split(/\W+/).some((word) => PROCESS_TOOLS.test(word))
+  );
+}
+
 /** Whether a check of this kind fails when the balancer is gone or paused. Returns undefined if that is unknown. */
 export function noticesLostBalancer(kind: BalancerCheckKind, isPaused: boolean): boolean | undefined {
   if (kind === 'unknown') return undefined;
@@ -102,7 +114,7 @@ function nonScriptCheckKind(
 }
 
 /** Returns the script with its arguments, and the variables that it sets once to a fixed word, filled in. */
-function withKnownVariables({ command, content }: TrackScript): string {
+function withKnownVariables({ command, content }: ScriptText): string {
   if (content === undefined) return command;
   const words = command.replaceAll(/["']/g, '').split(/\s+/);
   // In a function, $1 is the function's own argument.

@@ -156,6 +156,7 @@ function predictCheck(
   host: string,
   check: TrackScript | NonScriptCheck,
 ): ModelAnswer {
+  if ('cannotStart' in check) return check.cannotStart !== 'carriage return in argument';
   const balancer = checkedBalancerOn(topology, host);
   const kind = balancer ? balancerCheckKind(check, balancer) : 'unknown';
   const lost = lostBalancerOn(topology, damage, host);

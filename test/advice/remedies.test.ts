@@ -9,13 +9,14 @@ import { describeRecommendedLease } from '../../harness/model/kube-vip-settings.
 import { DAEMON_SET, edited, findingsIn, times } from './files.ts';
 import { ROOT } from '../support/manual.ts';
 import { OF_INSTALLERS, OF_NGINX } from './installer-remedies.ts';
-import { OF_HAPROXY, OF_KEEPALIVED, WITHOUT_ANONYMOUS } from './remedies.ts';
+import { OF_CHECK_SCRIPTS, OF_HAPROXY, OF_KEEPALIVED, WITHOUT_ANONYMOUS } from './remedies.ts';
 import { OF_CLUSTERS, OF_KUBE_VIP } from './yaml-remedies.ts';
 
 const REMEDIES = [
   ...OF_HAPROXY,
   ...WITHOUT_ANONYMOUS,
   ...OF_KEEPALIVED,
+  ...OF_CHECK_SCRIPTS,
   ...OF_KUBE_VIP,
   ...OF_CLUSTERS,
   ...OF_NGINX,

@@ -29,7 +29,18 @@ const CLOSES = 'on-marked-down shutdown-sessions';
 export const RKE2 = { 'config.yaml': 'server: https://192.0.2.11:9345\n' };
 const CURL = '-f -sk -m 1 https://127.0.0.1:6443/readyz';
 
+export const OF_CHECK_SCRIPTS = inFile(
+  'check.sh',
+  `#!/bin/sh\ncurl ${CURL}\n`,
+  [
+    ['check-cannot-start', 'LF line ends', 'sh\n', 'sh\r\n'],
+    ['check-cannot-start', 'without a byte order mark', '#!', '\uFEFF#!'],
+  ],
+  { 'keepalived.conf': edited(KEEPALIVED, `/usr/bin/curl ${CURL}`, '/etc/keepalived/check.sh') },
+);
+
 export const OF_HAPROXY = inFile('haproxy.cfg', HAPROXY, [
+  ['balancer-does-not-start', 'without a byte order mark', 'defaults', '\uFEFFdefaults'],
   [
     'balancer-checks-port-only',
     `${REQUEST}, and set check-ssl verify none`,
@@ -182,6 +193,7 @@ export const OF_KEEPALIVED = [
     ['preempt-delay', 'remove preempt_delay', 'BACKUP', 'BACKUP\n  preempt_delay 30'],
     ['auth-pass-cut', 'first 8', 'secret', 'much-too-long', 'much-too'],
     ['instance-incomplete', 'add the interface', '  interface eth0\n', ''],
+    ['setting-ignored', 'without a byte order mark', 'vrrp_script', '\uFEFFvrrp_script'],
     ['stray-brace', 'remove a brace', INSTANCE, `${INSTANCE}}\n`],
     ['setting-ignored', 'correct', 'advert_int 1', 'advert_int soon'],
     [

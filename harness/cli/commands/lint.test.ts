@@ -108,10 +108,11 @@ describe('holdfast lint', () => {
     ['etc-haproxy', CFG.replace(' check ', ' '), 1, ['balancer-without-check']],
     [
       'windows.cfg',
-      `\uFEFF${CFG.trimEnd().replaceAll('\n', '\r\n')}`,
+      CFG.trimEnd().replaceAll('\n', '\r\n'),
       undefined,
       ['balancer-keeps-sessions', 'balancer-file-unfinished'],
     ],
+    ['marked.cfg', `\uFEFF${CFG}`, 1, ['balancer-does-not-start', 'balancer-keeps-sessions']],
     ['tabs.cfg', CFG.replaceAll('  ', '\t'), undefined, ['balancer-keeps-sessions']],
   ])('recognises %s by its content', async (name, text, code, ids) => {
     const path = join(folderWith({ [name]: text }), name);

@@ -1,12 +1,24 @@
 // Reads the check scripts that keepalived.conf refers to, as in kubeadm's high-availability guide. The expected failover depends on what
 // such a script checks.
 import {
+  findStartProblem,
   isStandardToolCommand,
   MAX_SCRIPT_BYTES,
   programOfCommand,
 } from '../../config/keepalived/keepalived-scripts.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { TrackScript, VrrpInstance } from '../../domain/vrrp.ts';
+
+/**
+ * Prints whether the file is executable, whether keepalived has failed to start it for lack of "#!", and then its text. A program prints
+ * nothing, and a text without "#!" is printed only if it starts with a byte order mark.
+ */
+const PRINT_SCRIPT = `[ -f "$1" ] && grep -qI . "$1" || exit 0
+case $(stat -L -c %A "$1") in *[xst]*) echo yes ;; *) echo no ;; esac
+if head -c 5 "$1" | grep -q '#!'; then echo no; head -c ${MAX_SCRIPT_BYTES} "$1"
+elif journalctl --quiet --since -2min --identifier Keepalived_vrrp 2> /dev/null | grep -qF "exec-ing command '$1', error 8"; then echo yes
+else echo no
+fi`;
 
 /** Adds the file content to each track script that is a script file on the host. */
 export async function loadTrackScriptContents(
@@ -27,10 +39,13 @@ async function loadScriptContent(host: Host, script: TrackScript): Promise<Track
   // cluster.
   if (!path.startsWith('/') || (/^(\/usr)?\/s?bin\//.test(path) && isStandardToolCommand(path)))
     return script;
-  const print = `[ ! -f "$1" ] || [ "$(head -c 2 "$1")" != '#!' ] || head -c ${MAX_SCRIPT_BYTES} "$1"`;
-  const argv = ['sh', '-c', print, 'sh', path];
-  const { stdout } = await host.run(argv, { timeoutMs: 10_000 });
-  return stdout.startsWith('#!') && stdout.length < MAX_SCRIPT_BYTES
-    ? { ...script, content: stdout }
-    : script;
+  const { stdout } = await host.run(['sh', '-c', PRINT_SCRIPT, 'sh', path], { timeoutMs: 10_000 });
+  const [, executable, refused, raw] = /^(yes|no)\n(yes|no)\n(.*)$/s.exec(stdout) ?? [];
+  if (raw === undefined) return script;
+  const file = { raw, isExecutable: executable === 'yes', needsInterpreter: refused === 'yes' };
+  return {
+    ...script,
+    ...(raw !== '' && raw.length < MAX_SCRIPT_BYTES && { content: raw }),
+    ...findStartProblem(script.command, file),
+  };
 }

@@ -1,6 +1,7 @@
 // Parses and validates an haproxy.cfg for the `balancers` section of a snapshot.
 import type { BalancerFile } from '../../domain/balancer.ts';
 import { findTemplateControlLine } from '../placeholders.ts';
+import { refuseByteOrderMark } from '../user-file.ts';
 import { parseHaproxyCfg } from './haproxy-cfg.ts';
 import { validateHaproxyCfg } from './haproxy-refusals.ts';
 import { parseHaproxySections } from './haproxy-syntax.ts';
@@ -29,6 +30,10 @@ export function readHaproxyFile({
     ...cfg,
     unjudged,
     ...(templateLine !== undefined && { templateLine }),
-    refusals: text.endsWith('\n') || templateLine !== undefined ? refusals : [...refusals, unfinished],
+    refusals: [
+      ...refuseByteOrderMark(text),
+      ...refusals,
+      ...(text.endsWith('\n') || templateLine !== undefined ? [] : [unfinished]),
+    ],
   };
 }

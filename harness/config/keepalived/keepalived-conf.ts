@@ -2,6 +2,7 @@
 // vrrp_complete_instance in keepalived's vrrp.c).
 import type { LintFinding } from '../../domain/finding.ts';
 import { ADDRESS_OWNER_PRIORITY, type VrrpInstance } from '../../domain/vrrp.ts';
+import { BYTE_ORDER_MARK, BYTE_ORDER_MARK_REMEDY } from '../user-file.ts';
 import { readTrackedChecks } from './keepalived-checks.ts';
 import { reportUnknownKeywords } from './keepalived-keywords.ts';
 import type { IncludeReader } from './keepalived-lines.ts';
@@ -10,6 +11,7 @@ import {
   WHOLE_LINE_PLACEHOLDER_KEY,
   substitutePlaceholders,
 } from './keepalived-placeholders.ts';
+import type { CheckScriptFile } from './keepalived-scripts.ts';
 import {
   throwConfError,
   type ReportConfFinding,
@@ -44,8 +46,8 @@ export interface KeepalivedConfSource {
   readonly mayBeTemplate?: true;
   /** Reads included files. If it is absent, includes are not followed. */
   readonly readInclude?: IncludeReader;
-  /** Returns the content of the script file that a check's command runs. */
-  readonly readScript?: (command: string) => string | undefined;
+  /** Reads the script file that a check's command runs. */
+  readonly readScript?: (command: string) => CheckScriptFile | undefined;
 }
 
 export interface KeepalivedConf {
@@ -84,6 +86,7 @@ export function readKeepalivedConf(text: string, source: KeepalivedConfSource): 
   const remark: ReportConfFinding = ({ file: at, line }, finding) => {
     findings.push({ ...finding, where: `${at}:${line}` });
   };
+  if (text.startsWith(BYTE_ORDER_MARK)) findings.push(byteOrderMarkFinding(source.file, first));
   reportBraceAndIncludeProblems(blocks, remark);
   if (blocks.strayBraces.length === 0 && !open.has(WHOLE_LINE_PLACEHOLDER_KEY))
     reportUnknownKeywords(nodes, remark);
@@ -109,10 +112,10 @@ export function readKeepalivedConf(text: string, source: KeepalivedConfSource): 
 }
 
 function addScriptContents(instance: VrrpInstance, { readScript }: KeepalivedConfSource): VrrpInstance {
-  const trackScripts = instance.trackScripts.map((script) => {
-    const content = readScript?.(script.command);
-    return content === undefined ? script : { ...script, content };
-  });
+  const trackScripts = instance.trackScripts.map((script) => ({
+    ...script,
+    ...readScript?.(script.command),
+  }));
   return { ...instance, trackScripts };
 }
 
@@ -136,6 +139,20 @@ function uniqueBlocksOfKind(
     names.add(name);
     return isNew;
   });
+}
+
+/** keepalived takes the mark for a part of the first word. That costs nothing if the first line is empty or a comment. */
+function byteOrderMarkFinding(file: string, first: KeepalivedConfNode | undefined): LintFinding {
+  const lost = first?.file === file && first.line === 1 ? first.keyword : undefined;
+  return {
+    id: 'setting-ignored',
+    severity: lost === undefined ? 'note' : 'mistake',
+    where: `${file}:1`,
+    what: 'the file begins with a byte order mark',
+    consequence:
+      lost === undefined ? 'keepalived -t rejects the file' : `keepalived ignores the whole block ${lost}`,
+    remedy: BYTE_ORDER_MARK_REMEDY,
+  };
 }
 
 function reportBraceAndIncludeProblems(

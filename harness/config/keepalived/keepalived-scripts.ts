@@ -1,7 +1,8 @@
 // Finds the script files that the checks of a keepalived.conf run. A script's content determines what the check detects.
-import { existsSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, extname, join } from 'node:path';
-import { readUserFile } from '../user-file.ts';
+import type { ScriptStartProblem, TrackScript } from '../../domain/vrrp.ts';
+import { BYTE_ORDER_MARK, readUserFile } from '../user-file.ts';
 import type { KeepalivedConfSource } from './keepalived-conf.ts';
 import { createIncludeReader } from './keepalived-includes.ts';
 
@@ -34,6 +35,35 @@ export function isStandardToolCommand(command: string): boolean {
   );
 }
 
+export type CheckScriptFile = Pick<TrackScript, 'content' | 'cannotStart'>;
+
+interface ScriptOnDisk {
+  /** The file as it is, with its byte order mark and its line ends. */
+  readonly raw: string;
+  /** Undefined if the mode on the host is unknown. */
+  readonly isExecutable?: boolean | undefined;
+  /** Whether keepalived passes a file without "#!" to the kernel, as Debian's does. Builds with libmagic pass it to a shell. */
+  readonly needsInterpreter?: boolean | undefined;
+}
+
+/** Returns the reason why keepalived cannot start a script. A script that the command passes to a shell needs neither a mode nor "#!". */
+export function findStartProblem(
+  command: string,
+  { raw, isExecutable, needsInterpreter }: ScriptOnDisk,
+): Pick<CheckScriptFile, 'cannotStart'> {
+  const [first] = command.replace(/^["']/, '').split(/[\s"']/);
+  if (first !== programOfCommand(command)) return {};
+  const problems: readonly (readonly [ScriptStartProblem, boolean | undefined])[] = [
+    ['not executable', isExecutable === false],
+    ['byte order mark', raw.startsWith(BYTE_ORDER_MARK)],
+    ['carriage return', /^#!\s*\S+\r\n/.test(raw)],
+    ['carriage return in argument', /^#!.*\S\r\n/.test(raw)],
+    ['no interpreter', needsInterpreter && !raw.startsWith('#!') && !raw.includes('\0')],
+  ];
+  const [cannotStart] = problems.find(([, applies]) => applies) ?? [];
+  return cannotStart ? { cannotStart } : {};
+}
+
 /**
  * Finds the local copy of the script that a command runs: next to keepalived.conf, in the same subfolder as on the host, or among the given
  * files.
@@ -59,13 +89,17 @@ export function createLocalFileReaders(
   conf: string,
   scripts: readonly { readonly file: string }[],
 ): Required<Pick<KeepalivedConfSource, 'readInclude' | 'readScript'>> {
-  const readScript = (command: string): string | undefined => {
+  const readScript = (command: string): CheckScriptFile | undefined => {
     const path = findLocalCheckScript(
       command,
       conf,
       scripts.map(({ file }) => file),
     );
-    return path && readUserFile(path);
+    if (path === undefined) return undefined;
+    const content = readUserFile(path);
+    // Rendering a template can change its line ends.
+    if (stripTemplateExtension(path) !== path) return { content };
+    return { content, ...findStartProblem(command, { raw: readFileSync(path, 'utf8') }) };
   };
   return { readInclude: createIncludeReader(conf), readScript };
 }

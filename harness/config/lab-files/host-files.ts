@@ -22,6 +22,7 @@ export interface TextOnHost {
   /** The path in the user's repository. */
   readonly file: string;
   readonly text: string;
+  readonly isExecutable?: boolean;
 }
 
 export interface UserStaticPod extends TextOnHost {
@@ -42,12 +43,10 @@ export function readUserText(topology: WithUserFiles, host: string, path: string
   for (let links = 0; links < MAX_LINKS_FOLLOWED; links += 1) {
     const file = Object.hasOwn(files, target) ? files[target] : undefined;
     if (!file || !topology.userFiles) return undefined;
-    if (file.link === undefined)
-      return {
-        path,
-        file: file.source,
-        text: readUserFileContent(topology.userFiles, file).content.toString(),
-      };
+    if (file.link === undefined) {
+      const { content, mode } = readUserFileContent(topology.userFiles, file);
+      return { path, file: file.source, text: content.toString(), isExecutable: (mode & 0o100) !== 0 };
+    }
     target = posix.resolve(posix.dirname(target), file.link);
   }
   return undefined;

@@ -6,9 +6,20 @@ import type { KubeVipManifest } from '../../domain/kube-vip.ts';
 import { readBalancerFiles } from '../haproxy/balancer-files.ts';
 import type { KeepalivedConfFile } from '../keepalived/keepalived-files.ts';
 import { includeMatcher } from '../keepalived/keepalived-includes.ts';
-import { MAX_SCRIPT_BYTES, programOfCommand } from '../keepalived/keepalived-scripts.ts';
+import {
+  type CheckScriptFile,
+  findStartProblem,
+  MAX_SCRIPT_BYTES,
+  programOfCommand,
+} from '../keepalived/keepalived-scripts.ts';
 import { findKubeVipManifests } from '../kube-vip/manifests.ts';
-import { readUserText, readUserTexts, type TextOnHost, userStaticPods } from './host-files.ts';
+import {
+  readUserText,
+  readUserTexts,
+  type TextOnHost,
+  userStaticPodOf,
+  userStaticPods,
+} from './host-files.ts';
 
 type LabWithFiles = Pick<Description, 'userFiles' | 'hosts'>;
 
@@ -33,9 +44,11 @@ export function userKeepalivedConfs(topology: LabWithFiles): readonly Keepalived
       for (const one of found) pathOfFile.set(one.file, one.path);
       return found;
     };
-    const readScript = (command: string): string | undefined => {
-      const text = readUserText(topology, host, programOfCommand(command))?.text;
-      return text !== undefined && text.length < MAX_SCRIPT_BYTES ? text : undefined;
+    const readScript = (command: string): CheckScriptFile | undefined => {
+      const { text: raw, isExecutable } = readUserText(topology, host, programOfCommand(command)) ?? {};
+      if (raw === undefined || raw.length >= MAX_SCRIPT_BYTES) return undefined;
+      const needsInterpreter = !userStaticPodOf(topology, host, 'keepalived');
+      return { content: raw, ...findStartProblem(command, { raw, isExecutable, needsInterpreter }) };
     };
     return [{ host, address, file: main.file, text: main.text, readInclude, readScript }];
   });

@@ -7,6 +7,7 @@ import type {
 } from '../../domain/balancer.ts';
 import { API_PORT } from '../../domain/ports.ts';
 import { findTemplateControlLine, markPlaceholders } from '../placeholders.ts';
+import { refuseByteOrderMark } from '../user-file.ts';
 import { validateNginxConf } from './nginx-refusals.ts';
 import { type NginxDirective, directivesNamed, parseNginxDirectives } from './nginx-syntax.ts';
 
@@ -68,7 +69,10 @@ export function readNginxFile({
       ...(templateLine === undefined ? review.unjudged : []),
     ],
     ...(templateLine !== undefined && { templateLine }),
-    refusals: templateLine !== undefined ? [] : refusals.length > 0 ? refusals : review.refusals,
+    refusals: [
+      ...refuseByteOrderMark(text),
+      ...(templateLine !== undefined ? [] : refusals.length > 0 ? refusals : review.refusals),
+    ],
   };
 }
 

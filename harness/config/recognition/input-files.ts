@@ -6,7 +6,7 @@ import { isFolder, listFilesRecursively } from '../folders.ts';
 import { SUPPORTED_FILES_HINT } from '../other-files.ts';
 import { templateError } from '../placeholders.ts';
 import { listTopologies } from '../read-topology.ts';
-import { readUserFile } from '../user-file.ts';
+import { BYTE_ORDER_MARK, readUserFile } from '../user-file.ts';
 import {
   type ConfiguredProgram,
   isNeverConfiguration,
@@ -24,6 +24,8 @@ const PASS_HOST_FILE_HINT = 'pass the file that the host gets';
 export interface InputFile {
   readonly file: string;
   readonly text: string;
+  /** The byte order mark in front of `text`, or an empty text. */
+  readonly mark: string;
   readonly syntax: FileSyntax;
   /** False if the file was only found in a folder. */
   readonly isNamed: boolean;
@@ -72,19 +74,28 @@ export class InputFiles {
     const isNamed = this.isNamed(file);
     if (isNamed ? !refersToFile(file) : isNeverConfiguration(file)) return undefined;
     const byName = programsByFileName(file);
-    let text: string;
+    let whole: string;
     try {
-      text = readUserFile(file);
+      whole = readUserFile(file, 'file', true);
     } catch (thrown) {
       // A file that cannot be opened may be anything.
       const isRelevant = asError(thrown).cause !== undefined || CONFIGURATION_FILE_PATTERN.test(file);
       if (isNamed || isRelevant || byName.length > 0) this.#fail(file, byName, thrown);
       return undefined;
     }
+    const mark = whole.startsWith(BYTE_ORDER_MARK) ? BYTE_ORDER_MARK : '';
+    const text = whole.slice(mark.length);
     const syntax = detectFileSyntax(file, text, isNamed);
     const isEncrypted = text.startsWith('$ANSIBLE_VAULT');
     if (syntax !== 'empty' && !isEncrypted)
-      return { file, text, syntax, isNamed, programs: syntax === 'prose' ? [] : programsInText(file, text) };
+      return {
+        file,
+        text,
+        mark,
+        syntax,
+        isNamed,
+        programs: syntax === 'prose' ? [] : programsInText(file, text),
+      };
     const error = isEncrypted
       ? new UsageError(`${file} is encrypted`, { hint: PASS_HOST_FILE_HINT })
       : new UsageError(`${file} is empty`, { hint: SUPPORTED_FILES_HINT });

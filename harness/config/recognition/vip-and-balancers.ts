@@ -40,7 +40,7 @@ function textsWithSyntax(
   const name = USUAL_FILE_NAMES[syntax];
   return [
     ...files.flatMap((one) =>
-      one.syntax === syntax ? { file: one.file, text: one.text, isWhole: true as const } : [],
+      one.syntax === syntax ? { file: one.file, text: one.mark + one.text, isWhole: true as const } : [],
     ),
     ...yaml.flatMap(({ file, documents }) =>
       documents.flatMap((one) => filesEmbeddedInYaml(one, name)).map((text) => ({ file, text })),

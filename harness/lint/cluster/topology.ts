@@ -1,4 +1,6 @@
 // Finds weaknesses of a design from its topology and etcd's voters.
+import { isIPv4 } from 'node:net';
+import { networkContains } from '../../domain/topology/addresses.ts';
 import { isPlaceholderValue } from '../../config/placeholders.ts';
 import { toleratedFailures, describeEtcdSizeWeakness } from '../../domain/quorum.ts';
 import { isUnread, type SnapshotWithDesign } from '../../domain/snapshot.ts';
@@ -161,7 +163,8 @@ export function lintEtcdMemberCount(members: number, pluralNoun = 'members'): Li
 
 /** Reports a VIP with a longer prefix than its network, because Linux adds a route for every address's subnet unless it is a /32. */
 export function lintVipMask({ vip, network }: Description): LintFinding[] {
-  if (network === undefined) return [];
+  // A topology that names no network keeps that of the reference design, which says nothing about other addresses.
+  if (network === undefined || !isIPv4(vip.address) || !networkContains(network, vip.address)) return [];
   const hostsPrefix = Number(network.split('/')[1]);
   if (vip.prefixLength <= hostsPrefix || vip.prefixLength === 32) return [];
   return [

@@ -2,15 +2,18 @@
 import type { LintFinding } from '../../domain/finding.ts';
 import type { KnownClusterFacts } from '../../domain/snapshot.ts';
 import { ADDRESS_OWNER_PRIORITY, type TrackScript, type VrrpInstance } from '../../domain/vrrp.ts';
+import { testsNothing } from '../../model/balancer-checks.ts';
 import { curlCommandsOf } from '../../model/election.ts';
 import {
   clusterFactsOfSnapshot,
+  hasSeparateBalancers,
   SLOW_CHECK_THRESHOLD_MS,
   withClientCertificateAdvice,
 } from '../cluster-facts.ts';
 import { fatalRule, mistakeRule, noteRule, defineRuleSet, weaknessRule } from '../rule.ts';
 import { type VrrpLocator, createVrrpLocator } from './places.ts';
 import { CURL_CLIENT_CERT_HINT, lintScriptRequests, lintCheckedServer } from './requests.ts';
+import { lintScriptStart } from './start.ts';
 import { lintIgnoredChecks, lintCheckWeights } from './weights.ts';
 
 export const KEEPALIVED_CHECK_RULES = defineRuleSet({
@@ -32,6 +35,10 @@ export const KEEPALIVED_CHECK_RULES = defineRuleSet({
     'check-without-shell': fatalRule(
       'The command of a check has shell syntax, but runs without a shell.',
       'Wrap it in /bin/sh -c.',
+    ),
+    'check-cannot-start': mistakeRule(
+      'keepalived cannot start the script of a check.',
+      'Make it executable, begin it with #!, and save it with LF line ends and without a byte order mark.',
     ),
     'check-ignored': mistakeRule(
       'keepalived ignores a tracked check.',
@@ -80,7 +87,10 @@ export const KEEPALIVED_CHECK_RULES = defineRuleSet({
     ),
   },
   check: (snapshot) =>
-    lintKeepalivedChecks(snapshot.vrrp, createVrrpLocator(snapshot), clusterFactsOfSnapshot(snapshot)),
+    lintKeepalivedChecks(snapshot.vrrp, createVrrpLocator(snapshot), {
+      ...clusterFactsOfSnapshot(snapshot),
+      hasSeparateBalancers: hasSeparateBalancers(snapshot),
+    }),
 });
 
 type UnlocatedScriptFinding = Omit<LintFinding, 'where'>;
@@ -120,6 +130,7 @@ function lintTrackScript(
   const requests = curlCommandsOf(script);
   const asksForHealth = requests.some((request) => HEALTH_PATH_PATTERN.test(request));
   const findings = [
+    ...lintScriptStart(script),
     ...lintShellSyntax(script),
     ...lintScriptRequests(script, known),
     ...lintShallowCheck(script, known),
@@ -240,11 +251,7 @@ function lintScriptControlFlow(
     /\bif ([^!\n][^\n]*)\n(?:(?!\belse\b)[^])*?\bfi\b/g,
     (block, condition: string) => (isAboutVip(condition) ? '' : block),
   );
-  if (
-    preempt &&
-    onStandby !== text &&
-    !/\b(curl|wget|nc|pgrep|pidof|killall|systemctl|ss)\b/.test(onStandby)
-  ) {
+  if (preempt && onStandby !== text && testsNothing(onStandby)) {
     findings.push({
       id: 'check-only-on-holder',
       severity: 'weakness',

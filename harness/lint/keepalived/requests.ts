@@ -34,6 +34,8 @@ export function lintScriptRequests(
   known: KnownClusterFacts,
 ): readonly UnlocatedRequestFinding[] {
   const requests = curlCommandsOf(script);
+  // Separate balancers reach the same apiservers, so an apiserver's error is no reason to move the VIP from one to another.
+  if (known.hasSeparateBalancers && !requests.some(curlFailsOnHttpError)) return [];
   if (grepsForRejectionWord(script)) return [grepsRejectionFinding(script, known)];
   if (requests.length === 0 || inspectsResponse(script)) return [];
   if (!requests.some(curlFailsOnHttpError)) {
