@@ -1,6 +1,7 @@
 // Lints topologies and the configuration files of a cluster's hosts, and reports which files were checked.
 import { resolve } from 'node:path';
 import { type ClusterFiles, readClusterFiles, type TextFile } from '../config/cluster-files.ts';
+import { hasMovingVip } from '../domain/endpoint.ts';
 import { isFolder } from '../config/folders.ts';
 import { isGoTrue } from '../config/kube-vip/settings.ts';
 import { isKubeVipModeKnown } from '../lint/kube-vip/start.ts';
@@ -110,7 +111,7 @@ function formatSubject(names: readonly string[]): string {
 
 /** Checks a topology with the files that its hosts would get: those of the user, and otherwise holdfast's keepalived.conf. */
 export function lintTopologyAndFiles(design: DescribedTopology): RuleSetResult {
-  const summary = `a topology of ${pluralize(design.hosts.length, 'host')} with ${design.cluster.vip.by}`;
+  const summary = `a topology of ${pluralize(design.hosts.length, 'host')} ${hasMovingVip(design) ? `with ${design.cluster.vip.by}` : 'without a VIP'}`;
   if (!design.userFiles) {
     const applied = applyRules({
       design,

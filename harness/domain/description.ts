@@ -189,7 +189,8 @@ export interface ClusterDescription {
   /** The hosts that could not be inspected at the start of the run, so it is unknown whether they survive a reboot. */
   readonly uncheckedHosts?: readonly string[];
   /**
-   * What manages the VIP. "Talos" is the built-in VIP of Talos. "other" is a load balancer, whose failover time holdfast cannot calculate.
+   * What manages the VIP. "Talos" is the built-in VIP of Talos. "other" means that no host takes the address over: it belongs to a load
+   * balancer whose failover time holdfast cannot calculate, or to a lab without a VIP (endpoint.ts).
    */
   readonly vip: {
     readonly by: 'keepalived' | 'kube-vip' | 'Talos' | 'other';

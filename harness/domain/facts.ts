@@ -13,6 +13,7 @@ import {
   type Supervisor,
   vipCandidateHosts,
 } from './description.ts';
+import { endpointHostOf, hasLoopbackEndpoint, hasMovingVip } from './endpoint.ts';
 import { type Distribution, DISTRIBUTIONS } from './distributions.ts';
 import { NON_NODE_LEASES_PATH } from './heartbeats.ts';
 import { ETCD_PORT } from './ports.ts';
@@ -224,9 +225,9 @@ function componentOf(
 /** Returns what restarts the process when it exits. */
 export function supervisorOf(process: ProcessName, description: Description, host?: string): Supervisor {
   const found = componentOf(process, description, host)?.supervisor;
-  // A separate balancer host has no kubelet that could run a static pod.
+  // A separate balancer host has no kubelet that could run a static pod, and a node needs its own balancer before kubelet starts.
   const isUnit = isBalancerProgram(process)
-    ? hostsWithRole(description, 'balancer').length > 0
+    ? hostsWithRole(description, 'balancer').length > 0 || hasLoopbackEndpoint(description)
     : DEFAULT_SYSTEMD_PROGRAMS.includes(process);
   return found ?? (isUnit ? 'systemd' : 'static-pod');
 }
@@ -314,7 +315,9 @@ export function missingRequirement(
   if (isAnnounced && needs.some((need) => need === 'vip' || need === 'kube-vip'))
     return 'routers choose the control-plane node for each connection to the VIP of this cluster (BGP)';
   if (needs.includes('vip') && !hasVipHolder(description))
-    return 'no control-plane node of this cluster holds the address of the API';
+    return hasMovingVip(description)
+      ? 'no control-plane node of this cluster holds the address of the API'
+      : 'this cluster has no VIP';
   const isBalanced =
     description.cluster.balancer !== undefined || endpointPort(description) !== description.cluster.apiPort;
   if (needs.includes('vip apiserver') && isBalanced)
@@ -354,7 +357,9 @@ function whyLayoutDiffers(
 ): string | undefined {
   const isMaster = ({ roles }: HostPlan): boolean => roles.includes('master');
   if (needs.includes('vip master') && !vipCandidateHosts(description).every(isMaster))
-    return 'separate balancers hold the VIP of this cluster';
+    return hasMovingVip(description)
+      ? 'separate balancers hold the VIP of this cluster'
+      : 'this cluster has no VIP';
   if (needs.includes('balancer') && !balancerProgramOf(description))
     return 'no HAProxy or nginx was found behind the VIP of this cluster';
   if (needs.includes('separate workers') && hostsWithRole(description, 'node').some(isMaster))
@@ -375,7 +380,7 @@ function whyRebootIsUnsupported(description: Description, hosts: readonly HostPl
   return without && `no power commands configured for ${without.name} ("power" in the topology)`;
 }
 
-/** Returns the host that holds the VIP while all hosts are healthy. */
+/** Returns the host that has the address of the API while all hosts are healthy. */
 export function preferredVipHolder(topology: Description): HostPlan {
   // Without keepalived there are no priorities, so any control-plane node will do.
   const [first] = vipCandidateHosts(topology).toSorted(
@@ -383,5 +388,5 @@ export function preferredVipHolder(topology: Description): HostPlan {
       other - one || (one === 0 ? 0 : compareAddresses(otherAddress, address)),
   );
   if (!first) throw new Error(`topology ${topology.name} has no master`);
-  return first;
+  return endpointHostOf(topology) ?? first;
 }

@@ -1,6 +1,7 @@
 // The facts that rules know about the cluster that a file belongs to, and the remedies that depend on those facts.
 import { findApiBackends } from '../config/haproxy/api-backends.ts';
 import { type Description, type DistributionName, vipCandidateHosts } from '../domain/description.ts';
+import { endpointBalancerHosts, endpointHostOf } from '../domain/endpoint.ts';
 import { healthNeedsClientCertificate, clusterTimerOf } from '../domain/facts.ts';
 import { type KnownClusterFacts, type Snapshot, valueIfRead } from '../domain/snapshot.ts';
 
@@ -41,8 +42,8 @@ export function clusterFactsOfTopology(topology: Description): KnownClusterFacts
   return {
     ...clusterFactsOfDescription(topology),
     distribution: 'kubeadm',
-    vips: [topology.vip.address],
-    holderAddresses: vipCandidateHosts(topology).map(({ address }) => address),
+    vips: endpointHostOf(topology)?.roles.includes('master') ? [] : [topology.vip.address],
+    holderAddresses: endpointBalancerHosts(topology).map(({ address }) => address),
   };
 }
 

@@ -1,5 +1,6 @@
 // Uses the model to find out whether the cluster would survive the loss of each single host, and sums that up in one answer.
 import { type Description, hostsWithRole } from '../domain/description.ts';
+import { hasMovingVip } from '../domain/endpoint.ts';
 import { downHosts } from '../domain/down-hosts.ts';
 import { hasVipHolder, vipHolderLease, isVipRoutedByBgp, distributionLayoutOf } from '../domain/facts.ts';
 import type { Defect } from '../domain/finding.ts';
@@ -57,7 +58,7 @@ const EXPLAINING_RULES: Readonly<Record<string, readonly string[]>> = {
   quorum: ['etcd-tolerates-nothing', 'etcd-member-missing', 'host-down', 'path-between-members'],
   apiservers: ['one-master', 'apiserver-not-ready', 'host-down'],
   takeover: ['one-master', 'standby-unfit', 'apiserver-not-ready', 'host-down'],
-  'api-write': ['balancer-one-server', 'pinned-to-one-member'],
+  'api-write': ['balancer-one-server', 'pinned-to-one-member', 'endpoint-on-one-host'],
   controllers: ['standby-unfit'],
   'dns-pods': ['dns-down', 'dns-on-one-node'],
   webhooks: ['webhook-without-backend', 'webhook-on-one-node'],
@@ -146,7 +147,11 @@ export function capabilitiesToAssess({ design, isManaged }: SnapshotWithDesign):
 
 /** Whether the failover times are known for the route from clients to the apiservers. */
 function hasKnownFailoverTimes(design: Description): boolean {
-  return isVipRoutedByBgp(design) || (hasVipHolder(design) && !vipHolderLease(design)?.isGuess);
+  return (
+    !hasMovingVip(design) ||
+    isVipRoutedByBgp(design) ||
+    (hasVipHolder(design) && !vipHolderLease(design)?.isGuess)
+  );
 }
 
 /** Returns the hosts whose loss is worth predicting. The remaining workers are interchangeable and do not affect the control plane. */

@@ -2,6 +2,7 @@
 // undefined if it is uncertain.
 import { failureDetectionMs } from '../config/haproxy/balancer.ts';
 import { type Description, type HostPlan, hostsWithRole } from '../domain/description.ts';
+import { endpointHostOf, fixedEndpointMachineOf, hasMovingVip } from '../domain/endpoint.ts';
 import {
   balancerPortOf,
   balancerProgramOf,
@@ -103,10 +104,14 @@ export function predictControlPlane(
     if (!topology.cluster.vip.lease?.isThroughService) return serves(host);
     return anyAnswerTrue(masters.map((master) => damage.linked(host, master) && serves(master)));
   };
-  const outcomes = (left: ClusterDamage): readonly VipElectionResult[] =>
-    isLeased && holder !== undefined
+  const fixed = fixedEndpointMachineOf(topology);
+  const outcomes = (left: ClusterDamage): readonly VipElectionResult[] => {
+    // An address that never moves is modelled as a VIP with one possible holder.
+    if (fixed !== undefined) return [{ masters: [], holders: left.runs(fixed) ? [fixed] : [] }];
+    return isLeased && holder !== undefined
       ? possibleLeaseResults(masters, holder, left, renews)
       : possibleVrrpResults(instances, left, holder, checkSucceeds);
+  };
   const guarded = damageAfterGuardsReact(topology, damage);
   const vip = outcomes(guarded);
   return {
@@ -274,7 +279,8 @@ export function worksThroughVip(
   answers: (holder: string) => ModelAnswer,
   vip: readonly VipElectionResult[] = plane.vip,
 ): ModelAnswer {
-  if (!hasVipHolder(plane.topology)) return worksThroughExternalBalancer(plane, answers);
+  if (!hasVipHolder(plane.topology) && hasMovingVip(plane.topology))
+    return worksThroughExternalBalancer(plane, answers);
   return unanimousAnswer(
     vip.map(({ holders }) => {
       const reached = answersOfReachableHolders(plane, holders, answers);
@@ -327,6 +333,11 @@ export function anyAnswerTrue(answers: readonly ModelAnswer[]): ModelAnswer {
 /** Describes why requests to the VIP can fail. */
 export function describeVipHolderProblem(plane: ControlPlaneState): string {
   const { vip, damage, topology } = plane;
+  const only = endpointHostOf(topology)?.name;
+  if (only !== undefined && !(damage.runs(only) && damage.linked(topology.observer.name, only)))
+    return `${only} cannot be reached`;
+  if (only !== undefined && lostBalancerOn(topology, damage, only))
+    return `the load balancer on ${only} does not work`;
   if (!hasVipHolder(topology)) {
     const notServing = hostsWithRole(topology, 'master').flatMap(({ name }) =>
       plane.serves(name) ? [] : [name],

@@ -1,6 +1,7 @@
 // Predicts who waits for a host that has gone silent. A process that dies closes its connections, so its peers reconnect immediately. A host
 // without power or network closes nothing, and each peer waits for its own timer.
 import { hostsWithRole } from '../domain/description.ts';
+import { endpointHostOf } from '../domain/endpoint.ts';
 import { clusterTimerOf, etcdHostsUsedBy, hasVipHolder } from '../domain/facts.ts';
 import { formatDuration } from '../util/text.ts';
 import {
@@ -84,7 +85,8 @@ function whyConnectionsToVipDie(plane: ControlPlaneState): string | undefined {
 function whySessionsHang(plane: ControlPlaneState): string | undefined {
   const { topology } = plane;
   const { balancer } = topology.cluster;
-  if (balancer ? !balancer.keepsSessions : hasVipHolder(topology)) return undefined;
+  if (balancer ? !balancer.keepsSessions : hasVipHolder(topology) || endpointHostOf(topology))
+    return undefined;
   const silent = hostsWithRole(topology, 'master')
     .map(({ name }) => name)
     .filter((host) => isSilent(plane, { host, peer: topology.observer.name }, 'kube-apiserver'));

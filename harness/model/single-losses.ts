@@ -1,5 +1,6 @@
 // What the design promises for the loss of each single host, regardless of which scenarios ran.
 import { hostsWithRole } from '../domain/description.ts';
+import { endpointHostOf } from '../domain/endpoint.ts';
 import { hasVipHolder, hasVrrp } from '../domain/facts.ts';
 import type { SnapshotWithDesign } from '../domain/snapshot.ts';
 import { electVrrpMaster, type VrrpInstance } from '../domain/vrrp.ts';
@@ -14,7 +15,9 @@ export function predictSingleLosses(
   const { design: topology } = cluster;
   if (hasVrrp(topology) && instances.length === 0) return undefined;
   const masters = hostsWithRole(topology, 'master');
-  const preferred = hasVipHolder(topology) ? electVrrpMaster(instances)?.host : undefined;
+  const preferred = hasVipHolder(topology)
+    ? electVrrpMaster(instances)?.host
+    : endpointHostOf(topology)?.name;
   // A separate balancer host has no apiserver to lose.
   const holder = (masters.find(({ name }) => name === preferred) ?? masters[0])?.name;
   const hosts = topology.hosts.filter(({ roles }) => roles.some((role) => role !== 'node'));

@@ -1,5 +1,6 @@
 // Predicts whether the VIP moves under a fault, where to, and how long that takes.
 import type { KubeVipLease } from '../domain/description.ts';
+import { endpointHostOf, hasLoopbackEndpoint } from '../domain/endpoint.ts';
 import { hasVipHolder, vipHolderLease } from '../domain/facts.ts';
 import { limitTerm, type TimeLimitTerms } from './time-limit.ts';
 import { type ControlPlaneState, maxDatastoreElectionMs } from './control-plane.ts';
@@ -16,6 +17,9 @@ interface PredictedVipMove {
 
 export function predictVipMove(plane: ControlPlaneState): PredictedVipMove {
   const stays = (because: string): PredictedVipMove => ({ terms: [], leavesGap: false, because });
+  const only = endpointHostOf(plane.topology);
+  if (only) return stays(`clients reach the API only through ${only.name}`);
+  if (hasLoopbackEndpoint(plane.topology)) return stays('each node reaches the API through its own balancer');
   if (!hasVipHolder(plane.topology)) {
     return stays(
       plane.topology.cluster.vip.bgp

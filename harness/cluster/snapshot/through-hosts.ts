@@ -2,12 +2,8 @@
 import { findApiBackends } from '../../config/haproxy/api-backends.ts';
 import { createApiserverClient } from '../../kube/client.ts';
 import type { BalancerFile } from '../../domain/balancer.ts';
-import {
-  type Description,
-  type HostPlan,
-  hostsWithRole,
-  vipCandidateHosts,
-} from '../../domain/description.ts';
+import { type Description, type HostPlan, hostsWithRole } from '../../domain/description.ts';
+import { endpointBalancerHosts, hasMovingVip } from '../../domain/endpoint.ts';
 import {
   balancerPortOf,
   endpointUrl,
@@ -218,9 +214,9 @@ async function inspectHostIfRoot(
 
 /** Reads the HAProxy and nginx configurations on the VIP hosts that listen on the API's port and forward to apiservers. */
 function readBalancers(topology: Description, surveys: readonly HostSurvey[]): readonly BalancerFile[] {
-  if (!hasVipHolder(topology)) return [];
+  if (!hasVipHolder(topology) && hasMovingVip(topology)) return [];
   return surveys
-    .filter((survey) => vipCandidateHosts(topology).some(({ name }) => name === survey.name))
+    .filter((survey) => endpointBalancerHosts(topology).some(({ name }) => name === survey.name))
     .flatMap(({ name, balancers = [] }) => balancers.map((running) => configOfBalancer(name, running)))
     .filter((one) => one.ports.includes(balancerPortOf(topology)) && findApiBackends([one]).length > 0);
 }

@@ -1,4 +1,4 @@
-// Finds the load balancer that listens on the API port of a VIP that moves between hosts.
+// Finds the load balancer that listens on the API port of a VIP that moves between hosts, or of a lab's endpoint without a VIP.
 import { worstDetectionTimes } from '../../config/haproxy/balancer.ts';
 import type { BalancerBackend } from '../../domain/balancer.ts';
 import {
@@ -7,6 +7,7 @@ import {
   type HostPlan,
   vipCandidateHosts,
 } from '../../domain/description.ts';
+import { isLoopbackAddress } from '../../domain/endpoint.ts';
 import {
   detectDistributionName,
   distributionOfSurvey,
@@ -30,7 +31,7 @@ export function detectBalancer(
   vip: SurveyedVip,
 ): Pick<ClusterDescription, 'balancer'> {
   if (vip.routers) return { balancer: vip.routers };
-  if (vip.facts.by === 'other') return {};
+  if (vip.facts.by === 'other' && !vip.servedBy) return {};
   const proxied = surveys.find((survey) => vipRedirectPort(survey, vip) !== undefined);
   const distribution = proxied && detectDistributionName(proxied);
   const proxyNoticeMs = proxied && distributionOfSurvey(proxied).proxyNoticeMs;
@@ -41,9 +42,12 @@ export function detectBalancer(
   const port = proxied && vipRedirectPort(proxied, vip);
   const found = surveys
     .filter((survey) => mayHoldVip(survey, vip))
-    .flatMap((survey) => findBalancerOnPort(survey, port ?? vip.port) ?? []);
+    .flatMap((survey) => findBalancerOnPort(survey, port ?? vip.port, vip.address) ?? []);
   const [first] = found;
-  if (!first) return findBalancerHosts(surveys, vip).length > 0 ? { balancer: UNKNOWN_BALANCER } : {};
+  const isForwarded =
+    findBalancerHosts(surveys, vip).length > 0 ||
+    surveys.some((survey) => vip.servedBy?.includes(survey.name) && !hasProgram(survey, 'kube-apiserver'));
+  if (!first) return isForwarded ? { balancer: UNKNOWN_BALANCER } : {};
   const used = found.flatMap(({ running, backends }) =>
     running.program === first.running.program ? backends : [],
   );
@@ -55,7 +59,10 @@ function hasVipInstance({ name }: HostSurvey, { instances }: SurveyedVip): boole
 }
 
 function mayHoldVip(survey: HostSurvey, vip: SurveyedVip): boolean {
-  return hasVipInstance(survey, vip) || hasProgram(survey, 'kube-apiserver');
+  return (
+    vip.servedBy?.includes(survey.name) ??
+    (hasVipInstance(survey, vip) || hasProgram(survey, 'kube-apiserver'))
+  );
 }
 
 /**
@@ -71,15 +78,18 @@ export function findBalancerHosts(surveys: readonly HostSurvey[], vip: SurveyedV
 
 /**
  * Returns the process that forwards the clients of a port, and the backends to which it sends them. A proxy that listens only on the
- * loopback serves the programs of its own host.
+ * loopback serves the programs of its own host, so it counts only if the clients use a loopback address.
  */
 export function findBalancerOnPort(
   { name, balancers = [] }: HostSurvey,
   port: number,
+  address = '',
 ): { readonly running: RunningBalancer; readonly backends: readonly BalancerBackend[] } | undefined {
   const servesPort = ({ frontends }: BalancerBackend): boolean =>
     frontends.some(({ binds }) =>
-      binds.some((bind) => bind.port === port && !/^(127\.|localhost$)/.test(bind.address)),
+      binds.some(
+        (bind) => bind.port === port && (isLoopbackAddress(address) || !isLoopbackAddress(bind.address)),
+      ),
     );
   return balancers
     .map((running) => ({ running, backends: configOfBalancer(name, running).backends.filter(servesPort) }))
@@ -95,10 +105,16 @@ export function detectBalancerComponents(
   surveys: readonly HostSurvey[],
   plans: readonly HostPlan[],
   port: number,
+  { address, servedBy }: Partial<SurveyedVip> = {},
 ): readonly ClusterComponent[] {
-  const hosts = vipCandidateHosts({ hosts: plans }).flatMap((plan) => {
+  const serving = servedBy
+    ? plans.filter(({ name }) => servedBy.includes(name))
+    : vipCandidateHosts({ hosts: plans });
+  const hosts = serving.flatMap((plan) => {
     const survey = surveys[plans.indexOf(plan)];
-    return survey ? { host: plan.name, survey, running: findBalancerOnPort(survey, port)?.running } : [];
+    return survey
+      ? { host: plan.name, survey, running: findBalancerOnPort(survey, port, address)?.running }
+      : [];
   });
   const program = hosts.find(({ running }) => running)?.running?.program;
   if (!program) return [];

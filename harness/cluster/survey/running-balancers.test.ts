@@ -115,6 +115,26 @@ test('HAProxy in a static pod is read from all its files, which are named as on 
   expect(detectBalancerComponents([hostSurvey('lb-1', { balancers })], PLANS, 443)).toEqual([]);
 });
 
+test('without a VIP, the balancer is found on the hosts of the endpoint, and on the loopback only for its clients', () => {
+  const files = { '/cfg/api.cfg': 'listen api\n  bind 127.0.0.1:8443\n  server a 10.0.0.11:6443 check\n' };
+  const balancers = survey(
+    'haproxy',
+    ['haproxy\0-f\0/cfg/api.cfg\0', '/system.slice/haproxy.service'],
+    files,
+  );
+  const surveys = [hostSurvey('lb-1', { balancers }), hostSurvey('lb-2', { balancers })];
+  const at = (address: string): SurveyedVip => ({
+    ...VIP,
+    address,
+    facts: { by: 'other' },
+    instances: [],
+    servedBy: ['lb-2'],
+  });
+  expect(detectBalancer(surveys, at('127.0.0.1')).balancer?.noticeMs).toBeTypeOf('number');
+  expect(detectBalancerComponents(surveys, PLANS, 8443, at('127.0.0.1'))).toMatchObject([{ host: 'lb-2' }]);
+  expect(detectBalancer(surveys, at('10.0.0.5')).balancer?.from).toMatch(/^unknown/);
+});
+
 test('a balancer in an ordinary pod is read, but is no target of faults', () => {
   const started = ['haproxy\0-f\0/cfg/conf.d\0', `/kubepods/pod0a1b2c3d-0000/${CONTAINER}`] as const;
   const surveys = [hostSurvey('lb-1', { balancers: survey('haproxy', started, HAPROXY_FILES) })];

@@ -19,7 +19,7 @@ import { flagValue, toHostPath, findPodOfProgram, type RunningProgram } from './
 import { findProgramOnHost } from './settings.ts';
 import { detectClusterTimers } from './timers.ts';
 import { readProgramVersions } from './versions.ts';
-import { findVip, type SurveyedVip } from './vip.ts';
+import { endpointWithoutVip, findVip, type SurveyedVip } from './vip.ts';
 
 /** The raw results of surveying a cluster's hosts and API. */
 export interface ClusterSurvey {
@@ -38,6 +38,8 @@ export interface ClusterSurveyOptions {
   readonly observer: Host;
   /** The "host" or "host:port" that clients use for the API. The default is the server in the administrator's kubeconfig. */
   readonly endpoint?: string | undefined;
+  /** Set if the endpoint need not be looked for. */
+  readonly knownEndpoint?: SurveyedVip | undefined;
   /** The name to verify in an apiserver's certificate instead of its address. */
   readonly serverName?: string | undefined;
   /** The name to verify in the certificate when connecting through the endpoint, if an earlier survey found one. */
@@ -54,6 +56,7 @@ export async function surveyHostsAndApi({
   hosts,
   observer,
   endpoint = '',
+  knownEndpoint,
   serverName,
   knownName,
   surveyOf = surveyHost,
@@ -90,7 +93,8 @@ export async function surveyHostsAndApi({
     client.close(),
   );
   const server = /:\d+$/.test(endpoint) ? endpoint : `${endpoint}:${apiPort}`;
-  const vip = await findVip(endpoint === '' ? survey.server : `https://${server}`, surveys, master);
+  const vip =
+    knownEndpoint ?? (await findVip(endpoint === '' ? survey.server : `https://${server}`, surveys, master));
   const isHealthPublic = await allowsAnonymousHealthCheck(observer, vip, kubernetes.version);
   const endpointName = knownName ?? (await findTlsServerName(clientFor(vip), vip.name));
   const names = {
@@ -121,7 +125,7 @@ export async function descriptionFromSurvey(
       ...surveys.flatMap((survey, index) =>
         detectComponents(survey, plans[index]?.name ?? survey.name, CONTAINER_RUNTIME_UNITS[runtime]),
       ),
-      ...(balancer ? detectBalancerComponents(surveys, plans, balancer.port ?? vip.port) : []),
+      ...(balancer ? detectBalancerComponents(surveys, plans, balancer.port ?? vip.port, vip) : []),
     ],
     apiPort,
     ...(vip.port !== apiPort && { endpointPort: vip.port }),
@@ -155,6 +159,7 @@ export async function surveyCluster(
     hosts,
     observer,
     endpoint,
+    knownEndpoint: endpointWithoutVip(topology),
     serverName,
     knownName: topology.cluster.endpointName,
     surveyOf,

@@ -2,7 +2,9 @@
 import { isIP } from 'node:net';
 import { parseKeepalivedConf } from '../../config/keepalived/keepalived-conf.ts';
 import type { Host } from '../../hosts/host.ts';
-import type { BalancerTimes, ClusterDescription } from '../../domain/description.ts';
+import type { BalancerTimes, ClusterDescription, Description } from '../../domain/description.ts';
+import { endpointBalancerHosts, hasMovingVip } from '../../domain/endpoint.ts';
+import { endpointPort } from '../../domain/facts.ts';
 import type { VrrpInstance } from '../../domain/vrrp.ts';
 import { UsageError } from '../../util/errors.ts';
 import { hostnameOfUrl } from '../../util/host-of-url.ts';
@@ -21,6 +23,15 @@ export interface SurveyedVip {
   readonly routers?: BalancerTimes;
   /** One instance per host that can hold the VIP if keepalived manages the VIP; otherwise empty. */
   readonly instances: readonly VrrpInstance[];
+  /** The hosts that serve the endpoint of a lab without a VIP. */
+  readonly servedBy?: readonly string[];
+}
+
+/** Returns the endpoint of a lab without a VIP, which no file on the hosts declares. */
+export function endpointWithoutVip(topology: Description): SurveyedVip | undefined {
+  if (hasMovingVip(topology)) return undefined;
+  const servedBy = endpointBalancerHosts(topology).map(({ name }) => name);
+  return { ...topology.vip, port: endpointPort(topology), facts: { by: 'other' }, instances: [], servedBy };
 }
 
 /**

@@ -1,6 +1,7 @@
 // Adapts the plan of a lab to the user's files, so that the build and the preview need no key for what these files already say.
 import { isIPv4 } from 'node:net';
 import { type HostPlan, vipCandidateHosts } from '../../domain/description.ts';
+import { endpointBalancerHosts, hasLoopbackEndpoint, hasMovingVip } from '../../domain/endpoint.ts';
 import type { Topology } from '../../domain/topology/topology.ts';
 import type { VrrpInstance } from '../../domain/vrrp.ts';
 import { UsageError } from '../../util/errors.ts';
@@ -11,7 +12,13 @@ import type { KeepalivedConfFile } from '../keepalived/keepalived-files.ts';
 import { leaseFromSettings, vipFromSettings } from '../kube-vip/settings.ts';
 import { readUserText, userStaticPods } from './host-files.ts';
 import { withKubeadmSettings } from './kubeadm-plan.ts';
-import { userBalancerFiles, userKeepalivedConfs, userKubeVipManifest } from './programs.ts';
+import { requireLoopbackOnEveryNode, withLoopbackOfUserFiles } from './loopback.ts';
+import {
+  userBalancerFiles,
+  userKeepalivedConfs,
+  userKubeVipManifest,
+  userApiBalancerOn,
+} from './programs.ts';
 
 /** Linux allows 15 characters. */
 const INTERFACE_NAME_PATTERN = /^(?!lo$)\w[\w.-]{0,14}$/;
@@ -19,8 +26,17 @@ const INTERFACE_NAME_PATTERN = /^(?!lo$)\w[\w.-]{0,14}$/;
 /** @throws UsageError if a file cannot be read, or does not fit the topology */
 export function withSettingsOfUserFiles(topology: Topology): Topology {
   for (const { name } of topology.hosts) userStaticPods(topology, name);
-  const steps = [withKeepalived, withKubeVip, withBalancer, withHostNames, withKubeadmSettings];
-  return steps.reduce((planned, step) => step(planned), topology);
+  const steps = [
+    withHostNames,
+    withLoopbackOfUserFiles,
+    withKeepalived,
+    withKubeVip,
+    withBalancer,
+    withKubeadmSettings,
+  ];
+  const planned = steps.reduce((earlier, step) => step(earlier), topology);
+  requireLoopbackOnEveryNode(planned);
+  return planned;
 }
 
 /**
@@ -80,6 +96,13 @@ function withKeepalived(topology: Topology): Topology {
   const instances = userVrrpInstances(topology);
   const [first] = instances;
   if (!first) return topology;
+  if (!hasMovingVip(topology))
+    throw new UsageError(
+      `files: found a keepalived.conf that moves ${topology.vip.address}, which a host has as its own address`,
+      {
+        hint: 'give the VIP an address that no host uses',
+      },
+    );
   requireOnEveryVipHost(
     topology,
     'a keepalived.conf',
@@ -141,17 +164,20 @@ function withKubeVip(topology: Topology): Topology {
 
 /** If the files of the hosts differ, the slowest health check counts. */
 function withBalancer(topology: Topology): Topology {
-  const found = vipCandidateHosts(topology).flatMap((host) => {
+  const found = endpointBalancerHosts(topology).flatMap((host) => {
+    // Clients of another address never reach a balancer that listens only on the loopback.
+    if (!hasLoopbackEndpoint(topology) && userApiBalancerOn(topology, host)?.isLocal) return [];
     const files = userBalancerFiles(topology, host);
     const balancer = files.map(({ backends }) => findApiBalancer(backends)).find(Boolean);
     return files.length > 0 ? [{ host: host.name, balancer }] : [];
   });
   if (found.length === 0) return topology;
-  requireOnEveryVipHost(
-    topology,
-    'the configuration of a balancer',
-    found.map(({ host }) => host),
-  );
+  if (hasMovingVip(topology))
+    requireOnEveryVipHost(
+      topology,
+      'the configuration of a balancer',
+      found.map(({ host }) => host),
+    );
   const [slowest] = found
     .flatMap(({ balancer }) => balancer ?? [])
     .toSorted((one, other) => failureDetectionMs(other) - failureDetectionMs(one));

@@ -1,7 +1,15 @@
 // Reads what the user's files say about keepalived, kube-vip and the balancer.
 import { posix } from 'node:path';
 import type { BalancerFile } from '../../domain/balancer.ts';
-import { type Description, type HostPlan, vipCandidateHosts } from '../../domain/description.ts';
+import {
+  type Description,
+  type HostPlan,
+  vipCandidateHosts,
+  BALANCER_PROGRAMS,
+  type BalancerProgram,
+} from '../../domain/description.ts';
+import { findApiBackends } from '../haproxy/api-backends.ts';
+import { isLoopbackAddress } from '../../domain/endpoint.ts';
 import type { KubeVipManifest } from '../../domain/kube-vip.ts';
 import { readBalancerFiles } from '../haproxy/balancer-files.ts';
 import type { KeepalivedConfFile } from '../keepalived/keepalived-files.ts';
@@ -54,15 +62,39 @@ export function userKeepalivedConfs(topology: LabWithFiles): readonly Keepalived
   });
 }
 
-/** Returns the configuration of HAProxy and of nginx on a host. The files of one program are read together, its main file first. */
-export function userBalancerFiles(topology: LabWithFiles, { name }: HostPlan): readonly BalancerFile[] {
-  return (['haproxy', 'nginx'] as const).flatMap((program) => {
-    const found = readUserTexts(topology, name, program === 'nginx' ? /nginx.*\.conf$/ : /haproxy.*\.cfg$/);
-    const isMain = ({ path }: TextOnHost): number => Number(path === CONFIG_PATH_BY_PROGRAM[program]);
-    const files = found.toSorted((one, other) => isMain(other) - isMain(one));
+/** Returns the configuration files of HAProxy or nginx on a host, the main file first. */
+export function userBalancerTexts(
+  topology: LabWithFiles,
+  { name }: HostPlan,
+  program: BalancerProgram,
+): readonly TextOnHost[] {
+  const found = readUserTexts(topology, name, program === 'nginx' ? /nginx.*\.conf$/ : /haproxy.*\.cfg$/);
+  const isMain = ({ path }: TextOnHost): number => Number(path === CONFIG_PATH_BY_PROGRAM[program]);
+  return found.toSorted((one, other) => isMain(other) - isMain(one));
+}
+
+/** Returns the configuration of HAProxy and of nginx on a host. The files of one program are read together. */
+export function userBalancerFiles(topology: LabWithFiles, host: HostPlan): readonly BalancerFile[] {
+  return BALANCER_PROGRAMS.flatMap((program) => {
+    const files = userBalancerTexts(topology, host, program);
     const sourceOf = (path: string): string => files.find((one) => one.path === path)?.file ?? path;
     return files.length > 0 ? readBalancerFiles(program, files, sourceOf) : [];
   });
+}
+
+/** Returns the ports on which the user's balancer on a host serves the API, and whether it listens only on the loopback. */
+export function userApiBalancerOn(
+  topology: LabWithFiles,
+  host: HostPlan,
+): { readonly ports: readonly number[]; readonly isLocal: boolean } | undefined {
+  const binds = findApiBackends(userBalancerFiles(topology, host)).flatMap(({ backend }) =>
+    backend.frontends.flatMap((frontend) => frontend.binds),
+  );
+  if (binds.length === 0) return undefined;
+  return {
+    ports: binds.map(({ port }) => port),
+    isLocal: binds.every(({ address }) => isLoopbackAddress(address)),
+  };
 }
 
 export function userKubeVipManifest(topology: LabWithFiles, { name }: HostPlan): KubeVipManifest | undefined {

@@ -1,5 +1,6 @@
 // Reads the user's files of a lab into the sections of a snapshot, so that lint can check them without a cluster.
 import { type Description, hostsWithRole, vipCandidateHosts } from '../../domain/description.ts';
+import { endpointBalancerHosts } from '../../domain/endpoint.ts';
 import type { InstallerFile } from '../../domain/installer.ts';
 import type { SnapshotSections } from '../../domain/snapshot.ts';
 import { groupBy } from '../../util/grouped.ts';
@@ -18,7 +19,7 @@ export function sectionsOnlyInUserFiles(
 
 /** Returns the user's configurations of HAProxy and nginx that serve the API. */
 export function userApiBalancers(topology: Description): SnapshotSections['balancers'] {
-  const files = vipCandidateHosts(topology).flatMap((host) => userBalancerFiles(topology, host));
+  const files = endpointBalancerHosts(topology).flatMap((host) => userBalancerFiles(topology, host));
   return oncePerFile(files).filter((one) => findApiBackends([one]).length > 0);
 }
 

@@ -1,5 +1,6 @@
 // Derives a lab's network and the observer's address from the hosts' addresses, if the topology sets neither.
 import ipaddr from 'ipaddr.js';
+import { isLoopbackAddress } from '../endpoint.ts';
 import type { Topology } from './topology.ts';
 
 /** The prefix lengths to try, from the smallest network to the largest. */
@@ -39,7 +40,7 @@ function addressBelowBroadcast(network: string, distance: number): string {
 export function withNetworkOfHosts(topology: Topology, others: readonly string[]): Topology {
   const hostAddresses = topology.hosts.map(({ address }) => address);
   if (hostAddresses.every((address) => networkContains(topology.network, address))) return topology;
-  const addresses = [...hostAddresses, ...others];
+  const addresses = [...hostAddresses, ...others.filter((address) => !isLoopbackAddress(address))];
   const network = PREFIX_LENGTHS.map(
     (length) =>
       `${ipaddr.IPv4.networkAddressFromCIDR(`${hostAddresses[0] ?? ''}/${length}`).toString()}/${length}`,

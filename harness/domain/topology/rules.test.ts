@@ -16,9 +16,9 @@ describe('rule violations', () => {
       /^lab\.yaml:1:1: vip: .*in network 10\.10\.102\.0\/23/m,
     ],
     [
-      "a VIP that is a host's address",
-      'vip: 10.10.102.92/24',
-      /^lab\.yaml:1:1: vip: .*the address of 10-10-102-92\.master/m,
+      "a VIP that is a worker's address",
+      'vip: 10.10.103.96/24',
+      /^lab\.yaml:1:1: vip: .*the address of 10-10-103-96\.node/m,
     ],
     [
       'a duplicate address',

@@ -1,6 +1,7 @@
 // Validates what the schema cannot: that a topology meets the requirements of the reference design, kubeadm, etcd and keepalived.
 import ipaddr from 'ipaddr.js';
 import { type HostPlan, type HostRole, hostsWithRole, vipCandidateHosts } from '../description.ts';
+import { endpointHostOf, hasMovingVip } from '../endpoint.ts';
 import { DEFAULT_ETCD_TIMES } from '../facts.ts';
 import { findInvalidLeaseTime } from '../kube-vip.ts';
 import { API_PORT, ETCD_PEER_PORT, ETCD_PORT } from '../ports.ts';
@@ -37,7 +38,8 @@ export function findTopologyProblems(
   checkEtcdServers(topology, report);
   checkKubeVip(topology, report);
   checkProtectedHosts(topology.protect, topology.hosts, report);
-  checkVip(topology, purpose, report);
+  if (hasMovingVip(topology)) checkVip(topology, purpose, report);
+  else checkEndpointWithoutVip(topology, purpose, report);
   if (purpose !== 'analysis') checkLabRequirements(topology, purpose, report);
   return problems;
 }
@@ -128,15 +130,11 @@ function checkAddresses(topology: Topology, report: ReportTopologyProblem): void
 
 function checkVip(topology: Topology, purpose: TopologyPurpose, report: ReportTopologyProblem): void {
   const { address: vip, prefixLength } = topology.vip;
-  const holder = hostsAndObserver(topology).find(({ machine }) => machine.address === vip);
   const outside = vipCandidateHosts(topology)
     .map((master) => master.address)
     .filter((address) => !networkContains(`${vip}/${prefixLength}`, address));
-  if (holder) {
-    report(
-      ['vip'],
-      `found ${vip}, the address of ${holder.machine.name}; expected an address that no host uses`,
-    );
+  if (vip === topology.observer.address) {
+    report(['vip'], `found ${vip}, the address of ${topology.observer.name}; expected an unused address`);
   } else if (purpose === 'analysis') {
     return;
   } else if (!networkContains(topology.network, vip)) {
@@ -148,6 +146,30 @@ function checkVip(topology: Topology, purpose: TopologyPurpose, report: ReportTo
         'choose an address in the same subnet as the masters, or a shorter prefix',
     );
   }
+}
+
+function checkEndpointWithoutVip(
+  topology: Topology,
+  purpose: TopologyPurpose,
+  report: ReportTopologyProblem,
+): void {
+  const host = endpointHostOf(topology);
+  const found = `found ${topology.vip.address}, ${host ? `the address of ${host.name}` : 'a loopback address'}`;
+  const refuse = (expected: string): void => report(['vip'], `${found}; expected ${expected}`);
+  const candidates = vipCandidateHosts(topology);
+  if (topology.kubeVip) refuse('an unused address, which kube-vip can move');
+  else if (topology.guard === 'on') refuse('an unused address, because the guard needs keepalived');
+  else if (host) {
+    const names = candidates.map(({ name }) => name).join(' or ');
+    if (!candidates.includes(host)) refuse(`an unused address, or that of ${names}`);
+  } else if (hostsWithRole(topology, 'balancer').length > 0)
+    refuse('an address that leads to the hosts with the role balancer');
+  else if (purpose === 'existing hosts')
+    refuse(
+      'an address that the observer reaches, because holdfast starts no balancer on an existing observer',
+    );
+  else if (!topology.balancer)
+    refuse('a balancer on each node with it: add its configuration to files, or set the key balancer');
 }
 
 function checkNetworks(topology: Topology, report: ReportTopologyProblem): void {

@@ -9,6 +9,7 @@ import {
   hostsWithRole,
   type KubeVipLease,
 } from '../description.ts';
+import { hasMovingVip, hasLoopbackEndpoint } from '../endpoint.ts';
 import { DEFAULT_ETCD_TIMES, DEFAULT_TIMERS_MS } from '../facts.ts';
 import { KUBE_VIP_LEASE_NAME, type KubeVipTimes } from '../kube-vip.ts';
 import { API_PORT } from '../ports.ts';
@@ -92,7 +93,7 @@ export interface DescribedTopology extends Topology {
 
 /** Describes the cluster that holdfast would build from a topology. Call this function again after each change to the topology. */
 export function describePlan(topology: Topology): DescribedTopology {
-  const { balancer, kubeVip, etcdServers, kubernetesVersion = DEFAULT_KUBERNETES_VERSION } = topology;
+  const { balancer, etcdServers, kubernetesVersion = DEFAULT_KUBERNETES_VERSION } = topology;
   const { apiPort = API_PORT, endpoint, hasEtcdPods } = topology;
   const endpointPort = endpoint?.port ?? balancer?.port;
   const { isHealthPublic, runtime } = releaseFacts(kubernetesVersion);
@@ -118,10 +119,22 @@ export function describePlan(topology: Topology): DescribedTopology {
     ...(!isHealthPublic && { health: 'authenticated' }),
     etcd: { servers: Object.fromEntries(servers), ...(hasEtcdPods && { tls: KUBEADM_ETCD_TLS }) },
     timers: { ...plannedClusterTimers(kubernetesVersion, topology.etcd), ...topology.timers },
-    vip: kubeVip ? { by: 'kube-vip', lease: plannedKubeVipLease(kubeVip) } : { by: 'keepalived' },
+    vip: plannedVip(topology),
     hasWorkload: hostsWithRole(topology, 'node').length > 0,
   };
-  return { ...topology, cluster };
+  return { ...topology, hosts: withLoopbackAccess(topology, endpointPort ?? apiPort), cluster };
+}
+
+/** Lets the probes on workers measure the API through the balancer on their own loopback. */
+function withLoopbackAccess({ vip, hosts }: Topology, port: number): Topology['hosts'] {
+  if (!hasLoopbackEndpoint({ vip, hosts })) return hosts;
+  const kubeletAccess = {
+    kubeconfig: '/etc/kubernetes/kubelet.conf',
+    server: `https://${vip.address}:${port}`,
+  };
+  return hosts.map((host) =>
+    host.roles.includes('node') && !host.roles.includes('master') ? { ...host, kubeletAccess } : host,
+  );
 }
 
 const KUBEADM_ETCD_TLS = {
@@ -132,6 +145,11 @@ const KUBEADM_ETCD_TLS = {
 
 function plannedEtcdPod(host: string): ClusterComponent {
   return { host, program: 'etcd', supervisor: 'static-pod', pod: `etcd-${host}` };
+}
+
+function plannedVip({ vip, hosts, kubeVip }: Topology): ClusterDescription['vip'] {
+  if (!hasMovingVip({ vip, hosts })) return { by: 'other' };
+  return kubeVip ? { by: 'kube-vip', lease: plannedKubeVipLease(kubeVip) } : { by: 'keepalived' };
 }
 
 function plannedKubeVipLease({ durationS, renewDeadlineS, retryPeriodS }: KubeVipPlan): KubeVipLease {

@@ -6,8 +6,8 @@ import {
   CLUSTER_PROCESS_NAMES,
   isBalancerProgram,
   type ProcessName,
-  vipCandidateHosts,
 } from '../../domain/description.ts';
+import { endpointBalancerHosts } from '../../domain/endpoint.ts';
 import {
   balancerProgramOf,
   keepalivedConfPath,
@@ -64,7 +64,7 @@ function whyProcessIsAbsent(process: ProcessName, topology: Description, host: s
     const program = balancerProgramOf(topology);
     if (program !== process)
       return `the load balancer of this cluster is ${program ?? 'unknown'}, not ${process}`;
-    if (!vipCandidateHosts(topology).some(({ name }) => name === host))
+    if (!endpointBalancerHosts(topology).some(({ name }) => name === host))
       return `${host} runs no load balancer for the VIP`;
     return topology.cluster.isPlanned || componentOn(topology, host, process)
       ? undefined

@@ -3,13 +3,14 @@
 import { stringify } from 'yaml';
 import { renderHaproxyCfg } from '../../config/haproxy/planned.ts';
 import { hostsWithRole } from '../../domain/description.ts';
+import { supervisorOf } from '../../domain/facts.ts';
 import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import { HAPROXY_IMAGE } from '../images/index.ts';
 
 const HAPROXY_CONFIG_PATH = '/etc/haproxy/haproxy.cfg';
 
 export function hasHaproxyPods(topology: DescribedTopology): boolean {
-  return topology.haproxy !== undefined && hostsWithRole(topology, 'balancer').length === 0;
+  return topology.haproxy !== undefined && supervisorOf('haproxy', topology) === 'static-pod';
 }
 
 /** Returns HAProxy's files on a host that can hold the VIP, keyed by path. The result is empty if the lab does not run holdfast's HAProxy. */

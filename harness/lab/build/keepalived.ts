@@ -2,7 +2,7 @@
 // check lowers the priority.
 import type { KeepalivedConfSource } from '../../config/keepalived/keepalived-conf.ts';
 import { type HostPlan, vipCandidateHosts } from '../../domain/description.ts';
-import { endpointPort, preferredVipHolder } from '../../domain/facts.ts';
+import { endpointPort, preferredVipHolder, hasVrrp } from '../../domain/facts.ts';
 import type { KeepalivedPlan, DescribedTopology } from '../../domain/topology/topology.ts';
 import { needsVrrpVersion3 } from '../../domain/vrrp.ts';
 import type { KubernetesProfile } from '../images/profiles/profile.ts';
@@ -49,12 +49,12 @@ vrrp_instance VI_1 {
 `;
 }
 
-/** Returns the keepalived.conf that `holdfast up` would write to each host. The list is empty if kube-vip manages the VIP. */
+/** Returns the keepalived.conf that `holdfast up` would write to each host. The list is empty if the lab has no keepalived. */
 export function plannedKeepalivedConfs(
   topology: DescribedTopology,
   profile: KubernetesProfile,
 ): readonly (KeepalivedConfSource & { readonly text: string })[] {
-  const hosts = topology.kubeVip ? [] : vipCandidateHosts(topology);
+  const hosts = hasVrrp(topology) ? vipCandidateHosts(topology) : [];
   return hosts.map((host) => ({
     text: keepalivedConf(topology, host, profile, 'eth0'),
     host: host.name,

@@ -5,6 +5,7 @@ import { isPlaceholderValue } from '../../config/placeholders.ts';
 import { toleratedFailures, describeEtcdSizeWeakness } from '../../domain/quorum.ts';
 import { isUnread, type SnapshotWithDesign } from '../../domain/snapshot.ts';
 import type { Description, HostRole } from '../../domain/description.ts';
+import { endpointHostOf, hasMovingVip } from '../../domain/endpoint.ts';
 import type { LintFinding } from '../../domain/finding.ts';
 import { quorumIfOtherwiseHealthy } from '../../model/impact.ts';
 import { groupBy } from '../../util/grouped.ts';
@@ -30,6 +31,10 @@ export const TOPOLOGY_RULES = defineRuleSet({
     'one-master': weaknessRule('There is one control-plane node.', 'Add two control-plane nodes.'),
     'two-masters': noteRule('There are two control-plane nodes.', 'Add a third control-plane node.'),
     'one-node': weaknessRule('There is one worker.', 'Add a second worker.'),
+    'endpoint-on-one-host': weaknessRule(
+      'Clients reach the API at the own address of one host.',
+      'Use a VIP that another host can take over, or a balancer on each node.',
+    ),
     'vip-mask': weaknessRule(
       'The VIP has a longer prefix than its network, but not /32.',
       'Configure it as /32.',
@@ -80,7 +85,23 @@ export function lintTopology(topology: Description, etcd?: SnapshotWithDesign['e
       remedy: 'add a second worker',
     });
   }
-  return [...findings, ...lintVipMask(topology)];
+  return [...findings, ...lintEndpointHost(topology), ...lintVipMask(topology)];
+}
+
+function lintEndpointHost(topology: Description): LintFinding[] {
+  const host = endpointHostOf(topology);
+  if (!host) return [];
+  const second = host.roles.includes('balancer') ? 'add a second balancer, and ' : '';
+  return [
+    {
+      id: 'endpoint-on-one-host',
+      severity: 'weakness',
+      where: 'vip',
+      what: `the API has no VIP: ${host.address} is the own address of ${host.name}`,
+      consequence: `${host.name} is a single point of failure; without it, no node and no client reaches the API`,
+      remedy: `${second}let keepalived move an unused address between the hosts, or run a balancer on each node`,
+    },
+  ];
 }
 
 function namesWithRoles({ hosts }: Description, ...roles: readonly HostRole[]): string[] {
@@ -162,7 +183,9 @@ export function lintEtcdMemberCount(members: number, pluralNoun = 'members'): Li
 }
 
 /** Reports a VIP with a longer prefix than its network, because Linux adds a route for every address's subnet unless it is a /32. */
-export function lintVipMask({ vip, network }: Description): LintFinding[] {
+export function lintVipMask(topology: Description): LintFinding[] {
+  const { vip, network } = topology;
+  if (!hasMovingVip(topology)) return [];
   // A topology that names no network keeps that of the reference design, which says nothing about other addresses.
   if (network === undefined || !isIPv4(vip.address) || !networkContains(network, vip.address)) return [];
   const hostsPrefix = Number(network.split('/')[1]);

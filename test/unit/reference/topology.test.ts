@@ -42,7 +42,7 @@ const KEYS: Readonly<Record<string, readonly [meaning: string, computedDefault?:
     'in a lab, follows from the addresses of the hosts',
   ],
   vip: [
-    'virtual IP address of the API, with or without a prefix length ([which to use](topology.md#addresses)); or a mapping for [kube-vip](#vip)',
+    'virtual IP address of the API, with or without a prefix length ([which to use](topology.md#addresses)); the address of a host or 127.0.0.1 for a design [without a VIP](topology.md#without-a-vip); or a mapping for [kube-vip](#vip)',
   ],
   podNetwork: ['addresses of pods'],
   serviceNetwork: ['addresses of Services'],

@@ -19,6 +19,7 @@ import { initConfiguration, joinConfiguration } from '../kubeadm.ts';
 import { podPatches } from '../pod-patches.ts';
 import { runWatchingPrograms } from '../user-files/rejections.ts';
 import { signClusterInfo } from './cluster-info.ts';
+import { withEndpointForJoin } from './loopback.ts';
 
 const KUBEADM_CONFIG_PATH = '/run/kubeadm.yaml';
 const EARLY_INIT_PHASES = ['certs all', 'kubeconfig all', 'control-plane all', 'kubelet-start'];
@@ -147,8 +148,10 @@ export async function runKubeadmJoin(
   await runOnEachHost(context, hosts, async (host, plan) => {
     const configuration = joinConfiguration(topology, plan, profile, secrets, caCertHash);
     await uploadKubeadmConfig(context, host, configuration);
-    await runWatchingPrograms(context, host, (joinSignal) =>
-      host.run(argv, { timeoutMs: 110_000, signal: joinSignal }),
+    await withEndpointForJoin(context, host, () =>
+      runWatchingPrograms(context, host, (joinSignal) =>
+        host.run(argv, { timeoutMs: 110_000, signal: joinSignal }),
+      ),
     );
   });
 }

@@ -5,6 +5,8 @@ import { userKeepalivedConfs } from '../../../config/lab-files/programs.ts';
 import { hasUserPodNetwork } from '../../../domain/topology/user-files.ts';
 import { type Host, shellQuote } from '../../../hosts/host.ts';
 import { type HostPlan, hostsWithRole, vipCandidateHosts } from '../../../domain/description.ts';
+import { endpointBalancerHosts } from '../../../domain/endpoint.ts';
+import { hasVrrp } from '../../../domain/facts.ts';
 import { etcdImageOf, KUBE_DNS_IMAGE, LOGAPI_IMAGES } from '../../images/index.ts';
 import { centosActivationScript, centosFiles } from '../centos.ts';
 import { type ClusterCreationContext, importImage, runOnEachHost, type LabStepContext } from '../context.ts';
@@ -107,9 +109,9 @@ function hostConfigFiles(
     }),
     ...(plan.roles.includes('etcd') &&
       !topology.hasEtcdPods && { '/etc/default/etcd': etcdEnvironmentFile(topology, plan) }),
-    ...(canHoldVip && haproxyFiles(topology)),
+    ...(endpointBalancerHosts(topology).includes(plan) && haproxyFiles(topology)),
     ...(canHoldVip &&
-      !topology.kubeVip && {
+      hasVrrp(topology) && {
         ...(userKeepalivedConfs(topology).length === 0 && {
           '/etc/keepalived/keepalived.conf': keepalivedConf(topology, plan, profile, device),
         }),

@@ -1,5 +1,6 @@
 // The steps that create a cluster, with their dependencies.
 import { hostsWithRole } from '../../../domain/description.ts';
+import { hasLoopbackEndpoint, hasMovingVip } from '../../../domain/endpoint.ts';
 import type { DescribedTopology } from '../../../domain/topology/topology.ts';
 import type { StepWithDependencies } from '../../../util/steps.ts';
 import type { ClusterCreationContext } from '../context.ts';
@@ -12,6 +13,7 @@ import { deployDns } from './dns.ts';
 import { startEtcd } from './etcd.ts';
 import { startGuards } from './guard.ts';
 import { configureHosts, importImageOnMasters, verifyContainerd } from './hosts.ts';
+import { startObserverBalancer } from './loopback.ts';
 import * as services from './services.ts';
 import { bindVip, isVipTakenOverLate, startFirstVipManager, startOtherVipManagers } from './vip.ts';
 
@@ -38,6 +40,7 @@ export function clusterCreationSteps(topology: DescribedTopology): readonly Clus
 
 function controlPlaneSteps(topology: DescribedTopology): readonly OptionalStep[] {
   const [hasFiles, isLate] = [topology.userFiles !== undefined, isVipTakenOverLate(topology)];
+  const [hasVip, isOnLoopback] = [hasMovingVip(topology), hasLoopbackEndpoint(topology)];
   const hasBalancers = hostsWithRole(topology, 'balancer').length > 0;
   const [program, role] = [
     topology.kubeVip ? 'kube-vip' : 'keepalived',
@@ -61,12 +64,13 @@ function controlPlaneSteps(topology: DescribedTopology): readonly OptionalStep[]
       await importUserImages(context);
     }),
     !topology.hasEtcdPods && step('etcd running', configured, 180, startEtcd),
-    step(bound, configured, 60, bindVip),
-    (hasFiles || hasBalancers) && step('services started', [bound], 120, startServices),
-    !isLate && step(first, [bound], 120, startFirstVipManager),
+    hasVip && step(bound, configured, 60, bindVip),
+    (hasFiles || hasBalancers || isOnLoopback) &&
+      step('services started', [...configured, bound], 120, startServices),
+    hasVip && !isLate && step(first, [bound], 120, startFirstVipManager),
     step('first master prepared', ['containerd running'], 190, controlPlane.prepareFirstMaster),
     step('first master initialized', needsOfInit, 430, controlPlane.initializeControlPlane),
-    isLate && step(first, ['first master initialized'], 120, startFirstVipManager),
+    hasVip && isLate && step(first, ['first master initialized'], 120, startFirstVipManager),
     hasWorkers(topology) && step('nodes joined', initialized, 120, controlPlane.joinNodes),
     step('other masters joined', initialized, topology.hasEtcdPods ? 480 : 120, controlPlane.joinMasters),
     // The user's documents may switch the elections off, which the survey then reports.
@@ -79,8 +83,14 @@ function controlPlaneSteps(topology: DescribedTopology): readonly OptionalStep[]
         controlPlane.labelNodesWithRole(context, 'node'),
       ),
     step('masters labelled', joined, 90, (context) => controlPlane.labelNodesWithRole(context, 'master')),
-    step(others, joined, 120, startOtherVipManagers),
-    step('VIP answering', [others], 90, services.verifyVip),
+    hasVip && step(others, joined, 120, startOtherVipManagers),
+    isOnLoopback && step('balancer on the observer', joined, 60, startObserverBalancer),
+    step(
+      `${hasVip ? 'VIP' : 'endpoint'} answering`,
+      [...joined, others, 'balancer on the observer'],
+      90,
+      services.verifyVip,
+    ),
   ];
 }
 

@@ -73,10 +73,10 @@ async function verifyServiceFromPod(context: ClusterCreationContext): Promise<vo
   });
 }
 
-/** Checks that the API answers through the VIP, also if it refuses anonymous clients. The probes verify its certificate. */
+/** Checks that the API answers at its endpoint, also if it refuses anonymous clients. The probes verify its certificate. */
 export async function verifyVip(context: ClusterCreationContext): Promise<void> {
   const url = `${endpointUrl(context.topology)}/readyz`;
-  await awaitHttpResponse(context, `API through the VIP (${url})`, {
+  await awaitHttpResponse(context, `API at ${url}`, {
     url,
     flags: '-sSk',
     answer: /^ok$|"code": ?40[13]/,

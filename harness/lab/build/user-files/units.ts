@@ -2,10 +2,12 @@
 import { readUserTexts, userFilesOn, userStaticPodOf } from '../../../config/lab-files/host-files.ts';
 import { CONFIG_PATH_BY_PROGRAM } from '../../../config/lab-files/programs.ts';
 import { type HostPlan, kubernetesNodeHosts } from '../../../domain/description.ts';
+import { endpointBalancerHosts } from '../../../domain/endpoint.ts';
 import type { DescribedTopology } from '../../../domain/topology/topology.ts';
 import { ANY_EXIT_CODE, type Host } from '../../../hosts/host.ts';
 import { HoldfastError } from '../../../util/errors.ts';
 import { type ClusterCreationContext, runOnEachHost } from '../context.ts';
+import { hasHaproxyPods } from '../haproxy.ts';
 import { lastWordsOf, rejectionError } from './rejections.ts';
 
 /** Other steps of the build start these units. */
@@ -22,7 +24,7 @@ export async function startServices(context: ClusterCreationContext): Promise<vo
   });
 }
 
-export function unitsToStart(topology: DescribedTopology, { name, roles }: HostPlan): readonly string[] {
+export function unitsToStart(topology: DescribedTopology, { name }: HostPlan): readonly string[] {
   const files = userFilesOn(topology, name);
   const balancers = (['haproxy', 'nginx'] as const).filter((program) => {
     const isConfigured = Object.keys(files).some((path) => path.startsWith(`/etc/${program}/`));
@@ -32,7 +34,12 @@ export function unitsToStart(topology: DescribedTopology, { name, roles }: HostP
       (program === 'nginx' || CONFIG_PATH_BY_PROGRAM[program] in files)
     );
   });
-  const planned = topology.haproxy && roles.includes('balancer') ? ['haproxy'] : [];
+  const planned =
+    topology.haproxy &&
+    !hasHaproxyPods(topology) &&
+    endpointBalancerHosts(topology).some((one) => one.name === name)
+      ? ['haproxy']
+      : [];
   const own = readUserTexts(topology, name, OWN_UNIT_PATTERN)
     .filter(({ text }) => /^\[Install\]/m.test(text))
     .map(({ path }) => path.replace(/.*\//, ''));

@@ -1,0 +1,51 @@
+// Plans a lab in which each node reaches the API through a balancer on its own loopback interface.
+import { type HostPlan, kubernetesNodeHosts, vipCandidateHosts } from '../../domain/description.ts';
+import { hasLoopbackEndpoint, isLoopbackAddress } from '../../domain/endpoint.ts';
+import { API_PORT } from '../../domain/ports.ts';
+import type { Topology } from '../../domain/topology/topology.ts';
+import { UsageError } from '../../util/errors.ts';
+import { mergeDocumentsOfKind, userKubeadmDocuments } from './kubeadm-documents.ts';
+import { userApiBalancerOn, userKeepalivedConfs, userKubeVipManifest } from './programs.ts';
+
+/** Replaces the VIP by the loopback if kubeadm's endpoint is there, the balancers listen nowhere else, and no file moves a VIP. */
+export function withLoopbackOfUserFiles(topology: Topology): Topology {
+  const { controlPlaneEndpoint } = mergeDocumentsOfKind(
+    userKubeadmDocuments(topology),
+    'ClusterConfiguration',
+  );
+  if (typeof controlPlaneEndpoint !== 'string' || topology.kubeVip) return topology;
+  const name = controlPlaneEndpoint.replace(/:\d+$/, '');
+  const address = kubernetesNodeHosts(topology)[0]?.names?.[name] ?? name;
+  if (!isLoopbackAddress(address)) return topology;
+  const balancers = topology.hosts.flatMap((host) => userApiBalancerOn(topology, host) ?? []);
+  const hasVip =
+    userKeepalivedConfs(topology).length > 0 ||
+    vipCandidateHosts(topology).some((host) => userKubeVipManifest(topology, host));
+  if (hasVip || balancers.length === 0 || !balancers.every(({ isLocal }) => isLocal)) return topology;
+  return {
+    ...topology,
+    vip: { address: address.startsWith('127.') ? address : '127.0.0.1', prefixLength: 32 },
+  };
+}
+
+/**
+ * Checks that something serves the endpoint on every node.
+ * @throws UsageError if a node would have nothing on that port
+ */
+export function requireLoopbackOnEveryNode(topology: Topology): void {
+  const { vip, balancer, haproxy, apiPort = API_PORT } = topology;
+  if (!hasLoopbackEndpoint(topology) || !balancer || haproxy) return;
+  const port = topology.endpoint?.port ?? balancer.port;
+  // As in kubespray, a control-plane node may use its own apiserver.
+  const isServed = (host: HostPlan): boolean =>
+    (host.roles.includes('master') && port === apiPort) ||
+    (userApiBalancerOn(topology, host)?.ports.includes(port) ?? false);
+  const missing = kubernetesNodeHosts(topology).filter((host) => !isServed(host));
+  if (missing.length === 0) return;
+  throw new UsageError(
+    `files: expected a balancer at ${vip.address}:${port} on every node, found none for ${missing.map(({ name }) => name).join(', ')}`,
+    {
+      hint: 'give each node its configuration in the key files of the topology, with the port of controlPlaneEndpoint',
+    },
+  );
+}
