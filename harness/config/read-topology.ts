@@ -12,6 +12,7 @@ import {
   type SshSettings,
   vipCandidateHosts,
 } from '../domain/description.ts';
+import { describeEndpointWithoutVip } from '../domain/endpoint.ts';
 import { resolveFormerName } from '../domain/former-names.ts';
 import { KUBE_VIP_IMAGE, LOCAL_KUBE_VIP_IMAGE, DEFAULT_KUBE_VIP_TIMES } from '../domain/kube-vip.ts';
 import { API_PORT } from '../domain/ports.ts';
@@ -113,7 +114,10 @@ export function parseTopology(
   ];
   if (problems.length > 0) throw file.unusable(problems);
   const weakness = describeEtcdSizeWeakness(hostsWithRole(topology, 'etcd').length);
-  return { topology, warnings: weakness === undefined ? [] : [weakness] };
+  return {
+    topology,
+    warnings: [weakness, describeEndpointWithoutVip(topology)].flatMap((text) => text ?? []),
+  };
 }
 
 /** Replaces the defaults of the reference design that do not fit the rest of the file. */

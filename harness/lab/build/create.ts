@@ -4,6 +4,7 @@ import { Cluster } from '../../cluster/cluster.ts';
 import { createSteadyStatePoller } from '../../cluster/state/steady.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import { kubernetesNodeHosts } from '../../domain/description.ts';
+import { hasLoopbackEndpoint } from '../../domain/endpoint.ts';
 import { requireDescribedTopology } from '../../domain/topology/topology.ts';
 import {
   runSteps,
@@ -17,6 +18,7 @@ import { type ClusterCreationContext, runOnEachHost } from './context.ts';
 import { randomBootstrapToken } from './kubeadm.ts';
 import { writeCreationMarker } from './marker.ts';
 import { importImageOnMasters } from './steps/hosts.ts';
+import { startObserverBalancer } from './steps/loopback.ts';
 import { clusterCreationSteps } from './steps/order.ts';
 
 /** This timeout is much longer than a boot from saved disks takes. After it, the cluster is created from scratch instead. */
@@ -37,10 +39,9 @@ export async function restoreCluster(
     timeoutMs: RESTORE_TIMEOUT_MS,
     run: async (_, signal) => {
       const limit = { timeoutMs: RESTORE_TIMEOUT_MS, intervalMs: 500, signal };
-      await importImageOnMasters(
-        { lab, topology: requireDescribedTopology(lab.descriptor.topology), signal },
-        options.endpointImage,
-      );
+      const place = { lab, topology: requireDescribedTopology(lab.descriptor.topology), signal };
+      await importImageOnMasters(place, options.endpointImage);
+      if (hasLoopbackEndpoint(place.topology)) await startObserverBalancer(place);
       const cluster = await Cluster.attach(lab);
       try {
         const leadership = waitFor('the API', limit, async () => {

@@ -1,6 +1,7 @@
 // Renders the Mermaid files in diagrams/: the topology, a Gantt chart of the run, and a sequence diagram for each scenario.
 import type { RunResultFile } from '../../judge/result.ts';
-import { type Description, type HostPlan, vipCandidateHosts } from '../../domain/description.ts';
+import { type Description, type HostPlan } from '../../domain/description.ts';
+import { endpointBalancerHosts, hasMovingVip } from '../../domain/endpoint.ts';
 import { escapeMermaid } from '../../util/escape.ts';
 import type { RunReport, ScenarioReport } from '../report.ts';
 import { scenarioDisplayName, formatScenarioTime } from './digest.ts';
@@ -22,23 +23,27 @@ export function renderMermaidDiagrams({ topology, result, scenarios }: RunReport
   };
 }
 
-export function topologyDiagram({ hosts, vip, observer, keepalived }: Description): string {
+export function topologyDiagram(topology: Description): string {
+  const { hosts, vip, observer, keepalived } = topology;
+  const hasVip = hasMovingVip(topology);
   const id = (host: { readonly address: string }): string => `h${host.address.replaceAll(/\W/g, '_')}`;
   const of = (role: HostPlan['roles'][number]): HostPlan[] =>
     hosts.filter(({ roles }) => roles.includes(role));
   const masters = of('master');
   const etcd = of('etcd');
   const box = (host: HostPlan): string => {
-    const priority = host.priority === undefined ? '' : `<br/>priority ${host.priority}`;
+    const priority = host.priority === undefined || !hasVip ? '' : `<br/>priority ${host.priority}`;
     return `  ${id(host)}["${escapeMermaid(host.name)}<br/>${escapeMermaid(host.address)}<br/>${host.roles.join(', ')}${priority}"]`;
   };
   return [
     'flowchart TB',
     `  observer(["${escapeMermaid(observer.name)}<br/>${escapeMermaid(observer.address)}"])`,
-    `  vip{{"VIP ${escapeMermaid(vip.address)}/${vip.prefixLength}${keepalived ? `<br/>VRID ${keepalived.virtualRouterId}` : ''}"}}`,
+    !hasVip
+      ? `  vip{{"endpoint ${escapeMermaid(vip.address)}"}}`
+      : `  vip{{"VIP ${escapeMermaid(vip.address)}/${vip.prefixLength}${keepalived ? `<br/>VRID ${keepalived.virtualRouterId}` : ''}"}}`,
     ...hosts.map(box),
     '  observer --> vip',
-    ...vipCandidateHosts({ hosts }).map((host) => `  vip -.-> ${id(host)}`),
+    ...endpointBalancerHosts(topology).map((host) => `  vip -.-> ${id(host)}`),
     ...of('balancer').flatMap((balancer) =>
       masters.flatMap((master) => (master === balancer ? [] : `  ${id(balancer)} --> ${id(master)}`)),
     ),

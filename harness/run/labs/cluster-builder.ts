@@ -1,5 +1,6 @@
 // Chooses how a new cluster is built: from a profile and its images, or from the bundle of Kubernetes v1.4.5.
 import type { DescribedTopology } from '../../domain/topology/topology.ts';
+import { hasMovingVip } from '../../domain/endpoint.ts';
 import type { Provider } from '../../hosts/provider.ts';
 import { hasHaproxyPods } from '../../lab/build/haproxy.ts';
 import {
@@ -162,6 +163,10 @@ function bundleBuildMethod(choice: LabBuildFlags, kind: ProviderDefinition): Clu
           hint: `choose another profile, or a topology without ${what}`,
         });
       }
+      if (!hasMovingVip(topology))
+        throw new UsageError(`--profile ${V145_PROFILE.name} needs a VIP`, {
+          hint: 'choose another profile, or set vip to an address that no host uses',
+        });
       const images = await logapiImageArchives(await helperImageBuildOptions(progress, signal));
       const bundle = withAddedImages(await openRequiredBundle(choice), images);
       return makeV145Cluster({ ...options, bundle, choices: bundleInstallChoices(choice) });

@@ -1,6 +1,7 @@
 // Gives each lab on a machine its own address range: instance n adds n to the second octet of every address.
 import ipaddr from 'ipaddr.js';
 import type { DescribedTopology } from '../../../domain/topology/topology.ts';
+import { hasLoopbackEndpoint } from '../../../domain/endpoint.ts';
 import { UsageError } from '../../../util/errors.ts';
 
 /** A network that is already used on this machine. */
@@ -26,7 +27,9 @@ export function shiftTopologyAddresses(
   return {
     ...topology,
     network: `${shift(networkAddress)}/${prefixLength}`,
-    vip: { ...topology.vip, address: shift(topology.vip.address) },
+    vip: hasLoopbackEndpoint(topology)
+      ? topology.vip
+      : { ...topology.vip, address: shift(topology.vip.address) },
     hosts: topology.hosts.map((host) => ({ ...host, address: shift(host.address) })),
     observer: { ...topology.observer, address: shift(topology.observer.address) },
   };
