@@ -7,6 +7,7 @@ import { allPodsOnOneNode } from './all-pods-on-one-node.ts';
 import { busyMachine } from './busy-machine.ts';
 import type { Cause, CauseProof } from './cause.ts';
 import { matchCausesToViolations } from './claims.ts';
+import { endpointOnOneHost } from './endpoint-on-one-host.ts';
 import { apiserverKeepsSilentMember } from './etcd/apiserver-keeps-silent-member.ts';
 import { etcdConnectsFromTheVip } from './etcd/etcd-connects-from-the-vip.ts';
 import { etcdElectsNoLeader } from './etcd/etcd-elects-no-leader.ts';
@@ -50,6 +51,7 @@ import { vipWaitsForLease } from './vip/vip-waits-for-lease.ts';
 
 export const CAUSES: readonly Cause[] = [
   noOtherMaster,
+  endpointOnOneHost,
   kubeVipKeepsLease,
   kubeVipReleasesLate,
   kubeVipMissesRenewal,

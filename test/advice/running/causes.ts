@@ -77,6 +77,11 @@ export const CAUSE_REMEDIES: Readonly<Record<string, CauseRemedy>> = {
     shownBy: ['../cases/apiserver-keeps-silent-member', 'api-read outage 2s'],
     nothingToSet: 'the test cluster begins so',
   },
+  'endpoint-on-one-host': {
+    says: 'move an unused address',
+    shownBy: ['../cases/only-balancer-off'],
+    nothingToSet: 'the test cluster has a VIP',
+  },
   'no-other-master': { says: 'Add two control-plane nodes', nothingToSet: 'the test cluster has three' },
   'vip-waits-for-lease': {
     says: 'Let keepalived manage the VIP',
