@@ -11,9 +11,10 @@ import type { RunReport } from '../../report/report.ts';
 import { cleanupFailureLines, verdictText } from '../../report/reporters/digest.ts';
 import { userFilesProblemLines } from '../../report/reporters/sections/user-files.ts';
 import { buildReportFromJournal, writeReports } from '../../report/reports.ts';
+import { createFindingAcceptor } from '../../run/options/accept-open-findings.ts';
 import { loadAcceptedFindingsIfSet, loadAcceptedWeaknesses } from '../../run/options/accepted-findings.ts';
 import { pluralize } from '../../util/text.ts';
-import { jsonFlag } from '../flags/options.ts';
+import { acceptFindingsFlag, jsonFlag } from '../flags/options.ts';
 import { createNotePrinter, type OutputFormat, printResult } from '../terminal/outputs.ts';
 import { type JudgementDifference, differencesBetween } from '../views/judge-differences.ts';
 import { findRunFolder } from './report.ts';
@@ -31,6 +32,7 @@ interface JudgeFlags {
   readonly output?: OutputFormat;
   readonly settings?: string;
   readonly write?: true;
+  readonly acceptFindings?: true;
 }
 
 export function defineCommand(command: Command): void {
@@ -41,12 +43,13 @@ export function defineCommand(command: Command): void {
       '--settings <file>',
       'accepted weaknesses and findings, instead of those of the run (default: holdfast.yaml, if it has the key accept)',
     )
+    .addOption(acceptFindingsFlag())
     .option('--write', 'replace the existing reports')
     .addOption(jsonFlag('print the new verdict and the differences as JSON'))
     .addHelpText(
       'after',
       `
-Shows how the new verdicts differ from the existing result.json. Without --write, no files are changed. With it, a result whose verdict
+Shows how the new verdicts differ from the existing result.json. Without --write, no report is changed. With it, a result whose verdict
 changes is kept as result.former-1.json.
 
 Exit code: that of the new verdict (0 pass, 1 fail, 2 inconclusive or invalid, or cleanup failed).
@@ -55,13 +58,17 @@ Examples:
   holdfast judge latest
   holdfast judge 20261123-064501-9f3a --write`,
     )
-    .action(async (run: string, { reports, output, settings, write }: JudgeFlags) => {
+    .action(async (run: string, { reports, output, settings, write, acceptFindings }: JudgeFlags) => {
       const folder = findRunFolder(run, reports);
+      const acceptor = acceptFindings && createFindingAcceptor(settings);
       const rejudged = judgeAgain(
         folder,
         loadAcceptedWeaknesses(settings),
-        loadAcceptedFindingsIfSet(settings),
+        acceptor?.entries ?? loadAcceptedFindingsIfSet(settings),
       );
+      acceptor
+        ?.write(rejudged.report.result.userFiles?.findings ?? [])
+        .notes.forEach(createNotePrinter(false));
       if (write)
         backUpResultIfVerdictChanged(folder, rejudged.report.result).forEach(createNotePrinter(false));
       const { paths, errors } = write

@@ -3,12 +3,19 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import { lint } from '../../advise/lint-files.ts';
-import { hasLintFailed, lintSnapshot, withUnmatchedAcceptances } from '../../advise/lint-report.ts';
+import {
+  hasLintFailed,
+  type LintReport,
+  lintSnapshot,
+  withUnmatchedAcceptances,
+} from '../../advise/lint-report.ts';
 import type { KubeconfigChoice } from '../../kube/login/kubeconfig-choice.ts';
+import { type AcceptedFinding, isOpenFinding } from '../../domain/finding.ts';
 import type { SnapshotWithDesign } from '../../domain/snapshot.ts';
+import { createFindingAcceptor } from '../../run/options/accept-open-findings.ts';
 import { loadAcceptedFindings } from '../../run/options/accepted-findings.ts';
 import { EXIT_CODES, UsageError } from '../../util/errors.ts';
-import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';
+import { acceptFindingsFlag, CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';
 import { createNotePrinter, printResult, type ProgressFlags } from '../terminal/outputs.ts';
 import { renderLintJunit, renderLint } from '../views/lint.ts';
 import { renderLintWithoutReport, renderLintWithoutJunit } from '../views/without.ts';
@@ -49,6 +56,7 @@ interface LintFlags extends ProgressFlags, KubeconfigChoice {
   readonly drain?: boolean;
   readonly junit?: string;
   readonly settings?: string;
+  readonly acceptFindings?: true;
 }
 
 export function defineCommand(command: Command): void {
@@ -67,6 +75,7 @@ export function defineCommand(command: Command): void {
     )
     .option('--drain', 'with --without: a drain of the hosts instead of their sudden loss')
     .option('--settings <file>', 'file with accepted findings (default: holdfast.yaml, if it exists)')
+    .addOption(acceptFindingsFlag())
     .addOption(jsonFlag('print JSON: a list of reports, each {subject, findings, checked, notChecked, …}'))
     .option('--junit <file>', 'file for the results as JUnit XML')
     .addHelpText('after', LINT_HELP)
@@ -78,13 +87,16 @@ export function defineCommand(command: Command): void {
 async function lintAction(subjects: readonly string[], flags: LintFlags): Promise<void> {
   if (flags.drain)
     throw new UsageError('--drain needs --without', { hint: 'for example --without worker-1 --drain' });
-  const accept = loadAcceptedFindings(flags.settings);
+  const known = loadAcceptedFindings(flags.settings);
+  const acceptor = flags.acceptFindings && createFindingAcceptor(flags.settings);
   const running = await readRunningClusterSnapshot(subjects, flags);
-  const reports = withUnmatchedAcceptances(
-    running ? [lintSnapshot(running, accept)] : lint(subjects.length > 0 ? subjects : ['reference'], accept),
-    accept,
-  );
+  const lintWith = (accept: readonly AcceptedFinding[]): readonly LintReport[] =>
+    running ? [lintSnapshot(running, accept)] : lint(subjects.length > 0 ? subjects : ['reference'], accept);
+  const written = acceptor?.write(lintWith(known).flatMap(({ findings }) => findings.filter(isOpenFinding)));
+  const accept = written?.entries ?? known;
+  const reports = withUnmatchedAcceptances(lintWith(accept), accept);
   printResult(flags.output, reports, renderLint(reports));
+  written?.notes.forEach(createNotePrinter(flags.quiet));
   if (flags.junit !== undefined) writeJunit(flags.junit, renderLintJunit(reports));
   if (reports.some(hasLintFailed)) {
     process.exitCode = EXIT_CODES.fail;
@@ -101,6 +113,10 @@ async function lintWithoutHostsAction(
   if (subjects.length > 0)
     throw new UsageError(`--without is about a running cluster, not about ${subjects.join(' ')}`, {
       hint: 'separate hosts by commas, and choose the cluster with --context or --cluster',
+    });
+  if (flags.acceptFindings)
+    throw new UsageError('--accept-findings cannot be combined with --without', {
+      hint: 'docs/without.md shows the entries that open the gate',
     });
   const { lintWithout } = await import('../../advise/without.ts');
   const report = await lintWithout({ ...flags, without }, { note: createNotePrinter(flags.quiet) });

@@ -4,7 +4,9 @@ import { DEFAULT_SUITE, SUITES } from '../../../scenarios/suites.ts';
 import { planChange } from '../../advise/change-plan.ts';
 import { preview } from '../../advise/preview.ts';
 import { tryChange } from '../../advise/try-change.ts';
-import { exitCodeOf } from '../../judge/result.ts';
+import { exitCodeOf, type RunResultFile } from '../../judge/result.ts';
+import { openFindingsOf } from '../../judge/user-files/user-files.ts';
+import { createFindingAcceptor, type FindingAcceptor } from '../../run/options/accept-open-findings.ts';
 import { CHANGE_OPTIONS } from '../../run/options/options.ts';
 import { loadSettings, type ProjectSettings } from '../../run/options/settings-file.ts';
 import { runScenarios } from '../../run/run.ts';
@@ -15,7 +17,7 @@ import { UsageError } from '../../util/errors.ts';
 import { runInterruptibly } from '../../util/processes/interruptible.ts';
 import { unknownNameError } from '../../util/suggest.ts';
 import { TerminalProgress } from '../../util/terminal-progress.ts';
-import { addFlags, jsonFlag, requestFromFlags } from '../flags/options.ts';
+import { acceptFindingsFlag, addFlags, jsonFlag, requestFromFlags } from '../flags/options.ts';
 import { sendNotifications } from '../notify.ts';
 import { printRunOutcome } from '../terminal/outcome.ts';
 import { printResult, type ProgressFlags } from '../terminal/outputs.ts';
@@ -27,6 +29,7 @@ interface RunFlags extends ProgressFlags {
   readonly suite?: string;
   readonly settings?: string;
   readonly dryRun?: true;
+  readonly acceptFindings?: true;
 }
 
 const RUN_HELP = `
@@ -50,6 +53,7 @@ export function defineCommand(command: Command): void {
       '--settings <file>',
       'probes, limits, accepted weaknesses and clusters of your project (default: holdfast.yaml, if it exists)',
     )
+    .addOption(acceptFindingsFlag())
     .option('--dry-run', 'show what the run would do, without changing anything')
     .option('--verbose', 'print every event and check; with --dry-run, the commands for each host')
     .addOption(jsonFlag('print result.json to stdout'))
@@ -62,7 +66,14 @@ async function runAction(names: readonly string[], flags: RunFlags): Promise<voi
   const { changes, ...options } = requestFromFlags(CHANGE_OPTIONS, flags, settings);
   const { cluster, shard } = options;
   const scenarios = selectedScenarioNames(names, flags.suite);
-  const request = { ...options, scenarios, accept: settings.accept, acceptFindings: settings.acceptFindings };
+  if (flags.acceptFindings && (changes || flags.dryRun)) {
+    throw new UsageError(`--accept-findings cannot be combined with ${changes ? '--change' : '--dry-run'}`, {
+      hint: 'accept the findings of a plain run, or use holdfast lint <topology> --accept-findings',
+    });
+  }
+  const acceptor = flags.acceptFindings && createFindingAcceptor(flags.settings);
+  const acceptFindings = acceptor?.entries ?? settings.acceptFindings;
+  const request = { ...options, scenarios, accept: settings.accept, acceptFindings };
   if (cluster !== undefined) await attachOnFirstUse(cluster, settings);
   const progress = new TerminalProgress({ ...flags, isBrief: !flags.verbose });
   if (changes && cluster !== undefined) {
@@ -86,11 +97,26 @@ async function runAction(names: readonly string[], flags: RunFlags): Promise<voi
     return changes ? tryChange({ ...request, changes }, watching) : runScenarios(request, watching);
   });
   printRunOutcome(outcome.folder, outcome.report, flags);
+  for (const text of acceptOrOfferFindings(outcome.result, acceptor)) progress.note(text);
   // A shard sends no notification, because `holdfast merge-reports` sends one for the whole run.
   const notify = shard ? [] : settings.notify;
   for (const text of await sendNotifications(notify, outcome.report)) progress.note(text);
   if (outcome.failure) throw outcome.failure;
   process.exitCode = exitCodeOf(outcome.result);
+}
+
+/** Returns the notes for the user. */
+function acceptOrOfferFindings(
+  { userFiles, run }: RunResultFile,
+  acceptor?: FindingAcceptor,
+): readonly string[] {
+  if (acceptor)
+    return userFiles
+      ? acceptor.write(userFiles.findings).notes
+      : ['no findings to accept: only a lab with your files or commands has findings; try holdfast lint'];
+  return openFindingsOf(userFiles).length > 0
+    ? [`to fail only on new findings, accept these: holdfast judge ${run.id} --accept-findings`]
+    : [];
 }
 
 /** Attaches a cluster that holdfast.yaml defines, unless the cluster is already attached. */

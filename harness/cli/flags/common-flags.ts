@@ -7,7 +7,14 @@ import type { OutputFormat } from '../terminal/outputs.ts';
  * These flags are not bound to an environment variable. Consent must be given on each command line. choose-profile.ts reads the variables
  * for --kubernetes and --mirror itself, because an empty value has a meaning there.
  */
-const FLAGS_WITHOUT_ENV_VARIABLE = ['--yes-break', '--yes', '--accept', '--kubernetes', '--mirror'];
+const FLAGS_WITHOUT_ENV_VARIABLE = [
+  '--yes-break',
+  '--yes',
+  '--accept',
+  '--accept-findings',
+  '--kubernetes',
+  '--mirror',
+];
 
 /** Maps each renamed flag to its former name. The former names still work, but --help does not show them. */
 const FORMER_FLAG_NAMES: Readonly<Record<string, string>> = { '--cluster': '--run' };

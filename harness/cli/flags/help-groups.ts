@@ -18,7 +18,7 @@ const OUTPUT_FLAG_GROUP = { 'Output:': 'reports json verbose quiet' };
 const FLAG_HELP_GROUPS: Readonly<Record<string, NamesByHelpHeading>> = {
   run: {
     'On your cluster:': `cluster ${CONSENT_FLAG_NAMES} abort-when`,
-    'On a lab, a cluster that holdfast builds:': 'topology kubernetes keep change',
+    'On a lab, a cluster that holdfast builds:': 'topology kubernetes keep change accept-findings',
     'What to run and to judge:': 'dry-run limit probe load for repeat',
     ...OUTPUT_FLAG_GROUP,
   },

@@ -74,3 +74,7 @@ export function requestFromFlags<Table extends OptionTable>(
   });
   return Object.fromEntries(entries) as RequestOf<Table>;
 }
+
+export function acceptFindingsFlag(): Option {
+  return new Option('--accept-findings', "add today's findings to holdfast.yaml, so that only new ones fail");
+}

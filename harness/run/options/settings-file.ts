@@ -160,7 +160,7 @@ export function loadSettings(path?: string): ProjectSettings {
 }
 
 /** Detects a topology or an inventory, because users may name such a file holdfast.yaml too. */
-function isTopologyOrInventory(yaml: string): boolean {
+export function isTopologyOrInventory(yaml: string): boolean {
   const keys = Object.keys(parseYaml(yaml).documents[0]?.value ?? {});
   if (keys.length === 0 || keys.some((key) => key in settingsSchema.shape)) return false;
   // Apart from `hosts`, one topology key does not prove that the file is a topology, because the other keys may be misspelt settings.
