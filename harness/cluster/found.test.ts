@@ -1,5 +1,6 @@
 // Attached clusters: etcd with TLS, keepalived in a pod, steady state.
-import { mkdtempSync, rmSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
@@ -116,17 +117,34 @@ describe('keepalived', () => {
       const conf = `vrrp_script check {\n script "/etc/ha/check.sh 1"\n interval 2\n}
 vrrp_instance API {\n interface ens3\n virtual_router_id 7\n priority 100\n virtual_ipaddress { ${STACKED.vip.address} }\n track_script { check }\n}\n`;
       lab.host(name).when('sh -s /etc/ha/keepalived.conf', { stdout: conf });
-      lab.host(name).when('sh -c', ({ argv }) => ({ stdout: `#!/bin/sh\n# ${argv.at(-1) ?? ''}\n` }));
+      lab
+        .host(name)
+        .when('sh -c', ({ argv }) => ({ stdout: `yes\nno\n#!/bin/sh\n# ${argv.at(-1) ?? ''}\n` }));
     }
     const [first] = await cluster.vrrpInstances();
     expect(first?.trackScripts[0]).toMatchObject({ content: '#!/bin/sh\n# /etc/ha/check.sh\n' });
   });
 
-  test('has no script content if its check is a binary', async () => {
-    const { lab } = await clusterOn(STACKED);
-    lab.host('cp-1').when('sh -c', { stdout: '\u007FELF…' });
-    const [instance] = await loadTrackScriptContents(lab.host('cp-1'), STACKED_INSTANCES.slice(0, 1));
-    expect(instance?.trackScripts[0]).not.toHaveProperty('content');
+  test.each([
+    ['a binary', '\u007FELF\0', 0o755, [false, undefined]],
+    ['a script', '#!/bin/sh\n', 0o755, [true, undefined]],
+    ['a script without a mode', '#!/bin/sh\n', 0o644, [true, 'not executable']],
+    ['a script with CRLF', '#!/bin/sh\r\n', 0o755, [true, 'carriage return']],
+    ['a script with a byte order mark', '\uFEFF#!/bin/sh\n', 0o755, [true, 'byte order mark']],
+    ['a script without #! that keepalived has not complained about', 'true\n', 0o755, [false, undefined]],
+  ])('reads %s', async (_, text, mode, expected) => {
+    const folder = mkdtempSync(join(tmpdir(), 'holdfast-check-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const command = join(folder, 'check');
+    writeFileSync(command, text, { mode });
+    const host = (await clusterOn(STACKED)).lab.host('cp-1');
+    host.when('sh -c', ({ argv }) => ({ stdout: execFileSync('sh', argv.slice(1), { encoding: 'utf8' }) }));
+    const instances = STACKED_INSTANCES.map((one) => ({
+      ...one,
+      trackScripts: [{ name: 'api', command, intervalS: 1, timeoutS: 1, weight: 0, fall: 1, rise: 1 }],
+    }));
+    const [script] = (await loadTrackScriptContents(host, instances))[0]?.trackScripts ?? [];
+    expect([script?.content === text, script?.cannotStart]).toEqual(expected);
   });
 });
 
