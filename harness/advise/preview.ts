@@ -1,5 +1,6 @@
 // Shows what a run would do on each host, without changing anything.
 import { readManifests } from '../config/manifests.ts';
+import { describeEndpointWithoutVip } from '../domain/endpoint.ts';
 import { describeLoad } from '../measure/load/levels.ts';
 import { type Defect, isOpenFinding, type LintFinding, markAcceptedFindings } from '../domain/finding.ts';
 import type { Design } from '../domain/topology/settings.ts';
@@ -41,6 +42,8 @@ export interface RunPreview {
   readonly load?: string;
   /** Descriptions of the limits that apply to every scenario. */
   readonly limits: readonly string[];
+  /** How clients reach the API, if the design has no VIP. */
+  readonly endpoint?: string | undefined;
   /** The longest outage of the API that the design allows. */
   readonly worst?: WorstOutage;
   /** The longest wait of clients that keep one connection, such as kubelet, if that is longer than the outage for new clients. */
@@ -145,6 +148,7 @@ async function buildRunPreview(
     ...(load !== undefined && { load: describeLoad(load) }),
     limits,
     duration,
+    endpoint: describeEndpointWithoutVip(topology),
     ...(worst && { worst }),
     ...(openConnections && { openConnections }),
     scenarios: previews,

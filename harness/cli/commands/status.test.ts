@@ -96,6 +96,11 @@ describe('status in words', () => {
     expect(text).toContain('etcd01 on n1 healthy, etcd02 on n2 NOT healthy');
   });
 
+  it('misses no holder in a lab without a VIP', () => {
+    const text = renderStatus([{ ...whole, vip: { address: '127.0.0.1', holders: [], isFixed: true } }]);
+    expect(text).toContain('endpoint 127.0.0.1: no VIP');
+  });
+
   it('reports a VIP without holder', () => {
     expect(renderStatus([{ ...whole, vip: { ...whole.vip, holders: [] } }])).toContain(
       'not held by any reachable control-plane node',

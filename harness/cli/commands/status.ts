@@ -5,6 +5,7 @@ import { findVipHolders, vipHostsIn } from '../../cluster/state/vip.ts';
 import type { PowerState } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import { type Description, hostsWithRole } from '../../domain/description.ts';
+import { hasMovingVip } from '../../domain/endpoint.ts';
 import { etcdEndpoints } from '../../domain/etcd-shell.ts';
 import { findKubeconfig } from '../../run/labs/access/kubeconfig.ts';
 import {
@@ -41,7 +42,12 @@ export interface TestbedStatus {
     readonly roles: readonly string[];
     readonly power: PowerState | UnknownStatusValue;
   }[];
-  readonly vip: { readonly address: string; readonly holders: readonly string[] };
+  readonly vip: {
+    readonly address: string;
+    readonly holders: readonly string[];
+    /** Set if the lab has no VIP, and the address is that of a host or of the loopback. */
+    readonly isFixed?: true;
+  };
   readonly nodes: NodeStates | UnknownStatusValue;
   readonly etcd: readonly EtcdMemberStatus[] | UnknownStatusValue;
 }
@@ -87,19 +93,19 @@ export async function readTestbedStatus({ descriptor, attach }: FoundTestbed): P
     kubeconfig: findKubeconfig(run),
   };
   const { address } = topology.vip;
+  const vip = { address, holders: [], ...(!hasMovingVip(topology) && { isFixed: true as const }) };
   const testbed = await resultOrUnknown('connecting to the lab', attach());
-  if (isUnknownStatusValue(testbed))
-    return { ...head, hosts: [], vip: { address, holders: [] }, nodes: testbed, etcd: testbed };
+  if (isUnknownStatusValue(testbed)) return { ...head, hosts: [], vip, nodes: testbed, etcd: testbed };
   const machines = [...topology.hosts, { ...topology.observer, roles: ['observer'] }];
   const hosts = machines.map(async ({ name, address: own, roles }) => {
     const power = await resultOrUnknown('reading the power state', testbed.power(name).state());
     return { name, address: own, roles, power };
   });
   const [holders, cluster] = await Promise.all([
-    findVipHolders(vipHostsIn(testbed), address),
+    vip.isFixed ? [] : findVipHolders(vipHostsIn(testbed), address),
     readNodeAndEtcdStatus(testbed),
   ]);
-  return { ...head, hosts: await Promise.all(hosts), vip: { address, holders }, ...cluster };
+  return { ...head, hosts: await Promise.all(hosts), vip: { ...vip, holders }, ...cluster };
 }
 
 async function readNodeAndEtcdStatus(testbed: Testbed): Promise<Pick<TestbedStatus, 'nodes' | 'etcd'>> {
@@ -153,7 +159,7 @@ function renderTestbedStatus({ hosts, vip, nodes, etcd, ...one }: TestbedStatus)
       const state = renderValueOrReason(power, (known) => known).padEnd(3);
       return `  ${name.padEnd(width)}  ${address.padEnd(15)}  ${state}  ${roles.join(', ')}`;
     }),
-    `  VIP ${vip.address}: ${holders}`,
+    vip.isFixed ? `  endpoint ${vip.address}: no VIP` : `  VIP ${vip.address}: ${holders}`,
     `  nodes: ${renderValueOrReason(nodes, describeNodeReadiness)}`,
     `  etcd: ${renderValueOrReason(etcd, describeEtcdHealth)}`,
     ...(one.kubeconfig === undefined ? [] : [`  kubeconfig: ${one.kubeconfig}`]),

@@ -1,6 +1,7 @@
 // holdfast up: creates a cluster and keeps it running.
 import { type Command } from 'commander';
 import { shellQuote } from '../../hosts/host.ts';
+import { hasMovingVip } from '../../domain/endpoint.ts';
 import { V145_PROFILE } from '../../lab/v1.4.5/plan/index.ts';
 import { createPersistentLab, type CreatedLab } from '../../run/labs/create.ts';
 import { CREATE_OPTIONS } from '../../run/options/options.ts';
@@ -60,6 +61,6 @@ function renderCreatedLab({
   );
   const { address } = lab.topology.vip;
   const state = steps.length === 0 ? 'is up to date' : `is up after ${(totalMs / 1000).toFixed(1)} s`;
-  return `${repaired.join('')}cluster ${cluster} ${state}, VIP ${address}
+  return `${repaired.join('')}cluster ${cluster} ${state}, ${hasMovingVip(lab.topology) ? 'VIP' : 'endpoint'} ${address}
 export KUBECONFIG=${shellQuote([kubeconfig])}`;
 }

@@ -78,6 +78,7 @@ function previewSummaryRows(
     ['duration', describeRunDuration(preview.duration)],
     ['hosts', uniqueStrings(hosts).join(', ')],
     ...(preview.olderPrograms ?? []).map((text) => ['versions', text] as const),
+    ['endpoint', preview.endpoint ?? ''],
     ['at worst', describeWorstCase(preview)],
     ['silence', describeOpenConnectionsWait(preview)],
     ['may stop', describeStoppedApplications(scenarios)],

@@ -7,16 +7,25 @@ import { UsageError } from '../../util/errors.ts';
 import { mergeDocumentsOfKind, userKubeadmDocuments } from './kubeadm-documents.ts';
 import { userApiBalancerOn, userKeepalivedConfs, userKubeVipManifest } from './programs.ts';
 
-/** Replaces the VIP by the loopback if kubeadm's endpoint is there, the balancers listen nowhere else, and no file moves a VIP. */
-export function withLoopbackOfUserFiles(topology: Topology): Topology {
+/** Returns the user's controlPlaneEndpoint if it leads to the loopback. */
+function loopbackOfKubeadm(
+  topology: Topology,
+): { readonly address: string; readonly port: number } | undefined {
   const { controlPlaneEndpoint } = mergeDocumentsOfKind(
     userKubeadmDocuments(topology),
     'ClusterConfiguration',
   );
-  if (typeof controlPlaneEndpoint !== 'string' || topology.kubeVip) return topology;
-  const name = controlPlaneEndpoint.replace(/:\d+$/, '');
-  const address = kubernetesNodeHosts(topology)[0]?.names?.[name] ?? name;
-  if (!isLoopbackAddress(address)) return topology;
+  if (typeof controlPlaneEndpoint !== 'string') return undefined;
+  const [name = '', port = topology.apiPort ?? API_PORT] = controlPlaneEndpoint.split(':');
+  const address =
+    name === 'localhost' ? '127.0.0.1' : (kubernetesNodeHosts(topology)[0]?.names?.[name] ?? name);
+  return isLoopbackAddress(address) ? { address, port: Number(port) } : undefined;
+}
+
+/** Replaces the VIP by the loopback if kubeadm's endpoint is there, the balancers listen nowhere else, and no file moves a VIP. */
+export function withLoopbackOfUserFiles(topology: Topology): Topology {
+  const address = loopbackOfKubeadm(topology)?.address;
+  if (address === undefined || topology.kubeVip) return topology;
   const balancers = topology.hosts.flatMap((host) => userApiBalancerOn(topology, host) ?? []);
   const hasVip =
     userKeepalivedConfs(topology).length > 0 ||
@@ -24,7 +33,7 @@ export function withLoopbackOfUserFiles(topology: Topology): Topology {
   if (hasVip || balancers.length === 0 || !balancers.every(({ isLocal }) => isLocal)) return topology;
   return {
     ...topology,
-    vip: { address: address.startsWith('127.') ? address : '127.0.0.1', prefixLength: 32 },
+    vip: { address, prefixLength: 32 },
   };
 }
 
@@ -35,7 +44,7 @@ export function withLoopbackOfUserFiles(topology: Topology): Topology {
 export function requireLoopbackOnEveryNode(topology: Topology): void {
   const { vip, balancer, haproxy, apiPort = API_PORT } = topology;
   if (!hasLoopbackEndpoint(topology) || !balancer || haproxy) return;
-  const port = topology.endpoint?.port ?? balancer.port;
+  const port = loopbackOfKubeadm(topology)?.port ?? balancer.port;
   // As in kubespray, a control-plane node may use its own apiserver.
   const isServed = (host: HostPlan): boolean =>
     (host.roles.includes('master') && port === apiPort) ||

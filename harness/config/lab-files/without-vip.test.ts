@@ -136,6 +136,12 @@ describe('a balancer on the loopback of each node', () => {
     expect(on(6445)).toThrow('expected a balancer at 127.0.0.1:6445 on every node, found none for a, b, c');
   });
 
+  test('must listen on the port of the endpoint', () => {
+    expect(() =>
+      load(`vip: 127.0.0.1\n${HOSTS}${filesFor('all')}`, nginx('127.0.0.1:6445'), endpoint('localhost:6446')),
+    ).toThrow('expected a balancer at 127.0.0.1:6446');
+  });
+
   test('is not behind a VIP that the nodes use', () => {
     const topology = load(
       `vip: 10.7.0.10\n${HOSTS}${filesFor('all')}`,

@@ -3,6 +3,7 @@
 // Nodes of RKE2, k3s, k0s, MicroK8s and kubespray reach the API through a local load balancer. Before v1.28.9, RKE2's load balancer did not
 // check its servers (k3s, pull request 9757), and kept its connections to a failed server.
 import { type Description, hostsWithRole } from '../../domain/description.ts';
+import { hasLoopbackEndpoint } from '../../domain/endpoint.ts';
 import { endpointUrl } from '../../domain/facts.ts';
 import { compareVersions } from '../../domain/versions.ts';
 import { formatDuration } from '../../util/text.ts';
@@ -47,6 +48,8 @@ export const nodeKeepsLostServer: Cause = {
 
 function nodeBalancerRemedy(topology: Description, nodes: string): string {
   const { distribution, kubernetesVersion } = topology.cluster;
+  if (hasLoopbackEndpoint(topology))
+    return `Let the balancer on ${nodes} check /readyz of each apiserver, and close its connections to one that fails (HAProxy: on-marked-down shutdown-sessions; nginx has no such checks).`;
   if (distribution !== 'RKE2')
     return `Let kubelet on ${nodes} use ${endpointUrl(topology)} like other clients (server in its kubeconfig), or a load balancer that checks /readyz of each apiserver and closes connections to one that fails.`;
   return compareVersions(kubernetesVersion, 'v1.28.9') < 0
