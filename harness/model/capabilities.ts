@@ -128,12 +128,21 @@ export function apiOutcome(plane: ControlPlaneState): CapabilityOutcome {
   return createOutcome(answer, because, slowestTerms(move.terms, guards, notice));
 }
 
+/**
+ * The timeout of nginx begins only when a worker process sends a client to the lost server, and each worker does so separately
+ * (test/fixtures/runs/cases/nginx-tries-late.jsonl.gz).
+ */
+const NGINX_FIRST_ATTEMPT_TERMS = limitTerm('first attempt of nginx on the lost server', 1_000);
+
 /** HAProxy checks its servers on every host all the time. nginx learns only from its clients, so a new holder begins after the takeover. */
 function balancerDetectionTerms(plane: ControlPlaneState, move: TimeLimitTerms): TimeLimitTerms {
   const ms = balancerDetectionMs(plane);
   const setting = 'health checks of the balancer';
   return balancerProgramOf(plane.topology) === 'nginx' && ms > 0
-    ? [...move, ...limitTerm('proxy_connect_timeout of nginx', ms, setting)]
+    ? [
+        ...slowestTerms(move, NGINX_FIRST_ATTEMPT_TERMS),
+        ...limitTerm('proxy_connect_timeout of nginx', ms, setting),
+      ]
     : limitTerm('health checks of the balancer', ms, setting);
 }
 
