@@ -30,6 +30,7 @@ import type { RunCause, ScenarioCause } from './schema.ts';
 import { unreachablePodsStayReady } from './unreachable-pods-stay-ready.ts';
 import { unreachableWebhook } from './unreachable-webhook.ts';
 import { balancerKeepsLostServer } from './vip/balancer-keeps-lost-server.ts';
+import { balancerUsesUnreadyApiserver } from './vip/balancer-uses-unready-apiserver.ts';
 import { blindHealthCheck } from './vip/blind-health-check.ts';
 import { briefTakeover } from './vip/brief-takeover.ts';
 import { connectionOutlastsCheck } from './vip/connection-outlasts-check.ts';
@@ -81,6 +82,7 @@ export const CAUSES: readonly Cause[] = [
   connectionsFromTheVip,
   connectionOutlastsCheck,
   balancerKeepsLostServer,
+  balancerUsesUnreadyApiserver,
   missedEndpointChanges,
   allPodsOnOneNode,
   podsOfADeadNode,

@@ -27,6 +27,7 @@ export const SETTING_BY_CAUSE: Readonly<Record<string, FileSettingName>> = {
   'vip-returns-too-early': 'keepalived.conf',
   'missed-gratuitous-arp': 'garp_master_refresh',
   'balancer-keeps-lost-server': 'health checks of the balancer',
+  'balancer-uses-unready-apiserver': 'health checks of the balancer',
   'connection-outlasts-check': 'health checks of the balancer',
   'kube-vip-asks-lost-member': 'manifest of kube-vip',
   'kube-vip-keeps-lease': 'manifest of kube-vip',

@@ -136,6 +136,10 @@ export const CAUSE_REMEDIES: Readonly<Record<string, CauseRemedy>> = {
   },
   'connection-outlasts-check': { says: 'on-marked-down shutdown-sessions', like: 'balancer-keeps-sessions' },
   'balancer-keeps-lost-server': { says: 'option httpchk GET /readyz', like: 'balancer-checks-port-only' },
+  'balancer-uses-unready-apiserver': {
+    says: 'option httpchk GET /readyz',
+    like: 'balancer-checks-port-only',
+  },
   'missed-changes': {
     says: 'HTTP2_READ_IDLE_TIMEOUT_SECONDS=5 (default 30) and HTTP2_PING_TIMEOUT_SECONDS=3',
     shownBy: ['v1.34.3-roll-after-vip-moved'],
