@@ -23,6 +23,8 @@ export interface Description {
   readonly guard?: 'on' | 'off';
   /** How the control-plane nodes run the cluster DNS. Default: none. */
   readonly dns?: DnsVariant;
+  /** The domain of the cluster's DNS. Default: cluster.local. */
+  readonly dnsDomain?: string;
   /** The user's own application in a lab. */
   readonly application?: ApplicationPlan;
   /** The user's files from which a lab was built. Absent if the lab has holdfast's own design. */

@@ -7,8 +7,11 @@ import { asError, UsageError } from '../../util/errors.ts';
 import { isFolder } from '../folders.ts';
 import { stripTemplateExtension } from '../keepalived/keepalived-scripts.ts';
 
-/** The folders of a host's root in which files outlast a reboot. */
-const TOP_LEVEL_FOLDERS = ['etc', 'usr', 'opt', 'var', 'srv', 'root', 'home', 'lib', 'bin', 'sbin', 'data'];
+/** A folder with one of these folders looks like the root of a host. */
+const ROOT_FOLDER_PATTERN = /^(etc|usr|opt|var|srv|root|home|lib|lib64|bin|sbin|data|run|tmp|mnt|boot)$/;
+/** The kernel has the first three folders. The others belong below /etc, and no program would read them at the top. */
+const REFUSED_FOLDER_PATTERN =
+  /^(proc|sys|dev|keepalived|haproxy|nginx|kubernetes|manifests|systemd|cni|.*\.d)$/;
 /** These files in the top level of a folder describe it, and do not belong on a host. */
 const NOTE_NAME_PATTERN = /^\.|^README|\.md$/i;
 const MAX_FILES = 1_000;
@@ -32,8 +35,12 @@ export function readRootFolder(folder: string, base: string): Readonly<Record<st
   if (!isFolder(folder))
     throw new UsageError(`found no folder ${shown}; paths are relative to this file. Render templates first`);
   const entries = listEntries(folder).filter(({ name }) => !NOTE_NAME_PATTERN.test(name));
+  const isRoot = entries.some(({ name }) => ROOT_FOLDER_PATTERN.test(name));
+  // Another folder with etc in it is the root of some other host.
+  const isOwnFolder = (name: string): boolean =>
+    isRoot && !REFUSED_FOLDER_PATTERN.test(name) && !isFolder(join(folder, name, 'etc'));
   const stray = entries.find(
-    ({ name }) => !TOP_LEVEL_FOLDERS.includes(name) || !isFolder(join(folder, name)),
+    ({ name }) => !isFolder(join(folder, name)) || !(ROOT_FOLDER_PATTERN.test(name) || isOwnFolder(name)),
   );
   const paths = stray ? [] : entries.flatMap(({ name }) => listFiles(join(folder, name)));
   if (stray || paths.length === 0) {

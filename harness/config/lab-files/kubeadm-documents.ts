@@ -68,15 +68,19 @@ export function mergeKubeadmSettings(...layers: readonly YamlMapping[]): YamlMap
     const below = merged.get(key);
     if (above === undefined) merged.delete(key);
     else if (isMapping(above)) merged.set(key, mergeKubeadmSettings(isMapping(below) ? below : {}, above));
-    else if (/extraArgs$/i.test(key) && Array.isArray(above) && Array.isArray(below)) {
-      const names = asMappingList(above).map(({ name }) => name);
-      merged.set(key, [
-        ...asMappingList(below).filter(({ name }) => !names.includes(name)),
-        ...(above as unknown[]),
-      ]);
-    } else if (above !== null || below === undefined) merged.set(key, above);
+    else if (/extraArgs$/i.test(key) && Array.isArray(above)) merged.set(key, mergeFlags(below, above));
+    else if (above !== null || below === undefined) merged.set(key, above);
   }
   return Object.fromEntries(merged);
+}
+
+/** A flag whose value is undefined only removes the earlier flags of its name. */
+function mergeFlags(below: unknown, above: readonly unknown[]): readonly unknown[] {
+  const names = asMappingList(above).map(({ name }) => name);
+  return [
+    ...(Array.isArray(below) ? asMappingList(below) : []).filter(({ name }) => !names.includes(name)),
+    ...above.filter((flag) => !isMapping(flag) || !('value' in flag) || flag['value'] !== undefined),
+  ];
 }
 
 /** Returns the value of a flag in `extraArgs`, which is a mapping up to v1beta3 and a list since v1beta4. */

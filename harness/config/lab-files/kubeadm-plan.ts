@@ -16,6 +16,7 @@ import {
   userKubeadmDocuments,
 } from './kubeadm-documents.ts';
 
+export const DEFAULT_CERTIFICATES_DIR = '/etc/kubernetes/pki';
 const ENDPOINT_PATTERN = /^([A-Za-z\d][\w.-]*)(?::(\d{1,5}))?$/;
 const LEASE_FLAGS = {
   leaseDuration: 'leader-elect-lease-duration',
@@ -67,6 +68,7 @@ export function withKubeadmSettings(topology: Topology): Topology {
     ...(/^v?1\.\d+\.\d+$/.test(version) && { kubernetesVersion: version.replace(/^v?/, 'v') }),
     ...(apiPort && apiPort !== API_PORT && { apiPort }),
     ...(Object.keys(timers).length > 0 && { timers }),
+    ...certificatesAndDomainOf(find),
   };
   const etcdServers = extraArgOf(
     find('ClusterConfiguration', 'apiServer', 'extraArgs')?.value,
@@ -74,6 +76,28 @@ export function withKubeadmSettings(topology: Topology): Topology {
   );
   const withEtcd = withNamedEtcdServers(withEtcdLayout(planned, find), etcdServers);
   return withEndpoint(withEtcd, find('ClusterConfiguration', 'controlPlaneEndpoint'));
+}
+
+function certificatesAndDomainOf(find: FindSetting): Pick<Topology, 'certificatesDir' | 'dnsDomain'> {
+  const read = (setting: KubeadmSetting | undefined, valid: RegExp, expected: string): string | undefined => {
+    if (setting && !valid.test(String(setting.value))) throw setting.refuse(expected);
+    return setting && String(setting.value).replace(/[/.]+$/, '');
+  };
+  const folder = read(
+    find('ClusterConfiguration', 'certificatesDir'),
+    /^(?!\/etc\/kubernetes\/pki\/.)\/\w/,
+    `an absolute path that is not below ${DEFAULT_CERTIFICATES_DIR}`,
+  );
+  // kubelet's own setting decides which domain the pods search.
+  const dnsDomain = read(
+    find('KubeletConfiguration', 'clusterDomain') ?? find('ClusterConfiguration', 'networking', 'dnsDomain'),
+    /^[a-z\d][a-z\d.-]*$/i,
+    'a domain such as cluster.local',
+  );
+  return {
+    ...(folder !== undefined && folder !== DEFAULT_CERTIFICATES_DIR && { certificatesDir: folder }),
+    ...(dnsDomain !== undefined && { dnsDomain }),
+  };
 }
 
 function withEtcdLayout(topology: Topology, find: FindSetting): Topology {

@@ -78,6 +78,8 @@ export interface Topology extends Omit<Description, 'cluster'> {
   readonly hasEtcdPods?: true;
   /** The apiservers' port, if the user's documents for kubeadm change it. */
   readonly apiPort?: number;
+  /** The folder of the cluster's certificates, if the user's documents for kubeadm change it. */
+  readonly certificatesDir?: string;
   /** How the user's documents for kubeadm name the VIP. */
   readonly endpoint?: { readonly name?: string; readonly port: number };
   /** The timers that the user's documents for kubeadm set. */

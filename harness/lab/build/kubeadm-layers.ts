@@ -1,4 +1,5 @@
 // holdfast's part of kubeadm's documents has two layers: defaults below the user's document, and the settings that a lab requires above it.
+import { stringify } from 'yaml';
 import type { YamlMapping } from '../../config/kube-vip/mappings.ts';
 import {
   type KubeadmDocument,
@@ -16,9 +17,24 @@ export interface KubeadmLayers {
   readonly required: YamlMapping;
 }
 
-export function mergeLayers({ kind, defaults, required }: KubeadmLayers, users: YamlMapping): YamlMapping {
-  return mergeKubeadmSettings({ kind }, defaults, users, required);
+export function renderLayers({ kind, defaults, required }: KubeadmLayers, users: YamlMapping): string {
+  // Kubernetes reads YAML 1.1, in which words such as "off" need quotes.
+  return stringify(mergeKubeadmSettings({ kind }, defaults, users, required), { version: '1.1' });
 }
+
+export const REMOVED_KUBELET_FLAGS: Readonly<Record<string, undefined>> = Object.fromEntries(
+  [
+    // A node would keep its taint until a cloud's controller has initialized it.
+    'cloud-provider cloud-config',
+    // These flags would win over the name of the node, and over the settings that `kubeletLayers` requires.
+    'hostname-override container-runtime-endpoint resolv-conf protect-kernel-defaults fail-swap-on',
+    'cgroup-driver kubelet-cgroups enforce-node-allocatable cpu-manager-policy reserved-cpus',
+    'system-reserved system-reserved-cgroup kube-reserved kube-reserved-cgroup',
+    'eviction-hard eviction-soft eviction-soft-grace-period image-gc-high-threshold image-gc-low-threshold',
+  ]
+    .flatMap((names) => names.split(' '))
+    .map((name) => [name, undefined]),
+);
 
 /** Returns the profile for the version of kubeadm's API in which the user has written this kind, or else any other kind. */
 export function profileForDocuments(

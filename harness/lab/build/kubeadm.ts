@@ -1,6 +1,5 @@
 // Generates kubeadm's configuration, with the VIP as the control-plane endpoint, and merges the user's documents into it.
 import { randomBytes } from 'node:crypto';
-import { stringify } from 'yaml';
 import type { YamlMapping } from '../../config/kube-vip/mappings.ts';
 import {
   type KubeadmDocument,
@@ -20,8 +19,9 @@ import {
   type KubeadmLayers,
   kubeletLayers,
   kubeProxyLayers,
-  mergeLayers,
   profileForDocuments,
+  REMOVED_KUBELET_FLAGS,
+  renderLayers,
 } from './kubeadm-layers.ts';
 import { KUBEADM_PATCH_FOLDER } from './pod-patches.ts';
 
@@ -54,9 +54,7 @@ export function initConfiguration(
 ): string {
   const documents = userKubeadmDocuments(topology);
   const layers = initLayers(topology, host, profile, secrets);
-  return layers
-    .map((one) => stringify(mergeLayers(one, mergeDocumentsOfKind(documents, one.kind))))
-    .join('---\n');
+  return layers.map((one) => renderLayers(one, mergeDocumentsOfKind(documents, one.kind))).join('---\n');
 }
 
 /** Returns holdfast's part of each document for kubeadm init. */
@@ -98,7 +96,7 @@ export function joinConfiguration(
 ): string {
   const documents = userKubeadmDocuments(topology);
   const layers = joinLayers(topology, host, profile, secrets, caCertHash);
-  return stringify(mergeLayers(layers, mergeDocumentsOfKind(joinDocumentsFor(host, documents), layers.kind)));
+  return renderLayers(layers, mergeDocumentsOfKind(joinDocumentsFor(host, documents), layers.kind));
 }
 
 /** A JoinConfiguration with `controlPlane` is for control-plane nodes. One without is for workers, and for all hosts if it is the only kind. */
@@ -153,7 +151,10 @@ export function joinLayers(
 }
 
 /** Formats command-line flags for the profile's version of kubeadm's API: as a mapping, or as a list of names and values. */
-function formatExtraArgs(flags: Readonly<Record<string, string>>, { kubeadm }: KubernetesProfile): object {
+function formatExtraArgs(
+  flags: Readonly<Record<string, string | undefined>>,
+  { kubeadm }: KubernetesProfile,
+): object {
   return kubeadm.extraArgs === 'mapping'
     ? flags
     : Object.entries(flags).map(([name, value]) => ({ name, value }));
@@ -176,7 +177,7 @@ function requiredNodeRegistration(
   return {
     name,
     criSocket: profile.kubelet.criSocket,
-    kubeletExtraArgs: formatExtraArgs(flags, profile),
+    kubeletExtraArgs: formatExtraArgs({ ...flags, ...REMOVED_KUBELET_FLAGS }, profile),
     ...(roles.includes('node') && { taints: [] }),
   };
 }
@@ -221,6 +222,10 @@ function clusterLayers(
       kubernetesVersion: profile.kubernetesVersion,
       imageRepository: profile.images.repository,
       etcd: topology.hasEtcdPods ? { local } : { external },
+      // The build and the probes of Services rely on kube-proxy.
+      ...(documents.some(({ yaml }) => valueAtPath(yaml.value, ['proxy', 'disabled']) === true) && {
+        proxy: { disabled: false },
+      }),
       // holdfast's pod network has fixed subnets, so the nodes must not be given others.
       ...(isUsers &&
         !hasUserPodNetwork(topology) && {

@@ -21,7 +21,6 @@ const LOGAPI_SERVICE_PORT = 8080;
 const LOGAPI_GREETING_PATH = '/api/log/greeting';
 const DNS_PORT = 53;
 /** This name exists in every cluster that has a cluster DNS. */
-const PROBED_DNS_NAME = 'kubernetes.default.svc.cluster.local';
 
 export function urlThroughVip(
   topology: Description,
@@ -121,7 +120,7 @@ export function clusterDnsSeries(connection: 'new' | 'reused'): Probe['series'] 
   return ({ topology, dnsAddress }) =>
     seriesFromEachPod(topology, dnsAddress, (address) => ({
       kind: 'dns',
-      url: `dns://${address}:${DNS_PORT}/${PROBED_DNS_NAME}`,
+      url: `dns://${address}:${DNS_PORT}/kubernetes.default.svc.${topology.dnsDomain ?? 'cluster.local'}`,
       connection,
       capability: 'dns',
     }));

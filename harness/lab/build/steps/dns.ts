@@ -2,6 +2,7 @@
 // 3.3.7).
 import { readFile } from 'node:fs/promises';
 import ipaddr from 'ipaddr.js';
+import { stringify } from 'yaml';
 import type { Cluster } from '../../../cluster/cluster.ts';
 import { commandInProbePod } from '../../../cluster/probe-pods.ts';
 import { kubernetesNodeHosts, type DnsVariant, hostsWithRole } from '../../../domain/description.ts';
@@ -16,7 +17,8 @@ const MASTER_LABEL_IN_MANIFEST = 'kubeadm.alpha.kubernetes.io/role: master';
 const CONTROL_PLANE_LABEL = "node-role.kubernetes.io/control-plane: ''";
 /** A lab with the user's files probes DNS at the default interval, as kubeadm's CoreDNS is probed. */
 const QUICK_PROBE_IN_MANIFEST = / *periodSeconds: 1\n/;
-const DNS_NAME_TO_RESOLVE = 'kubernetes.default.svc.cluster.local';
+const COREFILE = new URL('../../../../fixtures/images/coredns/Corefile', import.meta.url);
+const DOMAIN_IN_COREFILE = 'cluster.local';
 const KUBE_SYSTEM_FLAGS = ['--namespace', 'kube-system'];
 
 /** The tenth address of the service network, which kubeadm configures as clusterDNS. */
@@ -47,9 +49,24 @@ function hasCombinedHosts(topology: DescribedTopology): boolean {
   return hostsWithRole(topology, 'master').some(({ roles }) => roles.includes('node'));
 }
 
+/** The image has the Corefile for the default domain. Another domain needs its own, in a ConfigMap. */
+async function withDomain(manifests: string, domain: string): Promise<string> {
+  if (domain === DOMAIN_IN_COREFILE) return manifests;
+  const Corefile = (await readFile(COREFILE, 'utf8')).replace(DOMAIN_IN_COREFILE, domain);
+  const metadata = { name: 'kube-dns', namespace: 'kube-system' };
+  const mounting = manifests
+    .replace(/^( *)containers:$/m, '$1volumes: [{ name: config, configMap: { name: kube-dns } }]\n$&')
+    .replace(
+      /^( *)image: .*$/m,
+      '$&\n$1volumeMounts: [{ name: config, mountPath: /Corefile, subPath: Corefile }]',
+    );
+  return `${stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { Corefile } })}---\n${mounting}`;
+}
+
 /** Resolves when every kube-proxy has rules for the DNS pods, and pods on every node get answers. */
 export async function deployDns(context: LabStepContext): Promise<void> {
   const { topology, signal } = context;
+  const { dnsDomain = DOMAIN_IN_COREFILE } = topology;
   const variant = topology.dns ?? 'none';
   const manifests = await Promise.all(
     ['kube-dns.yaml', `kube-dns-${variant}.yaml`].map((name) =>
@@ -57,8 +74,7 @@ export async function deployDns(context: LabStepContext): Promise<void> {
     ),
   );
   const address = dnsAddress(topology);
-  const stdin = manifests
-    .join('---\n')
+  const stdin = (await withDomain(manifests.join('---\n'), dnsDomain))
     .replace(`clusterIP: ${DNS_ADDRESS_IN_MANIFEST}`, `clusterIP: ${address}`)
     .replace(/replicas: \d+/, `replicas: ${hostsWithRole(topology, 'master').length}`)
     .replace(QUICK_PROBE_IN_MANIFEST, topology.userFiles ? '' : '$&')
@@ -70,7 +86,7 @@ export async function deployDns(context: LabStepContext): Promise<void> {
   const lookupScript = `const { Resolver } = require('node:dns').promises;
 const resolver = new Resolver({ timeout: 1000, tries: 1 });
 resolver.setServers(['${address}']);
-resolver.resolve4('${DNS_NAME_TO_RESOLVE}').then((found) => console.log(found.join()), (error) => console.log(error.code));`;
+resolver.resolve4('kubernetes.default.svc.${dnsDomain}').then((found) => console.log(found.join()), (error) => console.log(error.code));`;
   await runOnEachHost(context, hostsWithRole(topology, 'node'), (host) =>
     waitFor(`DNS from a pod on ${host.name}`, { timeoutMs: 20_000, signal }, async () => {
       const argv = commandInProbePod(['node', '-e', lookupScript]);
@@ -116,6 +132,6 @@ async function removeDns(context: LabStepContext, variantToKeep: DnsVariant): Pr
   }
   // Deletes the pods explicitly: after a power cut the controller manager's garbage collector may miss changes for a minute.
   await remove(['deployments,daemonsets,replicasets,pods', '--selector', 'k8s-app=kube-dns']);
-  await remove(['service/kube-dns', 'serviceaccount/kube-dns']);
+  await remove(['service/kube-dns', 'serviceaccount/kube-dns', 'configmap/kube-dns']);
   await remove(['clusterrole/holdfast:kube-dns', 'clusterrolebinding/holdfast:kube-dns']);
 }

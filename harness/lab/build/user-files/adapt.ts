@@ -94,7 +94,7 @@ function withLabKubeletSettings(file: FileForHost, profile: KubernetesProfile): 
   const { value } = new LocatedYaml(file.content.toString(), file.source, context);
   const merged = mergeKubeadmSettings(isMapping(value) ? value : {}, kubeletLayers(profile, true).required);
   const override = 'the settings for cgroups, swap, eviction and reserved resources';
-  return { ...file, content: Buffer.from(stringify(merged)), override };
+  return { ...file, content: Buffer.from(stringify(merged, { version: '1.1' })), override };
 }
 
 function withoutPulls(file: FileForHost, { document }: UserStaticPod): FileForHost {

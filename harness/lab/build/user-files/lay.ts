@@ -1,6 +1,7 @@
 // Lays the user's files over the root of a host.
 import { buffer } from 'node:stream/consumers';
 import { pack } from 'tar-stream';
+import { DEFAULT_CERTIFICATES_DIR } from '../../../config/lab-files/kubeadm-plan.ts';
 import { staticPodPidsScript } from '../../../config/static-pods.ts';
 import { type HostPlan, kubernetesNodeHosts } from '../../../domain/description.ts';
 import { waitFor } from '../../../util/wait.ts';
@@ -20,18 +21,28 @@ esac; done
 [ ! -e /etc/sysctl.conf ] || ln -sf ../sysctl.conf /etc/sysctl.d/99-sysctl.conf
 systemctl daemon-reload`;
 
+/** The build, the probes and the faults look for certificates in kubeadm's default folder. */
+const LINK_CERTIFICATES_SCRIPT = 'mkdir -p "$1" /etc/kubernetes; ln -sfT "$1" "$2"';
+
 /** Lays the files that are due at this time. */
 export async function layUserFiles(
-  { lab, topology, profile, signal }: ClusterCreationContext,
+  context: ClusterCreationContext,
   plan: HostPlan,
   when: LayingTime,
 ): Promise<void> {
+  const { lab, topology, profile, signal } = context;
   const files = filesForHost(topology, plan, profile).filter((file) => file.when === when);
-  if (files.length === 0) return;
   const host = lab.host(plan.name);
+  const { certificatesDir } = topology;
+  if (when === 'first' && certificatesDir !== undefined)
+    await host.run(
+      ['sh', '-euc', LINK_CERTIFICATES_SCRIPT, 'sh', certificatesDir, DEFAULT_CERTIFICATES_DIR],
+      { signal },
+    );
+  if (files.length === 0) return;
   await host.run(['tar', '-x', '-C', '/'], { stdin: await packFiles(files), signal });
-  if (when === 'first')
-    await host.run(['sh', '-c', APPLY_BOOT_FILES_SCRIPT, 'sh', ...files.map(({ path }) => path)], { signal });
+  if (when !== 'first') return;
+  await host.run(['sh', '-c', APPLY_BOOT_FILES_SCRIPT, 'sh', ...files.map(({ path }) => path)], { signal });
 }
 
 /** The archive has no entries for folders, so that existing folders keep their owners, and /lib stays a link. */

@@ -129,3 +129,50 @@ test("Debian's package creates /run/haproxy only for its own program", () => {
   expect(removeShortcutsCommands(own, 'cp-1').join()).toContain('tmpfiles.d/haproxy.conf');
   expect(removeShortcutsCommands(topologyWith(), 'cp-1').join()).not.toContain('haproxy');
 });
+
+test('settings of kubeadm that would break a lab are overridden or followed, and never in silence', () => {
+  const topology = topologyWith({
+    'deploy/kubeadm.yaml': `apiVersion: kubeadm.k8s.io/v1beta4
+kind: InitConfiguration
+nodeRegistration:
+  kubeletExtraArgs: [{ name: cloud-provider, value: external }, { name: v, value: '2' }]
+---
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: ClusterConfiguration
+controlPlaneEndpoint: 10.10.50.10:443
+certificatesDir: /etc/kubernetes/ssl/
+networking: { dnsDomain: prod.test }
+proxy: { disabled: true }
+apiServer: { extraEnvs: [{ name: GOGC, value: "off" }] }
+`,
+  });
+  const text = initConfiguration(topology, firstMasterPlan(topology), profile, secrets);
+  const [init, cluster] = parseAllDocuments(text, { version: '1.1' }).map((one) => one.toJS() as object);
+  expect(init).toMatchObject({
+    nodeRegistration: { kubeletExtraArgs: [{ name: 'v' }, { name: 'node-ip' }] },
+  });
+  expect(cluster).toMatchObject({ proxy: { disabled: false }, apiServer: { extraEnvs: [{ value: 'off' }] } });
+  expect(topology.dnsDomain).toBe('prod.test');
+  expect(describeLabOverrides(topology, profile)).toEqual([
+    'the lab overrides deploy/kubeadm.yaml: nodeRegistration.kubeletExtraArgs.cloud-provider of the InitConfiguration',
+    'the lab overrides deploy/kubeadm.yaml: proxy.disabled of the ClusterConfiguration',
+    'the lab adds /etc/kubernetes/pki as a link to your certificatesDir, /etc/kubernetes/ssl',
+  ]);
+});
+
+test('a root may have any folder, and files below /run are announced as short-lived', () => {
+  const topology = topologyWith({ 'deploy/common/run/haproxy/.keep': '', 'deploy/common/app/lb.conf': '' });
+  expect(topology.userFiles?.hosts['cp-1']).toHaveProperty(['/app/lb.conf']);
+  expect(describeLabOverrides(topology, profile)).toContain(
+    'deploy/common/run/haproxy/.keep lasts only until its host reboots, like all of /run',
+  );
+});
+
+test.each(['nginx/nginx.conf', 'cp-1/etc/hosts', 'proc/sys/vm/swappiness'])(
+  'a root with %s is refused',
+  (path) => {
+    expect(() => topologyWith({ [`deploy/common/${path}`]: '' })).toThrow(
+      "expected the folders of a host's root",
+    );
+  },
+);

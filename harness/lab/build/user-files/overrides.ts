@@ -1,12 +1,14 @@
 // Lists everything in the user's files that a lab does not take as it is.
 import { isDeepStrictEqual } from 'node:util';
 import { asMappingList, scalarToString, type YamlMapping } from '../../../config/kube-vip/mappings.ts';
+import { userFilesOn } from '../../../config/lab-files/host-files.ts';
 import {
   extraArgOf,
   userKubeadmDocuments,
   type KubeadmDocument,
   mergeDocumentsOfKind,
 } from '../../../config/lab-files/kubeadm-documents.ts';
+import { DEFAULT_CERTIFICATES_DIR } from '../../../config/lab-files/kubeadm-plan.ts';
 import { isMapping } from '../../../config/yaml-documents.ts';
 import { hostsWithRole } from '../../../domain/description.ts';
 import type { DescribedTopology } from '../../../domain/topology/topology.ts';
@@ -16,6 +18,7 @@ import { initLayers, joinLayers } from '../kubeadm.ts';
 import { filesForHost } from './adapt.ts';
 import { imagesOfStaticPods, labImageFor } from './pods.ts';
 
+const VOLATILE_FOLDER_PATTERN = /^\/(run|var\/run|tmp)(?=\/)/;
 const NO_SECRETS = { bootstrapToken: '', certificateKey: '' };
 
 /** Returns one line for each file that the lab changes. Values are not shown, because they can be secrets. */
@@ -50,7 +53,23 @@ export function describeLabOverrides(
   return [
     ...[...new Set(overrides)].map((text) => `the lab overrides ${text}`),
     ...describeAddedEndpoint(documents),
+    ...(topology.certificatesDir === undefined
+      ? []
+      : [
+          `the lab adds ${DEFAULT_CERTIFICATES_DIR} as a link to your certificatesDir, ${topology.certificatesDir}`,
+        ]),
+    ...describeVolatileFiles(topology),
   ];
+}
+
+function describeVolatileFiles(topology: DescribedTopology): readonly string[] {
+  const lines = topology.hosts.flatMap(({ name }) =>
+    Object.entries(userFilesOn(topology, name)).flatMap(([path, { source }]) => {
+      const [folder] = VOLATILE_FOLDER_PATTERN.exec(path) ?? [];
+      return folder === undefined ? [] : `${source} lasts only until its host reboots, like all of ${folder}`;
+    }),
+  );
+  return [...new Set(lines)];
 }
 
 /** A document may have only a few settings. If it is production's whole document, no second control-plane node could join there. */
