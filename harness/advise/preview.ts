@@ -44,6 +44,8 @@ export interface RunPreview {
   readonly limits: readonly string[];
   /** How clients reach the API, if the design has no VIP. */
   readonly endpoint?: string | undefined;
+  /** One sentence for each way in which a new lab would depart from the user's files. */
+  readonly overrides?: readonly string[];
   /** The longest outage of the API that the design allows. */
   readonly worst?: WorstOutage;
   /** The longest wait of clients that keep one connection, such as kubelet, if that is longer than the outage for new clients. */
@@ -136,6 +138,7 @@ async function buildRunPreview(
   const place = { labs: await parallelLabCount(request), isRunning: on.testbed !== undefined };
   const duration = await estimateRunDuration({ ...request, scenarios: possible }, place);
   const { provider, topology } = on.clusterRecord;
+  const { overrides = [] } = request.build;
   const worst = design && (await predictWorstApiOutage(design, possible));
   const openConnections = design && (await predictOpenConnectionsWait(design, possible));
   return {
@@ -149,6 +152,7 @@ async function buildRunPreview(
     limits,
     duration,
     endpoint: describeEndpointWithoutVip(topology),
+    ...(!on.testbed && overrides.length > 0 && { overrides }),
     ...(worst && { worst }),
     ...(openConnections && { openConnections }),
     scenarios: previews,

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { written } from '../../test/advice/files.ts';
+import { writeRepository } from '../../test/support/lab-files.ts';
 import { ROOT } from '../../test/support/manual.ts';
 import { predict } from '../advise/predict.ts';
 import { preview } from '../advise/preview.ts';
@@ -148,6 +149,13 @@ test.each<[RunRequest, RegExp]>([
   ],
 ])('the preview of %j says %s', async (request, expected) => {
   expect(renderPreview(await preview(request), {})).toMatch(expected);
+});
+
+test('the preview says where a lab departs from your files', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'holdfast-files-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const request = { scenarios: ['kill-apiserver'], topology: writeRepository(folder) };
+  expect(renderPreview(await preview(request), {})).toMatch(/your files +the lab overrides .*cgroupDriver/);
 });
 
 test('the preview announces no changes of scenarios that cannot run', async () => {

@@ -91,6 +91,7 @@ function previewSummaryRows(
     ['load', load === undefined ? '' : `${load}, in a namespace that is removed afterwards`],
     ['limits', ['what the design promises', ...own].join('; ')],
     ['settings', settings ?? ''],
+    ...(preview.overrides ?? []).map((text) => ['your files', text] as const),
     ['stops when', abortWhen.join(', ')],
     ['targets', roles],
     ['needs', [...(isAttached ? [`--yes-break ${cluster}`] : []), ...needed].join(' ')],

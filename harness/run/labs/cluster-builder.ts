@@ -39,6 +39,8 @@ export interface ClusterBuildMethod extends ClusterBuilder {
   readonly notes: readonly string[];
   /** Those of the notes that name a program which is older than the release's own. */
   readonly olderPrograms?: readonly string[];
+  /** Those of the notes that say where the lab departs from the user's files. */
+  readonly overrides?: readonly string[];
   /** Prepares what the provider needs, such as images, and then opens the provider. */
   openProvider(phase: PhaseRunner, signal: AbortSignal): Promise<Provider>;
   make(options: NewClusterOptions): Promise<NewCluster & { readonly repairs?: readonly AppliedRepair[] }>;
@@ -71,11 +73,13 @@ export async function chooseClusterBuildMethod(
     ? await chooseHostPrograms(release, { ...choice, plan })
     : { profile: release, notes: [] };
   const { name, kubernetesVersion, reason } = profile;
+  const overrides = plan ? describeLabOverrides(plan, profile) : [];
   return {
     name,
     kubernetesVersion,
     ...(reason !== undefined && { reason }),
-    notes: [...profileNotes(profile), ...notes, ...(plan ? describeLabOverrides(plan, profile) : [])],
+    notes: [...profileNotes(profile), ...notes, ...overrides],
+    overrides,
     olderPrograms: notes,
     openProvider: async (phase, signal) => {
       const { mirror } = choice;
