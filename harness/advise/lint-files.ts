@@ -20,6 +20,7 @@ import { userKeepalivedConfs } from '../config/lab-files/programs.ts';
 import { sectionsOnlyInUserFiles, userApiBalancers } from '../config/lab-files/snapshot.ts';
 import { applyRules } from '../lint/index.ts';
 import { isAnonymousCheck } from '../lint/keepalived/requests.ts';
+import { lintNamedEtcdServers } from '../lint/user-files/etcd-servers.ts';
 import { findingsOfUser } from '../lint/user-files/findings.ts';
 import { clusterFactsOfTopology, HEALTH_ACCESS_UNKNOWN_TEXT } from '../lint/cluster-facts.ts';
 import { mergeRuleSetResults, type RuleSetResult } from '../lint/rule.ts';
@@ -135,7 +136,11 @@ export function lintTopologyAndFiles(design: DescribedTopology): RuleSetResult {
     .flatMap(({ trackScripts }) => trackScripts)
     .filter(({ command, content }) => content === undefined && !isStandardToolCommand(command));
   return {
-    findings: findingsOfUser(findings, design, readableUserFiles(design.userFiles)).map((one) => ({
+    findings: findingsOfUser(
+      [...findings, ...lintNamedEtcdServers(design)],
+      design,
+      readableUserFiles(design.userFiles),
+    ).map((one) => ({
       ...one,
       ...(one.files && { locations: one.files, ...atLocations(one.files) }),
     })),

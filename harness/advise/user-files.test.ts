@@ -91,6 +91,11 @@ function openFindings(lab: string, accept: Parameters<typeof lint>[1] = []): str
   );
 }
 
+const etcdServers = (...hosts: readonly string[]): string =>
+  `apiServer: { extraArgs: [{ name: etcd-servers, value: '${hosts.map((one) => `https://10.9.0.${one}:2379`).join()}' }] }\nscheduler:`;
+const pinned = (...hosts: readonly string[]): string[] =>
+  hosts.map(() => 'pinned-to-one-member kubeadm.yaml:4');
+
 test.each([
   ['nothing', '', '', '', []],
   ['a spare server', HAPROXY, '13:6443', '13:6443 backup', []],
@@ -111,8 +116,18 @@ test.each([
   ['a wrong port', HAPROXY, '12:6443', '12:6433', [`balancer-one-server ${HAPROXY}:8`]],
   ['no election', 'kubeadm.yaml', 'profiling', 'leader-elect', ['no-leader-election kubeadm.yaml:6']],
   ['one node as the endpoint', 'kubeadm.yaml', '0.10:', '0.12:', ['pinned-to-one-apiserver kubeadm.yaml:3']],
+  ['one etcd member for all', 'kubeadm.yaml', 'scheduler:', etcdServers('11'), pinned('cp-2', 'cp-3')],
+  ['all etcd members', 'kubeadm.yaml', 'scheduler:', etcdServers('11', '12', '13'), []],
 ])('lint of a lab with %s', (_, file, from, to, expected) => {
   expect(openFindings(labWith(file, from, to))).toEqual(expected);
+});
+
+test("keepalived's default user may come from sysusers.d", () => {
+  const lab = labWith(CONF, '', 'global_defs {\n  enable_script_security\n}\n');
+  expect(openFindings(lab)).toEqual([`no-script-user ${CONF}:2`]);
+  mkdirSync(join(dirname(lab), 'cp/etc/sysusers.d'));
+  writeFileSync(join(dirname(lab), 'cp/etc/sysusers.d/own.conf'), 'u keepalived_script\n');
+  expect(openFindings(lab)).toEqual([]);
 });
 
 test('a check needs its executable bit, unless a shell runs it', () => {

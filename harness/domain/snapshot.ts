@@ -1,5 +1,6 @@
 // A snapshot is what holdfast knows about a cluster at one moment, from files, from the API and from the hosts. It is plain JSON.
 import type { BalancerFile } from './balancer.ts';
+import type { BuildRemark } from './build-remarks.ts';
 import type { Description, DistributionName } from './description.ts';
 import type { Defect } from './finding.ts';
 import type {
@@ -66,6 +67,8 @@ export interface SnapshotSections extends ClusterState {
   readonly pods: SnapshotSection<ClusterPods>;
   readonly hosts: SnapshotSection<readonly InspectedHost[]>;
   readonly paths: SnapshotSection<readonly NetworkPath[]>;
+  /** Only a lab with the user's files has this section. */
+  readonly buildRemarks: SnapshotSection<readonly BuildRemark[]>;
 }
 
 export type SectionName = keyof SnapshotSections;

@@ -40,6 +40,7 @@ import {
   type RuleDeclaration,
 } from './rule.ts';
 import { type ClusterRoleRule, SECTION_ACCESS, type SnapshotSource, SNAPSHOT_SOURCES } from './sections.ts';
+import { BUILD_REMARK_RULES } from './user-files/build-remarks.ts';
 
 /** Findings of the same severity are listed in the order of these rule sets. */
 const RULE_SETS: readonly AnyRuleSet[] = [
@@ -78,6 +79,7 @@ const RULE_SETS: readonly AnyRuleSet[] = [
   K0S_RULES,
   KUBEADM_RULES,
   INSTALLER_RULES,
+  BUILD_REMARK_RULES,
 ];
 
 export interface LintRule extends RuleDeclaration {

@@ -121,4 +121,5 @@ export const SECTION_ACCESS: Readonly<
   },
   hosts: { from: ['hosts'] },
   paths: { from: ['hosts'] },
+  buildRemarks: { from: ['hosts'] },
 };

@@ -204,6 +204,13 @@ export const OF_CLUSTERS = [
   ...inFile('design.yaml', `vip: 10.10.102.21/32\nhosts:${HOSTS}\n`, [
     ['vip-mask', '/32', '/32', '/24'],
     ['endpoint-on-one-host', 'an unused address', '10.10.102.21/32', '10.10.102.1/32'],
+    [
+      'endpoint-on-one-host',
+      'add a second balancer',
+      HOSTS,
+      hosts(...MASTERS, ...WORKERS, ...MEMBERS, 'balancer'),
+      hosts(...MASTERS, ...WORKERS, ...MEMBERS, 'balancer', 'balancer'),
+    ],
     ['one-master', 'add two', HOSTS, hosts('master', ...WORKERS, ...MEMBERS)],
     ['two-masters', 'add a third', HOSTS, hosts('master', 'master', ...WORKERS, ...MEMBERS)],
     ['one-node', 'add a second', HOSTS, hosts(...MASTERS, 'node', ...MEMBERS)],

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { runLocal } from '../../harness/hosts/local.ts';
+import type { RunResultFile } from '../../harness/judge/result.ts';
 import { bridgeName } from '../../harness/lab/providers/containers/labels.ts';
 import { keptFolder } from '../support/kept-folder.ts';
 import {
@@ -10,6 +11,7 @@ import {
   HAPROXY_CFG,
   KEEPALIVED_CONF,
   KUBEADM_YAML,
+  type RepositoryFiles,
   writeRepository,
 } from '../support/lab-files.ts';
 import { type Ended, startHoldfast } from './holdfast-command.ts';
@@ -20,19 +22,21 @@ const holdfast = (...words: readonly string[]): Promise<Ended> => startHoldfast(
 
 test.each([
   [
-    'HAProxy',
-    editedFile(HAPROXY_CFG, 'option httpchk', 'option htpchk'),
-    /haproxy rejects .*\[deploy\S+haproxy\.cfg:9\].*htpchk/s,
+    'each of three programs',
+    {
+      ...editedFile(HAPROXY_CFG, 'option httpchk', 'option htpchk'),
+      ...editedFile(KEEPALIVED_CONF, '10.10.50.10/32', '10.10.50.10/32 dev eth9'),
+      ...editedFile(KUBEADM_YAML, 'maxPods: 42', 'maxPods: many'),
+    },
+    /cp-1, cp-2: haproxy rejects .*\[deploy\S+haproxy\.cfg:9\].*htpchk.*keepalived rejects .*eth9.*kubeadm rejects deploy\/kubeadm\.yaml.*maxPods/s,
   ],
   [
-    'keepalived',
-    editedFile(KEEPALIVED_CONF, 'advert_int', 'advert_in'),
-    /keepalived rejects .*Line 16\) Unknown keyword 'advert_in'/s,
-  ],
-  [
-    'kubeadm',
-    editedFile(KUBEADM_YAML, 'serviceSubnet', 'servicesSubnet'),
-    /kubeadm rejects deploy\/kubeadm\.yaml.*servicesSubnet/s,
+    'systemd',
+    {
+      'deploy/common/etc/systemd/system/haproxy.service':
+        '[Service]\nExecStart=/opt/lb/haproxy -db -f /etc/haproxy/haproxy.cfg\n',
+    },
+    /cp-1, cp-2: haproxy does not start with deploy\S+haproxy\.service:.*the lab has no \/opt\/lb\/haproxy/s,
   ],
   [
     'the controller-manager',
@@ -46,6 +50,37 @@ test.each([
   expect(stderr).toMatch(words);
   expect(exitCode).toBe(3);
   expect(await remains()).toEqual(before);
+});
+
+test('files that start in production start in a lab, and their warnings are findings', async () => {
+  const edited = (path: string, ...edits: readonly (readonly [string, string])[]): RepositoryFiles => ({
+    [path]: edits.reduce((text, edit) => text.replace(...edit), editedFile(path, '', '')[path] ?? ''),
+  });
+  const topology = writeRepository(join(folder, 'warnings'), {
+    ...editedFile(
+      'lab.yaml',
+      'dns: none\nhosts:',
+      'hosts:\n  - { name: w-1, address: 10.10.50.21, roles: [node] }',
+    ),
+    ...edited(KEEPALIVED_CONF, ['script_user root', 'script_user deploy'], ['advert_int', 'advert_in']),
+    ...editedFile(HAPROXY_CFG, 'listen api', 'global\n  maxconn 600000\nlisten api'),
+    ...edited(
+      KUBEADM_YAML,
+      ['networking: {', 'certificatesDir: /etc/kubernetes/ssl\nnetworking: { dnsDomain: prod.test,'],
+      ['localAPIEndpoint', 'nodeRegistration: { kubeletExtraArgs: { cloud-provider: external } }\n$&'],
+      ['maxPods', 'maxPod'],
+    ),
+  });
+  const reports = ['--reports', join(folder, 'reports')];
+  const ran = await holdfast('run', 'kill-apiserver', '--topology', topology, '--json', ...reports);
+  const { userFiles } = JSON.parse(ran.stdout) as RunResultFile;
+  const found = userFiles?.findings.map(({ id, files = [] }) => `${id} ${files.join()}`);
+  expect(found?.filter((one) => /^\S*(ignored|ignores)\S* .*keepalived/.test(one))).toEqual([
+    `setting-ignored ${KEEPALIVED_CONF}`,
+  ]);
+  expect(found).toContain(`lab-adds-requirement ${KEEPALIVED_CONF}:3`);
+  expect(found).toContain(`program-ignores-setting ${KUBEADM_YAML}:19`);
+  expect(ran.exitCode).toBe(1);
 });
 
 describe("a lab with the user's files", () => {

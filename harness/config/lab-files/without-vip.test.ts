@@ -12,7 +12,7 @@ import { endpointUrl } from '../../domain/facts.ts';
 import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import { firstMasterPlan } from '../../lab/build/context.ts';
 import { clusterCreationSteps } from '../../lab/build/steps/order.ts';
-import { unitsToStart } from '../../lab/build/user-files/units.ts';
+import { unitsToStart } from '../../lab/build/user-files/unit-files.ts';
 import { shiftTopologyAddresses } from '../../lab/providers/containers/instances.ts';
 import { selectProbes } from '../../measure/probes/selection.ts';
 import { impact } from '../../model/impact.ts';

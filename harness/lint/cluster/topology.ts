@@ -32,7 +32,7 @@ export const TOPOLOGY_RULES = defineRuleSet({
     'two-masters': noteRule('There are two control-plane nodes.', 'Add a third control-plane node.'),
     'one-node': weaknessRule('There is one worker.', 'Add a second worker.'),
     'endpoint-on-one-host': weaknessRule(
-      'Clients reach the API at the own address of one host.',
+      'Clients reach the API at the own address of one host, or at a VIP that only one balancer can hold.',
       'Use a VIP that another host can take over, or a balancer on each node.',
     ),
     'vip-mask': weaknessRule(
@@ -90,7 +90,7 @@ export function lintTopology(topology: Description, etcd?: SnapshotWithDesign['e
 
 function lintEndpointHost(topology: Description): LintFinding[] {
   const host = endpointHostOf(topology);
-  if (!host) return [];
+  if (!host) return hasMovingVip(topology) ? lintOnlyBalancer(topology) : [];
   const second = host.roles.includes('balancer') ? 'add a second balancer, and ' : '';
   return [
     {
@@ -100,6 +100,21 @@ function lintEndpointHost(topology: Description): LintFinding[] {
       what: `the API has no VIP: ${host.address} is the own address of ${host.name}`,
       consequence: `${host.name} is a single point of failure; without it, no node and no client reaches the API`,
       remedy: `${second}let keepalived move an unused address between the hosts, or run a balancer on each node`,
+    },
+  ];
+}
+
+function lintOnlyBalancer(topology: Description): LintFinding[] {
+  const [only, ...others] = namesWithRoles(topology, 'balancer');
+  if (only === undefined || others.length > 0) return [];
+  return [
+    {
+      id: 'endpoint-on-one-host',
+      severity: 'weakness',
+      where: 'vip',
+      what: `only ${only} can hold the VIP`,
+      consequence: `${only} is a single point of failure; without it, no node and no client reaches the API`,
+      remedy: 'add a second balancer with keepalived',
     },
   ];
 }

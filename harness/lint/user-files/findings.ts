@@ -26,6 +26,7 @@ import { KUBE_VIP_LEASE_RULES } from '../kube-vip/lease.ts';
 import { KUBE_VIP_BGP_RULES, KUBE_VIP_MANIFEST_RULES } from '../kube-vip/manifests.ts';
 import { KUBE_VIP_PEER_RULES } from '../kube-vip/peers.ts';
 import type { AnyRuleSet } from '../rule.ts';
+import { createsScriptUser, NO_SCRIPT_USER_ID } from './keepalived-answers.ts';
 import { locateSetting } from './places.ts';
 
 const idsOf = (...sets: readonly AnyRuleSet[]): string[] => sets.flatMap(({ rules }) => Object.keys(rules));
@@ -143,6 +144,7 @@ export function findingsOfUser<Finding extends LintFinding>(
 ): Finding[] {
   return findings
     .filter(({ id }) => !isAboutTheLab(id, design))
+    .filter((finding) => finding.id !== NO_SCRIPT_USER_ID || !hasScriptUser(finding, files))
     .flatMap((finding) => {
       const places = [...new Set(locateFinding(finding, files))];
       if (places.length > 0) return { ...finding, files: places };
@@ -156,6 +158,11 @@ function isAboutTheLab(id: string, { hosts, dns = 'none', userFiles }: Descripti
   if (id === 'pinned-to-one-gateway' && !hasUserPodNetwork({ userFiles })) return true;
   const workers = hosts.filter(({ roles }) => roles.includes('node'));
   return LAB_RULE_IDS.has(id) || (SPREAD_RULE_IDS.has(id) && workers.length < 2);
+}
+
+function hasScriptUser(finding: LintFinding, files: ReadableUserFiles): boolean {
+  const hosts = locationsOf(finding).flatMap((one) => parseLocation(one, files).hosts);
+  return hosts.length > 0 && hosts.every((host) => createsScriptUser(files, host));
 }
 
 function locateFinding(finding: LintFinding, files: ReadableUserFiles): readonly string[] {

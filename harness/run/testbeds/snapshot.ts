@@ -10,6 +10,7 @@ import { surveyCluster } from '../../cluster/survey/survey.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import { hostsWithRole } from '../../domain/description.ts';
 import { type SnapshotWithDesign, isUnread, type Snapshot } from '../../domain/snapshot.ts';
+import { readRemarks } from '../../lab/build/user-files/remarks.ts';
 import { withCluster } from './find.ts';
 import { EnvironmentError } from '../../util/errors.ts';
 import { pluralize } from '../../util/text.ts';
@@ -55,8 +56,13 @@ export async function snapshotOfTestbed(
         vrrp: found,
       }
     : found;
+  const ofBuild = design.userFiles && {
+    buildRemarks: await coverage
+      .of('buildRemarks')
+      .read('the warnings of the build', () => readRemarks(testbed)),
+  };
   const { checked, gaps } = coverage;
-  return { access: 'hosts', takenAtMs: Date.now(), ...read, ...onHosts, checked, gaps };
+  return { access: 'hosts', takenAtMs: Date.now(), ...read, ...onHosts, ...ofBuild, checked, gaps };
 }
 
 async function readSnapshotForLint(

@@ -9,6 +9,7 @@ import { clusterFactsOfTopology } from '../../lint/cluster-facts.ts';
 import { applyRules } from '../../lint/index.ts';
 import { findingsOfUser } from '../../lint/user-files/findings.ts';
 import { locateAllSettings } from '../../lint/user-files/places.ts';
+import { reconcileWithKeepalived } from '../../lint/user-files/keepalived-answers.ts';
 import type { ClusterLinted } from '../../record/events.ts';
 import { WaitTimeoutError } from '../../util/errors.ts';
 import { waitFor } from '../../util/wait.ts';
@@ -45,7 +46,11 @@ export async function lintUserLab(
     ...sectionsOnlyInUserFiles(snapshot.design),
   });
   const further = inFiles.findings.filter(({ id }) => applied.findings.every((one) => one.id !== id));
-  const findings = findingsOfUser([...applied.findings, ...further], snapshot.design, files);
+  const findings = findingsOfUser(
+    reconcileWithKeepalived([...applied.findings, ...further], snapshot),
+    snapshot.design,
+    files,
+  );
   const notChecked = [...new Set(applied.gaps.map(({ text }) => text))];
   return {
     linted: { findings, notChecked, settings: locateAllSettings(files) },

@@ -8,6 +8,7 @@ import { waitFor } from '../../../util/wait.ts';
 import { type ClusterCreationContext, runOnEachHost } from '../context.ts';
 import { type FileForHost, filesForHost, KUBEADM_MANIFEST_PATTERN, type LayingTime } from './adapt.ts';
 import { runWatchingPrograms } from './rejections.ts';
+import { addMissingRequirements } from './requirements.ts';
 
 /** A host applies the first three kinds of files at boot, and it has already booted. Like a boot, the script goes on after a bad line. */
 const APPLY_BOOT_FILES_SCRIPT = `for file; do case $file in
@@ -43,6 +44,7 @@ export async function layUserFiles(
   await host.run(['tar', '-x', '-C', '/'], { stdin: await packFiles(files), signal });
   if (when !== 'first') return;
   await host.run(['sh', '-c', APPLY_BOOT_FILES_SCRIPT, 'sh', ...files.map(({ path }) => path)], { signal });
+  await addMissingRequirements(context, host);
 }
 
 /** The archive has no entries for folders, so that existing folders keep their owners, and /lib stays a link. */

@@ -1,91 +1,68 @@
-// Lets each program check the user's files, and reports a rejection as bad input, in the words of that program.
-import { userFilesOn, userStaticPodOf, userStaticPods } from '../../../config/lab-files/host-files.ts';
-import { CONFIG_PATH_BY_PROGRAM } from '../../../config/lab-files/programs.ts';
-import { type HostPlan, kubernetesNodeHosts, vipCandidateHosts } from '../../../domain/description.ts';
+// Lets each program check the user's files. A rejection is bad input, in the words of that program; a warning becomes a finding.
+import { userStaticPods } from '../../../config/lab-files/host-files.ts';
+import type { HostPlan } from '../../../domain/description.ts';
 import type { DescribedTopology } from '../../../domain/topology/topology.ts';
 import { ANY_EXIT_CODE, type Host } from '../../../hosts/host.ts';
-import { EnvironmentError, UsageError } from '../../../util/errors.ts';
+import { EnvironmentError, type UsageError } from '../../../util/errors.ts';
 import { createSecretMasker } from '../../../util/secrets.ts';
 import { describeOlderProgram } from '../../images/newer-programs.ts';
 import { chosenVersion, isOlderThanWanted } from '../../images/profiles/host-programs.ts';
 import { howToSupply } from '../../images/release/program-archives.ts';
 import { engineArchitecture } from '../../providers/engine/architecture.ts';
-import { type ClusterCreationContext, firstMasterPlan, runOnEachHost } from '../context.ts';
+import { type ClusterCreationContext, runOnEachHost } from '../context.ts';
 import { ProgramCrashError, runWithCrashMonitor } from '../crash-monitor.ts';
-import { initConfiguration, joinConfiguration } from '../kubeadm.ts';
+import { checkKubeadm } from './kubeadm-check.ts';
+import { checkPrograms, type CheckResult } from './program-checks.ts';
+import { errorOfRejections, MAX_LINES_QUOTED, type Rejection } from './rejection-error.ts';
+import { recordRemarks } from './remarks.ts';
+import { describeMissingFiles, pathsOfUnit, unitRejection, unitsToStart } from './unit-files.ts';
 
-const MAX_LINES_QUOTED = 12;
-const PLACEHOLDER_CA_HASH = `sha256:${'0'.repeat(64)}`;
 /** The apiserver and kubelet are monitored in every lab. */
 const OTHER_CLUSTER_CONTAINERS = ['kube-controller-manager', 'kube-scheduler', 'etcd', 'kube-proxy'];
 
-const CHECK_COMMANDS = {
-  keepalived: 'keepalived --config-test',
-  haproxy: `haproxy -c -f ${CONFIG_PATH_BY_PROGRAM.haproxy}`,
-  nginx: 'nginx -t',
-} as const;
+/** These lines of systemd and HAProxy name no cause. */
+const ROUTINE_LOG_PATTERN = String.raw`^(Failed to start|Start|Stopp|\[NOTICE\])|\.service: (Failed with result|Scheduled restart|Start request|Consumed|Deactivated)`;
 
-/** keepalived's test also fails for these warnings, although keepalived then runs as its file says. */
-const KEEPALIVED_WARNING_PATTERN =
-  /^$|WARNING(?!.*interface)|NOTICE|Truncating auth_pass|SECURITY VIOLATION - .* script_security not enabled|Unsafe permissions found for script '[^']*'\.$|nopreempt will not work|is deprecated|setting default/i;
-
-/** kubeadm has `config validate` since v1.26. Older releases read the file for `config images list`. */
-const CHECK_KUBEADM_SCRIPT = `cat > /run/kubeadm-check.yaml
-if kubeadm config --help | grep -q '^ *validate'; then kubeadm config validate --config /run/kubeadm-check.yaml
-elif grep -q '^kind: InitConfiguration' /run/kubeadm-check.yaml; then kubeadm config images list --config /run/kubeadm-check.yaml; fi`;
-
-/** @throws UsageError if a program rejects its file */
+/**
+ * Asks the programs on each host about the files that are in place, and changes nothing there. Warnings are recorded in the lab, and
+ * become findings of each run on it.
+ * @throws UsageError with all rejections
+ */
 export async function checkUserFiles(context: ClusterCreationContext): Promise<void> {
-  // The hosts usually have the same mistake, so the error is always that of the first host.
-  const errors = new Map<HostPlan, UsageError | undefined>();
-  await runOnEachHost(context, context.topology.hosts, async (host, plan) => {
-    errors.set(plan, (await checkPrograms(context, host, plan)) ?? (await checkKubeadm(context, host, plan)));
+  const { lab, topology, signal } = context;
+  const byHost = new Map<HostPlan, readonly CheckResult[]>();
+  await runOnEachHost(context, topology.hosts, async (host, plan) => {
+    const asked = await Promise.all([
+      checkPrograms(topology, host, signal),
+      checkKubeadm(context, host, plan),
+    ]);
+    byHost.set(plan, asked.flat());
   });
-  const error = context.topology.hosts.map((plan) => errors.get(plan)).find(Boolean);
-  if (error) throw error;
+  const results = topology.hosts.flatMap((plan) => byHost.get(plan) ?? []);
+  const rejections = results.flatMap((one) => one.rejections);
+  if (rejections.length > 0)
+    throw errorOfRejections(topology, [...rejections, ...(await findUnitsWithMissingFiles(context))]);
+  await recordRemarks(
+    lab,
+    results.flatMap(({ remarks }) => remarks),
+  );
 }
 
-/** A program in a static pod is not checked here, because its image may have another version. */
-async function checkPrograms(
-  { topology, signal }: ClusterCreationContext,
-  host: Host,
-  plan: HostPlan,
-): Promise<UsageError | undefined> {
-  const files = userFilesOn(topology, host.name);
-  for (const program of ['haproxy', 'nginx', 'keepalived'] as const) {
-    const file = files[CONFIG_PATH_BY_PROGRAM[program]];
-    if (!file || userStaticPodOf(topology, host.name, program)) continue;
-    if (program === 'keepalived' && !vipCandidateHosts(topology).includes(plan)) continue;
-    const argv = ['sh', '-c', `${CHECK_COMMANDS[program]} 2>&1`];
-    const { exitCode, stdout } = await host.run(argv, { signal, acceptExitCodes: ANY_EXIT_CODE });
-    const lines = stdout
-      .split('\n')
-      .filter((line) => !line.startsWith('[NOTICE]'))
-      .filter((line) => program !== 'keepalived' || !KEEPALIVED_WARNING_PATTERN.test(line));
-    if (exitCode !== 0 && lines.length > 0)
-      return rejectionError(topology, host.name, `${program} rejects ${file.source}`, lines.join('\n'));
-  }
-  return undefined;
-}
-
-async function checkKubeadm(
-  context: ClusterCreationContext,
-  host: Host,
-  plan: HostPlan,
-): Promise<UsageError | undefined> {
-  const { topology, profile, secrets, signal } = context;
-  const sources = (topology.userFiles?.kubeadm ?? []).map(({ source }) => source);
-  if (sources.length === 0 || !kubernetesNodeHosts(topology).includes(plan)) return undefined;
-  const stdin =
-    plan === firstMasterPlan(topology)
-      ? initConfiguration(topology, plan, profile, secrets)
-      : joinConfiguration(topology, plan, profile, secrets, PLACEHOLDER_CA_HASH);
-  const options = { stdin, signal, acceptExitCodes: ANY_EXIT_CODE };
-  const { exitCode, stderr } = await host.run(['sh', '-c', CHECK_KUBEADM_SCRIPT], options);
-  const words = stderr.replace(/^To see the stack trace.*/m, '');
-  return exitCode === 0
-    ? undefined
-    : rejectionError(topology, host.name, `kubeadm rejects ${sources.join(', ')}`, words);
+/** A build that ends now starts no unit, so these failures would show only in the next attempt. */
+async function findUnitsWithMissingFiles({
+  lab,
+  topology,
+  signal,
+}: ClusterCreationContext): Promise<Rejection[]> {
+  const found = topology.hosts.flatMap((plan) =>
+    unitsToStart(topology, plan)
+      .filter((unit) => pathsOfUnit(topology, plan.name, unit).length > 0)
+      .map(async (unit) => {
+        const words = await describeMissingFiles(lab.host(plan.name), unit, signal);
+        return words === '' ? [] : [unitRejection(topology, plan.name, unit, words)];
+      }),
+  );
+  return (await Promise.all(found)).flat();
 }
 
 /** Returns the error with the program's words, in which each path on the host is replaced by the path in the user's repository. */
@@ -95,21 +72,14 @@ export function rejectionError(
   what: string,
   words: string,
 ): UsageError {
-  const files = userFilesOn(topology, host);
-  const located = words.replaceAll(/\/[\w./+-]*\w/g, (path) =>
-    Object.hasOwn(files, path) ? (files[path]?.source ?? path) : path,
-  );
-  const quoted = [...new Set(createSecretMasker()(located).trim().split('\n'))].slice(0, MAX_LINES_QUOTED);
-  return new UsageError(`${host}: ${what}:\n${quoted.map((line) => `  ${line}`).join('\n')}`, {
-    hint: 'correct the file; docs/your-files.md says what a host of a lab has',
-  });
+  return errorOfRejections(topology, [{ host, what, words }]);
 }
 
 /** Returns the end of a program's log, whether it runs as a unit or in a static pod. */
 export async function lastWordsOf(host: Host, program: string, signal: AbortSignal): Promise<string> {
-  const script = `{ journalctl --unit "$1" --output cat --no-pager --quiet | grep -v "^$1.service: \\|^Failed to start\\|^Start\\|^Stopped"
-cat /var/log/containers/*_"$1"-*.log | cut -d ' ' -f 4-; } 2> /dev/null | awk '!seen[$0]++' | tail -n ${MAX_LINES_QUOTED}`;
-  const { stdout } = await host.run(['sh', '-c', script, 'sh', program], {
+  const script = `{ journalctl --sync; journalctl --unit "$1" --output cat --no-pager --quiet | grep -Ev "$2"
+cat /var/log/containers/*_"$1"-*.log | cut -d ' ' -f 4-; } 2> /dev/null | sed -E 's/^(\\[[A-Z]+\\]) +\\([0-9]+\\) :/\\1/' | awk '!seen[$0]++' | tail -n ${MAX_LINES_QUOTED}`;
+  const { stdout } = await host.run(['sh', '-c', script, 'sh', program, ROUTINE_LOG_PATTERN], {
     signal,
     acceptExitCodes: ANY_EXIT_CODE,
   });
