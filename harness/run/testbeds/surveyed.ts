@@ -78,7 +78,7 @@ export async function surveyTestbed(
   return { testbed: surveyed, inspected };
 }
 
-/** A lab of holdfast's own design that this run has just built is not searched. */
+/** In a lab of holdfast's own design that this run has just built, only the user's application can have a defect. */
 async function searchForDefects(
   { note, folder, phase }: ExperimentFrame,
   testbed: Testbed,
@@ -98,13 +98,20 @@ async function searchForDefects(
     );
     return { ...found, cluster: withDefectsOf(described) };
   }
-  if (runId === folder.id) return { cluster: built, isComplete: true };
+  const isNew = runId === folder.id;
+  if (isNew && !topology.application) return { cluster: built, isComplete: true };
   const gaps: string[] = [];
   const described = await phase('looking for hidden defects', () =>
     describeClusterWithDefects(testbed, (text) => void gaps.push(text), surveyOf),
   );
   gaps.forEach((text) => note(text));
-  return { cluster: withDefectsOf(described), isComplete: gaps.length === 0 };
+  const found = withDefectsOf(described);
+  // Where pods and volumes lie in a small lab says nothing about production, but the apiserver that a pod names does.
+  const pinned = found.defects?.filter(({ id }) => id === 'pinned-to-one-apiserver');
+  return {
+    cluster: { ...found, ...(isNew && pinned && { defects: pinned }) },
+    isComplete: gaps.length === 0,
+  };
 }
 
 /** @throws UsageError if a scenario would restart a host or program that a defect keeps from coming back, and no flag allows that */
