@@ -16,6 +16,7 @@ import {
   programOfCommand,
   findLocalCheckScript,
 } from '../config/keepalived/keepalived-scripts.ts';
+import { userFilesOn } from '../config/lab-files/host-files.ts';
 import { userKeepalivedConfs } from '../config/lab-files/programs.ts';
 import { sectionsOnlyInUserFiles, userApiBalancers } from '../config/lab-files/snapshot.ts';
 import { applyRules } from '../lint/index.ts';
@@ -149,6 +150,14 @@ export function lintTopologyAndFiles(design: DescribedTopology): RuleSetResult {
       ...notChecked,
       ...unread.map(
         ({ command }) => `what ${programOfCommand(command)} checks; it is not a script among your files`,
+      ),
+      ...new Set(
+        design.hosts
+          .flatMap(({ name }) => userFilesOn(design, name)['/etc/fstab']?.source ?? [])
+          .map(
+            (file) =>
+              `${file}: swap and mounts, which a lab leaves out; holdfast lint --cluster checks them on real hosts`,
+          ),
       ),
       'units, flags and the paths between the hosts; a run checks them in the lab',
     ],

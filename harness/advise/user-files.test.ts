@@ -3,6 +3,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { DAEMON_SET } from '../../test/advice/files.ts';
 import { readableUserFiles } from '../config/lab-files/readable.ts';
 import { loadTopology } from '../config/read-topology.ts';
 import { isOpenFinding, type LintFinding } from '../domain/finding.ts';
@@ -103,9 +104,9 @@ test.each([
   ['no endpoint in a partial document', 'kubeadm.yaml', 'controlPlaneEndpoint', '#', []],
   ['curl without -f', CHECK, '-fsk', '-sk', [`check-ignores-errors ${CHECK}:3`]],
   ['a check that gives up first', CONF, 'fall 6', 'fall 1', [`check-asks-other-host ${CONF}:4`]],
-  ['CRLF in the check', CHECK, 'sh\n', 'sh\r\n', [`check-cannot-start ${CHECK}:3`]],
-  ['CRLF after env', CHECK, '/bin/sh\n', '/usr/bin/env sh\r\n', [`check-cannot-start ${CHECK}:3`]],
-  ['a check without #!', CHECK, '#!/bin/sh', '', [`check-cannot-start ${CHECK}:3`]],
+  ['CRLF in the check', CHECK, 'sh\n', 'sh\r\n', [`check-cannot-start ${CONF}:2`]],
+  ['CRLF after env', CHECK, '/bin/sh\n', '/usr/bin/env sh\r\n', [`check-cannot-start ${CONF}:2`]],
+  ['a check without #!', CHECK, '#!/bin/sh', '', [`check-cannot-start ${CONF}:2`]],
   ['a mark before a block', CONF, '', '\uFEFF', [`setting-ignored ${CONF}:1`]],
   ['a mark before a comment', CONF, '', '\uFEFF# API\n', []],
   ['a mark in haproxy.cfg', HAPROXY, '', '\uFEFF', [`balancer-does-not-start ${HAPROXY}:1`]],
@@ -133,7 +134,7 @@ test("keepalived's default user may come from sysusers.d", () => {
 test('a check needs its executable bit, unless a shell runs it', () => {
   const labs = [labWith(), labWith(CONF, '"/usr', '"/bin/sh /usr')];
   for (const lab of labs) chmodSync(join(dirname(lab), CHECK), 0o644);
-  expect(labs.map((lab) => openFindings(lab))).toEqual([[`check-cannot-start ${CHECK}:3`], []]);
+  expect(labs.map((lab) => openFindings(lab))).toEqual([[`check-cannot-start ${CONF}:2`], []]);
 });
 
 test('a check in a function counts on hosts without the VIP', () => {
@@ -145,6 +146,32 @@ if ip -o addr show | grep -qF 10.9.0.10; then
 fi
 `;
   expect(openFindings(labWith(CHECK, FILES[CHECK], script))).toEqual([]);
+});
+
+test('no remedy advises a fall that another rule finds too slow', () => {
+  const lab = labWith(CONF, 'interval 1\n  fall 6', 'interval 2\n  fall 1');
+  const remedies = (inter: string): string[] => {
+    writeFileSync(join(dirname(lab), HAPROXY), (FILES[HAPROXY] ?? '').replace('inter 1s', `inter ${inter}`));
+    const findings = lint([lab]).flatMap((one) => one.findings);
+    return findings.flatMap(({ id, remedy }) => (id === 'check-asks-other-host' ? remedy : []));
+  };
+  expect(remedies('1s')).toEqual([expect.stringContaining('set fall')]);
+  expect(remedies('5s')).toEqual([expect.stringMatching(/^let the script repeat/)]);
+});
+
+test('an fstab among the files is listed as not checked', () => {
+  const lab = labWith();
+  writeFileSync(join(dirname(lab), 'cp/etc/fstab'), '/swap.img none swap sw 0 0\n');
+  expect(lint([lab])[0]?.notChecked).toContainEqual(expect.stringMatching(/^cp\/etc\/fstab: swap/));
+});
+
+test('kube-vip in the application is refused if it serves the control plane', () => {
+  const lab = labWith('lab.yaml', 'files:', 'application: { manifests: [vip.yaml] }\nfiles:');
+  const write = (text: string): void => writeFileSync(join(dirname(lab), 'vip.yaml'), text);
+  write(DAEMON_SET);
+  expect(() => loadTopology(lab)).toThrow(/lab\.yaml:8:\d+: .*found kube-vip with cp_enable in vip\.yaml/);
+  write(DAEMON_SET.replace('cp_enable, value: "true"', 'cp_enable, value: "false"'));
+  expect(() => loadTopology(lab)).not.toThrow();
 });
 
 test('separate balancers need no -f', () => {

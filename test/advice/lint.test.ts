@@ -242,3 +242,18 @@ test('a key of a host of k0sctl below ssh is refused', () => {
     'beside ssh',
   );
 });
+
+test.each([
+  [2, ['etcd-tolerates-nothing']],
+  [3, []],
+])('the files of %i servers of k3s give %j', (count, expected) => {
+  const files = Array.from({ length: count }, (_, index) => {
+    const start = index === 0 ? 'cluster-init: true' : 'server: https://192.0.2.10:6443';
+    return [
+      `s${index}/config.yaml`,
+      `${start}\nnode-ip: 192.0.2.1${index + 1}\ntls-san: [192.0.2.10]\n`,
+    ] as const;
+  });
+  const ids = findingsIn(Object.fromEntries(files)).map(({ id }) => id);
+  expect(ids.filter((id) => id.startsWith('etcd-'))).toEqual(expected);
+});

@@ -183,7 +183,7 @@ keepalived_state() {
     case $(echo "$log" | grep -F "VRRP_Script(${script%%=*})" | tail -n 1) in
       *failed* | *timed_out*) fact vrrp "its check ${script%%=*} fails, according to its log" ;;
     esac
-    case ${script#*=} in /*) [ -x "$root${script#*=}" ] || [ -x "${script#*=}" ] || fact vrrp "its check ${script#*=} cannot be run" ;; esac
+    case ${script#*=} in /*) [ -f "${script#*=}" ] || [ -x "$root${script#*=}" ] || fact vrrp "its check ${script#*=} cannot be run" ;; esac
     [ -z "$secure" ] || [ -z "$(find -L "$root${script#*=}" -prune -type f -perm -002)" ] ||
       fact refused keepalived "${script#*=}" 'everybody may write to it, so enable_script_security turns this check off'
   done

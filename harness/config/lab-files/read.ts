@@ -1,4 +1,5 @@
 // Resolves the keys `files` and `kubeadm` of a topology to the files of each host.
+import { basename } from 'node:path';
 import { type HostPlan, hostsWithRole } from '../../domain/description.ts';
 import { ROLE_BY_GROUP_NAME } from '../../domain/topology/host-lists.ts';
 import type { TopologyProblem } from '../../domain/topology/rules.ts';
@@ -6,7 +7,10 @@ import type { Topology } from '../../domain/topology/topology.ts';
 import { CNI_CONFIG_FOLDER, type UserFile, type UserFiles } from '../../domain/topology/user-files.ts';
 import { UsageError } from '../../util/errors.ts';
 import { nearestName } from '../../util/suggest.ts';
+import { findKubeVipManifests } from '../kube-vip/manifests.ts';
+import { isGoTrue } from '../kube-vip/settings.ts';
 import { listManifestFiles } from '../manifests.ts';
+import { parseYamlFile } from '../recognition/yaml-files.ts';
 import { readUserFile } from '../user-file.ts';
 import { describeUserFile, readRootFolder } from './folders.ts';
 
@@ -56,6 +60,7 @@ export function readUserFiles(
   const kubeadm = keys.kubeadm.flatMap((path, index) =>
     attempt(['kubeadm', index], () => describeUserFile(path, folder)),
   );
+  attempt(['application', 'manifests'], () => refuseKubeVipInApplication(topology));
   const podNetwork = findPodNetworkManifests(topology, hosts).map((path) => describeUserFile(path, folder));
   if (Object.keys(hosts).length + kubeadm.length + podNetwork.length === 0) return { problems };
   return { userFiles: { folder, hosts, kubeadm, ...(podNetwork.length > 0 && { podNetwork }) }, problems };
@@ -93,6 +98,22 @@ function findPodNetworkManifests({ application }: Topology, hosts: UserFiles['ho
     .filter((path) => path.startsWith(`${CNI_CONFIG_FOLDER}/`));
   const isLeftToOperator = configs.length > 0 && configs.every((path) => path.includes('/.'));
   return installing.length === 0 && isLeftToOperator ? files : installing;
+}
+
+/**
+ * The application is applied through the VIP, so a lab needs another program for that address, and the two would compete for it.
+ * @throws UsageError if a manifest runs kube-vip for the control plane
+ */
+function refuseKubeVipInApplication({ application }: Topology): void {
+  for (const path of (application?.manifests ?? []).flatMap(listManifestFiles)) {
+    const text = readIfPossible(path);
+    if (!text.includes('cp_enable')) continue;
+    const { manifests } = findKubeVipManifests([parseYamlFile(path, text)]);
+    if (manifests.some(({ settings }) => isGoTrue(settings['cp_enable'])))
+      throw new UsageError(
+        `found kube-vip with cp_enable in ${basename(path)}, but a lab needs its VIP before the application. Give the masters its pod as etc/kubernetes/manifests/kube-vip.yaml under files, or check the DaemonSet with holdfast lint`,
+      );
+  }
 }
 
 /** An unreadable manifest is reported when the application is read, which `predict` and `lint` never do. */

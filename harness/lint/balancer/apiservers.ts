@@ -12,6 +12,7 @@ import type { LintFinding } from '../../domain/finding.ts';
 import type { TrackScript, VrrpInstance } from '../../domain/vrrp.ts';
 import { curlCommandsOf } from '../../model/election.ts';
 import { formatNameList, formatRoundedTime, pluralize } from '../../util/text.ts';
+import { SLOW_CHECK_THRESHOLD_MS } from '../cluster-facts.ts';
 import { createVrrpLocator } from '../keepalived/places.ts';
 import { defineRuleSet } from '../rule.ts';
 
@@ -114,7 +115,11 @@ function lintImpatientCheck(
       about: { programs: ['keepalived'], text: `fall ${fall}` },
       what: `vrrp_script ${script.name} gives up after ${pluralize(fall, 'failed request')} through ${name}, which uses a failed apiserver for up to ${formatRoundedTime(noticeMs)}`,
       consequence: 'the loss of another host can take the VIP from a healthy holder, or from all hosts',
-      remedy: `set fall ${requests + 1}, or let the script repeat its request before it fails`,
+      // A higher fall is no remedy if the check would then notice a failure too late.
+      remedy:
+        1000 * intervalS * (requests + 1) <= SLOW_CHECK_THRESHOLD_MS
+          ? `set fall ${requests + 1}, or let the script repeat its request before it fails`
+          : `let the script repeat its request before it fails, or shorten the checks of ${name}`,
       seenIn: ['https://github.com/openshift/machine-config-operator/pull/2091'],
     },
   ];

@@ -117,8 +117,9 @@ function healthCheckFlaws(backend: BalancerBackend, known: KnownClusterFacts): U
     ];
   }
   if (kind !== 'http') {
-    const connection = kind === 'hello' || usesTls ? 'TLS connection' : 'connection';
-    return [shallowCheckFinding(`the checks of ${name} only open a ${connection}`)];
+    return kind === 'hello' || usesTls
+      ? [shallowCheckFinding(`the checks of ${name} only open a TLS connection`)]
+      : [shallowCheckFinding(`the checks of ${name} only open a connection`, 'hangs or has lost etcd')];
   }
   if (!request) {
     return [
@@ -150,12 +151,13 @@ function healthCheckFlaws(backend: BalancerBackend, known: KnownClusterFacts): U
   return [shallowCheckFinding(`the checks of ${name} accept errors as answers`)];
 }
 
-function shallowCheckFinding(what: string): UnlocatedHealthCheckFinding {
+/** A check that needs any answer, if only a TLS handshake, notices an apiserver that hangs. */
+function shallowCheckFinding(what: string, unnoticed = 'has lost etcd'): UnlocatedHealthCheckFinding {
   return {
     id: 'balancer-checks-port-only',
     severity: 'weakness',
     what,
-    consequence: 'an apiserver that hangs or has lost etcd still gets clients',
+    consequence: `an apiserver that ${unnoticed} still gets clients`,
     remedy: USE_READYZ_CHECK_REMEDY,
   };
 }

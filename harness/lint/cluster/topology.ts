@@ -1,11 +1,11 @@
 // Finds weaknesses of a design from its topology and etcd's voters.
 import { isIPv4 } from 'node:net';
-import { networkContains } from '../../domain/topology/addresses.ts';
 import { isPlaceholderValue } from '../../config/placeholders.ts';
 import { toleratedFailures, describeEtcdSizeWeakness } from '../../domain/quorum.ts';
 import { isUnread, type SnapshotWithDesign } from '../../domain/snapshot.ts';
 import type { Description, HostRole } from '../../domain/description.ts';
 import { endpointHostOf, hasMovingVip } from '../../domain/endpoint.ts';
+import { networkContains } from '../../domain/topology/addresses.ts';
 import type { LintFinding } from '../../domain/finding.ts';
 import { quorumIfOtherwiseHealthy } from '../../model/impact.ts';
 import { groupBy } from '../../util/grouped.ts';

@@ -46,7 +46,10 @@ export const INSTALLER_RULES = defineRuleSet({
   check: (snapshot) => {
     const { installers } = snapshot;
     const each = installers.map((one) => lintInstaller(one, installers, clusterFactsOfSnapshot(snapshot)));
-    return mergeRuleSetResults([...each, { findings: lintServerConsistency(installers) }]);
+    return mergeRuleSetResults([
+      ...each,
+      { findings: [...lintServerConsistency(installers), ...lintTwoServers(installers)] },
+    ]);
   },
 });
 
@@ -83,6 +86,22 @@ function lintInstaller(
       `${file}: its other settings; for the running cluster, use holdfast lint --context <name>`,
     ],
   };
+}
+
+/** Each server of k3s with cluster-init, and each that joins it, is a member of etcd. A file with a node-ip stands for one host. */
+function lintTwoServers(all: readonly InstallerFile[]): LintFinding[] {
+  const servers = all.filter(({ isControlPlane, shared }) => isControlPlane && shared);
+  const addresses = new Set(servers.flatMap(({ ownAddresses }) => ownAddresses.slice(0, 1)));
+  const isPair =
+    servers.length === 2 &&
+    addresses.size === 2 &&
+    servers.some(({ startsCluster }) => startsCluster) &&
+    servers.some(({ joinAddress }) => joinAddress !== undefined);
+  return (isPair ? lintEtcdMembers([...addresses]) : []).map((finding) => ({
+    ...finding,
+    ...atLocations(servers.map(({ file }) => file)),
+    what: `these files describe two servers, so ${finding.what}`,
+  }));
 }
 
 /** Compares the files of several control-plane nodes with each other. */

@@ -21,6 +21,7 @@ export function lintScriptStart({ name, command, cannotStart }: TrackScript): Om
     {
       id: 'check-cannot-start',
       severity: 'mistake',
+      about: { programs: ['keepalived'], text: programOfCommand(command) },
       what: `${programOfCommand(command)} ${what}, so vrrp_script ${name} never runs`,
       consequence:
         cannotStart === 'carriage return in argument'

@@ -58,7 +58,6 @@ const SETTING_BY_RULES: readonly (readonly [ids: readonly string[], setting: Fil
     [
       'check-ignores-errors',
       'check-refused',
-      'check-cannot-start',
       'check-insecure-port',
       'check-asks-other-host',
       'check-only-on-holder',
