@@ -4,7 +4,7 @@ import type { Testbed } from '../hosts/provider.ts';
 import type { ScenarioWindowControl } from '../measure/recorder/cluster-recorder.ts';
 import type { PidsByName } from '../measure/recorder/cpu.ts';
 import type { TestbedDescriptor } from '../domain/description.ts';
-import type { JournalWriter } from '../record/events.ts';
+import type { JournalWriter, ScenarioRecord } from '../record/events.ts';
 import type { ClockOrigin, RunClock } from '../util/clock.ts';
 import type { ScenarioDefinition } from './definition.ts';
 import type { CallbackFault } from './one-fault.ts';
@@ -58,6 +58,8 @@ export interface ExecuteScenarioOptions extends ScenarioRunSettings {
   readonly next?: ScenarioDefinition | undefined;
   readonly testbed: Testbed;
   readonly recorder: JournalWriter;
+  /** Reads what the journal has about this scenario. Without it, no fault is healed early. */
+  readonly recordSoFar?: () => ScenarioRecord | undefined;
   readonly measuring: ScenarioWindowControl;
   readonly clock: RunClock;
   readonly signal: AbortSignal;

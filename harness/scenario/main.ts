@@ -8,6 +8,7 @@ import { openJournal } from '../record/journal.ts';
 import { createRunClock } from '../util/clock.ts';
 import { InterruptedError } from '../util/errors.ts';
 import type { CallbackEnded, RunScenarioMessage, ScenarioProcessReply } from './context.ts';
+import { followNextScenario } from './early-end.ts';
 import { executeScenario, type ScenarioHandover } from './execute.ts';
 import { loadScenario, scenarioName } from './files.ts';
 import { callbackScenario } from './one-fault.ts';
@@ -77,6 +78,7 @@ async function runScenarioFromMessage(context: RunScenarioMessage): Promise<void
       next,
       testbed: await shared.provider.attach(descriptor),
       recorder: journal,
+      recordSoFar: followNextScenario(context.journal, descriptor.topology),
       measuring,
       clock: createRunClock(clock),
       signal: shutdownController.signal,

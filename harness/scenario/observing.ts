@@ -39,6 +39,7 @@ export interface LiveWaitContext<Known extends keyof LiveState> {
  * Waits until the API's clients are served again, or until the longest outage that the design allows has passed. Returns immediately if the
  * design gives no limit. At a slow pace, probes need longer to show both a failure and its end.
  * @param now returns the current time on the run's clock
+ * @param hasFailed ends the wait early; it gets the time of the last injection
  */
 export async function waitForOutageToEnd(
   {
@@ -47,6 +48,7 @@ export async function waitForOutageToEnd(
   }: Omit<LiveWaitContext<'clientFailedMs' | 'clientProbes' | 'faults' | 'instances'>, 'topology'>,
   cluster: SnapshotWithDesign,
   now: () => number,
+  hasFailed: (injectedMs: number) => boolean = () => false,
 ): Promise<void> {
   const faults = [...live.faults.values()].filter(({ injectedMs }) => injectedMs !== undefined);
   const { injectedMs, injectionMs = 0, holder } = faults.at(-1) ?? {};
@@ -66,7 +68,7 @@ export async function waitForOutageToEnd(
   const earliestMs = injectedMs + Math.max(QUIET_PERIOD_MS, ...probes.map((one) => one.timeoutMs));
   await waitFor('answers to all clients', { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal }, () => {
     const isQuiet = now() - Math.max(earliestMs, live.clientFailedMs ?? -Infinity) >= quietMs;
-    return Promise.resolve(isQuiet ? { done: undefined } : { missing: 'some fail' });
+    return Promise.resolve(isQuiet || hasFailed(injectedMs) ? { done: undefined } : { missing: 'some fail' });
   }).catch(() => signal.throwIfAborted());
 }
 

@@ -12,6 +12,7 @@ import type { ExecuteScenarioOptions } from './context.ts';
 import { resolveDeclaredFault } from './declared-faults.ts';
 import type { Stage } from './definition.ts';
 import { createDemand } from './demands.ts';
+import { createCertainFailureTest } from './early-end.ts';
 import type { TrackedInjection, FaultInjector } from './injections.ts';
 import { waitForNodeGracePeriod } from './node-grace.ts';
 import { awaitVipMove, type LiveWaitContext, waitForOutageToEnd } from './observing.ts';
@@ -76,7 +77,7 @@ export class ScenarioBodyRunner {
    */
   async #holdUntilHealable(faults: readonly TrackedInjection[]): Promise<void> {
     await sleepFor(this.#remainingFaultMs(faults) ?? 0, this.#options.signal);
-    await this.#waitForOutageToEnd();
+    await this.#waitForOutageToEnd(createCertainFailureTest(this.#options));
     await this.#failoverTester.ask();
     await Promise.all(faults.map((fault) => this.#injections.confirm(fault)));
   }
@@ -90,8 +91,13 @@ export class ScenarioBodyRunner {
     return { live: measuring.live, topology: this.#cluster.topology, signal };
   }
 
-  #waitForOutageToEnd(): Promise<void> {
-    return waitForOutageToEnd(this.#waitContext, this.#modelInput, () => this.#options.clock.now());
+  #waitForOutageToEnd(hasFailed?: (injectedMs: number) => boolean): Promise<void> {
+    return waitForOutageToEnd(
+      this.#waitContext,
+      this.#modelInput,
+      () => this.#options.clock.now(),
+      hasFailed,
+    );
   }
 
   #createStage(): Stage {

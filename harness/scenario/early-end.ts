@@ -1,0 +1,58 @@
+// Ends the wait for the end of an outage as soon as the scenario's verdict and its cause are certain.
+import { findCertainFailure } from '../judge/certain-failure.ts';
+import { parseLimit } from '../judge/limits.ts';
+import type { Description } from '../domain/description.ts';
+import type { ScenarioRecord } from '../record/events.ts';
+import { fileSizeBytes, JournalReader, requireRunStarted } from '../record/journal.ts';
+import { ScenarioSplitter } from '../record/scenario-splitter.ts';
+import { formatRoundedTime } from '../util/text.ts';
+import type { ExecuteScenarioOptions } from './context.ts';
+
+/** Judging takes CPU time from the cluster. */
+const JUDGING_INTERVAL_MS = 2_000;
+
+/** Returns a function that reads the record of the next scenario as far as it is written. Call this before the scenario starts. */
+export function followNextScenario(journal: string, topology: Description): () => ScenarioRecord | undefined {
+  const reader = new JournalReader(journal, fileSizeBytes(journal));
+  let splitter: ScenarioSplitter | undefined;
+  return () => {
+    if (!splitter) {
+      const [first] = new JournalReader(journal).read();
+      splitter = new ScenarioSplitter({ ...requireRunStarted(first, journal), topology });
+    }
+    for (const event of reader.read()) splitter.add(event);
+    const record = splitter.unfinishedScenario;
+    // The judge caches what it derives from a list of events.
+    return record && { ...record, events: [...record.events] };
+  };
+}
+
+/**
+ * Returns a test that can be polled. It judges the scenario only after a fault has lasted for the user's shortest limit, and records why the
+ * wait ends.
+ */
+export function createCertainFailureTest({
+  definition,
+  limits = [],
+  recordSoFar,
+  recorder,
+  clock,
+}: Pick<ExecuteScenarioOptions, 'definition' | 'limits' | 'recordSoFar' | 'recorder' | 'clock'>): (
+  injectedMs: number,
+) => boolean {
+  const limitsMs = [...(definition.limits ?? []), ...limits]
+    .map(parseLimit)
+    .flatMap(({ kind, value }) => (kind === 'outage' ? value : []));
+  let judgedMs = -Infinity;
+  return (injectedMs) => {
+    if (clock.now() < Math.max(injectedMs + Math.min(...limitsMs), judgedMs + JUDGING_INTERVAL_MS))
+      return false;
+    judgedMs = clock.now();
+    const record = recordSoFar?.();
+    const { measured } = (record && findCertainFailure(record)) ?? {};
+    if (!measured) return false;
+    const text = `the fault was healed early, because an outage had broken your limit of ${formatRoundedTime(measured.limitMs)}; use --for to measure its whole length`;
+    recorder.append({ type: 'note', atMs: clock.now(), text, isCaveat: true });
+    return true;
+  };
+}
