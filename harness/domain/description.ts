@@ -212,6 +212,8 @@ export interface ClusterDescription {
     readonly port?: number;
     /** The control-plane nodes to which the proxy sends clients. Default: all. */
     readonly servers?: readonly string[];
+    /** The address of each server, by its "backend/server" in haproxy.cfg. Only a survey sets this. */
+    readonly addresses?: Readonly<Record<string, string>>;
   };
   readonly runtime: 'containerd' | 'docker' | 'cri-o';
   /** Whether the test workload logapi is deployed. Workload scenarios and workload probes need it. */

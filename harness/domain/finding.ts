@@ -16,11 +16,15 @@ export interface LintFinding {
   readonly files?: readonly string[];
   /** The programs whose configuration is at fault, and a text to search for in it. Set if the rule's id does not determine them. */
   readonly about?: { readonly programs: readonly string[]; readonly text?: string | undefined };
+  /** The name of the vrrp_script that the finding is about. */
+  readonly script?: string;
   readonly what: string;
   readonly consequence: string;
   readonly remedy: string;
   /** The request that holdfast sent, or the data that it read, to confirm the finding on a running cluster. */
   readonly proof?: string;
+  /** The measurement of a run that contradicts the finding. */
+  readonly refuted?: string;
   /** Public reports of clusters that failed for this reason. */
   readonly seenIn?: readonly string[];
 }

@@ -16,6 +16,7 @@ import { runCauseFields, scenarioCauseFields } from './causes/schema.ts';
 import { watchResultFields } from './cluster-changes-schema.ts';
 import { designChangeResultSchema } from './design-change-schema.ts';
 import { failureResultsSchema } from './failure-schema.ts';
+import { healthCheckResultFields } from './health-check-schema.ts';
 import { latencySummarySchema, loadResultSchema } from './load-schema.ts';
 import { noiseSummarySchema } from './measurement/schema.ts';
 import { maintenanceAdviceListSchema } from './order-schema.ts';
@@ -30,6 +31,7 @@ import { timerResultSchema } from './run-timers.ts';
 import { userFilesResultSchema } from './user-files/schema.ts';
 import { VERDICTS } from './verdict.ts';
 import { reasonSchema, violationResultFields } from './violations/schema.ts';
+import { type vipMoveSchema, vipResultSchema } from './vip-schema.ts';
 import { writesSchema } from './writes-schema.ts';
 
 export const RESULT_SCHEMA_VERSION = 1;
@@ -146,12 +148,6 @@ const probeResultSchema = readonlyObject({
     .describe("as defined by OpenShift's disruption monitors: one sample per second, whole seconds"),
 });
 
-const vipMoveSchema = readonlyObject({
-  from: z.string().optional().describe('absent when no host held it before'),
-  to: z.string().optional().describe('absent when no host took over'),
-  atMs: runTimestampSchema,
-});
-
 const boundsSchema = readonlyObject({ lowerMs: durationMsSchema, upperMs: durationMsSchema.optional() });
 
 const failoverStepSchema = readonlyObject({
@@ -207,19 +203,8 @@ const scenarioResultSchema = readonlyObject({
   load: loadResultSchema,
   probes: readonlyArray(probeResultSchema),
   ...outageResultFields,
-  vip: readonlyObject({
-    moves: readonlyArray(vipMoveSchema),
-    noHolderMs: durationMsSchema,
-    dualHolderMs: durationMsSchema,
-    staleArpMs: durationMsSchema
-      .optional()
-      .describe("time in which the observer's ARP entry pointed to a host that did not hold the VIP"),
-    adverts: z
-      .record(z.string(), z.int().positive())
-      .readonly()
-      .optional()
-      .describe('number of VRRP adverts from each host'),
-  }),
+  vip: vipResultSchema,
+  ...healthCheckResultFields,
   budget: timeLimitSchema.optional(),
   decomposition: decompositionSchema.optional(),
   expectations: readonlyArray(expectationSchema).optional().describe('what the design predicts'),

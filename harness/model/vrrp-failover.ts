@@ -182,7 +182,7 @@ function lostBalancerTerm(
  * log that they skip it).
  * @param mayHang whether each check may take its whole timeout
  */
-function checkScriptTerm(
+export function checkScriptTerm(
   { trackScripts }: VrrpInstance,
   agreeing: 'fall' | 'rise',
   mayHang: boolean,

@@ -10,6 +10,7 @@ import type { ClockOrigin } from '../util/clock.ts';
 import type { CommandChecked, UnreadyApplication } from './application.ts';
 import type { DesignChange } from './design-change.ts';
 import type { FaultEvent, FaultHealed } from './fault-events.ts';
+import type { HealthChecksRead } from './health-checks.ts';
 import type { LogsCollected } from './logs.ts';
 import type { MeasurementEvent } from './observations.ts';
 
@@ -270,6 +271,7 @@ export type JournalEvent =
   | CommandRan
   | CommandChecked
   | VrrpConfigured
+  | HealthChecksRead
   | SteadyStateEvent
   | RequiredStateEvent
   | TakeoverRequestsEvent

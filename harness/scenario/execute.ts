@@ -28,6 +28,7 @@ import { ScenarioBodyRunner } from './stage.ts';
 import {
   waitAndRecordSteadyState,
   isLogapiSpread,
+  recordHealthChecks,
   recordHostFingerprints,
   recordNodeStates,
   requireApplicationBack,
@@ -247,6 +248,7 @@ async function runBodyAndRecover(
   known?: ScenarioHandover,
 ): Promise<ScenarioAttemptResult> {
   const { name, recorder, clock, signal, measuring, definition, testbed, safety = {} } = options;
+  const beganMs = clock.now();
   const survivor = await beginMeasurement(options, cluster, known);
   const conditions = effectiveAbortConditions(
     testbed.descriptor,
@@ -285,6 +287,7 @@ async function runBodyAndRecover(
   const [questionnaire] = await Promise.all([
     errors.length === 0 ? prepareNextFailoverRequests(options, cluster) : undefined,
     measuring.close(awaitsEveryPod(options) ? undefined : healedMs).catch(note),
+    recordHealthChecks(options, beganMs),
     signal.aborted
       ? undefined
       : recordHostFingerprints(

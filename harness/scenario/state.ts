@@ -18,6 +18,7 @@ import type { FingerprintTaken, SteadyStateEvent } from '../record/events.ts';
 import { asError, HoldfastError } from '../util/errors.ts';
 import { scaleTimeout } from '../util/timeout-scale.ts';
 import { type PollResult, sleepFor, waitFor } from '../util/wait.ts';
+import { readHealthChecks } from '../measure/health-checks/histories.ts';
 import type { ExecuteScenarioOptions } from './context.ts';
 import { attemptRestoreLogapi } from './demands.ts';
 import { StaleVipRepair, mayRepairStaleVipState } from './stale-vip-repair.ts';
@@ -201,4 +202,14 @@ export async function waitForReplacementPods(
     signal.throwIfAborted();
     return asError(thrown).message;
   });
+}
+
+/** Records the results of keepalived's and HAProxy's checks since `fromMs`, unless the run was interrupted. */
+export async function recordHealthChecks(
+  { testbed, measuring, clock, recorder, signal }: ExecuteScenarioOptions,
+  fromMs: number,
+): Promise<void> {
+  if (signal.aborted) return;
+  const event = await readHealthChecks(testbed, measuring.live.instances, { clock, fromMs });
+  if (event) recorder.append(event);
 }

@@ -8,7 +8,7 @@ import { judgeScenario } from '../../harness/judge/results/judge.ts';
 import { LINT_RULES } from '../../harness/lint/index.ts';
 import { CATALOGUE } from '../defects/catalogue.ts';
 import { ROOT } from '../support/manual.ts';
-import { OF_HAPROXY, OF_KEEPALIVED } from './remedies.ts';
+import { OF_CHECK_SCRIPTS, OF_HAPROXY, OF_KEEPALIVED } from './remedies.ts';
 import { CAUSE_REMEDIES } from './running/causes.ts';
 import { NOT_HERE, REMEDY_ROUNDS } from './running/findings.ts';
 import { OF_CLUSTERS, OF_KUBE_VIP } from './yaml-remedies.ts';
@@ -21,7 +21,9 @@ function rulesIn(folder: string): readonly string[] {
 }
 
 const TRIED = [
-  ...[...OF_HAPROXY, ...OF_KEEPALIVED, ...OF_KUBE_VIP, ...OF_CLUSTERS].map(({ id }) => id),
+  ...[...OF_HAPROXY, ...OF_KEEPALIVED, ...OF_CHECK_SCRIPTS, ...OF_KUBE_VIP, ...OF_CLUSTERS].map(
+    ({ id }) => id,
+  ),
   ...Object.values(CATALOGUE).map(({ finding: [id] }) => id),
   ...REMEDY_ROUNDS.flat().flatMap(({ ids }) => ids),
 ];

@@ -51,7 +51,11 @@ export function detectBalancer(
   const used = found.flatMap(({ running, backends }) =>
     running.program === first.running.program ? backends : [],
   );
-  return { balancer: { ...worstDetectionTimes(used), ...(port !== undefined && { port }) } };
+  const servers = used.flatMap(({ name, servers: own }) =>
+    own.flatMap((one) => (one.isDisabled ? [] : [[`${name}/${one.name}`, one.address] as const])),
+  );
+  const addresses = first.running.program === 'haproxy' && { addresses: Object.fromEntries(servers) };
+  return { balancer: { ...worstDetectionTimes(used), ...addresses, ...(port !== undefined && { port }) } };
 }
 
 function hasVipInstance({ name }: HostSurvey, { instances }: SurveyedVip): boolean {

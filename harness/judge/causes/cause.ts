@@ -77,6 +77,8 @@ export interface Cause extends Pick<ScenarioCause, 'name' | 'title' | 'explanati
   readonly consequences?: readonly string[] | 'all';
   /** Set if the cause existed before the scenario, so that it is never the consequence of another cause. */
   readonly wasThereBefore?: true;
+  /** Set for a general cause, which explains only the violations that no other cause explains. */
+  readonly isFallback?: true;
   /** Set if the promises allow for this mechanism although a setting avoids it. A scenario that passes then reports it too. */
   readonly isReportedWithinLimits?: true;
   /** @returns undefined if the record does not prove the cause */

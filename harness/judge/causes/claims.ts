@@ -37,10 +37,11 @@ export function matchCausesToViolations(
     const proof = cause.prove(record, result);
     return proof ? { cause, proof } : [];
   });
-  const explained = (result.violations ?? []).map((violation) => ({
-    violation,
-    by: causesExplaining(violation, proven, record),
-  }));
+  const specific = proven.filter(({ cause }) => !cause.isFallback);
+  const explained = (result.violations ?? []).map((violation) => {
+    const by = causesExplaining(violation, specific, record);
+    return { violation, by: by.length > 0 ? by : causesExplaining(violation, proven, record) };
+  });
   const claims = proven
     .map((one) => ({
       ...one,

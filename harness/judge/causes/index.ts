@@ -33,6 +33,9 @@ import { balancerKeepsLostServer } from './vip/balancer-keeps-lost-server.ts';
 import { balancerUsesUnreadyApiserver } from './vip/balancer-uses-unready-apiserver.ts';
 import { blindHealthCheck } from './vip/blind-health-check.ts';
 import { briefTakeover } from './vip/brief-takeover.ts';
+import { checkKeptSucceeding } from './vip/check-kept-succeeding.ts';
+import { checkNeverRan } from './vip/check-never-ran.ts';
+import { checkWasDisabled } from './vip/check-was-disabled.ts';
 import { connectionOutlastsCheck } from './vip/connection-outlasts-check.ts';
 import { connectionsFromTheVip } from './vip/connections-from-the-vip.ts';
 import { hangingHealthCheck } from './vip/hanging-health-check.ts';
@@ -68,9 +71,12 @@ export const CAUSES: readonly Cause[] = [
   etcdConnectsFromTheVip,
   ownApiserverWithoutEtcd,
   readyWithoutEtcd,
+  checkNeverRan,
+  checkWasDisabled,
   vipStaysWithoutBalancer,
   vipDoesNotMove,
   blindHealthCheck,
+  checkKeptSucceeding,
   hangingHealthCheck,
   slowHealthCheck,
   missedGratuitousArp,

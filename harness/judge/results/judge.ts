@@ -35,6 +35,7 @@ import { findApiDegradations } from './conditions.ts';
 import { compareDesignChange } from './design-change.ts';
 import { predictSingleLosses } from '../../model/single-losses.ts';
 import { describeDesignWeaknesses } from './findings.ts';
+import { healthCheckResults } from './health-check-results.ts';
 import { summarizeBackgroundLoad } from './load.ts';
 import { disruptionResults, outageResults, outageClusterResults } from './outage-results.ts';
 import { probeResults } from './probe-results.ts';
@@ -93,8 +94,7 @@ function scenarioResultWithoutCauses(
     finishedAt: finished && toIsoTimestamp(run, finished.atMs),
     startedAtMs: started.atMs,
     finishedAtMs: finished?.atMs,
-    recoveredAtMs: eventsOfType(record.events, 'steady').findLast(({ when, ok }) => ok && when !== 'before')
-      ?.atMs,
+    recoveredAtMs: recoveredAtMsOf(record),
     recoveryWaitsMs: recoveryWaitsOf(record),
     ...faultFieldsOf(record),
     checks,
@@ -102,6 +102,7 @@ function scenarioResultWithoutCauses(
     probes: probeResults(record),
     ...outageFieldsOf(record),
     vip: vipResult(record),
+    ...derive('The health checks', () => healthCheckResults(record)),
     budget: 'missing' in failover ? undefined : failover.budget,
     decomposition,
     expectations,
@@ -162,6 +163,10 @@ function workloadFieldsOf(
 
 function toIsoTimestamp(run: ScenarioRecord['run'], atMs: number): string {
   return new Date(Date.parse(run.startedAt) + atMs - run.atMs).toISOString();
+}
+
+function recoveredAtMsOf({ events }: ScenarioRecord): number | undefined {
+  return eventsOfType(events, 'steady').findLast(({ when, ok }) => ok && when !== 'before')?.atMs;
 }
 
 function recoveryWaitsOf({ events }: ScenarioRecord): ScenarioResult['recoveryWaitsMs'] {

@@ -15,10 +15,23 @@ const findingSchema = z
     consequence: z.string().describe('what it leads to'),
     remedy: z.string().describe('what to change'),
     proof: z.string().optional().describe('what holdfast read or requested to confirm it'),
+    refuted: z
+      .string()
+      .optional()
+      .describe('the measurement that contradicts the finding, which is then only a note'),
     accepted: z
       .string()
       .optional()
       .describe('the reason that holdfast.yaml gives; absent if it is not accepted'),
+  })
+  .readonly();
+
+export const refutationSchema = z
+  .object({
+    id: z.string().describe('id of the rule'),
+    host: z.string(),
+    script: z.string().describe('name of the vrrp_script'),
+    proof: z.string().describe('what keepalived has logged'),
   })
   .readonly();
 
@@ -56,4 +69,5 @@ export const userFilesResultSchema = z
 
 export type UserFilesResult = z.infer<typeof userFilesResultSchema>;
 export type UserFinding = z.infer<typeof findingSchema>;
+export type Refutation = z.infer<typeof refutationSchema>;
 export type SlowSetting = z.infer<typeof slowSettingSchema>;

@@ -1,5 +1,5 @@
 // Judges the user's files, on a lab that was built from them: findings fail the run, and failures are traced back to the files.
-import { isOpenFinding, markAcceptedFindings } from '../../domain/finding.ts';
+import { isOpenFinding, type LintFinding, locationsOf, markAcceptedFindings } from '../../domain/finding.ts';
 import type { FileSettingName } from '../../domain/topology/file-settings.ts';
 import { listUserFiles } from '../../domain/topology/user-files.ts';
 import type { RunLevelRecord } from '../../record/events.ts';
@@ -12,6 +12,9 @@ import { findSlowSettings } from './slow-settings.ts';
 /** The setting that the remedy of each cause changes. A hidden defect has the files of its finding instead. */
 export const SETTING_BY_CAUSE: Readonly<Record<string, FileSettingName>> = {
   'blind-health-check': 'check of keepalived',
+  'check-kept-succeeding': 'check of keepalived',
+  'check-never-ran': 'check of keepalived',
+  'check-was-disabled': 'check of keepalived',
   'hanging-health-check': 'check of keepalived',
   'holder-cut-from-etcd': 'check of keepalived',
   'impaired-holder-keeps-vip': 'check of keepalived',
@@ -53,10 +56,10 @@ export function judgeUserFiles(
   const linted = eventsOfType(events, 'cluster.linted');
   const settings = linted[0]?.settings ?? {};
   const findings = markAcceptedFindings(
-    linted.flatMap((one) => one.findings),
+    linted.flatMap((one) => one.findings).map((one) => withRefutation(one, scenarios)),
     lint.accept,
-  ).map(({ id, severity, where, files, what, consequence, remedy, proof, accepted }) => {
-    return { id, severity, where, files, what, consequence, remedy, proof, accepted };
+  ).map(({ id, severity, where, files, what, consequence, remedy, proof, refuted, accepted }) => {
+    return { id, severity, where, files, what, consequence, remedy, proof, refuted, accepted };
   });
   const filesOfCause = (name: string): readonly string[] =>
     settings[SETTING_BY_CAUSE[name] ?? '']?.files ??
@@ -76,6 +79,21 @@ export function judgeUserFiles(
     slowSettings: findSlowSettings(scenarios, settings),
     causes: Object.fromEntries(causes.filter(([, files]) => files.length > 0)),
   };
+}
+
+/** Turns a finding into a note if keepalived has contradicted it on one of the hosts that the finding is about. */
+function withRefutation(finding: LintFinding, scenarios: readonly ScenarioResult[]): LintFinding {
+  const [refuted] = scenarios.flatMap(({ name, refutations = [] }) =>
+    refutations
+      .filter(
+        ({ id, host, script }) =>
+          id === finding.id &&
+          script === (finding.script ?? script) &&
+          locationsOf(finding).some((place) => place.split(':')[0] === host),
+      )
+      .map(({ proof }) => `in ${name}, ${proof}`),
+  );
+  return refuted === undefined ? finding : { ...finding, severity: 'note', refuted };
 }
 
 /** Returns the findings that fail the run. */

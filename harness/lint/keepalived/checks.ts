@@ -112,6 +112,7 @@ export function lintKeepalivedChecks(
         [...lintTrackScript(script, instance, known), ...lintCheckedServer(script, instance, instances)].map(
           (one) => ({
             ...one,
+            script: script.name,
             where: placeOf(instance, script),
           }),
         ),

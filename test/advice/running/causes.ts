@@ -105,6 +105,21 @@ export const CAUSE_REMEDIES: Readonly<Record<string, CauseRemedy>> = {
     like: 'check-ignores-balancer',
   },
   'blind-health-check': { says: 'Add -f to curl', like: 'check-ignores-errors' },
+  'check-kept-succeeding': {
+    says: 'exit with an error',
+    shownBy: ['../cases/check-always-succeeds'],
+    like: 'no-check',
+  },
+  'check-never-ran': {
+    says: 'LF line ends',
+    shownBy: ['../cases/check-never-runs'],
+    like: 'check-cannot-start',
+  },
+  'check-was-disabled': {
+    says: 'set script_user',
+    shownBy: ['../cases/check-never-runs'],
+    like: 'no-script-user',
+  },
   'hanging-health-check': {
     says: 'keepalived.check.interval=1s',
     shownBy: ['v1.34.3-hang-apiserver'],

@@ -9,8 +9,11 @@ import {
   withClientCertificateAdvice,
 } from '../../../lint/cluster-facts.ts';
 import { HAPROXY_CLIENT_CERT_HINT } from '../../../lint/balancer/health-checks.ts';
+import { formatDuration } from '../../../util/text.ts';
 import { type InjectedFault, injectedFaults, recordEndMs, probeSeriesOf } from '../../scenario-view.ts';
-import { spansOverlap } from '../../timelines/span.ts';
+import { healthCheckHistories, statesDuring } from '../../timelines/health-checks.ts';
+import { type Span, spansOverlap } from '../../timelines/span.ts';
+import { vipHoldersAt } from '../../timelines/vip-view.ts';
 import {
   API_DEPENDENT_SUBJECTS,
   type Cause,
@@ -21,6 +24,7 @@ import {
   injectionStep,
   type CauseProof,
   outageSpan,
+  type ProofStep,
 } from '../cause.ts';
 
 /**
@@ -37,6 +41,7 @@ export const balancerKeepsLostServer: Cause = {
   explanation:
     'A check that only connects succeeds for an apiserver that hangs or has no etcd. Its share of the requests then fails until it is repaired.',
   explains: [...API_DEPENDENT_SUBJECTS, 'survivor'],
+  isReportedWithinLimits: true,
   prove(record, result) {
     const { topology } = record.run;
     const { balancer, vip } = topology.cluster;
@@ -44,23 +49,22 @@ export const balancerKeepsLostServer: Cause = {
     const forbidden = outagesOverUserLimit(result).map(outageSpan);
     const [proof] = injectedFaults(record).flatMap((fault) => {
       const time = { fromMs: fault.injected.toMs, toMs: fault.healingMs ?? recordEndMs(record) };
-      const matters = hasViolationDuring(result, time) || forbidden.some((span) => spansOverlap(span, time));
+      const matters =
+        result.verdict === 'pass' ||
+        hasViolationDuring(result, time) ||
+        forbidden.some((span) => spansOverlap(span, time));
       return matters ? proveLostServerInUse(time.toMs, record, fault) : [];
     });
     const remedy = withClientCertificateAdvice(
-      'Let the load balancer request /readyz of each apiserver every few seconds (HAProxy: option httpchk GET /readyz, and check-ssl verify none)',
+      `${balancer?.program === 'nginx' ? 'nginx has no health checks, so replace it. ' : ''}Let the load balancer request /readyz of each apiserver every few seconds (HAProxy: option httpchk GET /readyz, and check-ssl verify none)`,
       HAPROXY_CLIENT_CERT_HINT,
       clusterFactsOfDescription(topology),
     );
-    return proof && { ...proof, remedy: `${remedy}.` };
+    return proof && { ...proof, remedy: `${remedy}. ${proof.remedy}` };
   },
 };
 
-function proveLostServerInUse(
-  toMs: number,
-  record: ScenarioRecord,
-  fault: InjectedFault,
-): Omit<CauseProof, 'remedy'>[] {
+function proveLostServerInUse(toMs: number, record: ScenarioRecord, fault: InjectedFault): CauseProof[] {
   const since = (fromMs: number): readonly Sample[] =>
     apiClientSamples(record).filter(({ atMs, durationMs }) => atMs >= fromMs && atMs + durationMs < toMs);
   const lateMs = toMs - FAULT_END_WINDOW_MS;
@@ -69,8 +73,8 @@ function proveLostServerInUse(
   const last = failed.at(-1);
   if (!last || failed.length < MIN_FAILED_REQUEST_SHARE * late.length || failed.length === late.length)
     return [];
-  const down = probeSeriesOf(record).flatMap(({ definition: { capability, host = '' }, outages }) => {
-    const own = capability === 'apiserver' ? outages : [];
+  const down = probeSeriesOf(record).flatMap(({ definition: { capability, host = '' }, disruptions }) => {
+    const own = capability === 'apiserver' ? disruptions : [];
     return own
       .filter(({ startMs, lastFailedMs }) => startMs < toMs && lastFailedMs >= lateMs)
       .map(({ startMs, endMs = Infinity }) => ({ host, startMs, endMs }));
@@ -81,7 +85,8 @@ function proveLostServerInUse(
   const suspects = [...down.map(({ host }) => host), ...failed.flatMap(({ answeredBy }) => answeredBy ?? [])];
   if (!lost || !suspects.every((host) => targetsHost(fault, host))) return [];
   const all = since(lost.startMs);
-  const share = `${all.filter(({ ok }) => !ok).length} of ${all.length}`;
+  const failures = all.filter(({ ok }) => !ok).length;
+  const share = `${failures} of ${all.length}`;
   // Behind a round-robin balancer, another probe can still fail after this probe's last failure
   // (test/fixtures/runs/cases/balancer-takes-turns.jsonl.gz).
   const lastMs = probeSeriesOf(record)
@@ -94,10 +99,22 @@ function proveLostServerInUse(
   const steps = [
     injectionStep(fault),
     { atMs: lost.startMs, text: `the apiserver of ${lost.host} fails when it is asked directly` },
+    ...stillUsedSteps(record, lost.host, { fromMs: lost.startMs, toMs: lastMs }),
     {
       atMs: lastMs,
       text: `new connections still fail (${share} since then), while the other apiservers serve`,
     },
   ];
-  return [{ steps, effectMs: lastMs - lost.startMs }];
+  const effectMs = lastMs - lost.startMs;
+  const remedy = `${Math.round((100 * failures) / all.length)} % of new connections failed for ${formatDuration(effectMs)}.`;
+  return [{ steps, effectMs, remedy }];
+}
+
+/** Returns a step if the log of the holder's HAProxy shows that it never marked the server down. */
+function stillUsedSteps(record: ScenarioRecord, server: string, time: Span): ProofStep[] {
+  const holders = vipHoldersAt(record, time.toMs);
+  return healthCheckHistories(record)
+    .filter((one) => one.server === server && holders.includes(one.host))
+    .filter((one) => statesDuring(one, time).every(({ state }) => state === 'up'))
+    .map(({ host, name }) => ({ atMs: time.toMs, text: `HAProxy on ${host} has not marked ${name} down` }));
 }

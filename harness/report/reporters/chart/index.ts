@@ -7,6 +7,7 @@ import { scenarioDisplayName } from '../digest.ts';
 import { timeAxisOf } from './axis.ts';
 import { clusterChangeLanes, clusterLanes } from './cluster-lanes.ts';
 import { unmetCheckLanes, powerAndSteadyStateLanes, injectionLanes } from './fault-lanes.ts';
+import { healthCheckLanes } from './health-check-lanes.ts';
 import { measurementNoiseLanes } from './noise-lanes.ts';
 import { overviewLanes } from './overview-lanes.ts';
 import { downsampleProbeSeries } from './probe-steps.ts';
@@ -39,6 +40,7 @@ export function buildScenarioChart(record: ScenarioRecord, checks: readonly Chec
       ...nonEmptyRowsInGroup('Checks not passed', notPassed),
       ...nonEmptyRowsInGroup('Faults', [...faults, ...powerAndSteadyStateLanes(record, axis)]),
       ...nonEmptyRowsInGroup('VIP', vipLanes(record, axis)),
+      ...nonEmptyRowsInGroup('Health checks', healthCheckLanes(record, axis)),
       ...nonEmptyRowsInGroup('Cluster', [...changes, ...clusterLanes(record, axis)]),
       // Every probe gets a row, even if it has no samples.
       ...series.map(({ row }) => row),

@@ -85,13 +85,15 @@ function adviceForPassedRun(
   topology: RunReport['topology'],
   rows: readonly FailureRow[],
 ): RecommendedAction | undefined {
+  // What was measured comes before what is known about the design.
+  const [cause] = scenarios.flatMap(({ causesWithinLimits = [] }) => causesWithinLimits);
+  if (cause) return { why: cause.title, what: cause.remedy };
   const [finding] = mergeAndSortFindings(lintTopology(topology)).filter(
     ({ severity }) => severity !== 'note',
   );
   if (finding && rows.some(({ outcome, violations }) => outcome === 'weakness' && violations.length === 0))
     return { why: finding.what, what: `${capitalize(finding.remedy)}.` };
-  const [cause] = scenarios.flatMap(({ causesWithinLimits = [] }) => causesWithinLimits);
-  return cause && { why: cause.title, what: cause.remedy };
+  return undefined;
 }
 
 function applicationAdvice({ scenario, summary = '', subject }: ViolationWithScenario): RecommendedAction {

@@ -118,7 +118,9 @@ function userFilesSection({ userFiles }: RunResultFile, isBrief: boolean): Repor
 }
 
 function findingFact(finding: UserFinding): string[] {
-  const { id, consequence, remedy, accepted } = finding;
+  const { id, consequence, remedy, refuted, accepted } = finding;
+  if (refuted !== undefined)
+    return [id, adviceForFinding(finding).why, `the run contradicts this: ${refuted}`];
   return [
     id,
     adviceForFinding(finding).why,
