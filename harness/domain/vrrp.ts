@@ -77,6 +77,8 @@ export interface IgnoredCheck {
 export type ScriptStartProblem =
   'not executable' | 'carriage return' | 'carriage return in argument' | 'byte order mark' | 'no interpreter';
 
+export type CheckScriptFile = Pick<TrackScript, 'content' | 'cannotStart'>;
+
 export interface TrackScript extends TrackedCheck {
   readonly command: string;
   /** Content of the script file on an attached cluster. */

@@ -1,7 +1,7 @@
 // Reads the VRRP instances of a keepalived.conf, with their checks and defaults, the way keepalived 2.2 does (keepalived.conf(5);
 // vrrp_complete_instance in keepalived's vrrp.c).
 import type { LintFinding } from '../../domain/finding.ts';
-import { ADDRESS_OWNER_PRIORITY, type VrrpInstance } from '../../domain/vrrp.ts';
+import { ADDRESS_OWNER_PRIORITY, type CheckScriptFile, type VrrpInstance } from '../../domain/vrrp.ts';
 import { BYTE_ORDER_MARK, BYTE_ORDER_MARK_REMEDY } from '../user-file.ts';
 import { readTrackedChecks } from './keepalived-checks.ts';
 import { reportUnknownKeywords } from './keepalived-keywords.ts';
@@ -11,7 +11,6 @@ import {
   WHOLE_LINE_PLACEHOLDER_KEY,
   substitutePlaceholders,
 } from './keepalived-placeholders.ts';
-import type { CheckScriptFile } from './keepalived-scripts.ts';
 import {
   throwConfError,
   type ReportConfFinding,

@@ -1,7 +1,7 @@
 // Finds the script files that the checks of a keepalived.conf run. A script's content determines what the check detects.
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, extname, join } from 'node:path';
-import type { ScriptStartProblem, TrackScript } from '../../domain/vrrp.ts';
+import type { CheckScriptFile, ScriptStartProblem } from '../../domain/vrrp.ts';
 import { BYTE_ORDER_MARK, readUserFile } from '../user-file.ts';
 import type { KeepalivedConfSource } from './keepalived-conf.ts';
 import { createIncludeReader } from './keepalived-includes.ts';
@@ -34,8 +34,6 @@ export function isStandardToolCommand(command: string): boolean {
     ) || command.includes('/dev/tcp/')
   );
 }
-
-export type CheckScriptFile = Pick<TrackScript, 'content' | 'cannotStart'>;
 
 interface ScriptOnDisk {
   /** The file as it is, with its byte order mark and its line ends. */

@@ -11,15 +11,11 @@ import {
 import { findApiBackends } from '../haproxy/api-backends.ts';
 import { isLoopbackAddress } from '../../domain/endpoint.ts';
 import type { KubeVipManifest } from '../../domain/kube-vip.ts';
+import type { CheckScriptFile } from '../../domain/vrrp.ts';
 import { readBalancerFiles } from '../haproxy/balancer-files.ts';
 import type { KeepalivedConfFile } from '../keepalived/keepalived-files.ts';
 import { includeMatcher } from '../keepalived/keepalived-includes.ts';
-import {
-  type CheckScriptFile,
-  findStartProblem,
-  MAX_SCRIPT_BYTES,
-  programOfCommand,
-} from '../keepalived/keepalived-scripts.ts';
+import { findStartProblem, MAX_SCRIPT_BYTES, programOfCommand } from '../keepalived/keepalived-scripts.ts';
 import { findKubeVipManifests } from '../kube-vip/manifests.ts';
 import {
   readUserText,

@@ -1,5 +1,5 @@
 // Finds weaknesses of a design from its topology and etcd's voters.
-import { isIPv4 } from 'node:net';
+import ipaddr from 'ipaddr.js';
 import { isPlaceholderValue } from '../../config/placeholders.ts';
 import { toleratedFailures, describeEtcdSizeWeakness } from '../../domain/quorum.ts';
 import { isUnread, type SnapshotWithDesign } from '../../domain/snapshot.ts';
@@ -202,7 +202,8 @@ export function lintVipMask(topology: Description): LintFinding[] {
   const { vip, network } = topology;
   if (!hasMovingVip(topology)) return [];
   // A topology that names no network keeps that of the reference design, which says nothing about other addresses.
-  if (network === undefined || !isIPv4(vip.address) || !networkContains(network, vip.address)) return [];
+  if (network === undefined || !ipaddr.IPv4.isValid(vip.address) || !networkContains(network, vip.address))
+    return [];
   const hostsPrefix = Number(network.split('/')[1]);
   if (vip.prefixLength <= hostsPrefix || vip.prefixLength === 32) return [];
   return [

@@ -1,5 +1,6 @@
 // Records what keepalived's checks returned during a scenario, and which servers HAProxy used.
-import { type Description, vipCandidateHosts } from '../../domain/description.ts';
+import type { Description } from '../../domain/description.ts';
+import { endpointBalancerHosts } from '../../domain/endpoint.ts';
 import { balancerProgramOf } from '../../domain/facts.ts';
 import type { VrrpInstance } from '../../domain/vrrp.ts';
 import type { Host } from '../../hosts/host.ts';
@@ -73,7 +74,7 @@ function runsHaproxy(host: string, topology: Description): boolean {
   const running = topology.cluster.components.filter(({ program }) => program === 'haproxy');
   return running.length > 0
     ? running.some((one) => one.host === host)
-    : vipCandidateHosts(topology).some(({ name }) => name === host);
+    : endpointBalancerHosts(topology).some(({ name }) => name === host);
 }
 
 function serverHistories(
