@@ -10,9 +10,11 @@
 // survivor has the longer log, becomes the leader and replicates everything.
 //
 // The data and units of the other members are never touched.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Description, type HostPlan, hostsWithRole } from '../../domain/description.ts';
 import { etcdEndpoint } from '../../domain/etcd-shell.ts';
 import { missingRequirement, supervisorOf } from '../../domain/facts.ts';
+import type { RunResult } from '../../hosts/host.ts';
 import type { Evidence } from '../../record/events.ts';
 import { type FaultCall, type FaultPlan, type HostFaultScripts, checkEachTarget } from '../fault.ts';
 import {
@@ -166,12 +168,19 @@ async function checkNoEtcdProcessOrData({ testbed, topology }: FaultCall, target
   };
 }
 
+const SOCKET_CLOSE_MS = 300;
+
 async function checkEtcdUnreachable({ testbed, topology }: FaultCall, target: string): Promise<Evidence> {
   const url = `${etcdEndpoint(topology, etcdHostPlan(topology, target))}/health`;
-  const { exitCode } = await testbed.observer.run(['curl', '-sk', '-m', '2', url], {
-    acceptExitCodes: [0, 7, 16, 28, 35, 52, 55, 56],
-    timeoutMs: 5_000,
-  });
+  const ask = (): Promise<RunResult> =>
+    testbed.observer.run(['curl', '-sk', '-m', '2', url], {
+      acceptExitCodes: [0, 7, 16, 28, 35, 52, 55, 56],
+      timeoutMs: 5_000,
+    });
+  const first = await ask();
+  // A killed etcd resets the connections that the kernel accepted before it closed the socket. That looks like a refused TLS handshake.
+  const isUnclear = first.exitCode !== 0 && !CURL_UNREACHABLE_CODES.includes(first.exitCode);
+  const { exitCode } = isUnclear ? await sleep(SOCKET_CLOSE_MS).then(ask) : first;
   const holds = topology.cluster.etcd.tls ? CURL_UNREACHABLE_CODES.includes(exitCode) : exitCode !== 0;
   return {
     witness: 'request from the observer',
