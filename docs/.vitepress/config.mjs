@@ -44,6 +44,7 @@ export default {
           topology: 'Describe a cluster',
           scenarios: 'Run and write scenarios',
           faults: 'Inject a fault',
+          provision: 'Run your installer in a lab',
           'your-files': 'Test your own files',
           copy: 'Copy a cluster into a lab',
           settings: 'Set limits and add probes',

@@ -11,10 +11,7 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
-      - run: sudo apt-get update && sudo apt-get install --yes ansible-core
-      - run: ansible-playbook render.yml
       - uses: OWNER/holdfast@main
         with:
           scenarios: nightly
           arguments: --topology lab.yaml
-          kubernetes: '' # the release in kubeadm's configuration

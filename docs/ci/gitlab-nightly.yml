@@ -7,28 +7,18 @@ include:
       name: holdfast-short
       scenarios: hang-apiserver stop-balancer-on-vip-holder power-off-vip-holder
       arguments: --topology lab.yaml --limit "api outage 15s"
-      kubernetes: '' # the release in kubeadm's configuration
       gate: false
       package: git+https://github.com/OWNER/holdfast
   - component: $CI_SERVER_FQDN/GROUP/holdfast/run@main
     inputs:
       scenarios: nightly
       arguments: --topology lab.yaml
-      kubernetes: ''
       package: git+https://github.com/OWNER/holdfast
 
-.render:
-  before_script:
-    - apt-get update && apt-get install --yes ansible-core
-    # Ansible ignores ansible.cfg in a folder that everybody may write to, as GitLab's checkout is.
-    - ANSIBLE_CONFIG=ansible.cfg ansible-playbook render.yml
-
 holdfast-short:
-  extends: .render
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event" || $CI_PIPELINE_SOURCE == "schedule"
 
 holdfast:
-  extends: .render
   rules:
     - if: $CI_PIPELINE_SOURCE == "schedule"

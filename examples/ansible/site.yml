@@ -1,6 +1,12 @@
-# Configures the real hosts. containerd, kubelet and kubeadm come with our machine image.
-- name: Configure the control plane
+# Installs the cluster. containerd, kubelet and kubeadm come with our machine image.
+- name: Set up the address of the API
   hosts: control_plane
   become: true
-  serial: 1
-  roles: [haproxy, keepalived, kubeadm]
+  gather_facts: false
+  roles: [haproxy, keepalived]
+
+- name: Set up Kubernetes
+  hosts: control_plane, workers
+  become: true
+  gather_facts: false
+  roles: [kubeadm]

@@ -26,6 +26,7 @@ import {
   type WorstOutage,
   predictWorstApiOutage,
 } from './predict.ts';
+import { describeOwners } from '../domain/topology/owners.ts';
 
 export interface RunPreview {
   readonly duration: RunDuration;
@@ -53,6 +54,8 @@ export interface RunPreview {
   readonly scenarios: readonly ScenarioPreview[];
   /** One sentence for each program of which a new lab would get an older version than its Kubernetes release uses. */
   readonly olderPrograms?: readonly string[];
+  /** For a lab with the user's design, whose configuration each program uses. */
+  readonly owners?: string;
   /** The hidden defects of the cluster. They are known only if the cluster is running. */
   readonly defects?: readonly Defect[] | undefined;
   /** The findings in the user's files that would fail the run. The run itself finds more, because it also reads the lab. */
@@ -104,7 +107,8 @@ async function previewOnRunningCluster(
 function previewFromTopology(request: ResolvedRunRequest, why: string): Promise<RunPreview> {
   const { topology, providerName: provider } = request;
   const roles = `taken from the topology, because ${why}`;
-  const design = topology.cluster.isLab ? designOf(topology) : undefined;
+  const isUnknown = topology.provision !== undefined && !topology.provision.outcome;
+  const design = topology.cluster.isLab && !isUnknown ? designOf(topology) : undefined;
   const refusals = [{ reason: `the state of ${topology.name} is unknown`, isOfState: true } as const];
   const unread = 'the cluster did not respond';
   const now = request.attached && { snapshot: unreadClusterState(unread), pods: { unread }, refusals };
@@ -126,6 +130,7 @@ async function buildRunPreview(
   roles: string,
 ): Promise<RunPreview> {
   const { scenarios, safety, seed, durationMs, selection, limits, load } = request;
+  const owners = describeOwners(request.topology);
   const { olderPrograms = [] } = request.build;
   const previews: ScenarioPreview[] = [];
   for (const name of scenarios) {
@@ -158,12 +163,14 @@ async function buildRunPreview(
     scenarios: previews,
     ...(!on.testbed && olderPrograms.length > 0 && { olderPrograms }),
     defects: topology.cluster.defects,
-    ...(request.topology.userFiles && {
-      findings: markAcceptedFindings(
-        lintTopologyAndFiles(request.topology).findings,
-        request.acceptFindings ?? [],
-      ).filter(isOpenFinding),
-    }),
+    ...(owners !== undefined && { owners }),
+    ...(request.topology.userFiles &&
+      design && {
+        findings: markAcceptedFindings(
+          lintTopologyAndFiles(request.topology).findings,
+          request.acceptFindings ?? [],
+        ).filter(isOpenFinding),
+      }),
     selection,
   };
 }

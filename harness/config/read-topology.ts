@@ -32,8 +32,8 @@ import { nearestName } from '../util/suggest.ts';
 import { findApiBalancer } from './haproxy/balancer.ts';
 import { parseHaproxyCfg } from './haproxy/haproxy-cfg.ts';
 import { renderHaproxyCfg } from './haproxy/planned.ts';
-import { withSettingsOfUserFiles } from './lab-files/plan.ts';
-import { readUserFiles, type UserFileKeys } from './lab-files/read.ts';
+import { withCommonHostKeys, withUserDesign } from './lab-files/user-design.ts';
+import type { UserFileKeys } from './lab-files/read.ts';
 import { LocatedYaml, valueAtPath } from './located-yaml.ts';
 import { extractTopologyKeys } from './inventory-or-topology.ts';
 import { readUserFile } from './user-file.ts';
@@ -61,7 +61,13 @@ export function loadTopology(
   const name = resolveFormerName(nameOrPath);
   if (!isPath && !listTopologies().includes(name)) throw unknownTopologyError(nameOrPath);
   const path = isPath ? nameOrPath : join(BUILT_IN_TOPOLOGY_DIR, `${name}.yaml`);
-  return parseTopology(readUserFile(path, 'topology'), path, purpose);
+  const text = readUserFile(path, 'topology');
+  if (text.replaceAll(/#.*|^---|[{}\s]/gm, '') === '') {
+    throw new UsageError(`${path} is empty; expected a topology with at least vip and hosts`, {
+      hint: "holdfast init proposes one for your repository; for holdfast's own design, leave out --topology",
+    });
+  }
+  return parseTopology(text, path, purpose);
 }
 
 export function isTopologyPath(nameOrPath: string): boolean {
@@ -101,13 +107,8 @@ export function parseTopology(
     : file.parse(topologySchema, deepMerge(defaults, design));
   const folder = dirname(resolve(fileName));
   const planned = withDerivedDefaults(applyHostDefaults(data, folder), design, purpose);
-  const { userFiles, problems: unreadable } = readUserFiles(
-    planned,
-    resolveUserFileKeys(data, folder),
-    folder,
-  );
-  if (unreadable.length > 0) throw file.unusable(unreadable);
-  const topology = describePlan(userFiles ? withSettingsOfUserFiles({ ...planned, userFiles }) : planned);
+  const keys = { ...resolveUserFileKeys(data, folder), provision: data.provision, image: data.image };
+  const topology = describePlan(withUserDesign(planned, keys, { file, folder, text }));
   const problems = [
     ...findTopologyProblems(topology, purpose),
     ...(purpose === 'analysis' ? [] : kubeVipBinaryProblems(topology)),
@@ -125,7 +126,7 @@ function withDerivedDefaults(planned: Topology, file: unknown, purpose: Topology
   const isSet = (...path: readonly string[]): boolean => valueAtPath(file, path) !== undefined;
   // Most applications need DNS, and every cluster of kubeadm has it.
   const dns =
-    (planned.application !== undefined || isSet('kubeadm')) &&
+    (planned.application !== undefined || isSet('kubeadm') || isSet('provision')) &&
     !isSet('dns') &&
     ({ dns: 'deployment' } as const);
   const topology = { ...(isSet('vip') ? planned : withSafeVipPrefix(planned)), ...dns };
@@ -182,19 +183,20 @@ function defaultKubeVip(vip: string): Partial<z.infer<typeof kubeVipSchema>> {
  * @param folder the folder against which relative paths are resolved
  */
 function applyHostDefaults(
-  { ssh: common, balancer, vip, application, kubeadm, ...file }: TopologyFile,
+  { ssh: common, balancer, vip, application, kubeadm, provision, ...keys }: TopologyFile,
   folder: string,
 ): Topology {
+  const file = withCommonHostKeys(keys);
   const holders = vipCandidateHosts(file);
   const members = file.hosts.filter(({ roles }) => roles.includes('etcd'));
   const isStacked = file.hosts.every(({ roles }) => roles.includes('master') === roles.includes('etcd'));
   const { etcdServers = isStacked ? 'local' : undefined } = file;
-  const hasEtcdPods = isStacked && kubeadm !== undefined;
+  const hasEtcdPods = isStacked && (kubeadm ?? provision) !== undefined;
   const sshOf = (own: SshSettings | undefined): { readonly ssh?: SshSettings } =>
     common || own ? { ssh: resolveSshPaths({ ...common, ...own }, folder) } : {};
   const { name, address: observedFrom, local, ssh } = file.observer;
   return {
-    ...omit(file, 'files'),
+    ...omit(omit(file, 'files'), 'image'),
     ...planBalancer(file.hosts, balancer),
     ...(etcdServers && { etcdServers }),
     ...(hasEtcdPods && { hasEtcdPods }),
@@ -212,7 +214,12 @@ function applyHostDefaults(
         ...sshOf(host.ssh),
       };
     }),
-    observer: { name, address: observedFrom, ...(local ? { local } : sshOf(ssh)) },
+    observer: {
+      name,
+      address: observedFrom,
+      ...(keys.names && { names: keys.names }),
+      ...(local ? { local } : sshOf(ssh)),
+    },
   };
 }
 

@@ -1,6 +1,7 @@
 // The types that describe a cluster, whether it is a lab, an attached cluster or only planned.
 import type { z } from 'zod';
 import type { Defect } from './finding.ts';
+import type { ProvisionPlan, Supply } from './topology/provision.ts';
 import type { UserFiles } from './topology/user-files.ts';
 import type { powerCommandsSchema, sshSchema, upgradeSchema } from './topology/schema.ts';
 
@@ -29,6 +30,12 @@ export interface Description {
   readonly application?: ApplicationPlan;
   /** The user's files from which a lab was built. Absent if the lab has holdfast's own design. */
   readonly userFiles?: UserFiles;
+  /** The user's commands that build a lab. `userFiles` then lists what they left on the hosts. */
+  readonly provision?: ProvisionPlan;
+  /** What holdfast may add to the user's design. Default: only the cluster with `provision`, and otherwise everything. */
+  readonly supply?: readonly Supply[];
+  /** The user's Dockerfile that extends the image of the hosts, with a digest of its text. */
+  readonly image?: { readonly path: string; readonly digest: string };
   /** The factor by which the cluster's timers are lengthened. Set only for emulated machines, which are slow. */
   readonly slowness?: number;
   /** Hosts that faults must not affect. */

@@ -98,6 +98,10 @@ export interface Provider {
   provision(options: ProvisionOptions): Promise<Testbed>;
   /** Saves the disks of a completely built cluster. The method is absent if the provider cannot save disks. */
   save?(testbed: Testbed, name: string): Promise<void>;
+  /** Starts the machine that runs the user's commands. The method is absent if the provider cannot keep a lab from production. */
+  openControlMachine?(testbed: Testbed): Promise<ControlMachine>;
+  /** Replaces the topology of a lab, for this and all later commands. */
+  redescribe?(descriptor: TestbedDescriptor): Promise<Testbed>;
   attach(descriptor: TestbedDescriptor): Promise<Testbed>;
   /** Lists all existing testbeds, including incomplete testbeds and testbeds of other processes. */
   list(): Promise<readonly TestbedDescriptor[]>;
@@ -105,6 +109,15 @@ export interface Provider {
   unreadable?(): Promise<readonly string[]>;
   /** Removes the lab of a run, or all labs. Idempotent. @returns descriptions of what was removed */
   destroy(runId?: string): Promise<readonly string[]>;
+}
+
+/** The folder that the control machine shares with all hosts. */
+export const SHARED_FOLDER = '/lab';
+
+/** A machine in a lab's network that is no part of the cluster. While it is open, a host that reboots itself comes back. */
+export interface ControlMachine {
+  readonly host: Host;
+  close(): Promise<void>;
 }
 
 const TESTBED_RECORDS_FOLDER = '/etc/holdfast';

@@ -74,6 +74,8 @@ export interface TestbedReady {
   readonly descriptor: TestbedDescriptor;
   /** Whether the testbed existed before this run. */
   readonly reused: boolean;
+  /** The scenarios of the run, if they could be fitted to the design only after the user's commands had built it. */
+  readonly plan?: readonly string[];
 }
 
 /** How the cluster is built, as holdfast found it before the scenarios that follow. */

@@ -46,6 +46,8 @@ export class ScenarioSplitter {
       this.#run = { ...this.#run, topology: { ...this.#run.topology, cluster: event.cluster } };
       return [];
     }
+    if (event.type === 'lab.ready' && event.descriptor.topology.provision)
+      this.#run = { ...this.#run, topology: event.descriptor.topology, plan: event.plan ?? this.#run.plan };
     if (BETWEEN_SCENARIO_EVENT_TYPES.has(event.type)) return this.#close(undefined);
     if (!this.#started) return [];
     if (event.type === 'fault.healed' && event.by === 'harness') this.#healedAfterwards.push(event);

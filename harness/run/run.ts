@@ -125,16 +125,17 @@ interface OpenRunResources {
   page?: RunningReportServer | undefined;
 }
 
-async function prepareClusterAndRun(context: RunContext, open: OpenRunResources): Promise<void> {
-  const { request, caller, folder, phase, signal } = context;
-  if (request.ui) open.page = await tryServeLiveReport(folder, caller.note);
-  await context.reports.write();
-  const provider = await request.build.openProvider(phase, signal);
+async function prepareClusterAndRun(planned: RunContext, open: OpenRunResources): Promise<void> {
+  const { caller, folder, phase, signal } = planned;
+  if (planned.request.ui) open.page = await tryServeLiveReport(folder, caller.note);
+  await planned.reports.write();
+  const provider = await planned.request.build.openProvider(phase, signal);
   // Both processes take seconds to load, so they are started before the cluster is created or surveyed.
   const scenarioProcess = new ScenarioProcess(join(folder.path, 'scenarios.log'), signal);
   const recorder = new RecorderProcess();
   try {
-    const found = await obtainTestbedForRun(context, provider);
+    const { testbed: found, request } = await obtainTestbedForRun(planned, provider);
+    const context = { ...planned, request };
     open.testbed = found;
     const keepLabAndThrow = await registerLabRemoval(context, found, provider);
     const lock = await takeClusterLock(context, found);

@@ -61,3 +61,10 @@ export const COMMITS: readonly Commit[] = [
   { name: 'other-router-id', scenario: STOP },
   { name: 'apiserver-flag', scenario: HANG },
 ];
+
+/** Without any one of its roles, the example must not build. `named` is what the first screen then says. */
+export const REMOVED_ROLES: Readonly<Record<string, { readonly role: string; readonly named: RegExp }>> = {
+  'without-keepalived': { role: 'keepalived', named: /Initialise the first node/ },
+  'without-haproxy': { role: 'haproxy', named: /Initialise the first node/ },
+  'without-kubeadm': { role: 'kubeadm', named: /your commands left no cluster/ },
+};

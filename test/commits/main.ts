@@ -1,6 +1,6 @@
-// The parts `commits/…` of the night; by itself: npx tsx test/commits/main.ts [unchanged | <commit>…] [--render-only].
-// Applies each commit to a copy of examples/ansible, renders it with Ansible, and runs the short job with the commit's scenario.
-// `unchanged` runs the whole short job. Without names, all are tried. --render-only needs no Docker.
+// The parts `commits/…` of the night; by itself: npx tsx test/commits/main.ts [unchanged | <commit>…].
+// Applies each commit to a copy of examples/ansible, and runs the short job with the commit's scenario.
+// `unchanged` runs the whole short job. Without names, all are tried.
 // reports/tests/commits/<name> keeps the copy, its reports and screen.txt. Exit code 1 unless every result is as the catalogue says.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,21 +11,17 @@ import { requireKnownName } from '../../harness/util/suggest.ts';
 import { endOf, startHoldfast } from '../clusters/holdfast-command.ts';
 import { keptFolder } from '../support/kept-folder.ts';
 import { type ProgramContext, runProgram } from '../support/program.ts';
-import { COMMITS, UNCHANGED } from './catalogue.ts';
+import { COMMITS, REMOVED_ROLES, UNCHANGED } from './catalogue.ts';
 import { problemsOfJob } from './outcome.ts';
-import { checkOut, render, shortJob } from './repository.ts';
+import { checkOut, removeRole, shortJob } from './repository.ts';
 
 /** @returns what differs from the catalogue */
-async function tryCommit(
-  name: string,
-  isRenderOnly: boolean,
-  { note, signal }: ProgramContext,
-): Promise<readonly string[]> {
+async function tryCommit(name: string, { note, signal }: ProgramContext): Promise<readonly string[]> {
   const commit = COMMITS.find((one) => one.name === name);
   const folder = keptFolder(`commits/${name}`);
   checkOut(folder, commit?.name);
-  render(folder);
-  if (isRenderOnly) return [];
+  const removal = REMOVED_ROLES[name];
+  if (removal) removeRole(folder, removal.role);
   const { scenarios, flags } = shortJob();
   const words = ['run', ...(commit ? [commit.scenario] : scenarios), ...flags];
   note(`${name}: holdfast ${words.join(' ')}`);
@@ -36,6 +32,10 @@ async function tryCommit(
   writeFileSync(join(folder, 'progress.log'), stderr);
   signal.throwIfAborted();
   process.stdout.write(stdout);
+  if (removal)
+    return exitCode === 3 && removal.named.test(stdout)
+      ? []
+      : [`exit code ${exitCode}, expected 3 and ${String(removal.named)}`];
   const file = join(folder, 'reports/latest/result.json');
   if (!existsSync(file)) return [`exit code ${exitCode} without a result:\n${stderr}`];
   const result = runResultSchema.parse(JSON.parse(readFileSync(file, 'utf8')));
@@ -43,16 +43,13 @@ async function tryCommit(
 }
 
 await runProgram(async (context) => {
-  const { values, positionals } = parseArgs({
-    allowPositionals: true,
-    options: { 'render-only': { type: 'boolean', default: false } },
-  });
-  const all = [UNCHANGED, ...COMMITS.map(({ name }) => name)];
+  const { positionals } = parseArgs({ allowPositionals: true });
+  const all = [UNCHANGED, ...COMMITS.map(({ name }) => name), ...Object.keys(REMOVED_ROLES)];
   const names = positionals.length > 0 ? positionals.map((one) => requireKnownName(all, 'commit', one)) : all;
   let right = 0;
   for (const name of names) {
     const startedMs = performance.now();
-    const problems = await tryCommit(name, values['render-only'], context);
+    const problems = await tryCommit(name, context);
     const seconds = Math.round((performance.now() - startedMs) / 1000);
     process.stdout.write(`${name} (${seconds} s): ${problems.join('; ') || 'as expected'}\n`);
     if (problems.length === 0) right += 1;

@@ -1,8 +1,8 @@
 // A copy of examples/ansible, as a CI job has it after the checkout.
 import { execFileSync } from 'node:child_process';
-import { cpSync, readFileSync } from 'node:fs';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { parse } from 'yaml';
+import { parse, stringify } from 'yaml';
 import { ROOT } from '../support/manual.ts';
 
 export const EXAMPLE = join(ROOT, 'examples/ansible');
@@ -10,7 +10,7 @@ export const PATCHES = join(import.meta.dirname, 'patches');
 
 /** @param commit the name of a patch; without it, the example stays unchanged */
 export function checkOut(folder: string, commit?: string): void {
-  const filter = (path: string): boolean => !/^(build|reports)$/.test(relative(EXAMPLE, path));
+  const filter = (path: string): boolean => relative(EXAMPLE, path) !== 'reports';
   cpSync(EXAMPLE, folder, { recursive: true, filter });
   if (commit === undefined) return;
   // Inside another repository, git would skip the files of the patch without an error.
@@ -18,9 +18,13 @@ export function checkOut(folder: string, commit?: string): void {
   execFileSync('git', ['apply', join(PATCHES, `${commit}.patch`)], { cwd: folder, env });
 }
 
-export function render(folder: string): void {
-  const options = { cwd: folder, encoding: 'utf8', timeout: 300_000 } as const;
-  execFileSync('ansible-playbook', ['render.yml'], { ...options, stdio: ['ignore', 'pipe', 'pipe'] });
+export function removeRole(folder: string, role: string): void {
+  const path = join(folder, 'site.yml');
+  const plays = parse(readFileSync(path, 'utf8')) as readonly { readonly roles: readonly string[] }[];
+  writeFileSync(
+    path,
+    stringify(plays.map((play) => ({ ...play, roles: play.roles.filter((one) => one !== role) }))),
+  );
 }
 
 /** The short job is read from its workflow, so that the catalogue tests the command that users copy. */

@@ -8,7 +8,6 @@ import { resolveFaultParams } from '../../harness/faults/parameters.ts';
 import { undoScriptPath } from '../../harness/faults/undo/undo-script.ts';
 import { runLocal } from '../../harness/hosts/local.ts';
 import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
-import { KUBELET_SYSCTLS } from '../../harness/lab/providers/containers/host-container.ts';
 import { containerName } from '../../harness/lab/providers/containers/labels.ts';
 import { providerDefinition } from '../../harness/lab/providers/providers.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
@@ -144,8 +143,10 @@ describe('a hostile host', () => {
     await expectUndoneByTimer(call);
   });
 
-  test('has copies of the kernel settings that kubelet changes', async () => {
-    const files = KUBELET_SYSCTLS.map((setting) => `/proc/sys/${setting}`);
+  test('has copies of the kernel settings that kubelet and installers change', async () => {
+    const files = ['kernel/panic', 'kernel/keys/root_maxkeys', 'vm/overcommit_memory', 'fs/file-max'].map(
+      (setting) => `/proc/sys/${setting}`,
+    );
     const kinds = await shell(`stat -f -c %T ${files.join(' ')}`);
     expect(kinds).toBe('tmpfs\n'.repeat(files.length));
   });

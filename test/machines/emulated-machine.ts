@@ -37,10 +37,13 @@ rm -r root`;
 export class EmulatedMachine {
   readonly socket: string;
   readonly #folder: string;
+  readonly #hostImage: string;
   readonly #children: ChildProcess[] = [];
   #port = 0;
 
-  constructor(folder: string) {
+  /** @param hostImage the name of the hosts' image in the catalogue; one without Kubernetes loads sooner */
+  constructor(folder: string, hostImage = 'host') {
+    this.#hostImage = hostImage;
     this.#folder = folder;
     this.socket = join(folder, 'docker.sock');
   }
@@ -80,7 +83,7 @@ export class EmulatedMachine {
     const images = await ensureImagesByName({ ...options, docker }, [
       'base',
       'newer-programs',
-      'host',
+      this.#hostImage,
       'observer',
     ]);
     const context = join(import.meta.dirname, 'guest');

@@ -1,6 +1,6 @@
 // The parts of the night: everything that `npm test` leaves out.
 import { BUGS } from '../bugs/bugs.ts';
-import { COMMITS, UNCHANGED } from '../commits/catalogue.ts';
+import { COMMITS, REMOVED_ROLES, UNCHANGED } from '../commits/catalogue.ts';
 import { ROUNDS } from '../defects/catalogue.ts';
 import { HALVES } from '../degraded/states.ts';
 import { SUBJECTS } from '../distributions/clusters.ts';
@@ -96,12 +96,13 @@ const DEFECTS = [0, 1].map((half): NightPart => {
 });
 
 /** Each commit gets a lab of its own. Small parts fill the gaps between the long ones. */
-const COMMITS_TO_EXAMPLE = [UNCHANGED, ...COMMITS.map(({ name }) => name)].map((name): NightPart => ({
-  name: `commits/${name}`,
-  minutes: name === UNCHANGED ? 4 : 2.5,
-  argv: program('test/commits/main.ts', name),
-  packages: ['ansible-core'],
-}));
+const COMMITS_TO_EXAMPLE = [UNCHANGED, ...COMMITS.map(({ name }) => name), ...Object.keys(REMOVED_ROLES)].map(
+  (name): NightPart => ({
+    name: `commits/${name}`,
+    minutes: name === UNCHANGED ? 4 : 2.5,
+    argv: program('test/commits/main.ts', name),
+  }),
+);
 
 const onCluster = (name: string, minutes: number, ...files: readonly string[]): NightPart => ({
   name,
@@ -136,7 +137,7 @@ const OTHERS: readonly NightPart[] = [
     packages: ['haproxy', 'keepalived', 'nginx', 'libnginx-mod-stream'],
   },
   { name: 'watch', minutes: 5, argv: program('test/night/isolated.ts', 'watch') },
-  { name: 'workloads', minutes: 12, argv: program('test/night/isolated.ts', 'workloads') },
+  { name: 'workloads', minutes: 14, argv: program('test/night/isolated.ts', 'workloads') },
   onCluster('without', 14, 'clusters/without'),
   onCluster('gate', 9, 'clusters/gate'),
   onCluster('lab', 12, 'clusters/run'),
@@ -162,6 +163,12 @@ const OTHERS: readonly NightPart[] = [
     name: 'engine-in-vm',
     minutes: 20,
     argv: vitest('machines', 'engine-in-vm'),
+    packages: ['qemu-system-x86', 'openssh-client', 'e2fsprogs'],
+  },
+  {
+    name: 'kernel-shield',
+    minutes: 5,
+    argv: vitest('machines', 'kernel-shield'),
     packages: ['qemu-system-x86', 'openssh-client', 'e2fsprogs'],
   },
   {

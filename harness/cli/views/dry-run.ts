@@ -79,6 +79,7 @@ function previewSummaryRows(
     ['hosts', uniqueStrings(hosts).join(', ')],
     ...(preview.olderPrograms ?? []).map((text) => ['versions', text] as const),
     ['endpoint', preview.endpoint ?? ''],
+    ['configuration', preview.owners ?? ''],
     ['at worst', describeWorstCase(preview)],
     ['silence', describeOpenConnectionsWait(preview)],
     ['may stop', describeStoppedApplications(scenarios)],

@@ -66,8 +66,9 @@ export function readUserFiles(
   return { userFiles: { folder, hosts, kubeadm, ...(podNetwork.length > 0 && { podNetwork }) }, problems };
 }
 
-function selectHosts({ hosts }: Topology, name: string): HostSelection {
-  const named = hosts.filter((host) => host.name === name);
+/** @throws UsageError if the name is neither a host, nor a role that some host has, nor "all" */
+export function selectHosts({ hosts }: Topology, name: string): HostSelection {
+  const named = hosts.filter((host) => host.name === name.toLowerCase());
   if (named.length > 0) return { rank: RANK_OF_HOST, hosts: named };
   if (name === 'all') return { rank: RANK_OF_ALL, hosts };
   const groups = new Map(

@@ -1,6 +1,7 @@
 // Schema of a topology file. Each error text completes the sentence "expected …" and gives an example.
 import ipaddr from 'ipaddr.js';
 import { z } from 'zod';
+import { SUPPLIES } from './provision.ts';
 
 const HOST_ROLES = ['master', 'node', 'etcd', 'balancer'] as const;
 
@@ -32,10 +33,10 @@ export const networkSchema = validatedString(
   'an IPv4 network in CIDR notation without host bits, such as 10.10.102.0/23',
 );
 
-// The host name becomes the node name, which must be a lower-case RFC 1123 subdomain; Linux allows 63 characters.
+// In lower case, the host name becomes the node name, which must be an RFC 1123 subdomain; Linux allows 63 characters.
 const hostNameSchema = stringMatching(
-  /^(?=.{1,63}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/,
-  'a DNS name of at most 63 lower-case letters, digits, "-" and ".", such as 10-10-102-91.master',
+  /^(?=.{1,63}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/i,
+  'a DNS name of at most 63 letters, digits, "-" and ".", such as 10-10-102-91.master',
 );
 
 const nonEmptyString = stringMatching(/./s, 'a non-empty string');
@@ -202,6 +203,41 @@ const applicationSchema = z.strictObject(
   { error: 'a mapping, such as { manifests: [deploy/], images: [shop/operator:dev] }' },
 );
 
+const provisionCommandSchema = z.union(
+  [
+    nonEmptyString,
+    z.strictObject({
+      run: nonEmptyString,
+      hosts: nonEmptyString.exactOptional(),
+      with: z.array(nonEmptyString).exactOptional(),
+    }),
+  ],
+  { error: 'a command, or a mapping such as { hosts: masters, run: scripts/setup.sh, with: [TOKEN] }' },
+);
+
+/** The keys with which a lab runs the user's own installer. */
+const provisionKeys = {
+  provision: z
+    .array(provisionCommandSchema, { error: 'a list of commands, such as [ansible-playbook site.yml]' })
+    .min(1, { error: 'at least one command, such as [ansible-playbook site.yml]' })
+    .exactOptional(),
+  supply: z
+    .array(z.enum(SUPPLIES, { error: `one of ${SUPPLIES.join(', ')}` }), {
+      error: 'a list, such as [keepalived] or []',
+    })
+    .exactOptional(),
+  image: nonEmptyString.exactOptional(),
+  interface: stringMatching(
+    /^(?!lo$)\w[\w.-]{0,14}$/,
+    'the name of an interface, such as ens192',
+  ).exactOptional(),
+  names: z
+    .record(stringMatching(/^\w[\w.-]*$/, 'a DNS name'), addressSchema, {
+      error: 'a mapping of names to addresses, such as { api.example.com: 10.1.0.10 }',
+    })
+    .exactOptional(),
+};
+
 export const clusterNameSchema = stringMatching(
   /^[a-z0-9][-a-z0-9.]*$/,
   'a name of lower-case letters, digits, "-" and ".", such as seed',
@@ -239,6 +275,7 @@ export const topologySchema = z.strictObject(
     kubeadm: z
       .array(nonEmptyString, { error: 'a list of files, such as [deploy/kubeadm.yaml]' })
       .exactOptional(),
+    ...provisionKeys,
     application: applicationSchema.exactOptional(),
     ssh: sshSchema.exactOptional(),
     upgrade: z

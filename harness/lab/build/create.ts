@@ -81,12 +81,22 @@ export async function createCluster(
   profile: KubernetesProfile,
   options: RunStepsOptions & Pick<ClusterCreationContext, 'endpointImage' | 'userPods'>,
 ): Promise<readonly StepDuration[]> {
-  const topology = requireDescribedTopology(lab.descriptor.topology);
-  const { endpointImage, userPods } = options;
-  const secrets = { bootstrapToken: randomBootstrapToken(), certificateKey: randomBytes(32).toString('hex') };
-  const sequential = options.sequential === true;
-  const context = { lab, topology, profile, secrets, endpointImage, userPods, sequential };
-  const times = await runSteps(clusterCreationSteps(topology), context, options);
+  const context = creationContext(lab, profile, options);
+  const times = await runSteps(clusterCreationSteps(context.topology), context, options);
   await writeCreationMarker(lab, profile.name);
   return times;
+}
+
+export function creationContext(
+  lab: Testbed,
+  profile: KubernetesProfile,
+  {
+    endpointImage,
+    userPods,
+    sequential = false,
+  }: Pick<ClusterCreationContext, 'endpointImage' | 'userPods' | 'sequential'>,
+): Omit<ClusterCreationContext, 'signal'> {
+  const topology = requireDescribedTopology(lab.descriptor.topology);
+  const secrets = { bootstrapToken: randomBootstrapToken(), certificateKey: randomBytes(32).toString('hex') };
+  return { lab, topology, profile, secrets, endpointImage, userPods, sequential };
 }

@@ -125,7 +125,7 @@ export async function digestOfFolders(...folders: readonly string[]): Promise<st
 }
 
 /** Provisions hosts and runs `create` on them. If `create` fails, the hosts' logs are collected and the hosts are removed. */
-async function createOnNewHosts(
+export async function createOnNewHosts(
   options: NewClusterOptions & Pick<ProvisionOptions, 'needs' | 'savedAs'>,
   create: CachedClusterOptions['create'],
 ): Promise<NewCluster> {

@@ -31,8 +31,8 @@ export function etcdImageOf(profile: KubernetesProfile): string {
 /** This name must match the sandbox image in containerd's configuration (fixtures/images/host-system). */
 const SANDBOX_IMAGE = 'k8s.gcr.io/pause:3.2';
 
-/** The image from which a host boots. rpm-host has rpm and yum but no Kubernetes; it is built on demand for v1.4.5. */
-export type HostImage = 'host' | 'rpm-host';
+/** The image from which a host boots. provision-host is for the user's installer. rpm-host has rpm and yum but no Kubernetes, for v1.4.5. */
+export type HostImage = 'host' | 'provision-host' | 'rpm-host';
 
 /** The images that contain the programs for existing hosts, which do not boot from holdfast's host image. */
 export type PortableImage = 'portable' | 'portable-observer';
@@ -86,6 +86,7 @@ export function imageSpecs(
     dockerfileSpec('rpm-host-system', 'host-system', { ...fromBase, NEWER_IMAGE: 'no-newer-programs' }),
     dockerfileSpec('rpm-host', 'rpm-host', { HOST_SYSTEM_IMAGE: 'rpm-host-system' }),
     { name: 'host', recipe: baked },
+    dockerfileSpec('provision-host', 'provision-host', { HOST_IMAGE: 'host' }),
     { name: 'exportable-host', recipe: { ...baked, keepsArchives: true } },
     dockerfileSpec('portable', 'portable', fromExportable, { PROGRAMS: HOST_PROGRAMS.join(' ') }),
     dockerfileSpec('portable-observer', 'portable', fromExportable, {

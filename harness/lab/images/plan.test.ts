@@ -108,5 +108,6 @@ test('every image of the catalogue is needed for a host, a virtual machine, a ba
   visit('portable');
   visit('portable-observer');
   visit('haproxy');
+  visit('provision-host');
   expect([...needed].sort()).toEqual(specs.map(({ name }) => name).sort());
 });

@@ -1,4 +1,5 @@
 // Chooses how a new cluster is built: from a profile and its images, or from the bundle of Kubernetes v1.4.5.
+import type { Readable } from 'node:stream';
 import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import { hasMovingVip } from '../../domain/endpoint.ts';
 import type { Provider } from '../../hosts/provider.ts';
@@ -10,7 +11,7 @@ import {
   type NewClusterOptions,
 } from '../../lab/build/make-cluster.ts';
 import { describeLabOverrides } from '../../lab/build/user-files/overrides.ts';
-import { readUserPods } from '../../lab/build/user-files/pods.ts';
+import { imagesOfStaticPods, labImageFor, readUserPods } from '../../lab/build/user-files/pods.ts';
 import {
   type EnsureImagesOptions,
   haproxyArchive,
@@ -18,6 +19,9 @@ import {
   kubeVipArchive,
   logapiImageArchives,
 } from '../../lab/images/index.ts';
+import { openPulledImage, pullIfMissing } from '../../lab/images/engine.ts';
+import { requireVariables } from '../../lab/provision/commands.ts';
+import { makeProvisionedCluster } from '../../lab/provision/provision.ts';
 import { DEFAULT_PROFILE } from '../../lab/images/profiles/index.ts';
 import { ensureEngine } from '../../lab/providers/engine/engine.ts';
 import { requireLabMachine } from '../../lab/providers/engine/requirements.ts';
@@ -57,6 +61,7 @@ export async function chooseClusterBuildMethod(
   willCreateCluster = true,
 ): Promise<ClusterBuildMethod> {
   if (plan) requireBuildable(plan, choice, kind);
+  if (willCreateCluster) requireVariables(plan?.provision?.commands ?? []);
   if (choice.profile === V145_PROFILE.name) {
     refuseReleaseFlags(choice);
     // The bundle is opened now, so that a missing bundle fails before anything is changed.
@@ -85,7 +90,7 @@ export async function chooseClusterBuildMethod(
       const { mirror } = choice;
       if (kind.needsImages) {
         await requireLabMachine(signal);
-        return kind.open(await prepareImages(profile, phase, signal, { mirror }));
+        return kind.open(await prepareImages(profile, phase, signal, { mirror, plan }));
       }
       const provider = await kind.open();
       if (!(await provider.needsBox?.())) return provider;
@@ -93,7 +98,13 @@ export async function chooseClusterBuildMethod(
     },
     make: async (options) => {
       const endpointImage = await loadBalancerImageArchive(options);
+      await pullImagesOfStaticPods(options);
       const userPods = await readUserPods(options.topology, () => ensureEngine(options));
+      const { provision } = options.topology;
+      const openImage = async (image: string): Promise<Readable> =>
+        openPulledImage(await ensureEngine(options), image, options.signal);
+      if (provision)
+        return makeProvisionedCluster(provision, { ...options, profile, endpointImage, userPods, openImage });
       const openFiles = hostFilesOpener(profile, choice.mirror);
       return makeCluster({ ...options, profile, openFiles, endpointImage, userPods });
     },
@@ -118,6 +129,17 @@ function requireBuildable(
     `--profile ${profile} supports neither the keys files and kubeadm, nor hosts that are both master and node`,
     { hint: 'choose another profile or topology' },
   );
+}
+
+/** An image that cannot be pulled is reported with its manifest afterwards. */
+async function pullImagesOfStaticPods({ topology, progress, signal }: NewClusterOptions): Promise<void> {
+  const images = topology.hosts
+    .flatMap(({ name }) => imagesOfStaticPods(topology, name))
+    .map(({ name }) => name);
+  for (const image of new Set(images.filter((one) => !labImageFor(one, DEFAULT_PROFILE))))
+    await pullIfMissing(await ensureEngine({ progress, signal }), image, signal).catch(() =>
+      signal.throwIfAborted(),
+    );
 }
 
 async function loadBalancerImageArchive({

@@ -48,6 +48,11 @@ export function changedTopologyKeys(
   { instance, topology: made }: Pick<TestbedDescriptor, 'instance' | 'topology'>,
   topology: DescribedTopology,
 ): readonly string[] {
+  // The rest of such a lab's topology follows from what its commands left.
+  if (made.provision ?? topology.provision)
+    return made.provision?.digest === topology.provision?.digest
+      ? []
+      : ['provision or the files that it gets'];
   const wanted = made.slowness ? withScaledTimers(topology, made.slowness) : topology;
   const [before, now] = [requireDescribedTopology(made), wanted].map(inputsOfLab);
   const { network, vip, hosts } = shiftTopologyAddresses(requireDescribedTopology(made), 0, instance);

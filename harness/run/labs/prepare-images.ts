@@ -1,5 +1,7 @@
 // Prepares the Docker Engine, and the images that the hosts of a container lab need.
 import { join } from 'node:path';
+import type { Description } from '../../domain/description.ts';
+import { buildOwnHostImage } from '../../lab/images/own-image.ts';
 import type { OpenHostFiles } from '../../hosts/provider.ts';
 import { stateDirectory } from '../../hosts/state-directory.ts';
 import {
@@ -46,6 +48,8 @@ export interface PrepareImagesOptions {
   readonly mirror?: string | undefined;
   /** The image for the hosts. The default is `host`, which includes Kubernetes. */
   readonly host?: HostImage;
+  /** The topology, which may need another image or extend it. */
+  readonly plan?: Pick<Description, 'provision' | 'image'> | undefined;
 }
 
 /** Starts the Docker Engine and returns the profile's images, after building or downloading any that are missing. */
@@ -53,14 +57,21 @@ export async function prepareImages(
   profile: KubernetesProfile,
   phase: PhaseRunner,
   signal: AbortSignal,
-  { mirror, host }: PrepareImagesOptions = {},
+  { mirror, plan, host = plan?.provision ? 'provision-host' : 'host' }: PrepareImagesOptions = {},
 ): Promise<LabImageSet> {
   const prepared = await prepareImageBuild(profile, phase, signal, mirror);
   requireSupportedCgroupVersion(
     profile,
     (await prepared.docker.info()) as { readonly CgroupVersion?: string },
   );
-  return phase('images', (progress) => ensureImages({ ...prepared, progress, ...(host && { host }) }));
+  return phase('images', async (progress) => {
+    const images = await ensureImages({ ...prepared, progress, host });
+    if (!plan?.image) return images;
+    return {
+      ...images,
+      host: await buildOwnHostImage(plan.image.path, images.host, { ...prepared, progress }),
+    };
+  });
 }
 
 /**

@@ -7,7 +7,7 @@ import { providerDefinition, topologyPurposeOf } from '../../lab/providers/provi
 import { type ApiLoad, parseLoad } from '../../measure/load/levels.ts';
 import { defineUserProbe } from '../../measure/probes/user-probes.ts';
 import { limitSubjectsOfCluster } from '../../measure/probes/selection.ts';
-import type { TestbedDescriptor } from '../../domain/description.ts';
+import type { Description, TestbedDescriptor } from '../../domain/description.ts';
 import { missingRequirement } from '../../domain/facts.ts';
 import {
   describePlan,
@@ -69,6 +69,8 @@ export interface ResolvedRunRequest extends Omit<RunRequest, 'topology' | 'load'
   /** The design change that the run tests (--change). */
   readonly change?: DesignChange;
   readonly command: string;
+  /** The scenarios and suites as the user named them, while the design to which suites are adapted is still unknown. */
+  readonly unadaptedNames?: readonly string[];
   /** Notes that tell the user which scenarios were left out, and why. */
   readonly selection: readonly string[];
   /** Warnings that the user sees before a cluster is created. */
@@ -206,10 +208,23 @@ async function adaptSuites(
   request: ResolvedRunRequest,
   names: readonly string[],
 ): Promise<ResolvedRunRequest> {
+  const { provision } = request.topology;
+  if (provision && !provision.outcome) return { ...request, unadaptedNames: names };
   const others = names.filter((name) => !ADAPTIVE_SUITES.includes(name));
   const fixed = others.length > 0 ? resolveScenarioNames(others) : [];
   const { scenarios, note } = await adaptScenariosToDesign(request.scenarios, request.topology, fixed);
   return { ...request, scenarios, selection: note === undefined ? [] : [note] };
+}
+
+/** Completes a request with the design that the user's commands have built. A shard keeps its scenarios, which the other shards rely on. */
+export function withBuiltTopology(
+  request: ResolvedRunRequest,
+  built: Description,
+): Promise<ResolvedRunRequest> {
+  const { unadaptedNames, shard } = request;
+  if (!built.provision) return Promise.resolve(request);
+  const known = { ...request, topology: requireDescribedTopology(built), selection: [] };
+  return unadaptedNames && !shard ? adaptSuites(known, unadaptedNames) : Promise.resolve(known);
 }
 
 async function substituteImpossibleScenarios(request: ResolvedRunRequest): Promise<ResolvedRunRequest> {

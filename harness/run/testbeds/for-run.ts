@@ -8,7 +8,12 @@ import { closeLabAccess, openLabAccess } from '../labs/access/kubeconfig.ts';
 import { requireCapacity } from '../labs/capacity.ts';
 import { findIdleCluster } from '../labs/idle-cluster.ts';
 import { keptLabNote, readLabUse, recordLabUse } from '../labs/lab-use.ts';
-import type { ResolvedRunRequest } from '../options/complete-request.ts';
+import {
+  type ResolvedRunRequest,
+  scenariosWithRepeats,
+  withBuiltTopology,
+} from '../options/complete-request.ts';
+import { scenarioName } from '../../scenario/files.ts';
 import { findAndClaimTestbed, claimTestbed, requireTestbedsUnused } from './leases.ts';
 
 interface TestbedRequestContext extends ExperimentFrame {
@@ -28,17 +33,29 @@ async function findReusableTestbed(
   return fresh || isOnOwnLab ? undefined : findIdleCluster(provider, topology, build.name, note);
 }
 
+/** @returns the cluster, and the request as it is for that cluster */
 export async function obtainTestbedForRun(
   context: TestbedRequestContext,
   provider: Provider,
-): Promise<Testbed> {
-  const { request, phase, signal, folder, journal, clock } = context;
-  const { topology, build, instance } = request;
+): Promise<{ readonly testbed: Testbed; readonly request: ResolvedRunRequest }> {
+  const { signal, journal, clock, note } = context;
   const idle = await findAndClaimTestbed(signal, () => findReusableTestbed(context, provider));
-  if (idle) {
-    journal.append({ type: 'lab.ready', atMs: clock.now(), descriptor: idle.descriptor, reused: true });
-    return idle;
-  }
+  const testbed = idle ?? (await createLab(context, provider));
+  const { descriptor } = testbed;
+  const request = await withBuiltTopology(context.request, descriptor.topology);
+  const isAdapted = request !== context.request;
+  const plan = isAdapted && { plan: scenariosWithRepeats(request).map(scenarioName) };
+  journal.append({ type: 'lab.ready', atMs: clock.now(), descriptor, reused: idle !== undefined, ...plan });
+  for (const text of descriptor.topology.provision?.outcome?.standIns ?? []) note(`the lab has ${text}`);
+  for (const text of isAdapted ? request.selection : []) note(text);
+  return { testbed, request };
+}
+
+async function createLab(
+  { request, phase, signal, folder }: TestbedRequestContext,
+  provider: Provider,
+): Promise<Testbed> {
+  const { topology, build, instance } = request;
   if (!request.force) await requireCapacity(providerDefinition(provider.name), topology);
   await claimTestbed(folder.id);
   const { lab } = await phase('cluster', (progress) =>
@@ -53,7 +70,6 @@ export async function obtainTestbedForRun(
       ...(instance !== undefined && { instance }),
     }),
   );
-  journal.append({ type: 'lab.ready', atMs: clock.now(), descriptor: lab.descriptor, reused: false });
   return lab;
 }
 

@@ -55,7 +55,7 @@ const KEYS: Readonly<Record<string, readonly [meaning: string, computedDefault?:
   ],
   dns: [
     'how CoreDNS runs on the control-plane nodes',
-    '`none`; with `application` or `kubeadm`, `deployment`',
+    '`none`; with `application`, `kubeadm` or `provision`, `deployment`',
   ],
   protect: ['names of hosts that no fault may affect'],
   endpoint: [
@@ -114,6 +114,18 @@ const KEYS: Readonly<Record<string, readonly [meaning: string, computedDefault?:
   kubeadm: [
     "Files with [kubeadm's documents](your-files.md#kubeadms-documents). With this key, also as an empty list, etcd on the control-plane nodes runs as kubeadm's static pods.",
   ],
+  provision: [
+    '[Your installer](provision.md), as a list of commands. An entry is a command for the control machine, or a mapping with `run`, `hosts` and `with`.',
+  ],
+  supply: [
+    'What holdfast may [add to your design](provision.md#what-holdfast-supplies). The rest must be yours.',
+    '`[cluster]` with `provision`, otherwise everything',
+  ],
+  image: [
+    'A Dockerfile that [extends the image of the hosts](provision.md#other-downloads-users-or-versions).',
+  ],
+  interface: ["The name of the hosts' interface in a lab.", '`eth0`, or the name in your `files`'],
+  names: ['Further names that your DNS has, with their addresses.'],
   application: ['[Your application](application.md), which holdfast installs in a lab.'],
   'application.manifests': ['files and folders with Kubernetes manifests'],
   'application.commands': [

@@ -11,12 +11,9 @@ jobs:
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v4
-      - run: sudo apt-get update && sudo apt-get install --yes ansible-core
-      - run: ansible-playbook render.yml
       - uses: OWNER/holdfast@main
         with:
           scenarios: hang-apiserver stop-balancer-on-vip-holder power-off-vip-holder
           arguments: --topology lab.yaml --limit "api outage 15s"
-          kubernetes: '' # the release in kubeadm's configuration
           artifact: holdfast-short
           gate: false

@@ -1,6 +1,3 @@
-# The roles write every file below this folder. It is empty on real hosts, and render.yml sets it.
-render_root: ''
-
 kubernetes_version: v1.34.3
 cluster_name: production
 pod_network: 10.244.0.0/16

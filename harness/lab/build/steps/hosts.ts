@@ -22,7 +22,7 @@ const KUBELET_ENVIRONMENT_FILE = 'AWS_EC2_METADATA_DISABLED=true\n';
 const LOAD_KEEPALIVED_LOG_RULE_COMMAND = 'systemctl restart rsyslog';
 /** With this link, users can run kubectl on a control-plane node, as kubeadm recommends. */
 const LINK_KUBECONFIG_COMMAND =
-  'mkdir -p /root/.kube && ln -sfn /etc/kubernetes/admin.conf /root/.kube/config';
+  'mkdir -p /root/.kube && { [ -e /root/.kube/config ] || ln -sfn /etc/kubernetes/admin.conf /root/.kube/config; }';
 
 export async function configureHosts(context: ClusterCreationContext): Promise<void> {
   await runOnEachHost(context, context.topology.hosts, (host, plan) => configureHost(context, host, plan));
@@ -36,6 +36,7 @@ export async function configureHost(
   const { signal } = context;
   const files = hostConfigFiles(context, plan, await findMainInterface(host, signal));
   const hasOwnNetwork = hasUserPodNetwork(context.topology);
+  const isUntouched = context.topology.provision !== undefined && !context.topology.provision.outcome;
   const stdin = [
     ...Object.entries(files).map(([path, content]) => writeFileScript(path, content)),
     ...Object.entries(centosFiles(context.topology)).map(
@@ -45,7 +46,7 @@ export async function configureHost(
     ...removeShortcutsCommands(context.topology, plan.name),
     ...(hasOwnNetwork ? [] : [`systemctl enable --now --quiet ${POD_ROUTES_UNIT_NAME}`]),
     ...(vipCandidateHosts(context.topology).includes(plan) ? [LOAD_KEEPALIVED_LOG_RULE_COMMAND] : []),
-    ...(plan.roles.includes('master') ? [LINK_KUBECONFIG_COMMAND] : []),
+    ...(plan.roles.includes('master') && !isUntouched ? [LINK_KUBECONFIG_COMMAND] : []),
     ...(plan.roles.join() === 'balancer' ? ['systemctl disable --now --quiet kubelet'] : []),
   ].join('\n');
   await host.run(['sh', '-eu', '-s'], { stdin, signal });
@@ -101,18 +102,26 @@ function hostConfigFiles(
   device: string,
 ): Readonly<Record<string, string>> {
   const canHoldVip = vipCandidateHosts(topology).includes(plan);
-  return {
-    '/etc/default/kubelet': KUBELET_ENVIRONMENT_FILE,
+  const { provision } = topology;
+  const ofPodNetwork = {
     ...(!hasUserPodNetwork(topology) && {
       '/etc/cni/net.d/10-holdfast.conflist': cniConfiguration(topology, plan),
       [`/etc/systemd/system/${POD_ROUTES_UNIT_NAME}`]: podRoutesUnit(topology, plan),
     }),
+  };
+  // The user's commands write the rest, unless they leave the cluster to holdfast.
+  if (provision && provision.outcome?.hasLeftCluster !== false) return ofPodNetwork;
+  const hasUsersKeepalived = userKeepalivedConfs(topology).length > 0;
+  return {
+    ...(!provision && { '/etc/default/kubelet': KUBELET_ENVIRONMENT_FILE }),
+    ...ofPodNetwork,
     ...(plan.roles.includes('etcd') &&
       !topology.hasEtcdPods && { '/etc/default/etcd': etcdEnvironmentFile(topology, plan) }),
     ...(endpointBalancerHosts(topology).includes(plan) && haproxyFiles(topology)),
     ...(canHoldVip &&
-      hasVrrp(topology) && {
-        ...(userKeepalivedConfs(topology).length === 0 && {
+      hasVrrp(topology) &&
+      !(provision && hasUsersKeepalived) && {
+        ...(!hasUsersKeepalived && {
           '/etc/keepalived/keepalived.conf': keepalivedConf(topology, plan, profile, device),
         }),
         '/etc/default/keepalived': KEEPALIVED_ENVIRONMENT_FILE,

@@ -31,8 +31,6 @@ export interface FileForHost extends UserFileContent {
 const KUBELET_CONFIG_PATH = '/var/lib/kubelet/config.yaml';
 export const KUBEADM_MANIFEST_PATTERN =
   /^\/etc\/kubernetes\/manifests\/(kube-apiserver|kube-controller-manager|kube-scheduler|etcd)\.yaml$/;
-const SYSCTL_FILE_PATTERN = /^\/(etc|usr\/lib|lib)\/sysctl\.(conf|d\/.+)$/;
-const SYSCTL_OUTSIDE_NETWORK_PATTERN = /^[ \t]*-?(?!net[./])\w.*$/gm;
 
 const LEFT_OUT_FILES: readonly (readonly [paths: RegExp, reason: string])[] = [
   [/^\/etc\/(hostname|resolv\.conf|nsswitch\.conf|fstab|machine-id)$/, 'the lab sets this itself'],
@@ -46,7 +44,8 @@ export function filesForHost(
   profile: KubernetesProfile,
 ): readonly FileForHost[] {
   const { userFiles, kubeVip } = topology;
-  if (!userFiles) return [];
+  // What the user's commands have left is in place already.
+  if (!userFiles || topology.provision) return [];
   const pods = userStaticPods(topology, plan.name);
   const vipPod = vipCandidateHosts(topology).includes(plan)
     ? userStaticPodOf(topology, plan.name, kubeVip ? 'kube-vip' : 'keepalived')
@@ -62,20 +61,12 @@ export function filesForHost(
     // The provider adds the names in this file to its own.
     if (path === '/etc/hosts') return { ...given, when: 'never' };
     if (given.link !== undefined) return given;
-    if (SYSCTL_FILE_PATTERN.test(path)) return withNetworkSysctlsOnly(given);
     if (path === KUBELET_CONFIG_PATH) return withLabKubeletSettings(given, profile);
     if (path === CONFIG_PATH_BY_PROGRAM.nginx && !userStaticPodOf(topology, plan.name, 'nginx'))
       return withStreamModule(given);
     const pod = pods.find((one) => one.path === path);
     return pod ? withoutPulls(given, pod) : given;
   });
-}
-
-function withNetworkSysctlsOnly(file: FileForHost): FileForHost {
-  const text = file.content.toString();
-  const kept = text.replaceAll(SYSCTL_OUTSIDE_NETWORK_PATTERN, '# $&');
-  const override = 'only its net.* settings, because the others would change the kernel of this machine';
-  return kept === text ? file : { ...file, content: Buffer.from(kept), override };
 }
 
 /** Most builds of nginx have the module built in, but Debian's must load it. The addition is on the first line, so that line numbers stay. */

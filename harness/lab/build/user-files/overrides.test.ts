@@ -79,9 +79,8 @@ nodeRegistration:
   expect(text + notes).not.toContain('of-production');
 });
 
-test("no file changes the machine's kernel, brings production's credentials, or needs a registry", () => {
+test("no file brings production's credentials, or needs a registry", () => {
   const topology = topologyWith({
-    'deploy/common/etc/sysctl.d/50.conf': 'net.ipv4.ip_forward = 1\n  kernel.panic=10\n-vm/swappiness = 0\n',
     'deploy/common/etc/kubernetes/admin.conf': 'secret',
     'deploy/common/etc/kubernetes/manifests/agent.yaml':
       'spec: { containers: [{ name: agent, image: "registry:5000/agent" }] }',
@@ -92,14 +91,9 @@ test("no file changes the machine's kernel, brings production's credentials, or 
     filesForHost(topology, firstMasterPlan(topology), profile).map((file) => [file.path, file]),
   );
   const textOf = (path: string): string | undefined => files.get(path)?.content.toString();
-  expect(
-    textOf('/etc/sysctl.d/50.conf')
-      ?.split('\n')
-      .filter((line) => /^[^#]/.test(line)),
-  ).toEqual(['net.ipv4.ip_forward = 1']);
   expect(files.get('/etc/kubernetes/admin.conf')?.when).toBe('never');
   expect(textOf('/etc/kubernetes/manifests/agent.yaml')).toContain('imagePullPolicy: IfNotPresent');
-  expect([...files.values()].filter(({ override }) => override !== undefined)).toHaveLength(3);
+  expect([...files.values()].filter(({ override }) => override !== undefined)).toHaveLength(2);
 });
 
 test('a missing controlPlaneEndpoint is not added silently', () => {

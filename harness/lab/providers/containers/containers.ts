@@ -3,7 +3,13 @@ import { createHash } from 'node:crypto';
 import type Docker from 'dockerode';
 import { DockerExecHost } from '../../../hosts/docker/docker-exec.ts';
 import type { Host, Power } from '../../../hosts/host.ts';
-import type { ImageTags, Testbed, Provider, ProvisionOptions } from '../../../hosts/provider.ts';
+import type {
+  ControlMachine,
+  ImageTags,
+  Testbed,
+  Provider,
+  ProvisionOptions,
+} from '../../../hosts/provider.ts';
 import { waitForSystemd } from '../../../hosts/systemd.ts';
 import { requireHostByName, removeIncompleteLab } from '../../../hosts/provider-helpers.ts';
 import { DetachedWatchdog, disarmAllWatchdogs } from '../../../hosts/watchdog/detached-watchdog.ts';
@@ -17,6 +23,8 @@ import { withMachineLock } from '../engine/engine-machine.ts';
 import { type MachineFacts, readMachineFacts } from '../engine/machine-facts.ts';
 import { isUnmetRequirement } from '../engine/requirement-status.ts';
 import { checkMachine, checkRunningEngine, throwIfAnyUnmet } from '../engine/requirements.ts';
+import { latestDescriptor, removeLabFolder, storeDescriptor } from '../lab-folder.ts';
+import { openControlMachine } from './control-machine.ts';
 import { BOOT_TIMEOUT_MS, ContainerPower } from './container-power.ts';
 import {
   type NamedAddress,
@@ -144,13 +152,25 @@ export class ContainersProvider implements Provider {
 
   async list(): Promise<readonly TestbedDescriptor[]> {
     const networks = await this.#docker.listNetworks({ filters: labelFilter() });
-    return networks.flatMap(({ Labels }) => descriptorFromLabels(Labels) ?? []);
+    return Promise.all(
+      networks.flatMap(({ Labels }) => descriptorFromLabels(Labels) ?? []).map(latestDescriptor),
+    );
+  }
+
+  openControlMachine({ descriptor }: Testbed): Promise<ControlMachine> {
+    if (this.#images === undefined) throw new Error('the provider was opened without images');
+    return openControlMachine(this.#docker, descriptor, this.#images.host);
+  }
+
+  async redescribe(descriptor: TestbedDescriptor): Promise<Testbed> {
+    await storeDescriptor(descriptor);
+    return this.#createTestbed(descriptor);
   }
 
   async destroy(runId?: string): Promise<readonly string[]> {
     // The watchdogs are disarmed first, so that none starts a container during the removal.
     await disarmAllWatchdogs(runId);
-    return removeLab(this.#docker, runId);
+    return removeLab(this.#docker, runId).finally(() => removeLabFolder(runId));
   }
 
   #hostSteps(

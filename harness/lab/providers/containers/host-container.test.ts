@@ -25,5 +25,5 @@ test('without a capability of the machine, a host gets the others that every eng
     CapDrop: ['AUDIT_WRITE'],
   });
   expect(host).not.toHaveProperty('Privileged');
-  expect(JSON.stringify(host)).not.toMatch(/PERFMON|ALL|SYS_RESOURCE|SYS_TIME/);
+  expect(JSON.stringify(host)).not.toMatch(/PERFMON|"ALL"|SYS_RESOURCE|SYS_TIME/);
 });

@@ -1,10 +1,12 @@
 // Builds the Docker options for containers that act as whole machines.
-import type { ContainerCreateOptions } from 'dockerode';
+import type { ContainerCreateOptions, MountSettings } from 'dockerode';
 import type { HostPlan, TestbedDescriptor } from '../../../domain/description.ts';
 import { gatewayOf } from '../../../domain/topology/addresses.ts';
 import { requireDescribedTopology } from '../../../domain/topology/topology.ts';
 import { type MachinePrivileges, privilegedHostConfig } from '../engine/capabilities.ts';
 import { containerName, networkName, runLabels } from './labels.ts';
+import { SHARED_FOLDER } from '../../../hosts/provider.ts';
+import { PRIVATE_KERNEL_SETTINGS_SCRIPT, withSystemCallFilter } from './kernel-shield.ts';
 import { MOUNT_VAR_SCRIPT, VOLUME_MOUNT_POINT } from './var-disk.ts';
 
 /** An image and the command that it runs as PID 1. */
@@ -24,23 +26,21 @@ export interface NamedAddress {
 const WRITE_NSSWITCH_COMMAND = `printf 'passwd: files\\ngroup: files\\nshadow: files\\nhosts: files\\n' > /etc/nsswitch.conf`;
 
 /**
- * kubelet writes these sysctls when it starts (pkg/kubelet/cm, setupKernelTunables). They apply to the whole machine, so each container
- * gets private copies instead.
+ * Installers replace /etc/hosts and its siblings, which Docker's mounts would refuse, and expect their edits to outlast a reboot. An
+ * installer that reboots a host waits for a new boot id.
  */
-export const KUBELET_SYSCTLS = [
-  'kernel/panic',
-  'kernel/panic_on_oops',
-  'kernel/keys/root_maxkeys',
-  'kernel/keys/root_maxbytes',
-  'vm/overcommit_memory',
-  'vm/panic_on_oom',
-];
-const PRIVATE_SYSCTLS_SCRIPT = `mkdir /run/kernel-settings
-for setting in ${KUBELET_SYSCTLS.join(' ')}; do
-  [ -e /proc/sys/$setting ] || continue
-  cat /proc/sys/$setting > /run/kernel-settings/\${setting##*/}
-  mount --bind /run/kernel-settings/\${setting##*/} /proc/sys/$setting
-done`;
+const OWN_NAME_FILES_SCRIPT = `for file in /etc/hosts /etc/hostname /etc/resolv.conf; do
+  given=$(cat $file)
+  umount $file
+  [ -e /etc/holdfast/has-booted ] || printf '%s\\n' "$given" > $file
+done
+mkdir -p /etc/holdfast
+if [ -e /etc/holdfast/is-provisioning ]; then
+  cat /proc/sys/kernel/random/uuid > /run/boot_id
+  mount --bind /run/boot_id /proc/sys/kernel/random/boot_id
+fi
+[ -e /etc/holdfast/has-booted ] || ${WRITE_NSSWITCH_COMMAND}
+touch /etc/holdfast/has-booted`;
 
 /** kubelet needs /dev/kmsg, fuse-overlayfs needs /dev/fuse, and some pod networks need /dev/net/tun. */
 const CREATE_DEVICES_SCRIPT = `mkdir -p /dev/net
@@ -62,20 +62,24 @@ export function hostContainerOptions(
   image: LabImage,
   machine: MachinePrivileges & { readonly memoryBytes: number },
 ): ContainerCreateOptions {
+  const privileges = privilegedHostConfig(machine);
+  const isProvisioned = lab.topology.provision !== undefined;
   const options = labContainerOptions(
     lab,
     plan,
     image,
     [
-      WRITE_NSSWITCH_COMMAND,
+      PRIVATE_KERNEL_SETTINGS_SCRIPT,
+      isProvisioned ? OWN_NAME_FILES_SCRIPT : WRITE_NSSWITCH_COMMAND,
       ...ownInterfaceScripts(plan),
       defaultRouteCommand(lab),
-      PRIVATE_SYSCTLS_SCRIPT,
       CREATE_DEVICES_SCRIPT,
       MOUNT_VAR_SCRIPT,
     ].join('\n'),
     {
-      ...privilegedHostConfig(machine),
+      ...privileges,
+      SecurityOpt: withSystemCallFilter(privileges.SecurityOpt as string[]),
+      Mounts: [...(privileges.Mounts ?? []), ...(isProvisioned ? [sharedFolderMount(lab.runId)] : [])],
       // Nodes of Kubernetes have no swap, and memory-pressure would only fill it. cgroup v2 forbids swap if both limits are equal.
       ...(machine.hasCgroupV2
         ? { Memory: machine.memoryBytes, MemorySwap: machine.memoryBytes }
@@ -89,16 +93,20 @@ export function hostContainerOptions(
 }
 
 /**
- * Moves the host's address to an interface with the name that the user's files use. That interface is a bridge with Docker's eth0 as its
- * port: if eth0 were renamed, Docker would not disconnect it at a power cut, and the dead host would keep answering.
+ * Moves the host's address to an interface with the name that the user's files use, on top of Docker's eth0. If eth0 were renamed, Docker
+ * would not disconnect it when the host ends. A bridge is the second choice, because it drops what kube-proxy forwards to another node.
  */
 function ownInterfaceScripts({ interface: name = 'eth0' }: HostPlan): readonly string[] {
   if (name === 'eth0') return [];
+  const bridge = `ip link add name ${name} address $mac type bridge mcast_snooping 0; ip link set dev eth0 master ${name}`;
   return [
     `address=$(ip -4 -oneline address show dev eth0 | awk '{ print $4 }')`,
-    `ip link add name ${name} address "$(cat /sys/class/net/eth0/address)" type bridge mcast_snooping 0`,
+    'mac=$(cat /sys/class/net/eth0/address)',
     'ip -4 address flush dev eth0',
-    `ip link set dev eth0 master ${name}`,
+    'ip link set dev eth0 arp off address "06${mac#??}"',
+    name.startsWith('br')
+      ? bridge
+      : `ip link add name ${name} link eth0 address $mac type macvlan mode bridge || { ${bridge}; }`,
     `ip address add "$address" broadcast + dev ${name}`,
     `ip link set dev ${name} up`,
   ];
@@ -123,6 +131,25 @@ export function observerContainerOptions(
     CapAdd: ['NET_ADMIN', 'NET_RAW'],
     // The observer gets ten times a host's CPU share, so that busy hosts do not delay its measurements.
     CpuShares: OBSERVER_CPU_SHARES,
+  });
+}
+
+/** All hosts and the control machine share this volume, as Vagrant's machines share /vagrant. */
+function sharedFolderMount(runId: string): MountSettings {
+  const options = { Labels: runLabels(runId) } as MountSettings['VolumeOptions'];
+  return { Type: 'volume', Source: networkName(runId), Target: SHARED_FOLDER, VolumeOptions: options };
+}
+
+/** Returns the container options for the control machine, on which the user's commands run without privileges. */
+export function controlContainerOptions(
+  lab: TestbedDescriptor,
+  address: NamedAddress,
+  reference: string,
+): ContainerCreateOptions {
+  const image = { reference, command: ['tini', '--', 'sleep', 'infinity'] };
+  return labContainerOptions(lab, address, image, ':', {
+    Mounts: [sharedFolderMount(lab.runId)],
+    CpuShares: HOST_CPU_SHARES,
   });
 }
 

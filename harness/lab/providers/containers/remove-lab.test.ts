@@ -13,6 +13,7 @@ test('one call also removes a container that the engine creates meanwhile for a 
         return Promise.resolve();
       },
     }),
+    listVolumes: () => Promise.resolve({ Volumes: null }),
     listNetworks: () => Promise.resolve([]),
     listImages: () => Promise.resolve([]),
   } as unknown as Docker;

@@ -42,6 +42,10 @@ export async function removeLab(docker: Docker, runId?: string): Promise<readonl
       ),
     );
   }
+  // Docker 20.10 answers with null if there is no volume.
+  const volumes = (await docker.listVolumes({ filters })).Volumes as readonly { Name: string }[] | null;
+  for (const { Name } of volumes ?? [])
+    await attempt(`volume ${Name}`, () => docker.getVolume(Name).remove());
   await withMachineLock(async () => {
     const networks = await docker.listNetworks({ filters });
     for (const { Id, Name } of networks)

@@ -1,6 +1,7 @@
 // Assembles all sections of a report: its opening, one section for each scenario, and the details of the run.
 import { countsTowardsVerdict } from '../../../judge/result.ts';
 import { isFullProbePace, describeProbePace } from '../../../domain/pace.ts';
+import { describeOwners } from '../../../domain/topology/owners.ts';
 import { memoize } from '../../../util/memoize.ts';
 import { pluralize, formatIsoToMinute } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
@@ -35,6 +36,7 @@ function computeReportSections(report: RunReport): ReportSections {
     summary: [...(only ? [timelineFigure(only)] : []), ...first.summary],
     about: [
       `Cluster ${run.topology}, ${versions.join(', ')}, ${formatIsoToMinute(run.startedAt)} UTC.`,
+      ...ownersLines(topology),
       ...(pace && !isFullProbePace(pace) ? [`Pace: ${describeProbePace(pace)}.`] : []),
       ...about,
     ],
@@ -51,7 +53,13 @@ function computeReportSections(report: RunReport): ReportSections {
   };
 }
 
-function runDetailsAppendix({ result }: RunReport, seed: string | undefined): SectionBlock {
+function ownersLines(topology: RunReport['topology']): readonly string[] {
+  // A lab whose commands have failed has no design to describe.
+  const owners = topology.provision && !topology.provision.outcome ? undefined : describeOwners(topology);
+  return owners === undefined ? [] : [`Configuration: ${owners}.`];
+}
+
+function runDetailsAppendix({ result, topology }: RunReport, seed: string | undefined): SectionBlock {
   const { run } = result;
   const merged = run.shards?.filter((shard) => shard.run !== undefined).length;
   return appendixSection(
@@ -65,6 +73,7 @@ function runDetailsAppendix({ result }: RunReport, seed: string | undefined): Se
       ['holdfast', run.holdfast],
       ['Pace', result.pace && describeProbePace(result.pace)],
       ['Provider', run.provider],
+      ['Stand-ins', ...(topology.provision?.outcome?.standIns ?? [])],
       ['Kubernetes release', run.profileReason],
     ),
   );

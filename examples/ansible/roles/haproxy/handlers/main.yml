@@ -2,4 +2,3 @@
   ansible.builtin.systemd:
     name: haproxy
     state: reloaded
-  when: not render_root

@@ -2,4 +2,3 @@
   ansible.builtin.systemd:
     name: keepalived
     state: reloaded
-  when: not render_root

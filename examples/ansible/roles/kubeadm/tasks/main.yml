@@ -1,13 +1,29 @@
-- name: Create the folder for kubeadm's configuration
-  ansible.builtin.file:
-    path: '{{ render_root }}/etc/kubeadm'
-    state: directory
-    mode: '0755'
+- name: Create the cluster
   when: inventory_hostname == groups.control_plane | first
+  block:
+    - name: Write the configuration for kubeadm init
+      ansible.builtin.template:
+        src: kubeadm.yaml.j2
+        dest: /etc/kubernetes/kubeadm.yaml
+        mode: '0644'
 
-- name: Write the configuration for kubeadm init
-  ansible.builtin.template:
-    src: kubeadm.yaml.j2
-    dest: '{{ render_root }}/etc/kubeadm/kubeadm.yaml'
-    mode: '0644'
-  when: inventory_hostname == groups.control_plane | first
+    - name: Initialise the first node
+      ansible.builtin.command:
+        cmd: kubeadm init --config /etc/kubernetes/kubeadm.yaml
+        creates: /etc/kubernetes/admin.conf
+
+    - name: Get what the other nodes need to join
+      ansible.builtin.shell: |
+        kubeadm token create --ttl 15m --print-join-command
+        kubeadm init phase upload-certs --upload-certs --config /etc/kubernetes/kubeadm.yaml | tail -n 1
+      register: join
+      changed_when: false
+      no_log: true
+
+- name: Join the other nodes, one at a time
+  vars:
+    lines: '{{ hostvars[groups.control_plane | first].join.stdout_lines }}'
+  ansible.builtin.command:
+    cmd: "{{ lines[0] }} {{ '--control-plane --certificate-key ' ~ lines[1] if 'control_plane' in group_names else '' }}"
+    creates: /etc/kubernetes/kubelet.conf
+  throttle: 1

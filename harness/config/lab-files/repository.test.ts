@@ -1,0 +1,89 @@
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { describeOwners } from '../../domain/topology/owners.ts';
+import { loadTopology } from '../read-topology.ts';
+import { filesOfProvision } from './repository.ts';
+
+const HOSTS = `vip: 10.10.50.10
+hosts:
+  - { name: CP-1, address: 10.10.50.11, roles: [master, etcd] }
+  - { name: cp-2, address: 10.10.50.12, roles: [master, etcd] }
+`;
+
+function repository(files: Readonly<Record<string, string>>) {
+  const folder = mkdtempSync(join(tmpdir(), 'holdfast-repository-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const write = (name: string, text: string): void => {
+    mkdirSync(dirname(join(folder, name)), { recursive: true });
+    writeFileSync(join(folder, name), text);
+  };
+  for (const [name, text] of Object.entries(files)) write(name, text);
+  return { folder, write, load: () => loadTopology(join(folder, 'lab.yaml'), 'lab').topology };
+}
+
+test('reading a topology runs none of its commands, and selects their hosts', () => {
+  const { folder, load } = repository({
+    'lab.yaml': `${HOSTS}provision: [touch ran, { hosts: 'cp-2, CP-1', run: a.sh, with: [TOKEN] }]`,
+  });
+  expect(load().provision?.commands).toEqual([
+    { run: 'touch ran', variables: [], paths: [] },
+    { run: 'a.sh', hosts: ['cp-2', 'cp-1'], variables: ['TOKEN'], paths: [] },
+  ]);
+  expect(existsSync(join(folder, 'ran'))).toBe(false);
+});
+
+test('the copy has no file that Git ignores, unless a command names it', () => {
+  const { folder, load } = repository({
+    'lab.yaml': `${HOSTS}provision: [{ run: a.sh, with: [roles/galaxy] }]`,
+    '.gitignore': '.vault_pass\nroles/galaxy\n',
+    '.vault_pass': 'secret',
+    'roles/galaxy/main.yml': '',
+    'reports/latest/result.json': '',
+  });
+  execFileSync('git', ['init', '--quiet', folder]);
+  const { provision } = load();
+  expect(provision && filesOfProvision(provision).map(({ name }) => name)).toEqual([
+    '.gitignore',
+    'lab.yaml',
+    'roles/galaxy/main.yml',
+  ]);
+});
+
+test('any edit but a new report or an accepted finding makes another lab', () => {
+  const { write, load } = repository({ 'lab.yaml': `${HOSTS}provision: [a.sh]`, 'roles/a.j2': 'one' });
+  const before = load().provision?.digest;
+  write('reports/1/result.json', '{}');
+  write('holdfast.yaml', 'accept: []');
+  expect(load().provision?.digest).toBe(before);
+  write('roles/a.j2', 'two');
+  expect(load().provision?.digest).not.toBe(before);
+});
+
+test.each([
+  ['', /lab\.yaml is empty/],
+  [`${HOSTS}provision: []`, /lab\.yaml:5.*at least one command/],
+  [`${HOSTS}provision: [{ hosts: master, run: a }]`, /provision\[0\]\.hosts.*did you mean masters/],
+  [
+    `${HOSTS}provision: [{ run: a, with: [missing.key] }]`,
+    /provision\[0\]\.with.*found no file missing\.key/,
+  ],
+  [`${HOSTS}provision: [a]\nimage: Missing.Dockerfile`, /image.*does not exist/],
+  [`${HOSTS}provision: [a]\nfiles: { all: root }`, /found files beside provision/],
+  [
+    `${HOSTS}files: { all: root }\nsupply: []`,
+    /your files have no keepalived\.conf or kube-vip on cp-1, cp-2/,
+  ],
+])('bad input: %j', (text, message) => {
+  const { load } = repository({ 'lab.yaml': text, 'root/etc/motd': '' });
+  expect(load).toThrow(
+    expect.objectContaining({ exitCode: 3, message: expect.stringMatching(message) as string }),
+  );
+});
+
+test("with files, holdfast's defaults stay, and are named", () => {
+  const { load } = repository({ 'lab.yaml': `${HOSTS}files: { all: root }`, 'root/etc/motd': '' });
+  expect(describeOwners(load())).toBe("keepalived: holdfast's; kubeadm: holdfast's; pod network: holdfast's");
+});

@@ -1,0 +1,142 @@
+// Runs one of the user's commands inside the lab: on the control machine, or as root on hosts.
+import { appendFileSync, mkdirSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
+import type { ProvisionCommand } from '../../domain/topology/provision.ts';
+import { type Host, shellQuote } from '../../hosts/host.ts';
+import { UsageError } from '../../util/errors.ts';
+import { createSecretMasker } from '../../util/secrets.ts';
+import { REPOSITORY_FOLDER } from './prepare.ts';
+
+export interface CommandOptions {
+  /** Such as "provision[0] (ansible-playbook)". */
+  readonly name: string;
+  /** The file on this machine that gets all output. */
+  readonly log: string;
+  readonly onLine: (line: string) => void;
+  /** Returns the addresses that the lab could not answer. */
+  readonly refused: () => readonly string[];
+  readonly signal: AbortSignal;
+}
+
+const LAST_LINES = 15;
+const MAX_LINE_LENGTH = 600;
+const RED_HAT_PATTERN =
+  /\b(yum|dnf|rpm|setenforce|firewall-cmd|firewalld|selinux)\b|\/etc\/(yum\.repos\.d|sysconfig)/i;
+const MANUAL = 'docs/provision.md';
+
+/** The arguments are left out, because they may be secret. */
+export function nameOfCommand({ run }: ProvisionCommand, index: number): string {
+  return `provision[${index}] (${
+    run
+      .trim()
+      .split(/\s+/)
+      .find((word) => !word.includes('=')) ?? ''
+  })`;
+}
+
+/** @throws UsageError if a variable that a command names is not set */
+export function requireVariables(commands: readonly ProvisionCommand[]): void {
+  for (const [index, command] of commands.entries()) {
+    const missing = command.variables.filter((name) => process.env[name] === undefined);
+    if (missing.length === 0) continue;
+    throw new UsageError(`${nameOfCommand(command, index)} needs ${missing.join(', ')}, which is not set`, {
+      hint: 'set the variable, or remove it from the key with',
+    });
+  }
+}
+
+/** The script comes through standard input, so that the values of variables are in no command line. As in Vagrant, a script needs no executable bit. */
+function scriptOf({ run, variables }: ProvisionCommand): string {
+  const first = shellQuote([run.trim().split(/\s+/)[0] ?? '']);
+  return [
+    'export HOME=/root USER=root LOGNAME=root LANG=C.UTF-8 DEBIAN_FRONTEND=noninteractive',
+    'export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:.',
+    ...variables.map((name) => `export ${name}=${shellQuote([process.env[name] ?? ''])}`),
+    `cd ${REPOSITORY_FOLDER}`,
+    `[ ! -f ${first} ] || chmod +x ${first}`,
+    // A daemon that the command starts must not keep its output open, so the output goes through a file.
+    'log=$(mktemp)',
+    `bash -e -c ${shellQuote([run])} < /dev/null >> "$log" 2>&1 &`,
+    'tail --follow --lines +1 --sleep-interval 0.1 --pid $! "$log"; rm "$log"; wait $!; exit',
+    '',
+  ].join('\n');
+}
+
+/** @throws UsageError with the command's last lines if it fails */
+export async function runCommand(
+  command: ProvisionCommand,
+  host: Host,
+  options: CommandOptions,
+): Promise<void> {
+  const { name, log, onLine, signal } = options;
+  const values = command.variables.flatMap((one) => (process.env[one] ?? '').split('\n')).filter(Boolean);
+  const mask = createSecretMasker();
+  const place = command.hosts ? ` on ${host.name}` : '';
+  mkdirSync(dirname(log), { recursive: true });
+  appendFileSync(log, `== ${name}${place}\n`, { mode: 0o600 });
+  const stream = await host.stream(['bash', '-s'], { signal });
+  stream.write(scriptOf(command));
+  const last: string[] = [];
+  for await (const raw of stream.lines) {
+    const line = mask(
+      values.reduce((text, value) => text.replaceAll(value, '***'), stripVTControlCharacters(raw)),
+    );
+    appendFileSync(log, `${line}\n`);
+    if (line.trim() === '') continue;
+    last.push(line);
+    if (last.length > 20 * LAST_LINES) last.shift();
+    onLine(line.slice(0, MAX_LINE_LENGTH));
+  }
+  const { exitCode } = await stream.done;
+  signal.throwIfAborted();
+  // Without an exit code, the command has rebooted its own host.
+  if (
+    exitCode === 0 ||
+    (command.hosts && /^\s*(sudo +)?(reboot|systemctl reboot|shutdown -r)/m.test(command.run))
+  )
+    return;
+  throw commandError(
+    `${name}${place} ${exitCode === undefined ? 'lost its host' : `failed with exit code ${exitCode}`}`,
+    last,
+    options,
+  );
+}
+
+export function commandError(
+  what: string,
+  lines: readonly string[],
+  { log, refused }: Pick<CommandOptions, 'log' | 'refused'>,
+): UsageError {
+  // Ansible goes on with the other hosts and ends with a summary, so the reason is in its last line that begins with "fatal".
+  const fatal = lines.findLastIndex(
+    (line, index) => /^(fatal|failed): /.test(line) && !/ignoring/.test(lines[index + 1] ?? ''),
+  );
+  const task = lines.slice(0, Math.max(fatal, 0)).findLast((line) => /^(TASK|RUNNING HANDLER) \[/.test(line));
+  const quoted =
+    task === undefined
+      ? lines.slice(-LAST_LINES)
+      : [task.replace(/ \*+$/, ''), ...lines.slice(fatal, fatal + LAST_LINES)];
+  const shown = quoted.map((line) =>
+    line.length > MAX_LINE_LENGTH
+      ? `${line.slice(0, MAX_LINE_LENGTH / 2)} … ${line.slice(-MAX_LINE_LENGTH / 2)}`
+      : line,
+  );
+  const addresses = refused().slice(-3);
+  const hints = [
+    ...(RED_HAT_PATTERN.test(quoted.join('\n'))
+      ? [
+          'the hosts of a lab run Debian 12, and this step is for the family of RHEL: run only the plays that configure, give their result with the key files, or run the installer on your own machines and use holdfast attach',
+        ]
+      : []),
+    ...(addresses.length > 0
+      ? [
+          `the lab has no route to ${addresses.join(', ')}: add such a download with the key image, or a name of yours with the key names`,
+        ]
+      : []),
+    `the whole output is in ${log}; ${MANUAL} says what the commands can use`,
+  ];
+  return new UsageError(`${what}:\n${shown.map((line) => `  ${line}`).join('\n')}`, {
+    hint: hints.join('\n→ '),
+  });
+}

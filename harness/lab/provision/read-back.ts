@@ -1,0 +1,127 @@
+// Reads what the user's commands have left on the hosts, and derives the plan of the lab from it, as from the key `files`.
+import { mkdir, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { describeUserFile } from '../../config/lab-files/folders.ts';
+import { withSettingsOfUserFiles } from '../../config/lab-files/plan.ts';
+import { hostsWithRole } from '../../domain/description.ts';
+import { KUBEADM_ADMIN_KUBECONFIG } from '../../domain/distributions.ts';
+import type { Topology } from '../../domain/topology/topology.ts';
+import { hasUserPodNetwork, type UserFile, type UserFiles } from '../../domain/topology/user-files.ts';
+import type { Host } from '../../hosts/host.ts';
+import { UsageError } from '../../util/errors.ts';
+import type { LabStepContext } from '../build/context.ts';
+import { makeLabFolder } from '../providers/lab-folder.ts';
+
+/**
+ * Prints the path, the mode and the content in base64 of each text file that configures the VIP or the balancer. Files that a package has
+ * brought and nobody has changed are left out, and so is an nginx that is no balancer.
+ */
+const PRINT_FILES_SCRIPT = `set +e; exec 2> /dev/null
+units=$(ls -d /etc/systemd/system/keepalived.service* /etc/systemd/system/haproxy.service* /etc/systemd/system/nginx.service*)
+{
+  find -L /etc/keepalived /etc/kubernetes/manifests /etc/haproxy /usr/local/etc/haproxy /usr/local/etc/keepalived $units -type f
+  ! grep -rqsE '^[^#]*\\bstream\\b *\\{?' /etc/nginx/nginx.conf /etc/nginx/*.d || find -L /etc/nginx -type f -name '*.conf'
+  grep -rhE '^[^#!]*(script|notify)' /etc/keepalived | grep -oE '/[A-Za-z0-9_./-]+'
+  grep -hoE 'path: *.?/[A-Za-z0-9_./-]+\\.(cfg|conf|sh)' /etc/kubernetes/manifests/* | grep -o '/.*'
+} | grep -vE '/errors/|/modules-enabled/|[~]$|\\.(bak|orig|sample|old|backup)$|/(kube-(apiserver|controller-manager|scheduler)|etcd)\\.yaml$|^/etc/kubernetes/[a-z-]*\\.conf$' |
+sort -u | while read -r path; do
+  [ -f "$path" ] && grep -qI . "$path" && [ "$(stat -L -c %s "$path")" -lt 1000000 ] || continue
+  ! grep -qF " $path $(md5sum < "$path" | cut -c 1-32)" /var/lib/dpkg/status || continue
+  printf '%s %s %s\\n' "$(stat -L -c %a "$path")" "$(base64 -w 0 "$path")" "$path"
+done
+true`;
+
+/** The request goes to the host's own apiserver, because the endpoint may be what is broken. */
+const PRINT_KUBEADM_SCRIPT = `manifest=/etc/kubernetes/manifests/kube-apiserver.yaml
+[ -e $manifest ] && [ -e ${KUBEADM_ADMIN_KUBECONFIG} ] || exit 0
+port=$(sed -n 's/.*--secure-port=\\([0-9]*\\).*/\\1/p' $manifest)
+for second in $(seq 60); do
+  text=$(kubectl --kubeconfig ${KUBEADM_ADMIN_KUBECONFIG} --server "https://$1:$port" --tls-server-name kubernetes --request-timeout 5s \\
+    --namespace kube-system get configmap kubeadm-config --output 'jsonpath={.data.ClusterConfiguration}' 2>&1) && break
+  [ $second != 60 ] || { echo "$text" >&2; exit 1; }
+  sleep 1
+done
+printf '%s\\n---\\n%s\\nkind: InitConfiguration\\nlocalAPIEndpoint: { bindPort: %s }\\n' "$text" "$(echo "$text" | grep ^apiVersion:)" "$port"`;
+
+const KUBEADM_FILE_NAME = 'kubeadm-config.yaml';
+
+/** @throws UsageError if the files do not fit the topology, or if the commands have left a cluster that does not answer */
+export async function readBack(context: LabStepContext, standIns: readonly string[]): Promise<Topology> {
+  const { lab, topology } = context;
+  const folder = await makeLabFolder(lab.descriptor.runId);
+  const store = async (name: string, content: string | Buffer, mode = 0o644): Promise<UserFile> => {
+    const path = join(folder, name);
+    await mkdir(dirname(path), { recursive: true });
+    await writeFile(path, content, { mode });
+    return describeUserFile(path, folder);
+  };
+  const ofHosts = lab.hosts.map(async (host) => {
+    const files = (await readFiles(host, context.signal)).map(
+      async ({ path, content, mode }) => [path, await store(join(host.name, path), content, mode)] as const,
+    );
+    return [host.name, Object.fromEntries(await Promise.all(files))] as const;
+  });
+  const [hosts, documents] = await Promise.all([Promise.all(ofHosts), readKubeadmDocuments(context)]);
+  const { provision, userFiles: named } = topology;
+  if (!provision || !named) throw new Error('the topology has no key provision');
+  // The files that the topology names stay in the repository.
+  const moved = (files: readonly UserFile[]): UserFile[] =>
+    files.map(({ source }) => describeUserFile(join(named.folder, source), folder));
+  const userFiles: UserFiles = {
+    folder,
+    hosts: Object.fromEntries(hosts),
+    kubeadm: documents === undefined ? moved(named.kubeadm) : [await store(KUBEADM_FILE_NAME, documents)],
+    ...(named.podNetwork && { podNetwork: moved(named.podNetwork) }),
+  };
+  const outcome = { hasLeftCluster: documents !== undefined, standIns };
+  const derived = withSettingsOfUserFiles({ ...topology, userFiles, provision: { ...provision, outcome } });
+  requireInterfacesExist(topology, derived);
+  // holdfast's pod network has been in place since before the commands, whichever addresses they chose for theirs.
+  return hasUserPodNetwork(derived) ? derived : { ...derived, podNetwork: topology.podNetwork };
+}
+
+async function readFiles(
+  host: Host,
+  signal: AbortSignal,
+): Promise<readonly { path: string; content: Buffer; mode: number }[]> {
+  const { stdout } = await host.run(['sh', '-c', PRINT_FILES_SCRIPT], { signal });
+  return [...stdout.matchAll(/^(\d+) (\S+) (\/.*)$/gm)]
+    .map(([, mode = '', content = '', path = '']) => ({
+      path,
+      content: Buffer.from(content, 'base64'),
+      mode: 0o600 | (Number.parseInt(mode, 8) & 0o100),
+    }))
+    .filter(({ path }) => !path.split('/').includes('..'));
+}
+
+/** Returns undefined if the commands have left no cluster. */
+async function readKubeadmDocuments({ lab, topology, signal }: LabStepContext): Promise<string | undefined> {
+  for (const { name, address } of hostsWithRole(topology, 'master')) {
+    const options = { signal, timeoutMs: 400_000, acceptExitCodes: [0, 1] };
+    const { exitCode, stdout, stderr } = await lab
+      .host(name)
+      .run(['sh', '-c', PRINT_KUBEADM_SCRIPT, 'sh', address], options);
+    if (exitCode !== 0)
+      throw new UsageError(
+        `your commands left a control plane on ${name} that does not answer: ${stderr.trim()}`,
+        {
+          hint: 'look for a failed kubeadm in their output; a script without set -e goes on after it',
+        },
+      );
+    if (stdout !== '') return stdout;
+  }
+  return undefined;
+}
+
+function requireInterfacesExist(before: Topology, after: Topology): void {
+  for (const [index, { name, interface: wanted = 'eth0' }] of after.hosts.entries()) {
+    const present = before.hosts[index]?.interface ?? 'eth0';
+    if (wanted === present) continue;
+    throw new UsageError(
+      `your commands put the VIP of ${name} on the interface ${wanted}, but its address is on ${present}`,
+      {
+        hint: `add interface: ${wanted} to the topology`,
+      },
+    );
+  }
+}
