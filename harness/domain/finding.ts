@@ -64,7 +64,7 @@ export function mergeAndSortFindings<AnyFinding extends LintFinding>(
 ): AnyFinding[] {
   const merged = new Map<string, AnyFinding>();
   for (const finding of findings) {
-    const key = `${finding.id} ${finding.what} ${finding.remedy}`;
+    const key = `${finding.id} ${finding.what} ${finding.remedy} ${finding.refuted ?? ''}`;
     const known = merged.get(key);
     const same = known ? [known, finding] : [];
     const files = [...new Set(same.flatMap((one) => one.files ?? []))];

@@ -4,7 +4,7 @@ import { recorded } from '../../../test/fixtures/runs/recorded/read.ts';
 import type { LintFinding } from '../../domain/finding.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import type { HealthCheckState } from '../../record/health-checks.ts';
-import { judgeScenario } from '../results/judge.ts';
+import { judgeRun, judgeScenario } from '../results/judge.ts';
 import { injectedFaults } from '../scenario-view.ts';
 import { judgeUserFiles } from '../user-files/user-files.ts';
 import { healthCheckHistories } from './health-checks.ts';
@@ -119,7 +119,7 @@ test.each<[string, string, Change[], string]>([
   expect(severityOf(withCheck(journal, ...changes), id)).toBe(expected);
 });
 
-test('a check contradicts no finding about another host or another script', () => {
+test('a check contradicts no finding about another script, even under the same name', () => {
   const record = withCheck(STOPPED, ...NOTICES);
   expect(severityOf(record, 'check-refused', { script: 'alive' })).toBe('note');
   expect(severityOf(record, 'check-refused', { script: 'second' })).toBe('weakness');
@@ -145,4 +145,18 @@ test('a check that keeps failing after the VIP has left does not run only on the
   const atMs = (injectedFaults(record)[0]?.injected.toMs ?? 0) + 4_000;
   const moved = { type: 'vip.address', atMs, host: 'm1', present: false, source: 'event' } as const;
   expect(severityOf({ ...record, events: [...record.events, moved] }, 'check-only-on-holder')).toBe('note');
+});
+
+test("the holder's check contradicts a finding on every host with that script", () => {
+  // The script looks for HAProxy's port in /proc/net/tcp, which lint does not understand.
+  const run = recorded('v1.34.3-check-notices-balancer');
+  const findings = judgeRun(run).userFiles?.findings.filter(({ id }) => id === 'check-ignores-balancer');
+  expect(findings).toMatchObject([
+    {
+      severity: 'note',
+      where: expect.stringMatching(/ctl-1.*ctl-2.*ctl-3/) as unknown,
+      refuted:
+        'in stop-balancer-on-vip-holder, vrrp_script alive on ctl-1 failed while its load balancer was down',
+    },
+  ]);
 });

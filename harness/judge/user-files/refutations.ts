@@ -3,7 +3,13 @@ import { lostBalancerOn } from '../../model/control-plane.ts';
 import { damageFromFaults } from '../../model/damage.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import type { HealthCheckHistory } from '../../record/health-checks.ts';
-import { baselineEndMs, injectedFaults, probeSeriesOf, vrrpInstancesAt } from '../scenario-view.ts';
+import {
+  baselineEndMs,
+  injectedFaults,
+  latestVrrpInstances,
+  probeSeriesOf,
+  vrrpInstancesAt,
+} from '../scenario-view.ts';
 import { healthCheckHistories, statesDuring } from '../timelines/health-checks.ts';
 import type { Span } from '../timelines/span.ts';
 import { vipHoldersAt } from '../timelines/vip-view.ts';
@@ -26,10 +32,25 @@ export function findRefutations(record: ScenarioRecord): Refutation[] {
         [ALWAYS_FAILING_RULES, 'succeeded before the fault'],
         ...noticedFaults(record, history),
       ];
+      const hosts = hostsWithSameScript(record, history);
       return found.flatMap(([rules, what]) =>
-        rules.map((id) => ({ id, host, script, proof: `vrrp_script ${script} on ${host} ${what}` })),
+        rules.map((id) => ({ id, hosts, script, proof: `vrrp_script ${script} on ${host} ${what}` })),
       );
     });
+}
+
+/** A scenario tests the check of one host. That counts for the others if their scripts differ only in their own name and address. */
+function hostsWithSameScript(record: ScenarioRecord, { host, name }: HealthCheckHistory): string[] {
+  const texts = latestVrrpInstances(record.events).flatMap((instance) =>
+    instance.trackScripts
+      .filter((script) => script.name === name)
+      .map(({ command, content = '' }) => ({
+        host: instance.host,
+        text: `${command}\n${content}`.replaceAll(instance.address, '').replaceAll(instance.host, ''),
+      })),
+  );
+  const own = texts.find((one) => one.host === host)?.text;
+  return texts.filter(({ text }) => text === own).map((one) => one.host);
 }
 
 /** A check that fails during several faults may have noticed any of them, so only single faults count. */

@@ -29,7 +29,7 @@ const findingSchema = z
 export const refutationSchema = z
   .object({
     id: z.string().describe('id of the rule'),
-    host: z.string(),
+    hosts: textsSchema.describe('the hosts that have the measured script'),
     script: z.string().describe('name of the vrrp_script'),
     proof: z.string().describe('what keepalived has logged'),
   })

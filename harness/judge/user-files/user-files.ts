@@ -81,15 +81,15 @@ export function judgeUserFiles(
   };
 }
 
-/** Turns a finding into a note if keepalived has contradicted it on one of the hosts that the finding is about. */
+/** Turns a finding into a note if keepalived has contradicted it with the same script. */
 function withRefutation(finding: LintFinding, scenarios: readonly ScenarioResult[]): LintFinding {
   const [refuted] = scenarios.flatMap(({ name, refutations = [] }) =>
     refutations
       .filter(
-        ({ id, host, script }) =>
+        ({ id, hosts, script }) =>
           id === finding.id &&
           script === (finding.script ?? script) &&
-          locationsOf(finding).some((place) => place.split(':')[0] === host),
+          locationsOf(finding).every((place) => hosts.includes(place.split(':')[0] ?? '')),
       )
       .map(({ proof }) => `in ${name}, ${proof}`),
   );
