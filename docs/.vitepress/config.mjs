@@ -46,6 +46,7 @@ export default {
           faults: 'Inject a fault',
           provision: 'Run your installer in a lab',
           'your-files': 'Test your own files',
+          init: 'Start from your repository',
           copy: 'Copy a cluster into a lab',
           settings: 'Set limits and add probes',
           maintenance: 'Maintenance',

@@ -50,7 +50,7 @@ const CLI_COMMANDS: Readonly<Record<string, LazyCommand>> = {
     load: () => import('./commands/lint.ts'),
   },
   init: {
-    summary: 'create example scenarios, or a lab that copies a cluster',
+    summary: 'create a lab for your repository or cluster, or example scenarios',
     load: () => import('./commands/init.ts'),
   },
   predict: {

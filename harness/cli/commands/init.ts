@@ -1,9 +1,14 @@
-// holdfast init: creates example scenarios and an example holdfast.yaml, or the files of a lab that copies an attached cluster.
+// holdfast init: proposes lab.yaml for a repository, or creates example scenarios, or the files of a lab that copies an attached cluster.
 import { constants, existsSync } from 'node:fs';
-import { copyFile, mkdir, readdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { copyFile, mkdir, readdir, writeFile } from 'node:fs/promises';
+import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Command } from 'commander';
+import { proposeLab } from '../../advise/proposal/propose.ts';
+import { type Proposal, renderProposal } from '../../advise/proposal/render.ts';
+import { FILL_IN } from '../../config/open-values.ts';
+import { parseTopology } from '../../config/read-topology.ts';
+import { readSourceTree } from '../../config/repository/source-tree.ts';
 import { pasteableCommand } from '../../hosts/host.ts';
 import { SETTINGS_FILE, findSettingsFile } from '../../run/options/settings-file.ts';
 import { UsageError } from '../../util/errors.ts';
@@ -12,25 +17,90 @@ import { createNotePrinter } from '../terminal/outputs.ts';
 
 const EXAMPLES_FOLDER = fileURLToPath(new URL('../../../fixtures/init/', import.meta.url));
 
+const LAB_FILE = 'lab.yaml';
+
 const INIT_HELP = `
+In a repository that installs a cluster with Ansible or Vagrant, holdfast proposes lab.yaml from the inventory or the Vagrantfile. It runs
+none of your files, and writes ${FILL_IN} where it cannot tell (see docs/init.md). Elsewhere, or with a folder, it creates example scenarios.
+
 With --from, holdfast writes lab.yaml, kubeadm.yaml and the files of keepalived, kube-vip, HAProxy and nginx for a lab that copies an
 attached kubeadm cluster, with at most two workers. It only reads the cluster, replaces passwords and tokens by placeholders, and lists
 the lines to review and what it left out or changed (see docs/copy.md). Read the files before you commit them.
 
 Examples:
   holdfast init
+  holdfast init --inventory inventories/staging
+  holdfast init chaos
   holdfast run chaos/*.scenario.yaml --dry-run
   holdfast init --from prod
   holdfast run --topology lab/lab.yaml`;
 
+interface InitFlags {
+  readonly from?: string;
+  readonly inventory?: string;
+}
+
 export function defineCommand(command: Command): void {
   command
-    .argument('[folder]', 'where to create the files (default: chaos, or lab with --from)')
+    .argument(
+      '[folder]',
+      'where to create the examples (default: chaos), or the copy with --from (default: lab)',
+    )
+    .option(
+      '--inventory <path>',
+      'Ansible inventory or Vagrantfile for lab.yaml, if the repository has several',
+    )
     .option('--from <cluster>', 'attached cluster to copy into the files of a lab')
     .addHelpText('after', INIT_HELP)
-    .action((folder: string | undefined, { from }: { readonly from?: string }) =>
-      from === undefined ? createExamples(folder ?? 'chaos') : createCopy(from, folder ?? 'lab'),
+    .action(initAction);
+}
+
+async function initAction(folder: string | undefined, { from, inventory }: InitFlags): Promise<void> {
+  if (inventory !== undefined && (from ?? folder) !== undefined)
+    throw new UsageError(
+      `--inventory cannot be combined with ${from === undefined ? 'a folder' : '--from'}`,
+      {
+        hint: `run holdfast init --inventory <path> in the folder that is to have ${LAB_FILE}`,
+      },
     );
+  if (from !== undefined) return createCopy(from, folder ?? 'lab');
+  const named = inventory === undefined ? undefined : relative('.', inventory) || '.';
+  const proposal = folder === undefined ? proposeLab(readSourceTree('.'), named) : undefined;
+  return proposal ? createLab(proposal) : createExamples(folder ?? 'chaos');
+}
+
+async function createLab(proposal: Proposal): Promise<void> {
+  const text = renderProposal(proposal);
+  await writeFile(LAB_FILE, text, { flag: 'wx' }).catch((cause: unknown) => {
+    throw (cause as NodeJS.ErrnoException).code === 'EEXIST'
+      ? new UsageError(`${LAB_FILE} already exists`, {
+          hint: 'rename it to get a new proposal; holdfast init chaos creates example scenarios',
+        })
+      : new UsageError(`cannot write ${LAB_FILE}`, { cause });
+  });
+  const open = text
+    .split('\n')
+    .flatMap((line, index) => (line.includes(FILL_IN) ? `  ${LAB_FILE}:${index + 1}: ${line.trim()}` : []));
+  const { source, hosts, commands, notes } = proposal;
+  const lines = [
+    `created ${LAB_FILE}${source === undefined ? '' : ` from ${source}`}, with ${pluralize(hosts.length, 'host')} and ${pluralize(commands.length, 'command')}`,
+    ...notes,
+    ...(open.length > 0
+      ? [`Replace ${FILL_IN} in ${pluralize(open.length, 'line')}:`, ...open]
+      : problemsOfLab(text)),
+    `→ ${pasteableCommand(['holdfast', 'run', '--topology', LAB_FILE, '--dry-run'])}`,
+  ];
+  process.stdout.write(`${lines.join('\n')}\n`);
+}
+
+function problemsOfLab(text: string): readonly string[] {
+  try {
+    parseTopology(text, LAB_FILE, 'lab');
+    return [];
+  } catch (thrown) {
+    if (!(thrown instanceof UsageError)) throw thrown;
+    return ['Edit the file before you run it:', thrown.message];
+  }
 }
 
 async function createExamples(folder: string): Promise<void> {

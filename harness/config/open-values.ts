@@ -1,0 +1,19 @@
+// The marker for the values that `holdfast init` could not determine.
+import type { TopologyProblem } from '../domain/topology/rules.ts';
+
+export const FILL_IN = 'FILL_IN';
+
+/** Returns a problem for each marker, because the schema alone would accept one as a command or as the name of an interface. */
+export function findOpenValues(
+  value: unknown,
+  path: TopologyProblem['path'] = [],
+): readonly TopologyProblem[] {
+  if (typeof value === 'string')
+    return /\bFILL_IN\b/.test(value)
+      ? [{ path, text: `found ${FILL_IN}, expected your own value; see the comment on that line` }]
+      : [];
+  if (typeof value !== 'object' || value === null) return [];
+  return Object.entries(value).flatMap(([key, one]) =>
+    findOpenValues(one, [...path, Array.isArray(value) ? Number(key) : key]),
+  );
+}
