@@ -36,6 +36,7 @@ import { withCommonHostKeys, withUserDesign } from './lab-files/user-design.ts';
 import type { UserFileKeys } from './lab-files/read.ts';
 import { LocatedYaml, valueAtPath } from './located-yaml.ts';
 import { extractTopologyKeys } from './inventory-or-topology.ts';
+import { findOpenValues } from './open-values.ts';
 import { readUserFile } from './user-file.ts';
 import { isMapping } from './yaml-documents.ts';
 
@@ -100,6 +101,8 @@ export function parseTopology(
     ...(parse(readFileSync(REFERENCE_TOPOLOGY_PATH, 'utf8')) as { readonly vip: string }),
     name: topologyNameFromFile(fileName),
   };
+  const open = findOpenValues(file.value);
+  if (open.length > 0) throw file.unusable(open);
   const design = extractTopologyKeys(file.value, fileName, defaults.name);
   const hasKubeVip = isMapping(file.value) && isMapping(file.value['vip']);
   const data = hasKubeVip
