@@ -10,12 +10,10 @@ import type { LintFinding } from '../domain/finding.ts';
 import type { JournalEvent, RunStarted } from '../record/events.ts';
 import { createFindingAcceptor } from '../run/options/accept-open-findings.ts';
 import { loadSettings } from '../run/options/settings-file.ts';
-import { runScenarios } from '../run/run.ts';
+import * as runner from '../run/run.ts';
 import { defineCommand as judge } from './commands/judge.ts';
 import { defineCommand as lint } from './commands/lint.ts';
 import { defineCommand as run } from './commands/run.ts';
-
-vi.mock('../run/run.ts');
 
 const FINDING: LintFinding = {
   id: 'check-ignores-errors',
@@ -71,7 +69,7 @@ function journalOf({ findings, notChecked = [], limits }: Lab, lint: RunStarted[
 }
 
 function runOn(lab: Lab, ...flags: readonly string[]): Promise<unknown> {
-  vi.mocked(runScenarios).mockImplementation(({ acceptFindings = [] }) => {
+  vi.spyOn(runner, 'runScenarios').mockImplementation(({ acceptFindings = [] }) => {
     const report = reportOf(journalOf(lab, { accept: acceptFindings }));
     return Promise.resolve({ folder: '.', report, result: report.result });
   });
