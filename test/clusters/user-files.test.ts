@@ -76,7 +76,7 @@ test('files that start in production start in a lab, and their warnings are find
   const { userFiles } = JSON.parse(ran.stdout) as RunResultFile;
   const found = userFiles?.findings.map(({ id, files = [] }) => `${id} ${files.join()}`);
   expect(found?.filter((one) => /^\S*(ignored|ignores)\S* .*keepalived/.test(one))).toEqual([
-    `setting-ignored ${KEEPALIVED_CONF}`,
+    `setting-ignored ${KEEPALIVED_CONF}:16`,
   ]);
   expect(found).toContain(`lab-adds-requirement ${KEEPALIVED_CONF}:3`);
   expect(found).toContain(`program-ignores-setting ${KUBEADM_YAML}:19`);

@@ -145,7 +145,7 @@ export function findingsOfUser<Finding extends LintFinding>(
     .filter(({ id }) => !isAboutTheLab(id, design))
     .filter((finding) => finding.id !== NO_SCRIPT_USER_ID || !hasScriptUser(finding, files))
     .flatMap((finding) => {
-      const places = [...new Set(locateFinding(finding, files))];
+      const places = [...new Set(finding.files ?? locateFinding(finding, files))];
       if (places.length > 0) return { ...finding, files: places };
       return FILE_RULE_IDS.has(finding.id) ? [] : finding;
     });

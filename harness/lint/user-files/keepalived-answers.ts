@@ -24,18 +24,24 @@ export function reconcileWithKeepalived<Finding extends LintFinding>(
   const isAsked = vipCandidateHosts(design).every(({ name }) => !userStaticPodOf(design, name, 'keepalived'));
   const lacksUser = valueIfRead(buildRemarks)?.some(({ text }) => text.includes('keepalived_script')) ?? true;
   // The findings from the hosts have no line numbers, so the lines come from the user's files.
-  const read = userKeepalivedConfs(design)
-    .flatMap(
-      (conf) =>
-        readKeepalivedConfFiles([{ ...conf, configId: conf.host.split('.')[0] ?? '' }]).keepalivedFiles,
-    )
-    .flatMap(({ remarks }) => remarks)
-    .filter(({ id, what }) => findings.some((one) => one.id === id && one.what === what));
+  const inFiles = userKeepalivedConfs(design).flatMap((conf) =>
+    readKeepalivedConfFiles([{ ...conf, configId: conf.host.split('.')[0] ?? '' }])
+      .keepalivedFiles.flatMap(({ remarks }) => remarks)
+      .map((remark) => ({ ...remark, host: conf.host })),
+  );
+  const sameInFiles = ({ id, what, where }: LintFinding): readonly LintFinding[] =>
+    inFiles.filter((one) => one.id === id && one.what === what && where.startsWith(`${one.host}:`));
+  const read = findings.flatMap(sameInFiles);
   const isRepeated = ({ id, severity, where }: LintFinding): boolean => {
     if (id !== 'program-ignores-setting' && id !== 'program-warns') return false;
     const [host = '', path = '', line] = where.split(':');
     const place = `${userFilesOn(design, host)[path]?.source}:${line}`;
     return read.some((one) => one.where === place && (severity === 'note' || one.severity === 'mistake'));
   };
-  return findings.filter((one) => (one.id === NO_SCRIPT_USER_ID ? lacksUser || !isAsked : !isRepeated(one)));
+  return findings
+    .filter((one) => (one.id === NO_SCRIPT_USER_ID ? lacksUser || !isAsked : !isRepeated(one)))
+    .map((one) => {
+      const files = sameInFiles(one).map(({ where }) => where);
+      return files.length > 0 ? { ...one, files } : one;
+    });
 }

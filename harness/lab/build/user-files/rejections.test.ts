@@ -227,5 +227,9 @@ test("keepalived's remark about a line is dropped only if lint reports that line
       ({ where }) => /^cp-1:.*:(\d+)$/.exec(where)?.[1] ?? [],
     );
   expect(linesLeft([])).toEqual(['16', '13']);
-  expect(linesLeft(lintTopologyAndFiles(context.topology).findings)).toEqual(['13']);
+  const onHost = lintTopologyAndFiles(context.topology)
+    .findings.filter(({ id }) => id === 'setting-ignored')
+    .map((one) => ({ ...one, where: 'cp-1:/etc/keepalived/keepalived.conf', files: [] }));
+  expect(linesLeft(onHost)).toEqual(['13']);
+  expect(reconcileWithKeepalived(onHost, snapshot)[0]?.files).toEqual([`${KEEPALIVED_CONF}:16`]);
 });
