@@ -1,5 +1,10 @@
 // Plans a lab in which each node reaches the API through a balancer on its own loopback interface.
-import { type HostPlan, kubernetesNodeHosts, vipCandidateHosts } from '../../domain/description.ts';
+import {
+  type HostPlan,
+  kubernetesNodeHosts,
+  vipCandidateHosts,
+  hostsWithRole,
+} from '../../domain/description.ts';
 import { hasLoopbackEndpoint, isLoopbackAddress } from '../../domain/endpoint.ts';
 import { API_PORT } from '../../domain/ports.ts';
 import type { Topology } from '../../domain/topology/topology.ts';
@@ -44,10 +49,12 @@ export function withLoopbackOfUserFiles(topology: Topology): Topology {
 export function requireLoopbackOnEveryNode(topology: Topology): void {
   const { vip, balancer, haproxy, apiPort = API_PORT } = topology;
   if (!hasLoopbackEndpoint(topology) || !balancer || haproxy) return;
-  const port = loopbackOfKubeadm(topology)?.port ?? balancer.port;
-  // As in kubespray, a control-plane node may use its own apiserver.
+  const ofKubeadm = loopbackOfKubeadm(topology);
+  const port = ofKubeadm?.port ?? balancer.port;
+  // As in kubespray, a control-plane node may use its own apiserver, but kubeadm cannot join through that.
+  const mayUseOwn = port === apiPort && (!ofKubeadm || hostsWithRole(topology, 'master').length === 1);
   const isServed = (host: HostPlan): boolean =>
-    (host.roles.includes('master') && port === apiPort) ||
+    (host.roles.includes('master') && mayUseOwn) ||
     (userApiBalancerOn(topology, host)?.ports.includes(port) ?? false);
   const missing = kubernetesNodeHosts(topology).filter((host) => !isServed(host));
   if (missing.length === 0) return;

@@ -125,14 +125,17 @@ describe('a balancer on the loopback of each node', () => {
     ]);
   });
 
-  test("may be missing on control-plane nodes only if it has the apiservers' port", () => {
-    const on = (port: number) => () =>
-      load(
-        `vip: 127.0.0.1\n${HOSTS}${filesFor('nodes')}`,
-        nginx(`127.0.0.1:${port}`),
-        endpoint(`127.0.0.1:${port}`),
-      );
+  test("may be missing on control-plane nodes only if it has the apiservers' port, and they need not join through it", () => {
+    const on =
+      (port: number, kubeadm = '') =>
+      () =>
+        load(
+          `vip: 127.0.0.1\n${HOSTS}files: { nodes: proxy }\n${kubeadm}`,
+          nginx(`127.0.0.1:${port}`),
+          endpoint(`localhost:${port}`),
+        );
     expect(on(6443)().cluster.balancer?.program).toBe('nginx');
+    expect(on(6443, 'kubeadm: [kubeadm.yaml]')).toThrow('found none for a, b, c');
     expect(on(6445)).toThrow('expected a balancer at 127.0.0.1:6445 on every node, found none for a, b, c');
   });
 

@@ -6,7 +6,12 @@ import {
   userApiBalancerOn,
   userBalancerTexts,
 } from '../../../config/lab-files/programs.ts';
-import type { BalancerProgram, Description, HostPlan } from '../../../domain/description.ts';
+import {
+  type BalancerProgram,
+  type Description,
+  type HostPlan,
+  hostsWithRole,
+} from '../../../domain/description.ts';
 import { endpointBalancerHosts, hasLoopbackEndpoint } from '../../../domain/endpoint.ts';
 import { balancerProgramOf, endpointPort, endpointUrl } from '../../../domain/facts.ts';
 import { ANY_EXIT_CODE, type Host } from '../../../hosts/host.ts';
@@ -93,6 +98,7 @@ export async function withEndpointForJoin(
     await join();
     return;
   }
+  requireOwnBalancer(topology, host.name);
   const { address } = topology.vip;
   const rule = `OUTPUT -d ${address} -p tcp --dport ${endpointPort(topology)} -j REDIRECT --to-ports ${JOIN_RELAY_PORT}`;
   const start = `systemd-run --quiet --collect --unit ${JOIN_RELAY_UNIT} socat TCP-LISTEN:${JOIN_RELAY_PORT},bind=127.0.0.1,fork,reuseaddr TCP:${firstMasterPlan(topology).address}:${topology.cluster.apiPort}
@@ -111,5 +117,17 @@ iptables -w -t nat -I ${rule}`;
     async () => ({
       done: await host.run(request, { signal }),
     }),
+  );
+}
+
+/** An apiserver connects to itself through the loopback, so no relay can stand in on its port. */
+function requireOwnBalancer(topology: Description, name: string): void {
+  const master = hostsWithRole(topology, 'master').find((one) => one.name === name);
+  if (!master || !topology.userFiles || userApiBalancerOn(topology, master)) return;
+  throw new UsageError(
+    `${name}: kubeadm join needs a balancer at ${endpointUrl(topology)}, but this node has none`,
+    {
+      hint: "run the balancer on the control-plane nodes too, on another port than the apiservers'",
+    },
   );
 }
