@@ -48,20 +48,27 @@ export function withLoopbackOfUserFiles(topology: Topology): Topology {
  */
 export function requireLoopbackOnEveryNode(topology: Topology): void {
   const { vip, balancer, haproxy, apiPort = API_PORT } = topology;
-  if (!hasLoopbackEndpoint(topology) || !balancer || haproxy) return;
+  const outcome = topology.provision?.outcome;
+  // Until the user's commands have run, the balancer may still come. Without commands, the rules of the topology report its absence.
+  if (!hasLoopbackEndpoint(topology) || haproxy || (topology.provision ? !outcome : !balancer)) return;
+  if (!balancer)
+    throw new UsageError(`your commands left no HAProxy or nginx for the API at ${vip.address}`, {
+      hint: 'let them configure a balancer on each node, or set vip to the address that clients use',
+    });
   const ofKubeadm = loopbackOfKubeadm(topology);
   const port = ofKubeadm?.port ?? balancer.port;
   // As in kubespray, a control-plane node may use its own apiserver, but kubeadm cannot join through that.
-  const mayUseOwn = port === apiPort && (!ofKubeadm || hostsWithRole(topology, 'master').length === 1);
+  const joins = ofKubeadm && !outcome?.hasLeftCluster && hostsWithRole(topology, 'master').length > 1;
+  const mayUseOwn = port === apiPort && !joins;
   const isServed = (host: HostPlan): boolean =>
     (host.roles.includes('master') && mayUseOwn) ||
     (userApiBalancerOn(topology, host)?.ports.includes(port) ?? false);
   const missing = kubernetesNodeHosts(topology).filter((host) => !isServed(host));
   if (missing.length === 0) return;
   throw new UsageError(
-    `files: expected a balancer at ${vip.address}:${port} on every node, found none for ${missing.map(({ name }) => name).join(', ')}`,
+    `expected a balancer at ${vip.address}:${port} on every node, found none for ${missing.map(({ name }) => name).join(', ')}`,
     {
-      hint: 'give each node its configuration in the key files of the topology, with the port of controlPlaneEndpoint',
+      hint: 'give each node its configuration, with the port of controlPlaneEndpoint',
     },
   );
 }

@@ -20,6 +20,7 @@ import { predictSingleLosses } from '../../model/single-losses.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { adaptScenariosToDesign } from '../../run/options/adapt-suite.ts';
 import { loadTopology } from '../read-topology.ts';
+import { withSettingsOfUserFiles } from './plan.ts';
 
 const HOSTS = `hosts:
   - { name: a, address: 10.7.0.11, roles: [master, etcd] }
@@ -137,6 +138,25 @@ describe('a balancer on the loopback of each node', () => {
     expect(on(6443)().cluster.balancer?.program).toBe('nginx');
     expect(on(6443, 'kubeadm: [kubeadm.yaml]')).toThrow('found none for a, b, c');
     expect(on(6445)).toThrow('expected a balancer at 127.0.0.1:6445 on every node, found none for a, b, c');
+  });
+
+  test("is demanded of the user's commands only when they have run, and their own cluster may do without it on the masters", () => {
+    const waiting = load(`vip: 127.0.0.1\n${HOSTS}provision: [make]\n`);
+    const after = (topology: DescribedTopology, hasLeftCluster: boolean) => () =>
+      withSettingsOfUserFiles({
+        ...topology,
+        provision: { folder: '', commands: [], digest: '', outcome: { hasLeftCluster, standIns: [] } },
+      });
+    expect(after(waiting, true)).toThrow('your commands left no HAProxy or nginx');
+    const single = HOSTS.replaceAll(/.*name: [bc].*\n/g, '');
+    const left = load(
+      `vip: 127.0.0.1\n${single}${filesFor('nodes')}`,
+      nginx('127.0.0.1:6443'),
+      endpoint('localhost:6443'),
+    );
+    const withMasters = { ...left, hosts: waiting.hosts };
+    expect(after(withMasters, true)).not.toThrow();
+    expect(after(withMasters, false)).toThrow('found none for a, b, c');
   });
 
   test('must listen on the port of the endpoint', () => {

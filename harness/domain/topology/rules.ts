@@ -168,7 +168,7 @@ function checkEndpointWithoutVip(
     refuse(
       'an address that the observer reaches, because holdfast starts no balancer on an existing observer',
     );
-  else if (!topology.balancer)
+  else if (!topology.balancer && !topology.provision)
     refuse('a balancer on each node with it: add its configuration to files, or set the key balancer');
 }
 
