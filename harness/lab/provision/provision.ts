@@ -1,7 +1,7 @@
 // Builds a lab with the user's own commands: runs them, derives the plan from what they leave, and adds what is still needed.
 import { join } from 'node:path';
 import { requireAllowedSupplies } from '../../config/lab-files/supplies.ts';
-import { vipCandidateHosts } from '../../domain/description.ts';
+import { endpointBalancerHosts } from '../../domain/endpoint.ts';
 import { suppliedPrograms } from '../../domain/topology/owners.ts';
 import type { ProvisionPlan } from '../../domain/topology/provision.ts';
 import { describePlan, type Topology } from '../../domain/topology/topology.ts';
@@ -109,7 +109,7 @@ class Provisioning {
         '-c',
         `apt-get -q update && apt-get -qy install ${packages.join(' ')} && systemctl stop ${packages.join(' ')}`,
       ];
-      await runOnEachHost(context, vipCandidateHosts(topology), (host) =>
+      await runOnEachHost(context, endpointBalancerHosts(topology), (host) =>
         host.run(argv, { signal, timeoutMs: 300_000 }),
       );
     }
