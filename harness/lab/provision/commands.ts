@@ -6,6 +6,7 @@ import type { ProvisionCommand } from '../../domain/topology/provision.ts';
 import { type Host, shellQuote } from '../../hosts/host.ts';
 import { UsageError } from '../../util/errors.ts';
 import { createSecretMasker } from '../../util/secrets.ts';
+import { lastWordsOf } from '../build/user-files/rejections.ts';
 import { REPOSITORY_FOLDER } from './prepare.ts';
 
 export interface CommandOptions {
@@ -27,12 +28,11 @@ const MANUAL = 'docs/provision.md';
 
 /** The arguments are left out, because they may be secret. */
 export function nameOfCommand({ run }: ProvisionCommand, index: number): string {
-  return `provision[${index}] (${
-    run
-      .trim()
-      .split(/\s+/)
-      .find((word) => !word.includes('=')) ?? ''
-  })`;
+  const words = run
+    .replace(/^\s*cd \S+ +&&/, '')
+    .trim()
+    .split(/\s+/);
+  return `provision[${index}] (${words.find((word) => !/^(sudo|bash|sh|-.*)$|=/.test(word)) ?? words[0] ?? ''})`;
 }
 
 /** @throws UsageError if a variable that a command names is not set */
@@ -138,5 +138,23 @@ export function commandError(
   ];
   return new UsageError(`${what}:\n${shown.map((line) => `  ${line}`).join('\n')}`, {
     hint: hints.join('\n→ '),
+  });
+}
+
+/** systemctl only says where to look, and the lab is removed before the user can. */
+export async function withLogOfFailedUnit(
+  thrown: unknown,
+  hosts: readonly Host[],
+  signal: AbortSignal,
+): Promise<unknown> {
+  const unit =
+    thrown instanceof UsageError ? /Job for ([\w@.-]+)\.service failed/.exec(thrown.message)?.[1] : undefined;
+  if (!(thrown instanceof UsageError) || unit === undefined) return thrown;
+  const host = hosts.find(({ name }) => thrown.message.toLowerCase().includes(name)) ?? hosts[0];
+  const words = host ? await lastWordsOf(host, unit, signal).catch(() => '') : '';
+  if (words === '') return thrown;
+  const quoted = words.replaceAll(/^/gm, '  ');
+  return new UsageError(`${thrown.message}\nThe log of ${unit} on ${host?.name} ends with:\n${quoted}`, {
+    hint: thrown.hint ?? '',
   });
 }

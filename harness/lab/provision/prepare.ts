@@ -13,7 +13,6 @@ import { configureHost } from '../build/steps/hosts.ts';
 
 export const REPOSITORY_FOLDER = `${SHARED_FOLDER}/repository`;
 const HOME_FOLDER = `${SHARED_FOLDER}/home`;
-const VAGRANT_NAT_ADDRESS = '10.0.2.15/32';
 /** The wrapper of kubeadm and the entry script of a host look for this file. */
 const PROVISIONING_MARKER = '/etc/holdfast/is-provisioning';
 /** The wrapper of kubelet passes this folder as --config-dir. */
@@ -24,12 +23,14 @@ const OPEN_SCRIPT = `mkdir -p /etc/holdfast && touch ${PROVISIONING_MARKER}
 echo "nameserver $1" > /etc/resolv.conf
 sed -i 's/^hosts:.*/hosts: files dns/' /etc/nsswitch.conf
 [ ! -d ${HOME_FOLDER} ] || cp -a ${HOME_FOLDER}/. /root/
-# Vagrant gives each machine this address before its own, and scripts skip it. eth0 is free if the topology names another interface.
-[ ! -e ${REPOSITORY_FOLDER}/Vagrantfile ] || ip -4 address show dev eth0 | grep -q inet || ip address add ${VAGRANT_NAT_ADDRESS} dev eth0
+# Vagrant gives each machine this address before its own, and scripts skip it.
+if [ -e ${REPOSITORY_FOLDER}/Vagrantfile ] && ! ip -4 address show dev eth0 | grep -q inet; then
+  ip link add name vagrant index 2 type bridge && ip address add 10.0.2.15/32 dev vagrant && ip link set dev vagrant up || true
+fi
 [ -d /lib/modules ] || { mkdir -p "/lib/modules/$(uname -r)" && touch "/lib/modules/$(uname -r)/modules.builtin"; }`;
 const CLOSE_SCRIPT = `rm -f ${PROVISIONING_MARKER}
 sed -i 's/^hosts:.*/hosts: files/' /etc/nsswitch.conf
-ip address delete ${VAGRANT_NAT_ADDRESS} dev eth0 2> /dev/null
+ip link delete vagrant 2> /dev/null
 umount /proc/sys/kernel/random/boot_id 2> /dev/null || true`;
 /** Standard input has lines for /etc/hosts. A name that the commands have entered keeps its address. */
 const ADD_NAMES_SCRIPT = `while read -r address name; do getent -s files ahostsv4 "$name" > /dev/null || echo "$address $name" >> /etc/hosts; done`;

@@ -16,7 +16,7 @@ import { createOnNewHosts, type NewCluster, type NewClusterOptions } from '../bu
 import { writeCreationMarker } from '../build/marker.ts';
 import { clusterCreationSteps } from '../build/steps/order.ts';
 import { removeWhatCannotRun, requireAllNodes } from './adopt.ts';
-import { nameOfCommand, runCommand } from './commands.ts';
+import { nameOfCommand, runCommand, withLogOfFailedUnit } from './commands.ts';
 import { Gateway, type GatewayOptions } from './gateway.ts';
 import { addressesByName, closeHostsToCommands, copyRepository, openHostsToCommands } from './prepare.ts';
 import { readBack } from './read-back.ts';
@@ -28,7 +28,7 @@ type ProvisioningOptions = NewClusterOptions &
 const COMMAND_TIMEOUT_MS = 3_600_000;
 /** What holdfast still does for a cluster that exists, by the names of the steps that build one. */
 const STEPS_FOR_EXISTING_CLUSTER =
-  /^(hosts configured|(nodes|masters) labelled|pod network applied|(VIP|endpoint) answering|balancer on the observer|all hosts Ready|kube-proxy .*|workload .*|DNS answering|guard .*)$/;
+  /^(hosts configured|your files checked|(nodes|masters) labelled|pod network applied|(VIP|endpoint) answering|balancer on the observer|all hosts Ready|kube-proxy .*|workload .*|DNS answering|guard .*)$/;
 /** With this preset, the steps that start a unit leave it as the commands did at boot. They start keepalived when the API answers. */
 const HAND_OVER_SCRIPT = `mkdir -p /run/systemd/system-preset
 for unit in keepalived kubelet containerd; do
@@ -84,8 +84,14 @@ class Provisioning {
           log: join(logFolder, 'provision.log'),
           refused: () => [...gateway.refused],
         };
-        for (const host of command.hosts?.map((one) => lab.host(one)) ?? [control])
-          await runCommand(command, host, { ...options, onLine: (line) => progress.output(name, line) });
+        for (const host of command.hosts?.map((one) => lab.host(one)) ?? [control]) {
+          await runCommand(command, host, {
+            ...options,
+            onLine: (line) => progress.output(name, line),
+          }).catch(async (thrown: unknown) => {
+            throw await withLogOfFailedUnit(thrown, lab.hosts, signal);
+          });
+        }
         // A command may have rebooted a host. Units that have failed are for the later checks to judge.
         const limit = { timeoutMs: 120_000, signal, accepts: 'degraded' } as const;
         await Promise.all(lab.hosts.map((host) => waitForSystemd(host, limit)));

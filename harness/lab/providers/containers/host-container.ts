@@ -103,10 +103,12 @@ function ownInterfaceScripts({ interface: name = 'eth0' }: HostPlan): readonly s
     `address=$(ip -4 -oneline address show dev eth0 | awk '{ print $4 }')`,
     'mac=$(cat /sys/class/net/eth0/address)',
     'ip -4 address flush dev eth0',
-    'ip link set dev eth0 arp off address "06${mac#??}"',
+    'ip link set dev eth0 address "06${mac#??}"',
+    // eth0 must not answer for the host's addresses. With "arp off", keepalived would send no gratuitous ARP on top of it.
+    'echo 8 > /proc/sys/net/ipv4/conf/eth0/arp_ignore',
     name.startsWith('br')
       ? bridge
-      : `ip link add name ${name} link eth0 address $mac type macvlan mode bridge || { ${bridge}; }`,
+      : `ip link add name ${name} index 10000 link eth0 address $mac type macvlan mode bridge || { ${bridge}; }`,
     `ip address add "$address" broadcast + dev ${name}`,
     `ip link set dev ${name} up`,
   ];
