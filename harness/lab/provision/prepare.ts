@@ -25,10 +25,10 @@ sed -i 's/^hosts:.*/hosts: files dns/' /etc/nsswitch.conf
 [ ! -d ${HOME_FOLDER} ] || cp -a ${HOME_FOLDER}/. /root/
 # Vagrant gives each machine this address before its own, and scripts skip it.
 if [ -e ${REPOSITORY_FOLDER}/Vagrantfile ] && ! ip -4 address show dev eth0 | grep -q inet; then
-  ip link add name vagrant index 2 type bridge && ip address add 10.0.2.15/32 dev vagrant && ip link set dev vagrant up || true
+  ip address add 10.0.2.15/32 dev vagrant && ip link set dev vagrant up
 fi
 [ -d /lib/modules ] || { mkdir -p "/lib/modules/$(uname -r)" && touch "/lib/modules/$(uname -r)/modules.builtin"; }`;
-const CLOSE_SCRIPT = `rm -f ${PROVISIONING_MARKER}
+const CLOSE_SCRIPT = `mv ${PROVISIONING_MARKER} /etc/holdfast/is-provisioned
 sed -i 's/^hosts:.*/hosts: files/' /etc/nsswitch.conf
 ip link delete vagrant 2> /dev/null
 umount /proc/sys/kernel/random/boot_id 2> /dev/null || true`;

@@ -42,6 +42,10 @@ fi
 [ -e /etc/holdfast/has-booted ] || ${WRITE_NSSWITCH_COMMAND}
 touch /etc/holdfast/has-booted`;
 
+/** Vagrant's machines have another interface before their own. lab/provision gives this one its address, and removes it afterwards. */
+const RESERVE_VAGRANT_INTERFACE_COMMAND =
+  '[ -e /etc/holdfast/is-provisioned ] || ip link add name vagrant type bridge';
+
 /** kubelet needs /dev/kmsg, fuse-overlayfs needs /dev/fuse, and some pod networks need /dev/net/tun. */
 const CREATE_DEVICES_SCRIPT = `mkdir -p /dev/net
 mknod /dev/kmsg c 1 11
@@ -71,6 +75,7 @@ export function hostContainerOptions(
     [
       PRIVATE_KERNEL_SETTINGS_SCRIPT,
       isProvisioned ? OWN_NAME_FILES_SCRIPT : WRITE_NSSWITCH_COMMAND,
+      ...(isProvisioned ? [RESERVE_VAGRANT_INTERFACE_COMMAND] : []),
       ...ownInterfaceScripts(plan),
       defaultRouteCommand(lab),
       CREATE_DEVICES_SCRIPT,
@@ -108,7 +113,7 @@ function ownInterfaceScripts({ interface: name = 'eth0' }: HostPlan): readonly s
     'echo 8 > /proc/sys/net/ipv4/conf/eth0/arp_ignore',
     name.startsWith('br')
       ? bridge
-      : `ip link add name ${name} index 10000 link eth0 address $mac type macvlan mode bridge || { ${bridge}; }`,
+      : `ip link add name ${name} link eth0 address $mac type macvlan mode bridge || { ${bridge}; }`,
     `ip address add "$address" broadcast + dev ${name}`,
     `ip link set dev ${name} up`,
   ];
