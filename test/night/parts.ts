@@ -147,7 +147,7 @@ const OTHERS: readonly NightPart[] = [
   onCluster('start-lab', 10, 'clusters/start-lab', 'clusters/vitest-example'),
   onCluster('lab-facts', 4, 'clusters/lab-facts'),
   onCluster('layouts', 7, 'clusters/layouts'),
-  onCluster('user-files', 8, 'clusters/user-files'),
+  onCluster('user-files', 8, 'clusters/user-files', 'clusters/installer'),
   onCluster('copy', 30, 'clusters/copy'),
   onCluster('attach', 18, 'clusters/attach'),
   onCluster('safety', 35, 'clusters/safety'),

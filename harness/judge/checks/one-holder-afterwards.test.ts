@@ -22,3 +22,18 @@ test("adverts that the observer cannot capture, as with unicast_peer, are suspec
   expect(oneHolderAfterwards.judge(record).verdict).toBe('inconclusive');
   expect(oneHolderAfterwards.judge({ ...record, run: { ...record.run, topology } }).verdict).toBe('pass');
 });
+
+test('adverts that end before the scenario does are suspect, unless the holder sends them only to its peers', () => {
+  const adverts = goodRun().filter(({ type }) => type === 'vrrp.advert');
+  const verdictWith = (unicastPeers: readonly string[]): string => {
+    const events = goodRun()
+      .filter(({ type, atMs }) => type !== 'vrrp.advert' || atMs === adverts[0]?.atMs)
+      .map((event) =>
+        event.type === 'vrrp.configured'
+          ? { ...event, instances: event.instances.map((one) => ({ ...one, unicastPeers })) }
+          : event,
+      );
+    return oneHolderAfterwards.judge(recordOf(events)).verdict;
+  };
+  expect([verdictWith([]), verdictWith(['10.10.102.92'])]).toEqual(['inconclusive', 'pass']);
+});

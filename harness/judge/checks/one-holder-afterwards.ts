@@ -4,7 +4,7 @@ import type { ScenarioRecord } from '../../record/events.ts';
 import { formatVerdictTime } from '../../util/text.ts';
 import { type Check, fail, inconclusive, type CheckJudgement, pass, withDetails } from '../check.ts';
 import { advertTimelineOf } from '../results/vip-results.ts';
-import { eventsOfType } from '../scenario-view.ts';
+import { eventsOfType, latestVrrpInstances } from '../scenario-view.ts';
 import type { VipHolderPeriod } from '../timelines/vip-timeline.ts';
 import { vipTimelineOf } from '../timelines/vip-view.ts';
 
@@ -82,6 +82,11 @@ function crossCheckWithAdverts(
     (one) => isOurs(one) && one.lastMs + clockUncertaintyMs >= endMs - 3 * intervalMs,
   );
   if (heard.some(({ sender }) => sender === holder)) return undefined;
+  // The switch floods adverts for a dead peer to every port, so the observer captures unicast adverts only while that peer is off.
+  const isUnicast = latestVrrpInstances(record.events).some(
+    ({ host, unicastPeers = [] }) => host === holder && unicastPeers.length > 0,
+  );
+  if (isUnicast && heard.length === 0) return undefined;
   const others = heard.map(({ sender }) => sender).join(' and ');
   const instead =
     others === '' ? 'there were no VRRP adverts at the end' : `the last VRRP adverts came from ${others}`;

@@ -62,7 +62,13 @@ export async function removeWhatCannotRun(context: ClusterCreationContext): Prom
   );
   const objects = [
     ...lacking.map(({ kind, metadata }) => [metadata.namespace, `${kind}/${metadata.name}`] as const),
-    ['kube-system', 'deployment/coredns', 'service/kube-dns'] as const,
+    // The pods go at once, because they have the label by which the next step finds holdfast's.
+    [
+      'kube-system',
+      'services,deployments,replicasets,pods',
+      '--selector=k8s-app=kube-dns',
+      '--force',
+    ] as const,
   ];
   await Promise.all(
     objects.map(([namespace, ...names]) =>
