@@ -5,7 +5,7 @@ import { afterAll, expect, test, vi } from 'vitest';
 import { stringify } from 'yaml';
 import { stateDirectory } from '../../harness/hosts/state-directory.ts';
 import { keptFolder } from '../support/kept-folder.ts';
-import { type Ended, endOf, startHoldfast } from './holdfast-command.ts';
+import { type Ended, startHoldfast } from './holdfast-command.ts';
 import { remains } from './machine-remains.ts';
 
 const HOSTS = [
@@ -49,7 +49,7 @@ async function build(
   for (const [file, text] of Object.entries({ ...files, 'lab.yaml': topology }))
     writeFileSync(join(folder, 'repository', file), text);
   const words = ['run', 'power-off-vip-holder', '--topology', join(folder, 'repository/lab.yaml')];
-  return endOf(startHoldfast(stateDirectory(), ...words, '--reports', join(folder, 'reports')));
+  return startHoldfast(stateDirectory(), ...words, '--reports', join(folder, 'reports')).ended;
 }
 
 test('the usual steps of an installer work, and a missing keepalived fails the run', async () => {
