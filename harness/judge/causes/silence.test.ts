@@ -12,6 +12,7 @@ const RENEWAL_MISSED = ['kube-vip-misses-renewal'];
 
 /** Recorded run → scenario → causes. */
 const MECHANISMS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
+  'v1.34.3-check-notices-balancer': { 'stop-balancer-on-vip-holder': [] },
   'power-off-vip-holder': { 'power-off-vip-holder': [] },
   'power-off-vip-holder-all-series': { 'power-off-vip-holder': [] },
   'power-off-vip-holder-samples-lost': { 'power-off-vip-holder': [] },
