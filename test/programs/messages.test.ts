@@ -56,7 +56,8 @@ test('a preview begins with what matters, and names the settings file', LIMIT, (
   const { status, stdout, stderr } = holdfast('run', '--dry-run');
   expect(status, stderr).toBe(0);
   const [head = '', list = ''] = stdout.split('\n\n');
-  expect(head.split('\n').length).toBeLessThanOrEqual(11);
+  expect(head.split('\n').length).toBeLessThanOrEqual(12);
+  expect(head).toMatch(/^ {2}versions +the lab has etcd 3\.5 instead of 3\.6\.5/m);
   expect(head).toMatch(/^ {2}scenarios +roll-logapi-while-master2-down, isolate-vip-holder, /m);
   expect(head).toMatch(/^ {2}at worst +the API fails for up to 7\.88 s \(kill-apiserver-on-vip-holder\)$/m);
   expect(head).toMatch(/^ {2}limits +what the design promises; api outage 9s$/m);
