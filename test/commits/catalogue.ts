@@ -53,7 +53,7 @@ export const COMMITS: readonly Commit[] = [
   surveyed(
     'endpoint-on-first-node',
     STOP,
-    /kubeadm\.yaml|controlPlaneEndpoint/,
+    /kubeadm-config\.yaml|controlPlaneEndpoint/,
     'kubernetes-sigs/kubespray/pull/5150',
   ),
   { name: 'stats-page', scenario: STOP },
