@@ -203,7 +203,8 @@ function applyHostDefaults(
     ...planBalancer(file.hosts, balancer),
     ...(etcdServers && { etcdServers }),
     ...(hasEtcdPods && { hasEtcdPods }),
-    ...parseVipSetting(vip, folder),
+    // What holds the VIP follows from what the commands leave.
+    ...parseVipSetting(provision && typeof vip !== 'string' ? vip.address : vip, folder),
     ...(application && { application: resolveApplicationPaths(application, folder) }),
     hosts: file.hosts.map((host) => {
       const { etcdName = `etcd${String(members.indexOf(host) + 1).padStart(2, '0')}` } = host;

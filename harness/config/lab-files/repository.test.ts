@@ -35,6 +35,12 @@ test('reading a topology runs none of its commands, and selects their hosts', ()
   expect(existsSync(join(folder, 'ran'))).toBe(false);
 });
 
+test('a topology with commands does not get the kube-vip of holdfast', () => {
+  const hosts = HOSTS.replace('10.10.50.10', '{ address: 10.10.50.10, by: kube-vip }');
+  const { vip, kubeVip } = repository({ 'lab.yaml': `${hosts}provision: [a.sh]` }).load();
+  expect([vip.address, kubeVip]).toEqual(['10.10.50.10', undefined]);
+});
+
 test('the copy has no file that Git ignores, unless a command names it', () => {
   const { folder, load } = repository({
     'lab.yaml': `${HOSTS}provision: [{ run: a.sh, with: [roles/galaxy] }]`,
