@@ -4,6 +4,7 @@ import type Docker from 'dockerode';
 import { GuestPower, type PowerCommand } from '../../../hosts/guest-power.ts';
 import type { Host, PowerState, PreparedPowerCut } from '../../../hosts/host.ts';
 import { setCgroupLimitCommand } from '../../../hosts/cgroup-limits.ts';
+import type { SystemdWaitOptions } from '../../../hosts/systemd.ts';
 import { API_PORT } from '../../../domain/ports.ts';
 import { EnvironmentError } from '../../../util/errors.ts';
 import { httpStatusOfError } from '../../../util/http-status.ts';
@@ -38,14 +39,20 @@ done
 ${setCgroupLimitCommand('$file', '"$share"')}`;
 
 export class ContainerPower extends GuestPower {
-  protected readonly boot = { timeoutMs: BOOT_TIMEOUT_MS };
+  protected readonly boot: SystemdWaitOptions;
   readonly #docker: Docker;
   readonly #container: Docker.Container;
   readonly #observer: Docker.Container;
 
   /** @param names the host's container, and the observer's, whose image has the programs for a power cut */
-  constructor(docker: Docker, names: { readonly container: string; readonly observer: string }, host: Host) {
+  constructor(
+    docker: Docker,
+    names: { readonly container: string; readonly observer: string },
+    host: Host,
+    boot: Pick<SystemdWaitOptions, 'accepts'>,
+  ) {
     super(host);
+    this.boot = { timeoutMs: BOOT_TIMEOUT_MS, ...boot };
     this.#docker = docker;
     this.#container = docker.getContainer(names.container);
     this.#observer = docker.getContainer(names.observer);

@@ -232,6 +232,8 @@ export class ContainersProvider implements Provider {
         this.#docker,
         { container: containerName(runId, name), observer: containerName(runId, observer.name) },
         host(name),
+        // The user's commands install units that have no use in a container, and fail at every boot.
+        topology.provision ? { accepts: 'degraded' } : {},
       );
     // Without an explicit setting, socketPath is a function that searches for the socket.
     const { socketPath: configured } = this.#docker.modem as { readonly socketPath?: unknown };
