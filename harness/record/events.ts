@@ -76,6 +76,8 @@ export interface TestbedReady {
   readonly reused: boolean;
   /** The scenarios of the run, if they could be fitted to the design only after the user's commands had built it. */
   readonly plan?: readonly string[];
+  /** The same for all shards together. */
+  readonly wholePlan?: readonly string[];
 }
 
 /** How the cluster is built, as holdfast found it before the scenarios that follow. */

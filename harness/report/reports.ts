@@ -49,6 +49,8 @@ export function buildReportFromJournal(
     (shards.at(-1) ?? whole).add(event.type === 'run.started' ? withAcceptances(event) : event);
     if (shards.length > 0 && (MACHINE_LOAD_EVENT_TYPES.has(event.type) || event.type === 'cluster.linted'))
       whole.add(event);
+    if (shards.length > 0 && event.type === 'lab.ready' && event.wholePlan)
+      whole.add({ ...event, plan: event.wholePlan });
   }
   const report = whole.report(reader.unreadableLines);
   const complete = { ...report, ...readComparisonReferences(dirname(path), report) };

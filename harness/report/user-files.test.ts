@@ -93,6 +93,24 @@ test('a finding of one shard fails the merged run, until other settings accept i
   expect(buildReportFromJournal(journal, [], ACCEPTED).result.verdict).toBe('pass');
 });
 
+test('a merged run has the design and the plan that its shards found after the commands', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'holdfast-findings-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const provision = { folder, commands: [], digest: '', outcome: { hasLeftCluster: true, standIns: [] } };
+  const descriptor = { runId: 'a', provider: 'containers', topology: { ...startOf().topology, provision } };
+  const wholePlan = [...STARTED.plan, 'of-another-shard'];
+  const ready = { type: 'lab.ready', atMs: 0, descriptor, reused: false, plan: STARTED.plan, wholePlan };
+  const plan = ['left-out'];
+  const shard = { current: 1, total: 2, wholePlan: plan };
+  const later = LATER.filter(({ type }) => type !== 'lab.ready');
+  const events = [startOf({ plan }), startOf({ plan, shard }), ready, ...later];
+  const journal = join(folder, 'journal.jsonl');
+  writeFileSync(journal, events.map((event) => `${JSON.stringify(event)}\n`).join(''));
+  const report = buildReportFromJournal(journal);
+  expect(report.plan).toEqual(wholePlan);
+  expect(renderTerminal(report, { isBrief: true })).toContain('kubeadm: your commands');
+});
+
 test.each([
   ['api outage 1s', ['advert_int']],
   ['api outage 60s', []],

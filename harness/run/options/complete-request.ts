@@ -16,7 +16,7 @@ import {
 } from '../../domain/topology/topology.ts';
 import { BYSTANDERS_LIMIT_SUBJECT } from '../../record/capabilities.ts';
 import type { DesignChange } from '../../record/design-change.ts';
-import type { ProbeDefinition, ShardOfRun } from '../../record/events.ts';
+import type { ProbeDefinition, Shard, ShardOfRun } from '../../record/events.ts';
 import { assumedRolesFromTopology } from '../../scenario/assumed-roles.ts';
 import {
   loadScenario,
@@ -98,10 +98,13 @@ export async function resolveRunRequest(
   const selected = isSelected
     ? await dropImpossibleScenarios(names.length === 0 ? await substituteImpossibleScenarios(whole) : whole)
     : await adaptSuites(whole, names);
-  if (!shard) return selected;
-  const wholePlan = scenariosWithRepeats(selected).map(scenarioName);
-  const own = scenariosOfShard(selected.scenarios, shard);
-  return { ...selected, scenarios: own, shard: { ...shard, wholePlan } };
+  return limitToShard(selected, shard);
+}
+
+function limitToShard(whole: ResolvedRunRequest, shard: Shard | undefined): ResolvedRunRequest {
+  if (!shard) return whole;
+  const wholePlan = scenariosWithRepeats(whole).map(scenarioName);
+  return { ...whole, scenarios: scenariosOfShard(whole.scenarios, shard), shard: { ...shard, wholePlan } };
 }
 
 async function fillRequestDefaults(
@@ -216,15 +219,17 @@ async function adaptSuites(
   return { ...request, scenarios, selection: note === undefined ? [] : [note] };
 }
 
-/** Completes a request with the design that the user's commands have built. A shard keeps its scenarios, which the other shards rely on. */
-export function withBuiltTopology(
+/** Completes a request with the design that the user's commands have built. All shards build the same, and so divide the same plan. */
+export async function withBuiltTopology(
   request: ResolvedRunRequest,
   built: Description,
 ): Promise<ResolvedRunRequest> {
   const { unadaptedNames, shard } = request;
-  if (!built.provision) return Promise.resolve(request);
+  if (!built.provision) return request;
   const known = { ...request, topology: requireDescribedTopology(built), selection: [] };
-  return unadaptedNames && !shard ? adaptSuites(known, unadaptedNames) : Promise.resolve(known);
+  if (!unadaptedNames) return known;
+  const whole = { ...known, scenarios: resolveScenarioNames(unadaptedNames) };
+  return limitToShard(await adaptSuites(whole, unadaptedNames), shard);
 }
 
 async function substituteImpossibleScenarios(request: ResolvedRunRequest): Promise<ResolvedRunRequest> {

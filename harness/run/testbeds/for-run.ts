@@ -44,7 +44,10 @@ export async function obtainTestbedForRun(
   const { descriptor } = testbed;
   const request = await withBuiltTopology(context.request, descriptor.topology);
   const isAdapted = request !== context.request;
-  const plan = isAdapted && { plan: scenariosWithRepeats(request).map(scenarioName) };
+  const plan = isAdapted && {
+    plan: scenariosWithRepeats(request).map(scenarioName),
+    ...(request.shard && { wholePlan: request.shard.wholePlan }),
+  };
   journal.append({ type: 'lab.ready', atMs: clock.now(), descriptor, reused: idle !== undefined, ...plan });
   for (const text of descriptor.topology.provision?.outcome?.standIns ?? []) note(`the lab has ${text}`);
   for (const text of isAdapted ? request.selection : []) note(text);
