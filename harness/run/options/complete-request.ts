@@ -212,8 +212,12 @@ async function adaptSuites(
   names: readonly string[],
 ): Promise<ResolvedRunRequest> {
   const { provision } = request.topology;
-  if (provision && !provision.outcome) return { ...request, unadaptedNames: names };
   const others = names.filter((name) => !ADAPTIVE_SUITES.includes(name));
+  if (provision && !provision.outcome) {
+    const isFixed = others.length > 0 && others.length === names.length;
+    const note = 'once your commands have run, the scenarios for other designs are replaced or left out';
+    return { ...request, unadaptedNames: names, selection: isFixed ? [] : [note] };
+  }
   const fixed = others.length > 0 ? resolveScenarioNames(others) : [];
   const { scenarios, note } = await adaptScenariosToDesign(request.scenarios, request.topology, fixed);
   return { ...request, scenarios, selection: note === undefined ? [] : [note] };
