@@ -7,9 +7,11 @@ import type { ProvisionPlan } from '../../domain/topology/provision.ts';
 import type { Topology } from '../../domain/topology/topology.ts';
 import type { Host } from '../../hosts/host.ts';
 import { SHARED_FOLDER } from '../../hosts/provider.ts';
+import { UsageError } from '../../util/errors.ts';
 import { type ClusterCreationContext, runOnEachHost } from '../build/context.ts';
 import { kubeletLayers } from '../build/kubeadm-layers.ts';
 import { configureHost } from '../build/steps/hosts.ts';
+import { GATEWAY_FOLDER } from './routes.ts';
 
 export const REPOSITORY_FOLDER = `${SHARED_FOLDER}/repository`;
 const HOME_FOLDER = `${SHARED_FOLDER}/home`;
@@ -83,6 +85,18 @@ export async function openHostsToCommands(context: ClusterCreationContext, contr
       await configureHost(context, host, plan);
     }),
   ]);
+}
+
+/** @throws UsageError if the image of a static pod cannot be had */
+export async function pullStaticPods(context: ClusterCreationContext): Promise<void> {
+  const options = { signal: context.signal, timeoutMs: 300_000, acceptExitCodes: [0, 1] };
+  await runOnEachHost(context, context.topology.hosts, async (host) => {
+    const { exitCode, stderr } = await host.run([`${GATEWAY_FOLDER}/pull-static-pods`], options);
+    if (exitCode !== 0)
+      throw new UsageError(`${host.name}: ${stderr.trim()}`, {
+        hint: 'build or load the image in your Docker Engine',
+      });
+  });
 }
 
 /** The names then come from /etc/hosts, so that no measurement depends on the gateway. */

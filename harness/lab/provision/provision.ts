@@ -18,7 +18,13 @@ import { clusterCreationSteps } from '../build/steps/order.ts';
 import { removeWhatCannotRun, requireAllNodes } from './adopt.ts';
 import { nameOfCommand, runCommand, withLogOfFailedUnit } from './commands.ts';
 import { Gateway, type GatewayOptions } from './gateway.ts';
-import { addressesByName, closeHostsToCommands, copyRepository, openHostsToCommands } from './prepare.ts';
+import {
+  addressesByName,
+  closeHostsToCommands,
+  copyRepository,
+  openHostsToCommands,
+  pullStaticPods,
+} from './prepare.ts';
 import { readBack } from './read-back.ts';
 
 type ProvisioningOptions = NewClusterOptions &
@@ -102,6 +108,7 @@ class Provisioning {
 
   async #readResults(context: ClusterCreationContext, control: Host, gateway: Gateway): Promise<void> {
     const { signal } = context;
+    await pullStaticPods(context);
     const { stdout } = await control.run(['sh', '-c', `sort -u ${SHARED_FOLDER}/stand-ins || true`], {
       signal,
     });
