@@ -78,13 +78,15 @@ function otherVipError(file: string, { vip }: Pick<Topology, 'vip'>, found: stri
   );
 }
 
-/** Mixing the user's files with holdfast's would test a design that exists nowhere. */
+/** Mixing the user's files with holdfast's would test a design that exists nowhere. A finished cluster gets nothing from holdfast. */
 function requireOnEveryVipHost(topology: Topology, what: string, hosts: readonly string[]): void {
   const missing = vipCandidateHosts(topology).filter(({ name }) => !hosts.includes(name));
-  if (missing.length === 0) return;
+  const { provision } = topology;
+  if (missing.length === 0 || provision?.outcome?.hasLeftCluster) return;
   const names = missing.map(({ name }) => name).join(', ');
-  throw new UsageError(`files: found ${what} for ${hosts.join(', ')}, but not for ${names}`, {
-    hint: 'give each host that can hold the VIP this file, in the key files of the topology',
+  const found = provision ? 'your commands left' : 'files: found';
+  throw new UsageError(`${found} ${what} for ${hosts.join(', ')}, but not for ${names}`, {
+    hint: `give each host that can hold the VIP this file${provision ? '' : ', in the key files of the topology'}`,
   });
 }
 

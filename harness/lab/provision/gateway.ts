@@ -1,6 +1,7 @@
 // Answers the requests that the gateway on the control machine receives (fixtures/images/provision-host). The decisions are made here,
 // outside the lab, where the user's commands cannot change them.
 import { createHash } from 'node:crypto';
+import { setMaxListeners } from 'node:events';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import type { Host, HostStream } from '../../hosts/host.ts';
@@ -38,7 +39,9 @@ export class Gateway {
   readonly #answers = new Map<string, Promise<Answer>>();
 
   private constructor(options: GatewayOptions, sources: readonly string[], server: HostStream) {
-    this.#options = options;
+    // apt requests many files at once, and each transfer listens to the signal.
+    this.#options = { ...options, signal: AbortSignal.any([options.signal]) };
+    setMaxListeners(0, this.#options.signal);
     this.#settings = { sources, kubernetesVersion: options.kubernetesVersion };
     this.#server = server;
   }

@@ -15,6 +15,7 @@ import { creationContext } from '../build/create.ts';
 import { createOnNewHosts, type NewCluster, type NewClusterOptions } from '../build/make-cluster.ts';
 import { writeCreationMarker } from '../build/marker.ts';
 import { clusterCreationSteps } from '../build/steps/order.ts';
+import { holdBackVipPods } from '../build/steps/vip.ts';
 import { removeWhatCannotRun, requireAllNodes } from './adopt.ts';
 import { nameOfCommand, runCommand, withLogOfFailedUnit } from './commands.ts';
 import { Gateway, type GatewayOptions } from './gateway.ts';
@@ -133,10 +134,12 @@ class Provisioning {
     const { provision } = this.context.topology;
     const exists = provision?.outcome?.hasLeftCluster === true;
     await this.step(exists ? 'your cluster adopted' : 'hosts handed over', 180_000, async (context) => {
-      if (!provision?.outcome || !exists)
+      if (!provision?.outcome || !exists) {
+        await holdBackVipPods(context);
         return runOnEachHost(context, context.topology.hosts, (host) =>
           host.run(['sh', '-c', HAND_OVER_SCRIPT], context),
         );
+      }
       await requireAllNodes(context);
       const standIns = [...provision.outcome.standIns, ...(await removeWhatCannotRun(context))];
       return this.redescribe({

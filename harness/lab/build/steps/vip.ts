@@ -4,6 +4,7 @@ import { findMainInterface } from '../../../cluster/state/link-addresses.ts';
 import { findVipHolders } from '../../../cluster/state/vip.ts';
 import { userStaticPodOf } from '../../../config/lab-files/host-files.ts';
 import { type HostPlan, vipCandidateHosts } from '../../../domain/description.ts';
+import { hasMovingVip } from '../../../domain/endpoint.ts';
 import { endpointUrl, preferredVipHolder } from '../../../domain/facts.ts';
 import type { DescribedTopology } from '../../../domain/topology/topology.ts';
 import type { Host } from '../../../hosts/host.ts';
@@ -16,6 +17,7 @@ import { lastWordsOf, runWatchingPrograms } from '../user-files/rejections.ts';
 import { startUnit } from '../user-files/units.ts';
 
 const VIP_TIMEOUT_MS = 80_000;
+const HELD_BACK_POD_PATH = '/etc/holdfast/vip-pod.yaml';
 
 /**
  * Returns whether the VIP stays bound by hand until kubeadm init has finished. kube-vip needs the API for its lease. keepalived takes the
@@ -23,6 +25,15 @@ const VIP_TIMEOUT_MS = 80_000;
  */
 export function isVipTakenOverLate({ kubeVip, keepalived, userFiles }: DescribedTopology): boolean {
   return kubeVip !== undefined || userFiles !== undefined || keepalived.check.weight === 0;
+}
+
+/** Removes the static pod for the VIP that the user's commands have left, until it is due. At its start, it would take the VIP away. */
+export async function holdBackVipPods(context: ClusterCreationContext): Promise<void> {
+  const { topology, signal } = context;
+  await runOnEachHost(context, hasMovingVip(topology) ? vipCandidateHosts(topology) : [], async (host) => {
+    const pod = userStaticPodOf(topology, host.name, topology.kubeVip ? 'kube-vip' : 'keepalived');
+    if (pod) await host.run(['mv', pod.path, HELD_BACK_POD_PATH], { signal });
+  });
 }
 
 export async function bindVip(context: ClusterCreationContext): Promise<void> {
@@ -66,7 +77,9 @@ async function startVipManager(context: ClusterCreationContext, host: Host, plan
   const { topology, signal } = context;
   const { kubeVip } = topology;
   await layUserFiles(context, plan, 'with the VIP');
-  if (userStaticPodOf(topology, plan.name, kubeVip ? 'kube-vip' : 'keepalived')) return;
+  const pod = userStaticPodOf(topology, plan.name, kubeVip ? 'kube-vip' : 'keepalived');
+  if (pod && topology.provision) await host.run(['mv', HELD_BACK_POD_PATH, pod.path], { signal });
+  if (pod) return;
   if (kubeVip) {
     const device = await findMainInterface(host, signal);
     return host.upload(KUBE_VIP_MANIFEST_PATH, kubeVipManifest(topology, kubeVip, device), { mode: 0o600 });
