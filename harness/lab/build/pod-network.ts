@@ -51,6 +51,10 @@ export function podRoutesUnit(topology: DescribedTopology, host: HostPlan): stri
   const routes = topology.hosts
     .filter((other) => other !== host)
     .map((other) => `ExecStart=/sbin/ip route replace ${podSubnet(topology, other)} via ${other.address}`);
+  // Like Flannel, the pod network opens its own way through a firewall that the user's commands set up, such as ufw.
+  const rules = ['-s', '-d'].map(
+    (side) => `ExecStart=/usr/sbin/iptables -w -A FORWARD ${side} ${topology.podNetwork} -j ACCEPT`,
+  );
   return `[Unit]
 Description=Routes to the pods of the other hosts
 After=network.target
@@ -61,7 +65,7 @@ Type=oneshot
 RemainAfterExit=yes
 TimeoutStartSec=300
 ExecStart=/bin/sh -c 'until /sbin/ip -4 address show to ${host.address}/32 | grep -q inet; do sleep 0.2; done'
-${routes.join('\n')}
+${[...routes, ...(topology.provision ? rules : [])].join('\n')}
 
 [Install]
 WantedBy=multi-user.target

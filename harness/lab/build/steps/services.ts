@@ -68,7 +68,9 @@ async function verifyServiceFromPod(context: ClusterCreationContext): Promise<vo
   ).catch((thrown: unknown) => {
     signal.throwIfAborted();
     if (hasUserPodNetwork(topology)) throw thrown;
-    const hint = 'the kernel of this machine needs the module br_netfilter; see holdfast doctor';
+    const hint = topology.provision
+      ? 'let a firewall of the hosts forward between pods, and see holdfast doctor for the module br_netfilter'
+      : 'the kernel of this machine needs the module br_netfilter; see holdfast doctor';
     throw new EnvironmentError(`pods on ${node.name} do not reach a Service`, { cause: thrown, hint });
   });
 }
