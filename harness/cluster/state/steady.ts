@@ -231,6 +231,11 @@ function processRunningCheck(process: 'keepalived' | 'kube-vip'): SteadyStateCon
     const hosts = await inspected();
     const isUnit = supervisorOf(process, topology) === 'systemd';
     const silent = vipCandidateHosts(topology).filter(({ name }) => {
+      // Waiting does not start what the user's commands never installed. The survey reports that host.
+      const isInstalled = topology.cluster.components.some(
+        ({ host, program }) => host === name && program === process,
+      );
+      if (topology.provision && !isInstalled) return false;
       const lives = hosts.get(name)?.lives ?? {};
       return !isRunningInVitals(lives[isUnit ? `${process}.service` : process]);
     });
