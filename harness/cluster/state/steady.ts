@@ -13,10 +13,8 @@ import {
   missingRequirement,
   type ClusterRequirement,
   releaseFactsOf,
-  supervisorOf,
 } from '../../domain/facts.ts';
 import { ETCD_PEER_PORT } from '../../domain/ports.ts';
-import { effectivePriority, electVrrpMaster } from '../../domain/vrrp.ts';
 import { isRunningInVitals } from '../../record/vitals-keys.ts';
 import { asError } from '../../util/errors.ts';
 import type { PollResult } from '../../util/wait.ts';
@@ -24,6 +22,7 @@ import type { Cluster } from '../cluster.ts';
 import { findUnreadyParts } from './application.ts';
 import { type EtcdPeerLinkState, hasTwoFollowers } from './etcd-links.ts';
 import { type HostStatePart, type HostStates, readHostStates } from './host-state.ts';
+import { candidatesWithout, findPreferredVipHolder, type VipProgram } from './vip-candidates.ts';
 import { readVipArpState, staleArpEntriesIn } from './vip-neighbours.ts';
 
 /**
@@ -226,21 +225,9 @@ const STEADY_STATE_CONDITIONS: Readonly<Record<string, SteadyStateCondition>> = 
   },
 };
 
-function processRunningCheck(process: 'keepalived' | 'kube-vip'): SteadyStateCondition['check'] {
-  return async ({ topology }, inspected) => {
-    const hosts = await inspected();
-    const isUnit = supervisorOf(process, topology) === 'systemd';
-    const silent = vipCandidateHosts(topology).filter(({ name }) => {
-      // Waiting does not start what the user's commands never installed. The survey reports that host.
-      const isInstalled = topology.cluster.components.some(
-        ({ host, program }) => host === name && program === process,
-      );
-      if (topology.provision && !isInstalled) return false;
-      const lives = hosts.get(name)?.lives ?? {};
-      return !isRunningInVitals(lives[isUnit ? `${process}.service` : process]);
-    });
-    return problemListing('not on', hostNames(silent));
-  };
+function processRunningCheck(process: VipProgram): SteadyStateCondition['check'] {
+  return async ({ topology }, inspected) =>
+    problemListing('not on', hostNames(candidatesWithout(process, topology, await inspected())));
 }
 
 function hostNames(hosts: readonly HostPlan[]): readonly string[] {
@@ -249,18 +236,6 @@ function hostNames(hosts: readonly HostPlan[]): readonly string[] {
 
 function problemListing(what: string, names: readonly string[]): string | undefined {
   return names.length === 0 ? undefined : `${what} ${names.join(', ')}`;
-}
-
-/**
- * Returns the node that should hold the VIP while all control-plane nodes are healthy. Returns undefined if any node may hold it, because
- * keepalived does not preempt or several nodes share the highest priority.
- */
-async function findPreferredVipHolder(cluster: Cluster, hosts: HostStates): Promise<string | undefined> {
-  const instances = await cluster.vrrpInstances(hosts);
-  const best = electVrrpMaster(instances);
-  if (!best?.preempt) return undefined;
-  const equals = instances.filter((one) => effectivePriority(one) === effectivePriority(best));
-  return equals.length === 1 ? best.host : undefined;
 }
 
 function applicableConditions({
