@@ -103,15 +103,23 @@ export async function runCommand(
   );
 }
 
+/** Ansible goes on with the other hosts, which may then fail for want of the first. A failure that was ignored or rescued stops no host. */
+function firstFatalIndex(lines: readonly string[]): number {
+  const lastByHost = new Map<string, number>();
+  for (const [index, line] of lines.entries()) {
+    const [, host] = /^(?:fatal|failed): \[([^\]\s]+)/.exec(line) ?? [];
+    if (host !== undefined && !/ignoring/.test(lines[index + 1] ?? '')) lastByHost.set(host, index);
+    lastByHost.delete(/^(\S+) +: ok=.*unreachable=0 +failed=0/.exec(line)?.[1] ?? '');
+  }
+  return lastByHost.size === 0 ? -1 : Math.min(...lastByHost.values());
+}
+
 export function commandError(
   what: string,
   lines: readonly string[],
   { log, refused }: Pick<CommandOptions, 'log' | 'refused'>,
 ): UsageError {
-  // Ansible goes on with the other hosts and ends with a summary, so the reason is in its last line that begins with "fatal".
-  const fatal = lines.findLastIndex(
-    (line, index) => /^(fatal|failed): /.test(line) && !/ignoring/.test(lines[index + 1] ?? ''),
-  );
+  const fatal = firstFatalIndex(lines);
   const task = lines.slice(0, Math.max(fatal, 0)).findLast((line) => /^(TASK|RUNNING HANDLER) \[/.test(line));
   const quoted =
     task === undefined

@@ -52,9 +52,13 @@ test("a failed playbook is quoted from its failed task, with the ways out of the
     'TASK [optional] ****',
     'fatal: [cp-1]: FAILED! => harmless',
     '...ignoring',
+    'fatal: [cp-3]: FAILED! => rescued',
     'TASK [base : install] ****',
     'fatal: [cp-1]: FAILED! => Could not detect which major revision of yum is in use',
     ...Array.from({ length: 40 }, () => 'ok: [cp-2]'),
+    'TASK [join] ****',
+    'fatal: [cp-2]: FAILED! => cp-1 has no token',
+    'cp-3     : ok=5    changed=4    unreachable=0    failed=0    skipped=0    rescued=1',
   ];
   const { message, hint } = commandError('it failed', lines, {
     log: 'a.log',
