@@ -59,6 +59,16 @@ module.exports = {
       from: { path: '^scenarios/' },
       to: { path: '^harness/', pathNot: '^harness/index\\.ts$' },
     },
+    {
+      // Reports word what the judge has decided. Only timelines and the live view read the record.
+      name: 'reports-do-not-judge',
+      severity: 'error',
+      from: {
+        path: '^harness/report/',
+        pathNot: '\\.test\\.ts$|/(chart/|story\\.ts|unexplained-failure\\.ts)',
+      },
+      to: { path: '^harness/judge/(scenario-view|limits|expectations/|promises/(?!schema))' },
+    },
     { name: 'no-cycles', severity: 'error', from: { path: ours }, to: { circular: true } },
     { name: 'no-missing-modules', severity: 'error', from: { path: ours }, to: { couldNotResolve: true } },
     {

@@ -1,10 +1,10 @@
 // Sends the summary of a run to the URLs in holdfast.yaml.
 import pRetry from 'p-retry';
+import { shortenExplanation } from '../judge/check.ts';
 import { countsTowardsVerdict, exitCodeOf } from '../judge/result.ts';
 import { byViolationSeverity, unexplainedViolations } from '../judge/violations/violations.ts';
 import type { RunReport } from '../report/report.ts';
 import { notificationProblemLines } from '../report/reporters/chat.ts';
-import { shortenExplanation } from '../report/reporters/digest.ts';
 import { getReportSections } from '../report/reporters/sections/run.ts';
 import type { WebhookNotification } from '../run/options/settings-file.ts';
 import { expandEnvVariables } from '../util/environment.ts';

@@ -1,7 +1,7 @@
 // A check computes a verdict, with a measurement and an explanation, from the record of one scenario.
 import type { ClusterRequirement } from '../domain/facts.ts';
 import type { ScenarioRecord } from '../record/events.ts';
-import { joinAsSentences } from '../util/text.ts';
+import { joinAsSentences, truncateMiddle, withoutFullStop } from '../util/text.ts';
 import type { CheckResult } from './result.ts';
 import { byWorstVerdict, type Verdict } from './verdict.ts';
 import type { Violation, ViolationSubject } from './violations/schema.ts';
@@ -79,4 +79,12 @@ export function judgementOfWorst(breaches: readonly RequirementVerdict[]): Check
   const { verdict, measured, explanation, reason, moment } = worst;
   const time = measured && { lowerMs: measured.lowerMs, upperMs: measured.upperMs, unit: 'ms' };
   return { verdict, measured: time, explanation, reason, moment, breaches };
+}
+
+/** The usual limit for a note in a table, in characters. */
+export const NOTE_LENGTH = 240;
+
+/** The main sentence of an explanation, as a note in a table. The table of checks has all of it. */
+export function shortenExplanation({ explanation, reason = explanation }: Explanation): string {
+  return truncateMiddle(withoutFullStop(reason), NOTE_LENGTH);
 }

@@ -15,8 +15,8 @@ import { workloadResultFields, checkOutputSchema } from './bystanders/schema.ts'
 import { runCauseFields, scenarioCauseFields } from './causes/schema.ts';
 import { watchResultFields } from './cluster-changes-schema.ts';
 import { designChangeResultSchema } from './design-change-schema.ts';
-import { failureResultsSchema } from './failure-schema.ts';
 import { healthCheckResultFields } from './health-check-schema.ts';
+import { failureResultsSchema, impactSchema } from './impact/schema.ts';
 import { latencySummarySchema, loadResultSchema } from './load-schema.ts';
 import { noiseSummarySchema } from './measurement/schema.ts';
 import { maintenanceAdviceListSchema } from './order-schema.ts';
@@ -115,6 +115,8 @@ const probeDefinitionFields = {
     .optional()
     .describe('new: a connection for each request; reused: one connection for all'),
   httpVersion: z.literal('2').optional().describe('absent: HTTP/1.1'),
+  authenticated: z.literal(true).optional().describe('set if requests carry credentials for the API'),
+  partOf: z.string().optional().describe('your probe, if this is one of its series'),
   cached: z.literal(true).optional().describe("set for reads from the apiserver's cache"),
 };
 
@@ -216,6 +218,7 @@ const scenarioResultSchema = readonlyObject({
   caveats: readonlyArray(z.string())
     .optional()
     .describe('how faults differed from the scenario: they began late, or were gentler than real ones'),
+  impact: impactSchema,
   failures: failureResultsSchema,
   findings: readonlyArray(z.string()),
 });

@@ -1,4 +1,5 @@
 // Turns the journal of a running scenario into progress lines for the terminal and the live page.
+import { isMaintenanceStep } from '../judge/impact/labels.ts';
 import { UNMEASURED_REASON_TEXTS } from '../judge/timelines/unmeasured.ts';
 import { ClusterChangeDetector } from '../record/cluster-changes.ts';
 import type { JournalEvent } from '../record/events.ts';
@@ -7,7 +8,6 @@ import { LiveState } from '../record/live-state.ts';
 import type { Sample } from '../record/observations.ts';
 import { formatVerdictTime } from '../util/text.ts';
 import { describeClusterChange, describeCommandEvent } from './reporters/cluster-change-text.ts';
-import { isMaintenanceStep } from './reporters/failure-label.ts';
 
 const STATUS_REPEAT_AFTER_MS = 10_000;
 

@@ -3,7 +3,7 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { failureResultsSchema } from '../judge/failure-schema.ts';
+import { failureResultsSchema } from '../judge/impact/schema.ts';
 import { timerResultSchema } from '../judge/run-timers.ts';
 import { fileDigestsSchema } from '../judge/user-files/schema.ts';
 import { VERDICTS } from '../judge/verdict.ts';

@@ -1,12 +1,10 @@
 // Defines reporters and their input: the judged run, and what reports show of each scenario. The size of this input does not grow with the
 // number of samples.
-import type { RunResultFile, ScenarioResult } from '../judge/result.ts';
 import type { Description } from '../domain/description.ts';
+import type { RunResultFile, ScenarioResult } from '../judge/result.ts';
 import type { LogLine, LogsCollected } from '../record/events.ts';
 import type { Chart } from './chart.ts';
 import type { LogBlock } from './reporters/sections/blocks.ts';
-import type { ToleranceRow } from './reporters/tolerance.ts';
-import type { FaultTrial } from './reporters/trial.ts';
 import type { ChangedFiles } from './trend/changed-files.ts';
 import type { TrendRun } from './trend/measures.ts';
 import type { AcceptedBaseline } from './trend/regressions.ts';
@@ -34,8 +32,6 @@ export interface ScenarioReport {
   readonly result: ScenarioResult;
   readonly story: readonly TimelineEntry[];
   readonly account?: UnexplainedFailureSummary | undefined;
-  readonly tolerance: ToleranceRow;
-  readonly trials: readonly FaultTrial[];
   readonly chart: Chart;
   /** Whether holdfast observed which hosts held the VIP. It is false behind a load balancer, where no host holds the VIP. */
   readonly isVipMonitored: boolean;

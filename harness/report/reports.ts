@@ -2,26 +2,23 @@
 import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { judgeScenario, buildRunResult } from '../judge/results/judge.ts';
 import type { AcceptedFinding } from '../domain/finding.ts';
 import { type AcceptedWeakness, replaceUserWeaknesses } from '../domain/weakness.ts';
+import { judgeScenario, buildRunResult } from '../judge/results/judge.ts';
 import type { JournalEvent, RunStarted, ScenarioRecord, ScenarioStarted } from '../record/events.ts';
 import { JournalReader, requireRunStarted } from '../record/journal.ts';
+import type { RunFolder } from '../record/run-folder.ts';
 import { ScenarioSplitter } from '../record/scenario-splitter.ts';
 import { asError } from '../util/errors.ts';
-import type { RunFolder } from '../record/run-folder.ts';
 import { type ComparisonReferences, readComparisonReferences } from './earlier-runs.ts';
 import { createHostLogReader } from './host-logs.ts';
 import { mergeShardReports } from './merged-report.ts';
 import { buildPageAssets } from './page-assets.ts';
 import type { PageAssets, Reporter, RunReport, ScenarioReport } from './report.ts';
-import { summariseUnexplainedFailure } from './reporters/unexplained-failure.ts';
 import { buildScenarioChart } from './reporters/chart/index.ts';
-import { summariseTrials } from './reporters/failures.ts';
 import { REPORTERS } from './reporters/index.ts';
 import { scenarioTimelineEntries } from './reporters/story.ts';
-import { toleranceRow } from './reporters/tolerance.ts';
-import { splitIntoFaultTrials } from './reporters/trial.ts';
+import { summariseUnexplainedFailure } from './reporters/unexplained-failure.ts';
 
 /**
  * Judges a journal and builds its report. In a merged journal, the start event of the whole run precedes the journals of the shards.
@@ -146,15 +143,11 @@ export class ReportBuilder {
     const record = this.#unjudged;
     this.#unjudged = undefined;
     if (!record) return;
-    const judged = judgeScenario(record);
-    const trials = splitIntoFaultTrials(record, judged);
-    const result = { ...judged, failures: summariseTrials(judged, trials) };
+    const result = judgeScenario(record);
     this.#scenarios.set(record.started, {
       result,
       story: scenarioTimelineEntries(record, result),
       account: summariseUnexplainedFailure(record, result),
-      tolerance: toleranceRow(record, result),
-      trials,
       chart: buildScenarioChart(record, result.checks),
       isVipMonitored: record.events.some(({ type }) => type === 'vip.address'),
       logs: record.logs,

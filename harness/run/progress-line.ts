@@ -1,7 +1,8 @@
 // The progress line that a run prints after each scenario, with the verdict, the API outage and the remaining time.
+import { mostSevereOutage } from '../judge/impact/failures.ts';
 import type { ScenarioResult } from '../judge/result.ts';
 import { verdictText } from '../report/reporters/digest.ts';
-import { describeClientOutage, mostSevereOutage } from '../report/reporters/failures.ts';
+import { describeClientOutage } from '../report/reporters/outage-text.ts';
 import { criticalViolationHeadlines } from '../report/reporters/worst-news.ts';
 import { estimatedScenarioSeconds } from './shards/shards.ts';
 

@@ -1,11 +1,10 @@
 // A recorded failover from the first master to the second, with defects and answers added.
 import { expect, test } from 'vitest';
+import type { Description } from '../../harness/domain/description.ts';
+import type { Defect, DefectTrigger } from '../../harness/domain/finding.ts';
 import { faultByName } from '../../harness/faults/index.ts';
 import { judgeScenario } from '../../harness/judge/results/judge.ts';
 import { injectedFaults, controlPlaneNodesOf } from '../../harness/judge/scenario-view.ts';
-import type { Description } from '../../harness/domain/description.ts';
-import type { Defect, DefectTrigger } from '../../harness/domain/finding.ts';
-import { splitIntoFaultTrials } from '../../harness/report/reporters/trial.ts';
 import { planFault, applySafetyRules } from '../../harness/scenario/safety/refusals.ts';
 import { storedRecord } from './stored.ts';
 
@@ -41,9 +40,7 @@ test.each<[DefectTrigger, boolean]>([
   expect([result.verdict, result.causes?.map(({ name }) => name)]).toEqual(
     comesTrue ? ['fail', ['found']] : ['pass', undefined],
   );
-  expect(splitIntoFaultTrials(changed, result).map(({ outcome }) => outcome)).toEqual([
-    comesTrue ? 'failed' : 'survived',
-  ]);
+  expect(result.impact?.map(({ outcome }) => outcome)).toEqual([comesTrue ? 'fails' : 'survives']);
 });
 
 test('a survivor that rejects tokens fails, also if nothing was found beforehand', () => {

@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { crc32, gunzipSync } from 'node:zlib';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parseRun } from '../fixtures/runs/record-of.ts';
 import { overloadPeriods } from '../../harness/judge/measurement/machine.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
 import { judgeScenario } from '../../harness/judge/results/judge.ts';
@@ -13,6 +12,7 @@ import { eventsOfType } from '../../harness/judge/scenario-view.ts';
 import { VERDICTS } from '../../harness/judge/verdict.ts';
 import type { ScenarioRecord } from '../../harness/record/events.ts';
 import { renderTerminal } from '../../harness/report/reporters/terminal.ts';
+import { parseRun } from '../fixtures/runs/record-of.ts';
 import { reportOfRecord } from './stored.ts';
 import { type Harm, harms, withLimit, type Worsened, worsened } from './worsen.ts';
 
@@ -106,7 +106,10 @@ function expectLongestShown({ violations = [], watched }: ScenarioResult, screen
     expect(headline).toMatch(
       /did not recover|the VIP ended|did not become ready again|your check ".*" failed/,
     );
-  const outages = violations.filter(({ harm, measured }) => harm === 'outage' && measured);
+  const all = violations.filter(({ harm, measured }) => harm === 'outage' && measured);
+  // An outage that the repair ended has no length to show.
+  const isRepaired = all.some(({ disruption }) => disruption?.end === 'with the repair');
+  const outages = isRepaired && headline.includes('until repair') ? [] : all;
   const longestMs = Math.max(0, ...outages.map(({ disruption }) => disruption?.lowerMs ?? 0));
   const shownMs = [...headline.matchAll(/(?:(\d+) min )?([\d.]+) s\b/g)].map(
     ([, minutes = 0, seconds]) => 1000 * (60 * Number(minutes) + Number(seconds)),

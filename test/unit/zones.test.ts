@@ -2,11 +2,11 @@
 import { expect, test } from 'vitest';
 import { designOf, predict } from '../../harness/advise/predict.ts';
 import { parseTopology } from '../../harness/config/read-topology.ts';
-import { joinConfiguration } from '../../harness/lab/build/kubeadm.ts';
-import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
 import { preferredVipHolder } from '../../harness/domain/facts.ts';
 import type { DescribedTopology } from '../../harness/domain/topology/topology.ts';
-import { failureLabel, classifyFault } from '../../harness/report/reporters/failure-label.ts';
+import { failureLabel, classifyFault } from '../../harness/judge/impact/labels.ts';
+import { joinConfiguration } from '../../harness/lab/build/kubeadm.ts';
+import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
 import { assumedRolesFromTopology } from '../../harness/scenario/assumed-roles.ts';
 import { resolveTargetsOffline, resolveTargets } from '../../harness/scenario/targets.ts';
 

@@ -1,4 +1,5 @@
 // Computes every number and verdict of result.json from the record alone, so a run can be judged again at any time.
+import { predictSingleLosses } from '../../model/single-losses.ts';
 import type { RunLevelRecord, RunRecord, ScenarioRecord } from '../../record/events.ts';
 import { asError } from '../../util/errors.ts';
 import { sumByKey } from '../../util/grouped.ts';
@@ -11,6 +12,8 @@ import { expectationsFor } from '../expectations/fault-spans.ts';
 import { recordedCluster } from '../expectations/recorded-cluster.ts';
 import { decomposeFailover } from '../failover/decomposition.ts';
 import { expectedFailoverAfter } from '../failover/premise.ts';
+import { accountOfImpact } from '../impact/account.ts';
+import { failuresOf } from '../impact/failures.ts';
 import { summarizeWrites } from '../ledger.ts';
 import { describeMispredictions, promiseResults } from '../promises/judged.ts';
 import { listUnjudgedSubjects } from '../promises/not-judged.ts';
@@ -33,7 +36,6 @@ import { compareFingerprints } from './cleanliness.ts';
 import { datedClusterChanges } from './cluster-changes.ts';
 import { findApiDegradations } from './conditions.ts';
 import { compareDesignChange } from './design-change.ts';
-import { predictSingleLosses } from '../../model/single-losses.ts';
 import { describeDesignWeaknesses } from './findings.ts';
 import { healthCheckResults } from './health-check-results.ts';
 import { summarizeBackgroundLoad } from './load.ts';
@@ -43,6 +45,12 @@ import { medianScenarioOverheadMs, summarizeNoise, summarizeProvision } from './
 import { vipResult } from './vip-results.ts';
 
 export function judgeScenario(record: ScenarioRecord): ScenarioResult {
+  const result = scenarioResultWithCauses(record);
+  const accounted = { ...result, impact: accountOfImpact(record, result) };
+  return { ...accounted, failures: failuresOf(accounted) };
+}
+
+function scenarioResultWithCauses(record: ScenarioRecord): ScenarioResult {
   const judged = judgeChecks(record);
   const result = scenarioResultWithoutCauses(record, judged);
   try {

@@ -25,8 +25,8 @@ export function probeResults(record: ScenarioRecord): ProbeResult[] {
 
 /** Returns the fields of a probe's definition that identify its series in result.json. */
 function probeIdentityFields(definition: ProbeDefinition): Omit<ProbeResult, 'samples' | 'failures'> {
-  const { name, capability, host, from, connection, httpVersion, cached } = definition;
-  return { name, capability, host, from, connection, httpVersion, cached };
+  const { name, capability, host, from, connection, httpVersion, cached, authenticated, partOf } = definition;
+  return { name, capability, host, from, connection, httpVersion, cached, authenticated, partOf };
 }
 
 /** Returns the time from the first injection to the last healing, or undefined without faults. */

@@ -59,6 +59,25 @@ export const reasonSchema = z
     'the main sentence of the explanation, for tables and notifications; absent: the whole explanation',
   );
 
+export const clientOutageSchema = z
+  .object({
+    startMs: runTimestampSchema,
+    lowerMs: durationMsSchema.describe('lower bound of its length'),
+    upperMs: durationMsSchema.optional().describe('upper bound of its length; absent if it did not end'),
+    failedShare: z
+      .number()
+      .optional()
+      .describe('the share of requests that failed; absent if nearly all did'),
+    end: z
+      .enum(['by itself', 'with the repair', 'not ended'])
+      .optional()
+      .describe(
+        'unless it ended by itself, its length only says how long holdfast waited; absent in older results',
+      ),
+    repairMs: runTimestampSchema.optional().describe('when the repair that ended it began'),
+  })
+  .readonly();
+
 const violationSchema = z
   .object({
     check: z.string().describe('name of the check that found it'),
@@ -83,19 +102,7 @@ const violationSchema = z
       .optional()
       .describe('when it happened; absent if that is unknown'),
     measured: judgedDurationSchema.optional().describe('the time that was judged, with its limit'),
-    disruption: z
-      .object({
-        startMs: runTimestampSchema,
-        lowerMs: durationMsSchema.describe('lower bound of its length'),
-        upperMs: durationMsSchema.optional().describe('upper bound of its length; absent if it did not end'),
-        failedShare: z
-          .number()
-          .optional()
-          .describe('the share of requests that failed; absent if nearly all did'),
-      })
-      .readonly()
-      .optional()
-      .describe('what the clients of that probe lost'),
+    disruption: clientOutageSchema.optional().describe('what the clients of that probe lost'),
     causes: z
       .array(z.string())
       .readonly()
@@ -129,3 +136,4 @@ export const violationResultFields = {
 
 export type Violation = z.infer<typeof violationSchema>;
 export type JudgedDuration = z.infer<typeof judgedDurationSchema>;
+export type ClientOutage = z.infer<typeof clientOutageSchema>;

@@ -2,13 +2,9 @@
 import type { ProbedCapability, ScenarioRecord } from '../../record/events.ts';
 import type { RequirementVerdict } from '../check.ts';
 import type { ScenarioResult } from '../result.ts';
-import { probeSeriesOf } from '../scenario-view.ts';
-import {
-  type Disruption,
-  disruptionBetween,
-  partialFailureShare,
-  withoutEnd,
-} from '../timelines/disruptions.ts';
+import { type ProbeSeries, probeSeriesOf } from '../scenario-view.ts';
+import { type Disruption, disruptionBetween, withoutEnd } from '../timelines/disruptions.ts';
+import { toClientOutage } from '../timelines/endings.ts';
 import type { Span } from '../timelines/span.ts';
 import { HARMS_BY_SEVERITY, HARM_BY_SUBJECT, type Violation, type ViolationSubject } from './schema.ts';
 
@@ -33,14 +29,10 @@ export function toViolation(record: ScenarioRecord, check: string, breach: Requi
   const { subject, probe, summary, explanation, reason, moment, measured } = breach;
   const harm = HARM_BY_SUBJECT[subject];
   const found = { check, harm, subject, probe, summary, explanation, reason, moment, measured };
-  const lost = harm === 'outage' ? disruptionOfViolation(record, found) : undefined;
-  if (!lost) return found;
-  const disruption = {
-    startMs: lost.startMs,
-    lowerMs: lost.lowerMs,
-    upperMs: lost.upperMs,
-    failedShare: partialFailureShare(lost),
-  };
+  const series = probeSeriesOf(record).find(({ definition }) => definition.name === probe);
+  const lost = series && harm === 'outage' ? disruptionDuring(series, violationTimeSpan(found)) : undefined;
+  if (!series || !lost) return found;
+  const disruption = toClientOutage(record, series, lost);
   // An interrupted scenario did not wait for the recovery, so its open outage does not count as a failure to recover.
   const isComplete = record.finished !== undefined && record.finished.error === undefined;
   if (lost.endMs !== undefined || !isComplete) return { ...found, disruption };
@@ -51,14 +43,12 @@ export function toViolation(record: ScenarioRecord, check: string, breach: Requi
 /**
  * Returns the disruption at the time of a violation. Several disruptions are merged, because together they can break a limit for the total.
  */
-function disruptionOfViolation(record: ScenarioRecord, violation: Violation): Disruption | undefined {
-  const series = probeSeriesOf(record).find(({ definition }) => definition.name === violation.probe);
-  const { fromMs, toMs } = violationTimeSpan(violation);
-  const [first, ...later] =
-    series?.disruptions.filter(({ startMs, lastFailedMs }) => startMs <= toMs && lastFailedMs >= fromMs) ??
-    [];
+function disruptionDuring(series: ProbeSeries, { fromMs, toMs }: Span): Disruption | undefined {
+  const [first, ...later] = series.disruptions.filter(
+    ({ startMs, lastFailedMs }) => startMs <= toMs && lastFailedMs >= fromMs,
+  );
   const last = later.at(-1);
-  if (!series || !first || !last) return first;
+  if (!first || !last) return first;
   const whole = disruptionBetween(series.samples, first.startMs, last.lastFailedMs);
   return whole && last.endMs === undefined ? withoutEnd(whole) : whole;
 }
@@ -103,4 +93,35 @@ export function byViolationSeverity(one: Violation | undefined, other: Violation
     Number(isAboutApplication(other)) - Number(isAboutApplication(one)) ||
     lengthMs(other) - lengthMs(one)
   );
+}
+
+/**
+ * One outage counts as much longer than another if it exceeds it by this time, which is more than a persistent connection needs to time out
+ * and reconnect.
+ */
+export const SIGNIFICANT_OUTAGE_DIFF_MS = 2000;
+
+/**
+ * Picks the violation to display. Among those that are about as severe as the worst, it prefers the first probe, and then the strictest
+ * limit.
+ * @param violations violations about one subject, the most severe first
+ */
+export function representativeViolation(
+  violations: readonly Violation[],
+  { probes }: ScenarioResult,
+): Violation | undefined {
+  const [gravest] = violations;
+  if (!gravest?.disruption) return gravest;
+  const leastMs = gravest.disruption.lowerMs - SIGNIFICANT_OUTAGE_DIFF_MS;
+  const place = ({ probe }: Violation): number => probes.findIndex(({ name }) => name === probe);
+  const excessMs = ({ measured }: Violation): number =>
+    measured ? measured.lowerMs - measured.limitMs : -Number.MAX_VALUE;
+  return violations
+    .filter(
+      (one) =>
+        one.harm === gravest.harm &&
+        isAccepted(one) === isAccepted(gravest) &&
+        (one.disruption?.lowerMs ?? 0) >= leastMs,
+    )
+    .toSorted((one, other) => place(one) - place(other) || excessMs(other) - excessMs(one))[0];
 }

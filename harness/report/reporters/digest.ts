@@ -1,5 +1,4 @@
 // Short texts about a run that several reports share.
-import type { Explanation } from '../../judge/check.ts';
 import type { DisruptionResult } from '../../judge/outage-schema.ts';
 import type { UnjudgedSubject } from '../../judge/promises/schema.ts';
 import type {
@@ -12,33 +11,8 @@ import type {
 import { disruptionsOfResult } from '../../judge/results/outage-results.ts';
 import { partialFailureShare } from '../../judge/timelines/disruptions.ts';
 import { longestOutageOf } from '../../judge/timelines/series.ts';
-import { API_CLIENT_SERIES_FILTERS } from '../../record/live-state.ts';
 import { sumByKey } from '../../util/grouped.ts';
-import {
-  pluralize,
-  formatPercent,
-  formatRoundedTimeRange,
-  formatRoundedTime,
-  truncateMiddle,
-  withoutFullStop,
-} from '../../util/text.ts';
-
-/**
- * The three groups of API probes, with their labels. They are shown separately, because reads and writes can fail while the API reports
- * that it is ready.
- */
-export const API_PROBE_GROUPS = [
-  ['API', API_CLIENT_SERIES_FILTERS.api],
-  ['API reads', API_CLIENT_SERIES_FILTERS['api-read']],
-  ['API writes', API_CLIENT_SERIES_FILTERS['api-write']],
-] as const;
-/**
- * One outage counts as much longer than another if it exceeds it by this time, which is more than a persistent connection needs to time out
- * and reconnect.
- */
-export const SIGNIFICANT_OUTAGE_DIFF_MS = 2000;
-/** The usual limit for a note in a table, in characters. */
-export const NOTE_LENGTH = 240;
+import { pluralize, formatPercent, formatRoundedTimeRange, formatRoundedTime } from '../../util/text.ts';
 
 /** Returns a name that is unique within the run, such as "drop-vrrp-only (2), attempt 2". */
 export function scenarioDisplayName(
@@ -71,11 +45,6 @@ export function faultSummary({ faults, budget, vip }: ScenarioResult): string {
       return `${kind} on ${target}${injectedAtMs === undefined ? ' (never injected)' : held}`;
     })
     .join('; ');
-}
-
-/** The main sentence of an explanation, as a note in a table. The table of checks has all of it. */
-export function shortenExplanation({ explanation, reason = explanation }: Explanation): string {
-  return truncateMiddle(withoutFullStop(reason), NOTE_LENGTH);
 }
 
 /** Most requests timed out, which does not prove that the server was down. */

@@ -68,7 +68,9 @@ describe('a failure', () => {
   test('is as bad as in its worst scenario', () => {
     const bad = BAD_RUNS.find(({ wrong }) => wrong === 'the API never came back')?.events() ?? [];
     expect(textOf([...resultsOf(goodRun()), ...resultsOf(bad)])).toEqual([
-      expect.stringMatching(/^Fails – VIP holder: power off \(API outage: no recovery; .*1 of 2 times\)$/),
+      expect.stringMatching(
+        /^Fails – VIP holder: power off \(API outage: no recovery, limit .*1 of 2 times\)$/,
+      ),
     ]);
   });
 
@@ -159,11 +161,11 @@ test.each([
   ],
   [
     'scenarios/partition-masters',
-    'Survives – All control-plane nodes: split (API outage: 5.3 s after repair; new pods: at least 25.0 s, limit 1 min 30 s)',
+    'Survives – All control-plane nodes: split (API outage: 5.3 s after repair; new pods: at least 25.0 s, limit 1 min 30 s. Several hosts held the VIP for 10.4 s)',
   ],
   ['scenarios/etcd-full', 'Known weakness – etcd: database full (API outage: until repair (writes); '],
   ['recorded/v1.36.2-etcd-member-down', 'Fails – etcd member: stopped (API outage: until repair'],
-  ['recorded/v1.36.2-drop-vrrp-only', 'Fails – VIP holder: VRRP dropped (API outage: no recovery'],
+  ['recorded/v1.36.2-drop-vrrp-only', 'Fails – VIP holder: VRRP dropped (API outage: until repair'],
   ['recorded/v1.36.2-power-off-vip-holder', 'Survives – VIP holder: power off (API outage: 2.6–2.8 s)'],
 ])('%s: %s', (name, text) => {
   expect(textOf(stored(name))).toEqual([expect.stringContaining(text)]);

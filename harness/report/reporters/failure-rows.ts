@@ -1,18 +1,18 @@
 // Builds the summary table of a run, with one row for each kind of failure across all scenarios. Failures with the same cause share a row.
-import { type FailureCost, type FailureResult, FAILURE_OUTCOMES } from '../../judge/failure-schema.ts';
-import { countsTowardsVerdict, type ScenarioResult } from '../../judge/result.ts';
-import { byViolationSeverity } from '../../judge/violations/violations.ts';
 import type { Description } from '../../domain/description.ts';
+import { NOTE_LENGTH } from '../../judge/check.ts';
+import { byOutageSeverity, mostSevereOutage } from '../../judge/impact/failures.ts';
+import { failureLabel, classifyFault } from '../../judge/impact/labels.ts';
+import { type FailureCost, type FailureResult, FAILURE_OUTCOMES } from '../../judge/impact/schema.ts';
+import { countsTowardsVerdict, type ScenarioResult } from '../../judge/result.ts';
+import { byViolationSeverity, SIGNIFICANT_OUTAGE_DIFF_MS } from '../../judge/violations/violations.ts';
 import type { SingleLossPromise } from '../../model/schema.ts';
+import { API_ACCESS_CAPABILITIES } from '../../record/capabilities.ts';
 import { groupBy } from '../../util/grouped.ts';
-import type { ScenarioReport } from '../report.ts';
-import type { TrendRun } from '../trend/measures.ts';
-import { summaryColumnOfViolation } from './clients.ts';
-import { SIGNIFICANT_OUTAGE_DIFF_MS, scenarioDisplayName, NOTE_LENGTH } from './digest.ts';
-import { byOutageSeverity, mostSevereOutage, worstOutagePerClient } from './failures.ts';
-import { failureLabel, classifyFault } from './failure-label.ts';
-import { causeTitles, type ViolationWithScenario } from './worst-news.ts';
 import { truncateMiddle, withoutFullStop } from '../../util/text.ts';
+import type { TrendRun } from '../trend/measures.ts';
+import { scenarioDisplayName } from './digest.ts';
+import { causeTitles, summaryColumnOfViolation, type ViolationWithScenario } from './worst-news.ts';
 
 export interface FailureRow extends Omit<FailureResult, 'violations'> {
   /** The violations of all failures in this row, the most severe first. */
@@ -82,6 +82,13 @@ function mergeRowsWithSameLabel(same: readonly FailureRow[]): FailureRow[] {
   ];
 }
 
+/** Returns the worst outage of each kind of client, worst first. */
+function worstOutagePerClient(costs: readonly FailureCost[]): FailureCost[] {
+  return [...groupBy(costs, ({ of }) => of).values()]
+    .flatMap((same) => mostSevereOutage(same) ?? [])
+    .toSorted(byOutageSeverity);
+}
+
 function hasMuchLongerApiOutage({ api }: FailureRow, other: FailureRow): boolean {
   return (
     other.outcome === 'survives' &&
@@ -108,8 +115,9 @@ function rowMergeKey(row: FailureRow): string {
   return isUnnoticedByClients(row) && parts ? 'harmless combinations' : `label ${outcome} ${label}`;
 }
 
-function isUnnoticedByClients({ outcome, api, application, others = [] }: FailureRow): boolean {
-  return outcome === 'survives' && [api, application, ...others].every((cost) => !cost || cost.upperMs === 0);
+function isUnnoticedByClients({ outcome, api, application, others = [], twoHoldersMs }: FailureRow): boolean {
+  const costs = [api, application, ...others];
+  return outcome === 'survives' && !twoHoldersMs && costs.every((cost) => !cost || cost.upperMs === 0);
 }
 
 /**
@@ -123,6 +131,7 @@ function mergeFailureRows(rows: readonly FailureRow[]): FailureRow[] {
     application: worst.violations.some((one) => summaryColumnOfViolation(one) === 'application')
       ? worst.application
       : mostSevereOutage(rows.map(({ application }) => application)),
+    twoHoldersMs: Math.max(...rows.map(({ twoHoldersMs = 0 }) => twoHoldersMs)) || undefined,
     others: worstOutagePerClient(rows.flatMap(({ others = [] }) => others)),
     violations: rows.flatMap(({ violations }) => violations).toSorted(byViolationSeverity),
   }));
@@ -148,11 +157,21 @@ function byRowSeverity(one: FailureRow, other: FailureRow): number {
 export function untestedWeaknessRows(
   design: readonly SingleLossPromise[],
   topology: Description,
-  scenarios: readonly ScenarioReport[],
+  scenarios: readonly ScenarioResult[],
 ): FailureRow[] {
-  const shown = scenarios.flatMap(({ trials }) =>
-    trials.flatMap(({ outcome, losses }) => (outcome === 'lost' && losses.length === 1 ? losses : [])),
-  );
+  const shown = scenarios
+    .flatMap(({ impact = [] }) => impact)
+    .filter(
+      ({ faults, clients }) =>
+        faults.length === 1 &&
+        clients.some(
+          (one) =>
+            API_ACCESS_CAPABILITIES.has(one.capability) &&
+            one.outage?.end === 'with the repair' &&
+            one.outcome !== 'unclear',
+        ),
+    )
+    .flatMap(({ faults }) => faults);
   const fatal = design
     .filter(({ withinMs }) => withinMs === undefined)
     .map(({ lost, host, reason, mainReason = reason }) => {

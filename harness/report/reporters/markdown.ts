@@ -44,12 +44,11 @@ Run ${run.id}, Kubernetes ${run.profile}, seed ${run.seed}.
 `;
 }
 
-const TOLERANCE_TABLE_LEGEND = `Each cell shows the longest outage and, in brackets, the expected outage.
+const TOLERANCE_TABLE_LEGEND = `Each cell shows the worst outage and, in brackets, its limit.
 
 - **none**: no outage.
-- **until healed**: an outage for as long as the fault lasts.
-- **after healing**: counted from the start of the repair at the earliest, even if the outage began before.
-- **not judged**: no limit applied; the report says why.
+- **until repair**: an outage for as long as the fault lasted, plus the time that follows.
+- **after repair**: an outage that began after the repair had begun.
 
 Columns:
 

@@ -1,7 +1,7 @@
 // Describes the result of one scenario in a few lines, for the message of a failed assertion.
+import { shortenExplanation } from '../../judge/check.ts';
 import type { ScenarioResult } from '../../judge/result.ts';
 import { isUndecided } from '../../judge/verdict.ts';
-import { shortenExplanation } from './digest.ts';
 import { violationLines, violationsBySeverity } from './worst-news.ts';
 
 export function describeScenarioResult(result: ScenarioResult): string {

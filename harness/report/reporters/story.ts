@@ -1,14 +1,14 @@
 // Converts the events of a scenario to the lines of its timeline in a report.
+import { isMaintenanceStep } from '../../judge/impact/labels.ts';
 import type { DisruptionResult } from '../../judge/outage-schema.ts';
 import type { ScenarioResult, VipMove } from '../../judge/result.ts';
 import { disruptionsOfResult } from '../../judge/results/outage-results.ts';
 import { eventsOfType, recordEndMs } from '../../judge/scenario-view.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
+import { truncateMiddle } from '../../util/text.ts';
 import type { TimelineEntry } from '../report.ts';
 import { describeClusterChange, describeCommandEvent } from './cluster-change-text.ts';
 import { apiProbes, clientProbes, describePartialOutage } from './digest.ts';
-import { isMaintenanceStep } from './failure-label.ts';
-import { truncateMiddle } from '../../util/text.ts';
 
 /** Returns the main events of the scenario, in order of time. */
 export function scenarioTimelineEntries(record: ScenarioRecord, result: ScenarioResult): TimelineEntry[] {

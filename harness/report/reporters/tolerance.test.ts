@@ -5,11 +5,16 @@ import { recordOf, reportOf } from '../../../test/fixtures/runs/record-of.ts';
 import { judgeScenario } from '../../judge/results/judge.ts';
 import type { JournalEvent, Sample } from '../../record/events.ts';
 import { renderToleranceMarkdown } from './markdown.ts';
-import { toleranceRow, type ToleranceRow } from './tolerance.ts';
+import type { StyledText } from './sections/blocks.ts';
+import { TOLERANCE_COLUMNS, toleranceCells } from './tolerance.ts';
+
+type ToleranceRow = Record<keyof typeof TOLERANCE_COLUMNS, StyledText>;
 
 function rowOf(events: readonly JournalEvent[]): ToleranceRow {
-  const record = recordOf(events);
-  return toleranceRow(record, judgeScenario(record));
+  const cells = toleranceCells(judgeScenario(recordOf(events)), true);
+  return Object.fromEntries(
+    Object.keys(TOLERANCE_COLUMNS).map((name, index) => [name, cells[index]]),
+  ) as ToleranceRow;
 }
 
 function samples(change: (sample: Sample) => Sample): JournalEvent[] {
@@ -32,7 +37,7 @@ describe('the tolerance row of a power cut', () => {
 
   test('shows how long leases were not renewed', () => {
     expect(row.scheduling.note).toBe('≤ 23.8 s');
-    expect(row.scheduling.text).toMatch(/^until healed \(1\d\.\d s\)$/);
+    expect(row.scheduling.text).toMatch(/^1\d\.\d–\d\d\.\d s$/);
   });
 
   test('has "none" where nothing failed', () => {
@@ -61,7 +66,7 @@ describe('an outage', () => {
           : sample,
       ),
     );
-    expect(row['API write'].text).toMatch(/^until healed \(9\.\d s\)$/);
+    expect(row['API write'].text).toBe('until repair + 1.9 s');
   });
 
   test('that never ended is marked', () => {
@@ -70,7 +75,7 @@ describe('an outage', () => {
         sample.probe === 'api-read-quorum' && sample.atMs > MOMENTS.faultToMs ? failed(sample) : sample,
       ),
     );
-    expect(row['API read'].text).toMatch(/^never recovered \(≥ 3\d\.\d s\)$/);
+    expect(row['API read'].text).toBe('no recovery');
   });
 
   test('of the service on a single node is shown', () => {
@@ -85,7 +90,7 @@ describe('an outage', () => {
     const isDown = (sample: Sample): boolean =>
       sample.probe === 'api-vip-new' && isBetween(sample, 78_000, 80_000);
     expect(rowOf(samples((sample) => (isDown(sample) ? failed(sample) : sample))).API).toMatchObject({
-      text: '1.9–2.1 s after healing',
+      text: '2.1 s after repair',
       note: '≤ 1.4 s',
     });
   });

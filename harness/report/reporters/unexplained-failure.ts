@@ -1,4 +1,5 @@
 // Summarises a scenario that failed without a known cause: the first deviation, and the events that led to it.
+import { shortenExplanation } from '../../judge/check.ts';
 import { etcdLeaderAt, placementAt } from '../../judge/expectations/placement.ts';
 import { logMessageKey } from '../../judge/log-lines.ts';
 import type { ScenarioResult } from '../../judge/result.ts';
@@ -6,14 +7,13 @@ import { baselineEndMs, eventsOfType } from '../../judge/scenario-view.ts';
 import { sortedByTime } from '../../judge/timelines/series.ts';
 import { vipHoldersAt } from '../../judge/timelines/vip-view.ts';
 import type { Violation } from '../../judge/violations/schema.ts';
-import { unexplainedViolations } from '../../judge/violations/violations.ts';
+import { unexplainedViolations, SIGNIFICANT_OUTAGE_DIFF_MS } from '../../judge/violations/violations.ts';
 import { findClusterChanges } from '../../record/cluster-changes.ts';
 import type { LogLine, PodStateEvent, ScenarioRecord } from '../../record/events.ts';
 import { groupBy } from '../../util/grouped.ts';
 import { pluralize } from '../../util/text.ts';
 import type { UnexplainedFailureSummary, TimelineEntry } from '../report.ts';
 import { describeClusterChange } from './cluster-change-text.ts';
-import { SIGNIFICANT_OUTAGE_DIFF_MS, shortenExplanation } from './digest.ts';
 import { faultTimelineEntries, vipMoveTimelineEntry } from './story.ts';
 
 /** Events and log lines within this time of the deviation are treated as related to it. */

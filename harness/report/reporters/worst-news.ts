@@ -1,12 +1,19 @@
 // Describes the violations of a run, the most severe first. Every report format begins with these descriptions.
+import { shortenExplanation } from '../../judge/check.ts';
+import { outageOfViolation } from '../../judge/impact/client-impact.ts';
+import { type SummaryColumn, summaryColumnOf, violationSubjectName } from '../../judge/impact/clients.ts';
+import { costOf } from '../../judge/impact/failures.ts';
 import { countsTowardsVerdict, type ScenarioResult } from '../../judge/result.ts';
 import type { Violation } from '../../judge/violations/schema.ts';
-import { byViolationSeverity, isAccepted, isAboutApplication } from '../../judge/violations/violations.ts';
+import {
+  byViolationSeverity,
+  isAccepted,
+  isAboutApplication,
+  representativeViolation,
+} from '../../judge/violations/violations.ts';
 import { groupBy } from '../../util/grouped.ts';
 import { formatRoundedTime } from '../../util/text.ts';
-import { summaryColumnOfViolation, violationSubjectName } from './clients.ts';
-import { shortenExplanation } from './digest.ts';
-import { outageOfViolation, describeOutageWithLimit, representativeViolation } from './failures.ts';
+import { describeOutageWithLimit } from './outage-text.ts';
 
 export interface ViolationWithScenario extends Violation {
   readonly scenario: ScenarioResult;
@@ -77,8 +84,25 @@ function isSummaryTheFigure({ harm, summary }: Violation): boolean {
 
 export function describeViolationOutage(violation: ViolationWithScenario): string | undefined {
   if (isSummaryTheFigure(violation)) return violation.summary;
-  const cost = outageOfViolation(violation);
+  const { disruption, measured, harm } = violation;
+  const cost = disruption
+    ? costOf({
+        ...outageOfViolation(violation),
+        outcome: disruption.end === 'not ended' && harm !== 'recovery' ? 'unclear' : 'fails',
+      })
+    : measured && { ...measured, kind: 'outage' as const, of: undefined };
   return cost && describeOutageWithLimit(violationSubjectName(violation, violation.scenario), cost);
+}
+
+/** Returns the column of the summary table that shows the violation, or undefined if it appears as a note below the row. */
+export function summaryColumnOfViolation({
+  probe,
+  disruption,
+  scenario,
+}: ViolationWithScenario): SummaryColumn | undefined {
+  return (
+    disruption && summaryColumnOf(scenario.probes.find(({ name }) => name === probe)?.capability, scenario)
+  );
 }
 
 export function causeTitles({ causes = [], scenario }: ViolationWithScenario): string[] {

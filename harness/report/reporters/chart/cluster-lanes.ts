@@ -1,4 +1,5 @@
 // Builds the chart lanes for the state of the cluster: the leaders of etcd, controller-manager and scheduler, the nodes, and the pods.
+import { MAX_LEASE_RENEWAL_GAP_MS } from '../../../judge/impact/estimates.ts';
 import { datedClusterChanges } from '../../../judge/results/cluster-changes.ts';
 import { eventsOfType } from '../../../judge/scenario-view.ts';
 import type { ClusterChange } from '../../../record/cluster-changes.ts';
@@ -6,7 +7,6 @@ import type { EtcdMemberEvent, PodStateEvent, ScenarioRecord } from '../../../re
 import { groupBy } from '../../../util/grouped.ts';
 import type { ChartLane, LaneSpan } from '../../chart.ts';
 import { describeClusterChange } from '../cluster-change-text.ts';
-import { MAX_LEASE_RENEWAL_GAP_MS } from '../tolerance.ts';
 import { type TimeAxis, type LaneStateChange, createSpan, spansFromStateChanges } from './axis.ts';
 
 export function clusterLanes(record: ScenarioRecord, axis: TimeAxis): ChartLane[] {

@@ -4,12 +4,12 @@ import { judgedPromises } from '../../../judge/promises/judged.ts';
 import { eventsOfType, type ProbeSeries } from '../../../judge/scenario-view.ts';
 import { longestOutageOf, type Outage } from '../../../judge/timelines/series.ts';
 import { vipTimelineOf } from '../../../judge/timelines/vip-view.ts';
+import { SIGNIFICANT_OUTAGE_DIFF_MS } from '../../../judge/violations/violations.ts';
 import type { ProbeDefinition, ScenarioRecord } from '../../../record/events.ts';
 import { API_CLIENT_SERIES_FILTERS, isNodePortClientSeries } from '../../../record/live-state.ts';
 import { groupBy } from '../../../util/grouped.ts';
 import { formatRoundedTimeRange } from '../../../util/text.ts';
 import type { ChartLane, LaneSpan, SpanKind } from '../../chart.ts';
-import { SIGNIFICANT_OUTAGE_DIFF_MS } from '../digest.ts';
 import { type TimeAxis, spansFromStateChanges, type LaneStateChange } from './axis.ts';
 
 export interface DetailLanes {

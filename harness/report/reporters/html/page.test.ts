@@ -48,7 +48,7 @@ describe('report.html', () => {
     const text = textOf(pageOf(bad?.events() ?? []));
     expect(text).toContain('FAIL the API did not recover; power-off-vip-holder');
     expect(text).toMatch(
-      /Fails VIP holder: power off no recovery; .* Checks not passed .* Passed checks \(\d+\)/,
+      /Fails VIP holder: power off no recovery .* Checks not passed .* Passed checks \(\d+\)/,
     );
   });
 

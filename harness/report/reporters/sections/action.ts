@@ -1,12 +1,13 @@
 // Chooses the "Do first" advice at the top of a report.
+import { mergeAndSortFindings } from '../../../domain/finding.ts';
+import { shortenExplanation } from '../../../judge/check.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
-import { lintTopology } from '../../../lint/cluster/topology.ts';
 import { openFindingsOf } from '../../../judge/user-files/user-files.ts';
 import { isAccepted, isAboutApplication } from '../../../judge/violations/violations.ts';
-import { mergeAndSortFindings } from '../../../domain/finding.ts';
+import { lintTopology } from '../../../lint/cluster/topology.ts';
 import { capitalize } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
-import { scenarioDisplayName, shortenExplanation, reproduceCommand } from '../digest.ts';
+import { scenarioDisplayName, reproduceCommand } from '../digest.ts';
 import type { FailureRow } from '../failure-rows.ts';
 import { commandToRerunUndecided } from '../repeat-command.ts';
 import { violationsBySeverity, type ViolationWithScenario } from '../worst-news.ts';

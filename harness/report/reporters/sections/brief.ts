@@ -1,6 +1,5 @@
 // Builds the short report that the terminal shows below the verdict: the summary table and the next step.
-import { countsTowardsVerdict, type RunResultFile, type ScenarioResult } from '../../../judge/result.ts';
-import { formatNameList, formatRoundedTime } from '../../../util/text.ts';
+import { countsTowardsVerdict, type RunResultFile } from '../../../judge/result.ts';
 import type { RunReport } from '../../report.ts';
 import {
   cleanupFailureLines,
@@ -11,7 +10,6 @@ import {
 import {
   type ReportBlock,
   codeBlock,
-  factsBlock,
   type OutageTable,
   paragraphBlock,
   sectionBlock,
@@ -24,8 +22,6 @@ import { caveatFacts, notJudgedSubjects } from './not-judged.ts';
 import { withUserFilesSection } from './user-files.ts';
 
 const MAX_LIST_ITEMS = 5;
-/** Hosts overlap for less than this when the VIP returns to one of them. */
-const MIN_REPORTED_OVERLAP_MS = 5_000;
 /** The short report lists at most this many outages, because their lines are long. */
 export const MAX_BRIEF_OUTAGE_LINES = 3;
 
@@ -38,24 +34,12 @@ export function briefReportBlocks(report: RunReport, costs: OutageTable): readon
     ...withUserFilesSection(result, costs, true),
     ...failedCheckOutput(results, 'brief'),
     paragraphBlock(...(open.length === 0 ? [] : [`Not judged: ${open.join(', ')}.`])),
-    twoHoldersFacts(result.verdict === 'pass' ? results : []),
     caveatFacts(results),
     bystanderFacts(results, result.scenarios.length === 1),
     ...abnormalEndSections(report),
     dirtyOrUnavailableList(result),
     paragraphBlock(...nextStepHint(result, topology.cluster.isLab)),
   ];
-}
-
-/** A run passes with two holders if the design allows them, and its table shows nothing, because the probes reach only one of them. */
-function twoHoldersFacts(results: readonly ScenarioResult[]): ReportBlock {
-  const times = results
-    .filter(({ vip }) => vip.dualHolderMs >= MIN_REPORTED_OVERLAP_MS)
-    .map((one) => `${formatRoundedTime(one.vip.dualHolderMs)} in ${scenarioDisplayName(one)}`);
-  return factsBlock([
-    'Several hosts held the VIP',
-    times.length > 0 ? `for ${formatNameList(times)}` : undefined,
-  ]);
 }
 
 /** Returns the sections that report an early end of the run or a failed cleanup. They are empty if the run ended as planned. */

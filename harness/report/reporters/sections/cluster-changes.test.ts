@@ -1,8 +1,8 @@
 // Reports of a cluster that others changed while holdfast measured it.
 import { expect, test } from 'vitest';
 import { goodRun } from '../../../../test/fixtures/runs/good-run.ts';
-import { recordedText } from '../../../../test/fixtures/runs/recorded/read.ts';
 import { reportOf, reportOfText } from '../../../../test/fixtures/runs/record-of.ts';
+import { recordedText } from '../../../../test/fixtures/runs/recorded/read.ts';
 import { sampleAt } from '../../../../test/fixtures/runs/sample-at.ts';
 import type { JournalEvent, ProbeDefinition, ScenarioStarted } from '../../../record/events.ts';
 import { renderTerminal } from '../terminal.ts';
@@ -143,10 +143,28 @@ test('requests with expired credentials are a gap, and no outage, except for ser
   expect(renderTerminal(report)).not.toContain('the API was down');
 });
 
+test('the name of a probe does not make it a client in a pod', () => {
+  const events = watchedRun();
+  const probe: ProbeDefinition = { ...PROBE, name: 'service-from-eu', capability: 'own' };
+  const samples = Array.from({ length: 100 }, (_, index) =>
+    sampleAt(index * 100, index % 50 < 30, 5, probe.name),
+  );
+  const started = { type: 'probes.started', atMs: 0, probes: [probe] } as const;
+  const text = renderTerminal(reportOf([...events.slice(0, 3), started, ...samples, ...events.slice(3)]));
+  expect(text).toContain('service-from-eu was down');
+  expect(text).not.toContain('pods on');
+});
+
 test('outages in pods on several nodes at about the same time are one line', () => {
   const events = watchedRun();
   const inPod = (node: string): ProbeDefinition => {
-    return { ...PROBE, name: `kubernetes-from-${node}`, capability: 'service', from: node };
+    return {
+      ...PROBE,
+      name: `kubernetes-from-${node}`,
+      capability: 'service',
+      authenticated: true,
+      from: node,
+    };
   };
   const probes = ['w1', 'w2'].map(inPod);
   // w1 at 10 s, w1 and w2 from 30 s on, with interruptions.

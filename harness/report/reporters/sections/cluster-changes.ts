@@ -1,6 +1,6 @@
 // Builds the opening of a report for `holdfast watch`, where others change the cluster. It shows how long clients could not use the
 // cluster.
-import { outageLimitMs } from '../../../judge/limits.ts';
+import { violationSubjectName } from '../../../judge/impact/clients.ts';
 import type { ApiDegradation } from '../../../judge/outage-schema.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { findChangesNearOutage, noteBeforeOutageEnd } from '../../../judge/results/cluster-changes.ts';
@@ -23,7 +23,7 @@ import {
   describePartialOutage,
   writesSummary,
 } from '../digest.ts';
-import { describeClientOutage } from '../failures.ts';
+import { describeClientOutage } from '../outage-text.ts';
 import { criticalViolationHeadlines } from '../worst-news.ts';
 import { dataLossAdvice } from './action.ts';
 import {
@@ -166,8 +166,10 @@ function watchOutageTable(result: ScenarioResult): ReportBlock {
     .slice(0, MAX_LISTED_OUTAGES)
     .map((one): OutageTableRow => {
       const { when = '', changes = [] } = changesAroundOutage(one, result) ?? {};
-      const series = result.probes.find(({ name }) => name === one.probe);
-      const limitMs = series && outageLimitMs(result.limits ?? [], series);
+      const { limitMs } =
+        result.impact?.[0]?.clients.find(
+          ({ client }) => client === violationSubjectName({ ...one, subject: 'other' }, result),
+        ) ?? {};
       const { lowerMs, upperMs } = one;
       const failedShare = partialFailureShare(one);
       const text = describeClientOutage({
@@ -178,7 +180,10 @@ function watchOutageTable(result: ScenarioResult): ReportBlock {
       });
       return {
         label: `${formatWallClockTime(one, result)}: ${one.kind}`,
-        answer: lowerMs > (limitMs ?? Infinity) ? { text: 'Too long', badge: 'fail' } : undefined,
+        answer:
+          result.verdict === 'fail' && mayHaveBrokenLimit(one, result)
+            ? { text: 'Too long', badge: 'fail' }
+            : undefined,
         notes: changes.slice(0, 1).map((change) => `${when} ${describeClusterChange(change)}`),
         cells: [{ text, ms: upperMs ?? lowerMs, limitMs }],
       };

@@ -1,11 +1,11 @@
 // Builds the summary table of a report: the outage that each kind of failure caused, next to the limit and the previous run.
-import type { FailureCost, FailureResult } from '../../../judge/failure-schema.ts';
+import { violationSubjectName } from '../../../judge/impact/clients.ts';
+import type { FailureCost, FailureResult } from '../../../judge/impact/schema.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { formatRoundedTime } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
 import { checkRunForRegressions } from '../../trend/last-time.ts';
 import { type TrendMeasure, toTrendRun } from '../../trend/measures.ts';
-import { summaryColumnOfViolation, violationSubjectName } from '../clients.ts';
 import { scenarioDisplayName } from '../digest.ts';
 import {
   type FailureRow,
@@ -14,8 +14,8 @@ import {
   buildFailureRows,
   untestedWeaknessRows,
 } from '../failure-rows.ts';
-import { describeClientOutage, describeOutageWithLimit } from '../failures.ts';
-import { violationLines } from '../worst-news.ts';
+import { describeClientOutage, describeOutageWithLimit } from '../outage-text.ts';
+import { summaryColumnOfViolation, violationLines } from '../worst-news.ts';
 import { type OutageTableCell, type OutageTable, type StyledText, toElementId } from './blocks.ts';
 
 const OUTCOME_BADGES: Readonly<Record<FailureResult['outcome'], StyledText>> = {
@@ -28,11 +28,11 @@ const OUTCOME_BADGES: Readonly<Record<FailureResult['outcome'], StyledText>> = {
 };
 
 /** Returns the rows for measured failures, followed by the rows for known weaknesses that no scenario tested. */
-export function measuredAndUntestedRows({ result, topology, scenarios }: RunReport): FailureRow[] {
+export function measuredAndUntestedRows({ result, topology }: RunReport): FailureRow[] {
   const measured = buildFailureRows(result.scenarios);
   return measured.length === 0
     ? []
-    : [...measured, ...untestedWeaknessRows(result.design ?? [], topology, scenarios)];
+    : [...measured, ...untestedWeaknessRows(result.design ?? [], topology, result.scenarios)];
 }
 
 export function failureTable(
@@ -101,6 +101,13 @@ function failureRowNotes(row: FailureRow): string[] {
   const others = (row.others ?? []).flatMap(({ of = '', ...cost }) =>
     broken.includes(of) ? [] : describeOutageWithLimit(of, cost),
   );
+  const { twoHoldersMs } = row;
+  if (
+    twoHoldersMs !== undefined &&
+    !['fails', 'unclear'].includes(row.outcome) &&
+    !broken.includes('two holders of the VIP')
+  )
+    others.push(`Several hosts held the VIP for ${formatRoundedTime(twoHoldersMs)}`);
   return [...failureRowReasons(row), ...(others.length === 0 ? [] : [others.join('. ')])];
 }
 
@@ -133,7 +140,7 @@ function buildOutageCell(
     ...(kind === 'until repair' || kind === 'no recovery' || cost.lastsUntilRepair
       ? { isOpen: true }
       : { ms: judged?.lowerMs ?? upperMs }),
-    limitMs: upperMs === 0 ? undefined : limitMs,
+    limitMs: kind === 'outage' && upperMs === 0 ? undefined : limitMs,
     previous: isWorse
       ? `${formatRoundedTime(worseThanMs)}, now worse`
       : previous && describePreviousOutage(previous, cost),

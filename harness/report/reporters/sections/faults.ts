@@ -1,5 +1,5 @@
 // Builds the opening of a report for `holdfast run`: the outage that each kind of failure caused, and why scenarios failed.
-import { FAILOVERS } from '../../../judge/failure-schema.ts';
+import { FAILOVERS } from '../../../judge/impact/schema.ts';
 import { countsTowardsVerdict, type ScenarioResult } from '../../../judge/result.ts';
 import { openFindingsOf } from '../../../judge/user-files/user-files.ts';
 import { isUndecided, type Verdict } from '../../../judge/verdict.ts';
@@ -11,7 +11,7 @@ import { toTrendRun } from '../../trend/measures.ts';
 import { scenarioDisplayName, reproduceCommand, measureVipTakeover } from '../digest.ts';
 import type { FailureRow } from '../failure-rows.ts';
 import { runGanttDiagram, topologyDiagram } from '../mermaid.ts';
-import { TOLERANCE_COLUMNS } from '../tolerance.ts';
+import { TOLERANCE_COLUMNS, toleranceCells } from '../tolerance.ts';
 import { criticalViolationHeadlines, describeWorstOutageViolation } from '../worst-news.ts';
 import { mostUrgentAdvice } from './action.ts';
 import {
@@ -176,7 +176,7 @@ function allScenariosAppendix(scenarios: readonly ScenarioReport[]): SectionBloc
 /** Builds the tolerance matrix, with the verdict and cleanliness of each scenario. */
 export function toleranceTable(scenarios: readonly ScenarioReport[]): ReportBlock {
   return tableBlock(
-    ['scenario', 'verdict', 'cluster', 'takeover', ...TOLERANCE_COLUMNS],
+    ['scenario', 'verdict', 'cluster', 'takeover', ...Object.keys(TOLERANCE_COLUMNS)],
     scenarios.map((scenario) => {
       const { verdict, cleanliness } = scenario.result;
       const takeover = measureVipTakeover(scenario.result);
@@ -191,7 +191,7 @@ export function toleranceTable(scenarios: readonly ScenarioReport[]): ReportBloc
                 takeover.allowedMs === undefined ? undefined : `≤ ${formatRoundedTime(takeover.allowedMs)}`,
             }
           : '–',
-        ...TOLERANCE_COLUMNS.map((capability) => scenario.tolerance[capability]),
+        ...toleranceCells(scenario.result, scenario.isVipMonitored),
       ];
     }),
   );

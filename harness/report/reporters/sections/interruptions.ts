@@ -1,4 +1,5 @@
 // Describes the interruptions that clients saw. Outages of several probes with the same cause count as one interruption.
+import { clientCapabilityOf } from '../../../judge/impact/clients.ts';
 import type { DisruptionResult } from '../../../judge/outage-schema.ts';
 import type { OutageResult, ProbeResult, ScenarioResult } from '../../../judge/result.ts';
 import { disruptionsOfResult } from '../../../judge/results/outage-results.ts';
@@ -31,12 +32,11 @@ const SAME_INTERRUPTION_GAP_MS = 1_000;
  * intermittently until all endpoints are healthy.
  */
 const SAME_POD_INTERRUPTION_GAP_MS = 10_000;
-const POD_API_PROBE_PREFIX = 'kubernetes-from-';
-/** The name prefix of each probe that runs in pods, and the description of its outages. The node name follows the prefix. */
+/** The description of an outage for each capability that is measured from pods. */
 const POD_PROBE_OUTAGE_TEXTS = [
-  [POD_API_PROBE_PREFIX, 'could not reach the API'],
-  ['dns-from-', 'got no answer from the cluster DNS'],
-  ['service-from-', 'could not reach a Service'],
+  ['pod-api', 'could not reach the API'],
+  ['dns', 'got no answer from the cluster DNS'],
+  ['service', 'could not reach a Service'],
 ] as const;
 
 /** Wrong credentials, missing rights, and throttling. */
@@ -83,8 +83,12 @@ export function findClientInterruptions(result: ScenarioResult): ClientInterrupt
     const what = `${outage.probe} was down`;
     return { ...outage, what, kind: what, isService } as const;
   });
-  const inside = POD_PROBE_OUTAGE_TEXTS.flatMap(([series, what]) =>
-    interruptionsSeenByPods(outages, series, what),
+  const inside = POD_PROBE_OUTAGE_TEXTS.flatMap(([capability, what]) =>
+    interruptionsSeenByPods(
+      outages,
+      probes.filter((one) => clientCapabilityOf(one) === capability && (one.from ?? one.host)),
+      what,
+    ),
   );
   return [...found, ...down, ...inside].toSorted((one, other) => one.startMs - other.startMs);
 }
@@ -92,13 +96,14 @@ export function findClientInterruptions(result: ScenarioResult): ClientInterrupt
 /** Groups the outages that pods on different nodes saw at about the same time. The longest outage represents each group. */
 function interruptionsSeenByPods(
   outages: readonly DisruptionResult[],
-  series: string,
+  probes: readonly ProbeResult[],
   what: string,
 ): ClientInterruption[] {
+  const nodeOf = new Map(probes.map(({ name, host, from = host }) => [name, from]));
   const groups: DisruptionResult[][] = [];
   let untilMs = -Infinity;
   for (const outage of outages.toSorted((one, other) => one.startMs - other.startMs)) {
-    if (!outage.probe.startsWith(series)) continue;
+    if (!nodeOf.has(outage.probe)) continue;
     if (outage.startMs > untilMs + SAME_POD_INTERRUPTION_GAP_MS) groups.push([]);
     groups.at(-1)?.push(outage);
     untilMs = Math.max(untilMs, outage.endMs ?? Infinity);
@@ -106,12 +111,17 @@ function interruptionsSeenByPods(
   return groups.flatMap((group) => {
     const longest = longestOutageOf(group);
     if (!longest) return [];
-    const node = longest.probe.slice(series.length);
-    const nodes = new Set(group.map(({ probe }) => probe)).size;
+    const node = nodeOf.get(longest.probe) ?? '';
+    const nodes = new Set(group.map(({ probe }) => nodeOf.get(probe))).size;
     const text = nodes === 1 ? `pods on ${node} ${what}` : `pods on ${nodes} nodes ${what}, on ${node}`;
     const kind = `pods ${what}`;
     return [
-      { ...longest, what: text, kind, ...(series !== POD_API_PROBE_PREFIX && { isService: true as const }) },
+      {
+        ...longest,
+        what: text,
+        kind,
+        ...(probes.some((one) => clientCapabilityOf(one) !== 'pod-api') && { isService: true as const }),
+      },
     ];
   });
 }

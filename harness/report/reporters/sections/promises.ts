@@ -1,14 +1,14 @@
 // Builds the tables that show the outage after each fault and each healing, next to the limit that judged it.
-import { formatExactSeconds, sumOfTermsMs, describeTerms } from '../../../model/time-limit.ts';
+import { shortenExplanation } from '../../../judge/check.ts';
+import { isMaintenanceStep } from '../../../judge/impact/labels.ts';
 import type { PromiseResult } from '../../../judge/promises/schema.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { isAboutApplication } from '../../../judge/violations/violations.ts';
+import { formatExactSeconds, sumOfTermsMs, describeTerms } from '../../../model/time-limit.ts';
 import { API_CLIENT_SERIES_FILTERS } from '../../../record/live-state.ts';
 import { groupBy } from '../../../util/grouped.ts';
-import { formatRoundedTime } from '../../../util/text.ts';
-import { shortenExplanation, formatScenarioTime, timeColumnHeading } from '../digest.ts';
-import { isMaintenanceStep } from '../failure-label.ts';
-import { promiseCell } from '../tolerance.ts';
+import { formatRoundedTime, formatRoundedTimeRange } from '../../../util/text.ts';
+import { formatScenarioTime, timeColumnHeading } from '../digest.ts';
 import {
   describeViolationAcceptance,
   causeTitles,
@@ -16,7 +16,7 @@ import {
   describeViolationOutage,
   violationsBySeverity,
 } from '../worst-news.ts';
-import { type ReportBlock, tableBlock } from './blocks.ts';
+import { type ReportBlock, type StyledText, tableBlock } from './blocks.ts';
 
 const PROMISE_VERDICT_LABELS = {
   pass: 'kept',
@@ -48,6 +48,19 @@ export function promiseTable(result: ScenarioResult): ReportBlock {
       promise.verdict ? PROMISE_VERDICT_LABELS[promise.verdict] : 'not judged',
     ]),
   );
+}
+
+function promiseCell({ kind, phase, outage, withinMs, longestMs }: PromiseResult): StyledText {
+  const limit = `≤ ${formatRoundedTime(outage?.limitMs ?? withinMs ?? longestMs ?? 0)}`;
+  const note = { loss: 'until repair', 'not judged': 'no limit', limits: limit }[kind];
+  if (!outage) return { text: 'none', tone: 'none', note };
+  const { lowerMs, upperMs, isSum } = outage;
+  const length = isSum ? `${formatRoundedTime(lowerMs)} in all` : formatRoundedTimeRange(lowerMs, upperMs);
+  return {
+    text: upperMs === undefined && phase === 'fault' ? `until repair (${length})` : length,
+    tone: 'cost',
+    note,
+  };
 }
 
 /** Builds the table that breaks each limit down into its terms. It covers only the promises under which an outage occurred. */

@@ -6,10 +6,10 @@ import {
   vipCandidateHosts,
 } from '../../domain/description.ts';
 import { hostsByZoneTarget } from '../../domain/zones.ts';
-import type { FailureResult } from '../../judge/failure-schema.ts';
 import type { FaultPrepared } from '../../record/events.ts';
 import { groupBy } from '../../util/grouped.ts';
 import { capitalize } from '../../util/text.ts';
+import type { FailureResult } from './schema.ts';
 
 /** What a fault did to which hosts. Faults with the same event on the same kind of host get the same label in reports. */
 export interface FaultOnHosts {

@@ -1,7 +1,8 @@
-// The schema of the failures in result.json: their outages, which the next run compares with, and what the design predicts.
+// The schemas of the account of what clients lost (`impact` in result.json), and of its summary (`failures`).
 import { z } from 'zod';
-import { durationMsSchema } from '../util/schema.ts';
-import { judgedDurationSchema } from './violations/schema.ts';
+import { CAPABILITIES } from '../../record/capabilities.ts';
+import { durationMsSchema, runTimestampSchema } from '../../util/schema.ts';
+import { clientOutageSchema, judgedDurationSchema } from '../violations/schema.ts';
 
 const failureCostSchema = z
   .object({
@@ -72,6 +73,9 @@ const failureResultSchema = z
       .describe(
         'long outages of anything else that clients use, such as DNS and new pods; absent without any',
       ),
+    twoHoldersMs: durationMsSchema
+      .optional()
+      .describe('how long several hosts held the VIP; absent if never'),
     violations: z
       .array(z.int().nonnegative())
       .readonly()
@@ -86,7 +90,65 @@ export const failureResultsSchema = z
   .array(failureResultSchema)
   .readonly()
   .optional()
-  .describe('one for each set of faults that were active together, in order of time');
+  .describe('a summary of `impact`, as in the table of the report');
 
+/** The possible outcomes for a client, from worst to best. */
+export const CLIENT_OUTCOMES = [
+  'fails',
+  'accepted',
+  'undecided',
+  'lost',
+  'impaired',
+  'unclear',
+  'survives',
+] as const;
+
+const clientImpactSchema = failureCostSchema
+  .unwrap()
+  .pick({ limitMs: true, judged: true })
+  .extend({
+    client: z.string().describe('the kind of client, for readers'),
+    capability: z.enum(CAPABILITIES),
+    probe: z
+      .string()
+      .optional()
+      .describe("the probe that saw the worst; absent for an estimate from the cluster's state"),
+    outage: clientOutageSchema.optional().describe('the worst outage; absent without any'),
+    outcome: z
+      .enum(CLIENT_OUTCOMES)
+      .describe(
+        'fails, accepted: a limit was broken; undecided: it may have been; lost, impaired: all or some requests failed until the repair, ' +
+          'as the design allows; unclear: repaired too early to tell, or no limit applies',
+      ),
+    reason: z.string().optional(),
+  })
+  .readonly();
+
+const faultSetImpactSchema = failureResultSchema
+  .unwrap()
+  .pick({ label: true, failover: true, outcome: true, because: true, twoHoldersMs: true })
+  .extend({
+    faults: z
+      .array(
+        z.object({ label: z.string(), event: z.string(), hosts: z.array(z.string()).readonly() }).readonly(),
+      )
+      .readonly(),
+    fromMs: runTimestampSchema,
+    repairMs: runTimestampSchema
+      .optional()
+      .describe('when the first repair began; absent if none was needed'),
+    clients: z.array(clientImpactSchema).readonly().describe('each kind of client that was measured'),
+    violations: z.array(z.int().nonnegative()).readonly().describe("indexes of the scenario's violations"),
+  })
+  .readonly();
+
+export const impactSchema = z
+  .array(faultSetImpactSchema)
+  .readonly()
+  .optional()
+  .describe('what clients lost under each set of faults that were active together, in order of time');
+
+export type ClientImpact = z.infer<typeof clientImpactSchema>;
+export type FaultSetImpact = z.infer<typeof faultSetImpactSchema>;
 export type FailureCost = z.infer<typeof failureCostSchema>;
 export type FailureResult = z.infer<typeof failureResultSchema>;

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { HOLDER, MASTERS, NODES, SUCCESSOR } from '../../../test/fixtures/runs/good-run.ts';
 import { TOPOLOGY } from '../../../test/fixtures/runs/good-run-plan.ts';
+import { HOLDER, MASTERS, NODES, SUCCESSOR } from '../../../test/fixtures/runs/good-run.ts';
 import { FAULTS } from '../../faults/index.ts';
-import { mergeSimilarFaults, failureLabel, type FaultOnHosts, classifyFault } from './failure-label.ts';
+import { mergeSimilarFaults, failureLabel, type FaultOnHosts, classifyFault } from './labels.ts';
 
 function loss(kind: string, hosts: readonly string[], params = {}): FaultOnHosts {
   return classifyFault({ kind, target: hosts.join(), params }, TOPOLOGY, [HOLDER]);

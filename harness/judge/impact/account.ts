@@ -1,0 +1,162 @@
+// The one account of what clients lost: for each set of faults that were active together, and each kind of client. Reports only word it.
+import { hostsWithRole } from '../../domain/description.ts';
+import { damageFromFaults } from '../../model/damage.ts';
+import { API_ACCESS_CAPABILITIES } from '../../record/capabilities.ts';
+import type { ScenarioRecord } from '../../record/events.ts';
+import { isNodePortClientSeries } from '../../record/live-state.ts';
+import { groupBy } from '../../util/grouped.ts';
+import { shortenExplanation } from '../check.ts';
+import { worstPredictions } from '../expectations/fault-spans.ts';
+import { recordedQuorum } from '../expectations/recorded-cluster.ts';
+import type { ScenarioResult } from '../result.ts';
+import { type InjectedFault, injectedFaults, probeSeriesOf, recordEndMs } from '../scenario-view.ts';
+import { repairStartMs } from '../timelines/endings.ts';
+import { clipSpans, type Span, spansOverlap, totalSpanMs } from '../timelines/span.ts';
+import { certainVipTimelineOf, vipHoldersAt } from '../timelines/vip-view.ts';
+import { isUndecided } from '../verdict.ts';
+import type { Violation } from '../violations/schema.ts';
+import { isAccepted, violationTimeSpan } from '../violations/violations.ts';
+import { type FaultSet, impactOnSeries, MIN_NOTICEABLE_OUTAGE_MS } from './client-impact.ts';
+import { clientName, isClientProbe } from './clients.ts';
+import { estimatedImpacts } from './estimates.ts';
+import { clientsOfColumn, worstImpact } from './failures.ts';
+import { classifyFault, failoverOf, failureLabel, isSingleFailure, mergeSimilarFaults } from './labels.ts';
+import type { ClientImpact, FaultSetImpact } from './schema.ts';
+
+/** @param result the scenario's checks, violations and acceptances, from which each outcome follows */
+export function accountOfImpact(record: ScenarioRecord, result: ScenarioResult): FaultSetImpact[] {
+  const groups = groupConcurrentFaults(record);
+  return groups.map(({ fromMs, faults }, index) => {
+    const time = { fromMs, toMs: groups[index + 1]?.fromMs ?? recordEndMs(record) };
+    const { violations = [], undecided = [], verdict } = result;
+    const all = [...(isUndecided(verdict) ? undecided : []), ...violations];
+    const deciding = all.filter((one) => isViolationDuring(one, time));
+    const set = { record, result, time, deciding, repairMs: Math.min(...faults.map(repairStartMs)) };
+    const losses = mergeSimilarFaults(
+      faults.map(({ prepared, beganMs }) => {
+        // Also consider the holders when this fault began, because a later fault can hit the host that took over the VIP.
+        const holders = [Math.min(beganMs, fromMs), beganMs].flatMap((atMs) => vipHoldersAt(record, atMs));
+        return classifyFault(prepared, record.run.topology, holders);
+      }),
+    );
+    const clients = impactOnClients(set, faults);
+    const split = certainVipTimelineOf(record).stretches.filter(({ holders }) => holders.length > 1);
+    const { outcome, because } = outcomeOfSet(set, faults, clients);
+    return {
+      label: failureLabel(losses),
+      faults: losses.map((loss) => ({ label: failureLabel([loss]), event: loss.event, hosts: loss.hosts })),
+      failover: failoverOf(
+        faults.map(({ prepared }) => prepared),
+        losses,
+      ),
+      fromMs,
+      repairMs: [set.repairMs].find(Number.isFinite),
+      outcome: outcome === 'expected' && isSingleFailure(losses) ? 'weakness' : outcome,
+      because,
+      clients,
+      twoHoldersMs: totalSpanMs(clipSpans(split, time)) || undefined,
+      violations: violations.flatMap((one, place) => (deciding.includes(one) ? place : [])),
+    };
+  });
+}
+
+interface ConcurrentFaults {
+  readonly fromMs: number;
+  readonly faults: InjectedFault[];
+}
+
+/**
+ * Groups the faults that were active at the same time, in order of time. The first fault after a repair begins a new group, which also
+ * contains the faults that are still active. A scenario without faults has one empty group.
+ */
+function groupConcurrentFaults(record: ScenarioRecord): ConcurrentFaults[] {
+  const groups: ConcurrentFaults[] = [];
+  const sorted = injectedFaults(record).toSorted((one, other) => one.injected.fromMs - other.injected.fromMs);
+  for (const fault of sorted) {
+    const last = groups.at(-1)?.faults;
+    const active = last?.filter(({ healingMs = Infinity }) => healingMs > fault.injected.fromMs) ?? [];
+    if (last?.length === active.length) last.push(fault);
+    else groups.push({ fromMs: fault.beganMs, faults: [...active, fault] });
+  }
+  return groups.length > 0 ? groups : [{ fromMs: record.started.atMs, faults: [] }];
+}
+
+/** The start of a violation is moved slightly later, because a request that was sent just before a fault can fail too. */
+function isViolationDuring(violation: Violation, time: Span): boolean {
+  const { fromMs, toMs } = violationTimeSpan(violation);
+  return spansOverlap(time, { fromMs: Math.min(fromMs + MIN_NOTICEABLE_OUTAGE_MS, toMs), toMs });
+}
+
+/**
+ * Probes on a host that the faults hit say nothing about the cluster, and the node ports stand for the service. The other probes count only
+ * if they broke a limit, or if the client has no others.
+ */
+function impactOnClients(set: FaultSet, faults: readonly InjectedFault[]): ClientImpact[] {
+  const { record, result, deciding } = set;
+  const hit = faults.flatMap(({ prepared }) => prepared.target.split(','));
+  const all = probeSeriesOf(record).filter(({ definition }) => isClientProbe(definition));
+  const measured = [...groupBy(all, ({ definition }) => clientName(definition, result)).values()].flatMap(
+    (same) => {
+      const elsewhere = same.filter(
+        ({ definition: { from = '', host = '' } }) => ![from, host].some((one) => hit.includes(one)),
+      );
+      const outside = elsewhere.filter(({ definition }) => isNodePortClientSeries(definition));
+      const usual = [outside, elsewhere].find(({ length }) => length > 0) ?? same;
+      const impacts = same
+        .filter((one) => usual.includes(one) || deciding.some(({ probe }) => probe === one.definition.name))
+        .flatMap((one) => impactOnSeries(one, set) ?? []);
+      return impactOfClient(impacts) ?? [];
+    },
+  );
+  return [...measured, ...estimatedImpacts(set, measured)];
+}
+
+/** The probes of the API differ in kind, and the first is the usual client. Other probes differ in place, so the longest outage counts. */
+function impactOfClient(probes: readonly ClientImpact[]): ClientImpact | undefined {
+  if (API_ACCESS_CAPABILITIES.has(probes[0]?.capability)) return worstImpact(probes);
+  const lengthMs = (one: ClientImpact): number => one.outage?.lowerMs ?? 0;
+  const worst = worstImpact(probes.toSorted((one, other) => lengthMs(other) - lengthMs(one)));
+  const isPartly =
+    worst?.capability === 'service' &&
+    worst.outcome === 'lost' &&
+    probes.some((one) => lengthMs(one) < lengthMs(worst) / 2);
+  return isPartly ? { ...worst, outcome: 'impaired' } : worst;
+}
+
+function outcomeOfSet(
+  { record, result, time, deciding }: FaultSet,
+  faults: readonly InjectedFault[],
+  clients: readonly ClientImpact[],
+): Pick<FaultSetImpact, 'outcome' | 'because'> {
+  const { verdict, checks } = result;
+  const doubt = checks.find(
+    (check) => check.verdict === verdict && spansOverlap(time, violationTimeSpan(check)),
+  );
+  const [gravest] = isUndecided(verdict) && doubt ? [doubt] : deciding;
+  if (gravest) {
+    const broken = deciding.every(isAccepted) ? 'weakness' : 'fails';
+    return { outcome: isUndecided(verdict) ? 'unclear' : broken, because: shortenExplanation(gravest) };
+  }
+  const api = worstImpact(clientsOfColumn('api', clients, result));
+  if (api?.outcome === 'lost') return { outcome: 'expected', because: explainLossOfApi(record, faults) };
+  // The workload affects the outcome only if it was lost until the repair.
+  const lost = clients.find(
+    ({ capability, outcome }) => outcome === 'lost' && ['scheduling', 'service'].includes(capability),
+  );
+  if (lost) {
+    const { refusesPods } = damageFromFaults(...faults);
+    return { outcome: 'expected', because: refusesPods ? 'the API rejects every new pod' : undefined };
+  }
+  if (api?.outcome === 'impaired' || api?.outcome === 'survives') return { outcome: api.outcome };
+  return { outcome: 'unclear', because: api?.reason };
+}
+
+function explainLossOfApi(record: ScenarioRecord, faults: readonly InjectedFault[]): string | undefined {
+  const damage = damageFromFaults(...faults);
+  const masters = hostsWithRole(record.run.topology, 'master');
+  if (!masters.some(({ name }) => damage.runsProcess(name, 'kube-apiserver'))) return 'no apiserver is left';
+  const { members, needed, alive } = recordedQuorum(record, faults);
+  if (alive.length < needed || members.some((member) => damage.impairment(member) !== undefined))
+    return `etcd needs ${needed} of its ${members.length} members`;
+  return worstPredictions(record)?.find((one) => one.capability === 'api-write')?.because;
+}
