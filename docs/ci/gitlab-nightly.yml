@@ -1,4 +1,4 @@
-# Builds a lab from this repository. The short job runs for each merge request and every night, the suite "nightly" every night.
+# Builds a lab from this repository. The short job runs for each merge request, the suite "nightly" every night.
 # Copy this file to .gitlab-ci.yml, and create a pipeline schedule.
 # Replace GROUP with the group of the holdfast repository on your GitLab server, and OWNER with its owner on GitHub.
 include:
@@ -6,7 +6,7 @@ include:
     inputs:
       name: holdfast-short
       scenarios: hang-apiserver stop-balancer-on-vip-holder power-off-vip-holder
-      arguments: --topology lab.yaml --limit "api outage 15s"
+      arguments: --topology lab.yaml
       gate: false
       package: git+https://github.com/OWNER/holdfast
   - component: $CI_SERVER_FQDN/GROUP/holdfast/run@main
@@ -17,7 +17,7 @@ include:
 
 holdfast-short:
   rules:
-    - if: $CI_PIPELINE_SOURCE == "merge_request_event" || $CI_PIPELINE_SOURCE == "schedule"
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event"
 
 holdfast:
   rules:

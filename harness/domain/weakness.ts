@@ -7,8 +7,12 @@ export interface AcceptedWeakness {
   readonly cause: string;
   /** The longest accepted duration. A violation that lasts longer still fails. */
   readonly upToMs: number;
+  /** Set to accept an outage for as long as its cause lasts, also until the repair. `upToMs` then has no effect. */
+  readonly untilRepair?: boolean;
+  /** Set if the weakness may also break the user's own limits. */
+  readonly overLimits?: boolean;
   readonly reason: string;
-  /** Set for a weakness of holdfast's own design, which never excuses a limit that the user has set. */
+  /** Set for a weakness of holdfast's own design. */
   readonly isBuiltIn?: true;
 }
 

@@ -34,8 +34,14 @@ test('a broken limit is not enough while the cause is unknown', () => {
   expect([25, 40].map(at)).toEqual([false, true]);
 });
 
-test('an outage lasts until it has outlasted an accepted weakness', () => {
-  const entry = { scenario: '*', cause: 'balancer-keeps-lost-server', upToMs: 60_000, reason: 'known' };
+test('an outage lasts until it has outlasted a weakness that may break the limit', () => {
+  const entry = {
+    scenario: '*',
+    cause: 'balancer-keeps-lost-server',
+    upToMs: 60_000,
+    overLimits: true,
+    reason: 'known',
+  };
   const at = (seconds: number): boolean =>
     isCertain(after(seconds, 'balancer-only-connects', { accept: [entry] }));
   expect([55, 70].map(at)).toEqual([false, true]);

@@ -1,9 +1,11 @@
-// Decides whether a scenario that is still running has failed for a known reason, so that its faults need not stay any longer.
+// Decides whether the verdict of a scenario that is still running is certain, so that the run need not wait any longer.
 import type { ScenarioRecord } from '../record/events.ts';
 import { matchesWildcard } from '../util/text.ts';
 import { limitsKept } from './checks/limits-kept.ts';
+import { outagesEnded } from './checks/outages-ended.ts';
 import { judgeScenario } from './results/judge.ts';
 import { findSlowSettings } from './user-files/slow-settings.ts';
+import { acceptedMs } from './violations/acceptance.ts';
 import type { Violation } from './violations/schema.ts';
 
 /** The load of the machine is recorded late, and could still excuse a smaller excess. */
@@ -11,19 +13,29 @@ const MIN_EXCESS_MS = 2_000;
 
 /**
  * Returns an outage that has outlasted one of the user's limits, and whose cause or setting the report will name. The outage must also have
- * outlasted every accepted weakness of the scenario, because an early healing would make it look short enough.
+ * outlasted every weakness that may break a limit, because it could still end by itself and be accepted.
  */
 export function findCertainFailure(record: ScenarioRecord): Violation | undefined {
   const result = judgeScenario(record);
   const { accept = [], lint } = record.run;
-  const acceptedMs = accept
-    .filter(({ scenario, isBuiltIn }) => !isBuiltIn && matchesWildcard(result.name, scenario))
-    .map(({ upToMs }) => upToMs);
+  const lengthsMs = accept
+    .filter(({ scenario, overLimits }) => overLimits && matchesWildcard(result.name, scenario))
+    .map(acceptedMs);
   return result.violations?.find((violation) => {
     const { check, measured, causes } = violation;
     if (check !== limitsKept.name || !measured) return false;
-    const isOver = measured.lowerMs >= Math.max(measured.limitMs, ...acceptedMs) + MIN_EXCESS_MS;
+    const isOver = measured.lowerMs >= Math.max(measured.limitMs, ...lengthsMs) + MIN_EXCESS_MS;
     const hasSetting = lint && findSlowSettings([{ ...result, violations: [violation] }], {}).length > 0;
     return isOver && (causes !== undefined || hasSetting === true);
   });
+}
+
+/** Whether a client that has worked is still failing, and has not yet broken a limit. */
+export function hasUndecidedOutage(record: ScenarioRecord): boolean {
+  const { breaches = [] } = outagesEnded.judge(record) ?? {};
+  const open = breaches.filter(({ verdict }) => verdict === 'inconclusive');
+  const { violations = [] } = open.length > 0 ? judgeScenario(record) : {};
+  const isBroken = (probe: string | undefined): boolean =>
+    violations.some((one) => one.probe === probe && one.disruption?.end === 'not ended');
+  return open.some(({ probe }) => !isBroken(probe));
 }

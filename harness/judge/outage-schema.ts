@@ -51,13 +51,10 @@ const disruptionSchema = outageResultSchema
 
 export type DisruptionResult = z.infer<typeof disruptionSchema>;
 
-export const outageClusterSchema = z
-  .object({
-    probe: z.string().describe('name of the probe'),
-    startMs: runTimestampSchema.describe('start of the first failed sample'),
-    endMs: runTimestampSchema
-      .optional()
-      .describe('first good sample afterwards; absent when it did not recover'),
+export const outageClusterSchema = outageResultSchema
+  .unwrap()
+  .pick({ probe: true, startMs: true, endMs: true })
+  .extend({
     lengthMs: durationMsSchema.describe('from the first failed sample to the last'),
     samples: z.int().nonnegative().describe('number of samples during the stretch'),
     failures: z.int().nonnegative().describe('number of failed samples during the stretch'),

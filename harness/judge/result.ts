@@ -35,6 +35,8 @@ import { type vipMoveSchema, vipResultSchema } from './vip-schema.ts';
 import { writesSchema } from './writes-schema.ts';
 
 export const RESULT_SCHEMA_VERSION = 1;
+/** Raise this when the same journal gets another verdict or other figures, so that the gate does not take that for a regression. */
+export const RULES_VERSION = 1;
 
 // These helpers make the inferred types of the result read-only.
 const readonlyObject = <Shape extends z.core.$ZodLooseShape>(shape: Shape) => z.object(shape).readonly();
@@ -182,7 +184,10 @@ const scenarioResultSchema = readonlyObject({
   hypothesis: z.string(),
   limits: readonlyArray(z.string())
     .optional()
-    .describe('the limits that you set, as given; absent without any'),
+    .describe('your limits that apply to this scenario, as given; absent without any'),
+  leftOutOfLimits: readonlyArray(z.string())
+    .optional()
+    .describe('set if a limit is on api, and none on these subjects: api-read, api-write'),
   verdict: verdictSchema,
   cleanliness: cleanlinessSchema,
   dirtyReason: z
@@ -245,6 +250,10 @@ export const runResultSchema = readonlyObject({
     finishedAt: timestampSchema.optional().describe('absent when the run was killed'),
     seed: z.number(),
     holdfast: z.string().describe('version'),
+    rules: z
+      .int()
+      .optional()
+      .describe('version of the rules by which the run was judged; absent in older results'),
     topology: z.string(),
     profile: z.string(),
     profileReason: z

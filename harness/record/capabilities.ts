@@ -32,7 +32,8 @@ export const CAPABILITIES_THROUGH_VIP: ReadonlySet<ProbedCapability | undefined>
 /** The name under which a user sets a limit for all workloads that no fault was aimed at. */
 export const BYSTANDERS_LIMIT_SUBJECT = 'bystanders';
 
-/** What a client needs from the API: to connect, to read and to write. */
+/** The subject of a limit for all that a client needs from the API: to connect, to read and to write. */
+export const API_ACCESS_SUBJECT = 'api-access';
 export const API_ACCESS_CAPABILITIES: ReadonlySet<ProbedCapability | undefined> = new Set([
   'api',
   'api-read',

@@ -19,7 +19,7 @@ const MIN_FAILURES_TO_MERGE = 4;
 /** The failures in this last part of a disruption show how it would continue. */
 export const RECENT_FAILURES_MS = 30_000;
 
-export type ProbeTiming = Pick<ProbeDefinition, 'intervalMs' | 'timeoutMs'>;
+export type ProbeTiming = Pick<ProbeDefinition, 'intervalMs' | 'timeoutMs' | 'task'>;
 
 export interface FailureGroup {
   readonly startMs: number;
@@ -84,7 +84,8 @@ function belongToSameDisruption(
 
 /**
  * Whether the good requests after a disruption are too few to end it, because failures like its recent ones could still follow and would be
- * merged with it. A single run of failures ends with the second good request.
+ * merged with it. A single run of failures ends with the second good request. A new pod needs every part of the control plane, so the first
+ * one that runs is enough.
  * @param outages the runs of consecutive failures in one disruption
  * @param lastSampleMs the start of the last request of the series
  */
@@ -96,6 +97,7 @@ export function mayContinue(
 ): boolean {
   const last = outages.at(-1);
   if (last?.endMs === undefined) return last !== undefined;
+  if (pace.task === 'new-pod') return false;
   if (outages.reduce((sum, { failures }) => sum + failures, 0) < MIN_FAILURES_TO_MERGE) return false;
   const sinceMs = last.endMs - RECENT_FAILURES_MS;
   const recent = outages.filter(({ endMs = Infinity }) => endMs >= sinceMs);

@@ -28,6 +28,7 @@ const acceptableViolationSchema = z.string().refine((kind) => kind !== 'data', {
 const baselineFileSchema = z.record(
   z.string(),
   z.strictObject({
+    rules: z.int().optional(),
     failedChecks: z.record(z.string(), z.array(acceptableCheckSchema)),
     violations: z.record(z.string(), z.array(acceptableViolationSchema)).optional(),
     seconds: z.record(z.string(), z.record(z.string(), secondsOrNeverSchema)),

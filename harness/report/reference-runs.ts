@@ -27,6 +27,7 @@ const referenceRunsSchema: z.ZodType<TrendRun[]> = z.array(
     topology: z.string(),
     profile: z.string(),
     provider: z.string(),
+    rules: z.int().optional(),
     verdict: z.enum(VERDICTS),
     cleanliness: z.enum(['clean', 'dirty', 'unknown']),
     promisesMs: z.record(z.string(), z.union([z.number(), z.literal('never')])),

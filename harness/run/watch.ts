@@ -8,8 +8,8 @@ import { parseLimit, requireMeasuredSubjects } from '../judge/limits.ts';
 import { connectWithKubeconfig } from '../kube/login/access.ts';
 import { SleepAwareClock } from '../measure/clock/sleep-aware-clock.ts';
 import { scaleSeriesToPace, describeProbeLoad } from '../measure/probes/baseline.ts';
-import { defineUserProbe } from '../measure/probes/user-probes.ts';
 import { limitSubjectsOfSeries } from '../measure/probes/selection.ts';
+import { defineUserProbe } from '../measure/probes/user-probes.ts';
 import { discoverWatchedCluster } from '../measure/recorder/api-series.ts';
 import { InClusterProbes } from '../measure/recorder/inside-cluster.ts';
 import { startWatchProbing, type WatchProbingInputs } from '../measure/recorder/through-api.ts';
@@ -49,6 +49,11 @@ export async function runWatch(request: WatchRequest = {}, hooks: CallerHooks = 
   if (request.during) requireProgram(request.during);
   const caller = withDefaultHooks(hooks);
   const ownProbes = (request.probes ?? []).map(defineUserProbe);
+  const scoped = request.limits?.find((limit) => parseLimit(limit).scenarios);
+  if (scoped !== undefined)
+    throw new UsageError(`a watch has no scenarios for the limit "${scoped}"`, {
+      hint: 'leave out "in" and what follows',
+    });
   const access = await connectWithKubeconfig(request);
   try {
     const cluster = await discoverWatchedCluster(access, request);
@@ -143,7 +148,9 @@ async function measureDuringWatch(
     hypothesis: `What clients of the API saw${during ? ` while this command ran: ${pasteableCommand(during)}` : ''}.`,
     checks: [
       'scenario-completed',
-      ...(limits.length > 0 ? ['enough-samples', 'limits-kept', ...subject.inside.checks] : []),
+      ...(limits.length > 0
+        ? ['enough-samples', 'limits-kept', 'outages-ended', ...subject.inside.checks]
+        : []),
     ],
     limits,
     faultless: true,

@@ -1,11 +1,11 @@
 // The definition of a scenario, and the operations available to its body.
 import type { PublicCluster } from '../cluster/cluster.ts';
+import type { ClusterRequirement } from '../domain/facts.ts';
 import type { FaultParams } from '../faults/fault.ts';
 import type { CheckName } from '../judge/checks/index.ts';
 import type { MaintenanceOperation } from '../maintenance/operation.ts';
 import type { ProbeSelection } from '../measure/probes/probe.ts';
 import type { Logapi } from '../measure/workload/logapi.ts';
-import type { ClusterRequirement } from '../domain/facts.ts';
 import type { ShellCommand } from '../util/processes/shell-command.ts';
 import type { DeclaredFault, DeclaredFaults } from './declared-faults.ts';
 import type { Injection } from './injections.ts';
@@ -30,7 +30,7 @@ export interface ScenarioDefinition<FaultName extends string = string> {
   readonly checks?: readonly CheckName[];
   /** Shell commands that run on this machine with the cluster's kubeconfig. Each must pass before the fault, and decides after the recovery. */
   readonly commandChecks?: readonly (ShellCommand & { readonly name: string })[];
-  /** The outage and availability limits that the cluster must keep, such as "api outage 5s" or "service availability 99.5%". */
+  /** The outage and availability limits that the cluster must keep, such as "api-access outage 5s" or "service availability 99.5%". */
   readonly limits?: readonly string[];
   /** Which probes run, and how often. By default, all probes run, each at its own interval. */
   readonly probes?: ProbeSelection;

@@ -1,11 +1,13 @@
-// Ends the wait for the end of an outage as soon as the scenario's verdict and its cause are certain.
-import { findCertainFailure } from '../judge/certain-failure.ts';
-import { parseLimit } from '../judge/limits.ts';
+// Asks the judge how long to wait for an outage: until it has ended, or its verdict is certain.
 import type { Description } from '../domain/description.ts';
+import { findCertainFailure, hasUndecidedOutage } from '../judge/certain-failure.ts';
+import { MAX_RETURN_MS } from '../judge/checks/outages-ended.ts';
+import { parseLimit } from '../judge/limits.ts';
 import type { ScenarioRecord } from '../record/events.ts';
 import { fileSizeBytes, JournalReader, requireRunStarted } from '../record/journal.ts';
 import { ScenarioSplitter } from '../record/scenario-splitter.ts';
 import { formatRoundedTime } from '../util/text.ts';
+import { waitFor } from '../util/wait.ts';
 import type { ExecuteScenarioOptions } from './context.ts';
 
 /** Judging takes CPU time from the cluster. */
@@ -55,4 +57,22 @@ export function createCertainFailureTest({
     recorder.append({ type: 'note', atMs: clock.now(), text, isCaveat: true });
     return true;
   };
+}
+
+/** Waits until each client that still fails has recovered, or has broken its limit. A timeout does not throw. */
+export async function waitForOpenOutages({
+  definition,
+  limits = [],
+  recordSoFar,
+  measuring,
+  signal,
+}: ExecuteScenarioOptions): Promise<void> {
+  const setMs = [...(definition.limits ?? []), ...limits].map((text) => parseLimit(text).value);
+  const timeoutMs = Math.max(MAX_RETURN_MS, ...setMs) + 5 * JUDGING_INTERVAL_MS;
+  await waitFor('end of every outage', { timeoutMs, intervalMs: JUDGING_INTERVAL_MS, signal }, () => {
+    const record = measuring.live.failingSeries.length > 0 ? recordSoFar?.() : undefined;
+    return Promise.resolve(
+      record && hasUndecidedOutage(record) ? { missing: 'a client fails' } : { done: undefined },
+    );
+  }).catch(() => signal.throwIfAborted());
 }

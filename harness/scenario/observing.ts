@@ -1,13 +1,13 @@
 // The waits that decide how long a fault lasts. A fault that is healed before the cluster had time to react would prove nothing.
+import type { Description } from '../domain/description.ts';
+import { vipHolderLease } from '../domain/facts.ts';
 import type { SnapshotWithDesign } from '../domain/snapshot.ts';
+import { parseLimit } from '../judge/limits.ts';
+import { probeDetectionMs } from '../judge/scenario-view.ts';
 import { impact } from '../model/impact.ts';
 import { leaseTakeoverMs } from '../model/lease-election.ts';
 import { maxEtcdElectionMs, schedulingRecoveryMs } from '../model/timers.ts';
 import { allowedOutageMs } from '../model/worst-case.ts';
-import { parseLimit } from '../judge/limits.ts';
-import { probeDetectionMs } from '../judge/scenario-view.ts';
-import type { Description } from '../domain/description.ts';
-import { vipHolderLease } from '../domain/facts.ts';
 import { BYSTANDERS_LIMIT_SUBJECT } from '../record/capabilities.ts';
 import { MAX_PAUSE_MS } from '../record/failure-groups.ts';
 import type { LiveState } from '../record/live-state.ts';
@@ -25,7 +25,7 @@ const QUIET_PERIOD_MS = 1_000;
  */
 const LONG_LIMIT_QUIET_PERIOD = { fromLimitMs: 10_000, calmMs: 3_000 };
 
-/** How long the measurement continues at the end of a scenario while a probe is still failing. */
+/** How long the end of a scenario waits for any probe or pod. Only the outage of a client keeps it waiting longer. */
 const MAX_FINAL_WAIT_MS = 10_000;
 const POLL_INTERVAL_MS = 100;
 

@@ -6,6 +6,7 @@ import { sleepFor } from '../util/wait.ts';
 import { runCommandChecks } from './command-checks.ts';
 import type { ExecuteScenarioOptions } from './context.ts';
 import { isFaultless } from './definition.ts';
+import { waitForOpenOutages } from './early-end.ts';
 import type { FaultInjector } from './injections.ts';
 import {
   WORKLOAD_HARM_DELAY_MS,
@@ -58,6 +59,7 @@ async function waitForFullRecovery(
   const observed = { live: measuring.live, topology: cluster.topology, signal };
   if (!isFaultless(definition)) await waitForNewPodsToRun(observed, healedMs, () => clock.now());
   await waitForProbesToSucceed(measuring.live, signal, patienceMs);
+  await waitForOpenOutages(options);
   // A pod's readiness probe may notice the fault only after the cluster was steady.
   const hasRelapsed =
     cluster.topology.application && (await findUnreadyParts(cluster).catch(() => undefined))?.length !== 0;

@@ -65,7 +65,7 @@ export default scenario({
     '11:32: unknown key "targets"; did you mean target?',
     '13:3: unknown key "cheks"; did you mean checks?',
     '14:12: unknown check "vip-held-onec"; did you mean vip-held-once?',
-    expect.stringMatching(/^15:12: invalid limit "api outage soon"; use "api outage 5s"/),
+    expect.stringMatching(/^15:12: invalid limit "api outage soon"; use "api-access outage 5s"/),
     '16:33: unknown method "steadyAgian"; did you mean steadyAgain?',
     '17:31: unknown fault of this scenario "hangs"; did you mean hang?',
     '18:11: unknown name "observ"; did you mean observe?',

@@ -70,7 +70,7 @@ const yamlScenarioSchema = z.strictObject(
     limits: z
       .union(
         [z.array(text), z.record(text, scalarSchema)],
-        'limits such as [api outage 5s] or { api outage: 5s }',
+        'limits such as [api-access outage 5s] or { api-access outage: 5s }',
       )
       .exactOptional(),
     checks: z.array(z.unknown(), 'a list of checks').exactOptional(),
@@ -99,7 +99,7 @@ export function readYamlScenario(path: string): ScenarioDefinition {
       .filter(({ limit }) => !isValidLimit(limit))
       .map(({ key, limit }) => ({
         path: ['limits', key],
-        text: `found "${limit}", expected a limit such as "api outage 5s" or "api availability 99.5%"`,
+        text: `found "${limit}", expected a limit such as "api-access outage 5s" or "api availability 99.5%"`,
       })),
     ...(named === undefined || named === name
       ? []

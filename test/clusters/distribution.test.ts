@@ -42,9 +42,7 @@ describe('the stand-in for MicroK8s', () => {
       ...['node-api worker-1', 'node-api worker-2'],
       ...['pod-api worker-1', 'pod-api worker-2'],
     ]);
-    expect(readFileSync(join(folder, 'reports', 'latest', 'report.md'), 'utf8')).toContain(
-      'API for kubelets',
-    );
+    expect(readFileSync(join(folder, 'reports', 'latest', 'report.md'), 'utf8')).toContain(inside[0]?.name);
   });
 
   test('scenarios about etcd are unavailable, because it has another database', async () => {

@@ -28,14 +28,14 @@ const KUBE_VIP = [
   ...weakness(
     'kube-vip-releases-late',
     [...ISOLATED, ...MEMBER_LOST, 'hang-apiserver'],
-    30,
+    'repair',
     'The lease is shorter than two renew deadlines.',
   ),
 ];
 const OWN_MEMBER_ONLY = 'Each apiserver uses only the member on its own host.';
 const LOCAL_MEMBER = [
-  ...weakness('lost-own-etcd-member', MEMBER_LOST, 40, OWN_MEMBER_ONLY),
-  ...weakness('own-apiserver-without-etcd', MEMBER_LOST, 150, OWN_MEMBER_ONLY),
+  ...weakness('lost-own-etcd-member', MEMBER_LOST, 'repair', OWN_MEMBER_ONLY),
+  ...weakness('own-apiserver-without-etcd', MEMBER_LOST, 'repair', OWN_MEMBER_ONLY),
 ];
 const FORMER_HOLDER = weakness(
   'connections-from-the-vip',
@@ -43,11 +43,10 @@ const FORMER_HOLDER = weakness(
   120,
   'Clients on the holder use the VIP.',
 );
-/** These last as long as the fault, which holdfast keeps for 100 s behind an unknown balancer. */
 const CHECK_ONLY_CONNECTS = weakness(
   'balancer-keeps-lost-server',
   [...MEMBER_LOST, 'hang-apiserver'],
-  150,
+  'repair',
   'The health check only connects.',
 );
 const PROXY_ON_NODE = 'The proxy on each worker leaves an apiserver only if a connection to it fails.';
@@ -67,8 +66,13 @@ export const SUBJECTS: readonly Subject[] = [
     program: 'k0s',
     needsProgram: true,
     accept: [
-      ...weakness('missed-gratuitous-arp', ISOLATED, 60, 'keepalived does not repeat its gratuitous ARP.'),
-      ...weakness('connection-outlasts-check', MEMBER_LOST, 90, 'The proxy keeps open connections.'),
+      ...weakness(
+        'missed-gratuitous-arp',
+        ISOLATED,
+        'repair',
+        'keepalived does not repeat its gratuitous ARP.',
+      ),
+      ...weakness('connection-outlasts-check', MEMBER_LOST, 'repair', 'The proxy keeps open connections.'),
       ...weakness('node-keeps-lost-server', MEMBER_LOST, 120, PROXY_ON_NODE),
     ],
     // Its controllers are no nodes, so they cannot be drained.
@@ -95,7 +99,7 @@ export const SUBJECTS: readonly Subject[] = [
       ...weakness(
         'kube-vip-keeps-lease',
         APISERVER_KILLED,
-        150,
+        'repair',
         'kube-vip renews its lease through the Service.',
       ),
       ...weakness('node-keeps-lost-server', MEMBER_LOST, 120, PROXY_ON_NODE),

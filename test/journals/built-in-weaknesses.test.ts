@@ -63,14 +63,15 @@ test("the user's files, an attached cluster and a design without the cause have 
   expect(causes).not.toContain('holders-lose-each-other');
 });
 
-test("they never excuse the user's limit", () => {
+test("no weakness excuses the user's limit, unless it says so", () => {
   const record = withLimit(caseRecord('vip-released-at-the-last-moment'), 'api outage 1s');
   const entries = weakness('kube-vip-misses-renewal', ['soak'], 60, 'known');
-  const builtIn = entries.map((entry) => ({ ...entry, isBuiltIn: true as const }));
-  expect([entries, builtIn].map((accept) => judgeScenario(accepting(record, accept)).verdict)).toEqual([
-    'pass',
+  const overLimits = entries.map((entry) => ({ ...entry, overLimits: true }));
+  expect([entries, overLimits].map((accept) => judgeScenario(accepting(record, accept)).verdict)).toEqual([
     'fail',
+    'pass',
   ]);
+  expect(BUILT_IN.filter((entry) => entry.overLimits)).toEqual([]);
 });
 
 test("they stay when a run is judged again with the user's new entries", () => {

@@ -1,12 +1,12 @@
 // Judges the recorded journal of every scenario: as it is, and with edits that take the API from its clients.
 import { beforeAll, describe, expect, test } from 'vitest';
-import { SECRET } from '../fixtures/runs/recorded/read.ts';
 import { resolveCheckNames } from '../../harness/judge/checks/index.ts';
 import { overloadPeriods } from '../../harness/judge/measurement/machine.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
 import { judgeScenario } from '../../harness/judge/results/judge.ts';
 import type { ScenarioRecord } from '../../harness/record/events.ts';
 import { loadScenario, builtInScenarioNames } from '../../harness/scenario/files.ts';
+import { SECRET } from '../fixtures/runs/recorded/read.ts';
 import { examine } from '../support/verdicts.ts';
 import { edited, type EditName, EDITS, interrupted } from './edits.ts';
 import { expectCovered, expectTrueFigures } from './invariants.ts';
@@ -29,6 +29,9 @@ function expectsLoss({ promises = [], notJudged = [] }: ScenarioResult): boolean
   );
 }
 
+/** New pods still wait for a kubelet when these journals end. A run now waits for them. */
+const ENDS_DURING_AN_OUTAGE = ['cut-vip-holder-from-etcd', 'etcd-snapshot-restore', 'partition-masters'];
+
 describe.each(storedScenarios())('the journal of %s', (scenario) => {
   let record: ScenarioRecord;
   beforeAll(() => {
@@ -37,7 +40,10 @@ describe.each(storedScenarios())('the journal of %s', (scenario) => {
 
   test('passes, with evidence, a clean cluster, true figures and no secrets', async () => {
     const { result, problems } = examine(record);
-    expect([result.verdict, ...problems]).toEqual(['pass']);
+    const isCutShort = ENDS_DURING_AN_OUTAGE.includes(scenario);
+    expect([result.verdict, ...problems]).toEqual(
+      isCutShort ? ['inconclusive', expect.stringContaining('when the record ended')] : ['pass'],
+    );
     expectCovered(record);
     expectTrueFigures(record, result);
     const { checks = [] } = await loadScenario(scenario);

@@ -2,10 +2,10 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { parseRun } from '../fixtures/runs/record-of.ts';
 import type { JournalEvent, ScenarioRecord } from '../../harness/record/events.ts';
 import type { RunReport } from '../../harness/report/report.ts';
 import { ReportBuilder } from '../../harness/report/reports.ts';
+import { parseRun } from '../fixtures/runs/record-of.ts';
 
 const FOLDER = join(import.meta.dirname, '../fixtures/runs/scenarios');
 const SUFFIX = '.jsonl.gz';
@@ -50,4 +50,25 @@ export function reportOfRecord({ run, started, events, finished, logs }: Scenari
   for (const event of [{ ...run, plan: [started.scenario] }, started, ...events, finished, logs, end])
     if (event) builder.add(event);
   return builder.report(0);
+}
+
+/** The paths of all journals under test/fixtures/runs, without their suffix. */
+export function allJournals(): readonly string[] {
+  return ['cases', 'scenarios', 'recorded'].flatMap((folder) =>
+    readdirSync(join(FOLDER, '..', folder)).flatMap((file) =>
+      file.endsWith(SUFFIX) ? `${folder}/${file.slice(0, -SUFFIX.length)}` : [],
+    ),
+  );
+}
+
+export function scenariosOfJournal(journal: string): readonly ScenarioRecord[] {
+  return parseRun(storedText(`../${journal}`)).scenarios;
+}
+
+/** @param name a path from `allJournals`, followed by # and an index for another scenario than the first */
+export function journalRecord(name: string): ScenarioRecord {
+  const [journal = '', index = 0] = name.split('#');
+  const record = scenariosOfJournal(journal)[Number(index)];
+  if (!record) throw new Error(`no scenario ${name}`);
+  return record;
 }

@@ -1,10 +1,9 @@
 // Worse samples never give a better verdict, or a milder first screen. This holds for recorded runs that pass, and for those that fail.
 // For a longer search: HOLDFAST_TEST_SEED=new HOLDFAST_TEST_RUNS=20 npx vitest run test/journals/worse
-import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { crc32, gunzipSync } from 'node:zlib';
+import { crc32 } from 'node:zlib';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { CAUSE_NAMES } from '../../harness/judge/causes/index.ts';
 import { overloadPeriods } from '../../harness/judge/measurement/machine.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
 import { judgeScenario } from '../../harness/judge/results/judge.ts';
@@ -12,26 +11,50 @@ import { eventsOfType } from '../../harness/judge/scenario-view.ts';
 import { VERDICTS } from '../../harness/judge/verdict.ts';
 import type { ScenarioRecord } from '../../harness/record/events.ts';
 import { renderTerminal } from '../../harness/report/reporters/terminal.ts';
-import { parseRun } from '../fixtures/runs/record-of.ts';
-import { reportOfRecord } from './stored.ts';
+import { weakness } from '../support/verdicts.ts';
+import { allJournals, reportOfRecord, scenariosOfJournal } from './stored.ts';
 import { type Harm, harms, withLimit, type Worsened, worsened } from './worsen.ts';
 
-const RUNS = join(import.meta.dirname, '../fixtures/runs');
-const JOURNALS = ['cases', 'scenarios', 'recorded'].flatMap((folder) =>
-  readdirSync(join(RUNS, folder)).flatMap((file) => (file.endsWith('.jsonl.gz') ? `${folder}/${file}` : [])),
-);
 const LIMIT_MS = 5_000;
 
-test.each(JOURNALS)('%s gets no better by further harm', (journal) => {
-  const { scenarios } = parseRun(gunzipSync(readFileSync(join(RUNS, journal))).toString());
+const limits = fc.constantFrom(
+  undefined,
+  undefined,
+  'api',
+  'api',
+  'api-access',
+  'api-write',
+  'service',
+  'dns',
+);
+
+const acceptances = fc.option(
+  fc.record({
+    upTo: fc.constantFrom<number | 'repair'>(5, 20, 60, 'repair', 'repair'),
+    overLimits: fc.boolean(),
+  }),
+  { freq: 2, nil: undefined },
+);
+
+/** Every cause is accepted, so that also a cause counts that only the further harm proves. */
+function accepting(record: ScenarioRecord, upTo: number | 'repair', overLimits: boolean): ScenarioRecord {
+  const accept = CAUSE_NAMES.flatMap((cause) => weakness(cause, ['*'], upTo, 'known')).map((entry) => ({
+    ...entry,
+    overLimits,
+  }));
+  return { ...record, run: { ...record.run, accept } };
+}
+
+test.each(allJournals())('%s gets no better by further harm', (journal) => {
+  const scenarios = scenariosOfJournal(journal);
   const property = fc.property(
-    fc.nat(scenarios.length - 1),
-    fc.boolean(),
+    fc.record({ index: fc.nat(scenarios.length - 1), subject: limits, accept: acceptances }),
     harms,
     harms,
-    (index, hasLimit, ...steps) => {
+    ({ index, subject, accept }, ...steps) => {
       let record = scenarios[index] as ScenarioRecord;
-      if (hasLimit) record = withLimit(record, `api outage ${LIMIT_MS}ms`);
+      if (subject) record = withLimit(record, `${subject} outage ${LIMIT_MS}ms`);
+      if (accept) record = accepting(record, accept.upTo, accept.overLimits);
       let before = judgeScenario(record);
       for (const harm of steps) {
         const worse = worsened(record, harm);
@@ -41,11 +64,12 @@ test.each(JOURNALS)('%s gets no better by further harm', (journal) => {
           VERDICTS.indexOf(after.verdict),
           `${before.verdict} became ${after.verdict}`,
         ).toBeGreaterThanOrEqual(VERDICTS.indexOf(lastingVerdict(before)));
-        expect(limitsOf(after), 'no promise depends on what clients saw').toEqual(limitsOf(before));
+        if (!harmsServers(harm))
+          expect(limitsOf(after), 'no promise depends on what clients saw').toEqual(limitsOf(before));
         const screen = renderTerminal(report, { isBrief: true }).trim();
         expectDataFirst(harm, worse, after, screen);
-        if (hasLimit) expectLimitBroken(harm, worse, after);
-        expectLongestShown(after, screen);
+        if (subject === 'api' || subject === 'api-access') expectLimitBroken(harm, worse, after);
+        if (!accept) expectLongestShown(after, screen);
         [record, before] = [worse.record, after];
       }
     },
@@ -56,8 +80,14 @@ test.each(JOURNALS)('%s gets no better by further harm', (journal) => {
     numRuns: Number(process.env.HOLDFAST_TEST_RUNS ?? 1),
     endOnFailure: true,
     unbiased: true,
+    includeErrorInReport: true,
   });
 });
+
+/** Direct requests to a server show how long its start took, which a promise may allow for. */
+function harmsServers(harm: Harm): boolean {
+  return harm.kind === 'failures' && harm.capabilities.some((one) => one === 'apiserver' || one === 'etcd');
+}
 
 /** The time of an injection is narrowed by the answers around it, so this leaves out the share of the time in the sums. */
 function limitsOf({ promises = [] }: ScenarioResult): readonly string[] {

@@ -7,6 +7,7 @@ import {
   probeSeriesOf,
 } from '../../harness/judge/scenario-view.ts';
 import { longestOutageOf } from '../../harness/judge/timelines/series.ts';
+import { CAPABILITIES } from '../../harness/record/capabilities.ts';
 import type { ProbedCapability, JournalEvent, Sample, ScenarioRecord } from '../../harness/record/events.ts';
 import { failed } from './edits.ts';
 
@@ -29,6 +30,9 @@ const CLIENTS: readonly (readonly ProbedCapability[])[] = [
   ['api'],
   ['api-write'],
   ['service', 'dns', 'scheduling'],
+  ...CAPABILITIES.map((capability) => [capability]),
+  ['api', 'api-read', 'api-write', 'api-watch', 'api-latency', 'apiserver'],
+  CAPABILITIES,
 ];
 
 const failures: fc.Arbitrary<Failures> = fc

@@ -6,8 +6,6 @@ import { expect, onTestFinished, test } from 'vitest';
 import { apiClientSamples } from '../../harness/judge/causes/cause.ts';
 import { exitCodeOf } from '../../harness/judge/result.ts';
 import { judgeScenario } from '../../harness/judge/results/judge.ts';
-import { disruptionsOfResult } from '../../harness/judge/results/outage-results.ts';
-import { longestOutageOf } from '../../harness/judge/timelines/series.ts';
 import type { ScenarioRecord } from '../../harness/record/events.ts';
 import { notificationProblemLines } from '../../harness/report/reporters/chat.ts';
 import { reportHtml } from '../../harness/report/reporters/html/page.ts';
@@ -33,7 +31,11 @@ const screenOf = (record: ScenarioRecord): string =>
   renderTerminal(reportOfRecord(record), { isBrief: true }).trim();
 
 function accepting(record: ScenarioRecord, upToS: number, scenario = '*', cause = CAUSE): ScenarioRecord {
-  return { ...record, run: { ...record.run, accept: weakness(cause, [scenario], upToS, 'ticket 42') } };
+  const accept = weakness(cause, [scenario], upToS, 'ticket 42').map((entry) => ({
+    ...entry,
+    overLimits: true,
+  }));
+  return { ...record, run: { ...record.run, accept } };
 }
 
 function down(
@@ -189,11 +191,6 @@ test('a third of the requests for 52 s is one outage for limits and for the tren
   expect(toTrendRun(reportOfRecord(record).result).scenarios[0]?.measures['API outage']).toBeCloseTo(
     52_100,
     -2,
-  );
-  const older = disruptionsOfResult({ ...judgeScenario(record), disruptions: undefined });
-  expect(longestOutageOf(older.filter(({ probe }) => probe === 'api-vip-new'))?.lowerMs).toBeCloseTo(
-    52_100,
-    -3,
   );
 });
 

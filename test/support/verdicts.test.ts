@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
+import type { JournalEvent } from '../../harness/record/events.ts';
 import { changed, inserted, without } from '../fixtures/runs/altered.ts';
 import { BAD_RUNS } from '../fixtures/runs/bad-runs.ts';
 import { goodRun } from '../fixtures/runs/good-run.ts';
 import { recordOf } from '../fixtures/runs/record-of.ts';
 import { recorded } from '../fixtures/runs/recorded/read.ts';
-import type { JournalEvent } from '../../harness/record/events.ts';
 import { worsened } from '../journals/worsen.ts';
 import { examine, type Expected, weakness } from './verdicts.ts';
 
@@ -48,19 +48,22 @@ function problemsOfRecorded(name: string, expected: Expected): readonly string[]
 }
 
 test('a failure is accepted only for its cause and scenario, and up to its length', () => {
-  const problemsWith = (cause: string, scenario: string, upToS: number): string =>
+  const problemsWith = (cause: string, scenario: string, upToS: number | 'repair'): string =>
     problemsOfRecorded('v1.34.3-k0s-open-connection', {
       accept: weakness(cause, [scenario], upToS, 'known'),
     }).join('\n');
   const unexpected = / is fail: .*connection-outlasts-check not accepted/;
-  expect(problemsWith('connection-outlasts-check', 'etcd-leader-down', 60)).not.toContain(' is fail: ');
+  expect(problemsWith('connection-outlasts-check', 'etcd-leader-down', 'repair')).not.toContain(' is fail: ');
   expect(problemsWith('connection-outlasts-check', 'etcd-leader-down', 30)).toContain('lasted over 30000 ms');
-  expect(problemsWith('connection-outlasts-check', 'kill-apiserver', 60)).toMatch(unexpected);
-  expect(problemsWith('ready-without-etcd', 'etcd-leader-down', 60)).toMatch(unexpected);
+  expect(problemsWith('connection-outlasts-check', 'kill-apiserver', 'repair')).toMatch(unexpected);
+  expect(problemsWith('ready-without-etcd', 'etcd-leader-down', 'repair')).toMatch(unexpected);
 });
 
 test('one accepted cause excuses neither other causes, nor what is unexplained, nor wrong data', () => {
-  const accept = weakness('lost-own-etcd-member', ['etcd-leader-down'], 60, 'known');
+  const accept = weakness('lost-own-etcd-member', ['etcd-leader-down'], 'repair', 'known').map((entry) => ({
+    ...entry,
+    overLimits: true,
+  }));
   const problems = recorded('v1.34.3-stacked-etcd')
     .scenarios.flatMap(
       (record) => examine(worsened(record, { kind: 'stale read' }).record, { accept }).problems,

@@ -1,4 +1,5 @@
 // What a scenario on a healthy cluster must show. Safety is never excused; an inconclusive verdict is, if the machine was busy.
+import { type AcceptedWeakness, replaceUserWeaknesses } from '../../harness/domain/weakness.ts';
 import { overloadPeriods } from '../../harness/judge/measurement/machine.ts';
 import {
   samplerNoiseProblems,
@@ -11,7 +12,6 @@ import { recordEndMs } from '../../harness/judge/scenario-view.ts';
 import { spansOverlap } from '../../harness/judge/timelines/span.ts';
 import { isUndecided } from '../../harness/judge/verdict.ts';
 import { isAccepted } from '../../harness/judge/violations/violations.ts';
-import { type AcceptedWeakness, replaceUserWeaknesses } from '../../harness/domain/weakness.ts';
 import type { ScenarioRecord } from '../../harness/record/events.ts';
 import { readRun } from '../../harness/record/journal.ts';
 
@@ -27,10 +27,11 @@ export interface Expected {
 export function weakness(
   cause: string,
   scenarios: readonly string[],
-  upToS: number,
+  upToS: number | 'repair',
   reason: string,
 ): readonly AcceptedWeakness[] {
-  return scenarios.map((scenario) => ({ scenario, cause, upToMs: 1000 * upToS, reason }));
+  const length = upToS === 'repair' ? { upToMs: 0, untilRepair: true } : { upToMs: 1000 * upToS };
+  return scenarios.map((scenario) => ({ scenario, cause, ...length, reason }));
 }
 
 /** One sentence for each violation that is not accepted. */

@@ -38,7 +38,7 @@ Exit code: 0 pass, 1 fail, 2 inconclusive or invalid, or cleanup failed.
 
 Examples:
   holdfast run
-  holdfast run any-endpoint --limit "api outage 5s"
+  holdfast run any-endpoint --limit "api-access outage 5s"
   holdfast run without-api --for 5m --probe db=tcp://db.example.com:5432
   holdfast run ./chaos/*.scenario.yaml
   holdfast run all --cluster prod --dry-run

@@ -34,8 +34,8 @@ clearly longer than in the reference run. One earlier run is enough. A worse run
 reported until a run shows that it is gone, or until --accept records it in ${BASELINE_FILE}. Commit that file. Lost
 data cannot be accepted. On a lab with your files, each finding of the newest run counts too, until holdfast.yaml accepts it.
 
-Only runs with the same topology, Kubernetes version and provider are compared. The command also updates index.html and
-reference-runs.json in the reports directory.
+Only runs with the same topology, Kubernetes version and provider are compared. After an upgrade of holdfast that judges by
+other rules, the comparison starts again. The command also updates index.html and reference-runs.json in the reports directory.
 
 Exit code: 0. With --gate: 1 if there is a regression, or else 2 if the result of the newest run is damaged.
 

@@ -30,7 +30,7 @@ Examples:
   holdfast watch                                     measure the cluster of the current context until Ctrl-C
   holdfast watch --for 60h --interval 2s             measure quietly over a weekend
   holdfast watch -- ./upgrade.sh                     measure while a command runs
-  holdfast watch --limit "api outage 5s" --context prod -- terraform apply
+  holdfast watch --limit "api-access outage 5s" --context prod -- terraform apply
   holdfast watch --probe shop=https://shop.example.com/health --limit "shop availability 99.9%" -- ./upgrade.sh`;
 
 export function defineCommand(command: Command): void {
@@ -84,7 +84,8 @@ async function watchCluster(during: readonly string[], flags: WatchFlags): Promi
  * flags.
  */
 function canWatchMeasureLimit(limit: string, { probes = [], writes, fromNodes }: WatchRequest): boolean {
-  const { subject } = parseLimit(limit);
+  const { subject, scenarios } = parseLimit(limit);
+  if (scenarios) return false;
   if (subject === 'api-write') return writes === true;
   if (subject === 'dns' || subject === 'service') return fromNodes === true;
   return (

@@ -1,4 +1,5 @@
 // A cause is a known mechanism that makes scenarios fail. A cause is reported only if events in the journal prove it.
+import { damageFromFaults } from '../../model/damage.ts';
 import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
 import type {
   ProbedCapability,
@@ -9,9 +10,9 @@ import type {
 } from '../../record/events.ts';
 import { isApiClientSeries } from '../../record/live-state.ts';
 import type { CheckName } from '../checks/index.ts';
-import { damageFromFaults } from '../../model/damage.ts';
 import { judgedPromises } from '../promises/judged.ts';
 import type { ScenarioPhase } from '../promises/phases.ts';
+import { steadyAfterMs } from '../promises/recovery-deadline.ts';
 import type { OutageResult, ScenarioResult } from '../result.ts';
 import { disruptionsOfResult } from '../results/outage-results.ts';
 import {
@@ -23,15 +24,15 @@ import {
 } from '../scenario-view.ts';
 import { spanLengthMs, spansOverlap, type Span } from '../timelines/span.ts';
 import type { ViolationSubject } from '../violations/schema.ts';
-import { violationTimeSpan } from '../violations/violations.ts';
+import { mayHaveBrokenLimit, violationTimeSpan } from '../violations/violations.ts';
 import type { ScenarioCause } from './schema.ts';
 
 export interface CauseProof extends Pick<ScenarioCause, 'steps' | 'remedy' | 'effectMs'> {
   /** When the effect of the cause began. Defaults to the time of the first step. */
   readonly sinceMs?: number;
   /**
-   * When the mechanism ended, for example with a move of the VIP or a healing. A proof that takes its last step or its effect from an
-   * outage must set this, or it would cover that outage however long it lasts.
+   * When the mechanism ended according to the cluster's state, for example with a move of the VIP or a healing. A proof that takes a step
+   * or its effect from failed requests must set this, or more failures would make it cover more.
    */
   readonly untilMs?: number | undefined;
 }
@@ -118,11 +119,20 @@ export function damageDuring(record: ScenarioRecord, time: Span): ReturnType<typ
   return damageFromFaults(...faultsDuring(record, time));
 }
 
-/** Returns the time that a proof covers: from the start of the cause's effect until that effect and all steps are over, or its mechanism has ended. */
-export function proofSpan({ steps, effectMs, sinceMs, untilMs = Infinity }: CauseProof): Span {
+/** Returns the time that a proof covers: from the start of the cause's effect until its mechanism has ended, or else its effect and steps. */
+export function proofSpan({ steps, effectMs, sinceMs, untilMs }: CauseProof): Span {
   const timesMs = steps.map(({ atMs }) => atMs);
   const fromMs = sinceMs ?? Math.min(...timesMs);
-  return { fromMs, toMs: Math.min(untilMs, Math.max(...timesMs, fromMs + effectMs)) };
+  return { fromMs, toMs: untilMs ?? Math.max(...timesMs, fromMs + effectMs) };
+}
+
+/** Returns when the host next gave up the VIP, or else when the faults of that time were healed. Without any, the steady state ends it. */
+export function servedUntilMs(record: ScenarioRecord, host: string, sinceMs: number): number {
+  const time = { fromMs: sinceMs, toMs: sinceMs };
+  const released = vipReleases(record).find((one) => one.host === host && one.atMs > sinceMs);
+  const healedMs = faultsDuring(record, time).map((fault) => faultActiveSpan(fault).toMs);
+  const endMs = healedMs.length > 0 ? Math.max(...healedMs) : steadyAfterMs(record, time);
+  return Math.min(released?.atMs ?? Infinity, endMs);
 }
 
 /** Returns when Kubernetes first marked the node as NotReady during the fault, or undefined if the node stayed Ready. */
@@ -172,13 +182,9 @@ export function outagesOverUserLimit(
   result: ScenarioResult,
   capabilities: ReadonlySet<ProbedCapability | undefined> = CAPABILITIES_THROUGH_VIP,
 ): readonly OutageResult[] {
-  const broken = (result.violations ?? []).filter(
-    ({ check, measured }) => check === 'limits-kept' && measured,
-  );
+  const names = result.probes.flatMap(({ name, capability }) => (capabilities.has(capability) ? name : []));
   return disruptionsOfResult(result).filter(
-    ({ probe, startMs }) =>
-      capabilities.has(result.probes.find(({ name }) => name === probe)?.capability) &&
-      broken.some((one) => one.probe === probe && one.moment?.fromMs === startMs),
+    (one) => names.includes(one.probe) && mayHaveBrokenLimit(one, result),
   );
 }
 

@@ -171,14 +171,6 @@ describe('etcd', () => {
     expect(namesIn(judgeRun(recorded('v1.36.2-etcd-member-down')))).toEqual(['ready-without-etcd']);
   });
 
-  test('one that is, but loses the VIP in time, is only reported', () => {
-    const [result] = judgeRun(recorded('v1.36.2-cut-vip-holder-from-etcd')).scenarios;
-    expect(result).toMatchObject({
-      verdict: 'pass',
-      mispredicted: [expect.stringContaining('should have failed')],
-    });
-  });
-
   test('has lost its quorum when a limit for writes was exceeded', () => {
     const [cause] = causesWithLimit('v1.36.2-etcd-member-down', 'api-write outage 5s');
     expect(cause?.name).toBe('etcd-without-quorum');

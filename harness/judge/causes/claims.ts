@@ -1,6 +1,8 @@
 // Decides which violations a proven cause explains: the cause must be able to harm the violation's subject, and their times must match.
-import type { ScenarioRecord } from '../../record/events.ts';
 import { schedulingRecoveryMs } from '../../model/timers.ts';
+import type { ScenarioRecord } from '../../record/events.ts';
+import { matchesWildcard } from '../../util/text.ts';
+import { healingSpan, steadyAfterMs } from '../promises/recovery-deadline.ts';
 import type { ScenarioResult } from '../result.ts';
 import { injectedFaults, recordEndMs } from '../scenario-view.ts';
 import { spansOverlap, type Span } from '../timelines/span.ts';
@@ -22,7 +24,11 @@ export interface CauseWithViolations extends ProvenCause {
  */
 const MATCH_TOLERANCE_MS = 3_000;
 /** Before and after the events of a proof, clients can wait this long for an election, the move of the VIP and a new connection. */
-const FAILOVER_TOLERANCE_MS = 15_000;
+const FAILOVER_TOLERANCE_MS = 8_000;
+/** After a repair, a host or a program may also have to start. */
+const REPAIR_TOLERANCE_MS = 15_000;
+/** These clients wait for no kubelet or controller once the cause is gone, and are served when the cluster is steady. */
+const SERVED_WHEN_STEADY: readonly Violation['subject'][] = ['api', 'service', 'dns'];
 
 /**
  * Matches the proven causes with the violations. Leaves out causes that explain no violation, and causes that follow from another cause,
@@ -79,23 +85,46 @@ function causesExplaining(
   const isCut = harm === 'outage' && measured !== undefined && measured.upperMs === undefined;
   const time = { fromMs, toMs: isCut ? Math.min(endMs, fromMs + measured.lowerMs) : endMs };
   const lateMs = harm === 'outage' ? delayedEffectsMs(violation, time, record) : 0;
-  const afterMs = harm === 'recovery' ? MATCH_TOLERANCE_MS : FAILOVER_TOLERANCE_MS + lateMs;
   const isCoveredBy = (some: readonly ProvenCause[]): boolean => {
-    const times = some.map(({ proof }) => proofSpan(proof));
+    const times = some.map(({ proof }) => reachOfProof(proof, violation, lateMs, record));
     if (!disruption) return times.length > 0;
-    return (
-      times.some((one) => one.fromMs <= fromMs + FAILOVER_TOLERANCE_MS) &&
-      times.some((one) => one.toMs >= time.toMs - afterMs)
-    );
+    return times.some((one) => one.fromMs <= fromMs) && times.some((one) => one.toMs >= time.toMs);
   };
   // Causes that only touch the end of the violation, or are near it, count only if the overlapping causes do not cover it.
   const core = { fromMs, toMs: Math.max(fromMs, time.toMs - MATCH_TOLERANCE_MS) };
   const nearby = { fromMs: fromMs - MATCH_TOLERANCE_MS - lateMs, toMs: time.toMs + MATCH_TOLERANCE_MS };
-  return (
-    [core, nearby]
-      .map((span) => candidates.filter(({ proof }) => spansOverlap(proofSpan(proof), span)))
-      .find(isCoveredBy) ?? []
+  const [during = [], near = []] = [core, nearby].map((span) =>
+    candidates.filter(({ proof }) => spansOverlap(proofSpan(proof), span)),
   );
+  // An accepted cause covers a short outage wherever it would cover a long one. Otherwise more failures could turn a failure into a pass.
+  const accepted = (record.run.accept ?? []).filter(({ scenario }) =>
+    matchesWildcard(record.started.scenario, scenario),
+  );
+  const within = candidates.filter(
+    (one) => accepted.some(({ cause }) => cause === one.cause.name) && disruption && isCoveredBy([one]),
+  );
+  return [during, near, within].find(isCoveredBy) ?? [];
+}
+
+/** Returns the time within which a cause can harm the subject of this violation. */
+function reachOfProof(
+  proof: CauseProof,
+  { harm, subject }: Violation,
+  lateMs: number,
+  record: ScenarioRecord,
+): Span {
+  const { fromMs, toMs } = proofSpan(proof);
+  const isRepaired = injectedFaults(record).some((fault) =>
+    spansOverlap(healingSpan(fault), { fromMs: toMs - MATCH_TOLERANCE_MS, toMs }),
+  );
+  const toleranceMs = (isRepaired ? REPAIR_TOLERANCE_MS : FAILOVER_TOLERANCE_MS) + lateMs;
+  const steadyMs = SERVED_WHEN_STEADY.includes(subject)
+    ? steadyAfterMs(record, { fromMs, toMs }) + MATCH_TOLERANCE_MS
+    : Infinity;
+  return {
+    fromMs: fromMs - FAILOVER_TOLERANCE_MS,
+    toMs: Math.min(toMs + (harm === 'recovery' ? MATCH_TOLERANCE_MS : toleranceMs), steadyMs),
+  };
 }
 
 /**
@@ -110,5 +139,7 @@ function delayedEffectsMs(
   const includesRecovery =
     check === 'limits-kept' &&
     injectedFaults(record).some(({ healingMs = Infinity }) => fromMs < healingMs && healingMs < toMs);
-  return subject === 'api' && !includesRecovery ? 0 : schedulingRecoveryMs(record.run.topology);
+  return SERVED_WHEN_STEADY.includes(subject) && !includesRecovery
+    ? 0
+    : schedulingRecoveryMs(record.run.topology);
 }

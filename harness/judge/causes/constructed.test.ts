@@ -19,7 +19,7 @@ describe('the health check of keepalived', () => {
   /** The host returns and takes the VIP back, but its apiserver only returns errors. */
   const withCheck = (command: string): readonly JournalEvent[] =>
     changed('sample', (sample) =>
-      sample.probe === 'api-vip-new' && sample.atMs > MOMENTS.takenBackMs + 50 && sample.atMs < 95_800
+      sample.probe === 'api-vip-new' && sample.atMs > MOMENTS.takenBackMs + 50 && sample.atMs < 94_500
         ? {
             ...sample,
             ok: false,

@@ -158,20 +158,14 @@ export function groupFailuresByCause(
       const [worst] = ordered;
       if (!worst) return [];
       const effectMs = group.reduce((sum, { cause }) => sum + cause.effectMs, 0);
-      return [
-        { ...worst.cause, effectMs, scenarios: uniqueScenarioNames(ordered.map(({ scenario }) => scenario)) },
-      ];
+      return [{ ...worst.cause, effectMs, scenarios: [...new Set(ordered.map(({ scenario }) => scenario))] }];
     })
     .toSorted((one, other) => other.effectMs - one.effectMs);
-  const unexplained = uniqueScenarioNames(
-    counted.filter((one) => unexplainedViolations(one).length > 0).map(({ name }) => name),
+  const unexplained = new Set(
+    counted.flatMap((one) => (unexplainedViolations(one).length > 0 ? one.name : [])),
   );
   return {
     causes: causes.length === 0 ? undefined : causes,
-    unexplained: unexplained.length === 0 ? undefined : unexplained,
+    unexplained: unexplained.size === 0 ? undefined : [...unexplained],
   };
-}
-
-function uniqueScenarioNames(scenarios: readonly string[]): readonly string[] {
-  return [...new Set(scenarios)];
 }

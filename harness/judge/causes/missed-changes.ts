@@ -21,6 +21,8 @@ const RECOMMENDED_HTTP2_PING = { idleS: 5, answerS: 3 };
 /** kube-proxy applies a change within this time of receiving it, even on a busy machine. */
 const MAX_ENDPOINT_UPDATE_MS = 5_000;
 
+const DEAD_CONNECTION_MS = 1000 * (DEFAULT_HTTP2_PING.idleS + DEFAULT_HTTP2_PING.answerS);
+
 export const missedEndpointChanges: Cause = {
   name: 'missed-changes',
   title: 'After the VIP has moved, nodes send requests to pods that are gone',
@@ -47,6 +49,7 @@ export const missedEndpointChanges: Cause = {
       ].toSorted((one, other) => one.atMs - other.atMs),
       remedy: `Set HTTP2_READ_IDLE_TIMEOUT_SECONDS=${RECOMMENDED_HTTP2_PING.idleS} (default ${DEFAULT_HTTP2_PING.idleS}) and HTTP2_PING_TIMEOUT_SECONDS=${RECOMMENDED_HTTP2_PING.answerS} (default ${DEFAULT_HTTP2_PING.answerS}) in the environment of kube-proxy: nodes then miss changes for up to ${betterS} s after the VIP has moved, instead of ${defaultS} s.`,
       effectMs: last.atMs - move.atMs,
+      untilMs: move.atMs + DEAD_CONNECTION_MS,
     };
   },
 };
@@ -73,7 +76,7 @@ function connectionLostSteps(
 
 /** Finds, for each node, the Service requests that failed so long after the last pod deletion that the node must have missed the change. */
 function deletionsMissedAfterMove(record: ScenarioRecord, move: VipMove): MissedPodDeletion[] {
-  const untilMs = move.atMs + 1000 * (DEFAULT_HTTP2_PING.idleS + DEFAULT_HTTP2_PING.answerS);
+  const untilMs = move.atMs + DEAD_CONNECTION_MS;
   const gone = eventsOfType(record.events, 'pod').filter(
     ({ deleted, atMs }) => deleted === 'gone' && atMs > move.atMs && atMs < untilMs,
   );

@@ -8,6 +8,7 @@ import { formatDuration } from '../../util/text.ts';
 import { injectedFaults, controlPlaneNodesOf } from '../scenario-view.ts';
 import { vipHoldersAt } from '../timelines/vip-view.ts';
 import {
+  vipReleases,
   API_DEPENDENT_SUBJECTS,
   type Cause,
   apiClientOutages,
@@ -52,6 +53,8 @@ export const rejectedCertificate: Cause = {
       ],
       remedy: `Issue a new certificate for the apiserver on ${host}, with its present names and ${record.run.topology.vip.address} (with kubeadm: move apiserver.crt and apiserver.key away, then kubeadm init phase certs apiserver --config with the configuration of this cluster, and that address in certSANs): clients then reach the API ${formatDuration(effectMs)} earlier.`,
       effectMs,
+      untilMs:
+        vipReleases(record).find((one) => one.host === host && one.atMs > first.atMs)?.atMs ?? Infinity,
     };
   },
 };

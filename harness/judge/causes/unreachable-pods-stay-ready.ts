@@ -1,7 +1,7 @@
 // A node that other nodes cannot reach still reports to the API, so its pods stay in their Services.
+import { damageFromFaults } from '../../model/damage.ts';
 import type { ProbedCapability, ScenarioRecord } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
-import { damageFromFaults } from '../../model/damage.ts';
 import { placementAt } from '../expectations/placement.ts';
 import type { ProbeResult } from '../result.ts';
 import { type InjectedFault, injectedFaults } from '../scenario-view.ts';
@@ -51,6 +51,7 @@ export const unreachablePodsStayReady: Cause = {
           remedy:
             'Keep requests on their own node with internalTrafficPolicy and externalTrafficPolicy: Local, or use clients that retry on a new connection. Monitor the paths between nodes, and drain a node that others cannot reach.',
           effectMs: lastedMs,
+          untilMs: faultActiveSpan(fault).toMs,
         };
       }),
     );

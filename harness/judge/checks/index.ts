@@ -15,6 +15,7 @@ import { nodesReadyAfterwards } from './nodes-ready-afterwards.ts';
 import { oneHolderAfterwards } from './one-holder-afterwards.ts';
 import { onlyDeclaredFaults } from './only-declared-faults.ts';
 import { otherNodesReady } from './other-nodes-ready.ts';
+import { outagesEnded } from './outages-ended.ts';
 import { outcomeAsExpected } from './outcome-as-expected.ts';
 import { scenarioCompleted } from './scenario-completed.ts';
 import { serviceUninterrupted } from './service-uninterrupted.ts';
@@ -33,6 +34,7 @@ const MANDATORY_CHECKS = [
   clockSteady,
   onlyDeclaredFaults,
   outcomeAsExpected,
+  outagesEnded,
   acknowledgedWritesKept,
   answersRight,
   vipHeldOnce,

@@ -13,7 +13,9 @@ import {
 import { withoutSeriesFromHosts } from '../application.ts';
 import { bystandersOf, bystanderText } from '../bystanders/bystanders.ts';
 import { type RequirementVerdict, type Check, invalid, judgementOfWorst, withDetails } from '../check.ts';
-import { limitAppliesTo, type UserLimit, parseLimit } from '../limits.ts';
+import { limitsInForce } from '../limits-in-force.ts';
+import { limitAppliesTo, type UserLimit } from '../limits.ts';
+import { overloadPeriods, inconclusiveIfOverloaded } from '../measurement/machine.ts';
 import {
   eventsOfType,
   injectedFaults,
@@ -22,10 +24,10 @@ import {
   unmeasuredPeriodsOf,
 } from '../scenario-view.ts';
 import { type Disruption, partialFailureShare } from '../timelines/disruptions.ts';
+import { toClientOutage } from '../timelines/endings.ts';
 import { failedRequestTimeMs, availabilityBounds } from '../timelines/series.ts';
 import { totalSpanMs } from '../timelines/span.ts';
 import { byWorstVerdict, judgeAgainstLimit } from '../verdict.ts';
-import { overloadPeriods, inconclusiveIfOverloaded } from '../measurement/machine.ts';
 import { SUBJECT_BY_CAPABILITY } from '../violations/violations.ts';
 
 export const limitsKept = {
@@ -33,7 +35,8 @@ export const limitsKept = {
   question: 'Were the limits kept that you set with --limit or in the scenario?',
   limit: 'the limits that you set',
   judge(record) {
-    const limits = (record.started.limits ?? []).map(parseLimit);
+    const limits = limitsInForce(record);
+    if (limits.length === 0 && record.started.limits?.length) return undefined;
     const judged = limits
       .flatMap((limit) => judgementOfWorst(judgeLimit(limit, record)) ?? [])
       .toSorted(byWorstVerdict);
@@ -131,11 +134,12 @@ function whyOutageMayBeMissed({ definition, samples }: ProbeSeries, limitMs: num
 }
 
 function judgeDisruption(
-  { definition, disruptions }: ProbeSeries,
+  series: ProbeSeries,
   disruption: Disruption,
   limitMs: number,
   record: ScenarioRecord,
 ): LimitVerdict {
+  const { definition, disruptions } = series;
   const { startMs, endMs, lastFailedMs, lowerMs, upperMs, failures, samples } = disruption;
   const span = { fromMs: startMs, toMs: endMs ?? lastFailedMs };
   const verdict = inconclusiveIfOverloaded(
@@ -144,8 +148,7 @@ function judgeDisruption(
     span,
     lowerMs - limitMs,
   );
-  const isOpen =
-    verdict === 'pass' && wasHealedBeforeLimit(record, disruption, limitMs, definition.timeoutMs);
+  const isOpen = verdict === 'pass' && toClientOutage(record, series, disruption).end === 'with the repair';
   const which = disruptions.some((one) => one.lowerMs > lowerMs) ? 'An' : 'The longest';
   const share =
     partialFailureShare(disruption) === undefined
@@ -162,23 +165,6 @@ function judgeDisruption(
     ),
     moment: { fromMs: startMs, toMs: endMs },
   };
-}
-
-/**
- * Whether a fault was healed during the outage, before the outage had reached the limit. Its length without the healing is then unknown.
- */
-function wasHealedBeforeLimit(
-  record: ScenarioRecord,
-  { startMs, endMs = Infinity }: Disruption,
-  limitMs: number,
-  timeoutMs: number,
-): boolean {
-  return injectedFaults(record).some(({ injected, healingMs = Infinity }) => {
-    // An outage that starts just before the healing may be caused by the healing, which can break requests in flight.
-    const isOfFault =
-      startMs < Math.min(healingMs, Math.max(healingMs - timeoutMs, injected.toMs + timeoutMs));
-    return isOfFault && healingMs < Math.min(endMs, startMs + limitMs);
-  });
 }
 
 function judgeAvailability(

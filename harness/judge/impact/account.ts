@@ -9,36 +9,28 @@ import { shortenExplanation } from '../check.ts';
 import { worstPredictions } from '../expectations/fault-spans.ts';
 import { recordedQuorum } from '../expectations/recorded-cluster.ts';
 import type { ScenarioResult } from '../result.ts';
-import { type InjectedFault, injectedFaults, probeSeriesOf, recordEndMs } from '../scenario-view.ts';
+import { type InjectedFault, probeSeriesOf } from '../scenario-view.ts';
 import { repairStartMs } from '../timelines/endings.ts';
 import { clipSpans, type Span, spansOverlap, totalSpanMs } from '../timelines/span.ts';
-import { certainVipTimelineOf, vipHoldersAt } from '../timelines/vip-view.ts';
+import { certainVipTimelineOf } from '../timelines/vip-view.ts';
 import { isUndecided } from '../verdict.ts';
 import type { Violation } from '../violations/schema.ts';
 import { isAccepted, violationTimeSpan } from '../violations/violations.ts';
-import { type FaultSet, impactOnSeries, MIN_NOTICEABLE_OUTAGE_MS } from './client-impact.ts';
+import { type JudgedFaults, impactOnSeries, MIN_NOTICEABLE_OUTAGE_MS } from './client-impact.ts';
 import { clientName, isClientProbe } from './clients.ts';
 import { estimatedImpacts } from './estimates.ts';
 import { clientsOfColumn, worstImpact } from './failures.ts';
-import { classifyFault, failoverOf, failureLabel, isSingleFailure, mergeSimilarFaults } from './labels.ts';
+import { faultSetsOf } from './fault-sets.ts';
+import { failoverOf, failureLabel, isSingleFailure } from './labels.ts';
 import type { ClientImpact, FaultSetImpact } from './schema.ts';
 
 /** @param result the scenario's checks, violations and acceptances, from which each outcome follows */
 export function accountOfImpact(record: ScenarioRecord, result: ScenarioResult): FaultSetImpact[] {
-  const groups = groupConcurrentFaults(record);
-  return groups.map(({ fromMs, faults }, index) => {
-    const time = { fromMs, toMs: groups[index + 1]?.fromMs ?? recordEndMs(record) };
+  return faultSetsOf(record).map(({ faults, losses, time }) => {
     const { violations = [], undecided = [], verdict } = result;
     const all = [...(isUndecided(verdict) ? undecided : []), ...violations];
     const deciding = all.filter((one) => isViolationDuring(one, time));
     const set = { record, result, time, deciding, repairMs: Math.min(...faults.map(repairStartMs)) };
-    const losses = mergeSimilarFaults(
-      faults.map(({ prepared, beganMs }) => {
-        // Also consider the holders when this fault began, because a later fault can hit the host that took over the VIP.
-        const holders = [Math.min(beganMs, fromMs), beganMs].flatMap((atMs) => vipHoldersAt(record, atMs));
-        return classifyFault(prepared, record.run.topology, holders);
-      }),
-    );
     const clients = impactOnClients(set, faults);
     const split = certainVipTimelineOf(record).stretches.filter(({ holders }) => holders.length > 1);
     const { outcome, because } = outcomeOfSet(set, faults, clients);
@@ -49,7 +41,7 @@ export function accountOfImpact(record: ScenarioRecord, result: ScenarioResult):
         faults.map(({ prepared }) => prepared),
         losses,
       ),
-      fromMs,
+      fromMs: time.fromMs,
       repairMs: [set.repairMs].find(Number.isFinite),
       outcome: outcome === 'expected' && isSingleFailure(losses) ? 'weakness' : outcome,
       because,
@@ -58,27 +50,6 @@ export function accountOfImpact(record: ScenarioRecord, result: ScenarioResult):
       violations: violations.flatMap((one, place) => (deciding.includes(one) ? place : [])),
     };
   });
-}
-
-interface ConcurrentFaults {
-  readonly fromMs: number;
-  readonly faults: InjectedFault[];
-}
-
-/**
- * Groups the faults that were active at the same time, in order of time. The first fault after a repair begins a new group, which also
- * contains the faults that are still active. A scenario without faults has one empty group.
- */
-function groupConcurrentFaults(record: ScenarioRecord): ConcurrentFaults[] {
-  const groups: ConcurrentFaults[] = [];
-  const sorted = injectedFaults(record).toSorted((one, other) => one.injected.fromMs - other.injected.fromMs);
-  for (const fault of sorted) {
-    const last = groups.at(-1)?.faults;
-    const active = last?.filter(({ healingMs = Infinity }) => healingMs > fault.injected.fromMs) ?? [];
-    if (last?.length === active.length) last.push(fault);
-    else groups.push({ fromMs: fault.beganMs, faults: [...active, fault] });
-  }
-  return groups.length > 0 ? groups : [{ fromMs: record.started.atMs, faults: [] }];
 }
 
 /** The start of a violation is moved slightly later, because a request that was sent just before a fault can fail too. */
@@ -91,7 +62,7 @@ function isViolationDuring(violation: Violation, time: Span): boolean {
  * Probes on a host that the faults hit say nothing about the cluster, and the node ports stand for the service. The other probes count only
  * if they broke a limit, or if the client has no others.
  */
-function impactOnClients(set: FaultSet, faults: readonly InjectedFault[]): ClientImpact[] {
+function impactOnClients(set: JudgedFaults, faults: readonly InjectedFault[]): ClientImpact[] {
   const { record, result, deciding } = set;
   const hit = faults.flatMap(({ prepared }) => prepared.target.split(','));
   const all = probeSeriesOf(record).filter(({ definition }) => isClientProbe(definition));
@@ -124,7 +95,7 @@ function impactOfClient(probes: readonly ClientImpact[]): ClientImpact | undefin
 }
 
 function outcomeOfSet(
-  { record, result, time, deciding }: FaultSet,
+  { record, result, time, deciding }: JudgedFaults,
   faults: readonly InjectedFault[],
   clients: readonly ClientImpact[],
 ): Pick<FaultSetImpact, 'outcome' | 'because'> {

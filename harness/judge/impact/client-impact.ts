@@ -4,6 +4,7 @@ import { schedulingRecoveryMs } from '../../model/timers.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { MAX_PAUSE_MS } from '../../record/failure-groups.ts';
 import { shortenExplanation } from '../check.ts';
+import { limitsInForce } from '../limits-in-force.ts';
 import { outageLimitMs } from '../limits.ts';
 import { type JudgedPromise, judgedPromises } from '../promises/judged.ts';
 import { deadlineEndMs } from '../promises/promise.ts';
@@ -21,7 +22,7 @@ import type { ClientImpact } from './schema.ts';
 /** Clients that retry do not notice an outage that is shorter than this. */
 export const MIN_NOTICEABLE_OUTAGE_MS = 1000;
 
-export interface FaultSet {
+export interface JudgedFaults {
   readonly record: ScenarioRecord;
   readonly result: ScenarioResult;
   /** From the first injection until the next faults begin or the record ends. */
@@ -35,7 +36,7 @@ export interface FaultSet {
 type Limit = Pick<ClientImpact, 'limitMs' | 'judged'>;
 
 /** Returns undefined if the series has no samples from the time of the faults. */
-export function impactOnSeries(series: ProbeSeries, set: FaultSet): ClientImpact | undefined {
+export function impactOnSeries(series: ProbeSeries, set: JudgedFaults): ClientImpact | undefined {
   const { record, result, time, deciding } = set;
   const { definition } = series;
   const promises = judgedPromises(record).filter(
@@ -80,7 +81,10 @@ export function outageOfViolation({
 }
 
 /** An outage that did not end by itself is the worst. An outage after the repair counts only if it is clearly longer than those before. */
-function worstOutage(series: ProbeSeries, { record, time, repairMs }: FaultSet): ClientOutage | undefined {
+function worstOutage(
+  series: ProbeSeries,
+  { record, time, repairMs }: JudgedFaults,
+): ClientOutage | undefined {
   const disruptions = series.disruptions
     .filter(({ startMs, endMs = Infinity }) => startMs < time.toMs && endMs > time.fromMs)
     // Cut off the part that earlier faults caused, but allow a margin: a request that was sent just before this fault can fail too.
@@ -124,7 +128,7 @@ function withEarlierBursts(
 function outcomeOf(
   outage: ClientOutage | undefined,
   atRepair: JudgedPromise | undefined,
-  { record, repairMs }: FaultSet,
+  { record, repairMs }: JudgedFaults,
 ): Pick<ClientImpact, 'outcome' | 'reason'> {
   const { promised } = atRepair ?? {};
   if (outage?.end === 'not ended')
@@ -159,12 +163,12 @@ function didNeedRepair(
 /** Returns the stricter of the design's limit and the user's limit, for the time to recover or the longest outage. */
 function strictestLimitMs(
   { promised, part }: JudgedPromise,
-  { started }: ScenarioRecord,
+  record: ScenarioRecord,
   startMs = -Infinity,
 ): number | undefined {
   const { deadline, longestMs = Infinity } = promised.kind === 'limits' ? promised : {};
   const withinMs = deadline && startMs <= deadlineEndMs(deadline) ? deadline.withinMs : 0;
-  const setMs = outageLimitMs(started.limits ?? [], part.definition) ?? Infinity;
+  const setMs = outageLimitMs(limitsInForce(record), part.definition) ?? Infinity;
   return [Math.min(setMs, Math.max(longestMs, withinMs))].find(Number.isFinite);
 }
 

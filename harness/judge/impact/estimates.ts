@@ -2,13 +2,13 @@
 import { groupBy } from '../../util/grouped.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import { longestOutageOf } from '../timelines/series.ts';
-import type { FaultSet } from './client-impact.ts';
+import type { JudgedFaults } from './client-impact.ts';
 import type { ClientImpact } from './schema.ts';
 
 /** Leaders renew their lease every 2 s with a jitter factor of 1.2 (client-go), so a longer gap means that there was no leader. */
 export const MAX_LEASE_RENEWAL_GAP_MS = 4_400;
 
-export function estimatedImpacts(set: FaultSet, measured: readonly ClientImpact[]): ClientImpact[] {
+export function estimatedImpacts(set: JudgedFaults, measured: readonly ClientImpact[]): ClientImpact[] {
   const has = (wanted: ClientImpact['capability']): boolean =>
     measured.some(({ capability }) => capability === wanted);
   const isApiLost = measured.some((one) => one.capability === 'api-read' && one.outage?.repairMs);
@@ -16,7 +16,7 @@ export function estimatedImpacts(set: FaultSet, measured: readonly ClientImpact[
 }
 
 /** An application counts as down while one of its workloads has no ready pod. Without the API, that cannot be seen. */
-function byReadyPods({ time, result }: FaultSet, isApiLost: boolean): ClientImpact[] {
+function byReadyPods({ time, result }: JudgedFaults, isApiLost: boolean): ClientImpact[] {
   const { applicationWorkloads: own, workloads = [] } = result;
   const losses = workloads.filter(({ workload, downMs }) => own?.includes(workload) && downMs > 0);
   const worst = losses.find(({ startedAtMs }) => startedAtMs >= time.fromMs && startedAtMs < time.toMs);
@@ -30,7 +30,7 @@ function byReadyPods({ time, result }: FaultSet, isApiLost: boolean): ClientImpa
 }
 
 /** Older records have no probe that starts pods. No pod starts while the lease of a leader is not renewed. */
-function byLeases({ record, result, time }: FaultSet): ClientImpact[] {
+function byLeases({ record, result, time }: JudgedFaults): ClientImpact[] {
   const leases = [...groupBy(eventsOfType(record.events, 'lease'), ({ lease }) => lease).values()];
   const gaps = leases.flatMap((renewals) =>
     renewals.slice(1).flatMap(({ atMs }, index) => {

@@ -212,13 +212,14 @@ export function failoverOf(
   return later.every((one) => one === first) ? first : undefined;
 }
 
-/**
- * Whether the faults count as one failure, which a design is meant to survive: the loss of one host or one zone, or a cluster-wide event.
- */
+/** Whether the faults count as one failure, which a design is meant to survive: the loss of one place, or a cluster-wide event. */
 export function isSingleFailure(losses: readonly FaultOnHosts[]): boolean {
-  const [first, ...others] = losses;
-  if (losses.some(({ event }) => CLUSTER_WIDE_LABELS.includes(event))) return true;
-  return others.length === 0 && (first?.zone !== undefined || first?.hosts.length === 1);
+  return isLossOfOnePlace(losses) || losses.some(({ event }) => CLUSTER_WIDE_LABELS.includes(event));
+}
+
+export function isLossOfOnePlace([first, ...others]: readonly FaultOnHosts[]): boolean {
+  if (!first || others.length > 0 || CLUSTER_WIDE_LABELS.includes(first.event)) return false;
+  return first.zone !== undefined || first.hosts.length === 1;
 }
 
 /** Whether a fault is a maintenance step. Reports say that such a step is "done" rather than "healed". */

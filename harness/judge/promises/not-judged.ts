@@ -1,28 +1,17 @@
 // Lists what the verdict of a scenario does not cover.
+import { capabilityMeasuredBy } from '../../model/prediction.ts';
 import type { ProbedCapability, ScenarioRecord } from '../../record/events.ts';
 import { formatVerdictTime } from '../../util/text.ts';
 import { compareScheduling } from '../expectations/comparison-of-states.ts';
 import { faultSpans } from '../expectations/fault-spans.ts';
 import { unaffectedNodes, notReadyDetectionMs } from '../expectations/other-nodes.ts';
-import { capabilityMeasuredBy } from '../../model/prediction.ts';
-import { limitAppliesTo, parseLimit } from '../limits.ts';
+import { clientName, isClientProbe } from '../impact/clients.ts';
+import { limitsInForce } from '../limits-in-force.ts';
+import { limitAppliesTo } from '../limits.ts';
 import type { CheckResult } from '../result.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import { type JudgedPromise, judgedPromises } from './judged.ts';
 import type { UnjudgedSubject } from './schema.ts';
-
-/** Display names of the capabilities that clients use. The other series only help to explain outages. */
-const CLIENT_CAPABILITY_LABELS: Readonly<Partial<Record<ProbedCapability, string>>> = {
-  api: 'API',
-  'api-read': 'API reads',
-  'api-write': 'API writes',
-  'api-watch': 'API watches',
-  'node-api': 'API for kubelets',
-  'pod-api': 'API for pods',
-  scheduling: 'scheduling',
-  service: 'service',
-  dns: 'DNS',
-};
 
 const PARTS_OF_API: readonly (ProbedCapability | undefined)[] = ['api-read', 'api-write', 'api-watch'];
 
@@ -31,7 +20,7 @@ export function listUnjudgedSubjects(
   record: ScenarioRecord,
   checks: readonly CheckResult[],
 ): readonly UnjudgedSubject[] {
-  const limited = (record.started.limits ?? []).map((text) => parseLimit(text).subject);
+  const limited = limitsInForce(record).map(({ subject }) => subject);
   const promises = judgedPromises(record);
   const ofClients = promises
     .filter(({ part }) => !limited.some((subject) => limitAppliesTo(subject, part.definition)))
@@ -58,9 +47,10 @@ function unjudgedPromise({ part, promised, verdict, text }: JudgedPromise): Unju
   const { definition, phase, samples } = part;
   const { capability, cached, intervalMs, timeoutMs } = definition;
   const name = definition.partOf ?? definition.name;
-  const what = capability === 'own' ? name : CLIENT_CAPABILITY_LABELS[capability];
+  const what = capability === 'scheduling' ? capability : clientName({ name, capability });
   const failedMs = samples.filter(({ ok }) => !ok).length * intervalMs;
-  if (what === undefined || cached || promised.kind === 'loss') return [];
+  if (!isClientProbe(definition) || capability === 'api-latency' || cached || promised.kind === 'loss')
+    return [];
   const limit = `${capability === 'own' ? name : capability} outage 10s`;
   if (verdict === undefined) {
     const open: UnjudgedSubject = {

@@ -1,15 +1,14 @@
 // Makes a promise for every phase of a series, so that every moment of the record has a limit, or a reason why it has none.
 import { hasVipHolder } from '../../domain/facts.ts';
-import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
-import type { ScenarioRecord } from '../../record/events.ts';
-import { slowestTerms, sumOfTermsMs, limitTerm, type TimeLimitTerms } from '../../model/time-limit.ts';
 import { capabilityMeasuredBy, type CapabilityPrediction } from '../../model/prediction.ts';
+import { slowestTerms, sumOfTermsMs, limitTerm, type TimeLimitTerms } from '../../model/time-limit.ts';
 import { MAX_ETCD_CHECK_DELAY_MS } from '../../model/timers.ts';
 import { FALLBACK_LIMIT_TERMS } from '../../model/worst-case.ts';
-import { probeDetectionTerms, type ProbeSeries, probeSeriesOf } from '../scenario-view.ts';
+import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
+import type { ScenarioRecord } from '../../record/events.ts';
+import { probeDetectionTerms, probeSeriesOf, type ProbeSeries } from '../scenario-view.ts';
 import { OUTAGE_MERGE_GAP_MS } from '../timelines/series.ts';
 import { vipHoldersAt } from '../timelines/vip-view.ts';
-import { deadlineAfterHealing, readyTimesByHost } from './recovery-deadline.ts';
 import { allowancesForChecksThroughBalancer } from './check-through-balancer.ts';
 import { mustFailUntilMs } from './end-of-hang.ts';
 import type { ScenarioPhase } from './phases.ts';
@@ -23,6 +22,7 @@ import {
   type DesignPromise,
   type PromiseContext,
 } from './promise.ts';
+import { deadlineAfterHealing, readyTimesByHost } from './recovery-deadline.ts';
 import { allowancesForHostReturn, countVipHandovers, countVipFailbacks } from './return-costs.ts';
 import { staleConntrackAllowances } from './stale-connections.ts';
 
@@ -195,13 +195,10 @@ function hasFailedOver({ record, phase }: PromiseContext, { since }: RecoveryDea
   const time = { fromMs: phase.fromMs - OUTAGE_MERGE_GAP_MS, toMs: phase.fromMs };
   const ready = readyTimesByHost(record, 'apiserver', time);
   const isProbed = (host: string): boolean =>
-    probeSeriesOf(record).some(
-      ({ definition, samples }) =>
-        definition.capability === 'apiserver' && definition.host === host && samples.length > 0,
-    );
+    probeSeriesOf(record).some(({ definition, samples }) => definition.host === host && samples.length > 0);
   const hit = phase.fault?.prepared.target.split(',') ?? [];
   const works = (host: string): boolean =>
-    isProbed(host) ? ready.get(host) === time.fromMs : !hit.includes(host);
+    !hit.includes(host) || (ready.get(host) === time.fromMs && isProbed(host));
   return vipHoldersAt(record, time.toMs).some(
     (host) => vipHoldersAt(record, time.fromMs).includes(host) && works(host),
   );

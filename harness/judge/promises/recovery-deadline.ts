@@ -1,9 +1,6 @@
 // Computes the deadline by which a lost capability must work again after the fault is healed.
 import { hasVrrp } from '../../domain/facts.ts';
-import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
-import type { ProbedCapability, ScenarioRecord } from '../../record/events.ts';
 import { slowestTerms, sumOfTermsMs, limitTerm, type TimeLimitTerms } from '../../model/time-limit.ts';
-import { impactPredictorAt } from '../expectations/fault-spans.ts';
 import {
   DEAD_CONNECTION_TIMEOUT_TERMS,
   ENDPOINTS_ALLOWANCE_MS,
@@ -13,6 +10,9 @@ import {
   CONTROL_PLANE_START_TIMEOUT_MS,
 } from '../../model/timers.ts';
 import { FALLBACK_LIMIT_TERMS, allowedOutageTerms } from '../../model/worst-case.ts';
+import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
+import type { ProbedCapability, ScenarioRecord } from '../../record/events.ts';
+import { impactPredictorAt } from '../expectations/fault-spans.ts';
 import { eventsOfType, type InjectedFault, controlPlaneNodesOf, probeSeriesOf } from '../scenario-view.ts';
 import type { Span } from '../timelines/span.ts';
 import { vipHoldersAt } from '../timelines/vip-view.ts';
@@ -57,10 +57,7 @@ function recoveryAllowanceAfter(
   const { record, series, predictionUnder } = subject;
   const { capability, task } = series.definition;
   const healing = healingSpan(fault);
-  const steady = eventsOfType(record.events, 'steady').find(
-    ({ when, ok, atMs }) => ok && when !== 'before' && atMs >= healing.toMs,
-  );
-  const startMs = Math.min((steady?.atMs ?? Infinity) - healing.toMs, CONTROL_PLANE_START_TIMEOUT_MS);
+  const startMs = Math.min(steadyAfterMs(record, healing) - healing.toMs, CONTROL_PLANE_START_TIMEOUT_MS);
   const untilSteady = [
     ...healingDurationTerms(subject, fault),
     ...limitTerm('wait for the steady state', startMs),
@@ -93,6 +90,14 @@ function recoveryAllowanceAfter(
   return sumOfTermsMs(served) < sumOfTermsMs(untilSteady)
     ? [served, `${because}${reconnects}`]
     : [untilSteady, back];
+}
+
+/** Returns when the cluster was next steady, or Infinity. */
+export function steadyAfterMs({ events }: ScenarioRecord, healing: Span): number {
+  const steady = eventsOfType(events, 'steady').find(
+    ({ when, ok, atMs }) => ok && when !== 'before' && atMs >= healing.toMs,
+  );
+  return steady?.atMs ?? Infinity;
 }
 
 export const ETCD_RECONNECTION_TERM_NAME = 'reconnection to etcd';

@@ -1,22 +1,30 @@
 // Computes the outages that are allowed when a host comes back and takes the VIP or serves again. An outage is allowed only if the record
 // shows the event that causes it.
 import { hasVrrp, isApiServedByVipHolder } from '../../domain/facts.ts';
+import { sumOfTermsMs, limitTerm } from '../../model/time-limit.ts';
+import { DEAD_CONNECTION_TIMEOUT_TERMS } from '../../model/timers.ts';
+import { vipHandoverTerms, allowedOutageMs } from '../../model/worst-case.ts';
 import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord, VipAddressEvent } from '../../record/events.ts';
 import { memoize } from '../../util/memoize.ts';
-import { sumOfTermsMs, limitTerm } from '../../model/time-limit.ts';
 import { impactPredictorAt } from '../expectations/fault-spans.ts';
-import { vipHandoverTerms, allowedOutageMs } from '../../model/worst-case.ts';
-import { eventsOfType, type InjectedFault, injectedFaults, vrrpInstancesAt } from '../scenario-view.ts';
+import {
+  eventsOfType,
+  type InjectedFault,
+  injectedFaults,
+  vrrpInstancesAt,
+  probeSeriesOf,
+} from '../scenario-view.ts';
 import { spanLengthMs, type Span } from '../timelines/span.ts';
 import { arpTimelineOf, vipHoldersAt } from '../timelines/vip-view.ts';
+import type { OutageAllowance, PromiseContext } from './promise.ts';
 import {
   healingSpan,
   readyTimesByHost,
   ETCD_RECONNECTION_TERM_NAME,
   etcdReconnectMs,
+  steadyAfterMs,
 } from './recovery-deadline.ts';
-import type { OutageAllowance, PromiseContext } from './promise.ts';
 
 /** Events this close to a phase count for it, because an outage and its cause can fall on different sides of a phase boundary. */
 const PHASE_MARGIN_MS = 1_500;
@@ -24,7 +32,13 @@ const PHASE_MARGIN_MS = 1_500;
 const KUBE_VIP_GARP_INTERVAL_MS = 3_000;
 
 export function allowancesForHostReturn(subject: PromiseContext): readonly OutageAllowance[] {
-  if (!CAPABILITIES_THROUGH_VIP.has(subject.series.definition.capability)) return [];
+  const { capability, task } = subject.series.definition;
+  // The former holder cannot close the kubelets' connections (test/fixtures/runs/cases/pods-pending-after-a-late-failback.jsonl.gz).
+  if (task === 'new-pod' && subject.phase.kind === 'return') {
+    const because = 'kubelets must connect again when the VIP returns';
+    return [{ terms: DEAD_CONNECTION_TIMEOUT_TERMS, times: countVipFailbacks(subject), because }];
+  }
+  if (!CAPABILITIES_THROUGH_VIP.has(capability)) return [];
   return [
     vipFailbackAllowance,
     endOfSplitAllowances,
@@ -138,7 +152,8 @@ function vipFailbackAllowance(subject: PromiseContext): OutageAllowance | undefi
  * When one of two holders gives up the VIP, the other holder has no reason to announce it, so clients wait for the next gratuitous ARP
  * (test/fixtures/runs/cases/clients-after-a-split.jsonl.gz). The wait can begin while both hosts have the VIP
  * (announces-and-gives-way.jsonl.gz), also while a link still flaps (vip-returns-too-early.jsonl.gz). If the fault drops that ARP, clients
- * wait until the holder is replaced (split-ends-during-the-fault.jsonl.gz).
+ * wait until the holder is replaced (split-ends-during-the-fault.jsonl.gz). The wait can follow the first loss of the holder without a pause,
+ * if a balancer still uses its apiserver (split-ends-during-the-failover.jsonl.gz).
  */
 function endOfSplitAllowances(subject: PromiseContext): readonly OutageAllowance[] {
   const { record, phase, prediction } = subject;
@@ -177,7 +192,9 @@ function endOfSplitAllowances(subject: PromiseContext): readonly OutageAllowance
         'wait for the next gratuitous ARP',
         Math.min(spanLengthMs(wait), longestMs),
       );
-      const bothMs = Math.min(wait.fromMs - phase.fromMs, sumOfTermsMs(handover));
+      const sinceMs = wait.fromMs - phase.fromMs;
+      const isInFailover = phase.kind === 'fault' && sinceMs <= (prediction.atWorst?.ms ?? 0);
+      const bothMs = isInFailover ? sinceMs : Math.min(sinceMs, sumOfTermsMs(handover));
       return {
         terms: [...limitTerm('both hosts have the VIP', bothMs), ...untilAnnounced],
         times: 1,
@@ -217,20 +234,33 @@ function etcdReconnectionAllowance(subject: PromiseContext): OutageAllowance | u
 
 /**
  * A load balancer may use a returning apiserver as soon as it listens. Until that apiserver is ready, clients may fail for as long as they
- * did when it was lost.
+ * did when it was lost. That explains nothing once the cluster is steady, or while an apiserver fails that no fault has hit.
  */
 function apiserverRejoinAllowance({
   record,
   phase,
   predictionUnder,
 }: PromiseContext): OutageAllowance | undefined {
-  const { topology } = record.run;
-  if (isApiServedByVipHolder(topology)) return undefined;
+  if (isApiServedByVipHolder(record.run.topology)) return undefined;
   const costsMs = phase.recovering.map((fault) => {
-    const readyMs = [...readyTimesByHost(record, 'apiserver', healingSpan(fault)).values()];
-    const startingMs = readyMs.length === 0 ? Infinity : Math.max(...readyMs) - phase.fromMs;
+    const healing = healingSpan(fault);
+    const isHit = (host = ''): boolean =>
+      [...phase.inForce, ...phase.recovering].some((one) => mayStopApiserver(record, one, host));
+    const readyMs = [...readyTimesByHost(record, 'apiserver', healing)].flatMap(([host, atMs]) =>
+      isHit(host) ? atMs : [],
+    );
+    const othersFailMs = probeSeriesOf(record).flatMap(
+      ({ definition: { capability, host, timeoutMs }, outages }) =>
+        capability === 'apiserver' && !isHit(host)
+          ? outages.flatMap(({ startMs, lowerMs }) =>
+              startMs > healing.fromMs && lowerMs > timeoutMs ? startMs : [],
+            )
+          : [],
+    );
+    const startedMs = readyMs.length === 0 ? Infinity : Math.max(...readyMs);
+    const endMs = Math.min(startedMs, steadyAfterMs(record, healing), ...othersFailMs);
     const lost = predictionUnder(fault);
-    return Math.min(startingMs, (lost && allowedOutageMs(lost)) ?? 0);
+    return Math.min(endMs - phase.fromMs, (lost && allowedOutageMs(lost)) ?? 0);
   });
   const ms = Math.max(0, ...costsMs);
   return ms > 0
@@ -240,4 +270,11 @@ function apiserverRejoinAllowance({
         because: 'a balancer may use an apiserver that is not ready yet',
       }
     : undefined;
+}
+
+function mayStopApiserver(record: ScenarioRecord, { effect, beganMs }: InjectedFault, host: string): boolean {
+  const predict = impactPredictorAt(record, vrrpInstancesAt(record, beganMs) ?? [], beganMs);
+  return predict(effect ? [effect] : []).some(
+    ({ capability, works }) => capability === `apiserver ${host}` && works !== true,
+  );
 }

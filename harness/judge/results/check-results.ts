@@ -5,6 +5,8 @@ import { asError } from '../../util/errors.ts';
 import { type RequirementVerdict, invalid, type CheckJudgement } from '../check.ts';
 import { resolveCheckNames, CHECKS_BY_NAME, DATA_CHECK_NAMES } from '../checks/index.ts';
 import type { CheckResult } from '../result.ts';
+import type { Verdict } from '../verdict.ts';
+import type { Doubt } from '../violations/acceptance.ts';
 import type { Violation } from '../violations/schema.ts';
 import { byViolationSeverity, toViolation } from '../violations/violations.ts';
 
@@ -16,7 +18,7 @@ export interface JudgedChecks {
   /** Limits that may have been broken, where the measurement is not precise enough to decide. */
   readonly undecided: readonly Violation[];
   /** The requirements whose verdict is inconclusive or invalid. */
-  readonly doubts: readonly RequirementVerdict[];
+  readonly doubts: readonly Doubt[];
 }
 
 interface JudgedCheck {
@@ -40,18 +42,19 @@ export function judgeChecks(record: ScenarioRecord): JudgedChecks {
   judged.push(
     ...unasked.flatMap((name) => judgeCheck(name, record)).filter(({ result }) => result.verdict === 'fail'),
   );
-  const listed = (isIncluded: (breach: RequirementVerdict) => boolean): Violation[] =>
-    judged
-      .flatMap(({ result, breaches }) =>
-        breaches.filter(isIncluded).map((one) => toViolation(record, result.name, one)),
-      )
-      .toSorted(byViolationSeverity);
+  const all = judged
+    .flatMap(({ result, breaches }) =>
+      breaches.map((one) => ({ verdict: one.verdict, violation: toViolation(record, result.name, one) })),
+    )
+    .toSorted((one, other) => byViolationSeverity(one.violation, other.violation));
+  const listed = (wanted: Verdict): Violation[] =>
+    all.flatMap(({ verdict, violation }) => (verdict === wanted ? violation : []));
   return {
     checks: judged.map(({ result }) => result),
     skipped,
-    violations: listed(({ verdict }) => verdict === 'fail'),
-    undecided: listed(({ verdict, measured }) => verdict === 'inconclusive' && measured !== undefined),
-    doubts: judged.flatMap(({ breaches }) => breaches).filter(({ verdict }) => verdict !== 'fail'),
+    violations: listed('fail'),
+    undecided: listed('inconclusive').filter(({ measured }) => measured),
+    doubts: all.flatMap(({ verdict, violation }) => (verdict === 'fail' ? [] : { ...violation, verdict })),
   };
 }
 

@@ -4,7 +4,8 @@ import { API_CLIENT_SERIES_FILTERS } from '../../record/live-state.ts';
 import { groupBy } from '../../util/grouped.ts';
 import type { OutageBeforeAndAfter, DesignChangeResult } from '../design-change-schema.ts';
 import { countsTowardsVerdict, type ScenarioResult } from '../result.ts';
-import { disruptionsOfResult } from './outage-results.ts';
+import { longestOutageOf } from '../timelines/series.ts';
+import { disruptionsSinceFault } from './outage-results.ts';
 
 type ComparedCapability = OutageBeforeAndAfter['capability'];
 
@@ -38,17 +39,14 @@ function longestOutage(
   result: ScenarioResult,
   capability: ComparedCapability,
 ): OutageLengthBounds | undefined {
-  const { vip, probes, faults } = result;
+  const { vip, probes } = result;
   // No probe measures the VIP, so its outage is the time without a holder.
   if (capability === 'vip') return { lowerMs: vip.noHolderMs, upperMs: vip.noHolderMs };
   const names = probes
     .filter((probe) => probe.samples > 0 && API_CLIENT_SERIES_FILTERS[capability](probe))
     .map(({ name }) => name);
   if (names.length === 0) return undefined;
-  const faultMs = faults.find(({ injectedAtMs }) => injectedAtMs !== undefined)?.injectedAtMs ?? 0;
-  const [longest] = disruptionsOfResult(result)
-    .filter(({ probe, endMs = Infinity }) => names.includes(probe) && endMs > faultMs)
-    .toSorted((one, other) => other.lowerMs - one.lowerMs);
+  const longest = longestOutageOf(disruptionsSinceFault(result).filter(({ probe }) => names.includes(probe)));
   return longest ?? { lowerMs: 0, upperMs: 0 };
 }
 

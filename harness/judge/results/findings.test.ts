@@ -4,6 +4,7 @@ import { goodRun, HOLDER, NODES, SUCCESSOR, vipAddress } from '../../../test/fix
 import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { FaultEffect, JournalEvent } from '../../record/events.ts';
 import { describeDesignWeaknesses } from './findings.ts';
+import { judgeScenario } from './judge.ts';
 
 describe('the findings of a run', () => {
   test('are only design weaknesses if the fault revealed nothing else', () => {
@@ -22,9 +23,9 @@ describe('the findings of a run', () => {
     const events = changed('sample', (sample) =>
       sample.probe === 'api-write' && isBetween(sample, 64_350, 87_000) ? failed(sample) : sample,
     );
-    const findings = describeDesignWeaknesses(recordOf(withEffect(events, { hostsDown: [NODES[0]] })));
-    expect(findings.find((one) => one.startsWith('Writes'))).toMatch(
-      /^Writes failed for 22\.\d–22\.\d s, because 2 etcd members need 2 for quorum; 10-10-103-96.node is down, 1 is left\.$/,
+    const { findings } = judgeScenario(recordOf(withEffect(events, { hostsDown: [NODES[0]] })));
+    expect(findings.find((one) => one.startsWith('API writes'))).toMatch(
+      /^API writes failed until the repair, because 2 etcd members need 2 for quorum; 10-10-103-96.node is down, 1 is left\.$/,
     );
     expect(findings.findIndex((one) => one.startsWith('Design'))).toBeGreaterThan(0);
   });
@@ -52,7 +53,7 @@ describe('the findings of a run', () => {
     const run = withEffect(events, effect).map((event) =>
       event.type === 'fault.prepared' ? { ...event, kind: 'drop-vrrp' } : event,
     );
-    expect(describeDesignWeaknesses(recordOf(run))).toContain(
+    expect(judgeScenario(recordOf(run)).findings).toContain(
       `Two hosts held the VIP at the same time for 4.5 s: ${HOLDER} and ${SUCCESSOR} do not receive each other's adverts, so each becomes master.`,
     );
   });

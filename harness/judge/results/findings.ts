@@ -1,32 +1,28 @@
 // Describes weaknesses of the design: those that the fault exposed, and those that the configuration alone shows.
 import { releaseFactsOf } from '../../domain/facts.ts';
 import { mergeAndSortFindings } from '../../domain/finding.ts';
-import { capabilityMeasuredBy, type CapabilityPrediction } from '../../model/prediction.ts';
+import { clusterFactsOfDescription } from '../../lint/cluster-facts.ts';
 import { lintTopology } from '../../lint/cluster/topology.ts';
+import { applyAllVrrpRules } from '../../lint/keepalived/instances.ts';
+import { capabilityMeasuredBy } from '../../model/prediction.ts';
+import { API_ACCESS_CAPABILITIES } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { groupBy } from '../../util/grouped.ts';
-import { formatVerdictTimeRange, formatDuration, formatVerdictTime } from '../../util/text.ts';
+import { formatDuration, formatVerdictTime } from '../../util/text.ts';
 import { type FaultSpan, faultSpans } from '../expectations/fault-spans.ts';
-import { clusterFactsOfDescription } from '../../lint/cluster-facts.ts';
-import { applyAllVrrpRules } from '../../lint/keepalived/instances.ts';
 import { recordedCluster } from '../expectations/recorded-cluster.ts';
+import { OPEN_CONNECTIONS } from '../impact/clients.ts';
+import type { ScenarioResult } from '../result.ts';
 import { latestVrrpInstances, probeSeriesOf } from '../scenario-view.ts';
-import { longestOutageOf, type Outage } from '../timelines/series.ts';
-import { clipSpans, totalSpanMs } from '../timelines/span.ts';
-import { arpTimelineOf, certainVipTimelineOf } from '../timelines/vip-view.ts';
+import { longestOutageOf } from '../timelines/series.ts';
+import { arpTimelineOf } from '../timelines/vip-view.ts';
 import { describeRepairs, explainStaleArpEntry } from './repairs.ts';
 
 /** Returns one sentence for each weakness: first what this scenario measured, then the weaknesses of the configuration. */
 export function describeDesignWeaknesses(record: ScenarioRecord): readonly string[] {
   if (record.started.changedByOthers) return [];
   const spans = faultSpans(record);
-  const proven =
-    'unknown' in spans
-      ? []
-      : [
-          ...spans.flatMap((span) => describeConfirmedLosses(record, span)),
-          ...describeVipSplits(record, spans),
-        ];
+  const proven = 'unknown' in spans ? [] : spans.flatMap((span) => describeMisleadingHealth(record, span));
   return [...new Set([...proven, ...describeMisdirectedClients(record), ...describeLintFindings(record)])];
 }
 
@@ -60,52 +56,39 @@ function describeLintFindings({ run, events }: ScenarioRecord): string[] {
     );
 }
 
-const LOST_CAPABILITY_LABELS: ReadonlyMap<string, string> = new Map([
-  ['api-write', 'Writes'],
-  ['api-read', 'Reads with quorum'],
-  ['api', 'Requests to the API'],
-]);
-
-/** Describes the predicted losses that really occurred, with their duration. */
-function describeConfirmedLosses(record: ScenarioRecord, span: FaultSpan): string[] {
-  const broken = span.predictions.filter(({ works }) => works === false);
-  const findings = broken.flatMap((prediction) => {
-    const what = LOST_CAPABILITY_LABELS.get(prediction.capability);
-    const outage = what === undefined ? undefined : longestOutageInSpan(record, prediction, span);
-    if (!outage) return [];
-    return [
-      `${what} failed for ${formatVerdictTimeRange(outage.lowerMs, outage.upperMs)}, because ${prediction.because}.`,
-    ];
-  });
-  return [...findings, ...describeMisleadingHealth(record, broken, span)];
-}
-
-/** Returns the longest outage of the capability during the fault, including the time for healing and recovery. */
-function longestOutageInSpan(
-  record: ScenarioRecord,
-  { capability }: CapabilityPrediction,
-  span: FaultSpan,
-): Outage | undefined {
-  const outages = probeSeriesOf(record)
-    .filter(({ definition }) => capabilityMeasuredBy(definition) === capability)
-    .flatMap((series) => series.outages)
-    .filter(({ startMs, lastFailedMs }) => startMs <= span.untilMs && lastFailedMs >= span.fromMs);
-  return longestOutageOf(outages);
+/** Describes the losses of the account that the design predicts: parts of the API until the repair, and two holders of the VIP. */
+export function describeConfirmedLosses({ impact = [], expectations = [] }: ScenarioResult): string[] {
+  const lost = impact.flatMap(({ clients }) =>
+    clients.filter((one) => one.outcome === 'lost' && one.client !== OPEN_CONNECTIONS),
+  );
+  const sentences = lost.flatMap(({ client, capability, reason }) =>
+    API_ACCESS_CAPABILITIES.has(capability) && reason
+      ? `${client} failed until the repair, because ${reason}.`
+      : [],
+  );
+  const split = expectations.find(
+    ({ capability, expected }) => capability === 'vip-unique' && expected === 'must-fail',
+  );
+  const twiceMs = impact.reduce((sum, { twoHoldersMs = 0 }) => sum + twoHoldersMs, 0);
+  if (split && twiceMs > 0)
+    sentences.push(
+      `Two hosts held the VIP at the same time for ${formatVerdictTime(twiceMs)}: ${split.reason}`,
+    );
+  return [...new Set(sentences)];
 }
 
 /**
  * Describes how long health endpoints reported success while all writes failed. During that time, load balancers keep sending clients to
  * these apiservers.
  */
-function describeMisleadingHealth(
-  record: ScenarioRecord,
-  broken: readonly CapabilityPrediction[],
-  span: FaultSpan,
-): string[] {
-  const prediction = broken.find(({ capability }) => capability === 'api-write');
-  const writes = prediction && longestOutageInSpan(record, prediction, span);
-  if (!writes) return [];
-  const useless = broken.map(({ capability }) => capability);
+function describeMisleadingHealth(record: ScenarioRecord, span: FaultSpan): string[] {
+  const useless = span.predictions.flatMap(({ works, capability }) => (works === false ? capability : []));
+  const { outages = [] } =
+    probeSeriesOf(record).find(({ definition }) => definition.capability === 'api-write') ?? {};
+  const writes = longestOutageOf(
+    outages.filter((one) => one.startMs <= span.untilMs && one.lastFailedMs >= span.fromMs),
+  );
+  if (!writes || !useless.includes('api-write')) return [];
   const apiservers = probeSeriesOf(record).filter(
     ({ definition }) =>
       definition.capability === 'apiserver' && useless.includes(capabilityMeasuredBy(definition)),
@@ -123,28 +106,4 @@ function describeMisleadingHealth(
   });
   if (times.length === 0) return [];
   return [`While no write succeeded, apiservers still reported that they were healthy: ${times.join(', ')}.`];
-}
-
-/**
- * Describes how long two hosts held the VIP, in one sentence for all faults with the same reason. Each fault's time lasts until the next
- * fault.
- */
-function describeVipSplits(record: ScenarioRecord, spans: readonly FaultSpan[]): string[] {
-  const twice = certainVipTimelineOf(record).stretches.filter(({ holders }) => holders.length > 1);
-  const splits = spans.flatMap(({ fromMs, predictions }, index) => {
-    const unique = predictions.find(
-      ({ capability, works }) => capability === 'vip-unique' && works === false,
-    );
-    const twiceMs = totalSpanMs(clipSpans(twice, { fromMs, toMs: spans[index + 1]?.fromMs ?? Infinity }));
-    return unique && twiceMs > 0 ? [{ twiceMs, because: unique.because }] : [];
-  });
-  return [...groupBy(splits, ({ because }) => because)].map(([because, same]) => {
-    const timesMs = same.map(({ twiceMs }) => twiceMs);
-    const longestMs = Math.max(...timesMs);
-    const length =
-      same.length === 1
-        ? formatVerdictTime(longestMs)
-        : `${formatVerdictTimeRange(Math.min(...timesMs), longestMs)}, ${same.length} times`;
-    return `Two hosts held the VIP at the same time for ${length}: ${because}.`;
-  });
 }

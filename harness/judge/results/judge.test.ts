@@ -4,9 +4,9 @@ import { BAD_RUNS, changed, inserted } from '../../../test/fixtures/runs/bad-run
 import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../../test/fixtures/runs/good-run.ts';
 import { runOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent, RunRecord } from '../../record/events.ts';
+import { CHECKS_BY_NAME, resolveChecks } from '../checks/index.ts';
 import { type RunResultFile, runResultSchema } from '../result.ts';
 import { type Verdict, worstVerdict } from '../verdict.ts';
-import { CHECKS_BY_NAME, resolveChecks } from '../checks/index.ts';
 import { judgeRun, judgeScenario } from './judge.ts';
 
 /** The verdict on a run without any event of this type. */
@@ -49,6 +49,8 @@ describe('the good run', () => {
     // It has no application of the user's.
     names.delete('application-recovered');
     names.delete('your-checks');
+    // It has no outage that is still open.
+    names.delete('outages-ended');
     // The fault is too short.
     names.delete('other-nodes-ready');
     expect([...names].toSorted()).toEqual(scenario.checks.map(({ name }) => name).toSorted());

@@ -15,6 +15,7 @@ import { expectedFailoverAfter } from '../failover/premise.ts';
 import { accountOfImpact } from '../impact/account.ts';
 import { failuresOf } from '../impact/failures.ts';
 import { summarizeWrites } from '../ledger.ts';
+import { limitFieldsOf } from '../limits-in-force.ts';
 import { describeMispredictions, promiseResults } from '../promises/judged.ts';
 import { listUnjudgedSubjects } from '../promises/not-judged.ts';
 import {
@@ -22,6 +23,7 @@ import {
   countsTowardsVerdict,
   type FaultResult,
   RESULT_SCHEMA_VERSION,
+  RULES_VERSION,
   type RunResultFile,
   type ScenarioResult,
 } from '../result.ts';
@@ -36,7 +38,7 @@ import { compareFingerprints } from './cleanliness.ts';
 import { datedClusterChanges } from './cluster-changes.ts';
 import { findApiDegradations } from './conditions.ts';
 import { compareDesignChange } from './design-change.ts';
-import { describeDesignWeaknesses } from './findings.ts';
+import { describeConfirmedLosses, describeDesignWeaknesses } from './findings.ts';
 import { healthCheckResults } from './health-check-results.ts';
 import { summarizeBackgroundLoad } from './load.ts';
 import { disruptionResults, outageResults, outageClusterResults } from './outage-results.ts';
@@ -47,7 +49,8 @@ import { vipResult } from './vip-results.ts';
 export function judgeScenario(record: ScenarioRecord): ScenarioResult {
   const result = scenarioResultWithCauses(record);
   const accounted = { ...result, impact: accountOfImpact(record, result) };
-  return { ...accounted, failures: failuresOf(accounted) };
+  const findings = [...describeConfirmedLosses(accounted), ...result.findings];
+  return { ...accounted, findings, failures: failuresOf(accounted) };
 }
 
 function scenarioResultWithCauses(record: ScenarioRecord): ScenarioResult {
@@ -95,7 +98,7 @@ function scenarioResultWithoutCauses(
     command: watchedCommandOf(record),
     changes: started.changedByOthers && datedClusterChanges(record),
     hypothesis: started.hypothesis,
-    limits: started.limits?.length ? started.limits : undefined,
+    ...limitFieldsOf(record),
     verdict,
     ...restored,
     startedAt: toIsoTimestamp(run, started.atMs),
@@ -216,6 +219,7 @@ export function buildRunResult(frame: RunLevelRecord, judged: readonly ScenarioR
       finishedAt: eventsOfType(events, 'run.finished').at(-1)?.finishedAt,
       seed: run.seed,
       holdfast: run.holdfast,
+      rules: RULES_VERSION,
       topology: run.topology.name,
       profile: run.profile,
       profileReason: run.profileReason,

@@ -1,7 +1,5 @@
 // Computes the outages, disruptions and clusters of outages (`stretches`) for result.json.
-import { FULL_PROBE_PACE } from '../../domain/pace.ts';
 import type { FailureKind, ScenarioRecord } from '../../record/events.ts';
-import { groupIntoDisruptions } from '../../record/failure-groups.ts';
 import { describeSampleFailure } from '../../record/failures.ts';
 import { representedSampleCount } from '../../record/folding.ts';
 import { groupBy } from '../../util/grouped.ts';
@@ -52,59 +50,22 @@ function summarizeFailureKinds(kinds: ReadonlyMap<FailureKind, number>): string 
 }
 
 export function outageClusterResults(record: ScenarioRecord): OutageClusterResult[] {
-  return probeSeriesOf(record).flatMap((series) =>
-    series.stretches
-      .filter(
-        ({ startMs, endMs }) => !series.outages.some((one) => one.startMs === startMs && one.endMs === endMs),
-      )
-      .map((stretch) => toOutageClusterResult(series, stretch)),
+  return probeSeriesOf(record).flatMap(({ definition: { name: probe }, samples, stretches, outages }) =>
+    stretches.flatMap(({ startMs, lastFailedMs, endMs, lowerMs: lengthMs, failures }) => {
+      if (outages.some((one) => one.startMs === startMs && one.endMs === endMs)) return [];
+      const own = samples.filter(({ atMs }) => atMs >= startMs && atMs <= lastFailedMs);
+      const count = own.reduce((sum, sample) => sum + representedSampleCount(sample), 0);
+      return { probe, startMs, endMs, lengthMs, samples: count, failures };
+    }),
   );
 }
 
-export function toOutageClusterResult(
-  { definition, samples }: ProbeSeries,
-  { startMs, lastFailedMs, endMs, lowerMs, failures }: Outage,
-): OutageClusterResult {
-  return {
-    probe: definition.name,
-    startMs,
-    endMs,
-    lengthMs: lowerMs,
-    samples: samples
-      .filter(({ atMs }) => atMs >= startMs && atMs <= lastFailedMs)
-      .reduce((sum, sample) => sum + representedSampleCount(sample), 0),
-    failures,
-  };
+/** Older results have no disruptions, so each of their outages stands for one. */
+export function disruptionsOfResult({ disruptions, outages }: ScenarioResult): readonly DisruptionResult[] {
+  return disruptions ?? outages.map((outage) => ({ ...outage, samples: outage.failures }));
 }
 
-/**
- * Returns the disruptions of a result. Older results have none, so they are estimated from the outages; otherwise an update of holdfast
- * would look like a regression.
- */
-export function disruptionsOfResult({
-  disruptions,
-  outages,
-  faults,
-}: Pick<ScenarioResult, 'disruptions' | 'outages' | 'faults'>): readonly DisruptionResult[] {
-  if (disruptions) return disruptions;
-  const actionsMs = faults.flatMap(({ injectedAtMs, healedAtMs }) =>
-    [injectedAtMs ?? [], healedAtMs ?? []].flat(),
-  );
-  return [...groupBy(outages, ({ probe }) => probe).values()].flatMap((own) => {
-    // The bounds of an outage are two probe intervals apart, which reveals the interval.
-    const intervalsMs = own
-      .flatMap(({ lowerMs, upperMs = lowerMs }) => (upperMs - lowerMs) / 2 || [])
-      .toSorted((one, other) => one - other);
-    const intervalMs = intervalsMs[Math.floor(intervalsMs.length / 2)] ?? FULL_PROBE_PACE.intervalMs;
-    return groupIntoDisruptions(own, { ...FULL_PROBE_PACE, intervalMs }, actionsMs).map((group) => {
-      const whole = group.reduce((one, next) => ({
-        ...one,
-        endMs: next.endMs,
-        lowerMs: next.startMs - one.startMs + next.lowerMs,
-        upperMs: next.upperMs && next.startMs - one.startMs + next.upperMs,
-        failures: one.failures + next.failures,
-      }));
-      return { ...whole, samples: Math.max(whole.failures, Math.round(whole.lowerMs / intervalMs) + 1) };
-    });
-  });
+export function disruptionsSinceFault(result: ScenarioResult): readonly DisruptionResult[] {
+  const faultMs = result.faults.find(({ injectedAtMs }) => injectedAtMs !== undefined)?.injectedAtMs ?? 0;
+  return disruptionsOfResult(result).filter(({ endMs = Infinity }) => endMs > faultMs);
 }

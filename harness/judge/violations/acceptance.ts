@@ -1,12 +1,15 @@
 // Applies the known weaknesses that the user has accepted. Their violations stay in the result, but no longer fail the scenario.
 import type { AcceptedWeakness } from '../../domain/weakness.ts';
 import { matchesWildcard } from '../../util/text.ts';
-import type { RequirementVerdict } from '../check.ts';
 import type { ScenarioResult } from '../result.ts';
 import { spansOverlap } from '../timelines/span.ts';
-import { worstVerdict } from '../verdict.ts';
+import { type Verdict, worstVerdict } from '../verdict.ts';
 import type { Violation } from './schema.ts';
 import { byViolationSeverity, isAccepted, violationTimeSpan } from './violations.ts';
+
+const LIMITS_CHECK = 'limits-kept';
+
+export type Doubt = Violation & { readonly verdict: Verdict };
 
 /**
  * @param doubts the requirements that the checks could not decide. They are passed separately, because the verdict of a failed check hides
@@ -15,11 +18,11 @@ import { byViolationSeverity, isAccepted, violationTimeSpan } from './violations
 export function applyAcceptedWeaknesses(
   result: ScenarioResult,
   accept: readonly AcceptedWeakness[],
-  doubts: readonly RequirementVerdict[],
+  doubts: readonly Doubt[],
 ): ScenarioResult {
   const entries = accept
     .filter(({ scenario }) => matchesWildcard(result.name, scenario))
-    .toSorted((one, other) => other.upToMs - one.upToMs);
+    .toSorted((one, other) => acceptedMs(other) - acceptedMs(one) || 0);
   if (entries.length === 0 || !result.violations) return result;
   const violations = result.violations
     .map((one) => ({ ...one, acceptance: findAcceptance(one, result, entries) }))
@@ -35,15 +38,27 @@ export function applyAcceptedWeaknesses(
   return { ...result, violations, checks, verdict: worstVerdict(remaining.map(({ verdict }) => verdict)) };
 }
 
+export function acceptedMs({
+  upToMs,
+  untilRepair,
+}: {
+  upToMs: number;
+  untilRepair?: boolean | undefined;
+}): number {
+  return untilRepair ? Infinity : upToMs;
+}
+
 /**
  * Whether an inconclusive requirement is about the same outage as an accepted violation. One outage can break one limit, and be just at the
  * limit of another probe or check.
  */
-function isSameOutage(doubt: RequirementVerdict, violation: Violation): boolean {
+function isSameOutage(doubt: Doubt, violation: Violation): boolean {
+  const { acceptance, subject, check } = violation;
+  if (!acceptance || doubt.verdict !== 'inconclusive' || doubt.subject !== subject) return false;
   return (
-    doubt.verdict === 'inconclusive' &&
-    doubt.subject === violation.subject &&
-    (doubt.measured?.upperMs ?? Infinity) <= (violation.acceptance?.upToMs ?? 0) &&
+    (doubt.check !== LIMITS_CHECK || check === LIMITS_CHECK) &&
+    doubt.measured !== undefined &&
+    (acceptableLengthMs(doubt, {}) ?? NaN) <= acceptedMs(acceptance) &&
     spansOverlap(violationTimeSpan(doubt), violationTimeSpan(violation))
   );
 }
@@ -57,24 +72,29 @@ function findAcceptance(
   result: ScenarioResult,
   entries: readonly AcceptedWeakness[],
 ): Violation['acceptance'] {
-  const { causes = [] } = violation;
-  const usable = entries.filter(({ isBuiltIn }) => !isBuiltIn || violation.check !== 'limits-kept');
+  const { causes = [], check, disruption } = violation;
+  const usable = entries.filter(({ overLimits }) => overLimits === true || check !== LIMITS_CHECK);
   const matching = causes.flatMap((name) => usable.find(({ cause }) => cause === name) ?? []);
-  const [strictest] = matching.toSorted((one, other) => one.upToMs - other.upToMs);
-  const lengthMs = acceptableLengthMs(violation, result);
-  if (!strictest || matching.length < causes.length || lengthMs === undefined) return undefined;
-  const { upToMs, reason } = strictest;
-  return { isAccepted: lengthMs <= upToMs, lengthMs, upToMs, reason };
+  const strictest = entries.findLast((entry) => matching.includes(entry));
+  const neededMs = acceptableLengthMs(violation, result);
+  if (!strictest || matching.length < causes.length || neededMs === undefined) return undefined;
+  const { upToMs, untilRepair, reason } = strictest;
+  const lengthMs = disruption?.upperMs ?? neededMs;
+  return { isAccepted: neededMs <= acceptedMs(strictest), lengthMs, upToMs, untilRepair, reason };
 }
 
 /**
- * Returns the longest time that a violation may have lasted. Returns undefined if the violation cannot be accepted: it harmed data, has no
- * known cause, or did not end.
+ * Returns the longest time that a violation may have lasted, which is Infinity if only the repair ended it. Returns undefined if the
+ * violation cannot be accepted, because it harmed data or did not end.
  */
-export function acceptableLengthMs(violation: Violation, result: ScenarioResult): number | undefined {
-  const { harm, subject, disruption, measured, moment, causes } = violation;
-  if (harm === 'data' || subject === 'steady state' || !causes) return undefined;
-  if (disruption) return disruption.upperMs;
+export function acceptableLengthMs(
+  violation: Violation,
+  result: Pick<ScenarioResult, 'causes'>,
+): number | undefined {
+  const { harm, subject, disruption, measured, moment, causes = [] } = violation;
+  if (harm === 'data' || subject === 'steady state') return undefined;
+  if (disruption)
+    return disruption.upperMs && (disruption.end === 'with the repair' ? Infinity : disruption.upperMs);
   if (measured) return measured.upperMs ?? measured.lowerMs;
   const effectsMs = (result.causes ?? []).flatMap(({ name, effectMs }) =>
     causes.includes(name) ? effectMs : [],

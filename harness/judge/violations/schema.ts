@@ -110,9 +110,15 @@ const violationSchema = z
       .describe('ids of the causes that explain it; absent if it is unexplained'),
     acceptance: z
       .object({
-        isAccepted: z.boolean().describe('false if it lasted longer than upToMs'),
+        isAccepted: z
+          .boolean()
+          .describe('false if it lasted longer than upToMs, or until the repair without untilRepair'),
         lengthMs: durationMsSchema.describe('how long it lasted at most'),
         upToMs: durationMsSchema.describe('the length that holdfast.yaml accepts'),
+        untilRepair: z
+          .boolean()
+          .optional()
+          .describe('set if holdfast.yaml accepts it until the repair; upToMs is then 0'),
         reason: z.string().describe('the reason that holdfast.yaml gives'),
       })
       .readonly()

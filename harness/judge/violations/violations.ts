@@ -1,7 +1,7 @@
 // Turns the failed requirements of checks into violations, and orders them by severity.
 import type { ProbedCapability, ScenarioRecord } from '../../record/events.ts';
 import type { RequirementVerdict } from '../check.ts';
-import type { ScenarioResult } from '../result.ts';
+import type { OutageResult, ScenarioResult } from '../result.ts';
 import { type ProbeSeries, probeSeriesOf } from '../scenario-view.ts';
 import { type Disruption, disruptionBetween, withoutEnd } from '../timelines/disruptions.ts';
 import { toClientOutage } from '../timelines/endings.ts';
@@ -124,4 +124,12 @@ export function representativeViolation(
         (one.disruption?.lowerMs ?? 0) >= leastMs,
     )
     .toSorted((one, other) => place(one) - place(other) || excessMs(other) - excessMs(one))[0];
+}
+
+/** Whether the outage broke one of the user's limits. In a scenario without violations, a limit that is undecided counts too. */
+export function mayHaveBrokenLimit({ probe, startMs }: OutageResult, result: ScenarioResult): boolean {
+  return (result.violations ?? result.undecided ?? []).some(
+    (one) =>
+      one.check === 'limits-kept' && one.measured && one.probe === probe && one.moment?.fromMs === startMs,
+  );
 }

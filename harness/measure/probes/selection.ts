@@ -1,6 +1,7 @@
 // Selects the probes for a scenario and their intervals.
 import type { Description } from '../../domain/description.ts';
 import { FULL_PROBE_PACE } from '../../domain/pace.ts';
+import { API_ACCESS_SUBJECT } from '../../record/capabilities.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { UsageError } from '../../util/errors.ts';
 import { unknownNameError } from '../../util/suggest.ts';
@@ -96,7 +97,11 @@ export function limitSubjectsOfCluster(
 
 /** Returns the capabilities and names of these series for which a user can set a limit. */
 export function limitSubjectsOfSeries(definitions: readonly ProbeDefinition[]): readonly string[] {
-  const names = definitions.flatMap(({ name, capability }) => [capability, name]);
+  const names = definitions.flatMap(({ name, capability }) => [
+    capability,
+    name,
+    ...(capability === 'api' ? [API_ACCESS_SUBJECT] : []),
+  ]);
   return [...new Set(names)].filter((name) => name !== 'control' && name !== 'own');
 }
 

@@ -1,18 +1,12 @@
 // Short texts about a run that several reports share.
+import { costOf, worstImpact } from '../../judge/impact/failures.ts';
 import type { DisruptionResult } from '../../judge/outage-schema.ts';
 import type { UnjudgedSubject } from '../../judge/promises/schema.ts';
-import type {
-  ProbeResult,
-  RunResultFile,
-  ScenarioResult,
-  VipMove,
-  WritesResult,
-} from '../../judge/result.ts';
-import { disruptionsOfResult } from '../../judge/results/outage-results.ts';
+import type { RunResultFile, ScenarioResult, VipMove, WritesResult } from '../../judge/result.ts';
 import { partialFailureShare } from '../../judge/timelines/disruptions.ts';
-import { longestOutageOf } from '../../judge/timelines/series.ts';
-import { sumByKey } from '../../util/grouped.ts';
-import { pluralize, formatPercent, formatRoundedTimeRange, formatRoundedTime } from '../../util/text.ts';
+import { groupBy, sumByKey } from '../../util/grouped.ts';
+import { pluralize, formatRoundedTime } from '../../util/text.ts';
+import { describeOutageWithLimit } from './outage-text.ts';
 
 /** Returns a name that is unique within the run, such as "drop-vrrp-only (2), attempt 2". */
 export function scenarioDisplayName(
@@ -47,33 +41,14 @@ export function faultSummary({ faults, budget, vip }: ScenarioResult): string {
     .join('; ');
 }
 
-/** Most requests timed out, which does not prove that the server was down. */
-export function isUnanswered({ failureKind, status }: DisruptionResult): boolean {
-  return failureKind === 'timeout' && status === undefined;
-}
-
-export function apiProbes({ probes }: ScenarioResult): readonly ProbeResult[] {
-  return probes.filter(({ capability }) => capability === 'api');
-}
-
-export function clientProbes({ probes }: ScenarioResult): readonly ProbeResult[] {
-  return probes.filter(({ capability }) => capability !== 'control');
-}
-
-/** Describes the longest outage and the success rate of the first API probe. The tables of the report cover the other probes. */
-export function describeApiImpact(result: ScenarioResult): string | undefined {
-  const [probe] = apiProbes(result);
-  if (!probe) return undefined;
-  const { name, availability } = probe;
-  const outages = disruptionsOfResult(result).filter((outage) => outage.probe === name);
-  const longest = longestOutageOf(outages);
-  const succeeded =
-    availability === undefined ? 'no requests sent' : `${formatPercent(availability)} of requests succeeded`;
-  if (!longest) return `${name}: no outage, ${succeeded}`;
-  const share = describePartialOutage(longest);
-  if (share !== undefined) return `${name}: ${share}; ${succeeded}`;
-  const others = outages.length > 1 ? ` (longest of ${outages.length} outages)` : '';
-  return `${name}: ${isUnanswered(longest) && result.changes ? 'no answer' : 'down'} for ${formatRoundedTimeRange(longest.lowerMs, longest.upperMs)}${others}, ${succeeded}`;
+/** Describes the worst outage of each kind of client that had one, such as "API writes: 2.9–3.1 s, limit 4.1 s". */
+export function clientLossLines({ impact = [] }: ScenarioResult): string[] {
+  const all = impact.flatMap(({ clients }) => clients);
+  const lines = [...groupBy(all, ({ client }) => client)].flatMap(([client, same]) => {
+    const worst = worstImpact(same);
+    return worst?.outage ? describeOutageWithLimit(client, costOf(worst)) : [];
+  });
+  return lines.length > 0 ? lines : [all.length > 0 ? 'no outage' : 'not measured'];
 }
 
 /** Returns a text such as "51 of 117 requests failed within 11.6 s (44 %)", or undefined if nearly all requests failed. */

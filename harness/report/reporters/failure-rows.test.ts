@@ -157,11 +157,11 @@ test('the last run is the newest one that tried the same failure', () => {
 test.each([
   [
     'scenarios/cut-vip-holder-from-etcd',
-    'Survives – VIP holder: cut off from etcd (API outage: 6.6–7.0 s (reads))',
+    'VIP holder: cut off from etcd (API outage: 6.6–7.0 s (reads); new-pod had been failing for 5.0 s when the record ended)',
   ],
   [
     'scenarios/partition-masters',
-    'Survives – All control-plane nodes: split (API outage: 5.3 s after repair; new pods: at least 25.0 s, limit 1 min 30 s. Several hosts held the VIP for 10.4 s)',
+    'Inconclusive – All control-plane nodes: split (API outage: 5.3 s after repair; new-pod had been failing for 25.0 s when the record ended; new pods: at least 25.0 s, limit 1 min 30 s)',
   ],
   ['scenarios/etcd-full', 'Known weakness – etcd: database full (API outage: until repair (writes); '],
   ['recorded/v1.36.2-etcd-member-down', 'Fails – etcd member: stopped (API outage: until repair'],

@@ -47,28 +47,29 @@ export function renderJunitXml(report: RunReport): string {
     byViolationSeverity(violationsBySeverity([one.result])[0], violationsBySeverity([other.result])[0]),
   );
   const suiteOf = (one: ScenarioReport): JunitTestSuite => scenarioTestSuite(one, result);
-  const ofFiles = userFilesCases(report);
+  const missing = scenariosNotStarted(plan, result.scenarios);
+  const errorOf = (name: string, message = 'not started'): SimpleJunitCase => ({
+    outcome: 'error',
+    name,
+    message,
+    type: 'invalid',
+  });
   const { run, cleanupFailures = [] } = result;
   const suites = [
     ...sorted.filter(isGrave).map(suiteOf),
-    ...(ofFiles.length > 0 ? [simpleTestSuite(['your files', ofFiles])] : []),
+    simpleTestSuite(['your files', userFilesCases(report)]),
     ...sorted.filter((one) => !isGrave(one)).map(suiteOf),
     // Report scenarios that never started as errors, because CI would not notice that they are missing.
-    ...suitesForErrors(
-      'not started',
-      scenariosNotStarted(plan, result.scenarios).map((name) => [name, run.interrupted ?? 'not started']),
-    ),
-    ...suitesForErrors(
-      'cleanup',
-      cleanupFailures.map(({ what, reason }) => [what, reason]),
-    ),
-  ];
+    simpleTestSuite(['not started', missing.map((name) => errorOf(name, run.interrupted))]),
+    simpleTestSuite(['cleanup', cleanupFailures.map(({ what, reason }) => errorOf(what, reason))]),
+  ].filter(({ cases }) => cases.length > 0);
   return junitDocument(`holdfast ${run.id}`, suites);
 }
 
 export interface SimpleJunitCase extends Pick<JunitTestCase, 'outcome'> {
   readonly name: string;
   readonly message: string;
+  readonly type?: string;
 }
 
 /** Renders JUnit XML for results that have no durations or measured values, such as those of lint. */
@@ -83,11 +84,11 @@ function simpleTestSuite([classname, cases]: readonly [
   name: string,
   cases: readonly SimpleJunitCase[],
 ]): JunitTestSuite {
-  const caseOf = ({ name, outcome, message }: SimpleJunitCase): JunitTestCase => {
+  const caseOf = ({ name, outcome, message, type }: SimpleJunitCase): JunitTestCase => {
     const content =
       outcome === 'passed'
         ? xmlElement('system-out', {}, [escapeXml(message)])
-        : xmlElement(outcome, { message }, [escapeXml(message)]);
+        : xmlElement(outcome, { message, type }, [escapeXml(message)]);
     return { outcome, xml: xmlElement('testcase', { classname, name }, [content]) };
   };
   return buildTestSuite({ name: classname }, cases.map(caseOf));
@@ -216,18 +217,6 @@ function failureMessage({ explanation }: CheckResult, violations: readonly Viola
       return `${lead}${withoutFullStop(violations.length > 1 ? reason : whole)}`;
     }),
   );
-}
-
-/** Returns a list with one suite for the errors, or an empty list if there are no errors. */
-function suitesForErrors(
-  name: string,
-  errors: readonly (readonly [name: string, message: string])[],
-): JunitTestSuite[] {
-  const cases = errors.map(([what, message]): JunitTestCase => {
-    const error = xmlElement('error', { message, type: 'invalid' }, [escapeXml(message)]);
-    return { outcome: 'error', xml: xmlElement('testcase', { classname: name, name: what }, [error]) };
-  });
-  return cases.length === 0 ? [] : [buildTestSuite({ name }, cases)];
 }
 
 function buildTestSuite(

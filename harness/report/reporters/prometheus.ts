@@ -1,7 +1,9 @@
 // Renders metrics.prom for the textfile collector of the node exporter, in the Prometheus text format 0.0.4.
 import type { ScenarioResult } from '../../judge/result.ts';
 import { disruptionsOfResult } from '../../judge/results/outage-results.ts';
+import { longestOutageOf } from '../../judge/timelines/series.ts';
 import { VERDICTS } from '../../judge/verdict.ts';
+import { groupBy } from '../../util/grouped.ts';
 import type { RunReport } from '../report.ts';
 import { scenarioDisplayName, measureVipTakeover } from './digest.ts';
 
@@ -73,15 +75,15 @@ function msToSeconds(ms: number | undefined): number | undefined {
 }
 
 function longestOutageSamples(result: ScenarioResult): MetricSample[] {
-  const outages = disruptionsOfResult(result);
-  const byLength = outages.toSorted((one, other) => other.lowerMs - one.lowerMs);
-  return [...new Set(outages.map(({ probe }) => probe))].flatMap((probe): MetricSample[] => {
-    const longest = byLength.find((outage) => outage.probe === probe);
-    return [
-      [{ probe, bound: 'lower' }, msToSeconds(longest?.lowerMs)],
-      [{ probe, bound: 'upper' }, msToSeconds(longest?.upperMs)],
-    ];
-  });
+  return [...groupBy(disruptionsOfResult(result), ({ probe }) => probe)].flatMap(
+    ([probe, own]): MetricSample[] => {
+      const longest = longestOutageOf(own);
+      return [
+        [{ probe, bound: 'lower' }, msToSeconds(longest?.lowerMs)],
+        [{ probe, bound: 'upper' }, msToSeconds(longest?.upperMs)],
+      ];
+    },
+  );
 }
 
 /** Renders one metric family as a gauge. Returns an empty string if no sample has a value. */

@@ -88,9 +88,7 @@ describe('report.md', () => {
     expect(text).toContain('| **Survives** | VIP holder: power off | 3.4–3.6 s | 4.1 s |');
     expect(text).toContain(`- **Fault:** power-off on ${HOLDER}, which held the VIP`);
     expect(text).toContain(`- **VIP takeover:** ${SUCCESSOR}, 3.5 s after the fault (limit 3.9 s)`);
-    expect(text).toMatch(
-      /- \*\*Impact on API clients:\*\* api-vip-new: down for 3\.4–3\.6 s, 90\.\d\d % of requests succeeded/,
-    );
+    expect(text).toMatch(/- \*\*What clients lost:\*\*\s+(- )?API: 3\.4–3\.6 s, limit 4\.1 s/);
     expect(text).toContain('holdfast run power-off-vip-holder --seed 4711');
   });
 

@@ -8,20 +8,23 @@ import type { ScenarioRecord } from '../../record/events.ts';
 import { truncateMiddle } from '../../util/text.ts';
 import type { TimelineEntry } from '../report.ts';
 import { describeClusterChange, describeCommandEvent } from './cluster-change-text.ts';
-import { apiProbes, clientProbes, describePartialOutage } from './digest.ts';
+import { describePartialOutage } from './digest.ts';
 
 /** Returns the main events of the scenario, in order of time. */
 export function scenarioTimelineEntries(record: ScenarioRecord, result: ScenarioResult): TimelineEntry[] {
   const disruptions = disruptionsOfResult(result);
+  const shown = result.probes.filter(({ capability }) =>
+    result.changes ? capability !== 'control' : capability === 'api',
+  );
   const lines: TimelineEntry[] = [
     ...faultTimelineEntries(result),
     ...eventsOfType(record.events, 'command').map((event) => ({
       atMs: event.atMs,
       text: describeCommandEvent(event),
     })),
-    ...(result.changes ? clientProbes(result) : apiProbes(result)).flatMap(({ name }) =>
-      disruptions.filter(({ probe }) => probe === name).flatMap(outageTimelineEntries),
-    ),
+    ...disruptions
+      .filter(({ probe }) => shown.some(({ name }) => name === probe))
+      .flatMap(outageTimelineEntries),
     ...result.vip.moves.map(vipMoveTimelineEntry),
     ...nodeReadinessEntries(record),
     ...(result.changes ?? []).map((change) => ({

@@ -85,8 +85,8 @@ describe('all renderings of a run', () => {
     const files = filesOf(report);
     const outage = report.result.scenarios[0]?.outages.find(({ probe }) => probe === 'api-vip-new');
     const length = formatRoundedTimeRange(outage?.lowerMs ?? NaN, outage?.upperMs);
-    expect(files['report.html']).toContain(`api-vip-new: down for ${length}`);
-    expect(files['report.md']).toContain(`api-vip-new: down for ${length}`);
+    expect(files['report.html']).toContain(`API: ${length}`);
+    expect(files['report.md']).toContain(`API: ${length}`);
     const [lower, upper] = [outage?.lowerMs ?? NaN, outage?.upperMs ?? NaN].map((ms) => ms / 1000);
     expect(files['metrics.prom']).toContain(`probe="api-vip-new",bound="lower"} ${lower ?? ''}\n`);
     expect(files['metrics.prom']).toContain(`probe="api-vip-new",bound="upper"} ${upper ?? ''}\n`);

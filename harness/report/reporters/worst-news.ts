@@ -110,12 +110,14 @@ export function causeTitles({ causes = [], scenario }: ViolationWithScenario): s
 }
 
 /** Describes whether holdfast.yaml accepts the violation. Returns undefined if the file has no entry for it. */
-export function describeViolationAcceptance({ acceptance }: Violation): string | undefined {
+export function describeViolationAcceptance({ acceptance, disruption }: Violation): string | undefined {
   if (!acceptance) return undefined;
-  const upTo = formatRoundedTime(acceptance.upToMs);
-  return acceptance.isAccepted
-    ? `accepted up to ${upTo}: ${acceptance.reason}`
-    : `it lasted ${formatRoundedTime(acceptance.lengthMs)}, and only ${upTo} are accepted`;
+  const { isAccepted: isWithin, lengthMs, upToMs, untilRepair, reason } = acceptance;
+  const upTo = formatRoundedTime(upToMs);
+  if (isWithin) return `accepted ${untilRepair ? 'until the repair' : `up to ${upTo}`}: ${reason}`;
+  if (disruption?.end === 'with the repair')
+    return 'it lasted until the repair, which only "upTo: repair" accepts';
+  return `it lasted ${formatRoundedTime(lengthMs)}, and only ${upTo} are accepted`;
 }
 
 /**

@@ -25,13 +25,14 @@ export function checkRunForRegressions(
 ): RegressionCheckResult {
   if (earlier.length === 0 && !baseline) return { isWorse: false, texts: [], regressions: [] };
   const comparison = compareRunHistory([...earlier.toReversed(), night], baseline);
-  const { regressions, notCompared } = summariseComparison(comparison, night);
+  const { regressions, notCompared, startsAgain } = summariseComparison(comparison, night);
   if (regressions.length > 0) {
     const shown = regressions.slice(0, MAX_LISTED_REGRESSIONS).map(({ text }) => text);
     if (regressions.length > MAX_LISTED_REGRESSIONS)
       shown.push(`holdfast trend lists ${regressions.length - MAX_LISTED_REGRESSIONS} more.`);
     return { isWorse: true, texts: [REGRESSION_BADGE, shown.join(' ')], regressions };
   }
+  if (startsAgain) return { isWorse: false, texts: [startsAgain], regressions };
   const isCompared = comparison.outcomes.some(({ last, state }) => last.night === night && state !== 'new');
   const text =
     notCompared.length === 0

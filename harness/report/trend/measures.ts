@@ -1,15 +1,15 @@
 // Extracts the measures by which runs are compared. Each measure is a time in milliseconds for one scenario, and smaller is better.
+import { resolveFormerName } from '../../domain/former-names.ts';
 import {
   countsTowardsVerdict,
   type ProbeResult,
   type RunResultFile,
   type ScenarioResult,
 } from '../../judge/result.ts';
-import { disruptionsOfResult } from '../../judge/results/outage-results.ts';
+import { disruptionsSinceFault } from '../../judge/results/outage-results.ts';
 import { openFindingsOf } from '../../judge/user-files/user-files.ts';
 import { HARM_BY_SUBJECT } from '../../judge/violations/schema.ts';
 import { isAccepted } from '../../judge/violations/violations.ts';
-import { resolveFormerName } from '../../domain/former-names.ts';
 import { isApiClientSeries } from '../../record/live-state.ts';
 import { formatNameList } from '../../util/text.ts';
 import { measureVipTakeover } from '../reporters/digest.ts';
@@ -66,6 +66,8 @@ export interface TrendRun {
   readonly topology: string;
   readonly profile: string;
   readonly provider: string;
+  /** The version of the rules that judged the run. Older results have none. */
+  readonly rules?: number | undefined;
   readonly verdict: RunResultFile['verdict'];
   readonly cleanliness: RunResultFile['cleanliness'];
   /**
@@ -154,6 +156,7 @@ export function toTrendRun({
     topology: run.topology,
     profile: run.profile,
     provider: run.provider,
+    rules: run.rules,
     verdict,
     cleanliness,
     promisesMs: Object.fromEntries(promises),
@@ -197,8 +200,7 @@ function failsIntermittently(
 
 function extractScenarioMeasures(scenario: ScenarioResult): ScenarioMeasures {
   const takeover = measureVipTakeover(scenario);
-  const faultMs = scenario.faults.find(({ injectedAtMs }) => injectedAtMs !== undefined)?.injectedAtMs ?? 0;
-  const sinceFault = disruptionsOfResult(scenario).filter(({ endMs = Infinity }) => endMs > faultMs);
+  const sinceFault = disruptionsSinceFault(scenario);
   // As for limits, an own probe that runs on a fault's target does not show whether the application works.
   const targets = scenario.faults.flatMap(({ target }) => target.split(','));
   const probes = scenario.probes.filter(

@@ -71,11 +71,23 @@ test('a new kind of violation in a check that failed before is worse, until it i
   ).toBeUndefined();
 });
 
-test('with results or a baseline that list no violations, the first run that lists them is the reference', () => {
-  expect(gate([failing('a'), DNS_TOO, failing('a'), ENDLESS])).toBe('...X');
-  const old = { failedChecks: baselineFromComparison(compareRunHistory([OUTAGE])).failedChecks, timesMs: {} };
-  expect(gate([night(3), OUTAGE, OUTAGE, ENDLESS], old)).toBe('...X');
-  expect(compareRunHistory([night(3), OUTAGE, ENDLESS]).outcomes[0]?.decisive).toContain(OUTAGE);
+test('results or a baseline that list no violations accept any violation of their failed checks', () => {
+  expect(gate([failing('a'), DNS_TOO, ENDLESS])).toBe('...');
+  const { rules, failedChecks } = baselineFromComparison(compareRunHistory([OUTAGE]));
+  expect(gate([OUTAGE, ENDLESS, failing('b')], { rules, failedChecks, timesMs: {} })).toBe('..X');
+});
+
+test('an upgrade that judges by other rules is no regression, and the comparison starts again', () => {
+  const [before, after] = [{ ...night(3), rules: undefined }, night(20)];
+  expect(gate([before, after, night(20), night(60)])).toBe('...X');
+  expect(checkRunForRegressions(after, [before]).texts).toEqual([
+    expect.stringContaining('starts again with this run'),
+  ]);
+  const baseline = baselineFromComparison(compareRunHistory([before]));
+  expect(gate([{ ...after, rules: undefined }], baseline)).toBe('X');
+  expect(checkRunForRegressions(after, [], baseline).texts).toEqual([expect.stringContaining('Renew it')]);
+  const renewed = baselineFromComparison(compareRunHistory([before, after], baseline), baseline);
+  expect(gate([after, night(60)], renewed)).toBe('.X');
 });
 
 test('reads are worse if they wait clearly longer than before, and than other clients', () => {

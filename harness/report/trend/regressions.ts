@@ -25,6 +25,7 @@ const LONG_HISTORY_TOLERANCE = { runs: 10, share: 0.2, leastMs: 1000 };
 
 /** The state of one cluster that the user has accepted. It takes precedence over the history. */
 export interface AcceptedBaseline {
+  readonly rules?: TrendRun['rules'];
   /** The accepted failed checks of each scenario. The list is empty for a scenario that passes. */
   readonly failedChecks: Readonly<Record<string, readonly string[]>>;
   /** The accepted kinds of violations of each failing scenario. Older baseline files have none. */
@@ -59,19 +60,28 @@ export interface OutcomeSeriesComparison extends SeriesComparison<TrendOutcomePo
 }
 
 export interface TrendComparison {
+  readonly rules: TrendRun['rules'];
+  /** Set if the run before the newest, or the baseline, was left out because other rules had judged it. */
+  readonly leftOut: 'runs' | 'baseline' | undefined;
   readonly outcomes: readonly OutcomeSeriesComparison[];
   readonly times: readonly TimeSeriesComparison[];
 }
 
 /**
- * Compares the latest outcome and times of each scenario with their references.
- * @param trendRuns runs with the same topology, release and provider, oldest first
+ * Compares the latest outcome and times of each scenario with their references. Only what the rules of the newest run have judged counts.
+ * @param allRuns runs with the same topology, release and provider, oldest first
  */
 export function compareRunHistory(
-  trendRuns: readonly TrendRun[],
-  baseline?: AcceptedBaseline,
+  allRuns: readonly TrendRun[],
+  accepted?: AcceptedBaseline,
 ): TrendComparison {
+  const rules = allRuns.at(-1)?.rules;
+  const trendRuns = allRuns.filter((run) => run.rules === rules);
+  const baseline = accepted?.rules === rules ? accepted : undefined;
+  const isFirst = trendRuns.length === 1 && allRuns.length > 1 && !baseline;
   return {
+    rules,
+    leftOut: accepted === baseline ? (isFirst ? 'runs' : undefined) : 'baseline',
     outcomes: [...buildOutcomeSeries(trendRuns)].flatMap(
       ([scenario, outcomes]) => compareOutcomeSeries(scenario, outcomes, baseline) ?? [],
     ),
@@ -97,13 +107,10 @@ function compareOutcomeSeries(
   const newlyFailed = last.failedChecks.filter(
     (check) => DATA_CHECK_NAMES.includes(check) || !known.includes(check),
   );
-  // Older results and baselines name only checks. The first failure that lists its violations then shows what these checks stood for.
-  const firstListed = outcomes.find(({ failedChecks, violations }) => failedChecks.length > 0 && violations);
-  const acceptedViolations = accepted && baseline.violations?.[scenario];
-  const knownViolations = known.length === 0 ? [] : (acceptedViolations ?? firstListed?.violations ?? []);
-  const newViolations = (last.violations ?? []).filter((kind) => !knownViolations.includes(kind));
-  const isWorseThanFirstListed = newlyFailed.length === 0 && newViolations.length > 0 && !acceptedViolations;
-  const referenceNight = accepted ? undefined : reference.night;
+  // Older results and baselines name only checks, which then stand for any violation.
+  const knownViolations = accepted ? baseline.violations?.[scenario] : reference.violations;
+  const isNew = (kind: string): boolean => known.length === 0 || knownViolations?.includes(kind) === false;
+  const newViolations = (last.violations ?? []).filter(isNew);
   return {
     scenario,
     state: comparisonState({
@@ -115,8 +122,8 @@ function compareOutcomeSeries(
     newlyFailed,
     newViolations,
     losesData: newlyFailed.some((check) => DATA_CHECK_NAMES.includes(check)),
-    referenceNight: isWorseThanFirstListed ? firstListed?.night : referenceNight,
-    decisive: [reference, firstListed ?? reference, last].map(({ night }) => night),
+    referenceNight: accepted ? undefined : reference.night,
+    decisive: [reference.night, last.night],
   };
 }
 
@@ -200,9 +207,10 @@ function comparisonState({
  * only real changes.
  */
 export function baselineFromComparison(
-  { outcomes, times }: TrendComparison,
-  former?: AcceptedBaseline,
+  { rules, outcomes, times }: TrendComparison,
+  accepted?: AcceptedBaseline,
 ): AcceptedBaseline {
+  const former = accepted?.rules === rules ? accepted : undefined;
   const [failedChecks, timesMs] = [{ ...former?.failedChecks }, { ...former?.timesMs }];
   const violations = new Map(Object.entries(former?.violations ?? {}));
   for (const { scenario, state, last } of outcomes) {
@@ -218,6 +226,7 @@ export function baselineFromComparison(
   for (const { group, name, state, last, referenceMs } of times)
     timesMs[group] = { ...timesMs[group], [name]: state === 'steady' ? referenceMs : last.ms };
   return {
+    ...(rules !== undefined && { rules }),
     failedChecks,
     ...(violations.size > 0 && { violations: Object.fromEntries(violations) }),
     timesMs,

@@ -25,10 +25,18 @@ export interface RegressionSummary {
   readonly notCompared: readonly string[];
   /** How many values are clearly better than the baseline file. */
   readonly betterThanAccepted: number;
+  /** Says that an upgrade of holdfast has made earlier runs or the baseline incomparable. */
+  readonly startsAgain?: string | undefined;
 }
 
+const STARTS_AGAIN = {
+  runs: 'The comparison starts again with this run: holdfast judged the earlier runs by other rules.',
+  baseline:
+    'The comparison starts again without the baseline, which holdfast judged by other rules. Renew it with holdfast trend --accept.',
+};
+
 export function summariseComparison(
-  { outcomes, times }: TrendComparison,
+  { outcomes, times, leftOut }: TrendComparison,
   newest: TrendRun,
 ): RegressionSummary {
   const current = [...outcomes, ...times].filter(({ last }) => last.night === newest);
@@ -58,6 +66,7 @@ export function summariseComparison(
     compared: current.filter(({ state }) => state !== 'new').length,
     notCompared: [...new Set(newest.scenarios.map(({ name }) => name))].filter((name) => !isCompared(name)),
     betterThanAccepted: current.filter(({ state }) => state === 'better').length,
+    startsAgain: leftOut && STARTS_AGAIN[leftOut],
   };
 }
 

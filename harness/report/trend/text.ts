@@ -10,7 +10,7 @@ import {
 import { renderBlocksAsText } from '../reporters/terminal.ts';
 import { describeChangedFiles } from './changed-files.ts';
 import { comparableRunKey } from './measures.ts';
-import { type FlakyScenario, type Trend, type TrendRow } from './trend.ts';
+import type { FlakyScenario, Trend, TrendRow } from './trend.ts';
 
 /**
  * Renders the output of `holdfast trend`.
@@ -37,7 +37,7 @@ export function regressionSummaryBlocks(trend: Trend): ReportBlock[] {
     ),
   ];
   return [
-    paragraphBlock(trendHeadline(trend)),
+    paragraphBlock(trendHeadline(trend), ...(trend.startsAgain ? [trend.startsAgain] : [])),
     factsBlock(
       ['Worse', ...regressions.map(({ text }) => text)],
       ['Reference', ...references],
@@ -47,9 +47,10 @@ export function regressionSummaryBlocks(trend: Trend): ReportBlock[] {
   ];
 }
 
-function trendHeadline({ regressions, compared, past, fresh }: Trend): string {
+function trendHeadline({ regressions, compared, past, fresh, startsAgain }: Trend): string {
   if (regressions.length > 0) return `Found ${pluralize(regressions.length, 'regression')}.`;
   if (compared > 0) return `No regression in ${pluralize(compared, 'compared value')}.`;
+  if (startsAgain) return 'Nothing was compared.';
   return past.length + fresh.length > 1
     ? 'Nothing was compared: this run has no value that an earlier run has too.'
     : 'Nothing was compared: there are no earlier runs to compare with.';

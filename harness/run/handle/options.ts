@@ -39,7 +39,7 @@ export type LabRequest = RequestOf<typeof START_LAB_OPTIONS>;
 export interface LabScenarioOptions {
   /** The duration of each fault, as with `--for`. */
   readonly durationMs?: number | undefined;
-  /** Limits such as "api outage 5s", in addition to those of the lab. */
+  /** Limits such as "api-access outage 5s", in addition to those of the lab. */
   readonly limits?: readonly string[] | undefined;
   /** Ends the scenario and heals its faults. The lab stays usable. */
   readonly signal?: AbortSignal | undefined;

@@ -5,7 +5,7 @@ import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import type { AcceptedWeakness } from '../../domain/weakness.ts';
 import { lintVipMask } from '../../lint/cluster/topology.ts';
 
-interface DesignWeakness extends Omit<AcceptedWeakness, 'scenario' | 'isBuiltIn'> {
+interface DesignWeakness extends Pick<AcceptedWeakness, 'cause' | 'reason'> {
   readonly scenarios: readonly string[];
   /** Whether the lab has the setting that causes the weakness. */
   readonly isIn: (topology: DescribedTopology) => boolean;
@@ -15,36 +15,30 @@ const DESIGN_WEAKNESSES: readonly DesignWeakness[] = [
   {
     cause: 'second-holder-cannot-serve',
     scenarios: ['soak'],
-    upToMs: 60_000,
     reason: 'a frozen host, or one that hears no adverts, keeps the VIP although it cannot serve',
     isIn: hasVrrp,
   },
   {
     cause: 'second-holder-cannot-serve',
     scenarios: ['partition-masters'],
-    upToMs: 20_000,
     reason: 'a holder that is cut off from the other etcd members keeps announcing the VIP',
     isIn: (topology) => hasVrrp(topology) && topology.etcdServers === 'local',
   },
   {
     cause: 'holders-lose-each-other',
     scenarios: ['soak'],
-    upToMs: 30_000,
     reason: 'the VIP has a longer prefix than its network',
     isIn: (topology) => lintVipMask(topology).length > 0,
   },
   {
     cause: 'vip-returns-too-early',
     scenarios: ['flap-vip-holder-link'],
-    // The few seconds of this cause can end a disruption that has lasted for all 25 s of the flapping.
-    upToMs: 40_000,
     reason: 'without a load balancer, clients depend on the apiserver of the VIP holder',
     isIn: isApiServedByVipHolder,
   },
   {
     cause: 'own-apiserver-without-etcd',
     scenarios: ['soak'],
-    upToMs: 150_000,
     reason: 'kubelet starts a stopped etcd pod 90 s late, so the next fault can cost etcd its quorum',
     isIn: ({ hasEtcdPods }) => hasEtcdPods === true,
   },
@@ -53,14 +47,14 @@ const DESIGN_WEAKNESSES: readonly DesignWeakness[] = [
 /** Returns no weaknesses for an attached cluster or a lab with the user's files, because only the user can accept theirs. */
 export function builtInWeaknessesOf(topology: DescribedTopology): readonly AcceptedWeakness[] {
   if (!hasOwnDesign(topology)) return [];
-  return DESIGN_WEAKNESSES.filter(({ isIn }) => isIn(topology)).flatMap(
-    ({ scenarios, cause, upToMs, reason }) =>
-      scenarios.map((scenario) => ({
-        scenario,
-        cause,
-        upToMs,
-        reason: `Known weakness of the built-in design: ${reason}.`,
-        isBuiltIn: true as const,
-      })),
+  return DESIGN_WEAKNESSES.filter(({ isIn }) => isIn(topology)).flatMap(({ scenarios, cause, reason }) =>
+    scenarios.map((scenario) => ({
+      scenario,
+      cause,
+      upToMs: 0,
+      untilRepair: true,
+      reason: `Known weakness of the built-in design: ${reason}.`,
+      isBuiltIn: true as const,
+    })),
   );
 }

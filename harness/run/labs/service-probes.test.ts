@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { loadTopology } from '../../config/read-topology.ts';
-import { outageLimitMs } from '../../judge/limits.ts';
+import { outageLimitMs, parseLimit } from '../../judge/limits.ts';
 import { parseUserProbe } from '../../measure/probes/user-probes.ts';
 import { probesPerWorker } from './service-probes.ts';
 
@@ -18,7 +18,7 @@ test('a Service is probed from each worker, under the limits of its probe', asyn
     { ...same, name: 'pay-worker-1', from: 'worker-1' },
     { ...same, name: 'pay-worker-2', from: 'worker-2' },
   ]);
-  expect(series.map((one) => outageLimitMs(['pay outage 2s'], one))).toEqual([2000, 2000]);
+  expect(series.map((one) => outageLimitMs([parseLimit('pay outage 2s')], one))).toEqual([2000, 2000]);
 });
 
 test('other addresses stay on the observer', async () => {

@@ -1,14 +1,14 @@
 // The schema of the key `accept` in holdfast.yaml, which lists accepted findings of lint and known weaknesses of scenarios.
 import { z } from 'zod';
+import type { AcceptedWeakness } from '../../domain/weakness.ts';
 import { CAUSE_NAMES } from '../../judge/causes/index.ts';
 import { DATA_CHECK_NAMES } from '../../judge/checks/index.ts';
 import { LINT_RULES } from '../../lint/index.ts';
-import type { AcceptedWeakness } from '../../domain/weakness.ts';
 import { parseDurationMs } from '../../util/duration.ts';
 import { nearestName } from '../../util/suggest.ts';
 
 const nonEmptyText = z.string({ error: 'a text' }).trim().min(1, { error: 'a text' });
-const DURATION_ERROR = { error: 'a duration, such as 15s or 2m' };
+const DURATION_ERROR = { error: 'a duration, such as 15s or 2m, or the word repair' };
 
 const acceptedFindingSchema = z.strictObject({
   id: nonEmptyText.describe('for a finding: the id of a rule, from holdfast list rules'),
@@ -28,8 +28,14 @@ const acceptedWeaknessSchema = z.strictObject({
     .describe('for a weakness: the id of a cause, from the report'),
   upTo: z
     .string(DURATION_ERROR)
-    .refine((value) => (parseDurationMs(value) ?? 0) > 0, DURATION_ERROR)
-    .describe('for a weakness: the accepted length, such as 15s; a longer violation still fails'),
+    .refine((value) => value === 'repair' || (parseDurationMs(value) ?? 0) > 0, DURATION_ERROR)
+    .describe(
+      'for a weakness: the accepted length, such as 15s, or repair for an outage that only the repair ends',
+    ),
+  overLimits: z
+    .boolean({ error: 'true or false' })
+    .exactOptional()
+    .describe('for a weakness: whether it may also break your own limits; default: false'),
   reason: acceptedFindingSchema.shape.reason,
 });
 
@@ -51,5 +57,9 @@ export type AcceptEntries = Readonly<z.infer<typeof acceptSchema>>;
 export function acceptedWeaknessesIn(entries: AcceptEntries): readonly AcceptedWeakness[] {
   return entries
     .filter((entry) => 'cause' in entry)
-    .map(({ upTo, ...entry }) => ({ ...entry, upToMs: parseDurationMs(upTo) ?? 0 }));
+    .map(({ upTo, ...entry }) => ({
+      ...entry,
+      upToMs: parseDurationMs(upTo) ?? 0,
+      ...(upTo === 'repair' && { untilRepair: true }),
+    }));
 }

@@ -1,12 +1,6 @@
 // Validates the request for a run and fills in its defaults, before any cluster is changed.
 import { ADAPTIVE_SUITES, DEFAULT_SUITE, SUBSTITUTES, SUITES } from '../../../scenarios/suites.ts';
 import { loadTopology } from '../../config/read-topology.ts';
-import { requireMeasuredSubjects } from '../../judge/limits.ts';
-import { findNextRelease, requireValidUpgradePath } from '../../lab/images/next-release.ts';
-import { providerDefinition, topologyPurposeOf } from '../../lab/providers/providers.ts';
-import { type ApiLoad, parseLoad } from '../../measure/load/levels.ts';
-import { defineUserProbe } from '../../measure/probes/user-probes.ts';
-import { limitSubjectsOfCluster } from '../../measure/probes/selection.ts';
 import type { Description, TestbedDescriptor } from '../../domain/description.ts';
 import { missingRequirement } from '../../domain/facts.ts';
 import {
@@ -14,6 +8,12 @@ import {
   type DescribedTopology,
   requireDescribedTopology,
 } from '../../domain/topology/topology.ts';
+import { warnOfUnknownScenarios, requireMeasuredSubjects } from '../../judge/limits.ts';
+import { findNextRelease, requireValidUpgradePath } from '../../lab/images/next-release.ts';
+import { providerDefinition, topologyPurposeOf } from '../../lab/providers/providers.ts';
+import { type ApiLoad, parseLoad } from '../../measure/load/levels.ts';
+import { limitSubjectsOfCluster } from '../../measure/probes/selection.ts';
+import { defineUserProbe } from '../../measure/probes/user-probes.ts';
 import { BYSTANDERS_LIMIT_SUBJECT } from '../../record/capabilities.ts';
 import type { DesignChange } from '../../record/design-change.ts';
 import type { ProbeDefinition, Shard, ShardOfRun } from '../../record/events.ts';
@@ -29,13 +29,13 @@ import { parseAbortCondition, unobservableReason } from '../../scenario/safety/a
 import { maxLoadPerS, requireConsent, type SafetyPolicy } from '../../scenario/safety/policy.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { unknownNameError } from '../../util/suggest.ts';
-import { type NamedLab, resolveNamedLab } from '../labs/named-lab.ts';
-import { adaptScenariosToDesign } from './adapt-suite.ts';
 import { type ClusterBuildMethod, chooseClusterBuildMethod } from '../labs/cluster-builder.ts';
+import { type NamedLab, resolveNamedLab } from '../labs/named-lab.ts';
 import { requireScenariosCanRun, selectPossibleScenarios } from '../possible-scenarios.ts';
-import { type PreviewRequest } from '../scenario-preview.ts';
+import type { PreviewRequest } from '../scenario-preview.ts';
 import { scenariosOfShard } from '../shards/shards.ts';
 import { findNamedCluster } from '../testbeds/find.ts';
+import { adaptScenariosToDesign } from './adapt-suite.ts';
 import { DEFAULT_REPORTS_FOLDER, RUN_OPTIONS, type RunRequest, SAFETY_OPTIONS } from './options.ts';
 import { equivalentCommandLine, pickOptions, requireValidOptions } from './request.ts';
 
@@ -137,9 +137,11 @@ async function fillRequestDefaults(
       !attached && !isPreview,
     ));
   const { load, notes } = capLoadAtLimit(request, maxLoadPerS({ provider: kind.name, topology }, request));
+  const chosen = resolveScenarioNames(scenarios);
+  const ofLimits = warnOfUnknownScenarios(limits, [...builtInScenarioNames(), ...chosen.map(scenarioName)]);
   return {
     ...request,
-    scenarios: resolveScenarioNames(scenarios),
+    scenarios: chosen,
     shard: undefined,
     repeat: request.repeat ?? RUN_OPTIONS.repeat.default,
     retries: request.retries ?? RUN_OPTIONS.retries.default,
@@ -156,7 +158,7 @@ async function fillRequestDefaults(
     reports,
     command: request.command ?? equivalentCommandLine(['run', ...scenarios], RUN_OPTIONS, request),
     selection: [],
-    warnings: [...warnings, ...build.notes, ...notes],
+    warnings: [...warnings, ...ofLimits, ...build.notes, ...notes],
   };
 }
 

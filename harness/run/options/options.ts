@@ -1,6 +1,7 @@
 // The options of the commands that create, break or measure a cluster. Each entry defines a key of the library's request, a flag with its
 // help text and environment variable, and how the option appears in "Reproduce this run". If holdfast.yaml has a list with the same key,
 // its entries come before those of the flag.
+import { SETTING_NAMES } from '../../domain/topology/settings.ts';
 import { parseLimit } from '../../judge/limits.ts';
 import { PROVIDERS } from '../../lab/providers/providers.ts';
 import { V145_PROFILE } from '../../lab/v1.4.5/plan/index.ts';
@@ -8,7 +9,6 @@ import { INSTALL_CHOICES } from '../../lab/v1.4.5/plan/row.ts';
 import { PROBE_IMAGE } from '../../measure/in-pods/probe-pod-objects.ts';
 import { parseLoad, MAX_LOAD_OBJECTS } from '../../measure/load/levels.ts';
 import { type UserProbeSpec, parseUserProbe } from '../../measure/probes/user-probes.ts';
-import { SETTING_NAMES } from '../../domain/topology/settings.ts';
 import { parseAbortCondition } from '../../scenario/safety/abort-when.ts';
 import { DEFAULT_LOAD_LIMIT } from '../../scenario/safety/policy.ts';
 import { defineOption, type RequestOf } from './request.ts';
@@ -166,7 +166,7 @@ const PROBE_OPTIONS = {
   limits: defineOption(
     '--limit <limit>',
     listOf((text) => parseLimit(text).text),
-    'outage or availability limit that must be kept: "api outage 5s", "service availability 99.5%", "bystanders outage 30s" (repeatable)',
+    'outage or availability limit that must be kept: "api-access outage 5s", "service availability 99.5%", "bystanders outage 30s" (repeatable)',
   ),
   probes: defineOption(
     '--probe <name=url>',

@@ -11,12 +11,12 @@ import {
 import { LocatedYaml } from '../../config/located-yaml.ts';
 import { readUserFile } from '../../config/user-file.ts';
 import { isMapping, parseYaml, withoutKeys } from '../../config/yaml-documents.ts';
-import { parseLimit } from '../../judge/limits.ts';
-import { defineUserProbe } from '../../measure/probes/user-probes.ts';
 import type { AcceptedFinding } from '../../domain/finding.ts';
 import type { TopologyProblem } from '../../domain/topology/rules.ts';
 import { clusterNameSchema, topologySchema } from '../../domain/topology/schema.ts';
 import type { AcceptedWeakness } from '../../domain/weakness.ts';
+import { parseLimit } from '../../judge/limits.ts';
+import { defineUserProbe } from '../../measure/probes/user-probes.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { parseDurationMs } from '../../util/duration.ts';
 import { expandEnvVariables, unsetVariables } from '../../util/environment.ts';
@@ -105,10 +105,10 @@ const settingsSchema = z.strictObject(
       .exactOptional()
       .describe('additional probes for your applications, by name; every run measures them'),
     limits: z
-      .record(text, z.union([text, z.number()]), { error: 'a mapping, such as { api outage: 5s }' })
+      .record(text, z.union([text, z.number()]), { error: 'a mapping, such as { api-access outage: 5s }' })
       .exactOptional()
       .describe(
-        'outage and availability limits that must be kept: { api outage: 5s, checkout availability: 99.5% }',
+        'outage and availability limits that must be kept: { api-access outage in single-failures: 15s, checkout availability: 99.5% }',
       ),
     prometheus: z
       .strictObject(
@@ -205,7 +205,7 @@ export function parseSettings(yaml: string, fileName: string): ProjectSettings {
   const limits = Object.entries(data.limits ?? {}).flatMap(([what, value]) =>
     readOrRecordProblem(
       ['limits', what],
-      () => parseLimit(`${what} ${expandEnvVariables(String(value))}`).text,
+      () => parseLimit(what.replace(/(?= in )|$/, () => ` ${expandEnvVariables(String(value))}`)).text,
     ),
   );
   const hasLimit = (name: string): boolean => limits.some((limit) => limit.startsWith(`${name} `));

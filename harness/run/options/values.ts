@@ -1,8 +1,8 @@
 // The value types of options. Each type validates a value in the library, and parses and formats it on the command line.
 import { z } from 'zod';
-import type { FaultParams } from '../../faults/fault.ts';
 import type { AcceptedFinding } from '../../domain/finding.ts';
 import type { AcceptedWeakness } from '../../domain/weakness.ts';
+import type { FaultParams } from '../../faults/fault.ts';
 import type { Shard } from '../../record/events.ts';
 import { parseDurationMs } from '../../util/duration.ts';
 import { UsageError } from '../../util/errors.ts';
@@ -134,7 +134,9 @@ export const WEAKNESS_LIST_VALUE: OptionValueType<readonly AcceptedWeakness[]> =
       {
         scenario: WEAKNESS_TEXT_SCHEMA,
         cause: WEAKNESS_TEXT_SCHEMA,
-        upToMs: z.number(WEAKNESS_LIST_ERROR).positive(),
+        upToMs: z.number(WEAKNESS_LIST_ERROR).nonnegative(),
+        untilRepair: z.boolean(WEAKNESS_LIST_ERROR).exactOptional(),
+        overLimits: z.boolean(WEAKNESS_LIST_ERROR).exactOptional(),
         reason: WEAKNESS_TEXT_SCHEMA,
       },
       WEAKNESS_LIST_ERROR,

@@ -1,9 +1,7 @@
-# Builds a lab from this repository and breaks it three times, for each pull request and every night.
+# Builds a lab from this repository and breaks it three times, for each pull request.
 # Replace OWNER with the owner of the holdfast repository.
 name: holdfast short
-on:
-  pull_request:
-  schedule: [{ cron: '7 2 * * *' }]
+on: pull_request
 
 jobs:
   short:
@@ -14,6 +12,6 @@ jobs:
       - uses: OWNER/holdfast@main
         with:
           scenarios: hang-apiserver stop-balancer-on-vip-holder power-off-vip-holder
-          arguments: --topology lab.yaml --limit "api outage 15s"
+          arguments: --topology lab.yaml
           artifact: holdfast-short
           gate: false

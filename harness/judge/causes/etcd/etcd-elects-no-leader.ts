@@ -1,8 +1,8 @@
 // Enough etcd members are left for a quorum, but they elect no leader. All other causes count as consequences of this cause.
-import { formatDuration } from '../../../util/text.ts';
 import { damageFromFaults } from '../../../model/damage.ts';
-import { etcdLeaderAt } from '../../expectations/placement.ts';
 import { maxEtcdElectionMs } from '../../../model/timers.ts';
+import { formatDuration } from '../../../util/text.ts';
+import { etcdLeaderAt } from '../../expectations/placement.ts';
 import { judgedPromises } from '../../promises/judged.ts';
 import { eventsOfType } from '../../scenario-view.ts';
 import { AVAILABILITY_SUBJECTS, type Cause, injectionStep } from '../cause.ts';
@@ -13,7 +13,7 @@ export const etcdElectsNoLeader: Cause = {
   explanation:
     'Followers talk only to their leader, so a broken link between followers goes unnoticed until the leader fails. Without a leader, no apiserver can read or write.',
   consequences: 'all',
-  explains: AVAILABILITY_SUBJECTS,
+  explains: AVAILABILITY_SUBJECTS.filter((subject) => subject !== 'service' && subject !== 'dns'),
   prove(record) {
     const promises = judgedPromises(record).filter(
       ({ part, promised }) =>

@@ -2,13 +2,19 @@
 //
 // Which checks an endpoint makes depends on the build: OpenShift's apiserver leaves etcd out of /readyz, which then succeeded for 74 s,
 // while /livez reported "etcd failed" after 2 s.
+import { MAX_ETCD_CHECK_DELAY_MS } from '../../../model/timers.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
-import { MAX_ETCD_CHECK_DELAY_MS } from '../../../model/timers.ts';
 import type { ScenarioResult } from '../../result.ts';
 import { type InjectedFault, injectedFaults, type ProbeSeries, probeSeriesOf } from '../../scenario-view.ts';
 import { spanLengthMs, type Span } from '../../timelines/span.ts';
-import { type Cause, hasCheckFailed, injectionStep, VIP_DEPENDENT_SUBJECTS } from '../cause.ts';
+import {
+  faultActiveSpan,
+  type Cause,
+  hasCheckFailed,
+  injectionStep,
+  VIP_DEPENDENT_SUBJECTS,
+} from '../cause.ts';
 
 export const readyWithoutEtcd: Cause = {
   name: 'ready-without-etcd',
@@ -32,6 +38,7 @@ export const readyWithoutEtcd: Cause = {
       ],
       remedy: `Let load balancers and health checks request ${path} instead of /readyz: it reported the loss of etcd at least ${formatDuration(spanLengthMs(worst))} earlier. Only if you do not rely on --shutdown-delay-duration: no other path than /readyz announces a shutdown.`,
       effectMs: spanLengthMs(worst),
+      untilMs: faultActiveSpan(fault).toMs,
     };
   },
 };

@@ -3,9 +3,10 @@
 // Followers start an election only if heartbeats stop, and a leader sends heartbeats without waiting for its disk
 // (test/fixtures/runs/cases/slow-etcd-leader.jsonl.gz).
 import { hostsWithRole } from '../../../domain/description.ts';
-import { formatDuration } from '../../../util/text.ts';
 import { damageFromFaults } from '../../../model/damage.ts';
+import { formatDuration } from '../../../util/text.ts';
 import { etcdLeaderAt } from '../../expectations/placement.ts';
+import { eventsOfType } from '../../scenario-view.ts';
 import { spanLengthMs } from '../../timelines/span.ts';
 import {
   phasesOverLimit,
@@ -37,6 +38,9 @@ export const slowEtcdLeader: Cause = {
         (failedSampleShare(record, { capability: 'etcd', host }, time) ?? 0) >= MIN_FAILED_CHECK_SHARE;
       if (impairment === undefined || etcdLeaderAt(record, middleMs) !== leader) return [];
       if (others.length === 0 || !others.every(waits)) return [];
+      const replaced = eventsOfType(record.events, 'etcd.member').find(
+        ({ atMs }) => atMs > middleMs && etcdLeaderAt(record, atMs) !== leader,
+      );
       return {
         steps: [
           injectionStep(fault, `${leader} leads etcd, and ${impairment}`),
@@ -48,6 +52,7 @@ export const slowEtcdLeader: Cause = {
         ],
         remedy: `Give etcd a disk and CPU time of its own. Alert on etcd_disk_wal_fsync_duration_seconds and etcd_network_peer_round_trip_time_seconds, and take the lead from a slow member with etcdctl move-leader. Requests failed over ${formatDuration(spanLengthMs(time))}.`,
         effectMs: spanLengthMs(time),
+        untilMs: Math.min(phase.untilMs, replaced?.atMs ?? Infinity),
       };
     });
     return proof;

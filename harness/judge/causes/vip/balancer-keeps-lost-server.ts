@@ -1,14 +1,14 @@
 // A load balancer keeps sending new connections to an apiserver that does not serve. A check that only connects misses two failures: the
 // kernel accepts connections for a program that hangs, and an apiserver without etcd still answers.
 import { hasVipHolder } from '../../../domain/facts.ts';
-import { CAPABILITIES_THROUGH_VIP } from '../../../record/capabilities.ts';
-import type { Sample, ScenarioRecord } from '../../../record/events.ts';
+import { HAPROXY_CLIENT_CERT_HINT } from '../../../lint/balancer/health-checks.ts';
 import {
   clusterFactsOfDescription,
   SLOW_CHECK_THRESHOLD_MS,
   withClientCertificateAdvice,
 } from '../../../lint/cluster-facts.ts';
-import { HAPROXY_CLIENT_CERT_HINT } from '../../../lint/balancer/health-checks.ts';
+import { CAPABILITIES_THROUGH_VIP } from '../../../record/capabilities.ts';
+import type { Sample, ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { type InjectedFault, injectedFaults, recordEndMs, probeSeriesOf } from '../../scenario-view.ts';
 import { healthCheckHistories, statesDuring } from '../../timelines/health-checks.ts';
@@ -107,7 +107,7 @@ function proveLostServerInUse(toMs: number, record: ScenarioRecord, fault: Injec
   ];
   const effectMs = lastMs - lost.startMs;
   const remedy = `${Math.round((100 * failures) / all.length)} % of new connections failed for ${formatDuration(effectMs)}.`;
-  return [{ steps, effectMs, remedy }];
+  return [{ steps, effectMs, remedy, untilMs: toMs }];
 }
 
 /** Returns a step if the log of the holder's HAProxy shows that it never marked the server down. */

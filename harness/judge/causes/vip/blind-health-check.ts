@@ -3,13 +3,14 @@
 // Without -f, curl exits with 0 for every HTTP status (curl(1), --fail). The check script in kubeadm's high-availability guide lacked that
 // flag until 2023.
 import { effectivePriority } from '../../../domain/vrrp.ts';
-import type { ScenarioRecord } from '../../../record/events.ts';
-import { formatDuration } from '../../../util/text.ts';
 import { clusterFactsOfDescription } from '../../../lint/cluster-facts.ts';
 import { lintScriptRequests, withRequestPrerequisites } from '../../../lint/keepalived/requests.ts';
+import type { ScenarioRecord } from '../../../record/events.ts';
+import { formatDuration } from '../../../util/text.ts';
 import type { OutageResult } from '../../result.ts';
 import { eventsOfType, injectedFaults, vrrpInstancesAt } from '../../scenario-view.ts';
 import {
+  servedUntilMs,
   type Cause,
   apiClientOutages,
   apiClientSamples,
@@ -76,6 +77,7 @@ function proveBlindCheck(record: ScenarioRecord, { startMs, endMs = Infinity }: 
       ],
       remedy: `${withRequestPrerequisites(`Add -f to curl in ${script.name} on every host`, script, clusterFactsOfDescription(record.run.topology))}: the check then fails within ${formatDuration(noticedMs)}, and a host whose apiserver works gets the VIP. Clients got errors for ${formatDuration(effectMs)}.`,
       effectMs,
+      untilMs: servedUntilMs(record, instance.host, first.atMs),
     },
   ];
 }

@@ -52,7 +52,7 @@ export const connectionOutlastsCheck: Cause = {
           { atMs: other.atMs, text: 'new connections reach other apiservers' },
           { atMs: last.atMs, text: `${outage.probe} is still connected to ${host}, and gets errors` },
         ];
-        return [{ steps, effectMs: last.atMs - other.atMs }];
+        return [{ steps, effectMs: last.atMs - other.atMs, untilMs: toMs }];
       }),
     );
     const [longest] = proofs.toSorted((one, other) => other.effectMs - one.effectMs);

@@ -1,6 +1,6 @@
 // A host that is slow or loses packets keeps the VIP, because its health check tests only the local apiserver.
-import { formatDuration } from '../../../util/text.ts';
 import { damageFromFaults } from '../../../model/damage.ts';
+import { formatDuration } from '../../../util/text.ts';
 import { controlPlaneNodesOf } from '../../scenario-view.ts';
 import { spanLengthMs } from '../../timelines/span.ts';
 import { vipHoldersAt } from '../../timelines/vip-view.ts';
@@ -10,6 +10,7 @@ import {
   injectionStep,
   VIP_DEPENDENT_SUBJECTS,
   findHealthyApiserverHost,
+  servedUntilMs,
 } from '../cause.ts';
 
 export const impairedHolderKeepsVip: Cause = {
@@ -40,6 +41,7 @@ export const impairedHolderKeepsVip: Cause = {
         ],
         remedy: `Put a load balancer on other hosts in front of the apiservers, whose checks take the path of the clients. Until then, alert on failed requests through the VIP, and stop ${record.run.topology.cluster.vip.by} on such a host. Requests failed over ${formatDuration(spanLengthMs(time))}.`,
         effectMs: spanLengthMs(time),
+        untilMs: servedUntilMs(record, holder, lastMs),
       };
     });
     return proof;

@@ -3,15 +3,21 @@
 // Without a kubeconfig, kube-vip reaches the API through the Service "kubernetes" (kube-vip, pkg/manager), so it can renew its lease
 // through any apiserver. In ARP mode, kube-vip has no other check of the local apiserver.
 import { usesOnlyLocalEtcdMember } from '../../../domain/facts.ts';
+import { damageFromFaults } from '../../../model/damage.ts';
 import { describeLocalApiserverSettings, maxVipReleaseTimeMs } from '../../../model/kube-vip-settings.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
-import { damageFromFaults } from '../../../model/damage.ts';
 import type { ScenarioResult } from '../../result.ts';
 import { type InjectedFault, injectedFaults, recordEndMs } from '../../scenario-view.ts';
 import { spanLengthMs, type Span } from '../../timelines/span.ts';
 import { certainVipTimelineOf } from '../../timelines/vip-view.ts';
-import { type Cause, apiClientOutages, injectionStep, VIP_DEPENDENT_SUBJECTS } from '../cause.ts';
+import {
+  servedUntilMs,
+  type Cause,
+  apiClientOutages,
+  injectionStep,
+  VIP_DEPENDENT_SUBJECTS,
+} from '../cause.ts';
 
 export const kubeVipKeepsLease: Cause = {
   name: 'kube-vip-keeps-lease',
@@ -36,6 +42,7 @@ export const kubeVipKeepsLease: Cause = {
       ],
       remedy: `Set ${describeLocalApiserverSettings(topology.cluster.apiPort)} in the DaemonSet: kube-vip then loses its lease together with its apiserver.`,
       effectMs: spanLengthMs(kept),
+      untilMs: servedUntilMs(record, holder, fromMs),
     };
   },
 };

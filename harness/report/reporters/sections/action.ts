@@ -63,14 +63,9 @@ export function mostUrgentAdvice(
         : `${scenarioDisplayName(failed)} failed without a known cause`,
       what: 'Read its timeline in the report.',
     };
-  if (result.run.interrupted !== undefined)
+  if (result.run.interrupted !== undefined || result.userFiles?.notChecked.length)
     return {
-      why: 'The run is incomplete',
-      what: `Read the reason below, and run it again: ${reproduceCommand(result)}`,
-    };
-  if (result.userFiles?.notChecked.length)
-    return {
-      why: 'A part of the lab could not be checked',
+      why: result.run.interrupted ? 'The run is incomplete' : 'A part of the lab could not be checked',
       what: `Read the reason below, and run it again: ${reproduceCommand(result)}`,
     };
   if (verdict !== 'pass')

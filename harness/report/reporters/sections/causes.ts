@@ -106,9 +106,11 @@ function acceptanceYamlForCause(cause: string, scenarios: readonly ScenarioRepor
     (one) => one.causes?.includes(cause) && !isAccepted(one),
   );
   const entries = [...groupBy(open, ({ scenario }) => scenario.name)].flatMap(([name, same]) => {
-    const longestMs = Math.max(...same.map((one) => acceptableLengthMs(one, one.scenario) ?? Infinity));
-    if (longestMs === Infinity) return [];
-    return `  - { scenario: ${JSON.stringify(name)}, cause: ${cause}, upTo: ${Math.floor(longestMs / 1000) + 1}s, reason: "" }`;
+    const longestMs = Math.max(...same.map((one) => acceptableLengthMs(one, one.scenario) ?? NaN));
+    if (Number.isNaN(longestMs)) return [];
+    const upTo = longestMs === Infinity ? 'repair' : `${Math.floor(longestMs / 1000) + 1}s`;
+    const over = same.some(({ check }) => check === 'limits-kept') ? ' overLimits: true,' : '';
+    return `  - { scenario: ${JSON.stringify(name)}, cause: ${cause}, upTo: ${upTo},${over} reason: "" }`;
   });
   return entries.length === 0 ? '' : ['accept:', ...entries].join('\n');
 }

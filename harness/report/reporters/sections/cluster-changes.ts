@@ -6,6 +6,7 @@ import type { ScenarioResult } from '../../../judge/result.ts';
 import { findChangesNearOutage, noteBeforeOutageEnd } from '../../../judge/results/cluster-changes.ts';
 import { partialFailureShare } from '../../../judge/timelines/disruptions.ts';
 import { longestOutageOf } from '../../../judge/timelines/series.ts';
+import { mayHaveBrokenLimit } from '../../../judge/violations/violations.ts';
 import { APISERVER_PROGRAM } from '../../../record/cluster-changes.ts';
 import {
   pluralize,
@@ -16,13 +17,7 @@ import {
 } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
 import { describeClusterChange } from '../cluster-change-text.ts';
-import {
-  describeApiImpact,
-  apiProbes,
-  hasSubstantiveChecks,
-  describePartialOutage,
-  writesSummary,
-} from '../digest.ts';
+import { clientLossLines, hasSubstantiveChecks, describePartialOutage, writesSummary } from '../digest.ts';
 import { describeClientOutage } from '../outage-text.ts';
 import { criticalViolationHeadlines } from '../worst-news.ts';
 import { dataLossAdvice } from './action.ts';
@@ -38,7 +33,7 @@ import {
 import { MAX_BRIEF_OUTAGE_LINES, abnormalEndSections, truncatedList } from './brief.ts';
 import { bystanderFacts } from './bystanders.ts';
 import { observationsSection } from './findings.ts';
-import { type ClientInterruption, findClientInterruptions, mayHaveBrokenLimit } from './interruptions.ts';
+import { type ClientInterruption, findClientInterruptions } from './interruptions.ts';
 import { stepTableFromNotes } from './steps.ts';
 
 /** The summary lists at most this many outages. The table of outages in the details has all of them. */
@@ -113,7 +108,9 @@ function watchHeadline(result: ScenarioResult): string {
   ];
   return (
     found.join('; ') ||
-    (apiProbes(result).some(({ samples }) => samples > 0) ? 'no outage' : 'nothing was measured')
+    (result.probes.some(({ capability, samples }) => capability === 'api' && samples > 0)
+      ? 'no outage'
+      : 'nothing was measured')
   );
 }
 
@@ -137,7 +134,7 @@ function outageBlocks(result: ScenarioResult, most = MAX_LISTED_OUTAGES): Report
     { kind: 'list', items: lines },
     stepTableFromNotes(result),
     factsBlock(
-      ['Impact on API clients', describeApiImpact(result)],
+      ['What clients lost', ...clientLossLines(result)],
       ['Writes', result.writes && writesSummary(result.writes)],
       ['Limits', limits?.explanation],
       ['Command', line, ...(exitCode === undefined ? [] : [`exit code ${exitCode}`])],

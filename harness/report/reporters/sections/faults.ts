@@ -34,7 +34,7 @@ import { failedCheckOutput } from './check-output.ts';
 import { designChangeSection } from './design-change.ts';
 import { measuredAndUntestedRows, failureTable } from './failure-table.ts';
 import { observationsSection } from './findings.ts';
-import { caveatFacts, notJudgedFacts, notJudgedSubjects } from './not-judged.ts';
+import { leftOutOfLimitsLines, caveatFacts, notJudgedFacts, notJudgedSubjects } from './not-judged.ts';
 import { scenarioLink } from './scenario.ts';
 import { changedFilesLines, userFilesHeadlines, withUserFilesSection } from './user-files.ts';
 
@@ -65,6 +65,7 @@ export function runReportOpening(report: RunReport, shared: readonly string[]): 
     ].join('; '),
     about: [
       CLEANLINESS_MESSAGES[cleanliness],
+      ...leftOutOfLimitsLines(results),
       ...comparisonWithEarlierRuns(report, costs),
       ...changedFilesLines(report),
     ],

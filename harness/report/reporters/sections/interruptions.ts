@@ -4,8 +4,8 @@ import type { DisruptionResult } from '../../../judge/outage-schema.ts';
 import type { OutageResult, ProbeResult, ScenarioResult } from '../../../judge/result.ts';
 import { disruptionsOfResult } from '../../../judge/results/outage-results.ts';
 import { longestOutageOf } from '../../../judge/timelines/series.ts';
+import { mayHaveBrokenLimit } from '../../../judge/violations/violations.ts';
 import { API_CLIENT_SERIES_FILTERS } from '../../../record/live-state.ts';
-import { isUnanswered } from '../digest.ts';
 
 /**
  * The description of an outage for each kind of probe. Probes that are not listed serve to explain outages, and do not represent clients.
@@ -126,26 +126,14 @@ function interruptionsSeenByPods(
   });
 }
 
-/** Whether the disruption broke one of the user's limits, or may have broken it. */
-export function mayHaveBrokenLimit(
-  disruption: DisruptionResult,
-  { violations, undecided }: ScenarioResult,
-): boolean {
-  return (violations ?? undecided ?? []).some(
-    ({ check, probe, moment, measured }) =>
-      check === 'limits-kept' &&
-      measured &&
-      probe === disruption.probe &&
-      moment?.fromMs === disruption.startMs,
-  );
-}
-
 /**
  * Replaces "was down" with a more precise phrase if the API only timed out or rejected requests, because it is then not known to be down.
  */
 function refineOutageText(otherwise: string, outage: DisruptionResult): string {
-  if (isUnanswered(outage) && !outage.failureKinds?.includes('refused')) return 'the API did not answer';
-  return REJECTIONS.includes(outage.status) ? 'the API refused requests' : otherwise;
+  const { failureKind, failureKinds = [], status } = outage;
+  if (failureKind === 'timeout' && status === undefined && !failureKinds.includes('refused'))
+    return 'the API did not answer';
+  return REJECTIONS.includes(status) ? 'the API refused requests' : otherwise;
 }
 
 /** Whether two outages overlap closely enough to be one interruption. A much longer outage counts as a separate interruption. */

@@ -1,7 +1,6 @@
 // Builds the facts at the top of a scenario's section that do not concern its fault: writes, slow answers, new pods and load.
 import type { ScenarioResult } from '../../../judge/result.ts';
-import { longestOutageOf } from '../../../judge/timelines/series.ts';
-import { pluralize, formatRoundedTimeRange, formatRoundedTime } from '../../../util/text.ts';
+import { pluralize, formatRoundedTime } from '../../../util/text.ts';
 import { writesSummary } from '../digest.ts';
 
 /** Describes the generated load, for example as "busy: 47 of 50 requests/s; 12 of 1410 failed", followed by its latency and CPU cost. */
@@ -38,37 +37,6 @@ function newPodFacts({ probes }: ScenarioResult): (string | undefined)[] {
   return [`${samples - failures} of ${samples} started`, times, pending];
 }
 
-/** Describes the periods of slow API answers. Returns no lines if all answers came in time. */
-function slowAnswerFacts({ probes, outages }: ScenarioResult): (string | undefined)[] {
-  const series = probes.find(({ capability }) => capability === 'api-latency');
-  const slow = outages.filter(({ probe }) => probe === series?.name);
-  const longest = longestOutageOf(slow);
-  if (!longest || !series?.latencyMs) return [];
-  const length = formatRoundedTimeRange(longest.lowerMs, longest.upperMs);
-  return [
-    `${pluralize(slow.length, 'period')} in which requests succeeded later than clients wait`,
-    `longest period: ${length}`,
-    `slowest answer: ${formatRoundedTime(series.latencyMs.max)}`,
-  ];
-}
-
-/** Describes the API outages that kubelets or pods saw on each worker. Returns no lines if they were not measured. */
-function inClusterApiFacts(
-  { probes, outages }: ScenarioResult,
-  capability: 'node-api' | 'pod-api',
-): string[] {
-  const nodes = probes
-    .filter((series) => series.capability === capability)
-    .toSorted((one, other) => one.name.localeCompare(other.name))
-    .map(({ name, host = name, samples, failures }) => {
-      const longest = longestOutageOf(outages.filter(({ probe }) => probe === name));
-      if (!longest) return `${host}: no outage`;
-      const length = formatRoundedTimeRange(longest.lowerMs, longest.upperMs);
-      return `${host}: longest outage ${length}, ${failures} of ${samples} requests failed`;
-    });
-  return nodes.length === 0 ? [] : [`measured from ${pluralize(nodes.length, 'worker')}`, ...nodes];
-}
-
 export function additionalScenarioFacts(result: ScenarioResult): (string | undefined)[][] {
   const { budget, writes, findings } = result;
   const limit = budget?.terms.map((term) => `${term.name} ${formatRoundedTime(term.ms)}`).join(' + ');
@@ -83,9 +51,6 @@ export function additionalScenarioFacts(result: ScenarioResult): (string | undef
       ...list('Duplicated', writes?.duplicated),
       ...list('Out of order', writes?.reordered),
     ],
-    ['Slow answers', ...slowAnswerFacts(result)],
-    ['API for kubelets', ...inClusterApiFacts(result, 'node-api')],
-    ['API for pods', ...inClusterApiFacts(result, 'pod-api')],
     ['New pods', ...newPodFacts(result)],
     ['Load', ...loadFacts(result)],
     ['Findings', ...findings],

@@ -1,9 +1,11 @@
 // Lists the subjects that the verdict of a run does not cover.
+import { costOf } from '../../../judge/impact/failures.ts';
 import type { UnjudgedSubject } from '../../../judge/promises/schema.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { groupBy } from '../../../util/grouped.ts';
+import { formatNameList } from '../../../util/text.ts';
 import { scenarioDisplayName, describeNotJudged } from '../digest.ts';
-import { subjectsUnjudgedInRun } from '../unjudged.ts';
+import { describeClientOutage } from '../outage-text.ts';
 import { type ReportBlock, factsBlock } from './blocks.ts';
 
 /** Returns one line for each subject that was not judged, with the reason from the first scenario that skipped it. */
@@ -40,4 +42,47 @@ export function notJudgedSubjects(
         .map(({ what }) => what),
     ),
   ];
+}
+
+/** Says what a limit on `api` left out, where that limit was kept. */
+export function leftOutOfLimitsLines(results: readonly ScenarioResult[]): string[] {
+  const kept = results.filter(
+    ({ leftOutOfLimits, checks }) =>
+      leftOutOfLimits && !checks.some(({ name, verdict }) => name === 'limits-kept' && verdict === 'fail'),
+  );
+  const clients = kept.flatMap(({ impact = [], leftOutOfLimits }) =>
+    impact.flatMap((set) => set.clients.filter(({ capability }) => leftOutOfLimits?.includes(capability))),
+  );
+  const [worst] = clients.toSorted((one, other) => (other.outage?.lowerMs ?? 0) - (one.outage?.lowerMs ?? 0));
+  if (!worst) return [];
+  const names = formatNameList([...new Set(clients.map(({ client }) => client))]);
+  const lost = worst.outage ? ` (${worst.client}: ${describeClientOutage(costOf(worst))})` : '';
+  return [`Your limit on api leaves out ${names}${lost}; set it on api-access to cover them.`];
+}
+
+/** Returns what each scenario did not judge, except for the subjects that another scenario of the run has judged. */
+function subjectsUnjudgedInRun(
+  results: readonly ScenarioResult[],
+): readonly (UnjudgedSubject & { result: ScenarioResult })[] {
+  return results
+    .flatMap((result) => (result.notJudged ?? []).map((one) => ({ ...one, result })))
+    .filter((one) => !results.some((result) => hasJudgedSubject(result, one)));
+}
+
+function hasJudgedSubject(
+  { notJudged = [], checks, probes, promises = [] }: ScenarioResult,
+  subject: UnjudgedSubject,
+): boolean {
+  if (notJudged.some(({ what }) => what === subject.what)) return false;
+  const names = probes.flatMap(({ name, capability }) =>
+    capability && capability === subject.capability ? name : [],
+  );
+  const isDecided = ({ verdict }: { readonly verdict?: string | undefined }): boolean =>
+    verdict === 'pass' || verdict === 'fail';
+  return (
+    checks.some((check) => check.name === subject.check && isDecided(check)) ||
+    promises.some(
+      (promise) => promise.phase === 'fault' && names.includes(promise.probe) && isDecided(promise),
+    )
+  );
 }

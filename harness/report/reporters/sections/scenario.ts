@@ -15,7 +15,7 @@ import {
 } from '../../../util/text.ts';
 import type { ScenarioReport } from '../../report.ts';
 import {
-  describeApiImpact,
+  clientLossLines,
   faultSummary,
   hasSubstantiveChecks,
   scenarioDisplayName,
@@ -43,7 +43,7 @@ import { allCheckOutput } from './check-output.ts';
 import { describeApiCondition } from './cluster-changes.ts';
 import { fullLogBlocks } from './logs.ts';
 import { formatLatencies, additionalScenarioFacts } from './more-facts.ts';
-import { promiseTable, limitTermsTable, violationTable } from './promises.ts';
+import { limitTermsTable, violationTable } from './promises.ts';
 import { betterStepOrderAdvice, stepTableFromFaults } from './steps.ts';
 
 const PROBE_NAME_LEGEND = paragraphBlock({
@@ -66,7 +66,7 @@ export function timelineFigure(scenario: ScenarioReport): ReportBlock {
  */
 export function scenarioSection(scenario: ScenarioReport, isOnlyScenario: boolean): SectionBlock {
   const { result, story, excerpts = [] } = scenario;
-  const impact = describeApiImpact(result);
+  const [impact] = clientLossLines(result);
   const notJudged = ['Not judged', ...(result.notJudged ?? []).map(describeNotJudged)];
   // The summary already explains failures with a known cause.
   const isExplained =
@@ -83,7 +83,7 @@ export function scenarioSection(scenario: ScenarioReport, isOnlyScenario: boolea
         ...(result.changes ? [] : mainScenarioFacts(scenario)),
         ...(isOnlyScenario ? [] : [notJudged]),
         ...additionalScenarioFacts(result),
-        mispredictionFacts(result),
+        ['Otherwise than predicted, without effect on the verdict', ...(result.mispredicted ?? [])],
         ['Beside outages', ...(result.changes ? [] : (result.conditions ?? []).map(describeApiCondition))],
       ),
       { ...sectionBlock('Violations', violationTable(result)), isExtra: true },
@@ -102,7 +102,6 @@ export function scenarioSection(scenario: ScenarioReport, isOnlyScenario: boolea
       appendixSection('Logs around the fault', ...fullLogBlocks(scenario), ...excerpts),
       appendixSection('Evidence that the faults took effect', evidenceTable(result)),
       appendixSection('What the design promises', expectationTable(result)),
-      appendixSection('Limits and outages, phase by phase', promiseTable(result)),
       appendixSection('Limits, term by term', limitTermsTable(result)),
       appendixSection(
         'Availability and latency',
@@ -121,20 +120,16 @@ export function scenarioSection(scenario: ScenarioReport, isOnlyScenario: boolea
   };
 }
 
-function mispredictionFacts({ mispredicted: sentences = [] }: ScenarioResult): string[] {
-  return ['Otherwise than predicted, without effect on the verdict', ...sentences];
-}
-
 /** Returns a link to the section of a scenario. */
 export function scenarioLink(result: ScenarioResult): ReportText {
   return { text: scenarioDisplayName(result), href: `#${toElementId(scenarioDisplayName(result))}` };
 }
 
-/** Returns the main facts of a scenario: the fault, its impact on API clients, and the VIP takeover. */
+/** Returns the main facts of a scenario: the fault, what clients lost, and the VIP takeover. */
 function mainScenarioFacts({ result, isVipMonitored }: ScenarioReport): string[][] {
   return [
     ['Fault', faultSummary(result)],
-    ['Impact on API clients', describeApiImpact(result) ?? 'not measured'],
+    ['What clients lost', ...clientLossLines(result)],
     ['VIP takeover', isVipMonitored ? describeVipTakeover(result) : 'not measured'],
   ];
 }

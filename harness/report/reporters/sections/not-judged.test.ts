@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
-import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
-import { judgeScenario } from '../../judge/results/judge.ts';
-import { subjectsUnjudgedInRun } from './unjudged.ts';
+import { goodRun } from '../../../../test/fixtures/runs/good-run.ts';
+import { recordOf } from '../../../../test/fixtures/runs/record-of.ts';
+import { judgeScenario } from '../../../judge/results/judge.ts';
+import { notJudgedSubjects } from './not-judged.ts';
 
 const judged = judgeScenario(recordOf(goodRun()));
 const open = {
@@ -23,5 +23,5 @@ test.each([
   ['one that judged the API', [open, { ...judged, notJudged: [] }], ['other nodes']],
   ['one that judged both', [open, long], []],
 ])('a run with %s', (_, results, subjects) => {
-  expect(subjectsUnjudgedInRun(results).map(({ what }) => what)).toEqual(subjects);
+  expect(notJudgedSubjects(results)).toEqual(subjects);
 });
