@@ -77,8 +77,9 @@ export function computeTrend(
   const latest = ordered.at(-1);
   if (!latest) return undefined;
   const alike = ordered.filter((one) => comparableRunKey(one) === comparableRunKey(latest));
-  const fresh = alike.slice(-newest);
-  const before = alike.slice(0, alike.length - fresh.length).slice(-last);
+  const judgedAlike = alike.filter(({ rules }) => rules === latest.rules);
+  const fresh = judgedAlike.slice(-newest);
+  const before = judgedAlike.slice(0, -fresh.length).slice(-last);
   const past = against === undefined ? before : alike.filter(({ id }) => id === against);
   const scenarios = [...new Set(fresh.flatMap((night) => night.scenarios.map(({ name }) => name)))];
   const values = (of: readonly TrendRun[], scenario: string, measure: TrendMeasure): number[] =>
