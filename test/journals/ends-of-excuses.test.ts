@@ -2,7 +2,8 @@
 // first fault.
 import { expect, test } from 'vitest';
 import { type JudgedPromise, judgedPromises } from '../../harness/judge/promises/judged.ts';
-import type { PromiseContext } from '../../harness/judge/promises/promise.ts';
+import { judgePromise } from '../../harness/judge/promises/promise-verdict.ts';
+import type { DesignPromise, PromiseContext } from '../../harness/judge/promises/promise.ts';
 import { staleConntrackAllowances } from '../../harness/judge/promises/stale-connections.ts';
 import { judgeScenario } from '../../harness/judge/results/judge.ts';
 import { probeSeriesOf } from '../../harness/judge/scenario-view.ts';
@@ -139,14 +140,13 @@ test.each<[string, string, Time[]]>([
   expect(promiseAt(record, 'api-vip-new', 65).verdict).toBe(verdict);
 });
 
-test('a fault that the design may not survive excuses 100 s', () => {
-  const record = withSamples(onIdleMachine(caseRecord('slow-etcd-leader')), 'api-vip-new', [-1, 10], () => ({
-    ok: true,
-  }));
-  const judged = [10, 2].map((fromS) =>
-    promiseAt(failing(record, 'api-vip-new', [fromS, 105]), 'api-vip-new', 1),
+test('a fault that the design may not survive excuses an outage only up to its limit', () => {
+  // The API was down for the last 11.9 s of this fault.
+  const { part, promised } = promiseAt(journalRecord('scenarios/expired-certificates'), 'api-vip-new', 20);
+  const verdicts = [12_500, 11_500].map(
+    (longestMs) => judgePromise(part, { ...promised, longestMs } as DesignPromise, []).verdict,
   );
-  expect(judged.map(({ verdict }) => verdict)).toEqual([undefined, 'fail']);
+  expect(verdicts).toEqual([undefined, 'fail']);
 });
 
 test('a paused apiserver may answer within the grace period before its replacement is reported', () => {

@@ -1,5 +1,4 @@
 // An outage that has not ended is never a pass, for any client, whether or not a limit applies to it.
-import { judgedPromises } from '../promises/judged.ts';
 import { sumOfTermsMs } from '../../model/time-limit.ts';
 import { FALLBACK_LIMIT_TERMS } from '../../model/worst-case.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
@@ -9,6 +8,7 @@ import { isClientProbe } from '../impact/clients.ts';
 import { limitsInForce } from '../limits-in-force.ts';
 import { outageLimitMs } from '../limits.ts';
 import { inconclusiveIfOverloaded, overloadPeriods } from '../measurement/machine.ts';
+import { judgedPromises } from '../promises/judged.ts';
 import { eventsOfType, type ProbeSeries, probeSeriesOf } from '../scenario-view.ts';
 import { SUBJECT_BY_CAPABILITY } from '../violations/violations.ts';
 
@@ -34,8 +34,14 @@ function judgeLastOutage(
   const last = disruptions.at(-1);
   // The measurement can stop just after a stray failure.
   if (!last || last.endMs !== undefined || last.failures === 1) return undefined;
+  // The check of the promises has a violation for this outage.
   const hasBrokenPromise = judgedPromises(record).some(
-    ({ part, verdict }) => part.definition === definition && verdict === 'fail' && part.open && part.backMs === undefined,
+    ({ part, promised, verdict }) =>
+      part.definition === definition &&
+      promised.kind === 'limits' &&
+      verdict === 'fail' &&
+      part.open &&
+      part.backMs === undefined,
   );
   if (hasBrokenPromise) return undefined;
   const { name: probe, capability } = definition;
