@@ -5,7 +5,6 @@ import { matchesWildcard } from '../util/text.ts';
 import { faultSetsOf } from './impact/fault-sets.ts';
 import { isLossOfOnePlace } from './impact/labels.ts';
 import { limitAppliesTo, parseLimit, SINGLE_FAILURES, type UserLimit } from './limits.ts';
-import { scenarioPhases } from './promises/phases.ts';
 import type { ScenarioResult } from './result.ts';
 
 export const limitsInForce = memoize(
@@ -23,17 +22,14 @@ export const limitsInForce = memoize(
 );
 
 /**
- * Whether each set of faults takes away one host, one program or one zone. A host that is only slow or partly reachable is not gone, and the
- * model then knows only the worst case. Whether the design does survive must not count, or a worse design would escape the limit.
+ * Whether each set of faults takes away one host, one program or one zone. A host that is only slow or loses packets is not gone. What the
+ * model predicts must not count, or a worse design would escape the limit.
  */
 function hasOnlySingleFailures(record: ScenarioRecord): boolean {
-  const isGone = scenarioPhases(record).every(({ predictions }) =>
-    predictions.every(
-      ({ capability, works, isAvoidable }) =>
-        capability !== 'api-write' || works !== undefined || isAvoidable,
-    ),
+  return faultSetsOf(record).every(
+    ({ faults, losses }) =>
+      isLossOfOnePlace(losses) && faults.every(({ effect }) => !effect?.impaired?.length),
   );
-  return isGone && faultSetsOf(record).every(({ losses }) => isLossOfOnePlace(losses));
 }
 
 /** Users expect a limit on `api` to cover reads and writes, so the result lists those that have none. */

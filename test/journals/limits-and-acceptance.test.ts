@@ -49,6 +49,13 @@ test.each([
   expect(verdictOf(withLimit(storedRecord(scenario), limit))).toBe(verdict);
 });
 
+test('a design that cannot survive a single failure does not escape the limit', () => {
+  const { violations = [] } = judgeScenario(
+    withLimit(caseRecord('balancer-only-connects'), 'api-access outage 15s in single-failures'),
+  );
+  expect(violations.map(({ check }) => check)).toContain('limits-kept');
+});
+
 test('a limit for a misspelt scenario is an error, and one for an unknown scenario a warning', () => {
   const warn = (scope: string): string[] => warnOfUnknownScenarios([`dns outage 1s in ${scope}`], ['soak']);
   expect(() => warn('single-failure')).toThrow('unknown scenario "single-failure"');
