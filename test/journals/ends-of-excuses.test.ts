@@ -4,6 +4,8 @@ import { expect, test } from 'vitest';
 import { type JudgedPromise, judgedPromises } from '../../harness/judge/promises/judged.ts';
 import { judgePromise } from '../../harness/judge/promises/promise-verdict.ts';
 import type { DesignPromise, PromiseContext } from '../../harness/judge/promises/promise.ts';
+import { excuseUnreadyButServing } from '../../harness/judge/promises/served-unready.ts';
+import { judgeIgnoringLabStalls } from '../../harness/judge/promises/stalls-of-lab.ts';
 import { staleConntrackAllowances } from '../../harness/judge/promises/stale-connections.ts';
 import { judgeScenario } from '../../harness/judge/results/judge.ts';
 import { probeSeriesOf } from '../../harness/judge/scenario-view.ts';
@@ -183,4 +185,23 @@ test('a change of network excuses failures from 30 s before it, and for 5 s afte
     wasTakenWhileOffline(sample(atMs, false), periods),
   );
   expect(excused).toEqual([false, true, true, false]);
+});
+
+test('no stall is excused while a fault slows down a host that the clients need', () => {
+  const record = caseRecord('lab-without-free-cores');
+  const { part, promised } = promiseAt(record, 'api-vip-reused', 77);
+  const slowed = part.phase.predictions.map((one) => ({ ...one, works: undefined }));
+  const verdicts = [part.phase.predictions, slowed].map(
+    (predictions) =>
+      judgeIgnoringLabStalls(record, { ...part, phase: { ...part.phase, predictions } }, promised, [])
+        .verdict,
+  );
+  expect(verdicts).toEqual(['pass', 'fail']);
+});
+
+test('an unready apiserver is excused only if it accepted the next write', () => {
+  const record = caseRecord('serves-before-it-is-ready');
+  const isExcused = (one: ScenarioRecord): boolean =>
+    probeSeriesOf(one).some((series) => excuseUnreadyButServing(one, series));
+  expect([record, failing(record, 'api-write', [0, Infinity])].map(isExcused)).toEqual([true, false]);
 });

@@ -45,6 +45,11 @@ test.each<[string, string, Edit]>([
   ['if it did not wait', 'fail', samples('api-read-patient', [70, 82], { durationMs: 5 })],
   ['with a refusal', 'fail', samples('api-vip-reused', [77, 77.5], { ok: false, failure: 'refused' })],
   ['with an election', 'fail', besideStall({ type: 'etcd.member', host: 'cp-2', memberId: '1', term: 9 })],
+  [
+    'with a move of the VIP',
+    'fail',
+    besideStall({ type: 'vip.address', host: 'cp-3', present: false, source: 'event' }),
+  ],
 ])('%s, the verdict is %s', (_, verdict, edit) => {
   expect(verdictOf('lab-without-free-cores', edit)).toBe(verdict);
 });
@@ -59,6 +64,18 @@ test.each<[string, string, Edit]>([
     (event) => (event.type === 'sample' && event.ok ? { ...event, durationMs: 5 } : event),
   ],
   ['if it lasted', 'fail', samples('dns-from-worker-1-reused', [19, 26], { ok: false, failure: 'timeout' })],
+  [
+    'if it lasted, although other answers were late',
+    'fail',
+    (event, sinceS) => {
+      if (event.type === 'machine') return { ...event, busyCores: event.cores, labCores: event.cores };
+      if (event.type !== 'sample' || !event.probe.startsWith('dns') || sinceS < 19 || sinceS > 26)
+        return event;
+      return event.probe === 'dns-from-worker-1-reused'
+        ? { ...event, ok: false, failure: 'timeout' }
+        : { ...event, durationMs: 900 };
+    },
+  ],
   ['with a refusal', 'fail', samples('dns-from-worker-1-reused', [25.5, 26.2], { failure: 'refused' })],
 ])('a stall of DNS: %s, the verdict is %s', (_, verdict, edit) => {
   expect(verdictOf('dns-without-free-cores', edit)).toBe(verdict);
