@@ -7,17 +7,16 @@ import {
   expectationSchema,
   namedDurationSchema,
 } from '../model/schema.ts';
-import { CAPABILITIES } from '../record/capabilities.ts';
 import type { Evidence } from '../record/events.ts';
 import { EXIT_CODES, type ExitCode } from '../util/errors.ts';
-import { runTimestampSchema, durationMsSchema } from '../util/schema.ts';
+import { runTimestampSchema, durationMsSchema, readonlyArray, readonlyObject } from '../util/schema.ts';
 import { workloadResultFields, checkOutputSchema } from './bystanders/schema.ts';
 import { runCauseFields, scenarioCauseFields } from './causes/schema.ts';
 import { watchResultFields } from './cluster-changes-schema.ts';
 import { designChangeResultSchema } from './design-change-schema.ts';
 import { healthCheckResultFields } from './health-check-schema.ts';
 import { failureResultsSchema, impactSchema } from './impact/schema.ts';
-import { latencySummarySchema, loadResultSchema } from './load-schema.ts';
+import { loadResultSchema } from './load-schema.ts';
 import { noiseSummarySchema } from './measurement/schema.ts';
 import { maintenanceAdviceListSchema } from './order-schema.ts';
 import {
@@ -26,6 +25,7 @@ import {
   samplingPaceSchema,
   type outageClusterSchema,
 } from './outage-schema.ts';
+import { probeResultSchema, type probeWindowSchema } from './probe-schema.ts';
 import { promiseResultFields } from './promises/schema.ts';
 import { timerResultSchema } from './run-timers.ts';
 import { userFilesResultSchema } from './user-files/schema.ts';
@@ -38,12 +38,6 @@ export const RESULT_SCHEMA_VERSION = 1;
 /** Raise this when the same journal gets another verdict or other figures, so that the gate does not take that for a regression. */
 export const RULES_VERSION = 1;
 
-// These helpers make the inferred types of the result read-only.
-const readonlyObject = <Shape extends z.core.$ZodLooseShape>(shape: Shape) => z.object(shape).readonly();
-const readonlyArray = <Item extends z.ZodType>(item: Item) => z.array(item).readonly();
-
-const shareSchema = z.number().min(0).max(1);
-const countSchema = z.int().nonnegative();
 const timestampSchema = z.iso.datetime().describe('UTC');
 const verdictSchema = z.enum(VERDICTS);
 const cleanlinessSchema = z.enum(['clean', 'dirty', 'unknown']);
@@ -92,64 +86,6 @@ const faultResultSchema = readonlyObject({
   evidenceAtEnd: readonlyArray(evidenceSchema)
     .optional()
     .describe('whether it was still in force just before its healing'),
-});
-
-const probeWindowSchema = readonlyObject({
-  samples: countSchema,
-  failures: countSchema,
-  availability: shareSchema.optional(),
-  latencyMs: latencySummarySchema.optional(),
-});
-
-/** Fields that are copied from the probe's definition. Older results lack them. */
-const probeDefinitionFields = {
-  capability: z.enum(CAPABILITIES).optional().describe('what the probe measures'),
-  host: z
-    .string()
-    .optional()
-    .describe('the host that the probe is about; absent when it is not a single one'),
-  from: z
-    .string()
-    .optional()
-    .describe('the node with the pod in which the probe ran; absent: on the observer'),
-  connection: z
-    .enum(['new', 'reused'])
-    .optional()
-    .describe('new: a connection for each request; reused: one connection for all'),
-  httpVersion: z.literal('2').optional().describe('absent: HTTP/1.1'),
-  authenticated: z.literal(true).optional().describe('set if requests carry credentials for the API'),
-  partOf: z.string().optional().describe('your probe, if this is one of its series'),
-  cached: z.literal(true).optional().describe("set for reads from the apiserver's cache"),
-};
-
-const probeResultSchema = readonlyObject({
-  name: z.string(),
-  ...probeDefinitionFields,
-  samples: countSchema,
-  failures: countSchema,
-  pendingMs: readonlyArray(durationMsSchema)
-    .optional()
-    .describe('age of each further sample that had no result when the scenario ended; absent without any'),
-  availability: shareSchema.optional().describe('share of good samples; absent without samples'),
-  latencyMs: latencySummarySchema.optional().describe('of good samples only'),
-  available: readonlyObject({ lower: shareSchema, upper: shareSchema })
-    .optional()
-    .describe('share of the observed time in which the series was up, with the uncertainty of its outages'),
-  windows: readonlyObject({
-    before: probeWindowSchema.optional(),
-    during: probeWindowSchema.optional(),
-    after: probeWindowSchema.optional(),
-  })
-    .optional()
-    .describe('before the first fault, during faults, and after the last one was healed'),
-  answeredBy: z
-    .record(z.string(), z.int().positive())
-    .readonly()
-    .optional()
-    .describe('good samples per responding host'),
-  perSecond: readonlyObject({ disruptions: countSchema, disruptedS: countSchema })
-    .optional()
-    .describe("as defined by OpenShift's disruption monitors: one sample per second, whole seconds"),
 });
 
 const boundsSchema = readonlyObject({ lowerMs: durationMsSchema, upperMs: durationMsSchema.optional() });

@@ -3,3 +3,8 @@ import { z } from 'zod';
 
 export const runTimestampSchema = z.number().describe('milliseconds since the start of the run');
 export const durationMsSchema = z.number().nonnegative().describe('milliseconds');
+
+// These helpers make the inferred types of the result read-only.
+export const readonlyObject = <Shape extends z.core.$ZodLooseShape>(shape: Shape) =>
+  z.object(shape).readonly();
+export const readonlyArray = <Item extends z.ZodType>(item: Item) => z.array(item).readonly();

@@ -103,7 +103,7 @@ function outcomeOfSet(
   const doubt = checks.find(
     (check) => check.verdict === verdict && spansOverlap(time, violationTimeSpan(check)),
   );
-  const [gravest] = isUndecided(verdict) && doubt ? [doubt] : deciding;
+  const gravest = (isUndecided(verdict) ? doubt : undefined) ?? deciding[0];
   if (gravest) {
     const broken = deciding.every(isAccepted) ? 'weakness' : 'fails';
     return { outcome: isUndecided(verdict) ? 'unclear' : broken, because: shortenExplanation(gravest) };
