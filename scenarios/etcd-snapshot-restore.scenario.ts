@@ -3,8 +3,9 @@ import { clearEtcdSnapshot, restoreEtcd, saveEtcd, scenario } from '../harness/i
 
 export default scenario({
   hypothesis:
-    'After all etcd members are lost and restored from a snapshot, the cluster works again, and exactly the writes ' +
-    'after the snapshot are gone.',
+    'After all etcd members are lost and restored from a snapshot, the cluster is whole, and has lost less than a minute of writes.',
+  drill: {},
+  limits: ['data loss 60s'],
   faults: {
     loss: { fault: 'kill-process', target: 'etcd-members', params: { process: 'etcd', stays: true } },
     stop: { fault: 'kill-process', target: 'masters', params: { process: 'kube-apiserver', stays: true } },

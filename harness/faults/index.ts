@@ -11,6 +11,7 @@ import { etcdFull } from './etcd/etcd-full.ts';
 import type { Fault } from './fault.ts';
 import { clockStep } from './machine/clock-step.ts';
 import { cpuHog } from './machine/cpu-hog.ts';
+import { destroyHost } from './machine/destroy-host.ts';
 import { diskFull } from './machine/disk-full.ts';
 import { diskSlow } from './machine/disk-slow.ts';
 import { freeze } from './machine/freeze.ts';
@@ -38,6 +39,7 @@ const faults = [
   pauseProcess,
   crashLoop,
   powerOff,
+  destroyHost,
   reboot,
   freeze,
   cpuHog,

@@ -72,6 +72,8 @@ export interface Power {
   prepareCut?(): Promise<PreparedPowerCut>;
   /** Resolves when the host has booted. Rejects, and stops trying, when the signal is aborted. */
   on(signal?: AbortSignal): Promise<void>;
+  /** Replaces the disk of a host that is off with a blank one. Absent if the provider cannot. */
+  wipe?(): Promise<void>;
   /** Shuts the host down in an orderly way. Resolves when it is off. */
   shutDown(): Promise<void>;
   /** Suspends all processes. Whether the kernel still answers on the network depends on `frozenKernel`. */

@@ -98,8 +98,11 @@ export interface Provider {
   provision(options: ProvisionOptions): Promise<Testbed>;
   /** Saves the disks of a completely built cluster. The method is absent if the provider cannot save disks. */
   save?(testbed: Testbed, name: string): Promise<void>;
-  /** Starts the machine that runs the user's commands. The method is absent if the provider cannot keep a lab from production. */
-  openControlMachine?(testbed: Testbed): Promise<ControlMachine>;
+  /**
+   * Starts the machine that runs the user's commands. The method is absent if the provider cannot keep a lab from production.
+   * @param image by default, that of the hosts
+   */
+  openControlMachine?(testbed: Testbed, image?: string): Promise<ControlMachine>;
   /** Replaces the topology of a lab, for this and all later commands. */
   redescribe?(descriptor: TestbedDescriptor): Promise<Testbed>;
   attach(descriptor: TestbedDescriptor): Promise<Testbed>;
@@ -114,9 +117,11 @@ export interface Provider {
 /** The folder that the control machine shares with all hosts. */
 export const SHARED_FOLDER = '/lab';
 
-/** A machine in a lab's network that is no part of the cluster. While it is open, a host that reboots itself comes back. */
+/** A machine in a lab's network that is no part of the cluster. */
 export interface ControlMachine {
   readonly host: Host;
+  /** While `work` runs, a host that reboots itself comes back. */
+  whileHostsMayReboot<T>(work: () => Promise<T>): Promise<T>;
   close(): Promise<void>;
 }
 

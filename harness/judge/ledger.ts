@@ -94,7 +94,7 @@ export function auditLedger(
     refused,
     indeterminate,
     indeterminateKept: indeterminate.filter(isStored).length,
-    lost: acknowledged.filter((one) => one.endedMs < atMs && !isStored(one)).map(ledgerRecordName),
+    lost: lostWritesOf(appends, { entries, atMs }).map(ledgerRecordName),
     duplicated: [...storedRevisions].filter(([, revisions]) => revisions.length > 1).map(([name]) => name),
     reordered: [
       ...recordsAtWrongRevision(acknowledged, storedRevisions),
@@ -106,9 +106,18 @@ export function auditLedger(
   };
 }
 
-/**
- * Returns the acknowledged records that a restore of etcd is expected to drop: the records written between the snapshot and the restore.
- */
+/** Returns the writes that were acknowledged before the ledger was read, and are not in it. */
+export function lostWritesOf(
+  appends: readonly LedgerWrite[],
+  { entries, atMs }: Pick<LedgerRead, 'entries' | 'atMs'>,
+): readonly LedgerWrite[] {
+  const stored = new Set(entries.map(ledgerRecordName));
+  return appends.filter(
+    (one) => one.outcome === 'acknowledged' && one.endedMs < atMs && !stored.has(ledgerRecordName(one)),
+  );
+}
+
+/** Returns the acknowledged records that `restoreEtcd` is expected to drop in a scenario that is no drill. */
 export function recordsDroppedByRestore(
   record: ScenarioRecord,
   acknowledged: readonly LedgerWrite[],

@@ -15,6 +15,7 @@ const LIMIT_EXAMPLES = [
   'api-write outage 8s in power-off-*',
   'service availability 99.5%',
   'bystanders outage 30s',
+  'data loss 60s',
 ];
 
 /** In place of a scenario's name, this stands for every scenario that loses one host, program or zone at a time. */
@@ -25,8 +26,8 @@ export interface UserLimit {
   readonly text: string;
   /** A capability such as "api", or the name of a single series. */
   readonly subject: string;
-  readonly kind: 'outage' | 'availability';
-  /** The longest accepted outage in milliseconds, or the lowest accepted availability from 0 to 1. */
+  readonly kind: 'outage' | 'availability' | 'loss';
+  /** The longest accepted outage or loss of data in milliseconds, or the lowest accepted availability from 0 to 1. */
   readonly value: number;
   /** The names of the scenarios to which the limit applies, in which `*` matches any text. Absent if it applies to all. */
   readonly scenarios?: readonly string[] | undefined;
@@ -35,9 +36,11 @@ export interface UserLimit {
 /** @throws UsageError if the text is not a valid limit; the hint gives examples */
 export function parseLimit(text: string): UserLimit {
   const [, subject = '', kind = '', amount = '', names] =
-    /^(\S+) (outage|availability) (\S+)(?: in ([^\s,]+(?:, ?[^\s,]+)*))?$/.exec(text.trim()) ?? [];
-  const value = kind === 'outage' ? parseDurationMs(amount) : parsePercentAsShare(amount);
-  if (value !== undefined && (subject !== BYSTANDERS_LIMIT_SUBJECT || kind === 'outage'))
+    /^(\S+) (outage|availability|loss) (\S+)(?: in ([^\s,]+(?:, ?[^\s,]+)*))?$/.exec(text.trim()) ?? [];
+  const value = kind === 'availability' ? parsePercentAsShare(amount) : parseDurationMs(amount);
+  const fits =
+    kind === 'loss' ? subject === 'data' : subject !== BYSTANDERS_LIMIT_SUBJECT || kind === 'outage';
+  if (value !== undefined && fits)
     return {
       text,
       subject,
@@ -61,8 +64,9 @@ function parsePercentAsShare(text: string): number | undefined {
  */
 export function requireMeasuredSubjects(limits: readonly string[], known: readonly string[]): void {
   for (const limit of limits) {
-    const { subject } = parseLimit(limit);
-    if (!known.includes(subject)) throw unknownNameError(`subject of the limit "${limit}":`, subject, known);
+    const { subject, kind } = parseLimit(limit);
+    if (kind !== 'loss' && !known.includes(subject))
+      throw unknownNameError(`subject of the limit "${limit}":`, subject, known);
   }
 }
 

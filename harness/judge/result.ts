@@ -14,6 +14,7 @@ import { workloadResultFields, checkOutputSchema } from './bystanders/schema.ts'
 import { runCauseFields, scenarioCauseFields } from './causes/schema.ts';
 import { watchResultFields } from './cluster-changes-schema.ts';
 import { designChangeResultSchema } from './design-change-schema.ts';
+import { drillSchema } from './drill/schema.ts';
 import { healthCheckResultFields } from './health-check-schema.ts';
 import { failureResultsSchema, impactSchema } from './impact/schema.ts';
 import { loadResultSchema } from './load-schema.ts';
@@ -154,6 +155,7 @@ const scenarioResultSchema = readonlyObject({
   ...promiseResultFields,
   betterOrder: maintenanceAdviceListSchema,
   writes: writesSchema.optional().describe('write outcomes, compared with the stored records'),
+  drill: drillSchema.optional().describe('the answer of a drill'),
   ...violationResultFields,
   ...scenarioCauseFields,
   caveats: readonlyArray(z.string())

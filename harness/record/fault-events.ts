@@ -1,8 +1,12 @@
 // The journal events of a fault, from its preparation to its healing.
 import type { ProcessName } from '../domain/description.ts';
 import type { ClusterState } from '../domain/snapshot.ts';
+import type { DrillEvent } from './drill-events.ts';
+
+export type * from './drill-events.ts';
 
 export type FaultEvent =
+  | DrillEvent
   | SnapshotTaken
   | FaultRefused
   | FaultPrepared
@@ -77,6 +81,8 @@ export interface FaultEffect {
   readonly podsRestart?: readonly string[];
   /** The revision of the snapshot from which etcd is restored. Writes after that revision are lost, and no other writes may be lost. */
   readonly etcdRestoredTo?: number;
+  /** Healing does not undo the fault. Only the repair of a drill can. */
+  readonly isForGood?: true;
 }
 
 /** The safety rules refused a fault, so nothing was changed. */

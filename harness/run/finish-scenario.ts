@@ -42,7 +42,8 @@ export async function finishAndJudgeScenario(
   const judged = reports.judge();
   const last = hasStarted ? judged.result.scenarios.at(-1) : undefined;
   const isFinal = last?.unavailable !== undefined || events.some(rulesOutRetry);
-  const needsLogs = last && (last.verdict !== 'pass' || last.violations) && !isFinal && !signal.aborted;
+  const hasRun = !isFinal || last?.drill !== undefined;
+  const needsLogs = last && (last.verdict !== 'pass' || last.violations) && hasRun && !signal.aborted;
   if (needsLogs) journal.append(await collectScenarioLogs(testbed, last, clock));
   reports.update(needsLogs ? reports.judge() : judged);
   signal.throwIfAborted();
@@ -58,10 +59,11 @@ export async function finishAndJudgeScenario(
 }
 
 /**
- * A retry is pointless after a refused fault, which would be refused again, after a maintenance step, which cannot be repeated, and with an
+ * A retry is pointless after a refused fault, which would be refused again, after a maintenance step or a runbook, which cannot be repeated, and with an
  * application that has had its time to get ready.
  */
 function rulesOutRetry(event: JournalEvent): boolean {
+  if (event.type === 'drill.planned') return event.hasRunbook;
   if (event.type === 'steady') return event.when === 'before' && event.application !== undefined;
   return event.type === 'fault.refused' || (event.type === 'fault.prepared' && event.changes !== undefined);
 }

@@ -3,6 +3,7 @@ import type { Testbed } from '../hosts/provider.ts';
 import type { RunScenarioMessage } from '../scenario/context.ts';
 import { scenarioName } from '../scenario/files.ts';
 import type { CallerHooks } from './caller.ts';
+import { usesUpLab } from './drills.ts';
 import type { ExperimentFrame } from './experiment.ts';
 import type { finishAndJudgeScenario } from './finish-scenario.ts';
 import { type ResolvedRunRequest, scenariosWithRepeats } from './options/complete-request.ts';
@@ -20,6 +21,8 @@ export interface ReadyRun extends Pick<ExperimentFrame, 'folder' | 'reports' | '
   readonly request: ResolvedRunRequest;
   readonly testbed: Testbed;
   readonly caller: Required<CallerHooks>;
+  /** How far the plan has come. It outlasts the lab, and `needsLab` is set if a drill has used that up. */
+  readonly progress: { done: number; beganMs?: number; needsLab?: boolean };
   /**
    * Performs one scenario, heals its faults and judges it. Calls must not overlap.
    * @throws the reason of the signal, after the healing
@@ -30,10 +33,11 @@ export interface ReadyRun extends Pick<ExperimentFrame, 'folder' | 'reports' | '
   ) => ReturnType<typeof finishAndJudgeScenario>;
 }
 
-export async function performPlan({ request, clock, caller, perform }: ReadyRun): Promise<void> {
+export async function performPlan({ request, clock, caller, perform, progress }: ReadyRun): Promise<void> {
   const plan = scenariosWithRepeats(request);
-  const beganMs = clock.now();
-  for (const [index, scenario] of plan.entries()) {
+  const beganMs = (progress.beganMs ??= clock.now());
+  progress.needsLab = false;
+  for (const [index, scenario] of [...plan.entries()].slice(progress.done)) {
     const iteration = Math.floor(index / request.scenarios.length) + 1;
     const name = scenarioName(scenario);
     const title = request.repeat > 1 ? `${name} (${iteration} of ${request.repeat})` : name;
@@ -49,5 +53,8 @@ export async function performPlan({ request, clock, caller, perform }: ReadyRun)
       if (result && plan.length > 1) caller.note(progressLine(result, position));
       break;
     }
+    progress.done = index + 1;
+    progress.needsLab = progress.done < plan.length && (await usesUpLab(scenario));
+    if (progress.needsLab) return;
   }
 }

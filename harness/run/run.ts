@@ -16,6 +16,7 @@ import { loadScenario, scenarioName } from '../scenario/files.ts';
 import { needsConsent, requireConsent } from '../scenario/safety/policy.ts';
 import { explainError, HoldfastError } from '../util/errors.ts';
 import { withDefaultHooks, type CallerHooks } from './caller.ts';
+import { onSuccessiveLabs, prepareDrills, type UsedUpLab } from './drills.ts';
 import {
   runExperiment,
   type ExperimentFrame,
@@ -70,10 +71,10 @@ export async function runScenarios(
   for (const text of complete.warnings) caller.note(text);
   const workers = await parallelLabCount(complete);
   caller.signal.throwIfAborted();
-  return withDockerEngine(() =>
+  return withDockerEngine(async () =>
     workers > 1
       ? runOnParallelLabs(request, complete, { workers, caller })
-      : runOnOneCluster(complete, caller),
+      : runOnOneCluster(await prepareDrills(complete, caller), caller),
   );
 }
 
@@ -106,12 +107,18 @@ export async function runOnOneCluster(
   const open: OpenRunResources = {};
   const stop = new AbortController();
   const stoppable = { ...caller, signal: AbortSignal.any([caller.signal, stop.signal]) };
+  const shared = {
+    request,
+    application,
+    caller: stoppable,
+    signal: stoppable.signal,
+    stop,
+    conduct,
+    progress: { done: 0 },
+  };
   try {
     return await runExperiment({ folder, details, caller: stoppable }, (frame) =>
-      prepareClusterAndRun(
-        { ...frame, request, application, caller: stoppable, signal: stoppable.signal, stop, conduct },
-        open,
-      ),
+      onSuccessiveLabs(frame, (own) => prepareClusterAndRun({ ...own, ...shared }, open)),
     );
   } finally {
     open.testbed?.close?.();
@@ -125,9 +132,12 @@ interface OpenRunResources {
   page?: RunningReportServer | undefined;
 }
 
-async function prepareClusterAndRun(planned: RunContext, open: OpenRunResources): Promise<void> {
+async function prepareClusterAndRun(
+  planned: RunContext,
+  open: OpenRunResources,
+): Promise<UsedUpLab | undefined> {
   const { caller, folder, phase, signal } = planned;
-  if (planned.request.ui) open.page = await tryServeLiveReport(folder, caller.note);
+  if (planned.request.ui) open.page ??= await tryServeLiveReport(folder, caller.note);
   await planned.reports.write();
   const provider = await planned.request.build.openProvider(phase, signal);
   // Both processes take seconds to load, so they are started before the cluster is created or surveyed.
@@ -165,6 +175,7 @@ async function prepareClusterAndRun(planned: RunContext, open: OpenRunResources)
     await registerHealingCleanup(context, testbed);
     requireConsent(testbed.descriptor, request.safety, request.scenarios.map(scenarioName).join(', '));
     await performScenarios(context, testbed, { performer: scenarioProcess, recorder, lock }, measured);
+    return context.progress.needsLab ? { lab: testbed, provider } : undefined;
   } finally {
     await recorder.stop();
     scenarioProcess.close();
@@ -201,6 +212,7 @@ interface RunContext extends ExperimentFrame {
   /** Aborting this controller ends the run in the same way as Ctrl-C. */
   readonly stop: AbortController;
   readonly conduct: (run: ReadyRun) => Promise<void>;
+  readonly progress: ReadyRun['progress'];
 }
 
 /** Errors are only reported, so that the run continues without the live report. */
@@ -268,7 +280,7 @@ async function performScenarios(
   { performer: scenarioProcess, recorder, lock }: RunProcessesAndLock,
   measured: RecorderProcessConfig,
 ): Promise<void> {
-  const { folder, request, origin: clock, reports, caller } = context;
+  const { folder, request, origin: clock, reports, caller, progress } = context;
   const { journal } = folder;
   const { durationMs, seed, safety, limits } = request;
   const perform: ReadyRun['perform'] = async (wanted, control = {}) => {
@@ -276,6 +288,7 @@ async function performScenarios(
     const order: RunScenarioMessage = {
       ...{ seed, durationMs, safety, limits, journal, clock, ...wanted },
       lock: lock.id,
+      controlImage: request.drills?.controlImage,
       recorder: await recorder.socket(measured),
       descriptor: testbed.descriptor,
     };
@@ -287,7 +300,16 @@ async function performScenarios(
   let endLoad: (() => Promise<void>) | undefined;
   try {
     endLoad = await startLoadIfRequested(context, testbed);
-    await context.conduct({ request, testbed, folder, reports, clock: context.clock, caller, perform });
+    await context.conduct({
+      request,
+      testbed,
+      folder,
+      reports,
+      clock: context.clock,
+      caller,
+      perform,
+      progress,
+    });
   } finally {
     // The recorder stops before the load, so that the end of the load is not measured.
     await recorder.stop();

@@ -9,6 +9,7 @@ import { type ClusterState, valueIfRead, type SnapshotSection } from '../domain/
 import type { VrrpInstance } from '../domain/vrrp.ts';
 import { describeTarget } from '../scenario/declared-faults.ts';
 import type { ScenarioDefinition } from '../scenario/definition.ts';
+import { describeRunbook, hostsLeftOut, resolveRunbook } from '../scenario/drill/plan.ts';
 import { loadScenario, scenarioName } from '../scenario/files.ts';
 import { mayRepairStaleVipState, STALE_VIP_REPAIR_NOTE } from '../scenario/stale-vip-repair.ts';
 import { faultOrderOf } from '../scenario/order.ts';
@@ -20,7 +21,12 @@ import {
   type SimulationStart,
 } from '../scenario/rehearsal/rehearse.ts';
 import { simulateFaultPairs, simulateWithoutHealing } from '../scenario/rehearsal/unordered.ts';
-import { maintenanceRefusalsOf, hostsNeedingPowerOn, powerCommandError } from '../scenario/safeguard.ts';
+import {
+  maintenanceRefusalsOf,
+  hostsNeedingPowerOn,
+  powerCommandError,
+  requireRunbookFor,
+} from '../scenario/safeguard.ts';
 import { conflictWithActiveFaults } from '../scenario/safety/conflicts.ts';
 import type { ClusterRecord, SafetyPolicy } from '../scenario/safety/policy.ts';
 import { faultHeadline, type FaultPreview, buildFaultPreview } from '../scenario/safety/preview.ts';
@@ -127,12 +133,17 @@ export async function previewScenarioDefinition(
   resolveChecks(definition.checks ?? []);
   const { hypothesis, limits, lastingChanges } = definition;
   const { topology } = request.clusterRecord;
-  const isRepaired = !hasOwnDesign(topology) && mayRepairStaleVipState(topology, definition, 'after');
+  const { drill = {} } = definition;
+  const without = hostsLeftOut(drill, request.clusterRecord);
+  const runbook = resolveRunbook(drill, request.clusterRecord);
+  const isRepaired =
+    !runbook && !hasOwnDesign(topology) && mayRepairStaleVipState(topology, definition, 'after');
   const otherChanges = [
     ...(definition.otherChanges ?? []),
     ...(definition.commandChecks ?? []).map(
       (one) => `runs your check "${one.name}" on this machine, as the cluster's administrator`,
     ),
+    ...(runbook ? describeRunbook(runbook, without) : []),
     ...(isRepaired ? [STALE_VIP_REPAIR_NOTE] : []),
   ];
   const declaresNoFault = Object.keys(definition.faults).length === 0;
@@ -141,6 +152,7 @@ export async function previewScenarioDefinition(
   const preview = {
     ...{ scenario: name, hypothesis, otherChanges, ...(limits && { limits }) },
     ...(lastingChanges && { lastingChanges }),
+    ...(runbook && { lastingChanges: ['the drill uses up its lab'] }),
     ...(definition.losesApi && { losesApi: definition.losesApi }),
     ...(isUndeclared && { undecided: UNDECLARED_FAULTS_NOTE }),
     ...(request.durationMs !== undefined && !hasLength && { ignoresDuration: true as const }),
@@ -233,6 +245,7 @@ async function previewFault(
   const { name, declared, params } = first.located;
   const expected = moments.filter(({ isExpected }) => isExpected);
   const choices = expected.flatMap(candidateFaultsOf);
+  for (const choice of choices) requireRunbookFor(choice, definition.drill?.runbook !== undefined);
   const fault = faultByName(declared.fault);
   const limitMs = faultLimitMs({ definition, durationMs });
   const { topology } = clusterRecord;

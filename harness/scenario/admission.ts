@@ -27,7 +27,7 @@ const MAX_SNAPSHOT_AGE_MS = 2_000;
 
 export interface AdmissionOptions extends Pick<
   SafetyContext,
-  'policy' | 'losesQuorum' | 'hasLastingChanges' | 'isUnjudged'
+  'policy' | 'losesQuorum' | 'hasLastingChanges' | 'hasRunbook' | 'isUnjudged'
 > {
   /** The client with which the cluster's state is read. Without it, the state is unknown. */
   readonly cluster?: Cluster | undefined;

@@ -24,6 +24,10 @@ interface ScenarioRunSettings {
   readonly safety?: SafetyPolicy | undefined;
   /** The ID of the run's lock on the cluster. */
   readonly lock?: string | undefined;
+  /** The path of the journal. */
+  readonly journal?: string;
+  /** The image of the machine that runs a runbook, in a lab without `provision`. */
+  readonly controlImage?: string | undefined;
 }
 
 /** The IPC message that tells the scenario process to run a scenario. It must be plain JSON. */

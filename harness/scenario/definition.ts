@@ -8,6 +8,7 @@ import type { ProbeSelection } from '../measure/probes/probe.ts';
 import type { Logapi } from '../measure/workload/logapi.ts';
 import type { ShellCommand } from '../util/processes/shell-command.ts';
 import type { DeclaredFault, DeclaredFaults } from './declared-faults.ts';
+import type { DrillDefinition } from './drill/plan.ts';
 import type { Injection } from './injections.ts';
 import type { FaultOrder } from './order.ts';
 import { faultHeadline } from './safety/preview.ts';
@@ -32,6 +33,11 @@ export interface ScenarioDefinition<FaultName extends string = string> {
   readonly commandChecks?: readonly (ShellCommand & { readonly name: string })[];
   /** The outage and availability limits that the cluster must keep, such as "api-access outage 5s" or "service availability 99.5%". */
   readonly limits?: readonly string[];
+  /**
+   * Makes the scenario a drill, which is judged by its recovery and not by what the design promises: the cluster must be whole afterwards,
+   * and may lose writes only within a limit such as "data loss 60s".
+   */
+  readonly drill?: DrillDefinition;
   /** Which probes run, and how often. By default, all probes run, each at its own interval. */
   readonly probes?: ProbeSelection;
   /** The features that the cluster must have. On a cluster that lacks one, the scenario is unavailable. */
@@ -92,6 +98,7 @@ export function scenario<FaultName extends string>(
 ): ScenarioDefinition;
 export function scenario(definition: ScenarioDefinition | LegacyScenarioDefinition): ScenarioDefinition {
   if (definition.faults === undefined) return adaptLegacyScenario(definition);
+  if (definition.drill) return definition;
   return { ...definition, checks: [...(definition.checks ?? []), ...RECOVERY_CHECKS] };
 }
 

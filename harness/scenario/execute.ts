@@ -1,6 +1,7 @@
 // Runs one scenario: waits for steady state, starts the measurement, injects and heals the faults, and waits for steady state again. The
 // verdict is computed later from the journal.
 import { Cluster, asPublicCluster } from '../cluster/cluster.ts';
+import type { HostStates } from '../cluster/state/host-state.ts';
 import { resolveChecks } from '../judge/checks/index.ts';
 import { describeLeftovers } from '../judge/results/cleanliness.ts';
 import type { Description } from '../domain/description.ts';
@@ -20,6 +21,7 @@ import { AbortMonitor } from './abort-monitor.ts';
 import { runCommandChecks } from './command-checks.ts';
 import type { ExecuteScenarioOptions } from './context.ts';
 import { isFaultless } from './definition.ts';
+import { Drill } from './drill/drill.ts';
 import { FaultInjector, UnavailableFaultError } from './injections.ts';
 import { recoverAndCheck } from './recovery.ts';
 import { UnhealthyClusterError } from './safeguard.ts';
@@ -81,7 +83,7 @@ export async function executeScenario(
     iteration,
     ...(attempt > 1 && { attempt }),
     hypothesis: definition.hypothesis,
-    checks: resolveChecks(named).map((check) => check.name),
+    checks: resolveChecks(named, definition.drill !== undefined).map((check) => check.name),
     ...(definition.commandChecks && { commandChecks: definition.commandChecks.map((check) => check.name) }),
     ...(limits.length > 0 && { limits }),
     ...(isFaultless(definition) && { faultless: true }),
@@ -103,7 +105,9 @@ export async function executeScenario(
   });
   const unready = unreadyApplicationAfter(name, recorded, known);
   if (unready) return { state: [], questionnaire: undefined, unready };
-  return failure || definition.setting ? undefined : { state: [...recorded.state.values()], questionnaire };
+  return (failure ?? definition.setting ?? definition.drill)
+    ? undefined
+    : { state: [...recorded.state.values()], questionnaire };
 }
 
 function unreadyApplicationAfter(
@@ -167,9 +171,13 @@ async function connectAndRunScenario(
   const cluster = await Cluster.attach(testbed);
   try {
     if (known?.unready) await requireApplicationBack(options, cluster, known.unready.since);
-    return await withScenarioSetup(options, cluster, () =>
-      runBodyAndRecover(options, cluster, recorded, definition.setting ? undefined : known),
-    );
+    return await withScenarioSetup(options, cluster, async () => {
+      const drill = definition.drill && (await Drill.open(options, definition.drill, cluster));
+      const handover = (definition.setting ?? drill) ? undefined : known;
+      return runBodyAndRecover({ ...options, drill }, cluster, recorded, handover).finally(() =>
+        drill?.close(),
+      );
+    });
   } catch (thrown) {
     return { failure: asError(thrown) };
   } finally {
@@ -213,7 +221,7 @@ async function beginMeasurement(
   const isChanged = definition.setting !== undefined;
   const window = { fromMs, probes: definition.probes ?? {}, isChanged, processes };
   const [questionnaire] = await Promise.all([
-    isFaultless(definition)
+    isFaultless(definition) || definition.drill
       ? undefined
       : (recent?.questionnaire ?? prepareFailoverRequests(cluster, scenarioLimitMs(options))),
     recent
@@ -234,7 +242,7 @@ async function prepareNextFailoverRequests(
   cluster: Cluster,
 ): Promise<FailoverRequests | undefined> {
   const { next, signal } = options;
-  if (!next || signal.aborted) return undefined;
+  if (!next || options.definition.drill || signal.aborted) return undefined;
   // The tokens must last for either scenario, because a retry of this scenario may come before the next one.
   const forMs = Math.max(scenarioLimitMs(options), scenarioLimitMs({ ...options, definition: next }));
   const found = await prepareFailoverRequests(cluster, forMs).catch(() => undefined);
@@ -242,7 +250,7 @@ async function prepareNextFailoverRequests(
 }
 
 async function runBodyAndRecover(
-  options: ExecuteScenarioOptions,
+  { drill, ...options }: ExecuteScenarioOptions & { readonly drill: Drill | undefined },
   cluster: Cluster,
   recorded: RecordedSoFar,
   known?: ScenarioHandover,
@@ -263,6 +271,7 @@ async function runBodyAndRecover(
     policy: safety,
     losesQuorum,
     hasLastingChanges,
+    hasRunbook: definition.drill?.runbook !== undefined,
     cluster,
     lock: options.lock,
   });
@@ -271,8 +280,10 @@ async function runBodyAndRecover(
   try {
     abortMonitor.start();
     await runCommandChecks(monitoredOptions, cluster, 'before');
-    const body = new ScenarioBodyRunner(monitoredOptions, cluster, injections, survivor).run();
-    await withTimeout(`body of ${name}`, bodyLimitMs(options), unlessAborted(abortMonitor.signal, body));
+    const runner = new ScenarioBodyRunner(monitoredOptions, cluster, injections, survivor);
+    const body = (): Promise<void> =>
+      withTimeout(`body of ${name}`, bodyLimitMs(options), unlessAborted(abortMonitor.signal, runner.run()));
+    await (drill ? drill.around(body) : body());
   } catch (thrown) {
     note(thrown);
   }
@@ -280,15 +291,15 @@ async function runBodyAndRecover(
   const healedMs = clock.now();
   // After --abort-when has stopped the scenario, the recovery is still recorded, so the monitor's aborted signal is not used.
   const ending = abortMonitor.signal.aborted ? options : monitoredOptions;
-  const hostsAfter = signal.aborted
-    ? undefined
-    : await recoverAndCheck(ending, cluster, injections, healedMs).catch(note);
+  const recover = (): Promise<HostStates | undefined> =>
+    drill ? drill.finish(healedMs) : recoverAndCheck(ending, cluster, injections, healedMs);
+  const hostsAfter = signal.aborted ? undefined : await recover().catch(note);
   abortMonitor.close();
   const [questionnaire] = await Promise.all([
     errors.length === 0 ? prepareNextFailoverRequests(options, cluster) : undefined,
     measuring.close(awaitsEveryPod(options) ? undefined : healedMs).catch(note),
     recordHealthChecks(options, beganMs),
-    signal.aborted
+    signal.aborted || definition.drill?.runbook
       ? undefined
       : recordHostFingerprints(
           options,

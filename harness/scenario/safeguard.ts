@@ -31,7 +31,16 @@ export class UnhealthyClusterError extends EnvironmentError {}
  */
 export function requireAllowed(intended: PlannedFault, circumstances: SafetyContext): void {
   requireConsent(circumstances.clusterRecord, circumstances.policy, describePlannedFault(intended));
+  requireRunbookFor(intended, circumstances.hasRunbook);
   throwIfRefused(intended, applySafetyRules(intended, circumstances));
+}
+
+/** @throws UsageError if only a runbook could undo the fault, and there is none */
+export function requireRunbookFor({ kind, effect }: PlannedFault, hasRunbook = false): void {
+  if (!effect.isForGood || hasRunbook) return;
+  throw new UsageError(`holdfast cannot undo this ${kind}, so it is only for drills`, {
+    hint: 'write a scenario in which this fault has "repair" in place of "for"; see docs/drills.md',
+  });
 }
 
 /** Throws the errors of `requireAllowed` if there is at least one refusal. */

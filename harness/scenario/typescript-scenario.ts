@@ -49,6 +49,7 @@ const SCENARIO_KEYS = {
     plannedMs: true,
     body: true,
   },
+  drill: true,
   besides: true,
 } satisfies KeySetOf<ScenarioDefinition & { besides: unknown }>;
 const STAGE_MEMBERS = {

@@ -5,6 +5,7 @@ import { z } from 'zod';
 import { LocatedYaml } from '../config/located-yaml.ts';
 import { readUserFile } from '../config/user-file.ts';
 import { isMapping } from '../config/yaml-documents.ts';
+import { provisionCommandSchema } from '../domain/topology/schema.ts';
 import { FAULTS, type KnownFault } from '../faults/index.ts';
 import { type CheckName, CHECKS_BY_NAME } from '../judge/checks/index.ts';
 import { parseLimit } from '../judge/limits.ts';
@@ -12,6 +13,7 @@ import { parseDurationMs } from '../util/duration.ts';
 import { formatDuration } from '../util/text.ts';
 import type { DeclaredFaults } from './declared-faults.ts';
 import { scenario, type ScenarioDefinition } from './definition.ts';
+import { drillFieldsOf, drillProblemsOf } from './drill/from-yaml.ts';
 import { faultOrderOfRound, type YamlRoundFault, runFaultOrder, type YamlRound } from './round.ts';
 
 const RECOVERY_TIMEOUT_MS = 210_000;
@@ -30,6 +32,8 @@ const faultParameterSchema = z.union(
   'a text, a number, or a list of these',
 );
 
+const commandsSchema = z.array(provisionCommandSchema, 'a list of commands, such as [ops/recover.sh]');
+
 const which = {
   fault: z.enum(FAULTS.map(({ name }) => name) as [KnownFault['name']], {
     error: 'a fault that holdfast list shows, such as power-off',
@@ -46,7 +50,8 @@ const overlappingFaultSchema = z.strictObject(
 const faultEntrySchema = z.strictObject(
   {
     ...which,
-    for: faultDurationSchema,
+    for: faultDurationSchema.exactOptional(),
+    repair: commandsSchema.exactOptional(),
     meanwhile: z.array(overlappingFaultSchema, { error: 'a list of faults' }).exactOptional(),
   },
   { error: 'a mapping with fault, target and for' },
@@ -66,7 +71,10 @@ const yamlScenarioSchema = z.strictObject(
   {
     name: text.exactOptional(),
     hypothesis: text,
+    before: commandsSchema.exactOptional(),
     faults: z.array(faultEntrySchema, { error: 'a list of faults' }).min(1, { error: 'at least one fault' }),
+    after: commandsSchema.exactOptional(),
+    without: z.array(text, 'a list of hosts').exactOptional(),
     limits: z
       .union(
         [z.array(text), z.record(text, scalarSchema)],
@@ -86,7 +94,9 @@ export function readYamlScenario(path: string): ScenarioDefinition {
     what: 'scenario',
     hint: 'see docs/scenarios.md, or create an example with holdfast init',
   });
-  const { name: named, faults, limits: given = [], checks = [], ...rest } = file.parse(yamlScenarioSchema);
+  const written = file.parse(yamlScenarioSchema);
+  const { name: named, hypothesis, losesQuorum, faults, limits: given = [], checks = [] } = written;
+  const folder = dirname(resolve(path));
   const limits = Object.entries(given).map(([key, value]) =>
     Array.isArray(given)
       ? { key: Number(key), limit: String(value) }
@@ -94,7 +104,8 @@ export function readYamlScenario(path: string): ScenarioDefinition {
   );
   const rounds = faults.map(roundFromEntry);
   const problems = [
-    ...rounds.flatMap(overlapProblemsOf),
+    ...drillProblemsOf(written),
+    ...(faults[0]?.repair ? [] : rounds.flatMap(overlapProblemsOf)),
     ...limits
       .filter(({ limit }) => !isValidLimit(limit))
       .map(({ key, limit }) => ({
@@ -112,24 +123,25 @@ export function readYamlScenario(path: string): ScenarioDefinition {
   ];
   if (problems.length > 0) throw file.unusable(problems);
   // The targets and parameters are not validated here: the preview validates them, as for any other scenario.
-  const declared = rounds.flatMap((round) =>
-    round.faults.map(({ name, path: keys, which }) => [
-      name,
-      { ...which, at: `${path}:${file.lineOf(keys)}` },
-    ]),
-  );
+  const declared = Object.fromEntries(
+    rounds
+      .flatMap((round) => round.faults)
+      .map(({ name, path: keys, which }) => [name, { ...which, at: `${path}:${file.lineOf(keys)}` }]),
+  ) as DeclaredFaults;
   const totalMs = (recoveryMs: number, durationMs?: number): number =>
     rounds.reduce((sum, { lengthMs }) => sum + (durationMs ?? lengthMs) + recoveryMs, 0);
   const order = rounds.flatMap((round) => ['steadyAgain' as const, ...faultOrderOfRound(round)]).slice(1);
   return scenario({
-    ...rest,
-    ...readChecks(file, checks, dirname(resolve(path))),
+    hypothesis,
+    ...(losesQuorum && { losesQuorum }),
+    ...readChecks(file, checks, folder),
     ...(limits.length > 0 && { limits: limits.map(({ limit }) => limit) }),
     plannedMs: (durationMs) => totalMs(USUAL_RECOVERY_MS, durationMs),
     order,
-    faults: Object.fromEntries(declared) as DeclaredFaults,
+    faults: declared,
     bodyTimeoutMs: totalMs(RECOVERY_TIMEOUT_MS),
     body: (stage) => runFaultOrder(order, stage, RECOVERY_TIMEOUT_MS),
+    ...drillFieldsOf(written, declared, { folder, placeOf: (keys) => `${path}:${file.lineOf(keys)}` }),
   });
 }
 
@@ -155,7 +167,7 @@ function readChecks(
 }
 
 function roundFromEntry(
-  { for: lasts, meanwhile = [], ...first }: z.infer<typeof faultEntrySchema>,
+  { for: lasts = '0s', repair: _, meanwhile = [], ...first }: z.infer<typeof faultEntrySchema>,
   index: number,
 ): YamlRound {
   const lengthMs = parseDurationMs(lasts) ?? 0;

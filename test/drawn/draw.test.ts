@@ -2,11 +2,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { FAULTS } from '../../harness/faults/index.ts';
 import { nodeGraceMs } from '../../harness/domain/facts.ts';
 import { loadScenario } from '../../harness/scenario/files.ts';
 import { seededRandom } from '../../harness/util/random.ts';
 import { performedSteps } from '../support/scenario-steps.ts';
+import { UNDOABLE_FAULTS } from '../support/undoable-faults.ts';
 import { topologyOf } from './cluster.ts';
 import { type Design, DESIGNS, scenariosOn } from './designs.ts';
 import { type Drawn, drawScenario } from './draw.ts';
@@ -29,7 +29,7 @@ describe.each(DESIGNS)('scenarios for $name', (design) => {
     async () => {
       const drawn = await drawMany(design, 1_000);
       const faults = drawn.map(({ first }) => first);
-      for (const { name, parameters = {} } of FAULTS) {
+      for (const { name, parameters = {} } of UNDOABLE_FAULTS) {
         const own = faults.filter(({ fault }) => fault === name);
         expect(own.length, name).toBeGreaterThan(10);
         // The shapes of a partition choose its sides.

@@ -1,6 +1,5 @@
 // Draws scenarios from the registries of faults and targets. The same seed gives the same scenarios.
 import type { Fault, FaultParams, FaultParameter } from '../../harness/faults/fault.ts';
-import { FAULTS } from '../../harness/faults/index.ts';
 import { type Description, type HostRole, hostsWithRole } from '../../harness/domain/description.ts';
 import { nodeGraceMs } from '../../harness/domain/facts.ts';
 import { resolveAllFaultTargets } from '../../harness/scenario/rehearsal/locate.ts';
@@ -8,6 +7,7 @@ import { assumedRolesFromTopology } from '../../harness/scenario/assumed-roles.t
 import type { DeclaredFault } from '../../harness/scenario/declared-faults.ts';
 import { type RandomSource, TARGET_SUMMARIES } from '../../harness/scenario/targets.ts';
 import { UsageError } from '../../harness/util/errors.ts';
+import { UNDOABLE_FAULTS } from '../support/undoable-faults.ts';
 
 export interface DrawnFault {
   readonly fault: string;
@@ -64,7 +64,7 @@ export async function drawScenario(topology: Description, random: RandomSource):
 /** The fault is drawn first, so that one with few possible targets is as likely as any other. */
 async function drawFault(topology: Description, random: RandomSource): Promise<DrawnFault> {
   for (;;) {
-    const fault = pick(FAULTS, random);
+    const fault = pick(UNDOABLE_FAULTS, random);
     for (let tried = 0; tried < TRIES; tried += 1) {
       const target = pick(targetsOf(topology), random);
       const drawn = { fault: fault.name, target, params: drawParams(fault, topology, random) };

@@ -6,7 +6,6 @@
 // gets only the ending that turns.ts gives it for that seed, and is left out if that is over another transport. Prints a Markdown table;
 // with --json the result, and the table on stderr. Exit code 1 when a cell is not clean or a fault has no row.
 import { parseArgs } from 'node:util';
-import { FAULTS } from '../../harness/faults/index.ts';
 import { healLeftovers } from '../../harness/run/healing/leftovers.ts';
 import { asError, EXIT_CODES, explainError, HoldfastError, UsageError } from '../../harness/util/errors.ts';
 import { groupBy } from '../../harness/util/grouped.ts';
@@ -17,6 +16,7 @@ import { TerminalProgress } from '../../harness/util/terminal-progress.ts';
 import { formatDuration } from '../../harness/util/text.ts';
 import { SSH_WAYS, type SshWay } from '../hosts/ssh-lab.ts';
 import { keptFolder } from '../support/kept-folder.ts';
+import { UNDOABLE_FAULTS } from '../support/undoable-faults.ts';
 import { wholeNumber } from '../support/whole-number.ts';
 import { type Cell, tryCell } from './cell.ts';
 import { type Column, columnNamed, columnsOver, TRANSPORTS, type Transport } from './columns.ts';
@@ -65,7 +65,7 @@ function requestFrom(argv: readonly string[]): Request {
       json: { type: 'boolean', default: false },
     },
   });
-  const known = FAULTS.map(({ name }) => name);
+  const known = UNDOABLE_FAULTS.map(({ name }) => name);
   const faults = values.only?.split(',').map((name) => name.trim()) ?? known;
   for (const name of faults) {
     if (!known.includes(name)) throw unknownNameError('fault', name, known);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { FAULTS } from '../../harness/faults/index.ts';
+import { UNDOABLE_FAULTS } from '../support/undoable-faults.ts';
 import { columnsOver } from './columns.ts';
 import { SUBJECTS } from './subjects.ts';
 import { ATTACHED_ENDINGS, attachedEndingOf, type Turn, turnOf } from './turns.ts';
@@ -10,7 +10,9 @@ const seedsFrom = (first: number): readonly number[] =>
 const ON_LAB = columnsOver('docker').map((column) => `docker ${column}`);
 
 test('every fault has a subject', () => {
-  expect(new Set(SUBJECTS.map(({ fault }) => fault))).toEqual(new Set(FAULTS.map(({ name }) => name)));
+  expect(new Set(SUBJECTS.map(({ fault }) => fault))).toEqual(
+    new Set(UNDOABLE_FAULTS.map(({ name }) => name)),
+  );
 });
 
 test('a night has every ending on the lab, and the one ending that its attached cluster tries', () => {

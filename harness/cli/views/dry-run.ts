@@ -62,7 +62,10 @@ function previewSummaryRows(
   const changing = scenarios.filter(({ otherChanges }) => otherChanges.length > 0);
   const lasting = scenarios.flatMap(({ lastingChanges = [] }) => lastingChanges);
   const hosts = faults.flatMap(({ choices, preview: { targets } }) => choices ?? targets);
-  const longestMs = Math.max(0, ...faults.map(({ preview: { limitMs } }) => limitMs));
+  const longestMs = Math.max(
+    0,
+    ...faults.map(({ preview: { limitMs, effect } }) => (effect.isForGood ? 0 : limitMs)),
+  );
   const undoer = faults.every(({ preview: { onHosts } }) => onHosts)
     ? 'the hosts'
     : 'the hosts or this machine';

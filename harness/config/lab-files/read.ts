@@ -67,7 +67,7 @@ export function readUserFiles(
 }
 
 /** @throws UsageError if the name is neither a host, nor a role that some host has, nor "all" */
-export function selectHosts({ hosts }: Topology, name: string): HostSelection {
+export function selectHosts({ hosts }: Pick<Topology, 'hosts'>, name: string): HostSelection {
   const named = hosts.filter((host) => host.name === name.toLowerCase());
   if (named.length > 0) return { rank: RANK_OF_HOST, hosts: named };
   if (name === 'all') return { rank: RANK_OF_ALL, hosts };

@@ -7,11 +7,18 @@ import { basename, join, relative, resolve } from 'node:path';
 import type { ProvisionCommand, ProvisionPlan } from '../../domain/topology/provision.ts';
 import type { TopologyProblem } from '../../domain/topology/rules.ts';
 import type { Topology } from '../../domain/topology/topology.ts';
+import { parseDurationMs } from '../../util/duration.ts';
 import { UsageError } from '../../util/errors.ts';
 import { selectHosts } from './read.ts';
 
 export type WrittenCommand =
-  string | { readonly run: string; readonly hosts?: string; readonly with?: readonly string[] };
+  | string
+  | {
+      readonly run: string;
+      readonly hosts?: string;
+      readonly with?: readonly string[];
+      readonly timeout?: string;
+    };
 
 export interface RepositoryFile {
   /** The absolute path on this machine. */
@@ -64,12 +71,17 @@ function listNamedPath(folder: string, named: string): readonly RepositoryFile[]
   return paths.map((path) => ({ path, name: join(name, relative(root, path)) }));
 }
 
-export function filesOfProvision({
+/** Lists the files that the commands name under `with`. */
+export function listNamedPaths({
   folder,
   commands,
 }: Omit<ProvisionPlan, 'digest'>): readonly RepositoryFile[] {
-  const named = commands.flatMap(({ paths }) => paths.flatMap((path) => listNamedPath(folder, path)));
-  return [...new Map([...listRepository(folder), ...named].map((file) => [file.name, file])).values()];
+  return commands.flatMap(({ paths }) => paths.flatMap((path) => listNamedPath(folder, path)));
+}
+
+export function filesOfProvision(plan: Omit<ProvisionPlan, 'digest'>): readonly RepositoryFile[] {
+  const files = [...listRepository(plan.folder), ...listNamedPaths(plan)];
+  return [...new Map(files.map((file) => [file.name, file])).values()];
 }
 
 function digestOf(files: readonly RepositoryFile[], topologyText: string): string {
@@ -88,38 +100,58 @@ function digestOf(files: readonly RepositoryFile[], topologyText: string): strin
   return hash.digest('hex').slice(0, 16);
 }
 
+/** Adds a UsageError to the problems, in place of a result. */
+function attempt<T>(
+  problems: TopologyProblem[],
+  path: TopologyProblem['path'],
+  read: () => readonly T[],
+): readonly T[] {
+  try {
+    return read();
+  } catch (thrown) {
+    if (!(thrown instanceof UsageError)) throw thrown;
+    problems.push({ path, text: thrown.message });
+    return [];
+  }
+}
+
+/** The path of each problem begins with the index of its command. */
+export function readCommands(
+  topology: Pick<Topology, 'hosts'>,
+  written: readonly WrittenCommand[],
+  folder: string,
+): { readonly commands: readonly ProvisionCommand[]; readonly problems: readonly TopologyProblem[] } {
+  const problems: TopologyProblem[] = [];
+  const commands = written.map((one, index): ProvisionCommand => {
+    const { run, hosts, with: named = [], timeout = '' } = typeof one === 'string' ? { run: one } : one;
+    const paths = named.filter((name) => !VARIABLE_NAME_PATTERN.test(name));
+    for (const path of paths) attempt(problems, [index, 'with'], () => listNamedPath(folder, path));
+    const selected = hosts
+      ?.split(',')
+      .flatMap((name) => attempt(problems, [index, 'hosts'], () => selectHosts(topology, name.trim()).hosts));
+    const timeoutMs = parseDurationMs(timeout);
+    return {
+      run,
+      variables: named.filter((name) => !paths.includes(name)),
+      paths,
+      ...(selected && { hosts: [...new Set(selected.map(({ name }) => name))] }),
+      ...(timeoutMs && { timeoutMs }),
+    };
+  });
+  return { commands, problems };
+}
+
 /** Runs none of the commands. */
 export function readProvision(
   topology: Topology,
   written: readonly WrittenCommand[],
   { folder, text }: { readonly folder: string; readonly text: string },
 ): { readonly provision?: ProvisionPlan; readonly problems: readonly TopologyProblem[] } {
-  const problems: TopologyProblem[] = [];
-  const attempt = <T>(path: TopologyProblem['path'], read: () => readonly T[]): readonly T[] => {
-    try {
-      return read();
-    } catch (thrown) {
-      if (!(thrown instanceof UsageError)) throw thrown;
-      problems.push({ path: ['provision', ...path], text: thrown.message });
-      return [];
-    }
-  };
-  const commands = written.map((one, index): ProvisionCommand => {
-    const { run, hosts, with: named = [] } = typeof one === 'string' ? { run: one } : one;
-    const paths = named.filter((name) => !VARIABLE_NAME_PATTERN.test(name));
-    for (const path of paths) attempt([index, 'with'], () => listNamedPath(folder, path));
-    const selected = hosts
-      ?.split(',')
-      .flatMap((name) => attempt([index, 'hosts'], () => selectHosts(topology, name.trim()).hosts));
-    const variables = named.filter((name) => !paths.includes(name));
-    return {
-      run,
-      variables,
-      paths,
-      ...(selected && { hosts: [...new Set(selected.map(({ name }) => name))] }),
-    };
-  });
+  const { commands, problems: found } = readCommands(topology, written, folder);
+  const problems: TopologyProblem[] = found.map((one) => ({ ...one, path: ['provision', ...one.path] }));
   if (problems.length > 0) return { problems };
-  const [digest] = attempt([], () => [digestOf(filesOfProvision({ folder, commands }), text)]);
+  const [digest] = attempt(problems, ['provision'], () => [
+    digestOf(filesOfProvision({ folder, commands }), text),
+  ]);
   return { ...(digest !== undefined && { provision: { folder, commands, digest } }), problems };
 }

@@ -8,6 +8,7 @@ export interface ProvisionCommand {
   readonly variables: readonly string[];
   /** Files and folders that the copy of the repository lacks, as the topology names them. */
   readonly paths: readonly string[];
+  readonly timeoutMs?: number;
 }
 
 export interface ProvisionPlan {

@@ -1,6 +1,7 @@
 // Schema of a topology file. Each error text completes the sentence "expected …" and gives an example.
 import ipaddr from 'ipaddr.js';
 import { z } from 'zod';
+import { parseDurationMs } from '../../util/duration.ts';
 import { SUPPLIES } from './provision.ts';
 
 const HOST_ROLES = ['master', 'node', 'etcd', 'balancer'] as const;
@@ -203,13 +204,17 @@ const applicationSchema = z.strictObject(
   { error: 'a mapping, such as { manifests: [deploy/], images: [shop/operator:dev] }' },
 );
 
-const provisionCommandSchema = z.union(
+export const provisionCommandSchema = z.union(
   [
     nonEmptyString,
     z.strictObject({
       run: nonEmptyString,
       hosts: nonEmptyString.exactOptional(),
       with: z.array(nonEmptyString).exactOptional(),
+      timeout: validatedString(
+        (value) => (parseDurationMs(value) ?? 0) > 0,
+        'a duration such as 90s or 10m',
+      ).exactOptional(),
     }),
   ],
   { error: 'a command, or a mapping such as { hosts: masters, run: scripts/setup.sh, with: [TOKEN] }' },

@@ -25,6 +25,7 @@ import {
 } from '../process/processes.ts';
 import { defineHostFault } from '../undo/on-host.ts';
 import { UNDO_FOLDER, durableWriteCommand } from '../undo/undo-script.ts';
+import { checkDataGone, corruptDataScripts } from './etcd-data-gone.ts';
 import { catchUpScript, replaceMemberScript } from './replace-member.ts';
 
 const ETCD_DROP_IN_FOLDER = '/etc/systemd/system/etcd.service.d';
@@ -35,22 +36,39 @@ export const etcdDataLost = defineHostFault({
   name: 'etcd-data-lost',
   summary:
     'Kills an etcd member and deletes its data. Healing replaces it without touching the other members.',
-  effect: ({ targets }) => ({
+  parameters: {
+    forGood: {
+      summary: 'the data stays lost, also that of all members; a fault with a repair sets this',
+      default: false,
+    },
+  },
+  effect: ({ targets, params }) => ({
     processesDown: targets.map((host) => ({ host, process: 'etcd', how: 'killed' })),
+    ...(params['forGood'] === true && { isForGood: true }),
   }),
-  unavailable: ({ topology, targets }) => Promise.resolve(whyMemberIsIrreplaceable(topology, targets)),
+  unavailable: (call) => Promise.resolve(whyMemberIsIrreplaceable(call)),
   scripts: (plan) =>
-    plan.targets.map((target) =>
-      supervisorOf('etcd', plan.topology, target) === 'static-pod'
+    plan.targets.map((target) => {
+      if (plan.params['forGood'] === true)
+        return corruptDataScripts(plan, target, memberFolder(plan, target));
+      return supervisorOf('etcd', plan.topology, target) === 'static-pod'
         ? staticPodScripts(plan, target)
-        : unitScripts(plan, target),
-    ),
-  evidence: checkEachTarget(checkNoEtcdProcessOrData, checkEtcdUnreachable),
+        : unitScripts(plan, target);
+    }),
+  evidence: (call) =>
+    call.params['forGood'] === true
+      ? checkEachTarget((_, target) => checkDataGone(call, target, memberFolder(call, target)))(call)
+      : checkEachTarget(checkNoEtcdProcessOrData, checkEtcdUnreachable)(call),
 
-  remains: checkEachTarget(checkNoEtcdProcessOrData),
+  remains: (call) =>
+    call.params['forGood'] === true ? Promise.resolve([]) : checkEachTarget(checkNoEtcdProcessOrData)(call),
 });
 
-function whyMemberIsIrreplaceable(topology: Description, targets: readonly string[]): string | undefined {
+function memberFolder({ topology }: FaultPlan, target: string): string {
+  return dataLossPaths(etcdHostPlan(topology, target), '').member;
+}
+
+function whyMemberIsIrreplaceable({ topology, targets, params }: FaultPlan): string | undefined {
   // Replacing a member needs the programs etcd and etcdctl of a lab's hosts, and either holdfast's unit or a static pod.
   const unmetRequirement = missingRequirement(topology, ['own build']);
   if (unmetRequirement !== undefined)
@@ -58,6 +76,7 @@ function whyMemberIsIrreplaceable(topology: Description, targets: readonly strin
   const members = hostsWithRole(topology, 'etcd');
   const nonMember = targets.find((target) => !members.some(({ name }) => name === target));
   if (nonMember !== undefined) return `${nonMember} does not run etcd`;
+  if (params['forGood'] === true) return undefined;
   if (members.length < 2) return 'etcd has only one member; without its data the cluster would be lost';
   return targets.length > 1
     ? `only one etcd member can lose its data at a time; losing ${targets.length} could destroy committed entries for good`

@@ -1,4 +1,5 @@
 // The list of all known causes. To add a cause, write its file and add it to `CAUSES`.
+import { withMistakeOfDrill } from '../drill/cause.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { groupBy } from '../../util/grouped.ts';
 import { countsTowardsVerdict, type RunResultFile, type ScenarioResult } from '../result.ts';
@@ -106,6 +107,7 @@ export const CAUSE_NAMES: readonly string[] = [...CAUSES, busyMachine].map(({ na
 /** Adds the proven causes to the result, and their names to each violation that they explain. */
 export function withProvenCauses(record: ScenarioRecord, result: ScenarioResult): ScenarioResult {
   if (record.started.changedByOthers) return result;
+  if (result.drill) return withMistakeOfDrill(record, result);
   if (!result.violations) return withCausesWithinLimits(record, result);
   const proven = matchCausesToViolations([...hiddenDefectCauses(record), ...CAUSES], record, result);
   // A busy machine explains a failure only if nothing else does.

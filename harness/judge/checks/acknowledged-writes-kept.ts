@@ -12,6 +12,8 @@ import {
   pass,
   withDetails,
 } from '../check.ts';
+import { dataLossOf, judgeDataLoss } from '../drill/data-loss.ts';
+import { drillPlanOf } from '../drill/view.ts';
 import { judgeEtcdMembers } from '../etcd-members.ts';
 import {
   auditLedger,
@@ -37,7 +39,7 @@ export const acknowledgedWritesKept = {
     const [worse, other] = byWorstVerdict(writes, members) <= 0 ? [writes, members] : [members, writes];
     return {
       ...writes,
-      limit: `${WRITES_LIMIT_TEXT}, and the same data on all etcd members`,
+      limit: `${writes.limit ?? WRITES_LIMIT_TEXT}, and the same data on all etcd members`,
       summary: writes.summary ?? members.summary,
       verdict: worse.verdict,
       ...withDetails(worse, other.explanation),
@@ -56,6 +58,12 @@ function judgeWrites(record: ScenarioRecord): CheckJudgement {
   // Records with the same number cannot be distinguished, so no other result of this check would be reliable.
   const doubled = describeRecords(account.repeated, 'with a duplicate number');
   if (doubled.length > 0) return invalid(listing(doubled));
+  const loss = drillPlanOf(record) && dataLossOf(record);
+  if (loss) {
+    const judged = judgeDataLoss(loss);
+    const gaps = judged.verdict === 'pass' ? ledgerCoverageProblems(record, account, read) : [];
+    return gaps.length > 0 ? inconclusive(listing(gaps), judged.measured) : judged;
+  }
   const measured = {
     value: lost.length,
     unit: `of ${pluralize(acknowledged.length, 'acknowledged record')} lost`,

@@ -6,6 +6,7 @@ import { answersRight } from './answers-right.ts';
 import { applicationRecovered } from './application-recovered.ts';
 import { baselineLoad } from './baseline-load.ts';
 import { clockSteady } from './clock-steady.ts';
+import { clusterWhole } from './cluster-whole.ts';
 import { demandsKept } from './demands-kept.ts';
 import { dnsAnswered } from './dns-answered.ts';
 import { enoughSamples } from './enough-samples.ts';
@@ -17,6 +18,7 @@ import { onlyDeclaredFaults } from './only-declared-faults.ts';
 import { otherNodesReady } from './other-nodes-ready.ts';
 import { outagesEnded } from './outages-ended.ts';
 import { outcomeAsExpected } from './outcome-as-expected.ts';
+import { runbookCompleted } from './runbook-completed.ts';
 import { scenarioCompleted } from './scenario-completed.ts';
 import { serviceUninterrupted } from './service-uninterrupted.ts';
 import { steadyBefore } from './steady-before.ts';
@@ -53,7 +55,22 @@ const OPTIONAL_CHECKS = [
   limitsKept,
 ];
 
-const ALL_CHECKS = [...MANDATORY_CHECKS, ...OPTIONAL_CHECKS];
+/** The design promises nothing in a disaster, so a drill has these checks in place of the mandatory ones. */
+const DRILL_CHECKS = [
+  scenarioCompleted,
+  faultTookEffect,
+  steadyBefore,
+  baselineLoad,
+  enoughSamples,
+  clockSteady,
+  runbookCompleted,
+  clusterWhole,
+  outagesEnded,
+  acknowledgedWritesKept,
+  yourChecks,
+];
+
+const ALL_CHECKS = [...MANDATORY_CHECKS, ...OPTIONAL_CHECKS, runbookCompleted, clusterWhole];
 
 /** Names that checks had in earlier versions, and that scenario files and journals still use. */
 const CHECKS_BY_FORMER_NAME = {
@@ -74,17 +91,17 @@ export const DATA_CHECK_NAMES: readonly string[] = [...CHECKS_BY_NAME.values()].
 );
 
 /** Returns the names of the checks that every scenario gets, followed by the requested checks under their current names. */
-export function resolveCheckNames(requested: readonly string[]): readonly string[] {
+export function resolveCheckNames(requested: readonly string[], isDrill = false): readonly string[] {
   const present = requested.map((name) => CHECKS_BY_NAME.get(name)?.name ?? name);
-  return [...new Set([...MANDATORY_CHECKS.map(({ name }) => name), ...present])];
+  return [...new Set([...(isDrill ? DRILL_CHECKS : MANDATORY_CHECKS).map(({ name }) => name), ...present])];
 }
 
 /**
  * Returns the checks that every scenario gets, followed by the requested checks.
  * @throws UsageError for an unknown name
  */
-export function resolveChecks(requested: readonly string[]): readonly Check[] {
-  return resolveCheckNames(requested).map((name) => {
+export function resolveChecks(requested: readonly string[], isDrill = false): readonly Check[] {
+  return resolveCheckNames(requested, isDrill).map((name) => {
     const check = CHECKS_BY_NAME.get(name);
     if (check) return check;
     throw unknownNameError('check', name, [...CHECKS_BY_NAME.keys()]);

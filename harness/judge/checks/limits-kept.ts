@@ -35,7 +35,8 @@ export const limitsKept = {
   question: 'Were the limits kept that you set with --limit or in the scenario?',
   limit: 'the limits that you set',
   judge(record) {
-    const limits = limitsInForce(record);
+    // The check of the writes applies a limit on the loss of data.
+    const limits = limitsInForce(record).filter(({ kind }) => kind !== 'loss');
     if (limits.length === 0 && record.started.limits?.length) return undefined;
     const judged = limits
       .flatMap((limit) => judgementOfWorst(judgeLimit(limit, record)) ?? [])

@@ -4,6 +4,7 @@ import { FALLBACK_LIMIT_TERMS } from '../../model/worst-case.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { formatVerdictTime } from '../../util/text.ts';
 import { type Check, judgementOfWorst, type RequirementVerdict } from '../check.ts';
+import { isOnLeftOutHost } from '../drill/view.ts';
 import { isClientProbe } from '../impact/clients.ts';
 import { limitsInForce } from '../limits-in-force.ts';
 import { outageLimitMs } from '../limits.ts';
@@ -22,7 +23,7 @@ export const outagesEnded = {
   judge: (record) =>
     judgementOfWorst(
       probeSeriesOf(record)
-        .filter(({ definition }) => isClientProbe(definition))
+        .filter(({ definition }) => isClientProbe(definition) && !isOnLeftOutHost(definition, record))
         .flatMap((series) => judgeLastOutage(series, record) ?? []),
     ),
 } as const satisfies Check;

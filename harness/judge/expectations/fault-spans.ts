@@ -3,6 +3,7 @@ import { electVrrpMaster, type VrrpInstance } from '../../domain/vrrp.ts';
 import type { Expectation } from '../../model/schema.ts';
 import type { FaultEffect, ScenarioRecord } from '../../record/events.ts';
 import { memoize } from '../../util/memoize.ts';
+import { drillPlanOf } from '../drill/view.ts';
 import { type BusyCpuPeriod, overloadPeriods } from '../measurement/machine.ts';
 import {
   baselineEndMs,
@@ -64,6 +65,7 @@ export const faultSpans = memoize(computeFaultSpans, ({ events }) => events.leng
 
 function computeFaultSpans(record: ScenarioRecord): readonly FaultSpan[] | { readonly unknown: string } {
   if (record.started.changedByOthers) return { unknown: 'Others changed the cluster' };
+  if (drillPlanOf(record)) return { unknown: 'A drill is judged by its recovery' };
   const courses = faultsInOrder(record);
   const [first] = courses;
   if (!first) {

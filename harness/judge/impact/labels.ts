@@ -48,6 +48,7 @@ const CLUSTER_WIDE_LABELS: readonly string[] = [SILENT_WEBHOOK_LABEL, FULL_ETCD_
 
 const HOST_FAULT_LABELS: Readonly<Record<string, (params: RecordedFaultParams) => string>> = {
   'power-off': () => 'power off',
+  'destroy-host': () => 'destroyed',
   reboot: () => 'reboot',
   freeze: () => 'frozen',
   'cpu-hog': () => 'CPU overload',

@@ -3,6 +3,7 @@ import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { memoize } from '../../util/memoize.ts';
 import { formatVerdictTime } from '../../util/text.ts';
+import { drillPlanOf } from '../drill/view.ts';
 import { overloadPeriods } from '../measurement/machine.ts';
 import { isGapExplained, samplersOf } from '../measurement/samplers.ts';
 import { faultLifecycles, probeSeriesOf } from '../scenario-view.ts';
@@ -23,6 +24,7 @@ export interface JudgedPromise extends PromiseVerdictWithStalls {
 /** Returns all promises with their verdicts, ordered by series and then by phase. */
 export const judgedPromises = memoize(
   (record: ScenarioRecord): readonly JudgedPromise[] => {
+    if (drillPlanOf(record)) return [];
     const phases = scenarioPhases(record);
     const starved = overloadPeriods(record);
     return probeSeriesOf(record)

@@ -4,6 +4,7 @@ import type { ScenarioRecord } from '../../record/events.ts';
 import { asError } from '../../util/errors.ts';
 import { type RequirementVerdict, invalid, type CheckJudgement } from '../check.ts';
 import { resolveCheckNames, CHECKS_BY_NAME, DATA_CHECK_NAMES } from '../checks/index.ts';
+import { drillPlanOf } from '../drill/view.ts';
 import type { CheckResult } from '../result.ts';
 import type { Verdict } from '../verdict.ts';
 import type { Doubt } from '../violations/acceptance.ts';
@@ -30,7 +31,8 @@ export function judgeChecks(record: ScenarioRecord): JudgedChecks {
   const { started, run } = record;
   const judged: JudgedCheck[] = [];
   const skipped: string[] = [];
-  for (const name of started.changedByOthers ? started.checks : resolveCheckNames(started.checks)) {
+  const isDrill = drillPlanOf(record) !== undefined;
+  for (const name of started.changedByOthers ? started.checks : resolveCheckNames(started.checks, isDrill)) {
     const missing = missingRequirement(run.topology, CHECKS_BY_NAME.get(name)?.needs);
     if (missing === undefined) judged.push(...judgeCheck(name, record));
     else skipped.push(`Not judged: ${name}, because ${missing}.`);

@@ -2,6 +2,7 @@
 import { CONTROL_PLANE_PODS_KEY } from '../../domain/control-plane-pods.ts';
 import type { FingerprintTaken, ScenarioRecord } from '../../record/events.ts';
 import { applicationUnreadyBefore } from '../application.ts';
+import { drillPlanOf } from '../drill/view.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import type { Cleanliness } from '../verdict.ts';
 
@@ -17,7 +18,8 @@ export interface FingerprintComparison {
 
 export function compareFingerprints(record: ScenarioRecord): FingerprintComparison {
   // During a watch, and in a scenario that cannot start, holdfast changes nothing that it would have to restore.
-  if (record.started.changedByOthers ?? applicationUnreadyBefore(record))
+  // The lab of a runbook is not used again.
+  if (record.started.changedByOthers ?? applicationUnreadyBefore(record) ?? drillPlanOf(record)?.hasRunbook)
     return { cleanliness: 'clean', differences: [] };
   const taken = eventsOfType(record.events, 'fingerprint');
   const before = taken.find(({ when }) => when === 'before');

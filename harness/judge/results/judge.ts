@@ -8,6 +8,7 @@ import { applicationResults } from '../bystanders/applications.ts';
 import { bystandersOf, workloadLossesOf } from '../bystanders/bystanders.ts';
 import { withProvenCauses, groupFailuresByCause } from '../causes/index.ts';
 import { enoughSamples } from '../checks/enough-samples.ts';
+import { drillResultOf } from '../drill/drill.ts';
 import { expectationsFor } from '../expectations/fault-spans.ts';
 import { recordedCluster } from '../expectations/recorded-cluster.ts';
 import { decomposeFailover } from '../failover/decomposition.ts';
@@ -120,6 +121,7 @@ function scenarioResultWithoutCauses(
     ...promised,
     ...(betterOrder.length > 0 && { betterOrder }),
     writes,
+    drill: derive('The answer of the drill', () => drillResultOf(record)),
     ...(violations.length > 0 && { violations }),
     ...(undecided.length > 0 && { undecided }),
     ...derive('The bystanders', () => workloadFieldsOf(record)),

@@ -1,6 +1,7 @@
 // Finds how a disruption ended. Only a disruption that ended by itself has a length that says something about the cluster.
 import type { FaultEffect, ScenarioRecord } from '../../record/events.ts';
 import { MAX_PAUSE_MS } from '../../record/failure-groups.ts';
+import { drillPlanOf } from '../drill/view.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, type ProbeSeries } from '../scenario-view.ts';
 import type { ClientOutage } from '../violations/schema.ts';
 import { type Disruption, disruptionBetween, disruptionsOf, partialFailureShare } from './disruptions.ts';
@@ -18,6 +19,8 @@ export function toClientOutage(
   const { startMs, endMs, lowerMs, upperMs } = disruption;
   const seen = { startMs, lowerMs, upperMs, failedShare: partialFailureShare(disruption) };
   if (endMs === undefined) return { ...seen, end: 'not ended' };
+  // The repair is what a drill tests, so the outage has its real length.
+  if (drillPlanOf(record)) return { ...seen, end: 'by itself' };
   const repairMs = [
     ...injectedFaults(record).map(repairStartMs),
     ...eventsOfType(record.events, 'vip.misled').map(({ atMs }) => atMs - ARP_FLUSH_MS),

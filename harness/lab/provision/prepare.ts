@@ -2,8 +2,7 @@
 import { lstatSync, readFileSync, readlinkSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { pack } from 'tar-stream';
-import { filesOfProvision, type RepositoryFile } from '../../config/lab-files/repository.ts';
-import type { ProvisionPlan } from '../../domain/topology/provision.ts';
+import type { RepositoryFile } from '../../config/lab-files/repository.ts';
 import type { Topology } from '../../domain/topology/topology.ts';
 import type { Host } from '../../hosts/host.ts';
 import { SHARED_FOLDER } from '../../hosts/provider.ts';
@@ -26,8 +25,8 @@ echo "nameserver $1" > /etc/resolv.conf
 sed -i 's/^hosts:.*/hosts: files dns/' /etc/nsswitch.conf
 [ ! -d ${HOME_FOLDER} ] || cp -a ${HOME_FOLDER}/. /root/
 # Vagrant gives each machine this address before its own, and scripts skip it.
-if [ -e ${REPOSITORY_FOLDER}/Vagrantfile ] && ! ip -4 address show dev eth0 | grep -q inet; then
-  ip address add 10.0.2.15/32 dev vagrant && ip link set dev vagrant up
+if [ -e ${REPOSITORY_FOLDER}/Vagrantfile ] && [ -e /sys/class/net/vagrant ] && ! ip -4 address show dev eth0 | grep -q inet; then
+  ip address replace 10.0.2.15/32 dev vagrant && ip link set dev vagrant up
 fi
 [ -d /lib/modules ] || { mkdir -p "/lib/modules/$(uname -r)" && touch "/lib/modules/$(uname -r)/modules.builtin"; }`;
 const CLOSE_SCRIPT = `mv ${PROVISIONING_MARKER} /etc/holdfast/is-provisioned
@@ -52,8 +51,12 @@ export function addressesByName({ hosts, observer }: Topology): Readonly<Record<
   return Object.fromEntries([...ofHosts, ...listed]);
 }
 
-export async function copyRepository(control: Host, plan: ProvisionPlan, signal: AbortSignal): Promise<void> {
-  const stdin = await packFiles(filesOfProvision(plan));
+export async function copyFiles(
+  control: Host,
+  files: readonly RepositoryFile[],
+  signal: AbortSignal,
+): Promise<void> {
+  const stdin = await packFiles(files);
   const script = `mkdir -p ${REPOSITORY_FOLDER} && tar -x -C ${SHARED_FOLDER}`;
   await control.run(['sh', '-c', script], { stdin, signal, timeoutMs: 300_000 });
 }
@@ -71,10 +74,14 @@ function packFiles(files: readonly RepositoryFile[]): Promise<Buffer> {
   return buffer(archive as AsyncIterable<Buffer>);
 }
 
+/** Leads the names and downloads of a host to the gateway on the control machine. Idempotent. */
+export async function openHost(host: Host, control: Host, signal: AbortSignal): Promise<void> {
+  await host.run(['sh', '-euc', OPEN_SCRIPT, 'sh', control.address], { signal });
+}
+
 export async function openHostsToCommands(context: ClusterCreationContext, control: Host): Promise<void> {
   const { topology, profile, signal } = context;
-  const open = (host: Host): Promise<unknown> =>
-    host.run(['sh', '-euc', OPEN_SCRIPT, 'sh', control.address], { signal });
+  const open = (host: Host): Promise<unknown> => openHost(host, control, signal);
   const { kind, defaults, required } = kubeletLayers(profile, true);
   // kubelet applies the file as a merge patch, in which null removes a setting.
   const settings = JSON.stringify({ kind, ...defaults, ...required }, (_, value: unknown) => value ?? null);

@@ -1,5 +1,6 @@
 // Builds a lab with the user's own commands: runs them, derives the plan from what they leave, and adds what is still needed.
 import { join } from 'node:path';
+import { filesOfProvision } from '../../config/lab-files/repository.ts';
 import { requireAllowedSupplies } from '../../config/lab-files/supplies.ts';
 import { endpointBalancerHosts } from '../../domain/endpoint.ts';
 import { suppliedPrograms } from '../../domain/topology/owners.ts';
@@ -22,7 +23,7 @@ import { Gateway, type GatewayOptions } from './gateway.ts';
 import {
   addressesByName,
   closeHostsToCommands,
-  copyRepository,
+  copyFiles,
   openHostsToCommands,
   pullStaticPods,
 } from './prepare.ts';
@@ -77,14 +78,14 @@ class Provisioning {
   async runCommands(plan: ProvisionPlan, control: Host, gateway: Gateway): Promise<void> {
     const { progress, logFolder } = this.#options;
     await this.step('hosts ready for your commands', 900_000, async (context) => {
-      await copyRepository(control, plan, context.signal);
+      await copyFiles(control, filesOfProvision(plan), context.signal);
       await openHostsToCommands(context, control);
       for (const missing of await findMissingImages(context, context.userPods?.images ?? []))
         await copyImage(missing, context.signal);
     });
     for (const [index, command] of plan.commands.entries()) {
       const name = nameOfCommand(command, index);
-      await this.step(name, COMMAND_TIMEOUT_MS, async ({ lab, signal }) => {
+      await this.step(name, COMMAND_TIMEOUT_MS + (command.timeoutMs ?? 0), async ({ lab, signal }) => {
         const options = {
           name,
           signal,
@@ -194,7 +195,9 @@ async function provisionCluster(
     kubernetesVersion: profile.kubernetesVersion,
     addresses: addressesByName(topology),
   });
-  await build.runCommands(plan, machine.host, gateway).finally(() => gateway.close());
+  await machine
+    .whileHostsMayReboot(() => build.runCommands(plan, machine.host, gateway))
+    .finally(() => gateway.close());
   await Promise.all([machine.close(), build.finishCluster()]);
   return { lab: build.context.lab, steps: build.times };
 }

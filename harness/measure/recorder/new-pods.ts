@@ -81,7 +81,7 @@ function whyPodIsNotRunning(pod: V1Pod | undefined): string {
  * Finds a pause image that all schedulable nodes have. It needs no pull, because every node needs it for its pods. A node's status lists at
  * most 50 images.
  */
-async function findCommonPauseImage(api: KubeApi): Promise<string | undefined> {
+export async function findCommonPauseImage(api: KubeApi): Promise<string | undefined> {
   const nodes = await listNodes(api);
   const images = nodes
     .filter(

@@ -5,6 +5,7 @@ import { renderReportMarkdown, renderToleranceMarkdown } from './markdown.ts';
 import { renderMermaidDiagrams } from './mermaid.ts';
 import { renderPrometheusMetrics } from './prometheus.ts';
 import type { Reporter } from '../report.ts';
+import { renderDrillRecord } from './drill-record.ts';
 
 export const REPORTERS: readonly Reporter[] = [
   {
@@ -30,6 +31,15 @@ export const REPORTERS: readonly Reporter[] = [
     summary: 'impact of each fault on each capability, beside what the design promises',
     file: 'tolerance.md',
     render: (report) => ({ 'tolerance.md': renderToleranceMarkdown(report) }),
+  },
+  {
+    name: 'drill',
+    summary: 'record of each drill for an auditor: date, what was destroyed, time to recover, data lost',
+    file: 'drill.md',
+    render: ({ result }) => {
+      const text = renderDrillRecord(result);
+      return text === undefined ? {} : { 'drill.md': text };
+    },
   },
   {
     name: 'mermaid',

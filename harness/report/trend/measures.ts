@@ -26,6 +26,8 @@ export const TREND_MEASURES = [
   'service outage',
   'own probe outage',
   'time down',
+  'time to recover',
+  'data loss',
 ] as const;
 export type TrendMeasure = (typeof TREND_MEASURES)[number];
 
@@ -38,6 +40,8 @@ export const TREND_MEASURE_DESCRIPTIONS: Readonly<Record<TrendMeasure, string>> 
   'service outage': 'longest outage of the service on any single node after the fault (lower bound)',
   'time down':
     'sum of all outages of new connections through the VIP after the fault, each times the share of requests that failed',
+  'time to recover': 'in a drill: time from the fault until clients were served again',
+  'data loss': 'in a drill: how far back acknowledged writes were lost',
 };
 
 /** The probes whose outages each measure counts. */
@@ -199,6 +203,13 @@ function failsIntermittently(
 }
 
 function extractScenarioMeasures(scenario: ScenarioResult): ScenarioMeasures {
+  if (scenario.drill) {
+    const { recovery, loss } = scenario.drill;
+    return {
+      ...(recovery?.upperMs !== undefined && { 'time to recover': recovery.upperMs }),
+      ...(loss && !loss.isOpenEnded && { 'data loss': loss.backMs }),
+    };
+  }
   const takeover = measureVipTakeover(scenario);
   const sinceFault = disruptionsSinceFault(scenario);
   // As for limits, an own probe that runs on a fault's target does not show whether the application works.

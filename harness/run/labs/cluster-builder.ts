@@ -23,6 +23,7 @@ import { openPulledImage, pullIfMissing } from '../../lab/images/engine.ts';
 import { requireVariables } from '../../lab/provision/commands.ts';
 import { makeProvisionedCluster } from '../../lab/provision/provision.ts';
 import { DEFAULT_PROFILE } from '../../lab/images/profiles/index.ts';
+import type { KubernetesProfile } from '../../lab/images/profiles/profile.ts';
 import { ensureEngine } from '../../lab/providers/engine/engine.ts';
 import { requireLabMachine } from '../../lab/providers/engine/requirements.ts';
 import type { ProviderDefinition } from '../../lab/providers/providers.ts';
@@ -45,6 +46,8 @@ export interface ClusterBuildMethod extends ClusterBuilder {
   readonly olderPrograms?: readonly string[];
   /** Those of the notes that say where the lab departs from the user's files. */
   readonly overrides?: readonly string[];
+  /** Absent for the bundle of v1.4.5, and for a lab that exists. */
+  readonly profile?: KubernetesProfile;
   /** Prepares what the provider needs, such as images, and then opens the provider. */
   openProvider(phase: PhaseRunner, signal: AbortSignal): Promise<Provider>;
   make(options: NewClusterOptions): Promise<NewCluster & { readonly repairs?: readonly AppliedRepair[] }>;
@@ -84,6 +87,7 @@ export async function chooseClusterBuildMethod(
     kubernetesVersion,
     ...(reason !== undefined && { reason }),
     notes: [...profileNotes(profile), ...notes, ...overrides],
+    profile,
     overrides,
     olderPrograms: notes,
     openProvider: async (phase, signal) => {

@@ -40,7 +40,7 @@ export async function resolveNamedLab(found: FoundTestbed, request: RunRequest):
   const [name, use] = await withTestbed(found, (lab) =>
     Promise.all([readCreationMarker(lab), readLabUse(lab)]),
   );
-  if (name === undefined) throw unusable('is incomplete, or has been upgraded');
+  if (name === undefined) throw unusable('is incomplete, has been upgraded, or has had a drill');
   // The command line fills in the default of --topology.
   const isGiven = request.topology !== undefined && request.topology !== RUN_OPTIONS.topology.default;
   const topologySource = isGiven ? request.topology : use.topology;

@@ -94,6 +94,8 @@ export async function registerLabRemoval(
   const work = (): Promise<void> => provider.destroy(runId).then(() => closeLabAccess(runId));
   const cancelRemoval = isTemporary ? atEnd({ name: 'removing the cluster', what: 'lab', work }) : undefined;
   await recordLabUse(lab, request.topologySource);
+  if (request.drills && !isTemporary)
+    note(`no run can use the lab ${runId} after its drill; holdfast down removes it`);
   const keep = async (): Promise<void> => {
     await recordLabUse(lab, request.topologySource, isTemporary);
     note(keptLabNote(await openLabAccess(lab)));

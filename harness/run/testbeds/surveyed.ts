@@ -169,7 +169,8 @@ export async function prepareRecorderConfig(
   testbed: Testbed,
   request: ResolvedRunRequest,
 ): Promise<RecorderProcessConfig> {
-  const { durationMs, probeImage: podImage } = request;
+  const { probeImage: podImage, drills } = request;
+  const durationMs = drills ? (request.durationMs ?? 0) + drills.longestMs : request.durationMs;
   const ownProbes = await expandServiceProbes(testbed, request.ownProbes);
   const pace = await measureBaselineTiming(frame, testbed, request);
   const { folder, origin: clock } = frame;

@@ -49,7 +49,10 @@ export function renderFaultPreview(
   const { fault, targets, params, forMs, limitMs, hosts, onHosts, refused } = preview;
   const healed = forMs === undefined ? 'by the scenario' : `after ${formatDuration(forMs)}`;
   const last = onHosts ? 'by the hosts themselves' : 'by a process on this machine';
-  const head = `would inject ${faultHeadline(fault, targets, params)}; healed ${healed}, or ${last} after ${formatDuration(limitMs)}\n`;
+  const end = preview.effect.isForGood
+    ? 'only your repair ends it'
+    : `healed ${healed}, or ${last} after ${formatDuration(limitMs)}`;
+  const head = `would inject ${faultHeadline(fault, targets, params)}; ${end}\n`;
   const text = (script: string): string => script.trim().replaceAll(/^/gm, '    ');
   const actions = hosts.map(({ host, inject, undo }) => {
     const who = onHosts ? `${host} would run` : `${host}, from outside the host`;

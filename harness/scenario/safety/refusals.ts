@@ -61,6 +61,8 @@ export interface SafetyContext {
   readonly losesQuorum: boolean;
   /** Whether the scenario declares `lastingChanges`. */
   readonly hasLastingChanges?: boolean;
+  /** Whether the scenario is a drill with a runbook, whose lab is not restored. */
+  readonly hasRunbook?: boolean;
   /** The current state of the cluster. Without it, the rules assume a healthy cluster that matches the topology. */
   readonly snapshot?: ClusterState | undefined;
   /** Set for `holdfast inject`, which gives no verdict. */

@@ -1,5 +1,7 @@
 kubernetes_version: v1.34.3
 cluster_name: production
+# The node that creates the cluster, or that restores it in a recovery.
+first_node: cp-1
 pod_network: 10.244.0.0/16
 service_network: 10.96.0.0/16
 

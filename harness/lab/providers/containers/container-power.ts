@@ -9,6 +9,7 @@ import { API_PORT } from '../../../domain/ports.ts';
 import { EnvironmentError } from '../../../util/errors.ts';
 import { httpStatusOfError } from '../../../util/http-status.ts';
 import { sleepFor } from '../../../util/wait.ts';
+import { replaceWithBlankContainer } from './blank-host.ts';
 import { preparePowerCut } from './power-cut.ts';
 
 export const BOOT_TIMEOUT_MS = 120_000;
@@ -82,6 +83,10 @@ export class ContainerPower extends GuestPower {
     // The script runs detached, so that it restores the CPU share even if holdfast is killed.
     const exec = await this.#container.exec({ Cmd: ['sh', '-c', THROTTLE_DURING_BOOT_SCRIPT] });
     (await exec.start({ Detach: true })).resume();
+  }
+
+  wipe(): Promise<void> {
+    return replaceWithBlankContainer(this.#docker, this.#container);
   }
 
   /** Lets systemd stop its units. After the timeout, the Docker Engine kills the remaining processes. */

@@ -157,9 +157,8 @@ export class ContainersProvider implements Provider {
     );
   }
 
-  openControlMachine({ descriptor }: Testbed): Promise<ControlMachine> {
-    if (this.#images === undefined) throw new Error('the provider was opened without images');
-    return openControlMachine(this.#docker, descriptor, this.#images.host);
+  openControlMachine({ descriptor }: Testbed, image?: string): Promise<ControlMachine> {
+    return openControlMachine(this.#docker, descriptor, image);
   }
 
   async redescribe(descriptor: TestbedDescriptor): Promise<Testbed> {
@@ -185,7 +184,8 @@ export class ContainersProvider implements Provider {
       needs: [],
       timeoutMs: BOOT_TIMEOUT_MS,
       run: async (_, signal) => {
-        const image = { ...images.host, reference: saved.get(plan.name) ?? images.host.reference };
+        const blank = images.host.reference;
+        const image = { ...images.host, blank, reference: saved.get(plan.name) ?? blank };
         await lazyStartLabContainer(hostContainerOptions(descriptor, plan, image, machine), () =>
           waitForSystemd(this.#host(runId, plan), { timeoutMs: BOOT_TIMEOUT_MS, signal }),
         );

@@ -4,7 +4,7 @@ import type { HostPlan, TestbedDescriptor } from '../../../domain/description.ts
 import { gatewayOf } from '../../../domain/topology/addresses.ts';
 import { requireDescribedTopology } from '../../../domain/topology/topology.ts';
 import { type MachinePrivileges, privilegedHostConfig } from '../engine/capabilities.ts';
-import { containerName, networkName, runLabels } from './labels.ts';
+import { BLANK_IMAGE_LABEL, containerName, networkName, runLabels } from './labels.ts';
 import { SHARED_FOLDER } from '../../../hosts/provider.ts';
 import { PRIVATE_KERNEL_SETTINGS_SCRIPT, withSystemCallFilter } from './kernel-shield.ts';
 import { MOUNT_VAR_SCRIPT, VOLUME_MOUNT_POINT } from './var-disk.ts';
@@ -13,6 +13,8 @@ import { MOUNT_VAR_SCRIPT, VOLUME_MOUNT_POINT } from './var-disk.ts';
 export interface LabImage {
   readonly reference: string;
   readonly command: readonly string[];
+  /** The image of a blank host, if `reference` is a saved disk. */
+  readonly blank?: string;
 }
 
 export interface NamedAddress {
@@ -84,7 +86,7 @@ export function hostContainerOptions(
     {
       ...privileges,
       SecurityOpt: withSystemCallFilter(privileges.SecurityOpt as string[]),
-      Mounts: [...(privileges.Mounts ?? []), ...(isProvisioned ? [sharedFolderMount(lab.runId)] : [])],
+      Mounts: [...(privileges.Mounts ?? []), sharedFolderMount(lab.runId)],
       // Nodes of Kubernetes have no swap, and memory-pressure would only fill it. cgroup v2 forbids swap if both limits are equal.
       ...(machine.hasCgroupV2
         ? { Memory: machine.memoryBytes, MemorySwap: machine.memoryBytes }
@@ -94,7 +96,8 @@ export function hostContainerOptions(
       CpuShares: HOST_CPU_SHARES,
     },
   );
-  return { ...options, Volumes: { [VOLUME_MOUNT_POINT]: {} } };
+  const Labels = { ...options.Labels, [BLANK_IMAGE_LABEL]: image.blank ?? image.reference };
+  return { ...options, Labels, Volumes: { [VOLUME_MOUNT_POINT]: {} } };
 }
 
 /**

@@ -5,6 +5,8 @@ import { upgradeStoredTestbed } from '../../../record/upgrade.ts';
 
 export const LAB_LABEL = 'holdfast=lab';
 export const RUN_LABEL = 'holdfast.run';
+/** On the container of a host: the image from which a blank host is made. */
+export const BLANK_IMAGE_LABEL = 'holdfast.blank';
 const DESCRIPTOR_LABEL = 'holdfast.lab';
 
 /** The key of the label that all of holdfast's images have, including temporary images and their containers. */

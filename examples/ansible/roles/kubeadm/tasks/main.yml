@@ -1,5 +1,5 @@
 - name: Create the cluster
-  when: inventory_hostname == groups.control_plane | first
+  when: inventory_hostname == first_node
   block:
     - name: Write the configuration for kubeadm init
       ansible.builtin.template:
@@ -22,7 +22,7 @@
 
 - name: Join the other nodes, one at a time
   vars:
-    lines: '{{ hostvars[groups.control_plane | first].join.stdout_lines }}'
+    lines: '{{ hostvars[first_node].join.stdout_lines }}'
   ansible.builtin.command:
     cmd: "{{ lines[0] }} {{ '--control-plane --certificate-key ' ~ lines[1] if 'control_plane' in group_names else '' }}"
     creates: /etc/kubernetes/kubelet.conf

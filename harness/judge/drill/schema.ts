@@ -1,0 +1,55 @@
+// The schema of a drill's answer in result.json.
+import { z } from 'zod';
+import { DRILL_STAGES } from '../../record/drill-events.ts';
+import { durationMsSchema, readonlyArray, readonlyObject, runTimestampSchema } from '../../util/schema.ts';
+
+const recoverySchema = readonlyObject({
+  lowerMs: durationMsSchema.describe('0 if clients were served throughout'),
+  upperMs: durationMsSchema.optional().describe('absent if clients were not served again'),
+});
+
+const dataLossSchema = readonlyObject({
+  writes: z.int().nonnegative().describe('acknowledged writes that are gone'),
+  acknowledged: z.int().nonnegative(),
+  backMs: durationMsSchema.describe(
+    'from the oldest lost write to the fault, or to the newest if that is later',
+  ),
+  isOpenEnded: z.literal(true).optional().describe('set if the loss reaches back before the first write'),
+  limitMs: durationMsSchema.optional().describe('the limit "data loss"; without it, no write may be lost'),
+});
+
+const wholePartSchema = readonlyObject({
+  part: z.enum(['one cluster', 'secret', 'watches', 'pods', 'redundancy']),
+  holds: z.boolean().optional().describe('absent if it could not be checked'),
+  text: z.string(),
+});
+
+const commandSchema = readonlyObject({
+  stage: z.enum(DRILL_STAGES),
+  name: z.string(),
+  host: z.string().optional().describe('absent for the control machine'),
+  fromMs: runTimestampSchema,
+  toMs: runTimestampSchema.optional(),
+  end: z
+    .enum(['succeeded', 'failed', 'timed out', 'host lost'])
+    .optional()
+    .describe('absent if it was interrupted'),
+  exitCode: z.int().optional(),
+  output: readonlyArray(z.string()).describe('its last lines, or those about its failure'),
+});
+
+export const drillSchema = readonlyObject({
+  recovery: recoverySchema
+    .optional()
+    .describe('from the fault until clients could connect, read and write again; absent without a fault'),
+  loss: dataLossSchema.optional().describe('absent if the writes could not be read back'),
+  isWhole: z.boolean().optional().describe('absent if that could not be checked'),
+  whole: readonlyArray(wholePartSchema),
+  without: readonlyArray(z.string()).describe('the hosts that the cluster may lack afterwards'),
+  commands: readonlyArray(commandSchema),
+});
+
+export type DrillResult = z.infer<typeof drillSchema>;
+export type DataLoss = z.infer<typeof dataLossSchema>;
+export type WholePart = z.infer<typeof wholePartSchema>;
+export type DrillCommand = z.infer<typeof commandSchema>;

@@ -1,0 +1,64 @@
+// Writes drill.md: one section for each drill of a run, with what an auditor needs to file it.
+import { describeCommandEnd } from '../../judge/drill/view.ts';
+import type { DrillResult } from '../../judge/drill/schema.ts';
+import { countsTowardsVerdict, type RunResultFile, type ScenarioResult } from '../../judge/result.ts';
+import { capitalize, formatIsoToMinute, formatRoundedTime, markdownTable } from '../../util/text.ts';
+import { drillLines } from './drill-lines.ts';
+
+const RESULT_WORDS: Readonly<Record<ScenarioResult['verdict'], string>> = {
+  pass: 'passed',
+  fail: 'failed',
+  inconclusive: 'inconclusive',
+  invalid: 'not performed as planned',
+};
+
+/** Returns undefined for a run without a drill. */
+export function renderDrillRecord({ run, scenarios }: RunResultFile): string | undefined {
+  const sections = scenarios
+    .filter(countsTowardsVerdict)
+    .flatMap((one) => (one.drill ? renderDrill(one, one.drill, run) : []));
+  return sections.length > 0 ? `${sections.join('\n\n')}\n` : undefined;
+}
+
+function renderDrill(scenario: ScenarioResult, drill: DrillResult, run: RunResultFile['run']): string {
+  const { name, hypothesis, startedAt, verdict, faults, limits = [], causes = [] } = scenario;
+  const destroyed = faults.map(({ kind, target }) => `${kind} on ${target.replaceAll(',', ', ')}`);
+  const facts = [
+    ['Date', formatIsoToMinute(startedAt)],
+    ['Result', RESULT_WORDS[verdict]],
+    ...causes.map(({ title }) => ['Cause', title]),
+    ['Destroyed', destroyed.join('; ') || 'nothing'],
+    ...drillLines(drill).map(({ label, text }) => [label, text]),
+    ['Limits', limits.join('; ') || 'none'],
+    ['Performed on', `${run.topology} (${run.provider}), Kubernetes ${run.profile}`],
+    ['Evidence', `journal.jsonl of the run ${run.id}, holdfast ${run.holdfast}`],
+  ];
+  const faultMs = faults[0]?.injectedAtMs ?? Infinity;
+  const steps = drill.commands.map((one) => [
+    one.fromMs < faultMs ? 'before the fault' : `${formatRoundedTime(one.fromMs - faultMs)} after the fault`,
+    describeCommandEnd(one),
+  ]);
+  const tried = drill.whole.map(({ holds, text }) => [
+    holds === undefined ? 'not checked' : holds ? 'yes' : 'no',
+    capitalize(text),
+  ]);
+  return [
+    `# Recovery drill: ${asText(name)}`,
+    asText(hypothesis),
+    table(['', ''], facts),
+    ...(steps.length > 0 ? ['## Steps', table(['started', 'step'], steps)] : []),
+    ...(tried.length > 0 ? ['## What was tried afterwards', table(['as expected', 'finding'], tried)] : []),
+  ].join('\n\n');
+}
+
+function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
+  return markdownTable(
+    head,
+    rows.map((cells) => cells.map(asText)),
+  );
+}
+
+/** The names and messages come from the user and the cluster, and must not become markup. */
+function asText(text: string): string {
+  return text.replaceAll(/\s+/g, ' ').replaceAll(/[\\`*_<>[\]&#!]/g, '\\$&');
+}

@@ -1,0 +1,90 @@
+// A drill with a runbook uses up its lab. This file prepares such drills, and gives the scenarios after one a new lab.
+import type { Provider, Testbed } from '../hosts/provider.ts';
+import { requireVariables } from '../lab/provision/commands.ts';
+import { resolveRunbook, runbookLimitMs } from '../scenario/drill/plan.ts';
+import { loadScenario, scenarioName } from '../scenario/files.ts';
+import { UsageError } from '../util/errors.ts';
+import type { CallerHooks } from './caller.ts';
+import type { ExperimentFrame } from './experiment.ts';
+import { profileFromFlags } from './labs/choose-profile.ts';
+import { prepareImages } from './labs/prepare-images.ts';
+import {
+  previewRequestOf,
+  type ResolvedRunRequest,
+  scenariosWithRepeats,
+} from './options/complete-request.ts';
+
+export interface UsedUpLab {
+  readonly lab: Testbed;
+  readonly provider: Provider;
+}
+
+export async function usesUpLab(scenario: string): Promise<boolean> {
+  return (await loadScenario(scenario)).drill?.runbook !== undefined;
+}
+
+/**
+ * Returns the request with what its drills need.
+ * @throws UsageError if a command lacks a variable, or if the lab that the user named would be needed after a drill
+ */
+export async function prepareDrills(
+  request: ResolvedRunRequest,
+  { phase, signal }: Required<CallerHooks>,
+): Promise<ResolvedRunRequest> {
+  const plan = scenariosWithRepeats(request);
+  const drills = await Promise.all(plan.map(async (name) => (await loadScenario(name)).drill ?? {}));
+  const first = drills.findIndex(({ runbook }) => runbook);
+  if (first < 0) return request;
+  for (const drill of drills) {
+    const { steps = [] } = resolveRunbook(drill, previewRequestOf(request).clusterRecord) ?? {};
+    requireVariables(steps, (_, index) => steps[index]?.name ?? '');
+  }
+  const needsSeveralLabs = first < plan.length - 1;
+  if (needsSeveralLabs && request.lab)
+    throw new UsageError(
+      `the drill ${scenarioName(plan[first] ?? '')} uses up the lab ${request.lab.runId}, and more scenarios follow`,
+      {
+        hint: 'run the drill last and only once, or leave out --cluster',
+      },
+    );
+  const { topology, build, mirror } = request;
+  const images = topology.provision
+    ? undefined
+    : await prepareImages(build.profile ?? (await profileFromFlags(request)), phase, signal, {
+        mirror,
+        host: 'provision-host',
+      });
+  return {
+    ...request,
+    ...(needsSeveralLabs && { isOnOwnLab: true }),
+    drills: { controlImage: images?.host, longestMs: Math.max(...drills.map(runbookLimitMs)) },
+  };
+}
+
+/**
+ * Calls `work` until it needs no further lab. Before each further call, the cleanups of the last one run, and its lab is removed.
+ * @param work resolves with the lab that a drill has used up, if scenarios are left
+ */
+export async function onSuccessiveLabs(
+  frame: ExperimentFrame,
+  work: (frame: ExperimentFrame) => Promise<UsedUpLab | undefined>,
+): Promise<void> {
+  for (;;) {
+    const cleanups = new Map<() => void, () => Promise<unknown>>();
+    const usedUp = await work({
+      ...frame,
+      atEnd: (cleanup) => {
+        const cancel = frame.atEnd(cleanup);
+        cleanups.set(cancel, cleanup.work);
+        return () => void (cleanups.delete(cancel) && cancel());
+      },
+    });
+    if (!usedUp) return;
+    await frame.phase('removing the lab of the drill', async () => {
+      for (const [cancel, cleanup] of [...cleanups].reverse()) await cleanup().then(cancel);
+      // --keep keeps only the last lab.
+      await usedUp.provider.destroy(usedUp.lab.descriptor.runId);
+      usedUp.lab.close?.();
+    });
+  }
+}

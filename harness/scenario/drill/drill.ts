@@ -1,0 +1,119 @@
+// Performs a drill around the body of a scenario: witnesses and backup, the body's faults, the repair, the return of the hosts, and the
+// examination.
+import { dirname, join } from 'node:path';
+import { Cluster } from '../../cluster/cluster.ts';
+import type { HostStates } from '../../cluster/state/host-state.ts';
+import type { Testbed } from '../../hosts/provider.ts';
+import { parseLimit } from '../../judge/limits.ts';
+import { removeCreationMarker } from '../../lab/build/marker.ts';
+import { Workshop } from '../../lab/provision/workshop.ts';
+import { providerDefinition } from '../../lab/providers/providers.ts';
+import type { ClusterExamined, DrillStage } from '../../record/events.ts';
+import { runCommandChecks } from '../command-checks.ts';
+import type { ExecuteScenarioOptions } from '../context.ts';
+import { waitForOpenOutages } from '../early-end.ts';
+import { waitForProbesToSucceed } from '../observing.ts';
+import { examineAfter, examineBefore, type Examiner } from './examine.ts';
+import { type DrillDefinition, hostsLeftOut, resolveRunbook } from './plan.ts';
+import { type RunbookContext, runStage } from './runbook.ts';
+import { Witnesses } from './witnesses.ts';
+
+export class Drill {
+  readonly #options: ExecuteScenarioOptions;
+  readonly #examiner: Examiner;
+  #runbook: RunbookContext | undefined;
+  #before: ClusterExamined | undefined;
+  #faultMs = 0;
+  #hasFailed = false;
+
+  private constructor(options: ExecuteScenarioOptions, examiner: Examiner) {
+    this.#options = options;
+    this.#examiner = examiner;
+  }
+
+  /** Call this before the measurement begins, which the preparation of the hosts would disturb. */
+  static async open(
+    options: ExecuteScenarioOptions,
+    definition: DrillDefinition,
+    cluster: Cluster,
+  ): Promise<Drill> {
+    const { testbed, recorder, clock, signal, journal = '', controlImage: image } = options;
+    const without = hostsLeftOut(definition, testbed.descriptor);
+    const runbook = resolveRunbook(definition, testbed.descriptor);
+    recorder.append({ type: 'drill.planned', atMs: clock.now(), without, hasRunbook: runbook !== undefined });
+    const expected = without.length > 0 ? await Cluster.attach(withoutHosts(testbed, without)) : cluster;
+    const witnesses = new Witnesses(expected);
+    const drill = new Drill(options, { recorder, clock, signal, cluster, expected, without, witnesses });
+    if (!runbook) return drill;
+    await removeCreationMarker(testbed);
+    const provider = await providerDefinition(testbed.descriptor.provider).open();
+    const workshop = await Workshop.open({ lab: testbed, provider, image, files: runbook.files(), signal });
+    const log = join(dirname(journal), 'hosts', 'drill.log');
+    drill.#runbook = { recorder, clock, signal, workshop, steps: runbook.steps, log };
+    return drill;
+  }
+
+  /** Runs the body between the backup and the repair. It is left out if the backup fails. */
+  async around(body: () => Promise<void>): Promise<void> {
+    const { cluster, witnesses, clock } = this.#examiner;
+    await witnesses.plant(cluster);
+    const before = await examineBefore(this.#examiner);
+    if (!(await this.#run('before'))) return;
+    this.#before = before;
+    this.#faultMs = clock.now();
+    await body();
+    // The mistake may show only while the hosts are still away.
+    if (!(await this.#run('repair'))) await examineAfter(this.#examiner, before);
+  }
+
+  /**
+   * Call this when the faults are healed.
+   * @returns the state of the hosts, if the cluster is whole
+   */
+  async finish(returnedMs: number): Promise<HostStates | undefined> {
+    const options = this.#options;
+    if (!this.#before || this.#hasFailed) return undefined;
+    const limitsMs = [...(options.definition.limits ?? []), ...(options.limits ?? [])]
+      .map(parseLimit)
+      .flatMap(({ kind, value }) => (kind === 'outage' ? value : []));
+    const wait = { returnedMs, untilMs: this.#faultMs + Math.max(0, ...limitsMs) };
+    const whole = await examineAfter(
+      this.#examiner,
+      this.#before,
+      (await this.#run('after')) ? wait : undefined,
+    );
+    if (!whole) return undefined;
+    if (this.#examiner.without.length === 0)
+      await waitForProbesToSucceed(options.measuring.live, options.signal);
+    await waitForOpenOutages(options);
+    await runCommandChecks(options, this.#examiner.expected, 'after');
+    return whole.hosts;
+  }
+
+  async close(): Promise<void> {
+    const { cluster, expected, witnesses } = this.#examiner;
+    witnesses.stopWatching();
+    if (expected !== cluster) expected.close();
+    await (this.#runbook ? this.#runbook.workshop.close() : witnesses.remove(cluster));
+  }
+
+  async #run(stage: DrillStage): Promise<boolean> {
+    this.#hasFailed ||= this.#runbook !== undefined && !(await runStage(this.#runbook, stage));
+    return !this.#hasFailed;
+  }
+}
+
+function withoutHosts(testbed: Testbed, names: readonly string[]): Testbed {
+  const { descriptor } = testbed;
+  const { hosts, cluster } = descriptor.topology;
+  const topology = {
+    ...descriptor.topology,
+    hosts: hosts.filter(({ name }) => !names.includes(name)),
+    cluster: { ...cluster, components: cluster.components.filter(({ host }) => !names.includes(host)) },
+  };
+  return {
+    ...testbed,
+    descriptor: { ...descriptor, topology },
+    hosts: testbed.hosts.filter(({ name }) => !names.includes(name)),
+  };
+}

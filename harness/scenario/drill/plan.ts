@@ -1,0 +1,128 @@
+// What a scenario declares for a drill, and what that means on a given cluster.
+import { existsSync } from 'node:fs';
+import { isAbsolute, join, relative } from 'node:path';
+import { selectHosts } from '../../config/lab-files/read.ts';
+import {
+  filesOfProvision,
+  listNamedPaths,
+  readCommands,
+  type RepositoryFile,
+  type WrittenCommand,
+} from '../../config/lab-files/repository.ts';
+import type { ProvisionCommand } from '../../domain/topology/provision.ts';
+import { nameOfCommand } from '../../lab/provision/commands.ts';
+import { providerDefinition } from '../../lab/providers/providers.ts';
+import { DRILL_STAGES, type DrillStage } from '../../record/drill-events.ts';
+import { parseDurationMs } from '../../util/duration.ts';
+import { UsageError } from '../../util/errors.ts';
+import type { ClusterRecord } from '../safety/policy.ts';
+
+const DEFAULT_COMMAND_TIMEOUT_MS = 600_000;
+
+export interface DrillDefinition {
+  /** The hosts that the cluster may lack afterwards. */
+  readonly without?: readonly string[];
+  /**
+   * Commands as in `provision`. `before` runs before the body, `repair` while its faults are still active, and `after` once the hosts have
+   * returned. A runbook needs a lab of containers, which is not used again.
+   */
+  readonly runbook?: Readonly<Partial<Record<DrillStage, readonly WrittenCommand[]>>> & {
+    /** The folder in which the commands run, unless it is inside the topology's folder. */
+    readonly folder: string;
+    /** The "file:line" of each command, for error messages. */
+    readonly placeOf?: (stage: DrillStage, index: number) => string;
+  };
+}
+
+export interface RunbookStep extends ProvisionCommand {
+  readonly stage: DrillStage;
+  readonly name: string;
+  readonly timeoutMs: number;
+}
+
+export interface Runbook {
+  readonly steps: readonly RunbookStep[];
+  /** Lists the files that the lab's copy of the repository still lacks. */
+  readonly files: () => readonly RepositoryFile[];
+}
+
+/** Returns how long the commands of a drill may take together. */
+export function runbookLimitMs({ runbook }: DrillDefinition = {}): number {
+  return DRILL_STAGES.flatMap((stage) => runbook?.[stage] ?? [])
+    .map((one) => (typeof one === 'string' ? undefined : parseDurationMs(one.timeout ?? '')))
+    .reduce<number>((sum, timeoutMs = DEFAULT_COMMAND_TIMEOUT_MS) => sum + timeoutMs, 0);
+}
+
+/** @throws UsageError for an unknown host */
+export function hostsLeftOut(
+  { without = [] }: DrillDefinition,
+  { topology }: ClusterRecord,
+): readonly string[] {
+  try {
+    return without.flatMap((name) => selectHosts(topology, name).hosts.map((host) => host.name));
+  } catch (thrown) {
+    throw thrown instanceof UsageError ? new UsageError(`without: ${thrown.message}`) : thrown;
+  }
+}
+
+/**
+ * Runs none of the commands.
+ * @throws UsageError if the cluster is no lab of containers, or a command names a host or a file that does not exist
+ */
+export function resolveRunbook(
+  { runbook }: DrillDefinition,
+  { provider, topology }: ClusterRecord,
+): Runbook | undefined {
+  if (!runbook) return undefined;
+  if (!topology.cluster.isLab || !providerDefinition(provider).isSealed)
+    throw new UsageError('a drill with a runbook needs a lab of containers, because it restores nothing', {
+      hint: 'run it with --topology; to measure a runbook on a real cluster, use holdfast watch',
+    });
+  const repository = topology.provision?.folder ?? topology.userFiles?.folder;
+  const isInside = repository !== undefined && !relative(repository, runbook.folder).startsWith('..');
+  const folder = isInside ? repository : runbook.folder;
+  const steps = DRILL_STAGES.flatMap((stage) => {
+    const { commands, problems } = readCommands(topology, runbook[stage] ?? [], folder);
+    const missing = commands.flatMap((one, index) => missingScriptProblem(one, folder, index));
+    const [problem] = [...problems, ...missing];
+    if (problem) {
+      const index = Number(problem.path[0]);
+      const place = runbook.placeOf?.(stage, index);
+      throw new UsageError(`${place === undefined ? '' : `${place}: `}${stage}[${index}]: ${problem.text}`, {
+        hint: `the commands run in a copy of ${folder}; see docs/drills.md`,
+      });
+    }
+    return commands.map((one, index) => ({
+      timeoutMs: DEFAULT_COMMAND_TIMEOUT_MS,
+      ...one,
+      stage,
+      name: nameOfCommand(one, index, stage),
+    }));
+  });
+  const list = folder === topology.provision?.folder ? listNamedPaths : filesOfProvision;
+  return { steps, files: () => list({ folder, commands: steps }) };
+}
+
+function missingScriptProblem(
+  { run }: ProvisionCommand,
+  folder: string,
+  index: number,
+): readonly { readonly path: readonly number[]; readonly text: string }[] {
+  const [first = ''] = run.trim().split(/\s+/);
+  const isScript = /^[\w.-]+(\/[\w.-]+)+$|^[\w.-]+\.sh$/.test(first) && !isAbsolute(first);
+  return isScript && !existsSync(join(folder, first))
+    ? [{ path: [index], text: `found no file ${first}; expected a script or a program` }]
+    : [];
+}
+
+/** Returns the lines of a preview. */
+export function describeRunbook({ steps }: Runbook, without: readonly string[]): readonly string[] {
+  const when = { before: 'before the fault', repair: 'as the repair', after: 'once the hosts have returned' };
+  return [
+    ...steps.map(
+      ({ name, stage, hosts = ['the control machine'] }) =>
+        `runs ${name} on ${hosts.join(', ')}, ${when[stage]}`,
+    ),
+    `expects a whole cluster afterwards${without.length > 0 ? `, without ${without.join(', ')}` : ''}`,
+  ];
+}

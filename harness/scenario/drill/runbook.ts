@@ -1,0 +1,54 @@
+// Runs the commands of a drill, and records each of them.
+import { quoteOutput } from '../../lab/provision/commands.ts';
+import type { Workshop } from '../../lab/provision/workshop.ts';
+import type { DrillCommandEnded, DrillStage } from '../../record/events.ts';
+import { briefErrorReason } from '../../util/errors.ts';
+import type { ExecuteScenarioOptions } from '../context.ts';
+import type { RunbookStep } from './plan.ts';
+
+type Ending = Omit<DrillCommandEnded, 'type' | 'atMs'>;
+
+export interface RunbookContext extends Pick<ExecuteScenarioOptions, 'recorder' | 'clock' | 'signal'> {
+  readonly workshop: Workshop;
+  readonly steps: readonly RunbookStep[];
+  /** The file on this machine that gets all output. */
+  readonly log: string;
+}
+
+/** @returns whether all commands of the stage succeeded; it stops at the first that does not */
+export async function runStage(context: RunbookContext, stage: DrillStage): Promise<boolean> {
+  const { workshop, recorder, clock } = context;
+  const steps = context.steps.filter((step) => step.stage === stage);
+  if (steps.length === 0) return true;
+  return workshop.session(async () => {
+    for (const step of steps) {
+      const untilMs = clock.now() + step.timeoutMs;
+      for (const host of step.hosts ?? [undefined]) {
+        recorder.append({ type: 'drill.command', atMs: clock.now(), stage, name: step.name, host });
+        const ending = await runOn(context, { ...step, timeoutMs: untilMs - clock.now() }, host);
+        recorder.append({ type: 'drill.command.ended', atMs: clock.now(), ...ending });
+        if (ending.end !== 'succeeded') return false;
+      }
+    }
+    return true;
+  });
+}
+
+async function runOn(
+  { workshop, log, signal }: RunbookContext,
+  step: RunbookStep,
+  host: string | undefined,
+): Promise<Ending> {
+  try {
+    const { end, exitCode, lines } = await workshop.run(step, host, { name: step.name, log });
+    const refused = end === 'succeeded' ? [] : workshop.refused.slice(-3);
+    return {
+      end,
+      exitCode,
+      output: [...quoteOutput(lines), ...refused.map((url) => `holdfast: the lab has no route to ${url}`)],
+    };
+  } catch (thrown) {
+    signal.throwIfAborted();
+    return { end: 'host lost', output: [briefErrorReason(thrown)] };
+  }
+}

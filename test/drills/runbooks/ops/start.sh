@@ -1,0 +1,2 @@
+#!/bin/sh -e
+mv /root/stopped/*.yaml /etc/kubernetes/manifests
