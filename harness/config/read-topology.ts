@@ -4,7 +4,7 @@ import { homedir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parse } from 'yaml';
-import type { z } from 'zod';
+import { z } from 'zod';
 import { isImageArchive } from '../domain/workloads/application.ts';
 import {
   type ApplicationPlan,
@@ -103,8 +103,8 @@ export function parseTopology(
   };
   const open = findOpenValues(file.value);
   if (open.length > 0) throw file.unusable(open);
-  const design = extractTopologyKeys(file.value, fileName, defaults.name);
-  const hasKubeVip = isMapping(file.value) && isMapping(file.value['vip']);
+  const design = withInheritedKeys(extractTopologyKeys(file.value, fileName, defaults.name), file);
+  const hasKubeVip = isMapping(design) && isMapping(design['vip']);
   const data = hasKubeVip
     ? file.parse(kubeVipTopologySchema, deepMerge({ ...defaults, vip: defaultKubeVip(defaults.vip) }, design))
     : file.parse(topologySchema, deepMerge(defaults, design));
@@ -122,6 +122,16 @@ export function parseTopology(
     topology,
     warnings: [weakness, describeEndpointWithoutVip(topology)].flatMap((text) => text ?? []),
   };
+}
+
+/** Lays the keys of a file over those of the built-in topology that it names under `extends`. The name is not inherited. */
+function withInheritedKeys(own: unknown, file: LocatedYaml): unknown {
+  if (!isMapping(own) || !('extends' in own)) return own;
+  const names = listTopologies();
+  const name = file.parseAt(['extends'], z.enum(names, `one of ${names.join(', ')}`), own['extends']);
+  const path = join(BUILT_IN_TOPOLOGY_DIR, `${name}.yaml`);
+  const inherited: unknown = path === REFERENCE_TOPOLOGY_PATH ? {} : parse(readFileSync(path, 'utf8'));
+  return deepMerge(inherited, omit(own, 'extends'));
 }
 
 /** Replaces the defaults of the reference design that do not fit the rest of the file. */

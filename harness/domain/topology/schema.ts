@@ -257,6 +257,7 @@ export const inventoryNameSchema = stringMatching(
 export const topologySchema = z.strictObject(
   {
     name: clusterNameSchema,
+    extends: nonEmptyString.exactOptional(),
     network: networkSchema,
     vip: validatedString(
       (value) => isCidr(value) || ipaddr.IPv4.isValidFourPartDecimal(value),

@@ -19,7 +19,7 @@ const INTRODUCTION = `# Topology reference
 
 This page lists the built-in topologies, and every key of a topology file. [Describe a cluster](topology.md) is the guide, with examples.
 
-A file sets only what differs from the topology \`reference\`. Mappings are merged key by key, and a list replaces the whole list. Paths are relative to the file.`;
+A file sets only what differs from the topology \`reference\`, or from the one that it \`extends\`. Mappings are merged key by key, and a list replaces the whole list. Paths are relative to the file.`;
 
 const TOPOLOGIES: Readonly<Record<string, string>> = {
   guarded: 'The reference design with [a guard](topology.md#guard) on each control-plane node.',
@@ -32,11 +32,14 @@ const TOPOLOGIES: Readonly<Record<string, string>> = {
   single: 'One control-plane node with etcd, and no worker.',
   stacked: 'Three control-plane nodes that each run etcd as a systemd unit, two workers, and CoreDNS.',
   'three-etcd': 'The reference design with a third etcd member, on a sixth host.',
+  'three-workers':
+    'For [an application](application.md): `stacked` with a third worker. Any one host may fail.',
 };
 
 /** The schemas have no descriptions. A default is given here only if the code computes it. */
 const KEYS: Readonly<Record<string, readonly [meaning: string, computedDefault?: string]>> = {
   name: ['name of the cluster in reports and for `--yes-break`', 'name of the file'],
+  extends: ['the built-in topology from which the file inherits', '`reference`'],
   network: [
     'network of the hosts. Set it for a lab on [bare hosts](vagrant.md#bare-hosts)',
     'in a lab, follows from the addresses of the hosts',
