@@ -28,7 +28,7 @@ const TIMED = [
   'harness/faults/process/children.test.ts',
   'harness/hosts/{local-host,pod-access/units,watchdog/*}.test.ts',
   'harness/measure/load/*.test.ts',
-  'harness/measure/{probes,monitors,clock,prober}/**/*.test.ts',
+  'harness/measure/{probes,functions,monitors,clock,prober}/**/*.test.ts',
   'harness/measure/recorder/cpu.test.ts',
   'harness/measure/in-pods/pod-log.test.ts',
   'harness/run/single-fault.test.ts',

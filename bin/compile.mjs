@@ -19,6 +19,7 @@ const MODULES = {
   part: 'harness/run/shards/part.ts',
   proxy: 'harness/run/labs/access/main.ts',
   handle: 'harness/run/handle/main.ts',
+  relays: 'harness/run/handle/services/main.ts',
   // What scenarios of the user import as `holdfast`.
   index: 'harness/index.ts',
 };

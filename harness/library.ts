@@ -3,6 +3,7 @@ import type { ChangeOutcome as OwnChangeOutcome } from './advise/try-change.ts';
 import { type PublicTopology, publicTopology } from './domain/topology/public-topology.ts';
 import type { ExperimentOutcome as OwnRunOutcome } from './run/experiment.ts';
 import type { CreatedLab as OwnCreated } from './run/labs/create.ts';
+import type { WithYamlKeys } from './run/options/yaml-keys.ts';
 import type { WatchOutcome as OwnWatchOutcome } from './run/watch.ts';
 
 type WithPublicTopology<Outcome> = Outcome & { readonly report: { readonly topology: PublicTopology } };
@@ -26,6 +27,23 @@ function lazyConvertedFunction<Args extends readonly unknown[], Own, Result>(
   return async (...args) => convert(await lazyFunction(load)(...args));
 }
 
+type WithYamlRequest<Args> = {
+  [Index in keyof Args]: Index extends '0'
+    ? WithYamlKeys<NonNullable<Args[Index]>> | Args[Index]
+    : Args[Index];
+};
+
+/** Lets the first argument of a function have the spellings of YAML files. */
+function takingYamlKeys<Args extends readonly unknown[], Result>(
+  name: string,
+  call: (...args: Args) => Promise<Result>,
+): (...args: WithYamlRequest<Args>) => Promise<Result> {
+  return async (...[request, ...rest]) => {
+    const { fromYamlKeys } = await import('./run/options/yaml-keys.ts');
+    return call(...([fromYamlKeys(name, request as object), ...rest] as readonly unknown[] as Args));
+  };
+}
+
 function withPublicTopology<Outcome extends OwnRunOutcome>(outcome: Outcome): WithPublicTopology<Outcome> {
   return { ...outcome, report: { ...outcome.report, topology: publicTopology(outcome.report.topology) } };
 }
@@ -41,29 +59,44 @@ export const create = lazyConvertedFunction(
 /** Starts a lab for the tests of a test runner, which inject faults and run scenarios on it until they stop it. */
 export const startLab = lazyFunction(async () => (await import('./run/handle/lab.ts')).startLab);
 /** Runs scenarios on a cluster. By default, the cluster is a new lab that is removed afterwards. */
-export const run = lazyConvertedFunction(
-  async () => (await import('./run/run.ts')).runScenarios,
-  withPublicTopology<OwnRunOutcome>,
+export const run = takingYamlKeys(
+  'run',
+  lazyConvertedFunction(
+    async () => (await import('./run/run.ts')).runScenarios,
+    withPublicTopology<OwnRunOutcome>,
+  ),
 );
 /** Runs scenarios on an unchanged lab, then on a lab with a design change, and compares the outages. */
-export const tryChange = lazyConvertedFunction(
-  async () => (await import('./advise/try-change.ts')).tryChange,
-  ({ before, ...after }): ChangeOutcome => ({
-    ...withPublicTopology(after),
-    ...(before && { before: withPublicTopology(before) }),
-  }),
+export const tryChange = takingYamlKeys(
+  'tryChange',
+  lazyConvertedFunction(
+    async () => (await import('./advise/try-change.ts')).tryChange,
+    ({ before, ...after }): ChangeOutcome => ({
+      ...withPublicTopology(after),
+      ...(before && { before: withPublicTopology(before) }),
+    }),
+  ),
 );
 /** Measures what the clients of a cluster experience while someone else changes the cluster. Needs only a kubeconfig. */
-export const watch = lazyConvertedFunction(
-  async () => (await import('./run/watch.ts')).runWatch,
-  withPublicTopology<OwnWatchOutcome>,
+export const watch = takingYamlKeys(
+  'watch',
+  lazyConvertedFunction(
+    async () => (await import('./run/watch.ts')).runWatch,
+    withPublicTopology<OwnWatchOutcome>,
+  ),
 );
 /** Shows what a run would do on each host, without changing anything. */
-export const preview = lazyFunction(async () => (await import('./advise/preview.ts')).preview);
+export const preview = takingYamlKeys(
+  'preview',
+  lazyFunction(async () => (await import('./advise/preview.ts')).preview),
+);
 /** Answers whether hosts of a running cluster may be taken down now. Needs only a kubeconfig. */
 export const lintWithout = lazyFunction(async () => (await import('./advise/without.ts')).lintWithout);
 /** Injects one fault into a running cluster, and heals the fault after the requested duration. */
-export const inject = lazyFunction(async () => (await import('./run/inject.ts')).injectSingleFault);
+export const inject = takingYamlKeys(
+  'inject',
+  lazyFunction(async () => (await import('./run/inject.ts')).injectSingleFault),
+);
 /** Heals faults that crashed runs left behind. */
 export const heal = lazyFunction(async () => (await import('./run/healing/heal.ts')).healTestbeds);
 /** Merges the results of several shards into one run. */
@@ -85,5 +118,6 @@ export type { ChangeRequest, CreateRequest, RunRequest, WatchRequest } from './r
 export type { InjectRequest } from './run/options/inject-options.ts';
 export type { CallerHooks as Watching } from './run/caller.ts';
 export type { Lab, LabFault, LabHooks } from './run/handle/lab.ts';
-export type { DuringRequest, LabRequest, LabScenarioOptions } from './run/handle/options.ts';
+export type { LabProbeOptions } from './run/handle/probes.ts';
+export type { DuringOptions, DuringRequest, LabRequest, LabScenarioOptions } from './run/handle/options.ts';
 export type { LabOutcome, LabScenarioResult } from './run/handle/protocol.ts';

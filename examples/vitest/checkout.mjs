@@ -1,8 +1,19 @@
 // Stands for your application: it confirms every order.
 import { createServer } from 'node:http';
 
+const version = process.env.VERSION;
+let isStopping = false;
+
 createServer((request, response) => {
   const isOrder = request.method === 'POST' && request.url === '/orders';
-  request.resume().on('end', () => response.writeHead(isOrder ? 201 : 404).end());
-}).listen(8080);
-process.on('SIGTERM', () => process.exit());
+  // Clients with an open connection move to another pod before this one ends.
+  if (isStopping) response.setHeader('connection', 'close');
+  request.resume().on('end', () => response.writeHead(isOrder ? 201 : 404).end(version));
+}).listen(8080, () => console.log(`checkout ${version} takes orders`));
+
+// kube-proxy needs a moment to take a terminating pod out of its Service.
+process.on('SIGTERM', () => {
+  console.log(`checkout ${version} stops in 10 s`);
+  isStopping = true;
+  setTimeout(() => process.exit(), 10_000);
+});

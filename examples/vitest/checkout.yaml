@@ -6,16 +6,25 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: { name: checkout, namespace: shop }
 spec:
-  replicas: 2
+  replicas: 3
   selector:
     matchLabels: { app: checkout }
   template:
     metadata:
       labels: { app: checkout }
     spec:
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app: checkout }
+          matchLabelKeys: [pod-template-hash]
       containers:
         - name: checkout
           image: example/checkout
+          env:
+            - { name: VERSION, value: v1 }
           readinessProbe:
             tcpSocket: { port: 8080 }
             periodSeconds: 2

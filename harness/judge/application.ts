@@ -1,10 +1,18 @@
 // What a record says about the user's own application in a lab.
+import { hasOwnDesign } from '../domain/facts.ts';
 import { hasUserPodNetwork } from '../domain/topology/user-files.ts';
 import { isUserWorkload } from '../domain/workloads/application.ts';
 import type { UnreadyApplication } from '../record/application.ts';
 import type { ScenarioRecord } from '../record/events.ts';
 import { workloadName, workloadOf } from './bystanders/harms.ts';
-import { eventsOfType, type ProbeSeries } from './scenario-view.ts';
+import { eventsOfType, type ProbeSeries, probeSeriesOf } from './scenario-view.ts';
+
+/** Whether the user tests an application on a cluster that holdfast has designed. Advice on that design would be of no use. */
+export function isApplicationOnOwnDesign(record: ScenarioRecord): boolean {
+  const { topology } = record.run;
+  const hasFunction = probeSeriesOf(record).some(({ definition }) => definition.kind === 'function');
+  return hasOwnDesign(topology) && (topology.application !== undefined || hasFunction);
+}
 
 /** Returns names such as "StatefulSet shop/db". The DaemonSet of a pod network is installed like an application, but is none. */
 export function applicationWorkloads({ run: { topology }, events }: ScenarioRecord): readonly string[] {

@@ -1,5 +1,6 @@
 // Selects the log lines that matter for an outage, so that a record stays small and a reader finds what happened.
 import { isApiClientSeries } from '../record/live-state.ts';
+import type { ApplicationLogLine } from '../record/application.ts';
 import type { LogLine } from '../record/events.ts';
 import { groupBy } from '../util/grouped.ts';
 import type { ScenarioResult } from './result.ts';
@@ -27,8 +28,14 @@ const REPEATED_LINE_WINDOW_MS = 10_000;
 /** How many lines are kept that have the same message but different details, such as the resources that a client cannot watch. */
 const MAX_VARIANTS_PER_MESSAGE = 3;
 
-interface RepeatedLogLine {
-  readonly line: LogLine;
+type AnyLogLine = LogLine | ApplicationLogLine;
+
+function sourceOf(line: AnyLogLine): string {
+  return 'pod' in line ? `${line.pod} ${line.container}` : `${line.host} ${line.program}`;
+}
+
+interface RepeatedLogLine<Line> {
+  readonly line: Line;
   readonly details: string;
   times: number;
 }
@@ -37,8 +44,8 @@ interface RepeatedLogLine {
  * Replaces a program's repeated log lines with one line and a count.
  * @param lines log lines in order of time
  */
-export function collapseRepeatedLines(lines: readonly LogLine[]): readonly LogLine[] {
-  const latest = new Map<string, readonly RepeatedLogLine[]>();
+export function collapseRepeatedLines<Line extends AnyLogLine>(lines: readonly Line[]): readonly Line[] {
+  const latest = new Map<string, readonly RepeatedLogLine<Line>[]>();
   const folded = lines.flatMap((line) => {
     const details = maskVariableDetails(line.text);
     const message = logMessageKey(line);
@@ -58,8 +65,9 @@ export function collapseRepeatedLines(lines: readonly LogLine[]): readonly LogLi
 }
 
 /** Returns a key that is the same for all lines of one program that differ only in details. */
-export function logMessageKey({ host, program, text }: LogLine): string {
-  return [host, program, STRUCTURED_MESSAGE_PATTERN.exec(text)?.[0] ?? maskVariableDetails(text)].join('\n');
+export function logMessageKey(line: AnyLogLine): string {
+  const { text } = line;
+  return [sourceOf(line), STRUCTURED_MESSAGE_PATTERN.exec(text)?.[0] ?? maskVariableDetails(text)].join('\n');
 }
 
 /** Matches the message of a klog or zap line. Both formats print details as separate fields. */
@@ -81,15 +89,15 @@ function maskVariableDetails(text: string): string {
  * every millisecond does not crowd out the others.
  * @returns the selected lines in order of time
  */
-export function linesClosestToKeyEvents(
-  lines: readonly LogLine[],
+export function linesClosestToKeyEvents<Line extends AnyLogLine>(
+  lines: readonly Line[],
   result: ScenarioResult,
   maxSize: { readonly lines: number; readonly bytes: number },
-): readonly LogLine[] {
+): readonly Line[] {
   const moments = keyEventTimesMs(result);
-  const distanceMs = ({ atMs }: LogLine): number =>
+  const distanceMs = ({ atMs }: Line): number =>
     Math.min(...moments.map((momentMs) => Math.abs(atMs - momentMs)));
-  const ranked = [...groupBy(lines, ({ host, program }) => `${host} ${program}`).values()]
+  const ranked = [...groupBy(lines, sourceOf).values()]
     .flatMap((group) =>
       group
         .map((line) => ({ line, distanceMs: distanceMs(line) }))
@@ -105,14 +113,14 @@ export function linesClosestToKeyEvents(
     .toSorted((one, other) => one.atMs - other.atMs);
 }
 
-/** Returns the times at which faults began and ended, clients lost and regained the API, and the VIP moved. */
+/** Returns the times at which faults began and ended, clients lost and regained the API or the application, and the VIP moved. */
 function keyEventTimesMs({ startedAtMs, faults, probes, outages, vip }: ScenarioResult): readonly number[] {
-  const client = probes.find(isApiClientSeries)?.name;
+  const clients = probes.filter((one) => isApiClientSeries(one) || one.capability === 'own');
   return [
     startedAtMs,
     ...faults.flatMap(({ injectedAtMs, healedAtMs }) => [injectedAtMs ?? [], healedAtMs ?? []].flat()),
     ...outages
-      .filter(({ probe }) => probe === client)
+      .filter(({ probe }) => clients.some(({ name }) => name === probe))
       .flatMap(({ startMs, endMs }) => [startMs, endMs ?? []].flat()),
     ...vip.moves.map(({ atMs }) => atMs),
   ];

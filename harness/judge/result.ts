@@ -37,7 +37,7 @@ import { writesSchema } from './writes-schema.ts';
 
 export const RESULT_SCHEMA_VERSION = 1;
 /** Raise this when the same journal gets another verdict or other figures, so that the gate does not take that for a regression. */
-export const RULES_VERSION = 1;
+export const RULES_VERSION = 2;
 
 const timestampSchema = z.iso.datetime().describe('UTC');
 const verdictSchema = z.enum(VERDICTS);

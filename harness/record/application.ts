@@ -6,6 +6,18 @@ export interface QuotedOutput {
   readonly text: string;
 }
 
+/** One log line of a pod. Its time is converted to run time. */
+export interface ApplicationLogLine {
+  readonly atMs: number;
+  readonly host: string;
+  /** Such as "shop/db-0". */
+  readonly pod: string;
+  readonly container: string;
+  readonly text: string;
+  /** How many lines with this message the container logged within 10 s. The field is absent for a single line. */
+  readonly times?: number | undefined;
+}
+
 /** The application is not ready, although the rest of the cluster is steady. */
 export interface UnreadyApplication {
   /** Pods such as "shop/db-0", and workloads that lack pods. */

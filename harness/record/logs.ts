@@ -1,6 +1,7 @@
 // The journal events that hold the logs of a cluster's programs during a scenario that did not pass.
 import type { ProcessName } from '../domain/description.ts';
 import type { RunTimestamp } from '../util/clock.ts';
+import type { ApplicationLogLine } from './application.ts';
 
 /** The programs whose logs are collected. "containerd" stands for any container runtime. */
 export type LoggingProgram = ProcessName | 'kube-proxy';
@@ -11,6 +12,8 @@ export interface LogsCollected {
   readonly atMs: number;
   /** The log lines that are relevant to an outage, in order of time. This is not the whole log. */
   readonly lines: readonly LogLine[];
+  /** The lines of the user's pods that are closest to the outages, in order of time. Only a lab with an application has them. */
+  readonly application?: readonly ApplicationLogLine[];
   /** The logs that could not be collected, each with the reason, such as "cp-a: no answer". */
   readonly missing: readonly string[];
   /** The logs in `missing` whose host did answer. */

@@ -4,6 +4,7 @@ import type { ProbePace } from '../domain/pace.ts';
 import type { RunTimestamp } from '../util/clock.ts';
 import type { ProbedCapability } from './capabilities.ts';
 import type { ClusterEvent } from './cluster-events.ts';
+import type { TestEvent } from './test-events.ts';
 import type { VipEvent } from './vip-events.ts';
 
 export type { ProbedCapability } from './capabilities.ts';
@@ -13,7 +14,8 @@ export type * from './vip-events.ts';
 export interface ProbeDefinition {
   /** Name of the series, unique in a scenario: api-vip-new, apiserver-<host>, logapi-<host> … */
   readonly name: string;
-  readonly kind: 'https' | 'http' | 'dns' | 'tcp' | 'exec';
+  /** A series of the kind `function` runs in the process of a test. */
+  readonly kind: 'https' | 'http' | 'dns' | 'tcp' | 'exec' | 'function';
   readonly url: string;
   readonly connection: 'new' | 'reused';
   /** If absent, the series uses HTTP/1.1. */
@@ -300,5 +302,6 @@ export type MeasurementEvent =
   | ProbesStopped
   | VipEvent
   | ClusterEvent
+  | TestEvent
   | ClockMeasured
   | HostVitalsEvent;

@@ -218,6 +218,9 @@ function withReadableTimes(event: JournalEvent): JournalEvent {
   }
 }
 
+/** Earlier versions recorded Ctrl-C in vitest as a failure of the test's callback, with this message of vitest. */
+const LEGACY_TEST_ABORTED_TEXT = 'The test run was aborted by the user.';
+
 function withCurrentFields(event: JournalEvent): JournalEvent {
   switch (event.type) {
     case 'run.started':
@@ -226,6 +229,10 @@ function withCurrentFields(event: JournalEvent): JournalEvent {
       return { ...event, descriptor: upgradeStoredTestbed(event.descriptor) };
     case 'scenario.started':
       return 'watched' in event ? { ...event, changedByOthers: true } : event;
+    case 'demand':
+      return event.found === LEGACY_TEST_ABORTED_TEXT
+        ? { type: 'test.aborted', atMs: event.atMs, reason: event.found }
+        : event;
     case 'probes.started':
       return { ...event, probes: event.probes.map(upgradeStoredProbe) };
     case 'probes.stopped':

@@ -8,7 +8,7 @@ import { asError } from '../util/errors.ts';
 import type { CallerHooks } from './caller.ts';
 import type { ExperimentFrame } from './experiment.ts';
 import { healRecordedFaults, unhealedFaults } from './healing/recorded-faults.ts';
-import { collectScenarioLogs } from './scenario-logs.ts';
+import { collectScenarioLogs, hasLogsToCollect } from './scenario-logs.ts';
 
 interface FinishScenarioContext extends ExperimentFrame {
   readonly caller: Required<CallerHooks>;
@@ -43,7 +43,7 @@ export async function finishAndJudgeScenario(
   const last = hasStarted ? judged.result.scenarios.at(-1) : undefined;
   const isFinal = last?.unavailable !== undefined || events.some(rulesOutRetry);
   const hasRun = !isFinal || last?.drill !== undefined;
-  const needsLogs = last && (last.verdict !== 'pass' || last.violations) && hasRun && !signal.aborted;
+  const needsLogs = last && hasLogsToCollect(last) && hasRun && !signal.aborted;
   if (needsLogs) journal.append(await collectScenarioLogs(testbed, last, clock));
   reports.update(needsLogs ? reports.judge() : judged);
   signal.throwIfAborted();

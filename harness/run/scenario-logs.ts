@@ -1,10 +1,12 @@
-// Collects what the cluster's programs logged during a scenario that did not pass.
+// Collects what the cluster's programs and the user's pods logged during a scenario in which something went wrong.
+import { readApplicationLogs } from '../cluster/state/application-logs.ts';
 import { type MissingLog, type ProgramLogs, readProgramLogs } from '../cluster/state/program-logs.ts';
 import type { Host } from '../hosts/host.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import { linesClosestToKeyEvents, collapseRepeatedLines, isRelevantLogLine } from '../judge/log-lines.ts';
 import type { ScenarioResult } from '../judge/result.ts';
 import { type HostClock, MeasuredClocks } from '../measure/clock/host-clocks.ts';
+import type { ApplicationLogLine } from '../record/application.ts';
 import type { IncompleteLog, LogLine, LogsCollected } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError, CommandError } from '../util/errors.ts';
@@ -15,11 +17,25 @@ import { withTimeout } from '../util/wait.ts';
 
 /** The maximum amount of log lines that the journal stores for one scenario. */
 const MAX_LOGS_PER_SCENARIO = { lines: 400, bytes: 64 * 1024 };
+const MAX_APPLICATION_LOGS = { lines: 200, bytes: 48 * 1024 };
 const MAX_LOG_LINE_LENGTH = 500;
 const LOG_TIME_BEFORE_FAULT_MS = 5_000;
 const MAX_LOG_PERIOD_MS = 10 * 60_000;
 /** The timeout keeps an unresponsive host from delaying the next scenario. */
 const HOST_TIMEOUT_MS = 10_000;
+
+/** The logs of an application also explain an outage that is within its limit. */
+export function hasLogsToCollect({
+  verdict,
+  violations,
+  applicationWorkloads,
+  probes,
+}: ScenarioResult): boolean {
+  const hasOwnOutage = probes.some(({ capability, failures }) => capability === 'own' && failures > 0);
+  return (
+    verdict !== 'pass' || violations !== undefined || (applicationWorkloads !== undefined && hasOwnOutage)
+  );
+}
 
 /** Collects the logs from shortly before the fault until the cluster had recovered. Reads all hosts in parallel, and never throws. */
 export async function collectScenarioLogs(
@@ -30,8 +46,9 @@ export async function collectScenarioLogs(
   // The clock offsets are not written to the journal, because the scenario has ended and each log line already includes its offset.
   const clocks = new MeasuredClocks({ journal: { append: () => undefined }, clock });
   const period = logPeriodOf(result);
-  const found = await Promise.all(
-    testbed.hosts.map((host) =>
+  const [application, ...found] = await Promise.all([
+    collectApplicationLines(testbed, result, { clock, clocks }),
+    ...testbed.hosts.map((host) =>
       withTimeout(
         'reading its logs',
         HOST_TIMEOUT_MS,
@@ -42,21 +59,73 @@ export async function collectScenarioLogs(
         missing: [`${host.name}: ${shortErrorReason(thrown)}`],
       })),
     ),
-  );
+  ]);
   // The call is not awaited, because an unresponsive host would delay it.
   clocks.stop().catch(() => undefined);
-  const all = found.flatMap((one) => one.lines).toSorted((one, other) => one.atMs - other.atMs);
-  const withoutSecrets = createSecretMasker();
-  const lines = collapseRepeatedLines(all).map((line) => {
-    return { ...line, text: truncateMiddle(withoutSecrets(line.text), MAX_LOG_LINE_LENGTH) };
-  });
+  const lines = maskAndCollapse(found.flatMap((one) => one.lines));
   return {
     type: 'logs.collected',
     atMs: clock.now(),
     lines: linesClosestToKeyEvents(lines, result, MAX_LOGS_PER_SCENARIO),
-    missing: found.flatMap(({ missing }) => missing),
+    ...(application.lines.length > 0 && { application: application.lines }),
+    missing: [...found, application].flatMap(({ missing }) => missing),
     incomplete: found.flatMap(({ incomplete }) => incomplete),
   };
+}
+
+function maskAndCollapse<Line extends LogLine | ApplicationLogLine>(lines: readonly Line[]): readonly Line[] {
+  const withoutSecrets = createSecretMasker();
+  return collapseRepeatedLines(lines.toSorted((one, other) => one.atMs - other.atMs)).map((line) => {
+    return { ...line, text: truncateMiddle(withoutSecrets(line.text), MAX_LOG_LINE_LENGTH) };
+  });
+}
+
+/** No line is filtered out by its text, because holdfast does not know the messages of the user's programs. */
+async function collectApplicationLines(
+  { hosts }: Testbed,
+  result: ScenarioResult,
+  { clock, clocks }: LogClocks,
+): Promise<{ readonly lines: readonly ApplicationLogLine[]; readonly missing: readonly string[] }> {
+  const { applicationWorkloads: workloads } = result;
+  if (!workloads) return { lines: [], missing: [] };
+  const { faultMs, toMs } = logPeriodOf(result);
+  const fromMs = faultMs - LOG_TIME_BEFORE_FAULT_MS;
+  const missing: string[] = [];
+  const read = async (host: Host): Promise<readonly ApplicationLogLine[]> => {
+    const period = { from: secondsAgo(fromMs, clock), to: secondsAgo(toMs, clock) };
+    const [hostClock, lines] = await Promise.all([
+      clocks.of(host),
+      readApplicationLogs(host, workloads, period),
+    ]);
+    return lines
+      .map(({ epochMs, ...line }) => ({
+        atMs: hostClock.fromEpochMs(epochMs).atMs,
+        host: host.name,
+        ...line,
+      }))
+      .filter(({ atMs }) => atMs >= fromMs && atMs <= toMs);
+  };
+  const found = await Promise.all(
+    hosts.map((host) =>
+      withTimeout('reading them', HOST_TIMEOUT_MS, read(host)).catch((thrown: unknown) => {
+        missing.push(`${host.name}, the logs of your pods: ${shortErrorReason(thrown)}`);
+        return [];
+      }),
+    ),
+  );
+  return {
+    lines: linesClosestToKeyEvents(maskAndCollapse(found.flat()), result, MAX_APPLICATION_LOGS),
+    missing,
+  };
+}
+
+interface LogClocks {
+  readonly clock: RunClock;
+  readonly clocks: MeasuredClocks;
+}
+
+function secondsAgo(atMs: number, clock: RunClock): number {
+  return Math.max(0, clock.now() - atMs) / 1000;
 }
 
 /** Leaves the failed command out of the message, because the command is a long script. */
@@ -99,13 +168,12 @@ async function readHostLogLines(
   host: Host,
   { descriptor: { topology } }: Testbed,
   { faultMs, toMs }: LogPeriod,
-  { clock, clocks }: { readonly clock: RunClock; readonly clocks: MeasuredClocks },
+  { clock, clocks }: LogClocks,
 ): Promise<HostLogLines> {
   const fromMs = faultMs - LOG_TIME_BEFORE_FAULT_MS;
-  const agoS = (atMs: number): number => Math.max(0, clock.now() - atMs) / 1000;
   const [hostClock, logs] = await Promise.all([
     clocks.of(host),
-    readProgramLogs(host, topology, { from: agoS(fromMs), to: agoS(toMs) }),
+    readProgramLogs(host, topology, { from: secondsAgo(fromMs, clock), to: secondsAgo(toMs, clock) }),
   ]);
   const lines = logs.lines
     .filter(({ text }) => isRelevantLogLine(text))

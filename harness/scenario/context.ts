@@ -9,6 +9,7 @@ import type { ClockOrigin, RunClock } from '../util/clock.ts';
 import type { ScenarioDefinition } from './definition.ts';
 import type { CallbackFault } from './one-fault.ts';
 import type { SafetyPolicy } from './safety/policy.ts';
+import type { TestOrder } from './test-order.ts';
 
 interface ScenarioRunSettings {
   readonly iteration: number;
@@ -24,6 +25,8 @@ interface ScenarioRunSettings {
   readonly safety?: SafetyPolicy | undefined;
   /** The ID of the run's lock on the cluster. */
   readonly lock?: string | undefined;
+  /** Set if a test of `startLab()` performs the scenario. */
+  readonly test?: TestOrder | undefined;
   /** The path of the journal. */
   readonly journal?: string;
   /** The image of the machine that runs a runbook, in a lab without `provision`. */

@@ -66,6 +66,7 @@ async function runScenarioFromMessage(context: RunScenarioMessage): Promise<void
   const measuring = await connectRecorder(recorder, {
     journal: context.journal,
     next: next && (next.probes ?? {}),
+    functions: context.test?.functions,
   });
   try {
     // The probes start now, so that the baseline is measured while steady state is being checked.

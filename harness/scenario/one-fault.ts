@@ -1,7 +1,7 @@
 // The scenarios with a single fault that `holdfast inject` and `during` of the library run.
 import type { Fault, FaultParams } from '../faults/fault.ts';
 import type { CheckName } from '../judge/checks/index.ts';
-import { type DeclaredFault, describeFault } from './declared-faults.ts';
+import { type DeclaredFault, type DeclaredFaults, describeFault } from './declared-faults.ts';
 import { scenario, type ScenarioDefinition, type Stage } from './definition.ts';
 import { faultHeadline } from './safety/preview.ts';
 
@@ -34,13 +34,17 @@ export function singleFaultScenario({ fault, targets, params, forMs }: OneFault)
 }
 
 /** A fault that lasts while a callback runs in another process. It must be plain JSON. */
-export interface CallbackFault {
-  readonly declared: DeclaredFault;
+export interface CallbackFault extends Pick<ScenarioDefinition, 'commandChecks'> {
+  /** Absent if the callback is the only change. */
+  readonly declared?: DeclaredFault | undefined;
+  readonly hypothesis?: string | undefined;
   readonly checks: readonly CheckName[];
   /** The fault lasts at least this long, unless the callback fails. */
   readonly leastMs: number;
   /** The time limit of the callback. */
   readonly timeoutMs: number;
+  /** The time limit of the wait for the probes, which follows the callback. */
+  readonly holdMs: number;
 }
 
 /** Never rejects. @returns why the callback failed, or undefined if it succeeded */
@@ -51,18 +55,21 @@ const AROUND_CALLBACK_MS = 120_000;
 
 /** @param callback not needed for a preview or the time limits, which never run the body */
 export function callbackScenario(
-  { declared, checks, leastMs, timeoutMs }: CallbackFault,
+  { declared, hypothesis, checks, commandChecks, leastMs, timeoutMs, holdMs }: CallbackFault,
   callback: RunCallback = () => Promise.resolve('there is no callback'),
 ): ScenarioDefinition {
+  const when = declared ? `during ${describeFault(declared)}` : 'without a fault';
+  const faults: DeclaredFaults = declared ? { fault: declared } : {};
   return scenario({
-    hypothesis: `The test succeeds during ${describeFault(declared)}, and the cluster keeps the promises of its design.`,
-    faults: { fault: declared },
-    order: [{ inject: 'fault' }],
-    losesQuorum: true,
+    hypothesis: hypothesis ?? `The test succeeds ${when}, and the cluster keeps the promises of its design.`,
+    faults,
+    order: declared ? [{ inject: 'fault' }] : [],
+    ...(declared && { losesQuorum: true }),
     checks: [...checks, 'demands-kept'],
-    bodyTimeoutMs: Math.max(leastMs, timeoutMs) + AROUND_CALLBACK_MS,
+    ...(commandChecks && { commandChecks }),
+    bodyTimeoutMs: Math.max(leastMs, timeoutMs) + holdMs + AROUND_CALLBACK_MS,
     async body({ inject, demand, observe }) {
-      const { targets } = await inject('fault');
+      const { targets = [] } = declared ? await inject('fault') : {};
       const least = observe(leastMs);
       least.catch(() => undefined);
       if (await demand('The test succeeds', 0, () => callback(targets))) await least;

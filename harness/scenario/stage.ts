@@ -16,6 +16,7 @@ import { createCertainFailureTest } from './early-end.ts';
 import type { TrackedInjection, FaultInjector } from './injections.ts';
 import { waitForNodeGracePeriod } from './node-grace.ts';
 import { awaitVipMove, type LiveWaitContext, waitForOutageToEnd } from './observing.ts';
+import { requireOwnProbesWork, waitForLimitedProbes } from './own-probes.ts';
 import { waitForReplacementPods, waitAndRecordSteadyState, logapiOf } from './state.ts';
 import type { FailoverTester } from './survivor.ts';
 import { resolveTargets, type Targets } from './targets.ts';
@@ -50,11 +51,13 @@ export class ScenarioBodyRunner {
 
   /** Runs the body, and then waits until the faults that are still active may be healed. */
   async run(): Promise<void> {
-    const { definition, durationMs, name } = this.#options;
+    const { definition, durationMs, name, test } = this.#options;
+    requireOwnProbesWork(this.#options);
     const stage = this.#createStage();
     for (const step of (await definition.steps?.(stage)) ?? [])
       await this.#injections.requirePerformable(step);
     await definition.body(stage);
+    if (test?.hold) await waitForLimitedProbes(this.#options, test.hold, this.#isQuorumLost());
     if (durationMs !== undefined && !this.#ownsDuration && !this.#injections.hasInjected)
       stage.note(durationIgnoredNote(name));
     await this.#holdUntilHealable(this.#injections.inForce);

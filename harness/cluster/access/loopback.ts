@@ -49,8 +49,6 @@ export function pipeClientToApiserver(client: Duplex, apiserver: Duplex): void {
 
 export interface Relay {
   readonly port: number;
-  /** Closes the open connections, and keeps listening. */
-  dropConnections(): void;
   close(): void;
 }
 
@@ -65,15 +63,11 @@ export async function startRelay(dial: () => Promise<Duplex>): Promise<Relay> {
     );
   });
   await once(server.listen(0, LOOPBACK_ADDRESS), 'listening');
-  const dropConnections = (): void => {
-    for (const client of clients) client.destroy();
-  };
   return {
     port: (server.address() as AddressInfo).port,
-    dropConnections,
     close: () => {
       server.close();
-      dropConnections();
+      for (const client of clients) client.destroy();
     },
   };
 }

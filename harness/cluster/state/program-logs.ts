@@ -99,18 +99,7 @@ export async function readProgramLogs(
 ): Promise<ProgramLogs> {
   const sources = logSourcesOnHost(host.name, topology);
   const places = sources.map(({ place }) => place);
-  // The script runs at low priority, because the cluster may be busy recovering.
-  const argv = [
-    'nice',
-    'sh',
-    '-c',
-    PRINT_LOGS_SCRIPT,
-    'sh',
-    String(Math.ceil(agoS.from)),
-    String(Math.floor(agoS.to)),
-  ];
-  const { stdout } = await host.run([...argv, ...new Set(places)], { timeoutMs: READ_LOGS_TIMEOUT_MS });
-  const sections = parseOutputSections(stdout);
+  const sections = await printLogs(host, places, agoS);
   const begins = new Map<LogName, number>();
   const journalBegins = parseLogLine(sections.get('system journal') ?? '')?.epochMs;
   if (journalBegins !== undefined) begins.set('system journal', journalBegins);
@@ -131,6 +120,26 @@ export async function readProgramLogs(
     return found.map((line) => ({ program, ...line }));
   });
   return { lines, begins, missing };
+}
+
+/** Returns the text of the period for each of these places, and the first line of the system journal. */
+export async function printLogs(
+  host: Host,
+  places: readonly string[],
+  agoS: { readonly from: number; readonly to: number },
+): Promise<ReadonlyMap<string, string>> {
+  // The script runs at low priority, because the cluster may be busy recovering.
+  const argv = [
+    'nice',
+    'sh',
+    '-c',
+    PRINT_LOGS_SCRIPT,
+    'sh',
+    String(Math.ceil(agoS.from)),
+    String(Math.floor(agoS.to)),
+  ];
+  const { stdout } = await host.run([...argv, ...new Set(places)], { timeoutMs: READ_LOGS_TIMEOUT_MS });
+  return parseOutputSections(stdout);
 }
 
 export function logSourcesOnHost(host: string, topology: Description): readonly LogSource[] {

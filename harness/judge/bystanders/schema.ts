@@ -89,7 +89,31 @@ export const checkOutputSchema = z
   .optional()
   .describe('the output of your own checks, or the events and logs of pods that were not ready');
 
+const applicationLogLineSchema = z
+  .object({
+    atMs: z.number().describe('when the line was logged'),
+    host: z.string().describe('the node of the pod'),
+    pod: z.string().describe('namespace and name, such as "shop/db-0"'),
+    container: z.string().describe('name of the container'),
+    text: z.string().describe('the line, with secrets masked'),
+    times: z.int().optional().describe('how often the line was logged within 10 s; absent: once'),
+  })
+  .readonly();
+
 export const workloadResultFields = {
+  title: z.string().optional().describe('the title of the test that performed the scenario with startLab()'),
+  aborted: z.string().optional().describe('why that test was aborted; absent if it was not'),
+  about: z
+    .literal('application')
+    .optional()
+    .describe("set if the scenario tests your application on a lab with holdfast's own design"),
+  applicationLogs: z
+    .array(applicationLogLineSchema)
+    .readonly()
+    .optional()
+    .describe(
+      'what the pods of your application logged around the fault and the outages; absent if nothing went wrong',
+    ),
   applicationWorkloads: z
     .array(z.string())
     .readonly()

@@ -92,7 +92,7 @@ function judgeWrites(record: ScenarioRecord): CheckJudgement {
   const missing =
     forgotten.size === 0 ? 'none' : `only the ${forgotten.size} written after the snapshot of etcd`;
   return pass(
-    `${pluralize(acknowledged.length - lost.length, 'acknowledged record')} read back from ${read.host}, ${missing} missing. ` +
+    `holdfast's own writes to the API: ${pluralize(acknowledged.length - lost.length, 'acknowledged record')} read back from ${read.host}, ${missing} missing. ` +
       `Refused: ${refused.length} (none stored). Without a clear answer: ${indeterminate.length} (${indeterminateKept} stored).`,
     measured,
   );

@@ -3,6 +3,7 @@ import type { ScenarioRecord } from '../../record/events.ts';
 import { MAX_SAMPLE_GAP_INTERVALS, representedSampleCount } from '../../record/folding.ts';
 import { formatDuration, formatVerdictTime, formatUtcTime } from '../../util/text.ts';
 import { type Check, inconclusive, invalid, type CheckJudgement, listing, pass } from '../check.ts';
+import { describeGapOfFunctionProbe } from '../own-probes.ts';
 import { type ProbeSeries, unmeasuredPeriodsOf } from '../scenario-view.ts';
 import { spanLengthMs, type Span, totalSpanMs } from '../timelines/span.ts';
 import { UNMEASURED_REASON_TEXTS } from '../timelines/unmeasured.ts';
@@ -35,17 +36,20 @@ export const enoughSamples = {
 
 function judgeSamplers(record: ScenarioRecord, samplers: readonly RecordedSampler[]): CheckJudgement {
   const covered = samplers.flatMap((sampler) =>
-    sampler.series.map((series) => ({
-      sampler,
-      series,
-      coverage: sampleCoverageOf(series, sampler, record.started.changedByOthers),
-    })),
+    sampler.series
+      .filter((series) => !isFunction(series))
+      .map((series) => ({
+        sampler,
+        series,
+        coverage: sampleCoverageOf(series, sampler, record.started.changedByOthers),
+      })),
   );
   const least = Math.min(1, ...covered.map(({ coverage }) => coverage.got / coverage.due));
   const measured = { value: Math.floor(1000 * least) / 10, unit: '% of the expected samples' };
   const doubts = [
     ...unmeasuredTimeProblems(record),
     ...samplers.flatMap(earlyExitProblems),
+    ...samplers.flatMap((sampler) => functionProbeProblems(record, sampler)),
     ...covered.flatMap(({ series, coverage }) => sampleCoverageProblems(series, coverage)),
     ...samplers.flatMap((sampler) => samplerNoiseProblems(record, sampler)),
   ];
@@ -57,6 +61,17 @@ function judgeSamplers(record: ScenarioRecord, samplers: readonly RecordedSample
     `${total} samples from ${covered.length} series${from} in ${formatVerdictTime(longestMs)}.`,
     measured,
   );
+}
+
+function isFunction({ definition }: ProbeSeries): boolean {
+  return definition.kind === 'function';
+}
+
+function functionProbeProblems(record: ScenarioRecord, sampler: RecordedSampler): string[] {
+  const measured = { fromMs: sampler.startedMs, toMs: sampler.dueUntilMs };
+  return sampler.series
+    .filter(isFunction)
+    .flatMap((one) => describeGapOfFunctionProbe(record, one, measured) ?? []);
 }
 
 /** A shorter pause in the measurement cannot hide an outage that matters. */

@@ -4,6 +4,7 @@ import { BYSTANDERS_LIMIT_SUBJECT } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { WATCH_STOPPED_DETAIL } from '../../record/workloads.ts';
 import {
+  capitalize,
   formatVerdictTimeRange,
   pluralize,
   decimalsToTellFromLimit,
@@ -15,7 +16,8 @@ import { bystandersOf, bystanderText } from '../bystanders/bystanders.ts';
 import { type RequirementVerdict, type Check, invalid, judgementOfWorst, withDetails } from '../check.ts';
 import { limitsInForce } from '../limits-in-force.ts';
 import { limitAppliesTo, type UserLimit } from '../limits.ts';
-import { overloadPeriods, inconclusiveIfOverloaded } from '../measurement/machine.ts';
+import { overloadPeriods, inconclusiveIfOverloaded, overloadRemark } from '../measurement/machine.ts';
+import { describeFailureBeforeFault } from '../own-probes.ts';
 import {
   eventsOfType,
   injectedFaults,
@@ -27,7 +29,7 @@ import { type Disruption, partialFailureShare } from '../timelines/disruptions.t
 import { toClientOutage } from '../timelines/endings.ts';
 import { failedRequestTimeMs, availabilityBounds } from '../timelines/series.ts';
 import { totalSpanMs } from '../timelines/span.ts';
-import { byWorstVerdict, judgeAgainstLimit } from '../verdict.ts';
+import { byWorstVerdict, judgeAgainstLimit, type Verdict } from '../verdict.ts';
 import { SUBJECT_BY_CAPABILITY } from '../violations/violations.ts';
 
 export const limitsKept = {
@@ -68,8 +70,11 @@ function judgeLimit(limit: UserLimit, record: ScenarioRecord): readonly Requirem
     return [
       { verdict: 'invalid', subject: 'other', explanation: `${limit.text}: no probe measured ${subject}.` },
     ];
-  return measured.flatMap((series) => {
+  return measured.flatMap((series): RequirementVerdict | RequirementVerdict[] => {
     const { name: probe, capability } = series.definition;
+    const broken = describeFailureBeforeFault(record, series);
+    if (broken !== undefined)
+      return { verdict: 'invalid', subject: 'own', probe, explanation: `${capitalize(broken)}.` };
     const judged =
       kind === 'outage' ? judgeOutages(series, value, record) : [judgeAvailability(series, value, record)];
     return judged.map((one) => ({ ...one, probe, subject: SUBJECT_BY_CAPABILITY[capability] }));
@@ -143,12 +148,9 @@ function judgeDisruption(
   const { definition, disruptions } = series;
   const { startMs, endMs, lastFailedMs, lowerMs, upperMs, failures, samples } = disruption;
   const span = { fromMs: startMs, toMs: endMs ?? lastFailedMs };
-  const verdict = inconclusiveIfOverloaded(
-    judgeAgainstLimit({ lowerMs, upperMs }, limitMs),
-    overloadPeriods(record),
-    span,
-    lowerMs - limitMs,
-  );
+  // A single failed request has no length, but proves that there was an outage.
+  const byLength = limitMs === 0 ? 'fail' : judgeAgainstLimit({ lowerMs, upperMs }, limitMs);
+  const verdict = inconclusiveIfOverloaded(byLength, overloadPeriods(record), span, lowerMs - limitMs);
   const isOpen = verdict === 'pass' && toClientOutage(record, series, disruption).end === 'with the repair';
   const which = disruptions.some((one) => one.lowerMs > lowerMs) ? 'An' : 'The longest';
   const share =
@@ -157,15 +159,26 @@ function judgeDisruption(
       : `, in which ${failures} of ${samples} requests failed`;
   const decimals = decimalsToTellFromLimit(limitMs, lowerMs, upperMs);
   const explanation = `${which} outage of ${definition.name} was ${formatVerdictTimeRange(lowerMs, upperMs, decimals)}${share}; the limit is ${formatVerdictTime(limitMs, decimals)}.`;
+  const doubt = isOpen
+    ? 'The fault was healed while the outage lasted, before the limit ran out.'
+    : verdict === byLength
+      ? whyLengthIsUndecided(disruption, verdict)
+      : overloadRemark(overloadPeriods(record), span);
   return {
     verdict: isOpen ? 'inconclusive' : verdict,
     measured: { of: 'length', lowerMs, upperMs, limitMs },
-    ...withDetails(
-      explanation,
-      isOpen ? 'The fault was healed while the outage lasted, before the limit ran out.' : '',
-    ),
+    // Tables leave out details, and the figures alone would read like a pass or a failure.
+    explanation: `${explanation} ${doubt}`.trim(),
     moment: { fromMs: startMs, toMs: endMs },
   };
+}
+
+/** Returns a sentence, which is empty unless the verdict is inconclusive. */
+function whyLengthIsUndecided({ upperMs }: Disruption, verdict: Verdict): string {
+  if (verdict !== 'inconclusive') return '';
+  return upperMs === undefined
+    ? 'The record lacks the start or the end of that outage.'
+    : 'The samples are too far apart to tell whether the limit was kept.';
 }
 
 function judgeAvailability(

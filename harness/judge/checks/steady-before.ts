@@ -1,14 +1,15 @@
 // Requires a healthy cluster before the fault. Otherwise, later failures cannot be attributed to the fault.
 import type { ProbeDefinition, Sample, ScenarioRecord } from '../../record/events.ts';
-import { pluralize } from '../../util/text.ts';
+import { capitalize, pluralize } from '../../util/text.ts';
 import { type Check, inconclusive, invalid, listing, pass, withDetails } from '../check.ts';
 import { type BusyCpuPeriod, overloadRemark, overloadPeriods } from '../measurement/machine.ts';
+import { describeFailuresBeforeFault } from '../own-probes.ts';
 import { samplesWithoutLabStalls } from '../promises/stalls-of-lab.ts';
 import { baselineEndMs, eventsOfType, type ProbeSeries, probeSeriesOf } from '../scenario-view.ts';
 
 export const steadyBefore = {
   name: 'steady-before',
-  question: 'Was the cluster in its steady state, and the API answering, before the fault?',
+  question: 'Was the cluster in its steady state, and did the API and your probes answer, before the fault?',
   limit: 'steady state before the fault, and an API that answers',
   judge(record) {
     const steady = eventsOfType(record.events, 'steady').find(({ when }) => when === 'before');
@@ -16,6 +17,8 @@ export const steadyBefore = {
     const found = steady.findings.join('; ');
     if (!steady.ok)
       return invalid(`The cluster was not steady before the fault: ${steady.unmet?.join('; ') || found}.`);
+    const ofOwnProbes = describeFailuresBeforeFault(record);
+    if (ofOwnProbes.length > 0) return invalid(listing(ofOwnProbes.map(capitalize)));
     const faultMs = baselineEndMs(record) ?? Infinity;
     const doubts = probeSeriesOf(record)
       .filter(({ definition }) => definition.capability === 'api')

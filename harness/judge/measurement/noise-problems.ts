@@ -22,7 +22,9 @@ const MAX_LATENESS_INTERVALS = 2;
 
 /** Reports a sampler that was late, dropped samples or stalled. A stall of half a request timeout can cause false failures. */
 function samplerTimingProblems(sampler: RecordedSampler): string[] {
-  const { noise, series } = sampler;
+  const { noise } = sampler;
+  // The noise of the observer says nothing about the process of a test.
+  const series = sampler.series.filter(({ definition }) => definition.kind !== 'function');
   const name = capitalize(samplerName(sampler));
   // Each curl sample runs in its own process, so it cannot stall other samples. Late curl samples show as gaps.
   if (series.every(({ definition }) => definition.kubeconfig !== undefined)) return [];

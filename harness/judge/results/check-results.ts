@@ -2,6 +2,7 @@
 import { missingRequirement } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { asError } from '../../util/errors.ts';
+import { unlessTestAborted } from '../aborted-test.ts';
 import { type RequirementVerdict, invalid, type CheckJudgement } from '../check.ts';
 import { resolveCheckNames, CHECKS_BY_NAME, DATA_CHECK_NAMES } from '../checks/index.ts';
 import { drillPlanOf } from '../drill/view.ts';
@@ -62,7 +63,7 @@ export function judgeChecks(record: ScenarioRecord): JudgedChecks {
 
 /** Runs one check. Empty if the record cannot answer the check's question. */
 export function judgeCheck(name: string, record: ScenarioRecord): readonly JudgedCheck[] {
-  const judgement = runCheckSafely(name, record);
+  const judgement = unlessTestAborted(record, name, runCheckSafely(name, record));
   if (!judgement) return [];
   const { subject = 'other', limit: usualLimit = 'unknown' } = CHECKS_BY_NAME.get(name) ?? {};
   const { verdict, measured, limit = usualLimit, explanation, summary, output } = judgement;

@@ -9,6 +9,7 @@ import { API_ACCESS_CAPABILITIES } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { groupBy } from '../../util/grouped.ts';
 import { formatDuration, formatVerdictTime } from '../../util/text.ts';
+import { isApplicationOnOwnDesign } from '../application.ts';
 import { type FaultSpan, faultSpans } from '../expectations/fault-spans.ts';
 import { recordedCluster } from '../expectations/recorded-cluster.ts';
 import { OPEN_CONNECTIONS } from '../impact/clients.ts';
@@ -20,7 +21,7 @@ import { describeRepairs, explainStaleArpEntry } from './repairs.ts';
 
 /** Returns one sentence for each weakness: first what this scenario measured, then the weaknesses of the configuration. */
 export function describeDesignWeaknesses(record: ScenarioRecord): readonly string[] {
-  if (record.started.changedByOthers) return [];
+  if (record.started.changedByOthers ?? isApplicationOnOwnDesign(record)) return [];
   const spans = faultSpans(record);
   const proven = 'unknown' in spans ? [] : spans.flatMap((span) => describeMisleadingHealth(record, span));
   return [...new Set([...proven, ...describeMisdirectedClients(record), ...describeLintFindings(record)])];

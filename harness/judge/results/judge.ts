@@ -33,6 +33,7 @@ import { eventsOfType, faultLifecycles, latestVrrpInstances } from '../scenario-
 import { judgeUserFiles, verdictOfUserFiles } from '../user-files/user-files.ts';
 import { worstCleanliness, worstVerdict } from '../verdict.ts';
 import { applyAcceptedWeaknesses } from '../violations/acceptance.ts';
+import { applicationFieldsOf } from './application-results.ts';
 import { adviseMaintenanceOrder } from './better-order.ts';
 import { judgeCheck, judgeChecks, type JudgedChecks } from './check-results.ts';
 import { compareFingerprints } from './cleanliness.ts';
@@ -99,6 +100,7 @@ function scenarioResultWithoutCauses(
     command: watchedCommandOf(record),
     changes: started.changedByOthers && datedClusterChanges(record),
     hypothesis: started.hypothesis,
+    ...applicationFieldsOf(record),
     ...limitFieldsOf(record),
     verdict,
     ...restored,

@@ -8,17 +8,19 @@ export interface Tick {
   readonly lost: number;
 }
 
-/** Returns a function that stops the ticks. */
+/** Returns a function that stops the ticks. With `ref: false`, they do not keep the process alive. */
 export function startFixedRateTimer(
   firstNs: bigint,
   intervalMs: number,
   onTick: (tick: Tick) => void,
+  { ref = true } = {},
 ): () => void {
   const intervalNs = BigInt(Math.round(intervalMs * 1e6));
   let next = 0n;
   const arm = (): NodeJS.Timeout => {
     const waitNs = firstNs + next * intervalNs - process.hrtime.bigint();
-    return setTimeout(fire, Math.ceil(Number(waitNs) / 1e6));
+    const armed = setTimeout(fire, Math.ceil(Number(waitNs) / 1e6));
+    return ref ? armed : armed.unref();
   };
   const fire = (): void => {
     const startNs = process.hrtime.bigint();

@@ -9,6 +9,9 @@ import { probes } from './index.ts';
 
 const USER_PROBE_CADENCE = { intervalMs: 500, timeoutMs: 2000 } as const;
 const COMMAND_CADENCE = { intervalMs: 1000, timeoutMs: 3000 } as const;
+/** A function needs neither a process nor a connection of its own, so it is called as often as the API is probed. */
+const FUNCTION_CADENCE = { intervalMs: 100, timeoutMs: 2000 } as const;
+const PROBE_NAME_PATTERN = /^[a-z][a-z0-9-]*$/;
 const USER_PROBE_SCHEMES = ['https', 'http', 'tcp'] as const;
 const PROBE_EXAMPLE_HINT = 'for example: --probe checkout=https://shop.example.com/health';
 
@@ -23,7 +26,7 @@ export function defineUserProbe({ name, url: given, ...settings }: UserProbeSpec
   const kind = isCommand
     ? 'exec'
     : USER_PROBE_SCHEMES.find((one) => url?.protocol === `${one}:` && (one !== 'tcp' || url.port !== ''));
-  if (!/^[a-z][a-z0-9-]*$/.test(name) || !kind) {
+  if (!PROBE_NAME_PATTERN.test(name) || !kind) {
     throw new UsageError(
       `invalid probe ${name}=${given}; expected a name and an http or https URL, tcp://<host>:<port> or exec:<command>`,
       {
@@ -31,11 +34,7 @@ export function defineUserProbe({ name, url: given, ...settings }: UserProbeSpec
       },
     );
   }
-  if (name === BYSTANDERS_LIMIT_SUBJECT || probes.some((probe) => probe.name === name)) {
-    throw new UsageError(`invalid probe ${name}: holdfast has a probe with this name`, {
-      hint: PROBE_EXAMPLE_HINT,
-    });
-  }
+  requireFreeName(name, PROBE_EXAMPLE_HINT);
   if (!isCommand && (url?.username || url?.password)) {
     throw new UsageError(`invalid probe ${name}: the URL contains a password, which the report would show`);
   }
@@ -50,6 +49,35 @@ export function defineUserProbe({ name, url: given, ...settings }: UserProbeSpec
     ...settings,
     capability: 'own',
   };
+}
+
+/** @throws UsageError for an invalid name */
+export function defineFunctionProbe(
+  name: string,
+  cadence: { readonly intervalMs?: number | undefined; readonly timeoutMs?: number | undefined },
+): ProbeDefinition {
+  const hint = "for example: lab.probe('orders', () => shop.placeOrder())";
+  if (!PROBE_NAME_PATTERN.test(name))
+    throw new UsageError(
+      `invalid probe "${name}"; expected a name of lower-case letters, digits and dashes`,
+      { hint },
+    );
+  requireFreeName(name, hint);
+  const { intervalMs = FUNCTION_CADENCE.intervalMs, timeoutMs = FUNCTION_CADENCE.timeoutMs } = cadence;
+  return {
+    name,
+    kind: 'function',
+    url: `function:${name}`,
+    connection: 'new',
+    intervalMs,
+    timeoutMs,
+    capability: 'own',
+  };
+}
+
+function requireFreeName(name: string, hint: string): void {
+  if (name === BYSTANDERS_LIMIT_SUBJECT || probes.some((probe) => probe.name === name))
+    throw new UsageError(`invalid probe ${name}: holdfast has a probe with this name`, { hint });
 }
 
 /**

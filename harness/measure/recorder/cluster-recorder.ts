@@ -10,6 +10,8 @@ import type { JournalWriter, ProbeDefinition } from '../../record/events.ts';
 import { LiveState } from '../../record/live-state.ts';
 import type { RunClock } from '../../util/clock.ts';
 import { sleepFor } from '../../util/wait.ts';
+import { type FunctionSamples, recordFunctionSamples } from '../functions/function-samples.ts';
+import type { FunctionProbes } from '../functions/protocol.ts';
 import type { ProbeSelection } from '../probes/probe.ts';
 import { type PidsByName, startCpuMonitor } from './cpu.ts';
 import { type Measurement, startMeasurement } from './through-hosts.ts';
@@ -34,6 +36,8 @@ export interface WindowRequest {
   readonly probes: ProbeSelection;
   /** Set if the scenario has changed the cluster, so that the running measurement cannot be reused. */
   readonly isChanged?: boolean | undefined;
+  /** The probes that run in the process of a test. Their baseline begins now, because the test may have done anything before. */
+  readonly functions?: FunctionProbes | undefined;
   /** holdfast's other processes, whose CPU use is measured. */
   readonly processes: PidsByName;
 }
@@ -84,6 +88,7 @@ export class ClusterRecorder implements ScenarioWindowControl {
   #cleaning: Promise<void> | undefined;
   /** Ends the measurements that last as long as the window. */
   #closeWindow: (() => Promise<void>) | undefined;
+  #functionSamples: FunctionSamples | undefined;
 
   constructor(options: ClusterRecorderOptions) {
     this.#options = options;
@@ -100,12 +105,16 @@ export class ClusterRecorder implements ScenarioWindowControl {
     this.#ensureMeasurement(probes).catch(() => undefined);
   }
 
-  async open({ fromMs, probes, isChanged, processes }: WindowRequest): Promise<void> {
+  async open({ fromMs, probes, isChanged, functions, processes }: WindowRequest): Promise<void> {
     const { testbed, clock } = this.#options;
     const { windows, startedMs } = await this.#ensureMeasurement(probes, isChanged);
     await (this.#cleaning ?? this.#removeDeadConnections());
     this.#cleaning = undefined;
-    windows.open(await this.#waitForBaseline(windows, Math.max(fromMs, startedMs, windows.endedMs)));
+    this.#functionSamples = functions && (await recordFunctionSamples(functions, windows, clock));
+    const earliestMs = Math.max(fromMs, startedMs, windows.endedMs, functions ? clock.now() : 0);
+    const atMs = await this.#waitForBaseline(windows, earliestMs, functions?.definitions);
+    if (functions) this.#journal.append({ type: 'probes.started', atMs, probes: functions.definitions });
+    windows.open(atMs);
     const all = { ...processes, recorder: process.pid };
     this.#closeWindow = startCpuMonitor({ testbed, journal: this.#journal, clock, processes: all });
   }
@@ -124,6 +133,7 @@ export class ClusterRecorder implements ScenarioWindowControl {
       recoveryMs: healedMs === undefined ? undefined : clock.now() - healedMs,
       next: selection === running.selection ? undefined : next,
     });
+    await this.#functionSamples?.close();
     running.windows.close(clock.now());
     if (switchedMs !== undefined)
       this.#running = Promise.resolve({ ...running, selection, startedMs: switchedMs });
@@ -194,13 +204,19 @@ export class ClusterRecorder implements ScenarioWindowControl {
    * Waits until no probe has failed for the length of a baseline.
    * @returns when that period began
    */
-  async #waitForBaseline(windows: ScenarioWindows, fromMs: number): Promise<number> {
+  async #waitForBaseline(
+    windows: ScenarioWindows,
+    fromMs: number,
+    functions: readonly ProbeDefinition[] = [],
+  ): Promise<number> {
     const { clock, pace, ownProbes = [] } = this.#options;
     const ofPace = (BASELINE_MS * (pace?.intervalMs ?? 0)) / FULL_PROBE_PACE.intervalMs;
     const baselineMs = Math.max(
       BASELINE_MS,
       ofPace,
       ...ownProbes.map(({ intervalMs }) => MIN_BASELINE_SAMPLES * intervalMs),
+      // A function that hangs shows only after its timeout.
+      ...functions.map(({ intervalMs, timeoutMs }) => MIN_BASELINE_SAMPLES * intervalMs + timeoutMs),
     );
     const latestMs = clock.now() + MAX_BASELINE_WAIT_FACTOR * baselineMs;
     for (;;) {

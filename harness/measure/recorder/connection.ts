@@ -12,6 +12,7 @@ import type { ClockOrigin } from '../../util/clock.ts';
 import { EnvironmentError, HoldfastError } from '../../util/errors.ts';
 import { isChildRunning, forkHoldfastProcess } from '../../util/processes/own-process.ts';
 import { withTimeout } from '../../util/wait.ts';
+import type { FunctionProbes } from '../functions/protocol.ts';
 import type { ProbeSelection } from '../probes/probe.ts';
 import type { ScenarioWindowControl, WindowRequest } from './cluster-recorder.ts';
 
@@ -115,11 +116,13 @@ interface RecorderConnectionOptions {
   readonly journal?: string;
   /** Which probes the next scenario needs; they start when the window closes. */
   readonly next?: ProbeSelection | undefined;
+  /** The probes of a test, which the window measures too. */
+  readonly functions?: FunctionProbes | undefined;
 }
 
 export async function connectRecorder(
   socket: string,
-  { journal, next }: RecorderConnectionOptions = {},
+  { journal, next, functions }: RecorderConnectionOptions = {},
 ): Promise<RecorderConnection> {
   const connection = connect(socket);
   const answers = createInterface({ input: connection })[Symbol.asyncIterator]();
@@ -141,7 +144,7 @@ export async function connectRecorder(
   return {
     live,
     prepare: (probes) => sendRequest({ prepare: probes }),
-    open: (window) => sendRequest({ open: window }),
+    open: (window) => sendRequest({ open: { ...window, functions } }),
     close: (healedMs) => sendRequest({ close: { next, healedMs } }),
     end: () => {
       clearInterval(timer);

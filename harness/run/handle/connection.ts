@@ -86,8 +86,10 @@ export class OwnerConnection {
   }
 
   async #runCallback(injected: MessageOf<'injected'>): Promise<void> {
-    const failure = await this.#pending.get(injected.id)?.onInjected?.(injected);
-    this.#send({ type: 'callback ended', id: injected.id, failure });
+    const { onInjected, signal } = this.#pending.get(injected.id) ?? {};
+    const failure = await onInjected?.(injected);
+    // A callback that was cancelled has not failed.
+    if (!signal?.aborted) this.#send({ type: 'callback ended', id: injected.id, failure });
   }
 
   /** The owner keeps this process alive only during a wait, so that a program that forgets `stop` still ends, and with it the lab. */

@@ -11,8 +11,8 @@ import type { ResolvedRunRequest } from '../options/complete-request.ts';
 import type { ReadyRun } from '../plan.ts';
 import { runOnOneCluster } from '../run.ts';
 import { withCluster } from '../testbeds/find.ts';
-import type { DuringRequest, LabRequest } from './options.ts';
-import { orderOfFault, orderOfScenario, resolveLabRequest, type WantedScenario } from './orders.ts';
+import type { LabRequest } from './options.ts';
+import { orderOfFault, orderOfScenario, resolveLabRequest } from './orders.ts';
 import {
   type HandleMessage,
   type LabScenarioResult,
@@ -21,7 +21,7 @@ import {
   stoppedError,
   toSentError,
 } from './protocol.ts';
-import { LabSession } from './session.ts';
+import { LabSession, type TestScenario } from './session.ts';
 
 /** A handle may have to wait for all other test files of its project. */
 const TURN_TIMEOUT_MS = 4 * 3_600_000;
@@ -59,7 +59,7 @@ export class LabOwner {
     if (message.type === 'stop') this.#stopped.abort(stoppedError());
     else if (message.type === 'callback ended') this.#calls.get(message.id)?.endCallback?.(message.failure);
     else if (message.type === 'cancel')
-      this.#calls.get(message.id)?.cancelled.abort(new HoldfastError(`cancelled: ${message.reason}`));
+      this.#calls.get(message.id)?.cancelled.abort(new HoldfastError(message.reason));
     else if (message.name === 'start')
       void this.#live(message).catch((thrown: unknown) =>
         this.#exit({ type: 'ended', error: toSentError(thrown) }),
@@ -74,9 +74,7 @@ export class LabOwner {
     const [note, { signal }] = [this.#note, this.#interrupted];
     const request = await resolveLabRequest(argument as LabRequest, note);
     for (const text of request.warnings) note(text);
-    const see = (event: JournalEvent): void => {
-      if (event.type === 'fault.prepared') void this.#avoid(event.target.split(','), event.effect?.hostsDown);
-    };
+    const see = (event: JournalEvent): void => this.#session?.see(event);
     const caller = withDefaultHooks({
       note,
       signal,
@@ -131,10 +129,14 @@ export class LabOwner {
       const { request } = session.run;
       const answer = async (): Promise<unknown> => {
         if (name === 'url') return session.services.url(argument as string);
-        if (name === 'during')
-          return this.#perform(session, await orderOfFault(request, argument as DuringRequest), id, pending);
-        const { scenario, options } = argument as Parameters<OwnerCalls['run']>[0];
-        return this.#perform(session, await orderOfScenario(request, scenario, options), id, pending);
+        if (name === 'during') {
+          const given = argument as Parameters<OwnerCalls['during']>[0];
+          const title = given.title ?? given.options.name;
+          return this.#perform(session, { ...(await orderOfFault(request, given)), title }, id, pending);
+        }
+        const { scenario, ...given } = argument as Parameters<OwnerCalls['run']>[0];
+        const wanted = await orderOfScenario(request, scenario, given);
+        return this.#perform(session, { ...wanted, title: given.title }, id, pending);
       };
       this.#send({ type: 'answer', id, value: await answer() });
     } catch (thrown) {
@@ -146,7 +148,7 @@ export class LabOwner {
 
   #perform(
     session: LabSession,
-    wanted: WantedScenario,
+    wanted: TestScenario,
     id: number,
     pending: PendingCall,
   ): Promise<LabScenarioResult> {
@@ -157,7 +159,7 @@ export class LabOwner {
     ]);
     signal.throwIfAborted();
     const performing = session.perform(wanted, signal, async (targets) => {
-      await this.#avoid(targets);
+      await session.rerouted;
       return new Promise((endCallback) => {
         pending.endCallback = endCallback;
         this.#send({ type: 'injected', id, targets, timeoutMs: wanted.during?.timeoutMs ?? 0 });
@@ -168,10 +170,6 @@ export class LabOwner {
       if (thrown !== signal.reason) this.interrupt(thrown);
     });
     return performing;
-  }
-
-  async #avoid(hosts: readonly string[], off?: readonly string[]): Promise<void> {
-    await this.#session?.avoid(hosts, off).catch((thrown: unknown) => this.#note(explainError(thrown)));
   }
 }
 

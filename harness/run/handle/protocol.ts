@@ -1,7 +1,9 @@
 // The IPC messages between a handle (lab.ts) and the process that owns its lab (main.ts).
 import type { RunResultFile, ScenarioResult } from '../../judge/result.ts';
+import type { FunctionProbes } from '../../measure/functions/protocol.ts';
 import { EnvironmentError, EXIT_CODES, explainError, HoldfastError, UsageError } from '../../util/errors.ts';
-import type { DuringRequest, LabRequest, LabScenarioOptions } from './options.ts';
+import type { WithYamlKeys } from '../options/yaml-keys.ts';
+import type { DuringOptions, LabRequest, LabScenarioOptions } from './options.ts';
 
 export interface StartedLab {
   /** The run ID of the lab, by which commands such as `holdfast exec --cluster` refer to it. */
@@ -26,15 +28,31 @@ export interface LabOutcome {
   readonly folder: string;
 }
 
+/** What a handle needs in addition, for its probes. */
+export interface OpenedLab extends StartedLab {
+  /** A free path for a socket, in a folder that the owner removes. */
+  readonly socket: string;
+  /** The subjects that a limit can have without any function. */
+  readonly subjects: readonly string[];
+}
+
+/** The options of a call, with what the handle knows about the calling test. */
+export interface FromTest<Options> {
+  readonly options: Options;
+  readonly title?: string | undefined;
+  readonly functions?: FunctionProbes | undefined;
+  /** The test's working directory, in which its checks run. */
+  readonly folder?: string | undefined;
+}
+
 /** The calls that a handle can make. Only one of `run` and `during` may be pending. */
 export interface OwnerCalls {
-  start(request: LabRequest): Promise<StartedLab>;
+  start(request: WithYamlKeys<LabRequest>): Promise<OpenedLab>;
   url(service: string): Promise<string>;
-  run(wanted: {
-    readonly scenario: string;
-    readonly options: LabScenarioOptions;
-  }): Promise<LabScenarioResult>;
-  during(request: DuringRequest): Promise<LabScenarioResult>;
+  run(
+    wanted: FromTest<WithYamlKeys<LabScenarioOptions>> & { readonly scenario: string },
+  ): Promise<LabScenarioResult>;
+  during(wanted: FromTest<DuringOptions>): Promise<LabScenarioResult>;
 }
 
 export type HandleMessage =

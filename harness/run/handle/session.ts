@@ -6,22 +6,31 @@ import type { Readable } from 'node:stream';
 import { LOOPBACK_ADDRESS, renderKubeconfig, startRelay } from '../../cluster/access/loopback.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { endpointPort } from '../../domain/facts.ts';
-import { describeScenarioResult } from '../../report/reporters/scenario-summary.ts';
+import type { JournalEvent } from '../../record/events.ts';
+import { type Journal, openJournal } from '../../record/journal.ts';
 import { scenarioName } from '../../scenario/files.ts';
 import type { RunCallback } from '../../scenario/one-fault.ts';
-import { HoldfastError } from '../../util/errors.ts';
+import { asError, explainError, HoldfastError } from '../../util/errors.ts';
 import type { ReadyRun } from '../plan.ts';
-import type { WantedScenario } from './orders.ts';
-import type { LabScenarioResult, StartedLab } from './protocol.ts';
-import { ServiceRelays } from './services.ts';
+import { limitSubjectsOf, type WantedScenario } from './orders.ts';
+import type { LabScenarioResult, OpenedLab } from './protocol.ts';
+import type { GatewayFault } from './services/gateway.ts';
+import { RelayProcess } from './services/process.ts';
+import { summarizeScenario } from './summary.ts';
+
+export type TestScenario = WantedScenario & { readonly title: string | undefined };
 
 export class LabSession {
   readonly run: ReadyRun;
-  readonly services: ServiceRelays;
+  readonly services: RelayProcess;
+  /** Resolves when new connections to Services avoid the faults so far. */
+  rerouted: Promise<void> = Promise.resolve();
+  readonly #journal: Journal;
   readonly #cluster: Cluster;
   readonly #iterations = new Map<string, number>();
-  /** The hosts that the faults of the current scenario have hit. */
-  readonly #hit = new Set<string>();
+  /** The faults since the cluster was last steady. A host is not back yet when its fault is healed. */
+  #faults: readonly GatewayFault[] = [];
+  #title: string | undefined;
   readonly #closers: (() => unknown)[] = [];
   /** Whether a client has sent something to the API since the last scenario. */
   #wasApiUsed = false;
@@ -29,11 +38,12 @@ export class LabSession {
   constructor(run: ReadyRun, cluster: Cluster) {
     this.run = run;
     this.#cluster = cluster;
-    this.services = new ServiceRelays(cluster);
+    this.services = new RelayProcess(run.testbed.descriptor);
+    this.#journal = openJournal(run.folder.journal, cluster.topology);
   }
 
   /** The kubeconfig names a port on this machine, so that its clients need no support for proxy-url. */
-  async open(): Promise<StartedLab> {
+  async open(): Promise<OpenedLab> {
     const { topology, testbed, credentials } = this.#cluster;
     const relay = await startRelay(async () => {
       const apiserver = await testbed.observer.dial(topology.vip.address, endpointPort(topology));
@@ -45,26 +55,56 @@ export class LabSession {
     const kubeconfig = join(own, 'config');
     const server = `https://${LOOPBACK_ADDRESS}:${relay.port}`;
     await writeFile(kubeconfig, renderKubeconfig(topology, credentials, { server }), { mode: 0o600 });
-    return { cluster: testbed.descriptor.runId, kubeconfig, folder: resolve(this.run.folder.path) };
+    return {
+      cluster: testbed.descriptor.runId,
+      kubeconfig,
+      folder: resolve(this.run.folder.path),
+      socket: join(own, 'probes'),
+      subjects: limitSubjectsOf(this.run.request),
+    };
   }
 
-  /** Keeps the connections to Services away from these hosts until the scenario ends. */
-  avoid(hosts: readonly string[], off: readonly string[] = []): Promise<void> {
-    for (const host of hosts) this.#hit.add(host);
-    return this.services.avoid(this.#hit, off);
+  /** Follows the journal of the current scenario. */
+  see(event: JournalEvent): void {
+    const [title, faults] = [this.#title, this.#faults];
+    if (event.type === 'scenario.started' && title !== undefined)
+      this.#journal.append({ type: 'test.named', atMs: event.atMs, title });
+    else if (event.type === 'fault.prepared') this.#avoid([...faults, event]);
+    else if (event.type === 'steady' && event.ok && faults.length > 0) this.#avoid([]);
+  }
+
+  #avoid(faults: readonly GatewayFault[]): void {
+    const { clock, caller } = this.run;
+    this.#faults = faults;
+    this.rerouted = this.services
+      .avoid(faults)
+      .then((hit) => {
+        if (hit.length === 0) return;
+        const text = `open connections of url() led through ${hit.join(' and ')}, so the fault could hit them wherever their pods ran`;
+        this.#journal.append({ type: 'note', atMs: clock.now(), text, isCaveat: true });
+      })
+      .catch((thrown: unknown) => caller.note(explainError(thrown)));
   }
 
   /** @throws the reason of the signal, or an error that must end the run */
   async perform(
-    wanted: WantedScenario,
+    { title, ...wanted }: TestScenario,
     signal: AbortSignal,
     callback: RunCallback,
   ): Promise<LabScenarioResult> {
-    const { perform, reports, folder, caller } = this.run;
+    const { perform, reports, folder, caller, clock } = this.run;
     const name = scenarioName(wanted.scenario);
     const iteration = (this.#iterations.get(name) ?? 0) + 1;
     this.#iterations.set(name, iteration);
     caller.note(`scenario ${name}`);
+    this.#title = title;
+    const recordAbort = (): void =>
+      this.#journal.append({
+        type: 'test.aborted',
+        atMs: clock.now(),
+        reason: asError(signal.reason).message,
+      });
+    signal.addEventListener('abort', recordAbort);
     try {
       const { outcome, result } = await perform(
         { ...wanted, iteration, mayHaveChanged: this.#wasApiUsed },
@@ -78,15 +118,16 @@ export class LabSession {
         );
       }
       const report = resolve(folder.path, 'report.html');
-      return { ...result, summary: `${describeScenarioResult(result)}\nreport: ${report}`, report };
+      return { ...result, summary: `${summarizeScenario(result)}\nreport: ${report}`, report };
     } finally {
-      this.#hit.clear();
+      signal.removeEventListener('abort', recordAbort);
       this.#wasApiUsed = false;
     }
   }
 
   async close(): Promise<void> {
-    for (const close of this.#closers) await close();
     await this.services.close();
+    for (const close of this.#closers) await close();
+    this.#journal.close();
   }
 }

@@ -25,12 +25,19 @@ export function defineOption<T>(flag: string, value: OptionValueType<T>, help: s
 
 /**
  * Validates a request at run time, because JavaScript callers have no type checks and a misspelt key would be ignored.
+ * @param spellings keys that the caller has converted to keys of the table, which a hint may suggest too
  * @throws UsageError for an unknown key or a value of the wrong type
  */
-export function requireValidOptions(name: string, table: OptionTable, request: object): void {
+export function requireValidOptions(
+  name: string,
+  table: OptionTable,
+  request: object,
+  spellings: object = {},
+): void {
   const given = new Map<string, unknown>(Object.entries(request));
   const unknown = [...given.keys()].find((key) => !Object.hasOwn(table, key));
-  if (unknown !== undefined) throw unknownNameError(`option of ${name}()`, unknown, Object.keys(table));
+  if (unknown !== undefined)
+    throw unknownNameError(`option of ${name}()`, unknown, Object.keys({ ...spellings, ...table }));
   for (const [key, { schema, isRequired }] of Object.entries(table)) {
     const value = given.get(key);
     if (value === undefined && !isRequired) continue;

@@ -22,6 +22,7 @@ import { parseDurationMs } from '../../util/duration.ts';
 import { expandEnvVariables, unsetVariables } from '../../util/environment.ts';
 import { asError, UsageError } from '../../util/errors.ts';
 import { acceptSchema, acceptedWeaknessesIn } from './accept.ts';
+import { limitOfEntry } from './yaml-keys.ts';
 
 export const SETTINGS_FILE = 'holdfast.yaml';
 const SETTINGS_FILE_NAMES = [SETTINGS_FILE, 'holdfast.yml'];
@@ -205,7 +206,7 @@ export function parseSettings(yaml: string, fileName: string): ProjectSettings {
   const limits = Object.entries(data.limits ?? {}).flatMap(([what, value]) =>
     readOrRecordProblem(
       ['limits', what],
-      () => parseLimit(what.replace(/(?= in )|$/, () => ` ${expandEnvVariables(String(value))}`)).text,
+      () => parseLimit(limitOfEntry([what, expandEnvVariables(String(value))])).text,
     ),
   );
   const hasLimit = (name: string): boolean => limits.some((limit) => limit.startsWith(`${name} `));

@@ -6,7 +6,7 @@ import { LIGHT_NODE_FLAGS } from './node-flags.ts';
 const CHILD_LAUNCHER_PATH = fileURLToPath(new URL('../../../bin/program.mjs', import.meta.url));
 
 export function forkHoldfastProcess(
-  program: 'recorder' | 'scenarios' | 'part' | 'proxy' | 'handle',
+  program: 'recorder' | 'scenarios' | 'part' | 'proxy' | 'handle' | 'relays',
   stdio: StdioOptions,
 ): ChildProcess {
   // These two judge journals, which is no light work.

@@ -1,12 +1,13 @@
 // Gives Services of a lab a port on this machine. The observer opens the connections, and routes each cluster IP through one node, whose
-// kube-proxy chooses the pod.
+// kube-proxy chooses the pod. A change of that route breaks the open connections, so it waits until there are none, or their path is lost.
 import type { Duplex } from 'node:stream';
 import type { V1Service } from '@kubernetes/client-node';
-import { LOOPBACK_ADDRESS, type Relay, startRelay } from '../../cluster/access/loopback.ts';
-import type { Cluster } from '../../cluster/cluster.ts';
-import { type HostPlan, hostsWithRole } from '../../domain/description.ts';
-import { callTypedApi, ignoreHttpStatus } from '../../kube/calls.ts';
-import { HoldfastError, UsageError } from '../../util/errors.ts';
+import { LOOPBACK_ADDRESS, type Relay, startRelay } from '../../../cluster/access/loopback.ts';
+import type { Cluster } from '../../../cluster/cluster.ts';
+import type { HostPlan } from '../../../domain/description.ts';
+import { callTypedApi, ignoreHttpStatus } from '../../../kube/calls.ts';
+import { HoldfastError, UsageError } from '../../../util/errors.ts';
+import { bestGateway, type GatewayFault, isPathLost, isSwitchedOff, isTarget } from './gateway.ts';
 
 const SERVICE_PATTERN = /^([a-z0-9-]+)(?:\.([a-z0-9-]+)(?:\.svc(?:\.cluster\.local)?)?)?(?::([a-z0-9-]+))?$/;
 
@@ -15,24 +16,25 @@ interface ServiceAddress {
   readonly port: number;
 }
 
+interface Route {
+  gateway: string | undefined;
+  /** The connections through this gateway, including those that are being opened. */
+  readonly connections: Set<{ stream?: Duplex }>;
+}
+
 export class ServiceRelays {
   readonly #cluster: Pick<Cluster, 'topology' | 'testbed' | 'clients'>;
   /** By the name that the test has used. The address changes if the Service is created again. */
   readonly #addresses = new Map<string, ServiceAddress>();
   readonly #relays = new Map<string, Relay>();
-  /** Workers come first, because most faults hit the control plane. */
-  readonly #nodes: readonly HostPlan[];
-  #gateway: HostPlan | undefined;
+  /** By cluster IP. */
+  readonly #routes = new Map<string, Route>();
+  #best: HostPlan | undefined;
   #lastChange: Promise<unknown> = Promise.resolve();
 
   constructor(cluster: Pick<Cluster, 'topology' | 'testbed' | 'clients'>) {
     this.#cluster = cluster;
-    const [workers, masters] = [
-      hostsWithRole(cluster.topology, 'node'),
-      hostsWithRole(cluster.topology, 'master'),
-    ];
-    this.#nodes = [...workers.toReversed(), ...masters.toReversed()];
-    this.#gateway = this.#nodes[0];
+    this.#best = bestGateway(cluster.topology, []);
   }
 
   /** @throws UsageError if the lab has no such Service or port */
@@ -43,39 +45,44 @@ export class ServiceRelays {
       return known;
     });
     return this.#change(async () => {
-      if (found.address !== known?.address) await this.#route([found]);
+      await this.#routeTo(found.address);
       this.#addresses.set(service, found);
-      const dial = (): Promise<Duplex> => {
-        const { address, port } = this.#addresses.get(service) ?? found;
-        return this.#cluster.testbed.observer.dial(address, port);
-      };
-      const relay = this.#relays.get(service) ?? (await startRelay(dial));
+      const relay =
+        this.#relays.get(service) ??
+        (await startRelay(() => this.#dial(this.#addresses.get(service) ?? found)));
       this.#relays.set(service, relay);
       return `http://${LOOPBACK_ADDRESS}:${relay.port}`;
     });
   }
 
   /**
-   * Moves the routes to another node if they lead through one of these hosts. Open connections cannot move, so they are closed, unless the
-   * node loses power: the client must then notice the silence by itself.
-   * @param off the hosts that the fault switches off
+   * Leads new connections around these faults. Connections whose path is lost are closed, unless their node loses power: the client must then
+   * notice the silence by itself.
+   * @param faults the faults since the cluster was last steady
+   * @returns the targets through which connections were open
    */
-  avoid(hosts: ReadonlySet<string>, off: readonly string[]): Promise<void> {
+  avoid(faults: readonly GatewayFault[]): Promise<readonly string[]> {
+    const { topology } = this.#cluster;
     return this.#change(async () => {
-      const other = this.#nodes.find(({ name }) => !hosts.has(name));
-      const former = this.#gateway?.name ?? '';
-      if (!other || !hosts.has(former)) return;
-      this.#gateway = other;
-      await this.#route([...this.#addresses.values()]);
-      if (off.includes(former)) return;
-      for (const relay of this.#relays.values()) relay.dropConnections();
+      this.#best = bestGateway(topology, faults);
+      const hit = new Set<string>();
+      for (const [address, { gateway = '', connections }] of this.#routes) {
+        const isLost = isPathLost(topology, faults, gateway);
+        if (connections.size > 0 && (isLost || isTarget(faults, gateway))) hit.add(gateway);
+        const lost = isLost ? [...connections] : [];
+        for (const connection of lost) connections.delete(connection);
+        await this.#routeTo(address);
+        if (!isSwitchedOff(faults, gateway)) for (const { stream } of lost) stream?.destroy();
+      }
+      return [...hit];
     });
   }
 
   close(): Promise<void> {
     return this.#change(async () => {
       for (const relay of this.#relays.values()) relay.close();
-      await this.#changeRoutes([...this.#addresses.values()], (address) => `delete ${address}`);
+      const stdin = [...this.#routes.keys()].map((address) => `route delete ${address}\n`).join('');
+      if (stdin !== '') await this.#cluster.testbed.observer.run(['ip', '-batch', '-'], { stdin });
     });
   }
 
@@ -85,20 +92,30 @@ export class ServiceRelays {
     return changed;
   }
 
-  #route(services: readonly ServiceAddress[]): Promise<void> {
-    return this.#changeRoutes(
-      services,
-      (address) => `replace ${address} via ${this.#gateway?.address ?? ''}`,
+  async #dial({ address, port }: ServiceAddress): Promise<Duplex> {
+    const connection: { stream?: Duplex } = {};
+    const connections = await this.#change(async () =>
+      (await this.#routeTo(address)).connections.add(connection),
     );
+    try {
+      connection.stream = await this.#cluster.testbed.observer.dial(address, port);
+      return connection.stream.on('close', () => connections.delete(connection));
+    } catch (thrown) {
+      connections.delete(connection);
+      throw thrown;
+    }
   }
 
-  async #changeRoutes(
-    services: readonly ServiceAddress[],
-    change: (address: string) => string,
-  ): Promise<void> {
-    const lines = new Set(services.map(({ address }) => `route ${change(address)}\n`));
-    if (lines.size > 0)
-      await this.#cluster.testbed.observer.run(['ip', '-batch', '-'], { stdin: [...lines].join('') });
+  /** Moves the route to the best gateway if no connection uses it. */
+  async #routeTo(address: string): Promise<Route> {
+    const route = this.#routes.get(address) ?? { gateway: undefined, connections: new Set() };
+    const best = this.#best;
+    if (best && best.name !== route.gateway && route.connections.size === 0) {
+      await this.#cluster.testbed.observer.run(['ip', 'route', 'replace', address, 'via', best.address]);
+      route.gateway = best.name;
+      this.#routes.set(address, route);
+    }
+    return route;
   }
 
   async #find(service: string): Promise<ServiceAddress> {

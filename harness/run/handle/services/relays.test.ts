@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { addressOfService } from './services.ts';
+import { addressOfService } from './relays.ts';
 
 const clusterIP = '10.96.0.7';
 const ports = [

@@ -1,0 +1,56 @@
+// Describes the result of one scenario in a few lines, for the message of a failed assertion.
+import { scenarioCompleted } from '../../judge/checks/scenario-completed.ts';
+import { shortenExplanation } from '../../judge/check.ts';
+import type { ClientImpact } from '../../judge/impact/schema.ts';
+import type { ScenarioResult } from '../../judge/result.ts';
+import { byWorstVerdict, isUndecided } from '../../judge/verdict.ts';
+import { violationSubjectName } from '../../judge/impact/clients.ts';
+import { isAccepted } from '../../judge/violations/violations.ts';
+import { formatRoundedTimeRange, truncateMiddle, withoutFullStop } from '../../util/text.ts';
+
+const MAX_REASON_LENGTH = 600;
+
+export function summarizeScenario(result: ScenarioResult): string {
+  const { name, verdict, cleanliness, dirtyReason, unavailable } = result;
+  if (unavailable !== undefined) return `${name} is unavailable: ${unavailable}`;
+  const lines = [
+    ...reasonsOf(result),
+    ...(dirtyReason === undefined ? [] : [`not restored: ${dirtyReason}`]),
+  ];
+  return [`${name}: ${verdict}, ${cleanliness}`, ...[...new Set(lines)].map((line) => `  ${line}`)].join(
+    '\n',
+  );
+}
+
+function reasonsOf(result: ScenarioResult): readonly string[] {
+  const { checks, impact = [], caveats = [] } = result;
+  const doubts = checks.filter(({ verdict }) => isUndecided(verdict)).toSorted(byWorstVerdict);
+  // After an early end, the other checks only repeat that their data is missing.
+  const early = doubts.filter(
+    ({ name, verdict }) => name === scenarioCompleted.name && verdict === 'invalid',
+  );
+  const reasons = (early.length > 0 ? early : doubts).map(
+    ({ verdict, explanation }) =>
+      `${verdict}: ${truncateMiddle(withoutFullStop(explanation), MAX_REASON_LENGTH)}`,
+  );
+  if (early.length > 0) return [...violationLines(result), ...reasons];
+  const own = impact.flatMap(({ clients }) => clients.filter((one) => one.capability === 'own' && one.probe));
+  return [...violationLines(result), ...reasons, ...own.map((one) => outageLine(one, result)), ...caveats];
+}
+
+/** Violations are ordered by severity, so the first of each client is its worst. */
+function violationLines(result: ScenarioResult): readonly string[] {
+  const open = (result.violations ?? []).filter((one) => !isAccepted(one));
+  const clients = open.map((one) => `${one.check} ${violationSubjectName(one, result)}`);
+  return open
+    .filter((_, index) => clients.indexOf(clients[index] ?? '') === index)
+    .map((one) => `fail: ${shortenExplanation(one)}`);
+}
+
+/** Returns a text such as "orders: down for 7.1–7.3 s (Command timed out)". */
+function outageLine({ client, probe, outage }: ClientImpact, { disruptions = [] }: ScenarioResult): string {
+  if (!outage) return `${client}: no outage`;
+  const { reason } = disruptions.find((one) => one.probe === probe && one.startMs === outage.startMs) ?? {};
+  const how = outage.failedShare === undefined ? 'down' : `${Math.round(100 * outage.failedShare)} % failed`;
+  return `${client}: ${how} for ${formatRoundedTimeRange(outage.lowerMs, outage.upperMs)}${reason ? ` (${reason})` : ''}`;
+}

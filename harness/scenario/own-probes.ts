@@ -1,0 +1,81 @@
+// What a running scenario does for the user's probes: it injects no fault while one fails, and a test's fault waits for their limits.
+import { type Description, hostsWithRole } from '../domain/description.ts';
+import { nodeGraceMs } from '../domain/facts.ts';
+import { awaitedProbes } from '../judge/awaited-probes.ts';
+import { describeFailuresBeforeFault } from '../judge/own-probes.ts';
+import { eventsOfType, injectedFaults } from '../judge/scenario-view.ts';
+import { type ClusterDamage, damageFromFaults } from '../model/damage.ts';
+import { NODE_MONITOR_PERIOD_MS } from '../model/timers.ts';
+import { HoldfastError } from '../util/errors.ts';
+import { formatNameList, formatRoundedTime } from '../util/text.ts';
+import { sleepFor } from '../util/wait.ts';
+import type { ExecuteScenarioOptions } from './context.ts';
+import { CLIENT_NOTICE_MARGIN_MS } from './observing.ts';
+import type { LimitHold } from './test-order.ts';
+
+/** Reading the record takes CPU time from the cluster. */
+const POLL_INTERVAL_MS = 1_000;
+/** This covers the usual timers of an application, such as a lease of 15 s. */
+const LATE_OUTAGE_MS = 20_000;
+
+/** @throws HoldfastError with the probe's error, because such a probe could not tell what the fault has done */
+export function requireOwnProbesWork({ measuring, recordSoFar }: ExecuteScenarioOptions): void {
+  if (![...measuring.live.series.values()].some(({ capability }) => capability === 'own')) return;
+  const record = recordSoFar?.();
+  const failures = record ? describeFailuresBeforeFault(record) : [];
+  if (failures.length > 0) throw new HoldfastError(failures.join('; '));
+}
+
+/**
+ * Waits until every probe with a limit has recovered or broken that limit. After a callback that failed, the verdict is certain already.
+ * @param isQuorumLost whether the active faults leave etcd without a quorum
+ */
+export async function waitForLimitedProbes(
+  {
+    recordSoFar,
+    recorder,
+    clock,
+    signal,
+  }: Pick<ExecuteScenarioOptions, 'recordSoFar' | 'recorder' | 'clock' | 'signal'>,
+  { mostMs, awaitsLateOutage }: LimitHold,
+  isQuorumLost: boolean,
+): Promise<void> {
+  const first = recordSoFar?.();
+  if (!first || eventsOfType(first.events, 'demand').some(({ kept }) => !kept)) return;
+  const [fault] = injectedFaults(first);
+  const caveat = (text: string): void =>
+    void (fault && recorder.append({ type: 'note', atMs: clock.now(), text, isCaveat: true }));
+  const beganMs = clock.now();
+  const lateMs =
+    fault && awaitsLateOutage ? lateOutageMs(first.run.topology, damageFromFaults(fault), isQuorumLost) : 0;
+  const watch = { leastUntilMs: beganMs, unharmedUntilMs: (fault?.injected.fromMs ?? 0) + lateMs };
+  for (;;) {
+    const { undecided, broken } = awaitedProbes(recordSoFar?.() ?? first, watch);
+    if (undecided.length === 0) {
+      if (broken.length > 0)
+        caveat(
+          `the fault was healed when ${formatNameList(broken)} had broken your limit; set for to measure the whole outage`,
+        );
+      return;
+    }
+    if (clock.now() - beganMs >= mostMs)
+      return caveat(
+        `the fault was healed after ${formatRoundedTime(mostMs)} in which ${formatNameList(undecided)} neither recovered nor broke your limit`,
+      );
+    await sleepFor(POLL_INTERVAL_MS, signal);
+  }
+}
+
+/** If a worker loses the API, its pods leave their Services when its grace period is over, which can begin an outage. */
+function lateOutageMs(topology: Description, damage: ClusterDamage, isQuorumLost: boolean): number {
+  const apiservers = hostsWithRole(topology, 'master').filter(({ name }) =>
+    damage.runsProcess(name, 'kube-apiserver'),
+  );
+  const keepsApi = ({ name }: { readonly name: string }): boolean =>
+    damage.runsProcess(name, 'kubelet') &&
+    damage.runsProcess(name, 'containerd') &&
+    apiservers.some((apiserver) => damage.linked(name, apiserver.name));
+  return isQuorumLost || !hostsWithRole(topology, 'node').every(keepsApi)
+    ? Math.max(LATE_OUTAGE_MS, nodeGraceMs(topology) + NODE_MONITOR_PERIOD_MS + CLIENT_NOTICE_MARGIN_MS)
+    : LATE_OUTAGE_MS;
+}
