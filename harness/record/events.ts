@@ -30,6 +30,8 @@ export interface RunStarted {
   readonly seed: number;
   readonly holdfast: string;
   readonly command: string;
+  /** The commit that the CI job tests. Absent outside CI. */
+  readonly commit?: string | undefined;
   readonly topology: Description;
   readonly profile: string;
   /** Why holdfast chose this profile; absent if the user did. */
@@ -96,6 +98,8 @@ export interface ClusterLinted {
   readonly notChecked: readonly string[];
   /** Where the user's files have the settings that reports may name, keyed as in `FILE_SETTINGS`. */
   readonly settings: Readonly<Record<string, SettingPlace>>;
+  /** The text of the lines that findings and settings name, keyed by "path:line". Lines that may hold a secret are left out. */
+  readonly lines?: Readonly<Record<string, string>>;
 }
 
 export interface ScenarioStarted {

@@ -36,6 +36,8 @@ export const FAILED_LATENCY = -1;
 export interface Chart {
   /** The name of the scenario, made unique within the run by its iteration and attempt. */
   readonly name: string;
+  /** The time that the chart shows as 0, in milliseconds since the start of the run. */
+  readonly originMs: number;
   readonly fromMs: number;
   readonly toMs: number;
   /** The periods in which faults were active. The chart shades them. */

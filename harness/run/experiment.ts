@@ -207,9 +207,16 @@ export function startRun(
     startedAt: new Date(origin.epochMs).toISOString(),
     clock: origin,
     holdfast: PACKAGE_JSON.version,
+    commit: commitOfJob(),
     ...details,
   });
   return { journal, origin, clock };
+}
+
+/** GitHub, GitLab and Jenkins set these variables. Outside CI, the files that a run reads need not be those of any commit. */
+function commitOfJob(): string | undefined {
+  const { GITHUB_SHA, CI_COMMIT_SHA, GIT_COMMIT } = process.env;
+  return [GITHUB_SHA, CI_COMMIT_SHA, GIT_COMMIT].find((value = '') => /^[0-9a-f]{7,64}$/.test(value));
 }
 
 export function finishRun({ journal, clock }: Pick<StartedRun, 'journal' | 'clock'>): void {

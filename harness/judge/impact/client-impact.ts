@@ -45,7 +45,8 @@ export function impactOnSeries(series: ProbeSeries, set: JudgedFaults): ClientIm
   );
   if (!series.samples.some(({ atMs }) => atMs >= time.fromMs && atMs < time.toMs)) return undefined;
   const { name: probe, capability } = definition;
-  const client = { client: clientName(definition, result), capability, probe };
+  const userLimitMs = outageLimitMs(limitsInForce(record), definition);
+  const client = { client: clientName(definition, result), capability, probe, userLimitMs };
   const own = deciding.filter((one) => one.probe === probe && one.disruption);
   const violation = representativeViolation(own, result);
   if (violation) {

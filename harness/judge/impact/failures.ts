@@ -18,10 +18,10 @@ const NOTABLE_OUTAGE_MS = 10_000;
 const NOTABLE_OVERLAP_MS = 5_000;
 
 /**
- * Returns undefined if the scenario is invalid or has too few samples, because its figures then mean nothing. If the scenario did not
- * pass, only the faults that are the reason are listed.
+ * Returns the sets of faults that a summary shows. A scenario that is invalid or has too few samples has none, because its figures mean
+ * nothing. If the scenario did not pass, only the faults that are the reason are listed.
  */
-export function failuresOf(result: ScenarioResult): FailureResult[] | undefined {
+export function meaningfulImpact(result: ScenarioResult): FaultSetImpact[] {
   const { verdict, checks, impact = [] } = result;
   const samples = checks.find(({ name }) => name === 'enough-samples');
   const shown = impact.filter(
@@ -32,7 +32,13 @@ export function failuresOf(result: ScenarioResult): FailureResult[] | undefined 
         violations.length > 0 ||
         (verdict !== 'fail' && outcome === 'unclear' && because)),
   );
-  if (shown.length === 0 || verdict === 'invalid' || isUndecided(samples?.verdict)) return undefined;
+  return verdict === 'invalid' || isUndecided(samples?.verdict) ? [] : shown;
+}
+
+/** Returns one entry for each set of `meaningfulImpact`, or undefined if there is none. */
+export function failuresOf(result: ScenarioResult): FailureResult[] | undefined {
+  const shown = meaningfulImpact(result);
+  if (shown.length === 0) return undefined;
   return shown.map((set) => {
     const { label, faults, failover, outcome, because, violations, twoHoldersMs = 0 } = set;
     const [api, application] = [costOfColumn('api', set, result), costOfColumn('application', set, result)];

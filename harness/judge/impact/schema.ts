@@ -113,6 +113,9 @@ const clientImpactSchema = failureCostSchema
       .string()
       .optional()
       .describe("the probe that saw the worst; absent for an estimate from the cluster's state"),
+    userLimitMs: durationMsSchema
+      .optional()
+      .describe('your limit for an outage of this client; absent without one'),
     outage: clientOutageSchema.optional().describe('the worst outage; absent without any'),
     outcome: z
       .enum(CLIENT_OUTCOMES)

@@ -64,6 +64,13 @@ export const userFilesResultSchema = z
       .record(z.string(), placesSchema)
       .readonly()
       .describe('the files to change for each cause, by its id'),
+    lines: z
+      .record(z.string(), z.string())
+      .readonly()
+      .optional()
+      .describe(
+        'the text of lines that findings and settings name, by path:line; lines that may hold a secret are left out',
+      ),
   })
   .readonly();
 

@@ -2,7 +2,8 @@
 import { isOpenFinding, type LintFinding, locationsOf, markAcceptedFindings } from '../../domain/finding.ts';
 import type { FileSettingName } from '../../domain/topology/file-settings.ts';
 import { listUserFiles } from '../../domain/topology/user-files.ts';
-import type { RunLevelRecord } from '../../record/events.ts';
+import { quoteLines } from '../../lint/user-files/places.ts';
+import type { ClusterLinted, RunLevelRecord } from '../../record/events.ts';
 import type { ScenarioResult } from '../result.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import type { Verdict } from '../verdict.ts';
@@ -78,7 +79,27 @@ export function judgeUserFiles(
         : [...new Set(linted.flatMap(({ notChecked }) => notChecked))],
     slowSettings: findSlowSettings(scenarios, settings),
     causes: Object.fromEntries(causes.filter(([, files]) => files.length > 0)),
+    lines: linted[0] && (linted[0].lines ?? linesOfCheckScripts({ run, events }, linted[0])),
   };
+}
+
+/** Older journals quote no lines, but they have the check scripts. */
+function linesOfCheckScripts(
+  { run, events }: Pick<RunLevelRecord, 'run' | 'events'>,
+  { findings, settings }: ClusterLinted,
+): Readonly<Record<string, string>> {
+  const scripts = eventsOfType(events, 'vrrp.configured')
+    .flatMap(({ instances }) => instances)
+    .flatMap(({ host, trackScripts }) =>
+      trackScripts.map(({ command, content }) => ({
+        ...run.topology.userFiles?.hosts[host]?.[command],
+        content,
+      })),
+    );
+  return quoteLines(
+    { read: (source) => scripts.find((one) => one.source === source)?.content ?? '' },
+    [...findings, ...Object.values(settings)].flatMap(({ files = [] }) => files),
+  );
 }
 
 /** Turns a finding into a note if keepalived has contradicted it with the same script. */

@@ -1,10 +1,16 @@
 // Finds the file and line in the user's repository that has a setting.
 import { FILE_SETTINGS, type FileSetting, type SettingPlace } from '../../domain/topology/file-settings.ts';
 import type { ReadableUserFiles } from '../../domain/topology/user-files.ts';
+import { containsSecret } from '../../util/secrets.ts';
+import { truncateMiddle } from '../../util/text.ts';
 
 /** kubeadm's documents configure these programs, unless a file on the host replaces what kubeadm has written. */
 const KUBEADM_PROGRAM_PATTERN =
   /^(kubeadm|kubelet|etcd|kube-(apiserver|controller-manager|scheduler|proxy))$/;
+
+/** Reports are published, so a line that only mentions a credential is not quoted either. */
+const CREDENTIAL_PATTERN = /pass|secret|token|auth|key|cred|user|header|@|\s-\w*[uHP]\b|[\w+=]{24}/i;
+const MAX_QUOTED_LINE_LENGTH = 200;
 
 /** Returns the lines that have the setting, or else the files of its programs. */
 export function locateSetting(
@@ -35,6 +41,21 @@ export function locateAllSettings(files: ReadableUserFiles): Readonly<Record<str
     Object.entries(FILE_SETTINGS)
       .map(([name, setting]) => [name, locateSetting(files, setting)] as const)
       .filter(([, place]) => place.files.length > 0),
+  );
+}
+
+/** Returns the text at each place of the form "path:line", unless that text may hold a secret. */
+export function quoteLines(
+  { read }: Pick<ReadableUserFiles, 'read'>,
+  places: readonly string[],
+): Readonly<Record<string, string>> {
+  return Object.fromEntries(
+    places.flatMap((place) => {
+      const [, source, line] = /^(.+):(\d+)$/.exec(place) ?? [];
+      const text = source === undefined ? '' : (read(source).split('\n')[Number(line) - 1]?.trim() ?? '');
+      const isQuotable = text !== '' && !CREDENTIAL_PATTERN.test(text) && !containsSecret(text);
+      return isQuotable ? [[place, truncateMiddle(text, MAX_QUOTED_LINE_LENGTH)]] : [];
+    }),
   );
 }
 

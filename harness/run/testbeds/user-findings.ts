@@ -8,7 +8,7 @@ import type { Testbed } from '../../hosts/provider.ts';
 import { clusterFactsOfTopology } from '../../lint/cluster-facts.ts';
 import { applyRules } from '../../lint/index.ts';
 import { findingsOfUser } from '../../lint/user-files/findings.ts';
-import { locateAllSettings } from '../../lint/user-files/places.ts';
+import { locateAllSettings, quoteLines } from '../../lint/user-files/places.ts';
 import { reconcileWithKeepalived } from '../../lint/user-files/keepalived-answers.ts';
 import type { ClusterLinted } from '../../record/events.ts';
 import { WaitTimeoutError } from '../../util/errors.ts';
@@ -52,8 +52,10 @@ export async function lintUserLab(
     files,
   );
   const notChecked = [...new Set(applied.gaps.map(({ text }) => text))];
+  const settings = locateAllSettings(files);
+  const places = [...findings, ...Object.values(settings)].flatMap((one) => one.files ?? []);
   return {
-    linted: { findings, notChecked, settings: locateAllSettings(files) },
+    linted: { findings, notChecked, settings, lines: quoteLines(files, places) },
     described: withDefects(testbed.descriptor.topology, snapshot, findings),
     isComplete: applied.gaps.every(({ needsAccess }) => needsAccess),
   };

@@ -4,7 +4,6 @@ import type { VrrpInstance } from '../../../domain/vrrp.ts';
 import { lostBalancerOn } from '../../../model/control-plane.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import type { HealthCheckHistory, HealthCheckState } from '../../../record/health-checks.ts';
-import { formatDuration } from '../../../util/text.ts';
 import type { ScenarioResult } from '../../result.ts';
 import { type InjectedFault, injectedFaults, recordEndMs, vrrpInstancesAt } from '../../scenario-view.ts';
 import { checkScriptHistoriesOn, statesDuring } from '../../timelines/health-checks.ts';
@@ -97,7 +96,7 @@ export function proofOfStuckHolder(
       { atMs: time.toMs, text: `${host} still has the VIP, although ${problem}` },
     ].toSorted((one, other) => one.atMs - other.atMs),
     sinceMs: fault.injected.fromMs,
-    remedy: `${remedy}. Clients waited ${formatDuration(effectMs)}, until the repair.`,
+    remedy: `${remedy}.`,
     effectMs,
   };
 }

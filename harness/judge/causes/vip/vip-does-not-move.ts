@@ -2,7 +2,6 @@
 import type { LintFinding } from '../../../domain/finding.ts';
 import type { VrrpInstance } from '../../../domain/vrrp.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
-import { formatDuration } from '../../../util/text.ts';
 import { clusterFactsOfDescription } from '../../../lint/cluster-facts.ts';
 import { applyAllVrrpRules } from '../../../lint/keepalived/instances.ts';
 import { judgedPromises } from '../../promises/judged.ts';
@@ -56,7 +55,7 @@ export const vipDoesNotMove: Cause = {
         { atMs: open.startMs, text: `requests to ${holder}, which has the VIP, fail` },
         { atMs: phase.untilMs, text: `${holder} still has the VIP: ${finding.what}` },
       ],
-      remedy: `In keepalived.conf, ${finding.what}: ${finding.remedy}. Clients waited ${formatDuration(effectMs)}, until the repair.`,
+      remedy: `In keepalived.conf, ${finding.what}: ${finding.remedy}.`,
       effectMs,
     };
   },

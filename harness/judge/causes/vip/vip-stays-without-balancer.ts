@@ -8,7 +8,7 @@ import { balancerCheckKind, checkedBalancerOn, noticesLostBalancer } from '../..
 import { lostBalancerOn } from '../../../model/control-plane.ts';
 import { damageFromFaults } from '../../../model/damage.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
-import { formatDuration, formatNameList } from '../../../util/text.ts';
+import { formatNameList } from '../../../util/text.ts';
 import { eventsOfType, injectedFaults, recordEndMs, vrrpInstancesAt } from '../../scenario-view.ts';
 import type { Span } from '../../timelines/span.ts';
 import { vipHoldersAt } from '../../timelines/vip-view.ts';
@@ -42,7 +42,7 @@ export const vipStaysWithoutBalancer: Cause = {
           { atMs: time.toMs, text: `${holder} still has the VIP: ${reason.what}` },
         ],
         sinceMs: fault.injected.fromMs,
-        remedy: `${reason.remedy}. Clients waited ${formatDuration(effectMs)}, until the repair.`,
+        remedy: `${reason.remedy}.`,
         effectMs,
       };
     });

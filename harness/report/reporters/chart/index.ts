@@ -32,6 +32,7 @@ export function buildScenarioChart(record: ScenarioRecord, checks: readonly Chec
   const probes = series.map((one) => ({ ...one, spans: one.row.spans }));
   return {
     name: scenarioDisplayName({ name, iteration, attempt }),
+    originMs: axis.originMs,
     fromMs: Math.floor(axis.startMs - axis.originMs),
     toMs: Math.ceil(axis.endMs - axis.originMs),
     faults: faults.flatMap(({ spans }) => spans),
