@@ -7,6 +7,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { goodRun } from '../../test/fixtures/runs/good-run.ts';
 import { reportOf } from '../../test/fixtures/runs/record-of.ts';
 import type { RunReport } from '../report/report.ts';
+import { toTrendRun } from '../report/trend/measures.ts';
 import { sendNotifications } from './notify.ts';
 
 const GOOD = reportOf(goodRun());
@@ -40,7 +41,9 @@ test('a run is summarized where holdfast.yaml says, and again after an error', a
   const slack = { url: `${url}/\${HOOK}`, format: 'slack', when: 'always' } as const;
   expect(await sendNotifications([slack], GOOD)).toEqual([]);
   expect(bodies).toHaveLength(1);
-  expect(bodies[0]).toMatch(/^\/secret \{"text":"\*PASS\* .* on seed \(v1\.20\.2\), clean"\}$/);
+  expect(bodies[0]).toMatch(
+    /^\/secret \{"text":"\*PASS\* Your cluster survived .*\\nCluster seed, Kubernetes v1\.20\.2, .*\\nDo first: .*"\}$/,
+  );
 });
 
 test('a measurement that nothing judged is not announced as a pass', async () => {
@@ -61,12 +64,24 @@ test('a notification about problems is only sent if there are some', async () =>
   expect(message).toMatchObject({ verdict: 'fail', cluster: 'seed', scenarios: [{ verdict: 'fail' }] });
 });
 
+test('a run that only the gate fails is a problem', async () => {
+  const { url, bodies } = await receiver();
+  const before = toTrendRun(GOOD.result);
+  const scenarios = before.scenarios.map((one) => ({ ...one, measures: { 'API outage': 500 } }));
+  await sendNotifications([{ url, format: 'slack', when: 'problem' }], {
+    ...GOOD,
+    earlier: [{ ...before, scenarios }],
+  });
+  expect(bodies[0]).toMatch(/\*WORSE\* .* the API outage grew from 0\.5 s to 3\.4 s/);
+});
+
 test('the gravest failure comes first, whichever scenario ran first', async () => {
   const report = failed();
   const scenarios = (['outage', 'recovery'] as const).flatMap((harm) =>
     report.result.scenarios.map((one) => ({
       ...one,
       name: harm,
+      impact: [],
       violations: [{ check: 'outcome-as-expected', harm, subject: 'api', explanation: 'Down.' } as const],
     })),
   );
@@ -75,7 +90,7 @@ test('the gravest failure comes first, whichever scenario ran first', async () =
     ...report,
     result: { ...report.result, scenarios },
   });
-  expect(bodies[0]).toMatch(/• recovery: fail.*• outage: fail/);
+  expect(bodies[0]).toMatch(/• Fails – recovery .*• Fails – outage /);
 });
 
 test('an error does not show the URL', async () => {

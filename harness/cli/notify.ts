@@ -1,10 +1,8 @@
 // Sends the summary of a run to the URLs in holdfast.yaml.
 import pRetry from 'p-retry';
-import { shortenExplanation } from '../judge/check.ts';
 import { countsTowardsVerdict, exitCodeOf } from '../judge/result.ts';
-import { byViolationSeverity, unexplainedViolations } from '../judge/violations/violations.ts';
 import type { RunReport } from '../report/report.ts';
-import { notificationProblemLines } from '../report/reporters/chat.ts';
+import { overviewLines } from '../report/reporters/overview/text.ts';
 import { getReportSections } from '../report/reporters/sections/run.ts';
 import type { WebhookNotification } from '../run/options/settings-file.ts';
 import { expandEnvVariables } from '../util/environment.ts';
@@ -23,7 +21,7 @@ export async function sendNotifications(
   notifications: readonly WebhookNotification[],
   report: RunReport,
 ): Promise<readonly string[]> {
-  const isProblem = exitCodeOf(report.result) !== 0;
+  const isProblem = exitCodeOf(report.result) !== 0 || getReportSections(report).overview.status === 'worse';
   const wanted = notifications.filter(({ when }) => when === 'always' || isProblem);
   const message = buildNotification(report);
   const sent = wanted.map(async ({ url, format }, index) => {
@@ -62,30 +60,17 @@ function escapeSlack(text: string): string {
 function buildNotification(report: RunReport): { readonly text: string } & Readonly<Record<string, unknown>> {
   const { run, verdict, cleanliness, scenarios } = report.result;
   const counted = scenarios.filter(countsTowardsVerdict);
-  // Skip failed scenarios whose violations all have a known cause, because the line for that cause already names them.
-  const lines = counted
-    .filter(
-      (scenario) =>
-        scenario.verdict !== 'pass' &&
-        (scenario.verdict !== 'fail' || unexplainedViolations(scenario).length > 0),
-    )
-    .toSorted((one, other) =>
-      byViolationSeverity(unexplainedViolations(one)[0], unexplainedViolations(other)[0]),
-    )
-    .map(({ name, verdict: shown, checks, violations }) => {
-      const worst =
-        unexplainedViolations({ violations })[0] ?? checks.find((check) => check.verdict === shown);
-      return `• ${name}: ${shown}${worst ? `. ${toSingleLine(shortenExplanation(worst))}.` : ''}`;
-    });
   const job = ciJobUrl();
-  const sections = getReportSections(report);
+  const { overview } = getReportSections(report);
   return {
     text: [
-      `*${sections.verdict.toUpperCase()}* ${sections.headline} on ${run.topology} (${run.profile}), ${cleanliness}`,
-      ...notificationProblemLines(report).map((line) => `• ${line}`),
-      ...lines,
+      `*${overview.status.toUpperCase()}* ${overview.headline}`,
+      overview.about,
+      ...overviewLines(overview),
       ...(job === undefined ? [] : [job]),
-    ].join('\n'),
+    ]
+      .map(toSingleLine)
+      .join('\n'),
     verdict,
     cleanliness,
     cluster: run.topology,

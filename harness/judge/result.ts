@@ -205,6 +205,7 @@ export const runResultSchema = readonlyObject({
       ),
     provider: z.string(),
     command: z.string(),
+    commit: z.string().optional().describe('the commit that the CI job tested; absent outside CI'),
     interrupted: z.string().optional().describe('why the run ended early; absent when it completed'),
     shard: readonlyObject({ current: z.int().positive(), total: z.int().positive() })
       .optional()

@@ -1,15 +1,23 @@
 // Turns the journal of a running scenario into progress lines for the terminal and the live page.
+import { describeCommandEnd } from '../judge/drill/view.ts';
 import { isMaintenanceStep } from '../judge/impact/labels.ts';
 import { UNMEASURED_REASON_TEXTS } from '../judge/timelines/unmeasured.ts';
 import { ClusterChangeDetector } from '../record/cluster-changes.ts';
+import type { DrillCommandStarted } from '../record/drill-events.ts';
 import type { JournalEvent } from '../record/events.ts';
 import { describeSampleFailure, isApiserverDraining } from '../record/failures.ts';
 import { LiveState } from '../record/live-state.ts';
 import type { Sample } from '../record/observations.ts';
 import { formatVerdictTime } from '../util/text.ts';
 import { describeClusterChange, describeCommandEvent } from './reporters/cluster-change-text.ts';
+import { isForGood } from './reporters/story.ts';
 
 const STATUS_REPEAT_AFTER_MS = 10_000;
+const BRIEF_EVENT_TYPES: readonly JournalEvent['type'][] = [
+  'fault.injected',
+  'drill.command.ended',
+  'scenario.finished',
+];
 
 /** Converts the events of one scenario to progress lines. Create a new instance for each scenario. */
 export class ProgressLineFormatter {
@@ -24,9 +32,12 @@ export class ProgressLineFormatter {
   /** The time at which each HTTP status was last seen, so that the status is not reported repeatedly. */
   readonly #statusLastSeenMs = new Map<number | undefined, number>();
 
+  /** The command of a drill that was started last. */
+  #command: DrillCommandStarted | undefined;
+
   readonly #isBrief: boolean;
 
-  /** @param isBrief whether to report only injected faults and the early end of a scenario */
+  /** @param isBrief whether to report only injected faults, the steps of a runbook and the early end of a scenario */
   constructor(isBrief = false) {
     this.#isBrief = isBrief;
   }
@@ -40,13 +51,21 @@ export class ProgressLineFormatter {
         this.#changes = new ClusterChangeDetector();
       }
     }
-    const text = this.#describe(event);
-    if (this.#isBrief && event.type !== 'fault.injected' && event.type !== 'scenario.finished')
-      return undefined;
+    const text = this.#describe(event) ?? this.#describeRunbook(event);
+    if (this.#isBrief && !BRIEF_EVENT_TYPES.includes(event.type)) return undefined;
     // Like the reports, date a fault from the earliest time at which it may have been active.
     const atMs = event.type === 'fault.injected' ? event.fromMs : event.atMs;
     const seconds = (atMs - this.#startedAtMs) / 1000;
     return text && `${seconds < 0 ? '-' : '+'}${Math.abs(seconds).toFixed(2).padStart(6)} s ${text}`;
+  }
+
+  #describeRunbook(event: JournalEvent): string | undefined {
+    if (event.type === 'drill.command') {
+      this.#command = event;
+      return `${event.name} starts${event.host === undefined ? '' : ` on ${event.host}`}`;
+    }
+    if (event.type !== 'drill.command.ended' || !this.#command) return undefined;
+    return describeCommandEnd({ ...this.#command, ...event, fromMs: this.#command.atMs, toMs: event.atMs });
   }
 
   /** Describes a sample that shows draining, throttling or rejected credentials. Each condition is reported only once while it lasts. */
@@ -79,6 +98,8 @@ export class ProgressLineFormatter {
       case 'fault.remained':
         return event.evidence.every(({ holds }) => holds) ? undefined : 'the fault has ended too early';
       case 'fault.healed':
+        if (this.#command?.stage === 'repair')
+          return fault && isForGood(fault.kind) ? undefined : `the hosts return: ${what}`;
         return `${isStep ? 'done' : 'healed'}: ${what}`;
       case 'vip.address':
         if (event.source !== 'event') return undefined;

@@ -28,6 +28,7 @@ const referenceRunsSchema: z.ZodType<TrendRun[]> = z.array(
     profile: z.string(),
     provider: z.string(),
     rules: z.int().optional(),
+    commit: z.string().optional(),
     verdict: z.enum(VERDICTS),
     cleanliness: z.enum(['clean', 'dirty', 'unknown']),
     promisesMs: z.record(z.string(), z.union([z.number(), z.literal('never')])),

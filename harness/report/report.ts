@@ -5,7 +5,7 @@ import type { RunResultFile, ScenarioResult } from '../judge/result.ts';
 import type { LogLine, LogsCollected } from '../record/events.ts';
 import type { Chart } from './chart.ts';
 import type { LogBlock } from './reporters/sections/blocks.ts';
-import type { ChangedFiles } from './trend/changed-files.ts';
+import type { ChangedFiles } from './trend/file-changes.ts';
 import type { TrendRun } from './trend/measures.ts';
 import type { AcceptedBaseline } from './trend/regressions.ts';
 

@@ -44,12 +44,13 @@ export async function serveReports(reports: string, port: number): Promise<Runni
     return result;
   };
   const index = async (): Promise<string> => {
-    const { results, unreadable } = readRunHistory(reports, read);
+    const { results, unreadable, isNewestDamaged } = readRunHistory(reports, read);
     const nights = withReferenceRuns(reports, results.map(toTrendRun));
     return renderIndexPage(results, {
       style: (await assets).style,
       unreadable,
       nights,
+      isNewestDamaged,
       baselines: readBaselinesOrEmpty(),
     });
   };

@@ -10,7 +10,7 @@ import { runResultSchema } from '../judge/result.ts';
 import { buildRunResult } from '../judge/results/judge.ts';
 import type { ClusterLinted, JournalEvent, RunStarted } from '../record/events.ts';
 import type { RunReport } from './report.ts';
-import { notificationProblemLines } from './reporters/chat.ts';
+import { chatOf } from '../../test/support/overview.ts';
 import { reportHtml } from './reporters/html/page.ts';
 import { renderJunitXml } from './reporters/junit.ts';
 import { renderReportMarkdown } from './reporters/markdown.ts';
@@ -70,14 +70,14 @@ test('every report names the file of a finding, its remedy, and the changed file
   const report = { ...reportWith({ findings: [FINDING] }), changedFiles };
   expect(runResultSchema.safeParse(report.result).error).toBeUndefined();
   expect(renderTerminal(report, { isBrief: true })).toContain(
-    'FAIL 1 finding in your files; power-off-vip-holder passed',
+    'FAIL Your cluster survived losing the active node, but your files have a defect.',
   );
   for (const text of [
     renderTerminal(report, { isBrief: true }),
-    renderReportMarkdown(report).slice(0, 600),
-    /<header.*?<\/header>/s.exec(reportHtml(report, { script: '', style: '' }))?.[0],
+    renderReportMarkdown(report).split('| Result |')[0],
+    /<header.*?<table/s.exec(reportHtml(report, { script: '', style: '' }))?.[0],
     /<testsuite .*?<\/testsuite>/s.exec(renderJunitXml(report))?.[0],
-    notificationProblemLines(report).join('\n'),
+    chatOf(report),
   ])
     for (const part of ['deploy/check.sh:3', 'Add -f', 'deploy/other.cfg']) expect(text).toContain(part);
 });
@@ -123,8 +123,8 @@ test.each([
   );
   const report = reportOf([startOf(), lintedWith({ settings }), ...limited]);
   expect(report.result.userFiles?.slowSettings.map(({ setting }) => setting)).toEqual(expected);
-  const isNamed = renderTerminal(report, { isBrief: true }).includes(
-    'deploy/keepalived.conf:7: advert_int 1 accounts for',
+  const isNamed = /Do first +advert_int 1 accounts for .*\n.*\n +deploy\/keepalived\.conf:7\n/.test(
+    renderTerminal(report, { isBrief: true }),
   );
   expect(isNamed).toBe(expected.length > 0);
 });
@@ -142,7 +142,7 @@ function gateText(...runs: readonly Partial<TrendRun>[]): string {
 
 test('the gate counts a finding in the first run', () => {
   expect(gateText(toTrendRun(reportWith({ findings: [FINDING] }).result))).toMatch(
-    /1 regression.*deploy\/check.sh:3/s,
+    /^Your files have a defect: deploy\/check.sh:3: the check uses curl without -f\.$/m,
   );
 });
 

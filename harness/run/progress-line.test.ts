@@ -13,7 +13,7 @@ const linesAt = (done: number, elapsedMs: number): string[] =>
 test('a line has the verdict, the outage, the count and the time left', () => {
   const minutes = Math.round((23 * usualMs) / 60_000);
   expect(linesAt(12, 12 * usualMs)).toEqual([
-    `PASS power-off-vip-holder, API outage: 3.4–3.6 s (12 of 35, about ${minutes} min left)`,
+    `PASS power-off-vip-holder, API down for 3.4 s (12 of 35, about ${minutes} min left)`,
   ]);
   expect(linesAt(35, 35 * usualMs)[0]).toMatch(/\(35 of 35\)$/);
 });

@@ -1,9 +1,7 @@
-// The progress line that a run prints after each scenario, with the verdict, the API outage and the remaining time.
-import { mostSevereOutage } from '../judge/impact/failures.ts';
+// The progress line that a run prints after each scenario, with the verdict, what it cost and the remaining time.
 import type { ScenarioResult } from '../judge/result.ts';
 import { verdictText } from '../report/reporters/digest.ts';
-import { describeClientOutage } from '../report/reporters/outage-text.ts';
-import { criticalViolationHeadlines } from '../report/reporters/worst-news.ts';
+import { describeWorstNews } from '../report/reporters/overview/text.ts';
 import { estimatedScenarioSeconds } from './shards/shards.ts';
 
 /**
@@ -20,17 +18,11 @@ export interface RunProgress {
   readonly elapsedMs: number;
 }
 
-/** Returns a text such as "PASS power-off-vip-holder, API outage: 2.9–3.1 s (12 of 35, about 14 min left)". */
+/** Returns a text such as "PASS power-off-vip-holder, API down for 2.9 s (12 of 35, about 14 min left)". */
 export function progressLine(result: ScenarioResult, position: RunProgress): string {
-  const { name, failures = [] } = result;
   const { plan, done } = position;
-  const cost = mostSevereOutage(failures.map(({ api }) => api));
   const left = done < plan.length ? `, ${describeTimeLeft(position)}` : '';
-  const news = [
-    name,
-    ...criticalViolationHeadlines([result]),
-    ...(cost ? [`API outage: ${describeClientOutage(cost)}`] : []),
-  ];
+  const news = [result.name, ...describeWorstNews(result)];
   return `${verdictText(result).toUpperCase()} ${news.join(', ')} (${done} of ${plan.length}${left})`;
 }
 

@@ -133,10 +133,10 @@ test('a lab is not used by its name after an edit of its topology', async () => 
 
 test('the volume outlasts a power cut, and the pod that does not recover is named first', async () => {
   const { stdout } = await holdfast(1, ...RUN, 'kill-scheduler-leader', '--cluster', 'store');
-  expect(stdout).toMatch(/^FAIL default\/store-0 did not become ready again/m);
+  expect(stdout).toMatch(/^FAIL .*: default\/store-0 did not become ready again/m);
   expect(stdout).toMatch(/Readiness probe failed[^]*waiting for \/data\/lock; password=\*\*\*/);
   expect(stdout).toContain(
     'cannot start, because default/store-0 did not become ready again after store-off',
   );
-  expect(stdout).not.toMatch(/dirty|Unexplained/);
+  expect(stdout).not.toMatch(/Not restored|Unexplained/);
 });

@@ -37,13 +37,15 @@ afterAll(() => startHoldfast(folder, 'down', '--cluster', 'database').ended);
 test('without the API, the primary steps down', async () => {
   const { exitCode, stdout, stderr } = await runWith('default', WITHOUT_API);
   expect(exitCode, stdout + stderr).toBe(1);
-  expect(stdout).toMatch(/^FAIL without-api; db\S*: .*limit 5\.0 s/m);
+  expect(stdout).toMatch(/^FAIL .*“db”[^]*\nFails .*“db”.*; your limit is 5 s/m);
 });
 
 test('asynchronous replication loses acknowledged rows', async () => {
   const { exitCode, stdout, stderr } = await runWith('default', PRIMARY_LOST);
   expect(exitCode, stdout + stderr).toBe(1);
-  expect(stdout).toMatch(/^FAIL your check "rows" failed[^]* [1-9]\d* of \d+ acknowledged rows are missing/m);
+  expect(stdout).toMatch(
+    /^FAIL .*: your check "rows" failed[^]* [1-9]\d* of \d+ acknowledged rows are missing/m,
+  );
 });
 
 test('with failsafe_mode, the primary stays', async () => {

@@ -66,7 +66,7 @@ test('a probe of a Service that does not exist is bad input', async () => {
 test('the hasty operator replaces it, and does not survive', async () => {
   const { exitCode, stdout, stderr } = await runWith('hasty');
   expect(exitCode, stdout + stderr).toBe(1);
-  expect(stdout).toMatch(/operator-\S+ .*the limit is 1/s);
+  expect(stdout).toMatch(/^Fails .*“operator”.*; your limit is 1 s/m);
 });
 
 test('down ends the proxy and deletes the kubeconfig', async () => {

@@ -29,7 +29,7 @@ test('the application is not blamed if the cluster has not recovered either', ()
     '$1no, not healthy: cp-1',
   );
   const text = renderTerminal(reportOfText(journal), { isBrief: true });
-  expect(text).toMatch(/^FAIL the cluster did not recover[^]*dirty/m);
+  expect(text).toMatch(/^FAIL .*: the cluster did not recover\.[^]*Not restored/m);
   expect(text).not.toContain('did not become ready again');
 });
 

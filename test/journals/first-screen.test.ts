@@ -5,21 +5,18 @@ import { expect, test } from 'vitest';
 import { NIGHT } from '../fixtures/example/example.ts';
 import { reportOfText } from '../fixtures/runs/record-of.ts';
 import { recordedText } from '../fixtures/runs/recorded/read.ts';
-import { getReportSections } from '../../harness/report/reporters/sections/run.ts';
 import { renderTerminal } from '../../harness/report/reporters/terminal.ts';
 import { renderJunitXml } from '../../harness/report/reporters/junit.ts';
 import { checkRunForRegressions } from '../../harness/report/trend/last-time.ts';
 import { toTrendRun } from '../../harness/report/trend/measures.ts';
 import type { ScenarioRecord } from '../../harness/record/events.ts';
 import { commandsOn } from '../support/manual.ts';
+import { rowsOf } from '../support/overview.ts';
 import { caseRecord, reportOfRecord, storedRecord, storedText } from './stored.ts';
 import { type Failures, withLimit, worsened } from './worsen.ts';
 
 const brief = (journal: string): string => renderTerminal(reportOfText(journal), { isBrief: true });
-const picture = (journal: string) =>
-  getReportSections(reportOfText(journal)).summary.flatMap((block) =>
-    block.kind === 'costs' ? block.rows : [],
-  );
+const rowsOfJournal = (journal: string) => rowsOf(reportOfText(journal));
 const PASSED = storedText('power-off-vip-holder');
 const BAD_COMMIT = gunzipSync(
   readFileSync(new URL('../commits/check-skips-haproxy.jsonl.gz', import.meta.url)),
@@ -28,16 +25,20 @@ const WATCHED = recordedText('v1.33.4-watched-upgrade');
 
 test('a failed night fits one screen, with verdict, remedy and the next step', () => {
   const text = brief(gunzipSync(readFileSync(NIGHT)).toString());
-  expect(text.split('\n').length).toBeLessThan(32);
+  const height = text.split('\n').reduce((sum, line) => sum + Math.max(1, Math.ceil(line.length / 120)), 0);
+  expect(height).toBeLessThan(40);
   expect(text).toMatch(
-    /^\nFAIL 9 of 25 [^]*→ Set .*election-timeout[^]*\nInconclusive [^]*To run it again: /,
+    /^\nFAIL Losing a standby node [^]*→ Set .*election-timeout[^]*\nUnclear [^]*To run it again: /,
   );
-  expect(text.match(/^Fails /gm), 'one row for each cause').toHaveLength(2);
+  expect(text.match(/^Fails /gm), 'one row for each failure').toHaveLength(7);
+  expect(text, 'the longest outages are in their rows').toMatch(
+    /^Fails +Active node: isolated +API down for 20 s/m,
+  );
 });
 
 test('an upgrade is one loss, whose steps are done', () => {
   const journal = storedText('upgrade-interrupted');
-  expect(brief(journal)).toMatch(/^Survives +(VIP holder|Standby): upgrade /m);
+  expect(brief(journal)).toMatch(/^Survives +(Active|Standby) node: upgrade /m);
   expect(renderTerminal(reportOfText(journal))).toMatch(/kubelet-upgrade on \S+ done/);
 });
 
@@ -54,16 +55,18 @@ test.each([
 });
 
 test('the table has each outage beside its promise or limit', () => {
-  const [passed] = picture(PASSED)[0]?.cells ?? [];
-  expect(passed?.text).toBe('3.5–3.7 s');
-  expect(passed?.limitMs).toBeCloseTo(4_080, -1);
-  const [weakness] = picture(storedText('etcd-member-down'));
-  expect(weakness).toMatchObject({
-    answer: { text: 'Known weakness' },
-    cells: [{ isOpen: true }, { ms: 0 }],
+  expect(rowsOfJournal(PASSED)[0]).toMatchObject({
+    figure: 'API down for 3.5 s',
+    limit: { text: 'the design allows 4.1 s' },
   });
-  expect(weakness?.cells[0]?.ms, 'the length of the fault is no result').toBeUndefined();
-  expect(picture(WATCHED)[0]).toMatchObject({ answer: { badge: 'fail' }, cells: [{ limitMs: 1_000 }] });
+  expect(
+    rowsOfJournal(storedText('etcd-member-down'))[0],
+    'the length of the fault is no result',
+  ).toMatchObject({ result: 'weak', bar: { ms: Infinity }, limit: undefined });
+  expect(rowsOfJournal(BAD_COMMIT)).toMatchObject([
+    { figure: 'API down until the repair', limit: { text: 'your limit is 15 s' }, notes: [] },
+  ]);
+  expect(rowsOfJournal(WATCHED)[0]).toMatchObject({ result: 'fails', limit: { ms: 1_000 } });
 });
 
 const lanesOf = (journal: string) =>
@@ -111,7 +114,7 @@ test.each(['failover-behind-haproxy', 'haproxy-checks-every-10s'])(
     const [headline, ...rows] = screenOf(withLimit(caseRecord(name), 'api availability 99.999%')).split(
       '\n\n',
     );
-    const figure = /api-vip-\w+: at most [\d.]+ % available, limit 99\.999 %/;
+    const figure = /API: at most [\d.]+ % available, limit 99\.999 %/;
     expect(headline?.replaceAll(/\s+/g, ' ')).toMatch(figure);
     expect(rows.join(' ').replaceAll(/\s+/g, ' ')).toMatch(figure);
   },
@@ -120,10 +123,10 @@ test.each(['failover-behind-haproxy', 'haproxy-checks-every-10s'])(
 test('failed requests of a rolling update and lost nodes are in the headline', () => {
   const rollout = storedRecord('roll-logapi-while-master2-down');
   expect(screenOf(down(rollout, { capabilities: ['service'], from: 0.5, forMs: 500 }))).toMatch(
-    /^FAIL service: \d+ of \d+ requests failed, limit 0;/,
+    /^FAIL .*: \d+ of \d+ requests failed in the sample app\./,
   );
   expect(screenOf(caseRecord('workers-of-rke2-not-ready'))).toMatch(
-    /^FAIL \d other nodes? not Ready, limit 0;/,
+    /^FAIL .*: \d other nodes? stopped being Ready\./,
   );
 });
 

@@ -31,9 +31,11 @@ test('api-access covers the writes that a limit on api leaves out, and the first
     withLimit(storedRecord('etcd-full'), `${subject} outage 5s`),
   );
   expect(screenOf(narrow as ScenarioRecord)).toMatch(
-    /PASS .* leaves out API reads and API writes \(API writes: until repair\)/,
+    /PASS .* leaves out API reads and API writes \(API writes failed until the repair\)/,
   );
-  expect(screenOf(whole as ScenarioRecord)).toMatch(/FAIL .*API writes: until repair/);
+  expect(screenOf(whole as ScenarioRecord)).toMatch(
+    /FAIL .*API writes failed until the repair; your limit is 5 s/,
+  );
   expect(screenOf(whole as ScenarioRecord)).not.toContain('leaves out');
 });
 
@@ -69,7 +71,7 @@ test('an outage that only the repair ended can be accepted only as such', () => 
   );
   expect(renderReportMarkdown(reportOfRecord(record))).toContain('upTo: repair');
   expect(screenOf(long as ScenarioRecord)).toMatch(/FAIL .* only "upTo: repair" accepts/);
-  expect(screenOf(endless as ScenarioRecord)).toMatch(/PASS .* accepted until the repair/);
+  expect(screenOf(endless as ScenarioRecord)).toMatch(/PASS .* Accepted until the repair/);
 });
 
 test('a length accepts an outage that ended by itself, and no longer one', () => {

@@ -112,8 +112,8 @@ function expectDataFirst(
   if (kind === 'lost writes' && !result.writes?.acknowledged) return;
   expect(screen).toMatch(
     kind === 'lost writes'
-      ? /^FAIL \d+ acknowledged writes? lost/
-      : /^FAIL (\d+ acknowledged[^;]*; )?\d+ wrong answer/,
+      ? /^FAIL .* damage[sd] data: \d+ acknowledged writes? lost/
+      : /^FAIL .* damage[sd] data: (\d+ acknowledged[^]*)?\d+ wrong answer/,
   );
   expect(result.violations?.[0]).toSatisfy(({ harm, causes }) => harm === 'data' && causes === undefined);
 }
@@ -129,21 +129,23 @@ function expectLimitBroken(harm: Harm, { record, changed }: Worsened, result: Sc
   expect(overloadPeriods(record).length > 0 ? ['fail', 'inconclusive'] : ['fail']).toContain(verdict);
 }
 
-/** The headline has the longest outage beyond a limit, give or take the seconds by which probes differ. */
+/** The first screen has the longest outage beyond a limit, give or take the seconds by which probes differ. */
 function expectLongestShown({ violations = [], watched }: ScenarioResult, screen: string): void {
   const [headline = ''] = screen.split('\n');
   if (violations.some(({ harm }) => harm === 'recovery'))
-    expect(headline).toMatch(
-      /did not recover|the VIP ended|did not become ready again|your check ".*" failed/,
+    expect(violations[0]?.harm === 'data' ? screen : headline).toMatch(
+      /even the repair does not end that|with no recovery|did not recover|the VIP ended|did not become ready again|your check ".*" failed/i,
     );
   const all = violations.filter(({ harm, measured }) => harm === 'outage' && measured);
+  // Without a graver harm, the headline itself has that outage.
+  const text = violations[0] === all[0] ? headline : screen;
   // An outage that the repair ended has no length to show.
   const isRepaired = all.some(({ disruption }) => disruption?.end === 'with the repair');
-  const outages = isRepaired && headline.includes('until repair') ? [] : all;
+  const outages = isRepaired && /until (the repair|someone repairs)/.test(text) ? [] : all;
   const longestMs = Math.max(0, ...outages.map(({ disruption }) => disruption?.lowerMs ?? 0));
-  const shownMs = [...headline.matchAll(/(?:(\d+) min )?([\d.]+) s\b/g)].map(
-    ([, minutes = 0, seconds]) => 1000 * (60 * Number(minutes) + Number(seconds)),
+  const shownMs = [...text.matchAll(/(\d+) min(?: (\d+) s)?|([\d.]+) s\b/g)].map(
+    ([, minutes = 0, rest = 0, seconds = rest]) => 1000 * (60 * Number(minutes) + Number(seconds)),
   );
-  expect(Math.max(0, ...shownMs), headline).toBeGreaterThan(longestMs - 2_600);
-  if (violations.length > 0 && !watched) expect(screen).toMatch(/^result .*\nFails /m);
+  expect(Math.max(0, ...shownMs), text).toBeGreaterThan(longestMs - 2_600);
+  if (violations.length > 0 && !watched) expect(screen).toMatch(/^Fails /m);
 }

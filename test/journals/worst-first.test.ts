@@ -7,7 +7,7 @@ import { apiClientSamples } from '../../harness/judge/causes/cause.ts';
 import { exitCodeOf } from '../../harness/judge/result.ts';
 import { judgeScenario } from '../../harness/judge/results/judge.ts';
 import type { ScenarioRecord } from '../../harness/record/events.ts';
-import { notificationProblemLines } from '../../harness/report/reporters/chat.ts';
+import { chatOf } from '../support/overview.ts';
 import { reportHtml } from '../../harness/report/reporters/html/page.ts';
 import { renderJunitXml } from '../../harness/report/reporters/junit.ts';
 import { renderReportMarkdown } from '../../harness/report/reporters/markdown.ts';
@@ -49,13 +49,15 @@ function down(
 test('lost writes come before a known cause in every medium, and that cause does not explain them', () => {
   const report = reportOfRecord(LOSSY);
   expect(screenOf(LOSSY)).toMatch(
-    /^FAIL \d+ acknowledged writes lost;[^]*Data was lost[^]*Unexplained: \d+ records[^]*A healthy host/,
+    /^FAIL .* damages data: \d+ acknowledged writes lost\.[^]*Data was lost[^]*no outage explains that[^]*A healthy host/,
   );
-  expect(renderReportMarkdown(report)).toMatch(/^# FAIL: \d+ acknowledged writes lost/);
+  expect(renderReportMarkdown(report)).toMatch(/^# FAIL: .* \d+ acknowledged writes lost/);
   expect(reportHtml(report, { script: '', style: '' })).toMatch(
-    /FAIL<\/strong> \d+ acknowledged writes lost/,
+    /FAIL<\/strong> <span>[^<]* \d+ acknowledged writes lost/,
   );
-  expect(notificationProblemLines(report)[0]).toContain('acknowledged but missing');
+  expect(chatOf(report)).toMatch(
+    /^.* acknowledged writes lost[^]*acknowledged but missing[^]*A healthy host/,
+  );
   const [, first] = renderJunitXml(report).split('<testcase ');
   expect(first).toMatch(/name="acknowledged-writes-kept"[^]*<failure/);
   expect(first).not.toContain('cause:');
@@ -66,13 +68,17 @@ test.each([
   [
     'an outage of something else',
     { capabilities: ['service'], from: 0, forMs: 8_000 },
-    /Unexplained: (logapi|service)/,
+    /(Unexplained: |knows no cause[^]*)sample app down/i,
   ],
-  ['an outage long after it', { capabilities: ['api'], from: 0.8, forMs: 2_500 }, /Unexplained: api-vip-new/],
+  [
+    'an outage long after it',
+    { capabilities: ['api'], from: 0.8, forMs: 2_500 },
+    /(Unexplained: |knows no cause[^]*)API down for 2\.\d s/,
+  ],
   [
     'an outage that does not end',
     { capabilities: ['api'], from: 0, forMs: Infinity },
-    /^FAIL the API did not recover/,
+    /^FAIL .*API.*, and even the repair does not end that/,
   ],
 ] as const)('a cause neither explains nor lets the user accept %s', (_, harm, shown) => {
   const record = accepting(caseRecord('holder-without-bandwidth'), 600, '*', 'impaired-holder-keeps-vip');
@@ -93,7 +99,7 @@ test.each([0, 100, 200])(
       one.type === 'sample' && lost.has(one) ? failed(one, 'reset') : one,
     );
     expect(screenOf(record)).toMatch(/^PASS /);
-    expect(screenOf({ ...record, events })).toMatch(/^FAIL the API did not recover/);
+    expect(screenOf({ ...record, events })).toMatch(/^FAIL .*API.*, and even the repair does not end that/);
   },
 );
 
@@ -125,7 +131,7 @@ test('a watch without limits judges nothing, but fails if writes are lost', () =
   const record = { ...watched, started: { ...watched.started, checks: ['scenario-completed'], limits: [] } };
   expect(screenOf(record)).toMatch(/^WATCHED /);
   expect(screenOf(worsened(record, { kind: 'lost writes' }).record)).toMatch(
-    /^FAIL \d+ acknowledged writes lost/,
+    /^FAIL The change damaged data: \d+ acknowledged writes lost/,
   );
 });
 
@@ -134,9 +140,9 @@ test('an accepted weakness passes, and stays visible', () => {
   const report = reportOfRecord(record);
   expect(exitCodeOf(report.result)).toBe(0);
   expect(screenOf(record)).toMatch(
-    /^PASS .*1 accepted weakness[^]*\nAccepted .*\n.*accepted up to 30\.0 s: ticket 42/,
+    /^PASS .*this weak spot is accepted[^]*\nWeak spot [^]*Accepted up to 30\.0 s: ticket 42/,
   );
-  expect(notificationProblemLines(report)[0]).toMatch(/^Accepted .*ticket 42/);
+  expect(chatOf(report)).toMatch(/^• Weak spot .*ticket 42/m);
   expect(renderJunitXml(report)).toMatch(/failures="0"[^]*<skipped[^]*ticket 42/);
   expect(toTrendRun(report.result).scenarios[0]?.failedChecks).toEqual([]);
 });
@@ -186,7 +192,7 @@ test.each([
 test('a third of the requests for 52 s is one outage for limits and for the trend, also in an older result', () => {
   const record = caseRecord('haproxy-checks-every-10s');
   expect(screenOf(withLimit(record, 'api outage 5s'))).toMatch(
-    /^FAIL hang-apiserver; API: 34 % for 52\.1 s, limit 5\.0 s/,
+    /^FAIL .* makes a third of API requests fail for 52 s; your limit is 5 s\./,
   );
   expect(toTrendRun(reportOfRecord(record).result).scenarios[0]?.measures['API outage']).toBeCloseTo(
     52_100,
@@ -196,7 +202,9 @@ test('a third of the requests for 52 s is one outage for limits and for the tren
 
 test('an outage that the design may not survive is named as not judged', () => {
   const record = edited(storedRecord('slow-disk-of-etcd-leader'), 'the API is down during the fault');
-  expect(screenOf(record)).toMatch(/^PASS .*1 known weakness; not judged: API\n/);
+  expect(screenOf(record)).toMatch(
+    /^PASS .* until someone repairs it[^]*\nWeak spot [^]*\nNot judged: API[.,]/,
+  );
 });
 
 test('a limit shows its terms', () => {

@@ -118,8 +118,8 @@ test(
     });
     child.kill('SIGINT');
     const { code, out } = await ended;
-    expect(out).toContain('WATCHED prod: no outage\n');
-    expect(out).toContain('Clients saw no outage.');
+    expect(out).toContain('WATCHED Clients saw no outage.\n');
+    expect(out).toContain('Cluster prod, ');
     expect(code).toBe(0);
   },
 );
@@ -208,7 +208,7 @@ test.each(Object.entries(JOBS))(
     const child = spawn('bash', ['-eo', 'pipefail', '-c', scriptOf()], { cwd, env });
     const [out, [code]] = await Promise.all([text(child.stdout), once(child, 'exit') as Promise<unknown[]>]);
     expect(out).toMatch(/^a {2}b$/m);
-    expect(out).toMatch(/^[A-Z]+ prod: no outage; the command failed with exit code 7$/m);
+    expect(out).toMatch(/^[A-Z]+ Clients saw no outage; the command failed with exit code 7\.$/m);
     expect(code).toBe(7);
     expect(existsSync(join(cwd, 'holdfast-reports/latest/report.html'))).toBe(true);
   },

@@ -118,7 +118,9 @@ test('a user with one namespace sees that the login was rejected for six seconds
     },
   );
   expect(text).toContain('can measure: api, api-read, api-watch');
-  expect(text).toMatch(/the API refused requests for 5\.\d–6\.\d s\. Reason: credentials rejected, HTTP 401/);
+  expect(text).toMatch(
+    /the API refused requests for [56](\.\d)? s; your limit is 3 s.* Reason: credentials rejected, HTTP 401/,
+  );
   expect(exitCode).toBe(1);
 });
 
@@ -185,7 +187,7 @@ test('a workload that restarts during a watch is named', async () => {
   const { text, exitCode } = await watch(config, ['--limit', 'bystanders outage 0s'], () =>
     Promise.resolve(report(1)),
   );
-  expect(text).toContain('Bystanders Pod team/db restarted');
+  expect(text).toContain('Side effects Pod team/db restarted');
   expect(exitCode).toBe(1);
 });
 

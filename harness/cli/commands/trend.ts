@@ -115,7 +115,7 @@ async function showTrend(flags: TrendFlags): Promise<void> {
   const { style } = await buildPageAssets();
   writeFileSync(
     join(reports, 'index.html'),
-    renderIndexPage(results, { style, unreadable, nights: trendRuns, baselines }),
+    renderIndexPage(results, { style, unreadable, nights: trendRuns, baselines, isNewestDamaged }),
   );
   printResult(flags.output, { ...trend, unreadable }, renderTrendText(trend, flags.all === true, notes));
   if (!flags.gate) return;

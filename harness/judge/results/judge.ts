@@ -230,6 +230,7 @@ export function buildRunResult(frame: RunLevelRecord, judged: readonly ScenarioR
       versions: run.topology.cluster.versions,
       provider: run.provider,
       command: run.command,
+      commit: run.commit,
       interrupted,
       shard: run.shard && { current: run.shard.current, total: run.shard.total },
     },

@@ -17,9 +17,12 @@ export function subscribeToLiveUpdates(url: string): void {
   lines.setAttribute('aria-live', 'polite');
   document.querySelector('main > header')?.after(title, lines, place);
   // Hide the verdict of the scenarios so far, because readers would take it for the verdict of the whole run.
-  const verdict = document.querySelector('main > header h1 strong');
-  if (verdict) verdict.textContent = 'RUNNING';
-  document.querySelector('main > header .action')?.remove();
+  const header = document.querySelector('main > header');
+  const [verdict, headline] = header?.querySelectorAll('h1 > *') ?? [];
+  header?.setAttribute('class', 'banner plain');
+  verdict?.replaceChildren('RUNNING');
+  headline?.replaceChildren('These are the results so far.');
+  document.querySelector('.action')?.remove();
   let view: ChartView | undefined;
 
   const source = new EventSource(url);

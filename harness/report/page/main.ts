@@ -1,6 +1,7 @@
 // The script of report.html, which draws the charts. Everything else on the page works without JavaScript.
 import './style.css';
-import './costs.css';
+import './overview.css';
+import './trend.css';
 import type { Chart } from '../chart.ts';
 import { ChartView } from './chart-view.ts';
 import { subscribeToLiveUpdates } from './live.ts';
@@ -35,11 +36,7 @@ function openLinkedSection(): void {
   const details = target?.closest('details') ?? target?.querySelector('details');
   if (!details) return;
   details.open = true;
-  // If the run has only one scenario, its timeline is at the top of the page, so scroll there instead.
-  (details.querySelector('.chart')
-    ? target
-    : (document.querySelector('main > .chart') ?? target)
-  )?.scrollIntoView();
+  details.scrollIntoView();
 }
 
 drawChartsWhenVisible([...document.querySelectorAll('.chart')]);

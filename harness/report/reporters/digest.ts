@@ -1,5 +1,6 @@
 // Short texts about a run that several reports share.
 import { costOf, worstImpact } from '../../judge/impact/failures.ts';
+import type { ClientImpact } from '../../judge/impact/schema.ts';
 import type { DisruptionResult } from '../../judge/outage-schema.ts';
 import type { UnjudgedSubject } from '../../judge/promises/schema.ts';
 import type { RunResultFile, ScenarioResult, VipMove, WritesResult } from '../../judge/result.ts';
@@ -14,6 +15,11 @@ export function scenarioDisplayName(
 ): string {
   const { name, iteration, attempt = 1 } = scenario;
   return `${name}${iteration > 1 ? ` (${iteration})` : ''}${attempt > 1 ? `, attempt ${attempt}` : ''}`;
+}
+
+/** Returns the title of the user's test, or else the name of the scenario. */
+export function scenarioTitle(scenario: ScenarioResult): string {
+  return scenario.title ?? scenarioDisplayName(scenario);
 }
 
 /** Whether any promise or limit was checked. Otherwise, the only check is that the measurement completed. */
@@ -43,7 +49,8 @@ export function faultSummary({ faults, budget, vip }: ScenarioResult): string {
 
 /** Describes the worst outage of each kind of client that had one, such as "API writes: 2.9–3.1 s, limit 4.1 s". */
 export function clientLossLines({ impact = [] }: ScenarioResult): string[] {
-  const all = impact.flatMap(({ clients }) => clients);
+  const isOwn = ({ capability }: ClientImpact): number => Number(capability === 'own');
+  const all = impact.flatMap(({ clients }) => clients).toSorted((one, other) => isOwn(other) - isOwn(one));
   const lines = [...groupBy(all, ({ client }) => client)].flatMap(([client, same]) => {
     const worst = worstImpact(same);
     return worst?.outage ? describeOutageWithLimit(client, costOf(worst)) : [];
@@ -154,7 +161,7 @@ export function scenariosNotStarted(plan: readonly string[], scenarios: readonly
   });
 }
 
-/** Returns a text such as "412 writes acknowledged, all kept; 3 refused; 7 unanswered (2 of them stored)". */
+/** Returns a text such as "412 writes of holdfast's own to the API acknowledged, all kept; 3 refused; 7 unanswered (2 of them stored)". */
 export function writesSummary(writes: WritesResult): string {
   const { acknowledged, refused, indeterminate, indeterminateKept, lost, duplicated, reordered } = writes;
   const damage = [
@@ -163,7 +170,7 @@ export function writesSummary(writes: WritesResult): string {
     ...(reordered.length > 0 ? [`${reordered.length} out of order`] : []),
   ];
   return [
-    `${pluralize(acknowledged, 'write')} acknowledged, ${damage.length === 0 ? 'all kept' : damage.join(', ')}`,
+    `${pluralize(acknowledged, 'write')} of holdfast's own to the API acknowledged, ${damage.length === 0 ? 'all kept' : damage.join(', ')}`,
     ...(refused === 0 ? [] : [`${refused} refused`]),
     ...(indeterminate === 0 ? [] : [`${indeterminate} unanswered (${indeterminateKept} of them stored)`]),
   ].join('; ');

@@ -13,7 +13,7 @@ import { byViolationSeverity } from '../../judge/violations/violations.ts';
 import { joinAsSentences, formatRoundedMeasuredValue, withoutFullStop } from '../../util/text.ts';
 import type { RunReport, ScenarioReport } from '../report.ts';
 import { scenarioDisplayName, describeNotJudged, scenariosNotStarted } from './digest.ts';
-import { scenarioFailureLines } from './sections/failure-table.ts';
+import { scenarioRowLines } from './overview/text.ts';
 import {
   adviceAsLine,
   adviceForFinding,
@@ -167,7 +167,7 @@ function scenarioTestSuite(report: ScenarioReport, run: RunResultFile): JunitTes
     verdict,
     cleanliness,
     budgetMs: budget?.totalMs,
-    survival: scenarioFailureLines(report.result).join('. ') || undefined,
+    survival: scenarioRowLines(report.result).join('. ') || undefined,
   });
   return buildTestSuite({ name, time, timestamp: startedAt }, cases, [head]);
 }

@@ -5,11 +5,12 @@ import { escapeMarkdown, toSingleLine } from '../../util/escape.ts';
 import { pluralize } from '../../util/text.ts';
 import type { RunReport } from '../report.ts';
 import { escapeHtml } from './html/markup.ts';
+import type { Advice, Overview, OverviewRow } from './overview/overview.ts';
+import { answerLines, DO_FIRST, rowName, rowResultText } from './overview/text.ts';
 import {
   type ReportBlock,
-  toPlainOutageTable,
   isEmptyBlock,
-  paragraphBlock,
+  tableBlock,
   toPlainText,
   type SectionBlock,
   type ReportText,
@@ -21,18 +22,58 @@ import { getReportSections } from './sections/run.ts';
 const MAX_COMMENT_CHARACTERS = 60_000;
 
 export function renderReportMarkdown(report: RunReport): string {
-  const { verdict, headline, about, action, summary, scenarios, run } = getReportSections(report);
-  const before = [
-    `# ${verdict.toUpperCase()}: ${escapeMarkdown(headline)}\n`,
-    blocksToMarkdown([paragraphBlock(...about)]),
-    ...(action ? [`**Do first:** ${escapeMarkdown(`${action.why}. ${action.what}`)}\n`] : []),
-    blocksToMarkdown(summary),
-  ].join('\n');
+  const { overview, summary, scenarios, run } = getReportSections(report);
+  const before = [overviewToMarkdown(overview), blocksToMarkdown(summary)].join('\n');
   const after = blocksToMarkdown(run);
   const kept = renderSectionsThatFit(scenarios, MAX_COMMENT_CHARACTERS - before.length - after.length);
   const left = scenarios.length - kept.length;
   const omitted = `*Details of ${pluralize(left, 'scenario')} omitted to fit a comment: see report.html in the same folder.*\n`;
   return [before, ...kept, ...(left === 0 ? [] : [omitted]), after].join('\n');
+}
+
+function overviewToMarkdown({
+  status,
+  headline,
+  about,
+  answers,
+  action,
+  rowsAre,
+  groups,
+  folded,
+}: Overview): string {
+  const table = (rows: readonly OverviewRow[]): string =>
+    blocksToMarkdown([
+      tableBlock(
+        ['Result', rowsAre, 'Cost', 'Limit', 'Note'],
+        rows.map((row) => [
+          rowResultText(row),
+          rowName(row),
+          row.figure,
+          row.limit?.text ?? '',
+          row.notes.join('. '),
+        ]),
+      ),
+    ]);
+  return [
+    `# ${status.toUpperCase()}: ${escapeMarkdown(headline)}\n`,
+    `${escapeMarkdown(about)}\n`,
+    answers.map((one) => `- **${one.question}:** ${escapeMarkdown(answerLines(one).join(' '))}\n`).join(''),
+    adviceToMarkdown(action, `${DO_FIRST}: `),
+    ...groups.flatMap(({ heading, causes, rows }) => [
+      heading === undefined ? '' : `**${escapeMarkdown(heading)}:**\n`,
+      ...causes.map((cause) => adviceToMarkdown(cause)),
+      table(rows),
+    ]),
+    folded.rows.length === 0 ? '' : collapsedDetails(folded.title, table(folded.rows)),
+  ]
+    .filter((text) => text !== '')
+    .join('\n');
+}
+
+function adviceToMarkdown({ why, what, places = [] }: Advice, prefix = ''): string {
+  const quoted = places.flatMap(({ name, line }) => (line === undefined ? name : [name, `  ${line}`]));
+  const advice = `${`**${prefix}${escapeMarkdown(why)}.** ${escapeMarkdown(what)}`.trim()}\n`;
+  return quoted.length === 0 ? advice : `${advice}\n${fencedCodeBlock(quoted.join('\n'), 'text')}`;
 }
 
 export function renderToleranceMarkdown({ result: { run }, scenarios }: RunReport): string {
@@ -111,8 +152,6 @@ function blockToMarkdown(block: ReportBlock, depth: number): string {
       return collapsedDetails(block.title, fencedCodeBlock(block.diagram.trimEnd(), 'mermaid'));
     case 'section':
       return sectionToMarkdown(block, depth);
-    case 'costs':
-      return blockToMarkdown(toPlainOutageTable(block), depth);
     case 'bars':
     case 'log':
       return '';

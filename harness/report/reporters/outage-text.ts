@@ -1,11 +1,11 @@
-// The words for what a client lost.
+// The exact figures of what a client lost, for the details of a report. The overview has plain words instead.
 import type { FailureCost } from '../../judge/impact/schema.ts';
 import { formatRoundedTime, formatRoundedTimeRange } from '../../util/text.ts';
 
-/** Returns a text such as "2.9–3.1 s", "until repair + 8.0 s" or "44 % for 11.6 s (writes)". */
+/** Returns a text such as "2.9–3.1 s", "until repair + 8.0 s" or "44 % failed for 11.6 s (writes)". */
 export function describeClientOutage(cost: FailureCost): string {
   const { kind, lowerMs, upperMs, failedShare, judged, of } = cost;
-  const share = failedShare === undefined ? '' : `${Math.round(100 * failedShare)} % for `;
+  const share = failedShare === undefined ? '' : `${Math.round(100 * failedShare)} % failed for `;
   const texts = {
     outage: upperMs === 0 ? 'none' : formatRoundedTimeRange(lowerMs, upperMs),
     'after repair': `${share}${formatRoundedTime(upperMs ?? lowerMs)} after repair`,

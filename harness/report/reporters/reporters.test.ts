@@ -84,8 +84,12 @@ describe('report.md', () => {
   const text = renderReportMarkdown(good);
 
   test('has verdict, table, fault, takeover and impact', () => {
-    expect(text.split('\n')[0]).toBe('# PASS: power-off-vip-holder; failover in 3.6 s');
-    expect(text).toContain('| **Survives** | VIP holder: power off | 3.4–3.6 s | 4.1 s |');
+    expect(text.split('\n')[0]).toBe(
+      '# PASS: Your cluster survived losing the active node; the API was down for 3.4 s.',
+    );
+    expect(text).toContain(
+      '| Survives | Active node: power off | API down for 3.4 s | the design allows 4.1 s |',
+    );
     expect(text).toContain(`- **Fault:** power-off on ${HOLDER}, which held the VIP`);
     expect(text).toContain(`- **VIP takeover:** ${SUCCESSOR}, 3.5 s after the fault (limit 3.9 s)`);
     expect(text).toMatch(/- \*\*What clients lost:\*\*\s+(- )?API: 3\.4–3\.6 s, limit 4\.1 s/);
@@ -143,23 +147,25 @@ describe('report.md', () => {
     const text = renderReportMarkdown(judged(repeated(goodRun())));
     const row = /^\| power-off-vip-holder.* \| \*\*pass\*\* \| \*\*clean\*\* \| 3\.5 s \[≤ 3\.9 s\] \|/gm;
     expect(text.match(row)).toHaveLength(2);
-    expect(text).toContain('<summary>power-off-vip-holder (2): pass, clean');
+    expect(text).toContain('<summary>power-off-vip-holder (2): pass<');
   });
 
   test('shows the limit of the user if it is stricter than the design', () => {
     const text = renderReportMarkdown(judged(repeated(badRun('the user allows no outage'))));
     expect(text).toContain(
-      '**Do first:** power-off-vip-holder kept the promises of the design, but not your limit.',
+      '**Do first: The cluster works as designed, but the design is too slow for your limit.**',
     );
-    expect(text).toMatch(/^\| \*\*Fails\*\* \| VIP holder: power off \| 3\.4–3\.6 s \| 1 ms \|/m);
+    expect(text).toMatch(
+      /^\| Fails \| Active node: power off \| API down for 3\.4 s \| your limit is 1 ms \|/m,
+    );
   });
 });
 
 describe('the terminal summary', () => {
   test('is plain text by default', () => {
-    expect(renderTerminal(good)).toContain('PASS power-off-vip-holder, clean');
+    expect(renderTerminal(good)).toContain('\nPASS Your cluster survived');
     const coloured = renderTerminal(good, { colors: true });
-    expect(coloured).toContain('\u001B[32mPASS\u001B[0m power-off-vip-holder');
+    expect(coloured).toContain('\u001B[32mPASS\u001B[0m Your cluster survived');
   });
 
   test('explains each check that did not pass, and how to reproduce the run', () => {

@@ -6,6 +6,7 @@ import { reportOf } from '../../../test/fixtures/runs/record-of.ts';
 import { pasteableCommand } from '../../hosts/host.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import { escapeMarkdown, escapeMermaid } from '../../util/escape.ts';
+import { escapeHtml } from './html/markup.ts';
 import { REPORTERS } from './index.ts';
 import { renderTerminal } from './terminal.ts';
 
@@ -28,7 +29,8 @@ const files = Object.assign(
 
 test('every report shows names as text', () => {
   const markdown = files['report.md'] ?? '';
-  expect(markdown.split('\n')[0]).toContain(`# PASS: ${escapeMarkdown(SCENARIO)};`);
+  expect(markdown).toContain(`\nCluster ${escapeMarkdown(CLUSTER)}, Kubernetes`);
+  expect(markdown).toContain(`<summary>${escapeHtml(SCENARIO)}: pass</summary>`);
   expect(markdown).toContain(`power-off on ${escapeMarkdown(HOST)}, which`);
   expect(files['tolerance.md']?.split('\n')[0]).toMatch(
     /topology \\\*\\\*prod\\\*\\\* &amp; &lt;u>co&lt;\/u>$/,

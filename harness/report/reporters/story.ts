@@ -1,4 +1,5 @@
 // Converts the events of a scenario to the lines of its timeline in a report.
+import { describeCommandEnd } from '../../judge/drill/view.ts';
 import { isMaintenanceStep } from '../../judge/impact/labels.ts';
 import type { DisruptionResult } from '../../judge/outage-schema.ts';
 import type { ScenarioResult, VipMove } from '../../judge/result.ts';
@@ -14,7 +15,7 @@ import { describePartialOutage } from './digest.ts';
 export function scenarioTimelineEntries(record: ScenarioRecord, result: ScenarioResult): TimelineEntry[] {
   const disruptions = disruptionsOfResult(result);
   const shown = result.probes.filter(({ capability }) =>
-    result.changes ? capability !== 'control' : capability === 'api',
+    result.changes ? capability !== 'control' : capability === 'api' || capability === 'own',
   );
   const lines: TimelineEntry[] = [
     ...faultTimelineEntries(result),
@@ -22,6 +23,13 @@ export function scenarioTimelineEntries(record: ScenarioRecord, result: Scenario
       atMs: event.atMs,
       text: describeCommandEvent(event),
     })),
+    ...(result.drill?.commands ?? []).flatMap((command) => [
+      {
+        atMs: command.fromMs,
+        text: `${command.name} starts${command.host === undefined ? '' : ` on ${command.host}`}`,
+      },
+      { atMs: command.toMs ?? recordEndMs(record), text: describeCommandEnd(command) },
+    ]),
     ...disruptions
       .filter(({ probe }) => shown.some(({ name }) => name === probe))
       .flatMap(outageTimelineEntries),
@@ -42,17 +50,29 @@ export function scenarioTimelineEntries(record: ScenarioRecord, result: Scenario
   return lines.toSorted((one, other) => one.atMs - other.atMs);
 }
 
-export function faultTimelineEntries({ faults }: ScenarioResult): TimelineEntry[] {
+export function faultTimelineEntries({ faults, drill }: ScenarioResult): TimelineEntry[] {
+  const hasRunbook = drill?.commands.some(({ stage }) => stage === 'repair') === true;
   return faults.flatMap(({ kind, target, injectedAtMs, healedAtMs }) => {
     const hosts = target.split(',');
     const text = `${kind} on ${target}`;
     return [
       ...(injectedAtMs === undefined ? [] : [{ atMs: injectedAtMs, text, hosts }]),
-      ...(healedAtMs === undefined
+      ...(healedAtMs === undefined || (hasRunbook && isForGood(kind))
         ? []
-        : [{ atMs: healedAtMs, text: `${text} ${isMaintenanceStep(kind) ? 'done' : 'healed'}`, hosts }]),
+        : [
+            {
+              atMs: healedAtMs,
+              text: `${text}${hasRunbook ? ' ends, and the hosts return' : isMaintenanceStep(kind) ? ' done' : ' healed'}`,
+              hosts,
+            },
+          ]),
     ];
   });
+}
+
+/** In a drill, holdfast does not undo these faults. */
+export function isForGood(kind: string): boolean {
+  return kind === 'destroy-host' || kind === 'etcd-data-lost';
 }
 
 function outageTimelineEntries(disruption: DisruptionResult): TimelineEntry[] {

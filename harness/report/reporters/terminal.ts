@@ -1,19 +1,24 @@
 // Renders the summary that is printed at the end of a run. The verdict comes last, because a terminal user reads the last lines first.
 import { unexplainedViolations } from '../../judge/violations/violations.ts';
 import { toSingleLine, stripControlCharacters } from '../../util/escape.ts';
+import { pluralize } from '../../util/text.ts';
 import type { RunReport, ScenarioReport } from '../report.ts';
 import {
+  type Overview,
+  type OverviewRow,
+  type Tone,
+  TONE_BY_RESULT,
+  TONE_BY_STATUS,
+} from './overview/overview.ts';
+import { adviceLines, answerLines, DO_FIRST, rowName, rowResultText } from './overview/text.ts';
+import {
   type ReportBlock,
-  type OutageTableRow,
-  type OutageTable,
-  toPlainOutageTable,
+  factsBlock,
   isEmptyBlock,
   type StyledText,
-  paragraphBlock,
   toPlainText as plainText,
   type TableBlock,
   type ReportText,
-  verdictBadge,
 } from './sections/blocks.ts';
 import { designChangeSection } from './sections/design-change.ts';
 import { getReportSections } from './sections/run.ts';
@@ -32,6 +37,12 @@ const ANSI_COLOUR_BY_BADGE: Readonly<Record<NonNullable<StyledText['badge']>, nu
   dirty: 31,
 };
 
+const BADGE_BY_TONE = { good: 'pass', bad: 'fail', unsure: 'inconclusive', plain: undefined } as const;
+
+/** The short report fits this window. Two of its 40 lines are left for the path of the report and the prompt. */
+const SCREEN = { columns: 120, lines: 38 };
+const MIN_TABLE_LINES = 8;
+
 /**
  * Renders the report for the terminal, ending with a newline. If the run has several scenarios, only those that need attention are
  * described.
@@ -41,24 +52,23 @@ export function renderTerminal(
   report: RunReport,
   options: { readonly colors?: boolean; readonly isBrief?: boolean } = {},
 ): string {
-  const { verdict, headline, about, action, summary, brief, scenarios, run } = getReportSections(report);
+  const { overview, summary, brief, scenarios, run } = getReportSections(report);
   const paint: TerminalTextStyler = (text) =>
     options.colors && typeof text === 'object' && text.badge
       ? `\u001B[${ANSI_COLOUR_BY_BADGE[text.badge]}m${withoutColours(text.text)}\u001B[0m`
       : withoutColours(text);
   const { change } = report.result;
   // If a run that tried a design change passed, show only the gain. The details are in the HTML report.
-  const isShort = change !== undefined && verdict === 'pass';
+  const isShort = change !== undefined && overview.status === 'pass';
   const below = (blocks: readonly ReportBlock[]): string[] => [
-    titleLine(headline, [verdictBadge(verdict)], paint),
-    ...blocksToLines(
-      [
-        paragraphBlock(...about),
-        { kind: 'list', items: action && !isShort ? [[`${action.why}.`], [`→ ${action.what}`]] : [] },
-        ...blocks,
-      ],
-      paint,
-    ),
+    ...(isShort
+      ? bannerLines(overview, paint)
+      : overviewToLines(
+          overview,
+          paint,
+          options.isBrief ? SCREEN.lines - heightOf(blocksToLines(blocks, paint)) : Infinity,
+        )),
+    ...blocksToLines(blocks, paint),
   ];
   if (options.isBrief) return ['', ...below(brief)].join('\n');
   const shown = scenarios.flatMap((section, index) => {
@@ -121,8 +131,6 @@ function blockToLines(block: ReportBlock, paint: TerminalTextStyler): string[] {
         ...lines.map((line) => (line === '' ? '' : `  ${line}`)),
       ];
     }
-    case 'costs':
-      return outageTableLines(block, paint);
     case 'bars':
     case 'log':
     case 'figure':
@@ -130,33 +138,81 @@ function blockToLines(block: ReportBlock, paint: TerminalTextStyler): string[] {
   }
 }
 
-/** Renders the summary table. The notes of each row appear on separate lines below that row. */
-function outageTableLines(costs: OutageTable, paint: TerminalTextStyler): string[] {
-  const rows = costs.rows.flatMap(splitCombinedFaultRow);
-  const [title = '', ...lines] = tableLines(
-    toPlainOutageTable({ ...costs, rows: rows.map((row) => ({ ...row, notes: [] })) }),
+function heightOf(lines: readonly string[]): number {
+  const wrapped = (line: string): number => Math.ceil(stripControlCharacters(line).length / SCREEN.columns);
+  return lines.reduce((sum, line) => sum + Math.max(1, wrapped(line)), 0);
+}
+
+function bannerLines({ status, headline, about }: Overview, paint: TerminalTextStyler): string[] {
+  return [titleLine(headline, [styled(status, TONE_BY_STATUS[status])], paint), withoutColours(about), ''];
+}
+
+/** @param room the number of lines that the overview may take; with Infinity, it also lists the folded rows */
+function overviewToLines(overview: Overview, paint: TerminalTextStyler, room: number): string[] {
+  const { answers, action } = overview;
+  const facts = factsBlock(...answers.map((one) => [one.question, ...answerLines(one)]), [
+    DO_FIRST,
+    ...adviceLines(action),
+  ]);
+  const top = [...bannerLines(overview, paint), ...blocksToLines([facts], paint)];
+  const table = rowTableLines(overview, paint, Math.max(MIN_TABLE_LINES, room - heightOf(top)));
+  return [...top, ...(table.length > 0 ? [...table, ''] : [])];
+}
+
+function rowTableLines({ groups, folded }: Overview, paint: TerminalTextStyler, room: number): string[] {
+  const isBrief = room !== Infinity;
+  const all = isBrief ? groups : [...groups, { causes: [], rows: folded.rows }];
+  const linesOf = rowLines(
+    all.flatMap(({ rows }) => rows),
     paint,
   );
-  return [
-    title,
-    ...lines.flatMap((line, index) => [
-      line,
-      ...(rows[index]?.notes ?? []).map((note) => `  ${withoutColours(note)}`),
-    ]),
+  // A heading stays with the first row or cause below it.
+  const entries = all.flatMap(({ heading, causes, rows }) =>
+    [...causes.map((cause) => adviceLines(cause).map(withoutColours)), ...rows.map(linesOf)].map(
+      (lines, index) => (index === 0 && heading !== undefined ? [`${heading}:`, ...lines] : lines),
+    ),
+  );
+  // The last line of the table and an empty line follow the entries.
+  const shown = entries.filter(
+    (_, index) => index === 0 || heightOf(entries.slice(0, index + 1).flat()) + 2 <= room,
+  );
+  const rest = [
+    ...(shown.length < entries.length
+      ? [`The report has ${pluralize(entries.length - shown.length, 'more row')}.`]
+      : []),
+    ...(isBrief && folded.rows.length > 0 ? [`${folded.title}.`] : []),
   ];
+  return [...shown.flat(), ...(rest.length > 0 ? [rest.join(' ')] : [])];
 }
 
-/** Splits a row for a combination of faults into one row for each fault, because one long label would widen the whole table. */
-function splitCombinedFaultRow({ notes = [], ...row }: OutageTableRow): OutageTableRow[] {
-  return (row.parts ?? [row.label]).map((label, index, { length }) => ({
-    ...(index === 0
-      ? { ...row, label }
-      : { label: `+ ${label}`, cells: row.cells.map(() => ({ text: '' })) }),
-    notes: index === length - 1 ? notes : [],
-  }));
+function styled(text: string, tone: Tone): StyledText {
+  const badge = BADGE_BY_TONE[tone];
+  return badge ? { text, badge } : { text };
 }
 
-/** Returns a line such as "PASS power-off-vip-holder, clean". */
+/** Returns a function that gives the lines of a row, in columns that line up with all the given rows. */
+function rowLines(rows: readonly OverviewRow[], paint: TerminalTextStyler): (row: OverviewRow) => string[] {
+  // Each fault of a combination has its own line, because one long label would widen the whole table.
+  const partsOf = (row: OverviewRow): string[] => rowName(row).split(/ (?=\+ )/);
+  const aligned = alignStyledColumns(
+    rows.map((row) => [
+      ...(row.result ? [styled(rowResultText(row), row.isWorse ? 'bad' : TONE_BY_RESULT[row.result])] : []),
+      partsOf(row)[0] ?? '',
+      [row.figure, row.limit?.text].filter(Boolean).join('; '),
+    ]),
+    paint,
+  );
+  return (row) => {
+    const line = aligned[rows.indexOf(row)] ?? '';
+    const notes = row.notes.join('. ');
+    const below = [...partsOf(row).slice(1), ...(notes === '' ? [] : [notes])];
+    const whole = `${line}${row.figure === '' ? '  ' : '. '}${withoutColours(notes)}`;
+    if (below.length === 1 && notes !== '' && heightOf([whole]) === 1) return [whole];
+    return [line, ...below.map((note) => `  ${withoutColours(note)}`)];
+  };
+}
+
+/** Returns a line such as "FAIL power-off-vip-holder, not restored". */
 function titleLine(
   title: string,
   [first, ...others]: readonly StyledText[] = [],

@@ -1,7 +1,7 @@
-// Describes the violations of a run, the most severe first. Every report format begins with these descriptions.
+// Describes the violations of a run with their exact figures, the most severe first.
 import { shortenExplanation } from '../../judge/check.ts';
 import { outageOfViolation } from '../../judge/impact/client-impact.ts';
-import { type SummaryColumn, summaryColumnOf, violationSubjectName } from '../../judge/impact/clients.ts';
+import { violationSubjectName } from '../../judge/impact/clients.ts';
 import { costOf } from '../../judge/impact/failures.ts';
 import { countsTowardsVerdict, type ScenarioResult } from '../../judge/result.ts';
 import type { Violation } from '../../judge/violations/schema.ts';
@@ -25,33 +25,6 @@ export function violationsBySeverity(results: readonly ScenarioResult[]): Violat
     .filter(countsTowardsVerdict)
     .flatMap((scenario) => (scenario.violations ?? []).map((one) => ({ ...one, scenario })))
     .toSorted(byViolationSeverity);
-}
-
-/** Returns the phrases that start a headline: lost or wrong data, what did not recover, and a broken limit that is not a time. */
-export function criticalViolationHeadlines(results: readonly ScenarioResult[]): string[] {
-  const grave = violationsBySeverity(results).filter((one) => one.summary !== undefined && !isAccepted(one));
-  return [
-    ...groupBy(grave, (one) =>
-      one.harm === 'data' || isAboutApplication(one) ? one.check : one.harm,
-    ).values(),
-  ].map((same) => {
-    const more =
-      new Set(same.map(({ scenario }) => scenario)).size > 1 ? ', and more in other scenarios' : '';
-    return `${same[0]?.summary ?? ''}${more}`;
-  });
-}
-
-/**
- * Describes the worst outage that broke a limit, for example as "API: 34 % for 52.1 s, limit 5.0 s". Returns an empty list if there is
- * none.
- */
-export function describeWorstOutageViolation(results: readonly ScenarioResult[]): string[] {
-  const outages = violationsBySeverity(results).filter(
-    (one) => one.harm === 'outage' && one.measured && !isAccepted(one),
-  );
-  return deduplicateViolations(outages)
-    .slice(0, 1)
-    .flatMap((one) => describeViolationOutage(one) ?? []);
 }
 
 /**
@@ -94,17 +67,6 @@ export function describeViolationOutage(violation: ViolationWithScenario): strin
   return cost && describeOutageWithLimit(violationSubjectName(violation, violation.scenario), cost);
 }
 
-/** Returns the column of the summary table that shows the violation, or undefined if it appears as a note below the row. */
-export function summaryColumnOfViolation({
-  probe,
-  disruption,
-  scenario,
-}: ViolationWithScenario): SummaryColumn | undefined {
-  return (
-    disruption && summaryColumnOf(scenario.probes.find(({ name }) => name === probe)?.capability, scenario)
-  );
-}
-
 export function causeTitles({ causes = [], scenario }: ViolationWithScenario): string[] {
   return (scenario.causes ?? []).flatMap(({ name, title }) => (causes.includes(name) ? title : []));
 }
@@ -120,20 +82,9 @@ export function describeViolationAcceptance({ acceptance, disruption }: Violatio
   return `it lasted ${formatRoundedTime(lengthMs)}, and only ${upTo} are accepted`;
 }
 
-/**
- * Returns one line for each cause, with the violations that it explains, and one line for each unexplained violation.
- * @param shown the scenario whose outages the table row already shows in its columns
- */
-export function violationLines(
-  violations: readonly ViolationWithScenario[],
-  shown?: ScenarioResult,
-): string[] {
+/** Returns one line for each cause, with the violations that it explains, and one line for each unexplained violation. */
+export function violationLines(violations: readonly ViolationWithScenario[]): string[] {
   const all = deduplicateViolations(violations);
-  const isInColumn = (one: ViolationWithScenario): boolean =>
-    one.scenario === shown &&
-    !isSummaryTheFigure(one) &&
-    summaryColumnOfViolation(one) !== undefined &&
-    all.find((other) => summaryColumnOfViolation(other) === summaryColumnOfViolation(one)) === one;
   const hasCause = all.some(({ causes }) => causes);
   return [
     ...groupBy(all, (one) => (one.causes ? [one.causes, isAccepted(one)].join() : one)).values(),
@@ -142,14 +93,12 @@ export function violationLines(
     if (!first) return [];
     if (!first.causes) {
       const figure =
-        (first.measured ?? isSummaryTheFigure(first)) && first.subject !== 'bystanders' && !isInColumn(first)
+        (first.measured ?? isSummaryTheFigure(first)) && first.subject !== 'bystanders'
           ? describeViolationOutage(first)
           : undefined;
       return `${hasCause && !isAboutApplication(first) ? 'Unexplained: ' : ''}${figure ?? shortenExplanation(first)}`;
     }
-    const figures = same.flatMap((one) =>
-      isInColumn(one) ? [] : (describeViolationOutage(one) ?? one.summary ?? []),
-    );
+    const figures = same.flatMap((one) => describeViolationOutage(one) ?? one.summary ?? []);
     const details = figures.length === 0 ? '' : ` (${figures.join('; ')})`;
     return [`${causeTitles(first).join('; ')}${details}`, describeViolationAcceptance(first) ?? []]
       .flat()

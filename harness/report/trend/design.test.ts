@@ -25,10 +25,7 @@ const SLOWER =
   /^The design promises less than before: 3\.9 s, now 15\.9 s, because advert_int went from 1 to 5 /;
 
 test('a slower failover is noticed in the second run, with its setting', () => {
-  expect(checkRunForRegressions(slow, [usual])).toMatchObject({
-    isWorse: true,
-    texts: [{}, expect.stringMatching(SLOWER)],
-  });
+  expect(promisesLess(usual, slow)).toMatch(SLOWER);
   const nights = [usual, { ...slow, startedAt: '2030-01-01T00:00:00.000Z' }];
   expect(computeTrend(nights, { last: 30, newest: 1 })?.worseDesign).toMatch(SLOWER);
 });

@@ -8,7 +8,23 @@ import { renderIndexPage } from './index-page.ts';
 function night(index: number, events = goodRun()): RunResultFile {
   const { result } = reportOf(events);
   const startedAt = new Date(Date.parse(result.run.startedAt) + index * 86_400_000).toISOString();
-  return { ...result, run: { ...result.run, id: `2026020${index}-020000-000${index}`, startedAt } };
+  return {
+    ...result,
+    run: {
+      ...result.run,
+      id: `2026020${index}-020000-000${index}`,
+      startedAt,
+      commit: String(index).repeat(40),
+    },
+  };
+}
+
+function slower(result: RunResultFile): RunResultFile {
+  const scenarios = result.scenarios.map((one) => ({
+    ...one,
+    disruptions: one.disruptions?.map((outage) => ({ ...outage, lowerMs: outage.lowerMs + 10_000 })),
+  }));
+  return { ...result, scenarios };
 }
 
 const failed = BAD_RUNS.find(({ wrong }) => wrong === 'the API never came back')?.events();
@@ -22,10 +38,45 @@ describe('the index of all runs', () => {
     expect(html).toContain('power-off-vip-holder: fail');
   });
 
-  test('shows the history of each measure, and flaky scenarios', () => {
-    expect(html.match(/title="([\d.]+ m?s(, )?){3}">[▁-█]{3}</g)?.length).toBeGreaterThan(2);
-    expect(html).toContain('Flaky scenarios');
-    expect(html).toContain('No regression in');
+  test('draws the outage of each run, and a grid that shows what is flaky', () => {
+    expect(html).toMatch(/<path class="values" d="M0\.5 [\d.]+L1\.5 [\d.]+L2\.5 [\d.]+"/);
+    expect([...html.matchAll(/<rect class="(\w+)"/g)].map(([, kind]) => kind)).toEqual([
+      'passed',
+      'failed',
+      'passed',
+    ]);
+    expect(html).toMatch(/flaky:<\/b> 1 failed of 3/);
+    expect(html).toMatch(/banner good.*PASS.*No regression/);
+    expect(html).not.toMatch(/[▁-█]/);
+  });
+
+  test('is red if only the gate fails, and begins with the regression, its limit and its commit', () => {
+    const page = renderIndexPage([night(1), slower(night(2)), slower(night(3))], {
+      style: '',
+      unreadable: [],
+    });
+    expect(page).toMatch(
+      /banner bad.*WORSE.*The API outage in power-off-vip-holder grew from 3\.4 s to 13 s\./,
+    );
+    expect(page.match(/class="card regression"/g)).toHaveLength(1);
+    expect(page).toMatch(
+      /It began on 2026-02-02, with commit 22222222; the last good commit is 11111111\.[^]*the gate allows 6\.6 s[^]*2 slower of 3/,
+    );
+  });
+
+  test('is not green if the newest result is damaged', () => {
+    expect(renderIndexPage(nights, { style: '', unreadable: [], isNewestDamaged: true })).toMatch(
+      /banner unsure.*its result is damaged/,
+    );
+  });
+
+  test('draws a year of passes as one bar', () => {
+    const first = night(1);
+    const year = Array.from({ length: 365 }, (_, day) => ({
+      ...first,
+      run: { ...first.run, id: `20260201-020000-${1000 + day}` },
+    }));
+    expect(renderIndexPage(year, { style: '', unreadable: [] }).match(/<rect /g)).toHaveLength(1);
   });
 
   test('lists unreadable runs, escaped, and loads nothing from a network', () => {
@@ -34,6 +85,8 @@ describe('the index of all runs', () => {
   });
 
   test('is a valid page without any runs', () => {
-    expect(renderIndexPage([], { style: '', unreadable: [] })).toContain('holdfast: 0 runs');
+    expect(renderIndexPage([], { style: '', unreadable: [] })).toContain(
+      'There is no run with a result yet.',
+    );
   });
 });

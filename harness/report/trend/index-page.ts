@@ -1,14 +1,25 @@
-// Renders index.html: a filterable list of all runs, the trend of each measure, and the flaky scenarios.
+// Renders index.html: the regressions, a grid of scenarios by runs, a chart of each outage, and a filterable list of all runs.
 import { countsTowardsVerdict, type RunResultFile } from '../../judge/result.ts';
 import { VERDICTS } from '../../judge/verdict.ts';
-import { pluralize, formatIsoToMinute } from '../../util/text.ts';
+import { groupBy } from '../../util/grouped.ts';
+import { capitalize, formatIsoToMinute, pluralize } from '../../util/text.ts';
 import { blocksHtml } from '../reporters/html/blocks.ts';
-import { html, pageHtml } from '../reporters/html/markup.ts';
-import { type ReportBlock, factsBlock, sectionBlock, tableBlock } from '../reporters/sections/blocks.ts';
+import { html, type Html, pageHtml } from '../reporters/html/markup.ts';
+import { bannerHtml } from '../reporters/html/overview.ts';
+import type { JobStatus } from '../reporters/overview/overview.ts';
+import { factsBlock, foldedSection, type ReportBlock, tableBlock } from '../reporters/sections/blocks.ts';
+import { summariseChangedFiles } from './file-changes.ts';
+import { verdictGridHtml } from './grid.ts';
+import { lineChartHtml } from './line-chart.ts';
 import { comparableRunKey, TREND_MEASURE_DESCRIPTIONS, type TrendRun, toTrendRun } from './measures.ts';
-import { regressionSummaryBlocks, flakyScenarioTable, trendTable } from './text.ts';
-import { computeTrend, type TrendOptions } from './trend.ts';
+import { describeBeginning, describeRegression, measureWords } from './regression-words.ts';
+import { compareRunHistory, type TimeSeriesComparison } from './regressions.ts';
+import { MAIN_MEASURES, type Regression } from './summary.ts';
+import { trendHeadline, trendTable } from './text.ts';
+import { computeTrend, type Trend, type TrendOptions } from './trend.ts';
 
+/** The chart of a regression begins this many runs before it, so that the step stays visible in a long history. */
+const RUNS_BEFORE_REGRESSION = 30;
 const MAX_EARLIER_RUNS_SHOWN = 30;
 
 export interface IndexPageOptions {
@@ -19,42 +30,180 @@ export interface IndexPageOptions {
   /** The runs to compare. Pass them if they include reference runs whose results have been deleted. */
   readonly nights?: readonly TrendRun[];
   readonly baselines?: TrendOptions['baselines'];
+  readonly isNewestDamaged?: boolean;
+}
+
+/** The runs of one topology, release and provider. */
+interface History {
+  readonly kind: string;
+  /** Oldest first. */
+  readonly runs: readonly TrendRun[];
+  readonly trend: Trend;
+  readonly times: readonly TimeSeriesComparison[];
+  /** Returns the link to a run's report, or undefined if the run has been deleted. */
+  readonly linkOf: (id: string) => string | undefined;
 }
 
 /** @param results the results of all runs, oldest first */
 export function renderIndexPage(
   results: readonly RunResultFile[],
-  { style, unreadable, nights = results.map(toTrendRun), baselines }: IndexPageOptions,
+  { style, unreadable, nights = results.map(toTrendRun), baselines, isNewestDamaged }: IndexPageOptions,
 ): string {
   const newestFirst = results.toReversed();
-  const kinds = [...new Set(newestFirst.map(({ run }) => comparableRunKey(run)))];
+  const present = new Set(results.map(({ run }) => run.id));
+  const linkOf = (id: string): string | undefined => (present.has(id) ? `${id}/report.html` : undefined);
+  const histories = [...new Set(newestFirst.map(({ run }) => comparableRunKey(run)))].flatMap((kind) => {
+    const runs = nights.filter((night) => comparableRunKey(night) === kind);
+    const trend = computeTrend(runs, { last: MAX_EARLIER_RUNS_SHOWN, newest: 1, baselines });
+    return trend
+      ? { kind, runs, trend, times: compareRunHistory(runs, baselines?.[kind]).times, linkOf }
+      : [];
+  });
+  const [newest, ...others] = histories;
   const body = html`<main>
-    <header class="${newestFirst[0]?.verdict ?? 'inconclusive'}">
-      <h1>holdfast: ${pluralize(results.length, 'run')}</h1>
-    </header>
-    <form>
-      <p>
-        <input type="search" name="words" aria-label="search" placeholder="search" />
-        <select name="verdict" aria-label="verdict">
-          <option value="">all verdicts</option>
-          ${VERDICTS.map((verdict) => html`<option>${verdict}</option>`)}
-        </select>
-      </p>
-    </form>
-    <div id="runs">${blocksHtml([runListTable(newestFirst)])}</div>
-    ${blocksHtml([
-      ...kinds.map((kind) => trendSection(kind, nights, baselines)),
-      sectionBlock('Measures', factsBlock(...Object.entries(TREND_MEASURE_DESCRIPTIONS))),
-      sectionBlock(
-        'Runs without a result',
-        tableBlock(
-          ['run and reason'],
-          unreadable.map((line) => [line]),
+    ${newest ? historyHtml(newest, isNewestDamaged) : bannerHtml('inconclusive', 'There is no run with a result yet.', '')}
+    <section class="folds">
+      ${others.map(
+        (one) =>
+          html`<details>
+            <summary><h2>${one.kind}: ${statusOf(one.trend)}</h2></summary>
+            ${historyHtml(one)}
+          </details>`,
+      )}
+      <details id="runs">
+        <summary><h2>All runs (${results.length})</h2></summary>
+        <form>
+          <p>
+            <input type="search" name="words" aria-label="search" placeholder="search" />
+            <select name="verdict" aria-label="verdict">
+              <option value="">all verdicts</option>
+              ${VERDICTS.map((verdict) => html`<option>${verdict}</option>`)}
+            </select>
+          </p>
+        </form>
+        ${blocksHtml([runListTable(newestFirst)])}
+      </details>
+      ${blocksHtml([
+        foldedSection('What the measures mean', factsBlock(...Object.entries(TREND_MEASURE_DESCRIPTIONS))),
+        foldedSection(
+          `Runs without a result (${unreadable.length})`,
+          tableBlock(
+            ['run and reason'],
+            unreadable.map((line) => [line]),
+          ),
         ),
-      ),
-    ])}
+      ])}
+    </section>
   </main>`;
-  return pageHtml('holdfast: all runs', style, body, RUN_FILTER_SCRIPT);
+  return pageHtml('holdfast: trend', style, body, RUN_FILTER_SCRIPT);
+}
+
+function statusOf({ regressions, fresh }: Trend): JobStatus {
+  const verdict = fresh.at(-1)?.verdict ?? 'inconclusive';
+  return regressions.length > 0 && verdict !== 'fail' ? 'worse' : verdict;
+}
+
+function historyHtml(history: History, isNewestDamaged = false): Html {
+  const { kind, runs, trend, linkOf } = history;
+  const [first, last] = [runs[0], runs.at(-1)].map((run) => run?.startedAt.slice(0, 10) ?? '');
+  const about = `${kind}: ${pluralize(runs.length, 'run')}, ${first === last ? 'on' : `from ${first ?? ''} to`} ${last ?? ''}. ${trend.startsAgain ?? ''}`;
+  const latest = linkOf(runs.at(-1)?.id ?? '');
+  const charts = outageCharts(history);
+  return html`${
+      isNewestDamaged && trend.regressions.length === 0
+        ? bannerHtml('inconclusive', 'The newest run was not compared, because its result is damaged.', about)
+        : bannerHtml(statusOf(trend), trendHeadline(trend), about)
+    }
+    <div class="regressions">${trend.regressions.map((one) => regressionHtml(one, history))}</div>
+    <h2 class="eyebrow part">
+      Each scenario in each run ${latest && html`<a href="${latest}">Open the newest report</a>`}
+    </h2>
+    ${verdictGridHtml(runs, trend, linkOf)}
+    ${
+      charts.length === 0
+        ? undefined
+        : html`<h2 class="eyebrow part">Outages over time</h2>
+            <div class="multiples">${charts}</div>`
+    }
+    <section class="folds">
+      ${blocksHtml([foldedSection('Every measure of the newest run', trendTable(trend.rows, false))])}
+    </section>`;
+}
+
+function seriesOfRegression(
+  { scenario, measure, latestMs }: Regression,
+  { times }: History,
+): TimeSeriesComparison | undefined {
+  return times.find(
+    (one) =>
+      one.state === 'worse' &&
+      one.scenario === scenario &&
+      one.measure === measure &&
+      one.last.ms === latestMs,
+  );
+}
+
+function regressionHtml(regression: Regression, history: History): Html {
+  const { runs, linkOf, trend } = history;
+  const { began, scenario, kind } = regression;
+  const series = seriesOfRegression(regression, history);
+  const shown = runs.slice(
+    Math.max(0, runs.findIndex(({ id }) => id === began.run) - RUNS_BEFORE_REGRESSION),
+  );
+  const files = began.changedFiles && summariseChangedFiles(began.changedFiles);
+  const link = linkOf(began.run);
+  const clause = describeRegression(regression, '', 'This scenario');
+  return html`<section class="card regression">
+    <div>
+      <h2 class="eyebrow">Regression${scenario && html` in <span>${scenario}</span>`}</h2>
+      <p class="why">${capitalize(clause)}.</p>
+      <p>${describeBeginning(began)} ${link && html`<a href="${link}">Open that report</a>`}</p>
+      ${files === undefined ? undefined : html`<p>${files === '' ? 'None of your files changed in that run.' : `Files that changed in that run: ${files}.`}</p>`}
+      ${regression.run === runs.at(-1)?.id ? undefined : html`<p>It was last measured in run ${regression.run}.</p>`}
+      <p class="soft">${NEXT_STEP_BY_KIND[kind]}</p>
+    </div>
+    ${series ? lineChartHtml(series, shown, began.run) : scenario && verdictGridHtml(shown, trend, linkOf, scenario)}
+  </section>`;
+}
+
+const UNDO_OR_ACCEPT = 'Undo the change, or accept the new state with holdfast trend --accept.';
+const NEXT_STEP_BY_KIND: Readonly<Record<Regression['kind'], string>> = {
+  data: 'Repair the cluster. Lost or wrong data cannot be accepted.',
+  finding: 'Repair the file, or accept the finding in holdfast.yaml.',
+  failure: UNDO_OR_ACCEPT,
+  design: UNDO_OR_ACCEPT,
+  time: UNDO_OR_ACCEPT,
+};
+
+/** Draws the main measures of each scenario that ever had an outage, the longest that ended by itself first. A regression has its chart already. */
+function outageCharts(history: History): Html[] {
+  const { times, runs, trend } = history;
+  const drawn = trend.regressions.map((one) => seriesOfRegression(one, history));
+  const measured = times.filter(
+    ({ measure, points }) =>
+      MAIN_MEASURES.includes(measure) && points.length > 1 && points.some(({ ms }) => ms > 0),
+  );
+  return [...groupBy(measured, ({ scenario, measure }) => [scenario, measure].join()).values()]
+    .flatMap((same) =>
+      same.some((one) => drawn.includes(one))
+        ? []
+        : same.toSorted((one, other) => other.points.length - one.points.length).slice(0, 1),
+    )
+    .toSorted(
+      (one, other) =>
+        Number(one.last.includesRepair) - Number(other.last.includesRepair) || other.last.ms - one.last.ms,
+    )
+    .map(
+      (series) =>
+        html`<section class="card">
+          <p>
+            <b>${series.scenario}</b><br /><span class="soft"
+              >${series.measure && measureWords(series.measure)}${series.last.includesRepair ? ', until the repair' : ''}</span
+            >
+          </p>
+          ${lineChartHtml(series, runs)}
+        </section>`,
+    );
 }
 
 /** The script that filters the list of runs by the selected verdict and the search words. */
@@ -69,7 +218,7 @@ document.forms[0].addEventListener('input', ({ currentTarget: { elements } }) =>
 
 function runListTable(results: readonly RunResultFile[]): ReportBlock {
   return tableBlock(
-    ['run', 'started', 'verdict', 'cluster', 'scenarios', 'not passed', 'environment'],
+    ['run', 'started', 'verdict', 'restored', 'scenarios', 'not passed', 'environment'],
     results.map((result) => {
       const { run, verdict, cleanliness } = result;
       const counting = result.scenarios.filter(countsTowardsVerdict);
@@ -78,28 +227,11 @@ function runListTable(results: readonly RunResultFile[]): ReportBlock {
         { text: run.id, href: `${run.id}/report.html` },
         formatIsoToMinute(run.startedAt),
         { text: verdict, badge: verdict },
-        cleanliness,
+        { clean: 'yes', dirty: 'no', unknown: 'unknown' }[cleanliness],
         `${counting.length - others.length} of ${counting.length} passed`,
         others.map((scenario) => `${scenario.name}: ${scenario.verdict}`).join(', '),
         comparableRunKey(run),
       ];
     }),
-  );
-}
-
-function trendSection(
-  kind: string,
-  nights: readonly TrendRun[],
-  baselines: TrendOptions['baselines'],
-): ReportBlock {
-  const alike = nights.filter((night) => comparableRunKey(night) === kind);
-  const trend = computeTrend(alike, { last: MAX_EARLIER_RUNS_SHOWN, newest: 1, baselines });
-  if (!trend) return sectionBlock(kind);
-  const { rows, flaky } = trend;
-  return sectionBlock(
-    kind,
-    ...regressionSummaryBlocks(trend),
-    trendTable(rows),
-    sectionBlock('Flaky scenarios', flakyScenarioTable(flaky)),
   );
 }

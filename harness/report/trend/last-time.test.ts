@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
 import { reportOf } from '../../../test/fixtures/runs/record-of.ts';
-import { toPlainText } from '../reporters/sections/blocks.ts';
 import { checkRunForRegressions } from './last-time.ts';
 import { type TrendRun, toTrendRun } from './measures.ts';
 
@@ -19,33 +18,37 @@ function earlier(takeovers: readonly number[], verdict: 'pass' | 'fail' = 'pass'
   });
 }
 
-const textOf = (now: TrendRun, before: readonly TrendRun[]): string =>
-  checkRunForRegressions(now, before).texts.map(toPlainText).join(' ');
+const textsOf = (now: TrendRun, before: readonly TrendRun[]): string[] =>
+  checkRunForRegressions(now, before).regressions.map(({ text }) => text);
 
 const USUAL = Array.from({ length: 19 }, (_, index) => 3000 + index * 20);
 
 describe('since last time', () => {
   test('a run is worse if a scenario failed that had passed', () => {
-    const { isWorse } = checkRunForRegressions(runWith(3100, 'fail'), earlier([3100]));
-    expect(isWorse).toBe(true);
-    expect(textOf(runWith(3100, 'fail'), earlier([3100]))).toBe(
-      'Worse than last time power-off-vip-holder has a new failure (verdict).',
-    );
+    expect(textsOf(runWith(3100, 'fail'), earlier([3100]))).toEqual([
+      'power-off-vip-holder has a new failure (verdict).',
+    ]);
   });
 
   test('a run is worse if clients waited significantly longer', () => {
-    expect(textOf(runWith(4800), earlier(USUAL))).toBe(
-      'Worse than last time power-off-vip-holder: takeover went from 3.4 s to 4.8 s (tolerated: 4.4 s).',
-    );
+    expect(textsOf(runWith(4800), earlier(USUAL))).toEqual([
+      'power-off-vip-holder: takeover went from 3.4 s to 4.8 s (tolerated: 4.4 s).',
+    ]);
   });
 
   test('a run is not worse if it is as usual, or failed before too', () => {
-    expect(textOf(runWith(3100), earlier(USUAL))).toBe('Not worse than earlier runs.');
-    expect(textOf(runWith(3100, 'fail'), earlier(USUAL, 'fail'))).toBe('Not worse than earlier runs.');
+    for (const verdict of ['pass', 'fail'] as const)
+      expect(checkRunForRegressions(runWith(3100, verdict), earlier(USUAL, verdict))).toMatchObject({
+        regressions: [],
+        isCompared: true,
+        notCompared: [],
+      });
   });
 
   test('a lasting regression is still worse', () => {
-    expect(checkRunForRegressions(runWith(60_000), earlier([60_000, 60_000, 3100])).isWorse).toBe(true);
+    expect(checkRunForRegressions(runWith(60_000), earlier([60_000, 60_000, 3100])).regressions).toHaveLength(
+      1,
+    );
   });
 
   test('a failure of a scenario that no earlier run had is not compared', () => {
@@ -54,14 +57,15 @@ describe('since last time', () => {
       ...now.scenarios,
       { name: 'soak', verdict: 'fail', retried: false, measures: {} } as const,
     ];
-    expect(textOf({ ...now, scenarios }, earlier([3100]))).toBe(
-      'Not fully compared: soak. Nothing else is worse.',
-    );
+    expect(checkRunForRegressions({ ...now, scenarios }, earlier([3100]))).toMatchObject({
+      regressions: [],
+      notCompared: ['soak'],
+    });
   });
 
-  test('nothing is said without an earlier run of the same scenarios', () => {
+  test('nothing is compared without an earlier run of the same scenarios', () => {
     const other = earlier([3100]).map((one) => ({ ...one, scenarios: [] }));
-    expect(checkRunForRegressions(runWith(3100), other).texts).toEqual([]);
-    expect(checkRunForRegressions(runWith(3100)).texts).toEqual([]);
+    expect(checkRunForRegressions(runWith(3100), other).isCompared).toBe(false);
+    expect(checkRunForRegressions(runWith(3100)).isCompared).toBe(false);
   });
 });

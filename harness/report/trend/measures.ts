@@ -70,6 +70,7 @@ export interface TrendRun {
   readonly topology: string;
   readonly profile: string;
   readonly provider: string;
+  readonly commit?: string | undefined;
   /** The version of the rules that judged the run. Older results have none. */
   readonly rules?: number | undefined;
   readonly verdict: RunResultFile['verdict'];
@@ -160,6 +161,7 @@ export function toTrendRun({
     topology: run.topology,
     profile: run.profile,
     provider: run.provider,
+    commit: run.commit,
     rules: run.rules,
     verdict,
     cleanliness,

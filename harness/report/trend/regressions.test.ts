@@ -7,6 +7,7 @@ import { reportOf, reportOfText } from '../../../test/fixtures/runs/record-of.ts
 import { checkRunForRegressions } from './last-time.ts';
 import { type TrendRun, toTrendRun } from './measures.ts';
 import { type AcceptedBaseline, baselineFromComparison, compareRunHistory } from './regressions.ts';
+import type { Regression } from './summary.ts';
 
 const GOOD = toTrendRun(reportOf(goodRun()).result);
 
@@ -22,7 +23,7 @@ const failing = (...failedChecks: string[]): TrendRun => night(3, { verdict: 'fa
 function gate(all: readonly TrendRun[], baseline?: AcceptedBaseline): string {
   return all
     .map((one, index) =>
-      checkRunForRegressions(one, all.slice(0, index).reverse(), baseline).isWorse ? 'X' : '.',
+      checkRunForRegressions(one, all.slice(0, index).reverse(), baseline).regressions.length > 0 ? 'X' : '.',
     )
     .join('');
 }
@@ -80,12 +81,14 @@ test('results or a baseline that list no violations accept any violation of thei
 test('an upgrade that judges by other rules is no regression, and the comparison starts again', () => {
   const [before, after] = [{ ...night(3), rules: undefined }, night(20)];
   expect(gate([before, after, night(20), night(60)])).toBe('...X');
-  expect(checkRunForRegressions(after, [before]).texts).toEqual([
+  expect(checkRunForRegressions(after, [before]).startsAgain).toEqual(
     expect.stringContaining('starts again with this run'),
-  ]);
+  );
   const baseline = baselineFromComparison(compareRunHistory([before]));
   expect(gate([{ ...after, rules: undefined }], baseline)).toBe('X');
-  expect(checkRunForRegressions(after, [], baseline).texts).toEqual([expect.stringContaining('Renew it')]);
+  expect(checkRunForRegressions(after, [], baseline).startsAgain).toEqual(
+    expect.stringContaining('Renew it'),
+  );
   const renewed = baselineFromComparison(compareRunHistory([before, after], baseline), baseline);
   expect(gate([after, night(60)], renewed)).toBe('.X');
 });
@@ -154,4 +157,46 @@ test.each([
     return { ...GOOD, scenarios: scenarios.map((one) => ({ ...one, name: 'same' })) };
   });
   expect([gate(pair), gate(pair.toReversed())]).toEqual(['..', '..']);
+});
+
+function regressionsOf(all: readonly TrendRun[]): readonly Regression[] {
+  const named = all.map((one, day) => ({ ...one, id: `day-${day}`, commit: `commit-${day}` }));
+  return checkRunForRegressions(named.at(-1) as TrendRun, named.slice(0, -1).reverse()).regressions;
+}
+
+test('one slowdown is one regression, however many measures show it', () => {
+  const slowed = (seconds: number, change = {}): TrendRun =>
+    night(0, {
+      ...change,
+      measures: { 'time down': 2000 * seconds, takeover: 1000 * seconds, 'API outage': 1000 * seconds },
+    });
+  expect(regressionsOf([slowed(3), slowed(9)])).toMatchObject([
+    { kind: 'time', measure: 'API outage', referenceMs: 3000, latestMs: 9000, toleratedMs: 6000 },
+  ]);
+  expect(regressionsOf([slowed(3), slowed(9, { verdict: 'fail' })])).toMatchObject([
+    { kind: 'failure', latestMs: 9000 },
+  ]);
+});
+
+test.each([
+  ['a longer outage', night(20)],
+  ['a new failure', failing('outcome-as-expected')],
+])('%s began with the first of the runs that have had it ever since', (_, bad) => {
+  const [good, worse] = [
+    { ...night(3), files: { a: '1', b: '1' } },
+    { ...bad, files: { a: '2', b: '1' } },
+  ];
+  const all = [good, worse, good, worse, { ...worse, files: { a: '2', b: '2' } }];
+  expect(regressionsOf(all)[0]?.began).toMatchObject({
+    run: 'day-3',
+    commit: 'commit-3',
+    goodCommit: 'commit-2',
+    changedFiles: { changed: ['a'] },
+  });
+});
+
+test('the runs at the beginning of a regression outlive the deletion of old runs', () => {
+  const all = nights(...new Array<number>(14).fill(3), 20, 20, 20);
+  const { decisive = [] } = compareRunHistory(all).times.find(({ state }) => state === 'worse') ?? {};
+  expect([13, 14, 15].map((day) => decisive.includes(all[day] as TrendRun))).toEqual([true, true, false]);
 });

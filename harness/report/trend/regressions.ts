@@ -41,6 +41,10 @@ interface SeriesComparison<Value> {
   readonly state: 'worse' | 'steady' | 'better' | 'new';
   /** The value from the newest run that has one, which is not always the newest run overall. */
   readonly last: Value;
+  /** Every value, oldest first. */
+  readonly points: readonly Value[];
+  /** If the state is `worse`, the first of the runs that have been worse ever since, and the run before it. */
+  readonly onset: { readonly first: TrendRun; readonly before: TrendRun | undefined } | undefined;
   /** The run that provides the reference value, or undefined if the baseline provides it. */
   readonly referenceNight: TrendRun | undefined;
   /** The runs that must be kept to reproduce this comparison after all other runs are deleted. */
@@ -54,6 +58,8 @@ export interface TimeSeriesComparison extends SeriesComparison<TrendTimePoint>, 
 
 export interface OutcomeSeriesComparison extends SeriesComparison<TrendOutcomePoint> {
   readonly scenario: string;
+  /** Whether the scenario failed in its reference too. */
+  readonly hadFailed: boolean;
   readonly newlyFailed: readonly string[];
   readonly newViolations: readonly string[];
   readonly losesData: boolean;
@@ -111,6 +117,12 @@ function compareOutcomeSeries(
   const knownViolations = accepted ? baseline.violations?.[scenario] : reference.violations;
   const isNew = (kind: string): boolean => known.length === 0 || knownViolations?.includes(kind) === false;
   const newViolations = (last.violations ?? []).filter(isNew);
+  const onset = onsetOf(
+    outcomes,
+    ({ failedChecks, violations = [] }) =>
+      newlyFailed.some((check) => failedChecks.includes(check)) ||
+      newViolations.some((kind) => violations.includes(kind)),
+  );
   return {
     scenario,
     state: comparisonState({
@@ -119,11 +131,14 @@ function compareOutcomeSeries(
       isBetter: known.length > 0 && last.failedChecks.length === 0,
     }),
     last,
+    points: outcomes,
+    onset,
+    hadFailed: known.length > 0,
     newlyFailed,
     newViolations,
     losesData: newlyFailed.some((check) => DATA_CHECK_NAMES.includes(check)),
     referenceNight: accepted ? undefined : reference.night,
-    decisive: [reference.night, last.night],
+    decisive: [reference.night, ...runsOfOnset(onset), last.night],
   };
 }
 
@@ -155,6 +170,7 @@ function compareTimeSeries(
     regressionThresholdMs(subject, acceptedMs === undefined ? good : [{ ms: acceptedMs }], last),
     last.byChanceMs === undefined ? 0 : last.byChanceMs + MEASURED_TIME_TOLERANCE.plusMs,
   );
+  const onset = onsetOf(times, ({ ms }) => ms > limitMs);
   return {
     ...subject,
     state: comparisonState({
@@ -163,11 +179,28 @@ function compareTimeSeries(
       isBetter: acceptedMs !== undefined && acceptedMs > regressionThresholdMs(subject, [last], last),
     }),
     last,
+    points: times,
+    onset,
     referenceMs,
     limitMs,
     referenceNight: acceptedMs === undefined ? good[0].night : undefined,
-    decisive: [...decisive, last.night],
+    decisive: [...decisive, ...runsOfOnset(onset), last.night],
   };
+}
+
+type Onset = SeriesComparison<never>['onset'];
+
+function onsetOf<Point extends { readonly night: TrendRun }>(
+  points: readonly Point[],
+  isWorse: (point: Point) => boolean,
+): Onset {
+  const lastGood = points.findLastIndex((point) => !isWorse(point));
+  const first = points[lastGood + 1]?.night;
+  return first && { first, before: points[lastGood]?.night };
+}
+
+function runsOfOnset(onset: Onset): TrendRun[] {
+  return [onset?.before, onset?.first].filter((run) => run !== undefined);
 }
 
 /**

@@ -1,5 +1,6 @@
 // Renders the trend as report blocks and as terminal output.
-import { pluralize, formatRoundedTime } from '../../util/text.ts';
+import { groupBy } from '../../util/grouped.ts';
+import { capitalize, pluralize, formatRoundedTime } from '../../util/text.ts';
 import {
   type ReportBlock,
   factsBlock,
@@ -8,8 +9,9 @@ import {
   tableBlock,
 } from '../reporters/sections/blocks.ts';
 import { renderBlocksAsText } from '../reporters/terminal.ts';
-import { describeChangedFiles } from './changed-files.ts';
+import { describeChangedFiles } from './file-changes.ts';
 import { comparableRunKey } from './measures.ts';
+import { describeBeginning, describeRegression } from './regression-words.ts';
 import type { FlakyScenario, Trend, TrendRow } from './trend.ts';
 
 /**
@@ -21,13 +23,13 @@ export function renderTrendText(trend: Trend, all: boolean, notes: readonly stri
   return renderBlocksAsText([
     paragraphBlock(...trend.fresh.slice(-1).map((newest) => `${newest.id} (${comparableRunKey(newest)})`)),
     ...regressionSummaryBlocks(trend),
-    trendTable(all ? trend.rows : []),
+    trendTable(all ? trend.rows : [], true),
     ...notes.map((note) => paragraphBlock(note)),
     sectionBlock('Flaky scenarios', flakyScenarioTable(trend.flaky)),
   ]);
 }
 
-export function regressionSummaryBlocks(trend: Trend): ReportBlock[] {
+function regressionSummaryBlocks(trend: Trend): ReportBlock[] {
   const { regressions, compared, notCompared, changedFiles } = trend;
   const references = [
     ...new Set(
@@ -39,7 +41,7 @@ export function regressionSummaryBlocks(trend: Trend): ReportBlock[] {
   return [
     paragraphBlock(trendHeadline(trend), ...(trend.startsAgain ? [trend.startsAgain] : [])),
     factsBlock(
-      ['Worse', ...regressions.map(({ text }) => text)],
+      ['Worse', ...regressions.flatMap(({ text, began }) => [text, `  ${describeBeginning(began)}`])],
       ['Reference', ...references],
       ['Your files', changedFiles && describeChangedFiles(changedFiles)],
       ['Not fully compared', ...(compared === 0 ? [] : notCompared)],
@@ -47,25 +49,33 @@ export function regressionSummaryBlocks(trend: Trend): ReportBlock[] {
   ];
 }
 
-function trendHeadline({ regressions, compared, past, fresh, startsAgain }: Trend): string {
-  if (regressions.length > 0) return `Found ${pluralize(regressions.length, 'regression')}.`;
-  if (compared > 0) return `No regression in ${pluralize(compared, 'compared value')}.`;
+/** Returns the sentence with which the page and the terminal begin. */
+export function trendHeadline({ regressions, compared, past, fresh, startsAgain }: Trend): string {
+  const [first, ...others] = regressions;
+  const failing = fresh.at(-1)?.scenarios.filter(({ verdict }) => verdict === 'fail').length ?? 0;
+  if (first) {
+    const gravest = describeRegression(first);
+    const clause = gravest.startsWith(first.scenario ?? '\n') ? gravest : capitalize(gravest);
+    return `${clause}${others.length === 0 ? '' : `; there ${others.length === 1 ? 'is' : 'are'} ${pluralize(others.length, 'more regression')}`}.`;
+  }
+  if (compared > 0)
+    return failing === 0
+      ? 'No regression: the newest run is no worse than before.'
+      : `No regression, but ${pluralize(failing, 'scenario')} of the newest run failed.`;
   if (startsAgain) return 'Nothing was compared.';
   return past.length + fresh.length > 1
     ? 'Nothing was compared: this run has no value that an earlier run has too.'
     : 'Nothing was compared: there are no earlier runs to compare with.';
 }
 
-export function trendTable(rows: readonly TrendRow[]): ReportBlock {
+/** @param hasHistory whether to draw each history with characters, as the terminal must */
+export function trendTable(rows: readonly TrendRow[], hasHistory: boolean): ReportBlock {
   return tableBlock(
     ['scenario', 'measure', 'history', 'before', 'latest', 'result'],
     rows.map((row) => [
       row.scenario,
       row.measure,
-      {
-        text: sparkline([...row.past, ...row.fresh]),
-        tooltip: [...row.past, ...row.fresh].map(formatRoundedTime).join(', '),
-      },
+      hasHistory ? sparkline([...row.past, ...row.fresh]) : '',
       describePastMedian(row),
       formatRoundedTime(row.freshMedian),
       row.state === 'worse' ? { text: 'worse', badge: 'fail' } : row.state,
@@ -73,10 +83,14 @@ export function trendTable(rows: readonly TrendRow[]): ReportBlock {
   );
 }
 
-export function flakyScenarioTable(flaky: readonly FlakyScenario[]): ReportBlock {
+function flakyScenarioTable(flaky: readonly FlakyScenario[]): ReportBlock {
   return tableBlock(
-    ['scenario', 'verdicts, oldest first', 'retries'],
-    flaky.map(({ scenario, verdicts, retries }) => [scenario, verdicts.join(', '), String(retries)]),
+    ['scenario', 'verdicts', 'retries'],
+    flaky.map(({ scenario, verdicts, retries }) => [
+      scenario,
+      [...groupBy(verdicts, (verdict) => verdict)].map(([verdict, { length }]) => `${length} ${verdict}`).join(', '),
+      String(retries),
+    ]),
   );
 }
 

@@ -91,3 +91,16 @@ test('a scenario is flaky if its verdict changes or it was retried', () => {
   ]);
   expect(computeTrend(nights([3000, 3100]), { last: 30, newest: 1 })?.flaky).toEqual([]);
 });
+
+test('a scenario that has begun to fail and keeps failing is not flaky', () => {
+  const broken = nights([3000, 3100, 3200]).map((one, index) => ({
+    ...one,
+    scenarios: one.scenarios.map(
+      (scenario) => ({ ...scenario, verdict: index > 0 ? 'fail' : 'pass' }) as const,
+    ),
+  }));
+  expect(computeTrend(broken, { last: 30, newest: 1 })).toMatchObject({
+    flaky: [],
+    regressions: [{ kind: 'failure' }],
+  });
+});

@@ -1,5 +1,6 @@
 // Compares the newest runs with earlier runs, for each scenario and measure.
-import { type ChangedFiles, findChangedFiles } from './changed-files.ts';
+import { findChangedFiles } from './changed-files.ts';
+import type { ChangedFiles } from './file-changes.ts';
 import {
   sortRunsByStartTime,
   comparableRunKey,
@@ -10,7 +11,7 @@ import {
 import { type AcceptedBaseline, compareRunHistory, type TimeSeriesComparison } from './regressions.ts';
 import { passedOrFailedScenarios } from './series.ts';
 import { type ConfidenceInterval, median, medianConfidenceInterval, rankSumPValue } from './statistics.ts';
-import { type RegressionSummary, summariseComparison } from './summary.ts';
+import { beginningOf, type RegressionSummary, summariseComparison } from './summary.ts';
 
 /** The confidence level of the interval that is displayed. It has no effect on whether a value counts as a regression. */
 const DISPLAYED_CONFIDENCE_LEVEL = 0.95;
@@ -45,7 +46,7 @@ export interface Trend extends RegressionSummary {
   readonly changedFiles?: ChangedFiles;
 }
 
-/** A scenario whose verdict changes between runs, or that needed retries. */
+/** A scenario whose verdict changes back and forth, or that needed retries. A single lasting change is a regression or its repair. */
 export interface FlakyScenario {
   readonly scenario: string;
   /** The verdicts of the scenario, oldest first. */
@@ -88,7 +89,7 @@ export function computeTrend(
     against === undefined
       ? compareRunHistory(alike, baselines?.[comparableRunKey(latest)])
       : compareRunHistory([...past, latest]);
-  const summary = withFindings(summariseComparison(comparison, latest), latest);
+  const summary = withFindings(summariseComparison(comparison, latest), alike);
   const isGood = summary.regressions.length === 0 && latest.verdict === 'pass';
   const changedFiles = isGood ? undefined : findChangedFiles(latest, ordered.slice(0, -1), baselines);
   return {
@@ -113,10 +114,14 @@ export function computeTrend(
 }
 
 /** A finding needs no reference: it is a regression until it is repaired, or accepted in holdfast.yaml. */
-function withFindings(summary: RegressionSummary, { id, findings = [] }: TrendRun): RegressionSummary {
-  const found = findings.map(
-    (text) => ({ kind: 'finding', run: id, referenceRun: undefined, text }) as const,
-  );
+function withFindings(summary: RegressionSummary, runs: readonly TrendRun[]): RegressionSummary {
+  const latest = runs.at(-1);
+  if (!latest?.findings) return summary;
+  const found = latest.findings.map((text) => {
+    const lastGood = runs.findLastIndex(({ findings }) => !findings?.includes(text));
+    const began = beginningOf(runs[lastGood + 1] ?? latest, runs[lastGood]);
+    return { kind: 'finding', run: latest.id, referenceRun: undefined, began, text } as const;
+  });
   return { ...summary, regressions: [...summary.regressions, ...found] };
 }
 
@@ -149,5 +154,10 @@ function detectFlakyScenario(scenario: string, runs: readonly TrendRun[]): Flaky
   const seen = runs.flatMap(({ scenarios }) => scenarios.filter(({ name }) => name === scenario));
   const verdicts = seen.map(({ verdict }) => verdict);
   const retries = seen.filter(({ retried }) => retried).length;
-  return new Set(verdicts).size > 1 || retries > 0 ? { scenario, verdicts, retries } : undefined;
+  const changes = verdicts.filter((verdict, index) => index > 0 && verdict !== verdicts[index - 1]).length;
+  const differsWithinRun = runs.some(
+    ({ scenarios }) =>
+      new Set(scenarios.flatMap((one) => (one.name === scenario ? one.verdict : []))).size > 1,
+  );
+  return changes > 1 || differsWithinRun || retries > 0 ? { scenario, verdicts, retries } : undefined;
 }

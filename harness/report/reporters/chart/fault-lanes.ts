@@ -1,4 +1,5 @@
 // Builds the chart lanes for failed checks, faults, power state, required states and steady-state checks.
+import { describeCommandEnd, drillCommandsOf } from '../../../judge/drill/view.ts';
 import type { CheckResult } from '../../../judge/result.ts';
 import { eventsOfType, faultLifecycles } from '../../../judge/scenario-view.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
@@ -17,6 +18,16 @@ export function injectionLanes(record: ScenarioRecord, axis: TimeAxis): ChartLan
       spans: [createSpan(axis, injected.fromMs, healed?.atMs ?? axis.endMs, 'fault', label)],
     };
   });
+}
+
+/** Builds the lane with the user's commands in a drill. */
+export function runbookLane(record: ScenarioRecord, axis: TimeAxis): ChartLane {
+  const spans = drillCommandsOf(record).map((command) => {
+    const { fromMs, toMs = axis.endMs, end = 'succeeded', name } = command;
+    const label = command.toMs === undefined ? name : describeCommandEnd(command);
+    return createSpan(axis, fromMs, toMs, end === 'succeeded' ? 'info' : 'bad', label);
+  });
+  return { name: 'Runbook', spans };
 }
 
 /** Builds a lane for each check that failed or was undecided during a particular period. */

@@ -1,4 +1,4 @@
-// Builds the summary lanes that a timeline shows first: fault, VIP holder, API and application.
+// Builds the summary lanes that a timeline shows first: the fault, the user's own probes, the VIP holder, the API and the application.
 import { applicationWorkloads } from '../../../judge/application.ts';
 import { judgedPromises } from '../../../judge/promises/judged.ts';
 import { eventsOfType, type ProbeSeries } from '../../../judge/scenario-view.ts';
@@ -11,6 +11,7 @@ import { groupBy } from '../../../util/grouped.ts';
 import { formatRoundedTimeRange } from '../../../util/text.ts';
 import type { ChartLane, LaneSpan, SpanKind } from '../../chart.ts';
 import { type TimeAxis, spansFromStateChanges, type LaneStateChange } from './axis.ts';
+import { runbookLane } from './fault-lanes.ts';
 
 export interface DetailLanes {
   readonly faults: readonly ChartLane[];
@@ -43,7 +44,11 @@ export function overviewLanes(record: ScenarioRecord, axis: TimeAxis, details: D
   );
   return [
     ...packIntoLanes('Fault', faults),
+    runbookLane(record, axis),
     { name: 'Change', spans: spanEndsAsPoints(changes) },
+    ...[...own.keys()]
+      .slice(0, MAX_CUSTOM_PROBE_LANES)
+      .map((name) => lane(name, (one) => nameOf(one) === name)),
     { name: 'VIP holder', spans: vipHolderSpans(record, axis) },
     api,
     ...[
@@ -51,9 +56,6 @@ export function overviewLanes(record: ScenarioRecord, axis: TimeAxis, details: D
       lane('API writes', API_CLIENT_SERIES_FILTERS['api-write']),
     ].filter((one) => totalDowntimeMs(one) > totalDowntimeMs(api) + SIGNIFICANT_OUTAGE_DIFF_MS),
     lane(applicationWorkloads(record).length > 0 ? 'logapi' : 'Application', isNodePortClientSeries),
-    ...[...own.keys()]
-      .slice(0, MAX_CUSTOM_PROBE_LANES)
-      .map((name) => lane(name, (one) => nameOf(one) === name)),
     ...packIntoLanes('Check', checks.map(labelSpansWithLaneName)).slice(0, 1),
   ].filter(({ spans }) => spans.length > 0);
 }

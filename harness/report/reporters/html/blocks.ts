@@ -8,7 +8,6 @@ import {
   toElementId,
   type ReportText,
 } from '../sections/blocks.ts';
-import { outageTableHtml } from './costs.ts';
 import { html, type Html, jsonScriptElement } from './markup.ts';
 
 /** Renders a list of blocks, and leaves out those that have no content. */
@@ -59,8 +58,6 @@ function blockHtml(block: ReportBlock, depth: number): Html | undefined {
       </div>`;
     case 'bars':
       return stackedBarsHtml(block.bars);
-    case 'costs':
-      return outageTableHtml(block);
     case 'figure':
       if (!block.chart) return undefined;
       return html`<div class="chart">
@@ -73,12 +70,12 @@ function blockHtml(block: ReportBlock, depth: number): Html | undefined {
 }
 
 function sectionHtml(section: SectionBlock, depth: number): Html | undefined {
-  const { title, marks, blocks, isFolded } = section;
+  const { title, anchor = title, marks, blocks, isFolded } = section;
   const content = blocksHtml(blocks, depth + 1);
   if (content.length === 0) return undefined;
   const heading = depth === 2 ? html`<h2>${title}</h2>` : html`<h3>${title}</h3>`;
   if (!marks && !isFolded) return html`<section>${heading} ${content}</section>`;
-  return html`<details id="${depth === 2 ? toElementId(title) : undefined}" ${isFolded ? undefined : 'open'}>
+  return html`<details id="${depth === 2 ? toElementId(anchor) : undefined}" ${isFolded ? undefined : 'open'}>
     <summary>${heading} ${marks?.map(textHtml)}</summary>
     ${content}
   </details>`;
@@ -86,10 +83,9 @@ function sectionHtml(section: SectionBlock, depth: number): Html | undefined {
 
 function textHtml(text: ReportText): Html | string {
   if (typeof text === 'string') return text;
-  const { badge, tone, href, note, tooltip } = text;
+  const { badge, tone, href, note } = text;
   const content = html`${text.text}${note === undefined ? undefined : html`<small>[${note}]</small>`}`;
   if (href !== undefined) return html`<a href="${href}">${content}</a>`;
-  if (tooltip !== undefined) return html`<span title="${tooltip}">${content}</span>`;
   return html`<span class="${badge ? `verdict ${badge}` : tone}">${content}</span>`;
 }
 

@@ -21,10 +21,11 @@ describe('report.html', () => {
   const html = pageOf(goodRun());
   const first = textOf(html.slice(0, html.indexOf('<details id="power-off-vip-holder"')));
 
-  test('opens with the verdict, one thing to do, the cluster, the timeline and the table', () => {
+  test('opens with a sentence, the four answers, a picture and the rows', () => {
     expect(first).toMatch(
-      /PASS power-off-vip-holder; failover in 3\.6 s Cluster seed, .* Do first\. etcd with 2 members .* VIP 10\.10\.102\.21 · keepalived control plane .* workers .* The chart needs JavaScript\. .* Survives VIP holder: power off 3\.4–3\.6 s 4\.1 s .* Not judged /,
+      /PASS Your cluster survived losing the active node; the API was down for 3\.4 s\. Cluster seed, .* What it survives This failure .* What that cost API down for 3\.4 s .* Since the last run .* Do first etcd with 2 members .* What happened: .* down for 3\.4 s .* Survives Active node: power off API down for 3\.4 s the design allows 4\.1 s /,
     );
+    expect(textOf(html)).toMatch(/VIP 10\.10\.102\.21 · keepalived control plane .* workers /);
     expect(html.match(/class="chart"/g)).toHaveLength(1);
   });
 
@@ -46,9 +47,11 @@ describe('report.html', () => {
   test('shows why a run failed', () => {
     const bad = BAD_RUNS.find(({ wrong }) => wrong === 'the API never came back');
     const text = textOf(pageOf(bad?.events() ?? []));
-    expect(text).toContain('FAIL the API did not recover; power-off-vip-holder');
+    expect(text).toContain(
+      'FAIL Losing the active node takes the API down, and even the repair does not end that.',
+    );
     expect(text).toMatch(
-      /Fails VIP holder: power off no recovery .* Checks not passed .* Passed checks \(\d+\)/,
+      /Fails Active node: power off API down, with no recovery .* Checks not passed .* Passed checks \(\d+\)/,
     );
   });
 

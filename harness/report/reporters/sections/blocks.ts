@@ -1,7 +1,7 @@
 // Defines the building blocks of a report. Sections are plain data, so the terminal, Markdown and HTML all render the same content.
 import type { Cleanliness, Verdict } from '../../../judge/verdict.ts';
-import { formatRoundedTime } from '../../../util/text.ts';
 import type { Chart } from '../../chart.ts';
+import type { Overview } from '../overview/overview.ts';
 
 export type ReportText = string | StyledText;
 
@@ -15,8 +15,6 @@ export interface StyledText {
   readonly href?: string;
   /** A less prominent remark, shown in brackets or below the text. */
   readonly note?: string | undefined;
-  /** A tooltip, which only the HTML report shows. */
-  readonly tooltip?: string;
 }
 
 export type LabelledFact = readonly [label: string, text: string, ...more: string[]];
@@ -44,42 +42,11 @@ export interface BarSegment {
   readonly overran?: boolean;
 }
 
-/** The summary table at the top of a report, which lists the outages that clients saw. */
-export interface OutageTable {
-  readonly kind: 'costs';
-  /** The column headings: first the heading of the labels, then one for each kind of client. */
-  readonly head: readonly [string, ...string[]];
-  readonly rows: readonly OutageTableRow[];
-}
-
-export interface OutageTableRow {
-  readonly label: string;
-  /** The label of each fault, if the row is about a combination. */
-  readonly parts?: readonly string[] | undefined;
-  /** A link to the timeline of the scenario. */
-  readonly href?: string | undefined;
-  readonly answer?: StyledText | undefined;
-  /** Lines below the row that give the reason or the circumstances. */
-  readonly notes?: readonly string[];
-  /** One cell for each kind of client. A cell is undefined if that client was not measured. */
-  readonly cells: readonly (OutageTableCell | undefined)[];
-}
-
-export interface OutageTableCell {
-  readonly text: string;
-  /** The length of the bar. Absent if the outage has no comparable length, or if the failure was not tested. */
-  readonly ms?: number | undefined;
-  /** Whether the outage lasted as long as the fault. */
-  readonly isOpen?: boolean;
-  readonly limitMs?: number | undefined;
-  readonly previous?: string | undefined;
-  /** Whether the outage is a regression compared with earlier runs. */
-  readonly isWorse?: boolean;
-}
-
 export interface SectionBlock {
   readonly kind: 'section';
   readonly title: string;
+  /** What links to the section use in place of its title. */
+  readonly anchor?: string;
   /** Labels after the title: the verdict, the cleanliness and a short phrase. The terminal omits labels with the tone "soft". */
   readonly marks?: readonly StyledText[];
   readonly blocks: readonly ReportBlock[];
@@ -96,47 +63,27 @@ export type ReportBlock =
   | { readonly kind: 'facts'; readonly facts: readonly LabelledFact[] }
   /** Stacked bars on a common scale, which only the HTML report shows. */
   | { readonly kind: 'bars'; readonly bars: Readonly<Record<string, readonly BarSegment[]>> }
-  | OutageTable
   | LogBlock
   /** A figure, which is an interactive chart in HTML and a Mermaid diagram in Markdown. */
   | { readonly kind: 'figure'; readonly title: string; readonly chart?: Chart; readonly diagram: string }
   | TableBlock
   | SectionBlock;
 
-export interface RecommendedAction {
-  readonly why: string;
-  readonly what: string;
-}
-
 export interface ReportSections {
-  /** The verdict of the run, or "watched" if a watch judged nothing. */
-  readonly verdict: Verdict | 'watched';
-  readonly headline: string;
-  /** The line directly below the headline, with facts such as the cluster and the date. */
-  readonly about: readonly ReportText[];
-  /** The one thing to do first, and why. */
-  readonly action?: RecommendedAction | undefined;
-  /** The blocks that a reader should see first. The terminal prints them last, where they stay on screen. */
+  readonly overview: Overview;
+  /** What follows the overview in the full report. The terminal prints both last, where they stay on screen. */
   readonly summary: readonly ReportBlock[];
-  /** The short form of the report, which the terminal prints instead of all other blocks unless --verbose is given. */
+  /** What follows the overview in the terminal, instead of all other blocks, unless --verbose is given. */
   readonly brief: readonly ReportBlock[];
   readonly scenarios: readonly SectionBlock[];
   readonly run: readonly SectionBlock[];
 }
 
 /** The parts of a report that differ between a run with holdfast's own faults and a watch of changes made by others. */
-export interface ReportOpening extends Pick<
-  ReportSections,
-  'verdict' | 'headline' | 'action' | 'summary' | 'brief'
-> {
-  readonly about?: readonly ReportText[];
+export interface ReportOpening extends Pick<ReportSections, 'overview' | 'summary' | 'brief'> {
   /** The random seed of the run. */
   readonly seed?: string;
   readonly appendices?: readonly SectionBlock[];
-}
-
-export function verdictBadge(verdict: ReportSections['verdict']): StyledText {
-  return verdict === 'watched' ? { text: verdict } : { text: verdict, badge: verdict };
 }
 
 /** Renderers leave out empty blocks, and sections without content. */
@@ -152,7 +99,6 @@ export function isEmptyBlock(block: ReportBlock): boolean {
     case 'facts':
       return block.facts.length === 0;
     case 'table':
-    case 'costs':
       return block.rows.length === 0;
     default:
       return false;
@@ -161,6 +107,10 @@ export function isEmptyBlock(block: ReportBlock): boolean {
 
 export function sectionBlock(title: string, ...blocks: readonly ReportBlock[]): SectionBlock {
   return { kind: 'section', title, blocks };
+}
+
+export function foldedSection(title: string, ...blocks: readonly ReportBlock[]): SectionBlock {
+  return { ...sectionBlock(title, ...blocks), isFolded: true };
 }
 
 /** Creates a collapsed section with detailed data, which the terminal omits. */
@@ -182,50 +132,6 @@ export function tableBlock(
     rows: rows.map(kept),
     isExplained: isExplained && isKept.at(-1) === true,
   };
-}
-
-/**
- * Returns the columns of the summary table that have any value. Each kind of client can have three: its outage, the limit, and the previous
- * run.
- */
-export function outageTableColumns({ head: [, ...clients], rows }: OutageTable): OutageTableColumn[] {
-  const columns = clients.flatMap((client, index): OutageTableColumn[] => [
-    { title: client, client: index, isFigure: true, textOf: ({ text }) => text },
-    {
-      title: 'limit',
-      client: index,
-      textOf: ({ limitMs }) => (limitMs === undefined ? undefined : formatRoundedTime(limitMs)),
-    },
-    { title: 'last run', client: index, textOf: ({ previous }) => previous },
-  ]);
-  return columns.filter(({ client, textOf }) =>
-    rows.some(({ cells: { [client]: cell } }) => cell && textOf(cell) !== undefined),
-  );
-}
-
-export interface OutageTableColumn {
-  readonly title: string;
-  /** The index of this column's client in the `cells` of a row. */
-  readonly client: number;
-  readonly isFigure?: true;
-  readonly textOf: (cell: OutageTableCell) => string | undefined;
-}
-
-/** Converts the summary table to a plain table without bars. The notes go into the last column. */
-export function toPlainOutageTable(costs: OutageTable): TableBlock {
-  const columns = outageTableColumns(costs);
-  return tableBlock(
-    ['result', costs.head[0], ...columns.map(({ title }) => title), 'note'],
-    costs.rows.map(({ answer = '', label, notes = [], cells }) => [
-      answer,
-      label,
-      ...columns.map(
-        ({ client, textOf, isFigure }) => (cells[client] && textOf(cells[client])) ?? (isFigure ? '–' : ''),
-      ),
-      notes.join('. '),
-    ]),
-    true,
-  );
 }
 
 function cellHasValue(cell: ReportText = ''): boolean {

@@ -1,16 +1,12 @@
-// Builds the short report that the terminal shows below the verdict: the summary table and the next step.
+// Builds the warnings that follow the overview, and the rest of the short report in the terminal.
+import { describeProbePace, isFullProbePace } from '../../../domain/pace.ts';
 import { countsTowardsVerdict, type RunResultFile } from '../../../judge/result.ts';
 import type { RunReport } from '../../report.ts';
-import {
-  cleanupFailureLines,
-  scenarioDisplayName,
-  scenariosNotStarted,
-  reproduceCommand,
-} from '../digest.ts';
+import { cleanupFailureLines, scenarioTitle, scenariosNotStarted, reproduceCommand } from '../digest.ts';
 import {
   type ReportBlock,
   codeBlock,
-  type OutageTable,
+  factsBlock,
   paragraphBlock,
   sectionBlock,
   type ReportText,
@@ -18,28 +14,62 @@ import {
 import { bystanderFacts } from './bystanders.ts';
 import { failedCheckOutput } from './check-output.ts';
 import { designChangeSection } from './design-change.ts';
-import { caveatFacts, notJudgedSubjects } from './not-judged.ts';
-import { withUserFilesSection } from './user-files.ts';
+import { applicationLogExcerpt } from './logs.ts';
+import { caveatFacts, leftOutOfLimitsLines, notJudgedSubjects } from './not-judged.ts';
 
 const MAX_LIST_ITEMS = 5;
-/** The short report lists at most this many outages, because their lines are long. */
-export const MAX_BRIEF_OUTAGE_LINES = 3;
+const BRIEF_LOG_LINES = 5;
 
-export function briefReportBlocks(report: RunReport, costs: OutageTable): readonly ReportBlock[] {
+export function briefReportBlocks(report: RunReport): readonly ReportBlock[] {
   const { result, topology } = report;
   const results = result.scenarios.filter(countsTowardsVerdict);
-  const open = notJudgedSubjects(results);
   return [
     designChangeSection(result),
-    ...withUserFilesSection(result, costs, true),
     ...failedCheckOutput(results, 'brief'),
-    paragraphBlock(...(open.length === 0 ? [] : [`Not judged: ${open.join(', ')}.`])),
+    applicationLogExcerpt(results, BRIEF_LOG_LINES),
+    ...runWarnings(report),
     caveatFacts(results),
-    bystanderFacts(results, result.scenarios.length === 1),
-    ...abnormalEndSections(report),
-    dirtyOrUnavailableList(result),
+    bystanderFacts(results, result.scenarios.length === 1 && !results[0]?.drill ? 'brief' : 'harm'),
+    truncatedList(
+      result.scenarios.flatMap((one) =>
+        one.unavailable === undefined ? [] : [[`${scenarioTitle(one)} is unavailable: ${one.unavailable}`]],
+      ),
+    ),
     paragraphBlock(...nextStepHint(result, topology.cluster.isLab)),
   ];
+}
+
+/** Returns what limits the meaning of the overview, or needs action beside it. No medium folds these away. */
+export function runWarnings(report: RunReport): ReportBlock[] {
+  const { scenarios, userFiles, pace } = report.result;
+  const results = scenarios.filter(countsTowardsVerdict);
+  const open = notJudgedSubjects(results);
+  const dirty = scenarios.filter(({ cleanliness }) => cleanliness === 'dirty');
+  const isUnverified =
+    report.result.cleanliness === 'unknown' && results.length > 0 && !hasRunbook(report.result);
+  return [
+    ...abnormalEndSections(report),
+    truncatedList(
+      dirty.map((one) => [
+        { text: 'Not restored', badge: 'dirty' },
+        `after ${scenarioTitle(one)}: ${one.dirtyReason?.replace(/^Not restored: /, '') ?? ''}`,
+      ]),
+    ),
+    factsBlock(['Not checked', ...(userFiles?.notChecked ?? [])]),
+    paragraphBlock(
+      ...(results.some(({ drill }) => drill)
+        ? [{ text: 'The record of the drill, for filing, is drill.md.', href: 'drill.md' }]
+        : []),
+      ...leftOutOfLimitsLines(results),
+      ...(open.length === 0 ? [] : [`Not judged: ${open.join(', ')}.`]),
+      ...(isUnverified ? ['It was not verified whether the cluster was restored.'] : []),
+      ...(pace && !isFullProbePace(pace) ? [`Pace: ${describeProbePace(pace)}.`] : []),
+    ),
+  ];
+}
+
+export function hasRunbook({ scenarios }: RunResultFile): boolean {
+  return scenarios.some(({ drill }) => drill?.commands.length);
 }
 
 /** Returns the sections that report an early end of the run or a failed cleanup. They are empty if the run ended as planned. */
@@ -67,28 +97,19 @@ export function truncatedList(items: readonly (readonly ReportText[])[], most = 
   };
 }
 
-/** Lists the scenarios that left the cluster dirty or could not run, which the summary table does not show. */
-function dirtyOrUnavailableList({ scenarios }: RunResultFile): ReportBlock {
-  return truncatedList([
-    ...scenarios
-      .filter(({ cleanliness }) => cleanliness === 'dirty')
-      .map((one): ReportText[] => [
-        `${scenarioDisplayName(one)},`,
-        { text: 'dirty:', badge: 'dirty' },
-        one.dirtyReason ?? '',
-      ]),
-    ...scenarios.flatMap((one) =>
-      one.unavailable === undefined
-        ? []
-        : [[`${scenarioDisplayName(one)} is unavailable: ${one.unavailable}`]],
-    ),
-  ]);
-}
-
 /** Suggests a command to run next, in addition to the "Do first" advice below the headline. */
-function nextStepHint({ verdict, cleanliness, run, userFiles }: RunResultFile, isLab: boolean): string[] {
+function nextStepHint(
+  { verdict, cleanliness, run, userFiles, scenarios }: RunResultFile,
+  isLab: boolean,
+): string[] {
   if (verdict === 'fail') return [`To run it again: ${reproduceCommand({ run })}`];
-  if (verdict !== 'pass' || cleanliness === 'dirty' || userFiles) return [];
+  if (
+    verdict !== 'pass' ||
+    cleanliness === 'dirty' ||
+    userFiles ||
+    scenarios.some((one) => one.about ?? one.drill)
+  )
+    return [];
   return isLab
     ? ['To check your own cluster: holdfast lint --context <name>']
     : [`To see what else can be tried: holdfast run all --cluster ${run.topology} --dry-run`];

@@ -5,17 +5,20 @@ import { workloadLossText, worstLossFirst } from '../../../judge/bystanders/loss
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { groupBy } from '../../../util/grouped.ts';
 import { type ReportBlock, factsBlock } from './blocks.ts';
-import { scenarioDisplayName } from '../digest.ts';
+import { scenarioTitle } from '../digest.ts';
 
 const MAX_LISTED_WORKLOADS = 5;
 
 /**
  * Lists each workload once, with its worst scenario. result.json has all scenarios.
- * @param includeServing whether to include workloads that lost pods but kept serving
+ * @param detail `brief` leaves out that no bystander was harmed; `harm` also leaves out the workloads and applications that kept serving
  */
-export function bystanderFacts(results: readonly ScenarioResult[], includeServing = true): ReportBlock {
+export function bystanderFacts(
+  results: readonly ScenarioResult[],
+  detail: 'full' | 'brief' | 'harm' = 'full',
+): ReportBlock {
   const where = (result: ScenarioResult): string =>
-    results.length > 1 ? ` in ${scenarioDisplayName(result)}` : '';
+    results.length > 1 ? ` in ${scenarioTitle(result)}` : '';
   const worstOfEach = <One extends { readonly workload: string }>(
     of: (result: ScenarioResult) => readonly One[] | undefined,
     order: (one: One, other: One) => number,
@@ -33,20 +36,27 @@ export function bystanderFacts(results: readonly ScenarioResult[], includeServin
     return rest > 0 ? [...found.slice(0, MAX_LISTED_WORKLOADS), `and ${rest} more, in result.json`] : found;
   };
   const lost = worstOfEach(
-    ({ workloads }) => workloads?.filter(({ fewestReady }) => includeServing || fewestReady === 0),
+    ({ workloads, impact = [] }) =>
+      workloads?.filter(
+        ({ fewestReady }) =>
+          detail !== 'harm' || (fewestReady === 0 && impact.every(({ outcome }) => outcome !== 'expected')),
+      ),
     worstLossFirst,
     workloadLossText,
   );
   const lines = worstOfEach(({ bystanders }) => bystanders, byWorstBystander, bystanderText);
-  if (lines.length === 0 && results.some(({ bystanders }) => bystanders)) lines.push('none got hurt');
+  if (detail === 'full' && lines.length === 0 && results.some(({ bystanders }) => bystanders))
+    lines.push('no workload that the faults did not hit was disturbed');
   return factsBlock(
     [
       'Without the API',
       ...results.flatMap((result) =>
-        (result.applications ?? []).map((one) => applicationText(one) + where(result)),
+        (result.applications ?? [])
+          .filter(({ lastedMs }) => detail !== 'harm' || lastedMs !== undefined)
+          .map((one) => applicationText(one) + where(result)),
       ),
     ],
     ['Workloads', ...lost],
-    ['Bystanders', ...lines],
+    ['Side effects', ...lines],
   );
 }

@@ -5,12 +5,12 @@ import { goodRun, MOMENTS } from '../../../../test/fixtures/runs/good-run.ts';
 import { parseRun, reportOf } from '../../../../test/fixtures/runs/record-of.ts';
 import { logLineStep } from '../../../judge/causes/cause.ts';
 import type { LogLine } from '../../../record/events.ts';
-import { notificationProblemLines } from '../chat.ts';
+import { chatOf } from '../../../../test/support/overview.ts';
 import { reportHtml } from '../html/page.ts';
 import { renderJunitXml } from '../junit.ts';
 import { renderReportMarkdown } from '../markdown.ts';
 import { renderBlocksAsText, renderTerminal } from '../terminal.ts';
-import { failureCausesSection } from './causes.ts';
+import { failureEvidenceSection } from './causes.ts';
 import { logExcerpts } from './logs.ts';
 
 const FILE = new URL(
@@ -18,16 +18,16 @@ const FILE = new URL(
   import.meta.url,
 );
 
-test('failures are grouped by cause, each with its remedy and what happened', () => {
+test('failures are grouped by cause, each with what happened', () => {
   const { result, scenarios } = reportOf(parseRun(gunzipSync(readFileSync(FILE)).toString('utf8')).events);
-  const text = renderBlocksAsText([failureCausesSection(result, scenarios)]);
-  expect(text).toMatch(/Two hosts have the VIP[^]*vip_renewdeadline=11[^]*flap-vip-holder-link \(14\.0 s\)/);
+  const text = renderBlocksAsText([failureEvidenceSection(result, scenarios)]);
   expect(text).toMatch(
-    /while etcd elects a leader[^]*--election-timeout=1000[^]*power-off-master2 \(3\.7 s\)/,
+    /What happened in flap-vip-holder-link[^]*This explains flap-vip-holder-link \(14\.0 s\)/,
   );
+  expect(text).toMatch(/What happened in power-off-master2[^]*This explains power-off-master2 \(3\.7 s\)/);
   expect(text).toMatch(/\+16\.12 s +cp-a takes the VIP, which cp-b still has/);
   expect(text).not.toContain('Unexplained');
-  const unexplained = failureCausesSection(
+  const unexplained = failureEvidenceSection(
     { ...result, causes: undefined, unexplained: ['isolate-master'] },
     [],
   );
@@ -90,7 +90,7 @@ test('a step can be a log line', () => {
   const result = { ...scenario.result, causes: [cause] };
   const causes = [{ ...cause, scenarios: [result.name] }];
   const text = renderBlocksAsText([
-    failureCausesSection({ ...reportOf(goodRun()).result, causes }, [{ ...scenario, result }]),
+    failureEvidenceSection({ ...reportOf(goodRun()).result, causes }, [{ ...scenario, result }]),
   ]);
   expect(text).toMatch(/\+3\.48 s +kube-vip on cp-a logs: lost lease/);
 });
@@ -104,7 +104,7 @@ test('page, Markdown, terminal, JUnit and chat say why scenarios failed and what
     markdown: renderReportMarkdown(report).replaceAll('\\', ''),
     terminal: renderTerminal(report),
     junit: renderJunitXml(report),
-    chat: notificationProblemLines(report).join('\n'),
+    chat: chatOf(report),
   };
   for (const [version, text] of Object.entries(versions))
     for (const { title, remedy } of causes) {
@@ -115,5 +115,5 @@ test('page, Markdown, terminal, JUnit and chat say why scenarios failed and what
 
 test('a run that passed has no such section', () => {
   const { result, scenarios } = reportOf(goodRun());
-  expect(renderBlocksAsText([failureCausesSection(result, scenarios)])).toBe('');
+  expect(renderBlocksAsText([failureEvidenceSection(result, scenarios)])).toBe('');
 });

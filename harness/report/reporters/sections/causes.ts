@@ -1,5 +1,4 @@
-// Builds the section that explains why scenarios failed and what helps. Failures are grouped by cause, and the cause of the most severe
-// violation comes first.
+// Builds the section with the evidence for each cause, and with the events of failures that have no known cause. The overview has the remedies.
 import type { RunCause } from '../../../judge/causes/schema.ts';
 import type { RunResultFile } from '../../../judge/result.ts';
 import { acceptableLengthMs } from '../../../judge/violations/acceptance.ts';
@@ -11,12 +10,18 @@ import {
 import { groupBy } from '../../../util/grouped.ts';
 import { formatRoundedTime } from '../../../util/text.ts';
 import type { ScenarioReport } from '../../report.ts';
-import { scenarioDisplayName, formatScenarioTime, timeColumnHeading } from '../digest.ts';
+import { scenarioTitle, formatScenarioTime, timeColumnHeading } from '../digest.ts';
 import { violationsBySeverity } from '../worst-news.ts';
-import { codeBlock, paragraphBlock, sectionBlock, type SectionBlock, tableBlock } from './blocks.ts';
+import {
+  codeBlock,
+  foldedSection,
+  paragraphBlock,
+  sectionBlock,
+  type SectionBlock,
+  tableBlock,
+} from './blocks.ts';
 import { logExcerpts } from './logs.ts';
 import { scenarioLink } from './scenario.ts';
-import { remedyWithUserFiles } from './user-files.ts';
 
 /**
  * Only this many unexplained failures are described, so that the report fits into a pull-request comment. Each scenario's own section lists
@@ -26,17 +31,15 @@ const MAX_UNEXPLAINED_FAILURES = 6;
 const MAX_EVENTS_PER_FAILURE = 20;
 
 /** Builds the section about causes, which is empty if nothing failed. */
-export function failureCausesSection(
-  { causes = [], unexplained = [], userFiles }: RunResultFile,
+export function failureEvidenceSection(
+  { causes = [], unexplained = [] }: RunResultFile,
   scenarios: readonly ScenarioReport[],
 ): SectionBlock {
   const violations = violationsBySeverity(scenarios.map(({ result }) => result));
   const placeOf = ({ name }: RunCause): number => violations.findIndex((one) => one.causes?.includes(name));
   const known = causes
     .toSorted((one, other) => placeOf(one) - placeOf(other))
-    .map((cause) =>
-      knownCauseSection({ ...cause, remedy: remedyWithUserFiles(cause, { userFiles }) }, scenarios),
-    );
+    .flatMap((cause) => evidenceOfCause(cause, scenarios));
   const accounts = scenarios
     .filter(({ account }) => account !== undefined)
     .toSorted((one, other) =>
@@ -46,54 +49,42 @@ export function failureCausesSection(
     paragraphBlock(...(unexplained.length === 0 ? [] : [`Unexplained: ${unexplained.join(', ')}.`])),
     ...accounts.slice(0, MAX_UNEXPLAINED_FAILURES).flatMap(unexplainedFailureSection),
   ];
-  return sectionBlock(
-    violations.every(isAccepted) ? 'Accepted weaknesses, and what helps' : 'Why it failed, and what helps',
+  return foldedSection(
+    'What happened, step by step',
     ...(violations[0]?.causes ? [...known, ...unknown] : [...unknown, ...known]),
-    ...logExcerpts(accounts),
+    ...logExcerpts(accounts.filter(({ result }) => !result.about)),
   );
 }
 
-function knownCauseSection(
-  { name, title, explanation, remedy }: RunCause,
+function evidenceOfCause(
+  { name, explanation }: RunCause,
   scenarios: readonly ScenarioReport[],
-): SectionBlock {
+): SectionBlock[] {
   const explained = scenarios
     .flatMap(({ result }) =>
       (result.causes ?? []).filter((cause) => cause.name === name).map((cause) => ({ result, ...cause })),
     )
     .toSorted((one, other) => other.effectMs - one.effectMs);
-  const steps = explained.slice(0, 1).map(({ result, steps: events }): SectionBlock => ({
-    ...sectionBlock(
-      `What happened in ${scenarioDisplayName(result)}`,
+  return explained.slice(0, 1).map(({ result, steps }) =>
+    sectionBlock(
+      `What happened in ${scenarioTitle(result)}`,
       paragraphBlock(explanation),
       tableBlock(
         [timeColumnHeading(result), 'event'],
-        events.map(({ atMs, text, log }) => [
+        steps.map(({ atMs, text, log }) => [
           formatScenarioTime(atMs, result),
           log ? `${log.program} on ${log.host} logs: ${text}` : text,
         ]),
       ),
-    ),
-    isFolded: true,
-  }));
-  return sectionBlock(
-    title,
-    paragraphBlock(remedy),
-    paragraphBlock(
-      'Explains',
-      ...explained.flatMap(({ result, effectMs }, index) => [
-        scenarioLink(result),
-        `(${formatRoundedTime(effectMs)})${index < explained.length - 1 ? ',' : '.'}`,
-      ]),
-    ),
-    ...steps,
-    {
-      ...sectionBlock(
-        'To accept it, add to holdfast.yaml',
-        codeBlock(acceptanceYamlForCause(name, scenarios)),
+      paragraphBlock(
+        'This explains',
+        ...explained.flatMap((one, index) => [
+          scenarioLink(one.result),
+          `(${formatRoundedTime(one.effectMs)})${index < explained.length - 1 ? ',' : '.'}`,
+        ]),
       ),
-      isFolded: true,
-    },
+      foldedSection('To accept it, add to holdfast.yaml', codeBlock(acceptanceYamlForCause(name, scenarios))),
+    ),
   );
 }
 
@@ -122,7 +113,7 @@ function unexplainedFailureSection({ result, account }: ScenarioReport): Section
     .map(({ atMs, text }) => [formatScenarioTime(atMs, result), text]);
   return [
     sectionBlock(
-      `What happened in ${scenarioDisplayName(result)}`,
+      `What happened in ${scenarioTitle(result)}`,
       paragraphBlock(account.deviation),
       tableBlock([timeColumnHeading(result), 'event'], rows),
     ),

@@ -1,8 +1,9 @@
 // Quotes what checks have collected: the events and logs of an application that is not ready, and the output of the user's commands.
+import { describeCommandEnd } from '../../../judge/drill/view.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { byViolationSeverity } from '../../../judge/violations/violations.ts';
-import { scenarioDisplayName } from '../digest.ts';
-import { codeBlock, sectionBlock, type SectionBlock } from './blocks.ts';
+import { formatScenarioTime, scenarioTitle } from '../digest.ts';
+import { codeBlock, paragraphBlock, sectionBlock, type SectionBlock } from './blocks.ts';
 
 /** The top of a report must fit a screen or a pull-request comment. Each scenario's own section has the rest. */
 const EXCERPT_LIMITS = { brief: { sections: 2, lines: 6 }, full: { sections: 6, lines: 20 } };
@@ -16,7 +17,7 @@ export function failedCheckOutput(
   return results
     .toSorted((one, other) => byViolationSeverity(one.violations?.[0], other.violations?.[0]))
     .flatMap((result) => {
-      const where = results.length > 1 ? `, in ${scenarioDisplayName(result)}` : '';
+      const where = results.length > 1 ? `, in ${scenarioTitle(result)}` : '';
       return result.checks
         .flatMap(({ output = [] }) => output.filter(({ passed }) => !passed))
         .map(({ title, text }) =>
@@ -26,8 +27,20 @@ export function failedCheckOutput(
     .slice(0, sections);
 }
 
+/** The section of the runbook has the output of its steps. */
 export function allCheckOutput({ checks }: ScenarioResult): SectionBlock[] {
   return checks
-    .flatMap(({ output = [] }) => output)
+    .flatMap(({ name, output = [] }) => (name === 'runbook-completed' ? [] : output))
     .map(({ title, text }) => ({ ...sectionBlock(title, codeBlock(text)), isFolded: true }));
+}
+
+/** Lists the commands of a drill at their times on the timeline, each with its last lines. */
+export function runbookSection(result: ScenarioResult): SectionBlock {
+  return sectionBlock(
+    'Your runbook',
+    ...(result.drill?.commands ?? []).flatMap((one) => [
+      paragraphBlock(`${formatScenarioTime(one.fromMs, result)}: ${describeCommandEnd(one)}`),
+      { kind: 'log', text: one.output.join('\n') } as const,
+    ]),
+  );
 }

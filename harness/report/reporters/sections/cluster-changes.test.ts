@@ -70,7 +70,9 @@ test('without limits, a report says what clients saw and what happened, and judg
   const lanes = report.scenarios[0]?.chart.rows.map(({ name }) => name);
   expect(lanes).toEqual(expect.arrayContaining(['notes', 'changes of cp-1']));
   const text = renderTerminal(report);
-  expect(text).toContain('WATCHED prod: 2 outages, up to 9.1 s; the command failed with exit code 7\n');
+  expect(text).toContain(
+    'WATCHED Clients saw 2 outages; in the longest, the API did not answer for 8.9 s; the command failed with exit code 7.\n',
+  );
   expect(text).toContain(
     ' UTC: the API did not answer for 8.9–9.1 s while kube-apiserver on cp-1 went from v1.33.4 to v1.34.3. Reason: no answer within 1.0 s. Last note: draining cp-1.\n',
   );
@@ -86,7 +88,9 @@ test('each note begins a step, with the outages that began in it', () => {
   const events = watchedRun();
   const note = (atMs: number, text: string): JournalEvent => ({ type: 'note', atMs, text, by: 'user' });
   events.splice(-2, 0, note(15_000, 'draining cp-1'), note(19_500, 'upgrading cp-1'), note(35_000, 'cp-2'));
-  const lines = renderTerminal(reportOf(events)).split('\n');
+  const lines = renderTerminal(reportOf(events))
+    .split('\n')
+    .map((line) => line.trimStart());
   const from = lines.findIndex((line) => line.startsWith('step '));
   expect(lines.slice(from, from + 4).map((line) => line.split(/ {2,}/))).toEqual([
     ['step', 'duration', 'outages that began in it'],
@@ -129,7 +133,7 @@ test('limits are judged', () => {
   const report = reportOf(watchedRun(limits));
   expect(report.result.verdict).toBe('fail');
   expect(renderTerminal(report)).toMatch(
-    /^FAIL prod: .*\n.*\n\nThe outage at .* broke your limit\.\n→ Look into this change: kube-apiserver/m,
+    /^FAIL At .* the API did not answer for 8\.9 s; your limit is 5 s\.\n[^]*The outage at .* broke your limit\.\n +→ Look into this change: kube-apiserver/m,
   );
 });
 
@@ -183,7 +187,7 @@ test('outages in pods on several nodes at about the same time are one line', () 
       ...events.slice(3),
     ]),
   );
-  const lines = text.split('\n').filter((line) => line.includes('pods on'));
+  const lines = text.split('\n').filter((line) => line.includes('UTC: pods on'));
   expect(lines).toEqual([
     expect.stringMatching(/: pods on w1 could not reach the API for up to \d+ ms/),
     expect.stringMatching(

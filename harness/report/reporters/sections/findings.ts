@@ -2,7 +2,7 @@
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { byWorstVerdict } from '../../../judge/verdict.ts';
 import { groupBy } from '../../../util/grouped.ts';
-import { scenarioDisplayName } from '../digest.ts';
+import { scenarioTitle } from '../digest.ts';
 import { type ReportBlock, sectionBlock } from './blocks.ts';
 
 /** Returns the observations that every scenario has in common, such as weaknesses of the design. */
@@ -18,7 +18,7 @@ export function observationsSection(
 ): ReportBlock[] {
   const own = results.toSorted(byWorstVerdict).flatMap((result) => {
     const notShared = result.findings.filter((finding) => !shared.includes(finding));
-    return notShared.map((finding, rank) => ({ rank, finding, name: scenarioDisplayName(result) }));
+    return notShared.map((finding, rank) => ({ rank, finding, name: scenarioTitle(result) }));
   });
   const equal = groupBy(
     own.toSorted((one, other) => one.rank - other.rank),

@@ -1,10 +1,12 @@
 // Builds the blocks that show what the cluster's programs logged during a scenario that did not pass.
+import { closestApplicationLogs } from '../../../judge/application-logs.ts';
 import { linesClosestToKeyEvents } from '../../../judge/log-lines.ts';
-import type { LogLine } from '../../../record/events.ts';
+import type { ScenarioResult } from '../../../judge/result.ts';
 import { truncateMiddle } from '../../../util/text.ts';
 import type { ScenarioReport } from '../../report.ts';
-import { scenarioDisplayName, formatScenarioTime } from '../digest.ts';
-import { appendixSection, type ReportBlock, codeBlock, type SectionBlock } from './blocks.ts';
+import { formatScenarioTime, scenarioTitle } from '../digest.ts';
+import { allTrials } from '../overview/trials.ts';
+import { appendixSection, type ReportBlock, codeBlock, sectionBlock, type SectionBlock } from './blocks.ts';
 
 /** The total number of log lines in all excerpts of a report, which must fit into a pull-request comment. */
 const MAX_TOTAL_EXCERPT_LINES = 48;
@@ -19,6 +21,35 @@ export function fullLogBlocks({ logs, result }: ScenarioReport): ReportBlock[] {
   return [{ kind: 'log', text: [...lines, ...missing].join('\n') }];
 }
 
+/** Returns all collected log lines of the user's pods. Only the HTML report shows them. */
+export function applicationLogBlock(result: ScenarioResult): ReportBlock {
+  return {
+    kind: 'log',
+    text: (result.applicationLogs ?? []).map((line) => formatPodLine(line, result)).join('\n'),
+  };
+}
+
+/** Returns the lines that the user's pods logged closest to the outage of the worst scenario. It is empty if no such scenario has logs. */
+export function applicationLogExcerpt(results: readonly ScenarioResult[], lines: number): SectionBlock {
+  const result = allTrials(results).find(
+    ({ scenario }) => scenario.verdict !== 'pass' && scenario.applicationLogs,
+  )?.scenario;
+  if (!result) return sectionBlock('');
+  const texts = closestApplicationLogs(result, lines).map((line) =>
+    truncateMiddle(formatPodLine(line, result), MAX_EXCERPT_LINE_LENGTH),
+  );
+  return sectionBlock(
+    `What your application logged${results.length > 1 ? ` in “${scenarioTitle(result)}”` : ''}`,
+    codeBlock(texts.join('\n')),
+  );
+}
+
+type PodLine = NonNullable<ScenarioResult['applicationLogs']>[number];
+
+function formatPodLine({ pod, container, ...line }: PodLine, result: ScenarioResult): string {
+  return formatLogLine({ ...line, host: pod, program: container }, result);
+}
+
 /** Returns an excerpt of the log lines around the first deviation, for as many scenarios as there is room for. */
 export function logExcerpts(scenarios: readonly ScenarioReport[]): readonly SectionBlock[] {
   const lines = Math.max(MIN_LINES_PER_EXCERPT, Math.floor(MAX_TOTAL_EXCERPT_LINES / scenarios.length));
@@ -31,7 +62,7 @@ export function logExcerpts(scenarios: readonly ScenarioReport[]): readonly Sect
       ),
     );
     return appendixSection(
-      `What the cluster logged in ${scenarioDisplayName(result)}`,
+      `What the cluster logged in ${scenarioTitle(result)}`,
       codeBlock(texts.join('\n')),
     );
   });
@@ -44,7 +75,7 @@ function moveEtcdMessageFirst(text: string): string {
 
 /** Formats a log line, for example as "+3.48 s cp-a etcd (12 times): lost leader". */
 function formatLogLine(
-  { atMs, host, program, text, times }: LogLine,
+  { atMs, host, program, text, times }: Omit<PodLine, 'pod' | 'container'> & { readonly program: string },
   result: ScenarioReport['result'],
 ): string {
   const repeated = times === undefined ? '' : ` (${times} times)`;

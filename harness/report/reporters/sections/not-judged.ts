@@ -4,8 +4,8 @@ import type { UnjudgedSubject } from '../../../judge/promises/schema.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { groupBy } from '../../../util/grouped.ts';
 import { formatNameList } from '../../../util/text.ts';
-import { scenarioDisplayName, describeNotJudged } from '../digest.ts';
-import { describeClientOutage } from '../outage-text.ts';
+import { scenarioTitle, describeNotJudged } from '../digest.ts';
+import { describeLoss } from '../overview/words.ts';
 import { type ReportBlock, factsBlock } from './blocks.ts';
 
 /** Returns one line for each subject that was not judged, with the reason from the first scenario that skipped it. */
@@ -14,7 +14,7 @@ export function notJudgedFacts(results: readonly ScenarioResult[]): ReportBlock 
   const lines = [...groupBy(all, ({ what }) => what).values()].flatMap(([first, ...others]) => {
     if (!first) return [];
     const more = others.length === 0 ? '' : ` and ${others.length} more`;
-    const where = results.length === 1 ? '' : ` in ${scenarioDisplayName(first.result)}${more}`;
+    const where = results.length === 1 ? '' : ` in ${scenarioTitle(first.result)}${more}`;
     return describeNotJudged({ ...first, what: `${first.what}${where}` });
   });
   return factsBlock(['Not judged', ...lines]);
@@ -25,7 +25,7 @@ export function caveatFacts(results: readonly ScenarioResult[]): ReportBlock {
   const all = results.flatMap((result) => (result.caveats ?? []).map((text) => ({ result, text })));
   const lines = [...groupBy(all, ({ text }) => text)].map(([text, [first, ...others]]) => {
     const more = others.length === 0 ? '' : ` and ${others.length} more`;
-    return first && results.length > 1 ? `${scenarioDisplayName(first.result)}${more}: ${text}` : text;
+    return first && results.length > 1 ? `${scenarioTitle(first.result)}${more}: ${text}` : text;
   });
   return factsBlock(['Not as planned', ...lines]);
 }
@@ -56,7 +56,7 @@ export function leftOutOfLimitsLines(results: readonly ScenarioResult[]): string
   const [worst] = clients.toSorted((one, other) => (other.outage?.lowerMs ?? 0) - (one.outage?.lowerMs ?? 0));
   if (!worst) return [];
   const names = formatNameList([...new Set(clients.map(({ client }) => client))]);
-  const lost = worst.outage ? ` (${worst.client}: ${describeClientOutage(costOf(worst))})` : '';
+  const lost = worst.outage ? ` (${describeLoss(worst, costOf(worst))})` : '';
   return [`Your limit on api leaves out ${names}${lost}; set it on api-access to cover them.`];
 }
 

@@ -36,8 +36,10 @@ test('many short gaps weigh more than the longest of them', () => {
   const markdown = renderReportMarkdown(
     reportOfAll('packet-loss-on-vip-holder', 'cpu-overload-on-vip-holder'),
   );
-  expect(markdown).toMatch(/^\| \*\*Impaired\*\* \| VIP holder: packet loss .* \| \d+ % for /m);
-  expect(markdown).toMatch(/^\| packet-loss-on-vip-holder .* \d+ % for /m);
+  expect(markdown).toMatch(
+    /^\| Weak spot \| Active node: packet loss .* \| A third of API requests failed until/m,
+  );
+  expect(markdown).toMatch(/^\| packet-loss-on-vip-holder .* \d+ % failed for /m);
 });
 
 test('a check shows an exact value as such', () => {

@@ -5,7 +5,6 @@ import type {
   ProbeWindow,
   ScenarioResult,
 } from '../../../judge/result.ts';
-import { unexplainedViolations } from '../../../judge/violations/violations.ts';
 import {
   pluralize,
   formatPercent,
@@ -19,6 +18,7 @@ import {
   faultSummary,
   hasSubstantiveChecks,
   scenarioDisplayName,
+  scenarioTitle,
   describeNotJudged,
   formatScenarioTime,
   timeColumnHeading,
@@ -26,6 +26,7 @@ import {
   describeVipTakeover,
   verdictText,
 } from '../digest.ts';
+import { drillLines } from '../drill-lines.ts';
 import { sequenceDiagram } from '../mermaid.ts';
 import {
   appendixSection,
@@ -39,9 +40,9 @@ import {
   tableBlock,
   type ReportText,
 } from './blocks.ts';
-import { allCheckOutput } from './check-output.ts';
+import { allCheckOutput, runbookSection } from './check-output.ts';
 import { describeApiCondition } from './cluster-changes.ts';
-import { fullLogBlocks } from './logs.ts';
+import { applicationLogBlock, fullLogBlocks } from './logs.ts';
 import { formatLatencies, additionalScenarioFacts } from './more-facts.ts';
 import { limitTermsTable, violationTable } from './promises.ts';
 import { betterStepOrderAdvice, stepTableFromFaults } from './steps.ts';
@@ -51,7 +52,7 @@ const PROBE_NAME_LEGEND = paragraphBlock({
   tone: 'soft',
 });
 
-export function timelineFigure(scenario: ScenarioReport): ReportBlock {
+function timelineFigure(scenario: ScenarioReport): ReportBlock {
   return {
     kind: 'figure',
     title: 'Sequence diagram',
@@ -60,24 +61,16 @@ export function timelineFigure(scenario: ScenarioReport): ReportBlock {
   };
 }
 
-/**
- * @param isOnlyScenario whether the run has only this scenario; the top of the report then already shows its timeline and what was not
- * judged
- */
+/** @param isOnlyScenario whether the run has only this scenario; the top of the report then already shows what was not judged */
 export function scenarioSection(scenario: ScenarioReport, isOnlyScenario: boolean): SectionBlock {
   const { result, story, excerpts = [] } = scenario;
-  const [impact] = clientLossLines(result);
   const notJudged = ['Not judged', ...(result.notJudged ?? []).map(describeNotJudged)];
-  // The summary already explains failures with a known cause.
-  const isExplained =
-    result.verdict !== 'fail' || (!isOnlyScenario && unexplainedViolations(result).length === 0);
-  const isFolded = isExplained && !result.changes;
   const checks = hasSubstantiveChecks(result) ? result.checks : [];
   const passed = checks.filter(({ verdict }) => verdict === 'pass');
   return {
     ...sectionBlock(
-      scenarioDisplayName(result),
-      ...(isOnlyScenario ? [] : [timelineFigure(scenario)]),
+      scenarioTitle(result),
+      timelineFigure(scenario),
       paragraphBlock(result.hypothesis),
       factsBlock(
         ...(result.changes ? [] : mainScenarioFacts(scenario)),
@@ -86,6 +79,7 @@ export function scenarioSection(scenario: ScenarioReport, isOnlyScenario: boolea
         ['Otherwise than predicted, without effect on the verdict', ...(result.mispredicted ?? [])],
         ['Beside outages', ...(result.changes ? [] : (result.conditions ?? []).map(describeApiCondition))],
       ),
+      runbookSection(result),
       { ...sectionBlock('Violations', violationTable(result)), isExtra: true },
       sectionBlock('Checks not passed', checkTable(checks.filter((check) => !passed.includes(check)))),
       { ...sectionBlock(`Passed checks (${passed.length})`, checkTable(passed)), isFolded: true },
@@ -99,6 +93,7 @@ export function scenarioSection(scenario: ScenarioReport, isOnlyScenario: boolea
           story.map((line) => [formatScenarioTime(line.atMs, result), line.text]),
         ),
       ),
+      appendixSection('What your application logged', applicationLogBlock(result)),
       appendixSection('Logs around the fault', ...fullLogBlocks(scenario), ...excerpts),
       appendixSection('Evidence that the faults took effect', evidenceTable(result)),
       appendixSection('What the design promises', expectationTable(result)),
@@ -110,25 +105,27 @@ export function scenarioSection(scenario: ScenarioReport, isOnlyScenario: boolea
       ),
       appendixSection('Outages', ...scenarioOutageBlocks(scenario)),
     ),
+    anchor: scenarioDisplayName(result),
     marks: [
       ...(hasSubstantiveChecks(result) ? [{ text: verdictText(result), badge: result.verdict }] : []),
-      ...(result.changes ? [] : [{ text: result.cleanliness, badge: result.cleanliness }]),
+      ...(result.cleanliness === 'dirty' ? [{ text: 'not restored', badge: result.cleanliness }] : []),
       ...(result.unavailable === undefined ? [] : [{ text: result.unavailable }]),
-      ...(isFolded && impact !== undefined ? [{ text: impact, tone: 'soft' as const }] : []),
     ],
-    isFolded,
+    isFolded: true,
   };
 }
 
 /** Returns a link to the section of a scenario. */
 export function scenarioLink(result: ScenarioResult): ReportText {
-  return { text: scenarioDisplayName(result), href: `#${toElementId(scenarioDisplayName(result))}` };
+  return { text: scenarioTitle(result), href: `#${toElementId(scenarioDisplayName(result))}` };
 }
 
 /** Returns the main facts of a scenario: the fault, what clients lost, and the VIP takeover. */
 function mainScenarioFacts({ result, isVipMonitored }: ScenarioReport): string[][] {
   return [
+    ...(result.title === undefined ? [] : [['Scenario', scenarioDisplayName(result)]]),
     ['Fault', faultSummary(result)],
+    ...(result.drill ? drillLines(result.drill).map(({ label, text }) => [label, text]) : []),
     ['What clients lost', ...clientLossLines(result)],
     ['VIP takeover', isVipMonitored ? describeVipTakeover(result) : 'not measured'],
   ];

@@ -2,33 +2,24 @@
 import type { RunResultFile } from '../../../judge/result.ts';
 import type { SlowSetting, UserFinding } from '../../../judge/user-files/schema.ts';
 import { openFindingsOf } from '../../../judge/user-files/user-files.ts';
-import { groupBy } from '../../../util/grouped.ts';
-import { capitalize, formatNameList, formatRoundedTime, pluralize } from '../../../util/text.ts';
+import { capitalize, formatNameList, formatRoundedTime } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
-import { describeChangedFiles } from '../../trend/changed-files.ts';
+import { describeChangedFiles } from '../../trend/file-changes.ts';
 import { checkRunForRegressions } from '../../trend/last-time.ts';
 import { toTrendRun } from '../../trend/measures.ts';
-import { codeBlock, factsBlock, type RecommendedAction, type ReportBlock, sectionBlock } from './blocks.ts';
-
-const MAX_BRIEF_FINDINGS = 5;
-
-export function userFilesHeadlines({ userFiles, scenarios }: RunResultFile): string[] {
-  const { length } = openFindingsOf(userFiles);
-  return [
-    ...(length > 0 ? [`${pluralize(length, 'finding')} in your files`] : []),
-    ...(userFiles?.notChecked.length && scenarios.length > 0 ? ['your files were not fully checked'] : []),
-  ];
-}
+import type { Advice } from '../overview/overview.ts';
+import { codeBlock, factsBlock, foldedSection, type SectionBlock, sectionBlock } from './blocks.ts';
 
 /** Returns one sentence for a run that did not pass or is worse than earlier runs, if an earlier run of the topology was good. */
 export function changedFilesLines({ result, changedFiles, earlier, baseline }: RunReport): string[] {
   if (!changedFiles) return [];
   const isGood =
-    result.verdict === 'pass' && !checkRunForRegressions(toTrendRun(result), earlier, baseline).isWorse;
+    result.verdict === 'pass' &&
+    checkRunForRegressions(toTrendRun(result), earlier, baseline).regressions.length === 0;
   return isGood ? [] : [describeChangedFiles(changedFiles)];
 }
 
-export function adviceForFinding({ files, where, what, remedy }: UserFinding): RecommendedAction {
+export function adviceForFinding({ files, where, what, remedy }: UserFinding): Advice {
   return { why: `${files ? formatNameList(files) : where}: ${what}`, what: `${capitalize(remedy)}.` };
 }
 
@@ -39,9 +30,9 @@ export function adviceForSlowSetting({
   scenario,
   ms,
   promisedMs,
-}: SlowSetting): RecommendedAction {
+}: SlowSetting): Advice {
   const share = `${formatRoundedTime(ms)} of the ${formatRoundedTime(promisedMs)} that the design allows in ${scenario}`;
-  const place = values.length > 0 ? `${formatNameList(files)}: ` : '';
+  const place = values.length > 0 && files.length > 0 ? `${formatNameList(files)}: ` : '';
   const written = values.length > 0 ? values.join(', ') : 'default';
   const name = written.startsWith(setting) ? written : `${setting} (${written})`;
   const change =
@@ -49,7 +40,7 @@ export function adviceForSlowSetting({
   return { why: `${place}${name} accounts for ${share}`, what: `${change}, or raise your limit.` };
 }
 
-export function adviceAsLine({ why, what }: RecommendedAction): string {
+export function adviceAsLine({ why, what }: Advice): string {
   return `${why}. ${what}`;
 }
 
@@ -73,48 +64,16 @@ export function userFilesProblemLines({ userFiles }: RunResultFile): string[] {
   ];
 }
 
-/**
- * Returns the summary table and the section about the user's files. The table comes first if it has a failure, or if the section has none.
- * @param isBrief whether to leave out what does not fail the run, and all but the first findings
- */
-export function withUserFilesSection(
-  result: RunResultFile,
-  table: ReportBlock,
-  isBrief = false,
-): ReportBlock[] {
-  const section = userFilesSection(result, isBrief);
-  const isTableFirst =
-    result.scenarios.some(({ verdict }) => verdict === 'fail') ||
-    openFindingsOf(result.userFiles).length === 0;
-  return isTableFirst ? [table, ...section] : [...section, table];
-}
-
-function userFilesSection({ userFiles }: RunResultFile, isBrief: boolean): ReportBlock[] {
-  if (!userFiles) return [];
+export function userFilesSection({ userFiles }: RunResultFile): SectionBlock {
   const open = openFindingsOf(userFiles);
-  // One line of a file can cause a finding for each of its clients, and these would crowd out the other findings.
-  const distinct = [...groupBy(open, ({ id, files, where }) => [id, files ?? where].join()).values()];
-  const shown = isBrief ? distinct.slice(0, MAX_BRIEF_FINDINGS).flatMap((same) => same.slice(0, 1)) : open;
-  const others = userFiles.findings.filter((one) => !open.includes(one));
-  const problems = factsBlock(
-    ...userFiles.slowSettings
-      .map(adviceForSlowSetting)
-      .map(({ why, what }) => ['too slow', why, `→ ${what}`]),
-    ...shown.map(findingFact),
-    ['…', open.length > shown.length ? `and ${open.length - shown.length} more in the report` : undefined],
-    ['not checked', ...userFiles.notChecked],
-  );
-  const details = [
+  const others = userFiles?.findings.filter((one) => !open.includes(one)) ?? [];
+  const named = Object.entries(userFiles?.causes ?? {}).map(([cause, files]) => [cause, files.join(', ')]);
+  return foldedSection(
+    'Your files',
+    factsBlock(...open.map(findingFact), ...named),
     sectionBlock('To accept a finding, add to holdfast.yaml', codeBlock(acceptanceYaml(open))),
     sectionBlock(`Notes and accepted findings (${others.length})`, factsBlock(...others.map(findingFact))),
-  ];
-  return [
-    sectionBlock(
-      'Your files',
-      problems,
-      ...(isBrief ? [] : details.map((one) => ({ ...one, isFolded: true }))),
-    ),
-  ];
+  );
 }
 
 function findingFact(finding: UserFinding): string[] {

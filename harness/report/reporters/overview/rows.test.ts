@@ -1,19 +1,22 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
-import { changed, failed, isBetween } from '../../../test/fixtures/runs/altered.ts';
-import { BAD_RUNS } from '../../../test/fixtures/runs/bad-runs.ts';
-import { goodRun, MOMENTS, NODES, SUCCESSOR } from '../../../test/fixtures/runs/good-run.ts';
-import { reportOf, reportOfText } from '../../../test/fixtures/runs/record-of.ts';
-import type { ScenarioResult } from '../../judge/result.ts';
-import type { JournalEvent } from '../../record/events.ts';
-import type { RunReport } from '../report.ts';
-import { toTrendRun } from '../trend/measures.ts';
-import { buildFailureRows } from './failure-rows.ts';
-import { measuredAndUntestedRows, failureTable, failureRowLines } from './sections/failure-table.ts';
-import { renderTerminal } from './terminal.ts';
+import { changed, failed, isBetween } from '../../../../test/fixtures/runs/altered.ts';
+import { BAD_RUNS } from '../../../../test/fixtures/runs/bad-runs.ts';
+import { goodRun, MOMENTS, NODES, SUCCESSOR } from '../../../../test/fixtures/runs/good-run.ts';
+import { reportOf, reportOfText } from '../../../../test/fixtures/runs/record-of.ts';
+import type { ScenarioResult } from '../../../judge/result.ts';
+import type { JournalEvent } from '../../../record/events.ts';
+import type { RunReport } from '../../report.ts';
+import { toTrendRun } from '../../trend/measures.ts';
+import { renderReportMarkdown } from '../markdown.ts';
+import { rowOfTrial, untriedWeakSpots } from './rows.ts';
+import { rowLine } from './text.ts';
+import { allTrials, worstOfEachFailure } from './trials.ts';
 
-const textOf = (results: readonly ScenarioResult[]): string[] => failureRowLines(buildFailureRows(results));
+const failuresOf = (results: readonly ScenarioResult[]) => worstOfEachFailure(allTrials(results));
+const textOf = (results: readonly ScenarioResult[]): string[] =>
+  failuresOf(results).map((one) => rowLine(rowOfTrial(one)));
 const resultsOf = (events: readonly JournalEvent[]) => reportOf(events).result.scenarios;
 const storedReport = (name: string): RunReport =>
   reportOfText(gunzipSync(readFileSync(`test/fixtures/runs/${name}.jsonl.gz`)).toString());
@@ -32,22 +35,25 @@ function withoutWorker(node: string, untilMs = MOMENTS.healedMs + 2_000): readon
 describe('a failure', () => {
   test('is survived if the API was back before the fault was healed', () => {
     expect(textOf(resultsOf(goodRun()))).toEqual([
-      'Survives – VIP holder: power off (API outage: 3.4–3.6 s)',
+      'Survives – Active node: power off (API down for 3.4 s; the design allows 4.1 s)',
     ]);
   });
 
   test('that lasts until the repair has the time to recover instead of a length', () => {
     const [early, late] = [2_000, 6_000].map((ms) =>
-      buildFailureRows(withoutWorker(NODES[0], MOMENTS.healedMs + ms)),
+      failuresOf(withoutWorker(NODES[0], MOMENTS.healedMs + ms)),
     );
-    expect(early).toMatchObject([{ label: 'Worker: power off', api: { kind: 'until repair' } }]);
-    expect((late?.[0]?.api?.lowerMs ?? 0) - (early?.[0]?.api?.lowerMs ?? 0)).toBeCloseTo(4_000, -3);
+    expect(early).toMatchObject([{ label: 'Worker: power off', loss: { cost: { kind: 'until repair' } } }]);
+    expect((late?.[0]?.loss?.cost.lowerMs ?? 0) - (early?.[0]?.loss?.cost.lowerMs ?? 0)).toBeCloseTo(
+      4_000,
+      -3,
+    );
   });
 
   test('is unclear if the fault was healed before the API could be expected back', () => {
     const events = changed('fault.healed', (event) => ({ ...event, fromMs: MOMENTS.faultToMs + 2_000 }));
-    expect(buildFailureRows(resultsOf(events))).toMatchObject([
-      { outcome: 'unclear', api: { upperMs: undefined } },
+    expect(failuresOf(resultsOf(events))).toMatchObject([
+      { result: 'unclear', loss: { cost: { upperMs: undefined } } },
     ]);
   });
 
@@ -60,16 +66,16 @@ describe('a failure', () => {
     const busy = { busyCores: 1.98, labCores: 0.9 };
     const starved = untilRepair.map((event) => (event.type === 'machine' ? { ...event, ...busy } : event));
     expect(textOf(resultsOf(untilRepair))).toEqual([
-      expect.stringMatching(/^Fails – VIP holder: .* until repair/),
+      expect.stringMatching(/^Fails – Active node: .* until the repair/),
     ]);
-    expect(textOf(resultsOf(starved))).toEqual([expect.stringMatching(/^Inconclusive – VIP holder: /)]);
+    expect(textOf(resultsOf(starved))).toEqual([expect.stringMatching(/^Unclear – Active node: /)]);
   });
 
   test('is as bad as in its worst scenario', () => {
     const bad = BAD_RUNS.find(({ wrong }) => wrong === 'the API never came back')?.events() ?? [];
     expect(textOf([...resultsOf(goodRun()), ...resultsOf(bad)])).toEqual([
       expect.stringMatching(
-        /^Fails – VIP holder: power off \(API outage: no recovery, limit .*1 of 2 times\)$/,
+        /^Fails – Active node: power off \(API down, with no recovery; In 1 of 2 tries\)$/,
       ),
     ]);
   });
@@ -77,19 +83,19 @@ describe('a failure', () => {
   test.each(['the fault has no evidence', 'the sampler stood still', 'nothing was broken'])(
     'has a row without figures if %s',
     (wrong) => {
-      const rows = buildFailureRows(resultsOf(BAD_RUNS.find((one) => one.wrong === wrong)?.events() ?? []));
-      expect(rows).toMatchObject([{ label: 'power-off-vip-holder', outcome: 'unclear' }]);
-      expect(rows[0]?.api).toBeUndefined();
+      const rows = failuresOf(resultsOf(BAD_RUNS.find((one) => one.wrong === wrong)?.events() ?? []));
+      expect(rows).toMatchObject([{ label: 'power-off-vip-holder', result: 'unclear' }]);
+      expect(rows[0]?.loss).toBeUndefined();
     },
   );
 });
 
 test('faults are not blamed for an outage that came before them, and one without a limit is not survived', () => {
-  const hang = buildFailureRows(stored('cases/soak-with-lost-quorum')).find(({ label }) =>
+  const hang = failuresOf(stored('cases/soak-with-lost-quorum')).find(({ label }) =>
     label.endsWith('apiserver hangs'),
   );
-  expect(hang?.outcome).toBe('unclear');
-  expect(hang?.api?.upperMs).toBeLessThan(4_000);
+  expect(hang?.result).toBe('unclear');
+  expect(hang?.loss?.cost.upperMs).toBeLessThan(4_000);
 });
 
 test('a second fault on the host that took over is a fault of the VIP holder', () => {
@@ -106,29 +112,27 @@ test('a second fault on the host that took over is a fault of the VIP holder', (
     { type: 'fault.healed', atMs: MOMENTS.healedMs, fromMs: MOMENTS.healedMs - 860, id, by: 'scenario' },
   ];
   const events = goodRun().flatMap((event) => (event.type === 'fault.healed' ? [...second, event] : event));
-  expect(buildFailureRows(resultsOf(events))).toMatchObject([
+  expect(failuresOf(resultsOf(events))).toMatchObject([
     { label: 'VIP holder: power off + VIP holder: CPU overload' },
   ]);
 });
 
-test('failures with one cause are one row', () => {
+test('each failure has its row, also with the same reason', () => {
   expect(textOf(stored('cases/worker-without-pods-off', 'scenarios/etcd-member-down'))).toEqual([
-    'Known weakness – Worker: power off (API outage: until repair + 8.2 s; etcd needs 2 of its 2 members; same cause: etcd member: stopped; new pods: until repair + 17.5 s, limit 1 min 33 s)',
+    'Weak spot – Worker: power off (API down until the repair, back 8 s later; etcd needs 2 of its 2 members)',
+    expect.stringMatching(/^Weak spot – etcd member: stopped .*etcd needs 2 of its 2 members/),
   ]);
 });
 
 test('losing every host is no weakness', () => {
-  expect(
-    buildFailureRows(stored('scenarios/cold-boot-cluster', 'scenarios/power-off-all-masters')),
-  ).toMatchObject([
-    { label: 'All hosts: power off', outcome: 'expected', application: { kind: 'until repair' } },
-    { label: 'All control-plane nodes: power off', outcome: 'expected', application: { upperMs: 0 } },
+  expect(failuresOf(stored('scenarios/cold-boot-cluster', 'scenarios/power-off-all-masters'))).toMatchObject([
+    { label: 'All hosts: power off', result: 'recovers' },
+    { label: 'All control-plane nodes: power off', result: 'recovers' },
   ]);
 });
 
 test('a weakness that the design predicts has a row until a scenario has shown it', () => {
-  const untried = (name: string): string[] =>
-    measuredAndUntestedRows(storedReport(name)).flatMap(({ label, scenario }) => (scenario ? [] : label));
+  const untried = (name: string): string[] => untriedWeakSpots(storedReport(name)).map(({ label }) => label);
   expect(untried('scenarios/power-off-vip-holder')).toEqual(['Worker: power off']);
   expect(untried('scenarios/power-off-node1')).toEqual([]);
 });
@@ -147,26 +151,28 @@ test('the last run is the newest one that tried the same failure', () => {
     }));
     return { ...report, earlier: [toTrendRun(other.result), { ...night, scenarios }, night] };
   };
-  const previous = (upperMs: number) =>
-    failureTable(measuredAndUntestedRows(report), after(upperMs)).rows[0]?.cells[0]?.previous;
-  expect([previous(6_000), previous(2_000)]).toEqual(['6.0 s', '2.0 s, now worse']);
-  expect(renderTerminal(after(2_000))).toContain('Worse than last time:');
-  expect(renderTerminal(after(6_000))).not.toContain('Worse');
+  expect(renderReportMarkdown(after(6_000))).toMatch(
+    /^\| Active node: apiserver hangs \| [\d.–]+ s \| up to 6\.0 s \|/m,
+  );
+  expect(renderReportMarkdown(after(6_000))).toMatch(/^# PASS: [^]*Since the last run:\*\* No worse/);
+  expect(renderReportMarkdown(after(2_000))).toMatch(
+    /^# WORSE: .* grew from 2 s to 6\.9 s[^]*\| Survives, but worse \|/,
+  );
 });
 
 test.each([
   [
     'scenarios/cut-vip-holder-from-etcd',
-    'VIP holder: cut off from etcd (API outage: 6.6–7.0 s (reads); new-pod had been failing for 5.0 s when the record ended)',
+    'The start of new pods had been failing for 5.0 s when the record ended',
   ],
   [
     'scenarios/partition-masters',
-    'Inconclusive – All control-plane nodes: split (API outage: 5.3 s after repair; new-pod had been failing for 25.0 s when the record ended; new pods: at least 25.0 s, limit 1 min 30 s)',
+    'Unclear – All control-plane nodes: split (No pod could start for at least 25 s; the design allows 1 min 30 s; ',
   ],
-  ['scenarios/etcd-full', 'Known weakness – etcd: database full (API outage: until repair (writes); '],
-  ['recorded/v1.36.2-etcd-member-down', 'Fails – etcd member: stopped (API outage: until repair'],
-  ['recorded/v1.36.2-drop-vrrp-only', 'Fails – VIP holder: VRRP dropped (API outage: until repair'],
-  ['recorded/v1.36.2-power-off-vip-holder', 'Survives – VIP holder: power off (API outage: 2.6–2.8 s)'],
+  ['scenarios/etcd-full', 'Weak spot – etcd: database full (API writes failed until the repair'],
+  ['recorded/v1.36.2-etcd-member-down', 'Fails – etcd member: stopped (API down until the repair'],
+  ['recorded/v1.36.2-drop-vrrp-only', 'Fails – Active node: VRRP dropped (API down until the repair'],
+  ['recorded/v1.36.2-power-off-vip-holder', 'Survives – Active node: power off (API down for 2.6 s'],
 ])('%s: %s', (name, text) => {
   expect(textOf(stored(name))).toEqual([expect.stringContaining(text)]);
 });
@@ -174,12 +180,13 @@ test.each([
 test('an outage that no limit judged has a row of its own only if it is much longer than the survived one', () => {
   const good = resultsOf(goodRun());
   const beside = (lowerMs: number): string[] => {
-    const api = { kind: 'outage', lowerMs } as const;
-    const failures = [{ label: 'VIP holder: power off', outcome: 'unclear', api } as const];
-    return buildFailureRows([...good, ...good.map((one) => ({ ...one, failures }))]).map(
-      ({ outcome }) => outcome,
+    const unclear = allTrials(good).flatMap(({ loss, ...trial }) =>
+      loss
+        ? { ...trial, result: 'unclear' as const, loss: { ...loss, cost: { ...loss.cost, lowerMs } } }
+        : [],
     );
+    return worstOfEachFailure([...allTrials(good), ...unclear]).map(({ result }) => result);
   };
   expect(beside(4_000)).toEqual(['survives']);
-  expect(beside(9_000)).toEqual(['survives', 'unclear']);
+  expect(beside(9_000)).toEqual(['unclear', 'survives']);
 });
