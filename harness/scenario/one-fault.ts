@@ -34,7 +34,7 @@ export function singleFaultScenario({ fault, targets, params, forMs }: OneFault)
 }
 
 /** A fault that lasts while a callback runs in another process. It must be plain JSON. */
-export interface CallbackFault extends Pick<ScenarioDefinition, 'commandChecks'> {
+export interface CallbackFault extends Pick<ScenarioDefinition, 'commandChecks' | 'probes'> {
   /** Absent if the callback is the only change. */
   readonly declared?: DeclaredFault | undefined;
   readonly hypothesis?: string | undefined;
@@ -55,7 +55,7 @@ const AROUND_CALLBACK_MS = 120_000;
 
 /** @param callback not needed for a preview or the time limits, which never run the body */
 export function callbackScenario(
-  { declared, hypothesis, checks, commandChecks, leastMs, timeoutMs, holdMs }: CallbackFault,
+  { declared, hypothesis, checks, commandChecks, probes, leastMs, timeoutMs, holdMs }: CallbackFault,
   callback: RunCallback = () => Promise.resolve('there is no callback'),
 ): ScenarioDefinition {
   const when = declared ? `during ${describeFault(declared)}` : 'without a fault';
@@ -67,6 +67,7 @@ export function callbackScenario(
     ...(declared && { losesQuorum: true }),
     checks: [...checks, 'demands-kept'],
     ...(commandChecks && { commandChecks }),
+    ...(probes && { probes }),
     bodyTimeoutMs: Math.max(leastMs, timeoutMs) + holdMs + AROUND_CALLBACK_MS,
     async body({ inject, demand, observe }) {
       const { targets = [] } = declared ? await inject('fault') : {};

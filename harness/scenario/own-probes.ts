@@ -1,7 +1,7 @@
 // What a running scenario does for the user's probes: it injects no fault while one fails, and a test's fault waits for their limits.
 import { type Description, hostsWithRole } from '../domain/description.ts';
 import { nodeGraceMs } from '../domain/facts.ts';
-import { awaitedProbes } from '../judge/awaited-probes.ts';
+import { type AwaitedProbes, awaitedProbes } from '../judge/awaited-probes.ts';
 import { describeFailuresBeforeFault } from '../judge/own-probes.ts';
 import { eventsOfType, injectedFaults } from '../judge/scenario-view.ts';
 import { type ClusterDamage, damageFromFaults } from '../model/damage.ts';
@@ -43,27 +43,24 @@ export async function waitForLimitedProbes(
   const first = recordSoFar?.();
   if (!first || eventsOfType(first.events, 'demand').some(({ kept }) => !kept)) return;
   const [fault] = injectedFaults(first);
-  const caveat = (text: string): void =>
-    void (fault && recorder.append({ type: 'note', atMs: clock.now(), text, isCaveat: true }));
   const beganMs = clock.now();
   const lateMs =
     fault && awaitsLateOutage ? lateOutageMs(first.run.topology, damageFromFaults(fault), isQuorumLost) : 0;
   const watch = { leastUntilMs: beganMs, unharmedUntilMs: (fault?.injected.fromMs ?? 0) + lateMs };
-  for (;;) {
-    const { undecided, broken } = awaitedProbes(recordSoFar?.() ?? first, watch);
-    if (undecided.length === 0) {
-      if (broken.length > 0)
-        caveat(
-          `the fault was healed when ${formatNameList(broken)} had broken your limit; set for to measure the whole outage`,
-        );
-      return;
-    }
-    if (clock.now() - beganMs >= mostMs)
-      return caveat(
-        `the fault was healed after ${formatRoundedTime(mostMs)} in which ${formatNameList(undecided)} neither recovered nor broke your limit`,
-      );
+  let awaited = awaitedProbes(first, watch);
+  while (awaited.undecided.length > 0 && clock.now() - beganMs < mostMs) {
     await sleepFor(POLL_INTERVAL_MS, signal);
+    awaited = awaitedProbes(recordSoFar?.() ?? first, watch);
   }
+  const text = fault && describeEarlyHealing(awaited, mostMs);
+  if (text) recorder.append({ type: 'note', atMs: clock.now(), text, isCaveat: true });
+}
+
+function describeEarlyHealing({ undecided, broken }: AwaitedProbes, mostMs: number): string | undefined {
+  if (undecided.length > 0)
+    return `the fault was healed after ${formatRoundedTime(mostMs)} in which ${formatNameList(undecided)} neither recovered nor broke your limit`;
+  if (broken.length === 0) return undefined;
+  return `the fault was healed when ${formatNameList(broken)} had broken your limit; to measure the whole outage, set the key "for"`;
 }
 
 /** If a worker loses the API, its pods leave their Services when its grace period is over, which can begin an outage. */

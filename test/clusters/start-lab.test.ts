@@ -67,7 +67,7 @@ const firstRecorders = recorders();
 
 test.each<[string, () => Promise<unknown>]>([
   ['did you mean power-off', () => lab.during({ fault: 'power-of' as never, target: 'standby' }, () => 1)],
-  ['expected a fault and a function', () => lab.during(HARMLESS, undefined as never)],
+  ['optionally, a function', () => lab.during(HARMLESS, 'orders' as never)],
   ['did you mean power-off-vip-holder', () => lab.run('power-of-vip-holder')],
   ['no Service logapi in the namespace shop', () => lab.url('logapi.shop:8080')],
   ['which has 8080', () => lab.url('logapi:80')],
@@ -94,7 +94,7 @@ test('a Service and the kubeconfig outlast a failover, whose summary has the bro
   expect(problemsOfLastScenario().filter((problem) => !problem.includes('limits-kept'))).toEqual([]);
   expect(result.summary).toMatch(/^during-power-off-vip-holder: fail, clean\n.*limit.* 1(\.0+)? s/s);
   expect(result.summary).toContain(`report: ${result.report}`);
-  expect(readFileSync(result.report, 'utf8')).toContain('The test succeeds during power-off');
+  expect(readFileSync(result.report, 'utf8')).toContain('a Service and the kubeconfig outlast a failover');
 });
 
 test('calls take turns, and a callback that throws or hangs leaves no fault', async () => {
@@ -124,18 +124,49 @@ test('a scenario checks the cluster again only if the test has used the API sinc
   expect(readRun(join(lab.folder, 'journal.jsonl')).scenarios.slice(-2).map(isReused)).toEqual([false, true]);
 });
 
+test('a function that fails beforehand prevents the fault', async () => {
+  onTestFinished(lab.probe('orders', () => Promise.reject(new Error('wrong port'))));
+  const result = await lab.during({ ...HARMLESS, name: 'It never worked', limits: ['orders outage 1s'] });
+  expect(result).toMatchObject({ verdict: 'invalid', faults: [] });
+  expect(result.summary).toMatch(/your probe orders failed .* before the fault: wrong port/);
+});
+
+test('a fault lasts until a function has recovered, and keeps a connection through its target', async () => {
+  const url = await lab.url('logapi');
+  const idle = connect(Number(new URL(url).port), '127.0.0.1').resume();
+  onTestFinished(() => void idle.on('error', () => undefined).destroy());
+  // The outage begins when the least duration of the fault is over.
+  let fromMs = Infinity;
+  const order = (): void => expect(Date.now() > fromMs && Date.now() < fromMs + 4_000).toBe(false);
+  onTestFinished(lab.probe('orders', order));
+  const wanted = {
+    ...HARMLESS,
+    target: 'master3',
+    name: 'It recovers',
+    limits: ['orders outage 10s'],
+  } as const;
+  const { disruptions, impact, caveats } = await lab.during(wanted, () => (fromMs = Date.now() + 6_000));
+  expect(problemsOfLastScenario()).toEqual([]);
+  expect(impact?.[0]?.clients.find(({ client }) => client === 'orders')?.outage?.end).toBe('by itself');
+  const { lowerMs = 0, upperMs = 0 } = disruptions?.find(({ probe }) => probe === 'orders') ?? {};
+  expect([lowerMs <= 4_000, upperMs >= 4_000]).toEqual([true, true]);
+  expect([idle.readyState, caveats]).toEqual(['open', [expect.stringContaining('led through 10-10-102-93')]]);
+});
+
 test('a Service stays reachable without the node that led to it, and a signal heals that node', async () => {
   const url = await lab.url('logapi');
   const [timeout, reason] = [new AbortController(), new Error('the test timed out')];
   const idle = connect(Number(new URL(url).port), '127.0.0.1').resume();
   onTestFinished(() => void idle.on('error', () => undefined).destroy());
-  const cancelled = lab.during({ fault: 'power-off', target: 'node2', signal: timeout.signal }, async () => {
-    // Half of the pods were on that node.
-    await expect.poll(() => isAnswered(url), { timeout: 20_000 }).toBe(true);
-    expect(idle.readyState).toBe('open');
-    timeout.abort(reason);
-    await new Promise(() => undefined);
-  });
+  const cancelled = lab.during(
+    { fault: 'power-off', target: 'master3', signal: timeout.signal },
+    async () => {
+      await expect.poll(() => isAnswered(url), { timeout: 20_000 }).toBe(true);
+      expect(idle.readyState).toBe('open');
+      timeout.abort(reason);
+      await new Promise(() => undefined);
+    },
+  );
   await expect(cancelled).rejects.toBe(reason);
   expect(await onHosts(faultsOn)).toEqual([]);
 });
@@ -151,11 +182,12 @@ test('stop returns one run with all scenarios, and leaves only the kept lab', as
   const { result, folder } = await lab.stop();
   expect(result.run.interrupted).toBeUndefined();
   expect(result.scenarios.map(({ name }) => name)).toEqual([
-    ...['during-power-off-vip-holder', 'it-throws', 'it-hangs', 'during-power-off-node2'],
+    ...['during-power-off-vip-holder', 'it-throws', 'it-hangs', 'it-never-worked', 'it-recovers'],
+    'during-power-off-master3',
     'kill-kubelet-on-standby',
   ]);
   expect(result.scenarios.slice(1, 3).map(({ verdict }) => verdict)).toEqual(['fail', 'fail']);
-  expect(result.scenarios[3]?.verdict).not.toBe('pass');
+  expect(result.scenarios[5]).toMatchObject({ verdict: 'invalid', aborted: 'the test timed out' });
   expect(JSON.parse(readFileSync(join(folder, 'result.json'), 'utf8'))).toEqual(result);
   expect(existsSync(lab.kubeconfig)).toBe(false);
   await expect(lab.url('logapi')).rejects.toThrow('has been stopped');

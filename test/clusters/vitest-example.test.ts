@@ -9,7 +9,7 @@ import manifest from '../../package.json' with { type: 'json' };
 import { keptFolder } from '../support/kept-folder.ts';
 import { packPackage } from '../support/npm-package.ts';
 import { remains } from './machine-remains.ts';
-import { docker, ownImage } from './user-programs.ts';
+import { docker, ownImage, provideUserPrograms } from './user-programs.ts';
 
 const CHECKOUT = join(import.meta.dirname, '../..');
 const EXAMPLE = join(CHECKOUT, 'examples/vitest');
@@ -26,8 +26,8 @@ const lab = await startLab();
 afterAll(() => lab.stop());
 const forever = new Promise(() => undefined);
 
-test('timeout', { timeout: 20_000 }, ({ signal }) =>
-  lab.during({ fault: 'kill-process', target: 'standby', params: { process: 'kubelet' }, signal }, () => forever));
+test('timeout', { timeout: 20_000 }, () =>
+  lab.during({ fault: 'kill-process', target: 'standby', params: { process: 'kubelet' } }, () => forever));
 test('Ctrl-C', () =>
   lab.during({ fault: 'power-off', target: 'standby' }, () => (writeFileSync('injected', ''), forever)));
 `;
@@ -52,11 +52,8 @@ beforeAll(async () => {
   writeFileSync(join(project, 'package.json'), '{ "type": "module" }');
   cpSync(EXAMPLE, project, { recursive: true });
   symlinkSync(reports, join(project, 'reports'));
-  const packages = [
-    `vitest@${manifest.devDependencies.vitest}`,
-    `@kubernetes/client-node@${manifest.dependencies['@kubernetes/client-node']}`,
-    await packPackage(),
-  ];
+  await provideUserPrograms(project);
+  const packages = [`vitest@${manifest.devDependencies.vitest}`, await packPackage()];
   execFileSync(
     'npm',
     ['install', '--prefer-offline', '--no-audit', '--no-fund', '--ignore-scripts', ...packages],
@@ -90,6 +87,10 @@ test('the example has correct types', () => {
 test('the example passes, and removes its lab', async () => {
   expect(await startVitest('shop.test.ts').exited).toEqual([0, null]);
   expect(latestResult()).toMatchObject({ verdict: 'pass', cleanliness: 'clean' });
+  expect(latestResult().scenarios.at(-1)).toMatchObject({
+    title: 'no order fails during an update with a control-plane node off',
+    about: 'application',
+  });
   expect(await remains()).toEqual(before);
 });
 
@@ -107,7 +108,11 @@ test('a timeout and Ctrl-C heal their faults, and the lab is removed after vites
   await expect.poll(() => latestResult().run.finishedAt, { timeout: 180_000, interval: 1_000 }).toBeDefined();
   const { run, scenarios, cleanupFailures } = latestResult();
   expect([run.interrupted, cleanupFailures]).toEqual(['the tests have ended without stop()', undefined]);
-  const healed = { verdict: 'invalid', faults: [{ healedAtMs: expect.any(Number) }] };
+  const healed = {
+    verdict: 'invalid',
+    aborted: expect.any(String),
+    faults: [{ healedAtMs: expect.any(Number) }],
+  };
   expect(scenarios.at(-1)).toMatchObject({ name: 'during-power-off-standby', ...healed });
   // On a slow machine, the timeout may come before the fault.
   for (const fault of scenarios[0].faults)

@@ -49,7 +49,7 @@ import { medianScenarioOverheadMs, summarizeNoise, summarizeProvision } from './
 import { vipResult } from './vip-results.ts';
 
 export function judgeScenario(record: ScenarioRecord): ScenarioResult {
-  const result = scenarioResultWithCauses(record);
+  const result = { ...scenarioResultWithCauses(record), ...applicationFieldsOf(record) };
   const accounted = { ...result, impact: accountOfImpact(record, result) };
   const findings = [...describeConfirmedLosses(accounted), ...result.findings];
   return { ...accounted, findings, failures: failuresOf(accounted) };
@@ -100,7 +100,6 @@ function scenarioResultWithoutCauses(
     command: watchedCommandOf(record),
     changes: started.changedByOthers && datedClusterChanges(record),
     hypothesis: started.hypothesis,
-    ...applicationFieldsOf(record),
     ...limitFieldsOf(record),
     verdict,
     ...restored,

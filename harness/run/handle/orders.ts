@@ -5,6 +5,7 @@ import type { CheckName } from '../../judge/checks/index.ts';
 import { MAX_RETURN_MS } from '../../judge/checks/outages-ended.ts';
 import { parseLimit, requireMeasuredSubjects } from '../../judge/limits.ts';
 import type { FunctionProbes } from '../../measure/functions/protocol.ts';
+import { WORKLOAD_SCENARIO_PROBES } from '../../measure/probes/probe.ts';
 import { limitSubjectsOfCluster } from '../../measure/probes/selection.ts';
 import { BYSTANDERS_LIMIT_SUBJECT } from '../../record/capabilities.ts';
 import type { DeclaredFault } from '../../scenario/declared-faults.ts';
@@ -44,6 +45,8 @@ const DEFAULT_CHECK_TIMEOUT_MS = 60_000;
 const AROUND_OUTAGE_MS = 90_000;
 /** With the longest callback, a scenario must still end before its probes do. */
 const MAX_HOLD_MS = 600_000;
+/** At the full rate, holdfast's own probes take CPU time that an application needs on a small machine. */
+const BESIDE_APPLICATION = { ...WORKLOAD_SCENARIO_PROBES, intervalMs: 250 };
 const DURING_DURATION_KEYS = { for: 'durationMs', timeout: 'timeoutMs' };
 
 export type WantedScenario = Omit<ScenarioOrder, 'iteration'>;
@@ -108,6 +111,7 @@ export async function orderOfFault(
   const limits = limitsWith(run, request.limits, functions);
   const hold = { mostMs: longestHoldMs(limits), awaitsLateOutage: durationMs === undefined };
   const during = {
+    ...(run.topology.application && run.intervalMs === undefined && { probes: BESIDE_APPLICATION }),
     ...{ declared: declaredFaultOf(request), hypothesis, ...splitChecks(request.checks ?? [], folder) },
     ...{ leastMs: durationMs ?? DEFAULT_LEAST_MS, timeoutMs, holdMs: hold.mostMs },
   };

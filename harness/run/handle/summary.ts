@@ -1,6 +1,6 @@
 // Describes the result of one scenario in a few lines, for the message of a failed assertion.
 import { scenarioCompleted } from '../../judge/checks/scenario-completed.ts';
-import { shortenExplanation } from '../../judge/check.ts';
+import { type Explanation, shortenExplanation } from '../../judge/check.ts';
 import type { ClientImpact } from '../../judge/impact/schema.ts';
 import type { ScenarioResult } from '../../judge/result.ts';
 import { byWorstVerdict, isUndecided } from '../../judge/verdict.ts';
@@ -8,7 +8,7 @@ import { violationSubjectName } from '../../judge/impact/clients.ts';
 import { isAccepted } from '../../judge/violations/violations.ts';
 import { formatRoundedTimeRange, truncateMiddle, withoutFullStop } from '../../util/text.ts';
 
-const MAX_REASON_LENGTH = 600;
+const MAX_REASON_LENGTH = 400;
 
 export function summarizeScenario(result: ScenarioResult): string {
   const { name, verdict, cleanliness, dirtyReason, unavailable } = result;
@@ -29,13 +29,19 @@ function reasonsOf(result: ScenarioResult): readonly string[] {
   const early = doubts.filter(
     ({ name, verdict }) => name === scenarioCompleted.name && verdict === 'invalid',
   );
-  const reasons = (early.length > 0 ? early : doubts).map(
-    ({ verdict, explanation }) =>
-      `${verdict}: ${truncateMiddle(withoutFullStop(explanation), MAX_REASON_LENGTH)}`,
-  );
+  const reasons = (early.length > 0 ? early : doubts).map((check) => `${check.verdict}: ${doubtText(check)}`);
   if (early.length > 0) return [...violationLines(result), ...reasons];
   const own = impact.flatMap(({ clients }) => clients.filter((one) => one.capability === 'own' && one.probe));
   return [...violationLines(result), ...reasons, ...own.map((one) => outageLine(one, result)), ...caveats];
+}
+
+/** A long explanation lists many series. Its last sentence then says why they decide nothing. */
+function doubtText({ explanation, reason }: Explanation): string {
+  if (explanation.length <= MAX_REASON_LENGTH) return withoutFullStop(explanation);
+  const last = reason === undefined ? [] : explanation.split(/(?<=\.) /).slice(-1);
+  return withoutFullStop(
+    [reason ?? explanation, ...last].map((one) => truncateMiddle(one, MAX_REASON_LENGTH)).join(' … '),
+  );
 }
 
 /** Violations are ordered by severity, so the first of each client is its worst. */

@@ -47,7 +47,7 @@ const DEFINED_PROBE_KEYS = ['kind', 'connection', 'capability'];
  * @throws UsageError for an invalid value of such a key
  */
 export function fromYamlKeys<Request>(name: string, given: WithYamlKeys<Request>): Request {
-  if (!isMapping(given)) return given as Request;
+  if (!isMapping(given)) return given;
   const where = `${name}()`;
   const request = withDurationsInMs(where, given, { for: 'durationMs' });
   const { limits, probes, accept, acceptFindings } = request;

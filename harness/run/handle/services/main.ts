@@ -8,7 +8,8 @@ import { toSentError } from '../protocol.ts';
 import type { RelayAnswer, RelayCall } from './process.ts';
 import { ServiceRelays } from './relays.ts';
 
-let relays: Promise<ServiceRelays> | undefined;
+/** The first call connects to the lab. */
+const shared: { relays?: Promise<ServiceRelays> } = {};
 
 async function open(descriptor: TestbedDescriptor): Promise<ServiceRelays> {
   const provider = await providerDefinition(descriptor.provider).open();
@@ -17,7 +18,7 @@ async function open(descriptor: TestbedDescriptor): Promise<ServiceRelays> {
 
 async function answer({ id, descriptor, ...call }: RelayCall): Promise<RelayAnswer> {
   try {
-    const opened = await (relays ??= open(descriptor));
+    const opened = await (shared.relays ??= open(descriptor));
     return { id, value: await ('url' in call ? opened.url(call.url) : opened.avoid(call.avoid)) };
   } catch (thrown) {
     return { id, error: toSentError(thrown) };
@@ -33,5 +34,5 @@ process.on('message', (call: RelayCall) => {
   );
 });
 if (process.connected) await once(process, 'disconnect');
-await relays?.then((opened) => opened.close()).catch(() => undefined);
+await shared.relays?.then((opened) => opened.close()).catch(() => undefined);
 process.exit();
