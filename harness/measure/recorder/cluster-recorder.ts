@@ -5,7 +5,7 @@ import { killConnectionsFromVip, flushHalfOpenConnections } from '../../cluster/
 import type { Testbed } from '../../hosts/provider.ts';
 import { kubernetesNodeHosts } from '../../domain/description.ts';
 import { hasOwnDesign } from '../../domain/facts.ts';
-import { FULL_PROBE_PACE, type ProbePace } from '../../domain/pace.ts';
+import type { ProbePace } from '../../domain/pace.ts';
 import type { JournalWriter, ProbeDefinition } from '../../record/events.ts';
 import { LiveState } from '../../record/live-state.ts';
 import type { RunClock } from '../../util/clock.ts';
@@ -13,14 +13,11 @@ import { sleepFor } from '../../util/wait.ts';
 import { type FunctionSamples, recordFunctionSamples } from '../functions/function-samples.ts';
 import type { FunctionProbes } from '../functions/protocol.ts';
 import type { ProbeSelection } from '../probes/probe.ts';
+import { baselineLengthMs } from './baseline.ts';
 import { type PidsByName, startCpuMonitor } from './cpu.ts';
 import { type Measurement, startMeasurement } from './through-hosts.ts';
 import { ScenarioWindows } from './windows.ts';
 
-/** How long all probes must have succeeded before a fault is injected, at full pace. */
-const BASELINE_MS = 3_000;
-/** The baseline must cover this many samples of the slowest series, which is one more than the check baseline-load requires. */
-const MIN_BASELINE_SAMPLES = 6;
 /**
  * The longest wait for a clean baseline, in multiples of its length. If probes still fail then, the scenario begins anyway, and its
  * baseline shows the failures.
@@ -210,14 +207,7 @@ export class ClusterRecorder implements ScenarioWindowControl {
     functions: readonly ProbeDefinition[] = [],
   ): Promise<number> {
     const { clock, pace, ownProbes = [] } = this.#options;
-    const ofPace = (BASELINE_MS * (pace?.intervalMs ?? 0)) / FULL_PROBE_PACE.intervalMs;
-    const baselineMs = Math.max(
-      BASELINE_MS,
-      ofPace,
-      ...ownProbes.map(({ intervalMs }) => MIN_BASELINE_SAMPLES * intervalMs),
-      // A function that hangs shows only after its timeout.
-      ...functions.map(({ intervalMs, timeoutMs }) => MIN_BASELINE_SAMPLES * intervalMs + timeoutMs),
-    );
+    const baselineMs = baselineLengthMs(pace, [...ownProbes, ...functions]);
     const latestMs = clock.now() + MAX_BASELINE_WAIT_FACTOR * baselineMs;
     for (;;) {
       const sinceMs = Math.max(fromMs, windows.quietSinceMs);
