@@ -19,11 +19,18 @@ const POLL_INTERVAL_MS = 1_000;
 const LATE_OUTAGE_MS = 20_000;
 
 /** @throws HoldfastError with the probe's error, because such a probe could not tell what the fault has done */
-export function requireOwnProbesWork({ measuring, recordSoFar }: ExecuteScenarioOptions): void {
-  if (![...measuring.live.series.values()].some(({ capability }) => capability === 'own')) return;
-  const record = recordSoFar?.();
-  const failures = record ? describeFailuresBeforeFault(record) : [];
+export function requireOwnProbesWork(options: ExecuteScenarioOptions): void {
+  const failures = ownProbeFailuresBeforeFault(options);
   if (failures.length > 0) throw new HoldfastError(failures.join('; '));
+}
+
+export function ownProbeFailuresBeforeFault({
+  measuring,
+  recordSoFar,
+}: ExecuteScenarioOptions): readonly string[] {
+  const hasOwnProbe = [...measuring.live.series.values()].some(({ capability }) => capability === 'own');
+  const record = hasOwnProbe ? recordSoFar?.() : undefined;
+  return record ? describeFailuresBeforeFault(record) : [];
 }
 
 /**

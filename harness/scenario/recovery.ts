@@ -14,6 +14,7 @@ import {
   waitForProbesToSucceed,
   workloadRecoveryTimeoutMs,
 } from './observing.ts';
+import { ownProbeFailuresBeforeFault } from './own-probes.ts';
 import { ApplicationNotReadyError, waitAndRecordSteadyState } from './state.ts';
 
 /** The recovery after healing is measured for at least this long, even if the cluster is steady immediately. */
@@ -51,6 +52,9 @@ async function waitForFullRecovery(
   const untilMs = healedMs + (isFaultless(definition) ? 0 : MIN_RECOVERY_MEASUREMENT_MS);
   await injections.settle(signal);
   const hosts = await waitAndRecordSteadyState(options, cluster, 'after');
+  // A probe that has prevented the fault would only keep failing until each of the waits below has timed out.
+  if (!isFaultless(definition) && !injections.hasInjected && ownProbeFailuresBeforeFault(options).length > 0)
+    return hosts;
   const patienceMs = workloadRecoveryTimeoutMs(options);
   await sleepFor(
     Math.max(patienceMs === undefined ? 0 : WORKLOAD_HARM_DELAY_MS, untilMs - clock.now()),

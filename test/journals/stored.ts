@@ -54,7 +54,7 @@ export function reportOfRecord({ run, started, events, finished, logs }: Scenari
 
 /** The paths of all journals under test/fixtures/runs, without their suffix. */
 export function allJournals(): readonly string[] {
-  return ['cases', 'scenarios', 'recorded'].flatMap((folder) =>
+  return ['cases', 'scenarios', 'recorded', 'applications'].flatMap((folder) =>
     readdirSync(join(FOLDER, '..', folder)).flatMap((file) =>
       file.endsWith(SUFFIX) ? `${folder}/${file.slice(0, -SUFFIX.length)}` : [],
     ),

@@ -2,13 +2,14 @@
 import { sumOfTermsMs } from '../../model/time-limit.ts';
 import { FALLBACK_LIMIT_TERMS } from '../../model/worst-case.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { formatVerdictTime } from '../../util/text.ts';
+import { capitalize, formatVerdictTime } from '../../util/text.ts';
 import { type Check, judgementOfWorst, type RequirementVerdict } from '../check.ts';
 import { isOnLeftOutHost } from '../drill/view.ts';
 import { isClientProbe } from '../impact/clients.ts';
 import { limitsInForce } from '../limits-in-force.ts';
 import { outageLimitMs } from '../limits.ts';
 import { inconclusiveIfOverloaded, overloadPeriods } from '../measurement/machine.ts';
+import { describeFailureBeforeFault } from '../own-probes.ts';
 import { judgedPromises } from '../promises/judged.ts';
 import { eventsOfType, type ProbeSeries, probeSeriesOf } from '../scenario-view.ts';
 import { SUBJECT_BY_CAPABILITY } from '../violations/violations.ts';
@@ -28,10 +29,8 @@ export const outagesEnded = {
     ),
 } as const satisfies Check;
 
-function judgeLastOutage(
-  { definition, samples, disruptions }: ProbeSeries,
-  record: ScenarioRecord,
-): RequirementVerdict | undefined {
+function judgeLastOutage(series: ProbeSeries, record: ScenarioRecord): RequirementVerdict | undefined {
+  const { definition, samples, disruptions } = series;
   const last = disruptions.at(-1);
   // The measurement can stop just after a stray failure.
   if (!last || last.endMs !== undefined || last.failures === 1) return undefined;
@@ -50,6 +49,8 @@ function judgeLastOutage(
   const seen = { subject: SUBJECT_BY_CAPABILITY[capability], probe, moment: { fromMs: startMs } };
   if (samples.every(({ ok }) => !ok))
     return { ...seen, verdict: 'invalid', explanation: `${probe} never worked.` };
+  const broken = describeFailureBeforeFault(record, series);
+  if (broken !== undefined) return { ...seen, verdict: 'invalid', explanation: `${capitalize(broken)}.` };
   const steady = eventsOfType(record.events, 'steady').findLast(({ ok, when }) => ok && when === 'after');
   const lateMs = lastFailedMs - Math.max(startMs, steady?.atMs ?? Infinity);
   if (lateMs <= MAX_RETURN_MS || outageLimitMs(limitsInForce(record), definition) !== undefined) {
