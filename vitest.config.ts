@@ -131,7 +131,7 @@ export default defineConfig({
       }),
       project('hosts', { ...ON_HOSTS, exclude: [TIMED_ON_HOSTS] }),
       project('day', { ...ON_CLUSTERS, include: ['test/day/*.test.ts', TIMED_ON_HOSTS] }),
-      project('clusters', { ...ON_CLUSTERS, include: ['test/{clusters,ssh,bugs}/*.test.ts'] }),
+      project('clusters', { ...ON_CLUSTERS, include: ['test/{clusters,ssh,bugs,drills}/*.test.ts'] }),
       // Each file starts an engine of its own.
       project('machines', { ...ON_CLUSTERS, globalSetup: [] }),
       project('release', WITH_PACKAGE),

@@ -50,6 +50,7 @@ export default {
           copy: 'Copy a cluster into a lab',
           settings: 'Set limits and add probes',
           maintenance: 'Maintenance',
+          drills: 'Try your runbook',
           reports: 'Reports',
           release: 'Choose a Kubernetes release',
           images: 'Share host images',

@@ -5,6 +5,7 @@ import { ROUNDS } from '../defects/catalogue.ts';
 import { HALVES } from '../degraded/states.ts';
 import { SUBJECTS } from '../distributions/clusters.ts';
 import { SCENARIOS_PER_CLUSTER } from '../drawn/designs.ts';
+import { DRILLS } from '../drills/catalogue.ts';
 import { type Part, program, vitest } from '../runner/part.ts';
 import { columnsOver } from '../undo/columns.ts';
 import { ATTACHED_ENDINGS, attachedEndingOf } from '../undo/turns.ts';
@@ -189,6 +190,11 @@ const OTHERS: readonly NightPart[] = [
     name: `bugs/${name}`,
     minutes,
     argv: vitest('clusters', 'test/bugs/bugs.test.ts', '-t', `^${name} `),
+  })),
+  ...DRILLS.map(({ name }) => ({
+    name: `drills/${name}`,
+    minutes: 4,
+    argv: vitest('clusters', 'test/drills/drills.test.ts', '-t', `^${name} `),
   })),
   onCluster('releases', 18, 'clusters/releases'),
   onCluster('gitlab-job', 6, 'clusters/gitlab-job'),
