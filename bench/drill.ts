@@ -17,9 +17,14 @@ async function measure(signal: AbortSignal): Promise<void> {
   try {
     const startedMs = performance.now();
     const words = ['run', join(EXAMPLE, 'drills/lose-two.scenario.yaml'), ...lab.flags, '--retries', '0'];
-    const json = await holdfast(ROOT, [...words, '--json', '--reports', reports], { signal, onLine: console.error });
+    const json = await holdfast(ROOT, [...words, '--json', '--reports', reports], {
+      signal,
+      onLine: console.error,
+    });
     const seconds = (performance.now() - startedMs) / 1000;
-    const commands = runResultSchema.parse(JSON.parse(json)).scenarios.flatMap(({ drill }) => drill?.commands ?? []);
+    const commands = runResultSchema
+      .parse(JSON.parse(json))
+      .scenarios.flatMap(({ drill }) => drill?.commands ?? []);
     const own = commands.reduce((sum, { fromMs, toMs = fromMs }) => sum + toMs - fromMs, 0) / 1000;
     console.log(
       `${seconds.toFixed(0)} s, the runbook ${own.toFixed(0)} s; holdfast adds ${(seconds - own).toFixed(0)} s; ratio ${(seconds / own).toFixed(2)}`,

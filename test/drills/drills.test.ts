@@ -10,13 +10,24 @@ import { DRILLS } from './catalogue.ts';
 for (const { name, scenario, topology, mistake } of DRILLS) {
   test(`${name} ${mistake === undefined ? 'passes' : `fails with ${mistake}`}`, async () => {
     const before = await remains();
-    const flags = ['--topology', topology, '--retries', '0', '--json', '--reports', keptFolder(`drill-${name}`)];
-    const { exitCode, stdout, stderr } = await startHoldfast(stateDirectory(), 'run', scenario, ...flags).ended;
+    const flags = [
+      '--topology',
+      topology,
+      '--retries',
+      '0',
+      '--json',
+      '--reports',
+      keptFolder(`drill-${name}`),
+    ];
+    const { exitCode, stdout, stderr } = await startHoldfast(stateDirectory(), 'run', scenario, ...flags)
+      .ended;
     expect(stdout, stderr).not.toBe('');
     const [{ causes, drill } = {}] = runResultSchema.parse(JSON.parse(stdout)).scenarios;
     expect([exitCode, causes?.[0]?.name], stderr).toEqual([mistake === undefined ? 0 : 1, mistake]);
     expect(await remains()).toEqual(before);
     if (name === 'restore-all')
-      expect(drill?.commands.at(-1)?.output).toContain(`lost by an independent count: ${drill?.loss?.writes}`);
+      expect(drill?.commands.at(-1)?.output).toContain(
+        `lost by an independent count: ${drill?.loss?.writes}`,
+      );
   });
 }
