@@ -114,6 +114,11 @@ test('a timeout and Ctrl-C heal their faults, and the lab is removed after vites
     faults: [{ healedAtMs: expect.any(Number) }],
   };
   expect(scenarios.at(-1)).toMatchObject({ name: 'during-power-off-standby', ...healed });
+  expect(scenarios[0]).toMatchObject({
+    title: 'timeout',
+    verdict: 'invalid',
+    aborted: expect.stringContaining('timed out'),
+  });
   // On a slow machine, the timeout may come before the fault.
   for (const fault of scenarios[0].faults)
     expect(fault.healedAtMs).toBeLessThan(scenarios.at(-1).startedAtMs);
