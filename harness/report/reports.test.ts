@@ -33,7 +33,8 @@ const broken: Reporter = {
 test('all reports are written, without leftover temporary files', ({ folder }) => {
   const { paths, errors } = writeReports(folder, report, ASSETS);
   expect(errors).toEqual([]);
-  for (const { file } of REPORTERS)
+  // This run has no drill.
+  for (const { file } of REPORTERS.filter(({ name }) => name !== 'drill'))
     expect(paths.some((path) => path.startsWith(join(folder, file)))).toBe(true);
   const written = readdirSync(folder, { recursive: true, encoding: 'utf8' }).toSorted();
   expect(written).toEqual([

@@ -76,7 +76,9 @@ export async function onSuccessiveLabs(
       atEnd: (cleanup) => {
         const cancel = frame.atEnd(cleanup);
         cleanups.set(cancel, cleanup.work);
-        return () => void (cleanups.delete(cancel) && cancel());
+        return () => {
+          if (cleanups.delete(cancel)) cancel();
+        };
       },
     });
     if (!usedUp) return;

@@ -1,13 +1,8 @@
 // Uses the previews of scenarios to decide which of them can run on a cluster with the given flags.
 import { needsConsent } from '../scenario/safety/policy.ts';
-import { refusalText } from '../scenario/safety/refusals.ts';
+import { refusalText, uniqueRefusals } from '../scenario/safety/refusals.ts';
 import { UsageError } from '../util/errors.ts';
-import {
-  type PreviewRequest,
-  previewScenario,
-  type ScenarioPreview,
-  uniqueRefusals,
-} from './scenario-preview.ts';
+import { type PreviewRequest, previewScenario, type ScenarioPreview } from './scenario-preview.ts';
 
 export interface ScenarioSelection {
   readonly possible: readonly string[];

@@ -22,6 +22,7 @@ import {
 } from '../scenario/rehearsal/rehearse.ts';
 import { simulateFaultPairs, simulateWithoutHealing } from '../scenario/rehearsal/unordered.ts';
 import {
+  findPowerCommandErrors,
   maintenanceRefusalsOf,
   hostsNeedingPowerOn,
   powerCommandError,
@@ -36,6 +37,7 @@ import {
   planMaintenanceStep,
   type SafetyRefusal,
   applySafetyRules,
+  uniqueRefusals,
 } from '../scenario/safety/refusals.ts';
 import { resolveTargets, type RoleLookup, type TargetContext } from '../scenario/targets.ts';
 import { faultLimitMs } from '../scenario/time-limits.ts';
@@ -133,26 +135,12 @@ export async function previewScenarioDefinition(
   resolveChecks(definition.checks ?? []);
   const { hypothesis, limits, lastingChanges } = definition;
   const { topology } = request.clusterRecord;
-  const { drill = {} } = definition;
-  const without = hostsLeftOut(drill, request.clusterRecord);
-  const runbook = resolveRunbook(drill, request.clusterRecord);
-  const isRepaired =
-    !runbook && !hasOwnDesign(topology) && mayRepairStaleVipState(topology, definition, 'after');
-  const otherChanges = [
-    ...(definition.otherChanges ?? []),
-    ...(definition.commandChecks ?? []).map(
-      (one) => `runs your check "${one.name}" on this machine, as the cluster's administrator`,
-    ),
-    ...(runbook ? describeRunbook(runbook, without) : []),
-    ...(isRepaired ? [STALE_VIP_REPAIR_NOTE] : []),
-  ];
   const declaresNoFault = Object.keys(definition.faults).length === 0;
   const isUndeclared = definition.faultless === false && !lastingChanges && declaresNoFault;
   const hasLength = !declaresNoFault || isUndeclared || definition.plannedMs !== undefined;
   const preview = {
-    ...{ scenario: name, hypothesis, otherChanges, ...(limits && { limits }) },
-    ...(lastingChanges && { lastingChanges }),
-    ...(runbook && { lastingChanges: ['the drill uses up its lab'] }),
+    ...{ scenario: name, hypothesis, ...(limits && { limits }) },
+    ...changesOf(definition, request.clusterRecord),
     ...(definition.losesApi && { losesApi: definition.losesApi }),
     ...(isUndeclared && { undecided: UNDECLARED_FAULTS_NOTE }),
     ...(request.durationMs !== undefined && !hasLength && { ignoresDuration: true as const }),
@@ -185,6 +173,28 @@ export async function previewScenarioDefinition(
     ...(!isComplete && { unplayed: isOrdered ? TOO_MANY_BRANCHES_NOTE : UNKNOWN_ORDER_NOTE }),
     faults: await Promise.all(faults),
   };
+}
+
+function changesOf(
+  definition: ScenarioDefinition,
+  cluster: ClusterRecord,
+): Pick<ScenarioPreview, 'otherChanges' | 'lastingChanges'> {
+  const { topology } = cluster;
+  const { drill = {} } = definition;
+  const without = hostsLeftOut(drill, cluster);
+  const runbook = resolveRunbook(drill, cluster);
+  const isRepaired =
+    !runbook && !hasOwnDesign(topology) && mayRepairStaleVipState(topology, definition, 'after');
+  const otherChanges = [
+    ...(definition.otherChanges ?? []),
+    ...(definition.commandChecks ?? []).map(
+      (one) => `runs your check "${one.name}" on this machine, as the cluster's administrator`,
+    ),
+    ...(runbook ? describeRunbook(runbook, without) : []),
+    ...(isRepaired ? [STALE_VIP_REPAIR_NOTE] : []),
+  ];
+  const lastingChanges = runbook ? ['the drill uses up its lab'] : definition.lastingChanges;
+  return { otherChanges, ...(lastingChanges && { lastingChanges }) };
 }
 
 async function simulateScenario(
@@ -317,14 +327,6 @@ function conflictRefusalsFor(moment: SimulatedInjection): readonly SafetyRefusal
     .map((reason) => ({ reason }));
 }
 
-async function findPowerCommandErrors(
-  testbed: Testbed,
-  hosts: readonly string[],
-): Promise<readonly string[]> {
-  const found = [...new Set(hosts)].map(async (host) => (await testbed.power(host).mistakes?.()) ?? []);
-  return (await Promise.all(found)).flat();
-}
-
 /**
  * Checks the power commands before the first scenario, because some scenarios drain a node before they switch it off.
  * @throws UsageError if a command cannot work
@@ -341,19 +343,4 @@ export async function requirePowerCommands(
     .flatMap(({ choices, preview }) => choices ?? preview.targets);
   const mistakes = await findPowerCommandErrors(testbed, hosts);
   if (mistakes.length > 0) throw powerCommandError('the run is refused', mistakes);
-}
-
-/**
- * Keeps one refusal per flag, with the highest value that the flag needs, because such refusals differ only in their hosts. Also keeps one
- * refusal for each host that would not come back.
- */
-export function uniqueRefusals(refusals: readonly SafetyRefusal[]): readonly SafetyRefusal[] {
-  const groups = groupBy(
-    refusals,
-    ({ host, hostCount, flag, reason }) =>
-      host ?? (hostCount === undefined ? (flag ?? reason) : '--allow-hosts'),
-  );
-  return [...groups.values()].flatMap((group) =>
-    group.toSorted((one, other) => (one.hostCount ?? 0) - (other.hostCount ?? 0)).slice(-1),
-  );
 }

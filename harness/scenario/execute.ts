@@ -249,6 +249,18 @@ async function prepareNextFailoverRequests(
   return found?.notes.length === 0 ? found : undefined;
 }
 
+function injectorFor(options: ExecuteScenarioOptions, cluster: Cluster): FaultInjector {
+  const { testbed, recorder, clock, definition, lock, safety = {} } = options;
+  return new FaultInjector(testbed, recorder, clock, {
+    policy: safety,
+    losesQuorum: definition.losesQuorum === true,
+    hasLastingChanges: definition.lastingChanges !== undefined,
+    hasRunbook: definition.drill?.runbook !== undefined,
+    cluster,
+    lock,
+  });
+}
+
 async function runBodyAndRecover(
   { drill, ...options }: ExecuteScenarioOptions & { readonly drill: Drill | undefined },
   cluster: Cluster,
@@ -265,16 +277,7 @@ async function runBodyAndRecover(
   );
   const abortMonitor = new AbortMonitor({ live: measuring.live, recorder, clock, signal, conditions });
   const monitoredOptions = { ...options, signal: abortMonitor.signal };
-  const losesQuorum = definition.losesQuorum === true;
-  const hasLastingChanges = definition.lastingChanges !== undefined;
-  const injections = new FaultInjector(testbed, recorder, clock, {
-    policy: safety,
-    losesQuorum,
-    hasLastingChanges,
-    hasRunbook: definition.drill?.runbook !== undefined,
-    cluster,
-    lock: options.lock,
-  });
+  const injections = injectorFor(options, cluster);
   const errors: Error[] = [];
   const note = (thrown: unknown): undefined => void errors.push(asError(thrown));
   try {

@@ -177,3 +177,11 @@ async function testUndoOnHost(host: Host, scripts: readonly string[]): Promise<s
     return because(asError(thrown).message);
   }
 }
+
+export async function findPowerCommandErrors(
+  testbed: Testbed,
+  hosts: readonly string[],
+): Promise<readonly string[]> {
+  const found = [...new Set(hosts)].map(async (host) => (await testbed.power(host).mistakes?.()) ?? []);
+  return (await Promise.all(found)).flat();
+}

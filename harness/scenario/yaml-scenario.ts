@@ -167,7 +167,7 @@ function readChecks(
 }
 
 function roundFromEntry(
-  { for: lasts = '0s', repair: _, meanwhile = [], ...first }: z.infer<typeof faultEntrySchema>,
+  { for: lasts = '0s', meanwhile = [], fault, target, params }: z.infer<typeof faultEntrySchema>,
   index: number,
 ): YamlRound {
   const lengthMs = parseDurationMs(lasts) ?? 0;
@@ -177,6 +177,7 @@ function roundFromEntry(
     const toMs = own === undefined ? lengthMs : fromMs + (parseDurationMs(own) ?? 0);
     return { name: `${name}.${place + 1}`, path: [...path, 'meanwhile', place], which, fromMs, toMs };
   });
+  const first = { fault, target, ...(params && { params }) };
   return { lengthMs, faults: [{ name, path, which: first, fromMs: 0, toMs: lengthMs }, ...others] };
 }
 

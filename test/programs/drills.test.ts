@@ -26,13 +26,13 @@ const OFF = 'fault: power-off, target: [cp-2, cp-3]';
 test.each([
   [`${OFF}, repair: [date], for: 5s`, '', /:3:\d+: faults\[0\]: found both "for" and "repair"/],
   [`${OFF}, for: 5s`, 'before: [date]', /:4:\d+: before: found a key of a drill/],
-  [`${OFF}, repair: [ops/missing.sh]`, '', /:3:\d+: repair\[0\]: found no file ops\/missing.sh/],
-  [`${OFF}, repair: [{ hosts: cp-9, run: date }]`, '', /:3:\d+: repair\[0\]: .*cp-9/],
+  [`${OFF}, repair: [ops/missing.sh]`, '', /:3: repair\[0\]: found no file ops\/missing.sh/],
+  [`${OFF}, repair: [{ hosts: cp-9, run: date }]`, '', /:3: repair\[0\]: .*cp-9/],
   [`${OFF}, repair: [{ run: date, timeout: soon }]`, '', /:3:\d+: faults\[0\].repair\[0\].*soon/],
   [`${OFF}, repair: [{ run: date, with: [NOT_SET] }]`, '', /NOT_SET/],
   [`${OFF}, repair: [date]`, 'without: [cp-9]', /without: .*cp-9/],
   [`${OFF}, repair: [date]`, 'limits: [data loss 5%]', /data loss/],
-  ['fault: destroy-host, target: cp-2, for: 5s', '', /destroy-host.*repair/],
+  ['fault: destroy-host, target: cp-2, for: 5s', '', /destroy-host, so it is only for drills/],
   ['fault: power-off, target: cp-9, repair: [date]', '', /cp-9/],
 ])('{ %s } %s is refused before a lab is built', (fault, keys, message) => {
   const { status, stderr } = runDrill(fault, keys);
@@ -52,5 +52,5 @@ test('the drills of the example can run', () => {
   const scenarios = drills.map(({ scenario }) => scenario);
   const { status, stdout, stderr } = run(...scenarios, '--topology', drills[0]?.topology ?? '', '--dry-run');
   expect(status, stderr).toBe(0);
-  expect(stdout.match(/expects a whole cluster/g)).toHaveLength(2);
+  expect(stdout).toMatch(/^lose-two +power-off on cp-2, cp-3\nreplace-two +destroy-host/m);
 });

@@ -16,7 +16,7 @@ export const destroyHost = {
 
   unavailable: ({ testbed, targets }) =>
     Promise.resolve(
-      targets.every((target) => testbed.power(target).wipe) ? undefined : 'it needs a lab of containers',
+      targets.every((target) => 'wipe' in testbed.power(target)) ? undefined : 'it needs a lab of containers',
     ),
 
   outside: ({ targets, params }) =>

@@ -87,7 +87,6 @@ function scenarioResultWithoutCauses(
   const verdict = worstVerdict(checks.map((check) => check.verdict));
   const promised = derive('The promises', () => promiseFieldsOf(record, checks, verdict));
   const betterOrder = derive('The better order', () => adviseMaintenanceOrder(record)) ?? [];
-  const writes = derive('The summary of writes', () => summarizeWrites(record));
   const findings = derive('The design findings', () => describeDesignWeaknesses(record)) ?? [];
 
   return {
@@ -120,7 +119,7 @@ function scenarioResultWithoutCauses(
     expectations,
     ...promised,
     ...(betterOrder.length > 0 && { betterOrder }),
-    writes,
+    writes: derive('The summary of writes', () => summarizeWrites(record)),
     drill: derive('The answer of the drill', () => drillResultOf(record)),
     ...(violations.length > 0 && { violations }),
     ...(undecided.length > 0 && { undecided }),

@@ -2,7 +2,9 @@
 import { describeCommandEnd } from '../../judge/drill/view.ts';
 import type { DrillResult } from '../../judge/drill/schema.ts';
 import { countsTowardsVerdict, type RunResultFile, type ScenarioResult } from '../../judge/result.ts';
+import { escapeMarkdown } from '../../util/escape.ts';
 import { capitalize, formatIsoToMinute, formatRoundedTime, markdownTable } from '../../util/text.ts';
+import type { RunReport } from '../report.ts';
 import { drillLines } from './drill-lines.ts';
 
 const RESULT_WORDS: Readonly<Record<ScenarioResult['verdict'], string>> = {
@@ -12,12 +14,14 @@ const RESULT_WORDS: Readonly<Record<ScenarioResult['verdict'], string>> = {
   invalid: 'not performed as planned',
 };
 
-/** Returns undefined for a run without a drill. */
-export function renderDrillRecord({ run, scenarios }: RunResultFile): string | undefined {
+/** A run without a drill gets no file. */
+export function renderDrillRecord({
+  result: { run, scenarios },
+}: RunReport): Readonly<Record<string, string>> {
   const sections = scenarios
     .filter(countsTowardsVerdict)
     .flatMap((one) => (one.drill ? renderDrill(one, one.drill, run) : []));
-  return sections.length > 0 ? `${sections.join('\n\n')}\n` : undefined;
+  return sections.length > 0 ? { 'drill.md': `${sections.join('\n\n')}\n` } : {};
 }
 
 function renderDrill(scenario: ScenarioResult, drill: DrillResult, run: RunResultFile['run']): string {
@@ -43,22 +47,12 @@ function renderDrill(scenario: ScenarioResult, drill: DrillResult, run: RunResul
     capitalize(text),
   ]);
   return [
-    `# Recovery drill: ${asText(name)}`,
-    asText(hypothesis),
-    table(['', ''], facts),
-    ...(steps.length > 0 ? ['## Steps', table(['started', 'step'], steps)] : []),
-    ...(tried.length > 0 ? ['## What was tried afterwards', table(['as expected', 'finding'], tried)] : []),
+    `# Recovery drill: ${escapeMarkdown(name)}`,
+    escapeMarkdown(hypothesis),
+    markdownTable(['', ''], facts),
+    ...(steps.length > 0 ? ['## Steps', markdownTable(['started', 'step'], steps)] : []),
+    ...(tried.length > 0
+      ? ['## What was tried afterwards', markdownTable(['as expected', 'finding'], tried)]
+      : []),
   ].join('\n\n');
-}
-
-function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  return markdownTable(
-    head,
-    rows.map((cells) => cells.map(asText)),
-  );
-}
-
-/** The names and messages come from the user and the cluster, and must not become markup. */
-function asText(text: string): string {
-  return text.replaceAll(/\s+/g, ' ').replaceAll(/[\\`*_<>[\]&#!]/g, '\\$&');
 }

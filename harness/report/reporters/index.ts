@@ -36,10 +36,7 @@ export const REPORTERS: readonly Reporter[] = [
     name: 'drill',
     summary: 'record of each drill for an auditor: date, what was destroyed, time to recover, data lost',
     file: 'drill.md',
-    render: ({ result }) => {
-      const text = renderDrillRecord(result);
-      return text === undefined ? {} : { 'drill.md': text };
-    },
+    render: renderDrillRecord,
   },
   {
     name: 'mermaid',

@@ -1,4 +1,5 @@
 // The safety rules, which refuse faults that must not be injected. They are pure functions, so --dry-run gives the same answers as a run.
+import { groupBy } from '../../util/grouped.ts';
 import { processOfPlan } from '../../faults/process/processes.ts';
 import type { Fault, FaultCall, FaultPlan, HostFaultScripts } from '../../faults/fault.ts';
 import { faultCausesRestart } from '../../judge/triggered-defects.ts';
@@ -277,4 +278,19 @@ function intendedEffectsOf(
   { clusterRecord, standing }: SafetyContext,
 ): IntendedEffects {
   return { topology: clusterRecord.topology, effect, standing: standing.map((one) => one.effect) };
+}
+
+/**
+ * Keeps one refusal per flag, with the highest value that the flag needs, because such refusals differ only in their hosts. Also keeps one
+ * refusal for each host that would not come back.
+ */
+export function uniqueRefusals(refusals: readonly SafetyRefusal[]): readonly SafetyRefusal[] {
+  const groups = groupBy(
+    refusals,
+    ({ host, hostCount, flag, reason }) =>
+      host ?? (hostCount === undefined ? (flag ?? reason) : '--allow-hosts'),
+  );
+  return [...groups.values()].flatMap((group) =>
+    group.toSorted((one, other) => (one.hostCount ?? 0) - (other.hostCount ?? 0)).slice(-1),
+  );
 }

@@ -37,6 +37,8 @@ export async function openControlMachine(
       await setRestart('on-failure');
       return work().finally(() => setRestart('no'));
     },
-    close: async () => void (await container.remove({ force: true })),
+    async close() {
+      await container.remove({ force: true });
+    },
   };
 }

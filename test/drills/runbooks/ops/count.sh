@@ -7,4 +7,6 @@ if [ "$1" = start ]; then
     exec systemd-run sh -c "$etcdctl watch --prefix $prefix > $PWD/$(hostname).seen"
 fi
 until $etcdctl get --prefix --keys-only $prefix > kept; do sleep 1; done
-echo "lost by an independent count: $(grep -ah "^$prefix" ./*.seen | sort -u | grep -cvxFf kept)"
+grep -ah "^$prefix" ./*.seen | sort -u | grep -avxFf kept > lost
+grep -av /ledger- lost || true
+echo "lost by an independent count: $(grep -ac /ledger- lost)"
