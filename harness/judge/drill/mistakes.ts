@@ -7,7 +7,14 @@ import { injectedFaults } from '../scenario-view.ts';
 import { dataLossOf, describeDataLoss, hasLostWritesFromBefore, isWithinLimit } from './data-loss.ts';
 import { examinationsOf } from './drill.ts';
 import { describeCommandEnd, failedCommandOf } from './view.ts';
-import { describeMembership, etcdClustersOf, hasForeignData, hostsOf, identityOf } from './whole.ts';
+import {
+  describeMembership,
+  describeNewDefect,
+  etcdClustersOf,
+  hasForeignData,
+  hostsOf,
+  identityOf,
+} from './whole.ts';
 
 export interface Mistake extends Pick<ScenarioCause, 'name' | 'title' | 'explanation' | 'remedy'> {
   /** @returns what proves the mistake, as a clause, or undefined if the record does not prove it */
@@ -172,13 +179,13 @@ const revisionWentBack: Mistake = {
 
 const staysSmaller: Mistake = {
   name: 'redundancy-not-restored',
-  title: 'The runbook leaves etcd without its redundancy',
-  explanation: 'The API works again, but the next lost member takes it down.',
+  title: 'The runbook leaves the cluster without its redundancy',
+  explanation: 'The cluster works again, but one more failure can take it down.',
   remedy:
-    'Join the other members again. If the cluster is meant to go on without hosts, list them under "without".',
+    'Join the other members again, and spread the pods that have gathered on one node. If the cluster is meant to go on without hosts, list them under "without".',
   prove(record) {
     const examined = examinationsOf(record);
-    return examined && describeMembership(examined);
+    return examined && (describeMembership(examined) ?? describeNewDefect(examined));
   },
 };
 

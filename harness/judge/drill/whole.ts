@@ -112,15 +112,17 @@ export function describeMembership({ topology, without, after }: Examinations): 
   return dead.length > 0 ? `etcd still counts on ${hostsOf(dead)}, which gives no answer` : undefined;
 }
 
+export function describeNewDefect({ before, after }: Examinations): string | undefined {
+  const added = after.defects?.find(({ id }) => before.defects?.every((known) => known.id !== id));
+  return added && `the cluster has a new defect: ${added.what} (${added.id})`;
+}
+
 function judgeRedundancy(examined: Examinations): Finding {
   const { before, after, without } = examined;
-  const problem = describeMembership(examined) ?? after.unmet?.[0];
+  const problem = describeMembership(examined) ?? after.unmet?.[0] ?? describeNewDefect(examined);
   if (problem !== undefined) return { holds: false, text: problem };
   if (!after.unmet) return { text: 'the redundancy was not checked' };
   if (without.length > 0) return { holds: true, text: `everything works without ${formatNameList(without)}` };
   if (!before.defects || !after.defects) return { text: 'the cluster was not searched for new defects' };
-  const added = after.defects.find(({ id }) => before.defects?.every((known) => known.id !== id));
-  return added
-    ? { holds: false, text: `the cluster has a new defect: ${added.what} (${added.id})` }
-    : { holds: true, text: 'the redundancy is what it was' };
+  return { holds: true, text: 'the redundancy is what it was' };
 }

@@ -7,13 +7,16 @@ import {
   inspectSteadyState,
   type SteadyStateReport,
 } from '../../cluster/state/steady.ts';
+import { hostsWithRole } from '../../domain/description.ts';
 import {
   describeMembership,
+  describeNewDefect,
   etcdClustersOf,
   type Examinations,
   isWhole,
   wholePartsOf,
 } from '../../judge/drill/whole.ts';
+import { requestJson } from '../../kube/calls.ts';
 import { applyRules } from '../../lint/index.ts';
 import type { ClusterExamined } from '../../record/events.ts';
 import { scaleTimeout } from '../../util/timeout-scale.ts';
@@ -68,7 +71,7 @@ export async function examineAfter(
   const endMs = wait ? Math.max(wait.untilMs, clock.now() + scaleTimeout(WHOLE_TIMEOUT_MS)) : 0;
   const earliestMs = wait && without.length > 0 ? wait.returnedMs + scaleTimeout(RETURN_MS) : 0;
   const pollSteadyState = createSteadyStatePoller(expected);
-  let undamagedMs = clock.now();
+  let [undamagedMs, hasNewDefect] = [clock.now(), false];
   for (;;) {
     let examined: Examinations = {
       topology: cluster.topology,
@@ -80,7 +83,7 @@ export async function examineAfter(
       ...examined,
       after: { ...examined.after, ...fields },
     });
-    if (!hasLastingDamage(examined)) undamagedMs = clock.now();
+    if (!hasNewDefect && !hasLastingDamage(examined)) undamagedMs = clock.now();
     const isLast = clock.now() >= Math.min(endMs, undamagedMs + scaleTimeout(LASTING_DAMAGE_MS));
     const mayBeWhole =
       isWhole(wholePartsOf(amended({ unmet: [], defects: [] }))) !== false && examined.after.watch;
@@ -92,6 +95,7 @@ export async function examineAfter(
       const defects = steady.ok && before.defects ? await findDefects(cluster) : undefined;
       examined = amended({ unmet, defects, atMs: clock.now() });
     }
+    hasNewDefect = describeNewDefect(examined) !== undefined;
     const isDone = steady !== undefined && isWhole(wholePartsOf(examined)) === true;
     if (steady && (isDone || isLast)) {
       const { ok, findings } = steady;
@@ -122,9 +126,18 @@ async function tryCluster({
     witnesses.readSecret(expected),
     witnesses.tryWatch(expected, signal).catch(() => undefined),
     witnesses.tryPods(expected).catch(() => undefined),
+    labelWorkers(expected).catch(() => undefined),
   ]);
   signal.throwIfAborted();
   return { type: 'drill.examined', atMs: clock.now(), when: 'after', etcd, secret, watch, nodesWithoutPod };
+}
+
+/** A worker that the runbook has joined again lacks the label that holdfast's own pods select. */
+async function labelWorkers(cluster: Cluster): Promise<void> {
+  if (!cluster.topology.cluster.isLab) return;
+  const body = { metadata: { labels: { 'kubeadm.alpha.kubernetes.io/role': 'node' } } };
+  for (const { name } of hostsWithRole(cluster.topology, 'node'))
+    await requestJson(cluster, 'PATCH', `/api/v1/nodes/${name}`, body);
 }
 
 function hasLastingDamage(examined: Examinations): boolean {

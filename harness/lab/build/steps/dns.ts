@@ -13,8 +13,6 @@ import { kubectl, runOnEachHost, type LabStepContext } from '../context.ts';
 const MANIFESTS_FOLDER = new URL('../../../../fixtures/manifests/', import.meta.url);
 /** The cluster IP that is written in fixtures/manifests/kube-dns.yaml. */
 const DNS_ADDRESS_IN_MANIFEST = '10.96.0.10';
-const MASTER_LABEL_IN_MANIFEST = 'kubeadm.alpha.kubernetes.io/role: master';
-const CONTROL_PLANE_LABEL = "node-role.kubernetes.io/control-plane: ''";
 /** A lab with the user's files probes DNS at the default interval, as kubeadm's CoreDNS is probed. */
 const QUICK_PROBE_IN_MANIFEST = / *periodSeconds: 1\n/;
 const COREFILE = new URL('../../../../fixtures/images/coredns/Corefile', import.meta.url);
@@ -42,11 +40,6 @@ export async function switchDnsVariant(
   };
   if (variant !== 'none') await deployDns(place);
   await removeDns(place, variant);
-}
-
-/** A control-plane node that is also a worker has the design document's label for workers. */
-function hasCombinedHosts(topology: DescribedTopology): boolean {
-  return hostsWithRole(topology, 'master').some(({ roles }) => roles.includes('node'));
 }
 
 /** The image has the Corefile for the default domain. Another domain needs its own, in a ConfigMap. */
@@ -77,8 +70,7 @@ export async function deployDns(context: LabStepContext): Promise<void> {
   const stdin = (await withDomain(manifests.join('---\n'), dnsDomain))
     .replace(`clusterIP: ${DNS_ADDRESS_IN_MANIFEST}`, `clusterIP: ${address}`)
     .replace(/replicas: \d+/, `replicas: ${hostsWithRole(topology, 'master').length}`)
-    .replace(QUICK_PROBE_IN_MANIFEST, topology.userFiles ? '' : '$&')
-    .replace(MASTER_LABEL_IN_MANIFEST, hasCombinedHosts(topology) ? CONTROL_PLANE_LABEL : '$&');
+    .replace(QUICK_PROBE_IN_MANIFEST, topology.userFiles ? '' : '$&');
   await kubectl(context, ['apply', '--filename', '-'], { stdin });
   const kubeDns = `${variant}/kube-dns`;
   await kubectl(context, [...KUBE_SYSTEM_FLAGS, 'rollout', 'status', '--timeout=90s', kubeDns]);
