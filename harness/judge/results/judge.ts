@@ -49,7 +49,7 @@ import { medianScenarioOverheadMs, summarizeNoise, summarizeProvision } from './
 import { vipResult } from './vip-results.ts';
 
 export function judgeScenario(record: ScenarioRecord): ScenarioResult {
-  const result = scenarioResultWithCauses(record);
+  const result = { ...scenarioResultWithCauses(record), ...applicationFieldsOf(record) };
   const accounted = { ...result, impact: accountOfImpact(record, result) };
   const findings = [...describeConfirmedLosses(accounted), ...result.findings];
   return { ...accounted, findings, failures: failuresOf(accounted) };
@@ -88,7 +88,6 @@ function scenarioResultWithoutCauses(
   const verdict = worstVerdict(checks.map((check) => check.verdict));
   const promised = derive('The promises', () => promiseFieldsOf(record, checks, verdict));
   const betterOrder = derive('The better order', () => adviseMaintenanceOrder(record)) ?? [];
-  const writes = derive('The summary of writes', () => summarizeWrites(record));
   const findings = derive('The design findings', () => describeDesignWeaknesses(record)) ?? [];
 
   return {
@@ -100,7 +99,6 @@ function scenarioResultWithoutCauses(
     command: watchedCommandOf(record),
     changes: started.changedByOthers && datedClusterChanges(record),
     hypothesis: started.hypothesis,
-    ...applicationFieldsOf(record),
     ...limitFieldsOf(record),
     verdict,
     ...restored,
@@ -122,7 +120,7 @@ function scenarioResultWithoutCauses(
     expectations,
     ...promised,
     ...(betterOrder.length > 0 && { betterOrder }),
-    writes,
+    writes: derive('The summary of writes', () => summarizeWrites(record)),
     drill: derive('The answer of the drill', () => drillResultOf(record)),
     ...(violations.length > 0 && { violations }),
     ...(undecided.length > 0 && { undecided }),
