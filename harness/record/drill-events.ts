@@ -42,6 +42,8 @@ export interface EtcdMemberView {
   readonly clusterId?: string | undefined;
   /** The members that it lists. `host` is the peer address if no host of the topology has that address. */
   readonly peers?: readonly { readonly id: string; readonly host: string; readonly isVoter: boolean }[];
+  /** Its revision at two reads. Every member was read once before any was read again. */
+  readonly revisions?: readonly [number, number];
   /** A digest of the namespace kube-system, which identifies the cluster that the data came from. */
   readonly origin?: string | undefined;
   /** How the drill's Secret is stored. */

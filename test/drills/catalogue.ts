@@ -20,6 +20,7 @@ const BAD_RUNBOOKS = {
   empty: 'backup-empty',
   'wrong-folder': 'backup-empty',
   'old-members-return': 'old-members-split-cluster',
+  'same-token': 'old-members-split-cluster',
   apart: 'members-restored-apart',
   'one-member': 'redundancy-not-restored',
   hangs: 'runbook-step-failed',

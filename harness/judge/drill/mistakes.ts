@@ -83,12 +83,14 @@ const oldMembersReturn: Mistake = {
   explanation:
     'Members that were away during the restore still have their data and each other. They form a quorum of their own, and their apiservers serve the old state.',
   remedy:
-    'Fence the lost hosts before the restore. When they return, delete their data and join them as new members.',
+    'Fence the lost hosts, and restore with a new --initial-cluster-token. When they return, delete their data and join them as new members.',
   prove(record) {
     const examined = examinationsOf(record);
     const clusters = examined ? etcdClustersOf(examined.after) : [];
     const known = examined?.before.etcd.map(identityOf) ?? [];
-    const old = clusters.find(([member]) => member && known.includes(identityOf(member)));
+    const [old, takenIn] = clusters.filter(([member]) => member && known.includes(identityOf(member)));
+    if (old && takenIn)
+      return `all are members of the old cluster again, but the data on ${hostsOf(old)} differs from that on ${hostsOf(takenIn)}`;
     const others = clusters.filter((one) => one !== old).flat();
     return old && others.length > 0
       ? `${hostsOf(old)} run the old cluster beside the new one on ${hostsOf(others)}`

@@ -30,14 +30,16 @@ export function isWhole(parts: readonly WholePart[]): boolean | undefined {
   return parts.length > 0 && parts.every(({ holds }) => holds) ? true : undefined;
 }
 
-/** Two sides of a split can have the same cluster ID. They cannot have the same members too, because each side has a quorum. */
+/**
+ * Groups the members that have a quorum by their data. Two sides of a split can have the same cluster ID. They can even have the same
+ * members, if the old cluster has taken in a restored one. A later read then gives a lower revision, which one history never does.
+ */
 export function etcdClustersOf({ etcd }: ClusterExamined): readonly (readonly EtcdMemberView[])[] {
-  return [
-    ...groupBy(
-      etcd.filter(({ peers }) => peers),
-      identityOf,
-    ).values(),
-  ];
+  const members = etcd.filter(({ peers }) => peers);
+  return [...groupBy(members, identityOf).values()].flatMap((same) => {
+    const highest = Math.max(...same.map(({ revisions }) => revisions?.[0] ?? 0));
+    return [...groupBy(same, ({ revisions }) => (revisions?.[1] ?? highest) < highest).values()];
+  });
 }
 
 export function identityOf({ clusterId, peers = [] }: EtcdMemberView): string {
@@ -60,7 +62,10 @@ function judgeUnity({ after }: Examinations): Finding {
   const clusters = etcdClustersOf(after);
   if (clusters.length === 1) return { holds: true, text: 'there is one cluster' };
   if (clusters.length === 0) return { holds: false, text: 'no etcd member has a quorum' };
-  return { holds: false, text: `there are ${clusters.length} clusters: ${clusters.map(hostsOf).join('; ')}` };
+  return {
+    holds: false,
+    text: `there are ${clusters.length} clusters with different data: ${clusters.map(hostsOf).join('; ')}`,
+  };
 }
 
 function judgeSecret({ after: { secret = [], etcd } }: Examinations): Finding {

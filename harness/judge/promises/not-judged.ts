@@ -2,6 +2,7 @@
 import { capabilityMeasuredBy } from '../../model/prediction.ts';
 import type { ProbedCapability, ScenarioRecord } from '../../record/events.ts';
 import { formatVerdictTime } from '../../util/text.ts';
+import { drillPlanOf } from '../drill/view.ts';
 import { compareScheduling } from '../expectations/comparison-of-states.ts';
 import { faultSpans } from '../expectations/fault-spans.ts';
 import { unaffectedNodes, notReadyDetectionMs } from '../expectations/other-nodes.ts';
@@ -126,9 +127,10 @@ function unjudgedNodes(record: ScenarioRecord, checks: readonly CheckResult[]): 
   ];
 }
 
-function unjudgedSurvivorRequests({ events }: ScenarioRecord): UnjudgedSubject[] {
-  const asked = eventsOfType(events, 'survivor.asked');
-  if (asked.length === 0 || asked.some(({ answers }) => answers.length > 0)) return [];
+/** A drill tries these in its own way. */
+function unjudgedSurvivorRequests(record: ScenarioRecord): UnjudgedSubject[] {
+  const asked = eventsOfType(record.events, 'survivor.asked');
+  if (drillPlanOf(record) || asked.length === 0 || asked.some(({ answers }) => answers.length > 0)) return [];
   return [
     {
       what: 'tokens, Secrets and kubelets',

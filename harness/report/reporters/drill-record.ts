@@ -28,7 +28,7 @@ function renderDrill(scenario: ScenarioResult, drill: DrillResult, run: RunResul
   const { name, hypothesis, startedAt, verdict, faults, limits = [], causes = [] } = scenario;
   const destroyed = faults.map(({ kind, target }) => `${kind} on ${target.replaceAll(',', ', ')}`);
   const facts = [
-    ['Date', formatIsoToMinute(startedAt)],
+    ['Date', `${formatIsoToMinute(startedAt)} UTC`],
     ['Result', RESULT_WORDS[verdict]],
     ...causes.map(({ title }) => ['Cause', title]),
     ['Destroyed', destroyed.join('; ') || 'nothing'],

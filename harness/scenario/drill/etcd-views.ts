@@ -16,29 +16,47 @@ interface MemberList {
   }[];
 }
 
-/** @param secretKey the key of the drill's Secret */
-export function readEtcdViews(testbed: Testbed, secretKey: string): Promise<readonly EtcdMemberView[]> {
-  return Promise.all(
-    hostsWithRole(testbed.descriptor.topology, 'etcd').map(({ name }) => readView(testbed, name, secretKey)),
-  );
+interface Read {
+  readonly value?: string;
+  readonly revision: number;
+  /** Set if the read failed. */
+  readonly message?: string;
 }
 
-async function readView(testbed: Testbed, host: string, secretKey: string): Promise<EtcdMemberView> {
-  // A range is linearizable, so an answer proves a quorum.
-  const read = async (key: string): Promise<{ readonly value?: string; readonly message?: string }> => {
-    const body = JSON.stringify({ key: btoa(key) });
-    const { kvs: [found] = [], message } = await queryEtcdGateway<{ kvs: { value: string }[] }>(
-      testbed,
-      host,
-      'kv/range',
-      body,
-    );
-    return { ...found, ...(message !== undefined && { message }) };
-  };
-  const origin = await read(ORIGIN_KEY);
+/** @param secretKey the key of the drill's Secret */
+export async function readEtcdViews(testbed: Testbed, secretKey: string): Promise<readonly EtcdMemberView[]> {
+  const hosts = hostsWithRole(testbed.descriptor.topology, 'etcd').map(({ name }) => name);
+  // All first reads end before a second one begins, so that the revisions of members can be compared.
+  const origins = await Promise.all(
+    hosts.map(async (host) => ({ host, origin: await readKey(testbed, host, ORIGIN_KEY) })),
+  );
+  return Promise.all(origins.map(({ host, origin }) => readView(testbed, host, origin, secretKey)));
+}
+
+/** A range is linearizable, so an answer proves a quorum. */
+async function readKey(testbed: Testbed, host: string, key: string): Promise<Read> {
+  const {
+    kvs: [found] = [],
+    header,
+    message,
+  } = await queryEtcdGateway<{ kvs: { value: string }[]; header: { revision: string } }>(
+    testbed,
+    host,
+    'kv/range',
+    JSON.stringify({ key: btoa(key) }),
+  );
+  return { ...found, revision: Number(header?.revision), ...(message !== undefined && { message }) };
+}
+
+async function readView(
+  testbed: Testbed,
+  host: string,
+  origin: Read,
+  secretKey: string,
+): Promise<EtcdMemberView> {
   if (origin.message !== undefined) return { host, unknown: origin.message };
   const [secret, list] = await Promise.all([
-    read(secretKey),
+    readKey(testbed, host, secretKey),
     queryEtcdGateway<MemberList>(testbed, host, 'cluster/member/list'),
   ]);
   if (secret.message !== undefined || !list.members) return { host, unknown: secret.message ?? list.message };
@@ -54,6 +72,7 @@ async function readView(testbed: Testbed, host: string, secretKey: string): Prom
     host,
     clusterId: list.header?.cluster_id,
     peers,
+    revisions: [origin.revision, secret.revision],
     origin: origin.value && createHash('sha256').update(origin.value).digest('hex').slice(0, 12),
     secret: stored,
   };

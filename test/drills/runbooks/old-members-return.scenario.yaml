@@ -5,6 +5,9 @@ faults:
     target: [cp-2, cp-3]
     repair:
       - { hosts: cp-1, run: ops/stop.sh }
-      - { hosts: cp-1, run: ops/restore.sh alone --bump-revision 1000000000 --mark-compacted }
+      - {
+          hosts: cp-1,
+          run: ops/restore.sh alone --initial-cluster-token new --bump-revision 1000000000 --mark-compacted,
+        }
       - { hosts: cp-1, run: ops/start.sh }
 limits: [api-access outage 2m, data loss 60s]
