@@ -108,7 +108,8 @@ test('a merged run has the design and the plan that its shards found after the c
   writeFileSync(journal, events.map((event) => `${JSON.stringify(event)}\n`).join(''));
   const report = buildReportFromJournal(journal);
   expect(report.plan).toEqual(wholePlan);
-  expect(renderTerminal(report, { isBrief: true })).toContain('kubeadm: your commands');
+  expect(renderTerminal(report, { isBrief: true })).toContain('do not configure keepalived, so holdfast did');
+  expect(renderTerminal(report)).toContain('kubeadm: your commands');
 });
 
 test.each([

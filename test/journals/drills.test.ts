@@ -95,7 +95,7 @@ test('the page for an auditor has the date, what was destroyed, and the three li
     /^\| Date \| 2027-01-05 \d\d:\d\d UTC \|$/m,
     /^\| Destroyed \| power-off on cp-2, cp-3 \|$/m,
     /^\| Time to recover \| clients were served again after [\d.]+ s \|$/m,
-    /^\| Data lost \| \d+ acknowledged writes lost, [\d.]+ s back; your limit is 1 min 0 s \|$/m,
+    /^\| Data lost \| \d+ acknowledged writes lost, [\d.]+ s back; your limit is 1 min \|$/m,
     /^\| Cluster \| whole \|$/m,
     /\| repair\\\[0\\\] \(ansible-playbook\) succeeded after/,
   ])

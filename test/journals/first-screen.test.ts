@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { NIGHT } from '../fixtures/example/example.ts';
+import { BAD_COMMIT as BAD_COMMIT_JOURNAL, NIGHT } from '../fixtures/example/example.ts';
 import { reportOfText } from '../fixtures/runs/record-of.ts';
 import { recordedText } from '../fixtures/runs/recorded/read.ts';
 import { renderTerminal } from '../../harness/report/reporters/terminal.ts';
@@ -18,9 +18,7 @@ import { type Failures, withLimit, worsened } from './worsen.ts';
 const brief = (journal: string): string => renderTerminal(reportOfText(journal), { isBrief: true });
 const rowsOfJournal = (journal: string) => rowsOf(reportOfText(journal));
 const PASSED = storedText('power-off-vip-holder');
-const BAD_COMMIT = gunzipSync(
-  readFileSync(new URL('../commits/check-skips-haproxy.jsonl.gz', import.meta.url)),
-).toString();
+const BAD_COMMIT = gunzipSync(readFileSync(BAD_COMMIT_JOURNAL)).toString();
 const WATCHED = recordedText('v1.33.4-watched-upgrade');
 
 test('a failed night fits one screen, with verdict, remedy and the next step', () => {
@@ -45,7 +43,7 @@ test('an upgrade is one loss, whose steps are done', () => {
 test.each([
   ['run power-off-vip-holder', PASSED],
   ['run stop-balancer-on-vip-holder', BAD_COMMIT],
-  ['watch --', WATCHED],
+  ['watch --limit', WATCHED],
 ])('the README shows what %s printed', (start, journal) => {
   const output = commandsOn('README.md').flatMap((one) =>
     one.words.join(' ').startsWith(start) ? one.output : [],

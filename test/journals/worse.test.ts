@@ -133,15 +133,18 @@ function expectLimitBroken(harm: Harm, { record, changed }: Worsened, result: Sc
 function expectLongestShown({ violations = [], watched }: ScenarioResult, screen: string): void {
   const [headline = ''] = screen.split('\n');
   if (violations.some(({ harm }) => harm === 'recovery'))
-    expect(violations[0]?.harm === 'data' ? screen : headline).toMatch(
+    expect(violations[0]?.harm === 'data' ? screen : headline, screen).toMatch(
       /even the repair does not end that|with no recovery|did not recover|the VIP ended|did not become ready again|your check ".*" failed/i,
     );
   const all = violations.filter(({ harm, measured }) => harm === 'outage' && measured);
   // Without a graver harm, the headline itself has that outage.
   const text = violations[0] === all[0] ? headline : screen;
-  // An outage that the repair ended has no length to show.
+  // An outage that the repair ended, or that did not end, has no length to show.
   const isRepaired = all.some(({ disruption }) => disruption?.end === 'with the repair');
-  const outages = isRepaired && /until (the repair|someone repairs)/.test(text) ? [] : all;
+  const isEndless =
+    (isRepaired && /until (the repair|someone repairs)/.test(text)) ||
+    (violations[0]?.harm === 'recovery' && text.includes('with no recovery'));
+  const outages = isEndless ? [] : all;
   const longestMs = Math.max(0, ...outages.map(({ disruption }) => disruption?.lowerMs ?? 0));
   const shownMs = [...text.matchAll(/(\d+) min(?: (\d+) s)?|([\d.]+) s\b/g)].map(
     ([, minutes = 0, rest = 0, seconds = rest]) => 1000 * (60 * Number(minutes) + Number(seconds)),

@@ -2,6 +2,7 @@
 import { describeDataLoss } from '../../judge/drill/data-loss.ts';
 import type { DrillResult } from '../../judge/drill/schema.ts';
 import { formatRoundedTime } from '../../util/text.ts';
+import { plainTime } from './overview/words.ts';
 
 export interface DrillLine {
   readonly label: 'Time to recover' | 'Data lost' | 'Cluster';
@@ -29,7 +30,7 @@ function describeRecovery({ recovery }: DrillResult): string {
 function describeLoss({ loss }: DrillResult): string {
   if (!loss) return 'not checked, because the writes could not be read back';
   const { writes, limitMs } = loss;
-  const limit = limitMs === undefined ? 'no loss is allowed' : `your limit is ${formatRoundedTime(limitMs)}`;
+  const limit = limitMs === undefined ? 'no loss is allowed' : `your limit is ${plainTime(limitMs)}`;
   return writes === 0 ? describeDataLoss(loss) : `${describeDataLoss(loss)}; ${limit}`;
 }
 

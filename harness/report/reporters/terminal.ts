@@ -194,9 +194,12 @@ function styled(text: string, tone: Tone): StyledText {
 function rowLines(rows: readonly OverviewRow[], paint: TerminalTextStyler): (row: OverviewRow) => string[] {
   // Each fault of a combination has its own line, because one long label would widen the whole table.
   const partsOf = (row: OverviewRow): string[] => rowName(row).split(/ (?=\+ )/);
+  const noResult = rows.some(({ result }) => result) ? [''] : [];
   const aligned = alignStyledColumns(
     rows.map((row) => [
-      ...(row.result ? [styled(rowResultText(row), row.isWorse ? 'bad' : TONE_BY_RESULT[row.result])] : []),
+      ...(row.result
+        ? [styled(rowResultText(row), row.isWorse ? 'bad' : TONE_BY_RESULT[row.result])]
+        : noResult),
       partsOf(row)[0] ?? '',
       [row.figure, row.limit?.text].filter(Boolean).join('; '),
     ]),

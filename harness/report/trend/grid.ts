@@ -88,7 +88,9 @@ function describeCells({ cells }: GridRow): string {
     return length === 0 ? [] : `${kind} in ${length}`;
   });
   const { length } = cells.filter(Boolean);
-  return counts.length === 0 ? `passed in all ${length}` : `${counts.join(', ')} of ${pluralize(length, 'run')}`;
+  return counts.length === 0
+    ? `passed in all ${length}`
+    : `${counts.join(', ')} of ${pluralize(length, 'run')}`;
 }
 
 /** The links are out of the keyboard's order, because a year has thousands. The list of all runs has the same links. */

@@ -40,12 +40,12 @@ describe('the index of all runs', () => {
 
   test('draws the outage of each run, and a grid that shows what is flaky', () => {
     expect(html).toMatch(/<path class="values" d="M0\.5 [\d.]+L1\.5 [\d.]+L2\.5 [\d.]+"/);
-    expect([...html.matchAll(/<rect class="(\w+)"/g)].map(([, kind]) => kind)).toEqual([
+    expect([...html.matchAll(/<rect\s+class="(\w+)"/g)].map(([, kind]) => kind)).toEqual([
       'passed',
       'failed',
       'passed',
     ]);
-    expect(html).toMatch(/flaky:<\/b> 1 failed of 3/);
+    expect(html).toMatch(/flaky:<\/b> failed in 1 of 3 runs/);
     expect(html).toMatch(/banner good.*PASS.*No regression/);
     expect(html).not.toMatch(/[▁-█]/);
   });
@@ -60,7 +60,7 @@ describe('the index of all runs', () => {
     );
     expect(page.match(/class="card regression"/g)).toHaveLength(1);
     expect(page).toMatch(
-      /It began on 2026-02-02, with commit 22222222; the last good commit is 11111111\.[^]*the gate allows 6\.6 s[^]*2 slower of 3/,
+      /It began on 2026-02-02, with commit 22222222; the last good commit is 11111111\.[^]*the gate allows 6\.6 s[^]*slower in 2 of 3 runs/,
     );
   });
 
@@ -76,7 +76,7 @@ describe('the index of all runs', () => {
       ...first,
       run: { ...first.run, id: `20260201-020000-${1000 + day}` },
     }));
-    expect(renderIndexPage(year, { style: '', unreadable: [] }).match(/<rect /g)).toHaveLength(1);
+    expect(renderIndexPage(year, { style: '', unreadable: [] }).match(/<rect\s/g)).toHaveLength(1);
   });
 
   test('lists unreadable runs, escaped, and loads nothing from a network', () => {

@@ -88,7 +88,9 @@ function flakyScenarioTable(flaky: readonly FlakyScenario[]): ReportBlock {
     ['scenario', 'verdicts', 'retries'],
     flaky.map(({ scenario, verdicts, retries }) => [
       scenario,
-      [...groupBy(verdicts, (verdict) => verdict)].map(([verdict, { length }]) => `${length} ${verdict}`).join(', '),
+      [...groupBy(verdicts, (verdict) => verdict)]
+        .map(([verdict, { length }]) => `${length} ${verdict}`)
+        .join(', '),
       String(retries),
     ]),
   );

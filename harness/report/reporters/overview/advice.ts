@@ -2,6 +2,7 @@
 import { mergeAndSortFindings } from '../../../domain/finding.ts';
 import type { ScenarioCause } from '../../../judge/causes/schema.ts';
 import { shortenExplanation } from '../../../judge/check.ts';
+import type { DrillResult } from '../../../judge/drill/schema.ts';
 import type { RunResultFile, ScenarioResult } from '../../../judge/result.ts';
 import type { SlowSetting, UserFinding } from '../../../judge/user-files/schema.ts';
 import { openFindingsOf } from '../../../judge/user-files/user-files.ts';
@@ -120,13 +121,14 @@ function adviceWithoutCause(
   { scenario, loss, violations }: Trial,
   { failures, isAboutApplication: isOurDesign }: RunFacts,
 ): Advice {
+  if (scenario.drill) return adviceForDrill(scenario.drill, violations[0]?.harm === 'data');
   const which = failures.length > 1 ? 'the worst failure' : 'the failure';
   const logs = scenario.applicationLogs
     ? 'Read what your pods logged below'
     : `Read the timeline of ${which} in the report`;
   if (loss?.client.capability === 'own' && violations[0]?.subject === 'own')
     return {
-      why: `Find out why ${wordsOf(loss.client).noun} ${isEndless(loss.cost) ? 'does not recover by itself' : 'recovers too slowly'}`,
+      why: `Find out why ${wordsOf(loss.client).noun} ${isEndless(loss.cost) ? 'does not recover' : 'does not recover within your limit'}`,
       what: `${logs}.${isEndless(loss.cost) ? '' : ' If that time is acceptable, raise your limit.'}`,
     };
   if (isOurDesign)
@@ -147,7 +149,22 @@ function adviceWithoutCause(
   };
 }
 
-function adviceForUnclearRun({ report: { result, plan }, isAboutApplication: isTest }: RunFacts): Advice | undefined {
+/** The design promises nothing in a drill, so the advice is about the runbook. */
+function adviceForDrill({ whole, recovery }: DrillResult, isDataHarmed: boolean): Advice {
+  const read = 'The report has each step, with its time and its output.';
+  const lacking = whole.find(({ holds }) => holds === false);
+  if (isDataHarmed)
+    return { why: 'The recovery lost or damaged data', what: `Check which backup it restores. ${read}` };
+  if (recovery?.upperMs === undefined) return { why: 'The recovery did not bring the API back', what: read };
+  return lacking
+    ? { why: 'The recovery is incomplete', what: `Add a step that repairs this: ${lacking.text}.` }
+    : { why: 'The recovery broke a limit', what: `Shorten the slowest step, or raise your limit. ${read}` };
+}
+
+function adviceForUnclearRun({
+  report: { result, plan },
+  isAboutApplication: isTest,
+}: RunFacts): Advice | undefined {
   if (result.scenarios.some(({ aborted }) => aborted !== undefined))
     return { why: 'A test was aborted, so it has no result', what: 'Run it again.' };
   if (result.run.interrupted !== undefined || result.userFiles?.notChecked.length)

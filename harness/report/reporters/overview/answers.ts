@@ -1,4 +1,5 @@
 // Answers three questions about a run: what the cluster survives, what that cost, and what has changed since the last run.
+import type { DrillResult } from '../../../judge/drill/schema.ts';
 import { openFindingsOf } from '../../../judge/user-files/user-files.ts';
 import { isUndecided } from '../../../judge/verdict.ts';
 import { capitalize, formatNameList, pluralize } from '../../../util/text.ts';
@@ -6,12 +7,13 @@ import { summariseChangedFiles } from '../../trend/file-changes.ts';
 import { describeBeginning, describeRegression } from '../../trend/regression-words.ts';
 import type { Regression } from '../../trend/summary.ts';
 import { drillLines } from '../drill-lines.ts';
+import { plainLabel } from './failure-names.ts';
 import { furtherCosts } from './further-costs.ts';
 import type { Answer, RowResult } from './overview.ts';
 import { describeViolation, limitOf, trialLabel } from './rows.ts';
 import type { RunFacts } from './run-facts.ts';
 import type { Trial } from './trials.ts';
-import { describeLoss, isEndless, plainLength } from './words.ts';
+import { describeLoss, isEndless, plainLength, plainTime } from './words.ts';
 
 const MAX_EXAMPLES = 2;
 const MAX_LISTED_REGRESSIONS = 2;
@@ -58,7 +60,7 @@ export function whatItSurvives(facts: RunFacts, untried: number): Answer {
   });
   const survived = withResult('survives');
   const examples = survived.filter(({ set }) => set?.faults.length === 1).slice(0, MAX_EXAMPLES);
-  const names = formatNameList(examples.map((one) => labelOf(one, facts)));
+  const names = formatNameList(examples.map(({ label }) => `“${plainLabel(label, facts.report.topology)}”`));
   return {
     question,
     lead: `${survived.length} of ${failures.length} failures`,
@@ -94,6 +96,8 @@ export function whatItCost(facts: RunFacts): Answer {
       : [];
     return { question, lead, tone: 'bad', lines: [...outage, ...further] };
   }
+  const { costliestDrill: drill } = facts;
+  if (drill?.scenario.drill) return { question, ...costOfDrill(drill, drill.scenario.drill, facts) };
   if (!trials.some(({ loss }) => loss))
     return { question, lead: 'Unknown', lines: ['No outage could be measured.'] };
   const lines = [...further, ...keptWrites(facts)];
@@ -110,21 +114,29 @@ export function whatItCost(facts: RunFacts): Answer {
   const lead = capitalize(describeLoss(worst.client, worst.cost, limit?.ms));
   const remarks = [
     ...(isSeveral
-      ? [`that is the ${isEndless(worst.cost) ? 'worst' : 'longest'} outage, in ${labelOf(worst.trial, facts)}`]
+      ? [
+          `that is the ${isEndless(worst.cost) ? 'worst' : 'longest'} outage, in ${labelOf(worst.trial, facts)}`,
+        ]
       : []),
     ...(limit?.ms === undefined ? [] : [limit.text]),
   ];
   const where = remarks.length > 0 ? [`${capitalize(remarks.join('; '))}.`] : [];
-  const { drill } = worst.trial.scenario;
-  if (!drill) return { question, lead, lines: [...where, ...lines] };
-  const [time = '', ...others] = drillLines(drill).map(({ label, text }) => `${label}: ${text}.`);
-  return worst.cost.kind === 'no recovery'
-    ? { question, lead: 'No recovery', lines: [...where, time, ...others] }
-    : {
-        question,
-        lead: `Time to recover: ${plainLength(worst.cost, limit?.ms)}`,
-        lines: [...where, ...others],
-      };
+  return { question, lead, lines: [...where, ...lines] };
+}
+
+/** The three lines of a drill are its cost, whatever its result. */
+function costOfDrill(trial: Trial, drill: DrillResult, facts: RunFacts): Omit<Answer, 'question'> {
+  const { loss, result } = trial;
+  const all = drillLines(drill).map(({ label, text }) => `${label}: ${text}.`);
+  const which = facts.failures.length > 1 ? [`That is the drill ${trial.scenario.name}.`] : [];
+  if (!loss || !drill.recovery || result === 'unclear') return { lead: 'Unknown', lines: [...all, ...which] };
+  if (loss.cost.kind === 'no recovery') return { lead: 'No recovery', lines: [...all, ...which] };
+  const { userLimitMs: limitMs } = loss.client;
+  const limit = limitMs === undefined ? 'You have set no limit.' : `Your limit is ${plainTime(limitMs)}.`;
+  return {
+    lead: `Time to recover: ${plainLength(loss.cost, limitMs)}`,
+    lines: [limit, ...all.slice(1), ...which],
+  };
 }
 
 /** holdfast's own writes say nothing about the data of an application. */

@@ -90,7 +90,8 @@ function describeHarm(trial: Trial, facts: RunFacts): string {
   const isInFigure =
     !gravest ||
     gravest.subject === 'takeover' ||
-    (gravest.disruption && (gravest.harm === 'recovery' || !gravest.summary));
+    (gravest.disruption &&
+      (gravest.harm === 'recovery' ? loss?.cost.kind === 'no recovery' : !gravest.summary));
   if (loss && hasOutage(loss.cost) && isInFigure) {
     const limit = isEndless(loss.cost) ? undefined : limitOf(trial);
     const beside = limit ? `${limit.ms === undefined ? ',' : ';'} ${limit.text}` : '';
@@ -175,7 +176,9 @@ function describePass(facts: RunFacts): string {
   if (survived === failures.length) return `${describeSurvival(facts)}${describeLongestOutage(facts)}`;
   if (survived === 0) return `${describeSurvival(facts)} as designed`;
   const longest = losses.find(({ trial, cost }) => trial.result === 'survives' && !isEndless(cost));
-  const cost = longest ? `, with at most ${plainTime(shownLengthMs(longest.cost))} of ${outageName(longest)}` : '';
+  const cost = longest
+    ? `, with at most ${plainTime(shownLengthMs(longest.cost))} of ${outageName(longest)}`
+    : '';
   const rest = failures.length - survived;
   return `${owner(facts)} survived ${survived} of ${failures.length} failures${cost}; the other ${rest === 1 ? 'one' : rest} broke no limit`;
 }

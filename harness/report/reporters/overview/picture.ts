@@ -73,7 +73,7 @@ export function pictureOfTrial(
     outage: client.outage && {
       ...client.outage,
       isPartial: cost.failedShare !== undefined,
-      label: describeDuration(client, cost, limit?.ms),
+      label: describeDuration(client, cost, limit?.ms).replace(', until the repair', ''),
     },
     limit,
     repairMs: scenario.drill ? undefined : set.repairMs,
@@ -121,7 +121,10 @@ export function pictureOf(report: RunReport, subject: PictureSubject): Picture |
     // The lane says nothing if the same node stays active while another client is down.
     {
       name: 'Active node',
-      spans: !scenario.about && (active.length > 1 || subject.lane.startsWith('API')) ? active : [],
+      spans:
+        !scenario.about && (active.length > 1 || (subject.lane.startsWith('API') && !scenario.drill))
+          ? active
+          : [],
     },
     { name: subject.lane, spans: clipped(clientSpans(chart, subject)) },
   ];

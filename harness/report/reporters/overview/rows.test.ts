@@ -170,7 +170,10 @@ test.each([
     'Unclear – All control-plane nodes: split (No pod could start for at least 25 s; the design allows 1 min 30 s; ',
   ],
   ['scenarios/etcd-full', 'Weak spot – etcd: database full (API writes failed until the repair'],
-  ['recorded/v1.36.2-etcd-member-down', 'Fails – etcd member: stopped (API down until the repair'],
+  [
+    'recorded/v1.36.2-etcd-member-down',
+    'Fails – etcd member: stopped (API reads failed until the repair; The API answered',
+  ],
   ['recorded/v1.36.2-drop-vrrp-only', 'Fails – Active node: VRRP dropped (API down until the repair'],
   ['recorded/v1.36.2-power-off-vip-holder', 'Survives – Active node: power off (API down for 2.6 s'],
 ])('%s: %s', (name, text) => {

@@ -19,7 +19,16 @@ import {
 import { plainLabel } from './failure-names.ts';
 import type { OverviewRow } from './overview.ts';
 import { type Loss, lossOf, provesNothing, type Trial } from './trials.ts';
-import { describeLoss, hasOutage, isEndless, plainTime, shownLengthMs, withoutIds } from './words.ts';
+import {
+  type Client,
+  describeLoss,
+  hasOutage,
+  isCutShort,
+  isEndless,
+  plainTime,
+  shownLengthMs,
+  withoutIds,
+} from './words.ts';
 
 /** The details of the scenario have the other violations. */
 const MAX_VIOLATIONS_PER_ROW = 3;
@@ -62,8 +71,8 @@ function describeFigure({ client, cost }: Loss, { violations }: Trial, limitMs: 
   return `${describeLoss(client, cost, limitMs)}${isReturn ? `, back ${plainTime(cost.lowerMs)} later` : ''}`;
 }
 
-export function barOf({ cost }: Pick<Loss, 'cost'>): OverviewRow['bar'] {
-  const ms = isEndless(cost) ? Infinity : shownLengthMs(cost);
+export function barOf({ client, cost }: { client: Client; cost: Loss['cost'] }): OverviewRow['bar'] {
+  const ms = isEndless(cost) && !isCutShort(client, cost) ? Infinity : shownLengthMs(cost);
   return hasOutage(cost) ? { ms, isPartial: cost.failedShare !== undefined } : undefined;
 }
 
@@ -79,7 +88,7 @@ export function limitOf({ loss, violations, scenario }: Trial): OverviewRow['lim
     (isUsersBroken || violations.length === 0 || (scenario.drill && cost.lowerMs > userLimitMs))
   )
     return { text: `your limit is ${plainTime(userLimitMs)}`, ms: userLimitMs };
-  if (scenario.drill || isEndless(cost) || !hasOutage(cost)) return undefined;
+  if (scenario.drill || (isEndless(cost) && !isCutShort(client, cost)) || !hasOutage(cost)) return undefined;
   const { limitMs, judged, lowerMs } = cost;
   const isBroken = own.some(({ measured }) => measured);
   if (violations.length > 0 && !isBroken) return undefined;
@@ -94,7 +103,7 @@ function reasonsOf(trial: Trial): string[] {
   const { result, because, violations, scenario } = trial;
   if (scenario.drill && result !== 'unclear')
     return drillLines(scenario.drill)
-      .slice(1)
+      .slice(trial.loss ? 1 : 0)
       .map(({ label, text }) => `${label}: ${text}`);
   if (provesNothing(trial))
     return [because === undefined ? 'Repaired too early to tell' : 'No limit applies to this failure'];
@@ -102,7 +111,9 @@ function reasonsOf(trial: Trial): string[] {
   const reason = hasReason && result !== 'recovers' && because ? [withoutIds(because, scenario)] : [];
   const acceptances = violations.flatMap((one) => describeViolationAcceptance(one) ?? []).slice(0, 1);
   return [...reason, ...violationNotes(trial), ...acceptances].map((note) =>
-    /^(the|an?|it|no|two|half|most|three|accepted|your|writes|writing|reading|watching) /.test(note)
+    /^(the|an?|it|no|two|half|most|three|accepted|your|writes|writing|reading|watching|sample|requests) /.test(
+      note,
+    )
       ? capitalize(note)
       : note,
   );
@@ -119,7 +130,9 @@ function violationNotes(trial: Trial): string[] {
       (one.subject === figure?.subject && one.subject !== 'own') ||
       violationSubjectName(one, scenario) === loss?.client.client ||
       one.subject === 'takeover';
-    const isInFigure = one.summary === undefined || (one.disruption && one.harm === 'recovery');
+    const isInFigure =
+      one.summary === undefined ||
+      (one.disruption && one.harm === 'recovery' && loss?.cost.kind === 'no recovery');
     if (isFigureBroken && isSameCause && isSameOutage && isInFigure) return [];
     const isUnexplained = !one.causes && !isAboutApplication(one) && violations[0]?.causes;
     return `${isUnexplained ? 'Unexplained: ' : ''}${describeViolation(one, trial)}`;

@@ -27,6 +27,8 @@ export interface RunFacts {
   readonly isAboutApplication: boolean;
   /** The outages of the clients that matter most, worst first: the user's own probes, or else the API and whatever broke a limit. */
   readonly losses: readonly TrialLoss[];
+  /** Set if a drill has the worst outage, or is the worst trial of a run without any outage. */
+  readonly costliestDrill: Trial | undefined;
   readonly comparison: RegressionCheckResult;
 }
 
@@ -34,12 +36,15 @@ export function collectRunFacts(report: RunReport): RunFacts {
   const { result, earlier, baseline } = report;
   const measured = allTrials(result.scenarios);
   const isAboutApplication = result.scenarios.some(({ about }) => about === 'application');
+  const losses = mainLosses(measured, isAboutApplication);
+  const costliest = losses[0]?.trial ?? measured[0];
   return {
     report,
     trials: measured,
     failures: worstOfEachFailure(measured),
     isAboutApplication,
-    losses: mainLosses(measured, isAboutApplication),
+    losses,
+    costliestDrill: costliest?.scenario.drill && costliest,
     comparison: checkRunForRegressions(toTrendRun(result), earlier, baseline),
   };
 }

@@ -35,9 +35,8 @@ export function runOverview(report: RunReport): Overview {
   const rowOf = (trial: Trial): OverviewRow => ({
     ...rowOfTrial(trial, report.topology),
     // The answer about the cost has the lines of that drill.
-    ...(trial.scenario.drill &&
-      trial.scenario === facts.losses[0]?.trial.scenario &&
-      trial.result !== 'unclear' && { notes: [] }),
+    ...(trial.scenario === facts.costliestDrill?.scenario &&
+      trial.result !== 'unclear' && { notes: whyDrillFails(trial) }),
     isWorse: isWorse(trial, facts),
   });
   const passes = failures.filter((one) => isPass(one) && !isWorse(one, facts));
@@ -93,6 +92,17 @@ function jobStatus({ report: { result }, comparison }: RunFacts): JobStatus {
   if (result.verdict === 'fail') return 'fail';
   if (comparison.regressions.length > 0) return 'worse';
   return result.verdict === 'pass' && exitCodeOf(result) !== 0 ? 'inconclusive' : result.verdict;
+}
+
+/** Names what the figure of a failed drill does not show. */
+function whyDrillFails({ scenario: { drill }, violations }: Trial): string[] {
+  return [
+    ...(drill?.commands ?? []).flatMap(({ name, end }) =>
+      end === 'succeeded' ? [] : `The step ${name} did not succeed`,
+    ),
+    ...(violations.some(({ harm }) => harm === 'data') ? ['It lost or damaged more data than allowed'] : []),
+    ...(drill?.isWhole === false ? ['The cluster is not whole'] : []),
+  ];
 }
 
 /** A drill never folds away, because its figures are the reason for running it. */

@@ -127,6 +127,14 @@ function trialOfDrill(scenario: ScenarioResult, { recovery }: DrillResult): Tria
 }
 
 export function lossOf(client: ClientImpact, { repairMs }: FaultSetImpact): Loss {
+  const { outage, outcome } = client;
+  // The repair comes soon after the user's limit, and holdfast cannot know whether the application would have recovered later.
+  if (
+    isOwnProbe(client) &&
+    outage?.end === 'with the repair' &&
+    (outcome === 'fails' || outcome === 'undecided')
+  )
+    return { client, cost: { kind: 'outage', lowerMs: outage.lowerMs, failedShare: outage.failedShare } };
   return { client, cost: costOf(client, repairMs) };
 }
 

@@ -131,9 +131,12 @@ export function isEndless({ kind, lastsUntilRepair }: FailureCost): boolean {
   return kind === 'until repair' || kind === 'no recovery' || lastsUntilRepair === true;
 }
 
-/** Whether a share of the requests had failed for too long when the repair came. The reader needs that time to see why the row fails. */
-export function isCutShort({ outcome }: Client, { lastsUntilRepair }: FailureCost): boolean {
-  return lastsUntilRepair === true && outcome === 'fails';
+/** A share of requests that has failed for this long is not waiting for a failover. */
+const MIN_LASTING_OUTAGE_MS = 60_000;
+
+/** Whether the repair ended a partial outage that had broken its limit, but might soon have ended by itself. Its length is then the news. */
+export function isCutShort({ outcome }: Client, { lastsUntilRepair, lowerMs }: FailureCost): boolean {
+  return lastsUntilRepair === true && outcome === 'fails' && lowerMs < MIN_LASTING_OUTAGE_MS;
 }
 
 /**
@@ -150,7 +153,9 @@ export function describeLoss(
   const words = wordsOf(client);
   if (!hasOutage(cost)) return client.capability === 'own' ? `no outage of ${words.noun}` : 'no outage';
   const what = failedShare === undefined ? words[form] : `${shareOfRequests(failedShare, client)} failed`;
-  return kind === 'no recovery' ? `${what}, with no recovery` : `${what} ${describeDuration(client, cost, limitMs)}`;
+  return kind === 'no recovery'
+    ? `${what}, with no recovery`
+    : `${what} ${describeDuration(client, cost, limitMs)}`;
 }
 
 /** Returns a phrase such as "for 3.5 s" or "until the repair". */

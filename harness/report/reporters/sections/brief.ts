@@ -1,6 +1,7 @@
 // Builds the warnings that follow the overview, and the rest of the short report in the terminal.
-import { describeProbePace, isFullProbePace } from '../../../domain/pace.ts';
+import { suppliedPrograms } from '../../../domain/topology/owners.ts';
 import { countsTowardsVerdict, type RunResultFile } from '../../../judge/result.ts';
+import { formatNameList } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
 import { cleanupFailureLines, scenarioTitle, scenariosNotStarted, reproduceCommand } from '../digest.ts';
 import {
@@ -29,7 +30,11 @@ export function briefReportBlocks(report: RunReport): readonly ReportBlock[] {
     applicationLogExcerpt(results, BRIEF_LOG_LINES),
     ...runWarnings(report),
     caveatFacts(results),
-    bystanderFacts(results, result.scenarios.length === 1 && !results[0]?.drill ? 'brief' : 'harm'),
+    // A drill harms every workload.
+    bystanderFacts(
+      results.filter(({ drill }) => !drill),
+      result.scenarios.length === 1 ? 'brief' : 'harm',
+    ),
     truncatedList(
       result.scenarios.flatMap((one) =>
         one.unavailable === undefined ? [] : [[`${scenarioTitle(one)} is unavailable: ${one.unavailable}`]],
@@ -41,10 +46,11 @@ export function briefReportBlocks(report: RunReport): readonly ReportBlock[] {
 
 /** Returns what limits the meaning of the overview, or needs action beside it. No medium folds these away. */
 export function runWarnings(report: RunReport): ReportBlock[] {
-  const { scenarios, userFiles, pace } = report.result;
+  const { scenarios, userFiles } = report.result;
   const results = scenarios.filter(countsTowardsVerdict);
   const open = notJudgedSubjects(results);
   const dirty = scenarios.filter(({ cleanliness }) => cleanliness === 'dirty');
+  const supplied = programsConfiguredByHoldfast(report);
   const isUnverified =
     report.result.cleanliness === 'unknown' && results.length > 0 && !hasRunbook(report.result);
   return [
@@ -60,12 +66,20 @@ export function runWarnings(report: RunReport): ReportBlock[] {
       ...(results.some(({ drill }) => drill)
         ? [{ text: 'The record of the drill, for filing, is drill.md.', href: 'drill.md' }]
         : []),
+      ...(supplied.length > 0
+        ? [`Your files do not configure ${formatNameList(supplied)}, so holdfast did.`]
+        : []),
       ...leftOutOfLimitsLines(results),
       ...(open.length === 0 ? [] : [`Not judged: ${open.join(', ')}.`]),
       ...(isUnverified ? ['It was not verified whether the cluster was restored.'] : []),
-      ...(pace && !isFullProbePace(pace) ? [`Pace: ${describeProbePace(pace)}.`] : []),
     ),
   ];
+}
+
+/** A run says nothing about the user's configuration of these programs. */
+function programsConfiguredByHoldfast({ topology }: RunReport): string[] {
+  if (!topology.userFiles || (topology.provision && !topology.provision.outcome)) return [];
+  return suppliedPrograms(topology).map((name) => (name === 'balancer' ? 'HAProxy' : name));
 }
 
 export function hasRunbook({ scenarios }: RunResultFile): boolean {

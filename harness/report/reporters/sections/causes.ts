@@ -46,7 +46,11 @@ export function failureEvidenceSection(
       byViolationSeverity(unexplainedViolations(one.result)[0], unexplainedViolations(other.result)[0]),
     );
   const unknown = [
-    paragraphBlock(...(unexplained.length === 0 ? [] : [`Unexplained: ${unexplained.join(', ')}.`])),
+    paragraphBlock(
+      ...(unexplained.length === 0 || scenarios.some(({ result }) => result.about)
+        ? []
+        : [`Unexplained: ${unexplained.join(', ')}.`]),
+    ),
     ...accounts.slice(0, MAX_UNEXPLAINED_FAILURES).flatMap(unexplainedFailureSection),
   ];
   return foldedSection(

@@ -3,7 +3,7 @@ import { describeCommandEnd } from '../../../judge/drill/view.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { byViolationSeverity } from '../../../judge/violations/violations.ts';
 import { formatScenarioTime, scenarioTitle } from '../digest.ts';
-import { codeBlock, paragraphBlock, sectionBlock, type SectionBlock } from './blocks.ts';
+import { codeBlock, sectionBlock, type SectionBlock } from './blocks.ts';
 
 /** The top of a report must fit a screen or a pull-request comment. Each scenario's own section has the rest. */
 const EXCERPT_LIMITS = { brief: { sections: 2, lines: 6 }, full: { sections: 6, lines: 20 } };
@@ -38,9 +38,10 @@ export function allCheckOutput({ checks }: ScenarioResult): SectionBlock[] {
 export function runbookSection(result: ScenarioResult): SectionBlock {
   return sectionBlock(
     'Your runbook',
-    ...(result.drill?.commands ?? []).flatMap((one) => [
-      paragraphBlock(`${formatScenarioTime(one.fromMs, result)}: ${describeCommandEnd(one)}`),
-      { kind: 'log', text: one.output.join('\n') } as const,
-    ]),
+    ...(result.drill?.commands ?? []).map((one) => {
+      const title = `${formatScenarioTime(one.fromMs, result)}: ${describeCommandEnd(one)}`;
+      const section = sectionBlock(title, codeBlock(one.output.join('\n') || '(no output)'));
+      return { ...section, isFolded: one.end === 'succeeded' };
+    }),
   );
 }

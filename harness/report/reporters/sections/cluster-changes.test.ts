@@ -133,7 +133,7 @@ test('limits are judged', () => {
   const report = reportOf(watchedRun(limits));
   expect(report.result.verdict).toBe('fail');
   expect(renderTerminal(report)).toMatch(
-    /^FAIL At .* the API did not answer for 8\.9 s; your limit is 5 s\.\n[^]*The outage at .* broke your limit\.\n +→ Look into this change: kube-apiserver/m,
+    /^FAIL At .* the API did not answer for 8\.9 s; your limit is 5 s; [^]*The outage at .* broke your limit\.\n +→ Look into this change: kube-apiserver[^]*\nFails {2}06:27:40 [^]*\n {7}06:28:00 /m,
   );
 });
 

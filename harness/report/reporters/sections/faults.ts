@@ -75,8 +75,8 @@ function diagramsAppendix({ topology, result }: RunReport): SectionBlock {
 
 /** Lists the scenarios that cannot run on this cluster. */
 function unavailableScenarioFacts(results: readonly ScenarioResult[]): ReportBlock {
-  const lines = results.flatMap(({ name, unavailable }) =>
-    unavailable === undefined ? [] : `${name}: ${unavailable}`,
+  const lines = results.flatMap(({ name, title = name, unavailable }) =>
+    unavailable === undefined ? [] : `${title}: ${unavailable}`,
   );
   return factsBlock(['Unavailable here', ...new Set(lines)]);
 }

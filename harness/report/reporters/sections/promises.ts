@@ -57,7 +57,7 @@ export function violationTable(result: ScenarioResult): ReportBlock {
       describeViolationOutage(one) ?? one.summary ?? shortenExplanation(one),
       one.check,
       [causeTitles(one), describeViolationAcceptance(one) ?? []].flat().join('; ') ||
-        (isAboutApplication(one) ? 'see its output' : 'unexplained'),
+        (isAboutApplication(one) ? 'see its output' : result.about ? '–' : 'unexplained'),
       describeTerms(one.measured?.terms ?? []),
     ]),
   );
