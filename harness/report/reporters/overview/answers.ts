@@ -115,7 +115,7 @@ export function whatItCost(facts: RunFacts): Answer {
   const remarks = [
     ...(isSeveral
       ? [
-          `that is the ${isEndless(worst.cost) ? 'worst' : 'longest'} outage, in ${labelOf(worst.trial, facts)}`,
+          `that is the ${isEndless(worst.cost) ? 'worst' : 'longest'} ${worst.client.capability.startsWith('api') ? 'API ' : ''}outage, in ${labelOf(worst.trial, facts)}`,
         ]
       : []),
     ...(limit?.ms === undefined ? [] : [limit.text]),

@@ -32,6 +32,7 @@ export interface PictureSubject {
         readonly startMs: number;
         readonly lowerMs: number;
         readonly isPartial: boolean;
+        readonly hasNoEnd?: boolean;
         readonly label: string;
       }
     | undefined;
@@ -73,6 +74,7 @@ export function pictureOfTrial(
     outage: client.outage && {
       ...client.outage,
       isPartial: cost.failedShare !== undefined,
+      hasNoEnd: cost.kind === 'no recovery',
       label: describeDuration(client, cost, limit?.ms).replace(', until the repair', ''),
     },
     limit,
@@ -195,5 +197,6 @@ function clientSpans({ rows, originMs }: Chart, { scenario, probe, outage }: Pic
   const [kind, state] = outage.isPartial
     ? (['partial', 'partly down'] as const)
     : (['down', 'down'] as const);
-  return [...measured, ...others, { fromMs: startMs, toMs: endMs, kind, label: `${state} ${outage.label}` }];
+  const toMs = outage.hasNoEnd ? Infinity : endMs;
+  return [...measured, ...others, { fromMs: startMs, toMs, kind, label: `${state} ${outage.label}` }];
 }

@@ -1,5 +1,6 @@
 // Words one row for each failure: its result, one figure, and the limit that belongs to that figure.
 import type { Description } from '../../../domain/description.ts';
+import { FULL_PROBE_PACE } from '../../../domain/pace.ts';
 import { shortenExplanation } from '../../../judge/check.ts';
 import { violationSubjectName } from '../../../judge/impact/clients.ts';
 import { classifyFault, failureLabel } from '../../../judge/impact/labels.ts';
@@ -32,6 +33,9 @@ import {
 
 /** The details of the scenario have the other violations. */
 const MAX_VIOLATIONS_PER_ROW = 3;
+
+/** Where the design promises no outage, the judge's limit is the timeout of one request, which would mean nothing to a reader. */
+const NO_OUTAGE_ALLOWED = { text: 'the design allows none', ms: 0 };
 
 /** The title of the user's test comes before holdfast's name for the failure. */
 export function trialLabel({ label, set, scenario }: Trial, topology?: Description): string {
@@ -93,7 +97,9 @@ export function limitOf({ loss, violations, scenario }: Trial): OverviewRow['lim
   const isBroken = own.some(({ measured }) => measured);
   if (violations.length > 0 && !isBroken) return undefined;
   if (limitMs !== undefined && !judged && isBroken === lowerMs > limitMs)
-    return { text: `the design allows ${plainTime(limitMs)}`, ms: limitMs };
+    return isBroken && limitMs <= FULL_PROBE_PACE.timeoutMs
+      ? NO_OUTAGE_ALLOWED
+      : { text: `the design allows ${plainTime(limitMs)}`, ms: limitMs };
   if (!isBroken) return undefined;
   const isLate = judged?.of === 'fault' || judged?.of === 'healing';
   return { text: `${isLate ? 'later' : 'more'} than the design allows` };
