@@ -1,14 +1,16 @@
 // What a running scenario does for the user's probes: it injects no fault while one fails, and a test's fault waits for their limits.
+import { listTerminatingPods } from '../cluster/state/application.ts';
 import { type Description, hostsWithRole } from '../domain/description.ts';
 import { nodeGraceMs } from '../domain/facts.ts';
 import { type AwaitedProbes, awaitedProbes } from '../judge/awaited-probes.ts';
 import { describeFailuresBeforeFault } from '../judge/own-probes.ts';
 import { eventsOfType, injectedFaults } from '../judge/scenario-view.ts';
+import type { KubeApi } from '../kube/client.ts';
 import { type ClusterDamage, damageFromFaults } from '../model/damage.ts';
 import { NODE_MONITOR_PERIOD_MS } from '../model/timers.ts';
-import { HoldfastError } from '../util/errors.ts';
+import { asError, HoldfastError } from '../util/errors.ts';
 import { formatNameList, formatRoundedTime } from '../util/text.ts';
-import { sleepFor } from '../util/wait.ts';
+import { sleepFor, waitFor } from '../util/wait.ts';
 import type { ExecuteScenarioOptions } from './context.ts';
 import { CLIENT_NOTICE_MARGIN_MS } from './observing.ts';
 import type { LimitHold } from './test-order.ts';
@@ -17,6 +19,8 @@ import type { LimitHold } from './test-order.ts';
 const POLL_INTERVAL_MS = 1_000;
 /** This covers the usual timers of an application, such as a lease of 15 s. */
 const LATE_OUTAGE_MS = 20_000;
+/** This is four times the default grace period of a pod. */
+const MAX_TERMINATION_MS = 120_000;
 
 /** @throws HoldfastError with the probe's error, because such a probe could not tell what the fault has done */
 export function requireOwnProbesWork(options: ExecuteScenarioOptions): void {
@@ -28,8 +32,7 @@ export function ownProbeFailuresBeforeFault({
   measuring,
   recordSoFar,
 }: ExecuteScenarioOptions): readonly string[] {
-  const hasOwnProbe = [...measuring.live.series.values()].some(({ capability }) => capability === 'own');
-  const record = hasOwnProbe ? recordSoFar?.() : undefined;
+  const record = hasOwnProbe(measuring.live) ? recordSoFar?.() : undefined;
   return record ? describeFailuresBeforeFault(record) : [];
 }
 
@@ -61,6 +64,30 @@ export async function waitForLimitedProbes(
   }
   const text = fault && describeEarlyHealing(awaited, mostMs);
   if (text) recorder.append({ type: 'note', atMs: clock.now(), text, isCaveat: true });
+}
+
+/** A rollout counts as complete while its old pods still run. Their clients lose their connections only when those pods end. */
+export async function waitForTerminatingPods(
+  { test, measuring, recorder, clock, signal }: ExecuteScenarioOptions,
+  api: KubeApi,
+): Promise<void> {
+  if (!test?.hold || !hasOwnProbe(measuring.live)) return;
+  const limit = { timeoutMs: MAX_TERMINATION_MS, intervalMs: POLL_INTERVAL_MS, signal };
+  const beganMs = clock.now();
+  await waitFor('the end of deleted pods', limit, async () => {
+    const pods = await listTerminatingPods(api);
+    return pods.length > 0 ? { missing: formatNameList(pods) } : { done: undefined };
+  }).catch((thrown: unknown) => {
+    signal.throwIfAborted();
+    recorder.append({ type: 'note', atMs: clock.now(), text: asError(thrown).message, isCaveat: true });
+  });
+  // A call that hangs since the last pod ended fails only after its timeout.
+  const timeoutsMs = test.functions?.definitions.map(({ timeoutMs }) => timeoutMs) ?? [];
+  if (clock.now() - beganMs >= POLL_INTERVAL_MS) await sleepFor(Math.max(0, ...timeoutsMs), signal);
+}
+
+function hasOwnProbe({ series }: ExecuteScenarioOptions['measuring']['live']): boolean {
+  return [...series.values()].some(({ capability }) => capability === 'own');
 }
 
 function describeEarlyHealing({ undecided, broken }: AwaitedProbes, mostMs: number): string | undefined {

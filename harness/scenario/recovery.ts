@@ -14,7 +14,7 @@ import {
   waitForProbesToSucceed,
   workloadRecoveryTimeoutMs,
 } from './observing.ts';
-import { ownProbeFailuresBeforeFault } from './own-probes.ts';
+import { ownProbeFailuresBeforeFault, waitForTerminatingPods } from './own-probes.ts';
 import { ApplicationNotReadyError, waitAndRecordSteadyState } from './state.ts';
 
 /** The recovery after healing is measured for at least this long, even if the cluster is steady immediately. */
@@ -62,6 +62,7 @@ async function waitForFullRecovery(
   );
   const observed = { live: measuring.live, topology: cluster.topology, signal };
   if (!isFaultless(definition)) await waitForNewPodsToRun(observed, healedMs, () => clock.now());
+  await waitForTerminatingPods(options, cluster);
   await waitForProbesToSucceed(measuring.live, signal, patienceMs);
   await waitForOpenOutages(options);
   // A pod's readiness probe may notice the fault only after the cluster was steady.

@@ -5,6 +5,7 @@ import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, wri
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { readRun } from '../../harness/record/journal.ts';
 import manifest from '../../package.json' with { type: 'json' };
 import { keptFolder } from '../support/kept-folder.ts';
 import { packPackage } from '../support/npm-package.ts';
@@ -91,6 +92,10 @@ test('the example passes, and removes its lab', async () => {
     title: 'no order fails during an update with a control-plane node off',
     about: 'application',
   });
+  // The update is measured until its old pods have ended, which is 10 s after the rollout.
+  const { events = [] } = readRun(join(reports, 'latest/journal.jsonl')).scenarios[1] ?? {};
+  const gone = events.flatMap((one) => (one.type === 'pod' && one.deleted === 'gone' ? one.pod : []));
+  expect(new Set(gone.filter((pod) => pod.includes('checkout'))).size).toBe(3);
   expect(await remains()).toEqual(before);
 });
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { listingApi, podWith } from '../../../test/support/application.ts';
-import { findUnreadyParts } from './application.ts';
+import { findUnreadyParts, listTerminatingPods } from './application.ts';
 
 const workload = (name: string, spec: object, status: object): object => ({
   metadata: { namespace: 'shop', name, generation: 2 },
@@ -45,4 +45,15 @@ test('an aggregated API must be available', async () => {
   const status = { conditions: [{ type: 'Available', status: 'False', message: 'no response' }] };
   const apiservices = [{ metadata: { name: 'v1.shop' }, spec: { service: {} }, status }];
   expect(await unready({ apiservices })).toEqual(['APIService v1.shop: no response']);
+});
+
+test('a deleted pod is terminating until shortly after its grace period', async () => {
+  const pods = [
+    { name: 'new' },
+    { name: 'old', deletionTimestamp: '2027-01-05T08:00:30Z' },
+    { name: 'stuck', deletionTimestamp: '2027-01-05T07:59:00Z' },
+    { name: 'probe', namespace: 'holdfast', deletionTimestamp: '2027-01-05T08:00:30Z' },
+  ].map((metadata) => podWith(metadata, { running: {} }));
+  const nowMs = Date.parse('2027-01-05T08:00:00Z');
+  expect(await listTerminatingPods(listingApi({ pods }), nowMs)).toEqual(['shop/old']);
 });

@@ -38,6 +38,19 @@ export async function listApplicationPods(api: KubeApi): Promise<readonly V1Pod[
   );
 }
 
+/** The kubelet reports the end of a pod within this time after its grace period. A pod that is still there then is stuck. */
+const AFTER_GRACE_PERIOD_MS = 10_000;
+
+/** Returns names such as "shop/db-0" of the application's pods that have been deleted, and may still serve clients. */
+export async function listTerminatingPods(api: KubeApi, nowEpochMs = Date.now()): Promise<readonly string[]> {
+  return (await listObjectsAtPath<V1Pod>(api, '/api/v1/pods')).flatMap((pod) => {
+    const { metadata = {} } = pod;
+    const graceEndMs = new Date(metadata.deletionTimestamp ?? 0).getTime();
+    const isTerminating = nowEpochMs < graceEndMs + AFTER_GRACE_PERIOD_MS;
+    return isTerminating && isUserWorkload(workloadOfPod(pod)) ? qualifiedName(metadata) : [];
+  });
+}
+
 /** The pods of Jobs do not count, because they are meant to end. */
 export function isUnreadyPod({ spec, status }: V1Pod): boolean {
   return spec?.restartPolicy === 'Always' && !hasReadyCondition(status);
