@@ -25,7 +25,7 @@ test.each(DRILLS)('the drill $name has its three lines and its mistake first', (
   const report = reportOf(`drills/${name}`);
   for (const text of firstScreens(report)) {
     expect(text).toMatch(/Time to recover: [^]*Data lost: [^]*Cluster: (whole|not whole|not checked)/);
-    expect(text).not.toMatch(/Survives|was restored/);
+    expect(text).not.toMatch(/Survives|cluster (was restored|recovered)/);
   }
   expect(overviewOf(report).action.cause).toBe(mistake);
 });

@@ -105,6 +105,9 @@ function adviceForFailure(facts: RunFacts): Advice | undefined {
   const { result } = facts.report;
   const failed = facts.failures.find((one) => one.result === 'fails');
   const gravest = failed?.violations.find((one) => !isAccepted(one));
+  const { drill, causes: [mistake] = [] } = failed?.scenario ?? {};
+  if (drill)
+    return mistake ? adviceOfCause(mistake, result) : adviceForDrill(drill, gravest?.harm === 'data');
   if (gravest && isAboutApplication(gravest))
     return {
       why: `The cluster recovered, but ${gravest.summary ?? 'your application did not'}`,
@@ -121,7 +124,6 @@ function adviceWithoutCause(
   { scenario, loss, violations }: Trial,
   { failures, isAboutApplication: isOurDesign }: RunFacts,
 ): Advice {
-  if (scenario.drill) return adviceForDrill(scenario.drill, violations[0]?.harm === 'data');
   const which = failures.length > 1 ? 'the worst failure' : 'the failure';
   const logs = scenario.applicationLogs
     ? 'Read what your pods logged below'

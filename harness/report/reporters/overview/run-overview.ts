@@ -1,4 +1,5 @@
 // Assembles the overview of a run in which holdfast injected the faults.
+import { describeCommandEnd } from '../../../judge/drill/view.ts';
 import { exitCodeOf } from '../../../judge/result.ts';
 import { groupBy } from '../../../util/grouped.ts';
 import { formatIsoToMinute, pluralize } from '../../../util/text.ts';
@@ -97,10 +98,10 @@ function jobStatus({ report: { result }, comparison }: RunFacts): JobStatus {
 /** Names what the figure of a failed drill does not show. */
 function whyDrillFails({ scenario: { drill }, violations }: Trial): string[] {
   return [
-    ...(drill?.commands ?? []).flatMap(({ name, end }) =>
-      end === 'succeeded' ? [] : `The step ${name} did not succeed`,
+    ...(drill?.commands ?? []).flatMap((one) =>
+      one.end === 'succeeded' ? [] : `The step ${describeCommandEnd(one)}`,
     ),
-    ...(violations.some(({ harm }) => harm === 'data') ? ['It lost or damaged more data than allowed'] : []),
+    ...(violations.some(({ harm }) => harm === 'data') ? ['Data was lost or wrong'] : []),
     ...(drill?.isWhole === false ? ['The cluster is not whole'] : []),
   ];
 }
