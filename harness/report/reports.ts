@@ -10,6 +10,7 @@ import { JournalReader, requireRunStarted } from '../record/journal.ts';
 import type { RunFolder } from '../record/run-folder.ts';
 import { ScenarioSplitter } from '../record/scenario-splitter.ts';
 import { asError } from '../util/errors.ts';
+import { formerViewsOf } from './former-views.ts';
 import { type ComparisonReferences, readComparisonReferences } from './earlier-runs.ts';
 import { createHostLogReader } from './host-logs.ts';
 import { mergeShardReports } from './merged-report.ts';
@@ -144,13 +145,15 @@ export class ReportBuilder {
     this.#unjudged = undefined;
     if (!record) return;
     const result = judgeScenario(record);
+    const isVipMonitored = record.events.some(({ type }) => type === 'vip.address');
     this.#scenarios.set(record.started, {
       result,
       story: scenarioTimelineEntries(record, result),
       account: summariseUnexplainedFailure(record, result),
       chart: buildScenarioChart(record, result.checks),
-      isVipMonitored: record.events.some(({ type }) => type === 'vip.address'),
+      isVipMonitored,
       logs: record.logs,
+      ...formerViewsOf(record, result, isVipMonitored),
     });
   }
 }

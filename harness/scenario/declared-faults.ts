@@ -9,8 +9,9 @@ import { isPodTarget, splitTargetList } from './pod-targets.ts';
 import { faultHeadline } from './safety/preview.ts';
 import { isRoleTarget, type Target, type Targets } from './targets.ts';
 
+/** Only a drill sets `forGood`. */
 type ParameterNameOf<F> = F extends { readonly parameters?: infer Parameters }
-  ? keyof NonNullable<Parameters>
+  ? Exclude<keyof NonNullable<Parameters>, 'forGood'>
   : never;
 
 /** A union with one member for each fault, so that the compiler rejects parameters that the fault does not have. */
@@ -89,4 +90,11 @@ export async function resolveHostsInParams(
     ),
   );
   return { ...params, to: named.flat().join() };
+}
+
+/** Returns the faults of a drill with a runbook, in which holdfast does not restore lost data. */
+export function leftToRepair(faults: DeclaredFaults): DeclaredFaults {
+  const forGood = (one: DeclaredFault): DeclaredFault =>
+    one.fault === 'etcd-data-lost' ? Object.assign({}, one, { params: { forGood: true } }) : one;
+  return Object.fromEntries(Object.entries(faults).map(([name, one]) => [name, forGood(one)]));
 }

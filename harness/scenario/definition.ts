@@ -7,7 +7,7 @@ import type { MaintenanceOperation } from '../maintenance/operation.ts';
 import type { ProbeSelection } from '../measure/probes/probe.ts';
 import type { Logapi } from '../measure/workload/logapi.ts';
 import type { ShellCommand } from '../util/processes/shell-command.ts';
-import type { DeclaredFault, DeclaredFaults } from './declared-faults.ts';
+import { type DeclaredFault, type DeclaredFaults, leftToRepair } from './declared-faults.ts';
 import type { DrillDefinition } from './drill/plan.ts';
 import type { Injection } from './injections.ts';
 import type { FaultOrder } from './order.ts';
@@ -98,6 +98,7 @@ export function scenario<FaultName extends string>(
 ): ScenarioDefinition;
 export function scenario(definition: ScenarioDefinition | LegacyScenarioDefinition): ScenarioDefinition {
   if (definition.faults === undefined) return adaptLegacyScenario(definition);
+  if (definition.drill?.runbook) return { ...definition, faults: leftToRepair(definition.faults) };
   if (definition.drill) return definition;
   return { ...definition, checks: [...(definition.checks ?? []), ...RECOVERY_CHECKS] };
 }

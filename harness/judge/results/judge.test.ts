@@ -28,6 +28,9 @@ const DECISIVE: Partial<Record<JournalEvent['type'], Verdict>> = {
   nodes: 'inconclusive',
 };
 
+/** Their bad runs are real ones, in test/journals/drills.test.ts. */
+const DRILL_CHECKS = ['runbook-completed', 'cluster-whole'];
+
 /** The events of the only scenario, from its start to its end. */
 function scenarioEvents(events: readonly JournalEvent[]): JournalEvent[] {
   const startIndex = events.findIndex(({ type }) => type === 'scenario.started');
@@ -51,6 +54,8 @@ describe('the good run', () => {
     names.delete('your-checks');
     // It has no outage that is still open.
     names.delete('outages-ended');
+    // It is no drill.
+    for (const name of DRILL_CHECKS) names.delete(name);
     // The fault is too short.
     names.delete('other-nodes-ready');
     expect([...names].toSorted()).toEqual(scenario.checks.map(({ name }) => name).toSorted());
@@ -102,7 +107,7 @@ describe.each([...BAD_RUNS])('a run in which $wrong', ({ check, verdict, events 
 });
 
 test('every check has a bad run that it detects', () => {
-  expect(new Set(BAD_RUNS.map(({ check }) => check))).toEqual(
+  expect(new Set([...BAD_RUNS.map(({ check }) => check), ...DRILL_CHECKS])).toEqual(
     new Set([...CHECKS_BY_NAME.values()].map(({ name }) => name)),
   );
 });

@@ -1,7 +1,7 @@
 // Turns a YAML scenario whose fault has a `repair` into a drill.
 import type { WrittenCommand } from '../../config/lab-files/repository.ts';
 import type { DrillStage } from '../../record/events.ts';
-import type { DeclaredFault, DeclaredFaults } from '../declared-faults.ts';
+import { type DeclaredFaults, leftToRepair } from '../declared-faults.ts';
 import type { ScenarioDefinition } from '../definition.ts';
 
 /** For the estimate of a preview: a usual runbook, and the examination. */
@@ -71,17 +71,11 @@ export function drillFieldsOf(
   const names = Object.keys(declared);
   return {
     drill: { without, runbook: { folder: file.folder, placeOf, before, repair: first.repair, after } },
-    faults: Object.fromEntries(Object.entries(declared).map(([name, one]) => [name, leftToRepair(one)])),
+    faults: leftToRepair(declared),
     order: names.map((inject) => ({ inject })),
     plannedMs: (durationMs = 0) => durationMs + USUAL_DRILL_MS,
     async body({ inject }) {
       for (const name of names) await inject(name);
     },
   };
-}
-
-function leftToRepair(declared: DeclaredFault): DeclaredFault {
-  return declared.fault === 'etcd-data-lost'
-    ? { ...declared, params: { ...declared.params, forGood: true } }
-    : declared;
 }
