@@ -39,8 +39,7 @@ export const BUGS: readonly Bug[] = [
     name: 'restore',
     minutes: 7,
     broken: [own('plain-restore')],
-    // The watch works again once the revisions have caught up, which may be before the record ends.
-    shows: /^outcome-as-expected: api-watch (had not recovered|recovered .* after the healing)/,
+    shows: /^cluster-whole: A watch that ran throughout/,
     control: ['etcd-snapshot-restore'],
   },
   {
