@@ -33,12 +33,18 @@ type WithYamlRequest<Args> = {
     : Args[Index];
 };
 
+/** `Parameters<typeof run>` reads the last signature, which must stay as it is for programs that use that type. */
+interface TakingYamlKeys<Args extends readonly unknown[], Result> {
+  (...args: WithYamlRequest<Args>): Promise<Result>;
+  (...args: Args): Promise<Result>;
+}
+
 /** Lets the first argument of a function have the spellings of YAML files. */
 function takingYamlKeys<Args extends readonly unknown[], Result>(
   name: string,
   call: (...args: Args) => Promise<Result>,
-): (...args: WithYamlRequest<Args>) => Promise<Result> {
-  return async (...[request, ...rest]) => {
+): TakingYamlKeys<Args, Result> {
+  return async (...[request, ...rest]: readonly unknown[]) => {
     const { fromYamlKeys } = await import('./run/options/yaml-keys.ts');
     return call(...([fromYamlKeys(name, request as object), ...rest] as readonly unknown[] as Args));
   };

@@ -20,6 +20,14 @@ const TSC = join(CHECKOUT, 'node_modules/@typescript/native/bin/tsc');
 const project = mkdtempSync(join(tmpdir(), 'holdfast-released-'));
 afterAll(() => rmSync(project, { recursive: true }));
 
+/** The keys of YAML files are a second signature of each function, beside the one that the releases had. */
+const YAML_KEYS = `import { inject, run } from 'holdfast';
+await run({ for: '2m', limits: { 'shop outage': '5s' }, probes: { shop: { url: 'tcp://shop:80', every: '1s' } } });
+await inject({ fault: 'freeze', target: 'cp-1', for: '5s' });
+// @ts-expect-error -- a duration needs its unit
+await run({ for: 30 });
+`;
+
 /** @returns the errors */
 function tsc(...args: readonly string[]): Promise<string> {
   return new Promise((resolve) =>
@@ -60,7 +68,12 @@ test('the scenarios of each release, and a use of each of its members, compile a
     writeFileSync(join(project, release, 'harness/index.ts'), "export * from 'holdfast';\n");
   }
   writeFileSync(join(project, 'package.json'), '{ "type": "module" }');
-  const config = { extends: join(CHECKOUT, 'tsconfig.json'), include: releases, exclude: [] };
+  writeFileSync(join(project, 'yaml-keys.ts'), YAML_KEYS);
+  const config = {
+    extends: join(CHECKOUT, 'tsconfig.json'),
+    include: [...releases, 'yaml-keys.ts'],
+    exclude: [],
+  };
   writeFileSync(join(project, 'tsconfig.json'), JSON.stringify(config));
   expect(withSourceLines(await tsc('--project', '.'))).toBe('');
 });
