@@ -1,7 +1,5 @@
 // Tries a cluster before and after a drill. Afterwards it tries again and again, until the cluster is whole or will not become so.
 import type { Cluster } from '../../cluster/cluster.ts';
-import { InspectionCoverage } from '../../cluster/inspection/coverage.ts';
-import { snapshotThroughHosts } from '../../cluster/snapshot/through-hosts.ts';
 import {
   createSteadyStatePoller,
   inspectSteadyState,
@@ -17,11 +15,11 @@ import {
   wholePartsOf,
 } from '../../judge/drill/whole.ts';
 import { requestJson } from '../../kube/calls.ts';
-import { applyRules } from '../../lint/index.ts';
 import type { ClusterExamined } from '../../record/events.ts';
 import { scaleTimeout } from '../../util/timeout-scale.ts';
 import { sleepFor } from '../../util/wait.ts';
 import type { ExecuteScenarioOptions } from '../context.ts';
+import { findDefects, findDefectsBefore } from './defects.ts';
 import { readEtcdViews } from './etcd-views.ts';
 import type { Witnesses } from './witnesses.ts';
 
@@ -51,7 +49,7 @@ export async function examineBefore({
 }: Examiner): Promise<ClusterExamined> {
   const [etcd, defects] = await Promise.all([
     readEtcdViews(cluster.testbed, witnesses.secretKey),
-    without.length > 0 ? undefined : findDefects(cluster),
+    without.length > 0 ? undefined : findDefectsBefore(cluster),
   ]);
   const before = { type: 'drill.examined', atMs: clock.now(), when: 'before', etcd, defects } as const;
   recorder.append(before);
@@ -151,16 +149,5 @@ function hasLastingDamage(examined: Examinations): boolean {
     (watch?.staleObjects ?? 0) > 0 ||
     (describeMembership(examined) !== undefined &&
       (clusters[0]?.[0]?.peers?.length ?? Infinity) < planned.length)
-  );
-}
-
-/** Returns undefined if the cluster could not be read. */
-async function findDefects(cluster: Cluster): Promise<ClusterExamined['defects']> {
-  const snapshot = await snapshotThroughHosts(cluster, new InspectionCoverage()).catch(() => undefined);
-  return (
-    snapshot &&
-    applyRules(snapshot).findings.flatMap(({ id, what, severity, proof }) =>
-      severity === 'mistake' || (severity === 'weakness' && proof !== undefined) ? { id, what } : [],
-    )
   );
 }
