@@ -152,7 +152,8 @@ function describeSurvival(facts: RunFacts): string {
   const isSurvived = facts.failures.every(({ result }) => result === 'survives');
   const verb = isSurvived ? 'survived' : 'came through';
   if (first && others.length === 0) return `${owner(facts)} ${verb} ${subjectOf(first, facts)}`;
-  return `${owner(facts)} ${verb} ${others.length === 1 ? 'both' : `all ${others.length + 1}`} failures`;
+  if (!isSurvived) return `${owner(facts)} failed no test`;
+  return `${owner(facts)} survived ${others.length === 1 ? 'both' : `all ${others.length + 1}`} failures`;
 }
 
 function describePass(facts: RunFacts): string {
@@ -174,7 +175,7 @@ function describePass(facts: RunFacts): string {
     return `${describeSurvival(facts)}, but has a known weak spot: ${describeHarm(gravest, facts)}`;
   const survived = failures.filter(({ result }) => result === 'survives').length;
   if (survived === failures.length) return `${describeSurvival(facts)}${describeLongestOutage(facts)}`;
-  if (survived === 0) return `${describeSurvival(facts)} as designed`;
+  if (survived === 0) return `${owner(facts)} broke no limit in ${failures.length} failures`;
   const longest = losses.find(({ trial, cost }) => trial.result === 'survives' && !isEndless(cost));
   const cost = longest
     ? `, with at most ${plainTime(shownLengthMs(longest.cost))} of ${outageName(longest)}`
