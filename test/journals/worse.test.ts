@@ -143,7 +143,8 @@ function expectLongestShown({ violations = [], watched }: ScenarioResult, screen
   const isRepaired = all.some(({ disruption }) => disruption?.end === 'with the repair');
   const isEndless =
     (isRepaired && /until (the repair|someone repairs)/.test(text)) ||
-    (violations.some(({ harm }) => harm === 'recovery') && text.includes('with no recovery'));
+    (violations.some(({ disruption }) => disruption?.end === 'not ended') &&
+      text.includes('with no recovery'));
   const outages = isEndless ? [] : all;
   const longestMs = Math.max(0, ...outages.map(({ disruption }) => disruption?.lowerMs ?? 0));
   const shownMs = [...text.matchAll(/(\d+) min(?: (\d+) s)?|([\d.]+) s\b/g)].map(

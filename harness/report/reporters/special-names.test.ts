@@ -29,7 +29,7 @@ const files = Object.assign(
 
 test('every report shows names as text', () => {
   const markdown = files['report.md'] ?? '';
-  expect(markdown).toContain(`\nCluster ${escapeMarkdown(CLUSTER)}, Kubernetes`);
+  expect(markdown).toContain(`\nCluster “${escapeMarkdown(CLUSTER)}”, Kubernetes`);
   expect(markdown).toContain(`<summary>${escapeHtml(SCENARIO)}: pass</summary>`);
   expect(markdown).toContain(`power-off on ${escapeMarkdown(HOST)}, which`);
   expect(files['tolerance.md']?.split('\n')[0]).toMatch(

@@ -78,7 +78,9 @@ function adviceHtml({ why, what, places = [] }: Advice): Html {
     <p>${what}</p>
     ${places.map(
       ({ name, line }) =>
-        html`<div class="place"><span>${name}</span>${line && html`<code>${line}</code>`}</div>`,
+        html`<div class="place">
+          <span>${line ? `As it is now, in ${name}` : name}</span>${line && html`<code>${line}</code>`}
+        </div>`,
     )}`;
 }
 
@@ -140,7 +142,9 @@ function scaleHtml(groups: readonly RowGroup[], scaleMs: number): Html | undefin
 function rowHtml(row: OverviewRow, scaleMs: number): Html {
   const { result, label, remark, href, figure, limit, notes, isWorse } = row;
   const tone = result ? TONE_BY_RESULT[result] : 'plain';
-  const worse = isWorse ? html` <b class="worse">▲ ${result === 'fails' ? 'new' : 'worse'}</b>` : undefined;
+  const worse = isWorse
+    ? html` <b class="worse">▲ ${result === 'fails' ? 'newly failing' : 'worse'}</b>`
+    : undefined;
   const remarks = notes.length === 0 ? undefined : html`<small>${notes.join('. ')}.</small>`;
   const start = html`<td class="result">
       ${result && html`<i aria-hidden="true">${RESULT_SYMBOLS[result]}</i>${RESULT_WORDS[result]}`}
@@ -156,7 +160,7 @@ function rowHtml(row: OverviewRow, scaleMs: number): Html {
   return html`<tr class="${tone}">
       ${start}
       <td class="figure">${figure}</td>
-      <td class="scale">${barHtml(row, scaleMs)}</td>
+      <td class="scale ${isWorse ? 'worse' : ''}">${barHtml(row, scaleMs)}</td>
       <td class="limit">${limit?.text}</td>
     </tr>
     ${

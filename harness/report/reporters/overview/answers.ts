@@ -127,7 +127,7 @@ export function whatItCost(facts: RunFacts): Answer {
 /** The three lines of a drill are its cost, whatever its result. */
 function costOfDrill(trial: Trial, drill: DrillResult, facts: RunFacts): Omit<Answer, 'question'> {
   const { loss, result } = trial;
-  const all = drillLines(drill).map(({ label, text }) => `${label}: ${text}.`);
+  const all = drillLines(drill).map(({ label, text }) => `${label}: ${spellOut(text)}.`);
   const which = facts.failures.length > 1 ? [`That is the drill ${trial.scenario.name}.`] : [];
   if (!loss || !drill.recovery || result === 'unclear') return { lead: 'Unknown', lines: [...all, ...which] };
   if (loss.cost.kind === 'no recovery') return { lead: 'No recovery', lines: [...all, ...which] };
@@ -137,6 +137,13 @@ function costOfDrill(trial: Trial, drill: DrillResult, facts: RunFacts): Omit<An
     lead: `Time to recover: ${plainLength(loss.cost, limitMs)}`,
     lines: [limit, ...all.slice(1), ...which],
   };
+}
+
+/** The record of a drill is for a reader who knows its terms. The first screen is not. */
+function spellOut(text: string): string {
+  return text
+    .replace(/ lost, ([^;]+) back(?=;)/, ', made within $1')
+    .replace(/^whole$/, 'whole again; etcd, Secrets, watches and new pods work');
 }
 
 /** holdfast's own writes say nothing about the data of an application. */

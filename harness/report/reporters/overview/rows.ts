@@ -35,7 +35,7 @@ import {
 const MAX_VIOLATIONS_PER_ROW = 3;
 
 /** Where the design promises no outage, the judge's limit is the timeout of one request, which would mean nothing to a reader. */
-const NO_OUTAGE_ALLOWED = { text: 'the design allows none', ms: 0 };
+const NO_OUTAGE_ALLOWED = { text: 'the design allows no outage', ms: 0 };
 
 /** The title of the user's test comes before holdfast's name for the failure. */
 export function trialLabel({ label, set, scenario }: Trial, topology?: Description): string {

@@ -13,7 +13,15 @@ import {
 } from './advice.ts';
 import { whatChanged, whatItCost, whatItSurvives } from './answers.ts';
 import { runHeadline } from './headline.ts';
-import type { Advice, FilePlace, JobStatus, Overview, OverviewRow, RowGroup } from './overview.ts';
+import {
+  type Advice,
+  type FilePlace,
+  type JobStatus,
+  type Overview,
+  type OverviewRow,
+  type RowGroup,
+  TONE_BY_RESULT,
+} from './overview.ts';
 import { pictureOfTrial } from './picture.ts';
 import { rowOfTrial, untriedWeakSpots } from './rows.ts';
 import { collectRunFacts, type RunFacts } from './run-facts.ts';
@@ -33,13 +41,7 @@ export function runOverview(report: RunReport): Overview {
     untried.length > 0 ||
     failures.some(({ set, violations }) => set?.outcome === 'weakness' && violations.length === 0);
   const action = mostUrgentAdvice(facts, hasWeakDesign);
-  const rowOf = (trial: Trial): OverviewRow => ({
-    ...rowOfTrial(trial, report.topology),
-    // The answer about the cost has the lines of that drill.
-    ...(trial.scenario === facts.costliestDrill?.scenario &&
-      trial.result !== 'unclear' && { notes: whyDrillFails(trial) }),
-    isWorse: isWorse(trial, facts),
-  });
+  const rowOf = (trial: Trial): OverviewRow => rowInRun(trial, facts);
   const passes = failures.filter((one) => isPass(one) && !isWorse(one, facts));
   const urgent = failures.filter((one) => !passes.includes(one));
   const room = passes.length === 1 ? 1 : Math.max(0, MIN_VISIBLE_ROWS - urgent.length);
@@ -66,7 +68,7 @@ export function runOverview(report: RunReport): Overview {
     headline: runHeadline(facts),
     about: describeRun(report),
     answers: [whatItSurvives(facts, untried.length), whatItCost(facts), whatChanged(facts)],
-    action,
+    action: action.cause === undefined ? action : { ...action, why: `Fix this: ${action.why}` },
     picture: pictureOfWorst(facts),
     rowsAre: failures.some(({ scenario }) => scenario.title) ? 'Test' : 'Failure',
     groups: withoutRepeatedPlaces(
@@ -81,12 +83,25 @@ export function runOverview(report: RunReport): Overview {
         { causes: furtherAdvice(facts, [action, ...groups.flatMap(({ causes }) => causes)]), rows: [] },
       ].filter(({ rows, causes }) => rows.length + causes.length > 0),
     ),
-    folded: { title: `${pluralize(folded.length, 'more failure')} passed`, rows: folded.map(rowOf) },
+    folded: {
+      title: `All other failures passed (${pluralize(folded.length, 'row')})`,
+      rows: folded.map(rowOf),
+    },
+  };
+}
+
+function rowInRun(trial: Trial, facts: RunFacts): OverviewRow {
+  // The answer about the cost has the three lines of that drill.
+  const isInAnswer = trial.scenario === facts.costliestDrill?.scenario && trial.result !== 'unclear';
+  return {
+    ...rowOfTrial(trial, facts.report.topology),
+    ...(isInAnswer && { notes: whyDrillFails(trial) }),
+    isWorse: isWorse(trial, facts),
   };
 }
 
 export function describeRun({ result: { run }, topology }: RunReport): string {
-  return `Cluster ${run.topology}, Kubernetes ${topology.cluster.kubernetesVersion}, ${formatIsoToMinute(run.startedAt)} UTC.`;
+  return `Cluster “${run.topology}”, Kubernetes ${topology.cluster.kubernetesVersion}, ${formatIsoToMinute(run.startedAt)} UTC.`;
 }
 
 function jobStatus({ report: { result }, comparison }: RunFacts): JobStatus {
@@ -194,7 +209,9 @@ function pictureOfWorst(facts: RunFacts): Overview['picture'] {
   ];
   const [caption = '', trial] = candidates.find(([, one]) => one) ?? [];
   const loss = trial === losses[0]?.trial && trial?.result === 'survives' ? losses[0] : trial?.loss;
+  if (!trial || !loss) return undefined;
+  const picture = pictureOfTrial(failures.length > 1 ? caption : 'What happened', trial, loss, report);
   return (
-    trial && loss && pictureOfTrial(failures.length > 1 ? caption : 'What happened', trial, loss, report)
+    picture && { ...picture, isAllowed: TONE_BY_RESULT[trial.result] === 'good' && !isWorse(trial, facts) }
   );
 }

@@ -183,5 +183,6 @@ export function withoutIds(text: string, { probes }: Pick<ScenarioResult, 'probe
     .replaceAll(/ \(\d+ × [^)]*\)/g, '')
     .replaceAll(/\b(\d+\.\d)–\d+\.\d s\b/g, '$1 s')
     .replaceAll('≥ ', 'at least ')
+    .replaceAll(/(?<=your probe )(\w+)(?= failed)/gi, '“$1”')
     .replaceAll(/(?:the probe )?([\w-]+(?:\.[\w-]+)*)/g, (whole, word: string) => nouns.get(word) ?? whole);
 }
