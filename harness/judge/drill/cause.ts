@@ -23,13 +23,12 @@ export function withMistakeOfDrill(record: ScenarioRecord, result: ScenarioResul
       atMs: one.toMs ?? one.fromMs,
       text: describeCommandEnd(one),
     })),
-  ]
-    .filter(({ text }) => text !== proof)
-    .toSorted((one, other) => one.atMs - other.atMs);
+  ].toSorted((one, other) => one.atMs - other.atMs);
+  const proven = steps.some(({ text }) => text === proof) ? steps : [...steps, { atMs, text: proof }];
   const effectMs = Math.max(0, atMs - (faults[0]?.injected.fromMs ?? atMs));
   return {
     ...result,
     violations: violations.map((one) => ({ ...one, causes: [mistake.name] })),
-    causes: [{ ...mistake, steps: [...steps, { atMs, text: proof }], effectMs }],
+    causes: [{ ...mistake, steps: proven, effectMs }],
   };
 }

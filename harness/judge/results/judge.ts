@@ -83,13 +83,13 @@ function scenarioResultWithoutCauses(
       return undefined;
     }
   };
-  const decomposition = derive('The failover breakdown', () => decomposeFailover(record));
+  const drill = derive('The answer of the drill', () => drillResultOf(record));
+  const decomposition = drill ? undefined : derive('The failover breakdown', () => decomposeFailover(record));
   const expectations = derive('The expectations', () => expectationsFor(record));
   const verdict = worstVerdict(checks.map((check) => check.verdict));
   const promised = derive('The promises', () => promiseFieldsOf(record, checks, verdict));
   const betterOrder = derive('The better order', () => adviseMaintenanceOrder(record)) ?? [];
   const findings = derive('The design findings', () => describeDesignWeaknesses(record)) ?? [];
-
   return {
     name: started.scenario,
     iteration: started.iteration,
@@ -121,7 +121,7 @@ function scenarioResultWithoutCauses(
     ...promised,
     ...(betterOrder.length > 0 && { betterOrder }),
     writes: derive('The summary of writes', () => summarizeWrites(record)),
-    drill: derive('The answer of the drill', () => drillResultOf(record)),
+    drill,
     ...(violations.length > 0 && { violations }),
     ...(undecided.length > 0 && { undecided }),
     ...derive('The bystanders', () => workloadFieldsOf(record)),
