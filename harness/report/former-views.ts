@@ -45,12 +45,11 @@ interface Trial extends Wait {
   readonly applications?: readonly Wait[];
 }
 
+/** New code should read `result.impact`. */
 export interface FormerViews {
-  /** @deprecated Use `result.impact`. */
   readonly tolerance: Readonly<
     Record<keyof typeof TOLERANCE_COLUMNS, StyledText & { readonly tooltip?: string }>
   >;
-  /** @deprecated Use `result.impact`. */
   readonly trials: readonly Trial[];
 }
 

@@ -84,7 +84,6 @@ function scenarioResultWithoutCauses(
     }
   };
   const drill = derive('The answer of the drill', () => drillResultOf(record));
-  const decomposition = drill ? undefined : derive('The failover breakdown', () => decomposeFailover(record));
   const expectations = derive('The expectations', () => expectationsFor(record));
   const verdict = worstVerdict(checks.map((check) => check.verdict));
   const promised = derive('The promises', () => promiseFieldsOf(record, checks, verdict));
@@ -116,7 +115,7 @@ function scenarioResultWithoutCauses(
     vip: vipResult(record),
     ...derive('The health checks', () => healthCheckResults(record)),
     budget: 'missing' in failover ? undefined : failover.budget,
-    decomposition,
+    decomposition: drill ? undefined : derive('The failover breakdown', () => decomposeFailover(record)),
     expectations,
     ...promised,
     ...(betterOrder.length > 0 && { betterOrder }),
