@@ -19,7 +19,7 @@ export function pictureHtml(picture: Picture): Html {
     (atMs) => atMs >= 0 && atMs < toMs - (toMs - fromMs) / 25,
   );
   const isLate = (atMs: number): boolean => atMs - fromMs > (toMs - fromMs) / 2;
-  return html`<figure class="card picture ${picture.isAllowed ? 'allowed' : ''}">
+  return html`<figure class="card picture">
     <figcaption class="eyebrow">${caption}: <a href="${href}">${title}</a></figcaption>
     <div class="lanes">
       ${lanes.map(

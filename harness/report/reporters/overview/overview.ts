@@ -98,8 +98,6 @@ export interface Picture {
   readonly caption: string;
   readonly title: string;
   readonly href: string;
-  /** Set if the row of the failure is green. Its outage then has that colour too. */
-  readonly isAllowed?: boolean;
   readonly fromMs: number;
   readonly toMs: number;
   readonly lanes: readonly { readonly name: string; readonly spans: readonly PictureSpan[] }[];

@@ -13,15 +13,7 @@ import {
 } from './advice.ts';
 import { whatChanged, whatItCost, whatItSurvives } from './answers.ts';
 import { runHeadline } from './headline.ts';
-import {
-  type Advice,
-  type FilePlace,
-  type JobStatus,
-  type Overview,
-  type OverviewRow,
-  type RowGroup,
-  TONE_BY_RESULT,
-} from './overview.ts';
+import type { Advice, FilePlace, JobStatus, Overview, OverviewRow, RowGroup } from './overview.ts';
 import { pictureOfTrial } from './picture.ts';
 import { rowOfTrial, untriedWeakSpots } from './rows.ts';
 import { collectRunFacts, type RunFacts } from './run-facts.ts';
@@ -209,9 +201,7 @@ function pictureOfWorst(facts: RunFacts): Overview['picture'] {
   ];
   const [caption = '', trial] = candidates.find(([, one]) => one) ?? [];
   const loss = trial === losses[0]?.trial && trial?.result === 'survives' ? losses[0] : trial?.loss;
-  if (!trial || !loss) return undefined;
-  const picture = pictureOfTrial(failures.length > 1 ? caption : 'What happened', trial, loss, report);
   return (
-    picture && { ...picture, isAllowed: TONE_BY_RESULT[trial.result] === 'good' && !isWorse(trial, facts) }
+    trial && loss && pictureOfTrial(failures.length > 1 ? caption : 'What happened', trial, loss, report)
   );
 }
