@@ -119,7 +119,7 @@ test(
     child.kill('SIGINT');
     const { code, out } = await ended;
     expect(out).toContain('WATCHED Clients saw no outage.\n');
-    expect(out).toContain('Cluster prod, ');
+    expect(out).toContain('Cluster “prod”, ');
     expect(code).toBe(0);
   },
 );
