@@ -5,6 +5,7 @@ import { judgeScenario } from '../../harness/judge/results/judge.ts';
 import type { ClusterExamined, ScenarioRecord } from '../../harness/record/events.ts';
 import { drillLines } from '../../harness/report/reporters/drill-lines.ts';
 import { renderDrillRecord } from '../../harness/report/reporters/drill-record.ts';
+import { describeRun } from '../../harness/report/reporters/overview/run-overview.ts';
 import { DRILLS } from '../drills/catalogue.ts';
 import { interrupted } from './edits.ts';
 import { journalRecord, reportOfRecord, storedText } from './stored.ts';
@@ -100,4 +101,10 @@ test('the page for an auditor has the date, what was destroyed, and the three li
     /\| repair\\\[0\\\] \(ansible-playbook\) succeeded after/,
   ])
     expect(page).toMatch(row);
+});
+
+test('the first screen of a lab with an installer says whose configuration each program uses', () => {
+  expect(describeRun(reportOfRecord(recordOf('lose-two')))).toMatch(
+    /keepalived: cp-1\/etc\/keepalived\/keepalived.conf;.*pod network: holdfast's/,
+  );
 });

@@ -1,7 +1,6 @@
 // Assembles all sections of a report: its opening, one section for each scenario, and the details of the run.
 import { countsTowardsVerdict } from '../../../judge/result.ts';
 import { describeProbePace } from '../../../domain/pace.ts';
-import { describeOwners } from '../../../domain/topology/owners.ts';
 import { memoize } from '../../../util/memoize.ts';
 import { pluralize } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
@@ -47,15 +46,12 @@ function computeReportSections(report: RunReport): ReportSections {
 function runDetailsAppendix({ result, topology }: RunReport, seed: string | undefined): SectionBlock {
   const { run } = result;
   const merged = run.shards?.filter((shard) => shard.run !== undefined).length;
-  // A lab whose commands have failed has no design to describe.
-  const owners = topology.provision && !topology.provision.outcome ? undefined : describeOwners(topology);
   return foldedSection(
     'Run details',
     factsBlock(
       ['Run', run.id, run.shards && `merged from ${merged} of ${pluralize(run.shards.length, 'shard')}`],
       ['Command', ...run.command.split('\n')],
       ['Commit', run.commit],
-      ['Configuration', owners],
       ['Versions', run.versions?.join(', ')],
       [
         'Afterwards',
