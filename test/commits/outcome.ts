@@ -21,7 +21,9 @@ export function problemsOfJob({ exitCode, screen, result }: EndedJob, harm?: Har
   const isShown = harm.isMeasured
     ? result.scenarios.some(({ verdict }) => verdict === 'fail')
     : result.userFiles?.findings.some(({ severity }) => severity !== 'note') === true;
-  const firstScreen = screen.split('\n').slice(0, SCREEN_LINES).join('\n');
+  // The list of whose configuration the lab uses names these files in every run.
+  const lines = screen.replace(/ Configuration: .*/, '').split('\n');
+  const firstScreen = lines.slice(0, SCREEN_LINES).join('\n');
   return [
     ...(isShown ? [] : [harm.isMeasured ? 'no scenario failed' : 'no finding']),
     ...(harm.named.test(firstScreen) ? [] : [`the first screen lacks ${String(harm.named)}`]),
