@@ -5,6 +5,8 @@ export const runTimestampSchema = z.number().describe('milliseconds since the st
 export const durationMsSchema = z.number().nonnegative().describe('milliseconds');
 
 // These helpers make the inferred types of the result read-only.
-export const readonlyObject = <Shape extends z.core.$ZodLooseShape>(shape: Shape) =>
-  z.object(shape).readonly();
-export const readonlyArray = <Item extends z.ZodType>(item: Item) => z.array(item).readonly();
+export const readonlyObject = <Shape extends z.core.$ZodLooseShape>(
+  shape: Shape,
+): z.ZodReadonly<z.ZodObject<z.core.util.Writeable<Shape>>> => z.object(shape).readonly();
+export const readonlyArray = <Item extends z.ZodType>(item: Item): z.ZodReadonly<z.ZodArray<Item>> =>
+  z.array(item).readonly();
