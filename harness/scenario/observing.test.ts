@@ -118,6 +118,21 @@ describe('a scenario that was healed at 10 s goes on', () => {
     expect(await lastedMs((atMs) => atMs < 10_000 || atMs >= 25_000 || undefined)).toBe(25_000);
   });
 
+  test('while pods are pending after one has run', async () => {
+    const live = new LiveState();
+    const see = (atMs: number): void =>
+      live.see({ type: 'sample', probe: pods.name, atMs, ok: true, lateMs: 0, durationMs: 1 });
+    live.see({ type: 'probes.started', atMs: 0, probes: [pods] });
+    see(10_000);
+    let nowMs = 15_000;
+    await waitForNewPodsToRun({ live, signal, topology: STACKED }, 10_000, () => {
+      nowMs += pods.intervalMs;
+      if (nowMs === 35_000) see(nowMs);
+      return nowMs;
+    });
+    expect(nowMs).toBe(35_000);
+  });
+
   test('until their promise is broken, if none runs', async () => {
     expect(await lastedMs(() => false)).toBe(95_000);
   });

@@ -89,6 +89,9 @@ export async function waitForProbesToSucceed(
   ).catch(() => signal.throwIfAborted());
 }
 
+/** If the last pod that ran is no older than this, at most one pod is pending. */
+const MAX_POD_AGE_INTERVALS = 1.6;
+
 /**
  * Waits until a probe pod that was created after the healing has run, or until the promised time for that has passed. Call this in steady
  * state. `waitForProbesToSucceed` cannot do this, because a pending pod counts as failed only after its timeout.
@@ -102,9 +105,11 @@ export async function waitForNewPodsToRun(
   if (!newPods) return;
   // The healing time is added because the judge adds it to the limit too.
   const dueMs = now() + live.healingMs + schedulingRecoveryMs(topology) + probeDetectionMs(newPods);
-  while (now() < dueMs + 2 * newPods.intervalMs) {
+  for (let nowMs = now(); nowMs < dueMs + 2 * newPods.intervalMs; nowMs = now()) {
     const { newestMs = 0, failingSinceMs } = live.series.get(newPods.name) ?? {};
-    if (newestMs >= healedMs && failingSinceMs === undefined) return;
+    // Pods can get stuck after one has run, as when the VIP returns. They would fail only while the measurement stops.
+    const isRecent = nowMs - newestMs < MAX_POD_AGE_INTERVALS * newPods.intervalMs;
+    if (newestMs >= healedMs && isRecent && failingSinceMs === undefined) return;
     await sleepFor(POLL_INTERVAL_MS, signal);
   }
 }
