@@ -52,7 +52,7 @@ const SUBJECT_BY_EVENT: readonly (readonly [RegExp, string])[] = [
 
 function subjectOfFault(label: string): string {
   const [, who = '', events = ''] = /^(.+?): (.+)$/.exec(label) ?? [];
-  // Of several events on the same hosts, the earlier ones prepare the last, as a drain prepares a reboot.
+  // Earlier events on the same hosts prepare the last one, as a drain prepares a reboot.
   const event = events.split(', ').at(-1) ?? '';
   const [pattern, subject] = SUBJECT_BY_EVENT.find(([one]) => one.test(event)) ?? [];
   if (!pattern || subject === undefined) return `the failure “${label}”`;
