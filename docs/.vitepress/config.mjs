@@ -6,17 +6,7 @@ const CHECKOUT = join(import.meta.dirname, '../..');
 const REPOSITORY = `https://github.com/${process.env.GITHUB_REPOSITORY ?? 'OWNER/holdfast'}`;
 
 /** Their Markdown files are no pages of the site. */
-const SOURCE_FOLDERS = [
-  '.github',
-  'bench',
-  'docs/example',
-  'examples',
-  'fixtures',
-  'harness',
-  'reports',
-  'test',
-  'vagrant',
-];
+const SOURCE_FOLDERS = ['.github', 'bench', 'examples', 'fixtures', 'harness', 'reports', 'test', 'vagrant'];
 
 const pages = (folder, titles) =>
   Object.entries(titles).map(([name, text]) => ({ text, link: `/${folder}${name}` }));
@@ -33,75 +23,70 @@ export default {
     socialLinks: [{ icon: 'github', link: REPOSITORY }],
     sidebar: [
       {
-        text: 'Tutorial',
-        items: [{ text: 'Overview', link: '/' }, ...pages('docs/', { tutorial: 'Tutorial' })],
+        text: 'Start',
+        items: [
+          { text: 'Overview', link: '/' },
+          ...pages('docs/', { tutorial: 'Tutorial', compatibility: 'Requirements' }),
+        ],
       },
       {
-        text: 'Guides: labs and scenarios',
+        text: 'Your repository',
+        items: pages('docs/', {
+          ci: 'Test it in CI',
+          provision: 'Your installer in a lab',
+          'your-files': 'Your own files',
+        }),
+      },
+      {
+        text: 'Labs',
         items: pages('docs/', {
           lab: 'Work in a lab',
-          application: 'Your application in a lab',
           topology: 'Describe a cluster',
+          release: 'Releases and images',
+          vagrant: 'Vagrant and bare hosts',
+          'seed-v1.4.5': 'Kubernetes v1.4.5',
+        }),
+      },
+      {
+        text: 'Scenarios',
+        items: pages('docs/', {
           scenarios: 'Run and write scenarios',
           faults: 'Inject a fault',
-          provision: 'Run your installer in a lab',
-          'your-files': 'Test your own files',
-          init: 'Start from your repository',
-          copy: 'Copy a cluster into a lab',
-          settings: 'Set limits and add probes',
-          maintenance: 'Maintenance',
           drills: 'Try your runbook',
-          reports: 'Reports',
-          release: 'Choose a Kubernetes release',
-          images: 'Share host images',
-          vagrant: 'Virtual machines and bare hosts',
-          'seed-v1.4.5': 'Kubernetes v1.4.5',
-          bundle: 'The bundle for v1.4.5',
+          maintenance: 'Measure maintenance',
         }),
       },
       {
-        text: 'Guides: your own cluster',
+        text: 'Your application',
+        items: pages('docs/', { application: 'Install it in a lab', library: 'vitest and the library' }),
+      },
+      {
+        text: 'Your cluster',
         items: pages('docs/', {
-          defects: 'Would my cluster survive?',
-          lint: 'Check files',
-          findings: 'What to do with a finding',
-          without: 'May I take this host down?',
-          watch: 'What did that change cost?',
-          bystanders: 'Your applications',
-          attach: 'Break your own cluster',
-          pods: 'Attach without SSH',
+          lint: 'Check it',
+          without: 'Take a host down',
+          watch: 'Watch a change',
+          attach: 'Break it',
         }),
       },
       {
-        text: 'Guides: automation',
+        text: 'Results',
         items: pages('docs/', {
-          ci: 'Run in CI',
-          container: 'Run in a container',
-          library: 'Use in a program',
+          reports: 'Read a result',
+          settings: 'Limits, accepting and the trend',
+          findings: 'Problems of common designs',
         }),
       },
       {
         text: 'Reference',
-        items: pages('docs/', {
-          cli: 'Command line',
-          commands: 'Commands and flags',
-          'scenario-reference': 'Scenarios and suites',
-          'fault-reference': 'Faults and targets',
-          'topology-reference': 'Topology files',
-          'settings-reference': 'holdfast.yaml',
-          'report-ids': 'Ids in reports',
-          rules: 'Rules of lint',
-          result: 'result.json',
-          compatibility: 'Compatibility',
-        }),
-      },
-      {
-        text: 'Background',
         items: [
           ...pages('docs/', {
-            measuring: 'Measuring and judging',
-            expectations: 'What the design promises',
-            'track-record': 'Track record',
+            cli: 'Command line',
+            'fault-reference': 'Faults and targets',
+            'topology-reference': 'Topology keys',
+            result: 'result.json',
+            measuring: 'How holdfast judges',
+            'track-record': 'Figures',
             architecture: 'Architecture',
           }),
           ...pages('', { CHANGELOG: 'Changelog', CONTRIBUTING: 'Contributing', SECURITY: 'Security' }),

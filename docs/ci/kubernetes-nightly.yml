@@ -1,5 +1,5 @@
 # Runs the suite "nightly" every night, in four pods at the same time.
-# 1. Push the container image to your registry (docs/container.md), and replace REGISTRY.
+# 1. Push the container image to your registry (docs/release.md), and replace REGISTRY.
 # 2. Create the PersistentVolumeClaim holdfast-reports, and apply this file.
 # 3. Each night has its own folder in the volume. To get one report of a night, run: holdfast merge-reports /reports/<name of the Job>
 apiVersion: batch/v1

@@ -21,10 +21,11 @@ import {
 
 const RECORDED = join(ROOT, 'test/fixtures/runs/recorded/power-off-vip-holder.jsonl.gz');
 const LIMIT = { timeout: 300_000 };
-/** Pages of earlier versions, which others may have linked to. */
+/** Pages that earlier versions printed, or that others may have linked to. */
 const ADDRESSES =
-  'architecture attach bundle ci cli compatibility container expectations faults findings images library measuring release ' +
-  'reports result scenarios seed-v1.4.5 settings topology tutorial vagrant watch';
+  'architecture attach bundle ci cli compatibility container copy defects drills expectations faults findings images init lab library lint ' +
+  'measuring pods provision release reports result scenarios seed-v1.4.5 settings topology topology-reference tutorial vagrant watch ' +
+  'without your-files';
 /** They show what holdfast knows, or what it recorded. */
 const WITHOUT_CLUSTER = ['list', 'predict', 'lint', 'report', 'judge', 'compare'];
 const PREVIEWS = ['run', 'up', 'inject'];
@@ -43,22 +44,25 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-test('every page that there ever was has a successor at its address', () => {
+test('every page that holdfast has named has a successor at its address', () => {
   expect(manualPages()).toEqual(
     expect.arrayContaining(ADDRESSES.split(' ').map((name) => `docs/${name}.md`)),
   );
 });
 
-test.each([...manualPages(), 'CONTRIBUTING.md', 'SECURITY.md'])('all links of %s lead somewhere', (page) => {
-  const links = [...textOfPage(page).matchAll(/\]\(([^)\s:]+)\)/g)].map(([, link = '']) => link);
-  const broken = links.filter((link) => {
-    const [path = '', anchor] = link.split('#');
-    const target = path === '' ? page : join(dirname(page), path);
-    if (!existsSync(join(ROOT, target))) return true;
-    return anchor !== undefined && !anchorsOn(target).includes(anchor);
-  });
-  expect(broken).toEqual([]);
-});
+test.each([...manualPages(), 'CONTRIBUTING.md', 'SECURITY.md', 'CHANGELOG.md', 'examples/ansible/README.md'])(
+  'all links of %s lead somewhere',
+  (page) => {
+    const links = [...textOfPage(page).matchAll(/\]\(([^)\s:]+)\)/g)].map(([, link = '']) => link);
+    const broken = links.filter((link) => {
+      const [path = '', anchor] = link.split('#');
+      const target = path === '' ? page : join(dirname(page), path);
+      if (!existsSync(join(ROOT, target))) return true;
+      return anchor !== undefined && !anchorsOn(target).includes(anchor);
+    });
+    expect(broken).toEqual([]);
+  },
+);
 
 describe('the commands of the manual', () => {
   const commands = manualPages().flatMap(commandsOn);
@@ -86,7 +90,13 @@ describe('the commands of the manual', () => {
       }
       for (const [name] of filesOn(page)) rmSync(join(folder, name));
     }
-    expect(ran).toEqual(expect.arrayContaining(['lint', 'predict reference three-etcd', 'lint prod.yaml']));
+    expect(ran).toEqual(
+      expect.arrayContaining([
+        'lint',
+        'predict --topology reference --topology three-etcd',
+        'lint --topology prod.yaml',
+      ]),
+    );
   });
 });
 

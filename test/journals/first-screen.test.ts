@@ -41,13 +41,11 @@ test('an upgrade is one loss, whose steps are done', () => {
 });
 
 test.each([
-  ['run power-off-vip-holder', PASSED],
-  ['run stop-balancer-on-vip-holder', BAD_COMMIT],
-  ['watch --limit', WATCHED],
-])('the README shows what %s printed', (start, journal) => {
-  const output = commandsOn('README.md').flatMap((one) =>
-    one.words.join(' ').startsWith(start) ? one.output : [],
-  );
+  ['docs/tutorial.md', 'run power-off-vip-holder', PASSED],
+  ['README.md', 'run stop-balancer-on-vip-holder', BAD_COMMIT],
+  ['docs/watch.md', 'watch --limit', WATCHED],
+])('%s shows what %s printed', (page, start, journal) => {
+  const output = commandsOn(page).flatMap((one) => (one.words.join(' ').startsWith(start) ? one.output : []));
   expect(output).not.toEqual([]);
   for (const line of output) expect(brief(journal)).toContain(line.replace(' …', ''));
 });

@@ -57,7 +57,7 @@ test('the manual has the totals of the results', () => {
     ),
     'no scenario is run': rows.filter(([, , , , verdict]) => verdict === '–'),
   };
-  const page = textOfPage('docs/defects.md').replaceAll(/ +/g, ' ');
+  const page = textOfPage('docs/track-record.md').replaceAll(/ +/g, ' ');
   for (const [label, { length }] of Object.entries(totals))
     expect(page).toContain(`| ${label} | ${length} |`);
 });

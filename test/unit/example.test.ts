@@ -13,7 +13,7 @@ import {
   writeReportsOf,
 } from '../fixtures/example/example.ts';
 
-test('docs/example is what the reporter writes today', async () => {
+test('examples/report.md is what the reporter writes today', async () => {
   await expect(renderReportMarkdown(recordedReport(ONE_SCENARIO))).toMatchFileSnapshot(COMMITTED_EXAMPLE);
 });
 

@@ -5,24 +5,24 @@ import { FAULTS } from '../../../harness/faults/index.ts';
 import { TARGET_SUMMARIES } from '../../../harness/scenario/targets.ts';
 import { code, codeList, expectPage, prose, table } from '../../support/generated-page.ts';
 
-const INTRODUCTION = `# Fault reference
+const INTRODUCTION = `# Faults and targets
 
-This page lists every fault with its parameters, and every target. \`holdfast list faults targets\` prints the same names. [Inject a fault](faults.md) explains how to use them, and what some faults require.
-
-Set a parameter with \`--param name=value\` on the command line, or under \`params\` in [a scenario](scenarios.md#your-own-scenarios).`;
+Use these names in [a scenario](scenarios.md#write-a-scenario), or with [\`holdfast inject\`](faults.md). Set a parameter under \`params\`, or with \`--param name=value\`.`;
 
 const TARGETS = `## Targets
 
 A target selects the hosts that a fault hits. Besides the targets in this table, you can use the name or address of a host, its position in the topology (\`master2\` is the second control-plane node, \`node1\` the first worker), or the name of its etcd member (\`etcd01\`). Separate several targets with commas.`;
 
-function rowOf([name, { summary, values, min, max, default: usual }]: [
-  string,
-  FaultParameter,
-]): readonly string[] {
-  const range = min === undefined || max === undefined ? 'text' : `${min} to ${max}`;
-  const choices = typeof usual === 'boolean' ? [true, false] : values;
-  const shownDefault = usual === undefined ? 'required' : usual === '' ? 'empty' : code(usual);
-  return [code(name), prose(summary), choices ? codeList(choices) : range, shownDefault];
+const PROCESS = (FAULTS as readonly Fault[]).find(({ parameters }) => parameters?.process)?.parameters
+  ?.process;
+
+function itemOf([name, { summary, values, min, max, default: usual }]: [string, FaultParameter]): string {
+  // Several faults have this parameter, so the page explains it once.
+  if (name === 'process' && values?.join() === PROCESS?.values?.join()) return `  - ${code(name)}: see above`;
+  const range = min === undefined || max === undefined ? [] : [`${min} to ${max}`];
+  const shownDefault = usual === undefined ? ['required'] : usual === '' ? [] : [`default ${code(usual)}`];
+  const notes = [...(values ? [codeList(values)] : range), ...shownDefault].join('; ');
+  return `  - ${code(name)}: ${prose(summary)}${notes === '' ? '' : ` (${notes})`}`;
 }
 
 test('docs/fault-reference.md has every fault, parameter and target', async () => {
@@ -30,27 +30,17 @@ test('docs/fault-reference.md has every fault, parameter and target', async () =
   await expectPage('fault-reference.md', [
     INTRODUCTION,
     '## Faults',
-    table(
-      ['fault', 'effect'],
-      faults.map(({ name, summary, parameters }) => [
-        parameters ? `[${code(name)}](#${name})` : code(name),
-        prose(summary),
-      ]),
-    ),
+    `The required parameter \`process\` is the ${PROCESS?.summary ?? ''}. Its values are ${codeList(PROCESS?.values ?? [])}.`,
+    faults
+      .flatMap(({ name, summary, parameters = {} }) => [
+        `- **${code(name)}** ${prose(summary)}`,
+        ...Object.entries(parameters).map(itemOf),
+      ])
+      .join('\n'),
     TARGETS,
     table(
       ['target', 'hosts'],
       TARGET_SUMMARIES.map(({ name, summary }) => [code(name), prose(summary)]),
-    ),
-    '## Parameters',
-    'Faults that are not listed here have no parameters.',
-    ...faults.flatMap(({ name, parameters }) =>
-      parameters
-        ? [
-            `### ${name}`,
-            table(['parameter', 'meaning', 'values', 'default'], Object.entries(parameters).map(rowOf)),
-          ]
-        : [],
     ),
   ]);
 });

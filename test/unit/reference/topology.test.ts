@@ -76,7 +76,7 @@ const KEYS: Readonly<Record<string, readonly [meaning: string, computedDefault?:
     "keepalived's priority; the working host with the highest priority holds the VIP",
     '100, 95, 90, … in the order of the list',
   ],
-  'hosts[].zone': ['[zone](topology.md#zones) of the host'],
+  'hosts[].zone': ['[zone](topology.md#hosts) of the host'],
   'hosts[].etcdName': ['name of the etcd member', '`etcd01`, `etcd02`, …'],
   'hosts[].etcdDataDir': ['data folder of the etcd member', '`/var/lib/etcd/<etcdName>`'],
   'hosts[].ssh': ['[SSH settings](#ssh) of this host, which override those for all hosts'],
@@ -90,7 +90,7 @@ const KEYS: Readonly<Record<string, readonly [meaning: string, computedDefault?:
   ],
   'keepalived.authPass': ['VRRP password of up to 8 characters; quote it if it consists of digits'],
   'keepalived.garpMasterRefreshS': [
-    'seconds after which the VIP holder repeats its [gratuitous ARP](topology.md#gratuitous-arp); 0 means never',
+    'seconds after which the VIP holder repeats its [gratuitous ARP](topology.md#how-clients-reach-the-api); 0 means never',
   ],
   'keepalived.check': ['health check of the apiserver on the same host'],
   'keepalived.check.intervalS': ['seconds between two checks'],
@@ -124,9 +124,7 @@ const KEYS: Readonly<Record<string, readonly [meaning: string, computedDefault?:
     'What holdfast may [add to your design](provision.md#what-holdfast-supplies). The rest must be yours.',
     '`[cluster]` with `provision`, otherwise everything',
   ],
-  image: [
-    'A Dockerfile that [extends the image of the hosts](provision.md#other-downloads-users-or-versions).',
-  ],
+  image: ['A Dockerfile that [extends the image of the hosts](provision.md#what-your-commands-find).'],
   interface: ["The name of the hosts' interface in a lab.", '`eth0`, or the name in your `files`'],
   names: ['Further names that your DNS has, with their addresses.'],
   application: ['[Your application](application.md), which holdfast installs in a lab.'],
