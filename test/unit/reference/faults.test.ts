@@ -18,7 +18,7 @@ const PROCESS = (FAULTS as readonly Fault[]).find(({ parameters }) => parameters
 
 function itemOf([name, { summary, values, min, max, default: usual }]: [string, FaultParameter]): string {
   // Several faults have this parameter, so the page explains it once.
-  if (name === 'process' && values?.join() === PROCESS?.values?.join()) return `  - ${code(name)}: see above`;
+  if (name === 'process' && values?.join() === PROCESS?.values?.join()) return `  - ${code(name)}: required`;
   const range = min === undefined || max === undefined ? [] : [`${min} to ${max}`];
   const shownDefault = usual === undefined ? ['required'] : usual === '' ? [] : [`default ${code(usual)}`];
   const notes = [...(values ? [codeList(values)] : range), ...shownDefault].join('; ');
@@ -30,7 +30,7 @@ test('docs/fault-reference.md has every fault, parameter and target', async () =
   await expectPage('fault-reference.md', [
     INTRODUCTION,
     '## Faults',
-    `The required parameter \`process\` is the ${PROCESS?.summary ?? ''}. Its values are ${codeList(PROCESS?.values ?? [])}.`,
+    `Several faults have the parameter \`process\`, the ${PROCESS?.summary ?? ''}. Its values are ${codeList(PROCESS?.values ?? [])}.`,
     faults
       .flatMap(({ name, summary, parameters = {} }) => [
         `- **${code(name)}** ${prose(summary)}`,
