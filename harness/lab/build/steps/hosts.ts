@@ -130,7 +130,8 @@ function hostConfigFiles(
   };
 }
 
+/** A file that already has the content keeps its date, because lint reports files that are newer than their program. */
 function writeFileScript(path: string, content: string): string {
-  const quoted = shellQuote([path]);
-  return `mkdir -p "$(dirname ${quoted})"\ncat > ${quoted} <<'END_OF_FILE'\n${content}END_OF_FILE`;
+  const [folder, quoted, text] = [posix.dirname(path), path, content].map((one) => shellQuote([one]));
+  return `mkdir -p ${folder}\nprintf %s ${text} | cmp -s - ${quoted} || printf %s ${text} > ${quoted}`;
 }
