@@ -36,7 +36,7 @@ type ProvisioningOptions = NewClusterOptions &
 const COMMAND_TIMEOUT_MS = 3_600_000;
 /** What holdfast still does for a cluster that exists, by the names of the steps that build one. */
 const STEPS_FOR_EXISTING_CLUSTER =
-  /^(hosts configured|your files checked|(nodes|masters) labelled|pod network applied|(VIP|endpoint) answering|balancer on the observer|all hosts Ready|kube-proxy .*|workload .*|DNS answering|guard .*)$/;
+  /^(hosts configured|your files checked|(nodes|masters) labelled|pod network applied|(VIP|endpoint) answering|balancer on the observer|all hosts Ready|kube-proxy .*|workload .*|DNS .*|guard .*)$/;
 /** With this preset, the steps that start a unit leave it as the commands did at boot. They start keepalived when the API answers. */
 const HAND_OVER_SCRIPT = `mkdir -p /run/systemd/system-preset
 for unit in keepalived kubelet containerd; do

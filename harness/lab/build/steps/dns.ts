@@ -38,7 +38,10 @@ export async function switchDnsVariant(
     topology: { ...requireDescribedTopology(topology), dns: variant },
     signal: new AbortController().signal,
   };
-  if (variant !== 'none') await deployDns(place);
+  if (variant !== 'none') {
+    await deployDns(place);
+    await verifyDns(place);
+  }
   await removeDns(place, variant);
 }
 
@@ -56,9 +59,8 @@ async function withDomain(manifests: string, domain: string): Promise<string> {
   return `${stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { Corefile } })}---\n${mounting}`;
 }
 
-/** Resolves when every kube-proxy has rules for the DNS pods, and pods on every node get answers. */
 export async function deployDns(context: LabStepContext): Promise<void> {
-  const { topology, signal } = context;
+  const { topology } = context;
   const { dnsDomain = DOMAIN_IN_COREFILE } = topology;
   const variant = topology.dns ?? 'none';
   const manifests = await Promise.all(
@@ -72,7 +74,14 @@ export async function deployDns(context: LabStepContext): Promise<void> {
     .replace(/replicas: \d+/, `replicas: ${hostsWithRole(topology, 'master').length}`)
     .replace(QUICK_PROBE_IN_MANIFEST, topology.userFiles ? '' : '$&');
   await kubectl(context, ['apply', '--filename', '-'], { stdin });
-  const kubeDns = `${variant}/kube-dns`;
+}
+
+/** Resolves when every kube-proxy has rules for the DNS pods, and pods on every node get answers. */
+export async function verifyDns(context: LabStepContext): Promise<void> {
+  const { topology, signal } = context;
+  const { dnsDomain = DOMAIN_IN_COREFILE, dns = 'none' } = topology;
+  const address = dnsAddress(topology);
+  const kubeDns = `${dns}/kube-dns`;
   await kubectl(context, [...KUBE_SYSTEM_FLAGS, 'rollout', 'status', '--timeout=90s', kubeDns]);
   await awaitKubeProxyDnsRules(context);
   const lookupScript = `const { Resolver } = require('node:dns').promises;

@@ -9,7 +9,7 @@ import { importUserImages, installUserPodNetwork } from '../user-files/pods.ts';
 import { checkUserFiles } from '../user-files/rejections.ts';
 import { startServices } from '../user-files/units.ts';
 import * as controlPlane from './control-plane.ts';
-import { deployDns } from './dns.ts';
+import { deployDns, verifyDns } from './dns.ts';
 import { startEtcd } from './etcd.ts';
 import { startGuards } from './guard.ts';
 import { configureHosts, importImageOnMasters, verifyContainerd } from './hosts.ts';
@@ -106,7 +106,8 @@ function podSteps(topology: DescribedTopology): readonly OptionalStep[] {
     hasWorkers(topology) && step('workload deployed', ready, 30, services.deployWorkload),
     hasWorkers(topology) && step('workload answering', ['workload deployed'], 120, services.verifyWorkload),
     guard === 'on' && step('guard on every master', ['VIP answering', ...ready], 30, startGuards),
-    dns !== 'none' && step('DNS answering', [...ready, 'workload answering'], 120, deployDns),
+    dns !== 'none' && step('DNS deployed', ready, 30, deployDns),
+    dns !== 'none' && step('DNS answering', ['DNS deployed', 'workload answering'], 120, verifyDns),
   ];
 }
 

@@ -20,10 +20,31 @@
       changed_when: false
       no_log: true
 
-- name: Join the other nodes, one at a time
+- name: Join the other nodes
   vars:
     lines: '{{ hostvars[first_node].join.stdout_lines }}'
-  ansible.builtin.command:
-    cmd: "{{ lines[0] }} {{ '--control-plane --certificate-key ' ~ lines[1] if 'control_plane' in group_names else '' }}"
-    creates: /etc/kubernetes/kubelet.conf
-  throttle: 1
+  block:
+    - name: Start to join the workers
+      when: "'workers' in group_names"
+      ansible.builtin.command:
+        cmd: '{{ lines[0] }}'
+        creates: /etc/kubernetes/kubelet.conf
+      async: 300
+      poll: 0
+      register: joining
+
+    - name: Join the control-plane nodes, one at a time
+      when: "'control_plane' in group_names"
+      ansible.builtin.command:
+        cmd: '{{ lines[0] }} --control-plane --certificate-key {{ lines[1] }}'
+        creates: /etc/kubernetes/kubelet.conf
+      throttle: 1
+
+    - name: Wait for the workers
+      when: "'workers' in group_names"
+      ansible.builtin.async_status:
+        jid: '{{ joining.ansible_job_id }}'
+      register: joined
+      until: joined.finished
+      retries: 300
+      delay: 1
