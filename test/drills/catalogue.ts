@@ -15,6 +15,7 @@ const example = (file: string): string => join(import.meta.dirname, '../../examp
 const BAD_RUNBOOKS = {
   'needs-dead-host': 'runbook-needs-lost-host',
   'no-bump': 'revision-not-bumped',
+  'running-apiservers': 'revision-not-bumped',
   'no-key': 'encryption-key-missing',
   stale: 'backup-too-old',
   empty: 'backup-empty',

@@ -43,6 +43,17 @@ test.each([
   expect(answerOf(judgeScenario(withLimits(recordOf('restore-all'), ...limits)))).toEqual(answer);
 });
 
+test('writes count as lost although the caches of the apiservers still list them', () => {
+  expect(judgeScenario(recordOf('running-apiservers')).drill?.loss?.writes).toBeGreaterThan(0);
+});
+
+test('members that were restored alone with the same default IDs are three clusters', () => {
+  const peers = [{ id: '1', host: 'localhost', isVoter: true }];
+  const etcd = ['cp-1', 'cp-2', 'cp-3'].map((host) => ({ host, clusterId: '2', peers }));
+  const { drill } = judgeScenario(examinedAs(recordOf('apart'), { etcd }));
+  expect(drill?.whole[0]?.text).toBe('there are 3 clusters with different data: cp-1; cp-2; cp-3');
+});
+
 test('outside a drill, "data loss" allows no lost write', () => {
   const record = recordOf('restore-all');
   const events = record.events.filter(({ type }) => !type.startsWith('drill.'));

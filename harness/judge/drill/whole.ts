@@ -42,8 +42,9 @@ export function etcdClustersOf({ etcd }: ClusterExamined): readonly (readonly Et
   });
 }
 
-export function identityOf({ clusterId, peers = [] }: EtcdMemberView): string {
-  return [clusterId, ...peers.map(({ id }) => id).toSorted()].join();
+/** Members that were restored alone with etcd's default settings all get the same IDs, so only their hosts tell them apart. */
+export function identityOf({ host, clusterId, peers = [] }: EtcdMemberView): string {
+  return [peers.length === 1 ? host : '', clusterId, ...peers.map(({ id }) => id).toSorted()].join();
 }
 
 /** Whether a member has a quorum, and data that never belonged to this cluster. */

@@ -64,6 +64,7 @@ export interface ClusterRecorderOptions {
   readonly pace?: ProbePace | undefined;
   /** The image of the pods that the probe `new-pod` creates. */
   readonly podImage?: string | undefined;
+  readonly hasRunbook?: boolean | undefined;
 }
 
 interface RunningMeasurement {
@@ -176,7 +177,7 @@ export class ClusterRecorder implements ScenarioWindowControl {
   }
 
   async #start(selection: ProbeSelection, isChanged: boolean): Promise<RunningMeasurement> {
-    const { testbed, clock, durationMs = 0, ownProbes = [], podImage, pace } = this.#options;
+    const { testbed, clock, durationMs = 0, ownProbes = [], podImage, hasRunbook, pace } = this.#options;
     this.#cluster ??= Cluster.attach(testbed);
     const cluster = await this.#cluster;
     const windows = new ScenarioWindows(this.#journal);
@@ -189,6 +190,7 @@ export class ClusterRecorder implements ScenarioWindowControl {
       selection,
       ownProbes,
       podImage,
+      hasRunbook,
       pace,
       maxDurationMs,
     };

@@ -33,6 +33,8 @@ export interface RecorderProcessConfig {
   readonly ownProbes: readonly ProbeDefinition[];
   /** The image of the pods that the probe `new-pod` creates. */
   readonly podImage?: string | undefined;
+  /** Set if a runbook may restore etcd behind running apiservers, whose caches then hide lost writes. */
+  readonly hasRunbook?: boolean | undefined;
 }
 
 /** A request to the recorder process. Each request and each answer is one line of JSON. */

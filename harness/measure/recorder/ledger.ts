@@ -1,11 +1,12 @@
 // The ledger of a measurement's writes. It is divided into parts, and each part is read back and removed while the next part is written.
 import { randomUUID } from 'node:crypto';
+import type { Testbed } from '../../hosts/provider.ts';
 import type { KubeApi } from '../../kube/client.ts';
 import type { ManagedNamespace } from '../../kube/namespace.ts';
 import type { JournalWriter } from '../../record/events.ts';
 import type { RunClock } from '../../util/clock.ts';
 import type { ProberConfig } from '../probes/protocol.ts';
-import { LEDGER_KEY_COUNT, readLedger, removeLedger } from '../workload/ledger.ts';
+import { LEDGER_KEY_COUNT, readLedger, readLedgerFromEtcd, removeLedger } from '../workload/ledger.ts';
 
 export interface LedgerOptions {
   readonly api: KubeApi;
@@ -16,6 +17,8 @@ export interface LedgerOptions {
    * one scenario.
    */
   readonly isContinuous?: true;
+  /** The hosts whose etcd has the records. Without them, the list of an apiserver is trusted. */
+  readonly etcd?: Testbed | undefined;
 }
 
 export class WriteLedger {
@@ -50,10 +53,11 @@ export class WriteLedger {
    * before it.
    */
   async readBack(journal: JournalWriter): Promise<void> {
-    const { api, namespace, clock, isContinuous } = this.#options;
+    const { api, namespace, clock, isContinuous, etcd } = this.#options;
     for (let part = this.#unread[0]; part; part = this.#unread[0]) {
       const extent = isContinuous ? { atMs: part.atMs, removed: isContinuous } : { atMs: clock.now() };
-      const content = await readLedger(api, namespace.name, part.id);
+      const listed = await readLedger(api, namespace.name, part.id);
+      const content = etcd ? await readLedgerFromEtcd(etcd, namespace.name, part.id, listed) : listed;
       // If someone else has deleted the namespace, the missing records must not count as lost writes.
       if (isContinuous) await namespace.requireIntact();
       journal.append({ type: 'ledger.read', ...extent, ...content });

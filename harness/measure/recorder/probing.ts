@@ -41,6 +41,7 @@ export interface MeasuredCluster {
   readonly ownProbes: readonly ProbeDefinition[];
   /** The image of the pods that the probe `new-pod` creates. The default is a pause image that all nodes have. */
   readonly podImage?: string | undefined;
+  readonly hasRunbook?: boolean | undefined;
   /** The intervals and timeouts that the cluster can sustain. The default is the full pace. */
   readonly pace?: ProbePace | undefined;
   /** After this time the probes end by themselves, in case holdfast is gone. */

@@ -26,7 +26,8 @@ export interface Measurement {
 export async function startMeasurement(measured: MeasuredCluster): Promise<Measurement> {
   const { windows, clock, cluster } = measured;
   const namespace = new ManagedNamespace(cluster, RUN_NAMESPACE);
-  const recorder = new Recorder(clock, new WriteLedger({ api: cluster, namespace, clock }));
+  const etcd = measured.hasRunbook ? measured.testbed : undefined;
+  const recorder = new Recorder(clock, new WriteLedger({ api: cluster, namespace, clock, etcd }));
   const measuredClocks = new MeasuredClocks({ journal: windows, clock });
   recorder.keep('the clock measurement', measuredClocks);
   const clocks: HostClocks = {

@@ -1,8 +1,10 @@
 // The ledger of writes. The prober writes numbered records (measure/prober/programs/ledger.ts); here they are read back and removed.
 import type { V1ConfigMap } from '@kubernetes/client-node';
 import pRetry from 'p-retry';
+import type { Testbed } from '../../hosts/provider.ts';
 import { callTypedApi, listAllPages, ignoreHttpStatus } from '../../kube/calls.ts';
 import type { KubeApi } from '../../kube/client.ts';
+import { readStoredConfigMaps } from '../../kube/etcd-objects.ts';
 import { RUN_NAMESPACE, ManagedNamespace } from '../../kube/namespace.ts';
 import type { LedgerRead } from '../../record/observations.ts';
 import { HoldfastError } from '../../util/errors.ts';
@@ -11,6 +13,8 @@ import { LEDGER_KEY_LABEL, LEDGER_ID_LABEL, LEDGER_RECORD_LABEL } from '../probe
 
 /** The name of the ConfigMap that the read probes of a run request. */
 export const READ_PROBE_CONFIG_MAP = 'holdfast-probe';
+
+const LEDGER_RECORD_NAME = /^ledger-(k\d+)-(\d+)-/;
 
 /** Page sizes that keep each request well below one second: a deletion takes 7 ms, or 40 ms on a busy machine. */
 const READ_PAGE_SIZE = 500;
@@ -80,6 +84,26 @@ export function readLedger(api: KubeApi, namespace: string, id: string): Promise
     );
     return { host: [...hosts].join(' and '), entries: items.map(parseLedgerEntry) };
   }, API_RETRY_OPTIONS);
+}
+
+/** Replaces what an apiserver has listed with the records that etcd has. */
+export async function readLedgerFromEtcd(
+  testbed: Testbed,
+  namespace: string,
+  id: string,
+  listed: LedgerContent,
+): Promise<LedgerContent> {
+  const { host, objects } = await readStoredConfigMaps(testbed, namespace, listed.host);
+  const entries = objects.flatMap(({ name, revision, encoded }) => {
+    const [, key, digits] = LEDGER_RECORD_NAME.exec(name) ?? [];
+    const record = Number(digits);
+    // The label of an encrypted record cannot be read, so only the list can assign it to this ledger.
+    const isOwn = encoded.startsWith('k8s:enc:')
+      ? listed.entries.some((one) => one.record === record && one.revision === revision)
+      : encoded.includes(id);
+    return key !== undefined && isOwn ? { key, record, revision } : [];
+  });
+  return { host, entries };
 }
 
 function parseLedgerEntry({ metadata }: V1ConfigMap): LedgerRead['entries'][number] {

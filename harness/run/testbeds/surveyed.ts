@@ -182,5 +182,6 @@ export async function prepareRecorderConfig(
     durationMs,
     ownProbes,
     podImage,
+    hasRunbook: drills !== undefined,
   };
 }

@@ -42,18 +42,14 @@ export class CacheWatcher {
     this.#stopped.abort();
   }
 
-  /** Lists the objects that do exist, without changing the cache. */
-  async actual(): Promise<{ readonly names: Set<string>; readonly revision: string }> {
+  async #list(): Promise<void> {
     const { metadata, items } = await requestJson<Named & { readonly items: readonly Named[] }>(
       this.#api,
       'GET',
       this.#path,
     );
-    return { names: new Set(items.map((item) => item.metadata.name)), revision: metadata.resourceVersion };
-  }
-
-  async #list(): Promise<void> {
-    ({ names: this.#names, revision: this.#revision } = await this.actual());
+    this.#names = new Set(items.map((item) => item.metadata.name));
+    this.#revision = metadata.resourceVersion;
   }
 
   async #follow(): Promise<void> {

@@ -4,6 +4,7 @@ import type { V1DaemonSet, V1Secret } from '@kubernetes/client-node';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { kubernetesNodeHosts } from '../../domain/description.ts';
 import { callTypedApi, describeApiResponse, ignoreHttpStatus, listPods } from '../../kube/calls.ts';
+import { readStoredConfigMaps } from '../../kube/etcd-objects.ts';
 import { RUN_NAMESPACE } from '../../kube/namespace.ts';
 import { findCommonPauseImage } from '../../measure/recorder/new-pods.ts';
 import { ledgerRecordsPath } from '../../measure/workload/ledger.ts';
@@ -73,7 +74,8 @@ export class Witnesses {
     const body = { metadata: { generateName: `${this.#name}-`, labels: this.#labels } };
     // An object that is deleted meanwhile leaves the cache before the new one arrives, because the list comes first.
     const cached = [...this.#watcher.names];
-    const { names: actual } = await this.#watcher.actual();
+    const { objects } = await readStoredConfigMaps(api.testbed, namespace);
+    const actual = new Set(objects.map(({ name }) => name));
     const { metadata } = await callTypedApi(api, ({ core }) =>
       core.createNamespacedConfigMap({ namespace, body }),
     );
