@@ -44,7 +44,7 @@ export default tseslint.config(
     },
   },
   {
-    files: ['**/*.test.ts', 'test/clusters/*-tests.ts'],
+    files: ['**/*.test.ts', 'test/night/clusters/*-tests.ts'],
     rules: { 'max-lines-per-function': 'off' },
   },
   {

@@ -35,14 +35,12 @@ const TIMED = [
   'harness/scenario/observing.test.ts',
   'harness/util/{steps,wait}.test.ts',
   'test/support/probes/*.test.ts',
-  'test/programs/{unreachable-hosts,watch,watch-inside}.test.ts',
+  'test/no-lab/programs/{unreachable-hosts,watch,watch-inside}.test.ts',
 ];
-/** It needs the engine too, so it runs with the day, one file at a time. */
-const TIMED_ON_HOSTS = 'test/hosts/clocks.test.ts';
 
 /** These start the command holdfast, or need other programs than Node.js and a shell. */
 const WITH_PROGRAMS = [
-  'test/{programs,compatibility}/*.test.ts',
+  'test/no-lab/programs/*.test.ts',
   'harness/cli/{main,manual,commands/lint}.test.ts',
   'harness/lab/{images/release/release,providers/lab-notes}.test.ts',
   'harness/util/proxy.test.ts',
@@ -55,15 +53,14 @@ const WITH_PROGRAMS = [
 ];
 /** These judge or render many whole runs each, which takes too long for `npm run test:fast`. */
 const ON_JOURNALS = [
-  'test/{journals,drawn}/*.test.ts',
+  'test/no-lab/journals/**/*.test.ts',
   'test/fixtures/runs/cases/*.test.ts',
-  'test/unit/example.test.ts',
   'harness/judge/results/judge.test.ts',
   'harness/report/reporters/totals.test.ts',
 ];
 
 const WITHOUT_HOSTS = {
-  setupFiles: ['test/properties.ts'],
+  setupFiles: ['test/runner/properties.ts'],
   // Labs are found through the engine: those of this machine must be out of sight, and out of reach.
   env: { DOCKER_HOST: 'unix:///nowhere.sock' },
   // Loading the modules again for every file would take a third of the time.
@@ -72,27 +69,26 @@ const WITHOUT_HOSTS = {
   testTimeout: 120_000,
   hookTimeout: 120_000,
 };
-const WITH_COMMAND = { ...WITHOUT_HOSTS, globalSetup: ['test/compiled.mjs'] };
+const WITH_COMMAND = { ...WITHOUT_HOSTS, globalSetup: ['test/runner/compiled.mjs'] };
 
 const ON_HOSTS = {
-  globalSetup: ['test/hosts/global-setup.ts'],
+  globalSetup: ['test/lab/hosts/global-setup.ts'],
   testTimeout: 600_000,
   hookTimeout: 1_800_000,
 };
 /** Several clusters at once would only fight for the same cores. */
 const ON_CLUSTERS = { ...ON_HOSTS, fileParallelism: false, testTimeout: 1_800_000 };
-const WITH_PACKAGE = { ...ON_CLUSTERS, globalSetup: [...ON_HOSTS.globalSetup, 'test/packed.ts'] };
+const WITH_PACKAGE = { ...ON_CLUSTERS, globalSetup: [...ON_HOSTS.globalSetup, 'test/runner/packed.ts'] };
 
-/** With the tests of a folder of the same name, unless the settings name others. */
 function project(
   name: string,
+  include: string[],
   settings: TestProjectInlineConfiguration['test'],
 ): TestProjectInlineConfiguration {
-  return {
-    plugins: [uncachedScenarios],
-    test: { name, include: [`test/${name}/**/*.test.ts`], ...settings },
-  };
+  return { plugins: [uncachedScenarios], test: { name, include, ...settings } };
 }
+
+const testsIn = (folders: string): string[] => [`${folders}/**/*.test.ts`];
 
 export default defineConfig({
   test: {
@@ -106,52 +102,32 @@ export default defineConfig({
       },
     ],
     projects: [
-      project('unit', {
+      project('unit', testsIn('{harness,fixtures,test/{no-lab/unit,fixtures,support,runner}}'), {
         ...WITHOUT_HOSTS,
-        include: [
-          '{harness,fixtures}/**/*.test.ts',
-          'test/{unit,fixtures,undo,support,runner,distributions,snapshots}/**/*.test.ts',
-          'test/{advice,commits}/*.test.ts',
-          'test/night/{parts,shared-lab}.test.ts',
-        ],
         exclude: [...TIMED, ...WITH_PROGRAMS, ...ON_JOURNALS],
       }),
-      project('journals', { ...WITHOUT_HOSTS, include: ON_JOURNALS }),
-      project('programs', { ...WITH_COMMAND, include: WITH_PROGRAMS, exclude: TIMED }),
-      project('timed', {
-        ...WITH_COMMAND,
-        include: TIMED,
-        sequence: { groupOrder: 1 },
-        testTimeout: 20_000,
-      }),
-      project('browser', {
-        globalSetup: ['test/browser/global-setup.ts'],
+      project('journals', ON_JOURNALS, WITHOUT_HOSTS),
+      project('programs', WITH_PROGRAMS, { ...WITH_COMMAND, exclude: TIMED }),
+      project('timed', TIMED, { ...WITH_COMMAND, sequence: { groupOrder: 1 }, testTimeout: 20_000 }),
+      project('browser', testsIn('test/no-lab/browser'), {
+        globalSetup: ['test/no-lab/browser/global-setup.ts'],
         testTimeout: 60_000,
         hookTimeout: 600_000,
       }),
-      project('hosts', { ...ON_HOSTS, exclude: [TIMED_ON_HOSTS] }),
-      project('day', { ...ON_CLUSTERS, include: ['test/day/*.test.ts', TIMED_ON_HOSTS] }),
-      project('clusters', { ...ON_CLUSTERS, include: ['test/{clusters,ssh,bugs,drills}/*.test.ts'] }),
-      // Each file starts an engine of its own.
-      project('machines', { ...ON_CLUSTERS, globalSetup: [] }),
-      project('release', WITH_PACKAGE),
-      project('legacy', { ...ON_CLUSTERS, globalSetup: ['test/legacy/global-setup.ts'] }),
-      project('diagrams', {
-        include: ['test/night/diagrams.test.ts'],
-        testTimeout: 600_000,
-        hookTimeout: 900_000,
+      project('hosts', testsIn('test/lab/hosts'), ON_HOSTS),
+      project('day', testsIn('test/lab/day'), ON_CLUSTERS),
+      project('clusters', testsIn('test/night/{clusters,bugs,drills}'), ON_CLUSTERS),
+      project('release', testsIn('test/night/release'), WITH_PACKAGE),
+      project('legacy', testsIn('test/night/legacy'), {
+        ...ON_CLUSTERS,
+        globalSetup: ['test/night/legacy/global-setup.ts'],
       }),
-      project('remedies', {
-        include: ['test/advice/real/*.test.ts'],
-        testTimeout: 60_000,
-        hookTimeout: 120_000,
+      // These start their own engine, machines or apiservers, and need no setup.
+      project('night', testsIn('test/night'), {
+        ...ON_CLUSTERS,
+        globalSetup: [],
+        exclude: testsIn('test/night/{clusters,bugs,drills,release,legacy}'),
       }),
-      // Each file starts an etcd on the same ports.
-      project('watch', { fileParallelism: false, testTimeout: 180_000, hookTimeout: 120_000 }),
-      project('workloads', { fileParallelism: false, testTimeout: 1_500_000 }),
-      project('power', { testTimeout: 600_000 }),
-      // Machines that are emulated on a busy machine boot for minutes.
-      project('vagrant', { testTimeout: 900_000, hookTimeout: 1_800_000 }),
     ],
   },
 });

@@ -11,7 +11,7 @@ import { DEFAULT_PROFILE } from '../harness/lab/images/profiles/index.ts';
 import { prepareImages, withDockerEngine } from '../harness/run/labs/prepare-images.ts';
 import { EXIT_CODES, explainError, HoldfastError, UsageError } from '../harness/util/errors.ts';
 import { TerminalProgress } from '../harness/util/terminal-progress.ts';
-import { startSshd } from '../test/hosts/sshd-container.ts';
+import { startSshd } from '../test/lab/hosts/sshd-container.ts';
 import { table } from './prober-tables.ts';
 import { percentile } from './prober-watch.ts';
 

@@ -8,7 +8,7 @@ import { goodRun } from '../test/fixtures/runs/good-run.ts';
 import type { JournalEvent } from '../harness/record/events.ts';
 import { buildPageAssets } from '../harness/report/page-assets.ts';
 import { buildReportFromJournal, writeReports } from '../harness/report/reports.ts';
-import { launchChromium } from '../test/browser/chromium.ts';
+import { launchChromium } from '../test/no-lab/browser/chromium.ts';
 
 interface Load {
   readonly name: string;

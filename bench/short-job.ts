@@ -11,7 +11,7 @@ import { chooseHostPrograms } from '../harness/run/labs/choose-programs.ts';
 import { prepareImages, withDockerEngine } from '../harness/run/labs/prepare-images.ts';
 import { runInterruptibly } from '../harness/util/processes/interruptible.ts';
 import { TerminalProgress } from '../harness/util/terminal-progress.ts';
-import { checkOut as checkOutExample, shortJob } from '../test/commits/repository.ts';
+import { checkOut as checkOutExample, shortJob } from '../test/night/commits/repository.ts';
 import { checkOut, holdfast, KUBERNETES, RELEASE_FLAGS, ROOT } from './checkouts.ts';
 
 interface Job {

@@ -7,10 +7,10 @@ import { text } from 'node:stream/consumers';
 import pRetry from 'p-retry';
 import { microTime, StandInKubelets } from '../test/fixtures/stand-in-kubelets.ts';
 import { ZONE_LABEL } from '../harness/domain/zones.ts';
-import { PROGRAMS } from '../test/advice/real/programs.ts';
+import { PROGRAMS } from '../test/night/remedies/programs.ts';
 import { runProgram } from '../test/support/program.ts';
-import { FOLDER } from '../test/watch/cluster.ts';
-import { startControlPlane } from '../test/workloads/control-plane.ts';
+import { FOLDER } from '../test/night/watch/cluster.ts';
+import { startControlPlane } from '../test/night/workloads/control-plane.ts';
 
 const [NODES, DEPLOYMENTS, REPLICAS] = [500, 3_000, 5];
 const [MAX_RATIO, MAX_MB] = [2, 500];

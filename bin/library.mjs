@@ -1,5 +1,5 @@
 // What `import 'holdfast'` loads in a program of its own. Scenarios that the holdfast command runs get harness/index.ts directly.
-// Names of exports are static, so they are listed here; test/programs/library.test.ts compares them with harness/index.ts.
+// Names of exports are static, so they are listed here; test/no-lab/programs/library.test.ts compares them with harness/index.ts.
 import { compiled } from './compile.mjs';
 
 export const {

@@ -1,7 +1,7 @@
 // npm test [-- part…]: what every change must pass. test/night has the rest.
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
-import { ensureChromium } from './browser/chromium.ts';
+import { ensureChromium } from './no-lab/browser/chromium.ts';
 import { removeLabsSince } from './runner/leftovers.ts';
 import { type Part, program, vitest } from './runner/part.ts';
 import { chosen, runStages } from './runner/stages.ts';
@@ -30,7 +30,7 @@ const STAGES: readonly (readonly Part[])[] = [
     // Each further worker would load all modules again.
     project('journals', '--maxWorkers=50%'),
     script('check/eslint', 'check:eslint'),
-    { name: 'images', argv: program('test/hosts/build-images.ts') },
+    { name: 'images', argv: program('test/lab/hosts/build-images.ts') },
   ],
   [
     project('hosts', `--maxWorkers=${availableParallelism() + 2}`),

@@ -22,7 +22,7 @@ jobs:
       - uses: actions/setup-node@v4
         with: { node-version: 22 }
       - run: npm ci
-      - run: npx vitest run test/programs/macos.test.ts test/programs/watch.test.ts harness/hosts/leases.test.ts
+      - run: npx vitest run test/no-lab/programs/macos.test.ts test/no-lab/programs/watch.test.ts harness/hosts/leases.test.ts
 
   arm64:
     runs-on: ubuntu-24.04-arm

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { storedSnapshot } from '../../test/snapshots/stored.ts';
+import { storedSnapshot } from '../../test/no-lab/unit/snapshots/stored.ts';
 import { lintSnapshot, withUnmatchedAcceptances } from './lint-report.ts';
 
 test('an acceptance is called unused only if its rule has run', () => {

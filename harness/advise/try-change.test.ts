@@ -1,4 +1,4 @@
-// Which changes are refused. Whole runs: test/clusters/change.test.ts.
+// Which changes are refused. Whole runs: test/night/clusters/change.test.ts.
 import { expect, test } from 'vitest';
 import type { ChangeRequest } from '../run/options/options.ts';
 import { UsageError } from '../util/errors.ts';

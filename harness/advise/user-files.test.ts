@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { DAEMON_SET } from '../../test/advice/files.ts';
+import { DAEMON_SET } from '../../test/no-lab/unit/advice/files.ts';
 import { readableUserFiles } from '../config/lab-files/readable.ts';
 import { loadTopology } from '../config/read-topology.ts';
 import { isOpenFinding, type LintFinding } from '../domain/finding.ts';

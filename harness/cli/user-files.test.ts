@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { written } from '../../test/advice/files.ts';
+import { written } from '../../test/no-lab/unit/advice/files.ts';
 import { writeRepository } from '../../test/support/lab-files.ts';
 import { ROOT } from '../../test/support/manual.ts';
 import { predict } from '../advise/predict.ts';

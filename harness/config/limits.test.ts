@@ -1,6 +1,6 @@
 // Huge and deeply nested files are refused with their place, and large real ones are read.
 import { expect, test } from 'vitest';
-import { written } from '../../test/advice/files.ts';
+import { written } from '../../test/no-lab/unit/advice/files.ts';
 import { lint } from '../advise/lint-files.ts';
 import { parseInventory } from '../cluster/survey/inventory.ts';
 import { parseKubeconfig } from '../kube/login/kubeconfig.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { HAPROXY, KEEPALIVED, written } from '../../test/advice/files.ts';
+import { HAPROXY, KEEPALIVED, written } from '../../test/no-lab/unit/advice/files.ts';
 import { readClusterFiles } from './cluster-files.ts';
 import { parseTopology } from './read-topology.ts';
 

@@ -5,7 +5,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { hostContract } from '../../test/hosts/host-contract.ts';
+import { hostContract } from '../../test/lab/hosts/host-contract.ts';
 import { waitFor } from '../util/wait.ts';
 import { LocalHost } from './local-host.ts';
 

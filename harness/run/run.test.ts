@@ -1,4 +1,4 @@
-// What becomes of a run's result when its cleanup fails. Whole runs: test/clusters/run.test.ts.
+// What becomes of a run's result when its cleanup fails. Whole runs: test/night/clusters/run.test.ts.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

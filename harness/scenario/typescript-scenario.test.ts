@@ -32,7 +32,7 @@ test('the scenarios of holdfast and the example of holdfast init have no problem
 
 test('a scenario may have its faults from another one', async () => {
   await expect(
-    checkTypeScriptScenario(join(ROOT, 'test/bugs/plain-restore.scenario.ts')),
+    checkTypeScriptScenario(join(ROOT, 'test/night/bugs/plain-restore.scenario.ts')),
   ).resolves.toBeUndefined();
 });
 

@@ -1,4 +1,4 @@
-// Runs a project of vitest, or a program, with real programs of Kubernetes. They get namespaces of their own, so that no packet, file or process of theirs reaches this machine.
+// Runs a folder of the night's tests, or a program, with real programs of Kubernetes. They get namespaces of their own, so that no packet, file or process of theirs reaches this machine.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -46,7 +46,7 @@ await runProgram(async ({ signal }) => {
       '-c',
       PREPARE,
       'sh',
-      ...(subject.endsWith('.ts') ? program : vitest)(subject, ...more),
+      ...(subject.endsWith('.ts') ? program(subject, ...more) : vitest('night', subject, ...more)),
     ];
     const [exitCode] = await once(
       spawn('unshare', words, { env, signal, killSignal: 'SIGKILL', stdio: 'inherit' }),

@@ -1,16 +1,16 @@
 // The parts of the night: everything that `npm test` leaves out.
-import { BUGS } from '../bugs/bugs.ts';
-import { COMMITS, REMOVED_ROLES, UNCHANGED } from '../commits/catalogue.ts';
-import { ROUNDS } from '../defects/catalogue.ts';
-import { HALVES } from '../degraded/states.ts';
-import { SUBJECTS } from '../distributions/clusters.ts';
-import { SCENARIOS_PER_CLUSTER } from '../drawn/designs.ts';
-import { DRILLS } from '../drills/catalogue.ts';
+import { BUGS } from './bugs/bugs.ts';
+import { COMMITS, REMOVED_ROLES, UNCHANGED } from './commits/catalogue.ts';
+import { ROUNDS } from './defects/catalogue.ts';
+import { HALVES } from './degraded/states.ts';
+import { SUBJECTS } from './distributions/clusters.ts';
+import { SCENARIOS_PER_CLUSTER } from './drawn/designs.ts';
+import { DRILLS } from './drills/catalogue.ts';
 import { type Part, program, vitest } from '../runner/part.ts';
-import { columnsOver } from '../undo/columns.ts';
-import { ATTACHED_ENDINGS, attachedEndingOf } from '../undo/turns.ts';
-import { VAGRANT_PACKAGES, whyNoBox } from '../vagrant/packages.ts';
-import { ALL_GROUPS, CORE, QUICK_TEN_TIMES } from './groups.ts';
+import { columnsOver } from './undo/columns.ts';
+import { ATTACHED_ENDINGS, attachedEndingOf } from './undo/turns.ts';
+import { VAGRANT_PACKAGES, whyNoBox } from './vagrant/packages.ts';
+import { ALL_GROUPS, CORE, QUICK_TEN_TIMES } from './scenarios/groups.ts';
 import { programPath, whyNotWith } from './programs.ts';
 
 export interface NightPart extends Part {
@@ -29,7 +29,7 @@ const scenarioParts = (seed: number): readonly NightPart[] =>
   ALL_GROUPS.map((group): NightPart => ({
     name: group === QUICK_TEN_TIMES ? group.name : `scenarios/${group.name}`,
     minutes: group.minutes,
-    argv: program('test/night/scenarios.ts', group.name, String(seed)),
+    argv: program('test/night/scenarios/main.ts', group.name, String(seed)),
     ...(group === CORE && { when: 'every night' }),
     ...(group.sharesLab && { sharesLab: true }),
     ...(group.hasKubeVip && { whyNot: () => whyNotWith('kube-vip') }),
@@ -38,7 +38,7 @@ const scenarioParts = (seed: number): readonly NightPart[] =>
 const undo = (name: string, minutes: number, ...flags: readonly string[]): NightPart => ({
   name: `undo/${name.toLowerCase().replaceAll(/\W+/g, '-')}`,
   minutes,
-  argv: program('test/undo/main.ts', ...flags),
+  argv: program('test/night/undo/main.ts', ...flags),
   when: 'on request',
 });
 
@@ -69,7 +69,7 @@ function drawnScenarios(seed: number, count: number): NightPart {
     name: 'drawn',
     // With its share of the time that its cluster takes to build.
     minutes: 2 * count,
-    argv: program('test/drawn/main.ts', '--seed', String(seed), '--count', String(count)),
+    argv: program('test/night/drawn/main.ts', '--seed', String(seed), '--count', String(count)),
     when: 'every night',
   };
 }
@@ -80,7 +80,7 @@ const distributionParts = (seed: number): readonly NightPart[] =>
     return {
       name: `distributions/${name}`,
       minutes: 16,
-      argv: program('test/distributions/main.ts', '--only', name, ...(path ? [`--${real}`, path] : [])),
+      argv: program('test/night/distributions/main.ts', '--only', name, ...(path ? [`--${real}`, path] : [])),
       env: { HOLDFAST_SEED: String(seed) },
       ...(real && needsProgram && { whyNot: () => whyNotWith(real) }),
     };
@@ -92,7 +92,7 @@ const DEFECTS = [0, 1].map((half): NightPart => {
   return {
     name: `defects/${half + 1}`,
     minutes: 38,
-    argv: program('test/defects/main.ts', '--control', ...rounds),
+    argv: program('test/night/defects/main.ts', '--control', ...rounds),
   };
 });
 
@@ -101,15 +101,19 @@ const COMMITS_TO_EXAMPLE = [UNCHANGED, ...COMMITS.map(({ name }) => name), ...Ob
   (name): NightPart => ({
     name: `commits/${name}`,
     minutes: name === UNCHANGED ? 4 : 2.5,
-    argv: program('test/commits/main.ts', name),
+    argv: program('test/night/commits/main.ts', name),
   }),
 );
 
 const onCluster = (name: string, minutes: number, ...files: readonly string[]): NightPart => ({
   name,
   minutes,
-  argv: vitest('clusters', ...files.map((file) => `test/${file}.test.ts`)),
+  argv: vitest('clusters', ...files.map((file) => `test/night/clusters/${file}.test.ts`)),
 });
+
+/** @param path the beginning of the paths of test files, below test/night */
+const nightTests = (path: string): readonly string[] => vitest('night', `test/night/${path}`);
+const isolated = (path: string): readonly string[] => program('test/night/isolated.ts', `test/night/${path}`);
 
 const OWN_KERNEL = ['user-mode-linux', 'e2fsprogs'];
 
@@ -129,86 +133,86 @@ const OTHERS: readonly NightPart[] = [
     when: 'every night',
   },
   { name: 'day', minutes: 7, argv: vitest('day'), when: 'every night' },
-  { name: 'diagrams', minutes: 4, argv: vitest('diagrams') },
-  { name: 'packaging', minutes: 10, argv: vitest('release') },
+  { name: 'diagrams', minutes: 4, argv: nightTests('diagrams/') },
+  { name: 'packaging', minutes: 10, argv: vitest('release', 'test/night/release/') },
   {
     name: 'remedies',
     minutes: 3,
-    argv: program('test/night/isolated.ts', 'remedies'),
+    argv: isolated('remedies/'),
     packages: ['haproxy', 'keepalived', 'nginx', 'libnginx-mod-stream'],
   },
-  { name: 'watch', minutes: 5, argv: program('test/night/isolated.ts', 'watch') },
-  { name: 'workloads', minutes: 14, argv: program('test/night/isolated.ts', 'workloads') },
-  onCluster('without', 14, 'clusters/without'),
-  onCluster('gate', 9, 'clusters/gate'),
-  onCluster('lab', 12, 'clusters/run'),
-  onCluster('working-in-a-lab', 7, 'clusters/working-in-a-lab'),
-  onCluster('database', 15, 'clusters/database'),
-  { ...onCluster('application', 10, 'clusters/application'), whyNot: () => whyNotWith('helm') },
-  onCluster('start-lab', 10, 'clusters/start-lab', 'clusters/vitest-example'),
-  onCluster('lab-facts', 4, 'clusters/lab-facts'),
-  onCluster('layouts', 7, 'clusters/layouts'),
-  onCluster('user-files', 8, 'clusters/user-files', 'clusters/installer'),
-  onCluster('copy', 30, 'clusters/copy'),
-  onCluster('attach', 18, 'clusters/attach'),
-  onCluster('safety', 35, 'clusters/safety'),
-  onCluster('bare-hosts', 18, 'clusters/provision', 'ssh/provision'),
-  onCluster('centos', 10, 'clusters/centos'),
-  onCluster('pods', 11, 'clusters/talos'),
-  onCluster('workers', 5, 'clusters/distribution'),
-  onCluster('change', 4, 'clusters/change'),
-  onCluster('macos', 4, 'clusters/macos'),
-  { ...onCluster('cgroup-v2', 10, 'clusters/cgroup-v2'), packages: OWN_KERNEL },
-  { name: 'without-root', minutes: 4, argv: vitest('machines', 'without-root') },
+  { name: 'watch', minutes: 5, argv: isolated('watch/') },
+  { name: 'workloads', minutes: 14, argv: isolated('workloads/') },
+  onCluster('without', 14, 'without'),
+  onCluster('gate', 9, 'gate'),
+  onCluster('lab', 12, 'run'),
+  onCluster('working-in-a-lab', 7, 'working-in-a-lab'),
+  onCluster('database', 15, 'database'),
+  { ...onCluster('application', 10, 'application'), whyNot: () => whyNotWith('helm') },
+  onCluster('start-lab', 10, 'start-lab', 'vitest-example'),
+  onCluster('lab-facts', 4, 'lab-facts'),
+  onCluster('layouts', 7, 'layouts'),
+  onCluster('user-files', 8, 'user-files', 'installer'),
+  onCluster('copy', 30, 'copy'),
+  onCluster('attach', 18, 'attach'),
+  onCluster('safety', 35, 'safety'),
+  onCluster('bare-hosts', 18, 'provision', 'provision-over-ssh'),
+  onCluster('centos', 10, 'centos'),
+  onCluster('pods', 11, 'talos'),
+  onCluster('workers', 5, 'distribution'),
+  onCluster('change', 4, 'change'),
+  onCluster('macos', 4, 'macos'),
+  { ...onCluster('cgroup-v2', 10, 'cgroup-v2'), packages: OWN_KERNEL },
+  { name: 'without-root', minutes: 4, argv: nightTests('machines/without-root') },
   {
     name: 'engine-in-vm',
     minutes: 20,
-    argv: vitest('machines', 'engine-in-vm'),
+    argv: nightTests('machines/engine-in-vm'),
     packages: ['qemu-system-x86', 'openssh-client', 'e2fsprogs'],
   },
   {
     name: 'kernel-shield',
     minutes: 5,
-    argv: vitest('machines', 'kernel-shield'),
+    argv: nightTests('machines/kernel-shield'),
     packages: ['qemu-system-x86', 'openssh-client', 'e2fsprogs'],
   },
   {
     name: 'real-faults',
     minutes: 5,
-    argv: vitest('machines', 'real-faults'),
+    argv: nightTests('machines/real-faults'),
     packages: ['qemu-system-x86', 'e2fsprogs'],
   },
-  { name: 'remedies-on-cluster', minutes: 14, argv: program('test/advice/running/main.ts') },
+  { name: 'remedies-on-cluster', minutes: 14, argv: program('test/night/remedies-on-cluster/main.ts') },
   ...DEFECTS,
   ...COMMITS_TO_EXAMPLE,
   ...Object.entries(HALVES).map(([half, states]) => ({
     name: `degraded/${half}`,
     minutes: 22,
-    argv: program('test/degraded/main.ts', ...states),
+    argv: program('test/night/degraded/main.ts', ...states),
   })),
   ...BUGS.map(({ name, minutes }) => ({
     name: `bugs/${name}`,
     minutes,
-    argv: vitest('clusters', 'test/bugs/bugs.test.ts', '-t', `^${name} `),
+    argv: vitest('clusters', 'test/night/bugs/bugs.test.ts', '-t', `^${name} `),
   })),
   ...DRILLS.map(({ name }) => ({
     name: `drills/${name}`,
     minutes: 4,
-    argv: vitest('clusters', 'test/drills/drills.test.ts', '-t', `^${name} `),
+    argv: vitest('clusters', 'test/night/drills/drills.test.ts', '-t', `^${name} `),
   })),
-  onCluster('releases', 18, 'clusters/releases'),
-  onCluster('gitlab-job', 6, 'clusters/gitlab-job'),
-  { name: 'v1.4.5', minutes: 21, argv: vitest('legacy') },
+  onCluster('releases', 18, 'releases'),
+  onCluster('gitlab-job', 6, 'gitlab-job'),
+  { name: 'v1.4.5', minutes: 21, argv: vitest('legacy', 'test/night/legacy/') },
   // Every night, because only this part can step a clock and undo that.
-  { name: 'power', minutes: 1, argv: vitest('power'), packages: OWN_KERNEL, when: 'every night' },
+  { name: 'power', minutes: 1, argv: nightTests('power/'), packages: OWN_KERNEL, when: 'every night' },
   {
     name: 'vagrant',
     minutes: 20,
-    argv: program('test/vagrant/main.ts'),
+    argv: program('test/night/vagrant/main.ts'),
     packages: VAGRANT_PACKAGES,
     whyNot: whyNoBox,
   },
-  { name: 'vagrant-verdict', minutes: 12, argv: program('test/vagrant/verdict.ts'), whyNot: whyNoBox },
+  { name: 'vagrant-verdict', minutes: 12, argv: program('test/night/vagrant/verdict.ts'), whyNot: whyNoBox },
 ];
 
 /** All parts. Those that share a lab come first, so that it is created once. */

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { stateDirectory } from '../../harness/hosts/state-directory.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
 import { HoldfastError } from '../../harness/util/errors.ts';
-import { endOf, startHoldfast } from '../clusters/holdfast-command.ts';
+import { endOf, startHoldfast } from './holdfast-command.ts';
 
 const UP = z.object({ run: z.string() });
 const DOWN = z.object({ removed: z.array(z.string()) });

@@ -1,4 +1,4 @@
-// The faults that holdfast can undo. test/drills has the others.
+// The faults that holdfast can undo. test/night/drills has the others.
 import type { Fault } from '../../harness/faults/fault.ts';
 import { FAULTS } from '../../harness/faults/index.ts';
 

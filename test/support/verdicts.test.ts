@@ -5,7 +5,7 @@ import { BAD_RUNS } from '../fixtures/runs/bad-runs.ts';
 import { goodRun } from '../fixtures/runs/good-run.ts';
 import { recordOf } from '../fixtures/runs/record-of.ts';
 import { recorded } from '../fixtures/runs/recorded/read.ts';
-import { worsened } from '../journals/worsen.ts';
+import { worsened } from '../no-lab/journals/worsen.ts';
 import { examine, type Expected, weakness } from './verdicts.ts';
 
 const problemsOf = (events: readonly JournalEvent[]): string => examine(recordOf(events)).problems.join('\n');

@@ -1,5 +1,5 @@
 // Pods and heartbeats, added to the snapshot of a healthy cluster with three control-plane nodes and three workers.
-import { storedSnapshot } from '../snapshots/stored.ts';
+import { storedSnapshot } from '../no-lab/unit/snapshots/stored.ts';
 import { schedulingSpecOf } from '../../harness/cluster/pods/spec.ts';
 import {
   type ClusterPods,

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { written } from '../../../test/advice/files.ts';
+import { written } from '../../../test/no-lab/unit/advice/files.ts';
 import { treeOf } from '../../../test/support/source-tree.ts';
 import { proposeLab } from './propose.ts';
 import { renderProposal } from './render.ts';

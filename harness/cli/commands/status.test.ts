@@ -1,4 +1,4 @@
-// Partly or fully unreachable labs. For a healthy lab, see test/clusters.
+// Partly or fully unreachable labs. For a healthy lab, see test/night/clusters.
 import { describe, expect, it } from 'vitest';
 import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
 import { loadTopology } from '../../config/read-topology.ts';

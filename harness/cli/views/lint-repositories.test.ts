@@ -16,7 +16,7 @@ import {
   SCRIPT,
   VIP,
   written,
-} from '../../../test/advice/files.ts';
+} from '../../../test/no-lab/unit/advice/files.ts';
 
 /** Every repository has a README, which is one ignored file. */
 function repository(files: Files): string {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { storedSnapshot } from '../../../test/snapshots/stored.ts';
+import { storedSnapshot } from '../../../test/no-lab/unit/snapshots/stored.ts';
 import { valueIfRead } from '../../domain/snapshot.ts';
 import { parseOutputSections } from '../sections.ts';
 import { readEtcdMembers } from './etcd.ts';

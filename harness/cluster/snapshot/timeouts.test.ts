@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { storedSnapshot } from '../../../test/snapshots/stored.ts';
+import { storedSnapshot } from '../../../test/no-lab/unit/snapshots/stored.ts';
 import { lintSnapshot } from '../../advise/lint-report.ts';
 import { type ClusterState, type Health, type Snapshot, valueIfRead } from '../../domain/snapshot.ts';
 import { InspectionCoverage } from '../inspection/coverage.ts';

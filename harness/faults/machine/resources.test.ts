@@ -1,4 +1,4 @@
-// Checks the text of the fault scripts without running them. test/undo runs them on real hosts.
+// Checks the text of the fault scripts without running them. test/night/undo runs them on real hosts.
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

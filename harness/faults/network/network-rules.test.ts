@@ -1,4 +1,4 @@
-// test/hosts/hostile.test.ts adds, counts and removes real rules.
+// test/lab/hosts/hostile.test.ts adds, counts and removes real rules.
 import { describe, expect, test } from 'vitest';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
 import {

@@ -1,4 +1,4 @@
-// What reaches the hosts, and in which order. test/hosts runs the same scripts on real ones.
+// What reaches the hosts, and in which order. test/lab/hosts runs the same scripts on real ones.
 import { expect, test } from 'vitest';
 import { fakeLab } from '../../../test/support/hosts/fake-lab.ts';
 import { loadTopology } from '../../config/read-topology.ts';

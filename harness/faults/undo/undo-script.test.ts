@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { TOPOLOGY } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
 import { OPTIONS_OF_219, systemd219 } from '../../../test/support/hosts/systemd-219.ts';
-import { SUBJECTS } from '../../../test/undo/subjects.ts';
+import { SUBJECTS } from '../../../test/night/undo/subjects.ts';
 import { faultByName } from '../index.ts';
 import { resolveFaultParams } from '../parameters.ts';
 import {

@@ -28,7 +28,7 @@ const DECISIVE: Partial<Record<JournalEvent['type'], Verdict>> = {
   nodes: 'inconclusive',
 };
 
-/** Their bad runs are real ones, in test/journals/drills.test.ts. */
+/** Their bad runs are real ones, in test/no-lab/journals/drills.test.ts. */
 const DRILL_CHECKS = ['runbook-completed', 'cluster-whole'];
 
 /** The events of the only scenario, from its start to its end. */

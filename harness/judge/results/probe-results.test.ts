@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../../test/fixtures/runs/good-run.ts';
 import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import { sampleAt } from '../../../test/fixtures/runs/sample-at.ts';
-import { storedRecord } from '../../../test/journals/stored.ts';
+import { storedRecord } from '../../../test/no-lab/journals/stored.ts';
 import { additionalScenarioFacts } from '../../report/reporters/sections/more-facts.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import type { ProbeResult } from '../result.ts';

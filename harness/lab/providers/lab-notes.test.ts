@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test as base } from 'vitest';
-import { type Ended, startHoldfast } from '../../../test/clusters/holdfast-command.ts';
+import { type Ended, startHoldfast } from '../../../test/support/holdfast-command.ts';
 import { loadTopology } from '../../config/read-topology.ts';
 import { TestbedRecordStore } from './lab-notes.ts';
 

@@ -1,4 +1,4 @@
-// What is no defect, and who is blamed. The defects themselves are tried on a real cluster (test/defects).
+// What is no defect, and who is blamed. The defects themselves are tried on a real cluster (test/night/defects).
 import { describe, expect, test } from 'vitest';
 import { foundWithRoles } from '../../../test/fixtures/runs/found-topology.ts';
 import { lintSnapshot } from '../../advise/lint-report.ts';

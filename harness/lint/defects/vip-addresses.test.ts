@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { storedSnapshot } from '../../../test/snapshots/stored.ts';
+import { storedSnapshot } from '../../../test/no-lab/unit/snapshots/stored.ts';
 import { toNodeFacts } from '../../cluster/snapshot/api-sections.ts';
 import type { HostFact } from '../../domain/inspection.ts';
 import { type Snapshot, valueIfRead } from '../../domain/snapshot.ts';

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { startHoldfast } from '../../../test/clusters/holdfast-command.ts';
+import { startHoldfast } from '../../../test/support/holdfast-command.ts';
 import { loadTopology } from '../../config/read-topology.ts';
 import type { TestbedDescriptor } from '../../domain/description.ts';
 import type { DescribedTopology } from '../../domain/topology/topology.ts';

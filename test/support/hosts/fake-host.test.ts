@@ -1,6 +1,6 @@
 // Runs the contract for hosts on the fake host, so that unit tests can rely on it.
 import { describe, expect, test } from 'vitest';
-import { CONTRACT_COMMANDS, hostContract } from '../../hosts/host-contract.ts';
+import { CONTRACT_COMMANDS, hostContract } from '../../lab/hosts/host-contract.ts';
 import { FakeHost } from './fake-host.ts';
 
 const same = (expected: readonly string[]) => (argv: readonly string[]) =>

@@ -20,7 +20,7 @@ import { replaceNode } from '../../../harness/maintenance/replace-node.ts';
 import { restoreEtcd, saveEtcd } from '../../../harness/maintenance/restore-etcd.ts';
 import { upgradeKubelet, upgradePods } from '../../../harness/maintenance/upgrade.ts';
 import { hostsWithRole } from '../../../harness/domain/description.ts';
-import { SUBJECTS } from '../../undo/subjects.ts';
+import { SUBJECTS } from '../../night/undo/subjects.ts';
 import type { FakeCommand } from './fake-host.ts';
 import { fakeLab, type FakeLab } from './fake-lab.ts';
 

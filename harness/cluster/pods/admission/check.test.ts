@@ -1,4 +1,4 @@
-// test/workloads/admission.test.ts has the cases that a real apiserver can play. These are the others.
+// test/night/workloads/admission.test.ts has the cases that a real apiserver can play. These are the others.
 import { expect, test } from 'vitest';
 import { podsOf } from '../../../../test/support/workloads.ts';
 import type { KubeApi } from '../../../kube/client.ts';

@@ -1,7 +1,7 @@
 // Figures of a report must not contradict its verdict, nor look better than what clients saw.
 import { expect, test } from 'vitest';
 import { reportOfText } from '../../../../test/fixtures/runs/record-of.ts';
-import { storedText } from '../../../../test/journals/stored.ts';
+import { storedText } from '../../../../test/no-lab/journals/stored.ts';
 import type { RunReport } from '../../report.ts';
 import { renderReportMarkdown } from '../markdown.ts';
 

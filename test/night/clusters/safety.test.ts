@@ -1,0 +1,327 @@
+// The guard and the lock on the test cluster, degraded as clusters are that people attach. All through the command line.
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { activeFaultIdsOn } from '../../../harness/faults/undo/on-host.ts';
+import { providerDefinition } from '../../../harness/lab/providers/providers.ts';
+import type { JournalEvent } from '../../../harness/record/events.ts';
+import { readEvents } from '../../../harness/record/journal.ts';
+import { newRunId } from '../../../harness/record/run-folder.ts';
+import { silentProgress } from '../../../harness/util/progress.ts';
+import { runScript, withKubeconfig } from '../defects/trial.ts';
+import { testImages } from '../../lab/hosts/test-images.ts';
+import { keptFolder } from '../../support/kept-folder.ts';
+import { problemsIn } from '../../support/verdicts.ts';
+import { killTree } from '../../support/process-tree.ts';
+import { untilFault } from '../../support/clusters/during-fault.ts';
+import { NO_RETRIES } from '../../support/clusters/expect-passed.ts';
+import { makeForeignCluster } from '../../support/clusters/foreign-cluster.ts';
+import { type Ended, type Started, startHoldfast } from '../../support/holdfast-command.ts';
+
+const CLUSTER = ['--cluster', 'foreign'];
+const CONSENT = [...CLUSTER, '--yes-break', 'foreign'];
+const SOON = { timeout: 180_000, interval: 2_000 };
+
+const folder = keptFolder('guard');
+const runId = newRunId(new Date());
+const provider = await providerDefinition('containers').open(await testImages());
+afterAll(() => provider.destroy(runId));
+const { lab, inventory } = await makeForeignCluster({
+  provider,
+  runId,
+  folder,
+  progress: silentProgress,
+  variant: 'balanced',
+}).catch(async (thrown: unknown) => {
+  await provider.destroy(runId);
+  throw thrown;
+});
+
+/** A machine with its own records of clusters. */
+function machine(name: string) {
+  const reports = join(folder, name, 'reports');
+  mkdirSync(reports, { recursive: true });
+  const start = (...words: readonly string[]): Started =>
+    startHoldfast(join(folder, name, 'state'), ...words);
+  return {
+    reports,
+    holdfast: (...words: readonly string[]): Promise<Ended> => start(...words).ended,
+    run: (...words: readonly string[]): Started =>
+      start('run', ...words, ...CONSENT, ...NO_RETRIES, '--reports', reports),
+    inject: (...words: readonly string[]): Started =>
+      start('inject', ...words, ...CONSENT, '--reports', reports),
+    journal: (): string => join(reports, 'latest/journal.jsonl'),
+    async attach(edit = (text: string): string => text): Promise<void> {
+      const path = join(folder, `${name}.yaml`);
+      writeFileSync(path, edit(readFileSync(inventory, 'utf8')));
+      const { exitCode, stderr } = await start('attach', path).ended;
+      expect(exitCode, stderr).toBe(0);
+    },
+  };
+}
+
+const [nightly, engineer] = [machine('nightly'), machine('engineer')];
+const on = (host: string, script: string): Promise<void> => runScript(lab, host, script);
+const preview = async (fault: string, host: string): Promise<string> =>
+  (await nightly.inject(fault, host, '--for', '1s', '--dry-run').ended).stdout;
+const isAllowed = async (): Promise<boolean> =>
+  /^would inject(?![^]*REFUSED)/m.test(await preview('power-off', 'cp-a'));
+
+function eventsOf<T extends JournalEvent['type']>(
+  journal: string,
+  type: T,
+): Extract<JournalEvent, { type: T }>[] {
+  return readEvents(journal).filter(
+    (event): event is Extract<JournalEvent, { type: T }> => event.type === type,
+  );
+}
+
+/** The preview, inject and run all refuse to switch off the holder of the VIP, and for the same reason. */
+async function expectRefused(reason: RegExp): Promise<void> {
+  await expect.poll(() => preview('power-off', 'cp-a'), SOON).toMatch(reason);
+  expect((await nightly.run('power-off-vip-holder', '--dry-run').ended).stdout).toMatch(reason);
+  const injected = await nightly.inject('power-off', 'cp-a', '--for', '1s').ended;
+  expect(injected.stderr).toMatch(reason);
+  expect([3, 4]).toContain(injected.exitCode);
+  const { exitCode, stdout, stderr } = await nightly.run('power-off-vip-holder').ended;
+  expect(exitCode, stderr).toBe(2);
+  expect(stdout).toContain('is refused');
+  expect(eventsOf(nightly.journal(), 'fault.refused').map((event) => event.reason)).toEqual([
+    expect.stringMatching(reason),
+  ]);
+  expect(eventsOf(nightly.journal(), 'snapshot')).toHaveLength(1);
+  expect(eventsOf(nightly.journal(), 'fault.prepared')).toEqual([]);
+}
+
+/** Adds a member of etcd on a worker, with a certificate of its own. */
+async function addMember(worker: string, ...flags: readonly string[]): Promise<void> {
+  const host = lab.host(worker);
+  await on(
+    'cp-a',
+    `openssl req -x509 -nodes -newkey rsa:2048 -keyout /root/member.key -out /root/member.crt -subj /CN=${worker} \\
+      -addext basicConstraints=CA:FALSE -addext subjectAltName=IP:${host.address} -CA pki/etcd/ca.crt -CAkey pki/etcd/ca.key
+    add_member() { ask_etcd member add ${worker} --peer-urls https://${host.address}:2380 ${flags.join(' ')} > /root/member.env; }
+    eventually add_member
+    undo 'eventually ask_etcd member remove $(ask_etcd member list | grep -F ${host.address}: | cut -d , -f 1)'`,
+  );
+  // Its host does not get the certificate of etcd's clients.
+  const files = [
+    '/root/member.key',
+    '/root/member.crt',
+    '/root/member.env',
+    '/etc/kubernetes/pki/etcd/ca.crt',
+  ];
+  for (const path of files) await host.upload(path, await lab.host('cp-a').download(path));
+  const tls = ['', 'peer-'].map(
+    (kind) =>
+      `--${kind}cert-file /root/member.crt --${kind}key-file /root/member.key --${kind}trusted-ca-file $PWD/pki/etcd/ca.crt --${kind}client-cert-auth`,
+  );
+  await on(
+    worker,
+    `grep ^ETCD_ /root/member.env > /root/etcd.env
+    systemd-run --unit member --collect -p EnvironmentFile=/root/etcd.env /usr/bin/etcd --data-dir /var/lib/member --election-timeout 2500 \\
+      --listen-peer-urls https://${host.address}:2380 --{listen,advertise}-client-urls=https://${host.address}:2379 ${tls.join(' ')}
+    undo 'systemctl stop member || true; rm -rf /var/lib/member'`,
+  );
+  await on(
+    'cp-a',
+    `is_started() { ask_etcd member list | grep -q ', started, ${worker},'; }; eventually is_started`,
+  );
+}
+
+beforeAll(async () => {
+  await nightly.attach();
+  await engineer.attach();
+});
+
+afterEach(async () => {
+  for (const { name } of lab.hosts) await on(name, 'take_out');
+  await expect.poll(isAllowed, SOON).toBe(true);
+});
+
+describe('the holder of the VIP is not switched off', () => {
+  test('if a member of etcd has never started, but a fault that spares etcd is injected', async () => {
+    await on(
+      'cp-a',
+      `eventually ask_etcd member add spare --peer-urls https://$(at worker-2):2380
+      undo 'ask_etcd member remove $(ask_etcd member list | grep unstarted | cut -d , -f 1)'`,
+    );
+    await expectRefused(/4 etcd members need 3 for quorum.* has never started/);
+    const harmless = await nightly.inject(
+      'pause-process',
+      'cp-b',
+      '--param',
+      'process=kubelet',
+      '--for',
+      '1s',
+    ).ended;
+    expect(harmless.exitCode, harmless.stderr).toBe(0);
+  });
+
+  test('if a member on a host that is not in the file is down', async () => {
+    await nightly.attach((text) => text.replace(/ {2}- name: worker-2\n( {4}.*\n)+/, ''));
+    await addMember('worker-2');
+    await expect.poll(isAllowed, SOON).toBe(true);
+    await on('worker-2', 'systemctl stop member');
+    await expectRefused(/4 etcd members need 3 for quorum.* worker-2 does not answer/);
+    await nightly.attach();
+  });
+
+  test('if one of three members is a learner', async () => {
+    const restartAsLearner = `mv manifests/etcd.yaml /root/
+      is_gone() { ! pgrep -x etcd; }; eventually is_gone; rm -r /var/lib/etcd/member
+      sed -i '/--initial-cluster-state=/d; s|\\(- --initial-cluster=\\).*|\\1'"$(for host in cp-a cp-b cp-c; do echo $host=https://$(at $host):2380; done | paste -sd ,)"'\\n    - --initial-cluster-state=existing|' /root/etcd.yaml
+      mv /root/etcd.yaml manifests/`;
+    const idOfThird = '$(ask_etcd member list | grep -F $(at cp-c): | cut -d , -f 1)';
+    await on(
+      'cp-a',
+      `eventually ask_etcd member remove ${idOfThird}
+      eventually ask_etcd member add cp-c --learner --peer-urls https://$(at cp-c):2380
+      undo 'eventually ask_etcd member promote ${idOfThird}'`,
+    );
+    // A learner serves no apiserver.
+    await on(
+      'cp-c',
+      `${restartAsLearner}\nflag kube-apiserver etcd-servers https://$(at cp-a):2379,https://$(at cp-b):2379`,
+    );
+    await expectRefused(/2 etcd members need 2 for quorum.* cp-c is a learner/);
+  });
+
+  test('if the other two members cannot connect to each other', async () => {
+    await on(
+      'cp-a',
+      'ask_etcd --endpoints $(at cp-a):2379,$(at cp-b):2379,$(at cp-c):2379 move-leader $(ask_etcd member list | grep cp-a | cut -d , -f 1)',
+    );
+    await on('cp-b', 'drop INPUT -s $(at cp-c) -p tcp -m multiport --ports 2380');
+    await expectRefused(/the members on cp-b and cp-c cannot connect to each other/);
+  });
+
+  test('if no standby has its proxy, but one is enough', async () => {
+    const stopProxy = 'systemctl stop haproxy; undo systemctl start haproxy';
+    await on('cp-b', stopProxy);
+    await expect.poll(isAllowed, SOON).toBe(true);
+    await on('cp-c', stopProxy);
+    await expectRefused(/no host could take over the VIP: cp-b has no proxy on port 8443, cp-c has no/);
+  });
+
+  test.each([
+    ['does not exist', 'on: dokcer start', /no program dokcer/],
+    ['names another machine', 'on: docker start typo-of-', /No such container/],
+  ])('if the command that switches it on %s', async (_what, command, reason) => {
+    await engineer.attach((text) =>
+      text.replaceAll(/on: docker start( (?=holdfast))?/g, command.endsWith('-') ? command : `${command} `),
+    );
+    for (const started of [
+      () => engineer.run('power-off-vip-holder'),
+      () => engineer.inject('power-off', 'cp-a', '--for', '1s'),
+    ]) {
+      const { exitCode, stdout, stderr } = await started().ended;
+      expect(`${stdout}${stderr}`).toMatch(reason);
+      expect([2, 3]).toContain(exitCode);
+    }
+    const journals = readdirSync(engineer.reports).filter((name) => /^\d/.test(name));
+    expect(
+      journals.flatMap((name) => eventsOf(join(engineer.reports, name, 'journal.jsonl'), 'fault.prepared')),
+    ).toEqual([]);
+    await engineer.attach();
+  });
+});
+
+describe('beside a run', () => {
+  const IN_USE = /foreign is in use by (run \d{8}-\d{6}-\w+|inject \S+), started by \S+@\S+ at .* UTC/;
+  const pause = (seconds: number) => (): Started =>
+    nightly.inject('pause-process', 'worker-1', '--param', 'process=kubelet', '--for', `${seconds}s`);
+  const undos = (): Promise<readonly string[]> => activeFaultIdsOn(lab.host('worker-1'));
+
+  test('that has switched a host off, another machine is refused but can watch, and the run passes', async () => {
+    // The kubeconfig comes from a host that the run may switch off.
+    await withKubeconfig(lab, async (flags) => {
+      const first = await untilFault(nightly.reports, () => nightly.run('power-off-master'));
+      const second = await engineer.run('kill-kubelet-on-standby').ended;
+      const watch = ['watch', ...flags, '--reports', join(folder, 'watches'), '--', 'sleep', '3'];
+      const watched = await engineer.holdfast(...watch);
+      await first.ended;
+      expect([second.exitCode, second.stderr]).toEqual([3, expect.stringMatching(IN_USE)]);
+      expect(watched.exitCode, watched.stderr).toBe(0);
+      expect(problemsIn(first.journal, ['power-off-master'])).toEqual([]);
+    });
+  });
+
+  test('nothing is injected or healed, lint works, and heal --force stops the run', async () => {
+    const first = await untilFault(nightly.reports, pause(170));
+    for (const words of [
+      ['heal', ...CLUSTER],
+      ['down', ...CLUSTER],
+      ['inject', 'isolate-host', 'worker-2', '--for', '1s', '--force', ...CONSENT],
+    ]) {
+      const { exitCode, stderr } = await engineer.holdfast(...words);
+      expect([exitCode, stderr]).toEqual([3, expect.stringMatching(IN_USE)]);
+    }
+    expect((await engineer.run('kill-kubelet-on-standby', '--dry-run').ended).stdout).toMatch(IN_USE);
+    expect(JSON.parse((await engineer.holdfast('lint', ...CLUSTER, '--json')).stdout)).toMatchObject([
+      { findings: expect.any(Array) as unknown },
+    ]);
+    expect(await undos()).toHaveLength(1);
+
+    const healed = await engineer.holdfast('heal', ...CLUSTER, '--force');
+    expect(healed.exitCode, healed.stderr).toBe(0);
+    expect(await undos()).toEqual([]);
+    const { exitCode, stderr } = await first.ended;
+    expect([exitCode, stderr]).toEqual([2, expect.stringContaining('the lock on foreign is lost')]);
+  });
+
+  test('that was killed, another machine can heal when the lock has expired', async () => {
+    const { child, ended } = await untilFault(nightly.reports, pause(300));
+    killTree(child.pid ?? NaN);
+    await ended;
+    expect((await engineer.holdfast('heal', ...CLUSTER)).stderr).toMatch(/its lock expires in \d+ s/);
+    await expect.poll(async () => (await engineer.holdfast('heal', ...CLUSTER)).exitCode, SOON).toBe(0);
+    expect(await undos()).toEqual([]);
+  });
+});
+
+test('a control-plane node is replaced although anonymous requests are limited to the health paths', async () => {
+  const conditions = ['/livez', '/readyz', '/healthz'].map((path) => ({ path }));
+  const file = JSON.stringify({
+    apiVersion: 'apiserver.config.k8s.io/v1',
+    kind: 'AuthenticationConfiguration',
+    anonymous: { enabled: true, conditions },
+  });
+  for (const host of ['cp-c', 'cp-b', 'cp-a'])
+    await on(
+      host,
+      `add pki/login.yaml '${file}'; flag kube-apiserver authentication-config $PWD/pki/login.yaml`,
+    );
+  await on(
+    'cp-a',
+    'curl -sk https://$VIP:8443/api/v1/namespaces/kube-public/configmaps/cluster-info | grep 401',
+  );
+  await nightly.run('replace-control-plane-node', '--allow-lasting-changes').ended;
+  expect(eventsOf(nightly.journal(), 'fault.prepared').map(({ kind }) => kind)).toEqual([
+    'drain',
+    'replace-node',
+  ]);
+  expect(problemsIn(nightly.journal(), ['replace-control-plane-node'])).toEqual([]);
+});
+
+test('a healthy cluster with five members loses two of them', async () => {
+  for (const worker of ['worker-1', 'worker-2']) await addMember(worker);
+  await engineer.attach();
+  const { exitCode, stderr } = await engineer.inject(
+    'isolate-host',
+    'cp-b,worker-1',
+    '--for',
+    '2s',
+    '--allow-hosts',
+    '2',
+  ).ended;
+  expect(exitCode, stderr).toBe(0);
+  const [newest = ''] = readdirSync(engineer.reports)
+    .filter((name) => /^\d/.test(name))
+    .toSorted()
+    .toReversed();
+  const [taken] = eventsOf(join(engineer.reports, newest, 'journal.jsonl'), 'snapshot');
+  expect(taken?.snapshot.etcd).toEqual(
+    Array(5).fill(expect.objectContaining({ isVoter: true, health: 'healthy' })),
+  );
+});

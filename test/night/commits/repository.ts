@@ -1,0 +1,40 @@
+// A copy of examples/ansible, as a CI job has it after the checkout.
+import { execFileSync } from 'node:child_process';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { parse, stringify } from 'yaml';
+import { ROOT } from '../../support/manual.ts';
+
+export const EXAMPLE = join(ROOT, 'examples/ansible');
+export const PATCHES = join(import.meta.dirname, 'patches');
+
+/** @param commit the name of a patch; without it, the example stays unchanged */
+export function checkOut(folder: string, commit?: string): void {
+  const filter = (path: string): boolean => relative(EXAMPLE, path) !== 'reports';
+  cpSync(EXAMPLE, folder, { recursive: true, filter });
+  if (commit === undefined) return;
+  // Inside another repository, git would skip the files of the patch without an error.
+  const env = { ...process.env, GIT_DIR: '/nowhere' };
+  execFileSync('git', ['apply', join(PATCHES, `${commit}.patch`)], { cwd: folder, env });
+}
+
+export function removeRole(folder: string, role: string): void {
+  const path = join(folder, 'site.yml');
+  const plays = parse(readFileSync(path, 'utf8')) as readonly { readonly roles: readonly string[] }[];
+  writeFileSync(
+    path,
+    stringify(plays.map((play) => ({ ...play, roles: play.roles.filter((one) => one !== role) }))),
+  );
+}
+
+/** The short job is read from its workflow, so that the catalogue tests the command that users copy. */
+export function shortJob(): { readonly scenarios: readonly string[]; readonly flags: readonly string[] } {
+  const { jobs } = parse(readFileSync(join(EXAMPLE, '.github/workflows/pull-request.yml'), 'utf8')) as {
+    jobs: { short: { steps: { with?: Record<string, string> }[] } };
+  };
+  const { scenarios = '', arguments: flags = '' } = jobs.short.steps.at(-1)?.with ?? {};
+  return {
+    scenarios: scenarios.split(' '),
+    flags: [...flags.matchAll(/"([^"]*)"|(\S+)/g)].map(([, quoted, word = '']) => quoted ?? word),
+  };
+}

@@ -1,0 +1,96 @@
+// Every scenario, in groups that run on one lab.
+import { SUITES } from '../../../scenarios/suites.ts';
+import { NOT_RECORDED } from '../../no-lab/journals/not-recorded.ts';
+import type { Expected } from '../../support/verdicts.ts';
+
+export interface Group extends Expected {
+  readonly name: string;
+  readonly scenarios: readonly string[];
+  /** About how long it takes on two cores. */
+  readonly minutes: number;
+  readonly kubernetes?: string;
+  /** The name or the path of a topology. Default: the default lab. */
+  readonly topology?: string;
+  readonly hasKubeVip?: true;
+  readonly repeat?: number;
+  /** It uses the default lab and leaves it as it was, so other parts of the night can use that lab too. */
+  readonly sharesLab?: true;
+}
+
+const suite = (name: string): readonly string[] => SUITES[name] ?? [];
+const upgrade = (name: string, minutes: number): Group => ({
+  name,
+  scenarios: [name],
+  minutes,
+  kubernetes: 'v1.33.4',
+});
+
+const BEHIND_BALANCER = [
+  'stop-balancer-on-vip-holder',
+  'hang-balancer-on-vip-holder',
+  'every-standby-takes-over',
+];
+
+export const GROUPS: readonly Group[] = [
+  {
+    name: 'nightly',
+    scenarios: suite('nightly').filter((name) => !BEHIND_BALANCER.includes(name)),
+    minutes: 34,
+    sharesLab: true,
+  },
+  { name: 'balancer', scenarios: BEHIND_BALANCER, topology: 'kubeadm', minutes: 4 },
+  {
+    name: 'any-endpoint',
+    scenarios: suite('any-endpoint').filter((name) => !suite('nightly').includes(name)),
+    minutes: 7,
+    sharesLab: true,
+  },
+  { name: 'without-api', scenarios: ['without-api'], minutes: 2, sharesLab: true },
+  {
+    name: 'busy',
+    scenarios: suite('busy'),
+    minutes: 13,
+    sharesLab: true,
+    unavailable: Object.keys(NOT_RECORDED),
+  },
+  { name: 'maintenance', scenarios: suite('maintenance'), minutes: 14 },
+  { name: 'kube-vip', scenarios: ['hang-kube-vip-on-vip-holder'], minutes: 3, hasKubeVip: true },
+  upgrade('upgrade-control-plane', 11),
+  upgrade('upgrade-after-moving-vip', 6),
+  upgrade('upgrade-interrupted', 8),
+];
+
+/** The fixed regressions of every night: kinds of failure that the suite quick leaves out. */
+export const CORE: Group = {
+  name: 'core',
+  scenarios: [
+    'hang-apiserver-on-vip-holder',
+    'stop-keepalived-on-vip-holder',
+    'kill-controller-manager-leader',
+    'partition-masters',
+    'power-off-node1',
+    'cold-boot-cluster',
+    'etcd-leader-down',
+  ],
+  minutes: 8,
+  sharesLab: true,
+};
+
+/** Shows how often a healthy lab gets another verdict than pass. */
+export const QUICK_TEN_TIMES: Group = {
+  name: 'quick-ten-times',
+  scenarios: suite('quick'),
+  minutes: 37,
+  repeat: 10,
+  sharesLab: true,
+};
+
+/** The suite adapts itself to each of these layouts. */
+const NIGHTLY_ON_LAYOUTS: readonly Group[] = [
+  { name: 'nightly-kubeadm', topology: 'kubeadm', minutes: 42 },
+  { name: 'nightly-compact', topology: `${import.meta.dirname}/layouts/compact.yaml`, minutes: 34 },
+  { name: 'nightly-balancers', topology: `${import.meta.dirname}/layouts/balancers.yaml`, minutes: 36 },
+].map((group) => ({ ...group, scenarios: ['nightly'] }));
+
+/** With the groups that repeat scenarios of others. */
+export const ALL_GROUPS: readonly Group[] = [CORE, QUICK_TEN_TIMES, ...GROUPS, ...NIGHTLY_ON_LAYOUTS];

@@ -1,0 +1,115 @@
+// No scenario and no file of tests is left out of both `npm test` and the night.
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { builtInScenarioNames } from '../../../../harness/scenario/files.ts';
+import { CAUSES } from '../../../../harness/judge/causes/index.ts';
+import { SUBJECTS } from '../../../night/distributions/clusters.ts';
+import { DESIGNS } from '../../../night/drawn/designs.ts';
+import { ROOT } from '../../../support/manual.ts';
+import { ALL_GROUPS, GROUPS } from '../../../night/scenarios/groups.ts';
+import { DRAWN_EACH_NIGHT, type NightPart, partsWith } from '../../../night/parts.ts';
+import { NIGHTS, partsOfNight, seedOfDate } from '../../../night/rotation.ts';
+
+const PARTS = partsWith({ seed: 0, drawn: DRAWN_EACH_NIGHT });
+/** Ten minutes of the two hours are left for a slow machine. */
+const MAX_MINUTES = 110;
+
+const nightOf = (seed: number): readonly NightPart[] =>
+  partsOfNight(partsWith({ seed, drawn: DRAWN_EACH_NIGHT }), seed);
+const namesOf = (parts: readonly NightPart[]): readonly string[] => parts.map(({ name }) => name);
+/** Each share of the parts meets each of the three endings on the attached cluster. */
+const SEEDS = Array.from({ length: 3 * NIGHTS }, (_, index) => 20_000 + index);
+
+test('every scenario is in one group', () => {
+  expect(GROUPS.flatMap(({ scenarios }) => scenarios).toSorted()).toEqual(builtInScenarioNames().toSorted());
+});
+
+test('every test file of the night is in a part, and each path of a part exists', () => {
+  const files = String(execFileSync('git', ['ls-files', 'test/night'], { cwd: ROOT }))
+    .trim()
+    .split('\n');
+  const paths = PARTS.flatMap(({ argv }) => argv.filter((word) => word.startsWith('test/')));
+  expect(paths.filter((path) => !files.some((file) => file.startsWith(path)))).toEqual([]);
+  // This program starts vitest in a network of its own.
+  const folders = paths.map((path) => path.replace(/(?<=vagrant\/)main\.ts$/, ''));
+  const tests = files.filter((file) => file.endsWith('.test.ts'));
+  expect(tests.filter((file) => !folders.some((path) => file.startsWith(path)))).toEqual([]);
+});
+
+test('no night is planned for more than two hours', () => {
+  const minutesOf = (seed: number): number => nightOf(seed).reduce((sum, { minutes }) => sum + minutes, 0);
+  expect(Math.max(...SEEDS.map(minutesOf))).toBeLessThanOrEqual(MAX_MINUTES);
+});
+
+test('in any full rotation, the core runs every night and each other part once', () => {
+  const core = [
+    'scenarios/core',
+    'undo/turn-on-lab',
+    'undo/turn-on-attached',
+    'drawn',
+    'slow-tests',
+    'day',
+    'power',
+  ];
+  const others = namesOf(PARTS).filter((name) => !core.includes(name) && !name.startsWith('undo/'));
+  for (const first of SEEDS.slice(0, NIGHTS)) {
+    const nights = Array.from({ length: NIGHTS }, (_, index) => namesOf(nightOf(first + index)));
+    for (const names of nights) expect(names).toEqual(expect.arrayContaining(core));
+    expect(
+      nights
+        .flat()
+        .filter((name) => !core.includes(name))
+        .toSorted(),
+    ).toEqual(others.toSorted());
+  }
+});
+
+test('the seed changes at midnight in UTC, by one', () => {
+  const seeds = ['2026-12-31T00:00Z', '2026-12-31T23:59Z', '2027-01-01T00:00Z'].map((time) =>
+    seedOfDate(new Date(time)),
+  );
+  expect(seeds).toEqual([20_818, 20_818, 20_819]);
+});
+
+test('the accepted weaknesses name causes and scenarios that exist', () => {
+  const clusters = [...SUBJECTS, ...ALL_GROUPS];
+  const causes = [
+    ...clusters.flatMap(({ accept = [] }) => accept.map(({ cause }) => cause)),
+    ...DESIGNS.flatMap(({ weaknesses }) => weaknesses.map(({ cause }) => cause)),
+  ];
+  const scenarios = clusters.flatMap(({ accept = [], unavailable = [] }) => [
+    ...accept.map(({ scenario }) => scenario),
+    ...unavailable,
+  ]);
+  expect(CAUSES.map(({ name }) => name)).toEqual(expect.arrayContaining(causes));
+  expect(builtInScenarioNames()).toEqual(expect.arrayContaining(scenarios));
+});
+
+interface Workflow {
+  readonly on: Readonly<Record<string, unknown>>;
+  readonly jobs: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+}
+
+test('pull requests and the night run the tests of every change', () => {
+  const [tests, night] = ['test', 'night'].map(
+    (name) => parse(readFileSync(join(ROOT, `.github/workflows/${name}.yml`), 'utf8')) as Workflow,
+  );
+  expect(Object.keys(tests?.on ?? {})).toEqual(['pull_request', 'workflow_call']);
+  expect(JSON.stringify(tests?.jobs)).toMatch(/npm run test:fast.*\.ci\/run/);
+  expect(night?.jobs['test']).toEqual({ uses: './.github/workflows/test.yml' });
+});
+
+test('the night is scheduled with all its shards, and a release needs every part', () => {
+  const textOf = (name: string): string => readFileSync(join(ROOT, `.github/workflows/${name}.yml`), 'utf8');
+  const [night, release] = ['night', 'release'].map((name) => parse(textOf(name)) as Workflow);
+  expect(Object.keys(night?.on ?? {})).toEqual(expect.arrayContaining(['schedule', 'workflow_call']));
+  expect(textOf('night')).toContain("${{ inputs.all && '--all' || '' }}");
+  expect(textOf('night')).toContain('--shard ${{ matrix.shard }}/${{ strategy.job-total }}');
+  expect(release?.jobs).toMatchObject({
+    night: { uses: './.github/workflows/night.yml', with: { all: true } },
+    release: { needs: 'night' },
+  });
+});

@@ -1,0 +1,123 @@
+// The reference page and the ClusterRoles follow from the registry. To update them: npx vitest run --project unit test/no-lab/unit/rules --update
+import { join } from 'node:path';
+import { format, resolveConfig } from 'prettier';
+import { expect, test } from 'vitest';
+import { applyRules, permissionsNeededByRules, LINT_RULES } from '../../../harness/lint/index.ts';
+import type { ClusterRoleRule } from '../../../harness/lint/sections.ts';
+import { groupBy } from '../../../harness/util/grouped.ts';
+import { ROOT } from '../../support/manual.ts';
+
+const PAGE = `# Rules
+
+This page explains the id of every finding of \`holdfast lint\`. The id is the first word of a finding, and the affected place follows in brackets:
+
+\`\`\`
+  dns-on-one-node  (worker-1)
+    the DNS of the cluster runs on worker-1 alone:
+    …
+\`\`\`
+
+Search this page for the id, or look it up in a terminal:
+
+\`\`\`sh
+holdfast list rules | grep -A 3 dns-on-one-node
+\`\`\`
+
+The tables give a general remedy. The finding itself has the remedy for your cluster, in the line that begins with \`→\`. If you decide to live with a finding, [accept it](findings.md#accept-a-finding), and it no longer fails your job.
+
+The column **severity** has the highest severity of the rule. A single finding can have a lower severity.
+
+| severity | meaning | exit code of \`lint\` |
+| - | - | - |
+| mistake | Something does not work as intended. | 1 |
+| weakness | The cluster works now, but a failure would cost availability. | 1 |
+| note | The finding is for your information. | 0 |
+
+The column **needs** lists the inputs with which the rule can run. Any one of the listed inputs is enough.
+
+| input | what \`lint\` reads | example |
+| - | - | - |
+| files | [configuration files](lint.md) or a topology | \`holdfast lint keepalived.conf\` |
+| kubeconfig | the API of [a running cluster](defects.md) | \`holdfast lint --context prod\` |
+| hosts | the API and the hosts of [an attached cluster](attach.md) or a lab | \`holdfast lint --cluster prod\` |
+`;
+
+const ROLES = `# What holdfast lint and holdfast watch need (docs/defects.md). Bind the first role, or both.
+# holdfast-read: reads objects, but no Secrets.
+# holdfast-failover: lets lint try Secrets, tokens and kubelets through each apiserver. It also allows reading every Secret, acting as the
+#   service account "default" of any namespace, and running commands through kubelets. lint does none of that.
+`;
+
+/** Without --writes and --from-nodes. */
+const OF_WATCH: readonly ClusterRoleRule[] = [
+  ...['nodes', 'pods', 'services', 'coordination.k8s.io/leases', 'apps/deployments', 'apps/statefulsets'].map(
+    (on) => ({
+      verbs: ['list', 'watch'],
+      on,
+    }),
+  ),
+  { verbs: ['get'], on: 'services' },
+  { verbs: ['get'], on: 'discovery.k8s.io/endpointslices', names: ['kubernetes'] },
+];
+
+async function expectFile(name: string, text: string): Promise<void> {
+  const filepath = join(ROOT, name);
+  await expect(await format(text, { ...(await resolveConfig(filepath)), filepath })).toMatchFileSnapshot(
+    filepath,
+  );
+}
+
+test('docs/rules.md has every rule', async () => {
+  const tables = [...groupBy([...LINT_RULES.values()], ({ subject }) => subject)].map(([subject, rules]) => {
+    const rows = rules.map(
+      ({ id, severity, summary, remedy, needs }) =>
+        `| \`${id}\` | ${severity} | ${summary} | ${remedy} | ${needs.join(', ')} |`,
+    );
+    return `## ${subject}\n\n| id | severity | meaning | remedy | needs |\n| - | - | - | - | - |\n${rows.join('\n')}\n`;
+  });
+  await expectFile('docs/rules.md', [PAGE, ...tables].join('\n'));
+});
+
+function roleOf(name: string, permissions: readonly ClusterRoleRule[]): string {
+  const rules = [...groupBy(permissions, ({ on, names }) => `${on} ${names?.join() ?? ''}`).values()].map(
+    (same) => {
+      const [{ on = '', names } = {}] = same;
+      const verbs = `verbs: [${[...new Set(same.flatMap((one) => one.verbs))].sort().join()}]`;
+      if (on.startsWith('/')) return `  - { nonResourceURLs: [${on}], ${verbs} }`;
+      const [, group = '', resource] = /^(?:(apps|policy|[\w.]+\.io)\/)?(.*)/.exec(on) ?? [];
+      return `  - { apiGroups: ['${group}'], resources: [${resource}], ${names ? `resourceNames: [${names.join()}], ` : ''}${verbs} }`;
+    },
+  );
+  return `apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRole\nmetadata: { name: ${name} }\nrules:\n${rules.sort().join('\n')}\n`;
+}
+
+test('fixtures/access/roles.yaml has what the rules and watch read', async () => {
+  const all = [...permissionsNeededByRules(), ...OF_WATCH];
+  const roles = [
+    roleOf(
+      'holdfast-read',
+      all.filter(({ isPowerful }) => !isPowerful),
+    ),
+    roleOf(
+      'holdfast-failover',
+      all.filter(({ isPowerful }) => isPowerful),
+    ),
+  ];
+  await expectFile('fixtures/access/roles.yaml', `${ROLES}${roles.join('---\n')}`);
+});
+
+test('a rule follows only from rules that exist', () => {
+  expect(
+    [...LINT_RULES.values()]
+      .flatMap(({ followsFrom = [] }) => followsFrom)
+      .filter((id) => !LINT_RULES.has(id)),
+  ).toEqual([]);
+});
+
+test('a rule whose section could not be read is skipped, and one whose section cannot exist is not', () => {
+  expect(applyRules({ dns: { unread: 'forbidden' } })).toMatchObject({
+    findings: [],
+    skipped: ['dns-down', 'dns-on-one-node'],
+  });
+  expect(applyRules({})).toMatchObject({ findings: [], skipped: [] });
+});
