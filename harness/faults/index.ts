@@ -1,4 +1,5 @@
-// The list of all faults. To add a fault, create its file and list the fault here.
+// The list of all faults. To add a fault, create its file, and list the fault here and in domain/fault-kinds.ts.
+import type { HostFaultKind, ProcessFaultKind } from '../domain/fault-kinds.ts';
 import { unknownNameError } from '../util/suggest.ts';
 import { apiFlood } from './api/api-flood.ts';
 import { drain } from './api/drain.ts';
@@ -65,7 +66,7 @@ const faults = [
   drain,
   webhookSilent,
   apiFlood,
-];
+] satisfies readonly Fault<ProcessFaultKind | HostFaultKind>[];
 
 export type KnownFault = (typeof faults)[number];
 export type FaultName = KnownFault['name'];

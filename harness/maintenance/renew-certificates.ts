@@ -10,6 +10,7 @@ import type { ProcessName } from '../domain/description.ts';
 import type { Evidence } from '../record/events.ts';
 import { describeApiResponse } from '../kube/calls.ts';
 import { releaseFactsOf } from '../domain/facts.ts';
+import type { MaintenanceKind } from '../domain/fault-kinds.ts';
 import { waitFor } from '../util/wait.ts';
 import { checkCaKeysScript, checkProgramsScript, findObstaclesOnHost } from './obstacles.ts';
 import {
@@ -41,7 +42,7 @@ export function renewCertificates(cluster: Cluster, name: string): MaintenanceOp
   let oldSerial = '';
   let pids: readonly string[] = [];
   return {
-    kind: 'renew-certificates',
+    kind: 'renew-certificates' satisfies MaintenanceKind,
     host: name,
     effect: restartEffect(name, programs),
     changes: [],

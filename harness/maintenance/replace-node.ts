@@ -16,6 +16,7 @@ import { CONTROL_PLANE_PROGRAMS } from '../domain/control-plane-pods.ts';
 import { type Description, hostsWithRole } from '../domain/description.ts';
 import { etcdCurlCommand, remoteEtcdCurlCommand } from '../domain/etcd-shell.ts';
 import { supervisorOf, systemdUnitOf } from '../domain/facts.ts';
+import type { MaintenanceKind } from '../domain/fault-kinds.ts';
 import { EnvironmentError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
 import {
@@ -70,7 +71,7 @@ export function replaceNode(cluster: Cluster, name: string): MaintenanceOperatio
     afterFailure: `If the file "${STAGE_LEAVING}" is there, the node stays out of service, also after holdfast heal: run the rest of the script by hand`,
   };
   return {
-    kind: 'replace-node',
+    kind: 'replace-node' satisfies MaintenanceKind,
     host: name,
     effect: restartEffect(name, [
       ...vipManagerPrograms(topology),

@@ -9,6 +9,7 @@ import { type Host, shellQuote } from '../hosts/host.ts';
 import { queryEtcdGateway } from '../kube/etcd.ts';
 import { type HostPlan, hostsWithRole } from '../domain/description.ts';
 import { etcdctlFlags } from '../domain/etcd-shell.ts';
+import type { MaintenanceKind } from '../domain/fault-kinds.ts';
 import type { Evidence } from '../record/events.ts';
 import { EnvironmentError, HoldfastError } from '../util/errors.ts';
 import { findObstaclesOnHost } from './obstacles.ts';
@@ -154,7 +155,7 @@ export function restoreEtcd(
   const plans = hostsWithRole(topology, 'etcd');
   let evidence: readonly Evidence[] = [];
   return {
-    kind: 'restore-etcd',
+    kind: 'restore-etcd' satisfies MaintenanceKind,
     host: plans.map(({ name }) => name),
     effect: { etcdRestoredTo: revision },
     changes: [],

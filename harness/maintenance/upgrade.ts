@@ -9,6 +9,7 @@ import { removeCreationMarker } from '../lab/build/marker.ts';
 import { CONTROL_PLANE_PROGRAMS } from '../domain/control-plane-pods.ts';
 import { etcdCurlCommand } from '../domain/etcd-shell.ts';
 import { supervisorOf } from '../domain/facts.ts';
+import type { MaintenanceKind } from '../domain/fault-kinds.ts';
 import type { Evidence } from '../record/events.ts';
 import { asError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
@@ -64,7 +65,7 @@ export function upgradePods(
   const { testbed, topology } = cluster;
   const job = upgradeJob(cluster, name);
   return {
-    kind: 'kubeadm-upgrade',
+    kind: 'kubeadm-upgrade' satisfies MaintenanceKind,
     host: name,
     effect: restartEffect(name, [...CONTROL_PLANE_PROGRAMS, ...stackedEtcdPrograms(topology, name)]),
     changes: ['manifests'],
@@ -91,7 +92,7 @@ export function upgradeKubelet(cluster: Cluster, name: string): MaintenanceOpera
     (one) => supervisorOf(one, topology, name) === 'static-pod',
   );
   return {
-    kind: 'kubelet-upgrade',
+    kind: 'kubelet-upgrade' satisfies MaintenanceKind,
     host: name,
     effect: restartEffect(name, [
       ...CONTROL_PLANE_PROGRAMS,

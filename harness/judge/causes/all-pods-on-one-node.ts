@@ -22,6 +22,7 @@ export const allPodsOnOneNode: Cause = {
   explanation:
     'The scheduler only prefers to spread pods, and never moves one. After a drain or an eviction, one node can have all of them. If that node is lost, or only stops reporting, the Service is down until new pods run elsewhere.',
   consequences: ['pods-of-a-dead-node'],
+  setting: undefined,
   explains: POD_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const [proof] = injectedFaults(record).flatMap((fault) => {

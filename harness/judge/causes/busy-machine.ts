@@ -17,6 +17,7 @@ export const busyMachine: Cause = {
   title: 'Other work on the machine disturbed the cluster',
   explanation:
     'The whole lab runs on this machine. Programs that wait for a CPU core answer late, and other hosts treat them as failed.',
+  setting: undefined,
   explains: AVAILABILITY_SUBJECTS,
   prove(record, { checks }) {
     // Slow control samples prove that programs waited for a core: their server runs inside the prober.

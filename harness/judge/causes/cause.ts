@@ -1,4 +1,5 @@
 // A cause is a known mechanism that makes scenarios fail. A cause is reported only if events in the journal prove it.
+import type { FileSettingName } from '../../domain/topology/file-settings.ts';
 import { damageFromFaults } from '../../model/damage.ts';
 import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
 import type {
@@ -72,6 +73,11 @@ export const AVAILABILITY_SUBJECTS: readonly ExplainableSubject[] = [
 ];
 
 export interface Cause extends Pick<ScenarioCause, 'name' | 'title' | 'explanation'> {
+  /**
+   * The setting that the remedy changes, so that reports can name the user's file. Undefined if no setting helps, and for a hidden defect,
+   * which has the files of its finding.
+   */
+  readonly setting: FileSettingName | undefined;
   /** The subjects that this mechanism can harm. The cause explains only violations of these subjects at the time of its proof. */
   readonly explains: readonly ExplainableSubject[];
   /** The names of causes that follow from this cause. They are not reported in addition to it. */

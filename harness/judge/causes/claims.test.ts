@@ -12,6 +12,7 @@ const CAUSE: Cause = {
   name: 'brief',
   title: '',
   explanation: '',
+  setting: undefined,
   explains: AVAILABILITY_SUBJECTS,
   prove: () => ({ steps: [{ atMs: FROM_MS, text: '' }], remedy: '', effectMs: 0, untilMs: UNTIL_MS }),
 };

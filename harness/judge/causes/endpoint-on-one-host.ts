@@ -18,6 +18,7 @@ export const endpointOnOneHost: Cause = {
   title: 'Clients reach the API through one host only',
   explanation:
     'The endpoint is the own address of a host, which no other host can take over. Clients wait until that host serves them again.',
+  setting: undefined,
   explains: API_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const { topology } = record.run;

@@ -36,6 +36,7 @@ export function hiddenDefectCauses(record: ScenarioRecord): readonly Cause[] {
           name,
           title: same.map((one) => one.defect.what).join('; '),
           explanation,
+          setting: undefined,
           explains: isMeasurable ? AVAILABILITY_SUBJECTS : ['survivor'],
           wasThereBefore: true,
           prove: () => proof,

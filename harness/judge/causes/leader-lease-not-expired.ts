@@ -18,6 +18,7 @@ export const leaderLeaseNotExpired: Cause = {
   title: 'No controller or scheduler works until the lease of the lost one expires',
   explanation:
     'Only the controller-manager and the scheduler that hold the leader leases create, place or replace pods. When a leader fails, the standbys wait until its lease expires.',
+  setting: 'leader-elect-lease-duration',
   explains: ['demand', 'scheduling'],
   prove(record, result) {
     const [wait] = expiredLeaseTakeovers(record).flatMap((takeover) =>

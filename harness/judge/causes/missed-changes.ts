@@ -28,6 +28,7 @@ export const missedEndpointChanges: Cause = {
   title: 'After the VIP has moved, nodes send requests to pods that are gone',
   explanation:
     'kube-proxy keeps waiting for changes on its connection to the former holder of the VIP. Until it notices that this connection is dead, its node does not learn of new and removed pods.',
+  setting: undefined,
   explains: POD_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const [worst] = result.vip.moves

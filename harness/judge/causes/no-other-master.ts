@@ -16,6 +16,7 @@ export const noOtherMaster: Cause = {
   title: 'There is only one control-plane node',
   explanation: 'No other host runs an apiserver, so clients wait until this one works again.',
   consequences: ['vip-does-not-move'],
+  setting: undefined,
   explains: VIP_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const [only, another] = hostsWithRole(record.run.topology, 'master');

@@ -17,6 +17,7 @@ export const nodeKeepsLostServer: Cause = {
   title: 'A node kept using a control-plane host that was gone',
   explanation:
     'Kubelet reaches the API through a load balancer on its node, or through a fixed host. While that address leads to a failed host, kubelet cannot report its status, and Kubernetes marks this node as not Ready too.',
+  setting: undefined,
   explains: ['nodes', 'node-api', 'scheduling', ...POD_DEPENDENT_SUBJECTS],
   prove(record, result) {
     if (!hasCheckFailed(result, 'other-nodes-ready')) return undefined;

@@ -20,6 +20,7 @@ export const podsOfADeadNode: Cause = {
   title: 'A Service sends requests to the pods of a dead node',
   explanation:
     'Kubernetes waits for a grace period before it marks an unresponsive node as not Ready. Until then, the pods of that node stay in their Services, and requests routed to them fail on all nodes.',
+  setting: 'node-monitor-grace-period',
   explains: POD_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const [worst] = injectedFaults(record)

@@ -25,6 +25,7 @@ export const rejectedCertificate: Cause = {
   explanation:
     'Each apiserver has a certificate of its own. One that has expired, or is not valid for the VIP, shuts out the clients that are sent there. Health checks that do not verify it keep sending them.',
   consequences: ['impaired-holder-keeps-vip'],
+  setting: undefined,
   explains: API_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const outages = apiClientOutages(result).filter((outage) =>

@@ -18,6 +18,7 @@ export const restartBackOff: Cause = {
   title: 'A program stays down, because kubelet waits longer before each restart',
   explanation:
     'kubelet doubles the time before it restarts a container that keeps ending, up to 5 minutes. A program that ends whenever it loses the API is therefore missing long after the API is back.',
+  setting: undefined,
   explains: [...VIP_DEPENDENT_SUBJECTS, 'steady state'],
   prove(record, result) {
     const all = backOffPeriods(record);

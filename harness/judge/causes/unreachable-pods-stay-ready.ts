@@ -23,6 +23,7 @@ export const unreachablePodsStayReady: Cause = {
   title: 'A Service keeps pods that other nodes cannot reach',
   explanation:
     'Kubernetes only checks that kubelet reaches the API and the pods on its own node. If the path between two nodes fails, both stay Ready, and each keeps sending requests to the pods on the other.',
+  setting: undefined,
   explains: POD_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const broken = [

@@ -20,6 +20,7 @@ export const unreachableWebhook: Cause = {
   title: 'Writes fail, because an admission webhook does not answer',
   explanation:
     'The apiserver calls the webhook before each write that matches its rules, and rejects the write if the webhook does not answer. This happens even if etcd and the apiservers are healthy.',
+  setting: undefined,
   explains: [...API_DEPENDENT_SUBJECTS, 'survivor'],
   prove(record, result) {
     const calls = failedWebhookCalls(record);

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { TOPOLOGY } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { HOLDER, MASTERS, NODES, SUCCESSOR } from '../../../test/fixtures/runs/good-run.ts';
 import { FAULTS } from '../../faults/index.ts';
+import { failureSubject } from '../../report/reporters/overview/failure-names.ts';
 import { mergeSimilarFaults, failureLabel, type FaultOnHosts, classifyFault } from './labels.ts';
 
 function loss(kind: string, hosts: readonly string[], params = {}): FaultOnHosts {
@@ -18,6 +19,7 @@ test.each(FAULTS)('fault $name has a short label, with and without parameters', 
   const text = failureLabel([loss(fault.name, [WORKER], Object.fromEntries(defaults))]);
   expect(text).toMatch(/^(Worker|etcd member|etcd|Admission webhook): .{1,32}$/);
   expect(text, 'its id is no label').not.toMatch(/: \w+-\w+(-\w+)?$/);
+  expect(failureSubject([{ label: text }] as never, TOPOLOGY), 'a headline can name it').not.toContain('“');
   expect(failureLabel([loss(fault.name, [WORKER])])).not.toMatch(/undefined|\(\)/);
 });
 

@@ -5,6 +5,7 @@ import {
   type HostPlan,
   vipCandidateHosts,
 } from '../../domain/description.ts';
+import type { HostFaultKind, MaintenanceKind, ProcessFaultKind } from '../../domain/fault-kinds.ts';
 import { hostsByZoneTarget } from '../../domain/zones.ts';
 import type { FaultPrepared } from '../../record/events.ts';
 import { groupBy } from '../../util/grouped.ts';
@@ -30,9 +31,12 @@ export type HostKind =
   'control-plane node' | 'worker' | 'etcd member' | 'load balancer' | 'VIP holder' | 'standby' | 'host';
 
 type RecordedFaultParams = FaultPrepared['params'];
+type Label = (params: RecordedFaultParams) => string;
+/** Every kind needs a label. Any name can be looked up, because a user's scenario may perform maintenance of its own. */
+type Labels<Kind extends string> = Readonly<Record<Kind, Label> & Partial<Record<string, Label>>>;
 
 /** The text for each process fault. In a label it follows the name of the process, as in "apiserver hangs". */
-const PROCESS_FAULT_LABELS: Readonly<Record<string, (params: RecordedFaultParams) => string>> = {
+const PROCESS_FAULT_LABELS: Labels<ProcessFaultKind> = {
   'kill-process': ({ stays }) => (stays === true ? 'killed' : 'crashes'),
   'stop-process': () => 'stopped',
   'pause-process': () => 'hangs',
@@ -46,7 +50,7 @@ const FULL_ETCD_LABEL = 'etcd: database full';
 /** These events affect the whole cluster, regardless of the host on which the fault is injected. */
 const CLUSTER_WIDE_LABELS: readonly string[] = [SILENT_WEBHOOK_LABEL, FULL_ETCD_LABEL];
 
-const HOST_FAULT_LABELS: Readonly<Record<string, (params: RecordedFaultParams) => string>> = {
+const HOST_FAULT_LABELS: Labels<HostFaultKind | MaintenanceKind> = {
   'power-off': () => 'power off',
   'destroy-host': () => 'destroyed',
   reboot: () => 'reboot',

@@ -1,48 +1,14 @@
 // Judges the user's files, on a lab that was built from them: findings fail the run, and failures are traced back to the files.
 import { isOpenFinding, type LintFinding, locationsOf, markAcceptedFindings } from '../../domain/finding.ts';
-import type { FileSettingName } from '../../domain/topology/file-settings.ts';
 import { listUserFiles } from '../../domain/topology/user-files.ts';
 import { quoteLines } from '../../lint/user-files/places.ts';
 import type { ClusterLinted, RunLevelRecord } from '../../record/events.ts';
+import { CAUSES } from '../causes/index.ts';
 import type { ScenarioResult } from '../result.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import type { Verdict } from '../verdict.ts';
 import type { UserFilesResult, UserFinding } from './schema.ts';
 import { findSlowSettings } from './slow-settings.ts';
-
-/** The setting that the remedy of each cause changes. A hidden defect has the files of its finding instead. */
-export const SETTING_BY_CAUSE: Readonly<Record<string, FileSettingName>> = {
-  'blind-health-check': 'check of keepalived',
-  'check-kept-succeeding': 'check of keepalived',
-  'check-never-ran': 'check of keepalived',
-  'check-was-disabled': 'check of keepalived',
-  'hanging-health-check': 'check of keepalived',
-  'holder-cut-from-etcd': 'check of keepalived',
-  'impaired-holder-keeps-vip': 'check of keepalived',
-  'ready-without-etcd': 'check of keepalived',
-  'second-holder-cannot-serve': 'check of keepalived',
-  'vip-stays-without-balancer': 'check of keepalived',
-  'slow-health-check': 'interval, fall and timeout of vrrp_script',
-  'brief-takeover': 'keepalived.conf',
-  'connections-from-the-vip': 'keepalived.conf',
-  'etcd-connects-from-the-vip': 'keepalived.conf',
-  'holders-lose-each-other': 'keepalived.conf',
-  'vip-does-not-move': 'keepalived.conf',
-  'vip-returns-too-early': 'keepalived.conf',
-  'missed-gratuitous-arp': 'garp_master_refresh',
-  'balancer-keeps-lost-server': 'health checks of the balancer',
-  'balancer-uses-unready-apiserver': 'health checks of the balancer',
-  'connection-outlasts-check': 'health checks of the balancer',
-  'kube-vip-asks-lost-member': 'manifest of kube-vip',
-  'kube-vip-keeps-lease': 'manifest of kube-vip',
-  'kube-vip-misses-renewal': 'lease of kube-vip',
-  'kube-vip-releases-late': 'lease of kube-vip',
-  'vip-waits-for-lease': 'lease of kube-vip',
-  'lost-own-etcd-member': 'etcd-servers',
-  'etcd-elects-no-leader': 'election-timeout of etcd',
-  'leader-lease-not-expired': 'leader-elect-lease-duration',
-  'pods-of-a-dead-node': 'node-monitor-grace-period',
-};
 
 /**
  * Returns undefined unless the run was on a lab with the user's files.
@@ -63,7 +29,7 @@ export function judgeUserFiles(
     return { id, severity, where, files, what, consequence, remedy, proof, refuted, accepted };
   });
   const filesOfCause = (name: string): readonly string[] =>
-    settings[SETTING_BY_CAUSE[name] ?? '']?.files ??
+    settings[CAUSES.find((cause) => cause.name === name)?.setting ?? '']?.files ??
     findings.flatMap(({ id, files = [] }) => (id === name ? files : []));
   const causes = scenarios
     .flatMap((one) => one.causes ?? [])

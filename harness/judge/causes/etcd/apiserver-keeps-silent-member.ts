@@ -23,6 +23,7 @@ export const apiserverKeepsSilentMember: Cause = {
   title: 'Healthy apiservers keep sending requests to a silent etcd member',
   explanation:
     'An apiserver spreads its requests over all members in --etcd-servers. A host without power or network closes no connection, so its share of the requests hangs. Each connection is given up 10 s after its first unanswered request, and after 40 s at the latest.',
+  setting: undefined,
   explains: API_DEPENDENT_SUBJECTS,
   isReportedWithinLimits: true,
   prove(record) {

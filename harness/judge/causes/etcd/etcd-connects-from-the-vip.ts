@@ -25,6 +25,7 @@ export const etcdConnectsFromTheVip: Cause = {
   explanation:
     'The mask of the VIP makes it the source address of connections that its holder opens to the other masters. They break when the VIP moves, and a member of etcd then no longer hears its leader.',
   consequences: ['slow-health-check', 'hanging-health-check', 'brief-takeover'],
+  setting: 'keepalived.conf',
   explains: VIP_DEPENDENT_SUBJECTS,
   prove(record, result) {
     return vipReleases(record)

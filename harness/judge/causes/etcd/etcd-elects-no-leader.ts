@@ -13,6 +13,7 @@ export const etcdElectsNoLeader: Cause = {
   explanation:
     'Followers talk only to their leader, so a broken link between followers goes unnoticed until the leader fails. Without a leader, no apiserver can read or write.',
   consequences: 'all',
+  setting: 'election-timeout of etcd',
   explains: AVAILABILITY_SUBJECTS.filter((subject) => subject !== 'service' && subject !== 'dns'),
   prove(record) {
     const promises = judgedPromises(record).filter(

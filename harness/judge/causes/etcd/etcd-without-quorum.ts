@@ -14,6 +14,7 @@ export const etcdWithoutQuorum: Cause = {
   title: 'etcd lost its quorum',
   explanation:
     'etcd accepts writes only while more than half of its members are running. Until enough of them are back, the API refuses all changes, and reads that must be up to date fail too.',
+  setting: undefined,
   explains: API_DEPENDENT_SUBJECTS,
   prove(record, result) {
     // The design predicts the loss of the quorum, so it is a failure only if it breaks one of the user's limits.

@@ -27,6 +27,7 @@ export const holderCutFromEtcd: Cause = {
   explanation:
     'The apiserver keeps running, but it cannot reach an etcd member, or its member cannot reach the leader. Reads and writes hang until the apiserver reports the loss, its health check fails, and the VIP moves.',
   consequences: ['hanging-health-check', 'slow-health-check', 'impaired-holder-keeps-vip'],
+  setting: 'check of keepalived',
   explains: VIP_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const { topology } = record.run;

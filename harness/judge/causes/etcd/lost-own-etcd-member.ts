@@ -27,6 +27,7 @@ export const lostOwnEtcdMember: Cause = {
   explanation:
     'Each apiserver uses only the etcd member on its own host. Without it, the apiserver can neither read nor write, although etcd still has its quorum. Clients wait until the VIP is on another host.',
   consequences: ['hanging-health-check', 'slow-health-check', 'vip-waits-for-lease'],
+  setting: 'etcd-servers',
   explains: VIP_DEPENDENT_SUBJECTS,
   prove(record, result) {
     // Behind a proxy, clients do not depend on the apiserver of the host with the VIP.

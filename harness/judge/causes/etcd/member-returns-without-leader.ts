@@ -20,6 +20,7 @@ export const memberReturnsWithoutLeader: Cause = {
   title: 'Apiservers use an etcd member that is back, but has no leader yet',
   explanation:
     'An apiserver sends its requests to all etcd members in --etcd-servers in turn. After a partition, the apiserver can reach the returning member before the member has found its leader. Requests to that member hang, including lease renewals.',
+  setting: undefined,
   explains: VIP_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const failuresMs = violationSpans(result).map(({ fromMs }) => fromMs);

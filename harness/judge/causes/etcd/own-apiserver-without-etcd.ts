@@ -22,6 +22,7 @@ export const ownApiserverWithoutEtcd: Cause = {
   title: 'etcd starts late, because kubelet waits for the apiserver that needs it',
   explanation:
     'Before kubelet starts a static pod again, it deletes the copy of that pod in the API. The apiserver on its host uses only the etcd member that is to be started, so kubelet waits until its requests time out.',
+  setting: undefined,
   explains: [...API_DEPENDENT_SUBJECTS, 'steady state'],
   prove(record, result) {
     const [delay] = injectedFaults(record).flatMap((fault) => etcdStartDelaysAfter(record, result, fault));

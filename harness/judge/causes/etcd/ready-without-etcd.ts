@@ -21,6 +21,7 @@ export const readyWithoutEtcd: Cause = {
   title: 'Apiservers report that they are ready, but do not reach etcd',
   explanation:
     'Load balancers and health checks that request /readyz send clients to apiservers that can neither read nor write.',
+  setting: 'check of keepalived',
   explains: [...VIP_DEPENDENT_SUBJECTS, 'unexpected success'],
   prove(record, result) {
     const [fault] = injectedFaults(record);

@@ -25,6 +25,7 @@ export const slowEtcdLeader: Cause = {
   explanation:
     'Every read and write waits for the leader of etcd. The members replace it only if its heartbeats stop, so one slow host holds up all apiservers.',
   consequences: 'all',
+  setting: undefined,
   explains: [...VIP_DEPENDENT_SUBJECTS, 'two holders', 'survivor'],
   prove(record, result) {
     const members = hostsWithRole(record.run.topology, 'etcd').map(({ name }) => name);

@@ -40,6 +40,7 @@ export const balancerKeepsLostServer: Cause = {
   title: 'The load balancer keeps using an apiserver that fails',
   explanation:
     'A check that only connects succeeds for an apiserver that hangs or has no etcd. Its share of the requests then fails until it is repaired.',
+  setting: 'health checks of the balancer',
   explains: [...API_DEPENDENT_SUBJECTS, 'survivor'],
   isReportedWithinLimits: true,
   prove(record, result) {

@@ -18,6 +18,7 @@ export const balancerUsesUnreadyApiserver: Cause = {
   title: 'The load balancer uses a returning apiserver before it is ready',
   explanation:
     'An apiserver accepts connections some seconds before it can serve them. A balancer that does not request /readyz sends clients there at once, and one that prefers the fewest connections sends nearly all of them.',
+  setting: 'health checks of the balancer',
   explains: API_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const { topology } = record.run;

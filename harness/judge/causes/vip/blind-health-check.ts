@@ -28,6 +28,7 @@ export const blindHealthCheck: Cause = {
   title: 'The health check accepts errors as answers',
   explanation:
     'The check of keepalived succeeds whenever the apiserver answers, even with an error. A host whose apiserver cannot serve requests therefore keeps the VIP, or takes it.',
+  setting: 'check of keepalived',
   explains: VIP_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const forbidden = outagesOverUserLimit(result);

@@ -27,6 +27,7 @@ export const briefTakeover: Cause = {
   title: 'A standby takes the VIP for a moment, and clients keep sending to it',
   explanation:
     'The holder was late with its adverts or its health check, so a standby took the VIP and gave it up at once. Its gratuitous ARP came last, and the holder repeats its own only some seconds later.',
+  setting: 'keepalived.conf',
   explains: [...API_DEPENDENT_SUBJECTS, 'two holders'],
   prove(record, result) {
     if (!hasVrrp(record.run.topology)) return undefined;

@@ -13,6 +13,7 @@ export const checkKeptSucceeding: Cause = {
   title: 'The health check kept succeeding on a host that could not serve clients',
   explanation:
     'keepalived only looks at the exit code of a check script. A script that exits with 0 after its request has failed never moves the VIP.',
+  setting: 'check of keepalived',
   explains: VIP_DEPENDENT_SUBJECTS,
   isFallback: true,
   prove: (record, result) => findStuckHolders(record, result).flatMap((one) => proveSuccess(record, one))[0],

@@ -8,6 +8,7 @@ export const checkNeverRan: Cause = {
   title: 'The health check never ran',
   explanation:
     'keepalived counts a script that cannot be started as a success. Its host then keeps the VIP, whatever fails there.',
+  setting: 'check of keepalived',
   explains: VIP_DEPENDENT_SUBJECTS,
   consequences: [...CAUSES_IN_SCRIPT_TEXT, 'vip-does-not-move'],
   prove: (record, result) =>

@@ -7,6 +7,7 @@ export const checkWasDisabled: Cause = {
   title: 'keepalived has disabled the health check',
   explanation:
     'keepalived starts without a script that it cannot find, may not execute or considers unsafe. Its host then keeps the VIP, whatever fails there.',
+  setting: 'check of keepalived',
   explains: VIP_DEPENDENT_SUBJECTS,
   consequences: [...CAUSES_IN_SCRIPT_TEXT, 'vip-does-not-move'],
   prove: (record, result) =>

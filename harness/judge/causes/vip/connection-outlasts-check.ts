@@ -18,6 +18,7 @@ export const connectionOutlastsCheck: Cause = {
   title: 'An open connection stays with an apiserver that fails',
   explanation:
     'The proxy behind the VIP sends new connections to other apiservers, but leaves open ones as they are. kubelets and controllers keep one connection, so they get errors for as long as that apiserver runs without serving.',
+  setting: 'health checks of the balancer',
   explains: API_DEPENDENT_SUBJECTS,
   prove(record, result) {
     if (!record.run.topology.cluster.balancer) return undefined;

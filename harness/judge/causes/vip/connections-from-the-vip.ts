@@ -21,6 +21,7 @@ export const connectionsFromTheVip: Cause = {
   title: 'A former holder of the VIP does not reach the API',
   explanation:
     'While a host has the VIP, its own clients, such as kubelet, connect to the API from that address. When the VIP moves to another host, no answer reaches them any more, and they wait on a dead connection.',
+  setting: 'keepalived.conf',
   explains: ['repair', 'nodes', 'node-api', 'scheduling', 'bystanders'],
   prove(record, result) {
     const ended = hasCheckFailed(result, 'nodes-ready-afterwards')

@@ -14,6 +14,7 @@ export const hangingHealthCheck: Cause = {
   explanation:
     'An apiserver that hangs accepts connections but does not answer. Each health check then lasts until its timeout, and clients are sent to that host until enough checks have failed.',
   consequences: ['slow-health-check'],
+  setting: 'check of keepalived',
   explains: VIP_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const slow = slowHealthCheck.prove(record, result);

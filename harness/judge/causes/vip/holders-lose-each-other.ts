@@ -14,6 +14,7 @@ export const holdersLoseEachOther: Cause = {
   title: 'Two holders of the VIP cannot reach each other',
   explanation:
     "The mask of the VIP makes it the source address of connections that a holder opens to the other control-plane nodes. A second holder drops packets from its own address, so the first holder's apiserver cannot reach its kubelet.",
+  setting: 'keepalived.conf',
   explains: ['survivor'],
   prove(record) {
     const { topology } = record.run;

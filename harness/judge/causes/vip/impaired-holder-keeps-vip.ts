@@ -18,6 +18,7 @@ export const impairedHolderKeepsVip: Cause = {
   title: 'The VIP stays on a host that is slow or loses packets',
   explanation:
     'The health check runs on the host itself, and one good answer resets its count of failures. It does not see what clients see on the way to that host, so the host keeps the VIP or takes it back.',
+  setting: 'check of keepalived',
   explains: [...VIP_DEPENDENT_SUBJECTS, 'survivor'],
   prove(record, result) {
     const [proof] = phasesOverLimit(record, result).flatMap(({ phase, fault, time, failuresMs }) => {

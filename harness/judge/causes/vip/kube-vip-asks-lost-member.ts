@@ -24,6 +24,7 @@ export const kubeVipAsksLostMember: Cause = {
   title: 'A healthy host gives up the VIP, because its apiserver still uses a lost etcd member',
   explanation:
     'An apiserver sends its requests to all etcd members in --etcd-servers in turn, and notices a silent one only after 40 s. When the renewal of kube-vip’s lease goes there, the holder removes the VIP and restarts.',
+  setting: 'manifest of kube-vip',
   explains: VIP_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const addresses = eventsOfType(record.events, 'vip.address');

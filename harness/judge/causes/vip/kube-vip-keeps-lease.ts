@@ -24,6 +24,7 @@ export const kubeVipKeepsLease: Cause = {
   title: 'The VIP stays with a failed apiserver, because kube-vip renews its lease through another one',
   explanation:
     'As a DaemonSet, kube-vip reaches the API through the Service "kubernetes", which leads to any apiserver. It does not notice that the one on its own host has failed.',
+  setting: 'manifest of kube-vip',
   explains: VIP_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const { topology } = record.run;

@@ -33,6 +33,7 @@ export const kubeVipMissesRenewal: Cause = {
   explanation:
     'kube-vip must renew its lease through etcd. A renewal that was sent to the lost leader fails only when etcd times it out, after 5 s plus two election timeouts. That is too late, so the holder removes the VIP and restarts.',
   consequences: ['kube-vip-asks-lost-member'],
+  setting: 'lease of kube-vip',
   explains: VIP_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const times = vipReleasesInElections(record)

@@ -20,6 +20,7 @@ export const kubeVipReleasesLate: Cause = {
   title: 'Two hosts have the VIP, because kube-vip removes it late',
   explanation:
     'A VIP holder that cannot renew its lease spends another vip_renewdeadline trying to release the lease, and removes the VIP only afterwards. Meanwhile the lease expires, and another host takes the VIP.',
+  setting: 'lease of kube-vip',
   explains: ['two holders', 'api'],
   prove(record, result) {
     const better = describeRecommendedLease(record.run.topology);

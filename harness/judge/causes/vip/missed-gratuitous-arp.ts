@@ -23,6 +23,7 @@ export const missedGratuitousArp: Cause = {
   title: 'Clients keep sending to a host that no longer has the VIP',
   explanation:
     'After two hosts have had the VIP, ARP entries of clients can still lead to the one that released it. keepalived sends gratuitous ARP only when a host takes the VIP, unless it is configured to repeat that.',
+  setting: 'garp_master_refresh',
   explains: [...API_DEPENDENT_SUBJECTS, 'repair'],
   prove(record, result) {
     const misled = eventsSinceSteadyState(record, eventsOfType(record.events, 'vip.misled'));

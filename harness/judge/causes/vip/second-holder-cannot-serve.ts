@@ -23,6 +23,7 @@ export const secondHolderCannotServe: Cause = {
   title: 'A second host has the VIP, and cannot serve clients',
   explanation:
     'A host that is frozen, or receives nothing from the others, holds the VIP at the same time as the working host. Both answer for the address, and clients follow whichever announced it last.',
+  setting: 'check of keepalived',
   explains: [...API_DEPENDENT_SUBJECTS, 'two holders', 'survivor'],
   prove(record, result) {
     const [proof] = phasesOverLimit(record, result).flatMap(({ phase, fault }) => {

@@ -36,6 +36,7 @@ export const slowHealthCheck: Cause = {
   title: 'The VIP stays too long on a host whose apiserver has stopped',
   explanation:
     'keepalived moves the VIP only after its health check has failed several times and the next host has missed three adverts. Until then, clients are sent to a host that cannot serve them.',
+  setting: 'interval, fall and timeout of vrrp_script',
   explains: VIP_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const [delay] = hasVrrp(record.run.topology)

@@ -36,6 +36,7 @@ export const vipDoesNotMove: Cause = {
   title: 'The VIP stays on a host whose apiserver does not work',
   explanation:
     'keepalived moves the VIP only if a health check fails on its holder, and another host may then take it. Otherwise clients are sent to that host until it is repaired, although other apiservers work.',
+  setting: 'keepalived.conf',
   explains: VIP_DEPENDENT_SUBJECTS,
   prove(record) {
     const broken = judgedPromises(record).find(

@@ -29,6 +29,7 @@ export const vipReturnsTooEarly: Cause = {
   title: 'A host takes the VIP back before its apiserver works again',
   explanation:
     'The host was cut off so briefly that its health check had not failed yet. When its link returns, it takes the VIP from the working holder, while its apiserver still waits for etcd.',
+  setting: 'keepalived.conf',
   explains: API_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const { topology } = record.run;

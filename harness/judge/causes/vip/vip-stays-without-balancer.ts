@@ -20,6 +20,7 @@ export const vipStaysWithoutBalancer: Cause = {
   title: 'The VIP stays on a host whose load balancer does not work',
   explanation:
     'The VIP moves only if a health check fails on its holder. If no check notices the loss of HAProxy or nginx, clients are sent to that host until it is repaired, although all apiservers work.',
+  setting: 'check of keepalived',
   explains: VIP_DEPENDENT_SUBJECTS,
   consequences: ['vip-does-not-move'],
   prove(record) {

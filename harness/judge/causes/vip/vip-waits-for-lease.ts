@@ -26,6 +26,7 @@ export const vipWaitsForLease: Cause = {
   title: 'The VIP moves only when the lease of its lost holder has expired',
   explanation:
     'With kube-vip, the holder of a lease has the VIP. When the holder fails, other hosts wait until the lease expires, and no host serves clients meanwhile.',
+  setting: 'lease of kube-vip',
   explains: VIP_DEPENDENT_SUBJECTS,
   prove(record, result) {
     const lease = record.run.topology.cluster.vip.lease;
