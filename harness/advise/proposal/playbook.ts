@@ -19,7 +19,7 @@ export interface PlaybookChoice {
 }
 
 const OTHER_JOB_PATTERN =
-  /(^|[^a-z])(reset|uninstall|destroy|teardown|clean(up)?|remove|delete|upgrade|update|renew|rotate|backup|restore|add|scale|only|test)([^a-z]|$)/i;
+  /(^|[^a-z])(reset|uninstall|destroy|teardown|clean(up)?|remove|delete|upgrade|update|renew|rotate|backup|restore|recover(y)?|rejoin|add|scale|only|test)([^a-z]|$)/i;
 const ENTRY_NAMES = [/^site\./, /^(main|playbook)\./, /cluster|install|deploy|setup/];
 const KUBEADM_PATTERN = /kubeadm\b[^\n]{0,40}\s+init\b/;
 const VIP_PATTERN = /keepalived|kube-vip|haproxy/;
