@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { silentProgress } from './progress.ts';
 import { runSteps, type StepWithDependencies, StepError } from './steps.ts';
 
@@ -23,6 +23,18 @@ function failing(name: string, needs: readonly string[] = []): StepWithDependenc
 }
 
 describe('running steps', () => {
+  it('makes Node.js warn of no leak when many steps work on many hosts', async () => {
+    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    onTestFinished(() => warn.mockRestore());
+    const names = Array.from({ length: 12 }, (_, index) => `host ${index}`);
+    const steps = names.map((name): StepWithDependencies<Log> => ({
+      ...step(name, []),
+      run: async (_, signal) => void (await Promise.all(names.map(() => sleep(5, undefined, { signal })))),
+    }));
+    await runSteps(steps, [], { progress: silentProgress });
+    expect(warn).not.toHaveBeenCalled();
+  });
+
   it('starts a step after the steps it needs', async () => {
     const log: Log = [];
     await runSteps([step('a', [], 20), step('b', []), step('c', ['a', 'b'])], log, {

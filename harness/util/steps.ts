@@ -1,4 +1,5 @@
 // Runs steps in parallel. Each step starts as soon as the steps that it depends on have finished.
+import { setMaxListeners } from 'node:events';
 import { asError, HoldfastError } from './errors.ts';
 import type { ProgressListener } from './progress.ts';
 import { withTimeoutSignal, withTimeout } from './wait.ts';
@@ -44,6 +45,8 @@ export async function runSteps<Context>(
   requireDependenciesListedFirst(steps);
   const failure = new AbortController();
   const signal = options.signal ? AbortSignal.any([options.signal, failure.signal]) : failure.signal;
+  // Each running step listens to the signal, and Node.js would warn of a leak at the eleventh.
+  setMaxListeners(0, signal);
   const times: StepDuration[] = [];
   const started = new Map<string, Promise<void>>();
   let previous: Promise<unknown> = Promise.resolve();
@@ -77,9 +80,11 @@ async function runStep<Context>(
   progress.started(step.name);
   // The signal aborts the step at its timeout. A step that ignores the signal is abandoned one second later.
   try {
-    await withTimeoutSignal(step.timeoutMs, signal, (limited) =>
-      withTimeout(`step "${step.name}"`, step.timeoutMs + 1000, step.run(context, limited)),
-    );
+    await withTimeoutSignal(step.timeoutMs, signal, (limited) => {
+      // A step may work on all hosts at once.
+      setMaxListeners(0, limited);
+      return withTimeout(`step "${step.name}"`, step.timeoutMs + 1000, step.run(context, limited));
+    });
   } catch (thrown) {
     const error = asError(thrown);
     // If the step was aborted from outside, for example because another step failed, report it only as stopped.

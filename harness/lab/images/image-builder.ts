@@ -1,4 +1,5 @@
 // Pulls the images of a plan, or builds them in parallel, each after its parents. The first failure stops all builds.
+import { setMaxListeners } from 'node:events';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { asError } from '../../util/errors.ts';
@@ -46,6 +47,8 @@ export class ImageBuilder {
     this.#signal = options.signal
       ? AbortSignal.any([options.signal, this.#failure.signal])
       : this.#failure.signal;
+    // All downloads and builds listen to the signal at once.
+    setMaxListeners(0, this.#signal);
   }
 
   /** Pulls or builds the image if it is missing. @returns its reference */

@@ -64,7 +64,9 @@ describe("a user's day", () => {
   );
 
   test('up creates a cluster', async () => {
-    await succeed(start('up').ended);
+    const up = start('up');
+    await succeed(up.ended);
+    expect((await up.ended).stderr).not.toContain('MaxListenersExceededWarning');
     const provider = await providerDefinition('containers').open();
     const [descriptor] = await provider.list();
     if (!descriptor) throw new Error('no lab');
