@@ -4,6 +4,7 @@ import type { Command } from 'commander';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { FAULTS } from '../faults/index.ts';
 import * as library from '../index.ts';
+import * as internal from '../internal.ts';
 import { profileByName } from '../lab/images/profiles/index.ts';
 import { resolveFormerName } from '../domain/former-names.ts';
 import { readCatalogue } from './commands/list.ts';
@@ -68,6 +69,18 @@ test('holdfast list has all names, or those that replaced them', async () => {
 
 test('scenario files can import all names', () => {
   expect(Object.keys(library)).toEqual(expect.arrayContaining([...offered.exports]));
+});
+
+test('every export is either supported or marked as internal', () => {
+  const functions =
+    'create destroy heal inject leaderTakeoverMs lintWithout merge nodeGraceMs preview run scenario';
+  expect(
+    Object.keys(library)
+      .filter((name) => !(name in internal))
+      .sort(),
+  ).toEqual(`${functions} startLab tryChange watch`.split(' '));
+  const source = readFileSync(new URL('../internal.ts', import.meta.url), 'utf8');
+  expect(source).not.toMatch(/(?<!@internal \*\/)\nexport/);
 });
 
 test('JSON has the former keys beside the new ones', () => {

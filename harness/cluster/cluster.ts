@@ -77,14 +77,23 @@ export interface Replicas {
   readonly available: number;
 }
 
+/** @internal Scenarios can rely only on the member `topology`. */
 export class Cluster {
+  /** @internal */
   readonly testbed: Testbed;
-  /** An alias of `testbed`, used by scenario files and by the steps that build a lab. */
+  /**
+   * An alias of `testbed`, used by scenario files and by the steps that build a lab.
+   * @internal
+   */
   readonly lab: Testbed;
   readonly topology: Description;
+  /** @internal */
   readonly credentials: KubeCredentials;
   readonly #release: ReleaseFacts;
-  /** A direct client for each apiserver. */
+  /**
+   * A direct client for each apiserver.
+   * @internal
+   */
   readonly clients: readonly { readonly host: string; readonly client: KubeClient }[];
   #hostnames: Readonly<Record<string, string>> | undefined;
 

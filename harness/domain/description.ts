@@ -323,7 +323,10 @@ export const CLUSTER_PROCESS_NAMES = [
 
 export type ProcessName = (typeof CLUSTER_PROCESS_NAMES)[number];
 
-/** Everything that another process needs to use a testbed, as plain JSON. */
+/**
+ * Everything that another process needs to use a testbed, as plain JSON.
+ * @internal
+ */
 export interface TestbedDescriptor {
   readonly provider: string;
   readonly runId: string;

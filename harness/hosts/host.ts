@@ -47,6 +47,7 @@ export interface StreamEnd {
   readonly reason?: string;
 }
 
+/** @internal */
 export interface Host {
   readonly name: string;
   readonly address: string;
@@ -64,7 +65,10 @@ export interface UploadOptions {
   readonly mode?: number;
 }
 
-/** Power control of a host. All operations are idempotent. */
+/**
+ * Power control of a host. All operations are idempotent.
+ * @internal
+ */
 export interface Power {
   /** Cuts the power, without a shutdown. */
   off(): Promise<void>;
@@ -104,7 +108,10 @@ export interface PreparedPowerCut {
   cancel(): void;
 }
 
-/** The result of testing the user's power-on command. Each field is a clause for a message. If neither is set, the command works. */
+/**
+ * The result of testing the user's power-on command. Each field is a clause for a message. If neither is set, the command works.
+ * @internal
+ */
 export interface PowerOnTestResult {
   readonly mistake?: string | undefined;
   /** Set if the command failed, but perhaps only because the host was already on. */

@@ -5,7 +5,10 @@ import type { DescribedTopology } from '../domain/topology/topology.ts';
 import type { ProgressListener } from '../util/progress.ts';
 import type { Host, Power } from './host.ts';
 
-/** The hosts of a lab or of an attached cluster, and how holdfast reaches them. */
+/**
+ * The hosts of a lab or of an attached cluster, and how holdfast reaches them.
+ * @internal
+ */
 export interface Testbed {
   readonly descriptor: TestbedDescriptor;
   /** The cluster's hosts, in the topology's order; the observer is not one of them. */

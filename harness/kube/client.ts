@@ -36,6 +36,7 @@ const BUSY_RETRY_TIMEOUT_MS = 15_000;
  */
 const IDLE_SOCKET_TIMEOUT_MS = 4_000;
 
+/** @internal */
 export interface KubeApi {
   /** Sends a request and returns the response, whatever its status. Retries while the apiserver is busy. */
   request(method: string, path: string, body?: object): Promise<KubeApiResponse>;
@@ -63,7 +64,10 @@ export interface TlsConnectOptions {
   readonly rejectUnauthorized?: false;
 }
 
-/** A client certificate, its private key and the trusted CA, all in PEM format. */
+/**
+ * A client certificate, its private key and the trusted CA, all in PEM format.
+ * @internal
+ */
 export interface KubeCredentials {
   readonly caPem: string;
   readonly certPem: string;
@@ -88,6 +92,7 @@ export interface ApiConnection {
   readonly dropsBodies?: true;
 }
 
+/** @internal */
 export class KubeClient implements KubeApi {
   readonly agent: Agent;
   /** The credentials for future requests. They can be replaced, because credentials expire. */

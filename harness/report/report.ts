@@ -28,7 +28,10 @@ export interface UnexplainedFailureSummary {
   readonly logs: readonly LogLine[];
 }
 
-/** A judged scenario, and what reports show in addition to its result. */
+/**
+ * A judged scenario, and what reports show in addition to its result.
+ * @internal
+ */
 export interface ScenarioReport extends FormerViews {
   readonly result: ScenarioResult;
   readonly story: readonly TimelineEntry[];
@@ -42,6 +45,7 @@ export interface ScenarioReport extends FormerViews {
   readonly excerpts?: readonly LogBlock[];
 }
 
+/** @internal Programs can rely only on the member `topology`. */
 export interface RunReport {
   readonly result: RunResultFile;
   readonly topology: Description;
