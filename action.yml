@@ -23,7 +23,7 @@ inputs:
     description: Name of the artifact with the reports. If the workflow already has such an artifact, the name gets a suffix.
     default: holdfast-report
   gate:
-    description: Also fail if the run is worse than earlier runs, or than holdfast-baseline.yaml in your checkout
+    description: Also fail if the run is worse than earlier runs, or than the baseline in your holdfast.yaml
     default: 'true'
 
 outputs:

@@ -4,7 +4,7 @@ import { scenario } from '../harness/index.ts';
 export default scenario({
   hypothesis:
     'When keepalived hangs on the VIP holder, another control-plane node takes over the VIP within the ' +
-    'failover limit, and both have the address until keepalived resumes.',
+    'promised time, and both have the address until keepalived resumes.',
   faults: { hang: { fault: 'pause-process', target: 'vip-holder', params: { process: 'keepalived' } } },
   needs: ['vrrp'],
   checks: ['vip-moved-within-budget'],

@@ -3,7 +3,7 @@ import { scenario } from '../harness/index.ts';
 
 export default scenario({
   hypothesis:
-    'When the network interface of the VIP holder goes down, another control-plane node takes over the VIP within the failover limit.',
+    'When the network interface of the VIP holder goes down, another control-plane node takes over the VIP within the promised time.',
   faults: { down: { fault: 'interface-down', target: 'vip-holder' } },
   needs: ['vip'],
   checks: ['vip-moved-within-budget'],

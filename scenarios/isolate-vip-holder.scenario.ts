@@ -4,7 +4,7 @@ import { scenario } from '../harness/index.ts';
 export default scenario({
   hypothesis:
     'When the VIP holder is cut off from all other hosts, another control-plane node takes over the VIP ' +
-    'within the failover limit and serves API clients; once the network is back, exactly one node holds the ' +
+    'within the promised time and serves API clients; once the network is back, exactly one node holds the ' +
     'VIP.',
   faults: { isolation: { fault: 'isolate-host', target: 'vip-holder' } },
   needs: ['vip'],

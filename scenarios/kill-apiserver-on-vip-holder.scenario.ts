@@ -4,7 +4,7 @@ import { scenario } from '../harness/index.ts';
 export default scenario({
   hypothesis:
     'When the apiserver on the VIP holder dies and is not restarted, the VIP moves to a control-plane node ' +
-    'with a working apiserver within the failover limit.',
+    'with a working apiserver within the promised time.',
   faults: {
     crash: {
       fault: 'kill-process',

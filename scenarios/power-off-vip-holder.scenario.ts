@@ -3,8 +3,8 @@ import { scenario } from '../harness/index.ts';
 
 export default scenario({
   hypothesis:
-    'When the VIP holder loses power, another control-plane node takes over the VIP within the failover ' +
-    'limit and serves API clients; when power returns, the failed node becomes Ready again.',
+    'When the VIP holder loses power, another control-plane node takes over the VIP within the promised ' +
+    'time and serves API clients; when power returns, the failed node becomes Ready again.',
   faults: { powerCut: { fault: 'power-off', target: 'vip-holder' } },
   needs: ['vip'],
   checks: ['vip-moved-within-budget'],

@@ -3,7 +3,7 @@ import { scenario } from '../harness/index.ts';
 
 export default scenario({
   hypothesis:
-    'When the VIP holder is rebooted cleanly, a control-plane node holds the VIP again within the failover limit, and the ' +
+    'When the VIP holder is rebooted cleanly, a control-plane node holds the VIP again within the promised time, and the ' +
     'rebooted node becomes Ready again.',
   faults: { reboot: { fault: 'reboot', target: 'vip-holder' } },
   needs: ['vip'],

@@ -8,7 +8,7 @@ const LEAD_MS = 400;
 export default scenario({
   hypothesis:
     'No matter when in its advert cycle the VIP holder is cut off, another control-plane node takes over the ' +
-    'VIP within the failover limit; the worst case, just after an advert, takes one advert interval longer ' +
+    'VIP within the promised time; the worst case, just after an advert, takes one advert interval longer ' +
     'than the best.',
   // The body finds the VIP holder itself, because it has to know its advert cycle before the fault.
   faults: { isolation: { fault: 'isolate-host', oneOf: 'vip-hosts' } },

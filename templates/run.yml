@@ -15,7 +15,7 @@ spec:
     gate:
       type: boolean
       default: true
-      description: Also fail if the run is worse than earlier runs, or than holdfast-baseline.yaml in your checkout
+      description: Also fail if the run is worse than earlier runs, or than the baseline in your holdfast.yaml
     package:
       type: string
       description: Address to install holdfast from, such as git+https://github.com/OWNER/holdfast

@@ -58,7 +58,7 @@ export function loadDesigns(
   const [topology = kubeVip.length > 0 ? loadTopology('kube-vip').topology : undefined, another] = topologies;
   if (!topology || another) {
     throw new UsageError('the files of hosts need one topology, which lists the hosts', {
-      hint: 'example: holdfast predict prod.yaml cp-1/keepalived.conf cp-2/keepalived.conf cp-3/keepalived.conf haproxy.cfg',
+      hint: 'example: holdfast predict --topology prod.yaml cp-1/keepalived.conf cp-2/keepalived.conf cp-3/keepalived.conf haproxy.cfg',
     });
   }
   return [designFromConfigFiles(topology, files)];

@@ -2,6 +2,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
+import { findSettingsFile } from '../config/settings-path.ts';
 import { type PodsRecord, readPodsRecords } from '../run/pods/records.ts';
 import { referencedVariables } from '../util/environment.ts';
 import { UsageError } from '../util/errors.ts';
@@ -36,11 +37,9 @@ export function addPodForwardingHook(command: Command): void {
 async function forwardCommandToPod(record: PodsRecord, command: Command): Promise<void> {
   const { settings, reports, ui } = command.opts<ForwardedCommandFlags>();
   if (ui) throw new UsageError(`--ui is not available: holdfast runs in a pod on ${record.cluster}`);
-  const [{ runInPod }, { findSettingsFile: settingsFile }] = await Promise.all([
-    import('../run/pods/command-in-pod.ts'),
-    import('../run/options/settings-file.ts'),
-  ]);
-  const named = command.name() === 'run' ? [...command.args, settings ?? settingsFile() ?? []].flat() : [];
+  const { runInPod } = await import('../run/pods/command-in-pod.ts');
+  const named =
+    command.name() === 'run' ? [...command.args, settings ?? findSettingsFile() ?? []].flat() : [];
   const paths = named.filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile());
   const files = Object.fromEntries(paths.map((path) => [resolve(path), readFileSync(path)]));
   const referenced = variablesInYamlFiles(paths);

@@ -40,6 +40,9 @@ describe('holdfast', () => {
     [['statis'], "unknown command 'statis'\n(Did you mean status?)"],
     [['list', '--jso'], "unknown option '--jso'\n(Did you mean --json?)"],
     [['run', '--topology', 'guardd'], 'unknown topology guardd\n→ did you mean guarded?'],
+    [['down', 'prod'], '\n→ did you mean: holdfast down --cluster prod\n'],
+    [['run', 'power-off'], '"power-off"\n→ power-off is a fault; this scenario injects it: holdfast run'],
+    [['report', '--reports', '/nowhere'], 'no recorded run found at /nowhere/latest'],
     [['up', '--dry-run'], '--dry-run requires --profile v1.4.5'],
     [['up', '--profile', 'v1.4.5'], '--profile v1.4.5 requires --bundle <dir>'],
     [['up', '--profile', 'v1.4.5', '--mirror', '/x'], '--mirror requires --kubernetes <version>'],
@@ -70,6 +73,18 @@ describe('holdfast', () => {
     expect(code).toBe(0);
     expect(JSON.parse(out)).toHaveProperty('scenarios.0.name');
   });
+
+  it(
+    'takes a topology by its flag in lint and predict, but not from the variable for labs',
+    LIMIT,
+    async () => {
+      const variables = { HOLDFAST_TOPOLOGY: 'single' };
+      expect((await holdfastWith(variables, 'lint', '--topology', 'three-etcd')).out).toMatch(
+        /^three-etcd: /,
+      );
+      expect((await holdfastWith(variables, 'predict')).out).toContain('the design of reference');
+    },
+  );
 
   it('prints YAML with -o yaml', LIMIT, async () => {
     const { code, out } = await holdfast('list', '-o', 'yaml');

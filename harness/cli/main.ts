@@ -1,8 +1,8 @@
 // Entry point of the holdfast command: runs one command line and turns errors into exit codes.
 import { inspect } from 'node:util';
-import { CommanderError } from 'commander';
+import { type Command, CommanderError } from 'commander';
 import { stripControlCharacters } from '../util/escape.ts';
-import { EXIT_CODES, type ExitCode, explainError, HoldfastError } from '../util/errors.ts';
+import { EXIT_CODES, type ExitCode, explainError, HoldfastError, UsageError } from '../util/errors.ts';
 import { makeProgram } from './program.ts';
 import { resolveDocPaths } from './terminal/manual.ts';
 import { waitUntilFlushed, tolerateClosedPipe } from './terminal/streams.ts';
@@ -21,6 +21,21 @@ function reportFatalError(thrown: unknown): ExitCode {
   // A general error such as "the cluster did not come up" takes the exit code of its specific cause.
   const exact = known.find(({ exitCode }) => exitCode !== EXIT_CODES.inconclusive);
   return exact?.exitCode ?? EXIT_CODES.inconclusive;
+}
+
+/** Adds the corrected command line to a usage error, if there is a likely one. */
+async function withCorrection(thrown: unknown, program: Command): Promise<unknown> {
+  const [, , name, ...words] = process.argv;
+  const command = program.commands.find((one) => one.name() === name);
+  const isUsage = thrown instanceof CommanderError ? thrown.exitCode !== 0 : thrown instanceof UsageError;
+  if (!command || !isUsage) return thrown;
+  const { correctCommandLine } = await import('./corrections/correct.ts');
+  // A failed search for a hint must not hide the error itself.
+  const hint = await correctCommandLine(command, words, thrown).catch(() => undefined);
+  if (hint === undefined) return thrown;
+  if (thrown instanceof UsageError) return new UsageError(thrown.shortMessage ?? thrown.message, { hint });
+  process.stderr.write(`→ ${stripControlCharacters(hint)}\n`);
+  return thrown;
 }
 
 /** Returns every HoldfastError in the error's chain of causes. */
@@ -42,7 +57,9 @@ process.on('uncaughtException', (error) => void flushAndExit(reportFatalError(er
 
 try {
   const program = await makeProgram(process.argv);
-  await program.parseAsync(process.argv);
+  await program.parseAsync(process.argv).catch(async (thrown: unknown) => {
+    throw await withCorrection(thrown, program);
+  });
   // Commands set process.exitCode; process.exit(undefined) would reset it to 0.
   await flushAndExit(Number(process.exitCode ?? EXIT_CODES.pass));
 } catch (thrown) {

@@ -71,6 +71,23 @@ describe('the help', () => {
   });
 });
 
+it('gives every command --verbose and --quiet', async () => {
+  const { commands } = await makeProgram(['node', 'holdfast']);
+  for (const name of commands
+    .map((one) => one.name())
+    .filter((one) => !['version', 'complete'].includes(one))) {
+    const program = await makeProgram(['node', 'holdfast', name]);
+    const leaves = program.commands
+      .filter((one) => one.name() === name)
+      .flatMap((one) => (one.commands.length > 0 ? one.commands : one));
+    for (const { options } of leaves)
+      expect(
+        options.map(({ long }) => long),
+        name,
+      ).toEqual(expect.arrayContaining(['--verbose', '--quiet']));
+  }
+});
+
 describe('usage errors', () => {
   it.each([
     [['statis'], "unknown command 'statis'\n(Did you mean status?)"],

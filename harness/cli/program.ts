@@ -102,7 +102,7 @@ const CLI_COMMANDS: Readonly<Record<string, LazyCommand>> = {
     load: () => import('./commands/serve.ts'),
   },
   judge: {
-    summary: 'judge a recorded run again with the current checks',
+    summary: 'judge a recorded run again, or accept its result',
     load: () => import('./commands/judge.ts'),
   },
 };

@@ -312,6 +312,7 @@ function unknownTopologyError(name: string): UsageError {
   const names = listTopologies();
   const meant = nearestName(name, names);
   return new UsageError(`unknown topology ${name}`, {
+    unknownName: name,
     hint: `${meant ? `did you mean ${meant}? ` : ''}built-in topologies: ${names.join(', ')}; for your own, give the path of a YAML file`,
   });
 }

@@ -20,7 +20,7 @@ test('a failed command throws with its command line and output', async () => {
 });
 
 test('kills a command after its timeout', async () => {
-  await expect(runLocal(['sleep', '60'], { timeoutMs: 100 })).rejects.toThrow('timed out (limit 100 ms)');
+  await expect(runLocal(['sleep', '60'], { timeoutMs: 100 })).rejects.toThrow('timed out (timeout 100 ms)');
 });
 
 test('names a program that is not installed', async () => {

@@ -65,7 +65,7 @@ const checkResultSchema = readonlyObject({
   name: z.string(),
   verdict: verdictSchema,
   measured: measuredValueSchema.optional(),
-  limit: z.string().describe('the limit that was applied, with its unit'),
+  limit: z.string().describe('what the check required, with its unit'),
   explanation: z.string().describe('one or two sentences that explain the verdict'),
   reason: reasonSchema,
   moment: momentSchema
@@ -104,7 +104,7 @@ const failoverStepSchema = readonlyObject({
 
 const decompositionSchema = readonlyObject({
   terms: readonlyArray(failoverStepSchema),
-  overrun: z.string().optional().describe('the term that exceeded its limit by the most'),
+  overrun: z.string().optional().describe('the term that exceeded its promise by the most'),
 }).describe('one failover step by step, from the fault to the last rescheduled pod');
 
 const scenarioResultSchema = readonlyObject({
@@ -226,7 +226,9 @@ export const runResultSchema = readonlyObject({
   overheadMs: durationMsSchema
     .optional()
     .describe('median time that a scenario took beside its fault and the recovery of the cluster'),
-  timers: readonlyArray(timerResultSchema).optional().describe('timers of the cluster that limits depend on'),
+  timers: readonlyArray(timerResultSchema)
+    .optional()
+    .describe('timers of the cluster that promises depend on'),
   design: readonlyArray(singleLossPromiseSchema)
     .optional()
     .describe('what the design promises for single losses, whether or not they were tried'),

@@ -16,7 +16,7 @@ const limitTermSchema = z
 export const timeLimitSchema = z
   .object({ terms: z.array(limitTermSchema).readonly(), totalMs: durationMsSchema })
   .readonly()
-  .describe('time limit for the failover, term by term');
+  .describe('promised time of the failover, term by term');
 
 export const expectationSchema = z
   .object({

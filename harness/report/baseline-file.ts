@@ -1,14 +1,16 @@
-// Reads and writes holdfast-baseline.yaml, the file in which users commit the accepted state of each cluster.
+// Reads and renders the key `baseline` of holdfast.yaml, in which users commit the accepted state of each cluster.
 import { existsSync } from 'node:fs';
 import { Document, isPair, isScalar, visit } from 'yaml';
 import { z } from 'zod';
-import { LocatedYaml } from '../config/located-yaml.ts';
+import { LocatedYaml, valueAtPath } from '../config/located-yaml.ts';
+import { findSettingsFile } from '../config/settings-path.ts';
 import { readUserFile } from '../config/user-file.ts';
 import { DATA_CHECK_NAMES } from '../judge/checks/index.ts';
 import { UsageError } from '../util/errors.ts';
 import type { AcceptedBaseline } from './trend/regressions.ts';
 
-export const BASELINE_FILE = 'holdfast-baseline.yaml';
+/** Earlier versions kept the baselines in this file. */
+export const FORMER_BASELINE_FILE = 'holdfast-baseline.yaml';
 const MAX_INLINE_YAML_ITEMS = 5;
 
 /** The baselines, keyed by the kind of run: its topology, Kubernetes release and provider. */
@@ -25,7 +27,7 @@ const acceptableCheckSchema = z.string().refine((name) => !DATA_CHECK_NAMES.incl
 const acceptableViolationSchema = z.string().refine((kind) => kind !== 'data', {
   error: 'another violation: lost or wrong data cannot be accepted',
 });
-const baselineFileSchema = z.record(
+export const baselinesSchema = z.record(
   z.string(),
   z.strictObject({
     rules: z.int().optional(),
@@ -36,21 +38,30 @@ const baselineFileSchema = z.record(
 );
 
 /**
- * Reads holdfast-baseline.yaml from the current folder. Returns no baselines if the file does not exist.
+ * Reads the baselines from the files in the current folder. Those of holdfast.yaml take precedence.
  * @throws UsageError that lists every problem with its file, line and column
  */
 export function readBaselines(): Baselines {
-  if (!existsSync(BASELINE_FILE)) return {};
-  const file = new LocatedYaml(readUserFile(BASELINE_FILE, 'baseline'), BASELINE_FILE, {
-    what: 'baseline',
-    hint: 'correct the file, or delete it and run holdfast trend --accept',
-  });
-  return mapValues(file.parse(baselineFileSchema), ({ seconds, ...outcomes }) => ({
+  const stored = [FORMER_BASELINE_FILE, findSettingsFile()].flatMap((path) =>
+    path !== undefined && existsSync(path) ? Object.entries(readStoredBaselines(path)) : [],
+  );
+  return mapValues(Object.fromEntries(stored), ({ seconds, ...outcomes }) => ({
     ...outcomes,
     timesMs: mapValues(seconds, (group) =>
       mapValues(group, (one) => (one === 'never' ? Infinity : one * 1000)),
     ),
   }));
+}
+
+function readStoredBaselines(path: string): z.infer<typeof baselinesSchema> {
+  const file = new LocatedYaml(readUserFile(path, 'baseline'), path, {
+    what: 'baseline',
+    hint: 'correct the file, or delete its baseline and run holdfast trend --accept',
+  });
+  // The former file has the key too if it is a copy of proposed-baseline.yaml.
+  if (valueAtPath(file.value, ['baseline']) !== undefined)
+    return file.parse(z.object({ baseline: baselinesSchema })).baseline;
+  return path === FORMER_BASELINE_FILE ? file.parse(baselinesSchema) : {};
 }
 
 /** Reads the baselines, but treats an invalid file as empty, so that the run still gets its report. `holdfast trend` prints the error. */
@@ -70,9 +81,10 @@ export function renderBaselinesYaml(baselines: Baselines): string {
       mapValues(group, (ms) => (ms === Infinity ? 'never' : Math.ceil(Math.round(ms) / 100) / 10)),
     ),
   }));
-  const document = new Document(content, { sortMapEntries: true, aliasDuplicateObjects: false });
-  document.commentBefore =
-    ' holdfast trend --gate fails if a run is worse than this. Update it with holdfast trend --accept.';
+  const document = new Document(
+    { baseline: content },
+    { sortMapEntries: true, aliasDuplicateObjects: false },
+  );
   // One line for each scenario keeps the file short.
   visit(document, {
     Collection(_, node) {

@@ -252,15 +252,15 @@ async function previewRequestedFault(
   throw new HoldfastError(fault?.unresolved ?? `${one.fault.name} cannot be previewed`);
 }
 
-/** @throws UsageError for an unknown fault or parameter, or if the time limit is shorter than the duration */
+/** @throws UsageError for an unknown fault or parameter, or if the deadline is shorter than the duration */
 function parseRequestedFault(request: InjectRequest): Omit<RequestedFault, 'targets'> {
   requireValidOptions('inject', INJECT_OPTIONS, request);
   const fault = faultByName(request.fault);
   const params = resolveFaultParams(fault, request.params ?? {});
   const { durationMs: forMs, limitMs = forMs + INJECTION_MARGIN_MS } = request;
   if (limitMs >= forMs) return { fault, params, forMs, limitMs };
-  throw new UsageError('--limit is shorter than --for', {
-    hint: 'the hosts would heal the fault too early; use a longer --limit or omit it',
+  throw new UsageError('--deadline is shorter than --for', {
+    hint: 'the hosts would heal the fault too early; use a later --deadline or omit it',
   });
 }
 

@@ -28,7 +28,7 @@ export function summarizeScenarioPreview({
   return lines.join('; ') || (undecided === undefined ? 'no faults' : `faults unknown: ${undecided}`);
 }
 
-export function renderScenarioPreview(preview: ScenarioPreview): string {
+export function renderScenarioPreview(preview: ScenarioPreview, showsScripts = false): string {
   const { scenario, hypothesis, faults, otherChanges, lastingChanges = [], refused = [] } = preview;
   const { undecided, unavailable } = preview;
   const head = `== ${scenario}\n${hypothesis}\n\n`;
@@ -44,15 +44,15 @@ export function renderScenarioPreview(preview: ScenarioPreview): string {
       ? [`${undecided === undefined ? 'no declared faults' : `faults unknown: ${undecided}`}\n`]
       : []),
     ...(preview.ignoresDuration ? ['--for has no fault here whose length it could set\n'] : []),
-    ...faults.map((fault) => `${renderDeclaredFault(fault)}\n`),
+    ...faults.map((fault) => `${renderDeclaredFault(fault, showsScripts)}\n`),
     '\n',
   ].join('');
 }
 
-function renderDeclaredFault(fault: ScenarioPreview['faults'][number]): string {
+function renderDeclaredFault(fault: ScenarioPreview['faults'][number], showsScripts: boolean): string {
   if ('unresolved' in fault) return `would be REFUSED: ${fault.unresolved}`;
   const { target, choices, preview, during, mayBeRefused } = fault;
   const overlap = during ? `, during ${formatNameList(during)}` : '';
   const example = choices === undefined ? '' : ` (${choices.join(', ')}), for example`;
-  return `target ${target}${example}${overlap}: ${renderFaultPreview(preview, mayBeRefused)}`;
+  return `target ${target}${example}${overlap}: ${renderFaultPreview(preview, { showsScripts, mayBeRefused })}`;
 }

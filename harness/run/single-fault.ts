@@ -66,7 +66,7 @@ export async function runSingleFault(
   const unhealed = new HoldfastError(`${fault.name} could not be healed: ${cleanupFailure.reason}`, {
     cause: failure,
     hint: fault.scripts
-      ? 'run holdfast heal; a host that is running also tries to undo the fault at its time limit'
+      ? 'run holdfast heal; a host that is running also tries to undo the fault at its deadline'
       : `run holdfast heal, or switch ${order.targets.join(', ')} on yourself: a host that is off or frozen cannot heal itself`,
   });
   return { ...outcome, failure: unhealed };

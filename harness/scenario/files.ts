@@ -34,6 +34,7 @@ export function resolveScenarioFile(given: string): string | undefined {
   if (!SCENARIO_FILE_SUFFIX.test(given) || /\.(TS|Ts|tS)$/.test(given)) {
     const wanted = given.replace(/(\.scenario)?\.\w+$/i, `.scenario${extname(given).toLowerCase()}`);
     throw new UsageError(`${given}: expected a file name that ends with .scenario.ts or .scenario.yaml`, {
+      unknownName: given,
       hint: existsSync(wanted)
         ? `did you mean ${wanted}?`
         : `rename the file: ${pasteableCommand(['mv', given, wanted])}`,

@@ -19,6 +19,8 @@ export interface HoldfastErrorOptions extends ErrorOptions {
   readonly hint?: string;
   /** The message without its list of alternatives, for places that show several problems at once. */
   readonly shortMessage?: string;
+  /** Set if a name was not found. The command line then checks whether it names something else. */
+  readonly unknownName?: string;
 }
 
 /** An error with a message for the user. */
@@ -26,12 +28,14 @@ export class HoldfastError extends Error {
   readonly exitCode: ExitCode = EXIT_CODES.inconclusive;
   readonly hint: string | undefined;
   readonly shortMessage: string | undefined;
+  readonly unknownName: string | undefined;
 
   constructor(message: string, options: HoldfastErrorOptions = {}) {
     super(message, options);
     this.name = new.target.name;
     this.hint = options.hint;
     this.shortMessage = options.shortMessage;
+    this.unknownName = options.unknownName;
   }
 }
 

@@ -7,6 +7,7 @@ export function unknownNameError(kind: string, name: string, known: readonly str
   const shortMessage = `unknown ${kind} "${name}"`;
   return new UsageError(`${shortMessage}; available: ${known.join(', ')}`, {
     shortMessage,
+    unknownName: name,
     ...(meant !== undefined && { hint: `did you mean ${meant}?` }),
   });
 }

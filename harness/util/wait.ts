@@ -79,7 +79,7 @@ export async function withTimeoutSignal<T>(
 /** The reason with which a signal is aborted when its timeout expires. */
 export class TimeoutAbortReason extends Error {
   constructor(timeoutMs: number) {
-    super(`timed out (limit ${formatVerdictTime(timeoutMs)})`);
+    super(`timed out (timeout ${formatVerdictTime(timeoutMs)})`);
   }
 }
 

@@ -1,4 +1,4 @@
-// A kubeadm cluster in memory, for the tests of holdfast init --from.
+// A kubeadm cluster in memory, for the tests of holdfast init --cluster.
 import { stringify } from 'yaml';
 import type { Description, HostPlan } from '../../harness/domain/description.ts';
 import { describePlan } from '../../harness/domain/topology/topology.ts';

@@ -17,7 +17,7 @@ test('ten lines say what was found and what is unavailable, then comes a command
   expect(lines[0]).toContain(': Kubernetes v1.34.3 (RKE2) on containerd, 3 control-plane nodes');
   expect(lines[4]).toContain('protected: cp-3');
   expect(lines.slice(5, 10)).toEqual([
-    'Limitations:',
+    'Restrictions:',
     '  - Limit 1.',
     '  - Limit 2.',
     '  - Limit 3.',
@@ -25,7 +25,7 @@ test('ten lines say what was found and what is unavailable, then comes a command
   ]);
   expect(lines.find((line) => line.startsWith('→'))).toMatch(/: holdfast run --cluster \S+ --dry-run$/);
   expect(describeAttachedCluster(DISCOVERY, ['One.', 'Two.', 'Three.', 'Four.'])).toContain('  - Four.');
-  expect(describeAttachedCluster(DISCOVERY, [])).not.toContain('Limitations:');
+  expect(describeAttachedCluster(DISCOVERY, [])).not.toContain('Restrictions:');
 });
 
 test('an address that kube-vip announces to routers has no holder', () => {

@@ -216,7 +216,7 @@ export function describeAttachedCluster(
     ...describeBalancer(topology),
     `  etcd: ${describeEtcd(topology)}`,
     `  client: ${observer.name === POD_OBSERVER_NAME ? 'the pod in which holdfast runs' : observer.local ? 'this machine' : `${observer.name} (${observer.address})`}${topology.protect ? `; protected: ${topology.protect.join(', ')}` : ''}`,
-    ...(limits.length === 0 ? [] : ['Limitations:', ...limits.map((limit) => `  - ${limit}`)]),
+    ...(limits.length === 0 ? [] : ['Restrictions:', ...limits.map((limit) => `  - ${limit}`)]),
     ...hiddenDefectLines(name, defects),
     isAttachedThroughPods(topology)
       ? `The hosts accept logins with a key of holdfast, until: holdfast down --cluster ${name}`

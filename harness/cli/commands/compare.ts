@@ -8,7 +8,7 @@ import { type TrendMeasure, TREND_MEASURES, type TrendRun, toTrendRun } from '..
 import { median } from '../../report/trend/statistics.ts';
 import { UsageError } from '../../util/errors.ts';
 import { formatDuration, markdownTable } from '../../util/text.ts';
-import { jsonFlag } from '../flags/options.ts';
+import { jsonFlag, RUN_ARGUMENT_HELP } from '../flags/options.ts';
 import { type OutputFormat, alignColumns, printResult } from '../terminal/outputs.ts';
 import { comparisonWithLegacyKeys } from '../terminal/former-keys.ts';
 import { findRunFolder } from './report.ts';
@@ -45,7 +45,7 @@ interface CompareFlags {
 
 export function defineCommand(command: Command): void {
   command
-    .argument('<run>', 'run ID, run directory, or "latest"')
+    .argument('<run>', RUN_ARGUMENT_HELP)
     .argument('<others...>', 'runs to compare with')
     .option('--reports <dir>', 'directory with the recorded runs', 'reports')
     .option('--markdown', 'print a Markdown table with one row per scenario')

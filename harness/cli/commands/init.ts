@@ -3,16 +3,17 @@ import { constants, existsSync } from 'node:fs';
 import { copyFile, mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { proposeLab } from '../../advise/proposal/propose.ts';
 import { type Proposal, renderProposal } from '../../advise/proposal/render.ts';
 import { FILL_IN } from '../../config/open-values.ts';
 import { parseTopology } from '../../config/read-topology.ts';
 import { readSourceTree } from '../../config/repository/source-tree.ts';
 import { pasteableCommand } from '../../hosts/host.ts';
-import { SETTINGS_FILE, findSettingsFile } from '../../run/options/settings-file.ts';
+import { findSettingsFile, SETTINGS_FILE } from '../../config/settings-path.ts';
 import { UsageError } from '../../util/errors.ts';
 import { pluralize } from '../../util/text.ts';
+import { CLUSTER_FLAG } from '../flags/options.ts';
 import { createNotePrinter } from '../terminal/outputs.ts';
 
 const EXAMPLES_FOLDER = fileURLToPath(new URL('../../../fixtures/init/', import.meta.url));
@@ -23,7 +24,7 @@ const INIT_HELP = `
 In a repository that installs a cluster with Ansible or Vagrant, holdfast proposes lab.yaml from the inventory or the Vagrantfile. It runs
 none of your files, and writes ${FILL_IN} where it cannot tell (see docs/init.md). Elsewhere, or with a folder, it creates example scenarios.
 
-With --from, holdfast writes lab.yaml, kubeadm.yaml and the files of keepalived, kube-vip, HAProxy and nginx for a lab that copies an
+With --cluster, holdfast writes lab.yaml, kubeadm.yaml and the files of keepalived, kube-vip, HAProxy and nginx for a lab that copies an
 attached kubeadm cluster, with at most two workers. It only reads the cluster, replaces passwords and tokens by placeholders, and lists
 the lines to review and what it left out or changed (see docs/copy.md). Read the files before you commit them.
 
@@ -32,10 +33,12 @@ Examples:
   holdfast init --inventory inventories/staging
   holdfast init chaos
   holdfast run chaos/*.scenario.yaml --dry-run
-  holdfast init --from prod
+  holdfast init --cluster prod
   holdfast run --topology lab/lab.yaml`;
 
 interface InitFlags {
+  readonly cluster?: string;
+  /** The former name of --cluster. */
   readonly from?: string;
   readonly inventory?: string;
 }
@@ -44,21 +47,23 @@ export function defineCommand(command: Command): void {
   command
     .argument(
       '[folder]',
-      'where to create the examples (default: chaos), or the copy with --from (default: lab)',
+      'where to create the examples (default: chaos), or the copy with --cluster (default: lab)',
     )
     .option(
       '--inventory <path>',
       'Ansible inventory or Vagrantfile for lab.yaml, if the repository has several',
     )
-    .option('--from <cluster>', 'attached cluster to copy into the files of a lab')
+    .option(CLUSTER_FLAG, 'attached cluster to copy into the files of a lab')
+    .addOption(new Option('--from <cluster>').hideHelp())
     .addHelpText('after', INIT_HELP)
     .action(initAction);
 }
 
-async function initAction(folder: string | undefined, { from, inventory }: InitFlags): Promise<void> {
+async function initAction(folder: string | undefined, flags: InitFlags): Promise<void> {
+  const { inventory, cluster: from = flags.from } = flags;
   if (inventory !== undefined && (from ?? folder) !== undefined)
     throw new UsageError(
-      `--inventory cannot be combined with ${from === undefined ? 'a folder' : '--from'}`,
+      `--inventory cannot be combined with ${from === undefined ? 'a folder' : '--cluster'}`,
       {
         hint: `run holdfast init --inventory <path> in the folder that is to have ${LAB_FILE}`,
       },

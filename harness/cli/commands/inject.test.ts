@@ -12,7 +12,8 @@ describe('the output of inject', () => {
     const params = { process: 'kubelet', stays: true };
     const plan = { topology, targets, params };
     const preview = buildFaultPreview(killProcess, { plan, forMs: 30_000, limitMs: 60_000, refused: [] });
-    const text = renderFaultPreview(preview);
+    const text = renderFaultPreview(preview, { showsScripts: true });
+    expect(renderFaultPreview(preview)).toBe(`${text.split('\n')[0] ?? ''}\n`);
     expect(text).toMatch(
       /^would inject kill-process \(process=kubelet, stays=true\) on 10-10-102-91\.master; healed after 30\.0 s/,
     );

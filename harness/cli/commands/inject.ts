@@ -1,21 +1,24 @@
 // holdfast inject: injects one fault into a running testbed. Before that, it records how to undo the fault and installs the undo script on
 // the hosts.
-import { type Command } from 'commander';
+import { type Command, Option } from 'commander';
 import type { Evidence } from '../../record/events.ts';
 import { injectSingleFault, type InjectionOutcome, previewInjection } from '../../run/inject.ts';
 import { INJECT_OPTIONS } from '../../run/options/inject-options.ts';
-import { renderFaultPreview } from '../../scenario/safety/preview.ts';
+import { renderFaultPreview, VERBOSE_HINT } from '../../scenario/safety/preview.ts';
 import { UsageError } from '../../util/errors.ts';
 import { runInterruptibly } from '../../util/processes/interruptible.ts';
 import { TerminalProgress } from '../../util/terminal-progress.ts';
 import { formatDuration } from '../../util/text.ts';
-import { addFlags, jsonFlag, requestFromFlags } from '../flags/options.ts';
+import { addFlags, flagParser, jsonFlag, requestFromFlags } from '../flags/options.ts';
 import { faultPreviewWithLegacyKeys } from '../terminal/former-keys.ts';
 import { printResult, type ProgressFlags } from '../terminal/outputs.ts';
 import { terminalProgressHooks } from '../terminal/terminal-view.ts';
 
 interface InjectFlags extends ProgressFlags {
   readonly for: number;
+  readonly deadline?: number;
+  /** The former name of --deadline. */
+  readonly limit?: number;
   readonly dryRun?: true;
   readonly topology?: string;
 }
@@ -23,7 +26,7 @@ interface InjectFlags extends ProgressFlags {
 const INJECT_HELP = `
 A target is a host name, an alias (master2), a role (vip-holder, standbys, etcd-leader), or a comma-separated list of these.
 
-holdfast heals the fault after --for, or immediately on Ctrl-C. If holdfast is killed, the hosts undo the fault after --limit,
+holdfast heals the fault after --for, or immediately on Ctrl-C. If holdfast is killed, the hosts undo the fault after --deadline,
 and \`holdfast heal\` does it earlier. A host that is off or frozen depends on a process on this machine to bring it back.
 
 Examples:
@@ -37,7 +40,9 @@ export function defineCommand(command: Command): void {
   addFlags(command, INJECT_OPTIONS)
     .argument('<fault>', 'fault to inject (see holdfast list)')
     .argument('<target>', 'host name, alias or role, or a comma-separated list')
-    .option('--dry-run', 'show the commands for injecting and healing, without changing anything')
+    .addOption(new Option('--limit <duration>').argParser(flagParser(INJECT_OPTIONS.limitMs)).hideHelp())
+    .option('--dry-run', 'show what the fault would do, without changing anything')
+    .option('--verbose', 'with --dry-run: print the commands for each host')
     .option('--topology <name|file>', 'with --dry-run: use this topology instead of a lab')
     .addOption(jsonFlag('print the result as JSON'))
     .addHelpText('after', INJECT_HELP)
@@ -46,11 +51,13 @@ export function defineCommand(command: Command): void {
 
 async function injectAction(fault: string, target: string, flags: InjectFlags): Promise<void> {
   const { topology, output } = flags;
-  const request = { ...requestFromFlags(INJECT_OPTIONS, flags), fault, target, durationMs: flags.for };
+  const options = requestFromFlags(INJECT_OPTIONS, { ...flags, deadline: flags.deadline ?? flags.limit });
+  const request = { ...options, fault, target, durationMs: flags.for };
   const progress = new TerminalProgress(flags);
   if (flags.dryRun) {
     const { note, ...preview } = await previewInjection(request, terminalProgressHooks(progress), topology);
-    const text = `${note === undefined ? '' : `${note}\n`}${renderFaultPreview(preview)}`;
+    const showsScripts = flags.verbose === true;
+    const text = `${note === undefined ? '' : `${note}\n`}${renderFaultPreview(preview, { showsScripts })}${showsScripts ? '' : `\n${VERBOSE_HINT}\n`}`;
     printResult(output, { ...faultPreviewWithLegacyKeys(preview), note }, text);
     return;
   }

@@ -113,7 +113,7 @@ describe('changes between two results', () => {
         'VIP without holder',
         'VIP with two holders',
         'availability of api-vip-new',
-        'term over its limit',
+        'term over its promise',
       ]),
     );
   });

@@ -11,10 +11,10 @@ import type { RunReport } from '../../report/report.ts';
 import { cleanupFailureLines, verdictText } from '../../report/reporters/digest.ts';
 import { userFilesProblemLines } from '../../report/reporters/sections/user-files.ts';
 import { buildReportFromJournal, writeReports } from '../../report/reports.ts';
-import { createFindingAcceptor } from '../../run/options/accept-open-findings.ts';
+import { createAcceptor } from '../../run/options/acceptor.ts';
 import { loadAcceptedFindingsIfSet, loadAcceptedWeaknesses } from '../../run/options/accepted-findings.ts';
 import { pluralize } from '../../util/text.ts';
-import { acceptFindingsFlag, jsonFlag } from '../flags/options.ts';
+import { acceptFindingsFlag, acceptFlag, jsonFlag, RUN_ARGUMENT_HELP } from '../flags/options.ts';
 import { createNotePrinter, type OutputFormat, printResult } from '../terminal/outputs.ts';
 import { type JudgementDifference, differencesBetween } from '../views/judge-differences.ts';
 import { findRunFolder } from './report.ts';
@@ -32,17 +32,19 @@ interface JudgeFlags {
   readonly output?: OutputFormat;
   readonly settings?: string;
   readonly write?: true;
+  readonly accept?: true;
   readonly acceptFindings?: true;
 }
 
 export function defineCommand(command: Command): void {
   command
-    .argument('<run>', 'run ID, run directory, or "latest"')
+    .argument('[run]', RUN_ARGUMENT_HELP, 'latest')
     .option('--reports <dir>', 'directory with the recorded runs', 'reports')
     .option(
       '--settings <file>',
-      'accepted weaknesses and findings, instead of those of the run (default: holdfast.yaml, if it has the key accept)',
+      'file whose key accept replaces that of the run (default: holdfast.yaml, if it has that key)',
     )
+    .addOption(acceptFlag('findings and violations'))
     .addOption(acceptFindingsFlag())
     .option('--write', 'replace the existing reports')
     .addOption(jsonFlag('print the new verdict and the differences as JSON'))
@@ -55,20 +57,19 @@ changes is kept as result.former-1.json.
 Exit code: that of the new verdict (0 pass, 1 fail, 2 inconclusive or invalid, or cleanup failed).
 
 Examples:
-  holdfast judge latest
+  holdfast judge
+  holdfast judge --accept
   holdfast judge 20261123-064501-9f3a --write`,
     )
-    .action(async (run: string, { reports, output, settings, write, acceptFindings }: JudgeFlags) => {
+    .action(async (run: string, flags: JudgeFlags) => {
+      const { reports, output, settings, write } = flags;
       const folder = findRunFolder(run, reports);
-      const acceptor = acceptFindings && createFindingAcceptor(settings);
+      if (flags.accept ?? flags.acceptFindings) acceptRun(folder, flags);
       const rejudged = judgeAgain(
         folder,
         loadAcceptedWeaknesses(settings),
-        acceptor?.entries ?? loadAcceptedFindingsIfSet(settings),
+        loadAcceptedFindingsIfSet(settings),
       );
-      acceptor
-        ?.write(rejudged.report.result.userFiles?.findings ?? [])
-        .notes.forEach(createNotePrinter(false));
       if (write)
         backUpResultIfVerdictChanged(folder, rejudged.report.result).forEach(createNotePrinter(false));
       const { paths, errors } = write
@@ -78,6 +79,14 @@ Examples:
       if (errors.length > 0) throw new AggregateError(errors, 'some reports could not be written');
       process.exitCode = exitCodeOf(rejudged.report.result);
     });
+}
+
+function acceptRun(folder: string, { settings, accept }: JudgeFlags): void {
+  const acceptor = createAcceptor(settings);
+  // The entries of the run itself do not count, because those of the file will replace them.
+  const { result } = judgeAgain(folder, loadAcceptedWeaknesses(settings) ?? [], acceptor.entries).report;
+  const { notes } = acceptor.write(result.userFiles?.findings ?? [], accept ? result.scenarios : []);
+  notes.forEach(createNotePrinter(false));
 }
 
 /**

@@ -12,10 +12,10 @@ import {
 import type { KubeconfigChoice } from '../../kube/login/kubeconfig-choice.ts';
 import { type AcceptedFinding, isOpenFinding } from '../../domain/finding.ts';
 import type { SnapshotWithDesign } from '../../domain/snapshot.ts';
-import { createFindingAcceptor } from '../../run/options/accept-open-findings.ts';
+import { createAcceptor } from '../../run/options/acceptor.ts';
 import { loadAcceptedFindings } from '../../run/options/accepted-findings.ts';
 import { EXIT_CODES, UsageError } from '../../util/errors.ts';
-import { acceptFindingsFlag, CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';
+import { acceptFindingsFlag, acceptFlag, CLUSTER_FLAG, jsonFlag, topologiesFlag } from '../flags/options.ts';
 import { createNotePrinter, printResult, type ProgressFlags } from '../terminal/outputs.ts';
 import { renderLintJunit, renderLint } from '../views/lint.ts';
 import { renderLintWithoutReport, renderLintWithoutJunit } from '../views/without.ts';
@@ -31,14 +31,14 @@ cannot tell. --kubeconfig and --context use the API alone; --cluster also reads 
 no, and 2 if holdfast cannot tell (docs/without.md). It assumes a sudden loss. With --drain, it asks whether a drain would end, whether
 every workload would run elsewhere, and whether the cluster has recovered from the previous node.
 
-holdfast list rules explains every id. To accept a finding, list it under "accept" in holdfast.yaml (docs/settings.md).
+holdfast list rules explains every id.
 
 Exit code: 0 without findings, or with notes and accepted findings only; 1 for weaknesses or mistakes; 2 if reading a part of a
 cluster failed, or a relevant file could not be checked; 3 if no subject is known, or one cannot be read. Missing rights do not change it.
 
 Examples:
   holdfast lint                                          check the default topology
-  holdfast lint three-etcd --json
+  holdfast lint --topology three-etcd --json
   holdfast lint master1/keepalived.conf master2/keepalived.conf master3/keepalived.conf
   holdfast lint keepalived.conf haproxy.cfg
   holdfast lint /etc/kubernetes/manifests/kube-vip.yaml
@@ -56,16 +56,15 @@ interface LintFlags extends ProgressFlags, KubeconfigChoice {
   readonly drain?: boolean;
   readonly junit?: string;
   readonly settings?: string;
-  readonly acceptFindings?: true;
+  readonly accept?: true;
+  readonly topology?: readonly string[];
 }
 
 export function defineCommand(command: Command): void {
   command
-    .argument(
-      '[subject...]',
-      'topology name or file, folder, or files of keepalived, HAProxy, nginx, kube-vip and installers (default: reference)',
-    )
-    .option(CLUSTER_FLAG, 'check the running cluster with this name or run ID')
+    .argument('[file...]', 'folders, or files of keepalived, HAProxy, nginx, kube-vip and installers')
+    .addOption(topologiesFlag('check'))
+    .option(CLUSTER_FLAG, 'check the lab or the attached cluster with this name or run ID')
     .option('--context <name>', 'check the running cluster of this context of the kubeconfig')
     .option('--kubeconfig <file>', 'kubeconfig (default: KUBECONFIG, or ~/.kube/config)')
     .option(
@@ -75,20 +74,24 @@ export function defineCommand(command: Command): void {
     )
     .option('--drain', 'with --without: a drain of the hosts instead of their sudden loss')
     .option('--settings <file>', 'file with accepted findings (default: holdfast.yaml, if it exists)')
-    .addOption(acceptFindingsFlag())
+    .addOption(acceptFlag('findings'))
+    .addOption(acceptFindingsFlag().implies({ accept: true }))
     .addOption(jsonFlag('print JSON: a list of reports, each {subject, findings, checked, notChecked, …}'))
     .option('--junit <file>', 'file for the results as JUnit XML')
     .addHelpText('after', LINT_HELP)
-    .action((subjects: readonly string[], flags: LintFlags) =>
-      flags.without ? lintWithoutHostsAction(subjects, flags, flags.without) : lintAction(subjects, flags),
-    );
+    .action((files: readonly string[], flags: LintFlags) => {
+      const subjects = [...(flags.topology ?? []), ...files];
+      return flags.without
+        ? lintWithoutHostsAction(subjects, flags, flags.without)
+        : lintAction(subjects, flags);
+    });
 }
 
 async function lintAction(subjects: readonly string[], flags: LintFlags): Promise<void> {
   if (flags.drain)
     throw new UsageError('--drain needs --without', { hint: 'for example --without worker-1 --drain' });
   const known = loadAcceptedFindings(flags.settings);
-  const acceptor = flags.acceptFindings && createFindingAcceptor(flags.settings);
+  const acceptor = flags.accept && createAcceptor(flags.settings);
   const running = await readRunningClusterSnapshot(subjects, flags);
   const lintWith = (accept: readonly AcceptedFinding[]): readonly LintReport[] =>
     running ? [lintSnapshot(running, accept)] : lint(subjects.length > 0 ? subjects : ['reference'], accept);
@@ -114,8 +117,8 @@ async function lintWithoutHostsAction(
     throw new UsageError(`--without is about a running cluster, not about ${subjects.join(' ')}`, {
       hint: 'separate hosts by commas, and choose the cluster with --context or --cluster',
     });
-  if (flags.acceptFindings)
-    throw new UsageError('--accept-findings cannot be combined with --without', {
+  if (flags.accept)
+    throw new UsageError('--accept cannot be combined with --without', {
       hint: 'docs/without.md shows the entries that open the gate',
     });
   const { lintWithout } = await import('../../advise/without.ts');

@@ -12,6 +12,7 @@ describe('the catalogue', () => {
       'probes',
       'checks',
       'rules',
+      'causes',
       'reporters',
       'topologies',
       'profiles',

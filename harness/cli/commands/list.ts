@@ -4,7 +4,10 @@ import { DEFAULT_SUITE, SUITES } from '../../../scenarios/suites.ts';
 import { listTopologies, loadTopology } from '../../config/read-topology.ts';
 import type { Fault } from '../../faults/fault.ts';
 import { FAULTS } from '../../faults/index.ts';
+import { busyMachine } from '../../judge/causes/busy-machine.ts';
+import { CAUSES } from '../../judge/causes/index.ts';
 import { CHECKS_BY_NAME } from '../../judge/checks/index.ts';
+import { MISTAKES } from '../../judge/drill/mistakes.ts';
 import { type LintRule, LINT_RULES } from '../../lint/index.ts';
 import { PROFILES, RELEASE_PROFILE_NAME } from '../../lab/images/profiles/index.ts';
 import { PROVIDERS } from '../../lab/providers/providers.ts';
@@ -39,7 +42,7 @@ Examples:
 
 export function defineCommand(command: Command): void {
   command
-    .argument('[kind...]', 'scenarios, suites, faults, targets, rules, … (default: an overview)')
+    .argument('[kind...]', 'scenarios, suites, faults, targets, rules, causes, … (default: an overview)')
     .addOption(jsonFlag('print JSON: one list of {name, summary} for each kind'))
     .addHelpText('after', LIST_HELP)
     .action(async (kinds: readonly string[], { output }: { output?: OutputFormat }) => {
@@ -93,6 +96,16 @@ const CATALOGUE_READERS: CatalogueReaders = {
       remedy,
       needs,
     })),
+  causes: () => [
+    ...[...CAUSES, busyMachine].map(({ name, title, explanation }) => ({
+      name,
+      summary: `${title}. ${explanation}`,
+    })),
+    ...MISTAKES.map(({ name, title, explanation, remedy }) => ({
+      name,
+      summary: `In a drill: ${title}. ${explanation} Remedy: ${remedy}`,
+    })),
+  ],
   reporters: () => REPORTERS.map(({ name, summary }) => ({ name, summary })),
   topologies: () => listTopologies().map((name) => ({ name, summary: topologySummary(name) })),
   profiles: () => [

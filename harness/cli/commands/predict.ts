@@ -3,24 +3,24 @@ import type { Command } from 'commander';
 import { type ClusterPrediction, readClusterDesign, predict, predictChanges } from '../../advise/predict.ts';
 import { OPEN_CONNECTIONS_CAPABILITY } from '../../model/silence.ts';
 import { UsageError } from '../../util/errors.ts';
-import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';
+import { CLUSTER_FLAG, jsonFlag, topologiesFlag } from '../flags/options.ts';
 import { alignColumns, createNotePrinter, printResult, type ProgressFlags } from '../terminal/outputs.ts';
 import { loadDesigns } from '../../advise/designs.ts';
 
 const PREDICT_HELP = `
-Each value is the longest outage that the design allows when a scenario injects its faults. "may fail" means that the design sets no
-limit, and "until healed" that it does not recover by itself. The values follow from the topology and the configuration of
-keepalived, HAProxy, kube-vip or k0s (see docs/expectations.md). Pass these files after the topology to use them instead of its settings. A run
-shows its measurements next to them, in tolerance.md. "open connections" is the wait of clients that keep one connection, such as
-kubelet and controllers.
+Each value is the longest outage that the design allows when a scenario injects its faults. "may fail" means that the design makes no
+promise, and "until healed" that it does not recover by itself. The values follow from the topology and the configuration of
+keepalived, HAProxy, kube-vip or k0s (see docs/expectations.md). Pass these files to use them instead of the topology's
+settings. A run shows its measurements next to them, in tolerance.md. "open connections" is the wait of clients that keep one
+connection, such as kubelet and controllers.
 
 With several topologies, or with --changes, only the outage of the API is shown, to compare them. holdfast run --change tries a change
 on a lab.
 
 Examples:
   holdfast predict                          predict for the default topology
-  holdfast predict reference three-etcd     see what a third etcd member improves
-  holdfast predict prod.yaml cp-*/keepalived.conf haproxy.cfg
+  holdfast predict --topology reference --topology three-etcd
+  holdfast predict --topology prod.yaml cp-*/keepalived.conf haproxy.cfg
   holdfast predict --cluster prod           predict for an attached cluster, as it is now
   holdfast predict --cluster prod --changes see what one change of its configuration would improve`;
 
@@ -34,36 +34,38 @@ const CAPABILITY_HEADINGS = {
 } as const;
 
 interface PredictFlags extends ProgressFlags {
+  readonly topology?: readonly string[];
   readonly cluster?: string;
   readonly changes?: true;
 }
 
 export function defineCommand(command: Command): void {
   command
-    .argument(
-      '[topology...]',
-      'topology names or files, one topology with files of keepalived, HAProxy or kube-vip, or a k0sctl.yaml (default: reference)',
-    )
-    .option(CLUSTER_FLAG, 'use this running or attached cluster instead')
+    .argument('[file...]', 'files of keepalived, HAProxy or kube-vip for one topology, or a k0sctl.yaml')
+    .addOption(topologiesFlag('predict for'))
+    .option(CLUSTER_FLAG, 'predict for the lab or the attached cluster with this name or run ID')
     .option('--changes', 'also show which single design changes would shorten the outages')
     .addOption(jsonFlag('print JSON: the outages by cluster, scenario and capability'))
     .addHelpText('after', PREDICT_HELP)
-    .action(async (names: readonly string[], { cluster, changes, output, quiet }: PredictFlags) => {
-      if (cluster !== undefined && names.length > 0) {
-        throw new UsageError('--cluster cannot be combined with topologies');
-      }
-      const designs =
-        cluster === undefined
-          ? loadDesigns(names.length > 0 ? names : ['reference'], createNotePrinter(quiet))
-          : [await readClusterDesign(cluster, createNotePrinter(quiet))];
-      if (changes) {
-        const predicted = await Promise.all(designs.map(predictChanges));
-        printResult(output, predicted.flat(), predicted.map(renderChangePredictions).join('\n'));
-        return;
-      }
-      const predictions = await Promise.all(designs.map((design) => predict(design)));
-      printResult(output, predictions, renderPredictions(predictions));
-    });
+    .action(
+      async (files: readonly string[], { topology = [], cluster, changes, output, quiet }: PredictFlags) => {
+        const names = [...topology, ...files];
+        if (cluster !== undefined && names.length > 0) {
+          throw new UsageError('--cluster cannot be combined with topologies');
+        }
+        const designs =
+          cluster === undefined
+            ? loadDesigns(names.length > 0 ? names : ['reference'], createNotePrinter(quiet))
+            : [await readClusterDesign(cluster, createNotePrinter(quiet))];
+        if (changes) {
+          const predicted = await Promise.all(designs.map(predictChanges));
+          printResult(output, predicted.flat(), predicted.map(renderChangePredictions).join('\n'));
+          return;
+        }
+        const predictions = await Promise.all(designs.map((design) => predict(design)));
+        printResult(output, predictions, renderPredictions(predictions));
+      },
+    );
 }
 
 export function renderPredictions(predictions: readonly ClusterPrediction[]): string {

@@ -8,7 +8,7 @@ import { cleanupFailureLines } from '../../report/reporters/digest.ts';
 import { buildReportFromJournal, writeReports } from '../../report/reports.ts';
 import { drawDiagrams } from '../../run/diagrams.ts';
 import { UsageError } from '../../util/errors.ts';
-import { jsonFlag } from '../flags/options.ts';
+import { jsonFlag, RUN_ARGUMENT_HELP } from '../flags/options.ts';
 import { createNotePrinter, type OutputFormat, printResult } from '../terminal/outputs.ts';
 
 interface ReportFlags {
@@ -19,7 +19,7 @@ interface ReportFlags {
 
 export function defineCommand(command: Command): void {
   command
-    .argument('<run>', 'run ID, run directory, or "latest"')
+    .argument('[run]', RUN_ARGUMENT_HELP, 'latest')
     .option('--reports <dir>', 'directory with the recorded runs', 'reports')
     .addOption(
       new Option('--draw <format>', 'also render the diagrams (requires mermaid-cli and Chromium)').choices([
@@ -31,7 +31,7 @@ export function defineCommand(command: Command): void {
     .addHelpText(
       'after',
       "\nThe run is judged with today's checks. If a verdict changes, holdfast says so and keeps the former result as result.former-1.json.\n" +
-        '\nExamples:\n  holdfast report latest\n  holdfast report latest --draw svg\n  holdfast report 20261123-064501-9f3a --reports /var/lib/holdfast',
+        '\nExamples:\n  holdfast report\n  holdfast report --draw svg\n  holdfast report 20261123-064501-9f3a --reports /var/lib/holdfast',
     )
     .action(async (run: string, { reports, draw, output }: ReportFlags) => {
       const folder = findRunFolder(run, reports);
@@ -53,6 +53,9 @@ export function findRunFolder(run: string, reports: string): string {
   const known = existsSync(reports) ? readdirSync(reports).filter((name) => /^\d{8}-/.test(name)) : [];
   const newest = known.sort().slice(-5).join(', ');
   throw new UsageError(`no recorded run found at ${join(reports, run)} or ${run}`, {
-    hint: newest === '' ? `there are no runs in ${reports}` : `newest runs in ${reports}: ${newest}`,
+    hint:
+      newest === ''
+        ? `there are no runs in ${reports}; record one with holdfast run`
+        : `newest runs in ${reports}: ${newest}`,
   });
 }

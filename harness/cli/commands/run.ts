@@ -4,10 +4,12 @@ import { DEFAULT_SUITE, SUITES } from '../../../scenarios/suites.ts';
 import { planChange } from '../../advise/change-plan.ts';
 import { preview } from '../../advise/preview.ts';
 import { tryChange } from '../../advise/try-change.ts';
+import { pasteableCommand } from '../../hosts/host.ts';
 import { exitCodeOf, type RunResultFile } from '../../judge/result.ts';
 import { openFindingsOf } from '../../judge/user-files/user-files.ts';
-import { createFindingAcceptor, type FindingAcceptor } from '../../run/options/accept-open-findings.ts';
-import { CHANGE_OPTIONS } from '../../run/options/options.ts';
+import { proposeEntries } from '../../judge/violations/proposed-entries.ts';
+import { createAcceptor, type Acceptor } from '../../run/options/acceptor.ts';
+import { CHANGE_OPTIONS, DEFAULT_REPORTS_FOLDER } from '../../run/options/options.ts';
 import { loadSettings, type ProjectSettings } from '../../run/options/settings-file.ts';
 import { runScenarios } from '../../run/run.ts';
 import { registerExistingCluster } from '../../run/testbeds/attach.ts';
@@ -26,6 +28,7 @@ import { renderChangePlan } from '../views/change-plan.ts';
 import { printPreview } from '../views/dry-run.ts';
 
 interface RunFlags extends ProgressFlags {
+  readonly reports: string;
   readonly suite?: string;
   readonly settings?: string;
   readonly dryRun?: true;
@@ -51,7 +54,7 @@ export function defineCommand(command: Command): void {
 
     .option(
       '--settings <file>',
-      'probes, limits, accepted weaknesses and clusters of your project (default: holdfast.yaml, if it exists)',
+      'settings file with probes, limits and what you accept (default: holdfast.yaml, if it exists)',
     )
     .addOption(acceptFindingsFlag())
     .option('--dry-run', 'show what the run would do, without changing anything')
@@ -68,10 +71,10 @@ async function runAction(names: readonly string[], flags: RunFlags): Promise<voi
   const scenarios = selectedScenarioNames(names, flags.suite);
   if (flags.acceptFindings && (changes || flags.dryRun)) {
     throw new UsageError(`--accept-findings cannot be combined with ${changes ? '--change' : '--dry-run'}`, {
-      hint: 'accept the findings of a plain run, or use holdfast lint <topology> --accept-findings',
+      hint: 'run without it, and then: holdfast judge --accept',
     });
   }
-  const acceptor = flags.acceptFindings && createFindingAcceptor(flags.settings);
+  const acceptor = flags.acceptFindings && createAcceptor(flags.settings);
   const acceptFindings = acceptor?.entries ?? settings.acceptFindings;
   const request = { ...options, scenarios, accept: settings.accept, acceptFindings };
   if (cluster !== undefined) await attachOnFirstUse(cluster, settings);
@@ -97,7 +100,7 @@ async function runAction(names: readonly string[], flags: RunFlags): Promise<voi
     return changes ? tryChange({ ...request, changes }, watching) : runScenarios(request, watching);
   });
   printRunOutcome(outcome.folder, outcome.report, flags);
-  for (const text of acceptOrOfferFindings(outcome.result, acceptor)) progress.note(text);
+  for (const text of acceptOrOffer(outcome.result, flags, acceptor)) progress.note(text);
   // A shard sends no notification, because `holdfast merge-reports` sends one for the whole run.
   const notify = shard ? [] : settings.notify;
   for (const text of await sendNotifications(notify, outcome.report)) progress.note(text);
@@ -106,17 +109,22 @@ async function runAction(names: readonly string[], flags: RunFlags): Promise<voi
 }
 
 /** Returns the notes for the user. */
-function acceptOrOfferFindings(
-  { userFiles, run }: RunResultFile,
-  acceptor?: FindingAcceptor,
+function acceptOrOffer(
+  { userFiles, run, scenarios }: RunResultFile,
+  { reports, settings }: RunFlags,
+  acceptor?: Acceptor,
 ): readonly string[] {
   if (acceptor)
     return userFiles
       ? acceptor.write(userFiles.findings).notes
       : ['no findings to accept: only a lab with your files or commands has findings; try holdfast lint'];
-  return openFindingsOf(userFiles).length > 0
-    ? [`to fail only on new findings, accept these: holdfast judge ${run.id} --accept-findings`]
-    : [];
+  if (openFindingsOf(userFiles).length + proposeEntries(scenarios).length === 0) return [];
+  const words = [
+    ...['holdfast', 'judge', run.id, '--accept'],
+    ...(reports === DEFAULT_REPORTS_FOLDER ? [] : ['--reports', reports]),
+    ...(settings === undefined ? [] : ['--settings', settings]),
+  ];
+  return [`to accept this: ${pasteableCommand(words)}`];
 }
 
 /** Attaches a cluster that holdfast.yaml defines, unless the cluster is already attached. */

@@ -7,7 +7,7 @@ import type { Testbed } from '../../hosts/provider.ts';
 import { type Description, hostsWithRole } from '../../domain/description.ts';
 import { hasMovingVip } from '../../domain/endpoint.ts';
 import { etcdEndpoints } from '../../domain/etcd-shell.ts';
-import { findKubeconfig } from '../../run/labs/access/kubeconfig.ts';
+import { findKubeconfig, openLabAccess } from '../../run/labs/access/kubeconfig.ts';
 import {
   connectToCluster,
   filterClustersByName,
@@ -105,6 +105,9 @@ export async function readTestbedStatus({ descriptor, attach }: FoundTestbed): P
     vip.isFixed ? [] : findVipHolders(vipHostsIn(testbed), address),
     readNodeAndEtcdStatus(testbed),
   ]);
+  // The proxy behind the kubeconfig may have ended. A lab whose API does not answer keeps its kubeconfig as it is.
+  if (head.kubeconfig !== undefined && !isUnknownStatusValue(cluster.nodes))
+    head.kubeconfig = await openLabAccess(testbed).catch(() => undefined);
   return { ...head, hosts: await Promise.all(hosts), vip: { ...vip, holders }, ...cluster };
 }
 

@@ -1,9 +1,9 @@
 // holdfast trend: compares the newest run with earlier runs, or accepts it as the baseline, and updates the index page.
-import { rmSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Command, Option } from 'commander';
+import type { Command } from 'commander';
 import {
-  BASELINE_FILE,
+  FORMER_BASELINE_FILE,
   type Baselines,
   renderBaselinesYaml,
   readBaselines,
@@ -16,22 +16,23 @@ import { comparableRunKey, type TrendRun, toTrendRun } from '../../report/trend/
 import { baselineFromComparison, compareRunHistory } from '../../report/trend/regressions.ts';
 import { renderTrendText } from '../../report/trend/text.ts';
 import { type Trend, computeTrend } from '../../report/trend/trend.ts';
+import { editableSettingsPath, replaceSettingsKey } from '../../run/options/settings-edit.ts';
 import { integerValueInRange } from '../../run/options/values.ts';
 import { EXIT_CODES, UsageError } from '../../util/errors.ts';
 import { pluralize } from '../../util/text.ts';
-import { jsonFlag, flagParser } from '../flags/options.ts';
+import { acceptFlag, jsonFlag, flagParser } from '../flags/options.ts';
 import { type OutputFormat, printResult } from '../terminal/outputs.ts';
 
 /** This file holds the baseline that --accept would write. A CI job cannot commit, so it can publish this file as an artifact instead. */
 const PROPOSED_BASELINE_FILE = 'proposed-baseline.yaml';
 
 const FINDINGS_ADVICE =
-  'Repair each finding, or accept it in holdfast.yaml. The baseline does not accept findings.';
+  'Repair each finding, or accept it with holdfast judge --accept. The baseline does not accept findings.';
 
 const TREND_HELP = `
 A run is worse if a scenario newly fails or has a new kind of violation, data is lost, the design promises less, or an outage is
 clearly longer than in the reference run. One earlier run is enough. A worse run never becomes the reference: a regression is
-reported until a run shows that it is gone, or until --accept records it in ${BASELINE_FILE}. Commit that file. Lost
+reported until a run shows that it is gone, or until --accept records it as the baseline in holdfast.yaml. Lost
 data cannot be accepted. On a lab with your files, each finding of the newest run counts too, until holdfast.yaml accepts it.
 
 Only runs with the same topology, Kubernetes version and provider are compared. After an upgrade of holdfast that judges by
@@ -43,7 +44,7 @@ Examples:
   holdfast trend
   holdfast trend --gate
   holdfast trend --accept
-  holdfast trend --against 20261101-020000-9f3a --all`;
+  holdfast trend --all`;
 
 interface TrendFlags {
   readonly reports: string;
@@ -73,9 +74,7 @@ export function defineCommand(command: Command): void {
     )
     .option('--against <run>', 'compare with this run ID instead of the earlier runs and the baseline')
     .option('--gate', 'exit with code 1 if there is a regression')
-    .addOption(
-      new Option('--accept', `record the present state in ${BASELINE_FILE}`).conflicts(['gate', 'against']),
-    )
+    .addOption(acceptFlag('regressions').conflicts(['gate', 'against']))
     .option('--all', 'also list the history of every measure')
     .addOption(jsonFlag('print all values as JSON'))
     .addHelpText('after', TREND_HELP)
@@ -124,7 +123,7 @@ async function showTrend(flags: TrendFlags): Promise<void> {
 }
 
 /**
- * Writes the baseline file with --accept, and otherwise a proposal for that file.
+ * Writes the baseline with --accept, and otherwise a proposal for it.
  * @returns messages that tell the user what to do next
  */
 function writeBaselineOrProposal(
@@ -143,12 +142,16 @@ function writeBaselineOrProposal(
   if (lost) return ['Lost or wrong data cannot be accepted. Repair the cluster, and run the scenario again.'];
   const ofFindings = trend.regressions.some(({ kind }) => kind === 'finding') ? [FINDINGS_ADVICE] : [];
   if (accept) {
-    writeFileSync(BASELINE_FILE, renderBaselinesYaml(proposed));
-    return [`Accepted this state in ${BASELINE_FILE}. Review the file and commit it.`, ...ofFindings];
+    const path = editableSettingsPath();
+    replaceSettingsKey(path, 'baseline', renderBaselinesYaml(proposed));
+    const former = existsSync(FORMER_BASELINE_FILE)
+      ? ` It replaces ${FORMER_BASELINE_FILE}, which you can delete.`
+      : '';
+    return [`Accepted this state in ${path}. Review the file and commit it.${former}`, ...ofFindings];
   }
   writeFileSync(proposal, renderBaselinesYaml(proposed));
   const command = `holdfast trend --accept${reports === 'reports' ? '' : ` --reports ${reports}`}`;
-  const how = `run "${command}", or copy ${proposal} to ${BASELINE_FILE}. Then commit ${BASELINE_FILE}.`;
+  const how = `run "${command}", which puts ${proposal} into holdfast.yaml. Then commit that file.`;
   if (trend.regressions.some(({ kind }) => kind !== 'finding'))
     return [`Repair the cluster, or accept this state: ${how}`, ...ofFindings];
   if (ofFindings.length > 0) return ofFindings;

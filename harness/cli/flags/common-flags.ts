@@ -7,14 +7,18 @@ import type { OutputFormat } from '../terminal/outputs.ts';
  * These flags are not bound to an environment variable. Consent must be given on each command line. choose-profile.ts reads the variables
  * for --kubernetes and --mirror itself, because an empty value has a meaning there.
  */
-const FLAGS_WITHOUT_ENV_VARIABLE = [
-  '--yes-break',
-  '--yes',
-  '--accept',
-  '--accept-findings',
-  '--kubernetes',
-  '--mirror',
+const FLAGS_WITHOUT_ENV_VARIABLE = ['--yes-break', '--yes', '--accept', '--kubernetes', '--mirror'];
+
+/** HOLDFAST_CLUSTER and HOLDFAST_TOPOLOGY are meant for other commands. For example, `watch` reaches an attached cluster by its context. */
+const COMMAND_FLAGS_WITHOUT_ENV_VARIABLE = [
+  'watch --cluster',
+  'init --cluster',
+  'lint --topology',
+  'predict --topology',
 ];
+
+/** Hidden flags have no variable, except for these, which --help once showed. */
+const HIDDEN_FLAGS_WITH_ENV_VARIABLE = ['inject --limit', 'init --from'];
 
 /** Maps each renamed flag to its former name. The former names still work, but --help does not show them. */
 const FORMER_FLAG_NAMES: Readonly<Record<string, string>> = { '--cluster': '--run' };
@@ -30,16 +34,18 @@ export class CommandWithEnvDefaults extends Command {
     const variable = `HOLDFAST_${option.name().toUpperCase().replaceAll('-', '_')}`;
     const value = process.env[variable];
     const isOff = option.isBoolean() && value === '0';
-    const mayBeSet = !option.hidden && !FLAGS_WITHOUT_ENV_VARIABLE.includes(option.long ?? '');
+    const usage = `${this.name()} ${option.long ?? ''}`;
+    const mayBeSet = option.hidden
+      ? HIDDEN_FLAGS_WITH_ENV_VARIABLE.includes(usage)
+      : !FLAGS_WITHOUT_ENV_VARIABLE.includes(option.long ?? '') &&
+        !COMMAND_FLAGS_WITHOUT_ENV_VARIABLE.includes(usage);
     // --limit is a duration for `inject`, but a text such as "api outage 5s" for other commands. Each command ignores a HOLDFAST_LIMIT of
     // the other form.
     const isForOtherCommand =
       option.flags === '--limit <duration>'
         ? /\s/.test(value ?? '')
         : option.long === '--limit' && parseDurationMs(value ?? '') !== undefined;
-    // HOLDFAST_CLUSTER may name an attached cluster, which `watch` reaches through a context.
-    const isLabOnly = option.long === '--cluster' && this.name() === 'watch';
-    if (value && !isOff && !isForOtherCommand && !isLabOnly && mayBeSet) option.env(variable);
+    if (value && !isOff && !isForOtherCommand && mayBeSet) option.env(variable);
     super.addOption(option);
     const former = FORMER_FLAG_NAMES[option.long ?? ''];
     if (former !== undefined) {
@@ -63,6 +69,8 @@ export function addCommonFlags(command: Command): void {
         ] satisfies OutputFormat[]),
       );
     }
+    if (!one.options.some(({ long }) => long === '--verbose'))
+      one.option('--verbose', 'print more detail, where there is any');
     one.option('-q, --quiet', 'print only results and errors');
   }
 }

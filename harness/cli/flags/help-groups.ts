@@ -8,7 +8,7 @@ const COMMAND_HELP_GROUPS: NamesByHelpHeading = {
   'Three questions, from harmless to bold:': 'lint watch run',
   'Clusters:': 'attach up status exec down doctor',
   'Scenarios and faults:': 'list init predict inject heal',
-  'Reports:': 'serve compare trend',
+  'Reports:': 'serve judge compare trend',
 };
 
 const CONSENT_FLAG_NAMES = 'yes-break allow-hosts allow-quorum-loss allow-lasting-changes';
@@ -18,7 +18,7 @@ const OUTPUT_FLAG_GROUP = { 'Output:': 'reports json verbose quiet' };
 const FLAG_HELP_GROUPS: Readonly<Record<string, NamesByHelpHeading>> = {
   run: {
     'On your cluster:': `cluster ${CONSENT_FLAG_NAMES} abort-when`,
-    'On a lab, a cluster that holdfast builds:': 'topology kubernetes keep change accept-findings',
+    'On a lab, a cluster that holdfast builds:': 'topology kubernetes keep change',
     'What to run and to judge:': 'dry-run limit probe load for repeat',
     ...OUTPUT_FLAG_GROUP,
   },

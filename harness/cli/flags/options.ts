@@ -75,6 +75,22 @@ export function requestFromFlags<Table extends OptionTable>(
   return Object.fromEntries(entries) as RequestOf<Table>;
 }
 
+/** @param what the things that the command judges, such as "findings" */
+export function acceptFlag(what: string): Option {
+  return new Option('--accept', `accept today's ${what} in holdfast.yaml, so that only new ones fail`);
+}
+
+/** The predecessor of --accept, which accepts only findings. */
 export function acceptFindingsFlag(): Option {
-  return new Option('--accept-findings', "add today's findings to holdfast.yaml, so that only new ones fail");
+  return new Option('--accept-findings').hideHelp();
+}
+
+export const RUN_ARGUMENT_HELP = 'run ID, run directory, or "latest"';
+
+/** --topology for the commands that take several. */
+export function topologiesFlag(verb: string): Option {
+  return new Option(
+    '--topology <name|file>',
+    `${verb} this topology, see holdfast list (repeatable; default: reference)`,
+  ).argParser((name, before?: readonly string[]) => [...(before ?? []), name]);
 }

@@ -89,7 +89,7 @@ function describeActiveFault({ kind, target, limitMs, injectedMs }: LiveFault, n
   const what = `fault: ${kind} on ${target}`;
   if (injectedMs === undefined) return `${what}, injecting`;
   const forMs = nowMs - injectedMs;
-  const left = limitMs === undefined ? '' : `, time limit in ${formatDuration(Math.max(0, limitMs - forMs))}`;
+  const left = limitMs === undefined ? '' : `, deadline in ${formatDuration(Math.max(0, limitMs - forMs))}`;
   return `${what} for ${formatDuration(forMs)}${left}`;
 }
 

@@ -5,6 +5,7 @@ import type { RunPreview } from '../../advise/preview.ts';
 import { valueIfRead, isUnread } from '../../domain/snapshot.ts';
 import { whyScenarioCannotRun } from '../../run/possible-scenarios.ts';
 import { renderScenarioPreview, summarizeScenarioPreview } from '../../run/preview-text.ts';
+import { VERBOSE_HINT } from '../../scenario/safety/preview.ts';
 import { type SafetyRefusal, uniqueRefusals } from '../../scenario/safety/refusals.ts';
 import { formatDuration } from '../../util/text.ts';
 import { runPreviewWithLegacyKeys } from '../terminal/former-keys.ts';
@@ -16,7 +17,7 @@ const MAX_LISTED_NAMES = 4;
 
 interface PreviewDisplayOptions {
   readonly output?: OutputFormat | undefined;
-  /** Whether to show the commands for each host. The preview of a single scenario always shows them. */
+  /** Whether to show the commands for each host. */
   readonly verbose?: boolean | undefined;
   /** The path of the settings file, which holds the project's limits and probes. */
   readonly settings?: string | undefined;
@@ -38,11 +39,12 @@ export function renderPreview(
     ...hiddenDefectLines(cluster, preview.defects),
     ...failingFindingLines(preview.findings),
   ].join('\n');
-  if (verbose || scenarios.length <= 1) {
-    return `${head}\n\n${scenarios.map(renderScenarioPreview).join('')}`;
-  }
-  const list = alignColumns(scenarios.map((one) => [one.scenario, summarizeScenarioPreview(one)])).join('\n');
-  return `${head}\n\n${list}\n\n→ --verbose shows the commands for each host\n`;
+  if (verbose) return `${head}\n\n${scenarios.map((one) => renderScenarioPreview(one, true)).join('')}`;
+  const list =
+    scenarios.length <= 1
+      ? scenarios.map((one) => renderScenarioPreview(one).trimEnd())
+      : alignColumns(scenarios.map((one) => [one.scenario, summarizeScenarioPreview(one)]));
+  return `${head}\n\n${list.join('\n')}\n\n${VERBOSE_HINT}\n`;
 }
 
 /**
@@ -92,7 +94,7 @@ function previewSummaryRows(
     ],
     ['not undone', [...new Set(lasting)].join('; ')],
     ['load', load === undefined ? '' : `${load}, in a namespace that is removed afterwards`],
-    ['limits', ['what the design promises', ...own].join('; ')],
+    ['must keep', ['what the design promises', ...own].join('; ')],
     ['settings', settings ?? ''],
     ...(preview.overrides ?? []).map((text) => ['your files', text] as const),
     ['stops when', abortWhen.join(', ')],
@@ -113,7 +115,7 @@ function describeRunDuration({ aboutMs, atMostMs }: RunDuration): string {
   };
   return atMostMs === undefined
     ? `about ${rounded(aboutMs)}`
-    : `up to ${rounded(atMostMs)}, by the time limits of your scenarios`;
+    : `up to ${rounded(atMostMs)}, by the timeouts of your scenarios`;
 }
 
 /**

@@ -108,7 +108,7 @@ function comparableCheckValue({
   measured,
   limit,
 }: ScenarioResult['checks'][number]): ComparableValue {
-  const text = `${verdict}${measured ? `, ${formatMeasuredValue(measured)}` : ''} (limit: ${limit})`;
+  const text = `${verdict}${measured ? `, ${formatMeasuredValue(measured)}` : ''} (required: ${limit})`;
   return comparableValue(
     `check ${CHECKS_BY_NAME.get(name)?.name ?? name}`,
     text,
@@ -127,9 +127,9 @@ function comparableDerivedValues({
   const term = decomposition?.terms.findIndex(({ name }) => name === overrun);
   const lost = writes ? [...writes.lost, ...writes.duplicated, ...writes.reordered].length : 0;
   return [
-    ...(budget ? [comparableValue('failover limit', formatMs(budget.totalMs))] : []),
+    ...(budget ? [comparableValue('failover promise', formatMs(budget.totalMs))] : []),
     ...(decomposition
-      ? [comparableValue('term over its limit', overrun ?? 'none', overrun && `term ${String(term)}`)]
+      ? [comparableValue('term over its promise', overrun ?? 'none', overrun && `term ${String(term)}`)]
       : []),
     ...expectations.map(({ capability, expected }) =>
       comparableValue(`expectation for ${capability}`, expected),

@@ -104,11 +104,11 @@ function endpointLimitation({
     : facts.bgp
       ? [
           true,
-          `${facts.bgp === 'all' ? 'Every control-plane node announces' : 'One control-plane node at a time announces'} the API's address ${address} to routers (BGP), which decide where clients get: scenarios about its holder are unavailable${facts.bgp === 'all' ? '' : ', and no failover limit is computed'}.`,
+          `${facts.bgp === 'all' ? 'Every control-plane node announces' : 'One control-plane node at a time announces'} the API's address ${address} to routers (BGP), which decide where clients get: scenarios about its holder are unavailable${facts.bgp === 'all' ? '' : ', and no failover time is promised'}.`,
         ]
       : [
           facts.by === 'other',
-          `No control-plane node holds the API's address ${address}: scenarios about its holder are unavailable, and no failover limit is computed.`,
+          `No control-plane node holds the API's address ${address}: scenarios about its holder are unavailable, and no failover time is promised.`,
         ];
 }
 

@@ -23,7 +23,7 @@ export const freeze = {
   outside: (plan) =>
     describeOutOfBand(plan, () => ({
       inject: 'all processes are frozen; the kernel may still accept connections',
-      undo: 'the host is thawed, at the time limit by a watchdog that runs independently of holdfast',
+      undo: 'the host is thawed, at the deadline by a watchdog that runs independently of holdfast',
     })),
 
   inject: (call) => injectOutOfBand(call, (power) => power.freeze()),

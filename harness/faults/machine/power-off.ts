@@ -22,7 +22,7 @@ export const powerOff = {
   outside: (plan) =>
     describeOutOfBand(plan, ({ off, on }) => ({
       inject: `power off: ${off}`,
-      undo: `power on: ${on}; at the time limit by a watchdog that runs independently of holdfast`,
+      undo: `power on: ${on}; at the deadline by a watchdog that runs independently of holdfast`,
     })),
 
   inject: cutPower,

@@ -68,7 +68,7 @@ export function durableWriteCommand(path: string): string {
  * nothing.
  */
 export function beginInjectionScript(id: string): string {
-  return `[ -e ${undoScriptPath(id)} ] || { echo "its time limit passed before it was injected" >&2; exit 1; }
+  return `[ -e ${undoScriptPath(id)} ] || { echo "its deadline passed before it was injected" >&2; exit 1; }
 { echo "$PATH"; systemctl list-units --failed --no-legend --plain | awk '{ print $1 }'; } | ${durableWriteCommand(injectionMarkerPath(id))}`;
 }
 

@@ -64,7 +64,7 @@ const measuredLossSchema = z
           .number()
           .optional()
           .describe(
-            'predicted limit for downMs, or for belowMs if a pod was expected to stay ready; absent if there is no limit',
+            'what the design allows for downMs, or for belowMs if a pod was expected to stay ready; absent without a promise',
           ),
       })
       .readonly()

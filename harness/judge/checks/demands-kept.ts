@@ -8,7 +8,7 @@ import { overloadRemark, overloadPeriods, inconclusiveIfOverloaded } from '../me
 export const demandsKept = {
   name: 'demands-kept',
   question: 'Was every demand that the scenario makes met in time?',
-  limit: 'every demand met within its time limit',
+  limit: 'every demand met within its timeout',
   judge(record) {
     const demands = eventsOfType(record.events, 'demand');
     if (demands.length === 0) return invalid('The scenario made no demands, or ended before the first.');

@@ -45,7 +45,7 @@ describe.each([
   });
 
   test('the outage has a limit that follows from the lease', () => {
-    const tooLong = /api-vip-new .*; the limit is 15\.0 s/;
+    const tooLong = /api-vip-new .*; the design allows 15\.0 s/;
     expect(outcomeAsExpected.judge(recorded(name)).explanation).not.toMatch(tooLong);
     expect(outcomeAsExpected.judge(tightened(name)).explanation).toMatch(tooLong);
   });

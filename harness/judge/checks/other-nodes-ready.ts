@@ -32,7 +32,7 @@ export const otherNodesReady = {
     const breaches = lost.map((one): RequirementVerdict => ({
       verdict: inconclusiveIfOverloaded('fail', starved, { fromMs: one.silentFromMs, toMs: one.atMs }),
       subject: 'nodes',
-      summary: `${pluralize(lost.length, 'other node')} not Ready, limit 0`,
+      summary: `${pluralize(lost.length, 'other node')} not Ready, allowed 0`,
       explanation: `${describeLostNode(one, faultMs)}.`,
       moment: { fromMs: one.atMs, toMs: one.readyAgainMs },
     }));

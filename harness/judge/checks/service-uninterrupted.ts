@@ -38,7 +38,7 @@ export const serviceUninterrupted = {
     return {
       verdict: isDoubtful ? 'inconclusive' : 'fail',
       measured,
-      summary: `service: ${failures.length} of ${pluralize(samples, 'request')} failed, limit 0`,
+      summary: `service: ${failures.length} of ${pluralize(samples, 'request')} failed, allowed 0`,
       ...listing([...doubt, ...failing.map(describeFailedSamples)]),
       moment: { fromMs: Math.min(...timesMs), toMs: Math.max(...timesMs) },
     };

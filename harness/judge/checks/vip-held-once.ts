@@ -22,7 +22,7 @@ export const vipHeldOnce = {
   judge(record) {
     const instances = vrrpInstancesAt(record, recordEndMs(record));
     if (!instances)
-      return inconclusive('The keepalived configuration was not read, so the limit is unknown.');
+      return inconclusive('The keepalived configuration was not read, so the promise is unknown.');
     // When two hosts are VRRP master, the host with the lower priority steps down at the first advert that it receives from the other.
     const intervalsMs = instances.map(({ advertIntervalS }) => 1000 * advertIntervalS);
     const { terms, totalMs: limitMs } = timeLimitFromTerms([
@@ -58,7 +58,9 @@ export const vipHeldOnce = {
       verdict,
       measured: { lowerMs, upperMs: isExact ? undefined : upperMs, unit: 'ms' },
       limit:
-        isAllowed && upperMs > limitMs ? 'no limit while the fault keeps the hosts from resolving it' : limit,
+        isAllowed && upperMs > limitMs
+          ? 'no promise while the fault keeps the hosts from resolving it'
+          : limit,
       explanation: describeVipSplit(worst),
       breaches: spells.map((spell): RequirementVerdict => ({
         verdict: spell.verdict,

@@ -28,7 +28,7 @@ import { byWorstVerdict, judgeAgainstLimit } from '../verdict.ts';
 export const vipMovedWithinBudget = {
   name: 'vip-moved-within-budget',
   question: 'Did the right host take over the VIP within the time that its timers allow, after each fault?',
-  limit: 'the failover limit of keepalived or kube-vip',
+  limit: 'the failover time that keepalived or kube-vip promises',
   needs: ['vip', 'vip limit'],
   subject: 'takeover',
   judge(record) {
@@ -169,7 +169,7 @@ function judgeTakeover(
   return {
     verdict,
     measured,
-    ...withDetails(`${took}; the limit consists of ${describeTerms(budget.terms)}.`, remark),
+    ...withDetails(`${took}; the promise consists of ${describeTerms(budget.terms)}.`, remark),
     moment: time,
   };
 }

@@ -14,9 +14,7 @@ const failureCostSchema = z
       ),
     lowerMs: durationMsSchema.describe('milliseconds; 0 without an outage'),
     upperMs: durationMsSchema.optional().describe('absent if the end is unknown'),
-    limitMs: durationMsSchema
-      .optional()
-      .describe('what the design or --limit allows; absent without a limit'),
+    limitMs: durationMsSchema.optional().describe('what the design or --limit allows; absent without either'),
     failedShare: z.number().optional().describe('of a partial outage: the share of requests that failed'),
     lastsUntilRepair: z
       .literal(true)
@@ -27,7 +25,7 @@ const failureCostSchema = z
       .pick({ of: true, lowerMs: true })
       .readonly()
       .optional()
-      .describe('the time that was compared with the limit, if that is not the length of the outage'),
+      .describe('the time that was compared with limitMs, if that is not the length of the outage'),
     of: z
       .string()
       .optional()
@@ -120,8 +118,8 @@ const clientImpactSchema = failureCostSchema
     outcome: z
       .enum(CLIENT_OUTCOMES)
       .describe(
-        'fails, accepted: a limit was broken; undecided: it may have been; lost, impaired: all or some requests failed until the repair, ' +
-          'as the design allows; unclear: repaired too early to tell, or no limit applies',
+        'fails, accepted: a promise or a limit was broken; undecided: it may have been; lost, impaired: all or some requests failed until the repair, ' +
+          'as the design allows; unclear: repaired too early to tell, or neither applies',
       ),
     reason: z.string().optional(),
   })

@@ -108,7 +108,7 @@ function judgeOutageLimits(
 }
 
 function describeLimitTerms({ measured }: PromiseVerdict): string[] {
-  return measured?.terms ? [`The limit consists of ${describeTerms(measured.terms)}`] : [];
+  return measured?.terms ? [`The promise consists of ${describeTerms(measured.terms)}`] : [];
 }
 
 /** Judges an outage that begins before the deadline. Such an outage is measured from the fault or from its healing. */
@@ -157,7 +157,7 @@ function judgeRecovery(
       time,
       lowerMs - withinMs,
     ),
-    text: `${recovery} after the ${after} (${describeFailureKinds(failureKinds)}); the limit is ${formatVerdictTime(withinMs, decimals)}`,
+    text: `${recovery} after the ${after} (${describeFailureKinds(failureKinds)}); the design allows ${formatVerdictTime(withinMs, decimals)}`,
   };
 }
 
@@ -195,7 +195,7 @@ function judgeTruncatedOutage(
 ): ExpectationResult {
   const decimals = decimalsToTellFromLimit(limitMs, sinceMs);
   const wasDown = `was still down ${formatVerdictTime(sinceMs, decimals)} after the ${after}, when`;
-  const limit = `the limit is ${formatVerdictTime(limitMs, decimals)}`;
+  const limit = `the design allows ${formatVerdictTime(limitMs, decimals)}`;
   const isOfApi = CAPABILITIES_THROUGH_VIP.has(definition.capability);
   if (phase.endsWith === 'record') {
     return { verdict: isOfApi ? 'inconclusive' : undefined, text: `${wasDown} the record ended; ${limit}` };
@@ -259,7 +259,7 @@ function judgeOutageLength(
       time,
       lowerMs - longestMs,
     ),
-    text: `was down for ${formatVerdictTimeRange(lowerMs, figure.upperMs, decimals)}, starting ${describeTimeInPhase(phase, startMs)} (${describeFailureKinds(failureKinds)}); the limit is ${formatVerdictTime(longestMs, decimals)}`,
+    text: `was down for ${formatVerdictTimeRange(lowerMs, figure.upperMs, decimals)}, starting ${describeTimeInPhase(phase, startMs)} (${describeFailureKinds(failureKinds)}); the design allows ${formatVerdictTime(longestMs, decimals)}`,
   };
 }
 
@@ -304,7 +304,7 @@ function judgeTotalOutage(
   return [
     {
       verdict: sumOf(undisturbed) > totalMs ? 'fail' : 'inconclusive',
-      text: `failed in ${all.filter(({ ok }) => !ok).length} of ${all.length} requests within ${formatVerdictTime(toMs - fromMs)}, starting ${describeTimeInPhase(phase, fromMs)}; ${counted} stand for ${formatVerdictTime(sum.lowerMs, decimals)}, and the limit is ${formatVerdictTime(totalMs, decimals)}`,
+      text: `failed in ${all.filter(({ ok }) => !ok).length} of ${all.length} requests within ${formatVerdictTime(toMs - fromMs)}, starting ${describeTimeInPhase(phase, fromMs)}; ${counted} stand for ${formatVerdictTime(sum.lowerMs, decimals)}, and the design allows ${formatVerdictTime(totalMs, decimals)}`,
       moment: trimStrayFailures(part, { fromMs: startMs, toMs }, totalMs),
       figure: { ...sum, isSum: true },
       measured,

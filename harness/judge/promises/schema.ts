@@ -23,7 +23,7 @@ const judgedOutageSchema = z
     upperMs: durationMsSchema
       .optional()
       .describe('upper bound of the outage; absent if it lasted beyond the phase'),
-    limitMs: durationMsSchema.optional().describe('the limit that the outage was compared with'),
+    limitMs: durationMsSchema.optional().describe('the promise that the outage was compared with'),
     isSum: z.literal(true).optional().describe('set for the sum of several outages'),
   })
   .readonly();
@@ -42,14 +42,14 @@ const promiseResultSchema = z
     kind: z
       .enum(['limits', 'loss', 'not judged'])
       .describe(
-        'limits: outages must stay within the limits; loss: no request can succeed; not judged: no limit applies',
+        'limits: outages must stay within the promised times; loss: no request can succeed; not judged: no promise applies',
       ),
     withinMs: durationMsSchema.optional().describe('time allowed to recover after the fault or its healing'),
-    longestMs: durationMsSchema.optional().describe('limit for each outage after the recovery'),
+    longestMs: durationMsSchema.optional().describe('promise for each outage after the recovery'),
     totalMs: durationMsSchema
       .optional()
       .describe(
-        'limit for the sum of the outages after the recovery, counted as failed requests × probe interval',
+        'promise for the sum of the outages after the recovery, counted as failed requests × probe interval',
       ),
     terms: z
       .object({
@@ -60,7 +60,7 @@ const promiseResultSchema = z
       .readonly()
       .optional()
       .describe(
-        'the named parts of each limit, which add up to it; absent if clients lost nothing and needed no time to recover',
+        'the named parts of each promise, which add up to it; absent if clients lost nothing and needed no time to recover',
       ),
     mayBeLost: z
       .literal(true)

@@ -88,7 +88,7 @@ function scenarioResultWithoutCauses(
   const verdict = worstVerdict(checks.map((check) => check.verdict));
   const promised = derive('The promises', () => promiseFieldsOf(record, checks, verdict));
   const betterOrder = derive('The better order', () => adviseMaintenanceOrder(record)) ?? [];
-  const findings = derive('The design findings', () => describeDesignWeaknesses(record)) ?? [];
+  const findings = derive('The observations about the design', () => describeDesignWeaknesses(record)) ?? [];
   return {
     name: started.scenario,
     iteration: started.iteration,

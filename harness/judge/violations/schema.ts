@@ -47,8 +47,8 @@ export const judgedDurationSchema = z
       ),
     lowerMs: durationMsSchema.describe('lower bound, in milliseconds'),
     upperMs: durationMsSchema.optional().describe('upper bound; absent if the end is unknown'),
-    limitMs: durationMsSchema.describe('the limit that it was compared with'),
-    terms: limitTermsSchema.optional().describe('the parts of that limit; absent if it has only one'),
+    limitMs: durationMsSchema.describe('the promise or limit that it was compared with'),
+    terms: limitTermsSchema.optional().describe('the parts of that promise; absent if it has only one'),
   })
   .readonly();
 
@@ -92,7 +92,7 @@ const violationSchema = z
       .string()
       .optional()
       .describe(
-        'a few words for a headline; set if data was harmed, something did not recover, or a limit that is not a time was broken',
+        'a few words for a headline; set if data was harmed, something did not recover, or a requirement that is not a time was broken',
       ),
     explanation: z.string().describe('what happened, and what was required'),
     reason: reasonSchema,
@@ -101,7 +101,7 @@ const violationSchema = z
       .readonly()
       .optional()
       .describe('when it happened; absent if that is unknown'),
-    measured: judgedDurationSchema.optional().describe('the time that was judged, with its limit'),
+    measured: judgedDurationSchema.optional().describe('the time that was judged, with its promise or limit'),
     disruption: clientOutageSchema.optional().describe('what the clients of that probe lost'),
     causes: z
       .array(z.string())
@@ -132,12 +132,14 @@ export const violationResultFields = {
     .array(violationSchema)
     .readonly()
     .optional()
-    .describe('each failed check and broken limit, the gravest first; absent without any'),
+    .describe('each failed check and broken promise or limit, the gravest first; absent without any'),
   undecided: z
     .array(violationSchema)
     .readonly()
     .optional()
-    .describe('limits that may have been broken, but the measurement cannot tell; absent without any'),
+    .describe(
+      'promises and limits that may have been broken, but the measurement cannot tell; absent without any',
+    ),
 };
 
 export type Violation = z.infer<typeof violationSchema>;

@@ -70,6 +70,7 @@ export function readKubeconfig({ kubeconfig, context }: KubeconfigChoice, root =
       : kubeconfig === undefined && inClusterKubeconfig(root);
   if (!config) {
     throw new UsageError(`no kubeconfig found: ${files.join(', ')} does not exist`, {
+      ...(context !== undefined && { unknownName: context }),
       hint: 'set KUBECONFIG, or name a file with --kubeconfig',
     });
   }

@@ -52,7 +52,7 @@ export function filesOfFolder({
   const list = document.get('hosts');
   for (const host of isSeq(list) ? list.items : []) Object.assign(host as object, { flow: true });
   const comment = [
-    `A copy of the cluster ${from}, written by holdfast init --from (docs/copy.md).`,
+    `A copy of the cluster ${from}, written by holdfast init --cluster (docs/copy.md).`,
     '',
     ...notes,
   ];
@@ -111,7 +111,7 @@ export function requireRoomForCopy(folder: string): void {
   if (existing !== undefined) throw new UsageError(`${existing} already exists`, { hint: OTHER_FOLDER_HINT });
 }
 
-const OTHER_FOLDER_HINT = 'choose another folder: holdfast init --from <cluster> <folder>';
+const OTHER_FOLDER_HINT = 'choose another folder: holdfast init --cluster <name> <folder>';
 
 function cannotWriteError(folder: string, cause: unknown): UsageError {
   return new UsageError(`cannot write to ${folder}: ${asError(cause).message}`, {

@@ -97,7 +97,7 @@ export function describeVipTakeover(result: ScenarioResult): string {
   const takeover = measureVipTakeover(result);
   if (!takeover) return move.to;
   const { ms, allowedMs } = takeover;
-  const limit = allowedMs === undefined ? '' : ` (limit ${formatRoundedTime(allowedMs)})`;
+  const limit = allowedMs === undefined ? '' : ` (the design allows ${formatRoundedTime(allowedMs)})`;
   return `${move.to}, ${formatRoundedTime(ms)} after the fault${limit}`;
 }
 

@@ -52,7 +52,7 @@ function renderDrill(scenario: ScenarioResult, drill: DrillResult, run: RunResul
     markdownTable(['', ''], facts),
     ...(steps.length > 0 ? ['## Steps', markdownTable(['started', 'step'], steps)] : []),
     ...(tried.length > 0
-      ? ['## What was tried afterwards', markdownTable(['as expected', 'finding'], tried)]
+      ? ['## What was tried afterwards', markdownTable(['as expected', 'observation'], tried)]
       : []),
   ].join('\n\n');
 }

@@ -44,7 +44,7 @@ function overviewToMarkdown({
   const table = (rows: readonly OverviewRow[]): string =>
     blocksToMarkdown([
       tableBlock(
-        ['Result', rowsAre, 'Cost', 'Limit', 'Note'],
+        ['Result', rowsAre, 'Cost', 'Allowed', 'Note'],
         rows.map((row) => [
           rowResultText(row),
           rowName(row),
@@ -85,7 +85,7 @@ Run ${run.id}, Kubernetes ${run.profile}, seed ${run.seed}.
 `;
 }
 
-const TOLERANCE_TABLE_LEGEND = `Each cell shows the worst outage and, in brackets, its limit.
+const TOLERANCE_TABLE_LEGEND = `Each cell shows the worst outage and, in brackets, what was allowed.
 
 - **none**: no outage.
 - **until repair**: an outage for as long as the fault lasted, plus the time that follows.

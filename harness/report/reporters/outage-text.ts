@@ -24,8 +24,8 @@ const JUDGED_TIME_LABELS = {
   healing: 'since the repair',
 };
 
-/** Returns a text such as "DNS: 51.8–52.6 s, limit 1 min 26 s". */
+/** Returns a text such as "DNS: 51.8–52.6 s, allowed 1 min 26 s". */
 export function describeOutageWithLimit(name: string, cost: FailureCost): string {
-  const limit = cost.limitMs === undefined ? '' : `, limit ${formatRoundedTime(cost.limitMs)}`;
+  const limit = cost.limitMs === undefined ? '' : `, allowed ${formatRoundedTime(cost.limitMs)}`;
   return `${name}: ${describeClientOutage({ ...cost, of: undefined })}${limit}`;
 }

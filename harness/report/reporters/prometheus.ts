@@ -64,7 +64,7 @@ export function renderPrometheusMetrics({ result: { run, verdict, noise, scenari
     ]),
     ofScenarios(
       'takeover_allowed_seconds',
-      'Limit for the VIP takeover, from the live keepalived configuration.',
+      'Promised time of the VIP takeover, from the live keepalived configuration.',
       (one) => [[{}, msToSeconds(measureVipTakeover(one) && one.budget?.totalMs)]],
     ),
   ].join('');

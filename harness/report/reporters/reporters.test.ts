@@ -91,8 +91,10 @@ describe('report.md', () => {
       '| Survives | Active node: power off | API down for 3.4 s | the design allows 4.1 s |',
     );
     expect(text).toContain(`- **Fault:** power-off on ${HOLDER}, which held the VIP`);
-    expect(text).toContain(`- **VIP takeover:** ${SUCCESSOR}, 3.5 s after the fault (limit 3.9 s)`);
-    expect(text).toMatch(/- \*\*What clients lost:\*\*\s+(- )?API: 3\.4–3\.6 s, limit 4\.1 s/);
+    expect(text).toContain(
+      `- **VIP takeover:** ${SUCCESSOR}, 3.5 s after the fault (the design allows 3.9 s)`,
+    );
+    expect(text).toMatch(/- \*\*What clients lost:\*\*\s+(- )?API: 3\.4–3\.6 s, allowed 4\.1 s/);
     expect(text).toContain('holdfast run power-off-vip-holder --seed 4711');
   });
 

@@ -38,7 +38,7 @@ function clientCell({ impact = [] }: ScenarioResult, capability: ProbedCapabilit
   );
   if (!worst) return NOT_MEASURED_CELL;
   const cost = costOf(worst, impact.find(({ clients }) => clients.includes(worst))?.repairMs);
-  const unlimited = worst.outcome === 'lost' ? 'until repair' : 'no limit';
+  const unlimited = worst.outcome === 'lost' ? 'until repair' : 'no promise';
   const note = cost.limitMs === undefined ? unlimited : `≤ ${formatRoundedTime(cost.limitMs)}`;
   return worst.outage
     ? { text: describeClientOutage(cost), tone: 'cost', note }
@@ -71,5 +71,5 @@ function vipExpectationNote({ expectations = [] }: ScenarioResult): Pick<StyledT
 
 function describeTimeWithoutHolder({ expected, withinMs }: Expectation): string | undefined {
   if (expected !== 'may-fail') return expected === 'must-fail' ? 'until repair' : undefined;
-  return withinMs === undefined ? 'no limit' : `≤ ${formatRoundedTime(withinMs)}`;
+  return withinMs === undefined ? 'no promise' : `≤ ${formatRoundedTime(withinMs)}`;
 }

@@ -169,7 +169,7 @@ function regressionHtml(regression: Regression, history: History): Html {
 const UNDO_OR_ACCEPT = 'Undo the change, or accept the new state with holdfast trend --accept.';
 const NEXT_STEP_BY_KIND: Readonly<Record<Regression['kind'], string>> = {
   data: 'Repair the cluster. Lost or wrong data cannot be accepted.',
-  finding: 'Repair the file, or accept the finding in holdfast.yaml.',
+  finding: 'Repair the file, or accept the finding with holdfast judge --accept.',
   failure: UNDO_OR_ACCEPT,
   design: UNDO_OR_ACCEPT,
   time: UNDO_OR_ACCEPT,

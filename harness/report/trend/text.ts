@@ -34,7 +34,7 @@ function regressionSummaryBlocks(trend: Trend): ReportBlock[] {
   const references = [
     ...new Set(
       regressions.flatMap(({ kind, referenceRun }) =>
-        kind === 'data' || kind === 'finding' ? [] : (referenceRun ?? 'the baseline file'),
+        kind === 'data' || kind === 'finding' ? [] : (referenceRun ?? 'the baseline'),
       ),
     ),
   ];

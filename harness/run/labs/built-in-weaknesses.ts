@@ -53,7 +53,7 @@ export function builtInWeaknessesOf(topology: DescribedTopology): readonly Accep
       cause,
       upToMs: 0,
       untilRepair: true,
-      reason: `Known weakness of the built-in design: ${reason}.`,
+      reason: `Known weak spot of the built-in design: ${reason}.`,
       isBuiltIn: true as const,
     })),
   );

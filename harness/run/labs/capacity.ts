@@ -124,7 +124,7 @@ export function refuseBeyondCapacity(
 /**
  * Reads the power state of the observer, which no fault switches off. If that fails, the lab is probably incomplete, and counts as running.
  */
-async function isLabRunning(found: FoundTestbed): Promise<boolean> {
+export async function isLabRunning(found: FoundTestbed): Promise<boolean> {
   const { observer } = found.descriptor.topology;
   try {
     return await withTestbed(

@@ -26,6 +26,7 @@ import { requireCapacity } from './capacity.ts';
 import { chooseClusterBuildMethod } from './cluster-builder.ts';
 import { findIdleCluster } from './idle-cluster.ts';
 import { keptLabNote, recordLabUse } from './lab-use.ts';
+import { makeRoomForLab } from './obsolete-labs.ts';
 import { withDockerEngine } from './prepare-images.ts';
 
 export interface CreatedLab {
@@ -65,6 +66,8 @@ async function createLab(request: CreateRequest, caller: Required<CallerHooks>):
   const idle =
     application && !asksForAnother ? await claimIdleLab(kind, plan, build.name, caller) : undefined;
   const buildLab = async (): Promise<BuiltLab> => {
+    for (const existing of await openProviders([kind]))
+      await makeRoomForLab(existing, plan, { note, signal, command: request.command });
     if (!force) await requireCapacity(kind, topology);
     const provider = await build.openProvider(phase, signal);
     const runId = newRunId(new Date());

@@ -67,6 +67,7 @@ export async function kubeconfigOfLab(name: string, note: (text: string) => void
   const found = await findNamedCluster(name, note);
   if (found.descriptor.topology.cluster.isLab) return withTestbed(found, openLabAccess);
   throw new UsageError(`${name} is an attached cluster, not a lab`, {
+    unknownName: name,
     hint: 'name its context with --context',
   });
 }

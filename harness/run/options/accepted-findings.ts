@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { z } from 'zod';
 import { LocatedYaml } from '../../config/located-yaml.ts';
+import { findSettingsFile } from '../../config/settings-path.ts';
 import { readUserFile } from '../../config/user-file.ts';
 import { isMapping } from '../../config/yaml-documents.ts';
 import { LINT_RULES } from '../../lint/index.ts';
@@ -10,8 +11,7 @@ import type { AcceptedFinding } from '../../domain/finding.ts';
 import type { AcceptedWeakness } from '../../domain/weakness.ts';
 import { UsageError } from '../../util/errors.ts';
 import { nearestName } from '../../util/suggest.ts';
-import { type AcceptEntries, acceptSchema, acceptedWeaknessesIn } from './accept.ts';
-import { findSettingsFile } from './settings-file.ts';
+import { type AcceptEntries, acceptSchema, acceptedFindingsIn, acceptedWeaknessesIn } from './accept.ts';
 
 export function loadAcceptedFindings(path?: string): readonly AcceptedFinding[] {
   return loadAcceptedFindingsIfSet(path) ?? [];
@@ -19,7 +19,8 @@ export function loadAcceptedFindings(path?: string): readonly AcceptedFinding[] 
 
 /** Returns undefined if there is no settings file, or if the file has no key `accept`. */
 export function loadAcceptedFindingsIfSet(path?: string): readonly AcceptedFinding[] | undefined {
-  return loadAcceptEntries(path)?.filter((entry) => 'id' in entry);
+  const entries = loadAcceptEntries(path);
+  return entries && acceptedFindingsIn(entries);
 }
 
 /** Returns undefined if there is no settings file, or if the file has no key `accept`. */
@@ -47,7 +48,7 @@ function loadAcceptEntries(path = findSettingsFile()): AcceptEntries | undefined
   const { accept } = file.parse(z.object({ accept: acceptSchema }));
   const ids = [...LINT_RULES.keys(), FAILOVER_NOT_CHECKED_ID, ADMISSION_NOT_CHECKED_ID];
   const problems = accept.flatMap((entry, index) => {
-    if (!('id' in entry) || ids.includes(entry.id)) return [];
+    if (!('id' in entry) || entry.upTo !== undefined || ids.includes(entry.id)) return [];
     const { id } = entry;
     const meant = nearestName(id, ids);
     return {

@@ -172,7 +172,7 @@ function capLoadAtLimit(
   if (name === undefined) return { notes: [] };
   const load = parseLoad(name, objects);
   if (load.perS <= limitPerS) return { load, notes: [] };
-  const note = `--load ${name} is limited to ${limitPerS} requests/s; add --allow-load ${load.perS} to send all`;
+  const note = `--load ${name} is reduced to ${limitPerS} requests/s; add --allow-load ${load.perS} to send all`;
   return { load: parseLoad(`${limitPerS}/s`, objects), notes: [note] };
 }
 

@@ -21,7 +21,7 @@ export const INJECT_OPTIONS = {
     'fault parameter, see holdfast list (repeatable)',
   ),
   limitMs: defineOption(
-    '--limit <duration>',
+    '--deadline <duration>',
     durationUpTo('2h'),
     'time after which the fault ends without holdfast (default: --for plus 30s)',
   ),

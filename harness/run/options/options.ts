@@ -91,6 +91,8 @@ const LAB_OPTIONS = {
 
 export const CREATE_OPTIONS = {
   ...LAB_OPTIONS,
+  /** The command line that hints show for trying again. */
+  command: TEXT_VALUE,
   packages: defineOption(
     '--packages <from>',
     LAB_OPTIONS.packages,
@@ -187,7 +189,7 @@ export const RUN_OPTIONS = {
   ...LAB_OPTIONS,
   keep: defineOption('--keep', BOOLEAN_VALUE, 'keep the cluster running afterwards'),
   ...PROBE_OPTIONS,
-  /** Known weaknesses that do not fail the run. The command line reads them from holdfast.yaml. */
+  /** Accepted violations, which do not fail the run. The command line reads them from holdfast.yaml. */
   accept: WEAKNESS_LIST_VALUE,
   /** Findings that do not fail a run on a lab with your files. The command line reads them from holdfast.yaml. */
   acceptFindings: FINDING_LIST_VALUE,

@@ -9,6 +9,7 @@ import {
   inventorySchema,
 } from '../../cluster/survey/inventory.ts';
 import { LocatedYaml } from '../../config/located-yaml.ts';
+import { findSettingsFile } from '../../config/settings-path.ts';
 import { readUserFile } from '../../config/user-file.ts';
 import { isMapping, parseYaml, withoutKeys } from '../../config/yaml-documents.ts';
 import type { AcceptedFinding } from '../../domain/finding.ts';
@@ -18,14 +19,12 @@ import type { AcceptedWeakness } from '../../domain/weakness.ts';
 import { parseLimit } from '../../judge/limits.ts';
 import { defineUserProbe } from '../../measure/probes/user-probes.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
+import { baselinesSchema } from '../../report/baseline-file.ts';
 import { parseDurationMs } from '../../util/duration.ts';
 import { expandEnvVariables, unsetVariables } from '../../util/environment.ts';
 import { asError, UsageError } from '../../util/errors.ts';
-import { acceptSchema, acceptedWeaknessesIn } from './accept.ts';
+import { acceptSchema, acceptedFindingsIn, acceptedWeaknessesIn } from './accept.ts';
 import { limitOfEntry } from './yaml-keys.ts';
-
-export const SETTINGS_FILE = 'holdfast.yaml';
-const SETTINGS_FILE_NAMES = [SETTINGS_FILE, 'holdfast.yml'];
 
 export interface ProjectSettings {
   /** The inventories of existing clusters, by cluster name. */
@@ -33,7 +32,7 @@ export interface ProjectSettings {
   readonly probes: readonly ProbeDefinition[];
   readonly limits: readonly string[];
   readonly notify: readonly WebhookNotification[];
-  /** The accepted weaknesses. Undefined if the file has no key `accept`. */
+  /** The accepted violations. Undefined if the file has no key `accept`. */
   readonly accept?: readonly AcceptedWeakness[];
   /** The accepted findings. Undefined if the file has no key `accept`. */
   readonly acceptFindings?: readonly AcceptedFinding[];
@@ -126,8 +125,11 @@ const settingsSchema = z.strictObject(
     accept: acceptSchema
       .exactOptional()
       .describe(
-        'findings that fail neither holdfast lint nor a run on a lab with your files, and known weaknesses that do not fail a run',
+        'findings and violations that fail neither lint nor a run; holdfast lint --accept and holdfast judge --accept add them',
       ),
+    baseline: baselinesSchema
+      .exactOptional()
+      .describe('the state that holdfast trend compares runs with; holdfast trend --accept writes it'),
   },
   { error: 'a mapping with keys such as probes and limits' },
 );
@@ -140,11 +142,6 @@ export function settingsJsonSchema(): z.core.JSONSchema.JSONSchema {
 }
 
 const EMPTY_SETTINGS: ProjectSettings = { clusters: {}, probes: [], limits: [], notify: [] };
-
-/** Returns the name of the settings file in the current folder, or undefined if there is none. */
-export function findSettingsFile(): string | undefined {
-  return SETTINGS_FILE_NAMES.find((name) => existsSync(name));
-}
 
 /**
  * @param path the settings file; by default holdfast.yaml in the current folder, unless that file is a topology or an inventory
@@ -224,7 +221,7 @@ export function parseSettings(yaml: string, fileName: string): ProjectSettings {
     notify: (data.notify ?? []).map((one) => ({ format: 'json', when: 'always', ...one })),
     ...(data.accept && {
       accept: acceptedWeaknessesIn(data.accept),
-      acceptFindings: data.accept.filter((entry) => 'id' in entry),
+      acceptFindings: acceptedFindingsIn(data.accept),
     }),
   };
 }

@@ -40,7 +40,7 @@ test.each([
   [{ for: '1s', durationMs: 1 }, 'both for and durationMs'],
   [{ probes: { shop: { url: 'tcp://shop:80', evry: '1s' } } }, 'did you mean every'],
   [{ probes: { shop: () => 1 } }, 'use lab.probe()'],
-  [{ accept: [{ scenario: 'soak', upTo: '1s' }] }, 'scenario, cause, upTo and reason'],
+  [{ accept: [{ scenario: 'soak', upTo: '1s' }] }, 'id, where and reason, and for a violation upTo'],
 ])('%j is refused', (request, message) => {
   const thrown = ((): unknown => {
     try {

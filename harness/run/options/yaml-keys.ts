@@ -5,7 +5,7 @@ import type { AcceptedWeakness } from '../../domain/weakness.ts';
 import type { UserProbeSpec } from '../../measure/probes/user-probes.ts';
 import { UsageError } from '../../util/errors.ts';
 import { unknownNameError } from '../../util/suggest.ts';
-import { type AcceptEntries, acceptedWeaknessesIn, acceptSchema } from './accept.ts';
+import { type AcceptEntries, acceptedFindingsIn, acceptedWeaknessesIn, acceptSchema } from './accept.ts';
 import { PROBE_DURATION_KEYS, withDurationsInMs } from './durations.ts';
 
 export interface ProbeCadenceKeys {
@@ -83,7 +83,7 @@ function probeInMs(where: string, probe: unknown): unknown {
   return withDurationsInMs(`${where}, probe ${probe['name']}`, probe, PROBE_DURATION_KEYS);
 }
 
-/** In holdfast.yaml, one list has both weaknesses and findings. */
+/** In holdfast.yaml, one list has both violations and findings. */
 function splitAcceptances(where: string, accept: readonly unknown[], acceptFindings: unknown): object {
   const isYaml = (entry: unknown): boolean => isMapping(entry) && ('upTo' in entry || 'id' in entry);
   const entries = accept.filter(isYaml).flatMap((entry) => {
@@ -93,7 +93,7 @@ function splitAcceptances(where: string, accept: readonly unknown[], acceptFindi
       `${where}: found ${inspect(entry)} in accept, expected ${error.issues[0]?.message ?? ''}`,
     );
   });
-  const findings = entries.filter((entry) => 'id' in entry);
+  const findings = acceptedFindingsIn(entries);
   return {
     accept: [...accept.filter((entry) => !isYaml(entry)), ...acceptedWeaknessesIn(entries)],
     ...(findings.length > 0 && { acceptFindings: [acceptFindings ?? [], findings].flat() }),

@@ -86,6 +86,7 @@ export async function requireAttachedCluster(name: string, note: NoteCallback): 
       attached.map(({ descriptor }) => descriptor.topology.name),
     );
   throw new UsageError(`no attached cluster named ${name}`, {
+    unknownName: name,
     hint: 'register it with holdfast attach <inventory>',
   });
 }
@@ -104,6 +105,7 @@ export async function findNamedCluster(name: string, note: NoteCallback): Promis
       all.map(({ descriptor }) => descriptor.topology.name),
     );
   throw new UsageError(`no lab and no attached cluster named ${name}`, {
+    unknownName: name,
     hint: 'create it with holdfast up, or register it with holdfast attach <inventory>',
   });
 }
@@ -134,6 +136,7 @@ export function pickCluster(testbeds: readonly FoundTestbed[], cluster: string |
     some.map(({ descriptor: { runId, topology } }) => `${runId} (${topology.name})`).join(', ');
   if (testbeds.length === 0) {
     throw new UsageError('no cluster exists', {
+      ...(cluster !== undefined && { unknownName: cluster }),
       hint: 'create one with holdfast up, or register one with holdfast attach',
     });
   }
@@ -141,6 +144,7 @@ export function pickCluster(testbeds: readonly FoundTestbed[], cluster: string |
   const [testbed, another] = matching;
   if (testbed === undefined) {
     throw new UsageError(`no cluster named ${cluster ?? ''}`, {
+      unknownName: cluster ?? '',
       hint: `existing clusters: ${namesOf(testbeds)}`,
     });
   }

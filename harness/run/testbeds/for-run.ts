@@ -8,6 +8,7 @@ import { closeLabAccess, openLabAccess } from '../labs/access/kubeconfig.ts';
 import { requireCapacity } from '../labs/capacity.ts';
 import { findIdleCluster } from '../labs/idle-cluster.ts';
 import { keptLabNote, readLabUse, recordLabUse } from '../labs/lab-use.ts';
+import { makeRoomForLab } from '../labs/obsolete-labs.ts';
 import {
   type ResolvedRunRequest,
   scenariosWithRepeats,
@@ -55,10 +56,11 @@ export async function obtainTestbedForRun(
 }
 
 async function createLab(
-  { request, phase, signal, folder }: TestbedRequestContext,
+  { request, phase, signal, folder, note }: TestbedRequestContext,
   provider: Provider,
 ): Promise<Testbed> {
   const { topology, build, instance } = request;
+  await makeRoomForLab(provider, topology, { note, signal, command: request.command });
   if (!request.force) await requireCapacity(providerDefinition(provider.name), topology);
   await claimTestbed(folder.id);
   const { lab } = await phase('cluster', (progress) =>

@@ -56,7 +56,7 @@ export async function surveyTestbed(
     known ?? (await surveyOrLoadDescription(testbed, surveyOf));
   if (problem !== undefined) {
     const instead = built.isPlanned ? 'its topology' : 'an earlier survey';
-    note(`cannot survey the cluster, so limits depend on ${instead}: ${problem}`);
+    note(`cannot survey the cluster, so promises depend on ${instead}: ${problem}`);
   }
   if (built.isPlanned && !descriptor.topology.userFiles)
     return { testbed, inspected: () => Promise.resolve(testbed) };

@@ -42,9 +42,16 @@ export function faultHeadline(fault: string, targets: readonly string[], params:
   return `${fault}${values.length === 0 ? '' : ` (${values.join(', ')})`} on ${targets.join(', ')}`;
 }
 
+export const VERBOSE_HINT = '→ --verbose shows the commands for each host';
+
+interface FaultPreviewDisplay {
+  readonly showsScripts?: boolean | undefined;
+  readonly mayBeRefused?: readonly SafetyRefusal[] | undefined;
+}
+
 export function renderFaultPreview(
   preview: FaultPreview,
-  mayBeRefused: readonly SafetyRefusal[] = [],
+  { showsScripts = false, mayBeRefused = [] }: FaultPreviewDisplay = {},
 ): string {
   const { fault, targets, params, forMs, limitMs, hosts, onHosts, refused } = preview;
   const healed = forMs === undefined ? 'by the scenario' : `after ${formatDuration(forMs)}`;
@@ -54,7 +61,7 @@ export function renderFaultPreview(
     : `healed ${healed}, or ${last} after ${formatDuration(limitMs)}`;
   const head = `would inject ${faultHeadline(fault, targets, params)}; ${end}\n`;
   const text = (script: string): string => script.trim().replaceAll(/^/gm, '    ');
-  const actions = hosts.map(({ host, inject, undo }) => {
+  const actions = (showsScripts ? hosts : []).map(({ host, inject, undo }) => {
     const who = onHosts ? `${host} would run` : `${host}, from outside the host`;
     return `${who}:\n${text(inject)}\n  to undo it:\n${text(undo)}\n`;
   });

@@ -100,7 +100,7 @@ describe('the number of affected hosts', () => {
     const one = planned('kill-process', ['n1', 'n2'], { process: 'kubelet' });
     expect(applySafetyRules(one, onAttached(STACKED))).toEqual([
       {
-        reason: 'it would affect 2 hosts at once (n1, n2); the limit is 1',
+        reason: 'it would affect 2 hosts at once (n1, n2); the maximum is 1',
         flag: '--allow-hosts 2',
         hostCount: 2,
       },
@@ -116,7 +116,7 @@ describe('the number of affected hosts', () => {
     const another = planned('kill-process', ['n2'], { process: 'kubelet' });
     expect(applySafetyRules(again, onAttached(STACKED, { standing }))).toEqual([]);
     expect(reasons(another, onAttached(STACKED, { standing }))).toEqual([
-      'it would affect 2 hosts at once (n1, n2), including those with faults already in force; the limit is 1',
+      'it would affect 2 hosts at once (n1, n2), including those with faults already in force; the maximum is 1',
     ]);
     expect(reasons(planned('cut-link', ['n1'], { to: 'n2' }), onAttached(STACKED))).toHaveLength(1);
   });

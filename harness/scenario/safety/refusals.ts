@@ -138,7 +138,7 @@ function refuseTooManyHosts(
   if (affected.length <= limit) return undefined;
   const others = standing.length === 0 ? '' : ', including those with faults already in force';
   return {
-    reason: `it would affect ${affected.length} hosts at once (${affected.join(', ')})${others}; the limit is ${limit}`,
+    reason: `it would affect ${affected.length} hosts at once (${affected.join(', ')})${others}; the maximum is ${limit}`,
     flag: `--allow-hosts ${affected.length}`,
     hostCount: affected.length,
   };

@@ -72,7 +72,7 @@ function declareRunTests(host: () => Host): void {
   test('a timeout throws an error with the limit', async () => {
     const { failure } = await failureOf(host().run(CONTRACT_COMMANDS.hangs, { timeoutMs: 300 }));
     expect(failure.exitCode).toBeUndefined();
-    expect(failure.reason).toContain('timed out (limit 300 ms)');
+    expect(failure.reason).toContain('timed out (timeout 300 ms)');
   });
 
   test('an aborted command throws an error that says so', async () => {

@@ -189,7 +189,7 @@ describe('over SSH', () => {
       await stream.lines[Symbol.asyncIterator]().next();
       await stream.close();
       await expect(host.run(['sleep', '508'], { timeoutMs: 500 })).rejects.toThrow(
-        /timed out \(limit 500 ms\) after/,
+        /timed out \(timeout 500 ms\) after/,
       );
       await waitFor('nothing left', { timeoutMs: 3000 }, async () => {
         const pattern = '^(sudo -n -- env HOLD|sleep (506|0.507|508))';

@@ -52,7 +52,7 @@ describe('a host over SSH', () => {
   test('a command that times out is killed with its children', async () => {
     const host = open(sshd.target);
     const command = host.run(['sh', '-c', 'sleep 501 & sleep 502'], { timeoutMs: 4000 });
-    const outcome = expect(command).rejects.toThrow('timed out (limit 4.0 s)');
+    const outcome = expect(command).rejects.toThrow('timed out (timeout 4.0 s)');
     await waitFor('both', { timeoutMs: 3900, intervalMs: 50 }, async () =>
       (await running('sleep 50[12]')).length === 2 ? { done: true } : { missing: 'not yet' },
     );
@@ -237,7 +237,7 @@ describe('a host over SSH', () => {
     await sshd.container.pause();
     try {
       await expect(command).rejects.toThrow(
-        /timed out \(limit 8\.0 s\), and the command may still be running/,
+        /timed out \(timeout 8\.0 s\), and the command may still be running/,
       );
     } finally {
       await sshd.container.unpause();

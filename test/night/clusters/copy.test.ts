@@ -1,4 +1,4 @@
-// Copies the test cluster "balanced" with holdfast init --from, and compares the cluster with its copy. Both have the same addresses, so the
+// Copies the test cluster "balanced" with holdfast init --cluster, and compares the cluster with its copy. Both have the same addresses, so the
 // tests depend on their order. HOLDFAST_TEST_SCENARIOS=kill-apiserver compares only that scenario.
 import { readdirSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -150,7 +150,7 @@ describe('the test cluster and its copy', () => {
 
   test('copying changes nothing on the cluster', async () => {
     const before = await stateOf(lab);
-    expect(await succeed('init', '--from', 'foreign', plain)).not.toContain('Edit the copy');
+    expect(await succeed('init', '--cluster', 'foreign', plain)).not.toContain('Edit the copy');
     expect(await stateOf(lab)).toEqual(before);
     expect((await holdfast('init', '--from', 'foreign', plain)).exitCode).toBe(3);
   });
@@ -171,7 +171,7 @@ describe('the test cluster and its copy', () => {
       'worker-1',
       `sed -i 's|server: .*|server: https://${address}:6443|' /etc/kubernetes/kubelet.conf`,
     );
-    const printed = await succeed('init', '--from', 'foreign', defective);
+    const printed = await succeed('init', '--cluster', 'foreign', defective);
     expect(printed).toContain('cp-c: --encryption-provider-config of kube-apiserver');
     const paths = readdirSync(defective, { recursive: true, encoding: 'utf8' }).map((one) =>
       join(defective, one),

@@ -45,7 +45,7 @@ export function maintenanceTests({ holdfast, folder, lab, inventory }: Attached)
       });
       const ended = await run('kill-kubelet-on-standby', '--load', 'heavy', '--allow-load', '10');
       const { scenarios } = expectPassed(ended, folder, ['kill-kubelet-on-standby']);
-      expect(ended.stderr).toContain('--load heavy is limited to 10 requests/s; add --allow-load 200');
+      expect(ended.stderr).toContain('--load heavy is reduced to 10 requests/s; add --allow-load 200');
       const { load } = scenarios[0] ?? {};
       expect(load).toMatchObject({ level: '10/s', wantedPerS: 10 });
       expect(load?.requests).toBeGreaterThan(0);

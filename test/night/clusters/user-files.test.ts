@@ -169,7 +169,9 @@ spec:
       join(folder, 'reports'),
     );
     expect(ran.stderr).toContain(`the lab ${lab.run} is not used, because it was built before the change of`);
-    expect(ran.stderr).toMatch(/need the network 10\.10\.50\.0\/24.*holdfast down/s);
+    expect(ran.stderr).toContain(
+      `holdfast down --cluster ${lab.run} && holdfast run kill-apiserver --topology`,
+    );
     expect(ran.exitCode).toBe(3);
   });
 });

@@ -32,7 +32,7 @@ test('a soak that meets one passes, and the first screen names it', () => {
     'pass',
   ]);
   const screen = renderTerminal(reportOfRecord(accepting(record)), { isBrief: true });
-  expect(screen.replaceAll(/\s+/g, ' ')).toContain('Known weakness of the built-in design');
+  expect(screen.replaceAll(/\s+/g, ' ')).toContain('Known weak spot of the built-in design');
 });
 
 test('so does a flapping link on stacked', () => {

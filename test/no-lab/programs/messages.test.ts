@@ -60,10 +60,10 @@ test('a preview begins with what matters, and names the settings file', LIMIT, (
   expect(head).toMatch(/^ {2}versions +the lab has etcd 3\.5 instead of 3\.6\.5/m);
   expect(head).toMatch(/^ {2}scenarios +roll-logapi-while-master2-down, isolate-vip-holder, /m);
   expect(head).toMatch(/^ {2}at worst +the API fails for up to 7\.88 s \(kill-apiserver-on-vip-holder\)$/m);
-  expect(head).toMatch(/^ {2}limits +what the design promises; api outage 9s$/m);
+  expect(head).toMatch(/^ {2}must keep +what the design promises; api outage 9s$/m);
   expect(head).toMatch(/^ {2}settings +holdfast\.yml$/m);
   expect(list).toMatch(/^power-off-vip-holder +power-off on 10-10-102-91\.master$/m);
   expect(stdout).not.toContain('would run');
-  expect(holdfast('run', 'isolate-master', '--dry-run').stdout).toContain('would run');
+  expect(holdfast('run', 'isolate-master', '--dry-run').stdout).not.toContain('would run');
   expect(holdfast('run', '--dry-run', '--verbose').stdout).toContain('would run');
 });

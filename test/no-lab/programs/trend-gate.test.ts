@@ -8,7 +8,8 @@ import { goodRun } from '../../fixtures/runs/good-run.ts';
 import { reportOf } from '../../fixtures/runs/record-of.ts';
 
 const HOLDFAST = join(import.meta.dirname, '../../../bin/holdfast.mjs');
-const BASELINE = 'holdfast-baseline.yaml';
+const BASELINE = 'holdfast.yaml';
+const FORMER_BASELINE = 'holdfast-baseline.yaml';
 const LIMIT = { timeout: 120_000 };
 const { result } = reportOf(goodRun());
 const cwd = mkdtempSync(join(tmpdir(), 'holdfast-gate-'));
@@ -73,7 +74,7 @@ test.each(['acknowledged-writes-kept', 'answers-right'])(
     expectTrend('--gate', 1, /cannot be accepted/);
     expectTrend('--accept', 3, /cannot accept run/);
     expect(existsSync(join(cwd, BASELINE))).toBe(false);
-    writeFileSync(join(cwd, BASELINE), `lab:\n  failedChecks: { soak: [${failed}] }\n  seconds: {}\n`);
+    writeFileSync(join(cwd, FORMER_BASELINE), `lab:\n  failedChecks: { soak: [${failed}] }\n  seconds: {}\n`);
     expectTrend('--gate', 3, /holdfast-baseline\.yaml:2:\d+.*cannot be accepted.*correct the file/);
   },
 );
@@ -87,6 +88,22 @@ test('a failing scenario that no longer recovers is a regression, until it is ac
   expectTrend('--gate', 1, /has a new violation \(no recovery of api\)/);
   expectTrend('--accept', 0, /Accepted/);
   expectTrend('--gate', 0, /No regression/);
+});
+
+test('the former baseline file counts until holdfast.yaml has a baseline for that kind of run', LIMIT, () => {
+  addNight(1);
+  addNight(2, { longerMs: 20_000 });
+  expectTrend('--gate', 1, /went from 3\.4 s to 23\.4 s/);
+  const proposed = readFileSync(join(cwd, 'reports/proposed-baseline.yaml'), 'utf8');
+  const withoutKey = proposed.replace('baseline:\n', '');
+  writeFileSync(join(cwd, FORMER_BASELINE), proposed);
+  expectTrend('--gate', 0, /No regression/);
+  writeFileSync(join(cwd, FORMER_BASELINE), withoutKey);
+  addNight(3, { longerMs: 50_000 });
+  expectTrend('--gate', 1, /went from 23\.4 s to 53\.4 s/);
+  expectTrend('--accept', 0, /It replaces holdfast-baseline\.yaml/);
+  expectTrend('--gate', 0, /No regression/);
+  expect(readFileSync(join(cwd, FORMER_BASELINE), 'utf8')).toBe(withoutKey);
 });
 
 test('damaged files do not pass the gate', LIMIT, () => {

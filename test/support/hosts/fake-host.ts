@@ -140,7 +140,7 @@ function endOfHangingCommand(options: RunOptions): Promise<string> {
     const { timeoutMs, signal } = options;
     if (timeoutMs !== undefined) {
       setTimeout(() => {
-        resolve(`timed out (limit ${formatVerdictTime(timeoutMs)})`);
+        resolve(`timed out (timeout ${formatVerdictTime(timeoutMs)})`);
       }, timeoutMs);
     }
     signal?.addEventListener('abort', () => {

@@ -84,7 +84,7 @@ function settingsForVersion(version: string): { readonly minor: number; readonly
   if (row) return { minor, row };
   throw new UsageError(
     `Kubernetes ${version} is not supported; expected v1.${MINOR_VERSION_SETTINGS[0]?.fromMinor} or newer`,
-    { hint: 'docs/release.md explains this limit' },
+    { hint: 'docs/release.md explains this restriction' },
   );
 }
 

@@ -105,7 +105,7 @@ function tableHtml({ rowsAre }: Overview, groups: readonly RowGroup[], scaleMs: 
         <th scope="col">${rowsAre}</th>
         <th scope="col">Cost</th>
         <th scope="col"><span class="unseen">Length on a common scale</span>${scaleHtml(groups, scaleMs)}</th>
-        <th scope="col">Limit</th>
+        <th scope="col">Allowed</th>
       </tr>
     </thead>
     ${groups.map(

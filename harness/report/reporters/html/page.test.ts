@@ -31,7 +31,7 @@ describe('report.html', () => {
 
   test('has the fault and the takeover in the section of the scenario', () => {
     expect(textOf(html)).toContain(`Fault power-off on ${HOLDER}, which held the VIP`);
-    expect(textOf(html)).toContain(`${SUCCESSOR}, 3.5 s after the fault (limit 3.9 s)`);
+    expect(textOf(html)).toContain(`${SUCCESSOR}, 3.5 s after the fault (the design allows 3.9 s)`);
   });
 
   test('loads nothing from a network', () => {

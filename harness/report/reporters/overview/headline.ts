@@ -175,13 +175,13 @@ function describePass(facts: RunFacts): string {
     return `${describeSurvival(facts)}, but has a known weak spot: ${describeHarm(gravest, facts)}`;
   const survived = failures.filter(({ result }) => result === 'survives').length;
   if (survived === failures.length) return `${describeSurvival(facts)}${describeLongestOutage(facts)}`;
-  if (survived === 0) return `${owner(facts)} broke no limit in ${failures.length} failures`;
+  if (survived === 0) return `${owner(facts)} broke no promise or limit in ${failures.length} failures`;
   const longest = losses.find(({ trial, cost }) => trial.result === 'survives' && !isEndless(cost));
   const cost = longest
     ? `, with at most ${plainTime(shownLengthMs(longest.cost))} of ${outageName(longest)}`
     : '';
   const rest = failures.length - survived;
-  return `${owner(facts)} survived ${survived} of ${failures.length} failures${cost}; the other ${rest === 1 ? 'one' : rest} broke no limit`;
+  return `${owner(facts)} survived ${survived} of ${failures.length} failures${cost}; the other ${rest === 1 ? 'one' : rest} broke no promise or limit`;
 }
 
 function outageName({ client }: Loss): string {

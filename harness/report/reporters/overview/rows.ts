@@ -112,7 +112,9 @@ function reasonsOf(trial: Trial): string[] {
       .slice(trial.loss ? 1 : 0)
       .map(({ label, text }) => `${label}: ${text}`);
   if (provesNothing(trial))
-    return [because === undefined ? 'Repaired too early to tell' : 'No limit applies to this failure'];
+    return [
+      because === undefined ? 'Repaired too early to tell' : 'No promise or limit applies to this failure',
+    ];
   const hasReason = result === 'unclear' || (violations.length === 0 && result !== 'survives');
   const reason = hasReason && result !== 'recovers' && because ? [withoutIds(because, scenario)] : [];
   const acceptances = violations.flatMap((one) => describeViolationAcceptance(one) ?? []).slice(0, 1);
@@ -151,8 +153,8 @@ export function describeViolation(violation: ViolationWithScenario, { set }: Tri
   const { subject, summary, measured, disruption, scenario } = violation;
   if (summary !== undefined)
     return withoutIds(summary, scenario)
-      .replace(/^(\d+ other nodes?) not Ready, limit 0$/, '$1 stopped being Ready')
-      .replace(/^service: (.*), limit 0$/, '$1 in the sample app');
+      .replace(/^(\d+ other nodes?) not Ready, (?:allowed|limit) 0$/, '$1 stopped being Ready')
+      .replace(/^service: (.*), (?:allowed|limit) 0$/, '$1 in the sample app');
   if (subject === 'two holders' && measured) return describeTwoHolders(measured.lowerMs);
   if (subject === 'takeover')
     return measured ? `no node was active for ${plainTime(measured.lowerMs)}` : 'no other node took over';

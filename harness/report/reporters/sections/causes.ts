@@ -1,13 +1,8 @@
 // Builds the section with the evidence for each cause, and with the events of failures that have no known cause. The overview has the remedies.
 import type { RunCause } from '../../../judge/causes/schema.ts';
 import type { RunResultFile } from '../../../judge/result.ts';
-import { acceptableLengthMs } from '../../../judge/violations/acceptance.ts';
-import {
-  byViolationSeverity,
-  isAccepted,
-  unexplainedViolations,
-} from '../../../judge/violations/violations.ts';
-import { groupBy } from '../../../util/grouped.ts';
+import { proposeEntries } from '../../../judge/violations/proposed-entries.ts';
+import { byViolationSeverity, unexplainedViolations } from '../../../judge/violations/violations.ts';
 import { formatRoundedTime } from '../../../util/text.ts';
 import type { ScenarioReport } from '../../report.ts';
 import { scenarioTitle, formatScenarioTime, timeColumnHeading } from '../digest.ts';
@@ -87,7 +82,10 @@ function evidenceOfCause(
           `(${formatRoundedTime(one.effectMs)})${index < explained.length - 1 ? ',' : '.'}`,
         ]),
       ),
-      foldedSection('To accept it, add to holdfast.yaml', codeBlock(acceptanceYamlForCause(name, scenarios))),
+      foldedSection(
+        'To accept it: holdfast judge --accept adds this to holdfast.yaml',
+        codeBlock(acceptanceYamlForCause(name, scenarios)),
+      ),
     ),
   );
 }
@@ -97,16 +95,12 @@ function evidenceOfCause(
  * accept.
  */
 function acceptanceYamlForCause(cause: string, scenarios: readonly ScenarioReport[]): string {
-  const open = violationsBySeverity(scenarios.map(({ result }) => result)).filter(
-    (one) => one.causes?.includes(cause) && !isAccepted(one),
-  );
-  const entries = [...groupBy(open, ({ scenario }) => scenario.name)].flatMap(([name, same]) => {
-    const longestMs = Math.max(...same.map((one) => acceptableLengthMs(one, one.scenario) ?? NaN));
-    if (Number.isNaN(longestMs)) return [];
-    const upTo = longestMs === Infinity ? 'repair' : `${Math.floor(longestMs / 1000) + 1}s`;
-    const over = same.some(({ check }) => check === 'limits-kept') ? ' overLimits: true,' : '';
-    return `  - { scenario: ${JSON.stringify(name)}, cause: ${cause}, upTo: ${upTo},${over} reason: "" }`;
-  });
+  const entries = proposeEntries(scenarios.map(({ result }) => result))
+    .filter(({ id }) => id === cause)
+    .map(
+      ({ id, where, upTo, overLimits }) =>
+        `  - { id: ${id}, where: ${JSON.stringify(where)}, upTo: ${upTo},${overLimits ? ' overLimits: true,' : ''} reason: "" }`,
+    );
   return entries.length === 0 ? '' : ['accept:', ...entries].join('\n');
 }
 

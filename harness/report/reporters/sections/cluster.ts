@@ -1,4 +1,4 @@
-// Builds the sections about the cluster: what holdfast could not determine, the timers that limits depend on, and the setup time.
+// Builds the sections about the cluster: what holdfast could not determine, the timers that promises depend on, and the setup time.
 import type { RunResultFile } from '../../../judge/result.ts';
 import { formatRoundedTime } from '../../../util/text.ts';
 import { appendixSection, paragraphBlock, sectionBlock, type SectionBlock, tableBlock } from './blocks.ts';
@@ -11,7 +11,7 @@ export function clusterSections({
   return [
     sectionBlock('Unknown', paragraphBlock(...unknown.map((one) => `Nothing is judged by this: ${one}.`))),
     appendixSection(
-      'Timers that limits depend on',
+      'Timers that promises depend on',
       tableBlock(
         ['timer', 'value', 'source'],
         timers.map(({ name, ms, from }) => [name, ms === undefined ? 'never' : formatRoundedTime(ms), from]),

@@ -28,5 +28,5 @@ export function observationsSection(
     return `${first?.name ?? ''}${others.length === 0 ? '' : ` and ${others.length} more`}: ${finding}`;
   });
   const items = [...ranked, ...shared].map((finding) => [finding]);
-  return [{ ...sectionBlock(`Findings (${items.length})`, { kind: 'list', items }), isFolded: true }];
+  return [{ ...sectionBlock(`Observations (${items.length})`, { kind: 'list', items }), isFolded: true }];
 }

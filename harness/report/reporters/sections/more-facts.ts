@@ -43,7 +43,7 @@ export function additionalScenarioFacts(result: ScenarioResult): (string | undef
   const list = (label: string, records: readonly string[] = []): string[] =>
     records.length === 0 ? [] : [`${label}: ${records.join(', ')}`];
   return [
-    ['Takeover limit', budget && `${limit ?? ''} = ${formatRoundedTime(budget.totalMs)}`],
+    ['Promised takeover', budget && `${limit ?? ''} = ${formatRoundedTime(budget.totalMs)}`],
     [
       'Writes',
       writes && writesSummary(writes),
@@ -53,7 +53,7 @@ export function additionalScenarioFacts(result: ScenarioResult): (string | undef
     ],
     ['New pods', ...newPodFacts(result)],
     ['Load', ...loadFacts(result)],
-    ['Findings', ...findings],
+    ['Observations', ...findings],
   ];
 }
 

@@ -35,7 +35,7 @@ export function limitTermsTable(result: ScenarioResult): ReportBlock {
     });
   });
   return tableBlock(
-    ['probes', 'phase', 'limit', 'terms'],
+    ['probes', 'phase', 'promise', 'terms'],
     [...groupBy(rows, ({ cells }) => cells.join()).values()].map((same) => [
       [...new Set(same.map(({ probe }) => probe))].join(', '),
       ...(same[0]?.cells ?? []),
@@ -52,7 +52,7 @@ const PROMISE_LIMIT_LABELS = [
 /** Builds the table of violations, with one row for each subject and cause, the most severe first. */
 export function violationTable(result: ScenarioResult): ReportBlock {
   return tableBlock(
-    ['violation', 'check', 'cause', 'terms of the limit'],
+    ['violation', 'check', 'cause', 'terms of the promise'],
     deduplicateViolations(violationsBySeverity([result])).map((one) => [
       describeViolationOutage(one) ?? one.summary ?? shortenExplanation(one),
       one.check,

@@ -19,7 +19,7 @@ function reportOfAll(first: string, ...others: readonly string[]): RunReport {
 
 test('a takeover that passed is not shown over a limit', () => {
   expect(renderReportMarkdown(reportOfAll('power-off-vip-holder'))).toMatch(
-    /VIP takeover:.* after the fault \(limit /,
+    /VIP takeover:.* after the fault \(the design allows /,
   );
   const unjudged = renderReportMarkdown(reportOfAll('slow-disk-of-etcd-leader'));
   expect(unjudged).toMatch(/VIP takeover:.* after the fault$/m);

@@ -97,7 +97,7 @@ export function scenarioSection(scenario: ScenarioReport, isOnlyScenario: boolea
       appendixSection('Logs around the fault', ...fullLogBlocks(scenario), ...excerpts),
       appendixSection('Evidence that the faults took effect', evidenceTable(result)),
       appendixSection('What the design promises', expectationTable(result)),
-      appendixSection('Limits, term by term', limitTermsTable(result)),
+      appendixSection('Promises, term by term', limitTermsTable(result)),
       appendixSection(
         'Availability and latency',
         ...(result.probes.length > 0 ? [PROBE_NAME_LEGEND] : []),
@@ -170,16 +170,16 @@ function failoverStepsSections(result: ScenarioResult): SectionBlock[] {
       ...(isUnbound
         ? [
             paragraphBlock(
-              'These limits are those of a sudden loss of the holder. They did not judge this takeover.',
+              'These promises are those of a sudden loss of the holder. They did not judge this takeover.',
             ),
           ]
         : []),
-      ...(overrun === undefined ? [] : [paragraphBlock(`Furthest over its limit: ${overrun}.`)]),
+      ...(overrun === undefined ? [] : [paragraphBlock(`Furthest over its promise: ${overrun}.`)]),
       {
         kind: 'bars',
         bars: { measured: stepsUntilClientsRecover(decomposition), limit: budget?.terms ?? [] },
       },
-      tableBlock(['step', 'since the fault', 'since the previous step', 'limit', ''], rows, true),
+      tableBlock(['step', 'since the fault', 'since the previous step', 'promise', ''], rows, true),
     ),
   ];
 }

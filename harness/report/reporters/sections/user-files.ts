@@ -71,7 +71,10 @@ export function userFilesSection({ userFiles }: RunResultFile): SectionBlock {
   return foldedSection(
     'Your files',
     factsBlock(...open.map(findingFact), ...named),
-    sectionBlock('To accept a finding, add to holdfast.yaml', codeBlock(acceptanceYaml(open))),
+    sectionBlock(
+      'To accept the findings: holdfast judge --accept adds this to holdfast.yaml',
+      codeBlock(acceptanceYaml(open)),
+    ),
     sectionBlock(`Notes and accepted findings (${others.length})`, factsBlock(...others.map(findingFact))),
   );
 }

@@ -1,14 +1,16 @@
-// --accept-findings of run, judge and lint: what is there today passes, and nothing else does.
+// --accept of judge and lint, and its predecessor --accept-findings: what is there today passes, and nothing else does.
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { Command } from 'commander';
 import { beforeEach, expect, test, vi } from 'vitest';
 import { goodRun } from '../../test/fixtures/runs/good-run.ts';
 import { reportOf } from '../../test/fixtures/runs/record-of.ts';
 import type { LintFinding } from '../domain/finding.ts';
 import type { JournalEvent, RunStarted } from '../record/events.ts';
-import { createFindingAcceptor } from '../run/options/accept-open-findings.ts';
+import { createAcceptor } from '../run/options/acceptor.ts';
+import { replaceSettingsKey } from '../run/options/settings-edit.ts';
 import { loadSettings } from '../run/options/settings-file.ts';
 import * as runner from '../run/run.ts';
 import { defineCommand as judge } from './commands/judge.ts';
@@ -101,23 +103,66 @@ test.each<[string, Lab, number]>([
   });
 });
 
-test('judge accepts the findings of a run that is over', async () => {
+test.each(['--accept', '--accept-findings'])('judge %s accepts the findings of a run', async (flag) => {
   const events = journalOf({ findings: [FINDING] }, { accept: [] });
   mkdirSync('over');
   writeFileSync('over/journal.jsonl', events.map((event) => `${JSON.stringify(event)}\n`).join(''));
   expect(await exitCodeOf(judge, './over')).toBe(1);
-  expect(await exitCodeOf(judge, './over', '--accept-findings')).toBe(0);
+  expect(await exitCodeOf(judge, './over', flag)).toBe(0);
   expect(await exitCodeOf(judge, './over')).toBe(0);
 });
 
-test('after lint --accept-findings, moved lines pass, and another file fails', async () => {
-  writeFileSync('keepalived.conf', CONF);
-  expect(await exitCodeOf(lint, 'keepalived.conf')).toBe(1);
-  expect(await exitCodeOf(lint, 'keepalived.conf', '--accept-findings')).toBe(0);
-  writeFileSync('keepalived.conf', `\n\n${CONF}`);
-  writeFileSync('other.conf', CONF);
-  expect(await exitCodeOf(lint, 'keepalived.conf')).toBe(0);
-  expect(await exitCodeOf(lint, 'other.conf')).toBe(1);
+test.each(['--accept', '--accept-findings'])(
+  'after lint %s, moved lines pass, and another file fails',
+  async (flag) => {
+    writeFileSync('keepalived.conf', CONF);
+    expect(await exitCodeOf(lint, 'keepalived.conf')).toBe(1);
+    expect(await exitCodeOf(lint, 'keepalived.conf', flag)).toBe(0);
+    writeFileSync('keepalived.conf', `\n\n${CONF}`);
+    writeFileSync('other.conf', CONF);
+    expect(await exitCodeOf(lint, 'keepalived.conf')).toBe(0);
+    expect(await exitCodeOf(lint, 'other.conf')).toBe(1);
+  },
+);
+
+/** Makes a recorded failure the latest run. */
+function recordLatest(name: string): void {
+  const path = join(import.meta.dirname, `../../test/fixtures/runs/cases/${name}.jsonl.gz`);
+  mkdirSync('reports/latest', { recursive: true });
+  writeFileSync('reports/latest/journal.jsonl', gunzipSync(readFileSync(path)));
+}
+
+test('judge --accept accepts a violation with a cause, up to its length', async () => {
+  recordLatest('vip-released-at-the-last-moment');
+  expect(await exitCodeOf(judge, '--accept-findings')).toBe(1);
+  expect(existsSync('holdfast.yaml')).toBe(false);
+  expect(await exitCodeOf(judge, '--accept')).toBe(0);
+  const written = readFileSync('holdfast.yaml', 'utf8');
+  expect(written).toMatch(/^accept:\n {2}- id: kube-vip-misses-renewal\n {4}where: \S+\n {4}upTo: 3s\n/);
+  expect(await exitCodeOf(judge, '--accept')).toBe(0);
+  expect(readFileSync('holdfast.yaml', 'utf8')).toBe(written);
+  writeFileSync('holdfast.yaml', written.replace('id:', 'cause:').replace('where:', 'scenario:'));
+  expect(await exitCodeOf(judge), 'the former form').toBe(0);
+  writeFileSync('holdfast.yaml', written.replace(/upTo: \S+/, 'upTo: 1s'));
+  expect(await exitCodeOf(judge)).toBe(1);
+});
+
+test('judge --accept leaves a violation without a cause, and names its scenario', async () => {
+  recordLatest('edited-standby-costs-three-seconds');
+  const write = vi.spyOn(process.stderr, 'write');
+  expect(await exitCodeOf(judge, '--accept')).toBe(1);
+  expect(existsSync('holdfast.yaml')).toBe(false);
+  expect(write.mock.calls.join()).toMatch(/not accepted: [\w-]+\. An entry needs a known/);
+});
+
+test.each([
+  ['id: brief-takeover, where: soak', /accept\[0\].upTo: found nothing, expected a duration/],
+  ['id: no-check, where: x, overLimits: true', /accept\[0\].upTo: found nothing, expected a duration/],
+  ['id: brief-takover, where: soak, upTo: 5s', /did you mean brief-takeover/],
+  ['id: answers-right, where: soak, upTo: 5s', /lost or wrong data cannot be accepted/],
+])('the entry { %s } is refused', (keys, message) => {
+  writeFileSync('holdfast.yaml', `accept: [{ ${keys}, reason: known }]`);
+  expect(() => loadSettings()).toThrow(message);
 });
 
 test.each([
@@ -148,13 +193,26 @@ test.each([
   ['a list in brackets', '# ours\naccept: [] # none\n', expect.stringMatching(/^# ours\n.*# none\n$/s)],
 ])('a settings file with %s keeps its text', (_, before, after) => {
   writeFileSync('holdfast.yaml', before);
-  createFindingAcceptor(undefined, new Date('2030-05-06')).write([FINDING]);
+  createAcceptor(undefined, new Date('2030-05-06')).write([FINDING]);
   expect(readFileSync('holdfast.yaml', 'utf8')).toEqual(after);
   expect(loadSettings().acceptFindings?.at(-1)?.id).toBe(FINDING.id);
 });
 
+const BASELINE = 'baseline:\n  lab:\n    failedChecks: { soak: [] }\n    seconds: {}\n';
+
+test.each([
+  ['none', LIMITS, `${LIMITS}\n${BASELINE}`],
+  ['one', `# ours\n${BASELINE.replace('soak', 'old')}\n${LIMITS}`, `# ours\n${BASELINE}\n${LIMITS}`],
+  ['an empty one', `baseline: {}\n${LIMITS}`, `${BASELINE}${LIMITS}`],
+])('a new baseline keeps the other text of a file that has %s', (_, before, after) => {
+  writeFileSync('holdfast.yaml', before);
+  replaceSettingsKey('holdfast.yaml', 'baseline', BASELINE);
+  expect(readFileSync('holdfast.yaml', 'utf8')).toBe(after);
+  expect(loadSettings().limits).toEqual(['api outage 5s']);
+});
+
 test('a place keeps its port, and is never read as a variable', () => {
   const where = '10.0.0.10:6443, ${UNSET_FOLDER}/a.conf:3';
-  createFindingAcceptor().write([{ ...FINDING, where, files: undefined }]);
+  createAcceptor().write([{ ...FINDING, where, files: undefined }]);
   expect(loadSettings().acceptFindings?.[0]?.where).toBe('10.0.0.10:6443, *{UNSET_FOLDER}/a.conf');
 });
