@@ -1,4 +1,4 @@
-# The holdfast command in a container: docs/container.md. build.sh provides node_modules.
+# The holdfast command in a container: docs/release.md. build.sh provides node_modules.
 ARG BASE=node:22-bookworm-slim
 FROM ${BASE}
 RUN apt-get update \

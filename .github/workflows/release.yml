@@ -26,7 +26,7 @@ jobs:
           echo "VERSION=$version" >> "$GITHUB_ENV"
           echo "IMAGE=ghcr.io/${GITHUB_REPOSITORY,,}" >> "$GITHUB_ENV"
       - run: npm ci
-      # First, because the package contains their digests: docs/images.md. v1.34.3 is used where dl.k8s.io cannot be reached.
+      # First, because the package contains their digests: docs/release.md. v1.34.3 is used where dl.k8s.io cannot be reached.
       - name: Publish the host images
         run: |
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"

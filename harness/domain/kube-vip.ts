@@ -67,7 +67,7 @@ export function findInvalidLeaseTime({
 
 /**
  * An isolated holder tries to renew its lease until the deadline, then tries to release it for as long again, and only then removes the VIP
- * (client-go, ReleaseOnCancel). docs/findings.md has the measurement with kube-vip v1.2.3.
+ * (client-go, ReleaseOnCancel).
  */
 export function maxVipReleaseTimeS({
   renewDeadlineS,

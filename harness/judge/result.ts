@@ -1,4 +1,4 @@
-// The schema of result.json, version 1 (docs/reports.md). Scripts rely on it, so only compatible extensions are allowed.
+// The schema of result.json, version 1 (docs/result.md). Scripts rely on it, so only compatible extensions are allowed.
 // docs/result.schema.json is generated from this file.
 import { z } from 'zod';
 import {

@@ -62,7 +62,7 @@ interface ExperimentCleanup extends Pick<CleanupFailed, 'namespace'> {
 }
 
 export interface ExperimentOutcome {
-  /** The contents of result.json (docs/reports.md). */
+  /** The contents of result.json (docs/result.md). */
   readonly result: RunResultFile;
   /** The path of the folder that contains the reports and the journal. */
   readonly folder: string;

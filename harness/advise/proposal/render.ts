@@ -83,7 +83,7 @@ export function renderProposal(proposal: Proposal): string {
   const { source, hosts, hostGaps, commands, notes } = proposal;
   return [
     commented('', [
-      `Proposed by holdfast init${source === undefined ? '' : ` from ${source}`}. docs/init.md in the holdfast package explains it.`,
+      `Proposed by holdfast init${source === undefined ? '' : ` from ${source}`}. docs/provision.md in the holdfast package explains it.`,
     ]).trim(),
     ...notes.map((note) => commented('', [note]).trim()),
     ...endpointLines(proposal),

@@ -22,11 +22,11 @@ const LAB_FILE = 'lab.yaml';
 
 const INIT_HELP = `
 In a repository that installs a cluster with Ansible or Vagrant, holdfast proposes lab.yaml from the inventory or the Vagrantfile. It runs
-none of your files, and writes ${FILL_IN} where it cannot tell (see docs/init.md). Elsewhere, or with a folder, it creates example scenarios.
+none of your files, and writes ${FILL_IN} where it cannot tell (see docs/provision.md). Elsewhere, or with a folder, it creates example scenarios.
 
 With --cluster, holdfast writes lab.yaml, kubeadm.yaml and the files of keepalived, kube-vip, HAProxy and nginx for a lab that copies an
 attached kubeadm cluster, with at most two workers. It only reads the cluster, replaces passwords and tokens by placeholders, and lists
-the lines to review and what it left out or changed (see docs/copy.md). Read the files before you commit them.
+the lines to review and what it left out or changed (see docs/your-files.md). Read the files before you commit them.
 
 Examples:
   holdfast init

@@ -10,7 +10,7 @@ import { loadDesigns } from '../../advise/designs.ts';
 const PREDICT_HELP = `
 Each value is the longest outage that the design allows when a scenario injects its faults. "may fail" means that the design makes no
 promise, and "until healed" that it does not recover by itself. The values follow from the topology and the configuration of
-keepalived, HAProxy, kube-vip or k0s (see docs/expectations.md). Pass these files to use them instead of the topology's
+keepalived, HAProxy, kube-vip or k0s (see docs/measuring.md). Pass these files to use them instead of the topology's
 settings. A run shows its measurements next to them, in tolerance.md. "open connections" is the wait of clients that keep one
 connection, such as kubelet and controllers.
 

@@ -119,6 +119,6 @@ export function unreachableNodesError(thrown: unknown): EnvironmentError {
     cause: asError(thrown).cause,
     hint:
       `let holdfast run on a worker (--from-node <name>), or name a jump host that reaches TCP port ${ACCESS_PORT} in an inventory ` +
-      '(docs/pods.md). The nodes remove the access within five minutes',
+      '(docs/attach.md). The nodes remove the access within five minutes',
   });
 }

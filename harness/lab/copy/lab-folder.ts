@@ -52,7 +52,7 @@ export function filesOfFolder({
   const list = document.get('hosts');
   for (const host of isSeq(list) ? list.items : []) Object.assign(host as object, { flow: true });
   const comment = [
-    `A copy of the cluster ${from}, written by holdfast init --cluster (docs/copy.md).`,
+    `A copy of the cluster ${from}, written by holdfast init --cluster (docs/your-files.md).`,
     '',
     ...notes,
   ];

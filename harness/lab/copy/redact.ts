@@ -1,5 +1,5 @@
 // Removes secrets from the files of a cluster, so that the files can be committed and still work in a lab. Each word is harmless by a list,
-// or gets a placeholder, or is reported as unverified (docs/copy.md).
+// or gets a placeholder, or is reported as unverified (docs/your-files.md).
 import { isIP } from 'node:net';
 import { HAPROXY, NGINX } from './secrets/balancers.ts';
 import { SHELL } from './secrets/commands.ts';

@@ -14,7 +14,7 @@ import {
 const PROMISE_TOLERANCE_MS = 200;
 /**
  * How much longer than its reference a measured time may be. The length of a failover depends on the phase of the timers at the fault;
- * docs/ci.md has the recorded spread.
+ * docs/measuring.md has the recorded spread.
  */
 const MEASURED_TIME_TOLERANCE = { times: 1.5, timesWithRepair: 2, plusMs: 1500 };
 /**

@@ -233,7 +233,7 @@ export async function openRequiredBundle({ bundle }: Pick<LabBuildFlags, 'bundle
   throw new UsageError(
     `--profile ${V145_PROFILE.name} requires --bundle <dir>, a directory with its rpms and images`,
     {
-      hint: 'see docs/bundle.md for its contents, or use --dry-run to preview the installation without it',
+      hint: 'see docs/seed-v1.4.5.md for its contents, or use --dry-run to preview the installation without it',
     },
   );
 }

@@ -40,7 +40,7 @@ export async function probesPerWorker(
   if (!address || address === 'None')
     throw refusal(
       `the lab has no Service ${service} with a cluster IP in the namespace ${namespace}`,
-      'add it to application.manifests in the topology (docs/lab.md), or correct the URL',
+      'add it to application.manifests in the topology (docs/application.md), or correct the URL',
     );
   return workers.map(({ name: from }) => ({
     ...probe,

@@ -211,7 +211,7 @@ export class PodAccess {
       throw new EnvironmentError(
         `${plan.image} has ${version ? `holdfast ${version.trim()}` : 'no holdfast'}`,
         {
-          hint: `name the image of holdfast ${PACKAGE_JSON.version} with --pod-image (docs/container.md)`,
+          hint: `name the image of holdfast ${PACKAGE_JSON.version} with --pod-image (docs/release.md)`,
         },
       );
     }
@@ -271,7 +271,7 @@ async function requirePodsCanKeepRunning(
     throw new UsageError(
       `${isTalos ? 'Talos has no programs for faults, so it' : '--from-node'} needs the image of holdfast`,
       {
-        hint: 'put it in a registry of the cluster (docs/container.md), and name it with --pod-image',
+        hint: 'put it in a registry of the cluster (docs/release.md), and name it with --pod-image',
       },
     );
   }

@@ -30,7 +30,7 @@ test("it creates a lab with this machine's engine, runs a scenario, and removes 
     ...['/dev/kmsg', '/dev/fuse'].filter(existsSync).map((path) => `--device=${path}`),
   ];
   const work = keptFolder('container-image');
-  // As in docs/container.md.
+  // As in docs/release.md.
   const volumes = [
     '/var/run/docker.sock:/var/run/docker.sock',
     `${work}/state:/var/lib/holdfast`,

@@ -79,7 +79,7 @@ async function listBundlePaths(folder: string): Promise<readonly string[]> {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true }).catch((thrown: unknown) => {
     throw new UsageError(`cannot read the bundle folder ${folder}`, {
       cause: asError(thrown),
-      hint: 'see docs/bundle.md for the files of a bundle',
+      hint: 'see docs/seed-v1.4.5.md for the files of a bundle',
     });
   });
   const paths = entries

@@ -24,7 +24,7 @@ export async function openBundle(path: string): Promise<BundleFolder> {
   } catch (thrown) {
     throw new UsageError(`cannot read the bundle ${path}: ${asError(thrown).message}`, {
       cause: thrown,
-      hint: 'pass the directory with the files listed in docs/bundle.md',
+      hint: 'pass the directory with the files listed in docs/seed-v1.4.5.md',
     });
   }
 }
@@ -81,6 +81,6 @@ export function requireBundleFiles(bundle: BundleFolder, plan: V145InstallPlan):
   );
   if (missing.length === 0) return;
   throw new UsageError(`files missing in the bundle ${bundle.path}: ${[...new Set(missing)].join(', ')}`, {
-    hint: 'see docs/bundle.md for the files of the bundle',
+    hint: 'see docs/seed-v1.4.5.md for the files of the bundle',
   });
 }
