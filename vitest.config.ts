@@ -2,7 +2,9 @@
 // found a defect, in holdfast or in itself.
 import { availableParallelism } from 'node:os';
 import { defineConfig, type Plugin, type TestProjectInlineConfiguration } from 'vitest/config';
+import { useOwnLabGroup } from './test/support/own-labs.ts';
 
+useOwnLabGroup();
 // Always the same release, so that tests are repeatable.
 process.env.HOLDFAST_KUBERNETES = 'v1.34.3';
 // A preview looks for newer programs on their download sites. This mirror never answers, so tests ask no site and get the same programs.

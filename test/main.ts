@@ -52,7 +52,7 @@ await runProgram(async ({ signal }) => {
     await ensureProgram('shellcheck');
     await ensurePackages(['tinyproxy-bin']);
   }
-  // Without parts that use the engine, the labs on this machine are the user's.
+  // The other parts also run on a machine without Docker.
   const cleanUp = WITH_ENGINE.some(isChosen) ? removeLabsSince : () => Promise.resolve([]);
   return runStages(stages, { signal, print: console.log, stopsAtFailure: true, cleanUp });
 });

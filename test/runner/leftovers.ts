@@ -1,27 +1,30 @@
 // Removes the labs that a part of the tests has left, for example because Vitest ends on SIGTERM without its cleanup.
-import { labelFilter, RUN_LABEL } from '../../harness/lab/providers/containers/labels.ts';
+import { labelFilter, labGroup, RUN_LABEL } from '../../harness/lab/providers/containers/labels.ts';
 import { findEngine, releaseEngine } from '../../harness/lab/providers/engine/engine.ts';
 import { providerDefinition } from '../../harness/lab/providers/providers.ts';
 import { isTestbedBusy } from '../../harness/run/testbeds/leases.ts';
 
-/** Keeps older labs, and those that a process is using. @returns the names of what was removed */
+/** Removes only labs of the tests' own group. It keeps older ones, and those that a process is using. @returns the IDs of their runs */
 export async function removeLabsSince(start: Date): Promise<readonly string[]> {
+  if (labGroup() === '')
+    throw new Error("call useOwnLabGroup() first, or the developer's labs would be removed");
   const docker = await findEngine();
-  const networks = (await docker?.listNetworks({ filters: labelFilter() })) ?? [];
+  const filters = labelFilter();
+  const networks = (await docker?.listNetworks({ filters })) ?? [];
+  // Single hosts of tests have no network.
+  const containers = (await docker?.listContainers({ all: true, filters })) ?? [];
+  const found = [
+    ...networks.map(({ Labels, Created }) => ({ runId: Labels?.[RUN_LABEL], atMs: Date.parse(Created) })),
+    // The time of a container is rounded down to seconds.
+    ...containers.map(({ Labels, Created }) => ({ runId: Labels[RUN_LABEL], atMs: (Created + 1) * 1000 })),
+  ];
+  const older = found.filter(({ atMs }) => atMs < start.getTime()).map(({ runId }) => runId);
   const removed: string[] = [];
-  for (const { Created: created, Labels: labels } of networks) {
-    const runId = labels?.[RUN_LABEL];
-    if (runId === undefined || new Date(created) < start || (await isTestbedBusy(runId))) continue;
+  for (const runId of new Set(found.map((one) => one.runId))) {
+    // Containers that only inspect the machine have an empty run ID.
+    if (!runId || older.includes(runId) || (await isTestbedBusy(runId))) continue;
     await (await providerDefinition('containers').open()).destroy(runId);
     removed.push(runId);
-  }
-  // Single hosts of tests belong to no lab.
-  const singles =
-    (await docker?.listContainers({ all: true, filters: { name: ['^/?holdfast-test-'] } })) ?? [];
-  for (const { Id: id, Names: names, Created: createdS } of singles) {
-    if ((createdS + 1) * 1000 < start.getTime()) continue;
-    await docker?.getContainer(id).remove({ force: true, v: true });
-    removed.push(names[0]?.slice(1) ?? id);
   }
   await releaseEngine();
   return removed;

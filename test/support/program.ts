@@ -1,7 +1,8 @@
-// The frame of the programs that test holdfast: progress, signals, one error, and the exit code.
+// The frame of the programs that test holdfast: their own labs, progress, signals, one error, and the exit code.
 import { EXIT_CODES, explainError, HoldfastError } from '../../harness/util/errors.ts';
 import { runInterruptibly } from '../../harness/util/processes/interruptible.ts';
 import { TerminalProgress } from '../../harness/util/terminal-progress.ts';
+import { useOwnLabGroup } from './own-labs.ts';
 
 export interface ProgramContext {
   readonly note: (text: string) => void;
@@ -10,6 +11,7 @@ export interface ProgramContext {
 
 /** Ends the process. @param work returns the exit code */
 export async function runProgram(work: (context: ProgramContext) => Promise<number>): Promise<never> {
+  useOwnLabGroup();
   const progress = new TerminalProgress({ plain: true });
   const note = (text: string): void => progress.note(text);
   const exitCode = await runInterruptibly(progress, (signal) => work({ note, signal })).catch(

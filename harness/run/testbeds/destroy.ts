@@ -1,6 +1,7 @@
 // `holdfast down`: removes labs, including those of crashed runs. Attached clusters are healed and unregistered, but keep running.
 import type { Testbed } from '../../hosts/provider.ts';
 import { removeBuildLeftovers } from '../../lab/images/index.ts';
+import { labGroup } from '../../lab/providers/containers/labels.ts';
 import { ensureEngine, findEngine, hasEngineDied, releaseEngine } from '../../lab/providers/engine/engine.ts';
 import { removeLedgerNamespace } from '../../measure/workload/ledger.ts';
 import { needsConsent } from '../../scenario/safety/policy.ts';
@@ -70,7 +71,8 @@ export async function destroyTestbeds(
     removed.push(await removePods(record, { force, note: caller.note }));
   }
   const docker = await findEngine();
-  if (docker && cluster === undefined) await removeBuildLeftovers(docker);
+  // A build belongs to no group, and may still be running for another one.
+  if (docker && cluster === undefined && labGroup() === '') await removeBuildLeftovers(docker);
   // A Docker Engine that holdfast started is stopped once no lab needs it.
   if (await releaseEngine()) removed.push('the Docker Engine that holdfast started');
   return removed;

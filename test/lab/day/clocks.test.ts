@@ -5,6 +5,7 @@ import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { DockerExecHost } from '../../../harness/hosts/docker/docker-exec.ts';
 import type { HostStream, RunOptions, RunResult, StreamOptions } from '../../../harness/hosts/host.ts';
+import { runLabels } from '../../../harness/lab/providers/containers/labels.ts';
 import { MeasuredClocks } from '../../../harness/measure/clock/host-clocks.ts';
 import { CLOCK_READ_METHODS, type ClockReadMethod } from '../../../harness/measure/clock/read-methods.ts';
 import { startVipMonitor } from '../../../harness/measure/monitors/vip.ts';
@@ -65,7 +66,7 @@ beforeAll(async () => {
     name,
     Image: observer,
     Entrypoint: ['sleep', '600'],
-    Labels: { holdfast: 'lab', 'holdfast.run': name },
+    Labels: runLabels(name),
     HostConfig: {
       Tmpfs: { '/run': '' },
       NetworkMode: 'none',

@@ -15,13 +15,7 @@ import { SUITES } from '../../../scenarios/suites.ts';
 import { untilFault } from '../../support/clusters/during-fault.ts';
 import { expectPassed, NO_RETRIES } from '../../support/clusters/expect-passed.ts';
 import { type Ended, type Started, startHoldfast } from '../../support/holdfast-command.ts';
-import {
-  faultsOn,
-  probePodsOn,
-  remains,
-  requireNoLab,
-  watchesOn,
-} from '../../support/clusters/machine-remains.ts';
+import { faultsOn, probePodsOn, remains, watchesOn } from '../../support/clusters/machine-remains.ts';
 import { stateOf } from '../../support/clusters/out-of-band.ts';
 import { settleStranger, type Stranger } from '../../support/clusters/stranger.ts';
 import { openToSsh } from '../hosts/ssh-lab.ts';
@@ -54,7 +48,6 @@ describe("a user's day", () => {
   };
 
   beforeAll(async () => {
-    await requireNoLab();
     mkdirSync(reports);
     before = await remains();
   });

@@ -4,6 +4,7 @@ import type { Duplex } from 'node:stream';
 import Docker from 'dockerode';
 import { afterEach, describe, expect, test } from 'vitest';
 import { DockerExecHost } from '../../../harness/hosts/docker/docker-exec.ts';
+import { runLabels } from '../../../harness/lab/providers/containers/labels.ts';
 import { waitFor } from '../../../harness/util/wait.ts';
 import { hostContract, type HostUnderTest } from './host-contract.ts';
 import { testImages } from './test-images.ts';
@@ -22,7 +23,7 @@ async function startContainer(): Promise<ContainerHost> {
     name: `holdfast-${runId}`,
     Image: observer,
     Entrypoint: ['sleep', '600'],
-    Labels: { holdfast: 'lab', 'holdfast.run': runId },
+    Labels: runLabels(runId),
     HostConfig: { Tmpfs: { '/run': '' }, NetworkMode: 'none', Init: true },
   });
   await container.start();

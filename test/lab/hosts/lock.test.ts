@@ -17,6 +17,7 @@ import { loadTopology } from '../../../harness/config/read-topology.ts';
 import { DockerExecHost } from '../../../harness/hosts/docker/docker-exec.ts';
 import { readProcessIdentity } from '../../../harness/hosts/processes.ts';
 import type { Testbed } from '../../../harness/hosts/provider.ts';
+import { runLabels } from '../../../harness/lab/providers/containers/labels.ts';
 import { fakeLab } from '../../support/hosts/fake-lab.ts';
 import { testImages } from './test-images.ts';
 
@@ -60,7 +61,7 @@ beforeAll(async () => {
       name: `holdfast-${runId}-${name}`,
       Image: observer,
       Entrypoint: ['sleep', '600'],
-      Labels: { holdfast: 'lab', 'holdfast.run': runId },
+      Labels: runLabels(runId),
       HostConfig: { Tmpfs: { '/run': '' }, NetworkMode: 'none', Init: true },
     });
     await containerOf(name).start();

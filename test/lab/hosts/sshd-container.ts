@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import Docker from 'dockerode';
 import { DockerExecHost } from '../../../harness/hosts/docker/docker-exec.ts';
 import type { SshTarget } from '../../../harness/hosts/ssh/target.ts';
+import { runLabels } from '../../../harness/lab/providers/containers/labels.ts';
 import { startLabContainer } from '../../../harness/lab/providers/containers/lab-container.ts';
 import { waitFor } from '../../../harness/util/wait.ts';
 import { testImages } from './test-images.ts';
@@ -54,7 +55,7 @@ export async function startSshd(settings = ''): Promise<SshdContainer> {
     Entrypoint: ['sh', '-c', SSHD],
     Cmd: [],
     Env: [`SSHD_OPTIONS=${settings}`],
-    Labels: { holdfast: 'lab', 'holdfast.run': runId },
+    Labels: runLabels(runId),
     HostConfig: { Tmpfs: { '/run': '', '/small': 'size=256k' }, NetworkMode: 'none', Init: true },
   };
   const inside = new DockerExecHost({ docker, name, address: '127.0.0.1', container: name });

@@ -8,7 +8,7 @@ import { keptFolder } from '../../support/kept-folder.ts';
 import { problemsIn } from '../../support/verdicts.ts';
 import { NO_RETRIES } from '../../support/clusters/expect-passed.ts';
 import { type Ended, startHoldfast } from '../../support/holdfast-command.ts';
-import { faultsOn, requireNoLab } from '../../support/clusters/machine-remains.ts';
+import { faultsOn } from '../../support/clusters/machine-remains.ts';
 import { settleStranger } from '../../support/clusters/stranger.ts';
 
 const LIKE_RED_HAT = `mv /usr/bin/kubectl /usr/local/bin/
@@ -16,7 +16,6 @@ sed -i 's|secure_path=.*|secure_path="/sbin:/bin:/usr/sbin:/usr/bin"|' /etc/sudo
 const CLUSTER = ['--cluster', 'reference'];
 
 test('attach, lint, run, inject, watch and down work', async () => {
-  await requireNoLab();
   const folder = keptFolder('macos');
   const here = (...words: readonly string[]): Promise<Ended> =>
     startHoldfast(join(folder, 'state'), ...words).ended;

@@ -10,6 +10,7 @@ import { createSteadyStatePoller } from '../../../harness/cluster/state/steady.t
 import type { Testbed } from '../../../harness/hosts/provider.ts';
 import { runResultSchema } from '../../../harness/judge/result.ts';
 import { DEFAULT_PROFILE } from '../../../harness/lab/images/profiles/index.ts';
+import { labelFilter } from '../../../harness/lab/providers/containers/labels.ts';
 import { providerDefinition } from '../../../harness/lab/providers/providers.ts';
 import { readRun } from '../../../harness/record/journal.ts';
 import { waitFor } from '../../../harness/util/wait.ts';
@@ -17,7 +18,7 @@ import { keptFolder } from '../../support/kept-folder.ts';
 import { eventIn, untilFault } from '../../support/clusters/during-fault.ts';
 import { NO_RETRIES } from '../../support/clusters/expect-passed.ts';
 import { type Ended, type Started, startHoldfast } from '../../support/holdfast-command.ts';
-import { remains, requireNoLab, watchesOn } from '../../support/clusters/machine-remains.ts';
+import { remains, watchesOn } from '../../support/clusters/machine-remains.ts';
 import { testManipulations } from './manipulated-tests.ts';
 import { RELEASE, testRelease } from './release-tests.ts';
 import { testSafety } from './safety-tests.ts';
@@ -69,7 +70,6 @@ describe('a cluster that is up', () => {
   const watchesEnd = (): Promise<void> => expect.poll(() => watchesOn(lab), { timeout: 20_000 }).toEqual([]);
 
   beforeAll(async () => {
-    await requireNoLab();
     before = await remains();
     await buildMirror(DEFAULT_PROFILE, mirror);
     const up = await holdfast('up', ...RELEASE, '--mirror', mirror);
@@ -238,11 +238,10 @@ describe('a cluster that is up', () => {
 });
 
 test('"holdfast down" removes an incomplete cluster after "holdfast up" was killed', async () => {
-  await requireNoLab();
   const before = await remains();
   const { child, ended } = start('up');
   await waitFor('hosts of a half-made cluster', { timeoutMs: 120_000 }, async () => {
-    const containers = await docker.listContainers({ all: true, filters: { label: ['holdfast=lab'] } });
+    const containers = await docker.listContainers({ all: true, filters: labelFilter() });
     return containers.length > 3 ? { done: undefined } : { missing: `${containers.length} containers` };
   });
   child.kill('SIGKILL');

@@ -36,7 +36,8 @@ test("it creates a lab with this machine's engine, runs a scenario, and removes 
     `${work}/state:/var/lib/holdfast`,
     `${work}:/work`,
   ];
-  const options = ['--rm', '--network=host', '--pid=host', '--env=HOLDFAST_KUBERNETES', ...privileges];
+  const variables = ['--env=HOLDFAST_KUBERNETES', '--env=HOLDFAST_LAB_GROUP'];
+  const options = ['--rm', '--network=host', '--pid=host', ...variables, ...privileges];
   const before = await remains();
   const { exitCode, stderr } = await runLocal(
     [

@@ -22,6 +22,7 @@ import { TerminalProgress } from '../../../harness/util/terminal-progress.ts';
 import { formatDuration } from '../../../harness/util/text.ts';
 import { SSH_WAYS, type SshWay } from '../../lab/hosts/ssh-lab.ts';
 import { keptFolder } from '../../support/kept-folder.ts';
+import { useOwnLabGroup } from '../../support/own-labs.ts';
 import { UNDOABLE_FAULTS } from '../../support/undoable-faults.ts';
 import { wholeNumber } from '../../support/whole-number.ts';
 import { type Cell, tryCell } from './cell.ts';
@@ -223,6 +224,7 @@ async function main(): Promise<number> {
     const withoutRow = request.faults.filter((name) => !SUBJECTS.some(({ fault }) => fault === name));
     const result = { startedAt: new Date().toISOString(), columns: request.columns, rows, withoutRow };
     const { over, run } = request;
+    if (run === undefined) useOwnLabGroup();
     const where = { run, way: over === 'docker' ? undefined : request.way, usesPods: over === 'pods' };
     try {
       await runInterruptibly(progress, (signal) =>

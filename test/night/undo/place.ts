@@ -41,7 +41,7 @@ export interface PlaceOptions {
   readonly way: SshWay | undefined;
   /** The harness gets its SSH access through pods. */
   readonly usesPods: boolean;
-  /** Run id of the lab to use. Default: an idle lab, or a new one. */
+  /** Run id of the lab to use. Default: an idle lab of the tests, or a new one. */
   readonly run: string | undefined;
   readonly progress: TerminalProgress;
   readonly signal: AbortSignal;

@@ -5,6 +5,7 @@ import type { Testbed } from '../../../harness/hosts/provider.ts';
 
 const docker = new Docker();
 
+/** The labs of the developer are left out, because they may come and go meanwhile. */
 export async function remains(): Promise<readonly string[]> {
   const filters = { label: ['holdfast=lab'] };
   const [containers, networks, volumes, firewall, inotify] = await Promise.all([
@@ -14,20 +15,18 @@ export async function remains(): Promise<readonly string[]> {
     runLocal(['iptables-save']),
     runLocal(['grep', '-r', '.', '/proc/sys/fs/inotify']),
   ]);
+  const isOwn = ({ Labels }: { readonly Labels?: Readonly<Record<string, string>> | undefined }): boolean =>
+    Labels?.['holdfast.group'] === process.env.HOLDFAST_LAB_GROUP;
+  const otherRuns = networks.flatMap((one) => (isOwn(one) ? [] : (one.Labels?.['holdfast.run'] ?? [])));
   return [
-    ...containers.flatMap(({ Names }) => Names),
-    ...networks.map(({ Name }) => Name),
+    ...containers.filter(isOwn).flatMap(({ Names }) => Names),
+    ...networks.filter(isOwn).map(({ Name }) => Name),
     ...volumes.Volumes.map(({ Name }) => Name),
-    ...firewall.stdout.split('\n').filter((line) => /holdfast/i.test(line)),
+    ...firewall.stdout
+      .split('\n')
+      .filter((line) => /holdfast/i.test(line) && !otherRuns.some((runId) => line.includes(runId))),
     `inotify limits ${inotify.stdout}`,
   ];
-}
-
-/** Tests that run `holdfast down` would remove the user's labs too. */
-export async function requireNoLab(): Promise<void> {
-  const [network] = await docker.listNetworks({ filters: { label: ['holdfast=lab'] } });
-  if (network)
-    throw new Error(`these tests need a machine without labs, found ${network.Name}: run holdfast down`);
 }
 
 /** Rules, undo scripts and timers of faults. @throws CommandError if a host is off */

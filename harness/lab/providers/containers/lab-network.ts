@@ -17,8 +17,8 @@ import {
 import type { MachineFacts } from '../engine/machine-facts.ts';
 import { instancesToTry, shiftTopologyAddresses, type TakenNetwork } from './instances.ts';
 import {
+  ALL_LABS_FILTER,
   bridgeName,
-  labelFilter,
   type DockerLabels,
   networkLabels,
   networkName,
@@ -35,7 +35,7 @@ export async function createLabNetwork(
   request: ProvisionOptions,
   { inotify }: MachineFacts,
 ): Promise<TestbedDescriptor> {
-  const labs = await docker.listNetworks({ filters: labelFilter() });
+  const labs = await docker.listNetworks({ filters: ALL_LABS_FILTER });
   if (labs.some(({ Labels }) => Labels?.[RUN_LABEL] === request.runId)) {
     throw new UsageError(`run ${request.runId} already has a lab`, {
       hint: `remove it first: holdfast down --cluster ${request.runId}`,

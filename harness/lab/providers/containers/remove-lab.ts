@@ -7,7 +7,7 @@ import { findImageWithTools, runOnEngineMachine, withMachineLock } from '../engi
 import { parseBridgeRules, REMOVE_UNUSED_RULES_SCRIPT } from '../engine/firewall.ts';
 import { originalInotifyLimits, setInotifyLimitsScript } from '../engine/inotify.ts';
 import { readMachineFacts } from '../engine/machine-facts.ts';
-import { labelFilter, runLabels } from './labels.ts';
+import { ALL_LABS_FILTER, labelFilter, runLabels } from './labels.ts';
 
 const REMOVAL_TIMEOUT_MS = 60_000;
 
@@ -84,7 +84,7 @@ async function restoreMachine(
   const image = await findImageWithTools(docker);
   const machine = image && (await readMachineFacts(docker, image));
   if (!image || !machine) return [];
-  const isLast = (await docker.listNetworks({ filters: labelFilter() })).length === 0;
+  const isLast = (await docker.listNetworks({ filters: ALL_LABS_FILTER })).length === 0;
   const former = removedNetworks
     .map(({ Labels }) => originalInotifyLimits(Labels ?? {}))
     .find((one) => isLast && one);

@@ -11,7 +11,7 @@ import { asError, EnvironmentError } from '../../../util/errors.ts';
 import type { ProgressListener } from '../../../util/progress.ts';
 import { proxyEnvVariables } from '../../../util/proxy.ts';
 import { waitFor } from '../../../util/wait.ts';
-import { labelFilter } from '../containers/labels.ts';
+import { ALL_LABS_FILTER } from '../containers/labels.ts';
 import { currentDockerContext, type DockerContext } from './docker-context.ts';
 import {
   engineStateFolder,
@@ -156,7 +156,7 @@ async function isEngineInUse(machine: DockerdEnvironment): Promise<boolean> {
     const docker = await machine.find();
     if (!docker) return false;
     if ((await docker.listContainers({ all: true })).length > 0) return true;
-    return (await docker.listNetworks({ filters: labelFilter() })).length > 0;
+    return (await docker.listNetworks({ filters: ALL_LABS_FILTER })).length > 0;
   } catch (thrown) {
     // The requests may have failed because the Docker Engine has died in the meantime. A dead engine is not in use.
     if (await machine.find()) throw thrown;

@@ -3,10 +3,12 @@
 import { parseArgs } from 'node:util';
 import { withRunningCluster } from '../../../../harness/advise/running-cluster.ts';
 import { UsageError } from '../../../../harness/util/errors.ts';
+import { allowAllLabs } from '../../../support/own-labs.ts';
 import { runProgram } from '../../../support/program.ts';
 import { storeSnapshot } from './stored.ts';
 
 await runProgram(async () => {
+  allowAllLabs();
   const text = { type: 'string' } as const;
   const { values, positionals } = parseArgs({
     allowPositionals: true,
