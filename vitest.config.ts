@@ -80,6 +80,7 @@ const ON_HOSTS = {
 };
 /** Several clusters at once would only fight for the same cores. */
 const ON_CLUSTERS = { ...ON_HOSTS, fileParallelism: false, testTimeout: 1_800_000 };
+const CLUSTER_FOLDERS = 'test/night/{clusters,bugs,commits,distributions,drills}';
 const WITH_PACKAGE = { ...ON_CLUSTERS, globalSetup: [...ON_HOSTS.globalSetup, 'test/runner/packed.ts'] };
 
 function project(
@@ -118,7 +119,7 @@ export default defineConfig({
       }),
       project('hosts', testsIn('test/lab/hosts'), ON_HOSTS),
       project('day', testsIn('test/lab/day'), ON_CLUSTERS),
-      project('clusters', testsIn('test/night/{clusters,bugs,drills}'), ON_CLUSTERS),
+      project('clusters', testsIn(CLUSTER_FOLDERS), ON_CLUSTERS),
       project('release', testsIn('test/night/release'), WITH_PACKAGE),
       project('legacy', testsIn('test/night/legacy'), {
         ...ON_CLUSTERS,
@@ -128,7 +129,7 @@ export default defineConfig({
       project('night', testsIn('test/night'), {
         ...ON_CLUSTERS,
         globalSetup: [],
-        exclude: testsIn('test/night/{clusters,bugs,drills,release,legacy}'),
+        exclude: testsIn(`{${CLUSTER_FOLDERS},test/night/{release,legacy}}`),
       }),
     ],
   },

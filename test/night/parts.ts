@@ -11,7 +11,7 @@ import { columnsOver } from './undo/columns.ts';
 import { ATTACHED_ENDINGS, attachedEndingOf } from './undo/turns.ts';
 import { VAGRANT_PACKAGES, whyNoBox } from './vagrant/packages.ts';
 import { ALL_GROUPS, CORE, QUICK_TEN_TIMES } from './scenarios/groups.ts';
-import { programPath, whyNotWith } from './programs.ts';
+import { whyNotWith } from './programs.ts';
 
 export interface NightPart extends Part {
   /** About how long it takes on two cores; nights and shards are cut by it. */
@@ -74,17 +74,19 @@ function drawnScenarios(seed: number, count: number): NightPart {
   };
 }
 
+/** Runs the test of <folder>/<folder>.test.ts whose title begins with the name. */
+const oneTest = (folder: string, name: string, minutes: number): NightPart => ({
+  name: `${folder}/${name}`,
+  minutes,
+  argv: vitest('clusters', `test/night/${folder}/${folder}.test.ts`, '-t', `^${name} `),
+});
+
 const distributionParts = (seed: number): readonly NightPart[] =>
-  SUBJECTS.map(({ name, program: real, needsProgram }): NightPart => {
-    const path = real && programPath(real);
-    return {
-      name: `distributions/${name}`,
-      minutes: 16,
-      argv: program('test/night/distributions/main.ts', '--only', name, ...(path ? [`--${real}`, path] : [])),
-      env: { HOLDFAST_SEED: String(seed) },
-      ...(real && needsProgram && { whyNot: () => whyNotWith(real) }),
-    };
-  });
+  SUBJECTS.map(({ name, program: real, needsProgram }) => ({
+    ...oneTest('distributions', name, 16),
+    env: { HOLDFAST_SEED: String(seed) },
+    ...(real && needsProgram && { whyNot: () => whyNotWith(real) }),
+  }));
 
 /** The whole catalogue does not fit into a night. */
 const DEFECTS = [0, 1].map((half): NightPart => {
@@ -98,11 +100,7 @@ const DEFECTS = [0, 1].map((half): NightPart => {
 
 /** Each commit gets a lab of its own. Small parts fill the gaps between the long ones. */
 const COMMITS_TO_EXAMPLE = [UNCHANGED, ...COMMITS.map(({ name }) => name), ...Object.keys(REMOVED_ROLES)].map(
-  (name): NightPart => ({
-    name: `commits/${name}`,
-    minutes: name === UNCHANGED ? 4 : 2.5,
-    argv: program('test/night/commits/main.ts', name),
-  }),
+  (name) => oneTest('commits', name, name === UNCHANGED ? 4 : 2.5),
 );
 
 const onCluster = (name: string, minutes: number, ...files: readonly string[]): NightPart => ({
@@ -190,16 +188,8 @@ const OTHERS: readonly NightPart[] = [
     minutes: 22,
     argv: program('test/night/degraded/main.ts', ...states),
   })),
-  ...BUGS.map(({ name, minutes }) => ({
-    name: `bugs/${name}`,
-    minutes,
-    argv: vitest('clusters', 'test/night/bugs/bugs.test.ts', '-t', `^${name} `),
-  })),
-  ...DRILLS.map(({ name }) => ({
-    name: `drills/${name}`,
-    minutes: 4,
-    argv: vitest('clusters', 'test/night/drills/drills.test.ts', '-t', `^${name} `),
-  })),
+  ...BUGS.map(({ name, minutes }) => oneTest('bugs', name, minutes)),
+  ...DRILLS.map(({ name }) => oneTest('drills', name, 4)),
   onCluster('releases', 18, 'releases'),
   onCluster('gitlab-job', 6, 'gitlab-job'),
   { name: 'v1.4.5', minutes: 21, argv: vitest('legacy', 'test/night/legacy/') },
