@@ -1,4 +1,4 @@
-# The tests of one night, or all of them before a release. See CONTRIBUTING.md, "Tests".
+# The tests of one night, or all of them before a release. See test/night/README.md.
 name: night
 on:
   schedule: [{ cron: '17 1 * * *' }]

@@ -1,5 +1,5 @@
 // npm run test:night [-- part… | --all] [--seed n] [--count n] [--shard 3/8] [--may-skip part] [--list]: the tests that need more than one
-// cluster, or much time. CONTRIBUTING.md explains the flags.
+// cluster, or much time. README.md explains the flags.
 import { parseArgs } from 'node:util';
 import type { Shard } from '../../harness/record/events.ts';
 import { tasksOfShard } from '../../harness/run/shards/shards.ts';

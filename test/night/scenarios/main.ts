@@ -1,4 +1,4 @@
-// A part of the night: `scenarios.ts <group> [seed]` runs a group on a real cluster and counts the verdicts. Exit code 1 if one is wrong.
+// A part of the night: `main.ts <group> [seed]` runs a group on a real cluster and counts the verdicts. Exit code 1 if one is wrong.
 import { join } from 'node:path';
 import { readRun } from '../../../harness/record/journal.ts';
 import { EXIT_CODES, explainError } from '../../../harness/util/errors.ts';
