@@ -1,8 +1,14 @@
 import { readdirSync, readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { bundleProgram } from './bundle.ts';
+import { bundleWithEsbuild } from './esbuild.ts';
 
-const PROGRAM = new URL('../text.ts', import.meta.url);
+const PROGRAM = fileURLToPath(new URL('../text.ts', import.meta.url));
+
+async function bundled(): Promise<string | undefined> {
+  const [file] = await bundleWithEsbuild({ entryPoints: [PROGRAM], platform: 'node' });
+  return file?.text;
+}
 
 /** Child processes of this one, by their command lines. */
 function children(): readonly { readonly pid: number; readonly command: string }[] {
@@ -19,10 +25,10 @@ function children(): readonly { readonly pid: number; readonly command: string }
 }
 
 test('bundles again after Ctrl-C has ended the process of esbuild', async () => {
-  const first = await bundleProgram(PROGRAM);
+  const first = await bundled();
   const own = children().filter(({ command }) => command.includes('--service='));
   expect(own.length).toBeGreaterThan(0);
   for (const { pid } of own) process.kill(pid, 'SIGINT');
   await expect.poll(() => children().some(({ pid }) => pid === own[0]?.pid)).toBe(false);
-  expect(await bundleProgram(PROGRAM)).toBe(first);
+  expect(await bundled()).toBe(first);
 });
