@@ -4,11 +4,11 @@ limits:
 
 # What we know and live with. Any other finding or failure turns the jobs red.
 accept:
-  - scenario: soak
-    cause: second-holder-cannot-serve
+  - id: second-holder-cannot-serve
+    where: soak
     upTo: repair
     reason: A frozen host keeps answering for the VIP. Only a hardware watchdog would help, and our hosts have none.
-  - scenario: partition-masters
-    cause: second-holder-cannot-serve
+  - id: second-holder-cannot-serve
+    where: partition-masters
     upTo: repair
     reason: Our check has a weight, so a holder that is cut off from the other nodes keeps announcing the VIP.
