@@ -298,9 +298,10 @@ async function runBodyAndRecover(
     drill ? drill.finish(healedMs) : recoverAndCheck(ending, cluster, injections, healedMs);
   const hostsAfter = signal.aborted ? undefined : await recover().catch(note);
   abortMonitor.close();
+  // The measurement ends first. The commands that follow can stall a busy lab, and failed last samples look like an outage without an end.
+  await measuring.close(awaitsEveryPod(options) ? undefined : healedMs).catch(note);
   const [questionnaire] = await Promise.all([
     errors.length === 0 ? prepareNextFailoverRequests(options, cluster) : undefined,
-    measuring.close(awaitsEveryPod(options) ? undefined : healedMs).catch(note),
     recordHealthChecks(options, beganMs),
     signal.aborted || definition.drill?.runbook
       ? undefined

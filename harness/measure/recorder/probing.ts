@@ -112,12 +112,9 @@ export async function startAllProbes(
         ? nextSeriesIfSwitchable(definitions, next, select)
         : undefined;
     definitions = switched ?? definitions;
-    const marked = recorder.mark({ recoveryMs, probes: switched && seriesOfProber(switched) });
-    const comparing = compareEtcdMembers(testbed);
-    await marked;
+    await recorder.mark({ recoveryMs, probes: switched && seriesOfProber(switched) });
     const markedMs = clock.now();
-    await recorder.readBack(journal);
-    const compared = await comparing;
+    const [compared] = await Promise.all([compareEtcdMembers(testbed), recorder.readBack(journal)]);
     if (compared) journal.append({ type: 'etcd.hashes', atMs: clock.now(), ...compared });
     return switched && markedMs;
   };

@@ -46,10 +46,8 @@ export async function startMeasurement(measured: MeasuredCluster): Promise<Measu
     const [capture, markProbes] = [await watching, await probing];
     return {
       mark: async (ending) => {
-        const [switchedMs] = await Promise.all([
-          markProbes(ending),
-          capture?.restart().catch(() => undefined),
-        ]);
+        const switchedMs = await markProbes(ending);
+        await capture?.restart().catch(() => undefined);
         return switchedMs;
       },
       stop: () => recorder.stop(),
