@@ -89,7 +89,7 @@ const notificationSchema = z.strictObject(
     when: z
       .enum(['always', 'problem'], { error: 'always or problem' })
       .exactOptional()
-      .describe('problem: only if the run did not pass or left something behind; default: always'),
+      .describe('problem: only if the run did not pass, was worse or left something behind; default: always'),
   },
   { error: 'a mapping, such as { url: "${SLACK_WEBHOOK}", format: slack }' },
 );

@@ -67,7 +67,7 @@ const KEYS: Readonly<Record<string, readonly [meaning: string, computedDefault?:
   ],
   hosts: ['The hosts of the cluster. This list replaces the five hosts of the reference design.'],
   'hosts[].name': ['host name, which is also the name of the node', 'required'],
-  'hosts[].address': ['IPv4 address', 'required'],
+  'hosts[].address': ['IPv4 address; for `attach` also a DNS name', 'required in a lab'],
   'hosts[].roles': [
     '`master` is a control-plane node, and `node` a worker; a host can be both. A `balancer` is a separate load balancer that holds the VIP',
     'required, except for `attach`',
@@ -118,7 +118,7 @@ const KEYS: Readonly<Record<string, readonly [meaning: string, computedDefault?:
     "Files with [kubeadm's documents](your-files.md#kubeadms-documents). With this key, also as an empty list, etcd on the control-plane nodes runs as kubeadm's static pods.",
   ],
   provision: [
-    '[Your installer](provision.md), as a list of commands. An entry is a command for the control machine, or a mapping with `run`, `hosts` and `with`.',
+    '[Your installer](provision.md), as a list of commands. An entry is a command for the control machine, or a mapping with `run`, `hosts`, `with` and `timeout`.',
   ],
   supply: [
     'What holdfast may [add to your design](provision.md#what-holdfast-supplies). The rest must be yours.',
