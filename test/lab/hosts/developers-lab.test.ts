@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Docker from 'dockerode';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import type { Testbed } from '../../../harness/hosts/provider.ts';
+import type { Host } from '../../../harness/hosts/host.ts';
 import { ContainersProvider } from '../../../harness/lab/providers/containers/containers.ts';
 import { runLabels } from '../../../harness/lab/providers/containers/labels.ts';
 import { silentProgress } from '../../../harness/util/progress.ts';
@@ -20,8 +20,9 @@ const start = new Date();
 const state = mkdtempSync(join(tmpdir(), 'holdfast-developer-'));
 const newRunId = (): string => `test-${randomUUID().slice(0, 8)}`;
 const developersRun = newRunId();
-let provider: ContainersProvider;
-let lab: Testbed;
+const provider = new ContainersProvider({ docker, images: await testImages() });
+/** Created before the tests. */
+const hosts: Host[] = [];
 
 const becomeDeveloper = (): void => void vi.stubEnv('HOLDFAST_LAB_GROUP', undefined);
 
@@ -34,13 +35,17 @@ async function leaveHost(): Promise<string> {
 }
 
 async function expectLabToWork(): Promise<void> {
-  for (const host of [...lab.hosts, lab.observer]) await host.run(['true']);
+  for (const host of hosts) await host.run(['true']);
 }
 
 beforeAll(async () => {
-  provider = new ContainersProvider({ docker, images: await testImages() });
   becomeDeveloper();
-  lab = await provider.provision({ topology: TWO_HOSTS, runId: developersRun, progress: silentProgress });
+  const lab = await provider.provision({
+    topology: TWO_HOSTS,
+    runId: developersRun,
+    progress: silentProgress,
+  });
+  hosts.push(...lab.hosts, lab.observer);
   // This starts a new group, so the cleanups below spare the labs of the other test files too.
   useOwnLabGroup();
 });
