@@ -35,6 +35,8 @@ export default tseslint.config(
       ],
       // The models of @kubernetes/client-node are classes without behaviour, and its calls take literals.
       '@typescript-eslint/no-unsafe-class-instance-assignment': 'off',
+      // holdfast declares no enums, and this is the slowest rule.
+      '@typescript-eslint/no-unsafe-enum-assignment': 'off',
       // State lives on the hosts and in values handed on, never in a module.
       'no-restricted-syntax': [
         'error',

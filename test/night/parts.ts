@@ -126,7 +126,7 @@ const OTHERS: readonly NightPart[] = [
   // Together, these two run every test with the tag night.
   {
     name: 'slow-tests',
-    minutes: 2,
+    minutes: 2.5,
     argv: vitest(['unit', 'journals', 'programs', 'browser', 'timed', 'hosts'], '--tags-filter', 'night'),
     when: 'every night',
   },

@@ -117,22 +117,24 @@ ip address del ${vip}/32 dev eth0`;
     );
   };
 
-  test.each(['both', 'out', 'in'])(
-    'works on an isolated host (direction %s), where nothing else does',
-    async (direction) => {
-      const target = outside.host(TARGET);
-      expect(await observerReaches(target)).toBe('ping connection');
-      await under('isolate-host', { direction }, async () => {
-        await flushVipArpEntries();
-        const anew = await overSsh();
-        expect((await anew.host(TARGET).run(['hostname'])).stdout.trim()).toBe(TARGET);
-        expect(await observerReaches(target)).toBe('');
-        if (direction !== 'in') expect(await gratuitousArpHeard(target)).toEqual([]);
-      });
-      expect(await observerReaches(target)).toBe('ping connection');
-      expect(await gratuitousArpHeard(target)).not.toEqual([]);
-    },
-  );
+  for (const direction of ['both', 'out', 'in'])
+    test(
+      `works on an isolated host (direction ${direction}), where nothing else does`,
+      { tags: direction === 'both' ? [] : ['night'] },
+      async () => {
+        const target = outside.host(TARGET);
+        expect(await observerReaches(target)).toBe('ping connection');
+        await under('isolate-host', { direction }, async () => {
+          await flushVipArpEntries();
+          const anew = await overSsh();
+          expect((await anew.host(TARGET).run(['hostname'])).stdout.trim()).toBe(TARGET);
+          expect(await observerReaches(target)).toBe('');
+          if (direction !== 'in') expect(await gratuitousArpHeard(target)).toEqual([]);
+        });
+        expect(await observerReaches(target)).toBe('ping connection');
+        expect(await gratuitousArpHeard(target)).not.toEqual([]);
+      },
+    );
 
   test.each([
     ['cut-link', { to: 'observer' }],

@@ -45,7 +45,13 @@ function accepting(record: ScenarioRecord, upTo: number | 'repair', overLimits: 
   return { ...record, run: { ...record.run, accept } };
 }
 
-test.each(allJournals())('%s gets no better by further harm', (journal) => {
+/** `npm test` tries the same quarter of the journals each time, and every night tries the others. */
+for (const journal of allJournals()) {
+  const tags = crc32(journal) % 4 === 0 ? [] : ['night'];
+  test(`${journal} gets no better by further harm`, { tags }, () => expectNoBetter(journal));
+}
+
+function expectNoBetter(journal: string): void {
   const scenarios = scenariosOfJournal(journal);
   const property = fc.property(
     fc.record({ index: fc.nat(scenarios.length - 1), subject: limits, accept: acceptances }),
@@ -82,7 +88,7 @@ test.each(allJournals())('%s gets no better by further harm', (journal) => {
     unbiased: true,
     includeErrorInReport: true,
   });
-});
+}
 
 /** Direct requests to a server show how long its start took, which a promise may allow for. */
 function harmsServers(harm: Harm): boolean {

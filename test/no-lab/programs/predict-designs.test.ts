@@ -143,21 +143,25 @@ test('predict uses the files of keepalived and HAProxy', LIMIT, async () => {
   expect(prod['kill-apiserver']).toBe('4.00 s');
 });
 
-test('a check that HAProxy runs notices only that it has stopped', LIMIT, async () => {
-  const topology = fileWith('balancers.yaml', DESIGNS.balancers);
-  const confs = [101, 100].map((priority, index) =>
-    fileWith(
-      `lb-${index + 1}/keepalived.conf`,
-      confOf(priority).replace('/etc/keepalived/check_apiserver.sh', 'killall -0 haproxy'),
-    ),
-  );
-  const { balancers = {} } = apiOutages(await predict(topology, ...confs));
-  expect(balancers).toMatchObject({
-    'kill-apiserver': '12.0 s',
-    'stop-balancer-on-vip-holder': expect.stringMatching(/^[\d.]+ s$/) as string,
-    'hang-balancer-on-vip-holder': 'until healed',
-  });
-});
+test(
+  'a check that HAProxy runs notices only that it has stopped',
+  { ...LIMIT, tags: ['night'] },
+  async () => {
+    const topology = fileWith('balancers.yaml', DESIGNS.balancers);
+    const confs = [101, 100].map((priority, index) =>
+      fileWith(
+        `lb-${index + 1}/keepalived.conf`,
+        confOf(priority).replace('/etc/keepalived/check_apiserver.sh', 'killall -0 haproxy'),
+      ),
+    );
+    const { balancers = {} } = apiOutages(await predict(topology, ...confs));
+    expect(balancers).toMatchObject({
+      'kill-apiserver': '12.0 s',
+      'stop-balancer-on-vip-holder': expect.stringMatching(/^[\d.]+ s$/) as string,
+      'hang-balancer-on-vip-holder': 'until healed',
+    });
+  },
+);
 
 test('predict refuses files that do not fit, with exit code 3', LIMIT, async () => {
   const topology = fileWith('prod.yaml', DESIGNS.stacked);
