@@ -1,4 +1,5 @@
 // Finds clients that depend on a single host to reach the API, etcd or other networks.
+import { hasUserPodNetwork } from '../../domain/topology/user-files.ts';
 import type { Defect } from '../../domain/finding.ts';
 import type { ApiClientConfig } from '../../domain/inspection.ts';
 import { bracketIfIpv6 } from '../../domain/facts.ts';
@@ -172,11 +173,14 @@ function pinnedVipRouteDefects(inspected: InspectedCluster): Defect[] {
 
 /** Finds hosts that reach pods, DNS or other networks only through another host of the cluster. */
 function singleGatewayDefects(inspected: InspectedCluster): Defect[] {
+  const { topology } = inspected;
   const ownerOf = (address: string): string | undefined =>
-    inspected.topology?.hosts.find((one) => one.address === address)?.name;
+    topology?.hosts.find((one) => one.address === address)?.name;
+  // holdfast's pod network ignores the subnets that Kubernetes assigns in the order of joining.
+  const nodes = topology?.cluster.isLab && !hasUserPodNetwork(topology) ? [] : inspected.nodes;
   return hostFactsOfKind(inspected, 'gateway').flatMap(([host, target = '', addresses = '']): Defect[] => {
     const through = ownerOf(addresses);
-    const node = inspected.nodes.find(({ podNetwork }) => podNetwork === target)?.name;
+    const node = nodes.find(({ podNetwork }) => podNetwork === target)?.name;
     const other = node ?? ownerOf(target);
     const goal =
       other === undefined
