@@ -19,7 +19,7 @@ async function measure(signal: AbortSignal): Promise<void> {
     const words = ['run', join(EXAMPLE, 'drills/lose-two.scenario.yaml'), ...lab.flags, '--retries', '0'];
     const json = await holdfast(ROOT, [...words, '--json', '--reports', reports], {
       signal,
-      onLine: console.error,
+      onLine: (line) => line.startsWith('[') && console.error(line),
     });
     const seconds = (performance.now() - startedMs) / 1000;
     const commands = runResultSchema

@@ -57,7 +57,11 @@ export async function prepareDrills(
   return {
     ...request,
     ...(needsSeveralLabs && { isOnOwnLab: true }),
-    drills: { controlImage: images?.host, longestMs: Math.max(...drills.map(runbookLimitMs)) },
+    drills: {
+      controlImage: images?.host,
+      longestMs: Math.max(...drills.map(runbookLimitMs)),
+      areAll: drills.every(({ runbook }) => runbook),
+    },
   };
 }
 

@@ -302,6 +302,7 @@ async function runBodyAndRecover(
   await measuring.close(awaitsEveryPod(options) ? undefined : healedMs).catch(note);
   const [questionnaire] = await Promise.all([
     errors.length === 0 ? prepareNextFailoverRequests(options, cluster) : undefined,
+    drill?.conclude().catch(note),
     recordHealthChecks(options, beganMs),
     signal.aborted || definition.drill?.runbook
       ? undefined

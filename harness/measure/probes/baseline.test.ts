@@ -48,6 +48,12 @@ test('slow cores that have too many hosts get a slower pace still, and fast ones
   expect(await findSustainablePace(server(0, 6), {}, 2, true)).toMatchObject({ intervalMs: 100 });
 });
 
+test('a shortest interval slows a fast lab, and leaves a slower pace alone', async () => {
+  const wanted = { minIntervalMs: 200 };
+  expect(await findSustainablePace(server(0, 6), wanted, 2)).toMatchObject({ intervalMs: 200 });
+  expect(await findSustainablePace(server(0, 9), wanted, 2, true)).toMatchObject({ intervalMs: 500 });
+});
+
 test('without an answer there is no pace', async () => {
   expect(await findSustainablePace(() => Promise.resolve([]), {})).toBeUndefined();
 });

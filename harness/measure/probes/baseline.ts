@@ -43,7 +43,7 @@ const SAMPLES_PER_WRITE = 2;
  */
 export async function findSustainablePace(
   time: TimeRequests,
-  wanted: RequestedProbePace,
+  wanted: RequestedProbePace & { readonly minIntervalMs?: number | undefined },
   sharedCores = Infinity,
   isCrowded = false,
 ): Promise<ProbePace | undefined> {
@@ -53,6 +53,7 @@ export async function findSustainablePace(
   const burst = best.usualMs > FAST_RESPONSE_MS ? await time(BURST_REQUEST_COUNT) : [];
   const slowestMs = Math.max(best.usualMs, ...burst.map(({ usualMs }) => usualMs));
   const neededMs = Math.max(
+    wanted.minIntervalMs ?? 0,
     (CONNECTION_COSTS_PER_INTERVAL * (slowestMs - best.usualMs)) / (BURST_REQUEST_COUNT - 1),
     best.usualMs > MAX_REQUEST_MS_PER_CORE * sharedCores
       ? (isCrowded ? 5 : 2) * FULL_PROBE_PACE.intervalMs

@@ -67,7 +67,11 @@ export interface ResolvedRunRequest extends Omit<RunRequest, 'topology' | 'load'
   /** Whether the run must create a new lab instead of reusing an idle one. Unlike `fresh`, this still allows booting from saved disks. */
   readonly isOnOwnLab?: boolean;
   /** Set if the run has drills with a runbook. */
-  readonly drills?: { readonly controlImage: string | undefined; readonly longestMs: number };
+  readonly drills?: {
+    readonly controlImage: string | undefined;
+    readonly longestMs: number;
+    /** Set if the run has no other scenarios. */ readonly areAll: boolean;
+  };
   /** The design change that the run tests (--change). */
   readonly change?: DesignChange;
   readonly command: string;

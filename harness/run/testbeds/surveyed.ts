@@ -28,6 +28,8 @@ import { type LabFacts, openLabFacts } from './lab-facts.ts';
 import { lintUserLab } from './user-findings.ts';
 
 const EMULATED_PROBE_TIMING = { intervalMs: 250, timeoutMs: 1000 };
+/** A recovery takes far longer than a failover, and faster probes would take CPU time from the runbook. */
+const DRILL_PROBE_INTERVAL_MS = 200;
 
 export interface SurveyedTestbed {
   /** The testbed, with a description that reflects the survey. */
@@ -141,6 +143,7 @@ async function measureBaselineTiming(
   // Emulated machines get a slower fixed timing, because they respond much faster in the baseline than while programs are starting.
   const wanted = {
     intervalMs: request.intervalMs ?? (slowness && slowness * EMULATED_PROBE_TIMING.intervalMs),
+    minIntervalMs: request.drills?.areAll ? DRILL_PROBE_INTERVAL_MS : undefined,
     timeoutMs: request.timeoutMs ?? (slowness && slowness * EMULATED_PROBE_TIMING.timeoutMs),
   };
   const { intervalMs = FULL_PROBE_PACE.intervalMs, timeoutMs = FULL_PROBE_PACE.timeoutMs } = wanted;

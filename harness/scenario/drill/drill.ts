@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { Cluster } from '../../cluster/cluster.ts';
 import type { HostStates } from '../../cluster/state/host-state.ts';
 import type { Testbed } from '../../hosts/provider.ts';
+import type { Examinations } from '../../judge/drill/whole.ts';
 import { parseLimit } from '../../judge/limits.ts';
 import { removeCreationMarker } from '../../lab/build/marker.ts';
 import { Workshop } from '../../lab/provision/workshop.ts';
@@ -13,7 +14,7 @@ import { runCommandChecks } from '../command-checks.ts';
 import type { ExecuteScenarioOptions } from '../context.ts';
 import { waitForOpenOutages } from '../early-end.ts';
 import { waitForProbesToSucceed } from '../observing.ts';
-import { examineAfter, examineBefore, type Examiner } from './examine.ts';
+import { examineAfter, examineBefore, type Examiner, recordExamination } from './examine.ts';
 import { type DrillDefinition, hostsLeftOut, resolveRunbook } from './plan.ts';
 import { type RunbookContext, runStage } from './runbook.ts';
 import { Witnesses } from './witnesses.ts';
@@ -23,6 +24,7 @@ export class Drill {
   readonly #examiner: Examiner;
   #runbook: RunbookContext | undefined;
   #before: ClusterExamined | undefined;
+  #examined: Examinations | undefined;
   #faultMs = 0;
   #hasFailed = false;
 
@@ -63,7 +65,7 @@ export class Drill {
     this.#faultMs = clock.now();
     await body();
     // The mistake may show only while the hosts are still away.
-    if (!(await this.#run('repair'))) await examineAfter(this.#examiner, before);
+    if (!(await this.#run('repair'))) this.#examined = (await examineAfter(this.#examiner, before)).examined;
   }
 
   /**
@@ -77,17 +79,23 @@ export class Drill {
       .map(parseLimit)
       .flatMap(({ kind, value }) => (kind === 'outage' ? value : []));
     const wait = { returnedMs, untilMs: this.#faultMs + Math.max(0, ...limitsMs) };
-    const whole = await examineAfter(
+    const { examined, whole } = await examineAfter(
       this.#examiner,
       this.#before,
       (await this.#run('after')) ? wait : undefined,
     );
+    this.#examined = examined;
     if (!whole) return undefined;
     if (this.#examiner.without.length === 0)
       await waitForProbesToSucceed(options.measuring.live, options.signal);
     await waitForOpenOutages(options);
     await runCommandChecks(options, this.#examiner.expected, 'after');
     return whole.hosts;
+  }
+
+  /** Call this after the measurement, because the search for defects can stall a busy lab, which would count as time to recover. */
+  async conclude(): Promise<void> {
+    if (this.#examined) await recordExamination(this.#examiner, this.#examined);
   }
 
   async close(): Promise<void> {

@@ -56,60 +56,64 @@ export async function examineBefore({
   return before;
 }
 
-/**
- * @param wait `untilMs` is the earliest time to give up on an API that is down; without `wait`, the cluster is examined only once
- * @returns the steady state, if the cluster is whole
- */
+export interface ExaminationAfter {
+  readonly examined: Examinations;
+  /** The steady state, if the cluster is whole as far as is known without a search for defects. */
+  readonly whole?: SteadyStateReport | undefined;
+}
+
+/** @param wait `untilMs` is the earliest time to give up on an API that is down; without `wait`, the cluster is examined only once */
 export async function examineAfter(
   examiner: Examiner,
   before: ClusterExamined,
   wait?: { readonly returnedMs: number; readonly untilMs: number },
-): Promise<SteadyStateReport | undefined> {
+): Promise<ExaminationAfter> {
   const { cluster, expected, without, recorder, clock, signal } = examiner;
   const endMs = wait ? Math.max(wait.untilMs, clock.now() + scaleTimeout(WHOLE_TIMEOUT_MS)) : 0;
   const earliestMs = wait && without.length > 0 ? wait.returnedMs + scaleTimeout(RETURN_MS) : 0;
   const pollSteadyState = createSteadyStatePoller(expected);
-  let [undamagedMs, hasNewDefect] = [clock.now(), false];
+  let undamagedMs = clock.now();
   for (;;) {
-    let examined: Examinations = {
-      topology: cluster.topology,
-      without,
-      before,
-      after: await tryCluster(examiner),
-    };
-    const amended = (fields: Partial<ClusterExamined>): Examinations => ({
-      ...examined,
-      after: { ...examined.after, ...fields },
-    });
-    if (!hasNewDefect && !hasLastingDamage(examined)) undamagedMs = clock.now();
+    const tried = { topology: cluster.topology, without, before, after: await tryCluster(examiner) };
+    if (!hasLastingDamage(tried)) undamagedMs = clock.now();
     const isLast = clock.now() >= Math.min(endMs, undamagedMs + scaleTimeout(LASTING_DAMAGE_MS));
-    const mayBeWhole =
-      isWhole(wholePartsOf(amended({ unmet: [], defects: [] }))) !== false && examined.after.watch;
+    const mayBeWhole = isWhole(wholePartsOf(amend(tried, { unmet: [] }))) !== false && tried.after.watch;
     const polled = mayBeWhole && clock.now() >= earliestMs ? await pollSteadyState() : undefined;
     const steady =
       polled && 'done' in polled ? polled.done : isLast ? await inspectSteadyState(expected) : undefined;
     if (steady) {
-      const unmet = steady.broken.map(({ line }) => line);
-      const defects = steady.ok && before.defects ? await findDefects(cluster) : undefined;
-      examined = amended({ unmet, defects, atMs: clock.now() });
-    }
-    hasNewDefect = describeNewDefect(examined) !== undefined;
-    const isDone = steady !== undefined && isWhole(wholePartsOf(examined)) === true;
-    if (steady && (isDone || isLast)) {
-      const { ok, findings } = steady;
-      recorder.append({
-        type: 'steady',
-        atMs: clock.now(),
-        when: 'after',
-        ok,
-        findings,
-        ...(!ok && { unmet: examined.after.unmet ?? [] }),
-      });
-      recorder.append(examined.after);
-      return isDone ? steady : undefined;
+      const { ok, findings, broken } = steady;
+      const [atMs, unmet] = [clock.now(), broken.map(({ line }) => line)];
+      const examined = amend(tried, { unmet, atMs });
+      const unsearched = { ...amend(examined, { defects: [] }), before: { ...before, defects: [] } };
+      const isDone = isWhole(wholePartsOf(unsearched)) === true;
+      if (isDone || isLast) {
+        recorder.append({ type: 'steady', atMs, when: 'after', ok, findings, ...(!ok && { unmet }) });
+        return { examined, whole: isDone ? steady : undefined };
+      }
     }
     await sleepFor(EXAMINATION_PAUSE_MS, signal);
   }
+}
+
+/** Searches a steady cluster for new defects, and records the examination. A defect may pass, such as pods that are still spreading. */
+export async function recordExamination(
+  { cluster, recorder, clock, signal }: Examiner,
+  examined: Examinations,
+): Promise<void> {
+  const untilMs = clock.now() + scaleTimeout(LASTING_DAMAGE_MS);
+  let searched = examined;
+  while (examined.before.defects && examined.after.unmet?.length === 0 && !signal.aborted) {
+    searched = amend(examined, { defects: await findDefects(cluster), atMs: clock.now() });
+    const isClean = searched.after.defects !== undefined && describeNewDefect(searched) === undefined;
+    if (isClean || clock.now() >= untilMs) break;
+    await sleepFor(EXAMINATION_PAUSE_MS);
+  }
+  recorder.append(searched.after);
+}
+
+function amend(examined: Examinations, fields: Partial<ClusterExamined>): Examinations {
+  return { ...examined, after: { ...examined.after, ...fields } };
 }
 
 async function tryCluster({
