@@ -234,3 +234,18 @@ test('a learner does not help etcd to survive the loss of a zone', () => {
     'weakness zone-must-not-be-lost zone-b',
   ]);
 });
+
+test.each([
+  { isLab: false, findings: ['weakness pinned-to-one-gateway a'] },
+  { isLab: true, findings: [] },
+])("a route to one node's pods through another, where isLab is $isLab", ({ isLab, findings }) => {
+  const { design } = HEALTHY;
+  const all = found({
+    design: { ...design, cluster: { ...design.cluster, isLab } },
+    nodes: [
+      { name: 'b', isReady: true, podNetwork: '10.244.1.0/24', addresses: [addressOf('b')], published: [] },
+    ],
+    hosts: [{ host: 'a', programs: [], facts: [['gateway', '10.244.1.0/24', addressOf('c')]] }],
+  });
+  expect(all.filter((one) => one.includes('gateway'))).toEqual(findings);
+});
