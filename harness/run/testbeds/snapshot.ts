@@ -20,9 +20,9 @@ const MAX_WORKERS_TO_READ = 16;
 export async function snapshotOfTestbed(
   stored: Testbed,
   maxWorkers = MAX_WORKERS_TO_READ,
+  surveyOf = createCachedHostSurveyor(),
 ): Promise<SnapshotWithDesign> {
   const coverage = new InspectionCoverage();
-  const surveyOf = createCachedHostSurveyor();
   // A failed survey is ignored here, because the code that uses the survey reports the failure.
   const settled = Promise.allSettled(stored.hosts.map(surveyOf));
   const readingHosts = readCertificatesAndEtcd(stored, coverage);

@@ -96,7 +96,7 @@ async function searchForDefects(
   });
   if (userFiles) {
     const { described, ...found } = await phase('checking your files in the lab', () =>
-      lintUserLab(surveyed, userFiles, signal),
+      lintUserLab(surveyed, userFiles, { surveyOf, signal }),
     );
     return { ...found, cluster: withDefectsOf(described) };
   }

@@ -1,5 +1,6 @@
 // Applies every rule of lint to a lab that was built from the user's files.
 import { createSteadyStatePoller } from '../../cluster/state/steady.ts';
+import type { surveyHost } from '../../cluster/survey/host-survey.ts';
 import { readableUserFiles } from '../../config/lab-files/readable.ts';
 import { sectionsOnlyInUserFiles } from '../../config/lab-files/snapshot.ts';
 import type { Description } from '../../domain/description.ts';
@@ -27,18 +28,31 @@ interface LintedLab {
   readonly isComplete: boolean;
 }
 
+/** @returns whether the lab was steady at once */
+async function awaitSteadyState(testbed: Testbed, signal: AbortSignal): Promise<boolean> {
+  let polls = 0;
+  await withCluster(testbed, (cluster) => {
+    const poll = createSteadyStatePoller(cluster);
+    return waitFor('steady state', { timeoutMs: STEADY_STATE_TIMEOUT_MS, signal }, () => {
+      polls += 1;
+      return poll();
+    });
+  }).catch((thrown: unknown) => {
+    if (!(thrown instanceof WaitTimeoutError)) throw thrown;
+    polls = Infinity;
+  });
+  return polls === 1;
+}
+
+/** @param surveyOf has the surveys of the hosts from a moment ago */
 export async function lintUserLab(
   testbed: Testbed,
   userFiles: UserFiles,
-  signal: AbortSignal,
+  { surveyOf, signal }: { readonly surveyOf: typeof surveyHost; readonly signal: AbortSignal },
 ): Promise<LintedLab> {
   // Programs that are still starting would look like defects. If the lab never gets steady, the findings help to explain why.
-  await withCluster(testbed, (cluster) =>
-    waitFor('steady state', { timeoutMs: STEADY_STATE_TIMEOUT_MS, signal }, createSteadyStatePoller(cluster)),
-  ).catch((thrown: unknown) => {
-    if (!(thrown instanceof WaitTimeoutError)) throw thrown;
-  });
-  const snapshot = await snapshotOfTestbed(testbed, Infinity);
+  const wasSteady = await awaitSteadyState(testbed, signal);
+  const snapshot = await snapshotOfTestbed(testbed, Infinity, wasSteady ? surveyOf : undefined);
   const files = readableUserFiles(userFiles);
   const applied = applyRules(snapshot);
   const inFiles = applyRules({

@@ -29,7 +29,7 @@ const WHOLE_TIMEOUT_MS = 210_000;
 const LASTING_DAMAGE_MS = 30_000;
 /** A host that returns needs this long to start its old etcd member and apiserver. */
 const RETURN_MS = 30_000;
-const EXAMINATION_PAUSE_MS = 2_000;
+const EXAMINATION_PAUSE_MS = 1_000;
 
 export interface Examiner extends Pick<ExecuteScenarioOptions, 'recorder' | 'clock' | 'signal'> {
   /** All hosts. */
