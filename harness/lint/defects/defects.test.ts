@@ -241,6 +241,7 @@ test.each([
 ])("a route to one node's pods through another, where isLab is $isLab", ({ isLab, findings }) => {
   const { design } = HEALTHY;
   const all = found({
+    access: 'hosts',
     design: { ...design, cluster: { ...design.cluster, isLab } },
     nodes: [
       { name: 'b', isReady: true, podNetwork: '10.244.1.0/24', addresses: [addressOf('b')], published: [] },
