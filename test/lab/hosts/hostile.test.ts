@@ -1,4 +1,5 @@
 // Undos on hosts that are hostile, but ordinary. holdfast is gone, so the host's timer has to end each fault.
+import { randomUUID } from 'node:crypto';
 import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { readHostStates } from '../../../harness/cluster/state/host-state.ts';
@@ -61,7 +62,8 @@ describe('a hostile host', () => {
       topology: lab.descriptor.topology,
       targets: [TARGET],
       params,
-      id: `${name}-1`,
+      // The unit of an earlier undo can outlive its script for a moment, so each fault needs its own ID, as in a run.
+      id: `${name}-${randomUUID().slice(0, 8)}`,
       limitMs: 600_000,
     };
   }
