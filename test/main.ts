@@ -24,12 +24,11 @@ const inBackground = (part: Part): Part => ({ ...part, argv: ['nice', '-n', '19'
  * measures a cluster, so it runs alone.
  */
 const STAGES: readonly (readonly Part[])[] = [
-  [script('types', 'check:types')],
+  [script('types', 'check:types'), script('check/lint', 'check:lint')],
   [
     project('unit'),
     // Each further worker would load all modules again.
     project('journals', '--maxWorkers=50%'),
-    script('check/eslint', 'check:eslint'),
     { name: 'images', argv: program('test/lab/hosts/build-images.ts') },
   ],
   [

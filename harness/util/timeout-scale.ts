@@ -1,6 +1,6 @@
 // Scales all of holdfast's own timeouts by one factor, because everything takes longer on emulated machines.
 
-// eslint-disable-next-line no-restricted-syntax -- hundreds of waits would otherwise have to know their lab
+// This is module state, because hundreds of waits would otherwise have to know their lab.
 let timeoutScale = 1;
 const MAX_NODEJS_TIMER_MS = 2 ** 31 - 1;
 
