@@ -5,7 +5,7 @@ import { sumOfTermsMs, limitTerm } from '../../model/time-limit.ts';
 import { DEAD_CONNECTION_TIMEOUT_TERMS } from '../../model/timers.ts';
 import { vipHandoverTerms, allowedOutageMs } from '../../model/worst-case.ts';
 import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
-import type { ScenarioRecord, VipAddressEvent } from '../../record/events.ts';
+import type { FaultPrepared, ScenarioRecord, VipAddressEvent } from '../../record/events.ts';
 import { memoize } from '../../util/memoize.ts';
 import { impactPredictorAt } from '../expectations/fault-spans.ts';
 import {
@@ -272,9 +272,19 @@ function apiserverRejoinAllowance({
     : undefined;
 }
 
-function mayStopApiserver(record: ScenarioRecord, { effect, beganMs }: InjectedFault, host: string): boolean {
-  const predict = impactPredictorAt(record, vrrpInstancesAt(record, beganMs) ?? [], beganMs);
-  return predict(effect ? [effect] : []).some(
-    ({ capability, works }) => capability === `apiserver ${host}` && works !== true,
-  );
+function mayStopApiserver(record: ScenarioRecord, { prepared }: InjectedFault, host: string): boolean {
+  return capabilitiesAtRisk(record).get(prepared)?.includes(`apiserver ${host}`) === true;
 }
+
+/** What may not work under each fault alone. */
+const capabilitiesAtRisk = memoize(
+  (record: ScenarioRecord): ReadonlyMap<FaultPrepared, readonly string[]> =>
+    new Map(
+      injectedFaults(record).map(({ prepared, effect, beganMs }) => {
+        const predict = impactPredictorAt(record, vrrpInstancesAt(record, beganMs) ?? [], beganMs);
+        const atRisk = predict(effect ? [effect] : []).filter(({ works }) => works !== true);
+        return [prepared, atRisk.map(({ capability }) => capability)];
+      }),
+    ),
+  ({ events }) => events.length,
+);
