@@ -11,6 +11,11 @@ export interface StoredObject {
   readonly encoded: string;
 }
 
+/** Whether the apiserver has encrypted this value of etcd. */
+export function isEncrypted(encoded: string): boolean {
+  return encoded.startsWith('k8s:enc:');
+}
+
 interface Range {
   readonly kvs: readonly { readonly key: string; readonly value?: string; readonly mod_revision: string }[];
 }

@@ -30,6 +30,14 @@ export function isWhole(parts: readonly WholePart[]): boolean | undefined {
   return parts.length > 0 && parts.every(({ holds }) => holds) ? true : undefined;
 }
 
+/** Whether everything holds that can be known before the search for new defects. */
+export function isWholeBeforeSearch(examined: Examinations): boolean {
+  return (
+    examined.after.unmet !== undefined &&
+    wholePartsOf(examined).every(({ part, holds }) => holds ?? part === 'redundancy')
+  );
+}
+
 /**
  * Groups the members that have a quorum by their data. Two sides of a split can have the same cluster ID. They can even have the same
  * members, if the old cluster has taken in a restored one. A later read then gives a lower revision, which one history never does.

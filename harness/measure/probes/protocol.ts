@@ -26,6 +26,16 @@ export const LEDGER_ID_LABEL = 'holdfast.ledger';
 export const LEDGER_KEY_LABEL = 'holdfast.key';
 export const LEDGER_RECORD_LABEL = 'holdfast.record';
 
+/** The apiserver adds a random ending to this name. */
+export function ledgerRecordName(key: string, record: number): string {
+  return `ledger-${key}-${record}-`;
+}
+
+export function parseLedgerRecordName(name: string): { key: string; record: number } | undefined {
+  const [, key, digits] = /^ledger-(k\d+)-(\d+)-/.exec(name) ?? [];
+  return key === undefined ? undefined : { key, record: Number(digits) };
+}
+
 /** The consistency check makes only one change per this many ledger records, because each change costs a request to every apiserver. */
 export const RECORDS_PER_CONSISTENCY_CHECK = 3;
 

@@ -4,17 +4,20 @@ import pRetry from 'p-retry';
 import type { Testbed } from '../../hosts/provider.ts';
 import { callTypedApi, listAllPages, ignoreHttpStatus } from '../../kube/calls.ts';
 import type { KubeApi } from '../../kube/client.ts';
-import { readStoredConfigMaps } from '../../kube/etcd-objects.ts';
+import { isEncrypted, readStoredConfigMaps } from '../../kube/etcd-objects.ts';
 import { RUN_NAMESPACE, ManagedNamespace } from '../../kube/namespace.ts';
 import type { LedgerRead } from '../../record/observations.ts';
 import { HoldfastError } from '../../util/errors.ts';
 import { sleepFor } from '../../util/wait.ts';
-import { LEDGER_KEY_LABEL, LEDGER_ID_LABEL, LEDGER_RECORD_LABEL } from '../probes/protocol.ts';
+import {
+  LEDGER_KEY_LABEL,
+  LEDGER_ID_LABEL,
+  LEDGER_RECORD_LABEL,
+  parseLedgerRecordName,
+} from '../probes/protocol.ts';
 
 /** The name of the ConfigMap that the read probes of a run request. */
 export const READ_PROBE_CONFIG_MAP = 'holdfast-probe';
-
-const LEDGER_RECORD_NAME = /^ledger-(k\d+)-(\d+)-/;
 
 /** Page sizes that keep each request well below one second: a deletion takes 7 ms, or 40 ms on a busy machine. */
 const READ_PAGE_SIZE = 500;
@@ -95,13 +98,13 @@ export async function readLedgerFromEtcd(
 ): Promise<LedgerContent> {
   const { host, objects } = await readStoredConfigMaps(testbed, namespace, listed.host);
   const entries = objects.flatMap(({ name, revision, encoded }) => {
-    const [, key, digits] = LEDGER_RECORD_NAME.exec(name) ?? [];
-    const record = Number(digits);
+    const named = parseLedgerRecordName(name);
+    if (!named) return [];
     // The label of an encrypted record cannot be read, so only the list can assign it to this ledger.
-    const isOwn = encoded.startsWith('k8s:enc:')
-      ? listed.entries.some((one) => one.record === record && one.revision === revision)
+    const isOwn = isEncrypted(encoded)
+      ? listed.entries.some((one) => one.record === named.record && one.revision === revision)
       : encoded.includes(id);
-    return key !== undefined && isOwn ? { key, record, revision } : [];
+    return isOwn ? { ...named, revision } : [];
   });
   return { host, entries };
 }

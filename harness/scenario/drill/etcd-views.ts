@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { hostsWithRole } from '../../domain/description.ts';
 import type { Testbed } from '../../hosts/provider.ts';
+import { isEncrypted } from '../../kube/etcd-objects.ts';
 import { queryEtcdGateway } from '../../kube/etcd.ts';
 import type { EtcdMemberView } from '../../record/events.ts';
 
@@ -67,7 +68,7 @@ async function readView(
     return { id, host: known?.name ?? hostname, isVoter: isLearner !== true };
   });
   const stored =
-    secret.value === undefined ? 'absent' : atob(secret.value).startsWith('k8s:enc:') ? 'encrypted' : 'plain';
+    secret.value === undefined ? 'absent' : isEncrypted(atob(secret.value)) ? 'encrypted' : 'plain';
   return {
     host,
     clusterId: list.header?.cluster_id,

@@ -12,6 +12,7 @@ import {
   etcdClustersOf,
   type Examinations,
   isWhole,
+  isWholeBeforeSearch,
   wholePartsOf,
 } from '../../judge/drill/whole.ts';
 import { requestJson } from '../../kube/calls.ts';
@@ -85,8 +86,7 @@ export async function examineAfter(
       const { ok, findings, broken } = steady;
       const [atMs, unmet] = [clock.now(), broken.map(({ line }) => line)];
       const examined = amend(tried, { unmet, atMs });
-      const unsearched = { ...amend(examined, { defects: [] }), before: { ...before, defects: [] } };
-      const isDone = isWhole(wholePartsOf(unsearched)) === true;
+      const isDone = isWholeBeforeSearch(examined);
       if (isDone || isLast) {
         recorder.append({ type: 'steady', atMs, when: 'after', ok, findings, ...(!ok && { unmet }) });
         return { examined, whole: isDone ? steady : undefined };

@@ -1,7 +1,12 @@
 // Writes the ledger: one numbered record per tick, each in its own ConfigMap, with the result of each write.
 import { posix } from 'node:path';
 import type { LedgerAppend } from '../../../record/events.ts';
-import { LEDGER_KEY_LABEL, LEDGER_ID_LABEL, LEDGER_RECORD_LABEL } from '../../probes/protocol.ts';
+import {
+  LEDGER_KEY_LABEL,
+  LEDGER_ID_LABEL,
+  LEDGER_RECORD_LABEL,
+  ledgerRecordName,
+} from '../../probes/protocol.ts';
 import type { ProbeReading, SeriesProgram, SeriesProgramInputs } from '../series.ts';
 import { type RequestSender, persistentConnectionSender } from '../transport/connections.ts';
 import type { ProbeConnection, RequestTarget } from '../transport/exchange.ts';
@@ -48,7 +53,7 @@ export function ledgerWriterProgram(
         [LEDGER_KEY_LABEL]: key,
         [LEDGER_RECORD_LABEL]: String(record),
       };
-      const metadata = { generateName: `ledger-${key}-${record}-`, labels };
+      const metadata = { generateName: ledgerRecordName(key, record), labels };
       const object = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata });
       const request = formatHttpRequest(withCredentials(definition, tls), pathname, object);
       const outcome = await (senders[keyIndex] as RequestSender)(startNs, request);
