@@ -1,4 +1,5 @@
 // Shows what a run would do on each host, without changing anything.
+import { awaitsProvision } from '../domain/topology/provision.ts';
 import { readManifests } from '../config/manifests.ts';
 import { describeEndpointWithoutVip } from '../domain/endpoint.ts';
 import { describeLoad } from '../measure/load/levels.ts';
@@ -83,7 +84,7 @@ async function previewOnRunningCluster(
 ): Promise<RunPreview> {
   // A lab that is running may have been built before the last edit of the files.
   if (request.topology.userFiles && !request.attached && !request.lab)
-    return previewFromTopology(request, 'the lab is built from your files');
+    return previewFromTopology(request, 'a run may build a new lab');
   const found = (await findTestbeds(note)).find(
     ({ descriptor: { provider, topology, runId } }) =>
       runId === (request.lab?.runId ?? runId) &&
@@ -107,8 +108,7 @@ async function previewOnRunningCluster(
 function previewFromTopology(request: ResolvedRunRequest, why: string): Promise<RunPreview> {
   const { topology, providerName: provider } = request;
   const roles = `taken from the topology, because ${why}`;
-  const isUnknown = topology.provision !== undefined && !topology.provision.outcome;
-  const design = topology.cluster.isLab && !isUnknown ? designOf(topology) : undefined;
+  const design = topology.cluster.isLab && !awaitsProvision(topology) ? designOf(topology) : undefined;
   const refusals = [{ reason: `the state of ${topology.name} is unknown`, isOfState: true } as const];
   const unread = 'the cluster did not respond';
   const now = request.attached && { snapshot: unreadClusterState(unread), pods: { unread }, refusals };

@@ -151,6 +151,14 @@ test.each<[RunRequest, RegExp]>([
   expect(renderPreview(await preview(request), {})).toMatch(expected);
 });
 
+test('the preview does not guess what your commands will install', async () => {
+  const hosts = [1, 2, 3].map((n) => `  - { name: cp-${n}, address: 10.1.0.1${n}, roles: [master, etcd] }\n`);
+  const [topology] = written({ 'lab.yaml': `vip: 10.1.0.10\nhosts:\n${hosts.join('')}provision: [make]` });
+  const text = renderPreview(await preview({ scenarios: ['stop-balancer-on-vip-holder'], topology }), {});
+  expect(text).toContain('it runs if your commands install a balancer');
+  expect(text).not.toMatch(/unavailable|cannot run/);
+});
+
 test('the preview says where a lab departs from your files', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-files-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));

@@ -1,4 +1,6 @@
 // Uses the previews of scenarios to decide which of them can run on a cluster with the given flags.
+import type { Testbed } from '../hosts/provider.ts';
+import { findPowerCommandErrors, powerCommandError } from '../scenario/safeguard.ts';
 import { needsConsent } from '../scenario/safety/policy.ts';
 import { refusalText, uniqueRefusals } from '../scenario/safety/refusals.ts';
 import { UsageError } from '../util/errors.ts';
@@ -77,4 +79,22 @@ export function requireTargetHostsExist(previews: readonly ScenarioPreview[]): v
     throw new UsageError(missing.flat().join('\n'), {
       hint: 'name another host, or a role that holdfast list shows',
     });
+}
+
+/**
+ * Checks the power commands before the first scenario, because some scenarios drain a node before they switch it off.
+ * @throws UsageError if a command cannot work
+ */
+export async function requirePowerCommands(
+  names: readonly string[],
+  request: PreviewRequest,
+  testbed: Testbed,
+): Promise<void> {
+  const previews = await Promise.all(names.map((name) => previewScenario(name, request)));
+  const hosts = previews
+    .flatMap(({ faults }) => faults.flatMap((fault) => ('preview' in fault ? fault : [])))
+    .filter(({ preview }) => !preview.onHosts && preview.effect.hostsDown)
+    .flatMap(({ choices, preview }) => choices ?? preview.targets);
+  const mistakes = await findPowerCommandErrors(testbed, hosts);
+  if (mistakes.length > 0) throw powerCommandError('the run is refused', mistakes);
 }

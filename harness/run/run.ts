@@ -45,7 +45,7 @@ import {
 } from './options/complete-request.ts';
 import type { RunRequest } from './options/options.ts';
 import { performPlan, type ReadyRun } from './plan.ts';
-import { requirePowerCommands } from './scenario-preview.ts';
+import { requirePowerCommands } from './possible-scenarios.ts';
 import { ScenarioProcess } from './scenario-process.ts';
 import { parallelLabCount, runOnParallelLabs } from './shards/parallel-labs.ts';
 import { withCluster } from './testbeds/find.ts';

@@ -1,9 +1,10 @@
 // Previews the faults that scenarios declare, for --dry-run and to refuse forbidden faults before a run starts.
+import { awaitsProvision } from '../domain/topology/provision.ts';
 import type { PublicCluster } from '../cluster/cluster.ts';
 import { faultByName } from '../faults/index.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import { resolveChecks } from '../judge/checks/index.ts';
-import { hasOwnDesign, missingRequirement } from '../domain/facts.ts';
+import { type ClusterRequirement, hasOwnDesign, missingRequirement } from '../domain/facts.ts';
 import type { ClusterPods } from '../domain/workloads/pods.ts';
 import { type ClusterState, valueIfRead, type SnapshotSection } from '../domain/snapshot.ts';
 import type { VrrpInstance } from '../domain/vrrp.ts';
@@ -25,7 +26,6 @@ import {
   findPowerCommandErrors,
   maintenanceRefusalsOf,
   hostsNeedingPowerOn,
-  powerCommandError,
   requireRunbookFor,
 } from '../scenario/safeguard.ts';
 import { conflictWithActiveFaults } from '../scenario/safety/conflicts.ts';
@@ -94,6 +94,8 @@ export interface ScenarioPreview {
   /** Changes that cannot be undone. */
   readonly lastingChanges?: readonly string[];
   readonly losesApi?: true;
+  /** Set for a drill, in which the design promises nothing. */
+  readonly isDrill?: true;
   /** The workloads that may be left without a ready pod. Undefined without a running cluster, or if the scenario affects no pods. */
   readonly stops?: SnapshotSection<readonly string[]>;
   /** The reasons why the scenario as a whole is refused with the given flags. */
@@ -113,6 +115,9 @@ export interface ScenarioPreview {
 /** The explanation that the preview gives for a scenario in the format of holdfast 0.1. */
 const UNDECLARED_FAULTS_NOTE =
   'the scenario names its faults only when it injects them; each is checked before it is injected';
+
+/** The requirements that the user's commands can meet, although the topology does not. */
+const INSTALLED_PROGRAMS: readonly ClusterRequirement[] = ['balancer', 'kube-vip'];
 
 const UNKNOWN_ORDER_NOTE = 'the body decides which faults overlap or repeat; declare "order" to preview that';
 const TOO_MANY_BRANCHES_NOTE = 'the targets allow too many combinations of hosts to play them all';
@@ -142,11 +147,23 @@ export async function previewScenarioDefinition(
     ...{ scenario: name, hypothesis, ...(limits && { limits }) },
     ...changesOf(definition, request.clusterRecord),
     ...(definition.losesApi && { losesApi: definition.losesApi }),
+    ...(definition.drill && { isDrill: true as const }),
     ...(isUndeclared && { undecided: UNDECLARED_FAULTS_NOTE }),
     ...(request.durationMs !== undefined && !hasLength && { ignoresDuration: true as const }),
   };
-  const unavailable = missingRequirement(topology, definition.needs);
+  const { needs = [] } = definition;
+  const open = awaitsProvision(topology) ? needs.filter((need) => INSTALLED_PROGRAMS.includes(need)) : [];
+  const unavailable = missingRequirement(
+    topology,
+    needs.filter((need) => !open.includes(need)),
+  );
   if (unavailable !== undefined) return { ...preview, faults: [], unavailable };
+  if (missingRequirement(topology, open) !== undefined)
+    return {
+      ...preview,
+      faults: [],
+      undecided: `it runs if your commands install a ${open.join(' and a ')}`,
+    };
   const refusal = lastingChanges && irreversibleChangeRefusal(request.clusterRecord, request.policy);
   const random = seededRandom(deriveSeed(request.seed, `${name} 1`));
   const { who, now, instances: vrrp = [], durationMs } = request;
@@ -325,22 +342,4 @@ function conflictRefusalsFor(moment: SimulatedInjection): readonly SafetyRefusal
   return candidateFaultsOf(moment)
     .flatMap((choice) => conflictWithActiveFaults(choice, activeFaultsOf(moment)) ?? [])
     .map((reason) => ({ reason }));
-}
-
-/**
- * Checks the power commands before the first scenario, because some scenarios drain a node before they switch it off.
- * @throws UsageError if a command cannot work
- */
-export async function requirePowerCommands(
-  names: readonly string[],
-  request: PreviewRequest,
-  testbed: Testbed,
-): Promise<void> {
-  const previews = await Promise.all(names.map((name) => previewScenario(name, request)));
-  const hosts = previews
-    .flatMap(({ faults }) => faults.flatMap((fault) => ('preview' in fault ? fault : [])))
-    .filter(({ preview }) => !preview.onHosts && preview.effect.hostsDown)
-    .flatMap(({ choices, preview }) => choices ?? preview.targets);
-  const mistakes = await findPowerCommandErrors(testbed, hosts);
-  if (mistakes.length > 0) throw powerCommandError('the run is refused', mistakes);
 }

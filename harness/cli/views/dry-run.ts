@@ -60,7 +60,6 @@ function previewSummaryRows(
   const faults = scenarios.flatMap((one) =>
     one.faults.flatMap((fault) => ('preview' in fault ? [fault] : [])),
   );
-  const changing = scenarios.filter(({ otherChanges }) => otherChanges.length > 0);
   const lasting = scenarios.flatMap(({ lastingChanges = [] }) => lastingChanges);
   const hosts = faults.flatMap(({ choices, preview: { targets } }) => choices ?? targets);
   const longestMs = Math.max(
@@ -87,14 +86,19 @@ function previewSummaryRows(
     ['at worst', describeWorstCase(preview)],
     ['silence', describeOpenConnectionsWait(preview)],
     ['may stop', describeStoppedApplications(scenarios)],
-    ['undone', longestMs === 0 ? '' : `by the scenario, or by ${undoer} after ${formatDuration(longestMs)}`],
     [
-      'other changes',
-      changing.length > 0 ? `in ${abbreviateNameList(changing.map(({ scenario }) => scenario))}` : '',
+      'undone',
+      longestMs === 0
+        ? ''
+        : `each fault, by the scenario; if holdfast dies, by ${undoer} after ${formatDuration(longestMs)}`,
     ],
+    ['other changes', describeOtherChanges(preview)],
     ['not undone', [...new Set(lasting)].join('; ')],
     ['load', load === undefined ? '' : `${load}, in a namespace that is removed afterwards`],
-    ['must keep', ['what the design promises', ...own].join('; ')],
+    [
+      'must keep',
+      [...(scenarios.some((one) => !one.isDrill) ? ['what the design promises'] : []), ...own].join('; '),
+    ],
     ['settings', settings ?? ''],
     ...(preview.overrides ?? []).map((text) => ['your files', text] as const),
     ['stops when', abortWhen.join(', ')],
@@ -102,6 +106,16 @@ function previewSummaryRows(
     ['needs', [...(isAttached ? [`--yes-break ${cluster}`] : []), ...needed].join(' ')],
     ['may need', possible.filter((flag) => !needed.includes(flag)).join(' ')],
   ];
+}
+
+/** The changes of a single scenario are listed below the summary. */
+function describeOtherChanges({ scenarios }: RunPreview): string {
+  const names = scenarios.flatMap((one) =>
+    !one.unavailable && one.otherChanges.length > 0 ? one.scenario : [],
+  );
+  return scenarios.length > 1 && names.length > 0
+    ? `in ${abbreviateNameList(names)}; --verbose lists them`
+    : '';
 }
 
 function flagsThatLiftRefusals(refusals: readonly SafetyRefusal[]): readonly string[] {

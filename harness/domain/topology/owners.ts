@@ -1,6 +1,6 @@
 // Says whose configuration each program of a lab uses, so that holdfast supplies nothing in silence.
 import { endpointBalancerHosts, hasMovingVip } from '../endpoint.ts';
-import type { Supply } from './provision.ts';
+import { awaitsProvision, type Supply } from './provision.ts';
 import type { Topology } from './topology.ts';
 import { hasUserPodNetwork } from './user-files.ts';
 
@@ -33,8 +33,7 @@ export function suppliedPrograms(lab: Lab): readonly Extract<Supply, 'keepalived
 export function describeOwners(lab: Lab): string | undefined {
   const { userFiles, provision } = lab;
   if (!userFiles) return undefined;
-  if (provision && !provision.outcome)
-    return 'whatever your commands leave on the hosts; they have not run yet';
+  if (awaitsProvision(lab)) return 'whatever your commands leave on the hosts; they have not run yet';
   const documents = userFiles.kubeadm.map(({ source }) => source).join(', ');
   const owners = {
     keepalived: keepalivedConfOf(lab) ?? (needsKeepalived(lab) ? OURS : undefined),

@@ -25,6 +25,11 @@ export interface ProvisionPlan {
   };
 }
 
+/** Whether the user's commands have yet to run, so that the programs and their configuration are unknown. */
+export function awaitsProvision({ provision }: { readonly provision?: ProvisionPlan | undefined }): boolean {
+  return provision !== undefined && !provision.outcome;
+}
+
 /** The parts of a design that holdfast can add where the user's files or commands have none. */
 export const SUPPLIES = ['cluster', 'keepalived', 'balancer', 'endpoint'] as const;
 export type Supply = (typeof SUPPLIES)[number];

@@ -1,4 +1,5 @@
 // Validates the request for a run and fills in its defaults, before any cluster is changed.
+import { awaitsProvision } from '../../domain/topology/provision.ts';
 import { ADAPTIVE_SUITES, DEFAULT_SUITE, SUBSTITUTES, SUITES } from '../../../scenarios/suites.ts';
 import { loadTopology } from '../../config/read-topology.ts';
 import type { Description, TestbedDescriptor } from '../../domain/description.ts';
@@ -219,9 +220,8 @@ async function adaptSuites(
   request: ResolvedRunRequest,
   names: readonly string[],
 ): Promise<ResolvedRunRequest> {
-  const { provision } = request.topology;
   const others = names.filter((name) => !ADAPTIVE_SUITES.includes(name));
-  if (provision && !provision.outcome) {
+  if (awaitsProvision(request.topology)) {
     const isFixed = others.length > 0 && others.length === names.length;
     const note = 'once your commands have run, the scenarios for other designs are replaced or left out';
     return { ...request, unadaptedNames: names, selection: isFixed ? [] : [note] };

@@ -58,7 +58,7 @@ export function renderFaultPreview(
   const last = onHosts ? 'by the hosts themselves' : 'by a process on this machine';
   const end = preview.effect.isForGood
     ? 'only your repair ends it'
-    : `healed ${healed}, or ${last} after ${formatDuration(limitMs)}`;
+    : `healed ${healed}; if holdfast dies, ${last} after ${formatDuration(limitMs)}`;
   const head = `would inject ${faultHeadline(fault, targets, params)}; ${end}\n`;
   const text = (script: string): string => script.trim().replaceAll(/^/gm, '    ');
   const actions = (showsScripts ? hosts : []).map(({ host, inject, undo }) => {

@@ -1,4 +1,5 @@
 // Writes all configuration files of a host with one command, before any component of the cluster starts.
+import { awaitsProvision } from '../../../domain/topology/provision.ts';
 import { posix } from 'node:path';
 import { findMainInterface } from '../../../cluster/state/link-addresses.ts';
 import { userKeepalivedConfs } from '../../../config/lab-files/programs.ts';
@@ -36,7 +37,7 @@ export async function configureHost(
   const { signal } = context;
   const files = hostConfigFiles(context, plan, await findMainInterface(host, signal));
   const hasOwnNetwork = hasUserPodNetwork(context.topology);
-  const isUntouched = context.topology.provision !== undefined && !context.topology.provision.outcome;
+  const isUntouched = awaitsProvision(context.topology);
   const stdin = [
     ...Object.entries(files).map(([path, content]) => writeFileScript(path, content)),
     ...Object.entries(centosFiles(context.topology)).map(

@@ -1,4 +1,5 @@
 // Assembles the overview of a run in which holdfast injected the faults.
+import { awaitsProvision } from '../../../domain/topology/provision.ts';
 import { describeOwners } from '../../../domain/topology/owners.ts';
 import { describeCommandEnd } from '../../../judge/drill/view.ts';
 import { exitCodeOf } from '../../../judge/result.ts';
@@ -95,7 +96,7 @@ function rowInRun(trial: Trial, facts: RunFacts): OverviewRow {
 
 export function describeRun({ result: { run }, topology }: RunReport): string {
   // A lab whose commands have failed has no design to describe.
-  const owners = topology.provision && !topology.provision.outcome ? undefined : describeOwners(topology);
+  const owners = awaitsProvision(topology) ? undefined : describeOwners(topology);
   const configuration = owners === undefined ? '' : ` Configuration: ${owners}.`;
   return `Cluster “${run.topology}”, Kubernetes ${topology.cluster.kubernetesVersion}, ${formatIsoToMinute(run.startedAt)} UTC.${configuration}`;
 }

@@ -1,4 +1,5 @@
 // Builds the warnings that follow the overview, and the rest of the short report in the terminal.
+import { awaitsProvision } from '../../../domain/topology/provision.ts';
 import { suppliedPrograms } from '../../../domain/topology/owners.ts';
 import { countsTowardsVerdict, type RunResultFile } from '../../../judge/result.ts';
 import { formatNameList } from '../../../util/text.ts';
@@ -78,7 +79,7 @@ export function runWarnings(report: RunReport): ReportBlock[] {
 
 /** A run says nothing about the user's configuration of these programs. */
 function programsConfiguredByHoldfast({ topology }: RunReport): string[] {
-  if (!topology.userFiles || (topology.provision && !topology.provision.outcome)) return [];
+  if (!topology.userFiles || awaitsProvision(topology)) return [];
   return suppliedPrograms(topology).map((name) => (name === 'balancer' ? 'HAProxy' : name));
 }
 
