@@ -77,8 +77,11 @@ const KEYS: Readonly<Record<string, readonly [meaning: string, computedDefault?:
     '100, 95, 90, … in the order of the list',
   ],
   'hosts[].zone': ['[zone](topology.md#hosts) of the host'],
-  'hosts[].etcdName': ['name of the etcd member', '`etcd01`, `etcd02`, …'],
-  'hosts[].etcdDataDir': ['data folder of the etcd member', '`/var/lib/etcd/<etcdName>`'],
+  'hosts[].etcdName': ['name of the etcd member', '`etcd01`, `etcd02`, …; the host name in a static pod'],
+  'hosts[].etcdDataDir': [
+    'data folder of the etcd member',
+    '`/var/lib/etcd/<etcdName>`; `/var/lib/etcd` in a static pod',
+  ],
   'hosts[].ssh': ['[SSH settings](#ssh) of this host, which override those for all hosts'],
   'hosts[].power': ['[power commands](attach.md#power-commands) of an existing host'],
   'hosts[].power.off': ['shell command that cuts the power without a shutdown'],
