@@ -191,6 +191,7 @@ const staysSmaller: Mistake = {
   },
 };
 
+/** The order matters: the cause of a failed drill is the first of these mistakes that its journal proves. */
 export const MISTAKES: readonly Mistake[] = [
   emptyBackup,
   needsLostHost,
