@@ -54,7 +54,9 @@ test('a failure is accepted only for its cause and scenario, and up to its lengt
     }).join('\n');
   const unexpected = / is fail: .*connection-outlasts-check not accepted/;
   expect(problemsWith('connection-outlasts-check', 'etcd-leader-down', 'repair')).not.toContain(' is fail: ');
-  expect(problemsWith('connection-outlasts-check', 'etcd-leader-down', 30)).toContain('lasted over 30000 ms');
+  expect(problemsWith('connection-outlasts-check', 'etcd-leader-down', 30)).toContain(
+    'lasted until the repair',
+  );
   expect(problemsWith('connection-outlasts-check', 'kill-apiserver', 'repair')).toMatch(unexpected);
   expect(problemsWith('ready-without-etcd', 'etcd-leader-down', 'repair')).toMatch(unexpected);
 });

@@ -38,10 +38,12 @@ export function weakness(
 export function unaccepted({ violations = [] }: ScenarioResult): readonly string[] {
   return violations
     .filter((one) => !isAccepted(one))
-    .map(({ check, causes, acceptance, explanation }) => {
+    .map(({ check, causes, acceptance, disruption, explanation }) => {
+      const length =
+        disruption?.end === 'with the repair' ? 'until the repair' : `over ${acceptance?.upToMs} ms`;
       const why = !causes
         ? 'unexplained'
-        : `${causes.join(' and ')} ${acceptance ? `lasted over ${acceptance.upToMs} ms` : 'not accepted'}`;
+        : `${causes.join(' and ')} ${acceptance ? `lasted ${length}` : 'not accepted'}`;
       return `${check} is fail: ${explanation} (${why})`;
     });
 }

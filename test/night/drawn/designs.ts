@@ -1,4 +1,5 @@
 // The clusters that scenarios are drawn for, each with the weaknesses of its design (docs/findings.md).
+import type { ScenarioResult } from '../../../harness/judge/result.ts';
 import type { Drawn } from './draw.ts';
 
 export interface Design {
@@ -101,18 +102,29 @@ export function scenariosOn(design: Design, seed: number, count: number): readon
 /** holdfast keeps a fault while clients wait, and the cluster then has to recover. */
 const BEYOND_FAULT_S = 60;
 
-/** The entries of holdfast.yaml for one scenario. */
-export function acceptedFor(
+function weaknessesUnder({ weaknesses }: Design, { first, second }: Drawn): readonly Weakness[] {
+  return weaknesses.filter(({ faults }) =>
+    faults.some((fault) => fault === first.fault || fault === second?.fault),
+  );
+}
+
+/** The entries of holdfast.yaml for one scenario. A short fault can be healed before any outage ends, so `overlong` judges the lengths. */
+export function acceptedFor(design: Design, scenario: string, drawn: Drawn): readonly object[] {
+  const reason = `A known weakness of ${design.name}.`;
+  return weaknessesUnder(design, drawn).map(({ cause }) => ({ scenario, cause, upTo: 'repair', reason }));
+}
+
+/** One sentence for each weakness that lasted longer than it may on this design. */
+export function overlong(
   design: Design,
-  scenario: string,
-  { first, second, forS }: Drawn,
-): readonly object[] {
-  return design.weaknesses
-    .filter(({ faults }) => faults.some((fault) => fault === first.fault || fault === second?.fault))
-    .map(({ cause, upToS = forS + BEYOND_FAULT_S }) => ({
-      scenario,
-      cause,
-      upTo: `${upToS}s`,
-      reason: `A known weakness of ${design.name}.`,
-    }));
+  drawn: Drawn,
+  { violations = [] }: ScenarioResult,
+): readonly string[] {
+  return weaknessesUnder(design, drawn).flatMap(({ cause, upToS = drawn.forS + BEYOND_FAULT_S }) =>
+    violations.some(
+      ({ causes, acceptance }) => causes?.includes(cause) && (acceptance?.lengthMs ?? 0) > 1000 * upToS,
+    )
+      ? `${cause} lasted over ${upToS} s`
+      : [],
+  );
 }

@@ -14,7 +14,7 @@ import { runProgram } from '../../support/program.ts';
 import { wholeNumber } from '../../support/whole-number.ts';
 import { type Allowed, drawAllowed } from './allowed.ts';
 import { RunningCluster } from './cluster.ts';
-import { acceptedFor, type Design, DESIGNS, scenariosOn } from './designs.ts';
+import { acceptedFor, type Design, DESIGNS, overlong, scenariosOn } from './designs.ts';
 import { describeDrawn } from './scenario-file.ts';
 import {
   isGoodEnough,
@@ -54,7 +54,8 @@ function assess(
     console.log(`  NOT USABLE: ${result}\n${again}`);
     return { isUsable: false, hasWrongCause: false, isMispredicted: false };
   }
-  const [problems, mispredicted] = [whyUnusable(result), result.mispredicted ?? []];
+  const problems = [...whyUnusable(result), ...overlong(design, drawn, result)];
+  const { mispredicted = [] } = result;
   console.log(
     `  predicted: ${predictionOf(result)}\n  happened:  ${outcomeOf(result).join('\n             ')}`,
   );

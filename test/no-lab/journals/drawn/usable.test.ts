@@ -4,7 +4,7 @@ import { judgeScenario } from '../../../../harness/judge/results/judge.ts';
 import { parseSettings } from '../../../../harness/run/options/settings-file.ts';
 import { caseRecord, storedRecord } from '../stored.ts';
 import { worsened } from '../worsen.ts';
-import { acceptedFor, type Design, DESIGNS } from '../../../night/drawn/designs.ts';
+import { acceptedFor, type Design, DESIGNS, overlong } from '../../../night/drawn/designs.ts';
 import type { Drawn } from '../../../night/drawn/draw.ts';
 import {
   isGoodEnough,
@@ -58,6 +58,16 @@ test('a failure is usable only if the design has that weakness under that fault,
   expect(whyUnusable(resultUnder('bandwidth', lossy))).toEqual([
     expect.stringContaining('acknowledged but missing'),
   ]);
+});
+
+test('a weakness may last until the repair, but not long after it', () => {
+  const record = caseRecord('holder-with-expired-certificate');
+  const [design, drawn] = [DESIGNS[0] as Design, { first: { fault: 'expired-certs' }, forS: 90 } as Drawn];
+  const entries = acceptedFor(design, record.started.scenario, drawn);
+  const { accept = [] } = parseSettings(JSON.stringify({ accept: entries }), 'holdfast.yaml');
+  const result = judgeScenario({ ...record, run: { ...record.run, accept } });
+  expect([...whyUnusable(result), ...overlong(design, drawn, result)]).toEqual([]);
+  expect(overlong(design, { ...drawn, forS: 4 }, result)).toEqual(['rejected-certificate lasted over 64 s']);
 });
 
 test('a run without a valid result has no usable verdict', () => {
