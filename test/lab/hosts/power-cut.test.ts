@@ -1,6 +1,6 @@
 // A power cut of a container is silent, and loses what was not synced. test/night/machines/real-faults holds that against a machine.
 import Docker from 'dockerode';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { FaultCall } from '../../../harness/faults/fault.ts';
 import { cpuHog } from '../../../harness/faults/machine/cpu-hog.ts';
 import { powerOff } from '../../../harness/faults/machine/power-off.ts';
@@ -24,12 +24,13 @@ const runId = newRunId(new Date());
 describe('a host in a container', () => {
   let provider: ContainersProvider;
   let lab: Testbed;
+  let cuts = 0;
 
   const shell = async (script: string): Promise<string> =>
     (await lab.host(TARGET).run(['sh', '-euc', script])).stdout.trim();
   const callOn = (testbed: Testbed): FaultCall => {
     const { topology } = testbed.descriptor;
-    return { testbed, topology, targets: [TARGET], params: {}, id: 'cut', limitMs: 120_000 };
+    return { testbed, topology, targets: [TARGET], params: {}, id: `cut-${cuts}`, limitMs: 120_000 };
   };
 
   /** Starts etcd, whose port the fault also uses for its idle connection. */
@@ -45,6 +46,8 @@ describe('a host in a container', () => {
     provider = new ContainersProvider({ docker, images: await testImages() });
     lab = await provider.provision({ topology: TWO_HOSTS, runId, progress: silentProgress });
   });
+  // As in a run, no ID is used twice: a disarmed watchdog would delete the files of its successor.
+  beforeEach(() => void (cuts += 1));
   afterEach(() => powerOff.heal(callOn(lab)));
   afterAll(() => provider.destroy(runId));
 
