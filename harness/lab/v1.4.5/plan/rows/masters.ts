@@ -103,7 +103,8 @@ const FIRST_MASTER_STEPS = stepsOfChapter('3.3.2', [
 kubectl get ${KUBE_PROXY_DAEMONSET_ARGS} -o yaml --export | sed 's|^\\( *- \\)--kubeconfig=.*|&\\n\\1${NO_CONNTRACK_LIMIT_FLAG}|' > kube-proxy.yaml
 kubectl replace --force --cascade -f kube-proxy.yaml -n kube-system`,
         {
-          unless: `test -w /proc/sys/net/netfilter/nf_conntrack_max || kubectl get ${KUBE_PROXY_DAEMONSET_ARGS} -o yaml | grep -q -e ${NO_CONNTRACK_LIMIT_FLAG}`,
+          // A lab's host can write its private copy of that setting, but its pods cannot.
+          unless: `! systemd-detect-virt --container --quiet || kubectl get ${KUBE_PROXY_DAEMONSET_ARGS} -o yaml | grep -q -e ${NO_CONNTRACK_LIMIT_FLAG}`,
         },
       ),
     ],
