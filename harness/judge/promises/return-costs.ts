@@ -5,7 +5,7 @@ import { sumOfTermsMs, limitTerm } from '../../model/time-limit.ts';
 import { DEAD_CONNECTION_TIMEOUT_TERMS } from '../../model/timers.ts';
 import { vipHandoverTerms, allowedOutageMs } from '../../model/worst-case.ts';
 import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
-import type { FaultPrepared, ScenarioRecord, VipAddressEvent } from '../../record/events.ts';
+import type { ScenarioRecord, VipAddressEvent } from '../../record/events.ts';
 import { memoize } from '../../util/memoize.ts';
 import { impactPredictorAt } from '../expectations/fault-spans.ts';
 import {
@@ -112,17 +112,26 @@ function garpIntervalMs({ record, phase }: PromiseContext): number {
   );
 }
 
-/** Returns the faults under which two hosts may have held the VIP. */
-const faultsThatMaySplitVip = memoize(
-  (record: ScenarioRecord): readonly InjectedFault[] =>
-    injectedFaults(record).filter(({ effect, beganMs }) => {
-      const expecting = impactPredictorAt(record, vrrpInstancesAt(record, beganMs) ?? [], beganMs);
-      return expecting(effect ? [effect] : []).some(
-        ({ capability, expected }) => capability === 'vip-unique' && expected !== 'must-not-fail',
-      );
-    }),
+/** The model's predictions under each fault alone. */
+const predictionsByFault = memoize(
+  (record: ScenarioRecord) =>
+    new Map(
+      injectedFaults(record).map(({ prepared, effect, beganMs }) => {
+        const predict = impactPredictorAt(record, vrrpInstancesAt(record, beganMs) ?? [], beganMs);
+        return [prepared, predict(effect ? [effect] : [])] as const;
+      }),
+    ),
   ({ events }) => events.length,
 );
+
+/** Returns the faults under which two hosts may have held the VIP. */
+function faultsThatMaySplitVip(record: ScenarioRecord): readonly InjectedFault[] {
+  return injectedFaults(record).filter(({ prepared }) =>
+    predictionsByFault(record)
+      .get(prepared)
+      ?.some(({ capability, expected }) => capability === 'vip-unique' && expected !== 'must-not-fail'),
+  );
+}
 
 function isRecoveringFromVipSplit({ record, phase }: PromiseContext): boolean {
   return faultsThatMaySplitVip(record).some((fault) => phase.recovering.includes(fault));
@@ -273,18 +282,6 @@ function apiserverRejoinAllowance({
 }
 
 function mayStopApiserver(record: ScenarioRecord, { prepared }: InjectedFault, host: string): boolean {
-  return capabilitiesAtRisk(record).get(prepared)?.includes(`apiserver ${host}`) === true;
+  const predictions = predictionsByFault(record).get(prepared) ?? [];
+  return predictions.some(({ capability, works }) => capability === `apiserver ${host}` && works !== true);
 }
-
-/** What may not work under each fault alone. */
-const capabilitiesAtRisk = memoize(
-  (record: ScenarioRecord): ReadonlyMap<FaultPrepared, readonly string[]> =>
-    new Map(
-      injectedFaults(record).map(({ prepared, effect, beganMs }) => {
-        const predict = impactPredictorAt(record, vrrpInstancesAt(record, beganMs) ?? [], beganMs);
-        const atRisk = predict(effect ? [effect] : []).filter(({ works }) => works !== true);
-        return [prepared, atRisk.map(({ capability }) => capability)];
-      }),
-    ),
-  ({ events }) => events.length,
-);
