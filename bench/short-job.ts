@@ -44,7 +44,7 @@ async function secondsOf({ checkout, example, exitCode, before }: Job, signal: A
 async function buildImages(earlier: string, signal: AbortSignal): Promise<void> {
   const { profile } = await chooseHostPrograms(await profileFromFlags({ kubernetes: KUBERNETES }), {});
   await prepareImages(profile, (title, work) => progress.phase(title, work), signal, {
-    host: 'provision-host',
+    host: 'machine-image',
   });
   await holdfast(earlier, ['images', 'build', ...RELEASE_FLAGS], { signal });
 }

@@ -18,6 +18,7 @@ const MODULES = {
   scenarios: 'harness/scenario/main.ts',
   part: 'harness/run/shards/part.ts',
   proxy: 'harness/run/labs/access/main.ts',
+  gateway: 'harness/lab/gateway/main.ts',
   handle: 'harness/run/handle/main.ts',
   relays: 'harness/run/handle/services/main.ts',
   // What scenarios of the user import as `holdfast`.

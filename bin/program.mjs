@@ -1,4 +1,4 @@
-// Runs one of holdfast's other programs: `program.mjs recorder`, `scenarios`, `part`, `proxy`, `handle` or `relays`.
+// Runs one of holdfast's other programs: `program.mjs recorder`, `scenarios`, `part`, `proxy`, `gateway`, `handle` or `relays`.
 import { compiled } from './compile.mjs';
 
 await import(await compiled(process.argv[2]));

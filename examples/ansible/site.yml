@@ -9,4 +9,4 @@
   hosts: control_plane, workers
   become: true
   gather_facts: false
-  roles: [kubeadm]
+  roles: [pod_network, kubeadm, dns]

@@ -23,3 +23,20 @@ export async function hasProbePod(host: Host): Promise<boolean> {
   });
   return exitCode === 0;
 }
+
+export interface PodResolver {
+  readonly address: string;
+  /** The domain of the cluster, such as cluster.local. */
+  readonly domain: string;
+}
+
+/** Reads the name server and the domain that kubelet has given to the probe pod. */
+export async function readProbePodResolver(host: Host, signal: AbortSignal): Promise<PodResolver> {
+  const { stdout } = await host.run(
+    ['sh', '-c', `cat "/proc/$(${PROBE_POD_PID_COMMAND})/root/etc/resolv.conf"`],
+    { signal },
+  );
+  const [, address = '127.0.0.1'] = /^nameserver +(\S+)/m.exec(stdout) ?? [];
+  const [, domain = 'cluster.local'] = /^search.* svc\.(\S+)/m.exec(stdout) ?? [];
+  return { address, domain };
+}

@@ -5,7 +5,7 @@ import { topologySchema } from '../domain/topology/schema.ts';
 import { UsageError } from '../util/errors.ts';
 import { isMapping, withoutKeys } from './yaml-documents.ts';
 
-const KEYS_SHARED_WITH_INVENTORY = ['name', 'ssh', 'hosts', 'observer', 'protect', 'upgrade'];
+const KEYS_SHARED_WITH_INVENTORY = ['name', 'ssh', 'hosts', 'observer', 'protect', 'upgrade', 'endpoint'];
 export const DESIGN_ONLY_KEYS = Object.keys(topologySchema.shape).filter(
   (key) => !KEYS_SHARED_WITH_INVENTORY.includes(key),
 );
@@ -40,7 +40,10 @@ export function extractTopologyKeys(file: unknown, fileName: string, name: strin
   if (!isMapping(file)) return file;
   const { hosts, observer, upgrade } = file;
   const listed = Array.isArray(hosts) ? hosts.filter(isMapping) : [];
+  // The hosts of a lab with commands show the design once the commands have run.
+  const hasCommands = 'provision' in file || 'os' in file;
   if (
+    !hasCommands &&
     listed.length > 0 &&
     listed.every((host) =>
       Object.keys(host).every((key) => ['name', 'address', 'ssh', 'power'].includes(key)),
@@ -58,5 +61,5 @@ export function extractTopologyKeys(file: unknown, fileName: string, name: strin
     ...(observer === 'local' && { observer: { local: true } }),
     ...(upgrade !== undefined && { upgrade: withoutKeys(upgrade, ['kubeadm', 'kubelet', 'flags']) }),
   };
-  return withoutKeys(plain, ['endpoint']);
+  return withoutKeys(plain, hasCommands ? [] : ['endpoint']);
 }

@@ -17,7 +17,11 @@ import { resolveFormerName } from '../domain/former-names.ts';
 import { KUBE_VIP_IMAGE, LOCAL_KUBE_VIP_IMAGE, DEFAULT_KUBE_VIP_TIMES } from '../domain/kube-vip.ts';
 import { API_PORT } from '../domain/ports.ts';
 import { describeEtcdSizeWeakness } from '../domain/quorum.ts';
-import { withUnusedObserverAddress, withNetworkOfHosts } from '../domain/topology/addresses.ts';
+import {
+  networkContains,
+  withUnusedObserverAddress,
+  withNetworkOfHosts,
+} from '../domain/topology/addresses.ts';
 import {
   type TopologyProblem,
   findTopologyProblems,
@@ -32,6 +36,8 @@ import { nearestName } from '../util/suggest.ts';
 import { findApiBalancer } from './haproxy/balancer.ts';
 import { parseHaproxyCfg } from './haproxy/haproxy-cfg.ts';
 import { renderHaproxyCfg } from './haproxy/planned.ts';
+import { describeIgnoredPaths } from './lab-files/commands.ts';
+import { withPlaceholderRoles, withPlaceholderVip } from './lab-files/placeholders.ts';
 import { withCommonHostKeys, withUserDesign } from './lab-files/user-design.ts';
 import type { UserFileKeys } from './lab-files/read.ts';
 import { LocatedYaml, valueAtPath } from './located-yaml.ts';
@@ -103,25 +109,47 @@ export function parseTopology(
   };
   const open = findOpenValues(file.value);
   if (open.length > 0) throw file.unusable(open);
-  const design = withInheritedKeys(extractTopologyKeys(file.value, fileName, defaults.name), file);
+  const written = withInheritedKeys(extractTopologyKeys(file.value, fileName, defaults.name), file);
+  const { design, open: layout } = withPlaceholderRoles(written);
   const hasKubeVip = isMapping(design) && isMapping(design['vip']);
   const data = hasKubeVip
     ? file.parse(kubeVipTopologySchema, deepMerge({ ...defaults, vip: defaultKubeVip(defaults.vip) }, design))
     : file.parse(topologySchema, deepMerge(defaults, design));
   const folder = dirname(resolve(fileName));
   const planned = withDerivedDefaults(applyHostDefaults(data, folder), design, purpose);
-  const keys = { ...resolveUserFileKeys(data, folder), provision: data.provision, image: data.image };
-  const topology = describePlan(withUserDesign(planned, keys, { file, folder, text }));
+  if (purpose === 'lab' && valueAtPath(design, ['network']) === undefined) requireOneSubnet(planned, file);
+  const { provision, image, endpoint, distribution } = data;
+  const keys = {
+    ...resolveUserFileKeys(data, folder),
+    provision,
+    image,
+    open: layout,
+    expected: { endpoint, distribution },
+  };
+  const topology = describePlan(
+    withUserDesign(withPlaceholderVip(planned, layout), keys, { file, folder, text }),
+  );
   const problems = [
     ...findTopologyProblems(topology, purpose),
     ...(purpose === 'analysis' ? [] : kubeVipBinaryProblems(topology)),
   ];
   if (problems.length > 0) throw file.unusable(problems);
   const weakness = describeEtcdSizeWeakness(hostsWithRole(topology, 'etcd').length);
-  return {
-    topology,
-    warnings: [weakness, describeEndpointWithoutVip(topology)].flatMap((text) => text ?? []),
-  };
+  const ofDesign = layout?.rolesOf.length ? [] : [weakness, describeEndpointWithoutVip(topology)];
+  const ofFiles = topology.provision ? describeIgnoredPaths(topology.provision) : [];
+  return { topology, warnings: [...ofDesign.flatMap((text) => text ?? []), ...ofFiles] };
+}
+
+/** @throws UsageError if no network of a lab can hold all hosts */
+function requireOneSubnet({ hosts, network }: Topology, file: LocatedYaml): void {
+  if (hosts.every(({ address }) => networkContains(network, address))) return;
+  const [first] = hosts;
+  const index = hosts.findIndex(({ address }) => !networkContains(`${first?.address}/16`, address));
+  if (index < 0) return;
+  const text =
+    `found ${hosts[index]?.address}, in another subnet than ${first?.address}; a lab has a single network without routers, ` +
+    'so give its hosts addresses of one /16, here and in an inventory for the lab';
+  throw file.unusable([{ path: ['hosts', index, 'address'], text }]);
 }
 
 /** Lays the keys of a file over those of the built-in topology that it names under `extends`. The name is not inherited. */
@@ -209,7 +237,7 @@ function applyHostDefaults(
     common || own ? { ssh: resolveSshPaths({ ...common, ...own }, folder) } : {};
   const { name, address: observedFrom, local, ssh } = file.observer;
   return {
-    ...omit(omit(file, 'files'), 'image'),
+    ...omit(omit(omit(omit(file, 'files'), 'image'), 'endpoint'), 'distribution'),
     ...planBalancer(file.hosts, balancer),
     ...(etcdServers && { etcdServers }),
     ...(hasEtcdPods && { hasEtcdPods }),

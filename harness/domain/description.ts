@@ -26,13 +26,19 @@ export interface Description {
   readonly dns?: DnsVariant;
   /** The domain of the cluster's DNS. Default: cluster.local. */
   readonly dnsDomain?: string;
+  /** The name server that kubelet gives to pods. Set only for a cluster that the user's commands have built. */
+  readonly dnsAddress?: string;
   /** The user's own application in a lab. */
   readonly application?: ApplicationPlan;
   /** The user's files from which a lab was built. Absent if the lab has holdfast's own design. */
   readonly userFiles?: UserFiles;
   /** The user's commands that build a lab. `userFiles` then lists what they left on the hosts. */
   readonly provision?: ProvisionPlan;
-  /** What holdfast may add to the user's design. Default: only the cluster with `provision`, and otherwise everything. */
+  /** The image of which the hosts are blank machines. Without it, they have Kubernetes. */
+  readonly os?: string;
+  /** The sites from which a lab may download, beyond the usual ones. */
+  readonly downloads?: readonly string[];
+  /** What holdfast may add to the user's design. Default: everything with `files`, nothing with `os`, and otherwise only the cluster. */
   readonly supply?: readonly Supply[];
   /** The user's Dockerfile that extends the image of the hosts, with a digest of its text. */
   readonly image?: { readonly path: string; readonly digest: string };

@@ -18,6 +18,7 @@ import { type Distribution, DISTRIBUTIONS } from './distributions.ts';
 import { NON_NODE_LEASES_PATH } from './heartbeats.ts';
 import { ETCD_PORT } from './ports.ts';
 import { type ReleaseFacts, releaseFacts } from './release-facts.ts';
+import { hasUserPodNetwork } from './topology/user-files.ts';
 import { compareAddresses } from './vrrp.ts';
 
 const DEFAULT_ADMIN_KUBECONFIG = DISTRIBUTIONS.kubeadm.kubeconfig;
@@ -365,7 +366,11 @@ function whyLayoutDiffers(
   if (needs.includes('separate workers') && hostsWithRole(description, 'node').some(isMaster))
     return 'control-plane nodes of this cluster are workers too';
   // A node that registers again gets a new pod subnet, while plugins such as flannel keep the old subnet on the host's bridge.
-  if (needs.includes('worker rejoins') && description.userFiles?.podNetwork?.length)
+  const { userFiles, provision } = description;
+  const hasInstalledNetwork = provision?.outcome?.hasLeftCluster
+    ? hasUserPodNetwork(description)
+    : userFiles?.podNetwork?.length;
+  if (needs.includes('worker rejoins') && hasInstalledNetwork)
     return 'your pod network may need a cleanup on a worker before the worker joins again';
   if (needs.includes('own design') && !hasOwnDesign(description))
     return "it tests holdfast's own design, not your files";

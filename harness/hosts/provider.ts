@@ -1,5 +1,5 @@
 // A provider creates and removes the hosts of a lab, or connects to existing hosts. It does not install Kubernetes.
-import type { Readable } from 'node:stream';
+import type { Duplex, Readable } from 'node:stream';
 import type { TestbedDescriptor } from '../domain/description.ts';
 import type { DescribedTopology } from '../domain/topology/topology.ts';
 import type { ProgressListener } from '../util/progress.ts';
@@ -103,9 +103,11 @@ export interface Provider {
   save?(testbed: Testbed, name: string): Promise<void>;
   /**
    * Starts the machine that runs the user's commands. The method is absent if the provider cannot keep a lab from production.
-   * @param image by default, that of the hosts
+   * @param image by default, the one that the provider was opened with
    */
   openControlMachine?(testbed: Testbed, image?: string): Promise<ControlMachine>;
+  /** Returns the machine through which the lab downloads, and starts it if necessary. It is removed with the lab. */
+  openGatewayMachine?(lab: TestbedDescriptor): Promise<GatewayMachine>;
   /** Replaces the topology of a lab, for this and all later commands. */
   redescribe?(descriptor: TestbedDescriptor): Promise<Testbed>;
   attach(descriptor: TestbedDescriptor): Promise<Testbed>;
@@ -128,6 +130,12 @@ export interface ControlMachine {
   close(): Promise<void>;
 }
 
+export interface GatewayMachine {
+  readonly host: Host;
+  /** Starts a program there, and returns its standard input and output. */
+  connect(argv: readonly string[], onEnd: () => void): Promise<Duplex>;
+}
+
 const TESTBED_RECORDS_FOLDER = '/etc/holdfast';
 
 /** Where the records of a testbed are kept. By default on its observer, so that they are removed with the testbed. */
@@ -142,4 +150,6 @@ export function testbedRecordsLocation({
 export interface ImageTags {
   readonly host: string;
   readonly observer: string;
+  /** Set for a lab with the user's commands. */
+  readonly control?: string;
 }

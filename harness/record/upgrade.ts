@@ -14,6 +14,7 @@ import { releaseFacts } from '../domain/release-facts.ts';
 import { resolveHostList } from '../domain/topology/host-lists.ts';
 import { describePlan, type Topology } from '../domain/topology/topology.ts';
 import { formatVerdictTime } from '../util/text.ts';
+import { hasUserPodNetwork } from '../domain/topology/user-files.ts';
 import type {
   FaultHealed,
   FaultPrepared,
@@ -43,7 +44,24 @@ export function upgradeStoredTestbed(stored: TestbedDescriptor): TestbedDescript
   return { ...stored, topology: upgradeStoredDescription(stored.topology) };
 }
 
-function upgradeStoredDescription(stored: Description): Description {
+/** Earlier versions gave every cluster of the user's commands their DNS and pod network, and listed what else they had replaced. */
+function upgradeProvisionOutcome(stored: Description): Description {
+  const { provision, userFiles, dns = 'none' } = stored;
+  const { standIns, hasLeftCluster = false } = (provision?.outcome ?? {}) as {
+    readonly standIns?: readonly string[];
+    readonly hasLeftCluster?: boolean;
+  };
+  if (!provision || !standIns) return stored;
+  const added = [
+    ...(hasUserPodNetwork({ userFiles }) ? [] : (['pod-network'] as const)),
+    ...(dns === 'none' ? [] : (['dns'] as const)),
+  ];
+  const untested = standIns.map((text) => `what the lab replaced, which had ${text}`);
+  return { ...stored, provision: { ...provision, outcome: { hasLeftCluster, added, untested } } };
+}
+
+function upgradeStoredDescription(original: Description): Description {
+  const stored = upgradeProvisionOutcome(original);
   const { found, ...topology } = stored as Topology & {
     readonly cluster?: ClusterDescription;
     readonly found?: LegacyClusterDescription;

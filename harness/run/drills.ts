@@ -7,7 +7,7 @@ import { UsageError } from '../util/errors.ts';
 import type { CallerHooks } from './caller.ts';
 import type { ExperimentFrame } from './experiment.ts';
 import { profileFromFlags } from './labs/choose-profile.ts';
-import { prepareImages } from './labs/prepare-images.ts';
+import { installerImageOf, prepareImages } from './labs/prepare-images.ts';
 import {
   previewRequestOf,
   type ResolvedRunRequest,
@@ -48,17 +48,18 @@ export async function prepareDrills(
       },
     );
   const { topology, build, mirror } = request;
-  const images = topology.provision
-    ? undefined
-    : await prepareImages(build.profile ?? (await profileFromFlags(request)), phase, signal, {
-        mirror,
-        host: 'provision-host',
-      });
+  const profile = build.profile ?? (await profileFromFlags(request));
+  const extended = topology.provision && topology;
+  const images = await prepareImages(profile, phase, signal, {
+    mirror,
+    plan: extended,
+    host: installerImageOf(topology),
+  });
   return {
     ...request,
     ...(needsSeveralLabs && { isOnOwnLab: true }),
     drills: {
-      controlImage: images?.host,
+      controlImage: images.control,
       longestMs: Math.max(...drills.map(runbookLimitMs)),
       areAll: drills.every(({ runbook }) => runbook),
     },

@@ -49,7 +49,7 @@ import { requirePowerCommands } from './possible-scenarios.ts';
 import { ScenarioProcess } from './scenario-process.ts';
 import { parallelLabCount, runOnParallelLabs } from './shards/parallel-labs.ts';
 import { withCluster } from './testbeds/find.ts';
-import { obtainTestbedForRun, registerLabRemoval } from './testbeds/for-run.ts';
+import { obtainTestbedForRun, registerDownloadRecord, registerLabRemoval } from './testbeds/for-run.ts';
 import { cleanUpUnlessTakenOver } from './testbeds/locks.ts';
 import { prepareRecorderConfig, requireRestartsAreSafe, surveyTestbed } from './testbeds/surveyed.ts';
 
@@ -148,6 +148,7 @@ async function prepareClusterAndRun(
     const context = { ...planned, request };
     open.testbed = found;
     const keepLabAndThrow = await registerLabRemoval(context, found, provider);
+    if (request.topology.provision ?? request.drills) registerDownloadRecord(context, found);
     const lock = await takeClusterLock(context, found);
     const isRecovering =
       found.descriptor.runId !== folder.id && (await healLeftoversOfKilledRuns(context, found, lock));

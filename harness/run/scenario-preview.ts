@@ -1,5 +1,5 @@
 // Previews the faults that scenarios declare, for --dry-run and to refuse forbidden faults before a run starts.
-import { awaitsProvision } from '../domain/topology/provision.ts';
+import { awaitsLayout, awaitsProvision } from '../domain/topology/provision.ts';
 import type { PublicCluster } from '../cluster/cluster.ts';
 import { faultByName } from '../faults/index.ts';
 import type { Testbed } from '../hosts/provider.ts';
@@ -151,6 +151,8 @@ export async function previewScenarioDefinition(
     ...(isUndeclared && { undecided: UNDECLARED_FAULTS_NOTE }),
     ...(request.durationMs !== undefined && !hasLength && { ignoresDuration: true as const }),
   };
+  if (awaitsLayout(topology))
+    return { ...preview, faults: [], undecided: 'its targets depend on what your commands build' };
   const { needs = [] } = definition;
   const open = awaitsProvision(topology) ? needs.filter((need) => INSTALLED_PROGRAMS.includes(need)) : [];
   const unavailable = missingRequirement(

@@ -29,7 +29,7 @@ interface ScenarioRunSettings {
   readonly test?: TestOrder | undefined;
   /** The path of the journal. */
   readonly journal?: string;
-  /** The image of the machine that runs a runbook, in a lab without `provision`. */
+  /** The image of the machine that runs a runbook. */
   readonly controlImage?: string | undefined;
 }
 

@@ -1,10 +1,11 @@
 // Defines how tasks report their progress. terminal-progress.ts displays that progress.
 import { asError } from './errors.ts';
-import { formatDuration, formatNameList } from './text.ts';
+import { formatDuration, formatNameList, truncateMiddle } from './text.ts';
 
 /** Each task prints at most one line of its output in this interval, so that builds do not flood the log. */
 const TASK_OUTPUT_INTERVAL_MS = 10_000;
 
+const MAX_HEARTBEAT_LINE_LENGTH = 160;
 const SLOW_PHASE_THRESHOLD_MS = 1_000;
 
 /** A log gets a line after this much silence, so that slow work does not look stuck. */
@@ -53,10 +54,12 @@ export async function trackTask<T>(
 export function plainTextPhaseRunner(print: (text: string) => void, isBrief = false): PhaseRunner {
   return async (title, work) => {
     const startedAtMs = performance.now();
-    const running = new Set<string>();
+    /** The latest line of each running task. */
+    const running = new Map<string, string>();
     const heartbeat = setInterval(() => {
-      const tasks = running.size > 0 ? ` (${formatNameList([...running])})` : '';
-      print(`${title}: still running after ${formatElapsedSince(startedAtMs)}${tasks}`);
+      const tasks = running.size > 0 ? ` (${formatNameList([...running.keys()])})` : '';
+      const [line = ''] = running.size === 1 ? running.values() : [];
+      print(`${title}: still running after ${formatElapsedSince(startedAtMs)}${tasks}${line && `: ${line}`}`);
     }, HEARTBEAT_INTERVAL_MS).unref();
     const note = (text: string): void => {
       heartbeat.refresh();
@@ -73,10 +76,12 @@ export function plainTextPhaseRunner(print: (text: string) => void, isBrief = fa
     try {
       const value = await work({
         started: (name) => {
-          running.add(name);
+          running.set(name, '');
           show(name, 'started');
         },
         output: (name, line) => {
+          if (running.has(name))
+            running.set(name, truncateMiddle(line.replace(/ \*+$/, '').trim(), MAX_HEARTBEAT_LINE_LENGTH));
           if (performance.now() - (shownAtMs.get(name) ?? 0) >= TASK_OUTPUT_INTERVAL_MS)
             show(name, line.trimEnd());
         },

@@ -28,16 +28,3 @@
 
 - name: Install and join them
   ansible.builtin.import_playbook: ../site.yml
-
-- name: Spread DNS again
-  hosts: control_plane
-  become: true
-  gather_facts: false
-  tasks:
-    - name: Restart its pods, which have all moved to the restored node
-      when: inventory_hostname == first_node
-      ansible.builtin.shell: |
-        export KUBECONFIG=/etc/kubernetes/admin.conf
-        kubectl wait --for condition=Ready nodes --all --timeout 2m &&
-          kubectl -n kube-system rollout restart deployment --selector k8s-app=kube-dns &&
-          kubectl -n kube-system rollout status deployment --selector k8s-app=kube-dns --timeout 2m

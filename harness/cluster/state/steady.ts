@@ -15,6 +15,7 @@ import {
   releaseFactsOf,
 } from '../../domain/facts.ts';
 import { ETCD_PEER_PORT } from '../../domain/ports.ts';
+import { hasUserDns } from '../../domain/topology/owners.ts';
 import { isRunningInVitals } from '../../record/vitals-keys.ts';
 import { asError } from '../../util/errors.ts';
 import type { PollResult } from '../../util/wait.ts';
@@ -180,6 +181,7 @@ const STEADY_STATE_CONDITIONS: Readonly<Record<string, SteadyStateCondition>> = 
     check: async (cluster) => {
       const { dns = 'none' } = cluster.topology;
       const replicas = await cluster.dnsReplicas();
+      if (!replicas && hasUserDns(cluster.topology)) return { because: 'no workload has its usual label' };
       if (!replicas) return dns === 'none' ? undefined : 'kube-dns is not deployed';
       const { wanted, available } = replicas;
       // On a cluster that uses another DNS, kube-dns may be scaled to zero on purpose.

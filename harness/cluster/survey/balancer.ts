@@ -71,9 +71,14 @@ function mayHoldVip(survey: HostSurvey, vip: SurveyedVip): boolean {
 
 /**
  * Returns the hosts that get the role balancer: all hosts whose keepalived has the VIP, unless those are just the control-plane nodes. A
- * worker with a forgotten keepalived.conf does not make the control-plane nodes balancers.
+ * worker with a forgotten keepalived.conf does not make the control-plane nodes balancers. In a lab without a VIP, the
+ * balancer is the host with the address of the API, unless it is a control-plane node.
  */
 export function findBalancerHosts(surveys: readonly HostSurvey[], vip: SurveyedVip): readonly HostSurvey[] {
+  const isEndpoint = ({ addresses }: HostSurvey): boolean =>
+    addresses.some((one) => one.startsWith(`${vip.address}/`));
+  if (vip.servedBy)
+    return surveys.filter((survey) => isEndpoint(survey) && !hasProgram(survey, 'kube-apiserver'));
   const holders = surveys.filter((survey) => hasVipInstance(survey, vip));
   const separate = holders.filter((survey) => !hasProgram(survey, 'kube-apiserver'));
   const isBalancing = separate.some((survey) => findBalancerOnPort(survey, vip.port));

@@ -64,10 +64,14 @@ async function localAddressTowards({ address, port }: SurveyedVip): Promise<stri
   }
 }
 
-function topologyFromSurvey(
+/**
+ * @param address the address of the observer
+ * @throws UsageError if a host is no part of the cluster
+ */
+export function topologyFromSurvey(
   { name, observer, protect, upgrade, hosts: entries }: Inventory,
   address: string,
-  { kubernetes, surveys, vip }: ClusterSurvey,
+  { kubernetes, surveys, vip }: Pick<ClusterSurvey, 'kubernetes' | 'surveys' | 'vip'>,
 ): Topology {
   const balancers = findBalancerHosts(surveys, vip);
   const hosts = surveys.map((survey) => {

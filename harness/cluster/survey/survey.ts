@@ -1,7 +1,7 @@
 // Surveys the hosts and the API of a running cluster to find out how it is built, without changing anything.
 import type { Host } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
-import { createApiserverClient } from '../../kube/client.ts';
+import { createApiserverClient, type KubeClient } from '../../kube/client.ts';
 import type { ClusterDescription, HostPlan, ProcessName } from '../../domain/description.ts';
 import { DISTRIBUTIONS } from '../../domain/distributions.ts';
 import { endpointPort, bracketIfIpv6, releaseFactsOf, CONTAINER_RUNTIME_UNITS } from '../../domain/facts.ts';
@@ -70,7 +70,6 @@ export async function surveyHostsAndApi({
       hint: `add the control-plane nodes to the inventory; holdfast finds those of ${distributions}`,
     });
   }
-  const apiserver = findProgramOnHost(survey, 'kube-apiserver');
   const { kubeconfig } = distributionOfSurvey(survey);
   if (survey.server === undefined) {
     throw new UsageError(`${master.name}: cannot read ${kubeconfig}`, {
@@ -79,16 +78,12 @@ export async function surveyHostsAndApi({
         : 'set ssh: { sudo: true } in the inventory',
     });
   }
-  const apiPort = Number(flagValue(apiserver, 'secure-port') ?? DEFAULT_API_PORT);
-  const credentials = await readCredentials(master);
-  const clientFor = (at: Pick<SurveyedVip, 'address' | 'port'>) => (name?: string) =>
-    createApiserverClient(at, credentials, { from: observer, serverName: name });
-  const own = clientFor({
-    address: flagValue(apiserver, 'advertise-address') ?? master.address,
-    port: apiPort,
-  });
-  const ownName = serverName ?? (await findTlsServerName(own));
-  const client = own(ownName);
+  const { apiPort, clientFor, client, ownName } = await connectToApiserver(
+    master,
+    survey,
+    observer,
+    serverName,
+  );
   const kubernetes = await surveyKubernetesApi(client, distributionOfSurvey(survey)).finally(() =>
     client.close(),
   );
@@ -102,6 +97,34 @@ export async function surveyHostsAndApi({
     ...(endpointName !== undefined && { endpointName }),
   };
   return { kubernetes, surveys, vip, apiPort, isHealthPublic, names };
+}
+
+interface ApiserverConnection {
+  readonly apiPort: number;
+  readonly client: KubeClient;
+  /** The name that the apiserver's certificate has in place of its address. */
+  readonly ownName: string | undefined;
+  readonly clientFor: (at: Pick<SurveyedVip, 'address' | 'port'>) => (name?: string) => KubeClient;
+}
+
+/** Connects from the observer to the apiserver of one host, with the administrator's credentials of that host. */
+export async function connectToApiserver(
+  master: Host,
+  survey: HostSurvey,
+  observer: Host,
+  serverName?: string,
+): Promise<ApiserverConnection> {
+  const apiserver = findProgramOnHost(survey, 'kube-apiserver');
+  const apiPort = Number(flagValue(apiserver, 'secure-port') ?? DEFAULT_API_PORT);
+  const credentials = await readCredentials(master);
+  const clientFor: ApiserverConnection['clientFor'] = (at) => (name) =>
+    createApiserverClient(at, credentials, { from: observer, serverName: name });
+  const own = clientFor({
+    address: flagValue(apiserver, 'advertise-address') ?? master.address,
+    port: apiPort,
+  });
+  const ownName = serverName ?? (await findTlsServerName(own));
+  return { apiPort, clientFor, ownName, client: own(ownName) };
 }
 
 /** @param plans the plans of the surveyed hosts, in the same order as the surveys */

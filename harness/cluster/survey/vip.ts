@@ -105,14 +105,14 @@ function isTalosVip(surveys: readonly HostSurvey[], address: string): boolean {
 }
 
 /** The IPv4 addresses that keepalived and kube-vip move between the control-plane hosts, or else between other hosts. */
-function configuredVips(surveys: readonly HostSurvey[]): readonly string[] {
+export function configuredVips(surveys: readonly HostSurvey[]): readonly string[] {
   const ofMasters = vipsConfiguredOn(surveys.filter((survey) => hasProgram(survey, 'kube-apiserver')));
   return ofMasters.length > 0
     ? ofMasters
     : vipsConfiguredOn(surveys.filter((survey) => !hasProgram(survey, 'kubelet')));
 }
 
-function vipsConfiguredOn(surveys: readonly HostSurvey[]): readonly string[] {
+export function vipsConfiguredOn(surveys: readonly HostSurvey[]): readonly string[] {
   const found = surveys.flatMap((survey) => [
     ...Object.entries(survey.keepalivedConfs).flatMap(([file, text]) =>
       parseKeepalivedConf(text, { host: survey.name, address: '', file }).flatMap(
@@ -130,7 +130,7 @@ function sortMainConfFirst(confs: HostSurvey['keepalivedConfs']): [string, strin
   return Object.entries(confs).toSorted(([one], [other]) => Number(isMain(other)) - Number(isMain(one)));
 }
 
-async function resolveOnHost(hostname: string, host: Host): Promise<string> {
+export async function resolveOnHost(hostname: string, host: Host): Promise<string> {
   if (isIP(hostname) !== 0) return hostname;
   // IPv4 is preferred: a client may use either address of a name, but holdfast can track only an IPv4 address between hosts.
   const script = 'getent ahostsv4 "$1" || getent ahosts "$1"';

@@ -1,24 +1,10 @@
-// Lists the files of the user's repository that a lab gets, and reads the key `provision`.
+// Lists the files of the user's repository that a lab gets.
 import { spawnSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { homedir } from 'node:os';
-import { basename, join, relative, resolve } from 'node:path';
-import type { ProvisionCommand, ProvisionPlan } from '../../domain/topology/provision.ts';
-import type { TopologyProblem } from '../../domain/topology/rules.ts';
-import type { Topology } from '../../domain/topology/topology.ts';
-import { parseDurationMs } from '../../util/duration.ts';
-import { UsageError } from '../../util/errors.ts';
-import { selectHosts } from './read.ts';
-
-export type WrittenCommand =
-  | string
-  | {
-      readonly run: string;
-      readonly hosts?: string;
-      readonly with?: readonly string[];
-      readonly timeout?: string;
-    };
+import { existsSync, lstatSync, mkdtempSync, readdirSync, readlinkSync, realpathSync, rmSync } from 'node:fs';
+import { homedir, tmpdir } from 'node:os';
+import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import type { ProvisionPlan } from '../../domain/topology/provision.ts';
+import { EnvironmentError, UsageError } from '../../util/errors.ts';
 
 export interface RepositoryFile {
   /** The absolute path on this machine. */
@@ -27,29 +13,67 @@ export interface RepositoryFile {
   readonly name: string;
 }
 
-const VARIABLE_NAME_PATTERN = /^[A-Z_][A-Z\d_]*$/;
+type CommandsInFolder = Pick<ProvisionPlan, 'folder' | 'commands'>;
+
 /** holdfast's own files and output change between runs, and no installer needs them. */
 const IGNORED_PATH_PATTERN =
-  /(^|\/)(\.git|\.vagrant|node_modules)(\/|$)|^((holdfast-)?reports(\/|$)|holdfast(-baseline)?\.yaml$)/;
-const MAX_COPY_MIB = 2048;
+  /(^|\/)(\.git|\.vagrant|node_modules)(\/|$)|^((holdfast-)?reports(\/|$)|holdfast(-baseline)?\.yaml$|\.holdfast-downloads\/)/;
+/** A link to such a path means the file of the machine on which it is used, as in a virtual environment of Python. */
+const SYSTEM_PATH_PATTERN = /^\/(usr|s?bin|lib\w*|etc|dev|proc|run)\//;
 
-/** In a Git repository, ignored files stay out, because that is where keys and passwords are kept. */
-export function listRepository(folder: string): readonly RepositoryFile[] {
-  const listing = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
-  const git = spawnSync('git', ['-c', 'safe.directory=*', '-c', 'core.fsmonitor=false', ...listing], {
+const isInside = (folder: string, path: string): boolean => !/^\.\.(\/|$)/.test(relative(folder, path));
+
+function git(folder: string, ...words: readonly string[]): string | undefined {
+  const settings = ['-c', 'safe.directory=*', '-c', 'core.fsmonitor=false'];
+  const { status, stdout } = spawnSync('git', [...settings, ...words], {
     cwd: folder,
     encoding: 'utf8',
     maxBuffer: 2 ** 28,
   });
-  const tracked = git.status === 0 ? git.stdout.split('\0').filter(Boolean) : [];
-  // A folder that an enclosing repository ignores as a whole lists nothing.
-  const paths = (tracked.length > 0 ? tracked : ['.']).flatMap((name) =>
-    filesBelow(join(folder, name), folder),
-  );
-  return [...new Set(paths)].sort().map((path) => ({ path, name: relative(folder, path) }));
+  return status === 0 ? stdout : undefined;
 }
 
-/** Git lists a submodule as one folder, and still lists a file that was deleted. */
+/** Git also applies the files .gitignore of a folder that is in no repository, or that an enclosing repository ignores as a whole. */
+function namesKeptByGit(folder: string): readonly string[] | undefined {
+  const listing = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
+  const inRepository = git(folder, ...listing);
+  if (inRepository) return inRepository.split('\0').filter(Boolean);
+  const empty = mkdtempSync(join(tmpdir(), 'holdfast-git-'));
+  try {
+    git(empty, 'init', '--quiet', '--bare', '--template=');
+    return git(folder, '--git-dir', empty, '--work-tree', '.', ...listing)
+      ?.split('\0')
+      .filter(Boolean);
+  } finally {
+    rmSync(empty, { recursive: true, force: true });
+  }
+}
+
+/**
+ * Ignored files stay out, because that is where keys and passwords are kept.
+ * @throws EnvironmentError if that needs Git, which is missing
+ */
+export function listRepository(folder: string): readonly RepositoryFile[] {
+  return [...new Set(keptPaths(folder, folder))]
+    .sort()
+    .map((path) => ({ path, name: relative(folder, path) }));
+}
+
+function keptPaths(folder: string, root: string): readonly string[] {
+  const names = namesKeptByGit(folder);
+  if (!names) {
+    const all = filesBelow(folder, root);
+    if (all.every((path) => basename(path) !== '.gitignore')) return all;
+    throw new EnvironmentError(`cannot tell what Git ignores in ${folder}`, { hint: 'install git' });
+  }
+  return names.flatMap((name) => {
+    const path = resolve(folder, name);
+    // Git lists a submodule as one folder, and still lists a file that was deleted.
+    if (!lstatSync(path, { throwIfNoEntry: false })?.isDirectory()) return filesBelow(path, root);
+    return path === folder || IGNORED_PATH_PATTERN.test(relative(root, path)) ? [] : keptPaths(path, root);
+  });
+}
+
 function filesBelow(path: string, root: string): readonly string[] {
   const found = lstatSync(path, { throwIfNoEntry: false });
   if (!found || IGNORED_PATH_PATTERN.test(relative(root, path))) return [];
@@ -57,101 +81,90 @@ function filesBelow(path: string, root: string): readonly string[] {
   return found.isFile() || found.isSymbolicLink() ? [path] : [];
 }
 
-/** @throws UsageError if the path does not exist */
-function listNamedPath(folder: string, named: string): readonly RepositoryFile[] {
-  const root = resolve(folder, named.replace(/^~(?=\/)/, homedir()));
-  const paths = filesBelow(root, root);
+/**
+ * A link is followed, because the user has asked for what it leads to.
+ * @throws UsageError if the path does not exist
+ */
+export function listNamedPath(folder: string, named: string): readonly RepositoryFile[] {
+  const written = resolve(folder, named.replace(/^~(?=\/)/, homedir()));
+  const root = existsSync(written) ? realpathSync(written) : written;
+  const paths = existsSync(root) ? filesBelow(root, root) : [];
   if (paths.length === 0)
     throw new UsageError(
       `found no file ${named}; expected a file, a folder, or the name of a variable in capitals`,
     );
-  const inside = (base: string): string | undefined =>
-    relative(base, root).startsWith('..') ? undefined : relative(base, root);
-  const name = inside(folder) ?? join('~', inside(homedir()) ?? basename(root));
+  const below = (base: string): string | undefined =>
+    isInside(base, written) ? relative(base, written) : undefined;
+  const name = below(folder) ?? join('~', below(homedir()) ?? basename(written));
   return paths.map((path) => ({ path, name: join(name, relative(root, path)) }));
 }
 
 /** Lists the files that the commands name under `with`. */
-export function listNamedPaths({
-  folder,
-  commands,
-}: Omit<ProvisionPlan, 'digest'>): readonly RepositoryFile[] {
+export function listNamedPaths({ folder, commands }: CommandsInFolder): readonly RepositoryFile[] {
   return commands.flatMap(({ paths }) => paths.flatMap((path) => listNamedPath(folder, path)));
 }
 
-export function filesOfProvision(plan: Omit<ProvisionPlan, 'digest'>): readonly RepositoryFile[] {
-  const files = [...listRepository(plan.folder), ...listNamedPaths(plan)];
+const covers = (files: readonly RepositoryFile[], name: string): boolean =>
+  name === '' || files.some((file) => file.name === name || file.name.startsWith(`${name}/`));
+
+/** @throws UsageError for a link whose target the lab would lack */
+export function filesOfProvision(plan: CommandsInFolder): readonly RepositoryFile[] {
+  const named = listNamedPaths(plan);
+  const own = listRepository(plan.folder).filter(({ name }) => !covers(named, name));
+  const all = [...own, ...named];
+  const files = [...own.flatMap((file) => withTargetOfLink(file, plan.folder, all)), ...named];
   return [...new Map(files.map((file) => [file.name, file])).values()];
 }
 
-function digestOf(files: readonly RepositoryFile[], topologyText: string): string {
-  const hash = createHash('sha256').update(topologyText);
-  let bytes = 0;
-  for (const { path, name } of files) {
-    const status = lstatSync(path);
-    bytes += status.size;
-    if (bytes > MAX_COPY_MIB * 2 ** 20)
-      throw new UsageError(
-        `found more than ${MAX_COPY_MIB} MiB beside this file; list what the commands do not need in .gitignore`,
-      );
-    hash.update(`\0${name} ${status.mode & 0o100}\0`);
-    hash.update(status.isSymbolicLink() ? readlinkSync(path) : readFileSync(path));
-  }
-  return hash.digest('hex').slice(0, 16);
-}
-
-/** Adds a UsageError to the problems, in place of a result. */
-function attempt<T>(
-  problems: TopologyProblem[],
-  path: TopologyProblem['path'],
-  read: () => readonly T[],
-): readonly T[] {
-  try {
-    return read();
-  } catch (thrown) {
-    if (!(thrown instanceof UsageError)) throw thrown;
-    problems.push({ path, text: thrown.message });
-    return [];
-  }
-}
-
-/** The path of each problem begins with the index of its command. */
-export function readCommands(
-  topology: Pick<Topology, 'hosts'>,
-  written: readonly WrittenCommand[],
+/** A link that would dangle in the copy becomes what it leads to, if Git keeps that in the same repository. */
+function withTargetOfLink(
+  file: RepositoryFile,
   folder: string,
-): { readonly commands: readonly ProvisionCommand[]; readonly problems: readonly TopologyProblem[] } {
-  const problems: TopologyProblem[] = [];
-  const commands = written.map((one, index): ProvisionCommand => {
-    const { run, hosts, with: named = [], timeout = '' } = typeof one === 'string' ? { run: one } : one;
-    const paths = named.filter((name) => !VARIABLE_NAME_PATTERN.test(name));
-    for (const path of paths) attempt(problems, [index, 'with'], () => listNamedPath(folder, path));
-    const selected = hosts
-      ?.split(',')
-      .flatMap((name) => attempt(problems, [index, 'hosts'], () => selectHosts(topology, name.trim()).hosts));
-    const timeoutMs = parseDurationMs(timeout);
-    return {
-      run,
-      variables: named.filter((name) => !paths.includes(name)),
-      paths,
-      ...(selected && { hosts: [...new Set(selected.map(({ name }) => name))] }),
-      ...(timeoutMs && { timeoutMs }),
-    };
-  });
-  return { commands, problems };
+  copied: readonly RepositoryFile[],
+  followed: readonly string[] = [],
+): readonly RepositoryFile[] {
+  if (!lstatSync(file.path).isSymbolicLink() || !existsSync(file.path)) return [file];
+  const written = readlinkSync(file.path);
+  const target = realpathSync(file.path);
+  const inCopy = relative(folder, resolve(dirname(file.path), written));
+  const arrives =
+    !isAbsolute(written) &&
+    followed.length === 0 &&
+    isInside(folder, join(folder, inCopy)) &&
+    covers(copied, relative(realpathSync(folder), target));
+  if (arrives) return [file];
+  const root = git(folder, 'rev-parse', '--show-toplevel')?.trim() ?? realpathSync(folder);
+  if (!isInside(root, target) && SYSTEM_PATH_PATTERN.test(written)) return [file];
+  const kept =
+    isInside(root, target) && !followed.includes(target)
+      ? listRepository(root).filter(({ path }) => isInside(target, path))
+      : [];
+  if (kept.length === 0)
+    throw new UsageError(
+      `found the link ${file.name} to ${written}, which is ${isInside(root, target) ? 'ignored by Git' : 'outside the repository'}; ` +
+        `to give the lab what it leads to, add with: [${file.name}] to a command`,
+    );
+  return kept.flatMap(({ path }) =>
+    withTargetOfLink({ path, name: join(file.name, relative(target, path)) }, folder, copied, [
+      ...followed,
+      target,
+    ]),
+  );
 }
 
-/** Runs none of the commands. */
-export function readProvision(
-  topology: Topology,
-  written: readonly WrittenCommand[],
-  { folder, text }: { readonly folder: string; readonly text: string },
-): { readonly provision?: ProvisionPlan; readonly problems: readonly TopologyProblem[] } {
-  const { commands, problems: found } = readCommands(topology, written, folder);
-  const problems: TopologyProblem[] = found.map((one) => ({ ...one, path: ['provision', ...one.path] }));
-  if (problems.length > 0) return { problems };
-  const [digest] = attempt(problems, ['provision'], () => [
-    digestOf(filesOfProvision({ folder, commands }), text),
-  ]);
-  return { ...(digest !== undefined && { provision: { folder, commands, digest } }), problems };
+/** Returns the files and folders that a command names and that exist here, but which the lab does not get because Git ignores them. */
+export function ignoredPathsIn(
+  run: string,
+  folder: string,
+  copied: readonly RepositoryFile[],
+): readonly string[] {
+  const [, start = '.', rest = run] = /^\s*cd ([\w./-]+) +&&(.*)/s.exec(run) ?? [];
+  const words = rest.split(/[\s=@'",;]+/).filter((word) => /^[\w.][\w./-]*$/.test(word));
+  const names = words.map((word) => relative(folder, resolve(folder, start, word)));
+  return [...new Set(names)].filter(
+    (name) =>
+      isInside(folder, join(folder, name)) &&
+      filesBelow(join(folder, name), folder).length > 0 &&
+      !covers(copied, name),
+  );
 }

@@ -1,5 +1,6 @@
 // Refuses a lab that would get a part of its design from holdfast, unless the topology allows that.
 import { vipCandidateHosts } from '../../domain/description.ts';
+import { hasMovingVip } from '../../domain/endpoint.ts';
 import { suppliedPrograms } from '../../domain/topology/owners.ts';
 import { SUPPLIES, type Supply } from '../../domain/topology/provision.ts';
 import type { Topology } from '../../domain/topology/topology.ts';
@@ -11,10 +12,11 @@ export function requireAllowedSupplies(topology: Topology): void {
   const { provision } = topology;
   const supply: readonly Supply[] = topology.supply ?? (provision ? (['cluster'] as const) : SUPPLIES);
   const cluster = mergeDocumentsOfKind(userKubeadmDocuments(topology), 'ClusterConfiguration');
-  const lacksEndpoint = Object.keys(cluster).length > 0 && !cluster['controlPlaneEndpoint'];
-  // holdfast cannot add anything to a cluster that exists.
+  // holdfast cannot add these parts to a cluster that exists.
   const isFinished = provision?.outcome?.hasLeftCluster === true;
-  const needed: readonly Supply[] = [
+  const needsEndpoint = Object.keys(cluster).length > 0 && (!isFinished || hasMovingVip(topology));
+  const lacksEndpoint = needsEndpoint && !cluster['controlPlaneEndpoint'];
+  const needed = [
     ...(provision && !isFinished ? (['cluster'] as const) : []),
     ...suppliedPrograms(topology),
     ...(lacksEndpoint ? (['endpoint'] as const) : []),
@@ -24,7 +26,7 @@ export function requireAllowedSupplies(topology: Topology): void {
   const hosts = vipCandidateHosts(topology)
     .map(({ name }) => name)
     .join(', ');
-  const texts: Readonly<Record<Supply, string>> = {
+  const texts: Readonly<Record<(typeof needed)[number], string>> = {
     cluster: 'no cluster',
     keepalived: `no keepalived.conf or kube-vip on ${hosts}, so nothing holds the VIP ${topology.vip.address}`,
     balancer: `no configuration of HAProxy or nginx on ${hosts}`,

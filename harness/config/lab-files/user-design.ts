@@ -1,19 +1,23 @@
 // Applies the keys of a topology that bring the user's own design: `files`, `kubeadm`, `provision`, `image`, `interface` and `names`.
 import { resolve } from 'node:path';
 import type { HostPlan } from '../../domain/description.ts';
+import type { ProvisionPlan } from '../../domain/topology/provision.ts';
 import type { TopologyProblem } from '../../domain/topology/rules.ts';
 import type { Topology } from '../../domain/topology/topology.ts';
 import { UsageError } from '../../util/errors.ts';
 import type { LocatedYaml } from '../located-yaml.ts';
+import { readProvision, type WrittenCommand } from './commands.ts';
 import { describeUserFile } from './folders.ts';
+import { withoutPlaceholderRoles } from './placeholders.ts';
 import { withSettingsOfUserFiles } from './plan.ts';
 import { readUserFiles, type UserFileKeys } from './read.ts';
-import { readProvision, type WrittenCommand } from './repository.ts';
 import { requireAllowedSupplies } from './supplies.ts';
 
 interface UserDesignKeys extends UserFileKeys {
   readonly provision: readonly WrittenCommand[] | undefined;
   readonly image: string | undefined;
+  readonly open: ProvisionPlan['open'];
+  readonly expected: NonNullable<ProvisionPlan['expected']>;
 }
 
 interface CommonHostKeys {
@@ -47,10 +51,10 @@ export function withUserDesign(
   const { file, folder } = source;
   const { userFiles, problems: ofFiles } = readUserFiles(planned, keys, folder);
   const { provision, problems: ofCommands = [] } = keys.provision
-    ? readProvision(planned, keys.provision, source)
+    ? readProvision(withoutPlaceholderRoles({ ...planned, provision: keys }), keys.provision, source)
     : {};
   const { image, problems: ofImage } = readImageKey(keys.image, folder);
-  const problems = [...ofFiles, ...ofCommands, ...ofImage];
+  const problems = [...ofFiles, ...ofCommands, ...ofImage, ...problemsOfInstallerKeys(planned, keys)];
   if (provision && Object.keys(keys.files).length > 0)
     problems.push({
       path: ['files'],
@@ -62,7 +66,11 @@ export function withUserDesign(
     // The rest of the plan is derived when the commands have run.
     return withSettingsOfUserFiles({
       ...topology,
-      provision,
+      provision: {
+        ...provision,
+        ...(keys.open && { open: keys.open }),
+        ...(Object.values(keys.expected).some(Boolean) && { expected: keys.expected }),
+      },
       userFiles: userFiles ?? { folder, hosts: {}, kubeadm: [] },
     });
   }
@@ -70,6 +78,26 @@ export function withUserDesign(
   const withFiles = withSettingsOfUserFiles({ ...topology, userFiles });
   requireAllowedSupplies(withFiles);
   return withFiles;
+}
+
+function problemsOfInstallerKeys(
+  { os, supply = [] }: Topology,
+  keys: UserDesignKeys,
+): readonly TopologyProblem[] {
+  const { provision, expected, open } = keys;
+  if (!provision)
+    return Object.entries({ os, ...expected }).flatMap(([key, value]) =>
+      value === undefined
+        ? []
+        : { path: [key], text: `found ${key} without provision; add the commands that install the cluster` },
+    );
+  const impossible = supply.find((part) => part !== 'pod-network' && part !== 'dns' && (os ?? open));
+  if (impossible === undefined) return [];
+  const text =
+    os === undefined
+      ? `found ${impossible}, for which holdfast needs the vip and the roles of all hosts; add them`
+      : `found ${impossible}, expected only pod-network or dns: with os, the hosts have no Kubernetes for holdfast to set up`;
+  return [{ path: ['supply'], text }];
 }
 
 function readImageKey(

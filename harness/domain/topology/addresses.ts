@@ -61,3 +61,17 @@ export function withUnusedObserverAddress(topology: Topology): Topology {
   );
   return { ...topology, observer: { ...observer, address: address ?? observer.address } };
 }
+
+/** Returns the addresses of the control machine and of the gateway's own interface: the highest that are unused. */
+export function sideMachineAddresses({
+  network,
+  observer,
+  hosts,
+  vip,
+}: Topology): Readonly<Record<'control' | 'gateway', string>> {
+  const taken = [vip, observer, ...hosts].map(({ address }) => address);
+  const [gateway = '', control = ''] = Array.from({ length: taken.length + 2 }, (_, index) =>
+    addressBelowBroadcast(network, 2 + index),
+  ).filter((address) => !taken.includes(address));
+  return { control, gateway };
+}

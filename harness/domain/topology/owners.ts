@@ -1,10 +1,11 @@
 // Says whose configuration each program of a lab uses, so that holdfast supplies nothing in silence.
+import { formatNameList } from '../../util/text.ts';
 import { endpointBalancerHosts, hasMovingVip } from '../endpoint.ts';
 import { awaitsProvision, type Supply } from './provision.ts';
 import type { Topology } from './topology.ts';
 import { hasUserPodNetwork } from './user-files.ts';
 
-type Lab = Pick<Topology, 'hosts' | 'userFiles' | 'provision' | 'vip' | 'kubeVip' | 'haproxy'>;
+type Lab = Pick<Topology, 'hosts' | 'userFiles' | 'provision' | 'vip' | 'kubeVip' | 'haproxy' | 'dns'>;
 
 const OURS = "holdfast's";
 
@@ -18,7 +19,7 @@ function sourceOf(lab: Lab, paths: RegExp): string | undefined {
 const keepalivedConfOf = (lab: Lab): string | undefined => sourceOf(lab, /\/keepalived\.conf$/);
 
 function needsKeepalived(lab: Lab): boolean {
-  return !lab.kubeVip && hasMovingVip(lab);
+  return !lab.kubeVip && hasMovingVip(lab) && !lab.provision?.outcome?.hasLeftCluster;
 }
 
 /** Returns the programs that would get holdfast's configuration, because the user's files have none. */
@@ -27,6 +28,28 @@ export function suppliedPrograms(lab: Lab): readonly Extract<Supply, 'keepalived
     ...(needsKeepalived(lab) && keepalivedConfOf(lab) === undefined ? (['keepalived'] as const) : []),
     ...(lab.haproxy ? (['balancer'] as const) : []),
   ];
+}
+
+/** Whether the cluster's DNS is one that the user's commands have installed. */
+export function hasUserDns({ provision }: Pick<Lab, 'provision'>): boolean {
+  return provision?.outcome?.hasLeftCluster === true && !provision.outcome.added.includes('dns');
+}
+
+/** Returns the line that names all that holdfast has supplied or had to change in a lab with the user's design. */
+export function describeUntested(lab: Lab): string | undefined {
+  const { userFiles, provision, dns = 'none' } = lab;
+  if (!userFiles || awaitsProvision(lab)) return undefined;
+  const supplied = [
+    ...(provision?.outcome?.hasLeftCluster ? [] : ['installation of Kubernetes']),
+    ...suppliedPrograms(lab).map((name) => (name === 'balancer' ? 'HAProxy' : name)),
+    ...(hasUserPodNetwork(lab) ? [] : ['pod network']),
+    ...(hasUserDns(lab) || dns === 'none' ? [] : ['DNS']),
+  ];
+  const parts = [
+    ...(supplied.length > 0 ? [`your ${formatNameList(supplied)} (holdfast supplied its own)`] : []),
+    ...(provision?.outcome?.untested ?? []),
+  ];
+  return parts.length > 0 ? `Not tested: ${parts.join('; ')}.` : undefined;
 }
 
 /** Returns a text such as "keepalived: deploy/keepalived.conf; kubeadm: holdfast's", or undefined for holdfast's own design. */
@@ -39,7 +62,7 @@ export function describeOwners(lab: Lab): string | undefined {
     keepalived: keepalivedConfOf(lab) ?? (needsKeepalived(lab) ? OURS : undefined),
     'kube-vip': lab.kubeVip && (sourceOf(lab, /\/manifests\/.*vip/) ?? OURS),
     balancer: sourceOf(lab, /haproxy.*\.cfg$|nginx.*\.conf$/) ?? (lab.haproxy && OURS),
-    kubeadm: provision?.outcome?.hasLeftCluster ? 'your commands' : documents || OURS,
+    ...(provision?.outcome?.hasLeftCluster ? { cluster: 'your commands' } : { kubeadm: documents || OURS }),
     'pod network': hasUserPodNetwork(lab) ? 'yours' : OURS,
   };
   return Object.entries(owners)

@@ -1,4 +1,5 @@
 // The user's own installer in a lab: the key `provision` of a topology.
+import type { DistributionName } from '../description.ts';
 
 export interface ProvisionCommand {
   readonly run: string;
@@ -17,12 +18,23 @@ export interface ProvisionPlan {
   readonly commands: readonly ProvisionCommand[];
   /** A digest of the topology, and of all files that the commands get. */
   readonly digest: string;
-  /** Set once the commands have run, so that the topology describes what they left on the hosts. */
-  readonly outcome?: {
-    readonly hasLeftCluster: boolean;
-    /** One sentence for each thing that the lab did in place of what the commands asked for. */
-    readonly standIns: readonly string[];
+  /** What the topology leaves to be found on the hosts. Until the commands have run, the plan has placeholders for it. */
+  readonly open?: { readonly vip: boolean; readonly rolesOf: readonly string[] };
+  /** What else the topology says about the result of the commands. */
+  readonly expected?: {
+    readonly endpoint?: string | undefined;
+    readonly distribution?: DistributionName | undefined;
   };
+  /** Set once the commands have run, so that the topology describes what they left on the hosts. */
+  readonly outcome?: ProvisionOutcome;
+}
+
+export interface ProvisionOutcome {
+  readonly hasLeftCluster: boolean;
+  /** The parts that holdfast has added to the cluster of the commands. */
+  readonly added: readonly Supply[];
+  /** What holdfast had to change or could not try, each as a phrase that completes "Not tested: …". */
+  readonly untested: readonly string[];
 }
 
 /** Whether the user's commands have yet to run, so that the programs and their configuration are unknown. */
@@ -30,6 +42,11 @@ export function awaitsProvision({ provision }: { readonly provision?: ProvisionP
   return provision !== undefined && !provision.outcome;
 }
 
+/** Whether the plan still has placeholders for the roles or the VIP. */
+export function awaitsLayout(lab: { readonly provision?: ProvisionPlan | undefined }): boolean {
+  return awaitsProvision(lab) && lab.provision?.open !== undefined;
+}
+
 /** The parts of a design that holdfast can add where the user's files or commands have none. */
-export const SUPPLIES = ['cluster', 'keepalived', 'balancer', 'endpoint'] as const;
+export const SUPPLIES = ['cluster', 'keepalived', 'balancer', 'endpoint', 'pod-network', 'dns'] as const;
 export type Supply = (typeof SUPPLIES)[number];

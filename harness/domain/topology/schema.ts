@@ -2,8 +2,18 @@
 import ipaddr from 'ipaddr.js';
 import { z } from 'zod';
 import { parseDurationMs } from '../../util/duration.ts';
+import type { DistributionName } from '../description.ts';
 import { SUPPLIES } from './provision.ts';
 
+/** The distributions that commands can install on a Linux with systemd. */
+const INSTALLABLE_DISTRIBUTIONS = [
+  'kubeadm',
+  'kubespray',
+  'k0s',
+  'k3s',
+  'RKE2',
+  'MicroK8s',
+] as const satisfies readonly DistributionName[];
 const HOST_ROLES = ['master', 'node', 'etcd', 'balancer'] as const;
 
 function validatedString(isValid: (value: string) => boolean, expected: string): z.ZodString {
@@ -225,6 +235,26 @@ const provisionKeys = {
   provision: z
     .array(provisionCommandSchema, { error: 'a list of commands, such as [ansible-playbook site.yml]' })
     .min(1, { error: 'at least one command, such as [ansible-playbook site.yml]' })
+    .exactOptional(),
+  os: stringMatching(
+    /^[a-z0-9][\w.-]*(:\d+)?(\/[a-z0-9._-]+)*(:[\w.-]+)?(@sha256:[0-9a-f]{64})?$/,
+    'the name of an image of the Debian or RHEL family, such as debian:12',
+  ).exactOptional(),
+  downloads: z
+    .array(
+      stringMatching(
+        /^(\*\.)?[a-z\d][\w-]*(\.[\w-]+)*$/i,
+        'a host name or an IPv4 address without scheme, port or path, such as mirror.example.com or "*.example.com"',
+      ).toLowerCase(),
+      { error: 'a list of sites, such as [mirror.example.com]' },
+    )
+    .exactOptional(),
+  endpoint: stringMatching(
+    /^[A-Za-z\d][\w.-]*(:\d{1,5})?$/,
+    'the name or address of the API with an optional port, such as api.example.com:8443',
+  ).exactOptional(),
+  distribution: z
+    .enum(INSTALLABLE_DISTRIBUTIONS, { error: `one of ${INSTALLABLE_DISTRIBUTIONS.join(', ')}` })
     .exactOptional(),
   supply: z
     .array(z.enum(SUPPLIES, { error: `one of ${SUPPLIES.join(', ')}` }), {

@@ -1,5 +1,6 @@
 // The user's files in a lab: the keys `files` and `kubeadm` of a topology. Records keep only paths and digests, because files can
 // contain secrets.
+import type { ProvisionPlan } from './provision.ts';
 
 export interface UserFile {
   /** The path as messages show it, relative to `UserFiles.folder`, such as "deploy/cp-1/etc/keepalived/keepalived.conf". */
@@ -35,7 +36,14 @@ export interface ReadableUserFiles extends UserFiles {
 export const CNI_CONFIG_FOLDER = '/etc/cni/net.d';
 
 /** Whether the user's pod network replaces holdfast's. */
-export function hasUserPodNetwork({ userFiles }: { readonly userFiles?: UserFiles | undefined }): boolean {
+export function hasUserPodNetwork({
+  userFiles,
+  provision,
+}: {
+  readonly userFiles?: UserFiles | undefined;
+  readonly provision?: ProvisionPlan | undefined;
+}): boolean {
+  if (provision?.outcome?.hasLeftCluster) return !provision.outcome.added.includes('pod-network');
   const paths = Object.values(userFiles?.hosts ?? {}).flatMap((own) => Object.keys(own));
   return (
     userFiles?.podNetwork !== undefined || paths.some((path) => path.startsWith(`${CNI_CONFIG_FOLDER}/`))

@@ -41,7 +41,7 @@ server.emit('connection', require('stream').Duplex.from({ readable: process.stdi
  * wait for a confirmation that never comes: connections would stay open, and the next write would crash holdfast. HTTP/2 flow control
  * limits how much data is buffered.
  */
-function neverEndingDuplex({ stdin, stdout }: CommandSession): Duplex {
+export function neverEndingDuplex({ stdin, stdout }: Pick<CommandSession, 'stdin' | 'stdout'>): Duplex {
   const stream = new Duplex({
     read: () => undefined,
     write(chunk: Buffer, _, done) {

@@ -3,8 +3,7 @@ import type { Readable } from 'node:stream';
 import type { Host, RunOptions, RunResult } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import { type Description, type HostPlan, hostsWithRole } from '../../domain/description.ts';
-import { KUBEADM_ADMIN_KUBECONFIG } from '../../domain/distributions.ts';
-import { preferredVipHolder } from '../../domain/facts.ts';
+import { distributionLayoutOf, preferredVipHolder } from '../../domain/facts.ts';
 import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import type { Application } from '../application/application.ts';
 import type { KubernetesProfile } from '../images/profiles/profile.ts';
@@ -66,9 +65,13 @@ export async function kubectl(
   args: readonly string[],
   options: RunOptions = {},
 ): Promise<RunResult> {
-  const argv = ['kubectl', '--kubeconfig', KUBEADM_ADMIN_KUBECONFIG, ...args];
+  const { kubectl: program = 'kubectl', kubeconfig } = distributionLayoutOf(context.topology);
+  const argv = [...program.split(' '), '--kubeconfig', kubeconfig, ...args];
   return firstMaster(context).run(argv, { timeoutMs: 120_000, signal: context.signal, ...options });
 }
+
+/** Without --local, containerd 2 passes the archive through its transfer service, which is much slower. containerd 1.6 lacks the flag. */
+export const IMPORT_IMAGE_COMMAND = `ctr --namespace k8s.io images import $(ctr images import --help | grep -om1 '^ *--local')`;
 
 /**
  * Imports an image into the host's containerd.
@@ -80,8 +83,6 @@ export async function importImage(
   signal: AbortSignal,
   flags: readonly string[] = [],
 ): Promise<void> {
-  // Without --local, containerd 2 passes the archive through its transfer service, which is much slower. containerd 1.6 lacks the flag.
-  const script = `exec ctr --namespace k8s.io images import $(ctr images import --help | grep -om1 '^ *--local') "$@" -`;
-  const argv = ['sh', '-c', script, 'sh', ...flags];
+  const argv = ['sh', '-c', `exec ${IMPORT_IMAGE_COMMAND} "$@" -`, 'sh', ...flags];
   await host.run(argv, { stdin: archive, timeoutMs: 600_000, signal });
 }

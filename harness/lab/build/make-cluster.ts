@@ -141,7 +141,8 @@ export async function createOnNewHosts(
     if (!signal.aborted) await collectHostLogs(lab, logFolder);
     await provider.destroy(runId);
     if (signal.aborted) throw thrown;
-    if (thrown instanceof StepError && thrown.cause instanceof UsageError) throw thrown.cause;
+    const cause = thrown instanceof StepError ? thrown.cause : thrown;
+    if (cause instanceof UsageError) throw cause;
     throw new HoldfastError(`cluster creation failed; the hosts' logs are in ${logFolder}`, {
       cause: asError(thrown),
     });

@@ -31,8 +31,13 @@ export function etcdImageOf(profile: KubernetesProfile): string {
 /** This name must match the sandbox image in containerd's configuration (fixtures/images/host-system). */
 const SANDBOX_IMAGE = 'k8s.gcr.io/pause:3.2';
 
-/** The image from which a host boots. provision-host is for the user's installer. rpm-host has rpm and yum but no Kubernetes, for v1.4.5. */
-export type HostImage = 'host' | 'provision-host' | 'rpm-host';
+/**
+ * The image from which a host boots. machine-image and server are for the user's installer, with and without Kubernetes. rpm-host has rpm
+ * and yum but no Kubernetes, for v1.4.5.
+ */
+export type HostImage = 'host' | 'machine-image' | 'server' | 'rpm-host';
+
+export const controlImageOf = (host: HostImage): string => `${host}-control`;
 
 /** The images that contain the programs for existing hosts, which do not boot from holdfast's host image. */
 export type PortableImage = 'portable' | 'portable-observer';
@@ -42,12 +47,14 @@ export type PortableImage = 'portable' | 'portable-observer';
  * @param release the downloaded files, which release profiles require
  * @param official the official images of pause and CoreDNS, which replace holdfast's own builds
  * @param hasPackages whether conda-forge is reachable
+ * @param os the image from which the image `server` is made
  */
 export function imageSpecs(
   profile: KubernetesProfile,
   release?: ReleaseArtefacts,
   official?: OfficialImages,
   hasPackages = true,
+  os = 'debian:12',
 ): readonly ImageSpec[] {
   const fromBase = { BASE_IMAGE: 'base' };
   const fromDebian = { DEBIAN_IMAGE: 'debian' };
@@ -86,7 +93,7 @@ export function imageSpecs(
     dockerfileSpec('rpm-host-system', 'host-system', { ...fromBase, NEWER_IMAGE: 'no-newer-programs' }),
     dockerfileSpec('rpm-host', 'rpm-host', { HOST_SYSTEM_IMAGE: 'rpm-host-system' }),
     { name: 'host', recipe: baked },
-    dockerfileSpec('provision-host', 'provision-host', { HOST_IMAGE: 'host' }),
+    ...installerImageSpecs(os, official ? '' : hasPackages ? PACKAGED_COREDNS_VERSION : 'none'),
     { name: 'exportable-host', recipe: { ...baked, keepsArchives: true } },
     dockerfileSpec('portable', 'portable', fromExportable, { PROGRAMS: HOST_PROGRAMS.join(' ') }),
     dockerfileSpec('portable-observer', 'portable', fromExportable, {
@@ -94,6 +101,36 @@ export function imageSpecs(
     }),
     // The build context is outside fixtures/images, next to the Vagrantfile and the other files for virtual machines.
     dockerfileSpec('machine', '../../vagrant/box', { HOST_IMAGE: 'host' }),
+  ];
+}
+
+/** What holdfast runs on a host, and the plugins of its pod network. A blank host has them outside the installer's PATH. */
+const TOOLS = [
+  'node tini socat conntrack tcpdump arping',
+  ...['bridge', 'host-local', 'portmap', 'loopback'].map((plugin) => `/usr/lib/cni/${plugin}`),
+].join(' ');
+const DEBIAN_SUITE_BY_TAG: Readonly<Record<string, string>> = { 12: 'bookworm', 13: 'trixie' };
+
+function installerImageSpecs(os: string, coreDnsVersion: string): readonly ImageSpec[] {
+  const [, tag = ''] =
+    /^(?:docker\.io\/)?(?:library\/)?debian:(12|13|bookworm|trixie)(?:-slim)?$/.exec(os) ?? [];
+  const suite = DEBIAN_SUITE_BY_TAG[tag] ?? tag;
+  const server = (name: string, from: string): ImageSpec =>
+    dockerfileSpec(name, 'server', { OS_IMAGE: from, TOOLS_IMAGE: 'tools' });
+  return [
+    { name: 'os', recipe: { kind: 'debian', registryImage: os, ...(suite !== '' && { suite }) } },
+    dockerfileSpec('tools', 'portable', { HOST_IMAGE: 'host-system' }, { PROGRAMS: TOOLS }),
+    server('server', 'os'),
+    server('host-server', 'host'),
+    dockerfileSpec(
+      'machine-image',
+      'machine-image',
+      { SERVER_IMAGE: 'host-server' },
+      { COREDNS_VERSION: coreDnsVersion },
+    ),
+    ...(['server', 'machine-image'] as const).map((host) =>
+      dockerfileSpec(controlImageOf(host), 'control', { HOST_IMAGE: host }),
+    ),
   ];
 }
 
@@ -121,8 +158,10 @@ function hostSystemSpecs(programs: HostPrograms): readonly ImageSpec[] {
   return [...layers, dockerfileSpec('host-system', 'host-system', parents)];
 }
 
+const PACKAGED_COREDNS_VERSION = '1.8.4';
 export const COREDNS_PACKAGES = {
-  'coredns-1.8.4-ha8f183a_0.tar.bz2': 'c08a38880c25d4e5ac2be81f308530d3be55a25b7ee6cbeea67552a449273c7e',
+  [`coredns-${PACKAGED_COREDNS_VERSION}-ha8f183a_0.tar.bz2`]:
+    'c08a38880c25d4e5ac2be81f308530d3be55a25b7ee6cbeea67552a449273c7e',
 };
 
 /** Returns the images of the cluster DNS. If CoreDNS has no source, a placeholder is built instead, because most labs run no DNS. */

@@ -39,16 +39,20 @@ export async function ensureDebianImage(options: DebianOptions): Promise<string>
     return recipe.registryImage;
   } catch (thrown) {
     signal.throwIfAborted();
+    if (recipe.suite === undefined)
+      throw new EnvironmentError(`${recipe.registryImage} cannot be pulled: ${asError(thrown).message}`, {
+        hint: 'check the key os, or load that image into the Docker Engine (docker pull, docker load)',
+      });
     log.write(
       `pulling failed (${asError(thrown).message}); bootstrapping Debian ${recipe.suite} from packages\n`,
     );
-    await bootstrapDebianImage(options);
+    await bootstrapDebianImage(options, recipe.suite);
     return image.tag;
   }
 }
 
-async function bootstrapDebianImage(options: DebianOptions): Promise<void> {
-  const { recipe, log, signal } = options;
+async function bootstrapDebianImage(options: DebianOptions, suite: string): Promise<void> {
+  const { log, signal } = options;
   await ensureMmdebstrap(options);
   const hasMemoryFolder = await runLocal([...WITH_MEMORY_FOLDER, 'true']).then(
     () => true,
@@ -58,7 +62,7 @@ async function bootstrapDebianImage(options: DebianOptions): Promise<void> {
     ...(hasMemoryFolder ? WITH_MEMORY_FOLDER : []),
     ...['mmdebstrap', '--variant=apt', '--dpkgopt=force-unsafe-io', '--format=tar'],
     ...(existsSync(MERGED_USR_HOOK) ? [`--hook-dir=${MERGED_USR_HOOK}`] : []),
-    recipe.suite,
+    suite,
     '-',
   ];
   const child = spawn(program, words, {

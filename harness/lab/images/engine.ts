@@ -1,5 +1,5 @@
 // Docker Engine helpers for building images.
-import { type Readable, PassThrough } from 'node:stream';
+import { PassThrough } from 'node:stream';
 import type Docker from 'dockerode';
 import { readLines } from '../../hosts/lines.ts';
 import { asError } from '../../util/errors.ts';
@@ -59,12 +59,6 @@ export async function pullIfMissing(docker: Docker, image: string, signal: Abort
   const name = /[:@][^/]+$/.test(image) ? image : `${image}:latest`;
   if (!(await imageExists(docker, name)))
     await pullImage(docker, name, { timeoutMs: PULL_TIMEOUT_MS, signal });
-}
-
-/** @returns an archive that containerd can import */
-export async function openPulledImage(docker: Docker, image: string, signal: AbortSignal): Promise<Readable> {
-  await pullIfMissing(docker, image, signal);
-  return (await docker.getImage(image).get()) as Readable;
 }
 
 interface EngineEvent {

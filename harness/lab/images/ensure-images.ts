@@ -4,7 +4,7 @@ import type Docker from 'dockerode';
 import { type ProgressListener, silentProgress } from '../../util/progress.ts';
 import type { ImageRegistry } from '../../util/version.ts';
 import { engineArchitecture } from '../providers/engine/architecture.ts';
-import { COREDNS_PACKAGES, type HostImage, imageSpecs, LOGAPI_IMAGES } from './catalogue.ts';
+import { COREDNS_PACKAGES, controlImageOf, type HostImage, imageSpecs } from './catalogue.ts';
 import { imageExists } from './engine.ts';
 import { removeBuildStages } from './manage-images.ts';
 import { obtainOfficialImages } from './official-images.ts';
@@ -14,10 +14,12 @@ import { ensurePackages, type ReleaseArtefacts, releaseStoreFolder } from './rel
 import { ImageBuilder } from './image-builder.ts';
 import { findDebianFailure, withReplacements } from './replace-programs.ts';
 
-/** The tags of the two images that a lab needs. */
+/** The tags of the images that a lab needs. */
 export interface LabImageSet {
   readonly host: string;
   readonly observer: string;
+  /** Set for the hosts of an installer. */
+  readonly control?: string;
 }
 
 export interface EnsureImagesOptions {
@@ -25,6 +27,8 @@ export interface EnsureImagesOptions {
   readonly profile: KubernetesProfile;
   /** The image from which hosts boot. The default is `host`, which includes Kubernetes. */
   readonly host?: HostImage;
+  /** The image from which `server` is made. */
+  readonly os?: string | undefined;
   /** The folder for the build logs (image-<name>.log). It is created if it is missing. */
   readonly logDir: string;
   readonly progress: ProgressListener;
@@ -42,21 +46,15 @@ export interface EnsureImagesOptions {
  * @throws ImageBuildError if a build fails, or the signal's reason if it is aborted
  */
 export async function ensureImages({ host = 'host', ...options }: EnsureImagesOptions): Promise<LabImageSet> {
-  const [hostTag = '', observer = ''] = await ensureImagesByName(options, [host, 'observer']);
-  return { host: hostTag, observer };
-}
-
-/**
- * Builds the logapi images if they are missing. Clusters need them if their hosts do not include these images.
- * @returns the tag of each image, keyed by its name in pod specs
- */
-export async function ensureLogapiImages(options: EnsureImagesOptions): Promise<ReadonlyMap<string, string>> {
-  const versions = Object.entries(LOGAPI_IMAGES);
-  const tags = await ensureImagesByName(
-    options,
-    versions.map(([version]) => `logapi-${version}`),
-  );
-  return new Map(versions.map(([, name], index) => [name, tags[index] ?? '']));
+  const others = host === 'server' || host === 'machine-image' ? [controlImageOf(host)] : [];
+  // Blank hosts get these images when their containerd runs.
+  if (host === 'server') others.push('logapi-v1', 'logapi-v2');
+  const [hostTag = '', observer = '', control] = await ensureImagesByName(options, [
+    host,
+    'observer',
+    ...others,
+  ]);
+  return { host: hostTag, observer, ...(control !== undefined && { control }) };
 }
 
 /**
@@ -94,18 +92,18 @@ async function buildMissingImages(
   options: Omit<EnsureImagesOptions, 'host'>,
   wanted: readonly string[],
 ): Promise<readonly string[]> {
-  const { docker, profile, progress, release } = options;
+  const { docker, profile, progress, release, os } = options;
   const architecture = await engineArchitecture(docker);
   let hasDns = true;
   let official = await obtainOfficialImages(options, false);
-  let plan = await planImages(imageSpecs(profile, release, official), architecture);
+  let plan = await planImages(imageSpecs(profile, release, official, hasDns, os), architecture);
   if ((await missingImagesOfPlan(plan, docker, wanted)).length > 0) {
     official = await obtainOfficialImages(options, true);
     hasDns =
       official !== undefined ||
       profile.source.kind !== 'release' ||
       (architecture === 'amd64' && (await canGetCoreDnsPackage(options)));
-    plan = await planImages(imageSpecs(profile, release, official, hasDns), architecture);
+    plan = await planImages(imageSpecs(profile, release, official, hasDns, os), architecture);
     await mkdir(options.logDir, { recursive: true });
     const builder = new ImageBuilder({
       ...options,

@@ -11,7 +11,7 @@ export { ensureImages, missingImages, type EnsureImagesOptions, type LabImageSet
 export { ensureVagrantBox, removeBoxes } from './box.ts';
 export { kubeVipArchive } from './kube-vip-image.ts';
 export { openPortableHostFiles } from './portable.ts';
-export { haproxyArchive, logapiImageArchives } from './workload-archives.ts';
+export { logapiImageArchives, podImageArchive } from './workload-archives.ts';
 export { defaultProfile } from './default-profile.ts';
 export { ImageBuildError } from './build-log.ts';
 export { pushImages } from './push-images.ts';

@@ -108,6 +108,7 @@ test('every image of the catalogue is needed for a host, a virtual machine, a ba
   visit('portable');
   visit('portable-observer');
   visit('haproxy');
-  visit('provision-host');
+  visit('machine-image-control');
+  visit('server-control');
   expect([...needed].sort()).toEqual(specs.map(({ name }) => name).sort());
 });

@@ -10,10 +10,11 @@ export interface ImageSpec {
 
 type ImageRecipe = DebianRecipe | BuildRecipe | PackagesRecipe | BakeRecipe;
 
-/** The Debian base image: pulled from a registry if possible, else bootstrapped from Debian packages. */
+/** A base image: pulled from a registry if possible, else bootstrapped from Debian packages. */
 export interface DebianRecipe {
   readonly kind: 'debian';
-  readonly suite: string;
+  /** Absent for an image that can only be pulled. */
+  readonly suite?: string;
   readonly registryImage: string;
 }
 

@@ -1,12 +1,12 @@
-// The folder on this machine that belongs to a lab with `provision`. It holds what the commands left on the hosts, and the topology that
-// follows from that, because Docker cannot change the label in which a lab has its descriptor.
+// The folder on this machine that belongs to a lab with `provision`. It holds the record of its downloads, what the commands left on the
+// hosts, and the topology that follows from that, because Docker cannot change the label in which a lab has its descriptor.
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { TestbedDescriptor } from '../../domain/description.ts';
 import { stateDirectory } from '../../hosts/state-directory.ts';
 import { upgradeStoredTestbed } from '../../record/upgrade.ts';
 
-const labFolder = (runId = ''): string => join(stateDirectory(), 'provisioned', runId);
+export const labFolder = (runId = ''): string => join(stateDirectory(), 'provisioned', runId);
 const descriptorPath = (runId: string): string => join(labFolder(runId), 'lab.json');
 
 /** Only this user may read the folder, because the files of hosts can contain secrets. */

@@ -1,91 +1,179 @@
-// Makes a cluster that the user's commands have built ready for holdfast's workload and probes.
-import { kubernetesNodeHosts } from '../../domain/description.ts';
-import { UsageError } from '../../util/errors.ts';
-import { waitFor } from '../../util/wait.ts';
-import { fullImageName } from '../application/images.ts';
-import { type ClusterCreationContext, firstMaster, kubectl } from '../build/context.ts';
-import { GATEWAY_FOLDER } from './routes.ts';
+// Checks that a cluster of the user's commands works, and adds what holdfast measures with. It changes nothing that the commands have made.
+import type { V1Pod } from '@kubernetes/client-node';
+import { hasProbePod, readProbePodResolver } from '../../cluster/probe-pods.ts';
+import { surveyHost } from '../../cluster/survey/host-survey.ts';
+import { connectToApiserver } from '../../cluster/survey/survey.ts';
+import { hostsWithRole } from '../../domain/description.ts';
+import type { DescribedTopology } from '../../domain/topology/topology.ts';
+import { listNodes, listObjectsAtPath } from '../../kube/calls.ts';
+import type { KubeClient } from '../../kube/client.ts';
+import { asError, briefErrorReason } from '../../util/errors.ts';
+import { filterAsync } from '../../util/filter-async.ts';
+import { formatNameList } from '../../util/text.ts';
+import { type ClusterCreationContext, firstMaster } from '../build/context.ts';
+import { labelNodesWithRole } from '../build/steps/control-plane.ts';
+import { deployDns, lookUpFromPod } from '../build/steps/dns.ts';
+import { deployWorkload, verifyWorkload } from '../build/steps/services.ts';
+import { KUBE_DNS_IMAGE, LOGAPI_IMAGES } from '../images/index.ts';
+import { type ImageArchives, loadImages } from './own-images.ts';
+import {
+  awaitOrExplain,
+  awaitProgress,
+  type Unready,
+  unreadyError,
+  unreadyNodes,
+  unreadyPods,
+} from './readiness.ts';
 
-interface Workload {
-  readonly kind: string;
-  readonly metadata: { readonly name: string; readonly namespace: string };
-  readonly spec: {
-    readonly template: {
-      readonly spec: Partial<Record<'containers' | 'initContainers', { image: string }[]>>;
-    };
-  };
+/** The pods that no measurement needs get less time. */
+const OTHER_PODS_PATIENCE_MS = 30_000;
+const DNS_HINT =
+  "let your commands install a DNS at that address, ask for holdfast's with supply: [dns], or set dns: none";
+
+const isDns = ({ metadata }: V1Pod): boolean =>
+  ['kube-dns', 'coredns'].includes(metadata?.labels?.['k8s-app'] ?? '');
+const isOurs = ({ metadata }: V1Pod): boolean =>
+  ['logapi', 'holdfast-client'].includes(metadata?.labels?.['app'] ?? '');
+
+export interface Adopted extends Pick<DescribedTopology, 'dnsAddress' | 'dnsDomain'> {
+  readonly hasAddedDns: boolean;
+  readonly untested: readonly string[];
+  /** The images that the cluster's pods use. */
+  readonly images: readonly string[];
 }
 
-/** @throws UsageError if a host is no node, or has another name there */
-export async function requireAllNodes(context: ClusterCreationContext): Promise<void> {
-  const wanted = kubernetesNodeHosts(context.topology);
-  const seen = { text: 'the API does not answer through its endpoint' };
-  const listing = ['get', 'nodes', '--request-timeout=5s', '--output', 'jsonpath={.items[*].metadata.name}'];
-  // kubeadm join can end before kubelet has registered the node.
-  await waitFor('the nodes', { timeoutMs: 30_000, intervalMs: 500, signal: context.signal }, async () => {
-    const nodes = (await kubectl(context, listing)).stdout.split(' ');
-    const missing = wanted.map(({ name }) => name).filter((name) => !nodes.includes(name));
-    seen.text = `it lacks ${missing.join(', ')}; its nodes are ${nodes.join(', ')}`;
-    return missing.length === 0 ? { done: true } : { missing: seen.text };
-  }).catch(() => {
-    context.signal.throwIfAborted();
-    throw new UsageError(`your commands left a cluster, but ${seen.text}`, {
-      hint: 'let the commands join every host, and give each host of the topology the name of its node',
+class Adoption {
+  readonly #context: ClusterCreationContext;
+  readonly #client: KubeClient;
+
+  constructor(context: ClusterCreationContext, client: KubeClient) {
+    this.#context = context;
+    this.#client = client;
+  }
+
+  /** Waits for the nodes and these pods. The message also names the other pods that are not ready, because one of them is often the cause. */
+  awaitReady(isNeeded: (pod: V1Pod) => boolean): Promise<readonly V1Pod[]> {
+    return awaitOrExplain(this.#context, async () => {
+      try {
+        const [nodes, pods] = await Promise.all([listNodes(this.#client), this.#listPods()]);
+        const ofNodes = unreadyNodes(nodes);
+        if (ofNodes.length + unreadyPods(pods.filter(isNeeded)).length === 0) return { done: pods };
+        const ofPods = unreadyPods(pods.filter(({ spec }) => ofNodes.length === 0 || spec?.nodeName));
+        return { unready: [...ofPods.slice(0, 2), ...ofNodes, ...ofPods.slice(2)] };
+      } catch (thrown) {
+        const { name: host } = firstMaster(this.#context);
+        return {
+          unready: [
+            {
+              what: `the apiserver of ${host} fails: ${asError(thrown).message}`,
+              host,
+              logs: ['kube-apiserver-*'],
+            },
+          ],
+        };
+      }
     });
-  });
+  }
+
+  async startWorkload(): Promise<void> {
+    await deployWorkload(this.#context);
+    await this.awaitReady(isOurs);
+    await verifyWorkload(this.#context).catch(async (thrown: unknown) => {
+      this.#context.signal.throwIfAborted();
+      const [worker] = hostsWithRole(this.#context.topology, 'node');
+      const failure = {
+        what: `holdfast's test pods are not reached: ${briefErrorReason(thrown)}`,
+        host: worker?.name,
+        logs: ['kube-proxy-*'],
+      };
+      throw await unreadyError(this.#context, [...unreadyPods(await this.#listPods()), failure]);
+    });
+  }
+
+  /** Pods ask the address that kubelet gives them, whatever Services the cluster has. */
+  async checkDns(archives: ImageArchives): Promise<Omit<Adopted, 'untested' | 'images'>> {
+    const { lab, topology, signal } = this.#context;
+    const workers = await filterAsync(
+      hostsWithRole(topology, 'node').map(({ name }) => lab.host(name)),
+      hasProbePod,
+    );
+    const resolver = workers[0] && (await readProbePodResolver(workers[0], signal));
+    const found = resolver && { dnsAddress: resolver.address, dnsDomain: resolver.domain };
+    const hasOwn = (await this.#listPods()).some(isDns);
+    const hasAddedDns = !hasOwn && topology.supply?.includes('dns') === true;
+    if (hasAddedDns) {
+      await loadImages(this.#context, [KUBE_DNS_IMAGE], archives);
+      await deployDns({ ...this.#context, topology: { ...topology, ...found } });
+    } else if (!hasOwn && !resolver)
+      throw await unreadyError(this.#context, [{ what: 'it has no pod of DNS', hint: DNS_HINT }]);
+    await this.awaitReady(isDns);
+    await awaitOrExplain(this.#context, async () => {
+      const answers = workers.map(async (host): Promise<Unready[]> => {
+        const failure = resolver && (await lookUpFromPod(host, resolver, signal));
+        const what = `pods on ${host.name} get the name server ${resolver?.address}, which does not answer: ${failure}`;
+        return failure === undefined
+          ? []
+          : [{ what, host: host.name, logs: ['kube-proxy-*', 'coredns-*'], hint: DNS_HINT }];
+      });
+      const unready = (await Promise.all(answers)).flat();
+      return unready.length > 0 ? { unready } : { done: undefined };
+    });
+    return { ...found, hasAddedDns };
+  }
+
+  /** Returns the cluster's pods, once all are ready or no further one becomes so. */
+  async settle(): Promise<readonly V1Pod[]> {
+    let pods: readonly V1Pod[] = [];
+    const attempt = async (): Promise<{ done: true } | { unready: readonly Unready[] }> => {
+      pods = await this.#listPods();
+      return unreadyPods(pods).length > 0 ? { unready: unreadyPods(pods) } : { done: true };
+    };
+    await awaitProgress(this.#context, attempt, OTHER_PODS_PATIENCE_MS);
+    return pods;
+  }
+
+  #listPods(): Promise<readonly V1Pod[]> {
+    return listObjectsAtPath<V1Pod>(this.#client, '/api/v1/pods');
+  }
 }
 
 /**
- * Removes kubeadm's CoreDNS, which holdfast's replaces, and the workloads whose images the lab lacks, which would never be ready.
- * @returns a sentence about these workloads, if there are any
+ * @param runtime the container runtime of the nodes
+ * @throws UsageError if the nodes, the Services or the DNS of the cluster do not work
  */
-export async function removeWhatCannotRun(context: ClusterCreationContext): Promise<readonly string[]> {
-  const { signal } = context;
+export async function adoptCluster(
+  context: ClusterCreationContext,
+  runtime: string,
+  archives: ImageArchives,
+): Promise<Adopted> {
+  const { lab, topology } = context;
   const master = firstMaster(context);
-  const [{ stdout: listed }, { stdout: images }] = await Promise.all([
-    kubectl(context, [
-      'get',
-      'deployments,daemonsets,statefulsets,jobs',
-      '--all-namespaces',
-      '--output',
-      'json',
-    ]),
-    master.run(['ctr', '--namespace', 'k8s.io', 'images', 'ls', '-q'], { signal }),
-    master.run([`${GATEWAY_FOLDER}/adapt-addons`], { signal }),
-  ]);
-  const present = images.split('\n');
-  const { items } = JSON.parse(listed) as { readonly items: readonly Workload[] };
-  const lacking = items.filter(({ spec: { template } }) =>
-    [...(template.spec.initContainers ?? []), ...(template.spec.containers ?? [])].some(
-      ({ image }) => !present.includes(fullImageName(image)),
-    ),
-  );
-  const objects = [
-    ...lacking.map(({ kind, metadata }) => [metadata.namespace, `${kind}/${metadata.name}`] as const),
-    // The pods go at once, because they have the label by which the next step finds holdfast's.
-    [
-      'kube-system',
-      'services,deployments,replicasets,pods',
-      '--selector=k8s-app=kube-dns',
-      '--force',
-    ] as const,
-  ];
-  await Promise.all(
-    objects.map(([namespace, ...names]) =>
-      kubectl(context, ['--namespace', namespace, 'delete', '--ignore-not-found', ...names]),
-    ),
-  );
-  if (lacking.length === 0) return [];
-  // Their webhooks and APIs would make other requests fail.
-  await master.run(
-    ['sh', '-c', REMOVE_EXTENSIONS_SCRIPT, 'sh', ...lacking.map(({ metadata }) => metadata.namespace)],
-    { signal },
-  );
-  const names = lacking.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`);
-  return [`no ${names.join(', ')}, because application.images does not list their images`];
+  const { client } = await connectToApiserver(master, await surveyHost(master), lab.observer);
+  try {
+    const adoption = new Adoption(context, client);
+    const hasWorkers = hostsWithRole(topology, 'node').length > 0;
+    const canLoad = runtime === 'containerd';
+    await Promise.all([
+      adoption.awaitReady(() => false),
+      canLoad && loadImages(context, Object.values(LOGAPI_IMAGES), archives),
+      labelNodesWithRole(context, 'node'),
+      topology.supply?.includes('dns') && labelNodesWithRole(context, 'master'),
+    ]);
+    if (hasWorkers && canLoad) await adoption.startWorkload();
+    const dns = topology.dns === 'none' ? { hasAddedDns: false } : await adoption.checkDns(archives);
+    const pods = await adoption.settle();
+    const unready = unreadyPods(pods).flatMap(({ id }) => id ?? []);
+    const why = hasWorkers ? `holdfast cannot load its test image into ${runtime}` : 'no node takes pods';
+    const untested = [
+      ...(hasWorkers && canLoad ? [] : [`Services and DNS from pods (${why})`]),
+      ...(unready.length > 0 ? [`${formatNameList(unready)} (never ready)`] : []),
+    ];
+    return {
+      ...dns,
+      untested,
+      images: pods.flatMap(({ spec }) => spec?.containers.flatMap(({ image }) => image ?? []) ?? []),
+    };
+  } finally {
+    client.close();
+  }
 }
-
-const REMOVE_EXTENSIONS_SCRIPT = `export KUBECONFIG=/etc/kubernetes/admin.conf
-kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations,apiservices --output json |
-  jq -r --args '.items[] | select([.spec.service.namespace, .webhooks[]?.clientConfig.service.namespace] | any(IN($ARGS.positional[])))
-    | "\\(.kind)/\\(.metadata.name)"' "$@" | xargs -r kubectl delete`;

@@ -8,7 +8,8 @@ import type { DrillCommandEnded } from '../../record/events.ts';
 import { UsageError } from '../../util/errors.ts';
 import { createSecretMasker } from '../../util/secrets.ts';
 import { lastWordsOf } from '../build/user-files/rejections.ts';
-import { REPOSITORY_FOLDER } from './prepare.ts';
+import { AUTHORITY_VARIABLES, REPOSITORY_FOLDER } from './prepare.ts';
+import { quoteLogs } from './readiness.ts';
 
 export interface CommandOptions {
   /** Such as "provision[0] (ansible-playbook)". */
@@ -16,8 +17,6 @@ export interface CommandOptions {
   /** The file on this machine that gets all output. */
   readonly log: string;
   readonly onLine: (line: string) => void;
-  /** Returns the addresses that the lab could not answer. */
-  readonly refused: () => readonly string[];
   readonly signal: AbortSignal;
 }
 
@@ -28,8 +27,7 @@ export interface CommandEnd extends Pick<DrillCommandEnded, 'end' | 'exitCode'> 
 
 const LAST_LINES = 15;
 const MAX_LINE_LENGTH = 600;
-const RED_HAT_PATTERN =
-  /\b(yum|dnf|rpm|setenforce|firewall-cmd|firewalld|selinux)\b|\/etc\/(yum\.repos\.d|sysconfig)/i;
+const TASK_PATTERN = /^(TASK|RUNNING HANDLER) \[/;
 const MANUAL = 'docs/provision.md';
 
 /** The arguments are left out, because they may be secret. */
@@ -60,6 +58,7 @@ function scriptOf({ run, variables, timeoutMs }: ProvisionCommand): string {
   return [
     'export HOME=/root USER=root LOGNAME=root LANG=C.UTF-8 DEBIAN_FRONTEND=noninteractive',
     'export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:.',
+    `export ${AUTHORITY_VARIABLES.join(' ')}`,
     ...variables.map((name) => `export ${name}=${shellQuote([process.env[name] ?? ''])}`),
     `cd ${REPOSITORY_FOLDER}`,
     `[ ! -f ${first} ] || chmod +x ${first}`,
@@ -75,7 +74,7 @@ function scriptOf({ run, variables, timeoutMs }: ProvisionCommand): string {
 export async function streamCommand(
   command: ProvisionCommand,
   host: Host,
-  { name, log, onLine, signal }: Omit<CommandOptions, 'refused'>,
+  { name, log, onLine, signal }: CommandOptions,
 ): Promise<CommandEnd> {
   const untilMs = performance.now() + (command.timeoutMs ?? Infinity);
   const values = command.variables.flatMap((one) => (process.env[one] ?? '').split('\n')).filter(Boolean);
@@ -86,6 +85,7 @@ export async function streamCommand(
   const stream = await host.stream(['bash', '-s'], { signal });
   stream.write(scriptOf(command));
   const last: string[] = [];
+  let task: string | undefined;
   for await (const raw of stream.lines) {
     const line = mask(
       values.reduce((text, value) => text.replaceAll(value, '***'), stripVTControlCharacters(raw)),
@@ -94,7 +94,11 @@ export async function streamCommand(
     if (line.trim() === '') continue;
     last.push(line);
     if (last.length > 20 * LAST_LINES) last.shift();
-    onLine(line.slice(0, MAX_LINE_LENGTH));
+    // While a task of Ansible runs, the latest line is about another host, and does not name the task.
+    if (TASK_PATTERN.test(line)) task = line.replace(/ \*+$/, '');
+    onLine(
+      (task === undefined || TASK_PATTERN.test(line) ? line : `${task} ${line}`).slice(0, MAX_LINE_LENGTH),
+    );
   }
   const { exitCode } = await stream.done;
   signal.throwIfAborted();
@@ -106,10 +110,14 @@ export async function streamCommand(
   return { end, exitCode, lines: last };
 }
 
-/** @throws UsageError with the command's last lines if it fails */
+/**
+ * @param hosts all hosts of the lab, whose logs may explain a failure
+ * @throws UsageError with the command's last lines if it fails
+ */
 export async function runCommand(
   command: ProvisionCommand,
   host: Host,
+  hosts: readonly Host[],
   options: CommandOptions,
 ): Promise<void> {
   const { end, exitCode, lines } = await streamCommand(command, host, options);
@@ -119,7 +127,21 @@ export async function runCommand(
     'host lost': 'lost its host',
     'timed out': 'ran into its timeout',
   };
-  throw commandError(`${options.name}${command.hosts ? ` on ${host.name}` : ''} ${how[end]}`, lines, options);
+  const quoted = quoteOutput(lines)
+    .map((line) => `  ${line}`)
+    .join('\n');
+  const failed = command.hosts
+    ? host
+    : hosts.find(({ name, address }) =>
+        [name, address].some((one) => quoted.toLowerCase().includes(`[${one}]`)),
+      );
+  const logs = await logsBehind(quoted, failed ?? hosts[0], options.signal).catch(() => []);
+  throw new UsageError(
+    [`${options.name}${command.hosts ? ` on ${host.name}` : ''} ${how[end]}:`, quoted, ...logs].join('\n'),
+    {
+      hint: `the whole output is in ${options.log}; ${MANUAL} says what the commands can use`,
+    },
+  );
 }
 
 /** Ansible goes on with the other hosts, which may then fail for want of the first. A failure that was ignored or rescued stops no host. */
@@ -136,7 +158,7 @@ function firstFatalIndex(lines: readonly string[]): number {
 /** Returns the task at which a playbook failed, or else the last lines. */
 export function quoteOutput(lines: readonly string[]): readonly string[] {
   const fatal = firstFatalIndex(lines);
-  const task = lines.slice(0, Math.max(fatal, 0)).findLast((line) => /^(TASK|RUNNING HANDLER) \[/.test(line));
+  const task = lines.slice(0, Math.max(fatal, 0)).findLast((line) => TASK_PATTERN.test(line));
   const quoted =
     task === undefined
       ? lines.slice(-LAST_LINES)
@@ -148,45 +170,18 @@ export function quoteOutput(lines: readonly string[]): readonly string[] {
   );
 }
 
-export function commandError(
-  what: string,
-  lines: readonly string[],
-  { log, refused }: Pick<CommandOptions, 'log' | 'refused'>,
-): UsageError {
-  const shown = quoteOutput(lines);
-  const addresses = refused().slice(-3);
-  const hints = [
-    ...(RED_HAT_PATTERN.test(shown.join('\n'))
-      ? [
-          'the hosts of a lab run Debian 12, and this step is for the family of RHEL: run only the plays that configure, give their result with the key files, or run the installer on your own machines and use holdfast attach',
-        ]
-      : []),
-    ...(addresses.length > 0
-      ? [
-          `the lab has no route to ${addresses.join(', ')}: add such a download with the key image, or a name of yours with the key names`,
-        ]
-      : []),
-    `the whole output is in ${log}; ${MANUAL} says what the commands can use`,
-  ];
-  return new UsageError(`${what}:\n${shown.map((line) => `  ${line}`).join('\n')}`, {
-    hint: hints.join('\n→ '),
-  });
-}
-
-/** systemctl only says where to look, and the lab is removed before the user can. */
-export async function withLogOfFailedUnit(
-  thrown: unknown,
-  hosts: readonly Host[],
+/** systemctl and kubeadm only say where to look, and the lab is removed before the user can. */
+async function logsBehind(
+  output: string,
+  host: Host | undefined,
   signal: AbortSignal,
-): Promise<unknown> {
-  const unit =
-    thrown instanceof UsageError ? /Job for ([\w@.-]+)\.service failed/.exec(thrown.message)?.[1] : undefined;
-  if (!(thrown instanceof UsageError) || unit === undefined) return thrown;
-  const host = hosts.find(({ name }) => thrown.message.toLowerCase().includes(name)) ?? hosts[0];
-  const words = host ? await lastWordsOf(host, unit, signal).catch(() => '') : '';
-  if (words === '') return thrown;
-  const quoted = words.replaceAll(/^/gm, '  ');
-  return new UsageError(`${thrown.message}\nThe log of ${unit} on ${host?.name} ends with:\n${quoted}`, {
-    hint: thrown.hint ?? '',
-  });
+): Promise<readonly string[]> {
+  if (!host) return [];
+  const unit = /Job for ([\w@.-]+)\.service failed/.exec(output)?.[1];
+  if (unit === undefined)
+    return /wait-control-plane|kubelet-check|timed out waiting|Timed out/.test(output)
+      ? quoteLogs(host, signal, ['kube-*', 'etcd-*'])
+      : [];
+  const words = await lastWordsOf(host, unit, signal);
+  return words === '' ? [] : [`The log of ${unit} on ${host.name} ends with:`, words.replaceAll(/^/gm, '  ')];
 }

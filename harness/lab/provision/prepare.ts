@@ -1,120 +1,125 @@
 // Prepares the hosts and the control machine for the user's commands, and takes back afterwards what only the commands needed.
-import { lstatSync, readFileSync, readlinkSync } from 'node:fs';
-import { buffer } from 'node:stream/consumers';
+import { createReadStream, lstatSync, readlinkSync } from 'node:fs';
+import { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
 import { pack } from 'tar-stream';
 import type { RepositoryFile } from '../../config/lab-files/repository.ts';
-import type { Topology } from '../../domain/topology/topology.ts';
 import type { Host } from '../../hosts/host.ts';
 import { SHARED_FOLDER } from '../../hosts/provider.ts';
-import { UsageError } from '../../util/errors.ts';
-import { type ClusterCreationContext, runOnEachHost } from '../build/context.ts';
-import { kubeletLayers } from '../build/kubeadm-layers.ts';
-import { configureHost } from '../build/steps/hosts.ts';
-import { GATEWAY_FOLDER } from './routes.ts';
+import { asError } from '../../util/errors.ts';
+import { type LabStepContext, runOnEachHost } from '../build/context.ts';
+import { addressesByName, type Gateway } from '../gateway/start.ts';
 
 export const REPOSITORY_FOLDER = `${SHARED_FOLDER}/repository`;
 const HOME_FOLDER = `${SHARED_FOLDER}/home`;
-/** The wrapper of kubeadm and the entry script of a host look for this file. */
+const APT_LISTS_FOLDER = `${SHARED_FOLDER}/apt-lists`;
+/** The entry script of a host looks for this file. */
 const PROVISIONING_MARKER = '/etc/holdfast/is-provisioning';
-/** The wrapper of kubelet passes this folder as --config-dir. */
-const KUBELET_SETTINGS_PATH = '/etc/holdfast/kubelet.d/lab.conf';
+/** This file leads to the system's certificate authorities, for programs that bring their own. */
+export const AUTHORITIES_PATH = '/etc/holdfast/authorities.crt';
+export const AUTHORITY_VARIABLES = ['REQUESTS_CA_BUNDLE', 'NODE_EXTRA_CA_CERTS'].map(
+  (name) => `${name}=${AUTHORITIES_PATH}`,
+);
 
-/** $1 is the address of the gateway. Ansible's module modprobe reads the list of built-in modules, which not every machine has. */
+/** $1 is the address of the gateway, and $2 the certificate of its authority. A host that has both keeps what the commands made of them. */
+const USE_GATEWAY_SCRIPT = `if [ -d /etc/pki/ca-trust ]; then
+  anchor=/etc/pki/ca-trust/source/anchors/holdfast-gateway.crt bundle=/etc/pki/tls/certs/ca-bundle.crt
+else
+  anchor=/usr/local/share/ca-certificates/holdfast-gateway.crt bundle=/etc/ssl/certs/ca-certificates.crt
+fi
+if ! printf %s "$2" | cmp -s - $anchor; then
+  printf %s "$2" > $anchor
+  if [ -d /etc/pki/ca-trust ]; then update-ca-trust; else
+    # update-ca-certificates would take a second on each host.
+    cat $anchor >> $bundle
+    ln -sf $anchor "/etc/ssl/certs/$(openssl x509 -noout -hash -in $anchor).0"
+  fi
+  ln -sf $bundle ${AUTHORITIES_PATH}
+  printf '%s\\n' ${AUTHORITY_VARIABLES.join(' ')} >> /etc/environment
+  mkdir -p /etc/xdg/pip /usr/lib/systemd/resolved.conf.d
+  printf '[global]\\ncert = ${AUTHORITIES_PATH}\\n' > /etc/xdg/pip/pip.conf
+  printf '[Resolve]\\nDNS=%s\\n' "$1" > /usr/lib/systemd/resolved.conf.d/holdfast.conf
+  echo "nameserver $1" > /etc/resolv.conf
+fi
+sed -i 's/^hosts: files$/hosts: files dns/' /etc/nsswitch.conf
+! grep -q '^nameserver 127.0.0.11$' /etc/resolv.conf || echo "nameserver $1" > /etc/resolv.conf`;
+
+/** Ansible's module modprobe reads both lists of modules, and a kernel without modules has neither. */
+const LIST_MODULES_SCRIPT = `[ -d /lib/modules ] || { mkdir -p "/lib/modules/$(uname -r)" && touch "/lib/modules/$(uname -r)/modules.builtin"; }
+[ -e /proc/modules ] || [ ! -e /opt/holdfast/proc-modules.pth ] ||
+  for folder in /usr/lib/python3/dist-packages /usr/lib/python3.*/site-packages; do
+    [ ! -d "$folder" ] || cp /opt/holdfast/proc-modules.pth "$folder"
+  done`;
+
 const OPEN_SCRIPT = `mkdir -p /etc/holdfast && touch ${PROVISIONING_MARKER}
-echo "nameserver $1" > /etc/resolv.conf
-sed -i 's/^hosts:.*/hosts: files dns/' /etc/nsswitch.conf
-[ ! -d ${HOME_FOLDER} ] || cp -a ${HOME_FOLDER}/. /root/
+${USE_GATEWAY_SCRIPT}
+${LIST_MODULES_SCRIPT}
+[ ! -d ${HOME_FOLDER} ] || cp -R --preserve=mode ${HOME_FOLDER}/. /root/
+[ ! -d ${APT_LISTS_FOLDER} ] || cp -au ${APT_LISTS_FOLDER}/. /var/lib/apt/lists
 # Vagrant gives each machine this address before its own, and scripts skip it.
 if [ -e ${REPOSITORY_FOLDER}/Vagrantfile ] && [ -e /sys/class/net/vagrant ] && ! ip -4 address show dev eth0 | grep -q inet; then
   ip address replace 10.0.2.15/32 dev vagrant && ip link set dev vagrant up
-fi
-[ -d /lib/modules ] || { mkdir -p "/lib/modules/$(uname -r)" && touch "/lib/modules/$(uname -r)/modules.builtin"; }`;
+fi`;
+/** A new server has a current index, and the mirrors drop the packages of an old one. Without a mirror, the old index stays. */
+const REFRESH_INDEX_SCRIPT = `[ -n "$(find /var/lib/apt/lists -maxdepth 0 -mmin +1440 2> /dev/null)" ] || exit 0
+! apt-get -qq update -o Acquire::Retries=0 --error-on=any || cp -a /var/lib/apt/lists ${APT_LISTS_FOLDER}`;
 const CLOSE_SCRIPT = `mv ${PROVISIONING_MARKER} /etc/holdfast/is-provisioned
-sed -i 's/^hosts:.*/hosts: files/' /etc/nsswitch.conf
 ip link delete vagrant 2> /dev/null
 umount /proc/sys/kernel/random/boot_id 2> /dev/null || true`;
-/** Standard input has lines for /etc/hosts. A name that the commands have entered keeps its address. */
+/** Standard input has lines for /etc/hosts. */
 const ADD_NAMES_SCRIPT = `while read -r address name; do getent -s files ahostsv4 "$name" > /dev/null || echo "$address $name" >> /etc/hosts; done`;
 
-/** Returns the names that production's DNS is taken to have: each host with and without its domain, and those that the topology lists. */
-export function addressesByName({ hosts, observer }: Topology): Readonly<Record<string, string>> {
-  const ofHosts = hosts.flatMap(
-    ({ name, address }) =>
-      [
-        [name.replace(/\..*/, ''), address],
-        [name, address],
-      ] as const,
-  );
-  const listed = Object.entries(observer.names ?? {}).map(
-    ([name, address]) => [name.toLowerCase(), address] as const,
-  );
-  return Object.fromEntries([...ofHosts, ...listed]);
-}
-
+/** The copy belongs to the user vagrant, as in Vagrant. Ansible would ignore the ansible.cfg of a folder to which everyone may write. */
 export async function copyFiles(
   control: Host,
   files: readonly RepositoryFile[],
   signal: AbortSignal,
 ): Promise<void> {
-  const stdin = await packFiles(files);
-  const script = `mkdir -p ${REPOSITORY_FOLDER} && tar -x -C ${SHARED_FOLDER}`;
-  await control.run(['sh', '-c', script], { stdin, signal, timeoutMs: 300_000 });
+  const script = `mkdir -p ${REPOSITORY_FOLDER} && tar -x -C ${SHARED_FOLDER} && chown -hR vagrant: ${REPOSITORY_FOLDER}`;
+  await control.run(['sh', '-c', script], { stdin: packFiles(files), signal, timeoutMs: 600_000 });
 }
 
-function packFiles(files: readonly RepositoryFile[]): Promise<Buffer> {
+function packFiles(files: readonly RepositoryFile[]): Readable {
   const archive = pack();
-  for (const { path, name } of files) {
-    const status = lstatSync(path);
-    const inLab = name.startsWith('~/') ? `home/${name.slice(2)}` : `repository/${name}`;
-    const header = { name: inLab, mode: status.mode & 0o755, uid: 0, gid: 0 };
-    if (status.isSymbolicLink()) archive.entry({ ...header, type: 'symlink', linkname: readlinkSync(path) });
-    else archive.entry(header, readFileSync(path));
-  }
-  archive.finalize();
-  return buffer(archive as AsyncIterable<Buffer>);
+  const fill = async (): Promise<void> => {
+    for (const { path, name } of files) {
+      const status = lstatSync(path);
+      const inLab = name.startsWith('~/') ? `home/${name.slice(2)}` : `repository/${name}`;
+      const header = { name: inLab, mode: status.mode & 0o755, uid: 0, gid: 0 };
+      if (status.isSymbolicLink())
+        archive.entry({ ...header, type: 'symlink', linkname: readlinkSync(path) });
+      else await pipeline(createReadStream(path), archive.entry({ ...header, size: status.size }));
+    }
+    archive.finalize();
+  };
+  fill().catch((thrown: unknown) => archive.destroy(asError(thrown)));
+  return Readable.from(archive as AsyncIterable<Buffer>, { objectMode: false });
 }
 
-/** Leads the names and downloads of a host to the gateway on the control machine. Idempotent. */
-export async function openHost(host: Host, control: Host, signal: AbortSignal): Promise<void> {
-  await host.run(['sh', '-euc', OPEN_SCRIPT, 'sh', control.address], { signal });
+/** Leads the names and downloads of a host to the gateway. Idempotent. */
+export async function openHost(
+  host: Host,
+  { address, authority }: Gateway,
+  signal: AbortSignal,
+): Promise<void> {
+  await host.run(['sh', '-euc', OPEN_SCRIPT, 'sh', address, authority], { signal });
 }
 
-export async function openHostsToCommands(context: ClusterCreationContext, control: Host): Promise<void> {
-  const { topology, profile, signal } = context;
-  const open = (host: Host): Promise<unknown> => openHost(host, control, signal);
-  const { kind, defaults, required } = kubeletLayers(profile, true);
-  // kubelet applies the file as a merge patch, in which null removes a setting.
-  const settings = JSON.stringify({ kind, ...defaults, ...required }, (_, value: unknown) => value ?? null);
-  await Promise.all([
-    open(control),
-    runOnEachHost(context, topology.hosts, async (host, plan) => {
-      await Promise.all([open(host), host.upload(KUBELET_SETTINGS_PATH, settings)]);
-      await configureHost(context, host, plan);
-    }),
-  ]);
+export async function openControlMachine(
+  control: Host,
+  gateway: Gateway,
+  signal: AbortSignal,
+): Promise<void> {
+  await openHost(control, gateway, signal);
+  await control.run(['sh', '-c', REFRESH_INDEX_SCRIPT], { signal, timeoutMs: 300_000 });
 }
 
-/** @throws UsageError if the image of a static pod cannot be had */
-export async function pullStaticPods(context: ClusterCreationContext): Promise<void> {
-  const options = { signal: context.signal, timeoutMs: 300_000, acceptExitCodes: [0, 1] };
-  await runOnEachHost(context, context.topology.hosts, async (host) => {
-    const { exitCode, stderr } = await host.run([`${GATEWAY_FOLDER}/pull-static-pods`], options);
-    if (exitCode !== 0)
-      throw new UsageError(`${host.name}: ${stderr.trim()}`, {
-        hint: 'build or load the image in your Docker Engine',
-      });
-  });
-}
-
-/** The names then come from /etc/hosts, so that no measurement depends on the gateway. */
-export async function closeHostsToCommands(context: ClusterCreationContext): Promise<void> {
+export async function closeHostsToCommands(context: LabStepContext): Promise<void> {
   const { lab, topology, signal } = context;
   const lines = Object.entries(addressesByName(topology)).map(([name, address]) => `${address} ${name}\n`);
-  const options = { stdin: lines.join(''), signal };
   await Promise.all([
-    lab.observer.run(['sh', '-c', ADD_NAMES_SCRIPT], options),
-    runOnEachHost(context, topology.hosts, (host) =>
-      host.run(['sh', '-c', `${CLOSE_SCRIPT}\n${ADD_NAMES_SCRIPT}`], options),
-    ),
+    // The observer does not ask the gateway for names, so that no measurement depends on it.
+    lab.observer.run(['sh', '-c', ADD_NAMES_SCRIPT], { stdin: lines.join(''), signal }),
+    runOnEachHost(context, topology.hosts, (host) => host.run(['sh', '-c', CLOSE_SCRIPT], { signal })),
   ]);
 }

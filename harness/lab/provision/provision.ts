@@ -1,163 +1,229 @@
-// Builds a lab with the user's own commands: runs them, derives the plan from what they leave, and adds what is still needed.
+// Builds a lab with the user's own commands: runs them, asks the hosts what they have built, and adds only what the topology asks for.
 import { join } from 'node:path';
+import { surveyCluster } from '../../cluster/survey/survey.ts';
 import { filesOfProvision } from '../../config/lab-files/repository.ts';
 import { requireAllowedSupplies } from '../../config/lab-files/supplies.ts';
-import { endpointBalancerHosts } from '../../domain/endpoint.ts';
-import { suppliedPrograms } from '../../domain/topology/owners.ts';
-import type { ProvisionPlan } from '../../domain/topology/provision.ts';
-import { describePlan, type Topology } from '../../domain/topology/topology.ts';
+import { hasLoopbackEndpoint, hasMovingVip } from '../../domain/endpoint.ts';
+import type { ProvisionOutcome, ProvisionPlan } from '../../domain/topology/provision.ts';
+import { type DescribedTopology, describePlan, type Topology } from '../../domain/topology/topology.ts';
 import type { Host } from '../../hosts/host.ts';
-import { SHARED_FOLDER, type Testbed } from '../../hosts/provider.ts';
+import type { ControlMachine, Testbed } from '../../hosts/provider.ts';
 import { waitForSystemd } from '../../hosts/systemd.ts';
-import { runSteps, type StepDuration } from '../../util/steps.ts';
+import { briefErrorReason, UsageError } from '../../util/errors.ts';
+import { runSteps, StepError, type StepDuration } from '../../util/steps.ts';
 import { copyImage, findMissingImages } from '../application/copy-images.ts';
-import { type ClusterCreationContext, runOnEachHost } from '../build/context.ts';
+import { type ClusterCreationContext, firstMaster, runOnEachHost } from '../build/context.ts';
 import { creationContext } from '../build/create.ts';
 import { createOnNewHosts, type NewCluster, type NewClusterOptions } from '../build/make-cluster.ts';
 import { writeCreationMarker } from '../build/marker.ts';
-import { clusterCreationSteps } from '../build/steps/order.ts';
-import { holdBackVipPods } from '../build/steps/vip.ts';
-import { removeWhatCannotRun, requireAllNodes } from './adopt.ts';
-import { nameOfCommand, runCommand, withLogOfFailedUnit } from './commands.ts';
-import { Gateway, type GatewayOptions } from './gateway.ts';
-import {
-  addressesByName,
-  closeHostsToCommands,
-  copyFiles,
-  openHostsToCommands,
-  pullStaticPods,
-} from './prepare.ts';
+import { startGuards } from '../build/steps/guard.ts';
+import { installPodNetwork, linkKubeconfigs } from '../build/steps/hosts.ts';
+import { startObserverBalancer } from '../build/steps/loopback.ts';
+import { verifyVip } from '../build/steps/services.ts';
+import { installUserPodNetwork } from '../build/user-files/pods.ts';
+import { checkUserFiles } from '../build/user-files/rejections.ts';
+import { describeMissedDownloads, readDownloads, saveDownloads } from '../gateway/record.ts';
+import { ensureGateway } from '../gateway/start.ts';
+import { adoptCluster } from './adopt.ts';
+import { withAdvice } from './advice.ts';
+import { nameOfCommand, runCommand } from './commands.ts';
+import { discoverLayout, type Layout } from './discover.ts';
+import type { ImageArchives } from './own-images.ts';
+import { closeHostsToCommands, copyFiles, openControlMachine, openHost } from './prepare.ts';
 import { readBack } from './read-back.ts';
+import { unreadyError } from './readiness.ts';
+import { createSuppliedCluster, handOver, noClusterError, whyNoSuppliedCluster } from './supplied.ts';
+import { readUntested } from './untested.ts';
 
-type ProvisioningOptions = NewClusterOptions &
-  Pick<GatewayOptions, 'openImage'> &
-  Pick<ClusterCreationContext, 'profile'>;
+export interface ProvisioningOptions extends NewClusterOptions, Pick<ClusterCreationContext, 'profile'> {
+  /** The name of the build, which is recorded with the cluster. */
+  readonly name: string;
+  readonly archives: ImageArchives;
+}
 
-const COMMAND_TIMEOUT_MS = 3_600_000;
-/** What holdfast still does for a cluster that exists, by the names of the steps that build one. */
-const STEPS_FOR_EXISTING_CLUSTER =
-  /^(hosts configured|your files checked|(nodes|masters) labelled|pod network applied|(VIP|endpoint) answering|balancer on the observer|all hosts Ready|kube-proxy .*|workload .*|DNS .*|guard .*)$/;
-/** With this preset, the steps that start a unit leave it as the commands did at boot. They start keepalived when the API answers. */
-const HAND_OVER_SCRIPT = `mkdir -p /run/systemd/system-preset
-for unit in keepalived kubelet containerd; do
-  systemctl is-enabled --quiet $unit 2> /dev/null || echo "disable $unit.service"
-done > /run/systemd/system-preset/00-holdfast.preset
-systemctl stop keepalived 2> /dev/null || true`;
+const HOUR_MS = 3_600_000;
 
-/** One build, whose context changes when the commands have run. */
+/** One build, whose context changes as it learns what the commands have done. */
 class Provisioning {
   readonly times: StepDuration[] = [];
   context: ClusterCreationContext;
+  readonly #plan: ProvisionPlan;
   readonly #options: ProvisioningOptions;
+  /** The downloads before these are holdfast's own. */
+  #firstDownload = 0;
 
-  constructor(context: ClusterCreationContext, options: ProvisioningOptions) {
+  constructor(context: ClusterCreationContext, plan: ProvisionPlan, options: ProvisioningOptions) {
     this.context = context;
+    this.#plan = plan;
     this.#options = options;
   }
 
-  async step(
+  async build(): Promise<void> {
+    const machine = await this.#step('hosts ready for your commands', HOUR_MS, (context) =>
+      this.#prepare(context),
+    );
+    // After a failure, the control machine is removed with the lab.
+    await machine.whileHostsMayReboot(() => this.#runCommands(machine.host));
+    const [layout] = await Promise.all([
+      this.#step('hosts surveyed', HOUR_MS, async (context) => {
+        await closeHostsToCommands(context);
+        return discoverLayout(context);
+      }),
+      machine.close(),
+    ]);
+    await (layout
+      ? this.#step('your cluster ready', HOUR_MS, ({ signal }) => this.#adopt(layout, signal))
+      : this.#supplyCluster());
+  }
+
+  missedDownloads(): readonly string[] {
+    const { lab, topology } = this.context;
+    return describeMissedDownloads(
+      readDownloads(lab.descriptor.runId).slice(this.#firstDownload),
+      topology.downloads,
+    );
+  }
+
+  async #step<T>(
     name: string,
     timeoutMs: number,
-    work: (context: ClusterCreationContext) => Promise<unknown>,
-  ): Promise<void> {
+    work: (context: ClusterCreationContext) => Promise<T>,
+  ): Promise<T> {
+    let result: T | undefined;
     const run = async (_: undefined, signal: AbortSignal): Promise<void> => {
-      await work({ ...this.context, signal });
+      result = await work({ ...this.context, signal });
     };
     this.times.push(...(await runSteps([{ name, needs: [], timeoutMs, run }], undefined, this.#options)));
+    return result as T;
   }
 
-  async redescribe(topology: Topology): Promise<void> {
-    const described = describePlan(topology);
-    const lab = await this.#options.provider.redescribe?.({
-      ...this.context.lab.descriptor,
-      topology: described,
+  async #redescribe(topology: DescribedTopology): Promise<void> {
+    const lab = await this.#options.provider.redescribe?.({ ...this.context.lab.descriptor, topology });
+    this.context = { ...this.context, topology, lab: lab ?? this.context.lab };
+  }
+
+  #withOutcome<Lab extends Topology>(topology: Lab, outcome: ProvisionOutcome): Lab {
+    return { ...topology, provision: { ...this.#plan, outcome } };
+  }
+
+  async #prepare(context: ClusterCreationContext): Promise<ControlMachine> {
+    const { lab, topology, signal } = context;
+    const { provider } = this.#options;
+    const startControlMachine = async (): Promise<ControlMachine> => {
+      const machine = await provider.openControlMachine?.(lab);
+      if (!machine) throw new Error(`the provider ${provider.name} has no control machine`);
+      await copyFiles(machine.host, filesOfProvision(this.#plan), signal);
+      return machine;
+    };
+    const variables = this.#plan.commands.flatMap((one) => one.variables);
+    const [machine, gateway] = await Promise.all([
+      startControlMachine(),
+      ensureGateway(lab.descriptor, provider, variables, signal),
+    ]);
+    await openControlMachine(machine.host, gateway, signal);
+    await runOnEachHost(context, topology.hosts, async (host, plan) => {
+      await openHost(host, gateway, signal);
+      // The commands may wait for pods.
+      if (topology.supply?.includes('pod-network')) await installPodNetwork(context, host, plan);
     });
-    this.context = { ...this.context, topology: described, lab: lab ?? this.context.lab };
+    if (topology.os === undefined) await copyUserImages(context);
+    this.#firstDownload = readDownloads(lab.descriptor.runId).length;
+    return machine;
   }
 
-  async runCommands(plan: ProvisionPlan, control: Host, gateway: Gateway): Promise<void> {
+  async #runCommands(control: Host): Promise<void> {
     const { progress, logFolder } = this.#options;
-    await this.step('hosts ready for your commands', 900_000, async (context) => {
-      await copyFiles(control, filesOfProvision(plan), context.signal);
-      await openHostsToCommands(context, control);
-      for (const missing of await findMissingImages(context, context.userPods?.images ?? []))
-        await copyImage(missing, context.signal);
-    });
-    for (const [index, command] of plan.commands.entries()) {
+    for (const [index, command] of this.#plan.commands.entries()) {
       const name = nameOfCommand(command, index);
-      await this.step(name, COMMAND_TIMEOUT_MS + (command.timeoutMs ?? 0), async ({ lab, signal }) => {
-        const options = {
-          name,
-          signal,
-          log: join(logFolder, 'provision.log'),
-          refused: () => [...gateway.refused],
-        };
-        for (const host of command.hosts?.map((one) => lab.host(one)) ?? [control]) {
-          await runCommand(command, host, {
-            ...options,
-            onLine: (line) => progress.output(name, line),
-          }).catch(async (thrown: unknown) => {
-            throw await withLogOfFailedUnit(thrown, lab.hosts, signal);
-          });
-        }
+      await this.#step(name, HOUR_MS + (command.timeoutMs ?? 0), async ({ lab, signal }) => {
+        const onLine = (line: string): void => progress.output(name, line);
+        const options = { name, signal, onLine, log: join(logFolder, 'provision.log') };
+        for (const host of command.hosts?.map((one) => lab.host(one)) ?? [control])
+          await runCommand(command, host, lab.hosts, options);
         // A command may have rebooted a host. Units that have failed are for the later checks to judge.
         const limit = { timeoutMs: 120_000, signal, accepts: 'degraded' } as const;
         await Promise.all(lab.hosts.map((host) => waitForSystemd(host, limit)));
       });
     }
-    await this.step('results read', 500_000, (context) => this.#readResults(context, control, gateway));
   }
 
-  async #readResults(context: ClusterCreationContext, control: Host, gateway: Gateway): Promise<void> {
-    const { signal } = context;
-    await pullStaticPods(context);
-    const { stdout } = await control.run(['sh', '-c', `sort -u ${SHARED_FOLDER}/stand-ins || true`], {
-      signal,
-    });
-    const topology = await readBack(context, [...stdout.split('\n').filter(Boolean), ...gateway.standIns]);
-    requireAllowedSupplies(topology);
-    await this.redescribe(topology);
-    const packages = suppliedPrograms(topology).map((part) => (part === 'balancer' ? 'haproxy' : part));
-    if (packages.length > 0) {
-      const argv = [
-        'sh',
-        '-c',
-        `apt-get -q update && apt-get -qy install ${packages.join(' ')} && systemctl stop ${packages.join(' ')}`,
-      ];
-      await runOnEachHost(context, endpointBalancerHosts(topology), (host) =>
-        host.run(argv, { signal, timeoutMs: 300_000 }),
+  async #adopt(first: Layout, signal: AbortSignal): Promise<void> {
+    const before = { ...this.context, signal };
+    const now = (): ClusterCreationContext => ({ ...this.context, signal });
+    const added = before.topology.supply?.filter((part) => part === 'pod-network') ?? [];
+    const outcome = { hasLeftCluster: true, added, untested: [] };
+    const describe = async ({ topology, distribution }: Layout): Promise<void> => {
+      const read = describePlan(
+        await readBack({ ...before, topology: this.#withOutcome(topology, outcome) }),
       );
-    }
-    await closeHostsToCommands({ ...this.context, signal });
+      requireAllowedSupplies(read);
+      // holdfast's pod network has been in place since before the commands, whichever addresses they chose for theirs.
+      const { podNetwork } = added.length > 0 ? before.topology : read;
+      await this.#redescribe({ ...read, podNetwork, cluster: { ...read.cluster, distribution } });
+    };
+    await describe(first);
+    await Promise.all([checkUserFiles(now()), linkKubeconfigs(now()), copyUserImages(now())]);
+    await installUserPodNetwork(now());
+    const { hasAddedDns, untested, images, ...dns } = await adoptCluster(
+      now(),
+      first.runtime,
+      this.#options.archives,
+    );
+    // A VIP that pods hold appears only now.
+    if (this.#plan.open?.vip && !hasMovingVip(first.topology))
+      await describe((await discoverLayout(before)) ?? first);
+    await verifyEndpoint(now());
+    if (before.topology.guard === 'on') await startGuards(now());
+    const [cluster, changes] = await Promise.all([
+      surveyCluster(this.context.lab),
+      readUntested(now(), images),
+    ]);
+    await this.#redescribe(
+      this.#withOutcome(
+        { ...this.context.topology, ...dns, cluster },
+        {
+          ...outcome,
+          added: hasAddedDns ? [...added, 'dns'] : added,
+          untested: this.#withMissedDownloads([...untested, ...changes]),
+        },
+      ),
+    );
   }
 
-  async finishCluster(): Promise<void> {
-    const { provision } = this.context.topology;
-    const exists = provision?.outcome?.hasLeftCluster === true;
-    await this.step(exists ? 'your cluster adopted' : 'hosts handed over', 180_000, async (context) => {
-      if (!provision?.outcome || !exists) {
-        await holdBackVipPods(context);
-        return runOnEachHost(context, context.topology.hosts, (host) =>
-          host.run(['sh', '-c', HAND_OVER_SCRIPT], context),
-        );
-      }
-      await requireAllNodes(context);
-      const standIns = [...provision.outcome.standIns, ...(await removeWhatCannotRun(context))];
-      return this.redescribe({
-        ...context.topology,
-        provision: { ...provision, outcome: { hasLeftCluster: true, standIns } },
-      });
+  async #supplyCluster(): Promise<void> {
+    const outcome = { hasLeftCluster: false, added: [], untested: [] };
+    await this.#step('hosts handed over', HOUR_MS, async (context) => {
+      const refusal = whyNoSuppliedCluster(context.topology, this.missedDownloads().length > 0);
+      if (refusal !== undefined) throw await noClusterError(context, refusal);
+      const topology = await readBack({ ...context, topology: this.#withOutcome(context.topology, outcome) });
+      requireAllowedSupplies(topology);
+      await this.#redescribe(describePlan(topology));
+      this.context = { ...this.context, ...(await handOver({ ...this.context, signal: context.signal })) };
     });
-    // The commands have started the user's own units, or else should have.
-    const wanted = clusterCreationSteps(this.context.topology).filter(({ name }) =>
-      exists
-        ? STEPS_FOR_EXISTING_CLUSTER.test(name)
-        : name !== 'services started' || this.context.topology.haproxy !== undefined,
-    );
-    const names = wanted.map(({ name }) => name);
-    const steps = wanted.map((one) => ({ ...one, needs: one.needs.filter((name) => names.includes(name)) }));
-    this.times.push(...(await runSteps(steps, this.context, this.#options)));
+    this.times.push(...(await createSuppliedCluster(this.context, this.#options)));
+    const untested = this.#withMissedDownloads(await readUntested(this.context, []));
+    await this.#redescribe(this.#withOutcome(this.context.topology, { ...outcome, untested }));
   }
+
+  #withMissedDownloads(untested: readonly string[]): readonly string[] {
+    return [...untested, ...this.missedDownloads().map((text) => `a download (${text})`)];
+  }
+}
+
+async function copyUserImages(context: ClusterCreationContext): Promise<void> {
+  for (const missing of await findMissingImages(context, context.userPods?.images ?? []))
+    await copyImage(missing, context.signal);
+}
+
+async function verifyEndpoint(context: ClusterCreationContext): Promise<void> {
+  if (hasLoopbackEndpoint(context.topology)) await startObserverBalancer(context);
+  await verifyVip(context).catch(async (thrown: unknown) => {
+    context.signal.throwIfAborted();
+    const logs = ['kube-vip*', 'keepalived*', 'haproxy*'];
+    throw await unreadyError(context, [
+      { what: briefErrorReason(thrown), host: firstMaster(context).name, logs },
+    ]);
+  });
 }
 
 /**
@@ -171,33 +237,18 @@ export async function makeProvisionedCluster(
   let described: Testbed | undefined;
   const { lab, steps } = await createOnNewHosts(options, async (hosts) => {
     const context = { ...creationContext(hosts, options.profile, options), signal: options.signal };
-    const built = await provisionCluster(context, plan, options);
-    described = built.lab;
-    await writeCreationMarker(hosts, options.profile.name);
-    return built.steps;
+    const provisioning = new Provisioning(context, plan, options);
+    try {
+      await provisioning.build();
+    } catch (thrown) {
+      await saveDownloads(options.runId, options.logFolder);
+      const cause = thrown instanceof StepError ? thrown.cause : thrown;
+      if (!(cause instanceof UsageError)) throw thrown;
+      throw withAdvice(cause, context.topology, provisioning.missedDownloads());
+    }
+    described = provisioning.context.lab;
+    await writeCreationMarker(hosts, options.name);
+    return provisioning.times;
   });
   return { lab: described ?? lab, steps };
-}
-
-async function provisionCluster(
-  context: ClusterCreationContext,
-  plan: ProvisionPlan,
-  options: ProvisioningOptions,
-): Promise<NewCluster> {
-  const { lab, topology, profile } = context;
-  const machine = await options.provider.openControlMachine?.(lab);
-  if (!machine) throw new Error(`the provider ${options.provider.name} has no control machine`);
-  const build = new Provisioning(context, options);
-  // After a failure, the control machine is removed with the lab.
-  const gateway = await Gateway.start({
-    ...options,
-    control: machine.host,
-    kubernetesVersion: profile.kubernetesVersion,
-    addresses: addressesByName(topology),
-  });
-  await machine
-    .whileHostsMayReboot(() => build.runCommands(plan, machine.host, gateway))
-    .finally(() => gateway.close());
-  await Promise.all([machine.close(), build.finishCluster()]);
-  return { lab: build.context.lab, steps: build.times };
 }

@@ -6,14 +6,14 @@ import { withSettingsOfUserFiles } from '../../config/lab-files/plan.ts';
 import { hostsWithRole } from '../../domain/description.ts';
 import { KUBEADM_ADMIN_KUBECONFIG } from '../../domain/distributions.ts';
 import type { Topology } from '../../domain/topology/topology.ts';
-import { hasUserPodNetwork, type UserFile, type UserFiles } from '../../domain/topology/user-files.ts';
+import { CNI_CONFIG_FOLDER, type UserFile, type UserFiles } from '../../domain/topology/user-files.ts';
 import type { Host } from '../../hosts/host.ts';
 import { UsageError } from '../../util/errors.ts';
 import type { LabStepContext } from '../build/context.ts';
 import { makeLabFolder } from '../providers/lab-folder.ts';
 
 /**
- * Prints the path, the mode and the content in base64 of each text file that configures the VIP or the balancer. Files that a package has
+ * Prints the path, the mode and the content in base64 of each text file that configures the VIP, the balancer or the pod network. Files that a package has
  * brought and nobody has changed are left out, and so is an nginx that is no balancer.
  */
 const PRINT_FILES_SCRIPT = `set +e; exec 2> /dev/null
@@ -21,12 +21,14 @@ units=$(ls -d /etc/systemd/system/keepalived.service* /etc/systemd/system/haprox
 {
   find -L /etc/keepalived /etc/kubernetes/manifests /etc/haproxy /usr/local/etc/haproxy /usr/local/etc/keepalived $units -type f
   ! grep -rqsE '^[^#]*\\bstream\\b *\\{?' /etc/nginx/nginx.conf /etc/nginx/*.d || find -L /etc/nginx -type f -name '*.conf'
+  ls ${CNI_CONFIG_FOLDER}/*.conf ${CNI_CONFIG_FOLDER}/*.conflist | grep -v holdfast
   grep -rhE '^[^#!]*(script|notify)' /etc/keepalived | grep -oE '/[A-Za-z0-9_./-]+'
   grep -hoE 'path: *.?/[A-Za-z0-9_./-]+\\.(cfg|conf|sh)' /etc/kubernetes/manifests/* | grep -o '/.*'
 } | grep -vE '/errors/|/modules-enabled/|[~]$|\\.(bak|orig|sample|old|backup)$|/(kube-(apiserver|controller-manager|scheduler)|etcd)\\.yaml$|^/etc/kubernetes/[a-z-]*\\.conf$' |
 sort -u | while read -r path; do
   [ -f "$path" ] && grep -qI . "$path" && [ "$(stat -L -c %s "$path")" -lt 1000000 ] || continue
   ! grep -qF " $path $(md5sum < "$path" | cut -c 1-32)" /var/lib/dpkg/status || continue
+  ! rpm --query --file --dump "$path" | grep -q "^$path .* $(sha256sum < "$path" | cut -c 1-64) " || continue
   printf '%s %s %s\\n' "$(stat -L -c %a "$path")" "$(base64 -w 0 "$path")" "$path"
 done
 true`;
@@ -38,15 +40,18 @@ port=$(sed -n 's/.*--secure-port=\\([0-9]*\\).*/\\1/p' $manifest)
 for second in $(seq 60); do
   text=$(kubectl --kubeconfig ${KUBEADM_ADMIN_KUBECONFIG} --server "https://$1:$port" --tls-server-name kubernetes --request-timeout 5s \\
     --namespace kube-system get configmap kubeadm-config --output 'jsonpath={.data.ClusterConfiguration}' 2>&1) && break
+  case $text in *NotFound*) exit 0 ;; esac
   [ $second != 60 ] || { echo "$text" >&2; exit 1; }
   sleep 1
 done
 printf '%s\\n---\\n%s\\nkind: InitConfiguration\\nlocalAPIEndpoint: { bindPort: %s }\\n' "$text" "$(echo "$text" | grep ^apiVersion:)" "$port"`;
 
+type ReadContext = Omit<LabStepContext, 'topology'> & { readonly topology: Topology };
+
 const KUBEADM_FILE_NAME = 'kubeadm-config.yaml';
 
 /** @throws UsageError if the files do not fit the topology, or if the commands have left a cluster that does not answer */
-export async function readBack(context: LabStepContext, standIns: readonly string[]): Promise<Topology> {
+export async function readBack(context: ReadContext): Promise<Topology> {
   const { lab, topology } = context;
   const folder = await makeLabFolder(lab.descriptor.runId);
   const store = async (name: string, content: string | Buffer, mode = 0o644): Promise<UserFile> => {
@@ -62,8 +67,8 @@ export async function readBack(context: LabStepContext, standIns: readonly strin
     return [host.name, Object.fromEntries(await Promise.all(files))] as const;
   });
   const [hosts, documents] = await Promise.all([Promise.all(ofHosts), readKubeadmDocuments(context)]);
-  const { provision, userFiles: named } = topology;
-  if (!provision || !named) throw new Error('the topology has no key provision');
+  const { userFiles: named } = topology;
+  if (!named) throw new Error('the topology has no key provision');
   // The files that the topology names stay in the repository.
   const moved = (files: readonly UserFile[]): UserFile[] =>
     files.map(({ source }) => describeUserFile(join(named.folder, source), folder));
@@ -73,11 +78,9 @@ export async function readBack(context: LabStepContext, standIns: readonly strin
     kubeadm: documents === undefined ? moved(named.kubeadm) : [await store(KUBEADM_FILE_NAME, documents)],
     ...(named.podNetwork && { podNetwork: moved(named.podNetwork) }),
   };
-  const outcome = { hasLeftCluster: documents !== undefined, standIns };
-  const derived = withSettingsOfUserFiles({ ...topology, userFiles, provision: { ...provision, outcome } });
+  const derived = withSettingsOfUserFiles({ ...topology, userFiles });
   requireInterfacesExist(topology, derived);
-  // holdfast's pod network has been in place since before the commands, whichever addresses they chose for theirs.
-  return hasUserPodNetwork(derived) ? derived : { ...derived, podNetwork: topology.podNetwork };
+  return derived;
 }
 
 async function readFiles(
@@ -94,8 +97,8 @@ async function readFiles(
     .filter(({ path }) => !path.split('/').includes('..'));
 }
 
-/** Returns undefined if the commands have left no cluster. */
-async function readKubeadmDocuments({ lab, topology, signal }: LabStepContext): Promise<string | undefined> {
+/** Returns undefined unless the commands have left a cluster of kubeadm. */
+async function readKubeadmDocuments({ lab, topology, signal }: ReadContext): Promise<string | undefined> {
   for (const { name, address } of hostsWithRole(topology, 'master')) {
     const options = { signal, timeoutMs: 400_000, acceptExitCodes: [0, 1] };
     const { exitCode, stdout, stderr } = await lab

@@ -1,24 +1,24 @@
 // Lets the user's commands work on a lab that is already built, as they do while they provision one.
-import type { Readable } from 'node:stream';
 import type { RepositoryFile } from '../../config/lab-files/repository.ts';
 import type { ProvisionCommand } from '../../domain/topology/provision.ts';
-import { requireDescribedTopology } from '../../domain/topology/topology.ts';
 import type { ControlMachine, Provider, Testbed } from '../../hosts/provider.ts';
-import { silentProgress } from '../../util/progress.ts';
-import { openPulledImage } from '../images/engine.ts';
-import { ensureEngine } from '../providers/engine/engine.ts';
+import type { Host } from '../../hosts/host.ts';
+import { describeMissedDownloads, readDownloads } from '../gateway/record.ts';
+import { ensureGateway, type Gateway } from '../gateway/start.ts';
 import { type CommandEnd, type CommandOptions, streamCommand } from './commands.ts';
 import { EQUIP_HOST_SCRIPT, PACK_TOOLS_SCRIPT } from './equipment.ts';
-import { Gateway } from './gateway.ts';
-import { addressesByName, copyFiles, openHost } from './prepare.ts';
+import { importMissingImages } from './own-images.ts';
+import { copyFiles, openControlMachine, openHost } from './prepare.ts';
 
 export interface WorkshopOptions {
   readonly lab: Testbed;
   readonly provider: Provider;
-  /** The image of the control machine, for a lab whose hosts have another. */
+  /** The image of the control machine. */
   readonly image: string | undefined;
   /** The files to add to the lab's copy of the repository. */
   readonly files: readonly RepositoryFile[];
+  /** The names of the variables that the commands get. */
+  readonly variables: readonly string[];
   readonly signal: AbortSignal;
 }
 
@@ -35,20 +35,17 @@ export class Workshop {
 
   /** After a failure, the control machine is removed with the lab. */
   static async open(options: WorkshopOptions): Promise<Workshop> {
-    const { lab, provider, image, files, signal } = options;
+    const { lab, provider, image, files, variables, signal } = options;
     const machine = await provider.openControlMachine?.(lab, image);
     if (!machine) throw new Error(`the provider ${provider.name} has no control machine`);
-    const topology = requireDescribedTopology(lab.descriptor.topology);
+    const { topology } = lab.descriptor;
     const { host: control } = machine;
-    const openImage = async (name: string): Promise<Readable> =>
-      openPulledImage(await ensureEngine({ progress: silentProgress, signal }), name, signal);
-    const { kubernetesVersion } = topology.cluster;
     const [gateway] = await Promise.all([
-      Gateway.start({ control, kubernetesVersion, addresses: addressesByName(topology), openImage, signal }),
+      ensureGateway(lab.descriptor, provider, variables, signal),
       copyFiles(control, files, signal),
       topology.provision ? undefined : control.run(['sh', '-euc', PACK_TOOLS_SCRIPT], { signal }),
     ]);
-    await openHost(control, control, signal);
+    await openControlMachine(control, gateway, signal);
     const workshop = new Workshop(options, machine, gateway);
     await workshop.#openHosts();
     return workshop;
@@ -57,38 +54,46 @@ export class Workshop {
   /** Runs `work` when the hosts that are on can take commands. They may have booted, or been replaced, since the last time. */
   async session<T>(work: () => Promise<T>): Promise<T> {
     await this.#openHosts();
-    return this.#machine.whileHostsMayReboot(work);
+    const result = await this.#machine.whileHostsMayReboot(work);
+    // The commands may have installed a blank host.
+    if (this.#options.lab.descriptor.topology.os !== undefined)
+      await this.#onRunningHosts((host) => importMissingImages(host, this.#options.signal));
+    return result;
   }
 
   /** @param host undefined for the control machine */
-  run(
+  async run(
     command: ProvisionCommand,
     host: string | undefined,
     options: Pick<CommandOptions, 'name' | 'log'>,
-  ): Promise<CommandEnd> {
+  ): Promise<CommandEnd & { readonly missedDownloads: readonly string[] }> {
     const { lab, signal } = this.#options;
+    const { runId, topology } = lab.descriptor;
     const place = host === undefined ? this.#machine.host : lab.host(host);
-    return streamCommand(command, place, { ...options, signal, onLine: () => undefined });
+    const earlier = readDownloads(runId).length;
+    const end = await streamCommand(command, place, { ...options, signal, onLine: () => undefined });
+    return {
+      ...end,
+      missedDownloads: describeMissedDownloads(readDownloads(runId).slice(earlier), topology.downloads),
+    };
   }
 
-  /** The addresses that the lab could not answer. */
-  get refused(): readonly string[] {
-    return [...this.#gateway.refused];
+  close(): Promise<void> {
+    return this.#machine.close();
   }
 
-  async close(): Promise<void> {
-    await this.#gateway.close();
-    await this.#machine.close();
+  #openHosts(): Promise<void> {
+    const { signal } = this.#options;
+    return this.#onRunningHosts(async (host) => {
+      await host.run(['sh', '-euc', EQUIP_HOST_SCRIPT, 'sh', host.name], { signal });
+      await openHost(host, this.#gateway, signal);
+    });
   }
 
-  async #openHosts(): Promise<void> {
-    const { lab, signal } = this.#options;
+  async #onRunningHosts(work: (host: Host) => Promise<void>): Promise<void> {
+    const { lab } = this.#options;
     await Promise.all(
-      lab.hosts.map(async (host) => {
-        if ((await lab.power(host.name).state()) !== 'on') return;
-        await host.run(['sh', '-euc', EQUIP_HOST_SCRIPT, 'sh', host.name], { signal });
-        await openHost(host, this.#machine.host, signal);
-      }),
+      lab.hosts.map(async (host) => (await lab.power(host.name).state()) === 'on' && work(host)),
     );
   }
 }

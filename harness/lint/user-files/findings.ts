@@ -2,6 +2,7 @@
 import type { Description } from '../../domain/description.ts';
 import { type LintFinding, locationsOf } from '../../domain/finding.ts';
 import { FILE_SETTINGS, type FileSetting } from '../../domain/topology/file-settings.ts';
+import { hasUserDns } from '../../domain/topology/owners.ts';
 import {
   CNI_CONFIG_FOLDER,
   hasUserPodNetwork,
@@ -107,7 +108,10 @@ const SETTING_BY_RULES: readonly (readonly [ids: readonly string[], setting: Fil
   [[...idsOf(APISERVER_RULES), 'apiserver-not-ready'], { programs: ['kube-apiserver'] }],
 ];
 
-/** These rules only examine files. If none of these files is the user's, the finding is about one of holdfast's defaults. */
+/**
+ * These rules only examine files. If none of these files is the user's, the finding is about one of holdfast's defaults, of which
+ * a cluster that the user's commands have built has none.
+ */
 const FILE_RULE_IDS: ReadonlySet<string> = new Set([
   ...KEEPALIVED_IDS,
   ...BALANCER_IDS,
@@ -115,11 +119,11 @@ const FILE_RULE_IDS: ReadonlySet<string> = new Set([
   ...idsOf(BOOT_RULES, KUBEADM_RULES),
 ]);
 
-/** What these rules find in a lab says nothing about production. */
-const LAB_RULE_IDS: ReadonlySet<string> = new Set([
-  // A lab has few workers, and the scheduler places pods on them by chance.
-  'one-node',
-  WORKLOAD_ON_ONE_NODE_ID,
+/** A lab has few workers, and the scheduler places pods on them by chance. */
+const LAB_RULE_IDS: ReadonlySet<string> = new Set(['one-node', WORKLOAD_ON_ONE_NODE_ID]);
+
+/** What these rules find says nothing about production, unless the user's commands have brought everything to blank hosts. */
+const IMAGE_RULE_IDS: ReadonlySet<string> = new Set([
   // holdfast lays the user's files over the hosts a second time, when their programs already run.
   'file-changed',
   // holdfast chooses the version of etcd, and loads the images.
@@ -147,14 +151,16 @@ export function findingsOfUser<Finding extends LintFinding>(
     .flatMap((finding) => {
       const places = [...new Set(finding.files ?? locateFinding(finding, files))];
       if (places.length > 0) return { ...finding, files: places };
-      return FILE_RULE_IDS.has(finding.id) ? [] : finding;
+      return FILE_RULE_IDS.has(finding.id) && !design.provision?.outcome?.hasLeftCluster ? [] : finding;
     });
 }
 
-function isAboutTheLab(id: string, { hosts, dns = 'none', userFiles }: Description): boolean {
-  if (id === 'dns-on-one-node' && dns !== 'none') return true;
+function isAboutTheLab(id: string, design: Description): boolean {
+  const { hosts, dns = 'none', os } = design;
+  if (id === 'dns-on-one-node' && dns !== 'none' && !hasUserDns(design)) return true;
+  if (IMAGE_RULE_IDS.has(id)) return os === undefined;
   // The routes between the hosts belong to holdfast's pod network, unless the user has replaced that.
-  if (id === 'pinned-to-one-gateway' && !hasUserPodNetwork({ userFiles })) return true;
+  if (id === 'pinned-to-one-gateway' && !hasUserPodNetwork(design)) return true;
   const workers = hosts.filter(({ roles }) => roles.includes('node'));
   return LAB_RULE_IDS.has(id) || (SPREAD_RULE_IDS.has(id) && workers.length < 2);
 }

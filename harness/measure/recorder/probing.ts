@@ -232,7 +232,7 @@ async function findPodProbeTargets({
   const nodes = hostsWithRole(cluster.topology, 'node').map(({ name }) => name);
   const [serviceAddress, dnsAddress, ...havePods] = await Promise.all([
     cluster.serviceAddress('default', 'logapi'),
-    cluster.serviceAddress('kube-system', 'kube-dns'),
+    cluster.topology.dnsAddress ?? cluster.serviceAddress('kube-system', 'kube-dns'),
     ...nodes.map((name) => hasProbePod(testbed.host(name))),
   ]);
   const nodesWithoutPod = nodes.filter((_, index) => havePods[index] !== true);

@@ -1,8 +1,8 @@
 // Chooses how a new cluster is built: from a profile and its images, or from the bundle of Kubernetes v1.4.5.
-import type { Readable } from 'node:stream';
 import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import { hasMovingVip } from '../../domain/endpoint.ts';
 import type { Provider } from '../../hosts/provider.ts';
+import { cacheSettings } from '../../lab/gateway/cache.ts';
 import { hasHaproxyPods } from '../../lab/build/haproxy.ts';
 import {
   type ClusterBuilder,
@@ -14,14 +14,16 @@ import { describeLabOverrides } from '../../lab/build/user-files/overrides.ts';
 import { imagesOfStaticPods, labImageFor, readUserPods } from '../../lab/build/user-files/pods.ts';
 import {
   type EnsureImagesOptions,
-  haproxyArchive,
+  HAPROXY_IMAGE,
   imageRegistry,
   kubeVipArchive,
   logapiImageArchives,
+  podImageArchive,
 } from '../../lab/images/index.ts';
-import { openPulledImage, pullIfMissing } from '../../lab/images/engine.ts';
+import { pullIfMissing } from '../../lab/images/engine.ts';
 import { requireVariables } from '../../lab/provision/commands.ts';
 import { makeProvisionedCluster } from '../../lab/provision/provision.ts';
+import type { ProfileWithNotes } from '../../lab/images/newer-programs.ts';
 import { DEFAULT_PROFILE } from '../../lab/images/profiles/index.ts';
 import type { KubernetesProfile } from '../../lab/images/profiles/profile.ts';
 import { ensureEngine } from '../../lab/providers/engine/engine.ts';
@@ -65,6 +67,7 @@ export async function chooseClusterBuildMethod(
 ): Promise<ClusterBuildMethod> {
   if (plan) requireBuildable(plan, choice, kind);
   if (willCreateCluster) requireVariables(plan?.provision?.commands ?? []);
+  if (plan?.provision) cacheSettings();
   if (choice.profile === V145_PROFILE.name) {
     refuseReleaseFlags(choice);
     // The bundle is opened now, so that a missing bundle fails before anything is changed.
@@ -72,15 +75,9 @@ export async function chooseClusterBuildMethod(
     return bundleBuildMethod(choice, kind);
   }
   refuseBundleOnlyFlags(choice);
-  const release = await profileFromFlags(
-    choice,
-    kind.needsImages && willCreateCluster,
-    plan?.kubernetesVersion,
-  );
-  const { profile, notes } = plan
-    ? await chooseHostPrograms(release, { ...choice, plan })
-    : { profile: release, notes: [] };
-  const { name, kubernetesVersion, reason } = profile;
+  const { profile, notes } = await chooseProfile(choice, plan, kind.needsImages && willCreateCluster);
+  const { kubernetesVersion, reason } = profile;
+  const name = plan?.os ?? profile.name;
   const overrides = plan ? describeLabOverrides(plan, profile) : [];
   return {
     name,
@@ -105,14 +102,40 @@ export async function chooseClusterBuildMethod(
       await pullImagesOfStaticPods(options);
       const userPods = await readUserPods(options.topology, () => ensureEngine(options));
       const { provision } = options.topology;
-      const openImage = async (image: string): Promise<Readable> =>
-        openPulledImage(await ensureEngine(options), image, options.signal);
+      const archives = async (image: string): Promise<Buffer> =>
+        podImageArchive(await helperImageBuildOptions(options.progress, options.signal), image);
       if (provision)
-        return makeProvisionedCluster(provision, { ...options, profile, endpointImage, userPods, openImage });
+        return makeProvisionedCluster(provision, {
+          ...options,
+          name,
+          profile,
+          endpointImage,
+          userPods,
+          archives,
+        });
       const openFiles = hostFilesOpener(profile, choice.mirror);
       return makeCluster({ ...options, profile, openFiles, endpointImage, userPods });
     },
   };
+}
+
+/** @throws UsageError if a flag chooses a release for blank hosts */
+async function chooseProfile(
+  choice: LabBuildFlags,
+  plan: DescribedTopology | undefined,
+  needsRelease: boolean,
+): Promise<ProfileWithNotes> {
+  if (plan?.os === undefined) {
+    const release = await profileFromFlags(choice, needsRelease, plan?.kubernetesVersion);
+    return plan ? chooseHostPrograms(release, { ...choice, plan }) : { profile: release, notes: [] };
+  }
+  if ((choice.kubernetes ?? choice.profile) === undefined) return { profile: DEFAULT_PROFILE, notes: [] };
+  throw new UsageError(
+    `--${choice.kubernetes === undefined ? 'profile' : 'kubernetes'} cannot be combined with the key os`,
+    {
+      hint: 'on blank hosts, your commands choose the release; leave out the flag',
+    },
+  );
 }
 
 /** @throws UsageError if the provider or the profile cannot build this topology */
@@ -154,7 +177,7 @@ async function loadBalancerImageArchive({
   const openEngine = (): ReturnType<typeof ensureEngine> => ensureEngine({ progress, signal });
   if (topology.kubeVip) return kubeVipArchive(topology.kubeVip, openEngine, signal);
   return hasHaproxyPods(topology)
-    ? haproxyArchive(await helperImageBuildOptions(progress, signal))
+    ? podImageArchive(await helperImageBuildOptions(progress, signal), HAPROXY_IMAGE)
     : undefined;
 }
 

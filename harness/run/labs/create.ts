@@ -11,6 +11,7 @@ import {
 } from '../../lab/providers/providers.ts';
 import type { AppliedRepair } from '../../lab/v1.4.5/install/repairs.ts';
 import type { TestbedDescriptor } from '../../domain/description.ts';
+import { describeUntested } from '../../domain/topology/owners.ts';
 import { describePlan, type DescribedTopology } from '../../domain/topology/topology.ts';
 import { newRunId } from '../../record/run-folder.ts';
 import type { StepDuration } from '../../util/steps.ts';
@@ -82,6 +83,8 @@ async function createLab(request: CreateRequest, caller: Required<CallerHooks>):
   };
   const { lab, ...built } = idle ? { lab: idle, steps: [], totalMs: 0 } : await buildLab();
   try {
+    const untested = describeUntested(lab.descriptor.topology);
+    if (untested !== undefined) note(untested);
     const [kubeconfig, survey] = await Promise.all([
       openLabAccess(lab),
       idle ? undefined : surveyOrLoadDescription(lab),

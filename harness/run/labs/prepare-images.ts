@@ -17,7 +17,7 @@ import {
   pushImages,
   releaseStoreFolder,
 } from '../../lab/images/index.ts';
-import { type KubernetesProfile, releaseProfile } from '../../lab/images/profiles/index.ts';
+import { DEFAULT_PROFILE, type KubernetesProfile, releaseProfile } from '../../lab/images/profiles/index.ts';
 import { engineArchitecture } from '../../lab/providers/engine/architecture.ts';
 import { ensureEngine, releaseEngine } from '../../lab/providers/engine/engine.ts';
 import { EnvironmentError } from '../../util/errors.ts';
@@ -49,7 +49,11 @@ export interface PrepareImagesOptions {
   /** The image for the hosts. The default is `host`, which includes Kubernetes. */
   readonly host?: HostImage;
   /** The topology, which may need another image or extend it. */
-  readonly plan?: Pick<Description, 'provision' | 'image'> | undefined;
+  readonly plan?: Pick<Description, 'provision' | 'image' | 'os'> | undefined;
+}
+
+export function installerImageOf({ os }: Pick<Description, 'os'>): HostImage {
+  return os === undefined ? 'machine-image' : 'server';
 }
 
 /** Starts the Docker Engine and returns the profile's images, after building or downloading any that are missing. */
@@ -57,19 +61,24 @@ export async function prepareImages(
   profile: KubernetesProfile,
   phase: PhaseRunner,
   signal: AbortSignal,
-  { mirror, plan, host = plan?.provision ? 'provision-host' : 'host' }: PrepareImagesOptions = {},
+  { mirror, plan, host = plan?.provision ? installerImageOf(plan) : 'host' }: PrepareImagesOptions = {},
 ): Promise<LabImageSet> {
-  const prepared = await prepareImageBuild(profile, phase, signal, mirror);
+  // Blank hosts need no release.
+  const prepared = await prepareImageBuild(host === 'server' ? undefined : profile, phase, signal, mirror);
   requireSupportedCgroupVersion(
     profile,
     (await prepared.docker.info()) as { readonly CgroupVersion?: string },
   );
   return phase('images', async (progress) => {
-    const images = await ensureImages({ ...prepared, progress, host });
-    if (!plan?.image) return images;
+    const images = await ensureImages({ ...prepared, progress, host, os: plan?.os });
+    const { path } = plan?.image ?? {};
+    if (path === undefined) return images;
+    const extend = (parent: string): Promise<string> =>
+      buildOwnHostImage(path, parent, { ...prepared, progress });
     return {
       ...images,
-      host: await buildOwnHostImage(plan.image.path, images.host, { ...prepared, progress }),
+      host: await extend(images.host),
+      ...(images.control !== undefined && { control: await extend(images.control) }),
     };
   });
 }
@@ -112,13 +121,15 @@ export function hostFilesOpener(profile: KubernetesProfile, mirror: string | und
 }
 
 async function prepareImageBuild(
-  profile: KubernetesProfile,
+  profile: KubernetesProfile | undefined,
   phase: PhaseRunner,
   signal: AbortSignal,
   mirror: string | undefined,
 ): Promise<Omit<EnsureImagesOptions, 'progress'>> {
   const registry = imageRegistry();
-  const obtained = await prepareRelease(profile, phase, signal, mirror);
+  const obtained = profile
+    ? await prepareRelease(profile, phase, signal, mirror)
+    : { profile: DEFAULT_PROFILE };
   const docker = await phase('engine', (progress) => ensureEngine({ progress, signal }));
   return { docker, ...obtained, logDir: imageLogFolder(), signal, registry, mirror };
 }

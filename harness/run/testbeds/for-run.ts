@@ -1,6 +1,8 @@
 // Gets the cluster for a run: an attached cluster, an idle lab, or a new lab.
 import { join } from 'node:path';
 import type { Provider, Testbed } from '../../hosts/provider.ts';
+import { describeMissedDownloads, readDownloads, saveDownloads } from '../../lab/gateway/record.ts';
+import { ensureGateway } from '../../lab/gateway/start.ts';
 import { providerDefinition } from '../../lab/providers/providers.ts';
 import { explainError } from '../../util/errors.ts';
 import type { ExperimentFrame } from '../experiment.ts';
@@ -50,7 +52,15 @@ export async function obtainTestbedForRun(
     ...(request.shard && { wholePlan: request.shard.wholePlan }),
   };
   journal.append({ type: 'lab.ready', atMs: clock.now(), descriptor, reused: idle !== undefined, ...plan });
-  for (const text of descriptor.topology.provision?.outcome?.standIns ?? []) note(`the lab has ${text}`);
+  const { provision } = descriptor.topology;
+  // The process behind the gateway of a kept lab may have been killed.
+  if (idle && provision)
+    await ensureGateway(
+      descriptor,
+      provider,
+      provision.commands.flatMap(({ variables }) => variables),
+      signal,
+    );
   for (const text of isAdapted ? request.selection : []) note(text);
   return { testbed, request };
 }
@@ -76,6 +86,22 @@ async function createLab(
     }),
   );
   return lab;
+}
+
+/** Registers the cleanup that saves the record of the lab's downloads, and reports those that it has missed since its build. */
+export function registerDownloadRecord(
+  { folder, atEnd, note }: TestbedRequestContext,
+  { descriptor }: Testbed,
+): void {
+  const { runId, topology } = descriptor;
+  const earlier = readDownloads(runId).length;
+  const work = (): Promise<void> => {
+    describeMissedDownloads(readDownloads(runId).slice(earlier), topology.downloads).forEach((text) =>
+      note(text),
+    );
+    return saveDownloads(runId, join(folder.path, 'hosts'));
+  };
+  atEnd({ name: 'the record of downloads', work });
 }
 
 /**

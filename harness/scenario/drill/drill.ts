@@ -49,7 +49,15 @@ export class Drill {
     if (!runbook) return drill;
     await removeCreationMarker(testbed);
     const provider = await providerDefinition(testbed.descriptor.provider).open();
-    const workshop = await Workshop.open({ lab: testbed, provider, image, files: runbook.files(), signal });
+    const variables = runbook.steps.flatMap((step) => step.variables);
+    const workshop = await Workshop.open({
+      lab: testbed,
+      provider,
+      image,
+      files: runbook.files(),
+      variables,
+      signal,
+    });
     const log = join(dirname(journal), 'hosts', 'drill.log');
     drill.#runbook = { recorder, clock, signal, workshop, steps: runbook.steps, log };
     return drill;

@@ -1,5 +1,5 @@
 // Turns a YAML scenario whose fault has a `repair` into a drill.
-import type { WrittenCommand } from '../../config/lab-files/repository.ts';
+import type { WrittenCommand } from '../../config/lab-files/commands.ts';
 import type { DrillStage } from '../../record/events.ts';
 import { type DeclaredFaults, leftToRepair } from '../declared-faults.ts';
 import type { ScenarioDefinition } from '../definition.ts';

@@ -2,13 +2,8 @@
 import { existsSync } from 'node:fs';
 import { isAbsolute, join, relative } from 'node:path';
 import { selectHosts } from '../../config/lab-files/read.ts';
-import {
-  filesOfProvision,
-  listNamedPaths,
-  readCommands,
-  type RepositoryFile,
-  type WrittenCommand,
-} from '../../config/lab-files/repository.ts';
+import { readCommands, type WrittenCommand } from '../../config/lab-files/commands.ts';
+import { filesOfProvision, listNamedPaths, type RepositoryFile } from '../../config/lab-files/repository.ts';
 import type { ProvisionCommand } from '../../domain/topology/provision.ts';
 import { nameOfCommand } from '../../lab/provision/commands.ts';
 import { providerDefinition } from '../../lab/providers/providers.ts';

@@ -40,12 +40,14 @@ async function runOn(
   host: string | undefined,
 ): Promise<Ending> {
   try {
-    const { end, exitCode, lines } = await workshop.run(step, host, { name: step.name, log });
-    const refused = end === 'succeeded' ? [] : workshop.refused.slice(-3);
+    const { end, exitCode, lines, missedDownloads } = await workshop.run(step, host, {
+      name: step.name,
+      log,
+    });
     return {
       end,
       exitCode,
-      output: [...quoteOutput(lines), ...refused.map((url) => `holdfast: the lab has no route to ${url}`)],
+      output: [...quoteOutput(lines), ...missedDownloads.map((text) => `holdfast: ${text}`)],
     };
   } catch (thrown) {
     signal.throwIfAborted();

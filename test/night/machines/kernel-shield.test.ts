@@ -16,7 +16,7 @@ import { EmulatedMachine } from './emulated-machine.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-shield-'));
 const machine = new EmulatedMachine(folder, 'host-system');
-const WRAPPERS = join(import.meta.dirname, '../../../fixtures/images/provision-host/root/usr/local/sbin');
+const WRAPPERS = join(import.meta.dirname, '../../../fixtures/images/server/root/usr/local/sbin');
 const STATE_SCRIPT = `cut -f 1 /proc/swaps; date +%Y; grep -c '^dummy ' /proc/modules; cd /proc/sys
 cat kernel/random/boot_id kernel/panic kernel/pid_max vm/swappiness vm/max_map_count fs/file-max net/core/rmem_max
 cat net/netfilter/nf_conntrack_max /sys/kernel/mm/transparent_hugepage/enabled /sys/block/vda/queue/read_ahead_kb; true`;

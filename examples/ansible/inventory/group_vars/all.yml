@@ -3,6 +3,8 @@ cluster_name: production
 # The node that creates the cluster, or that restores it in a recovery.
 first_node: cp-1
 pod_network: 10.244.0.0/16
+# Each node has the subnet with the last number of its address.
+pod_subnet: "10.244.{{ ansible_host.split('.') | last }}.0/24"
 service_network: 10.96.0.0/16
 
 # In our DNS, this name leads to the VIP.

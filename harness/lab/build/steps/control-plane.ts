@@ -59,7 +59,7 @@ export async function initializeControlPlane(context: ClusterCreationContext): P
  */
 export async function labelNodesWithRole(context: LabStepContext, role: 'master' | 'node'): Promise<void> {
   const names = hostsWithRole(context.topology, role)
-    .filter(({ roles }) => role === 'node' || !roles.includes('node'))
+    .filter(({ roles, isNode = true }) => isNode && (role === 'node' || !roles.includes('node')))
     .map(({ name }) => name);
   if (names.length === 0) return;
   const words = ['label', '--overwrite', 'node', ...names, `kubeadm.alpha.kubernetes.io/role=${role}`];

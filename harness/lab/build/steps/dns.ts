@@ -4,9 +4,10 @@ import { readFile } from 'node:fs/promises';
 import ipaddr from 'ipaddr.js';
 import { stringify } from 'yaml';
 import type { Cluster } from '../../../cluster/cluster.ts';
-import { commandInProbePod } from '../../../cluster/probe-pods.ts';
+import { commandInProbePod, type PodResolver } from '../../../cluster/probe-pods.ts';
 import { kubernetesNodeHosts, type DnsVariant, hostsWithRole } from '../../../domain/description.ts';
 import { type DescribedTopology, requireDescribedTopology } from '../../../domain/topology/topology.ts';
+import type { Host } from '../../../hosts/host.ts';
 import { waitFor } from '../../../util/wait.ts';
 import { kubectl, runOnEachHost, type LabStepContext } from '../context.ts';
 
@@ -19,8 +20,9 @@ const COREFILE = new URL('../../../../fixtures/images/coredns/Corefile', import.
 const DOMAIN_IN_COREFILE = 'cluster.local';
 const KUBE_SYSTEM_FLAGS = ['--namespace', 'kube-system'];
 
-/** The tenth address of the service network, which kubeadm configures as clusterDNS. */
-export function dnsAddress({ serviceNetwork }: DescribedTopology): string {
+/** Unless the pods have shown another, this is the tenth address of the service network, which kubeadm configures as clusterDNS. */
+export function dnsAddress({ serviceNetwork, dnsAddress: found }: DescribedTopology): string {
+  if (found !== undefined) return found;
   const octets = ipaddr.IPv4.networkAddressFromCIDR(serviceNetwork).toByteArray();
   return octets.map((octet, index) => (index === 3 ? octet + 10 : octet)).join('.');
 }
@@ -84,18 +86,25 @@ export async function verifyDns(context: LabStepContext): Promise<void> {
   const kubeDns = `${dns}/kube-dns`;
   await kubectl(context, [...KUBE_SYSTEM_FLAGS, 'rollout', 'status', '--timeout=90s', kubeDns]);
   await awaitKubeProxyDnsRules(context);
-  const lookupScript = `const { Resolver } = require('node:dns').promises;
-const resolver = new Resolver({ timeout: 1000, tries: 1 });
-resolver.setServers(['${address}']);
-resolver.resolve4('kubernetes.default.svc.${dnsDomain}').then((found) => console.log(found.join()), (error) => console.log(error.code));`;
   await runOnEachHost(context, hostsWithRole(topology, 'node'), (host) =>
     waitFor(`DNS from a pod on ${host.name}`, { timeoutMs: 20_000, signal }, async () => {
-      const argv = commandInProbePod(['node', '-e', lookupScript]);
-      const { stdout } = await host.run(argv, { timeoutMs: 5_000, signal });
-      if (/^\d+\./.test(stdout)) return { done: undefined };
-      return { missing: `${address} answered ${stdout.trim()}` };
+      const failure = await lookUpFromPod(host, { address, domain: dnsDomain }, signal);
+      return failure === undefined ? { done: undefined } : { missing: `${address} answered ${failure}` };
     }),
   );
+}
+
+/** Asks for the Service "kubernetes" from the probe pod of a host. Returns the error's code, or undefined if the name server answers. */
+export async function lookUpFromPod(
+  host: Host,
+  { address, domain }: PodResolver,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const script = `const resolver = new (require('node:dns').promises.Resolver)({ timeout: 1000, tries: 1 });
+resolver.setServers([process.argv[1]]);
+resolver.resolve4(process.argv[2]).catch((error) => console.log(error.code));`;
+  const argv = commandInProbePod(['node', '-e', script, address, `kubernetes.default.svc.${domain}`]);
+  return (await host.run(argv, { timeoutMs: 30_000, signal })).stdout.trim() || undefined;
 }
 
 /**

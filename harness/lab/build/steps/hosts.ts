@@ -1,5 +1,4 @@
 // Writes all configuration files of a host with one command, before any component of the cluster starts.
-import { awaitsProvision } from '../../../domain/topology/provision.ts';
 import { posix } from 'node:path';
 import { findMainInterface } from '../../../cluster/state/link-addresses.ts';
 import { userKeepalivedConfs } from '../../../config/lab-files/programs.ts';
@@ -7,6 +6,7 @@ import { hasUserPodNetwork } from '../../../domain/topology/user-files.ts';
 import { type Host, shellQuote } from '../../../hosts/host.ts';
 import { type HostPlan, hostsWithRole, vipCandidateHosts } from '../../../domain/description.ts';
 import { endpointBalancerHosts } from '../../../domain/endpoint.ts';
+import type { DescribedTopology } from '../../../domain/topology/topology.ts';
 import { hasVrrp } from '../../../domain/facts.ts';
 import { etcdImageOf, KUBE_DNS_IMAGE, LOGAPI_IMAGES } from '../../images/index.ts';
 import { centosActivationScript, centosFiles } from '../centos.ts';
@@ -29,15 +29,9 @@ export async function configureHosts(context: ClusterCreationContext): Promise<v
   await runOnEachHost(context, context.topology.hosts, (host, plan) => configureHost(context, host, plan));
 }
 
-export async function configureHost(
-  context: ClusterCreationContext,
-  host: Host,
-  plan: HostPlan,
-): Promise<void> {
+async function configureHost(context: ClusterCreationContext, host: Host, plan: HostPlan): Promise<void> {
   const { signal } = context;
   const files = hostConfigFiles(context, plan, await findMainInterface(host, signal));
-  const hasOwnNetwork = hasUserPodNetwork(context.topology);
-  const isUntouched = awaitsProvision(context.topology);
   const stdin = [
     ...Object.entries(files).map(([path, content]) => writeFileScript(path, content)),
     ...Object.entries(centosFiles(context.topology)).map(
@@ -45,13 +39,42 @@ export async function configureHost(
     ),
     centosActivationScript(context.topology),
     ...removeShortcutsCommands(context.topology, plan.name),
-    ...(hasOwnNetwork ? [] : [`systemctl enable --now --quiet ${POD_ROUTES_UNIT_NAME}`]),
+    ...(hasUserPodNetwork(context.topology) ? [] : podNetworkCommands(context.topology, plan)),
     ...(vipCandidateHosts(context.topology).includes(plan) ? [LOAD_KEEPALIVED_LOG_RULE_COMMAND] : []),
-    ...(plan.roles.includes('master') && !isUntouched ? [LINK_KUBECONFIG_COMMAND] : []),
+    ...(plan.roles.includes('master') ? [LINK_KUBECONFIG_COMMAND] : []),
     ...(plan.roles.join() === 'balancer' ? ['systemctl disable --now --quiet kubelet'] : []),
   ].join('\n');
   await host.run(['sh', '-eu', '-s'], { stdin, signal });
   await layUserFiles(context, plan, 'first');
+}
+
+/** A blank host has the plugins among holdfast's tools. Those that the user's commands bring replace them. */
+export const INSTALL_CNI_PLUGINS_SCRIPT =
+  '[ -e /opt/cni/bin/bridge ] || [ ! -d /opt/holdfast/cni ] || { mkdir -p /opt/cni/bin && cp /opt/holdfast/cni/* /opt/cni/bin; }';
+
+function podNetworkCommands(topology: DescribedTopology, plan: HostPlan): readonly string[] {
+  return [
+    writeFileScript('/etc/cni/net.d/10-holdfast.conflist', cniConfiguration(topology, plan)),
+    writeFileScript(`/etc/systemd/system/${POD_ROUTES_UNIT_NAME}`, podRoutesUnit(topology, plan)),
+    `systemctl enable --now --quiet ${POD_ROUTES_UNIT_NAME}`,
+  ];
+}
+
+/** Gives a host holdfast's pod network and nothing else. */
+export async function installPodNetwork(
+  { topology, signal }: LabStepContext,
+  host: Host,
+  plan: HostPlan,
+): Promise<void> {
+  const stdin = [INSTALL_CNI_PLUGINS_SCRIPT, ...podNetworkCommands(topology, plan)].join('\n');
+  await host.run(['sh', '-eu', '-s'], { stdin, signal });
+}
+
+export async function linkKubeconfigs(context: LabStepContext): Promise<void> {
+  const script = `[ ! -e /etc/kubernetes/admin.conf ] || { ${LINK_KUBECONFIG_COMMAND}; }`;
+  await runOnEachHost(context, hostsWithRole(context.topology, 'master'), (host) =>
+    host.run(['sh', '-c', script], context),
+  );
 }
 
 /** Checks that containerd runs on every host and has the preloaded images. */
@@ -104,18 +127,9 @@ function hostConfigFiles(
 ): Readonly<Record<string, string>> {
   const canHoldVip = vipCandidateHosts(topology).includes(plan);
   const { provision } = topology;
-  const ofPodNetwork = {
-    ...(!hasUserPodNetwork(topology) && {
-      '/etc/cni/net.d/10-holdfast.conflist': cniConfiguration(topology, plan),
-      [`/etc/systemd/system/${POD_ROUTES_UNIT_NAME}`]: podRoutesUnit(topology, plan),
-    }),
-  };
-  // The user's commands write the rest, unless they leave the cluster to holdfast.
-  if (provision && provision.outcome?.hasLeftCluster !== false) return ofPodNetwork;
   const hasUsersKeepalived = userKeepalivedConfs(topology).length > 0;
   return {
     ...(!provision && { '/etc/default/kubelet': KUBELET_ENVIRONMENT_FILE }),
-    ...ofPodNetwork,
     ...(plan.roles.includes('etcd') &&
       !topology.hasEtcdPods && { '/etc/default/etcd': etcdEnvironmentFile(topology, plan) }),
     ...(endpointBalancerHosts(topology).includes(plan) && haproxyFiles(topology)),

@@ -25,6 +25,8 @@ export async function checkKubeadm(
   plan: HostPlan,
 ): Promise<readonly CheckResult[]> {
   const documents = userKubeadmDocuments(topology);
+  // The documents of a finished cluster come from kubeadm itself.
+  if (topology.provision?.outcome?.hasLeftCluster) return [];
   if (documents.length === 0 || !kubernetesNodeHosts(topology).includes(plan)) return [];
   const [script, stdin] =
     plan === firstMasterPlan(topology)

@@ -35,18 +35,18 @@ export async function readUserPods(
   topology: DescribedTopology,
   openEngine: () => Promise<Docker>,
 ): Promise<UserPods | undefined> {
-  const { userFiles, application, kubeVip } = topology;
+  const { userFiles, application, kubeVip, provision } = topology;
   if (!userFiles) return undefined;
   const network = userFiles.podNetwork && (await readApplication(topology, openEngine, 'pod network'));
   const wanted = [
     ...kubernetesNodeHosts(topology).flatMap(({ name }) => imagesOfStaticPods(topology, name)),
     ...(network?.manifests ?? []).flatMap(({ images }) => images),
   ].filter(({ name }) => !KUBERNETES_IMAGE_PATTERN.test(name) && name !== kubeVip?.image);
-  if (wanted.length === 0 && !network) return undefined;
-  // Images that an operator of the pod network starts later are only in this list.
+  if (wanted.length === 0 && !network && !(provision && application?.images?.length)) return undefined;
+  // Images that the user's commands or an operator of the pod network start later are only in this list.
   const listed = (application?.images ?? [])
     .map((name, index) => ({ name, at: `application.images[${index}]` }))
-    .filter(({ name }) => network !== undefined || isImageArchive(name));
+    .filter(({ name }) => (network ?? provision) !== undefined || isImageArchive(name));
   return {
     images: await findImageSources([...listed, ...wanted], openEngine, topology.hosts),
     podNetwork: network?.manifests ?? [],
@@ -70,5 +70,6 @@ export async function importUserImages(context: ClusterCreationContext): Promise
 }
 
 export async function installUserPodNetwork(context: ClusterCreationContext): Promise<void> {
-  await applyManifests(context, context.userPods?.podNetwork ?? []);
+  const { podNetwork = [] } = context.userPods ?? {};
+  if (podNetwork.length > 0) await applyManifests(context, podNetwork);
 }

@@ -1,6 +1,7 @@
 // Replaces the container of a host with one that has never run.
 import type Docker from 'dockerode';
 import { EnvironmentError } from '../../../util/errors.ts';
+import { macAddressFromIp } from './host-container.ts';
 import { BLANK_IMAGE_LABEL } from './labels.ts';
 
 /** Returns the image of a blank host. The container's own image may be a saved disk with a whole cluster on it. */
@@ -16,10 +17,11 @@ export function blankImageOf({ Config }: Docker.ContainerInspectInfo): string {
 export async function replaceWithBlankContainer(docker: Docker, container: Docker.Container): Promise<void> {
   const old = await container.inspect();
   const Image = blankImageOf(old);
-  const endpoints = Object.entries(old.NetworkSettings.Networks).map(
-    ([name, { IPAMConfig, MacAddress }]) =>
-      [name, { IPAMConfig: IPAMConfig as Docker.IPAMConfig, MacAddress }] as const,
-  );
+  // Docker 29 reports no MAC address for a container that is off.
+  const endpoints = Object.entries(old.NetworkSettings.Networks).map(([name, network]) => {
+    const IPAMConfig = network.IPAMConfig as { readonly IPv4Address: string };
+    return [name, { IPAMConfig, MacAddress: macAddressFromIp(IPAMConfig.IPv4Address) }] as const;
+  });
   await container.remove({ force: true, v: true });
   await docker.createContainer({
     ...old.Config,

@@ -5,6 +5,7 @@ import { DockerExecHost } from '../../../hosts/docker/docker-exec.ts';
 import type { Host, Power } from '../../../hosts/host.ts';
 import type {
   ControlMachine,
+  GatewayMachine,
   ImageTags,
   Testbed,
   Provider,
@@ -24,7 +25,6 @@ import { type MachineFacts, readMachineFacts } from '../engine/machine-facts.ts'
 import { isUnmetRequirement } from '../engine/requirement-status.ts';
 import { checkMachine, checkRunningEngine, throwIfAnyUnmet } from '../engine/requirements.ts';
 import { latestDescriptor, removeLabFolder, storeDescriptor } from '../lab-folder.ts';
-import { openControlMachine } from './control-machine.ts';
 import { BOOT_TIMEOUT_MS, ContainerPower } from './container-power.ts';
 import {
   type NamedAddress,
@@ -37,6 +37,7 @@ import { createLabNetwork, prepareMachine } from './lab-network.ts';
 import { removeLab } from './remove-lab.ts';
 import { containerName, descriptorFromLabels, labelFilter } from './labels.ts';
 import { findSavedDisks, saveDisks } from './saved-disks.ts';
+import { openControlMachine, openGatewayMachine } from './side-machines.ts';
 
 interface ContainersProviderOptions {
   /** The client must come from `findEngine` or `ensureEngine`, so that testcontainers uses the same Docker Engine. */
@@ -157,8 +158,14 @@ export class ContainersProvider implements Provider {
     );
   }
 
-  openControlMachine({ descriptor }: Testbed, image?: string): Promise<ControlMachine> {
+  openControlMachine({ descriptor }: Testbed, image = this.#images?.control): Promise<ControlMachine> {
+    if (image === undefined)
+      throw new Error('the provider was opened without an image for the control machine');
     return openControlMachine(this.#docker, descriptor, image);
+  }
+
+  openGatewayMachine(descriptor: TestbedDescriptor): Promise<GatewayMachine> {
+    return openGatewayMachine(this.#docker, descriptor);
   }
 
   async redescribe(descriptor: TestbedDescriptor): Promise<Testbed> {

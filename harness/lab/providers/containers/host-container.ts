@@ -1,9 +1,10 @@
 // Builds the Docker options for containers that act as whole machines.
 import type { ContainerCreateOptions, MountSettings } from 'dockerode';
 import type { HostPlan, TestbedDescriptor } from '../../../domain/description.ts';
-import { gatewayOf } from '../../../domain/topology/addresses.ts';
+import { gatewayOf, sideMachineAddresses } from '../../../domain/topology/addresses.ts';
 import { requireDescribedTopology } from '../../../domain/topology/topology.ts';
 import { type MachinePrivileges, privilegedHostConfig } from '../engine/capabilities.ts';
+import type { KernelDescription } from '../engine/kernel-features.ts';
 import { BLANK_IMAGE_LABEL, containerName, networkName, runLabels } from './labels.ts';
 import { SHARED_FOLDER } from '../../../hosts/provider.ts';
 import { PRIVATE_KERNEL_SETTINGS_SCRIPT, withSystemCallFilter } from './kernel-shield.ts';
@@ -41,8 +42,20 @@ if [ -e /etc/holdfast/is-provisioning ]; then
   cat /proc/sys/kernel/random/uuid > /run/boot_id
   mount --bind /run/boot_id /proc/sys/kernel/random/boot_id
 fi
-[ -e /etc/holdfast/has-booted ] || ${WRITE_NSSWITCH_COMMAND}
 touch /etc/holdfast/has-booted`;
+
+/** A new network namespace inherits this setting from the machine, where Docker has turned it on. */
+const RESET_FORWARDING_COMMAND = 'echo 0 > /proc/sys/net/ipv4/ip_forward';
+
+/** kubeadm's preflight checks read these options. Many kernels have them only in the machine's /boot. */
+function kernelConfigCommand({ config = '' }: KernelDescription): string {
+  const options = config.match(
+    /^CONFIG_(\w*(CGROUP|_NS|GROUP_SCHED|SECCOMP|BPF)\w*|NAMESPACES|CPUSETS|MEMCG|CFS_BANDWIDTH|INET|EXT4_FS|PROC_FS|OVERLAY_FS|BLK_DEV_DM|NETFILTER_XT_\w+)=[ym]$/gm,
+  );
+  return options
+    ? `[ -e /proc/config.gz ] || [ ! -d /boot ] || printf '%s\\n' ${options.join(' ')} > "/boot/config-$(uname -r)"`
+    : ':';
+}
 
 /** Vagrant's machines have another interface before their own. lab/provision gives this one its address, and removes it afterwards. */
 const RESERVE_VAGRANT_INTERFACE_COMMAND =
@@ -61,12 +74,14 @@ mknod -m 666 /dev/net/tun c 10 200`;
 const HOST_CPU_SHARES = 4_096;
 const OBSERVER_CPU_SHARES = 10 * HOST_CPU_SHARES;
 
+const IDLE_COMMAND = ['tini', '--', 'sleep', 'infinity'];
+
 /** Returns the container options for a host of the cluster, which runs systemd. */
 export function hostContainerOptions(
   lab: TestbedDescriptor,
   plan: HostPlan,
   image: LabImage,
-  machine: MachinePrivileges & { readonly memoryBytes: number },
+  machine: MachinePrivileges & { readonly memoryBytes: number; readonly kernel: KernelDescription },
 ): ContainerCreateOptions {
   const privileges = privilegedHostConfig(machine);
   const isProvisioned = lab.topology.provision !== undefined;
@@ -77,7 +92,8 @@ export function hostContainerOptions(
     [
       PRIVATE_KERNEL_SETTINGS_SCRIPT,
       isProvisioned ? OWN_NAME_FILES_SCRIPT : WRITE_NSSWITCH_COMMAND,
-      ...(isProvisioned ? [RESERVE_VAGRANT_INTERFACE_COMMAND] : []),
+      ...(isProvisioned ? [RESERVE_VAGRANT_INTERFACE_COMMAND, RESET_FORWARDING_COMMAND] : []),
+      kernelConfigCommand(machine.kernel),
       ...ownInterfaceScripts(plan),
       defaultRouteCommand(lab),
       CREATE_DEVICES_SCRIPT,
@@ -124,10 +140,12 @@ function ownInterfaceScripts({ interface: name = 'eth0' }: HostPlan): readonly s
 
 /**
  * A host needs a route to a cluster IP before kube-proxy's rules see the packet, and since version 25 Docker adds no default route on an
- * internal network. Nothing has the gateway's address, so the route leads nowhere. Some images have no program ip.
+ * internal network. Unless the lab has the user's commands, nothing has the gateway's address, so the route leads nowhere. Some images have
+ * no program ip.
  */
 function defaultRouteCommand({ topology }: TestbedDescriptor): string {
-  const gateway = gatewayOf(requireDescribedTopology(topology).network);
+  const described = requireDescribedTopology(topology);
+  const gateway = topology.provision ? sideMachineAddresses(described).gateway : gatewayOf(described.network);
   return `! command -v ip > /dev/null || ip route replace default via ${gateway}`;
 }
 
@@ -156,9 +174,22 @@ export function controlContainerOptions(
   address: NamedAddress,
   reference: string,
 ): ContainerCreateOptions {
-  const image = { reference, command: ['tini', '--', 'sleep', 'infinity'] };
+  const image = { reference, command: IDLE_COMMAND };
   return labContainerOptions(lab, address, image, ':', {
     Mounts: [sharedFolderMount(lab.runId)],
+    CpuShares: HOST_CPU_SHARES,
+  });
+}
+
+/** The gateway forwards without having any route, so a packet for an address outside the lab is rejected at once. */
+export function gatewayContainerOptions(
+  lab: TestbedDescriptor,
+  address: NamedAddress,
+  reference: string,
+): ContainerCreateOptions {
+  return labContainerOptions(lab, address, { reference, command: IDLE_COMMAND }, ':', {
+    CapAdd: ['NET_ADMIN'],
+    Sysctls: { 'net.ipv4.ip_forward': '1' },
     CpuShares: HOST_CPU_SHARES,
   });
 }
@@ -203,7 +234,7 @@ function labContainerOptions(
  * Derives a fixed MAC address from the IP address, as older Docker Engines do. Since Docker 28, a container would otherwise get a new MAC
  * address at each start, unlike a real machine.
  */
-function macAddressFromIp(address: string): string {
+export function macAddressFromIp(address: string): string {
   const bytes = address.split('.').map((byte) => Number(byte).toString(16).padStart(2, '0'));
   return ['02', '42', ...bytes].join(':');
 }

@@ -1,6 +1,5 @@
 // Builds the warnings that follow the overview, and the rest of the short report in the terminal.
-import { awaitsProvision } from '../../../domain/topology/provision.ts';
-import { suppliedPrograms } from '../../../domain/topology/owners.ts';
+import { describeUntested } from '../../../domain/topology/owners.ts';
 import { countsTowardsVerdict, type RunResultFile } from '../../../judge/result.ts';
 import { formatNameList } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
@@ -51,7 +50,6 @@ export function runWarnings(report: RunReport): ReportBlock[] {
   const results = scenarios.filter(countsTowardsVerdict);
   const open = notJudgedSubjects(results);
   const dirty = scenarios.filter(({ cleanliness }) => cleanliness === 'dirty');
-  const supplied = programsConfiguredByHoldfast(report);
   const isUnverified =
     report.result.cleanliness === 'unknown' && results.length > 0 && !hasRunbook(report.result);
   return [
@@ -63,24 +61,16 @@ export function runWarnings(report: RunReport): ReportBlock[] {
       ]),
     ),
     factsBlock(['Not checked', ...(userFiles?.notChecked ?? [])]),
+    paragraphBlock(...[describeUntested(report.topology) ?? []].flat()),
     paragraphBlock(
       ...(results.some(({ drill }) => drill)
         ? [{ text: 'The record of the drill, for filing, is drill.md.', href: 'drill.md' }]
-        : []),
-      ...(supplied.length > 0
-        ? [`Your files do not configure ${formatNameList(supplied)}, so holdfast did.`]
         : []),
       ...leftOutOfLimitsLines(results),
       ...(open.length === 0 ? [] : [`Not judged: ${open.join(', ')}.`]),
       ...(isUnverified ? ['It was not verified whether the cluster was restored.'] : []),
     ),
   ];
-}
-
-/** A run says nothing about the user's configuration of these programs. */
-function programsConfiguredByHoldfast({ topology }: RunReport): string[] {
-  if (!topology.userFiles || awaitsProvision(topology)) return [];
-  return suppliedPrograms(topology).map((name) => (name === 'balancer' ? 'HAProxy' : name));
 }
 
 export function hasRunbook({ scenarios }: RunResultFile): boolean {

@@ -66,7 +66,6 @@ function runDetailsAppendix({ result, topology }: RunReport, seed: string | unde
       ['holdfast', run.holdfast],
       ['Pace', result.pace && describeProbePace(result.pace)],
       ['Provider', run.provider],
-      ['Stand-ins', ...(topology.provision?.outcome?.standIns ?? [])],
       ['Kubernetes release', run.profileReason],
     ),
   );

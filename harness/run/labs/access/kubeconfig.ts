@@ -11,11 +11,10 @@ import { stateDirectory } from '../../../hosts/state-directory.ts';
 import { hostsWithRole, type TestbedDescriptor } from '../../../domain/description.ts';
 import { endpointUrl } from '../../../domain/facts.ts';
 import { EnvironmentError } from '../../../util/errors.ts';
-import { forkHoldfastProcess } from '../../../util/processes/own-process.ts';
-import { waitFor, withTimeout } from '../../../util/wait.ts';
+import { startDetachedProcess } from '../../../util/processes/own-process.ts';
+import { waitFor } from '../../../util/wait.ts';
 
 const [KUBECONFIG_FILE, PROXY_PROCESS_FILE] = ['kubeconfig', 'proxy.json'];
-const PROXY_START_TIMEOUT_MS = 60_000;
 const PROXY_EXIT_TIMEOUT_MS = 10_000;
 
 export interface ProxyStartMessage {
@@ -69,24 +68,12 @@ export async function openLabAccess(lab: Testbed): Promise<string> {
 }
 
 async function startProxy(order: ProxyStartMessage): Promise<number> {
-  const child = forkHoldfastProcess('proxy', ['ignore', 'ignore', 'ignore', 'ipc']);
-  try {
-    const answered = new Promise<ProxyStartReply>((done, fail) => {
-      child.once('message', done).once('error', fail);
-      child.once('exit', () => fail(new Error('its proxy has ended')));
-    });
-    child.send(order);
-    const answer = await withTimeout('starting its proxy', PROXY_START_TIMEOUT_MS, answered);
-    if ('error' in answer) throw new Error(answer.error);
-    await writeFile(
-      join(order.folder, PROXY_PROCESS_FILE),
-      JSON.stringify((await readProcessIdentity(child.pid ?? 0)) ?? null),
-    );
-    return answer.port;
-  } finally {
-    if (child.connected) child.disconnect();
-    child.unref();
-  }
+  const { port, pid } = await startDetachedProcess<{ readonly port: number }>('proxy', order);
+  await writeFile(
+    join(order.folder, PROXY_PROCESS_FILE),
+    JSON.stringify((await readProcessIdentity(pid)) ?? null),
+  );
+  return port;
 }
 
 /**

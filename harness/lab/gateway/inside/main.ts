@@ -1,0 +1,139 @@
+// The gateway's part inside the lab: it answers for every name, ends TLS, and hands each request to holdfast. It has no route out.
+//   node gateway.mjs <InsideSettings as JSON>
+import { execFileSync } from 'node:child_process';
+import { createSocket } from 'node:dgram';
+import { existsSync, readFileSync } from 'node:fs';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { connect } from 'node:http2';
+import { createServer as createSecureServer } from 'node:https';
+import { createServer as createTcpServer, isIP, type Socket } from 'node:net';
+import { Duplex } from 'node:stream';
+import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
+import { answerQuery } from './names.ts';
+import {
+  AUTHORITY_PATH,
+  GATEWAY_FOLDER,
+  GATEWAY_PORT,
+  type InsideSettings,
+  PROBLEM_HEADER,
+  URL_HEADER,
+} from './protocol.ts';
+
+const STREAM_WINDOW_BYTES = 2 * 2 ** 20;
+/** A client that does not read must not stop the others. */
+const SESSION_WINDOW_BYTES = 2 ** 30;
+const TLS_HANDSHAKE = 0x16;
+const [AUTHORITY_KEY, SITE_KEY] = [`${GATEWAY_FOLDER}/authority.key`, `${GATEWAY_FOLDER}/site.key`];
+const HOP_HEADER_PATTERN =
+  /^(host|connection|proxy-connection|keep-alive|upgrade|http2-settings|te|transfer-encoding|holdfast-.*)$/;
+
+const settings = JSON.parse(process.argv[2] ?? '') as InsideSettings;
+const holdfast = connect('http://holdfast', {
+  createConnection: () => Duplex.from({ readable: process.stdin, writable: process.stdout }),
+  settings: { initialWindowSize: STREAM_WINDOW_BYTES },
+  maxSessionMemory: 1_000,
+});
+holdfast.on('connect', () => holdfast.setLocalWindowSize(SESSION_WINDOW_BYTES));
+holdfast.on('error', () => process.exit(1));
+process.stdin.on('end', () => process.exit());
+
+function openssl(words: string, ...more: readonly string[]): Buffer {
+  return execFileSync('openssl', [...words.split(' '), ...more], { stdio: 'pipe' });
+}
+
+/** Each lab has its own authority, whose key never leaves this machine. */
+if (!existsSync(AUTHORITY_PATH)) {
+  for (const path of [AUTHORITY_KEY, SITE_KEY])
+    openssl(`ecparam -genkey -noout -name prime256v1 -out ${path}`);
+  const flags = `-days 3650 -addext keyUsage=critical,keyCertSign -out ${AUTHORITY_PATH}`;
+  openssl(`req -x509 -key ${AUTHORITY_KEY} ${flags} -subj`, '/CN=holdfast lab gateway');
+}
+
+function certify(names: readonly string[]): { readonly key: Buffer; readonly cert: Buffer } {
+  const signer = `-CA ${AUTHORITY_PATH} -CAkey ${AUTHORITY_KEY} -days 365 -subj /CN=holdfast`;
+  const alternatives = names.map((name) => `${isIP(name) ? 'IP' : 'DNS'}:${name}`).join(',');
+  const extensions = `-addext basicConstraints=CA:FALSE -addext extendedKeyUsage=serverAuth -addext subjectAltName=${alternatives}`;
+  return { key: readFileSync(SITE_KEY), cert: openssl(`req -x509 -key ${SITE_KEY} ${signer} ${extensions}`) };
+}
+
+const contexts = new Map<string, SecureContext>();
+function contextFor(name: string): SecureContext | undefined {
+  if (!contexts.has(name) && /^[\w.-]+$/.test(name)) contexts.set(name, createSecureContext(certify([name])));
+  return contexts.get(name);
+}
+
+function forward(request: IncomingMessage, response: ServerResponse): void {
+  const scheme = 'encrypted' in request.socket ? 'https' : 'http';
+  const url = request.url?.startsWith('/')
+    ? `${scheme}://${request.headers.host}${request.url}`
+    : request.url;
+  const headers = Object.entries(request.headers).filter(([name]) => !HOP_HEADER_PATTERN.test(name));
+  const stream = holdfast.request(
+    { ...Object.fromEntries(headers), ':method': request.method, [URL_HEADER]: url },
+    { endStream: false },
+  );
+  request.pipe(stream);
+  stream.on('response', ({ ':status': status = 502, ...others }) => {
+    response.writeHead(status, Object.fromEntries(Object.entries(others)));
+    stream.pipe(response, { end: false });
+  });
+  // A stream that was cut off also ends, and the client must not take its content for complete.
+  stream
+    .on('error', () => undefined)
+    .on('close', () => (stream.rstCode ? response.destroy() : response.end()));
+  response.on('close', () => stream.destroy());
+}
+
+function reportProblem(url: string, problem: string): void {
+  holdfast
+    .request({ [URL_HEADER]: url, [PROBLEM_HEADER]: problem })
+    .on('error', () => undefined)
+    .resume();
+}
+
+/** The name that each host has looked up last, which is all that tells where a connection without HTTP was meant to go. */
+const lastNames = new Map<string | undefined, string>();
+const names = createSocket('udp4').bind(53);
+names.on('message', (query, { port, address }) => {
+  const { name, answer } = answerQuery(query, settings);
+  if (!Object.hasOwn(settings.names, name) && /^[\w-]+(\.[\w-]+)+$/.test(name)) lastNames.set(address, name);
+  names.send(answer, port, address, () => undefined);
+});
+
+const timeouts = { keepAliveTimeout: 600_000, requestTimeout: 0 };
+const plain = createServer(timeouts, forward);
+const secure = createSecureServer(
+  {
+    ...timeouts,
+    ...certify([settings.address, ...settings.listed.filter((site) => isIP(site))]),
+    SNICallback: (name, done) => done(null, contextFor(name)),
+  },
+  forward,
+);
+secure.on('tlsClientError', ({ message }, { servername }: TLSSocket) => {
+  if (!servername || !/alert (unknown ca|bad certificate|certificate unknown)/.test(message)) return;
+  const problem =
+    "the client does not trust the lab's certificate authority; if this name is in your own DNS, add it to the key names";
+  reportProblem(`https://${servername}`, problem);
+});
+
+function dispatch(socket: Socket, first: Buffer): void {
+  const start = first.toString('latin1', 0, 12);
+  const server = first[0] === TLS_HANDSHAKE ? secure : /^[A-Z]+ /.test(start) ? plain : undefined;
+  if (server) {
+    socket.pause().unshift(first);
+    server.emit('connection', socket);
+    if (server === plain) socket.resume();
+    return;
+  }
+  const site = lastNames.get(socket.remoteAddress) ?? settings.address;
+  reportProblem(
+    `${start.startsWith('SSH-') ? 'ssh' : 'tcp'}://${site}`,
+    'a lab downloads only over HTTP and HTTPS',
+  );
+  socket.destroy();
+}
+
+createTcpServer({ noDelay: true }, (socket) => {
+  socket.on('error', () => undefined).once('data', (first: Buffer) => dispatch(socket, first));
+}).listen(GATEWAY_PORT, '0.0.0.0');

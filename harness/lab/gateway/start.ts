@@ -1,0 +1,89 @@
+// Starts the gateway of a lab: its router, its name server, and its only way to download.
+import { isIPv4 } from 'node:net';
+import type { Description, TestbedDescriptor } from '../../domain/description.ts';
+import { sideMachineAddresses } from '../../domain/topology/addresses.ts';
+import { requireDescribedTopology } from '../../domain/topology/topology.ts';
+import type { Provider } from '../../hosts/provider.ts';
+import { HoldfastError } from '../../util/errors.ts';
+import { bundleProgram } from '../../util/processes/bundle.ts';
+import { startDetachedProcess } from '../../util/processes/own-process.ts';
+import { waitFor } from '../../util/wait.ts';
+import { makeLabFolder } from '../providers/lab-folder.ts';
+import { AUTHORITY_PATH, GATEWAY_FOLDER, GATEWAY_PORT, type InsideSettings } from './inside/protocol.ts';
+import type { GatewayOrder } from './main.ts';
+
+export interface Gateway {
+  readonly address: string;
+  /** The certificate of the authority that the hosts must trust. */
+  readonly authority: string;
+}
+
+const INSIDE_PROGRAM_URL = new URL('inside/main.ts', import.meta.url);
+const INSIDE_PROGRAM_PATH = `${GATEWAY_FOLDER}/gateway.mjs`;
+const PRINT_AUTHORITY_SCRIPT = `! ss -Hltn sport = ${GATEWAY_PORT} | grep -q . || cat ${AUTHORITY_PATH}`;
+/**
+ * The arguments are the gateway's address and the addresses that the user has listed. Other private addresses stay
+ * unreachable, because those of a cluster's pods and Services end here too while a host lacks their routes.
+ */
+const ROUTER_SCRIPT = `ip route flush default
+iptables -t nat -F PREROUTING
+redirect() {
+  iptables -t nat -A PREROUTING -d "$1" -p udp --dport 53 -j REDIRECT
+  iptables -t nat -A PREROUTING -d "$1" -p tcp ! --dport 53 -j REDIRECT --to-ports ${GATEWAY_PORT}
+}
+for address; do redirect "$address"; done
+for network in 10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 100.64.0.0/10 169.254.0.0/16 198.18.0.0/15; do
+  iptables -t nat -A PREROUTING -d $network -j RETURN
+done
+redirect 0.0.0.0/0`;
+
+/** Returns the names that production's DNS is taken to have: each host with and without its domain, and those that the topology lists. */
+export function addressesByName({ hosts, observer }: Description): Readonly<Record<string, string>> {
+  const ofHosts = hosts.flatMap(({ name, address }) =>
+    [name.replace(/\..*/, ''), name].map((one) => [one, address] as const),
+  );
+  const listed = Object.entries(observer.names ?? {}).map(
+    ([name, address]) => [name.toLowerCase(), address] as const,
+  );
+  return Object.fromEntries([...ofHosts, ...listed]);
+}
+
+/**
+ * Starts the gateway unless it is running. It ends with the lab.
+ * @param variables the names of the variables that the user's commands get
+ */
+export async function ensureGateway(
+  descriptor: TestbedDescriptor,
+  provider: Provider,
+  variables: readonly string[],
+  signal: AbortSignal,
+): Promise<Gateway> {
+  const machine = await provider.openGatewayMachine?.(descriptor);
+  if (!machine) throw new HoldfastError(`the provider ${provider.name} has no gateway`);
+  const { host } = machine;
+  const topology = requireDescribedTopology(descriptor.topology);
+  const { downloads: listed = [] } = topology;
+  const address = sideMachineAddresses(topology).gateway;
+  const readAuthority = async (): Promise<string> =>
+    (await host.run(['sh', '-c', PRINT_AUTHORITY_SCRIPT], { signal })).stdout;
+  const running = await readAuthority();
+  if (running !== '') return { address, authority: running };
+  await Promise.all([
+    makeLabFolder(descriptor.runId),
+    host.run(['sh', '-euc', ROUTER_SCRIPT, 'sh', address, ...listed.filter((site) => isIPv4(site))], {
+      signal,
+    }),
+    bundleProgram(INSIDE_PROGRAM_URL).then((program) => host.upload(INSIDE_PROGRAM_PATH, program)),
+  ]);
+  const settings: InsideSettings = { address, names: addressesByName(topology), listed };
+  const order: GatewayOrder = {
+    descriptor,
+    variables,
+    argv: ['node', INSIDE_PROGRAM_PATH, JSON.stringify(settings)],
+  };
+  await startDetachedProcess('gateway', order);
+  return waitFor('the gateway of the lab', { timeoutMs: 60_000, intervalMs: 50, signal }, async () => {
+    const authority = await readAuthority();
+    return authority === '' ? { missing: 'it does not listen' } : { done: { address, authority } };
+  });
+}
