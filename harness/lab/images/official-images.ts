@@ -1,5 +1,6 @@
 // Gets the official images of pause and CoreDNS, which the server binaries of a release do not include.
 import type Docker from 'dockerode';
+import pRetry from 'p-retry';
 import { imageExists, pullImage } from './engine.ts';
 import type { OfficialImages, KubernetesProfile } from './profiles/profile.ts';
 
@@ -22,7 +23,8 @@ export async function obtainOfficialImages(
 ): Promise<OfficialImages | undefined> {
   if (source.kind !== 'release') return undefined;
   const pull = async (image: string): Promise<boolean> =>
-    pullImage(docker, image, { timeoutMs: PULL_TIMEOUT_MS, signal }).then(
+    // A single failed request must not give a lab another DNS.
+    pRetry(() => pullImage(docker, image, { timeoutMs: PULL_TIMEOUT_MS, signal }), { retries: 1, minTimeout: 200, signal }).then(
       () => true,
       () => false,
     );

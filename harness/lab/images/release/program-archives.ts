@@ -1,6 +1,7 @@
 // The releases of containerd and etcd, from the download sites of their makers or from the user's mirror.
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import pRetry from 'p-retry';
 import { withLock } from '../../../hosts/leases.ts';
 import { EnvironmentError } from '../../../util/errors.ts';
 import type { ProgressListener } from '../../../util/progress.ts';
@@ -16,6 +17,7 @@ const MAKERS_SITES: Readonly<Record<HostProgram, string>> = {
   etcd: 'https://github.com/etcd-io/etcd/releases/download',
 };
 const CHECKSUM_TIMEOUT_MS = 10_000;
+const CHECKSUM_RETRIES = { retries: 2, minTimeout: 100, factor: 4 };
 
 export interface ProgramArchive {
   readonly program: HostProgram;
@@ -76,10 +78,12 @@ async function readPublishedDigest(archive: ProgramArchive, mirror: string | und
   const { site, folder } = locate(archive, mirror);
   const [name, checksums] = fileNames(archive);
   const path = `${folder}/${checksums}`;
-  const limit = AbortSignal.timeout(CHECKSUM_TIMEOUT_MS);
-  const text = await readMirrorText(site, path, limit).catch((cause: unknown) => {
-    throw new EnvironmentError(`${site.where(path)} does not answer`, { cause });
-  });
+  const read = (): Promise<string | undefined> =>
+    readMirrorText(site, path, AbortSignal.timeout(CHECKSUM_TIMEOUT_MS)).catch((cause: unknown) => {
+      throw new EnvironmentError(`${site.where(path)} does not answer`, { cause });
+    });
+  // Without the digest, the lab gets an older program, and a single failed request must not decide that.
+  const text = await pRetry(read, CHECKSUM_RETRIES);
   if (text === undefined) throw new EnvironmentError(`${site.where(path)} does not exist`);
   const line = text.split('\n').find((one) => one.trimEnd().endsWith(name));
   if (line === undefined) throw new EnvironmentError(`${site.where(path)} has no checksum of ${name}`);
