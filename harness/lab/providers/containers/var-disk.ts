@@ -33,7 +33,7 @@ export const SAVED_VAR_ARCHIVE = '/saved-var.tar';
  * volume.
  *
  * The file system has a journal, with which it recovers from a power cut. A restarted host waits until the kernel has unmounted it, because
- * mounting the file twice would destroy it.
+ * mounting the file twice would destroy it. The kernel lists only the paths of mounted files, so each host mounts a link with a unique name.
  *
  * Write barriers are off, because data that has reached the device survives the host in the machine's memory, as in a battery-backed disk
  * cache. With barriers, each fsync of etcd would also wait for everything that pods have written.
@@ -60,8 +60,10 @@ if [ ! -e ${VOLUME_MOUNT_POINT}/var ] && [ ! -e ${VOLUME_MOUNT_POINT}/var.img ];
   fi
 fi
 if [ -e ${VOLUME_MOUNT_POINT}/var.img ]; then
-  for tenth in $(seq ${LOOP_DETACH_TIMEOUT_S}0); do losetup -j ${VOLUME_MOUNT_POINT}/var.img | grep -q . || break; sleep 0.1; done
-  mount_loop ${VOLUME_MOUNT_POINT}/var.img /var
+  ls ${VOLUME_MOUNT_POINT}/*-var.img > /dev/null 2>&1 || ln ${VOLUME_MOUNT_POINT}/var.img ${VOLUME_MOUNT_POINT}/$(cat /proc/sys/kernel/random/uuid)-var.img
+  disk=$(ls ${VOLUME_MOUNT_POINT}/*-var.img)
+  for tenth in $(seq ${LOOP_DETACH_TIMEOUT_S}0); do grep -qsF "\${disk##*/}" /sys/block/loop*/loop/backing_file || break; sleep 0.1; done
+  mount_loop "$disk" /var
 else
   mount --bind ${VOLUME_MOUNT_POINT}/var /var
 fi`;
@@ -75,7 +77,7 @@ export const DISCARD_UNSYNCED_WRITES_FUNCTION = `discard_unsynced_writes() (
   refuse() { echo "$1"; exit 1; }
   command exec 3< "$1" || refuse 'its /var cannot be opened'
   device=$(readlink -e /sys/dev/block/$(stat -L -c %Hd:%Ld /proc/self/fd/3))
-  grep -qs '/var\\.img$' "$device/loop/backing_file" || refuse 'it has no disk of its own, for lack of loop devices'
+  grep -qs '[/-]var\\.img$' "$device/loop/backing_file" || refuse 'it has no disk of its own, for lack of loop devices'
   grep -qs '[0-9]' "/sys/fs/ext4/\${device##*/}/journal_task" || refuse 'its disk has no journal; build the lab again'
   perl -e 'open(my $disk, "<&=", 3) or exit 1; my $flags = pack("L", 2); ioctl($disk, 0x8004587D, $flags) or exit 1' ||
     refuse 'this kernel cannot shut down ext4'
