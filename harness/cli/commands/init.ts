@@ -8,6 +8,7 @@ import { proposeLab } from '../../advise/proposal/propose.ts';
 import { type Proposal, renderProposal } from '../../advise/proposal/render.ts';
 import { FILL_IN } from '../../config/open-values.ts';
 import { parseTopology } from '../../config/read-topology.ts';
+import { ignoredPathsIn, listRepository } from '../../config/lab-files/repository.ts';
 import { readSourceTree } from '../../config/repository/source-tree.ts';
 import { pasteableCommand } from '../../hosts/host.ts';
 import { findSettingsFile, SETTINGS_FILE } from '../../config/settings-path.ts';
@@ -71,7 +72,17 @@ async function initAction(folder: string | undefined, flags: InitFlags): Promise
   if (from !== undefined) return createCopy(from, folder ?? 'lab');
   const named = inventory === undefined ? undefined : relative('.', inventory) || '.';
   const proposal = folder === undefined ? proposeLab(readSourceTree('.'), named) : undefined;
-  return proposal ? createLab(proposal) : createExamples(folder ?? 'chaos');
+  return proposal ? createLab(withIgnoredPaths(proposal)) : createExamples(folder ?? 'chaos');
+}
+
+/** The lab gets a file that Git ignores, such as an inventory, only if its command names it. */
+function withIgnoredPaths(proposal: Proposal): Proposal {
+  const [folder, copied] = [process.cwd(), listRepository(process.cwd())];
+  const commands = proposal.commands.map((command) => {
+    const paths = [...new Set([...(command.with ?? []), ...ignoredPathsIn(command.run, folder, copied)])];
+    return paths.length > 0 ? { ...command, with: paths } : command;
+  });
+  return { ...proposal, commands };
 }
 
 async function createLab(proposal: Proposal): Promise<void> {

@@ -160,7 +160,13 @@ export function ignoredPathsIn(
 ): readonly string[] {
   const [, start = '.', rest = run] = /^\s*cd ([\w./-]+) +&&(.*)/s.exec(run) ?? [];
   const words = rest.split(/[\s=@'",;]+/).filter((word) => /^[\w.][\w./-]*$/.test(word));
-  const names = words.map((word) => relative(folder, resolve(folder, start, word)));
+  // An inventory needs the variables beside it, so the whole folder counts if the lab gets nothing of it.
+  const widen = (name: string): string =>
+    dirname(name) === '.' || covers(copied, dirname(name)) || dirname(dirname(name)) === '.' ? name : dirname(name);
+  const names = words
+    .map((word) => relative(folder, resolve(folder, start, word)))
+    .filter((name) => existsSync(join(folder, name)))
+    .map(widen);
   return [...new Set(names)].filter(
     (name) =>
       isInside(folder, join(folder, name)) &&
