@@ -98,7 +98,9 @@ export function describeRun({ result: { run }, topology }: RunReport): string {
   // A lab whose commands have failed has no design to describe.
   const owners = awaitsProvision(topology) ? undefined : describeOwners(topology);
   const configuration = owners === undefined ? '' : ` Configuration: ${owners}.`;
-  return `Cluster “${run.topology}”, Kubernetes ${topology.cluster.kubernetesVersion}, ${formatIsoToMinute(run.startedAt)} UTC.${configuration}`;
+  // The commands may install any release.
+  const release = awaitsProvision(topology) ? '' : `Kubernetes ${topology.cluster.kubernetesVersion}, `;
+  return `Cluster “${run.topology}”, ${release}${formatIsoToMinute(run.startedAt)} UTC.${configuration}`;
 }
 
 function jobStatus({ report: { result }, comparison }: RunFacts): JobStatus {
