@@ -21,7 +21,7 @@ export interface SeenRequest {
 type Handler = (request: IncomingMessage, response: ServerResponse, url: URL) => void;
 
 /** This machine's own package sources are not imitated, so the gateway reaches them directly. */
-const PACKAGE_SOURCES = 'deb.debian.org,pypi.org,files.pythonhosted.org';
+const PACKAGE_SOURCES = 'deb.debian.org,security.debian.org,pypi.org,files.pythonhosted.org';
 
 /** Returns the site that has the files of another, and the path there. GitHub signs that address anew each time. */
 function redirectOf({ hostname, pathname }: URL): string | undefined {

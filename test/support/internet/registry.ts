@@ -26,6 +26,7 @@ export interface ImageToPush {
   /** The path of a tar archive with the image's files. */
   readonly layer: string;
   readonly entrypoint?: readonly string[] | undefined;
+  readonly user?: string | undefined;
 }
 
 /** The sites share their repositories. */
@@ -83,7 +84,7 @@ export class Registry {
   }
 
   /** @param name such as "coredns/coredns:v1.12.1", without its site */
-  async push(name: string, { layer, entrypoint }: ImageToPush): Promise<void> {
+  async push(name: string, { layer, entrypoint, user }: ImageToPush): Promise<void> {
     const [repository = '', tag = ''] = name.split(':');
     const upload = async (open: () => Readable, size: number): Promise<{ digest: string; size: number }> => {
       const hash = createHash('sha256');
@@ -98,7 +99,7 @@ export class Registry {
       JSON.stringify({
         os: 'linux',
         architecture: process.arch === 'x64' ? 'amd64' : process.arch,
-        config: { Env: ['PATH=/usr/local/bin:/usr/sbin:/usr/bin:/bin'], Entrypoint: entrypoint },
+        config: { Env: ['PATH=/usr/local/bin:/usr/sbin:/usr/bin:/bin'], Entrypoint: entrypoint, User: user },
         rootfs: { type: 'layers', diff_ids: [files.digest] },
       }),
     );

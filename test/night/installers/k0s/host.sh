@@ -52,8 +52,8 @@ END
   printf '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=ip route replace %s via %s\n[Install]\nWantedBy=multi-user.target\n' \
     "10.244.2$other.0/24" "10.61.0.2$other" > /etc/systemd/system/pod-routes.service
   systemctl enable --now --quiet pod-routes
-  # Not every machine that runs this test has CAP_SYS_RESOURCE.
-  printf 'version = 2\n[plugins."io.containerd.grpc.v1.cri"]\nrestrict_oom_score_adj = true\n' > /etc/k0s/containerd.d/oom.toml
+  # Not every machine that runs this test has CAP_SYS_RESOURCE, and the test's CoreDNS has no file capability for port 53.
+  printf 'version = 2\n[plugins."io.containerd.grpc.v1.cri"]\nrestrict_oom_score_adj = true\nenable_unprivileged_ports = true\n' > /etc/k0s/containerd.d/oom.toml
   k0s install worker "$@"
   k0s start
 }
