@@ -86,6 +86,7 @@ export function renderProposal(proposal: Proposal): string {
       `Proposed by holdfast init${source === undefined ? '' : ` from ${source}`}. docs/provision.md in the holdfast package explains it.`,
     ]).trim(),
     ...notes.map((note) => commented('', [note]).trim()),
+    '# os: debian:12 # for blank hosts; without this key, they have Kubernetes as a machine image would',
     ...endpointLines(proposal),
     'hosts: # each name must be the one that its Kubernetes node gets',
     ...hosts.map(({ name, address, roles, comments }) =>

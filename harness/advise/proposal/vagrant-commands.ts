@@ -65,6 +65,8 @@ function copyStep(context: Context, { type, options }: Provisioner): string | un
     return undefined;
   if (type !== 'file' && target === '/vagrant')
     return `${FILL_IN} # a lab has the folder of lab.yaml as /vagrant`;
+  // Vagrant creates such a folder, and a Git repository has no empty one.
+  if (type !== 'file' && target === join('/vagrant', source, '.')) return shellQuote(['mkdir', '-p', target]);
   const copy = type === 'file' ? ['cp', '-rT', source] : ['ln', '-sT', join('/vagrant', source)];
   return `${shellQuote(['mkdir', '-p', dirname(target)])} && ${shellQuote([...copy, target])}`;
 }

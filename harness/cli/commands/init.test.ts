@@ -51,13 +51,13 @@ test('writes a topology that a lab accepts, and never overwrites it', async () =
 test('lists the lines to fill in, and the topology is refused until then', async () => {
   writeFileSync('site.yml', `${PLAY}  vars_files: [vault.yml]\n`);
   writeFileSync('vault.yml', '$ANSIBLE_VAULT;1.1;AES256\n00\n');
-  expect(await init()).toMatch(/Replace FILL_IN in 1 line:\n {2}lab.yaml:7: /);
-  expect(() => loadTopology('lab.yaml', 'lab')).toThrow(/lab.yaml:7:\d+: provision\[0\].run: found FILL_IN/);
+  expect(await init()).toMatch(/Replace FILL_IN in 1 line:\n {2}lab.yaml:8: /);
+  expect(() => loadTopology('lab.yaml', 'lab')).toThrow(/lab.yaml:8:\d+: provision\[0\].run: found FILL_IN/);
 });
 
 test('says so if the hosts of the repository make no lab', async () => {
   writeFileSync('hosts', HOSTS.replace('0.12', '0.11'));
-  expect(await init()).toMatch(/Edit the file before you run it:\n.*\nlab.yaml:5:/);
+  expect(await init()).toMatch(/Edit the file before you run it:\n.*\nlab.yaml:6:/);
 });
 
 test('runs neither a dynamic inventory nor the commands of a Vagrantfile', async () => {
