@@ -1,4 +1,5 @@
 // Shows what a run would do on each host, without changing anything.
+import { describeIgnoredPaths } from '../config/lab-files/commands.ts';
 import { awaitsProvision } from '../domain/topology/provision.ts';
 import { readManifests } from '../config/manifests.ts';
 import { describeEndpointWithoutVip } from '../domain/endpoint.ts';
@@ -61,7 +62,7 @@ export interface RunPreview {
   readonly defects?: readonly Defect[] | undefined;
   /** The findings in the user's files that would fail the run. The run itself finds more, because it also reads the lab. */
   readonly findings?: readonly LintFinding[];
-  /** For an attached cluster, the scenarios that were left out, with the reasons. */
+  /** The scenarios that were left out, and the files that commands name but the lab does not get, with the reasons. */
   readonly selection: readonly string[];
 }
 
@@ -130,6 +131,7 @@ async function buildRunPreview(
   roles: string,
 ): Promise<RunPreview> {
   const { scenarios, safety, seed, durationMs, selection, limits, load } = request;
+  const { provision } = request.topology;
   const owners = describeOwners(request.topology);
   const { olderPrograms = [] } = request.build;
   const previews: ScenarioPreview[] = [];
@@ -171,6 +173,6 @@ async function buildRunPreview(
           request.acceptFindings ?? [],
         ).filter(isOpenFinding),
       }),
-    selection,
+    selection: [...selection, ...(provision && !request.lab ? describeIgnoredPaths(provision) : [])],
   };
 }
