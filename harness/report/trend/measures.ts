@@ -169,9 +169,12 @@ export function toTrendRun({
     timers,
     ...(userFiles && {
       files: userFiles.digests,
-      findings: openFindingsOf(userFiles).map(
-        ({ id, files, where, what }) => `${files ? formatNameList(files) : where}: ${what} (${id}).`,
-      ),
+      // A build that failed has checked nothing.
+      ...((userFiles.findings.length > 0 || scenarios.length > 0) && {
+        findings: openFindingsOf(userFiles).map(
+          ({ id, files, where, what }) => `${files ? formatNameList(files) : where}: ${what} (${id}).`,
+        ),
+      }),
     }),
     scenarios: scenarios.filter(countsTowardsVerdict).map((scenario) => ({
       name: scenario.name,
